@@ -267,7 +267,7 @@ static int proof(volume_operation *operation)
     mounted = mounts_at(v.path);
     if (mounted != 1) {
         return mounted < 0
-                   ? filesystem_fail_mountinfo(&v)
+                   ? filesystem_fail_reading_mountinfo(&v)
                    : ocf_fail(OCF_ERR_GENERIC, "volume '%s' is not mounted on %s; run the start action first",
                               v.name, v.node);
     }
@@ -276,12 +276,12 @@ static int proof(volume_operation *operation)
 
 static int lock_hold(void)
 {
-    return proof(filesystem_lock_hold);
+    return proof(filesystem_hold_test_lock);
 }
 
 static int lock_try(void)
 {
-    return proof(filesystem_lock_try);
+    return proof(filesystem_try_test_lock);
 }
 
 static const struct ocf_param params[] = {VOLUME_AGENT_PARAMS(OCF_PARAM) OCF_PARAMS_END};

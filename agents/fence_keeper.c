@@ -57,7 +57,7 @@ static pid_t start_agent(const char *path, int input)
 }
 
 /* Reads standard input to its end. Returns the length without the final NUL, or -1 if that NUL is missing. */
-static ssize_t read_input(char input[PIPE_BUF])
+static ssize_t read_agent_parameters_from_stdin(char input[PIPE_BUF])
 {
     size_t len = 0;
     ssize_t n;
@@ -95,7 +95,7 @@ static pid_t restart_agent(const char *path, const char *input, size_t len)
 }
 
 /* Waits for the agent and returns its exit status. If a signal killed the agent, raises the same signal. */
-static int exit_like_agent(pid_t agent)
+static int wait_and_propagate_agent_exit(pid_t agent)
 {
     int status;
 
@@ -126,7 +126,7 @@ int main(int argc, char **argv)
     (void)signal(SIGPIPE, SIG_IGN);
     agent = start_agent(argv[1], way[0]);
     (void)close(way[0]);
-    len = read_input(input);
+    len = read_agent_parameters_from_stdin(input);
     if (len < 0) {
         (void)kill(0, SIGKILL); /* kills the agent, its children and this process */
     }
@@ -137,5 +137,5 @@ int main(int argc, char **argv)
     } else {
         (void)kill(agent, SIGKILL); /* the agent exited or got partial input */
     }
-    return agent < 0 ? NOT_STARTED : exit_like_agent(agent);
+    return agent < 0 ? NOT_STARTED : wait_and_propagate_agent_exit(agent);
 }

@@ -38,7 +38,7 @@ static char *find_sendmail(void)
     return NULL;
 }
 
-static void put_base64(FILE *f, const unsigned char *in, size_t len)
+static void write_base64(FILE *f, const unsigned char *in, size_t len)
 {
     static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
@@ -53,7 +53,7 @@ static void put_base64(FILE *f, const unsigned char *in, size_t len)
 }
 
 /* Writes text as RFC 2047 encoded words. No word may split a UTF-8 character. */
-static void put_encoded(FILE *f, const char *text)
+static void write_rfc2047_encoded_text(FILE *f, const char *text)
 {
     size_t left = strlen(text);
 
@@ -64,7 +64,7 @@ static void put_encoded(FILE *f, const char *text)
             len--;
         }
         (void)fputs("=?UTF-8?B?", f);
-        put_base64(f, (const unsigned char *)text, len);
+        write_base64(f, (const unsigned char *)text, len);
         text += len;
         left -= len;
         (void)fputs(left > 0 ? "?=\n " : "?=", f);
@@ -72,7 +72,7 @@ static void put_encoded(FILE *f, const char *text)
 }
 
 /* An address must not be encoded (RFC 2047, section 5); it stays UTF-8 (RFC 6532). */
-static void put_header(FILE *f, const char *name, char *value, bool address)
+static void write_mail_header(FILE *f, const char *name, char *value, bool address)
 {
     bool plain = strstr(value, "=?") == NULL && strlen(value) < 900;
 
@@ -84,12 +84,12 @@ static void put_header(FILE *f, const char *name, char *value, bool address)
     if (plain || address) {
         (void)fputs(value, f);
     } else {
-        put_encoded(f, value);
+        write_rfc2047_encoded_text(f, value);
     }
     (void)fputc('\n', f);
 }
 
-static void put_body_field(FILE *f, const char *label, const char *value)
+static void write_mail_body_field(FILE *f, const char *label, const char *value)
 {
     if (value[0] != '\0') {
         (void)fprintf(f, "%-8s %s\n", label, value);
@@ -103,17 +103,17 @@ static void write_mail(FILE *f)
     (void)snprintf(subject, sizeof subject, "[%s] %s", getenv_or_empty("CLUSTERD_CLUSTER"),
                    getenv_or_empty("CLUSTERD_TEXT"));
     (void)snprintf(to, sizeof to, "%s", getenv_or_empty("CLUSTERD_RECIPIENT"));
-    put_header(f, "To", to, true);
-    put_header(f, "Subject", subject, false);
+    write_mail_header(f, "To", to, true);
+    write_mail_header(f, "Subject", subject, false);
     (void)fputs("Auto-Submitted: auto-generated\nMIME-Version: 1.0\nContent-Type: text/plain; charset=utf-8\n"
                 "Content-Transfer-Encoding: 8bit\n\n",
                 f);
     (void)fprintf(f, "%s\n\n", getenv_or_empty("CLUSTERD_TEXT"));
-    put_body_field(f, "Reason:", getenv_or_empty("CLUSTERD_WHY"));
-    put_body_field(f, "Time:", getenv_or_empty("CLUSTERD_TIME"));
-    put_body_field(f, "Node:", getenv_or_empty("CLUSTERD_NODE"));
-    put_body_field(f, "VM:", getenv_or_empty("CLUSTERD_VM"));
-    put_body_field(f, "Volume:", getenv_or_empty("CLUSTERD_VOLUME"));
+    write_mail_body_field(f, "Reason:", getenv_or_empty("CLUSTERD_WHY"));
+    write_mail_body_field(f, "Time:", getenv_or_empty("CLUSTERD_TIME"));
+    write_mail_body_field(f, "Node:", getenv_or_empty("CLUSTERD_NODE"));
+    write_mail_body_field(f, "VM:", getenv_or_empty("CLUSTERD_VM"));
+    write_mail_body_field(f, "Volume:", getenv_or_empty("CLUSTERD_VOLUME"));
     if (strcmp(getenv_or_empty("CLUSTERD_MISSED"), "0") != 0) {
         (void)fprintf(f,
                       "\n%s earlier events were not reported because their alerts could not be sent. To list "

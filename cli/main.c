@@ -44,7 +44,7 @@ static int run_command_line(struct cli *c, char **word, unsigned n)
         return ask_exec_host_program(c, l.v[1]);
     }
     if (strcmp(l.v[0], "_host") == 0 && l.n == 3) {
-        return ask_node(c, l.v[1], l.v[2]);
+        return ask_node_via_daemon(c, l.v[1], l.v[2]);
     }
     words = find_command(c, l.v, l.n, l.help, &rc);
     if (words == 0) {
@@ -56,7 +56,7 @@ static int run_command_line(struct cli *c, char **word, unsigned n)
         return 0;
     }
     rc = rc != 0 ? rc : line_check(c);
-    rc = rc != 0 ? rc : names_check(c);
+    rc = rc != 0 ? rc : names_check_arguments_exist(c);
     handler = cli_handler_find(c->command->name);
     assert(handler != NULL); /* checked by tests/cli/test_table */
     return rc != 0 ? rc : handler->run(c);
@@ -74,7 +74,7 @@ int main(int argc, char **argv)
     }
     rc = run_command_line(&c, argv + 1, (unsigned)argc - 1);
 
-    call_free(c.client);
+    call_free_client(c.client);
     line_fini(&c);
     if (fflush(stdout) != 0 && rc == 0) {
         rc = RC_IO;

@@ -244,7 +244,7 @@ static void on_message(void *ctx, uint32_t from, const void *data, size_t len)
     if (d->shell) {
         shell_message(d->shell, from, data, len);
     } else {
-        observer_message(&d->observer, data, len);
+        observer_renew_watchdog_on_pulse(&d->observer, data, len);
     }
 }
 
@@ -279,7 +279,7 @@ static struct json_object *handle(struct daemon *d, const char *data, size_t len
     struct err err = ERR_INIT;
 
     if (d->observer.timer) {
-        observer_why(&d->observer, &err);
+        observer_describe_reason(&d->observer, &err);
         return request_error(err.rc, &err);
     }
     if (!d->shell) {
@@ -346,7 +346,7 @@ static void open_watchdog(struct daemon *d)
 
     if (host_boot_id(d->boot, &err) == 0) {
         d->watchdog = watchdog_open(&d->conf, d->boot, &err);
-        watchdog_port(d->watchdog, &d->ports.watchdog);
+        watchdog_init_port_callbacks(d->watchdog, &d->ports.watchdog);
     }
     if (err.rc != 0) {
         log_error("alarm: this host has no usable watchdog: %s; %s", err.msg, err.hint);
@@ -401,9 +401,9 @@ static int make_parts(struct daemon *d, struct err *err)
     d->members = members_new(d->conf.corosync_conf, d->info.self);
     members_port(d->members, &d->ports.member);
     d->witness = witness_disk_new(&witness);
-    witness_disk_port(d->witness, &d->ports.witness);
+    witness_disk_init_port_callbacks(d->witness, &d->ports.witness);
     d->floating = floating_new(d->info.name);
-    floating_port(d->floating, &d->ports.address);
+    floating_init_address_port(d->floating, &d->ports.address);
     host_clock_port(&d->ports.clock);
     d->ports.client.ctx = d;
     d->ports.client.answer = on_answer;
@@ -431,7 +431,8 @@ static int make_shell(struct daemon *d, struct err *err)
     struct journal_load load;
     int rc;
 
-    watchdog_port(d->watchdog, &d->ports.watchdog); /* its lease may have grown while this daemon observed */
+    watchdog_init_port_callbacks(
+        d->watchdog, &d->ports.watchdog); /* its lease may have grown while this daemon observed */
     rc = d->ports.store.load(d->ports.store.ctx, &load, err);
 
     if (rc) {
@@ -449,7 +450,7 @@ static int make_shell(struct daemon *d, struct err *err)
     memcpy(c.configured, d->info.node, sizeof c.configured);
     c.odd_quorum = d->info.odd_quorum;
     c.arbiter = d->info.arbiter;
-    addresses_port(&c.networks);
+    addresses_init_network_port(&c.networks);
     d->shell = shell_new(&c, &d->ports, &load, err);
     d->outdated = !d->shell && err->rc == RC_REFUSED;
     return d->shell ? 0 : err->rc ? err->rc : RC_FAILED;
@@ -674,7 +675,8 @@ int main(int argc, char **argv)
     }
     if (d.replay_dir != NULL) {
         (void)conf_load(&d.conf, d.conf_path, !d.conf_given, NULL);
-        return replay_print(d.replay_dir, d.conf.state_dir, &err) != 0 ? complain(&err) : 0;
+        return replay_journal_and_print_results(d.replay_dir, d.conf.state_dir, &err) != 0 ? complain(&err)
+                                                                                           : 0;
     }
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGCHLD, SIG_DFL); /* ignored by our parent, it would hide how agents end */

@@ -16,7 +16,7 @@ static uint64_t now_ms(const struct observer *o)
     return o->ports->clock.now_ms(o->ports->clock.ctx);
 }
 
-void observer_why(const struct observer *o, struct err *err)
+void observer_describe_reason(const struct observer *o, struct err *err)
 {
     if (o->unread.rc != 0) {
         (void)err_set(
@@ -37,7 +37,7 @@ void observer_why(const struct observer *o, struct err *err)
              duration_text((int64_t)(o->until_ms - now_ms(o))).text);
 }
 
-static gboolean on_timer(gpointer ctx)
+static gboolean on_observer_heartbeat_timer(gpointer ctx)
 {
     struct observer *o = ctx;
     uint8_t text[8], pulse[SHELL_OBSERVER_PULSE];
@@ -59,7 +59,7 @@ static gboolean on_timer(gpointer ctx)
     return G_SOURCE_REMOVE;
 }
 
-void observer_message(struct observer *o, const void *data, size_t len)
+void observer_renew_watchdog_on_pulse(struct observer *o, const void *data, size_t len)
 {
     const struct watchdog_port *w = &o->ports->watchdog;
     uint64_t sent =
@@ -70,13 +70,13 @@ void observer_message(struct observer *o, const void *data, size_t len)
     }
 }
 
-static void observe(struct observer *o, uint64_t ms)
+static void enter_observer_mode(struct observer *o, uint64_t ms)
 {
     struct err err = ERR_INIT;
 
     o->until_ms = now_ms(o) + ms;
-    o->timer = g_timeout_add(OBSERVE_MS, on_timer, o);
-    observer_why(o, &err);
+    o->timer = g_timeout_add(OBSERVE_MS, on_observer_heartbeat_timer, o);
+    observer_describe_reason(o, &err);
     log_error("alarm: %s; %s", err.msg, err.hint);
     (void)sd_notify(0, "READY=1\nSTATUS=observer mode: see the log\n");
 }
@@ -90,7 +90,7 @@ bool observer_init(struct observer *o, const struct conf *conf, const char *boot
     (void)snprintf(o->crashes_path, sizeof o->crashes_path, "%s/" CRASHES_FILE, conf->run_dir);
     wait = crashes_begin(&o->crashes, o->crashes_path, boot, now_ms(o));
     if (wait) {
-        observe(o, wait);
+        enter_observer_mode(o, wait);
     }
     return wait != 0;
 }
@@ -98,7 +98,7 @@ bool observer_init(struct observer *o, const struct conf *conf, const char *boot
 void observer_wait_for_disk(struct observer *o, const struct err *unread)
 {
     o->unread = *unread;
-    observe(o, STORE_RETRY_MS);
+    enter_observer_mode(o, STORE_RETRY_MS);
 }
 
 void observer_fini(struct observer *o)

@@ -31,11 +31,11 @@ struct observer {
  * enters observer mode because of recent crashes. */
 bool observer_init(struct observer *o, const struct conf *conf, const char *boot);
 /* Handles a cluster message. The coordinator's reply to a heartbeat extends the watchdog's lease (W1). */
-void observer_message(struct observer *o, const void *data, size_t len);
+void observer_renew_watchdog_on_pulse(struct observer *o, const void *data, size_t len);
 /* Enters observer mode because the journal is unreadable, until it is time to retry. */
 void observer_wait_for_disk(struct observer *o, const struct err *unread);
 /* Sets err to the reason for observer mode, as reported to clients. */
-void observer_why(const struct observer *o, struct err *err);
+void observer_describe_reason(const struct observer *o, struct err *err);
 /* Records a clean exit of the daemon. */
 void observer_fini(struct observer *o);
 

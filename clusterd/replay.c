@@ -11,7 +11,7 @@
 
 /* Derives the membership from the state. The journal does not record what the coordinator saw, so both
  * versions must make the same assumption. */
-static struct world world_from_state(const struct state *s)
+static struct world derive_membership_from_state(const struct state *s)
 {
     struct world w = {.self = s->coordinator, .level = s->level};
 
@@ -36,7 +36,7 @@ static void print_node(const struct state *s, const char *word, uint32_t id)
 static int print_decisions(struct state *s, struct err *err)
 {
     struct decisions d = {NULL, 0, 0};
-    struct world w = world_from_state(s);
+    struct world w = derive_membership_from_state(s);
     int rc = core_decide(s, &w, &d);
 
     for (unsigned i = 0; i < d.n; i++) {
@@ -57,8 +57,8 @@ static int print_decisions(struct state *s, struct err *err)
 }
 
 /* Decodes an entry in the same way as shell/consensus/driver.c. */
-static int read_entry(const struct state *s, const struct journal_entry *entry, struct event *e,
-                      struct err *err)
+static int decode_entry_into_event(const struct state *s, const struct journal_entry *entry, struct event *e,
+                                   struct err *err)
 {
     bool opens = entry->kind == JOURNAL_OPEN;
     struct rd r;
@@ -93,7 +93,7 @@ static int replay_entries(struct state *s, const struct journal_load *load, stru
         if (entry->index <= s->index || (entry->kind != JOURNAL_OPEN && entry->kind != JOURNAL_DATA)) {
             continue;
         }
-        rc = read_entry(s, entry, &e, err);
+        rc = decode_entry_into_event(s, entry, &e, err);
         if (rc == 0 && line_open && !(after_decision && event_who(e.kind) == 'D')) {
             rc = print_decisions(s, err);
         }
@@ -113,7 +113,7 @@ static int replay_entries(struct state *s, const struct journal_load *load, stru
     return rc;
 }
 
-static int replay_loaded(const struct journal_load *load, struct err *err)
+static int replay_loaded_journal(const struct journal_load *load, struct err *err)
 {
     struct state *s;
     char digest[33];
@@ -135,7 +135,7 @@ static int replay_loaded(const struct journal_load *load, struct err *err)
     return rc;
 }
 
-int replay_print(const char *dir, const char *state_dir, struct err *err)
+int replay_journal_and_print_results(const char *dir, const char *state_dir, struct err *err)
 {
     struct stat copy, own;
     struct journal_load load;
@@ -157,7 +157,7 @@ int replay_print(const char *dir, const char *state_dir, struct err *err)
     store_port(store, &port);
     rc = port.load(port.ctx, &load, err);
     if (rc == 0) {
-        rc = replay_loaded(&load, err);
+        rc = replay_loaded_journal(&load, err);
         journal_load_fini(&load);
     }
     store_free(store);

@@ -14,6 +14,6 @@
 
 /* `dir` must hold a copy of the journal's files, because the replay modifies them. state_dir itself is
  * refused. */
-int replay_print(const char *dir, const char *state_dir, struct err *err);
+int replay_journal_and_print_results(const char *dir, const char *state_dir, struct err *err);
 
 #endif

@@ -40,7 +40,7 @@ struct disk {
     struct stat file; /* the file's identity when it was opened */
 };
 
-static int fail_errno(const struct disk *d, const char *what, struct err *err)
+static int set_disk_error_from_errno(const struct disk *d, const char *what, struct err *err)
 {
     int rc = errno == ENOENT || errno == ENXIO ? RC_NOT_FOUND : RC_IO;
 
@@ -61,7 +61,7 @@ static int lock_disk(const struct disk *d, const struct stat *st, struct err *er
     dev_t dev = S_ISBLK(st->st_mode) ? st->st_rdev : st->st_dev;
 
     if (fd < 0) {
-        return fail_errno(d, "hold", err);
+        return set_disk_error_from_errno(d, "hold", err);
     }
     len = snprintf(name.sun_path + 1, sizeof name.sun_path - 1, "clusterd-witness/%u:%u/%llu", major(dev),
                    minor(dev), S_ISBLK(st->st_mode) ? 0 : (unsigned long long)st->st_ino);
@@ -103,14 +103,14 @@ static const struct {
 };
 
 /* Returns true if the block is all zeros or begins with the witness's magic number. */
-static bool block_is_usable(const uint8_t *block)
+static bool block_is_empty_or_witness_data(const uint8_t *block)
 {
     static const uint8_t zeros[BLOCK];
 
     return memcmp(block, "cwit", 4) == 0 || memcmp(block, zeros, BLOCK) == 0;
 }
 
-static int refuse_foreign(const struct disk *d, const uint8_t *data, struct err *err)
+static int refuse_disk_with_foreign_data(const struct disk *d, const uint8_t *data, struct err *err)
 {
     const char *what = "unrecognized data";
 
@@ -128,20 +128,20 @@ static int refuse_foreign(const struct disk *d, const uint8_t *data, struct err 
     return RC_REFUSED;
 }
 
-static int check_contents(const struct disk *d, uint8_t *data, struct err *err)
+static int check_disk_has_no_foreign_data(const struct disk *d, uint8_t *data, struct err *err)
 {
     if (pread(d->fd, data, WITNESS_PIECE, 0) != WITNESS_PIECE) {
-        return fail_errno(d, "read", err);
+        return set_disk_error_from_errno(d, "read", err);
     }
     for (size_t at = 0; at < WITNESS_PIECE; at += BLOCK) {
-        if (!block_is_usable(data + at)) {
-            return refuse_foreign(d, data, err);
+        if (!block_is_empty_or_witness_data(data + at)) {
+            return refuse_disk_with_foreign_data(d, data, err);
         }
     }
     return 0;
 }
 
-static int refuse_small(const struct disk *d, struct err *err)
+static int refuse_too_small_disk(const struct disk *d, struct err *err)
 {
     return err_set(err, RC_REFUSED, "'%s' has only %llu MiB available, but a witness needs %llu MiB", d->path,
                    (unsigned long long)d->size >> 20, (unsigned long long)JOURNAL_WITNESS_MIN >> 20);
@@ -153,7 +153,7 @@ static int open_device(struct disk *d, uint8_t *data, struct err *err)
     int block = 0;
 
     if (stat(d->path, &st) < 0) {
-        return fail_errno(d, "find", err);
+        return set_disk_error_from_errno(d, "find", err);
     }
     if (!S_ISBLK(st.st_mode)) {
         return err_set(err, RC_REFUSED, "'%s' is not a block device", d->path);
@@ -168,14 +168,15 @@ static int open_device(struct disk *d, uint8_t *data, struct err *err)
                        d->path);
     }
     if (d->fd < 0 || ioctl(d->fd, BLKSSZGET, &block) < 0 || ioctl(d->fd, BLKGETSIZE64, &d->size) < 0) {
-        return fail_errno(d, "open", err);
+        return set_disk_error_from_errno(d, "open", err);
     }
     if (block > BLOCK) {
         return err_set(err, RC_REFUSED,
                        "'%s' has a block size of %d bytes, but a witness supports at most %d", d->path, block,
                        BLOCK);
     }
-    return d->size < JOURNAL_WITNESS_MIN ? refuse_small(d, err) : check_contents(d, data, err);
+    return d->size < JOURNAL_WITNESS_MIN ? refuse_too_small_disk(d, err)
+                                         : check_disk_has_no_foreign_data(d, data, err);
 }
 
 /* ---- files ---- */
@@ -191,7 +192,7 @@ static int open_volume_dir(const struct disk *d, struct err *err)
     (void)snprintf(path, sizeof path, "%s", d->path);
     dir = open(dirname(path), O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (dir < 0 || fstatat(dir, ".clusterd", &st, AT_SYMLINK_NOFOLLOW) < 0) {
-        (void)fail_errno(d, "find the volume that holds", err);
+        (void)set_disk_error_from_errno(d, "find the volume that holds", err);
         err_hint(err, "check that the volume's storage is mounted on this host");
         return -1;
     }
@@ -200,20 +201,21 @@ static int open_volume_dir(const struct disk *d, struct err *err)
 
 /* Sizes a new file to the largest power of two that fits, so that two nodes creating it simultaneously
  * choose the same size. */
-static int size_new_file(struct disk *d, struct err *err)
+static int set_new_witness_file_size(struct disk *d, struct err *err)
 {
     struct statvfs fs;
 
     if (fstatvfs(d->fd, &fs) < 0) {
-        return fail_errno(d, "get the status of", err);
+        return set_disk_error_from_errno(d, "get the status of", err);
     }
     for (d->size = SIZE_MOST; d->size > (uint64_t)fs.f_bavail * fs.f_frsize; d->size /= 2) {
     }
     if (d->size < JOURNAL_WITNESS_MIN) {
-        return refuse_small(d, err);
+        return refuse_too_small_disk(d, err);
     }
-    return ftruncate(d->fd, (off_t)d->size) < 0 || fsync(d->fd) < 0 ? fail_errno(d, "allocate space for", err)
-                                                                    : 0;
+    return ftruncate(d->fd, (off_t)d->size) < 0 || fsync(d->fd) < 0
+               ? set_disk_error_from_errno(d, "allocate space for", err)
+               : 0;
 }
 
 static int open_file(struct disk *d, struct err *err)
@@ -240,23 +242,25 @@ static int open_file(struct disk *d, struct err *err)
         return RC_REFUSED;
     }
     if (d->fd < 0 || fstat(d->fd, &st) < 0) {
-        return fail_errno(d, "open", err);
+        return set_disk_error_from_errno(d, "open", err);
     }
     if (!S_ISREG(st.st_mode)) {
         return err_set(err, RC_REFUSED, "'%s' is not a regular file", d->path);
     }
     if (lock_disk(d, &st, err) != 0 || fstat(d->fd, &d->file) < 0) {
-        return err->rc ? err->rc : fail_errno(d, "get the status of", err);
+        return err->rc ? err->rc : set_disk_error_from_errno(d, "get the status of", err);
     }
     d->size = (uint64_t)d->file.st_size / BLOCK * BLOCK;
-    return d->size == 0 ? size_new_file(d, err) : d->size < JOURNAL_WITNESS_MIN ? refuse_small(d, err) : 0;
+    return d->size == 0                    ? set_new_witness_file_size(d, err)
+           : d->size < JOURNAL_WITNESS_MIN ? refuse_too_small_disk(d, err)
+                                           : 0;
 }
 
 /* ---- reads and writes ---- */
 
 /* Checks that the path still leads to the open file. If the file was deleted, replaced or hidden by a
  * mount, other nodes would use a different witness than this one. */
-static int check_same_file(const struct disk *d, struct err *err)
+static int check_file_was_not_replaced(const struct disk *d, struct err *err)
 {
     struct stat st;
 
@@ -264,7 +268,7 @@ static int check_same_file(const struct disk *d, struct err *err)
         return 0;
     }
     if (stat(d->path, &st) < 0) {
-        return fail_errno(d, "find", err);
+        return set_disk_error_from_errno(d, "find", err);
     }
     return st.st_ino == d->file.st_ino && st.st_dev == d->file.st_dev
                ? 0
@@ -274,7 +278,7 @@ static int check_same_file(const struct disk *d, struct err *err)
 static int do_io_request(const struct disk *d, const struct witness_io_request *a, uint8_t *data,
                          struct err *err)
 {
-    if (check_same_file(d, err) != 0) {
+    if (check_file_was_not_replaced(d, err) != 0) {
         return err->rc;
     }
     for (size_t at = 0; at < a->len;) {
@@ -284,7 +288,7 @@ static int do_io_request(const struct disk *d, const struct witness_io_request *
 
         if (n <= 0) {
             errno = n == 0 ? ENXIO : errno; /* the disk has shrunk */
-            return fail_errno(d, a->write ? "write" : "read", err);
+            return set_disk_error_from_errno(d, a->write ? "write" : "read", err);
         }
         at += (size_t)n;
     }

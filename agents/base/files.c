@@ -321,7 +321,7 @@ static int add(struct paths *p, const char *line, const char *list, struct err *
 {
     struct net_disk served;
 
-    if (*line != '/' && !net_disk_parse(line, &served)) {
+    if (*line != '/' && !net_disk_parse_name(line, &served)) {
         return err_set(e, RC_BAD_INPUT, "'%s', line %zu: '%.100s' is not an absolute path", list, p->n + 1,
                        line);
     }

@@ -59,7 +59,7 @@ const struct pause_reason *pause_reason_find(int reason)
     return &reasons[known ? reason : VIR_DOMAIN_PAUSED_UNKNOWN];
 }
 
-const struct run_state *run_state_find(const char *name)
+const struct run_state *qemu_run_state_find(const char *name)
 {
     static const struct run_state unknown = {"unknown", false, "QEMU gave no state that clusterd knows"};
 

@@ -21,6 +21,6 @@ struct run_state {
 
 /* reason: a virDomainPausedReason. Neither function returns NULL: unknown values get a cautious default. */
 const struct pause_reason *pause_reason_find(int reason);
-const struct run_state *run_state_find(const char *name);
+const struct run_state *qemu_run_state_find(const char *name);
 
 #endif

@@ -64,7 +64,7 @@ static void read_stderr(int fd, char said[STDERR_MAX])
 }
 
 /* Requests progress reports until the program closes fd, and keeps its latest output in said. */
-static void poll_progress(int fd, pid_t pid, bool (*heard)(const char *said), char said[STDERR_MAX])
+static void poll_program_progress(int fd, pid_t pid, bool (*heard)(const char *said), char said[STDERR_MAX])
 {
     struct pollfd p = {.fd = fd, .events = POLLIN};
     ssize_t n = 1;
@@ -106,7 +106,7 @@ static int spawn_and_wait(const char *const *args, char *const *env, int out, bo
         return err_set(e, RC_FAILED, "cannot start '%s': %s", args[0], strerror(errno));
     }
     if (heard != NULL) {
-        poll_progress(fds[0], pid, heard, said);
+        poll_program_progress(fds[0], pid, heard, said);
     } else {
         read_stderr(fds[0], said);
     }
@@ -116,7 +116,7 @@ static int spawn_and_wait(const char *const *args, char *const *env, int out, bo
     return RC_OK;
 }
 
-static const char *last_line(const char *said)
+static const char *last_stderr_line(const char *said)
 {
     const char *last = strrchr(said, '\n');
 
@@ -125,7 +125,8 @@ static const char *last_line(const char *said)
     return *last ? last : "no error message";
 }
 
-static int run_and_check(const char *const *args, int out, bool (*heard)(const char *said), struct err *e)
+static int run_and_check_exit_status(const char *const *args, int out, bool (*heard)(const char *said),
+                                     struct err *e)
 {
     char said[STDERR_MAX];
     int status = 0, rc = spawn_and_wait(args, environ, out, heard, said, &status, e);
@@ -139,10 +140,10 @@ static int run_and_check(const char *const *args, int out, bool (*heard)(const c
     if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_NOT_FOUND) {
         return err_set(e, RC_NOT_FOUND, "program '%s' is not installed on this host", args[0]);
     }
-    return err_set(e, RC_FAILED, "'%s' failed: %s", args[0], last_line(said));
+    return err_set(e, RC_FAILED, "'%s' failed: %s", args[0], last_stderr_line(said));
 }
 
-int program_status(const char *const *args, char *const *env, struct err *e)
+int program_run_for_exit_status(const char *const *args, char *const *env, struct err *e)
 {
     char said[STDERR_MAX];
     int status = 0;
@@ -150,16 +151,16 @@ int program_status(const char *const *args, char *const *env, struct err *e)
     if (spawn_and_wait(args, env, -1, NULL, said, &status, e) != RC_OK) {
         return -1;
     }
-    (void)err_set(e, RC_FAILED, "%s", last_line(said));
+    (void)err_set(e, RC_FAILED, "%s", last_stderr_line(said));
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
 int program_run(const char *const *args, struct err *e)
 {
-    return run_and_check(args, -1, NULL, e);
+    return run_and_check_exit_status(args, -1, NULL, e);
 }
 
-static void first_words(const char *const *args, char *out, size_t size)
+static void format_command_prefix(const char *const *args, char *out, size_t size)
 {
     size_t len = 0;
 
@@ -169,7 +170,7 @@ static void first_words(const char *const *args, char *out, size_t size)
     }
 }
 
-int program_run_within(const char *const *args, int seconds, struct err *e)
+int program_run_with_timeout(const char *const *args, int seconds, struct err *e)
 {
     char limit[16], command[256], said[STDERR_MAX];
     const char *bounded[ARGS_MAX + 1] = {"timeout", limit};
@@ -187,22 +188,23 @@ int program_run_within(const char *const *args, int seconds, struct err *e)
     if (code == EXIT_NOT_FOUND) {
         return err_set(e, RC_NOT_FOUND, "program '%s' is not installed on this host", args[0]);
     }
-    first_words(args, command, sizeof command);
+    format_command_prefix(args, command, sizeof command);
     if (code == TIMED_OUT) {
         return err_set(e, RC_FAILED, "'%s' timed out after %s%s%s", command,
-                       duration_text(seconds * 1000LL).text, *said ? ": " : "", *said ? last_line(said) : "");
+                       duration_text(seconds * 1000LL).text, *said ? ": " : "",
+                       *said ? last_stderr_line(said) : "");
     }
-    return err_set(e, RC_FAILED, "'%s' failed: %s", command, last_line(said));
+    return err_set(e, RC_FAILED, "'%s' failed: %s", command, last_stderr_line(said));
 }
 
 int program_run_verbose(const char *const *args, struct err *e)
 {
-    return run_and_check(args, STDERR_FILENO, NULL, e);
+    return run_and_check_exit_status(args, STDERR_FILENO, NULL, e);
 }
 
 int program_run_with_progress(const char *const *args, bool (*heard)(const char *said), struct err *e)
 {
-    return run_and_check(args, -1, heard, e);
+    return run_and_check_exit_status(args, -1, heard, e);
 }
 
 int program_capture_output(const char *const *args, struct buf *out, struct err *e)
@@ -215,7 +217,7 @@ int program_capture_output(const char *const *args, struct buf *out, struct err 
     if (fd < 0) {
         return err_set(e, RC_FAILED, "cannot start '%s': %s", args[0], strerror(errno));
     }
-    rc = run_and_check(args, fd, NULL, e);
+    rc = run_and_check_exit_status(args, fd, NULL, e);
     for (off_t at = 0; rc == RC_OK && (n = pread(fd, chunk, sizeof chunk, at)) > 0; at += n) {
         buf_raw(out, chunk, (size_t)n);
     }

@@ -18,11 +18,11 @@ int program_run(const char *const *args, struct err *e);
  * Like program_run(), with env (NULL-terminated, borrowed) as the whole environment. Returns the exit
  * status, or -1 if the program did not exit normally. e always gets the last line of its standard error.
  */
-int program_status(const char *const *args, char *const *env, struct err *e);
+int program_run_for_exit_status(const char *const *args, char *const *env, struct err *e);
 
 /* Like program_run(), but terminates the program after `seconds`. Errors quote the first three words of
  * the command. */
-int program_run_within(const char *const *args, int seconds, struct err *e);
+int program_run_with_timeout(const char *const *args, int seconds, struct err *e);
 
 /* Like program_run(), and appends the program's standard output to out, which must be initialised. */
 int program_capture_output(const char *const *args, struct buf *out, struct err *e);

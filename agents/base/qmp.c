@@ -11,7 +11,7 @@
 #include "common/json_access.h"
 #include "common/rc.h"
 
-static int send_by_libvirt(void *ctx, const char *command, char **answer, struct err *e)
+static int send_command_via_libvirt(void *ctx, const char *command, char **answer, struct err *e)
 {
     const virError *why;
 
@@ -26,13 +26,13 @@ static int send_by_libvirt(void *ctx, const char *command, char **answer, struct
                    "%s", why != NULL ? why->message : "libvirt gave no reason");
 }
 
-void qmp_of_domain(struct qmp *q, virDomainPtr dom)
+void qmp_init_for_domain(struct qmp *q, virDomainPtr dom)
 {
-    *q = (struct qmp){send_by_libvirt, dom};
+    *q = (struct qmp){send_command_via_libvirt, dom};
 }
 
 /* An answer is {"return": …} or {"error": {"class": …, "desc": …}}. */
-static int read_answer(const char *command, const char *text, struct json_object **result, struct err *e)
+static int parse_qmp_reply(const char *command, const char *text, struct json_object **result, struct err *e)
 {
     AUTO_JSON struct json_object *answer = json_tokener_parse(text);
     struct json_object *value;
@@ -43,9 +43,9 @@ static int read_answer(const char *command, const char *text, struct json_object
             *result = json_object_get(value);
         }
     } else {
-        bool unknown = strcmp(qmp_text(answer, "error.class"), "CommandNotFound") == 0;
+        bool unknown = strcmp(qmp_get_member_text(answer, "error.class"), "CommandNotFound") == 0;
 
-        value = qmp_member(answer, "error.desc");
+        value = qmp_get_member(answer, "error.desc");
         rc = err_set(e, unknown ? RC_USAGE : RC_FAILED, "QEMU rejected command '%s': %s", command,
                      value != NULL ? json_object_get_string(value) : "no reason given");
     }
@@ -55,7 +55,7 @@ static int read_answer(const char *command, const char *text, struct json_object
 int qmp_call(const struct qmp *q, const char *command, struct json_object *args, struct json_object **result,
              struct err *e)
 {
-    AUTO_JSON struct json_object *o = qmp_object("execute:s", command);
+    AUTO_JSON struct json_object *o = qmp_build_object("execute:s", command);
     AUTO_FREE char *answer = NULL;
     int rc;
 
@@ -66,10 +66,10 @@ int qmp_call(const struct qmp *q, const char *command, struct json_object *args,
         put_json(o, "arguments", args);
     }
     rc = q->send(q->ctx, json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN), &answer, e);
-    return rc == RC_OK ? read_answer(command, answer, result, e) : rc;
+    return rc == RC_OK ? parse_qmp_reply(command, answer, result, e) : rc;
 }
 
-struct json_object *qmp_object(const char *members, ...)
+struct json_object *qmp_build_object(const char *members, ...)
 {
     struct json_object *o = json_object_new_object(), *value;
     char name[64], kind;
@@ -97,12 +97,12 @@ struct json_object *qmp_object(const char *members, ...)
     return o;
 }
 
-struct json_object *qmp_action(const char *type, struct json_object *data)
+struct json_object *qmp_build_transaction_action(const char *type, struct json_object *data)
 {
-    return qmp_object("type:s data:o", type, data);
+    return qmp_build_object("type:s data:o", type, data);
 }
 
-struct json_object *qmp_member(struct json_object *o, const char *path)
+struct json_object *qmp_get_member(struct json_object *o, const char *path)
 {
     char name[64];
 
@@ -118,9 +118,9 @@ struct json_object *qmp_member(struct json_object *o, const char *path)
     return o;
 }
 
-const char *qmp_text(struct json_object *o, const char *member)
+const char *qmp_get_member_text(struct json_object *o, const char *member)
 {
-    struct json_object *value = qmp_member(o, member);
+    struct json_object *value = qmp_get_member(o, member);
 
     return value != NULL ? json_object_get_string(value) : "";
 }

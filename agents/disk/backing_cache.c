@@ -18,7 +18,7 @@ struct record {
     uint64_t chain;
 };
 
-uint64_t backing_bits(dev_t dev, uint64_t inode)
+uint64_t backing_file_bloom_bits(dev_t dev, uint64_t inode)
 {
     const uint64_t file[] = {dev, inode};
     uint64_t h = hash_bytes((struct hash){0, 0}, file, sizeof file).lo;
@@ -26,12 +26,12 @@ uint64_t backing_bits(dev_t dev, uint64_t inode)
     return UINT64_C(1) << (h % 64) | UINT64_C(1) << (h / 64 % 64) | UINT64_C(1) << (h / 4096 % 64);
 }
 
-static uint64_t key_of(const struct backing_cache *c, const char *image)
+static uint64_t cache_key_for_image(const struct backing_cache *c, const char *image)
 {
     return hash_bytes((struct hash){c->session, 0}, image, strlen(image)).lo;
 }
 
-static int by_key(const void *a, const void *b)
+static int compare_records_by_key(const void *a, const void *b)
 {
     uint64_t x = ((const struct record *)a)->key, y = ((const struct record *)b)->key;
 
@@ -48,7 +48,7 @@ static struct record *find_record(const struct buf *records, uint64_t key)
     const struct record wanted = {.key = key};
 
     return record_count(records) > 0
-               ? bsearch(&wanted, records->data, record_count(records), sizeof wanted, by_key)
+               ? bsearch(&wanted, records->data, record_count(records), sizeof wanted, compare_records_by_key)
                : NULL;
 }
 
@@ -71,7 +71,7 @@ void backing_cache_open(struct backing_cache *c, const char *directory, const ch
 
 bool backing_cache_get(const struct backing_cache *c, const char *image, uint64_t *chain)
 {
-    const struct record *r = find_record(&c->stored, key_of(c, image));
+    const struct record *r = find_record(&c->stored, cache_key_for_image(c, image));
 
     if (r == NULL || r->index < c->since) {
         return false;
@@ -82,7 +82,7 @@ bool backing_cache_get(const struct backing_cache *c, const char *image, uint64_
 
 void backing_cache_put(struct backing_cache *c, const char *image, uint64_t chain)
 {
-    buf_raw(&c->added, &(struct record){key_of(c, image), c->now, chain}, sizeof(struct record));
+    buf_raw(&c->added, &(struct record){cache_key_for_image(c, image), c->now, chain}, sizeof(struct record));
 }
 
 /* Agents that run at the same time may drop each other's records. Those images are then read again. */
@@ -105,7 +105,7 @@ static void save_records(struct backing_cache *c)
     }
     buf_fini(&new);
     if (!c->stored.failed && record_count(&c->stored) > 0) {
-        qsort(c->stored.data, record_count(&c->stored), sizeof(struct record), by_key);
+        qsort(c->stored.data, record_count(&c->stored), sizeof(struct record), compare_records_by_key);
         (void)files_replace(c->file, c->stored.data, c->stored.len, 0600, NULL);
     }
 }

@@ -28,7 +28,7 @@ struct backing_cache {
 
 /* Returns the Bloom filter bits of one file. A backing chain is summarized as the union of its files'
  * bits. */
-uint64_t backing_bits(dev_t dev, uint64_t inode);
+uint64_t backing_file_bloom_bits(dev_t dev, uint64_t inode);
 
 /* Loads the cache. times is "SESSION NOW SINCE". With any other text, or if the file cannot be read, the
  * cache is empty. */

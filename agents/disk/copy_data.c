@@ -33,7 +33,7 @@ struct copy {
     struct err *e;
 };
 
-uint64_t copy_data_size(const struct stat *st)
+uint64_t copy_allocated_bytes_of_file(const struct stat *st)
 {
     uint64_t allocated = (uint64_t)st->st_blocks * 512, size = (uint64_t)st->st_size;
 
@@ -108,7 +108,7 @@ static int check_free_space(struct copy *c, uint64_t need)
     return RC_IO;
 }
 
-static int fail_write(struct copy *c)
+static int set_write_error(struct copy *c)
 {
     if (errno == ENOSPC || errno == EDQUOT) {
         (void)err_set(c->e, RC_IO, "cannot write '%s': the volume is full", c->to_name);
@@ -128,7 +128,7 @@ static void drop_cached_pages(const struct copy *c, off_t at, off_t len)
 
 /* Starts writeback of this chunk and waits for the previous one. At most two chunks are then unwritten, so
  * the reported progress is accurate and the final fsync is short. */
-static int write_behind(struct copy *c, off_t at, size_t len)
+static int start_chunk_writeback(struct copy *c, off_t at, size_t len)
 {
     static const unsigned all =
         SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
@@ -137,7 +137,7 @@ static int write_behind(struct copy *c, off_t at, size_t len)
     if (c->behind_len > 0) {
         if (sync_file_range(c->to, c->behind, (off_t)c->behind_len, all) < 0 && errno != ESPIPE &&
             errno != EINVAL && errno != ENOSYS) {
-            return fail_write(c);
+            return set_write_error(c);
         }
         drop_cached_pages(c, c->behind, (off_t)c->behind_len);
     }
@@ -146,7 +146,7 @@ static int write_behind(struct copy *c, off_t at, size_t len)
     return RC_OK;
 }
 
-static bool is_zero(const char *p, size_t len)
+static bool is_buffer_all_zeros(const char *p, size_t len)
 {
     return p[0] == 0 && memcmp(p, p + 1, len - 1) == 0;
 }
@@ -157,7 +157,7 @@ static int write_all(struct copy *c, const char *data, size_t len, off_t at)
         ssize_t n = pwrite(c->to, data, len, at);
 
         if (n < 0 && errno != EINTR) {
-            return fail_write(c);
+            return set_write_error(c);
         }
         if (n > 0) {
             data += n;
@@ -183,7 +183,8 @@ static ssize_t copy_through_buffer(struct copy *c, off_t at, size_t len)
     for (size_t i = 0; i < (size_t)n; i += BLOCK) {
         size_t part = (size_t)n - i < BLOCK ? (size_t)n - i : BLOCK;
 
-        if (!is_zero(c->block + i, part) && write_all(c, c->block + i, part, at + (off_t)i) != RC_OK) {
+        if (!is_buffer_all_zeros(c->block + i, part) &&
+            write_all(c, c->block + i, part, at + (off_t)i) != RC_OK) {
             return RC_IO;
         }
     }
@@ -192,7 +193,7 @@ static ssize_t copy_through_buffer(struct copy *c, off_t at, size_t len)
 
 /* Copies up to len bytes with copy_file_range(), which the kernel or file server handles within one file
  * system. Falls back to copy_through_buffer(). */
-static ssize_t copy_some(struct copy *c, off_t at, size_t len)
+static ssize_t copy_next_chunk(struct copy *c, off_t at, size_t len)
 {
     loff_t in = at, out = at;
     ssize_t n = c->block == NULL ? copy_file_range(c->from, &in, c->to, &out, len, 0) : -1;
@@ -201,7 +202,7 @@ static ssize_t copy_some(struct copy *c, off_t at, size_t len)
         return n;
     }
     if (c->block == NULL && n < 0 && (errno == ENOSPC || errno == EDQUOT)) {
-        return fail_write(c);
+        return set_write_error(c);
     }
     if (c->block == NULL && posix_memalign((void **)&c->block, COPY_ALIGN, CHUNK) != 0) {
         c->block = NULL;
@@ -210,7 +211,7 @@ static ssize_t copy_some(struct copy *c, off_t at, size_t len)
     return copy_through_buffer(c, at, len);
 }
 
-static size_t chunk_size(const struct copy_pace *p)
+static size_t chunk_size_for_rate_limit(const struct copy_pace *p)
 {
     uint64_t tenth = p->limit / 10;
 
@@ -221,9 +222,9 @@ static size_t chunk_size(const struct copy_pace *p)
 static int copy_extent(struct copy *c, off_t at, off_t end)
 {
     while (at < end) {
-        size_t chunk = chunk_size(c->pace);
-        ssize_t n = copy_some(c, at, end - at < (off_t)chunk ? (size_t)(end - at) : chunk);
-        int rc = n > 0 ? write_behind(c, at, (size_t)n) : (int)n;
+        size_t chunk = chunk_size_for_rate_limit(c->pace);
+        ssize_t n = copy_next_chunk(c, at, end - at < (off_t)chunk ? (size_t)(end - at) : chunk);
+        int rc = n > 0 ? start_chunk_writeback(c, at, (size_t)n) : (int)n;
 
         if (rc != RC_OK) {
             return rc;
@@ -263,8 +264,8 @@ static int copy_extents(struct copy *c, off_t size)
 
 /* ---- copying a whole file ---- */
 
-int copy_data(struct copy_pace *p, int from, const char *from_name, int to, const char *to_name,
-              struct err *e)
+int copy_file_contents(struct copy_pace *p, int from, const char *from_name, int to, const char *to_name,
+                       struct err *e)
 {
     struct copy c = {.pace = p, .from = from, .to = to, .from_name = from_name, .to_name = to_name, .e = e};
     uint64_t done = p->done;
@@ -279,15 +280,15 @@ int copy_data(struct copy_pace *p, int from, const char *from_name, int to, cons
     }
     if (ioctl(to, FICLONE, from) < 0) {
         drop_cached_pages(&c, 0, 0); /* cached pages may be stale */
-        rc = check_free_space(&c, copy_data_size(&st));
-        rc = rc == RC_OK && ftruncate(to, st.st_size) < 0 ? fail_write(&c) : rc;
+        rc = check_free_space(&c, copy_allocated_bytes_of_file(&st));
+        rc = rc == RC_OK && ftruncate(to, st.st_size) < 0 ? set_write_error(&c) : rc;
         rc = rc == RC_OK ? copy_extents(&c, st.st_size) : rc;
     }
     if (rc == RC_OK && fsync(to) < 0) {
-        rc = fail_write(&c);
+        rc = set_write_error(&c);
     }
     drop_cached_pages(&c, 0, 0);
-    p->done = done + copy_data_size(&st);
+    p->done = done + copy_allocated_bytes_of_file(&st);
     free(c.block);
     return rc;
 }
@@ -296,13 +297,13 @@ int copy_data(struct copy_pace *p, int from, const char *from_name, int to, cons
 
 enum difference { SAME, DATA, ZEROS };
 
-void copy_bypass_cache(int fd)
+void copy_enable_direct_io(int fd)
 {
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
     (void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_DIRECT); /* if this fails, QEMU uses the cache too */
 }
 
-int copy_read(int fd, void *out, size_t len, uint64_t at)
+int copy_read_zero_padded(int fd, void *out, size_t len, uint64_t at)
 {
     size_t got = 0;
 
@@ -321,14 +322,14 @@ int copy_read(int fd, void *out, size_t len, uint64_t at)
     return 0;
 }
 
-static uint64_t align_up(uint64_t n)
+static uint64_t align_up_for_direct_io(uint64_t n)
 {
     return (n + COPY_ALIGN - 1) / COPY_ALIGN * COPY_ALIGN;
 }
 
 /* Returns the offset of the first data at or after `at`, rounded down to COPY_ALIGN, or UINT64_MAX if only
  * a hole follows. `at` must be aligned. */
-static uint64_t next_data(int fd, uint64_t at)
+static uint64_t next_data_offset(int fd, uint64_t at)
 {
     off_t data = lseek(fd, (off_t)at, SEEK_DATA);
 
@@ -337,16 +338,17 @@ static uint64_t next_data(int fd, uint64_t at)
 
 static int read_chunk(struct copy *c, int fd, char *out, size_t len, uint64_t at)
 {
-    if (next_data(fd, at) >= at + len) {
+    if (next_data_offset(fd, at) >= at + len) {
         memset(out, 0, len);
-    } else if (copy_read(fd, out, len, at) < 0) {
+    } else if (copy_read_zero_padded(fd, out, len, at) < 0) {
         return err_set(c->e, RC_IO, "cannot read '%s': %s", fd == c->from ? c->from_name : c->to_name,
                        strerror(errno));
     }
     return RC_OK;
 }
 
-static int write_run(struct copy *c, enum difference kind, const char *data, size_t len, uint64_t at)
+static int write_blocks_or_punch_hole(struct copy *c, enum difference kind, const char *data, size_t len,
+                                      uint64_t at)
 {
     int rc;
 
@@ -359,7 +361,7 @@ static int write_run(struct copy *c, enum difference kind, const char *data, siz
     return rc == RC_OK ? write_all(c, data, len, (off_t)at) : rc;
 }
 
-static int update_chunk(struct copy *c, uint64_t at, size_t len)
+static int copy_changed_blocks_in_chunk(struct copy *c, uint64_t at, size_t len)
 {
     static _Alignas(COPY_ALIGN) char new[CHUNK], old[CHUNK];
     enum difference run = SAME;
@@ -369,18 +371,18 @@ static int update_chunk(struct copy *c, uint64_t at, size_t len)
     rc = rc == RC_OK ? read_chunk(c, c->to, old, len, at) : rc;
     for (size_t i = 0; i < len && rc == RC_OK; i += BLOCK) {
         size_t part = len - i < BLOCK ? len - i : BLOCK;
-        bool zeros = is_zero(new + i, part);
+        bool zeros = is_buffer_all_zeros(new + i, part);
         enum difference kind = memcmp(new + i, old + i, part) == 0 ? SAME : zeros ? ZEROS : DATA;
 
         c->pace->done += zeros ? 0 : part;
         c->pace->unchanged += kind == SAME && !zeros ? part : 0;
         if (kind != run) {
-            rc = write_run(c, run, new + begin, i - begin, at + begin);
+            rc = write_blocks_or_punch_hole(c, run, new + begin, i - begin, at + begin);
             run = kind;
             begin = i;
         }
     }
-    return rc == RC_OK ? write_run(c, run, new + begin, len - begin, at + begin) : rc;
+    return rc == RC_OK ? write_blocks_or_punch_hole(c, run, new + begin, len - begin, at + begin) : rc;
 }
 
 static struct copy make_copy_context(struct copy_pace *p, const struct copy_pair *f, struct err *e)
@@ -389,28 +391,29 @@ static struct copy make_copy_context(struct copy_pace *p, const struct copy_pair
         .pace = p, .from = f->from, .to = f->to, .from_name = f->from_name, .to_name = f->to_name, .e = e};
 }
 
-int copy_changes(struct copy_pace *p, const struct copy_pair *f, uint64_t at, uint64_t end, struct err *e)
+int copy_changed_blocks_in_range(struct copy_pace *p, const struct copy_pair *f, uint64_t at, uint64_t end,
+                                 struct err *e)
 {
     struct copy c = make_copy_context(p, f, e);
-    size_t chunk = chunk_size(p) / BLOCK * BLOCK;
+    size_t chunk = chunk_size_for_rate_limit(p) / BLOCK * BLOCK;
     int rc = RC_OK;
 
     p->began_ms = p->began_ms != 0 ? p->began_ms : ocf_now_ms();
-    end = align_up(end);
+    end = align_up_for_direct_io(end);
     for (at = at / COPY_ALIGN * COPY_ALIGN; rc == RC_OK && at < end; at += chunk) {
-        uint64_t from = next_data(f->from, at), to = next_data(f->to, at);
+        uint64_t from = next_data_offset(f->from, at), to = next_data_offset(f->to, at);
 
         at = from < to ? from : to;
         if (at >= end) {
             break;
         }
-        rc = update_chunk(&c, at, end - at < chunk ? (size_t)(end - at) : chunk);
+        rc = copy_changed_blocks_in_chunk(&c, at, end - at < chunk ? (size_t)(end - at) : chunk);
         rc = rc == RC_OK ? throttle_and_check_abort(&c) : rc;
     }
     return rc;
 }
 
-static int match_source_size(struct copy *c, uint64_t *size)
+static int resize_copy_to_source_size(struct copy *c, uint64_t *size)
 {
     struct stat st;
 
@@ -418,26 +421,26 @@ static int match_source_size(struct copy *c, uint64_t *size)
         return err_set(c->e, RC_IO, "cannot access '%s': %s", c->from_name, strerror(errno));
     }
     *size = (uint64_t)st.st_size;
-    return ftruncate(c->to, st.st_size) == 0 ? RC_OK : fail_write(c);
+    return ftruncate(c->to, st.st_size) == 0 ? RC_OK : set_write_error(c);
 }
 
-int copy_finish(const struct copy_pair *f, struct err *e)
+int copy_resize_and_sync_target(const struct copy_pair *f, struct err *e)
 {
     struct copy c = make_copy_context(NULL, f, e);
     uint64_t size;
-    int rc = match_source_size(&c, &size);
+    int rc = resize_copy_to_source_size(&c, &size);
 
-    return rc == RC_OK && fsync(f->to) < 0 ? fail_write(&c) : rc;
+    return rc == RC_OK && fsync(f->to) < 0 ? set_write_error(&c) : rc;
 }
 
-int copy_all_changes(struct copy_pace *p, const struct copy_pair *f, struct err *e)
+int copy_all_changed_blocks(struct copy_pace *p, const struct copy_pair *f, struct err *e)
 {
     struct copy c = make_copy_context(p, f, e);
     uint64_t size = 0;
-    int rc = match_source_size(&c, &size);
+    int rc = resize_copy_to_source_size(&c, &size);
 
-    copy_bypass_cache(f->from);
-    copy_bypass_cache(f->to);
-    rc = rc == RC_OK ? copy_changes(p, f, 0, size, e) : rc;
-    return rc == RC_OK ? copy_finish(f, e) : rc;
+    copy_enable_direct_io(f->from);
+    copy_enable_direct_io(f->to);
+    rc = rc == RC_OK ? copy_changed_blocks_in_range(p, f, 0, size, e) : rc;
+    return rc == RC_OK ? copy_resize_and_sync_target(f, e) : rc;
 }

@@ -35,28 +35,30 @@ struct copy_pair {
 };
 
 /* Returns the number of bytes to copy: the file's allocated size, at most its length. */
-uint64_t copy_data_size(const struct stat *st);
+uint64_t copy_allocated_bytes_of_file(const struct stat *st);
 /*
  * Copies `from` into the empty file `to`, and syncs `to`. The names are for messages. Prints "progress:
  * FRACTION remaining=BYTES total=BYTES" at most twice a second. Returns RC_OK, RC_IO (also for a full
  * volume), or RC_FAILED if the action is cancelled.
  */
-int copy_data(struct copy_pace *p, int from, const char *from_name, int to, const char *to_name,
-              struct err *e);
+int copy_file_contents(struct copy_pace *p, int from, const char *from_name, int to, const char *to_name,
+                       struct err *e);
 
 /* ---- updating a copy: the files are compared, and only the blocks that differ are written ---- */
 
-/* Like copy_data(), but `to` may have any contents, and only differing blocks are written. Both
+/* Like copy_file_contents(), but `to` may have any contents, and only differing blocks are written. Both
  * descriptors bypass the page cache afterwards. */
-int copy_all_changes(struct copy_pace *p, const struct copy_pair *f, struct err *e);
-/* Repeats copy_all_changes() for the bytes from `at` to `end`. Call copy_finish() after the last range. */
-int copy_changes(struct copy_pace *p, const struct copy_pair *f, uint64_t at, uint64_t end, struct err *e);
+int copy_all_changed_blocks(struct copy_pace *p, const struct copy_pair *f, struct err *e);
+/* Repeats copy_all_changed_blocks() for the bytes from `at` to `end`. Call copy_resize_and_sync_target()
+ * after the last range. */
+int copy_changed_blocks_in_range(struct copy_pace *p, const struct copy_pair *f, uint64_t at, uint64_t end,
+                                 struct err *e);
 /* Gives the copy the original's size, and syncs it. */
-int copy_finish(const struct copy_pair *f, struct err *e);
+int copy_resize_and_sync_target(const struct copy_pair *f, struct err *e);
 
 /* Switches fd to direct I/O, because the page cache may be stale if QEMU or another host writes the file. */
-void copy_bypass_cache(int fd);
+void copy_enable_direct_io(int fd);
 /* Reads an aligned range, padded with zeros after the end of the file. Returns 0, or -1 with errno set. */
-int copy_read(int fd, void *out, size_t len, uint64_t at);
+int copy_read_zero_padded(int fd, void *out, size_t len, uint64_t at);
 
 #endif

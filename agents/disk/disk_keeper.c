@@ -56,7 +56,7 @@ static int take_locks_with_retry(const struct disk_locks *l, const char *stamp, 
 }
 
 /* Takes the locks on every usable volume, so that two hosts detect a conflict if they share any volume. */
-static int lock_on_all_volumes(const struct disk_locks *l, const char *off, struct err *e)
+static int lock_disks_on_all_volumes(const struct disk_locks *l, const char *off, struct err *e)
 {
     long until = ocf_now_ms() + WAIT_MS;
     DIR *d = opendir(STAMPS);
@@ -81,7 +81,7 @@ static int lock_on_all_volumes(const struct disk_locks *l, const char *off, stru
 
 /* Releases the locks on volumes that this host is leaving, because an open file prevents unmounting.
  * Returns false if no locks remain. */
-static bool release_removed_volumes(void)
+static bool release_locks_on_removed_volumes(void)
 {
     bool holds = false;
 
@@ -107,7 +107,8 @@ static void wait_for_qemu_exit(const char *uuid, int hangup, long until)
 
         until = pid > 0 ? 0 : until;
         (void)poll(p, 2, p[1].fd >= 0 ? -1 : QEMU_POLL_MS);
-        if (p[0].revents != 0 && read(hangup, &info, sizeof info) > 0 && !release_removed_volumes()) {
+        if (p[0].revents != 0 && read(hangup, &info, sizeof info) > 0 &&
+            !release_locks_on_removed_volumes()) {
             return;
         }
         if (p[1].fd >= 0) {
@@ -154,7 +155,7 @@ keeper_main(const char *uuid, const struct disk_locks *l, enum disk_use use, con
         _exit(0); /* another keeper started first */
     }
     lock_note(own, hash_disk_set(l, all));
-    if (lock_on_all_volumes(l, use == DISK_STARTS ? off : NULL, &e) == RC_BUSY) {
+    if (lock_disks_on_all_volumes(l, use == DISK_STARTS ? off : NULL, &e) == RC_BUSY) {
         (void)!write(0, e.msg, strlen(e.msg));
         _exit(0);
     }
@@ -231,7 +232,7 @@ void disk_keeper_stop(const char *uuid)
 }
 
 /* Returns true if the running keeper was started for a different set of disks. */
-static bool keeper_is_outdated(const char *uuid, const struct disk_locks *l)
+static bool keeper_has_different_disks(const char *uuid, const struct disk_locks *l)
 {
     char note[128], all[DISK_SET_HASH_SIZE];
     time_t since;
@@ -248,8 +249,8 @@ int disk_keeper_start(const struct domain *d, enum disk_use use, const char *off
     if (access(STAMPS, F_OK) != 0 || (has_keeper && use != DISK_RUNS)) {
         return RC_OK;
     }
-    disk_locks_of(d, &l);
-    if (has_keeper && !keeper_is_outdated(d->uuid, &l)) {
+    disk_locks_list_for_domain(d, &l);
+    if (has_keeper && !keeper_has_different_disks(d->uuid, &l)) {
         return RC_OK;
     }
     disk_keeper_stop(d->uuid);
@@ -263,14 +264,14 @@ int disk_keeper_start(const struct domain *d, enum disk_use use, const char *off
     return rc;
 }
 
-int disk_keeper_probe(const char *disk, struct err *e)
+int disk_keeper_check_disk_unlocked(const char *disk, struct err *e)
 {
     struct domain_disk k = {.source = disk, .writable = true};
     struct disk_locks l;
     int rc;
 
-    disk_locks_of(&(struct domain){.disks = &k, .n_disks = 1}, &l);
-    rc = lock_on_all_volumes(&l, ocf_get("nodes_off"), e);
+    disk_locks_list_for_domain(&(struct domain){.disks = &k, .n_disks = 1}, &l);
+    rc = lock_disks_on_all_volumes(&l, ocf_get("nodes_off"), e);
     while (volumes > 0) {
         (void)close(held[--volumes].fd);
     }

@@ -24,7 +24,7 @@ enum disk_use {
  */
 int disk_keeper_start(const struct domain *d, enum disk_use use, const char *off, struct err *e);
 /* Returns RC_BUSY, with the holder in e, if a VM on any host has locked the disk. Keeps no lock. */
-int disk_keeper_probe(const char *disk, struct err *e);
+int disk_keeper_check_disk_unlocked(const char *disk, struct err *e);
 /* Terminates the VM's keeper. Call this when the VM does not run on this host. */
 void disk_keeper_stop(const char *uuid);
 

@@ -41,7 +41,7 @@ static bool get_network_disk_id(const char *path, char id[DISK_ID_SIZE])
     char cluster[DISK_ID_SIZE - NET_DISK_SIZE] = "";
     struct net_disk d;
 
-    if (!net_disk_parse(path, &d)) {
+    if (!net_disk_parse_name(path, &d)) {
         return false;
     }
     if (d.host[0] == '\0') {
@@ -65,14 +65,14 @@ static bool get_shared_disk_id(const char *path, char id[DISK_ID_SIZE])
         if (drbd_check_disk(st.st_rdev, id, &rc, NULL)) {
             return id[0] != '\0'; /* even if outdated: the VM may use the peer's data */
         }
-        if (disk_id("/sys", st.st_rdev, id)) {
+        if (disk_id_of_block_device("/sys", st.st_rdev, id)) {
             return true;
         }
     }
     return lvm_disk_id("/sys", path, id, NULL) == RC_OK;
 }
 
-void disk_locks_of(const struct domain *d, struct disk_locks *out)
+void disk_locks_list_for_domain(const struct domain *d, struct disk_locks *out)
 {
     char id[DISK_ID_SIZE];
 
@@ -96,7 +96,7 @@ static int fcntl_lock_byte(int fd, int cmd, const struct disk_lock *disk, struct
     return fcntl(fd, cmd, l);
 }
 
-static int lock_own_stamp(const struct disk_locks *l, int fd, struct err *e)
+static int lock_disks_in_own_stamp_file(const struct disk_locks *l, int fd, struct err *e)
 {
     struct flock f;
 
@@ -112,7 +112,8 @@ static int lock_own_stamp(const struct disk_locks *l, int fd, struct err *e)
 }
 
 /* Returns RC_BUSY if the node that owns this stamp file has locked one of the disks. */
-static int check_node_locks(const struct disk_locks *l, int folder, const char *stamp, struct err *e)
+static int check_disks_not_locked_by_node(const struct disk_locks *l, int folder, const char *stamp,
+                                          struct err *e)
 {
     AUTO_CLOSE int fd = openat(folder, stamp, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     int rc = RC_OK;
@@ -141,14 +142,15 @@ static bool stamp_node_is_listed(const char *stamp, const char *names)
     return false;
 }
 
-static bool is_stamp(const char *name)
+static bool is_stamp_file_name(const char *name)
 {
     size_t len = strlen(name);
 
     return len > strlen(STAMP) && strcmp(name + len - strlen(STAMP), STAMP) == 0;
 }
 
-static int check_other_nodes(const struct disk_locks *l, const char *own, const char *off, struct err *e)
+static int check_disks_not_locked_elsewhere(const struct disk_locks *l, const char *own, const char *off,
+                                            struct err *e)
 {
     const char *name = strrchr(own, '/') + 1;
     char folder[PATH_MAX];
@@ -162,9 +164,9 @@ static int check_other_nodes(const struct disk_locks *l, const char *own, const 
         return err_set(e, RC_IO, "cannot read '%s': %s", folder, strerror(errno));
     }
     while (rc == RC_OK && (entry = readdir(d)) != NULL) {
-        if (is_stamp(entry->d_name) && strcmp(entry->d_name, name) != 0 &&
+        if (is_stamp_file_name(entry->d_name) && strcmp(entry->d_name, name) != 0 &&
             !stamp_node_is_listed(entry->d_name, off)) {
-            rc = check_node_locks(l, dirfd(d), entry->d_name, e);
+            rc = check_disks_not_locked_by_node(l, dirfd(d), entry->d_name, e);
         }
     }
     (void)closedir(d);
@@ -178,9 +180,9 @@ int disk_locks_take(const struct disk_locks *l, const char *stamp, const char *o
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", stamp, strerror(errno));
     }
-    rc = lock_own_stamp(l, fd, e);
+    rc = lock_disks_in_own_stamp_file(l, fd, e);
     if (rc == RC_OK && off != NULL) {
-        rc = check_other_nodes(l, stamp, off, e);
+        rc = check_disks_not_locked_elsewhere(l, stamp, off, e);
     }
     if (rc != RC_OK) {
         (void)close(fd);

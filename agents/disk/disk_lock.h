@@ -35,7 +35,7 @@ struct disk_locks {
 void disk_locks_add(struct disk_locks *l, const char *id, const char *path);
 /* Lists the locks for the domain's writable block devices and network disks. Omits disks that are local to
  * this host or have no unique ID. */
-void disk_locks_of(const struct domain *d, struct disk_locks *out);
+void disk_locks_list_for_domain(const struct domain *d, struct disk_locks *out);
 
 /*
  * Takes the locks on `stamp`, this node's stamp file on one volume. off is a space-separated list of nodes

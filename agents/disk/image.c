@@ -23,7 +23,7 @@ static const uint8_t magic[] = {'Q', 'F', 'I', 0xfb};
 
 /* Reads the start of an image and drops it from the page cache, because another host may write there next.
  * Returns the number of bytes, or -1 with errno set. */
-static ssize_t read_start(const char *path, int flags, uint8_t *out, size_t size)
+static ssize_t read_first_bytes_of_image(const char *path, int flags, uint8_t *out, size_t size)
 {
     AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
     ssize_t n = -1;
@@ -82,8 +82,8 @@ static void resolve_backing_path(const char *image, const char *name, char out[P
     }
 }
 
-static void read_extensions(const char *path, const uint8_t *h, size_t len, size_t at,
-                            struct image_backing *out)
+static void parse_qcow2_header_extensions(const char *path, const uint8_t *h, size_t len, size_t at,
+                                          struct image_backing *out)
 {
     while (at + 8 <= len) {
         uint32_t kind = (uint32_t)read_big_endian(h + at, 4), size = (uint32_t)read_big_endian(h + at + 4, 4);
@@ -104,7 +104,8 @@ static void read_extensions(const char *path, const uint8_t *h, size_t len, size
     }
 }
 
-static void read_header(const char *path, const uint8_t *h, size_t len, struct image_backing *out)
+static void parse_qcow2_backing_info(const char *path, const uint8_t *h, size_t len,
+                                     struct image_backing *out)
 {
     uint64_t at = read_big_endian(h + 8, 8);
     uint32_t size = (uint32_t)read_big_endian(h + 16, 4), version = (uint32_t)read_big_endian(h + 4, 4),
@@ -112,7 +113,7 @@ static void read_header(const char *path, const uint8_t *h, size_t len, struct i
     char name[NAME_LEN_MAX + 1];
 
     out->whole = at == 0;
-    read_extensions(path, h, len, header, out);
+    parse_qcow2_header_extensions(path, h, len, header, out);
     if (at != 0 && size <= NAME_LEN_MAX && at <= len && size <= len - at) {
         (void)snprintf(name, sizeof name, "%.*s", (int)size, (const char *)h + at);
         resolve_backing_path(path, name, out->backing);
@@ -162,7 +163,7 @@ int image_set_backing_file(const char *path, const char *below, struct err *e)
     struct image_backing now;
     uint8_t h[HEADER_MAX + 1] = {0};
     AUTO_CLOSE int fd = -1;
-    int rc = image_read_backing(path, "qcow2", &now);
+    int rc = image_read_backing_info(path, "qcow2", &now);
 
     if (rc != RC_OK || now.backing[0] == '\0' || strcmp(now.backing, below) == 0) {
         return rc == RC_OK ? RC_OK : err_set(e, rc, "cannot read '%s': %s", path, strerror(errno));
@@ -172,11 +173,11 @@ int image_set_backing_file(const char *path, const char *below, struct err *e)
         return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
     }
     rc = write_backing_name(fd, path, h, now.backing, below, e);
-    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); /* see read_start() */
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); /* see read_first_bytes_of_image() */
     return rc;
 }
 
-int image_read_backing(const char *path, const char *format, struct image_backing *out)
+int image_read_backing_info(const char *path, const char *format, struct image_backing *out)
 {
     uint8_t h[HEADER_MAX + 1];
     ssize_t n;
@@ -185,12 +186,12 @@ int image_read_backing(const char *path, const char *format, struct image_backin
     if (*format != '\0' && strcmp(format, "qcow2") != 0) {
         return RC_OK;
     }
-    n = read_start(path, O_NONBLOCK, h, HEADER_MAX);
+    n = read_first_bytes_of_image(path, O_NONBLOCK, h, HEADER_MAX);
     if (n < 0) {
         return RC_IO;
     }
     if (n >= 104 && memcmp(h, magic, sizeof magic) == 0) {
-        read_header(path, h, (size_t)n, out);
+        parse_qcow2_backing_info(path, h, (size_t)n, out);
     }
     return RC_OK;
 }
@@ -226,7 +227,7 @@ int image_virtual_size(const char *source, const char *format, uint64_t *bytes, 
 #define TYPE_ZSTD    1
 #define ARGS         16
 
-static void parse_options(const uint8_t *h, struct qcow2 *out)
+static void parse_qcow2_header_options(const uint8_t *h, struct qcow2 *out)
 {
     uint64_t incompatible;
 
@@ -247,10 +248,10 @@ static void parse_options(const uint8_t *h, struct qcow2 *out)
     }
 }
 
-int qcow2_read(const char *path, struct qcow2 *out, struct err *e)
+int qcow2_read_header(const char *path, struct qcow2 *out, struct err *e)
 {
     uint8_t h[OPTIONS_SIZE] = {0};
-    ssize_t n = read_start(path, 0, h, sizeof h);
+    ssize_t n = read_first_bytes_of_image(path, 0, h, sizeof h);
 
     memset(out, 0, sizeof *out);
     if (n < 0) {
@@ -259,12 +260,12 @@ int qcow2_read(const char *path, struct qcow2 *out, struct err *e)
     if (n < V2_HEADER_SIZE || memcmp(h, magic, sizeof magic) != 0) {
         return err_set(e, RC_BAD_INPUT, "'%s' is not a qcow2 image", path);
     }
-    parse_options(h, out);
+    parse_qcow2_header_options(h, out);
     return RC_OK;
 }
 
-int qcow2_make(const char *path, const struct qcow2 *like, const char *backing, const char *format,
-               struct err *e)
+int qcow2_create_image(const char *path, const struct qcow2 *like, const char *backing, const char *format,
+                       struct err *e)
 {
     const char *args[ARGS] = {"qemu-img", "create", "-q", "-f", "qcow2", "-o"};
     char options[200], size[32];

@@ -26,7 +26,7 @@ struct image_backing {
  * path's directory, even if path is a symbolic link. format comes from the definition. Only qcow2 headers
  * are read, because the guest controls the contents of a raw image. Returns RC_OK or RC_IO.
  */
-int image_read_backing(const char *path, const char *format, struct image_backing *out);
+int image_read_backing_info(const char *path, const char *format, struct image_backing *out);
 /*
  * Sets the backing file of a qcow2 image, which must not be in use, to the absolute path `below`. Does
  * nothing if the image has no backing file or already has this one. Returns RC_OK, RC_REFUSED if the name
@@ -52,12 +52,12 @@ struct qcow2 {
 };
 
 /* Reads the header of an image, which may be in use. Returns RC_OK, RC_BAD_INPUT (not qcow2) or RC_IO. */
-int qcow2_read(const char *path, struct qcow2 *out, struct err *e);
+int qcow2_read_header(const char *path, struct qcow2 *out, struct err *e);
 /*
  * Overwrites the existing file at path with an empty image that has the options in `like`. backing is the
  * backing file or NULL, and format is the backing file's format. Returns like program_run().
  */
-int qcow2_make(const char *path, const struct qcow2 *like, const char *backing, const char *format,
-               struct err *e);
+int qcow2_create_image(const char *path, const struct qcow2 *like, const char *backing, const char *format,
+                       struct err *e);
 
 #endif

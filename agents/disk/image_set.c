@@ -26,7 +26,7 @@ const char *image_format(const struct domain_disk *disk)
     return disk->format[0] != '\0' ? disk->format : "raw";
 }
 
-bool image_is_medium(const struct domain_disk *disk)
+bool image_is_removable_medium(const struct domain_disk *disk)
 {
     return strcmp(disk->device, "cdrom") == 0 || strcmp(disk->device, "floppy") == 0;
 }
@@ -55,7 +55,7 @@ int image_set_parse(const char *text, struct image_set *out, struct err *e)
     struct image_file file = {.dev = 0};
     int rc = RC_OK;
 
-    while (rc == RC_OK && image_list_next(&text, &file.entry)) {
+    while (rc == RC_OK && image_list_parse_next_entry(&text, &file.entry)) {
         rc = append_file(out, &file, e);
     }
     return rc == RC_OK && *text != '\0' ? err_set(e, RC_BAD_INPUT, "the list of disk images is malformed")
@@ -75,7 +75,7 @@ const struct image_entry *image_set_find(const struct image_set *set, const char
     return NULL;
 }
 
-int image_probe(struct image_file *file)
+int image_read_inode_and_mtime(struct image_file *file)
 {
     AUTO_CLOSE int fd = files_open(file->entry.path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     struct stat st;
@@ -99,19 +99,19 @@ struct walk {
 
 /* Adds the file if it is on a volume. A disk keeps the path from the definition. A backing file gets its
  * path on the volume, so that the core can compare it with the disks of other VMs. */
-static int add_file(struct walk *w, const char *path, enum image_kind kind)
+static int add_file_if_on_volume(struct walk *w, const char *path, enum image_kind kind)
 {
     struct image_file file = {.entry.kind = kind};
     char real[PATH_MAX], place[PATH_MAX];
     int error;
 
-    if (!mount_table_on_volume(&w->mounts, realpath(path, real) != NULL ? real : path, place) ||
+    if (!mount_table_map_path_to_volume(&w->mounts, realpath(path, real) != NULL ? real : path, place) ||
         snprintf(file.entry.path, IMAGE_PATH_SIZE, "%s", kind == IMAGE_DISK ? path : place) >=
             IMAGE_PATH_SIZE) {
         return RC_OK;
     }
     (void)snprintf(file.entry.target, sizeof file.entry.target, "%s", w->target);
-    error = image_probe(&file);
+    error = image_read_inode_and_mtime(&file);
     if (error != 0 && error != ENOENT && error != ENOTDIR) {
         return err_set(w->e, RC_IO, "cannot read image '%s': %s", path, strerror(error));
     }
@@ -120,29 +120,30 @@ static int add_file(struct walk *w, const char *path, enum image_kind kind)
 
 /* Adds a disk and its backing chain. If in_xml is true, the definition names the backing file and QEMU
  * ignores the one in the header. */
-static int add_chain(struct walk *w, const struct domain_disk *disk, bool in_xml)
+static int add_disk_and_backing_chain(struct walk *w, const struct domain_disk *disk, bool in_xml)
 {
-    int rc = add_file(w, disk->source, disk->below == 0 ? IMAGE_DISK : IMAGE_BACKING);
+    int rc = add_file_if_on_volume(w, disk->source, disk->below == 0 ? IMAGE_DISK : IMAGE_BACKING);
     struct image_backing below;
     char path[PATH_MAX], format[sizeof below.format];
 
     (void)snprintf(path, sizeof path, "%s", disk->source);
     (void)snprintf(format, sizeof format, "%s", image_format(disk));
     for (int depth = 0;
-         rc == RC_OK && depth < IMAGE_CHAIN_MAX && image_read_backing(path, format, &below) == RC_OK;
+         rc == RC_OK && depth < IMAGE_CHAIN_MAX && image_read_backing_info(path, format, &below) == RC_OK;
          depth++) {
-        rc = below.data[0] != '\0' ? add_file(w, below.data, IMAGE_BACKING) : RC_OK;
+        rc = below.data[0] != '\0' ? add_file_if_on_volume(w, below.data, IMAGE_BACKING) : RC_OK;
         if (rc != RC_OK || in_xml || below.backing[0] == '\0') {
             break;
         }
         memcpy(path, below.backing, sizeof path);
         memcpy(format, below.format, sizeof format);
-        rc = add_file(w, path, IMAGE_BACKING);
+        rc = add_file_if_on_volume(w, path, IMAGE_BACKING);
     }
     return rc;
 }
 
-int image_set_of(const struct domain *d, const char *volume_dir, struct image_set *out, struct err *e)
+int image_set_collect_from_domain(const struct domain *d, const char *volume_dir, struct image_set *out,
+                                  struct err *e)
 {
     struct walk w = {.out = out, .e = e};
     bool writable = false;
@@ -159,7 +160,7 @@ int image_set_of(const struct domain *d, const char *volume_dir, struct image_se
             w.target = disk->target;
         }
         if (writable && disk->file[0] == '/') {
-            rc = add_chain(&w, disk, xml_child(disk->node, "backingStore", d->tidy) != NULL);
+            rc = add_disk_and_backing_chain(&w, disk, xml_child(disk->node, "backingStore", d->tidy) != NULL);
         }
     }
     mount_table_fini(&w.mounts);
@@ -169,7 +170,7 @@ int image_set_of(const struct domain *d, const char *volume_dir, struct image_se
 /* ---- overlays ---- */
 
 /* The index of this file in the set, or set->n. */
-static size_t index_of(const struct image_set *set, dev_t dev, uint64_t inode)
+static size_t find_index_by_inode(const struct image_set *set, dev_t dev, uint64_t inode)
 {
     size_t i = 0;
 
@@ -180,25 +181,25 @@ static size_t index_of(const struct image_set *set, dev_t dev, uint64_t inode)
 }
 
 /* Steps from the image in below->backing, which is read as below->format, to its backing file. */
-static bool next_backing_file(struct image_backing *below, struct stat *st)
+static bool advance_to_backing_file(struct image_backing *below, struct stat *st)
 {
     char path[PATH_MAX], format[sizeof below->format];
 
     memcpy(path, below->backing, sizeof path);
     memcpy(format, below->format, sizeof format);
-    return image_read_backing(path, format, below) == RC_OK && below->backing[0] != '\0' &&
+    return image_read_backing_info(path, format, below) == RC_OK && below->backing[0] != '\0' &&
            stat(below->backing, st) == 0 && S_ISREG(st->st_mode);
 }
 
 /* The index of the first writable disk in the backing chain of the image, or files->n. */
-static size_t find_base_disk(const struct image_set *files, const char *image)
+static size_t find_writable_disk_in_chain(const struct image_set *files, const char *image)
 {
     struct image_backing below = {.format = "qcow2"};
     struct stat st;
 
     (void)snprintf(below.backing, sizeof below.backing, "%s", image);
-    for (int depth = 0; depth < IMAGE_CHAIN_MAX && next_backing_file(&below, &st); depth++) {
-        size_t i = index_of(files, st.st_dev, st.st_ino);
+    for (int depth = 0; depth < IMAGE_CHAIN_MAX && advance_to_backing_file(&below, &st); depth++) {
+        size_t i = find_index_by_inode(files, st.st_dev, st.st_ino);
 
         if (i < files->n) {
             return files->v[i].entry.kind == IMAGE_DISK ? i : files->n;
@@ -214,19 +215,19 @@ static int add_if_overlay(const struct image_set *files, const char *path, bool 
     struct stat st;
 
     if (snprintf(file.entry.path, IMAGE_PATH_SIZE, "%s", path) >= IMAGE_PATH_SIZE || stat(path, &st) < 0 ||
-        !S_ISREG(st.st_mode) || index_of(files, st.st_dev, st.st_ino) < files->n ||
-        index_of(out, st.st_dev, st.st_ino) < out->n) {
+        !S_ISREG(st.st_mode) || find_index_by_inode(files, st.st_dev, st.st_ino) < files->n ||
+        find_index_by_inode(out, st.st_dev, st.st_ino) < out->n) {
         return RC_OK;
     }
-    file.base = find_base_disk(files, path);
-    if (file.base == files->n || image_probe(&file) != 0) {
+    file.base = find_writable_disk_in_chain(files, path);
+    if (file.base == files->n || image_read_inode_and_mtime(&file) != 0) {
         return RC_OK;
     }
     memcpy(file.entry.target, files->v[file.base].entry.target, sizeof file.entry.target);
     return append_file(out, &file, e);
 }
 
-static int by_path(const void *a, const void *b)
+static int compare_paths(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
@@ -248,7 +249,7 @@ static struct sorted_paths sort_paths(const struct image_set *set, enum image_ki
         }
     }
     if (p.n > 0) {
-        qsort(p.v, p.n, sizeof *p.v, by_path);
+        qsort(p.v, p.n, sizeof *p.v, compare_paths);
     }
     return p;
 }
@@ -266,7 +267,7 @@ static int scan_dir_for_overlays(const struct image_set *files, const char *disk
     dir = opendir(path);
     for (int n = 0; rc == RC_OK && dir != NULL && n < NEIGHBOURS_MAX && (de = readdir(dir)) != NULL; n++) {
         (void)snprintf(path, sizeof path, "%.*s/%s", length, disk, de->d_name);
-        if (de->d_name[0] != '.' && bsearch(&key, skip->v, skip->n, sizeof key, by_path) == NULL) {
+        if (de->d_name[0] != '.' && bsearch(&key, skip->v, skip->n, sizeof key, compare_paths) == NULL) {
             rc = add_if_overlay(files, path, false, out, e);
         }
     }
@@ -278,7 +279,7 @@ static int scan_dir_for_overlays(const struct image_set *files, const char *disk
 
 /* Computes the Bloom filter of the image's backing files. Returns false if the chain cannot be read
  * completely. */
-static bool summarize_chain(const char *image, uint64_t *chain)
+static bool compute_chain_bloom_filter(const char *image, uint64_t *chain)
 {
     struct image_backing below = {.format = "qcow2"};
     char path[PATH_MAX], format[sizeof below.format];
@@ -290,10 +291,10 @@ static bool summarize_chain(const char *image, uint64_t *chain)
         memcpy(path, below.backing, strlen(below.backing) + 1);
         memcpy(format, below.format, sizeof format);
         if (stat(path, &st) < 0 || !S_ISREG(st.st_mode) ||
-            image_read_backing(path, format, &below) != RC_OK) {
+            image_read_backing_info(path, format, &below) != RC_OK) {
             return false;
         }
-        *chain |= depth > 0 ? backing_bits(st.st_dev, st.st_ino) : 0;
+        *chain |= depth > 0 ? backing_file_bloom_bits(st.st_dev, st.st_ino) : 0;
     }
     return true;
 }
@@ -303,13 +304,13 @@ static bool may_be_overlay(const struct image_set *files, const char *image, str
     uint64_t chain;
 
     if (!backing_cache_get(cache, image, &chain)) {
-        if (!summarize_chain(image, &chain)) {
+        if (!compute_chain_bloom_filter(image, &chain)) {
             return true;
         }
         backing_cache_put(cache, image, chain);
     }
     for (size_t i = 0; i < files->n && chain != 0; i++) {
-        uint64_t bits = backing_bits(files->v[i].dev, files->v[i].entry.inode);
+        uint64_t bits = backing_file_bloom_bits(files->v[i].dev, files->v[i].entry.inode);
 
         if (files->v[i].entry.kind == IMAGE_DISK && (chain & bits) == bits) {
             return true;
@@ -318,8 +319,8 @@ static bool may_be_overlay(const struct image_set *files, const char *image, str
     return false;
 }
 
-int image_set_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
-                       struct backing_cache *cache, struct image_set *out, struct err *e)
+int image_set_find_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
+                            struct backing_cache *cache, struct image_set *out, struct err *e)
 {
     struct sorted_paths skip = sort_paths(given, IMAGE_OTHER, IMAGE_SKIP);
     int rc = RC_OK;
@@ -349,7 +350,7 @@ int image_set_overlays(const struct image_set *files, const struct image_set *gi
 
 /* ---- finding backing files for many disks in one pass ---- */
 
-static int add_bases(const char *image, struct image_set *out, struct err *e)
+static int add_backing_files_of_image(const char *image, struct image_set *out, struct err *e)
 {
     struct image_backing below = {.format = "qcow2"};
     struct stat st;
@@ -359,8 +360,9 @@ static int add_bases(const char *image, struct image_set *out, struct err *e)
         return RC_OK;
     }
     (void)snprintf(below.backing, sizeof below.backing, "%s", image);
-    for (int depth = 0; rc == RC_OK && depth < IMAGE_CHAIN_MAX && next_backing_file(&below, &st); depth++) {
-        if (index_of(out, st.st_dev, st.st_ino) == out->n) {
+    for (int depth = 0; rc == RC_OK && depth < IMAGE_CHAIN_MAX && advance_to_backing_file(&below, &st);
+         depth++) {
+        if (find_index_by_inode(out, st.st_dev, st.st_ino) == out->n) {
             rc = append_file(out, &(struct image_file){.entry.inode = st.st_ino, .dev = st.st_dev}, e);
         }
     }
@@ -369,7 +371,7 @@ static int add_bases(const char *image, struct image_set *out, struct err *e)
 
 /* Adds the backing files of all images in the disk's directory. length is the length of the directory part
  * of `disk`, including the last slash. */
-static int add_bases_in(const char *disk, int length, struct image_set *out, struct err *e)
+static int add_backing_files_of_siblings(const char *disk, int length, struct image_set *out, struct err *e)
 {
     AUTO_CLOSEDIR DIR *dir = NULL;
     const struct dirent *de;
@@ -380,12 +382,12 @@ static int add_bases_in(const char *disk, int length, struct image_set *out, str
     dir = opendir(path);
     for (int n = 0; rc == RC_OK && dir != NULL && n < NEIGHBOURS_MAX && (de = readdir(dir)) != NULL; n++) {
         (void)snprintf(path, sizeof path, "%.*s%s", length, disk, de->d_name);
-        rc = de->d_name[0] != '.' ? add_bases(path, out, e) : RC_OK;
+        rc = de->d_name[0] != '.' ? add_backing_files_of_image(path, out, e) : RC_OK;
     }
     return rc;
 }
 
-int image_set_bases(const struct image_set *given, struct image_set *out, struct err *e)
+int image_set_find_backing_files(const struct image_set *given, struct image_set *out, struct err *e)
 {
     struct sorted_paths disks = sort_paths(given, IMAGE_DISK, IMAGE_DISK);
     int rc = RC_OK, before = 0;
@@ -394,14 +396,16 @@ int image_set_bases(const struct image_set *given, struct image_set *out, struct
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     for (size_t i = 0; i < given->n && rc == RC_OK; i++) {
-        rc = given->v[i].entry.kind == IMAGE_OTHER ? add_bases(given->v[i].entry.path, out, e) : RC_OK;
+        rc = given->v[i].entry.kind == IMAGE_OTHER
+                 ? add_backing_files_of_image(given->v[i].entry.path, out, e)
+                 : RC_OK;
     }
     for (size_t i = 0; i < disks.n && rc == RC_OK; i++) {
         const char *slash = strrchr(disks.v[i], '/');
         int length = slash != NULL ? (int)(slash + 1 - disks.v[i]) : 0;
 
         if (i == 0 || length != before || strncmp(disks.v[i], disks.v[i - 1], (size_t)length) != 0) {
-            rc = add_bases_in(disks.v[i], length, out, e);
+            rc = add_backing_files_of_siblings(disks.v[i], length, out, e);
         }
         before = length;
     }
@@ -409,11 +413,11 @@ int image_set_bases(const struct image_set *given, struct image_set *out, struct
     return rc;
 }
 
-bool image_set_has(const struct image_set *set, const char *path)
+bool image_set_contains_file(const struct image_set *set, const char *path)
 {
     struct stat st;
 
-    return set->n > 0 && stat(path, &st) == 0 && index_of(set, st.st_dev, st.st_ino) < set->n;
+    return set->n > 0 && stat(path, &st) == 0 && find_index_by_inode(set, st.st_dev, st.st_ino) < set->n;
 }
 
 /* ---- overlays on any volume ---- */
@@ -427,7 +431,7 @@ static struct {
     char unread[PATH_MAX];
 } scan;
 
-static struct base_image *find_base(dev_t dev, ino_t ino)
+static struct base_image *find_base_image_by_inode(dev_t dev, ino_t ino)
 {
     for (size_t i = 0; i < scan.n; i++) {
         if (scan.v[i].dev == dev && scan.v[i].ino == ino) {
@@ -437,11 +441,13 @@ static struct base_image *find_base(dev_t dev, ino_t ino)
     return NULL;
 }
 
-static void note_overlay(const char *path, const struct stat *image, const char *below)
+static void record_overlay_of_base_image(const char *path, const struct stat *image, const char *below)
 {
     struct stat st;
-    struct base_image *c = *below && stat(below, &st) == 0 ? find_base(st.st_dev, st.st_ino) : NULL;
-    const struct base_image *above = c != NULL ? find_base(image->st_dev, image->st_ino) : NULL;
+    struct base_image *c =
+        *below && stat(below, &st) == 0 ? find_base_image_by_inode(st.st_dev, st.st_ino) : NULL;
+    const struct base_image *above =
+        c != NULL ? find_base_image_by_inode(image->st_dev, image->st_ino) : NULL;
 
     if (above != NULL && above != c) {
         c->on = (size_t)(above - scan.v) + 1;
@@ -450,7 +456,7 @@ static void note_overlay(const char *path, const struct stat *image, const char 
     }
 }
 
-static int scan_file(const char *path, const struct stat *st, int kind, struct FTW *at)
+static int record_file_if_overlay(const char *path, const struct stat *st, int kind, struct FTW *at)
 {
     struct image_backing b;
 
@@ -461,18 +467,18 @@ static int scan_file(const char *path, const struct stat *st, int kind, struct F
     if (kind != FTW_F || !S_ISREG(st->st_mode) || st->st_size < 512) {
         return 0;
     }
-    if (image_read_backing(path, "qcow2", &b) != RC_OK) {
+    if (image_read_backing_info(path, "qcow2", &b) != RC_OK) {
         if (errno != ENOENT) {
             (void)snprintf(scan.unread, sizeof scan.unread, "%s", path);
         }
         return 0;
     }
-    note_overlay(path, st, b.backing);
-    note_overlay(path, st, b.data);
+    record_overlay_of_base_image(path, st, b.backing);
+    record_overlay_of_base_image(path, st, b.data);
     return 0;
 }
 
-int image_scan_volumes(struct base_image *v, size_t n, const char *volume_dir, struct err *e)
+int image_scan_volumes_for_overlays(struct base_image *v, size_t n, const char *volume_dir, struct err *e)
 {
     DIR *dir = opendir(volume_dir);
     char volume[PATH_MAX];
@@ -486,7 +492,7 @@ int image_scan_volumes(struct base_image *v, size_t n, const char *volume_dir, s
     for (const struct dirent *d = readdir(dir); d != NULL; d = readdir(dir)) {
         if (d->d_name[0] != '.' &&
             snprintf(volume, sizeof volume, "%s/%s", volume_dir, d->d_name) < (int)sizeof volume &&
-            mounts_at(volume) == 1 && nftw(volume, scan_file, FDS, FTW_PHYS | FTW_MOUNT) != 0) {
+            mounts_at(volume) == 1 && nftw(volume, record_file_if_overlay, FDS, FTW_PHYS | FTW_MOUNT) != 0) {
             (void)snprintf(scan.unread, sizeof scan.unread, "%s", volume);
         }
     }
@@ -533,7 +539,8 @@ static bool add_backing_chain_xml(xmlNode *disk, const char *path, const char *f
         if (strcmp(kind, "raw") == 0) {
             return xmlNewChild(disk, NULL, X("backingStore"), NULL) != NULL;
         }
-        if (strcmp(kind, "qcow2") != 0 || image_read_backing(image, kind, &b) != RC_OK || b.data[0] != '\0') {
+        if (strcmp(kind, "qcow2") != 0 || image_read_backing_info(image, kind, &b) != RC_OK ||
+            b.data[0] != '\0') {
             return false;
         }
         if (b.whole) {

@@ -22,7 +22,7 @@
 /* The format of the disk's image; libvirt's default is raw. */
 const char *image_format(const struct domain_disk *disk);
 /* Whether the disk is a CD-ROM or floppy drive. */
-bool image_is_medium(const struct domain_disk *disk);
+bool image_is_removable_medium(const struct domain_disk *disk);
 
 struct image_file {
     struct image_entry entry; /* its inode is 0 if the file is missing */
@@ -45,24 +45,25 @@ const struct image_entry *image_set_find(const struct image_set *set, const char
                                          enum image_kind last);
 /* Fills in the file's inode, mtime and device, bypassing NFS's attribute cache. Returns 0 or an errno
  * value. */
-int image_probe(struct image_file *file);
+int image_read_inode_and_mtime(struct image_file *file);
 
 /* Lists the domain's writable disks, each followed by its backing files. Returns RC_OK, or sets e. */
-int image_set_of(const struct domain *d, const char *volume_dir, struct image_set *out, struct err *e);
+int image_set_collect_from_domain(const struct domain *d, const char *volume_dir, struct image_set *out,
+                                  struct err *e);
 /*
  * Finds the images that have one of the writable disks in `files` in their backing chain. Searches the
  * files in `given` and, if `neighbours` is true, the disks' directories. Returns RC_OK or RC_NO_MEMORY.
  */
-int image_set_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
-                       struct backing_cache *cache, struct image_set *out, struct err *e);
+int image_set_find_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
+                            struct backing_cache *cache, struct image_set *out, struct err *e);
 /*
- * Lists the backing files of all images that image_set_overlays() would search for the IMAGE_DISK entries
- * of `given`. A disk that is not in the result has no overlay. The entries have no paths. Returns RC_OK or
- * RC_NO_MEMORY.
+ * Lists the backing files of all images that image_set_find_overlays() would search for the IMAGE_DISK
+ * entries of `given`. A disk that is not in the result has no overlay. The entries have no paths. Returns
+ * RC_OK or RC_NO_MEMORY.
  */
-int image_set_bases(const struct image_set *given, struct image_set *out, struct err *e);
+int image_set_find_backing_files(const struct image_set *given, struct image_set *out, struct err *e);
 /* Whether the set has the file at this path, under any name. */
-bool image_set_has(const struct image_set *set, const char *path);
+bool image_set_contains_file(const struct image_set *set, const char *path);
 
 /* A file that may be the backing file or the data file of other images. */
 struct base_image {
@@ -76,7 +77,7 @@ struct base_image {
 
 /* Searches all volumes mounted under volume_dir for overlays of the n files in v, and fills in `above` and
  * `on`. Returns RC_OK, or RC_IO if a file could not be read. */
-int image_scan_volumes(struct base_image *v, size_t n, const char *volume_dir, struct err *e);
+int image_scan_volumes_for_overlays(struct base_image *v, size_t n, const char *volume_dir, struct err *e);
 
 /*
  * Adds the backing chain as <backingStore> elements to each qcow2 disk that has none. A disk is left

@@ -66,7 +66,8 @@ static int read_metadata(const struct pass *p, uint64_t at, uint64_t len, uint8_
         (void)err_set(p->e, RC_NO_MEMORY, "out of memory");
         return RC_NO_MEMORY;
     }
-    if (copy_read(p->w->fd, *out, skip + len == size - COPY_ALIGN ? skip + len : size, at - skip) < 0) {
+    if (copy_read_zero_padded(p->w->fd, *out, skip + len == size - COPY_ALIGN ? skip + len : size,
+                              at - skip) < 0) {
         (void)err_set(p->e, RC_IO, "cannot read '%s': %s", p->w->path, strerror(errno));
         return RC_IO;
     }
@@ -82,7 +83,7 @@ static int visit_pending_range(struct pass *p)
     return p->w->begun && part.end > part.at ? p->w->visit(p->w->ctx, part, p->e) : RC_OK;
 }
 
-static int add_range(struct pass *p, uint64_t at, uint64_t len)
+static int add_file_range_to_visit(struct pass *p, uint64_t at, uint64_t len)
 {
     int rc = RC_OK;
 
@@ -95,23 +96,23 @@ static int add_range(struct pass *p, uint64_t at, uint64_t len)
 }
 
 /* Adds a table of n cluster offsets, and the clusters that it points to. */
-static int add_table(struct pass *p, uint64_t at, uint64_t n)
+static int add_table_and_cluster_ranges(struct pass *p, uint64_t at, uint64_t n)
 {
     AUTO_FREE uint8_t *table = NULL;
     int rc = read_metadata(p, at, n * 8, &table);
 
-    rc = rc == RC_OK ? add_range(p, at, n * 8) : rc;
+    rc = rc == RC_OK ? add_file_range_to_visit(p, at, n * 8) : rc;
     for (uint64_t i = 0; rc == RC_OK && i < n; i++) {
         uint64_t cluster = read_big_endian(table + i * 8, 8) & OFFSET_MASK;
 
-        rc = cluster != 0 ? add_range(p, cluster, p->cluster) : RC_OK;
+        rc = cluster != 0 ? add_file_range_to_visit(p, cluster, p->cluster) : RC_OK;
     }
     return rc;
 }
 
 /* ---- guest data ---- */
 
-static bool is_written(struct pass *p, uint64_t guest_at)
+static bool is_guest_cluster_written(struct pass *p, uint64_t guest_at)
 {
     while (p->left > 0 && p->written->end <= guest_at) {
         p->written++;
@@ -120,15 +121,16 @@ static bool is_written(struct pass *p, uint64_t guest_at)
     return p->left > 0 && p->written->at < guest_at + p->cluster;
 }
 
-static int add_data(struct pass *p, uint64_t entry)
+static int add_data_cluster_range(struct pass *p, uint64_t entry)
 {
     if ((entry & COMPRESSED) != 0) { /* compressed data may span two clusters */
-        return add_range(p, entry & ((UINT64_C(1) << (70 - p->w->cluster_bits)) - 1), 2 * p->cluster);
+        return add_file_range_to_visit(p, entry & ((UINT64_C(1) << (70 - p->w->cluster_bits)) - 1),
+                                       2 * p->cluster);
     }
-    return (entry & OFFSET_MASK) != 0 ? add_range(p, entry & OFFSET_MASK, p->cluster) : RC_OK;
+    return (entry & OFFSET_MASK) != 0 ? add_file_range_to_visit(p, entry & OFFSET_MASK, p->cluster) : RC_OK;
 }
 
-static int walk_l2(struct pass *p, size_t index, uint64_t at)
+static int walk_l2_table(struct pass *p, size_t index, uint64_t at)
 {
     uint64_t entries = p->cluster / p->entry_size;
     AUTO_FREE uint8_t *before = STEAL(p->w->l2[index]);
@@ -138,19 +140,19 @@ static int walk_l2(struct pass *p, size_t index, uint64_t at)
         return RC_OK;
     }
     rc = read_metadata(p, at, p->cluster, &p->w->l2[index]);
-    rc = rc == RC_OK ? add_range(p, at, p->cluster) : rc;
+    rc = rc == RC_OK ? add_file_range_to_visit(p, at, p->cluster) : rc;
     for (uint64_t i = 0; rc == RC_OK && i < entries; i++) {
         const uint8_t *entry = p->w->l2[index] + i * p->entry_size;
 
-        if (is_written(p, (index * entries + i) * p->cluster) || before == NULL ||
+        if (is_guest_cluster_written(p, (index * entries + i) * p->cluster) || before == NULL ||
             memcmp(entry, before + i * p->entry_size, p->entry_size) != 0) {
-            rc = add_data(p, read_big_endian(entry, 8));
+            rc = add_data_cluster_range(p, read_big_endian(entry, 8));
         }
     }
     return rc;
 }
 
-static int check_l2_size(const struct pass *p, const uint8_t *l1, size_t n)
+static int check_l2_tables_within_limit(const struct pass *p, const uint8_t *l1, size_t n)
 {
     uint64_t bytes = 0;
 
@@ -162,13 +164,13 @@ static int check_l2_size(const struct pass *p, const uint8_t *l1, size_t n)
                : err_set(p->e, RC_REFUSED, "'%s' has too much qcow2 metadata to compare", p->w->path);
 }
 
-static int walk_l1(struct pass *p, uint64_t at, size_t n)
+static int walk_l1_table(struct pass *p, uint64_t at, size_t n)
 {
     struct qcow2_walk *w = p->w;
     AUTO_FREE uint8_t *l1 = NULL;
     int rc = read_metadata(p, at, (uint64_t)n * 8, &l1);
 
-    rc = rc == RC_OK && !w->begun && w->most_l2_bytes != 0 ? check_l2_size(p, l1, n) : rc;
+    rc = rc == RC_OK && !w->begun && w->most_l2_bytes != 0 ? check_l2_tables_within_limit(p, l1, n) : rc;
     if (rc == RC_OK && n > w->tables) {
         uint8_t **more = reallocarray(w->l2, n, sizeof *more);
 
@@ -179,9 +181,9 @@ static int walk_l1(struct pass *p, uint64_t at, size_t n)
         w->l2 = more;
         w->tables = n;
     }
-    rc = rc == RC_OK ? add_range(p, at, (uint64_t)n * 8) : rc;
+    rc = rc == RC_OK ? add_file_range_to_visit(p, at, (uint64_t)n * 8) : rc;
     for (size_t i = 0; rc == RC_OK && i < w->tables; i++) {
-        rc = walk_l2(p, i, i < n ? read_big_endian(l1 + i * 8, 8) & OFFSET_MASK : 0);
+        rc = walk_l2_table(p, i, i < n ? read_big_endian(l1 + i * 8, 8) & OFFSET_MASK : 0);
     }
     return rc;
 }
@@ -190,7 +192,7 @@ static int walk_l1(struct pass *p, uint64_t at, size_t n)
 
 /* Adds the snapshot table. Fails if the table has changed, because a new snapshot may own clusters that no
  * walk has seen. */
-static int check_snapshots(struct pass *p, uint64_t at, uint64_t n)
+static int add_and_verify_snapshot_table(struct pass *p, uint64_t at, uint64_t n)
 {
     struct hash all = {0, 0};
     int rc = n <= SNAPSHOTS_MAX ? RC_OK : fail_corrupt_metadata(p);
@@ -204,7 +206,7 @@ static int check_snapshots(struct pass *p, uint64_t at, uint64_t n)
                                        read_big_endian(entry + 14, 2) + read_big_endian(entry + 36, 4));
 
             all = hash_bytes(all, entry, SNAPSHOT_SIZE - 4); /* includes the L1 offset and timestamp */
-            rc = add_range(p, at, size);
+            rc = add_file_range_to_visit(p, at, size);
             at += size;
         }
     }
@@ -216,22 +218,22 @@ static int check_snapshots(struct pass *p, uint64_t at, uint64_t n)
     return rc;
 }
 
-static int add_bitmaps(struct pass *p, uint64_t at, uint64_t size)
+static int add_dirty_bitmap_ranges(struct pass *p, uint64_t at, uint64_t size)
 {
     AUTO_FREE uint8_t *directory = NULL;
     int rc = read_metadata(p, at, size, &directory);
 
-    rc = rc == RC_OK ? add_range(p, at, size) : rc;
+    rc = rc == RC_OK ? add_file_range_to_visit(p, at, size) : rc;
     for (uint64_t i = 0; rc == RC_OK && i + BITMAP_SIZE <= size;) {
         const uint8_t *entry = directory + i;
 
-        rc = add_table(p, read_big_endian(entry, 8), read_big_endian(entry + 8, 4));
+        rc = add_table_and_cluster_ranges(p, read_big_endian(entry, 8), read_big_endian(entry + 8, 4));
         i += align_to_8(BITMAP_SIZE + read_big_endian(entry + 18, 2) + read_big_endian(entry + 20, 4));
     }
     return rc;
 }
 
-static int walk_extensions(struct pass *p, uint64_t at)
+static int walk_header_extensions(struct pass *p, uint64_t at)
 {
     AUTO_FREE uint8_t *first = NULL;
     int rc = read_metadata(p, 0, p->cluster, &first);
@@ -239,7 +241,8 @@ static int walk_extensions(struct pass *p, uint64_t at)
     for (; rc == RC_OK && at + 8 + 24 <= p->cluster && read_big_endian(first + at, 4) != 0;
          at += 8 + align_to_8(read_big_endian(first + at + 4, 4))) {
         if (read_big_endian(first + at, 4) == EXT_BITMAPS) {
-            return add_bitmaps(p, read_big_endian(first + at + 24, 8), read_big_endian(first + at + 16, 8));
+            return add_dirty_bitmap_ranges(p, read_big_endian(first + at + 24, 8),
+                                           read_big_endian(first + at + 16, 8));
         }
     }
     return rc;
@@ -268,20 +271,24 @@ static int check_header(struct pass *p, const uint8_t *h)
     return RC_OK;
 }
 
-int qcow2_walk(struct qcow2_walk *w, const struct range *written, size_t n, struct err *e)
+int qcow2_walk_changed_ranges(struct qcow2_walk *w, const struct range *written, size_t n, struct err *e)
 {
     struct pass p = {.w = w, .written = written, .left = n, .e = e};
     AUTO_FREE uint8_t *h = NULL;
     int rc = read_metadata(&p, 0, HEADER_SIZE, &h);
 
     rc = rc == RC_OK ? check_header(&p, h) : rc;
-    rc = rc == RC_OK ? add_range(&p, 0, p.cluster) : rc;
-    rc = rc == RC_OK ? check_snapshots(&p, read_big_endian(h + 64, 8), read_big_endian(h + 60, 4)) : rc;
-    rc = rc == RC_OK ? walk_l1(&p, read_big_endian(h + 40, 8), read_big_endian(h + 36, 4)) : rc;
-    rc = rc == RC_OK ? add_table(&p, read_big_endian(h + 48, 8), read_big_endian(h + 56, 4) * p.cluster / 8)
+    rc = rc == RC_OK ? add_file_range_to_visit(&p, 0, p.cluster) : rc;
+    rc = rc == RC_OK
+             ? add_and_verify_snapshot_table(&p, read_big_endian(h + 64, 8), read_big_endian(h + 60, 4))
+             : rc;
+    rc = rc == RC_OK ? walk_l1_table(&p, read_big_endian(h + 40, 8), read_big_endian(h + 36, 4)) : rc;
+    rc = rc == RC_OK ? add_table_and_cluster_ranges(&p, read_big_endian(h + 48, 8),
+                                                    read_big_endian(h + 56, 4) * p.cluster / 8)
                      : rc; /* refcount table */
-    rc =
-        rc == RC_OK && read_big_endian(h + 4, 4) == 3 ? walk_extensions(&p, read_big_endian(h + 100, 4)) : rc;
+    rc = rc == RC_OK && read_big_endian(h + 4, 4) == 3
+             ? walk_header_extensions(&p, read_big_endian(h + 100, 4))
+             : rc;
     rc = rc == RC_OK ? visit_pending_range(&p) : rc;
     w->begun = true;
     return rc;

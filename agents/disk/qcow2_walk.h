@@ -46,7 +46,7 @@ struct qcow2_walk {
  * guest has written since just before the previous call. Returns RC_REFUSED if the image has an unknown
  * feature, or its snapshots have changed.
  */
-int qcow2_walk(struct qcow2_walk *w, const struct range *written, size_t n, struct err *e);
+int qcow2_walk_changed_ranges(struct qcow2_walk *w, const struct range *written, size_t n, struct err *e);
 void qcow2_walk_fini(struct qcow2_walk *w);
 
 #endif

@@ -161,7 +161,7 @@ static bool is_served(const char *path)
 {
     struct net_disk d;
 
-    return path[0] != '/' && net_disk_parse(path, &d);
+    return path[0] != '/' && net_disk_parse_name(path, &d);
 }
 
 static bool take_disk(struct state *s, const char *p)
@@ -324,7 +324,8 @@ static int look_at_served(const char *disk, struct state_disk *d, struct err *e)
 static int look_at_path(const char *path, struct state_disk *d, struct err *e)
 {
     bool raised;
-    int fd = drbd_open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK, &raised), rc = RC_OK, why = 0;
+    int fd = drbd_open_promoting_if_needed(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK, &raised), rc = RC_OK,
+        why = 0;
     uint64_t mark = 0;
     struct stat st;
 
@@ -445,7 +446,7 @@ int state_rename(struct state *s, const char *const *names, size_t n, struct err
                                                              : err_set(e, RC_NO_MEMORY, "out of memory");
     }
     for (size_t i = 0; i < s->n_disks && rc == RC_OK; i++) {
-        if (rename_path(s->disks[i].path, names, n, to, sizeof to) == to) {
+        if (rename_map_path_to_new_name(s->disks[i].path, names, n, to, sizeof to) == to) {
             rc = look(to, &s->disks[i], e);
         }
     }
@@ -574,8 +575,8 @@ int disk_mark_served(const char *disk, uint64_t *bytes, uint64_t *mark, struct e
     char url[NET_DISK_SIZE + 8] = "", read[BLOCKS + 1][64];
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     size_t n = 5;
-    int rc =
-        net_disk_url(disk, url) ? read_size(url, bytes, e) : err_set(e, RC_BAD_INPUT, "not a network disk");
+    int rc = net_disk_format_url(disk, url) ? read_size(url, bytes, e)
+                                            : err_set(e, RC_BAD_INPUT, "not a network disk");
 
     for (uint64_t i = 0; i <= BLOCKS && rc == RC_OK; i++) {
         uint64_t at = *bytes / BLOCK * i / (BLOCKS + 1) * BLOCK, left = *bytes - at,

@@ -111,7 +111,7 @@ static int describe_ocf_agent(lrmd_t *pacemaker, const char *agent, struct json_
     AUTO_FREE char *xml = NULL;
     int rc;
 
-    if (ocf_agents_check(agent, err) != 0) {
+    if (ocf_agents_validate_list(agent, err) != 0) {
         return err->rc;
     }
     (void)snprintf(provider, sizeof provider, "%s", agent + strlen("ocf:"));

@@ -66,7 +66,7 @@ static bool key_matches_cert(const struct loaded_cert *h)
 }
 
 /* Returns why the certificate is unusable, or NULL if it is valid. */
-static const char *cert_problem(const struct loaded_cert *h)
+static const char *reason_cert_is_unusable(const struct loaded_cert *h)
 {
     unsigned status = 0, usage = 0, critical;
 
@@ -166,7 +166,7 @@ static void inspect_certificate(struct json_object *all, const char *use, const 
             put_text(o, "fault", "cannot read the CA certificate or the private key");
         } else {
             put_ca_fingerprint(o, h.ca);
-            put_text(o, "fault", cert_problem(&h));
+            put_text(o, "fault", reason_cert_is_unusable(&h));
         }
     }
     append_json(all, o);
@@ -216,7 +216,8 @@ void inspect_certificates(struct json_object *request, struct json_object *facts
 #define AUTHORITY_PERCENT 10
 
 /* Lists this host's addresses from corosync.conf, and returns their number. */
-static unsigned own_addresses(const char *name, const struct corosync_conf *conf, const char **out)
+static unsigned list_own_corosync_addresses(const char *name, const struct corosync_conf *conf,
+                                            const char **out)
 {
     unsigned n = 0;
 
@@ -244,8 +245,9 @@ static int renew_host_cert(struct json_object *result, struct err *err)
     put_json(result, "done", json_object_new_array());
     put_json(result, "notes", json_object_new_array());
     if (rc == RC_OK && uname(&u) == 0) {
-        corosync_conf_read((const char *)text.data, &conf);
-        rc = pki_renew(u.nodename, addresses, own_addresses(u.nodename, &conf, addresses), result, err);
+        corosync_conf_parse((const char *)text.data, &conf);
+        rc = pki_renew_host_cert(u.nodename, addresses,
+                                 list_own_corosync_addresses(u.nodename, &conf, addresses), result, err);
     }
     return rc;
 }
@@ -261,7 +263,7 @@ static void print_text_list(struct json_object *result, const char *list)
     }
 }
 
-int renew_at_startup(void)
+int renew_host_cert_at_startup(void)
 {
     AUTO_JSON struct json_object *result = json_object_new_object();
     struct err err = ERR_INIT;
@@ -312,7 +314,7 @@ static void find_cert_problem(char *out, size_t size)
 }
 
 /* Reads the revoked serial numbers, which clusterd writes to stdin as one line. */
-static void read_revoked(char *out, size_t size)
+static void read_revoked_serials_from_stdin(char *out, size_t size)
 {
     size_t len = 0;
     ssize_t n;
@@ -326,7 +328,7 @@ static void read_revoked(char *out, size_t size)
 
 /* Warns if the CA expires soon or its replacement is unfinished. All certificates expire with the CA, and
  * an operator must install a new CA on all hosts. */
-static void check_ca(char *out, size_t size)
+static void describe_pending_ca_replacement(char *out, size_t size)
 {
     CLEANUP(buf_fini) struct buf ca = BUF_INIT;
     struct stat st;
@@ -344,7 +346,7 @@ static void check_ca(char *out, size_t size)
     }
 }
 
-int maintain_certificates(void)
+int renew_revoke_and_check_certs(void)
 {
     static char revoked[REVOKED_MAX];
     AUTO_JSON struct json_object *result = json_object_new_object();
@@ -353,19 +355,19 @@ int maintain_certificates(void)
     CLEANUP(buf_fini) struct buf own = BUF_INIT;
     int rc;
 
-    read_revoked(revoked, sizeof revoked);
-    rc = pki_store_revoked(revoked, &e); /* may include this host's, if it was removed and re-added */
+    read_revoked_serials_from_stdin(revoked, sizeof revoked);
+    rc = pki_store_revoked_serials(revoked, &e); /* may include this host's, if it was removed and re-added */
     rc = rc == RC_OK ? renew_host_cert(result, &e) : rc;
-    rc = rc == RC_OK ? pki_refuse_revoked(result, &e) : rc;
+    rc = rc == RC_OK ? pki_install_revocation_lists(result, &e) : rc;
     if (rc != RC_OK) {
         (void)snprintf(trouble, sizeof trouble, "cannot renew the certificates: %s%s%s", e.msg,
                        e.hint[0] != '\0' ? ": " : "", e.hint);
     }
     find_cert_problem(trouble, sizeof trouble);
     pki_ensure_tls_socket(result, trouble, sizeof trouble);
-    check_ca(trouble, sizeof trouble);
+    describe_pending_ca_replacement(trouble, sizeof trouble);
     if (files_read(PKI_DIR "/host.pem", OWN_PEM_MAX, &own, NULL) == RC_OK) {
-        (void)pki_serials((const char *)own.data, serials);
+        (void)pki_format_certificate_serials((const char *)own.data, serials);
     }
     print_text_list(result, "done");
     printf("serials: %s\ntrouble: %s\n", serials, trouble);
@@ -380,7 +382,7 @@ int maintain_certificates(void)
 #define KEY_SIZE  256 /* the size that corosync-keygen uses */
 #define NAMES_MAX 16  /* addresses per host, besides its name */
 
-static int put_authkey(bool fresh, struct json_object *result, struct err *err)
+static int put_corosync_authkey(bool fresh, struct json_object *result, struct err *err)
 {
     unsigned char made[KEY_SIZE];
     CLEANUP(buf_fini) struct buf own = BUF_INIT;
@@ -435,7 +437,7 @@ static int issue_host_cert(const struct pki_pair *ca, struct json_object *host, 
             return err_set(err, RC_BAD_INPUT, "host '%.63s' has an invalid address", name);
         }
     }
-    rc = pki_issue(ca, name, also, (unsigned)n, &own, err);
+    rc = pki_issue_host_certificate(ca, name, also, (unsigned)n, &own, err);
     if (rc == RC_OK) {
         o = json_object_new_object();
         put_text(o, "ca", ca->cert);
@@ -454,7 +456,7 @@ int issue_credentials(struct json_object *request, struct json_object *result, s
     size_t n = list_length(hosts);
     struct pki_pair ca = {NULL, NULL};
     int rc = cluster != NULL
-                 ? put_authkey(get_bool(request, "new_key"), result, err)
+                 ? put_corosync_authkey(get_bool(request, "new_key"), result, err)
                  : err_set(err, RC_BAD_INPUT, "the setup request does not contain a cluster name");
 
     put_json(result, "pki", all);
@@ -489,7 +491,7 @@ static void put_hex(struct json_object *o, const char *key, const unsigned char 
 }
 
 /* Generates a pairing secret and its hash. The cluster stores only the hash. */
-static int put_secret(struct json_object *result, struct err *err)
+static int generate_site_pairing_secret(struct json_object *result, struct err *err)
 {
     unsigned char made[SECRET_BYTES], hash[HASH_BYTES];
     const char *text;
@@ -520,8 +522,8 @@ int make_site_key(struct json_object *request, struct json_object *result, struc
         err_hint(err, "create the cluster's certificates: clusterctl cluster setup NAME HOST...");
     } else {
         put_text(result, "authority", authority);
-        put_json(result, "firewalls", network_firewalls());
-        rc = put_secret(result, err);
+        put_json(result, "firewalls", network_list_active_firewalls());
+        rc = generate_site_pairing_secret(result, err);
     }
     return rc;
 }

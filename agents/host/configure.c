@@ -40,7 +40,7 @@ void configure_log_change(struct json_object *result, const char *fmt, ...)
     va_end(ap);
 }
 
-void configure_note(struct json_object *result, const char *fmt, ...)
+void configure_add_note(struct json_object *result, const char *fmt, ...)
 {
     va_list ap;
 
@@ -49,14 +49,14 @@ void configure_note(struct json_object *result, const char *fmt, ...)
     va_end(ap);
 }
 
-int configure_run(const char *const *args, struct err *err)
+int configure_run_program(const char *const *args, struct err *err)
 {
-    return program_run_within(args, RUN_S, err);
+    return program_run_with_timeout(args, RUN_S, err);
 }
 
-bool configure_query(const char *program, const char *verb, const char *what)
+bool configure_query_command_succeeds(const char *program, const char *verb, const char *what)
 {
-    return configure_run((const char *const[]){program, verb, "--quiet", what, NULL}, NULL) == RC_OK;
+    return configure_run_program((const char *const[]){program, verb, "--quiet", what, NULL}, NULL) == RC_OK;
 }
 
 /* ---- AppArmor: the rules that libvirt's profiles lack ---- */
@@ -77,7 +77,7 @@ const struct apparmor_rule apparmor_rules[] = {
     {NULL, NULL, NULL},
 };
 
-bool apparmor_lacks(const struct apparmor_rule *r)
+bool apparmor_rule_is_missing(const struct apparmor_rule *r)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
@@ -90,7 +90,7 @@ bool apparmor_is_on(void)
     return access("/sys/kernel/security/apparmor/profiles", F_OK) == 0;
 }
 
-static int add_rule(const struct apparmor_rule *r, struct err *err)
+static int add_apparmor_rule(const struct apparmor_rule *r, struct err *err)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = files_read(r->file, RULES_MAX, &b, err);
@@ -115,18 +115,19 @@ static int configure_apparmor(struct json_object *result, struct err *err)
     for (const struct apparmor_rule *r = apparmor_rules; r->rule != NULL && rc == RC_OK; r++) {
         struct err why = ERR_INIT;
 
-        if (!apparmor_lacks(r)) {
+        if (!apparmor_rule_is_missing(r)) {
             continue;
         }
         rc = files_mkdirs("/etc/apparmor.d/local/abstractions", 0755, err);
-        rc = rc != RC_OK ? rc : add_rule(r, err);
+        rc = rc != RC_OK ? rc : add_apparmor_rule(r, err);
         if (rc != RC_OK) {
             return rc;
         }
         configure_log_change(result, "AppArmor: added rule '%s' to %s", r->rule, r->file);
         if (apparmor_is_on() &&
-            configure_run((const char *const[]){"apparmor_parser", "-r", r->profile, NULL}, &why) != RC_OK) {
-            configure_note(
+            configure_run_program((const char *const[]){"apparmor_parser", "-r", r->profile, NULL}, &why) !=
+                RC_OK) {
+            configure_add_note(
                 result,
                 "the new AppArmor rule is not active yet, because the profile could not be reloaded: %s",
                 why.msg);
@@ -147,19 +148,20 @@ static const struct {
     {"tcp", "49152", "49215", "live migration"},
 };
 
-static int open_ufw(const char *address, unsigned i, struct err *err)
+static int open_ufw_ports(const char *address, unsigned i, struct err *err)
 {
     char ports[32];
 
     (void)snprintf(ports, sizeof ports, "%s%s%s", openings[i].from, openings[i].to[0] != '\0' ? ":" : "",
                    openings[i].to);
-    return configure_run((const char *const[]){"ufw", "allow", "proto", openings[i].protocol, "from", address,
-                                               "to", "any", "port", ports, "comment", openings[i].what, NULL},
-                         err);
+    return configure_run_program((const char *const[]){"ufw", "allow", "proto", openings[i].protocol, "from",
+                                                       address, "to", "any", "port", ports, "comment",
+                                                       openings[i].what, NULL},
+                                 err);
 }
 
 /* Adds the rule to both the permanent and the runtime configuration. */
-static int open_firewalld(const char *address, unsigned i, struct err *err)
+static int open_firewalld_ports(const char *address, unsigned i, struct err *err)
 {
     char rule[256];
     int rc;
@@ -170,9 +172,11 @@ static int open_firewalld(const char *address, unsigned i, struct err *err)
         "accept",
         strchr(address, ':') != NULL ? "ipv6" : "ipv4", address, openings[i].from,
         openings[i].to[0] != '\0' ? "-" : "", openings[i].to, openings[i].protocol);
-    rc = configure_run((const char *const[]){"firewall-cmd", "--quiet", "--permanent", rule, NULL}, err);
-    return rc != RC_OK ? rc
-                       : configure_run((const char *const[]){"firewall-cmd", "--quiet", rule, NULL}, err);
+    rc = configure_run_program((const char *const[]){"firewall-cmd", "--quiet", "--permanent", rule, NULL},
+                               err);
+    return rc != RC_OK
+               ? rc
+               : configure_run_program((const char *const[]){"firewall-cmd", "--quiet", rule, NULL}, err);
 }
 
 /* ufw's unit is active wherever ufw is installed, so only ufw.conf shows whether it filters. */
@@ -186,14 +190,15 @@ static bool is_ufw_enabled(void)
 
 static bool is_firewalld_active(void)
 {
-    return configure_query("systemctl", "is-active", "firewalld.service");
+    return configure_query_command_succeeds("systemctl", "is-active", "firewalld.service");
 }
 
 static const struct firewall {
     const char *name;
     bool (*runs)(void);
     int (*open)(const char *address, unsigned i, struct err *err);
-} firewalls[] = {{"ufw", is_ufw_enabled, open_ufw}, {"firewalld", is_firewalld_active, open_firewalld}};
+} firewalls[] = {{"ufw", is_ufw_enabled, open_ufw_ports},
+                 {"firewalld", is_firewalld_active, open_firewalld_ports}};
 
 static const uint8_t *address_bytes(const struct sockaddr *a, int family)
 {
@@ -297,7 +302,7 @@ static int configure_firewall(struct json_object *request, struct json_object *r
 /* ---- corosync's configuration and key ---- */
 
 /* Sets *member if the host already has a cluster's corosync.conf. Refuses a member of another cluster. */
-static int check_membership(const char *cluster, bool *member, struct err *err)
+static int check_not_in_another_cluster(const char *cluster, bool *member, struct err *err)
 {
     struct corosync_conf *conf = calloc(1, sizeof *conf);
     CLEANUP(buf_fini) struct buf text = BUF_INIT;
@@ -308,7 +313,7 @@ static int check_membership(const char *cluster, bool *member, struct err *err)
     }
     *member = false;
     if (rc == RC_OK) {
-        corosync_conf_read((const char *)text.data, conf);
+        corosync_conf_parse((const char *)text.data, conf);
         *member = !corosync_conf_is_unclustered(conf);
         if (*member && strcmp(conf->cluster, cluster) != 0) {
             rc = err_set(err, RC_REFUSED, "this host already belongs to cluster '%s'", conf->cluster);
@@ -345,13 +350,13 @@ static int install_corosync_key(const char *base64, bool member, bool *changed, 
 }
 
 /* Refuses a host that belongs to another cluster, before anything is changed. */
-static int check_may_configure(struct json_object *request, struct err *err)
+static int check_host_may_join_cluster(struct json_object *request, struct err *err)
 {
     const char *cluster = get_text(request, "cluster");
     bool member;
 
     return cluster == NULL ? err_set(err, RC_BAD_INPUT, "the setup request does not contain a cluster name")
-                           : check_membership(cluster, &member, err);
+                           : check_not_in_another_cluster(cluster, &member, err);
 }
 
 /* Installs the cluster's corosync.conf and key on a host that is not yet a member. Sets *changed if
@@ -362,7 +367,7 @@ static int configure_corosync(struct json_object *request, struct json_object *r
     const char *cluster = get_text(request, "cluster"), *conf = get_text(request, "corosync_conf"),
                *key = get_text(request, "authkey");
     bool member = false;
-    int rc = check_membership(cluster, &member, err);
+    int rc = check_not_in_another_cluster(cluster, &member, err);
 
     rc = rc != RC_OK || key == NULL ? rc : files_mkdirs(COROSYNC_DIR, 0755, err);
     rc = rc != RC_OK || key == NULL ? rc : install_corosync_key(key, member, changed, err);
@@ -381,19 +386,19 @@ static int configure_corosync(struct json_object *request, struct json_object *r
 
 /* ---- services ---- */
 
-static int systemctl(const char *verb, const char *unit, struct err *err)
+static int run_systemctl(const char *verb, const char *unit, struct err *err)
 {
-    return configure_run((const char *const[]){"systemctl", verb, unit, NULL}, err);
+    return configure_run_program((const char *const[]){"systemctl", verb, unit, NULL}, err);
 }
 
 /* Enables the unit and starts it. */
-static int start_unit(const char *unit, struct json_object *result, struct err *err)
+static int enable_and_start_systemd_unit(const char *unit, struct json_object *result, struct err *err)
 {
-    bool enabled = configure_query("systemctl", "is-enabled", unit),
-         active = configure_query("systemctl", "is-active", unit);
-    int rc = enabled ? RC_OK : systemctl("enable", unit, err);
+    bool enabled = configure_query_command_succeeds("systemctl", "is-enabled", unit),
+         active = configure_query_command_succeeds("systemctl", "is-active", unit);
+    int rc = enabled ? RC_OK : run_systemctl("enable", unit, err);
 
-    rc = rc != RC_OK || active ? rc : systemctl("start", unit, err);
+    rc = rc != RC_OK || active ? rc : run_systemctl("start", unit, err);
     if (rc == RC_OK && (!enabled || !active)) {
         configure_log_change(result, "%s is running and enabled at boot", unit);
     } else if (rc != RC_OK) {
@@ -408,8 +413,8 @@ static int disable_libvirt_guests(struct json_object *result, struct err *err)
 {
     int rc = RC_OK;
 
-    if (configure_query("systemctl", "is-enabled", "libvirt-guests.service")) {
-        rc = systemctl("disable", "libvirt-guests.service", err);
+    if (configure_query_command_succeeds("systemctl", "is-enabled", "libvirt-guests.service")) {
+        rc = run_systemctl("disable", "libvirt-guests.service", err);
         if (rc == RC_OK) {
             configure_log_change(
                 result, "disabled libvirt-guests.service, because the cluster now starts and stops the VMs");
@@ -420,7 +425,7 @@ static int disable_libvirt_guests(struct json_object *result, struct err *err)
 
 /* An interrupted setup can write the configuration and leave corosync running with the distribution's sample.
  */
-static bool corosync_has_other_name(const char *cluster)
+static bool corosync_runs_other_cluster(const char *cluster)
 {
     AUTO_FREE char *name = NULL;
     cmap_handle_t h;
@@ -434,10 +439,10 @@ static bool corosync_has_other_name(const char *cluster)
 
 static int start_corosync(bool changed, struct json_object *result, struct err *err)
 {
-    int rc = start_unit("corosync.service", result, err);
+    int rc = enable_and_start_systemd_unit("corosync.service", result, err);
 
     if (changed) { /* it may be running with the sample config, or have failed without a key */
-        rc = systemctl("restart", "corosync.service", err);
+        rc = run_systemctl("restart", "corosync.service", err);
         err_hint(err, rc == RC_OK ? "" : "check the log on that host: journalctl -b -u corosync");
     }
     return rc;
@@ -446,52 +451,54 @@ static int start_corosync(bool changed, struct json_object *result, struct err *
 /* libvirt finds hooks, such as clusterd's, only at startup. A restart does not affect running VMs. */
 static int restart_libvirt(struct err *err)
 {
-    return systemctl("try-restart",
-                     configure_query("systemctl", "is-active", "virtqemud.service") ? "virtqemud.service"
-                                                                                    : "libvirtd.service",
-                     err);
+    return run_systemctl("try-restart",
+                         configure_query_command_succeeds("systemctl", "is-active", "virtqemud.service")
+                             ? "virtqemud.service"
+                             : "libvirtd.service",
+                         err);
 }
 
 /* Starts and enables libvirt, corosync and clusterd, and disables libvirt-guests. */
 static int configure_services(struct json_object *result, bool changed, struct err *err)
 {
-    const char *libvirt = configure_query("systemctl", "is-enabled", "virtqemud.socket") ? "virtqemud.socket"
-                                                                                         : "libvirtd.service";
+    const char *libvirt = configure_query_command_succeeds("systemctl", "is-enabled", "virtqemud.socket")
+                              ? "virtqemud.socket"
+                              : "libvirtd.service";
     int rc;
 
     if (access("/run/systemd/system", F_OK) != 0) {
-        configure_note(result, "this host does not use systemd: start libvirtd, corosync and clusterd "
-                               "manually, and enable them at boot");
+        configure_add_note(result, "this host does not use systemd: start libvirtd, corosync and clusterd "
+                                   "manually, and enable them at boot");
         return RC_OK;
     }
     if (getgrnam("clusterd") == NULL) { /* a package creates the group, but `make install` does not */
-        (void)configure_run((const char *const[]){"systemd-sysusers", "clusterd.conf", NULL}, err);
+        (void)configure_run_program((const char *const[]){"systemd-sysusers", "clusterd.conf", NULL}, err);
     }
     rc = disable_libvirt_guests(result, err);
     rc = rc != RC_OK || !changed ? rc : restart_libvirt(err);
-    rc = rc != RC_OK ? rc : start_unit(libvirt, result, err);
+    rc = rc != RC_OK ? rc : enable_and_start_systemd_unit(libvirt, result, err);
     rc = rc != RC_OK ? rc : start_corosync(changed, result, err);
-    rc = rc != RC_OK ? rc : start_unit("clusterd.service", result, err);
-    rc = rc != RC_OK ? rc : start_unit("clusterd-replica.service", result, err);
-    return rc != RC_OK ? rc : start_unit("clusterd-drain.service", result, err);
+    rc = rc != RC_OK ? rc : enable_and_start_systemd_unit("clusterd.service", result, err);
+    rc = rc != RC_OK ? rc : enable_and_start_systemd_unit("clusterd-replica.service", result, err);
+    return rc != RC_OK ? rc : enable_and_start_systemd_unit("clusterd-drain.service", result, err);
 }
 
 /* ---- the action ---- */
 
 /* The corosync configuration is written last, just before the services start. Every member is therefore
  * fully configured; without its certificate, it would migrate over SSH. */
-int configure(struct json_object *request, struct json_object *result, struct err *err)
+int configure_host_as_cluster_node(struct json_object *request, struct json_object *result, struct err *err)
 {
     bool changed = false;
     int rc;
 
     put_json(result, "done", json_object_new_array());
     put_json(result, "notes", json_object_new_array());
-    rc = check_may_configure(request, err);
+    rc = check_host_may_join_cluster(request, err);
     rc = rc != RC_OK ? rc : configure_apparmor(result, err);
     rc = rc != RC_OK ? rc : configure_firewall(request, result, err);
     rc = rc != RC_OK ? rc : configure_pki(request, result, err);
     rc = rc != RC_OK ? rc : configure_corosync(request, result, &changed, err);
-    changed = changed || (rc == RC_OK && corosync_has_other_name(get_text(request, "cluster")));
+    changed = changed || (rc == RC_OK && corosync_runs_other_cluster(get_text(request, "cluster")));
     return rc != RC_OK ? rc : configure_services(result, changed, err);
 }

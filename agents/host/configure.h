@@ -22,11 +22,12 @@ int configure_pki(struct json_object *request, struct json_object *result, struc
 /* Add a message to the result: a change that was made, or a task that is left for the operator. */
 void configure_log_change(struct json_object *result, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-void configure_note(struct json_object *result, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void configure_add_note(struct json_object *result, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
 /* Like program_run(), but kills the program after two minutes. `args` is NULL-terminated. */
-int configure_run(const char *const *args, struct err *err);
+int configure_run_program(const char *const *args, struct err *err);
 /* True if `PROGRAM VERB --quiet WHAT` exits with status 0. */
-bool configure_query(const char *program, const char *verb, const char *what);
+bool configure_query_command_succeeds(const char *program, const char *verb, const char *what);
 
 /* ---- AppArmor: the local rules that libvirt's profiles need for a cluster's VMs ---- */
 
@@ -40,7 +41,7 @@ struct apparmor_rule {
 extern const struct apparmor_rule apparmor_rules[];
 
 /* True if this host needs the rule and does not have it. */
-bool apparmor_lacks(const struct apparmor_rule *r);
+bool apparmor_rule_is_missing(const struct apparmor_rule *r);
 /* True if AppArmor is enabled in the kernel. */
 bool apparmor_is_on(void);
 
@@ -54,13 +55,13 @@ void pki_qemu_cert_dir(char *out, size_t size);
 
 /* Replaces this host's certificate if it is invalid, revoked, past half its lifetime, or does not cover
  * this name and these addresses. Signs the new certificate with the host's copy of the CA key. */
-int pki_renew(const char *name, const char *const *addresses, unsigned n, struct json_object *result,
-              struct err *err);
+int pki_renew_host_cert(const char *name, const char *const *addresses, unsigned n,
+                        struct json_object *result, struct err *err);
 /* Stores the space-separated serial numbers of revoked certificates. Does nothing on a host without a
  * cluster certificate. */
-int pki_store_revoked(const char *list, struct err *err);
+int pki_store_revoked_serials(const char *list, struct err *err);
 /* Makes libvirt and QEMU reject the revoked certificates, unless they already do. */
-int pki_refuse_revoked(struct json_object *result, struct err *err);
+int pki_install_revocation_lists(struct json_object *result, struct err *err);
 /* Starts libvirt's TLS socket if it is inactive. If that is not possible and `trouble` is empty, writes
  * the remedy to `trouble`. */
 void pki_ensure_tls_socket(struct json_object *result, char *trouble, size_t size);

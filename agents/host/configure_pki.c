@@ -28,17 +28,17 @@
 
 #define TRY_MS 20000
 
-static int systemctl(const char *const *words, struct err *err)
+static int run_systemctl(const char *const *words, struct err *err)
 {
     const char *args[8] = {"systemctl"};
 
     for (unsigned i = 0; words[i] != NULL && i + 2 < sizeof args / sizeof *args; i++) {
         args[i + 1] = words[i];
     }
-    return configure_run(args, err);
+    return configure_run_program(args, err);
 }
 
-#define SYSTEMCTL(err, ...) systemctl((const char *const[]){__VA_ARGS__, NULL}, err)
+#define SYSTEMCTL(err, ...) run_systemctl((const char *const[]){__VA_ARGS__, NULL}, err)
 
 /*
  * Enables and starts the daemon's TLS socket. systemd cannot add a socket to a running service, and any
@@ -56,7 +56,7 @@ static int start_tls_socket(const char *daemon, struct err *err)
     (void)snprintf(admin, sizeof admin, "%s-admin.socket", daemon);
     (void)snprintf(tls, sizeof tls, "%s-tls.socket", daemon);
     rc = SYSTEMCTL(err, "enable", tls);
-    if (rc != RC_OK || configure_query("systemctl", "is-active", tls)) {
+    if (rc != RC_OK || configure_query_command_succeeds("systemctl", "is-active", tls)) {
         return rc;
     }
     rc = SYSTEMCTL(err, "stop", local, service);
@@ -66,9 +66,10 @@ static int start_tls_socket(const char *daemon, struct err *err)
     return rc == RC_OK ? started : rc;
 }
 
-static const char *tls_daemon(void)
+static const char *libvirt_tls_daemon_name(void)
 {
-    return configure_query("systemctl", "is-enabled", "virtproxyd.socket") ? "virtproxyd" : "libvirtd";
+    return configure_query_command_succeeds("systemctl", "is-enabled", "virtproxyd.socket") ? "virtproxyd"
+                                                                                            : "libvirtd";
 }
 
 /* Returns 1 if libvirt is starting, saving or migrating a VM. */
@@ -100,22 +101,22 @@ void pki_ensure_tls_socket(struct json_object *result, char *trouble, size_t siz
     const char *daemon;
 
     if (access("/run/systemd/system", F_OK) != 0 || access(PKI_DIR "/host.pem", F_OK) != 0 ||
-        configure_query("systemctl", "is-active", "libvirtd-tls.socket")) {
+        configure_query_command_succeeds("systemctl", "is-active", "libvirtd-tls.socket")) {
         return;
     }
-    daemon = tls_daemon();
+    daemon = libvirt_tls_daemon_name();
     (void)snprintf(service, sizeof service, "%s.service", daemon);
     (void)snprintf(tls, sizeof tls, "%s-tls.socket", daemon);
-    if (configure_query("systemctl", "is-active", tls)) {
+    if (configure_query_command_succeeds("systemctl", "is-active", tls)) {
         return;
     }
     /* Starting the socket restarts libvirt. Do not do that during a job, or if the operator has disabled
      * the socket or stopped libvirt. */
-    if (configure_query("systemctl", "is-enabled", tls) &&
-        (configure_query("systemctl", "is-failed", tls) ||
-         configure_query("systemctl", "is-active", service)) &&
+    if (configure_query_command_succeeds("systemctl", "is-enabled", tls) &&
+        (configure_query_command_succeeds("systemctl", "is-failed", tls) ||
+         configure_query_command_succeeds("systemctl", "is-active", service)) &&
         bounded_ask(libvirt_has_jobs, TRY_MS, &unused) == 0 && start_tls_socket(daemon, NULL) == RC_OK &&
-        configure_query("systemctl", "is-active", tls)) {
+        configure_query_command_succeeds("systemctl", "is-active", tls)) {
         configure_log_change(result, "%s was not active, and has been started", tls);
     } else if (trouble[0] == '\0') {
         (void)snprintf(trouble, size,
@@ -127,7 +128,7 @@ void pki_ensure_tls_socket(struct json_object *result, char *trouble, size_t siz
 
 static char tls_uri[300];
 
-static int try_tls_uri(void)
+static int try_libvirt_tls_connection(void)
 {
     struct err e = ERR_INIT;
     virConnectPtr conn = NULL;
@@ -158,7 +159,7 @@ static int test_tls_connection(const char *cert, struct err *err)
     }
     (void)snprintf(tls_uri, sizeof tls_uri,
                    strchr(name, ':') ? "qemu+tls://[%s]/system" : "qemu+tls://%s/system", name);
-    code = bounded_ask(try_tls_uri, TRY_MS, &said);
+    code = bounded_ask(try_libvirt_tls_connection, TRY_MS, &said);
     buf_u8(&said, 0);
     if (code != 0) {
         (void)err_set(err, RC_FAILED, "cannot connect to libvirt at '%s': %s", tls_uri,
@@ -175,25 +176,25 @@ static int test_tls_connection(const char *cert, struct err *err)
 static int enable_libvirt_tls(const char *cert, bool changed, struct json_object *result, struct err *err)
 {
     bool systemd = access("/run/systemd/system", F_OK) == 0;
-    const char *daemon = systemd ? tls_daemon() : "libvirtd";
+    const char *daemon = systemd ? libvirt_tls_daemon_name() : "libvirtd";
     char admin[40], tls[40];
     int rc = RC_OK;
 
     (void)snprintf(admin, sizeof admin, "%s:///system", daemon);
     (void)snprintf(tls, sizeof tls, "%s-tls.socket", daemon);
-    if (systemd && !configure_query("systemctl", "is-active", tls)) {
+    if (systemd && !configure_query_command_succeeds("systemctl", "is-active", tls)) {
         rc = start_tls_socket(daemon, err);
         if (rc == RC_OK) {
             configure_log_change(result, "%s now accepts TLS connections from the other hosts", daemon);
         }
     } else if (changed) {
-        rc = configure_run(
+        rc = configure_run_program(
             (const char *const[]){"virt-admin", "-c", admin, "server-update-tls", daemon, NULL}, err);
     }
     rc = rc == RC_OK ? test_tls_connection(cert, err) : rc;
     if (rc != RC_OK && !systemd) {
-        configure_note(result, "libvirtd does not accept TLS connections yet: set listen_tls = 1 in "
-                               "/etc/libvirt/libvirtd.conf, and restart libvirtd with --listen");
+        configure_add_note(result, "libvirtd does not accept TLS connections yet: set listen_tls = 1 in "
+                                   "/etc/libvirt/libvirtd.conf, and restart libvirtd with --listen");
         rc = RC_OK;
     }
     return rc;
@@ -234,9 +235,9 @@ static char *read_pem(const char *folder, const char *file)
 }
 
 /* True if the key matches clusterd's own copy. This identifies a key that has no certificate next to it. */
-static bool is_own_key(const char *text, enum pki_part part)
+static bool is_key_from_clusterd(const char *text, enum pki_part part)
 {
-    char *all = read_pem(PKI_DIR, "host.key"), *own = all != NULL ? pki_part(all, part) : NULL;
+    char *all = read_pem(PKI_DIR, "host.key"), *own = all != NULL ? pki_extract_pem_part(all, part) : NULL;
     bool is = own != NULL && text != NULL && strcmp(own, text) == 0;
 
     free(own);
@@ -246,14 +247,14 @@ static bool is_own_key(const char *text, enum pki_part part)
 
 /* True if the file exists and is not from clusterd. *certified carries over whether the previous table
  * entry was an existing certificate. */
-static bool is_foreign_file(const struct cert_location *p, bool *certified)
+static bool is_file_not_from_clusterd(const struct cert_location *p, bool *certified)
 {
     char path[256], *text = read_pem(p->folder, p->file);
     bool there, ours;
 
     (void)snprintf(path, sizeof path, "%s/%s", p->folder, p->file);
     there = access(path, F_OK) == 0;
-    ours = p->kind == KEY ? *certified || is_own_key(text, p->part)
+    ours = p->kind == KEY ? *certified || is_key_from_clusterd(text, p->part)
                           : text != NULL && pki_issued_by_clusterd(text);
     *certified = p->kind == CERT && there;
     free(text);
@@ -266,7 +267,7 @@ void pki_qemu_cert_dir(char *out, size_t size)
     AUTO_JSON struct json_object *set = json_object_new_object();
     struct json_object *own = NULL;
 
-    read_settings("/etc/libvirt/qemu.conf", keys, set);
+    read_settings_from_file("/etc/libvirt/qemu.conf", keys, set);
     for (unsigned i = 0; keys[i] != NULL && own == NULL; i++) {
         own = get_json(set, keys[i]);
     }
@@ -277,12 +278,12 @@ void pki_qemu_cert_dir(char *out, size_t size)
 }
 
 /* Finds the first certificate file or directory that is not from clusterd. Returns false if there is none. */
-static bool find_foreign_cert(char *path, size_t size)
+static bool find_cert_not_from_clusterd(char *path, size_t size)
 {
     bool certified = false;
 
     for (const struct cert_location *p = places; p < places + PLACES; p++) {
-        if (is_foreign_file(p, &certified)) {
+        if (is_file_not_from_clusterd(p, &certified)) {
             (void)snprintf(path, size, "%s/%s", p->folder, p->file);
             return true;
         }
@@ -322,7 +323,7 @@ static gid_t qemu_group(void)
     struct json_object *own = NULL;
     gid_t id = 0;
 
-    read_settings("/etc/libvirt/qemu.conf", key, set);
+    read_settings_from_file("/etc/libvirt/qemu.conf", key, set);
     if (json_object_object_get_ex(set, "group", &own)) {
         names[0] = json_object_get_string(own);
         id = (gid_t)strtoul(names[0] + (names[0][0] == '+'), NULL, 10);
@@ -344,10 +345,10 @@ static gid_t qemu_group(void)
  * caller owns the result. */
 static char *trusted_ca_bundle(const char *ca, enum pki_part part)
 {
-    char *other = read_pem(PKI_DIR, OTHER), *own = pki_part(ca, part), *also = NULL, *both = NULL;
+    char *other = read_pem(PKI_DIR, OTHER), *own = pki_extract_pem_part(ca, part), *also = NULL, *both = NULL;
 
-    if (other != NULL && own != NULL && (also = pki_part(other, part)) != NULL && strcmp(own, also) != 0 &&
-        asprintf(&both, "%s%s", own, also) >= 0) {
+    if (other != NULL && own != NULL && (also = pki_extract_pem_part(other, part)) != NULL &&
+        strcmp(own, also) != 0 && asprintf(&both, "%s%s", own, also) >= 0) {
         free(own);
         own = both;
     }
@@ -361,7 +362,7 @@ static int install_cert_file(const struct cert_location *p, const struct pki_pai
 {
     bool qemu = p->part == PKI_QEMU, key = p->kind == KEY;
     char *text = p->kind == CA ? trusted_ca_bundle(ca->cert, p->part)
-                               : pki_part(key ? host->key : host->cert, p->part);
+                               : pki_extract_pem_part(key ? host->key : host->cert, p->part);
     int rc = text == NULL ? err_set(err, RC_BAD_INPUT,
                                     "the certificate or key for %s is missing from the setup request",
                                     qemu ? "QEMU" : "libvirt")
@@ -376,7 +377,7 @@ static int install_cert_file(const struct cert_location *p, const struct pki_pai
 }
 
 /* Creates Diffie-Hellman parameters for QEMU. An existing file is kept, whatever it contains. */
-static int put_dh_params(bool *changed, struct err *err)
+static int create_dh_params_if_missing(bool *changed, struct err *err)
 {
     static const char folder[] = QEMU_DIR, file[] = "dh-params.pem";
     char *old = read_pem(folder, file), *text = old == NULL ? pki_dh_params() : NULL;
@@ -387,14 +388,14 @@ static int put_dh_params(bool *changed, struct err *err)
     return rc;
 }
 
-static void read_host_pair(struct pki_pair *host)
+static void read_host_cert_and_key(struct pki_pair *host)
 {
     *host = (struct pki_pair){read_pem(PKI_DIR, "host.pem"), read_pem(PKI_DIR, "host.key")};
 }
 
 /* If the announced second CA becomes the cluster's CA, keeps trusting the old one until all hosts have
  * switched. */
-static int swap_cas(const char *ca, bool *changed, struct err *err)
+static int keep_old_ca_as_second_ca(const char *ca, bool *changed, struct err *err)
 {
     char *own = read_pem(PKI_DIR, "ca.pem"), *other = read_pem(PKI_DIR, OTHER);
     int rc = own != NULL && other != NULL && strcmp(own, ca) != 0 && strcmp(other, ca) == 0
@@ -408,21 +409,21 @@ static int swap_cas(const char *ca, bool *changed, struct err *err)
 
 /* Installs all files. host.pem is written last, because its presence makes this host use TLS, so libvirt
  * must have loaded the certificate by then. */
-static int install_all_files(const struct pki_pair *ca, const struct pki_pair *host, bool fresh,
-                             const char *done, struct json_object *result, struct err *err)
+static int install_all_cert_and_key_files(const struct pki_pair *ca, const struct pki_pair *host, bool fresh,
+                                          const char *done, struct json_object *result, struct err *err)
 {
     bool changed = fresh;
-    int rc = pki_check(ca->cert, host, err);
+    int rc = pki_verify_host_certificate(ca->cert, host, err);
 
     rc = rc == RC_OK ? files_mkdirs(PKI_DIR, 0700, err) : rc;
-    rc = rc == RC_OK ? swap_cas(ca->cert, &changed, err) : rc;
+    rc = rc == RC_OK ? keep_old_ca_as_second_ca(ca->cert, &changed, err) : rc;
     rc = rc == RC_OK ? write_if_changed(PKI_DIR, "ca.pem", ca->cert, 0644, 0, &changed, err) : rc;
     rc = rc == RC_OK && ca->key != NULL ? write_if_changed(PKI_DIR, "ca.key", ca->key, 0600, 0, &changed, err)
                                         : rc;
     for (const struct cert_location *p = places; p < places + PLACES && rc == RC_OK; p++) {
         rc = install_cert_file(p, ca, host, &changed, err);
     }
-    rc = rc == RC_OK ? put_dh_params(&changed, err) : rc;
+    rc = rc == RC_OK ? create_dh_params_if_missing(&changed, err) : rc;
     rc = rc == RC_OK ? enable_libvirt_tls(host->cert, changed, result, err) : rc;
     rc = rc == RC_OK ? write_if_changed(PKI_DIR, "host.key", host->key, 0600, 0, &changed, err) : rc;
     rc = rc == RC_OK ? write_if_changed(PKI_DIR, "host.pem", host->cert, 0644, 0, &changed, err) : rc;
@@ -434,7 +435,7 @@ static int install_all_files(const struct pki_pair *ca, const struct pki_pair *h
 
 /* ---- revoked certificates ---- */
 
-int pki_store_revoked(const char *list, struct err *err)
+int pki_store_revoked_serials(const char *list, struct err *err)
 {
     bool changed = false, is = access(PKI_DIR "/host.pem", F_OK) == 0;
 
@@ -448,10 +449,10 @@ static int install_crls(const struct pki_pair *ca, const char *list, bool *chang
     static const char *const places_of[PKI_PARTS][2] = {{"/etc/pki/CA", "cacrl.pem"},
                                                         {QEMU_DIR, "ca-crl.pem"}};
     char *crl = NULL;
-    int rc = pki_revoke(ca, list, &crl, err);
+    int rc = pki_create_revocation_list(ca, list, &crl, err);
 
     for (enum pki_part part = 0; part < PKI_PARTS && rc == RC_OK; part++) {
-        char *text = pki_part(crl, part);
+        char *text = pki_extract_pem_part(crl, part);
 
         rc = text != NULL
                  ? write_if_changed(places_of[part][0], places_of[part][1], text, 0644, 0, changed, err)
@@ -462,7 +463,7 @@ static int install_crls(const struct pki_pair *ca, const char *list, bool *chang
     return rc;
 }
 
-int pki_refuse_revoked(struct json_object *result, struct err *err)
+int pki_install_revocation_lists(struct json_object *result, struct err *err)
 {
     static const char done[] = "refused"; /* records the last applied list and its CA */
     struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), read_pem(PKI_DIR, "ca.key")};
@@ -491,7 +492,7 @@ int pki_refuse_revoked(struct json_object *result, struct err *err)
 
 /* ---- this host's certificate ---- */
 
-static bool is_revoked(const char *cert)
+static bool is_cert_revoked(const char *cert)
 {
     char *list = read_pem(PKI_DIR, "revoked");
     bool is = list != NULL && pki_is_revoked(cert, list);
@@ -502,8 +503,8 @@ static bool is_revoked(const char *cert)
 
 static bool is_cert_still_usable(const char *ca, const struct pki_pair *own, const struct pki_pair *offered)
 {
-    bool is = own->cert != NULL && own->key != NULL && pki_check(ca, own, NULL) == RC_OK &&
-              pki_validity_left_percent(own->cert) >= RENEW_PERCENT && !is_revoked(own->cert);
+    bool is = own->cert != NULL && own->key != NULL && pki_verify_host_certificate(ca, own, NULL) == RC_OK &&
+              pki_validity_left_percent(own->cert) >= RENEW_PERCENT && !is_cert_revoked(own->cert);
     char name[256], other[256];
 
     for (unsigned i = 0; is && pki_subject_alt_name(offered->cert, i, name); i++) {
@@ -520,38 +521,40 @@ static bool is_cert_still_usable(const char *ca, const struct pki_pair *own, con
  * if it covers the same names and at least half of its lifetime remains. If certificates from elsewhere
  * exist, changes nothing and adds a note. ca->key may be NULL.
  */
-static int pki_install(const struct pki_pair *ca, const struct pki_pair *offered, struct json_object *result,
-                       struct err *err)
+static int pki_install_host_cert(const struct pki_pair *ca, const struct pki_pair *offered,
+                                 struct json_object *result, struct err *err)
 {
     struct pki_pair own;
     char path[256];
     bool enough;
     int rc;
 
-    if (find_foreign_cert(path, sizeof path)) {
-        configure_note(result,
-                       "the cluster's certificates were not installed for libvirt, because '%s' already "
-                       "exists and is not from clusterd; for migration, give root passwordless SSH access to "
-                       "the other hosts, or set migration_uri (see clusterd(8))",
-                       path);
+    if (find_cert_not_from_clusterd(path, sizeof path)) {
+        configure_add_note(
+            result,
+            "the cluster's certificates were not installed for libvirt, because '%s' already "
+            "exists and is not from clusterd; for migration, give root passwordless SSH access to "
+            "the other hosts, or set migration_uri (see clusterd(8))",
+            path);
         return RC_OK;
     }
-    read_host_pair(&own);
+    read_host_cert_and_key(&own);
     enough = is_cert_still_usable(ca->cert, &own, offered);
-    rc = install_all_files(ca, enough ? &own : offered, !enough,
-                           "installed this host's cluster certificate for libvirt and QEMU", result, err);
+    rc = install_all_cert_and_key_files(ca, enough ? &own : offered, !enough,
+                                        "installed this host's cluster certificate for libvirt and QEMU",
+                                        result, err);
     pki_fini(&own);
     return rc;
 }
 
-int pki_renew(const char *name, const char *const *addresses, unsigned n, struct json_object *result,
-              struct err *err)
+int pki_renew_host_cert(const char *name, const char *const *addresses, unsigned n,
+                        struct json_object *result, struct err *err)
 {
     struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), read_pem(PKI_DIR, "ca.key")}, own,
                     fresh = {NULL, NULL};
     int rc = RC_OK;
 
-    read_host_pair(&own);
+    read_host_cert_and_key(&own);
     if (own.cert != NULL && (ca.cert == NULL || ca.key == NULL)) {
         rc = err_set(err, RC_NOT_FOUND, "'" PKI_DIR "/ca.%s' is missing", ca.cert == NULL ? "pem" : "key");
         err_hint(err, "copy the file from another node of the cluster, and make it readable only by root");
@@ -560,9 +563,9 @@ int pki_renew(const char *name, const char *const *addresses, unsigned n, struct
      * judged. */
     if (rc == RC_OK && own.cert != NULL && pki_validity_left_percent(ca.cert) >= 1 &&
         pki_validity_left_percent(ca.cert) <= 100) {
-        rc = pki_issue(&ca, name, addresses, n, &fresh, err);
+        rc = pki_issue_host_certificate(&ca, name, addresses, n, &fresh, err);
         if (rc == RC_OK && !is_cert_still_usable(ca.cert, &own, &fresh)) {
-            rc = pki_install(&ca, &fresh, result, err);
+            rc = pki_install_host_cert(&ca, &fresh, result, err);
         }
     }
     pki_fini(&fresh);
@@ -574,23 +577,25 @@ int pki_renew(const char *name, const char *const *addresses, unsigned n, struct
 /* Trusts the CA `other` in addition to the cluster's. With "", trusts only the cluster's CA again. The
  * second CA's file is then overwritten first and deleted last, so an interrupted run still shows as
  * unfinished. */
-static int set_second_ca(const char *other, struct json_object *result, struct err *err)
+static int set_additional_trusted_ca(const char *other, struct json_object *result, struct err *err)
 {
     struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), NULL}, own;
     bool changed = false, one = other[0] == '\0';
     char path[256];
     int rc = RC_OK;
 
-    read_host_pair(&own);
-    if (ca.cert != NULL && own.cert != NULL && own.key != NULL && !find_foreign_cert(path, sizeof path)) {
+    read_host_cert_and_key(&own);
+    if (ca.cert != NULL && own.cert != NULL && own.key != NULL &&
+        !find_cert_not_from_clusterd(path, sizeof path)) {
         rc = write_if_changed(PKI_DIR, OTHER, one ? ca.cert : other, 0644, 0, &changed, err);
-        rc = rc == RC_OK ? install_all_files(
+        rc = rc == RC_OK ? install_all_cert_and_key_files(
                                &ca, &own, false,
                                one ? "libvirt and QEMU now trust only the current certificate authority (CA)"
                                    : "libvirt and QEMU now also trust the new certificate authority (CA)",
                                result, err)
                          : rc;
-        rc = rc == RC_OK ? pki_refuse_revoked(result, err) : rc; /* signs the list with the current CA */
+        rc = rc == RC_OK ? pki_install_revocation_lists(result, err)
+                         : rc; /* signs the list with the current CA */
         if (rc == RC_OK && one && unlink(PKI_DIR "/" OTHER) != 0) {
             rc = err_set(err, RC_IO, "cannot remove '" PKI_DIR "/" OTHER "': %s", strerror(errno));
         }
@@ -615,7 +620,7 @@ int configure_pki(struct json_object *request, struct json_object *result, struc
 
     if (json_object_object_get_ex(request, "trust", &other)) {
         return json_object_is_type(other, json_type_string)
-                   ? set_second_ca(json_object_get_string(other), result, err)
+                   ? set_additional_trusted_ca(json_object_get_string(other), result, err)
                    : err_set(err, RC_BAD_INPUT,
                              "invalid setup request: the JSON field 'trust' must be a string");
     }
@@ -627,7 +632,7 @@ int configure_pki(struct json_object *request, struct json_object *result, struc
     rc = ca.cert == NULL || host.cert == NULL || host.key == NULL
              ? err_set(err, RC_BAD_INPUT,
                        "invalid setup request: the JSON field 'pki' must contain 'ca', 'cert' and 'key'")
-             : pki_install(&ca, &host, result, err);
+             : pki_install_host_cert(&ca, &host, result, err);
     pki_fini(&ca);
     pki_fini(&host);
     return rc;

@@ -87,7 +87,7 @@ static void parse_conf_line(struct section_stack *p, char *line, struct corosync
     }
 }
 
-void corosync_conf_read(const char *text, struct corosync_conf *out)
+void corosync_conf_parse(const char *text, struct corosync_conf *out)
 {
     struct section_stack p = {.depth = 0};
     char line[512];

@@ -29,7 +29,7 @@ struct corosync_conf {
 };
 
 /* Parses the known settings from `text` and ignores everything else. */
-void corosync_conf_read(const char *text, struct corosync_conf *out);
+void corosync_conf_parse(const char *text, struct corosync_conf *out);
 /*
  * True if the configuration does not make this host a cluster node. It then has no nodes, has only
  * loopback addresses (like the distributions' samples), or does not list this host (as after `node

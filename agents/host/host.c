@@ -25,15 +25,15 @@ static const struct action {
     int (*run)(struct json_object *request, struct json_object *result, struct err *err);
     short lock; /* F_UNLCK for no lock */
 } actions[] = {
-    {"inspect", inspect, F_RDLCK},
-    {"probe", probe, F_RDLCK},
-    {"configure", configure, F_WRLCK},
+    {"inspect", inspect_requested_topics, F_RDLCK},
+    {"probe", probe_network_to_peers, F_RDLCK},
+    {"configure", configure_host_as_cluster_node, F_WRLCK},
     {"issue", issue_credentials, F_UNLCK},
     {"fence-agents", query_fence_agents, F_UNLCK},
     {"ocf-agents", query_ocf_agents, F_UNLCK},
     {"site-key", make_site_key, F_UNLCK},
-    {"life", find_signs_of_life, F_UNLCK},
-    {"packages", update_packages, F_UNLCK},
+    {"life", find_node_activity_on_volumes, F_UNLCK},
+    {"packages", update_list_planned_packages, F_UNLCK},
 };
 
 /* Only root can open the lock file. Other users run without it, so they cannot block a setup. */
@@ -56,7 +56,7 @@ static int run_action(const struct action *a, struct json_object *request, struc
     return a->run(request, result, err);
 }
 
-void put_all_members(struct json_object *o, struct json_object *from)
+void copy_all_json_members(struct json_object *o, struct json_object *from)
 {
     JSON_EACH(from, it)
     {
@@ -124,25 +124,25 @@ int main(int argc, char **argv)
     int rc = RC_USAGE;
 
     if (argc == 2 && strcmp(argv[1], "renew") == 0) {
-        return renew_at_startup();
+        return renew_host_cert_at_startup();
     }
     if (argc == 2 && strcmp(argv[1], "certificates") == 0) {
-        return maintain_certificates();
+        return renew_revoke_and_check_certs();
     }
     if (argc == 2 && (strcmp(argv[1], "check-libvirtd") == 0 || strcmp(argv[1], "restart-libvirtd") == 0)) {
-        return check_libvirtd(strcmp(argv[1], "restart-libvirtd") == 0);
+        return diagnose_and_restart_libvirtd(strcmp(argv[1], "restart-libvirtd") == 0);
     }
     if (argc == 2 && strcmp(argv[1], "power-off") == 0) {
-        return power_off();
+        return power_off_this_host();
     }
     if (argc == 2 && strcmp(argv[1], "wake-on-lan") == 0) {
         return wake_on_lan();
     }
     if (argc == 3 && strcmp(argv[1], "update-task") == 0) {
-        return update_task(argv[2]);
+        return update_run_named_task(argv[2]);
     }
     if (argc == 2 && strncmp(argv[1], "update-", strlen("update-")) == 0) {
-        return update_step(argv[1] + strlen("update-"));
+        return update_run_named_step(argv[1] + strlen("update-"));
     }
     result = json_object_new_object();
     (void)err_set(&err, RC_USAGE,

@@ -22,9 +22,9 @@
 #include "common/json_access.h"
 
 /* The actions. Each fills result, or returns a code of rc.h with err set. */
-int inspect(struct json_object *request, struct json_object *result, struct err *err);
-int probe(struct json_object *request, struct json_object *result, struct err *err);
-int configure(struct json_object *request, struct json_object *result, struct err *err);
+int inspect_requested_topics(struct json_object *request, struct json_object *result, struct err *err);
+int probe_network_to_peers(struct json_object *request, struct json_object *result, struct err *err);
+int configure_host_as_cluster_node(struct json_object *request, struct json_object *result, struct err *err);
 /*
  * Generates the keys and certificates that `configure` installs. Writes no file.
  * - Request: {"cluster": NAME, "new_key": BOOL, "new_ca": BOOL, "hosts": [{"name", "addresses": […]}…]}
@@ -46,16 +46,16 @@ int make_site_key(struct json_object *request, struct json_object *result, struc
  * - Result: {"signs": [{"kind": "stamp"|"disk-lock", "node", "volume"} or {"kind": "image-lock", "image",
  *   "volume"}…], "unread": [VOLUME…]}
  */
-int find_signs_of_life(struct json_object *request, struct json_object *result, struct err *err);
+int find_node_activity_on_volumes(struct json_object *request, struct json_object *result, struct err *err);
 /* `host renew` renews this host's certificate at each start of clusterd. It reads no request and prints
  * messages for the log. Returns the exit status. */
-int renew_at_startup(void);
+int renew_host_cert_at_startup(void);
 /*
  * clusterd runs `host certificates` periodically. It renews this host's certificate if that is due, and
  * revokes the serial numbers in the first line of stdin. Like an agent, it prints key-value lines:
  * `serials: …` for this host's serial numbers, and `trouble: …` for the first problem.
  */
-int maintain_certificates(void);
+int renew_revoke_and_check_certs(void);
 /*
  * clusterd runs `host check-libvirtd` and `host restart-libvirtd` while it cannot list the VMs. Both print
  * `trouble: …` for the operator, and `libvirtd: VERDICT`:
@@ -65,10 +65,10 @@ int maintain_certificates(void);
  * - restarted: libvirtd responds after a restart;
  * - failed: libvirtd still does not respond after a restart.
  */
-int check_libvirtd(bool may_restart);
+int diagnose_and_restart_libvirtd(bool may_restart);
 /* clusterd runs `host power-off` and `host wake-on-lan` for power saving (N7). wake_on_lan() reads a MAC
  * address from stdin. Both return the exit status. */
-int power_off(void);
+int power_off_this_host(void);
 int wake_on_lan(void);
 
 /*
@@ -85,22 +85,22 @@ void inspect_membership(struct json_object *request, struct json_object *facts);
 void inspect_volumes(struct json_object *request, struct json_object *facts);
 void inspect_pacemaker(struct json_object *request, struct json_object *facts);
 void inspect_witness(struct json_object *request, struct json_object *facts);
-void inspect_timing(struct json_object *request, struct json_object *facts);
-void inspect_available(struct json_object *request, struct json_object *facts);
+void inspect_cluster_timeouts(struct json_object *request, struct json_object *facts);
+void inspect_available_storage(struct json_object *request, struct json_object *facts);
 
 /* Counts the images in a directory tree that other users can read, grouped by cause: {"mode" or "owner":
  * {"files": COUNT, "example": PATH, "uid": the example's owner}}. The search stops after 2 s. The caller
  * owns the result. */
-struct json_object *inspect_exposure(const char *volume);
+struct json_object *inspect_volume_image_permissions(const char *volume);
 
 /* True if an installed update needs a reboot. `kernel` is the release of the running kernel. */
 bool is_reboot_due(const char *kernel);
 
 /* Copies all members of `from` into `o`. */
-void put_all_members(struct json_object *o, struct json_object *from);
+void copy_all_json_members(struct json_object *o, struct json_object *from);
 
 /* Lists the active firewalls, out of "firewalld", "ufw", "nftables" and "iptables". */
-struct json_object *network_firewalls(void);
+struct json_object *network_list_active_firewalls(void);
 
 /* Prints the value on standard output, for read_child_json(), and releases it. Returns the child's exit
  * status. */

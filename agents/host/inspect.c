@@ -26,7 +26,7 @@
 /* ---- name and versions ---- */
 
 /* Stores the first version number found in a line of a program's output. */
-static void put_version(struct json_object *facts, const char *key, const char *line)
+static void put_version_parsed_from_line(struct json_object *facts, const char *key, const char *line)
 {
     size_t at = strcspn(line, "0123456789");
     char version[64];
@@ -43,11 +43,12 @@ static void put_program_version(struct json_object *facts, const char *key, cons
     char line[256];
 
     for (size_t i = 0; programs[i] != NULL; i++) {
-        if (read_program_line((const char *const[]){programs[i], option, NULL}, line, sizeof line)) {
-            put_version(facts, key, line);
+        if (read_first_line_of_program_output((const char *const[]){programs[i], option, NULL}, line,
+                                              sizeof line)) {
+            put_version_parsed_from_line(facts, key, line);
             return;
         }
-        if (read_is_installed(programs[i])) {
+        if (read_is_program_installed(programs[i])) {
             put_text(facts, key, "");
             return;
         }
@@ -78,7 +79,7 @@ bool is_reboot_due(const char *kernel)
     return newest != NULL && strverscmp(newest + strlen("vmlinuz-"), kernel) > 0;
 }
 
-static void put_unattended_upgrades(struct json_object *facts)
+static void put_unattended_upgrades_status(struct json_object *facts)
 {
     static const char *const ask[] = {"apt-config", "shell",
                                       "ENABLE",     "APT::Periodic::Enable",
@@ -90,10 +91,10 @@ static void put_unattended_upgrades(struct json_object *facts)
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     const char *said, *state;
 
-    if (!read_is_installed("unattended-upgrade") || !read_program(ask, &out)) {
+    if (!read_is_program_installed("unattended-upgrade") || !read_program_output(ask, &out)) {
         return;
     }
-    read_units(timer, units);
+    read_systemd_unit_states(timer, units);
     state = get_text(get_json(units, timer[0]), "active");
     said = (const char *)out.data;
     if (strstr(said, "EVERY=") != NULL && strstr(said, "EVERY='0'") == NULL &&
@@ -103,7 +104,7 @@ static void put_unattended_upgrades(struct json_object *facts)
     }
 }
 
-static void inspect_system(struct json_object *request, struct json_object *facts)
+static void inspect_operating_system(struct json_object *request, struct json_object *facts)
 {
     static const char *const release[] = {"PRETTY_NAME", NULL};
     static const char *const managers[] = {"pacemaker.service", "sbd.service", "pve-ha-lrm.service",
@@ -122,15 +123,16 @@ static void inspect_system(struct json_object *request, struct json_object *fact
     }
     put_text(facts, "clusterd", PACKAGE_VERSION);
     put_bool(facts, "root", geteuid() == 0);
-    read_settings("/etc/os-release", release, distribution);
+    read_settings_from_file("/etc/os-release", release, distribution);
     put_json(facts, "distribution", json_object_get(get_json(distribution, release[0])));
     put_program_version(facts, "corosync", (const char *const[]){"corosync", NULL}, "-v");
     put_program_version(facts, "libvirt", (const char *const[]){"libvirtd", "virtqemud", NULL}, "--version");
-    put_text(facts, "machine_id", read_line("/etc/machine-id", line, sizeof line) ? line : NULL);
-    read_units(managers, others);
+    put_text(facts, "machine_id",
+             read_first_line_of_file("/etc/machine-id", line, sizeof line) ? line : NULL);
+    read_systemd_unit_states(managers, others);
     put_json(facts, "managers", others);
     put_bool(facts, "reboot_due", is_reboot_due(u.release));
-    put_unattended_upgrades(facts);
+    put_unattended_upgrades_status(facts);
 }
 
 /* ---- the host's name, as the host and libvirt see it ---- */
@@ -138,7 +140,7 @@ static void inspect_system(struct json_object *request, struct json_object *fact
 #define NAME_BYTES 256
 
 /* Returns the name that libvirt gives a migration source, following libvirt's virGetHostname(). */
-static const char *libvirt_name(const char *name, const struct addrinfo *found)
+static const char *host_name_used_by_libvirt(const char *name, const struct addrinfo *found)
 {
     bool whole = strncmp(name, "localhost", strlen("localhost")) == 0 || strchr(name, '.') != NULL;
     const char *canonical = found != NULL && found->ai_canonname != NULL ? found->ai_canonname : name;
@@ -146,7 +148,7 @@ static const char *libvirt_name(const char *name, const struct addrinfo *found)
     return whole || strncmp(canonical, "localhost", strlen("localhost")) == 0 ? name : canonical;
 }
 
-static void inspect_names(struct json_object *request, struct json_object *facts)
+static void inspect_host_name_resolution(struct json_object *request, struct json_object *facts)
 {
     const struct addrinfo how = {.ai_flags = AI_CANONNAME, .ai_socktype = SOCK_STREAM};
     struct json_object *addresses = json_object_new_array();
@@ -158,7 +160,7 @@ static void inspect_names(struct json_object *request, struct json_object *facts
     (void)gethostname(name, sizeof name - 1);
     rc = getaddrinfo(name, NULL, &how, &found);
     put_text(facts, "name", name);
-    put_text(facts, "libvirt", libvirt_name(name, found));
+    put_text(facts, "libvirt", host_name_used_by_libvirt(name, found));
     put_text(facts, "unknown", rc != 0 ? gai_strerror(rc) : NULL);
     for (struct addrinfo *a = found; a != NULL; a = a->ai_next) {
         if (getnameinfo(a->ai_addr, a->ai_addrlen, text, sizeof text, NULL, 0, NI_NUMERICHOST) == 0) {
@@ -189,7 +191,7 @@ static void inspect_clocks(struct json_object *request, struct json_object *fact
     (void)clock_gettime(CLOCK_REALTIME, &now);
     put_int(facts, "now_ms", (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000);
     put_bool(facts, "synchronized", state >= 0 && state != TIME_ERROR && (t.status & STA_UNSYNC) == 0);
-    read_units(services, units);
+    read_systemd_unit_states(services, units);
     put_json(facts, "services", units);
 }
 
@@ -204,7 +206,7 @@ static void put_sysfs_value(struct json_object *o, const char *directory, const 
     char path[600], line[128];
 
     (void)snprintf(path, sizeof path, "%s/%s", directory, key);
-    put_text(o, key, read_line(path, line, sizeof line) ? line : NULL);
+    put_text(o, key, read_first_line_of_file(path, line, sizeof line) ? line : NULL);
 }
 
 /* Adds a legacy watchdog. /dev/watchdog is normally an alias of watchdog0, unless a driver outside the
@@ -288,12 +290,13 @@ static void put_bmc_address(struct json_object *facts)
         "sh", "-c", "[ -e /dev/ipmi0 ] && ipmitool lan print | sed -n 's/^IP Address  *: *//p'", NULL};
     char address[64];
 
-    if (read_program_line(ask, address, sizeof address) && strspn(address, "0.") < strlen(address)) {
+    if (read_first_line_of_program_output(ask, address, sizeof address) &&
+        strspn(address, "0.") < strlen(address)) {
         put_text(facts, "bmc", address);
     }
 }
 
-static void put_vms(struct json_object *facts)
+static void put_libvirt_vm_names(struct json_object *facts)
 {
     struct json_object *list = json_object_new_array();
     virConnectPtr conn;
@@ -312,12 +315,12 @@ static void put_vms(struct json_object *facts)
     put_json(facts, "vms", list);
 }
 
-static void inspect_usable_resources(struct json_object *request, struct json_object *facts)
+static void inspect_mounts_bmc_and_vms(struct json_object *request, struct json_object *facts)
 {
     (void)request;
     put_network_mounts(facts);
     put_bmc_address(facts);
-    put_vms(facts);
+    put_libvirt_vm_names(facts);
 }
 
 /* ---- all topics ---- */
@@ -330,31 +333,39 @@ static const struct topic {
     const char *name;
     void (*look)(struct json_object *request, struct json_object *facts);
 } topics[] = {
-    {"system", inspect_system},       {"processors", inspect_cpus},
-    {"memory", inspect_memory},       {"libvirt", inspect_libvirt},
-    {"watchdog", inspect_watchdog},   {"certificates", inspect_certificates},
-    {"names", inspect_names},         {"clocks", inspect_clocks},
-    {"network", inspect_network},     {"membership", inspect_membership},
-    {"volumes", inspect_volumes},     {"offers", inspect_usable_resources},
-    {"pacemaker", inspect_pacemaker}, {"timing", inspect_timing},
-    {"witness", inspect_witness},     {"available", inspect_available},
+    {"system", inspect_operating_system},
+    {"processors", inspect_cpus},
+    {"memory", inspect_memory},
+    {"libvirt", inspect_libvirt},
+    {"watchdog", inspect_watchdog},
+    {"certificates", inspect_certificates},
+    {"names", inspect_host_name_resolution},
+    {"clocks", inspect_clocks},
+    {"network", inspect_network},
+    {"membership", inspect_membership},
+    {"volumes", inspect_volumes},
+    {"offers", inspect_mounts_bmc_and_vms},
+    {"pacemaker", inspect_pacemaker},
+    {"timing", inspect_cluster_timeouts},
+    {"witness", inspect_witness},
+    {"available", inspect_available_storage},
 };
 
 #define TOPICS (sizeof topics / sizeof *topics)
 
-/* The arguments of run_topic(), which the child process inherits. */
+/* The arguments of inspect_topic_and_print_facts(), which the child process inherits. */
 static const struct topic *topic;
 static struct json_object *asked;
 
-static int run_topic(void)
+static int inspect_topic_and_print_facts(void)
 {
     struct json_object *facts = json_object_new_object();
 
     /* Enlarge the pipe, because all topics write simultaneously but are read one after another. */
     (void)fcntl(STDOUT_FILENO, F_SETPIPE_SZ, FACTS_BYTES);
-    read_set_time_limit(PROGRAMS_MS);
+    read_set_program_time_limit(PROGRAMS_MS);
     topic->look(asked, facts);
-    read_put_slow(facts);
+    read_put_slow_program_names(facts);
     return print_json(facts);
 }
 
@@ -385,14 +396,15 @@ static bool is_topic_requested(struct json_object *request, const char *name)
     return all || found;
 }
 
-int inspect(struct json_object *request, struct json_object *result, struct err *err)
+int inspect_requested_topics(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct bounded_child child[TOPICS];
 
     asked = request;
     for (size_t i = 0; i < TOPICS; i++) {
         topic = &topics[i];
-        if (is_topic_requested(request, topic->name) && !bounded_begin(&child[i], run_topic, TOPIC_MS)) {
+        if (is_topic_requested(request, topic->name) &&
+            !bounded_begin(&child[i], inspect_topic_and_print_facts, TOPIC_MS)) {
             return err_set(err, RC_FAILED, "cannot start a process to inspect %s: %s", topic->name,
                            strerror(errno));
         }

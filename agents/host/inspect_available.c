@@ -31,8 +31,8 @@ static const char *text_or_empty(struct json_object *o, const char *key)
     return get_text(o, key) != NULL ? get_text(o, key) : "";
 }
 
-static struct json_object *add_storage(struct search *s, const char *kind, const char *path,
-                                       const char *identity, int64_t size)
+static struct json_object *add_available_storage_entry(struct search *s, const char *kind, const char *path,
+                                                       const char *identity, int64_t size)
 {
     struct json_object *o = json_object_new_object();
     char id[2 * PATH_MAX];
@@ -71,7 +71,7 @@ static bool is_used_by_cluster(const struct search *s, const char *path, bool be
 
 static const char *measured;
 
-static int print_size(void)
+static int print_filesystem_size(void)
 {
     struct statvfs st;
 
@@ -87,12 +87,12 @@ static int64_t filesystem_size(const char *path)
     int rc;
 
     measured = path;
-    rc = bounded_ask(print_size, SIZE_MS, &out);
+    rc = bounded_ask(print_filesystem_size, SIZE_MS, &out);
     buf_u8(&out, 0);
     return rc == 0 && !out.failed ? strtoll((const char *)out.data, NULL, 10) : 0;
 }
 
-static void find_mounts(struct search *s)
+static void find_unused_shared_mounts(struct search *s)
 {
     FILE *in = setmntent("/proc/self/mounts", "re");
     const struct mntent *m;
@@ -103,8 +103,9 @@ static void find_mounts(struct search *s)
             /* A cluster file system's device may have another name on each host. */
             const char *identity = m->mnt_fsname[0] == '/' ? m->mnt_type : m->mnt_fsname;
 
-            put_text(add_storage(s, "mount", m->mnt_dir, identity, filesystem_size(m->mnt_dir)), "from",
-                     m->mnt_fsname);
+            put_text(
+                add_available_storage_entry(s, "mount", m->mnt_dir, identity, filesystem_size(m->mnt_dir)),
+                "from", m->mnt_fsname);
         }
     }
     if (in != NULL) {
@@ -114,29 +115,29 @@ static void find_mounts(struct search *s)
 
 /* ---- block devices and volume groups ---- */
 
-static struct json_object *read_program_json(const char *const *args)
+static struct json_object *read_program_output_as_json(const char *const *args)
 {
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
 
-    return read_program(args, &out) ? json_tokener_parse((const char *)out.data) : NULL;
+    return read_program_output(args, &out) ? json_tokener_parse((const char *)out.data) : NULL;
 }
 
 /* True if a device in lsblk's tree, or any device built on it, is mounted or used by the cluster. */
-static bool is_busy(const struct search *s, struct json_object *device)
+static bool is_block_device_in_use(const struct search *s, struct json_object *device)
 {
     struct json_object *children = get_json(device, "children");
     bool busy =
         get_text(device, "mountpoint") != NULL || is_used_by_cluster(s, text_or_empty(device, "name"), false);
 
     for (size_t i = 0; i < list_length(children); i++) {
-        busy = busy || is_busy(s, json_object_array_get_idx(children, i));
+        busy = busy || is_block_device_in_use(s, json_object_array_get_idx(children, i));
     }
     return busy;
 }
 
 /* Finds unused LVM volume groups. Cloned hosts have local groups with the same UUID, so the disk's WWN is
  * part of the identity. */
-static void find_volume_groups(struct search *s, struct json_object *device, const char *wwn)
+static void find_unused_volume_groups(struct search *s, struct json_object *device, const char *wwn)
 {
     struct json_object *children = get_json(device, "children");
 
@@ -147,11 +148,12 @@ static void find_volume_groups(struct search *s, struct json_object *device, con
         (void)snprintf(path, sizeof path, "/dev/%s", text_or_empty(g, "vg_name"));
         if (strcmp(text_or_empty(g, "pv_name"), text_or_empty(device, "name")) == 0 &&
             text_or_empty(g, "vg_systemid")[0] == '\0' && !is_used_by_cluster(s, path, true)) {
-            (void)add_storage(s, "volume-group", path, wwn, json_object_get_int64(get_json(g, "vg_size")));
+            (void)add_available_storage_entry(s, "volume-group", path, wwn,
+                                              json_object_get_int64(get_json(g, "vg_size")));
         }
     }
     for (size_t i = 0; i < list_length(children); i++) {
-        find_volume_groups(s, json_object_array_get_idx(children, i), wwn);
+        find_unused_volume_groups(s, json_object_array_get_idx(children, i), wwn);
     }
 }
 
@@ -171,11 +173,11 @@ static void add_disk_if_blank(struct search *s, struct json_object *disk, const 
     }
     (void)snprintf(path, sizeof path, "/dev/disk/by-id/%s-%s", strncmp(wwn, "0x", 2) == 0 ? "wwn" : "nvme",
                    wwn);
-    (void)add_storage(s, "block-device", multipath ? text_or_empty(device, "name") : path, wwn,
-                      json_object_get_int64(get_json(device, "size")));
+    (void)add_available_storage_entry(s, "block-device", multipath ? text_or_empty(device, "name") : path,
+                                      wwn, json_object_get_int64(get_json(device, "size")));
 }
 
-void inspect_available(struct json_object *request, struct json_object *facts)
+void inspect_available_storage(struct json_object *request, struct json_object *facts)
 {
     static const char *const lsblk[] = {
         "lsblk", "--json", "--bytes", "--paths", "-o", "NAME,TYPE,SIZE,WWN,FSTYPE,PTTYPE,MOUNTPOINT", NULL};
@@ -191,9 +193,9 @@ void inspect_available(struct json_object *request, struct json_object *facts)
         return; /* validation requests all topics, but does not need this one */
     }
     s.found = json_object_new_array();
-    find_mounts(&s);
-    tree = read_program_json(lsblk);
-    lvm = read_program_json(vgs);
+    find_unused_shared_mounts(&s);
+    tree = read_program_output_as_json(lsblk);
+    lvm = read_program_output_as_json(vgs);
     disks = get_json(tree, "blockdevices");
     reports = get_json(lvm, "report");
     s.groups = list_length(reports) > 0 ? get_json(json_object_array_get_idx(reports, 0), "vg") : NULL;
@@ -201,9 +203,10 @@ void inspect_available(struct json_object *request, struct json_object *facts)
         struct json_object *disk = json_object_array_get_idx(disks, i);
         const char *wwn = text_or_empty(disk, "wwn");
 
-        if (strcmp(text_or_empty(disk, "type"), "disk") == 0 && wwn[0] != '\0' && !is_busy(&s, disk)) {
+        if (strcmp(text_or_empty(disk, "type"), "disk") == 0 && wwn[0] != '\0' &&
+            !is_block_device_in_use(&s, disk)) {
             add_disk_if_blank(&s, disk, wwn);
-            find_volume_groups(&s, disk, wwn);
+            find_unused_volume_groups(&s, disk, wwn);
         }
     }
     put_json(facts, "storage", s.found);

@@ -29,7 +29,7 @@
 /* ---- addresses ---- */
 
 /* Gets the interface of the default route, or "" if there is none. */
-static void default_interface(char out[IF_NAMESIZE])
+static void get_default_route_interface(char out[IF_NAMESIZE])
 {
     AUTO_FCLOSE FILE *f = fopen("/proc/net/route", "re");
     char line[256], name[IF_NAMESIZE];
@@ -58,13 +58,13 @@ static unsigned netmask_prefix_length(const struct sockaddr *mask)
 }
 
 /* Lists the IP addresses that another host can reach. */
-static void put_addresses(struct json_object *facts)
+static void put_reachable_ip_addresses(struct json_object *facts)
 {
     struct json_object *list = json_object_new_array();
     struct ifaddrs *all = NULL;
     char gateway[IF_NAMESIZE], text[INET6_ADDRSTRLEN];
 
-    default_interface(gateway);
+    get_default_route_interface(gateway);
     (void)getifaddrs(&all);
     for (const struct ifaddrs *a = all; a != NULL; a = a->ifa_next) {
         int family = a->ifa_addr != NULL ? a->ifa_addr->sa_family : AF_UNSPEC;
@@ -74,7 +74,7 @@ static void put_addresses(struct json_object *facts)
 
         if ((a->ifa_flags & IFF_LOOPBACK) != 0 || (a->ifa_flags & IFF_UP) == 0 || a->ifa_netmask == NULL ||
             (family != AF_INET && (family != AF_INET6 || IN6_IS_ADDR_LINKLOCAL(&six->sin6_addr))) ||
-            netlink_is_floating(a)) {
+            netlink_is_floating_address(a)) {
             continue;
         }
         (void)inet_ntop(family, family == AF_INET ? (const void *)&four->sin_addr : &six->sin6_addr, text,
@@ -91,7 +91,7 @@ static void put_addresses(struct json_object *facts)
 }
 
 /* Stores the addresses of the caller's SSH connection. SSH_CONNECTION is "CLIENT PORT SERVER PORT". */
-static void put_ssh_connection(struct json_object *facts)
+static void put_ssh_connection_addresses(struct json_object *facts)
 {
     const char *connection = getenv("SSH_CONNECTION");
     char from[INET6_ADDRSTRLEN], to[INET6_ADDRSTRLEN];
@@ -111,7 +111,7 @@ static void put_corosync_conf(struct json_object *facts)
     struct json_object *o, *nodes;
 
     if (conf != NULL && files_read(COROSYNC_CONF, COROSYNC_MAX, &text, NULL) == RC_OK) {
-        corosync_conf_read((const char *)text.data, conf);
+        corosync_conf_parse((const char *)text.data, conf);
         o = json_object_new_object();
         nodes = json_object_new_array();
         put_text(o, "cluster", conf->cluster);
@@ -136,7 +136,7 @@ static void put_corosync_conf(struct json_object *facts)
 }
 
 /* Stores a hash of the file, so that hosts can be compared without revealing its contents. */
-static void put_digest(struct json_object *facts, const char *key, const char *path)
+static void put_file_digest(struct json_object *facts, const char *key, const char *path)
 {
     uint8_t digest[32];
     char text[2 * 16 + 1];
@@ -202,11 +202,11 @@ static void put_journal_cluster_id(struct json_object *facts)
 void inspect_membership(struct json_object *request, struct json_object *facts)
 {
     (void)request;
-    put_addresses(facts);
-    put_ssh_connection(facts);
+    put_reachable_ip_addresses(facts);
+    put_ssh_connection_addresses(facts);
     put_corosync_conf(facts);
-    put_digest(facts, "key", COROSYNC_KEY);
-    put_digest(facts, "ca", PKI_DIR "/ca.pem");
+    put_file_digest(facts, "key", COROSYNC_KEY);
+    put_file_digest(facts, "ca", PKI_DIR "/ca.pem");
     put_ca_cluster_name(facts);
     put_bool(facts, "certificate", access(PKI_DIR "/host.pem", F_OK) == 0);
     put_bool(facts, "other_ca", access(PKI_DIR "/" PKI_OTHER_CA, F_OK) == 0);
@@ -226,7 +226,7 @@ void inspect_membership(struct json_object *request, struct json_object *facts)
 #define WANTS   "/etc/systemd/system/multi-user.target.wants/"
 
 /* Searches for a Pacemaker process, including that of a remote node. Older versions use the name crmd. */
-static bool pacemaker_runs(void)
+static bool is_pacemaker_running(void)
 {
     AUTO_CLOSEDIR DIR *dir = opendir("/proc");
     struct dirent *d;
@@ -236,7 +236,7 @@ static bool pacemaker_runs(void)
     while (dir != NULL && !found && (d = readdir(dir)) != NULL) {
         if (d->d_name[0] >= '1' && d->d_name[0] <= '9') {
             (void)snprintf(path, sizeof path, "/proc/%s/comm", d->d_name);
-            found = read_line(path, name, sizeof name) &&
+            found = read_first_line_of_file(path, name, sizeof name) &&
                     (strncmp(name, "pacemaker", 9) == 0 || strcmp(name, "crmd") == 0);
         }
     }
@@ -261,7 +261,7 @@ static void collect_resource_ids(xmlNode *n, struct json_object *ids)
 }
 
 /* Lists the resources in the local copy of the CIB. The member is omitted if the CIB cannot be read. */
-static void put_resources(struct json_object *facts)
+static void put_pacemaker_resource_ids(struct json_object *facts)
 {
     AUTO_FCLOSE FILE *f = fopen(CIB, "re");
     CLEANUP(buf_fini) struct buf text = BUF_INIT;
@@ -287,11 +287,11 @@ static void put_resources(struct json_object *facts)
 void inspect_pacemaker(struct json_object *request, struct json_object *facts)
 {
     (void)request;
-    put_bool(facts, "runs", pacemaker_runs());
+    put_bool(facts, "runs", is_pacemaker_running());
     put_bool(facts, "boots",
              access(WANTS "pacemaker.service", F_OK) == 0 ||
                  access(WANTS "pacemaker_remote.service", F_OK) == 0);
-    put_resources(facts);
+    put_pacemaker_resource_ids(facts);
 }
 
 /* ---- timeouts ---- */
@@ -316,7 +316,7 @@ static bool cmap_has_string(cmap_handle_t h, const char *key, const char *wanted
 
 /* Stores the longest time for which corosync uses a dead link before it fails over to another. Omitted if
  * there is only one link, or if every packet is sent on all links. */
-static void put_link_timeout(struct json_object *facts, cmap_handle_t h)
+static void put_corosync_link_failover_time(struct json_object *facts, cmap_handle_t h)
 {
     uint32_t longest = 0, links = 0;
     char key[80];
@@ -336,7 +336,7 @@ static void put_link_timeout(struct json_object *facts, cmap_handle_t h)
     }
 }
 
-void inspect_timing(struct json_object *request, struct json_object *facts)
+void inspect_cluster_timeouts(struct json_object *request, struct json_object *facts)
 {
     static const char *const own[] = {"election_ms", "heartbeat_ms", "commit_ms", "watchdog", NULL};
     cmap_handle_t h;
@@ -348,7 +348,7 @@ void inspect_timing(struct json_object *request, struct json_object *facts)
         put_cmap_timeout(facts, h, "consensus_ms", "runtime.config.totem.consensus");
         put_cmap_timeout(facts, h, "join_ms", "runtime.config.totem.join");
         put_cmap_timeout(facts, h, "send_join_ms", "runtime.config.totem.send_join");
-        put_link_timeout(facts, h);
+        put_corosync_link_failover_time(facts, h);
         (void)cmap_finalize(h);
     }
 }

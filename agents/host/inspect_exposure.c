@@ -20,7 +20,7 @@ static struct {
 
 /* True for root and for the users and groups of QEMU and swtpm: the defaults of Debian, Ubuntu and Fedora,
  * or those set in qemu.conf. */
-static bool is_trusted(const char *name)
+static bool is_trusted_user_or_group(const char *name)
 {
     static const char *const names[] = {"root", "libvirt-qemu", "qemu", "kvm", "tss", "swtpm"};
     bool found = false;
@@ -38,20 +38,20 @@ static bool is_trusted(const char *name)
 static bool has_untrusted_members(gid_t gid)
 {
     const struct group *g = getgrgid(gid);
-    bool others = g != NULL && !is_trusted(g->gr_name);
+    bool others = g != NULL && !is_trusted_user_or_group(g->gr_name);
 
     for (size_t i = 0; g != NULL && g->gr_mem[i] != NULL; i++) {
-        others = others || !is_trusted(g->gr_mem[i]);
+        others = others || !is_trusted_user_or_group(g->gr_mem[i]);
     }
     return others;
 }
 
 /* Returns why an untrusted user has this permission, "owner" or "mode", or NULL if none has it. */
-static const char *exposure_cause(const struct stat *st, mode_t other_bit)
+static const char *reason_untrusted_user_has_access(const struct stat *st, mode_t other_bit)
 {
     const struct passwd *owner = getpwuid(st->st_uid);
 
-    if (owner != NULL && !is_trusted(owner->pw_name)) {
+    if (owner != NULL && !is_trusted_user_or_group(owner->pw_name)) {
         return "owner";
     }
     return (st->st_mode & other_bit) != 0 ||
@@ -75,7 +75,7 @@ static void count_exposed_file(const char *why, const char *path, uid_t owner)
 
 /* Skips hidden directories, which hold clusterd's own files and NAS snapshots. Also skips installation
  * media, which are public. */
-static int visit_volume_entry(const char *path, const struct stat *st, int type, struct FTW *at)
+static int count_entry_if_exposed_image(const char *path, const struct stat *st, int type, struct FTW *at)
 {
     const char *suffix = strrchr(path + at->base, '.'), *why;
     bool hidden = at->level > 0 && path[at->base] == '.';
@@ -84,24 +84,26 @@ static int visit_volume_entry(const char *path, const struct stat *st, int type,
         return FTW_STOP;
     }
     if (type == FTW_D) {
-        return hidden || exposure_cause(st, S_IXOTH) == NULL ? FTW_SKIP_SUBTREE : FTW_CONTINUE;
+        return hidden || reason_untrusted_user_has_access(st, S_IXOTH) == NULL ? FTW_SKIP_SUBTREE
+                                                                               : FTW_CONTINUE;
     }
     if (type == FTW_F && !hidden && S_ISREG(st->st_mode) && st->st_size >= IMAGE_MIN &&
-        (suffix == NULL || strcasecmp(suffix, ".iso") != 0) && (why = exposure_cause(st, S_IROTH)) != NULL) {
+        (suffix == NULL || strcasecmp(suffix, ".iso") != 0) &&
+        (why = reason_untrusted_user_has_access(st, S_IROTH)) != NULL) {
         count_exposed_file(why, path, st->st_uid);
     }
     return FTW_CONTINUE;
 }
 
-struct json_object *inspect_exposure(const char *volume)
+struct json_object *inspect_volume_image_permissions(const char *volume)
 {
     static const char *const keys[] = {"user", "group", "swtpm_user", "swtpm_group", NULL};
     AUTO_JSON struct json_object *settings = json_object_new_object();
 
-    read_settings("/etc/libvirt/qemu.conf", keys, settings);
+    read_settings_from_file("/etc/libvirt/qemu.conf", keys, settings);
     walk.facts = json_object_new_object();
     walk.settings = settings;
     walk.until_us = monotonic_us() + WALK_US;
-    (void)nftw(volume, visit_volume_entry, OPEN_MAX_DIRS, FTW_PHYS | FTW_MOUNT | FTW_ACTIONRETVAL);
+    (void)nftw(volume, count_entry_if_exposed_image, OPEN_MAX_DIRS, FTW_PHYS | FTW_MOUNT | FTW_ACTIONRETVAL);
     return walk.facts;
 }

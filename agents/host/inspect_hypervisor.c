@@ -45,7 +45,7 @@ static void first_element_text(const char *xml, const char *name, char *out, siz
     (void)snprintf(out, size, "%.*s", (int)strcspn(at, "<"), at);
 }
 
-static void put_capabilities(virConnectPtr conn, struct json_object *o)
+static void put_host_uuid_and_security_model(virConnectPtr conn, struct json_object *o)
 {
     AUTO_FREE char *xml = virConnectGetCapabilities(conn);
     char text[128];
@@ -62,7 +62,7 @@ static void put_capabilities(virConnectPtr conn, struct json_object *o)
 }
 
 /* Lists the VMs that libvirt starts at boot. */
-static void put_autostart(virConnectPtr conn, struct json_object *o)
+static void put_autostart_vm_names(virConnectPtr conn, struct json_object *o)
 {
     struct json_object *names = json_object_new_array();
     AUTO_FREE virDomainPtr *all = NULL;
@@ -76,7 +76,7 @@ static void put_autostart(virConnectPtr conn, struct json_object *o)
 }
 
 /* Lists libvirt's active networks, which VM definitions refer to by name. */
-static void put_networks(virConnectPtr conn, struct json_object *o)
+static void put_active_libvirt_networks(virConnectPtr conn, struct json_object *o)
 {
     struct json_object *names = json_object_new_array();
     AUTO_FREE virNetworkPtr *all = NULL;
@@ -90,16 +90,16 @@ static void put_networks(virConnectPtr conn, struct json_object *o)
     put_json(o, "networks", names);
 }
 
-static int query_libvirt(void)
+static int print_libvirt_facts(void)
 {
     AUTO_JSON struct json_object *o = json_object_new_object();
     virConnectPtr conn;
     struct err err = ERR_INIT;
 
     if (virt_open("qemu:///system", false, &conn, &err) == RC_OK) {
-        put_capabilities(conn, o);
-        put_autostart(conn, o);
-        put_networks(conn, o);
+        put_host_uuid_and_security_model(conn, o);
+        put_autostart_vm_names(conn, o);
+        put_active_libvirt_networks(conn, o);
         (void)virConnectClose(conn);
     } else {
         put_text(o, "refuses", err.msg);
@@ -117,7 +117,7 @@ static void put_libvirt_results(struct json_object *facts, struct bounded_child 
         put_text(facts, "refuses", "libvirt is not responding");
         return;
     }
-    put_all_members(facts, o);
+    copy_all_json_members(facts, o);
 }
 
 /* Stores QEMU's user name and UID. That user owns the open images, and other hosts see only the UID. */
@@ -140,7 +140,7 @@ static const char *swtpm_status(void)
 {
     CLEANUP(buf_fini) struct buf unused = BUF_INIT;
 
-    switch (read_probe((const char *const[]){"swtpm", "--version", NULL}, &unused)) {
+    switch (read_program_output_and_status((const char *const[]){"swtpm", "--version", NULL}, &unused)) {
     case RC_NOT_FOUND:
         return "missing";
     case RC_FAILED:
@@ -176,7 +176,7 @@ static void put_missing_apparmor_rules(struct json_object *facts)
     for (const struct apparmor_rule *r = apparmor_rules; r->rule != NULL; r++) {
         char text[512];
 
-        if (apparmor_is_on() && apparmor_lacks(r)) {
+        if (apparmor_is_on() && apparmor_rule_is_missing(r)) {
             (void)snprintf(text, sizeof text, "%s: %s", r->file, r->rule);
             append_text(lacks, text);
         }
@@ -185,7 +185,7 @@ static void put_missing_apparmor_rules(struct json_object *facts)
 }
 
 /* True if libvirt started before clusterd's hook was installed. libvirt finds hooks only at startup. */
-static bool is_hook_unread(struct json_object *services)
+static bool libvirt_started_before_hook_install(struct json_object *services)
 {
     static const char *const daemons[] = {"libvirtd.service", "virtqemud.service"};
     struct timespec now, up;
@@ -202,7 +202,7 @@ static bool is_hook_unread(struct json_object *services)
             "systemctl", "show", "--value", "--property=ExecMainStartTimestampMonotonic", daemons[i], NULL};
         struct json_object *active = get_json(get_json(services, daemons[i]), "active");
         long long since = active != NULL && strcmp(json_object_get_string(active), "active") == 0 &&
-                                  read_program_line(args, line, sizeof line)
+                                  read_first_line_of_program_output(args, line, sizeof line)
                               ? strtoll(line, NULL, 10) / 1000000
                               : 0;
 
@@ -233,13 +233,14 @@ void inspect_libvirt(struct json_object *request, struct json_object *facts)
     struct json_object *qemu = json_object_new_object(), *services = json_object_new_object(),
                        *daemon = json_object_new_object();
     struct bounded_child child;
-    bool is_asked = bounded_begin(&child, query_libvirt, LIBVIRT_MS); /* in a child, because it may hang */
+    bool is_asked =
+        bounded_begin(&child, print_libvirt_facts, LIBVIRT_MS); /* in a child, because it may hang */
 
     (void)request;
-    read_settings("/etc/libvirt/qemu.conf", of_qemu, qemu);
-    read_settings("/etc/libvirt/libvirtd.conf", of_daemon, daemon);
-    read_settings("/etc/libvirt/virtproxyd.conf", of_daemon, daemon);
-    read_units(units, services);
+    read_settings_from_file("/etc/libvirt/qemu.conf", of_qemu, qemu);
+    read_settings_from_file("/etc/libvirt/libvirtd.conf", of_daemon, daemon);
+    read_settings_from_file("/etc/libvirt/virtproxyd.conf", of_daemon, daemon);
+    read_systemd_unit_states(units, services);
     put_json(facts, "qemu", qemu);
     put_json(facts, "daemon", daemon);
     put_json(facts, "units", services);
@@ -247,7 +248,7 @@ void inspect_libvirt(struct json_object *request, struct json_object *facts)
     put_firmware_support(facts);
     put_missing_apparmor_rules(facts);
     put_bool(facts, "certificate", access(PKI_DIR "/host.pem", F_OK) == 0);
-    put_bool(facts, "hook_unread", is_hook_unread(services));
+    put_bool(facts, "hook_unread", libvirt_started_before_hook_install(services));
     if (is_asked) {
         put_libvirt_results(facts, &child);
     } else {
@@ -286,7 +287,7 @@ static int64_t read_hugepages_value(const char *folder, const char *file)
     char path[512];
 
     (void)snprintf(path, sizeof path, HUGEPAGES "/%s/%s", folder, file);
-    return read_number(path);
+    return read_number_from_file(path);
 }
 
 /* Lists the reserved huge pages of each size. */
@@ -343,7 +344,7 @@ static int64_t median_sync_us(const char *folder)
 }
 
 /* Stores the free space and sync time of the file system that holds, or will hold, the journal. */
-static void put_journal_disk(struct json_object *facts)
+static void put_journal_space_and_sync_time(struct json_object *facts)
 {
     const char *folder = access("/var/lib/clusterd", F_OK) == 0 ? "/var/lib/clusterd" : "/var/lib";
     struct statvfs v;
@@ -365,7 +366,7 @@ static void put_memory_errors(struct json_object *facts)
 
         for (unsigned i = 0; n >= 0; i++) {
             (void)snprintf(path, sizeof path, "/sys/devices/system/edac/mc/mc%u/%s", i, keys[k]);
-            n = read_number(path);
+            n = read_number_from_file(path);
             sum += n > 0 ? n : 0;
         }
         put_int(facts, names[k], sum);
@@ -380,7 +381,7 @@ static void put_machine_slice_limits(struct json_object *facts)
 
     for (size_t i = 0; i < sizeof properties / sizeof *properties; i++) {
         (void)snprintf(property, sizeof property, "--property=%s", properties[i]);
-        if (read_program_line(
+        if (read_first_line_of_program_output(
                 (const char *const[]){"systemctl", "show", "--value", property, "machine.slice", NULL}, line,
                 sizeof line)) {
             put_text(facts, properties[i], line);
@@ -396,12 +397,12 @@ void inspect_memory(struct json_object *request, struct json_object *facts)
     put_meminfo(facts);
     read_clusterd_settings(keys, facts);
     put_hugepages(facts);
-    put_journal_disk(facts);
+    put_journal_space_and_sync_time(facts);
     put_memory_errors(facts);
     put_machine_slice_limits(facts);
-    put_int(facts, "overcommit", read_number("/proc/sys/vm/overcommit_memory"));
-    put_int(facts, "aio_used", read_number("/proc/sys/fs/aio-nr"));
-    put_int(facts, "aio_max", read_number("/proc/sys/fs/aio-max-nr"));
+    put_int(facts, "overcommit", read_number_from_file("/proc/sys/vm/overcommit_memory"));
+    put_int(facts, "aio_used", read_number_from_file("/proc/sys/fs/aio-nr"));
+    put_int(facts, "aio_max", read_number_from_file("/proc/sys/fs/aio-max-nr"));
 }
 
 /* ---- KVM ---- */
@@ -410,7 +411,7 @@ void inspect_memory(struct json_object *request, struct json_object *facts)
 
 #define TRY_MS 9000 /* a busy host needs seconds, mostly for startup */
 
-static int kvm_fail(const char *what)
+static int print_kvm_error(const char *what)
 {
     printf("%s: %s", what, strerror(errno));
     return 1;
@@ -444,14 +445,14 @@ static int load_test_code(int vm, int cpu)
     return ioctl(cpu, KVM_SET_SREGS, &s) < 0 ? -1 : ioctl(cpu, KVM_SET_REGS, &r);
 }
 
-static int run_guest(int kvm, int vm, int cpu)
+static int run_test_vcpu_until_halt(int kvm, int vm, int cpu)
 {
     int size = ioctl(kvm, KVM_GET_VCPU_MMAP_SIZE, 0);
     const struct kvm_run *state =
         size > 0 ? mmap(NULL, (size_t)size, PROT_READ | PROT_WRITE, MAP_SHARED, cpu, 0) : MAP_FAILED;
 
     if (state == MAP_FAILED || load_test_code(vm, cpu) < 0 || ioctl(cpu, KVM_RUN, 0) < 0) {
-        return kvm_fail("cannot run a test VM");
+        return print_kvm_error("cannot run a test VM");
     }
     if (state->exit_reason != KVM_EXIT_HLT) {
         printf("a minimal VM that tests KVM stopped with exit reason %u instead of the expected KVM_EXIT_HLT",
@@ -463,7 +464,7 @@ static int run_guest(int kvm, int vm, int cpu)
 
 #else
 
-static int run_guest(int kvm, int vm, int cpu)
+static int run_test_vcpu_until_halt(int kvm, int vm, int cpu)
 {
     (void)kvm;
     (void)vm;
@@ -478,11 +479,11 @@ static int run_test_vm(void)
     int kvm = open("/dev/kvm", O_RDWR | O_CLOEXEC), vm, cpu;
 
     if (kvm < 0) {
-        return errno == ENOENT ? 2 : kvm_fail("cannot open /dev/kvm");
+        return errno == ENOENT ? 2 : print_kvm_error("cannot open /dev/kvm");
     }
     vm = ioctl(kvm, KVM_CREATE_VM, 0);
     cpu = vm < 0 ? -1 : ioctl(vm, KVM_CREATE_VCPU, 0);
-    return cpu < 0 ? kvm_fail("cannot create a test VM") : run_guest(kvm, vm, cpu);
+    return cpu < 0 ? print_kvm_error("cannot create a test VM") : run_test_vcpu_until_halt(kvm, vm, cpu);
 }
 
 /* Runs one instruction in a test VM, for at most 9 s. Writes "works", "absent", "hangs" or an error
@@ -509,7 +510,7 @@ static void test_kvm(char *out, size_t size)
 /* Inherited by the child process that queries libvirt. */
 static bool has_kvm;
 
-static void add_feature(const char *text, void *list)
+static void append_text_to_json_list(const char *text, void *list)
 {
     append_text(list, text);
 }
@@ -519,24 +520,25 @@ struct models {
     struct json_object *found; /* {"NAME": number of its features} */
 };
 
-static void add_model(const char *name, void *x)
+static void put_cpu_model_feature_count(const char *name, void *x)
 {
     struct models *m = x;
     CLEANUP(cpu_words_fini) struct cpu_words features = {.count = 0};
 
-    cpu_model_features(m->conn, has_kvm ? "kvm" : NULL, name, &features);
+    cpu_add_model_features(m->conn, has_kvm ? "kvm" : NULL, name, &features);
     put_int(m->found, name, (int64_t)features.count);
 }
 
 /* Lists the machine types for the host's architecture. The caller owns the result. */
-static struct json_object *machine_types(virConnectPtr conn)
+static struct json_object *list_qemu_machine_types(virConnectPtr conn)
 {
     AUTO_FREE char *capabilities = virConnectGetCapabilities(conn);
     struct json_object *list = json_object_new_array();
 
     if (capabilities != NULL) {
-        cpu_find(capabilities, "/capabilities/guest/arch[@name=/capabilities/host/cpu/arch]/machine",
-                 add_feature, list);
+        cpu_for_each_xpath_match(capabilities,
+                                 "/capabilities/guest/arch[@name=/capabilities/host/cpu/arch]/machine",
+                                 append_text_to_json_list, list);
     }
     return list;
 }
@@ -559,13 +561,13 @@ static int query_cpu_models(void)
         struct json_object *features = json_object_new_array();
 
         for (size_t i = 0; i < host.features.count; i++) {
-            add_feature(host.features.word[i], features);
+            append_text_to_json_list(host.features.word[i], features);
         }
         put_json(o, "features", features);
     }
-    cpu_find(capabilities, CPU_USABLE_MODELS, add_model, &models);
+    cpu_for_each_xpath_match(capabilities, CPU_USABLE_MODELS, put_cpu_model_feature_count, &models);
     put_json(o, "models", models.found);
-    put_json(o, "machines", machine_types(models.conn));
+    put_json(o, "machines", list_qemu_machine_types(models.conn));
     (void)puts(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));
     (void)virConnectClose(models.conn);
     return 0;

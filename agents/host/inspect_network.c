@@ -43,12 +43,12 @@ static bool is_host_only_bridge(const char *interface)
     return dir != NULL && inner;
 }
 
-static int64_t read_interface_number(const char *interface, const char *what)
+static int64_t read_interface_sysfs_value(const char *interface, const char *what)
 {
     char path[64 + IF_NAMESIZE];
 
     (void)snprintf(path, sizeof path, "/sys/class/net/%s/%s", interface, what);
-    return read_number(path);
+    return read_number_from_file(path);
 }
 
 /* Returns the 4 or 16 bytes of an IP address, or NULL for another address family. */
@@ -72,7 +72,7 @@ static bool is_loopback_or_link_local(const uint8_t *a, size_t len)
                                          : (a[0] == 0xfe && (a[1] & 0xc0) == 0x80) || a[0] == 0;
 }
 
-static void put_address(struct json_object *list, const struct ifaddrs *i)
+static void append_interface_address(struct json_object *list, const struct ifaddrs *i)
 {
     char address[INET6_ADDRSTRLEN], network[INET6_ADDRSTRLEN], text[INET6_ADDRSTRLEN + 8];
     size_t len = 0, mask_len = 0;
@@ -82,7 +82,7 @@ static void put_address(struct json_object *list, const struct ifaddrs *i)
     unsigned prefix = 0;
 
     if (own == NULL || mask == NULL || mask_len != len || is_loopback_or_link_local(own, len) ||
-        (i->ifa_flags & IFF_UP) == 0 || netlink_is_floating(i)) {
+        (i->ifa_flags & IFF_UP) == 0 || netlink_is_floating_address(i)) {
         return;
     }
     for (size_t k = 0; k < len; k++) {
@@ -96,8 +96,8 @@ static void put_address(struct json_object *list, const struct ifaddrs *i)
     put_text(o, "interface", i->ifa_name);
     put_text(o, "address", address);
     put_text(o, "network", text);
-    put_int(o, "mtu", read_interface_number(i->ifa_name, "mtu"));
-    put_int(o, "speed", read_interface_number(i->ifa_name, "speed")); /* in Mbit/s, or -1 if unknown */
+    put_int(o, "mtu", read_interface_sysfs_value(i->ifa_name, "mtu"));
+    put_int(o, "speed", read_interface_sysfs_value(i->ifa_name, "speed")); /* in Mbit/s, or -1 if unknown */
     put_bool(o, "inner", is_host_only_bridge(i->ifa_name));
     append_json(list, o);
 }
@@ -142,7 +142,7 @@ static const char *text_or_empty(struct json_object *o, const char *key)
     return s != NULL ? s : "";
 }
 
-static bool in_table(struct json_object *o, struct json_object *table)
+static bool belongs_to_nftables_table(struct json_object *o, struct json_object *table)
 {
     return o != NULL && strcmp(text_or_empty(o, "table"), text_or_empty(table, "name")) == 0 &&
            strcmp(text_or_empty(o, "family"), text_or_empty(table, "family")) == 0;
@@ -178,14 +178,14 @@ static bool rule_blocks_traffic(struct json_object *rule)
 }
 
 /* Returns the firewall that created this nftables table, or NULL if the table blocks no incoming traffic. */
-static const char *firewall_of_table(struct json_object *ruleset, struct json_object *table)
+static const char *firewall_owning_nftables_table(struct json_object *ruleset, struct json_object *table)
 {
     bool input = false, refused = false, ufw = false, old = false;
 
     for (size_t i = 0; i < json_object_array_length(ruleset); i++) {
         struct json_object *o = json_object_array_get_idx(ruleset, i), *chain = get_json(o, "chain");
 
-        if (in_table(chain, table)) {
+        if (belongs_to_nftables_table(chain, table)) {
             bool here = strcmp(text_or_empty(chain, "hook"), "input") == 0;
 
             input = input || here;
@@ -194,8 +194,8 @@ static const char *firewall_of_table(struct json_object *ruleset, struct json_ob
                   strncmp(text_or_empty(chain, "name"), "ufw6-", 5) == 0;
             old = old || strcmp(text_or_empty(chain, "name"), "INPUT") == 0;
         }
-        refused =
-            refused || (in_table(get_json(o, "rule"), table) && rule_blocks_traffic(get_json(o, "rule")));
+        refused = refused || (belongs_to_nftables_table(get_json(o, "rule"), table) &&
+                              rule_blocks_traffic(get_json(o, "rule")));
     }
     return !input || !refused                                       ? NULL
            : strcmp(text_or_empty(table, "name"), "firewalld") == 0 ? "firewalld"
@@ -215,14 +215,14 @@ static void append_unique(struct json_object *list, const char *name)
 }
 
 /* Adds "ufw" or "iptables" to `found` if the rules that `program` prints block incoming traffic. */
-static void check_iptables(struct json_object *found, const char *program)
+static void add_firewall_if_iptables_blocks(struct json_object *found, const char *program)
 {
     const char *const save[] = {program, "-t", "filter", NULL};
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     bool refused = false, ufw = false;
     char *rest = NULL;
 
-    if (read_program(save, &out)) {
+    if (read_program_output(save, &out)) {
         for (char *line = strtok_r((char *)out.data, "\n", &rest); line != NULL;
              line = strtok_r(NULL, "\n", &rest)) {
             bool rule = strncmp(line, "-A ", 3) == 0 && !is_forwarding_chain(line + 3);
@@ -237,7 +237,7 @@ static void check_iptables(struct json_object *found, const char *program)
     }
 }
 
-struct json_object *network_firewalls(void)
+struct json_object *network_list_active_firewalls(void)
 {
     static const char *const list[] = {"nft", "--json", "list", "ruleset", NULL};
     struct json_object *found = json_object_new_array(), *ruleset;
@@ -245,23 +245,23 @@ struct json_object *network_firewalls(void)
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     char old[64];
 
-    if (read_program(list, &out)) {
+    if (read_program_output(list, &out)) {
         answer = json_tokener_parse((const char *)out.data);
     } else {
-        check_iptables(found, "iptables-save");
+        add_firewall_if_iptables_blocks(found, "iptables-save");
     }
     ruleset = get_json(answer, "nftables");
     for (size_t i = 0; i < list_length(ruleset); i++) {
         struct json_object *table = get_json(json_object_array_get_idx(ruleset, i), "table");
-        const char *name = table != NULL ? firewall_of_table(ruleset, table) : NULL;
+        const char *name = table != NULL ? firewall_owning_nftables_table(ruleset, table) : NULL;
 
         if (name != NULL) {
             append_unique(found, name);
         }
     }
     /* Query legacy iptables only if its tables exist, because the query would create them. */
-    if (read_line("/proc/net/ip_tables_names", old, sizeof old)) {
-        check_iptables(found, "iptables-legacy-save");
+    if (read_first_line_of_file("/proc/net/ip_tables_names", old, sizeof old)) {
+        add_firewall_if_iptables_blocks(found, "iptables-legacy-save");
     }
     return found;
 }
@@ -272,10 +272,10 @@ struct maps {
     cmap_handle_t settings, stats;
 };
 
-static const char *cmap_key(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+static const char *format_cmap_key(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 /* Formats a cmap key. The result is valid until the next call. */
-static const char *cmap_key(const char *fmt, ...)
+static const char *format_cmap_key(const char *fmt, ...)
 {
     static char name[CMAP_KEYNAME_MAXLEN + 1];
     va_list ap;
@@ -288,11 +288,11 @@ static const char *cmap_key(const char *fmt, ...)
 
 /* True if the node is in corosync's membership. With plain UDP instead of knet, no link status is
  * available. */
-static bool is_member(cmap_handle_t h, uint32_t id)
+static bool is_corosync_member(cmap_handle_t h, uint32_t id)
 {
     AUTO_FREE char *status = NULL;
 
-    return cmap_get_string(h, cmap_key("runtime.members.%u.status", id), &status) == CS_OK &&
+    return cmap_get_string(h, format_cmap_key("runtime.members.%u.status", id), &status) == CS_OK &&
            strcmp(status, "joined") == 0;
 }
 
@@ -301,24 +301,25 @@ static void put_link_stat(struct json_object *o, const struct maps *m, uint32_t 
 {
     uint32_t n;
 
-    if (cmap_get_uint32(m->stats, cmap_key("stats.knet.node%u.link%u.%s", id, link, stat), &n) == CS_OK) {
+    if (cmap_get_uint32(m->stats, format_cmap_key("stats.knet.node%u.link%u.%s", id, link, stat), &n) ==
+        CS_OK) {
         put_int(o, name, n);
     }
 }
 
-static struct json_object *describe_link(const struct maps *m, uint32_t id, unsigned link,
-                                         const char *address)
+static struct json_object *describe_corosync_link(const struct maps *m, uint32_t id, unsigned link,
+                                                  const char *address)
 {
     struct json_object *o = json_object_new_object();
     uint8_t connected;
 
     put_int(o, "link", link);
     put_text(o, "address", address);
-    if (cmap_get_uint8(m->stats, cmap_key("stats.knet.node%u.link%u.connected", id, link), &connected) ==
-        CS_OK) {
+    if (cmap_get_uint8(m->stats, format_cmap_key("stats.knet.node%u.link%u.connected", id, link),
+                       &connected) == CS_OK) {
         put_bool(o, "connected", connected != 0);
     } else {
-        put_bool(o, "connected", is_member(m->settings, id));
+        put_bool(o, "connected", is_corosync_member(m->settings, id));
     }
     put_link_stat(o, m, id, link, "latency_us", "latency_ave");
     put_link_stat(o, m, id, link, "worst_us", "latency_max");
@@ -333,16 +334,16 @@ static void put_node_links(struct json_object *list, const struct maps *m, unsig
 {
     AUTO_FREE char *name = NULL;
 
-    (void)cmap_get_string(m->settings, cmap_key("nodelist.node.%u.name", place), &name);
+    (void)cmap_get_string(m->settings, format_cmap_key("nodelist.node.%u.name", place), &name);
     for (unsigned link = 0; link < COROSYNC_LINKS; link++) {
         AUTO_FREE char *address = NULL;
         struct json_object *o;
 
-        if (cmap_get_string(m->settings, cmap_key("nodelist.node.%u.ring%u_addr", place, link), &address) !=
-            CS_OK) {
+        if (cmap_get_string(m->settings, format_cmap_key("nodelist.node.%u.ring%u_addr", place, link),
+                            &address) != CS_OK) {
             continue;
         }
-        o = describe_link(m, id, link, address);
+        o = describe_corosync_link(m, id, link, address);
         put_text(o, "node", name != NULL ? name : address);
         put_bool(o, "here", here);
         append_json(list, o);
@@ -351,7 +352,7 @@ static void put_node_links(struct json_object *list, const struct maps *m, unsig
 
 /* Returns corosync's links as [{"node", "here", "link", "address", "connected", "latency_us"…}…]. "here"
  * marks this host's own addresses. The list is empty if corosync is not running. Changes nothing. */
-static struct json_object *network_links(void)
+static struct json_object *list_corosync_links(void)
 {
     struct json_object *list = json_object_new_array();
     struct maps m;
@@ -363,7 +364,7 @@ static struct json_object *network_links(void)
     if (cmap_initialize_map(&m.stats, CMAP_MAP_STATS) == CS_OK) {
         (void)cmap_get_uint32(m.settings, "nodelist.local_node_pos", &here);
         for (unsigned i = 0; i < COROSYNC_NODES; i++) {
-            if (cmap_get_uint32(m.settings, cmap_key("nodelist.node.%u.nodeid", i), &id) == CS_OK) {
+            if (cmap_get_uint32(m.settings, format_cmap_key("nodelist.node.%u.nodeid", i), &id) == CS_OK) {
                 put_node_links(list, &m, i, id, i == here);
             }
         }
@@ -383,13 +384,13 @@ void inspect_network(struct json_object *request, struct json_object *facts)
 
     (void)request;
     for (struct ifaddrs *i = getifaddrs(&all) == 0 ? all : NULL; i != NULL; i = i->ifa_next) {
-        put_address(addresses, i);
+        append_interface_address(addresses, i);
     }
     freeifaddrs(all);
     put_json(facts, "addresses", addresses);
     put_json(facts, "bridges", list_bridges());
     put_bool(facts, "corosync", corosync);
-    put_json(facts, "firewalls", network_firewalls());
+    put_json(facts, "firewalls", network_list_active_firewalls());
     /* Ignore a corosync that listens only on 127.0.0.1, as with Debian's sample configuration. */
-    put_json(facts, "links", corosync ? network_links() : json_object_new_array());
+    put_json(facts, "links", corosync ? list_corosync_links() : json_object_new_array());
 }

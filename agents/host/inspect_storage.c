@@ -57,7 +57,7 @@ static bool is_volume;
 /* ---- inspecting one mount (in a child process) ---- */
 
 /* Measures the time of synced 4 KiB writes. */
-static void time_writes(int fd, struct json_object *facts)
+static void measure_synced_write_latency(int fd, struct json_object *facts)
 {
     static const char block[WRITE_BYTES];
     int64_t took[WRITES], begun = monotonic_us(), last = begun;
@@ -78,7 +78,7 @@ static void time_writes(int fd, struct json_object *facts)
 }
 
 /* Tests writing. The file is unlinked before the writes, so nothing is left behind. */
-static void try_to_write(struct json_object *facts)
+static void test_mount_is_writable(struct json_object *facts)
 {
     char name[PATH_MAX + 400], host[256] = "";
     AUTO_CLOSE int fd = -1;
@@ -91,11 +91,11 @@ static void try_to_write(struct json_object *facts)
         return;
     }
     (void)unlink(name);
-    time_writes(fd, facts);
+    measure_synced_write_latency(fd, facts);
 }
 
 /* Reads a stamp file, "NODE SECONDS.…", which each node's clusterd rewrites about once a minute. */
-static void read_stamp(int dir, const char *name, struct json_object *stamps)
+static void read_node_timestamp_file(int dir, const char *name, struct json_object *stamps)
 {
     AUTO_CLOSE int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     char text[STAMP_MAX], node[256];
@@ -108,7 +108,7 @@ static void read_stamp(int dir, const char *name, struct json_object *stamps)
     }
 }
 
-static void read_stamps(struct json_object *facts)
+static void read_node_timestamp_files(struct json_object *facts)
 {
     struct json_object *stamps = json_object_new_object();
     char folder[PATH_MAX + 16];
@@ -121,7 +121,7 @@ static void read_stamps(struct json_object *facts)
         const char *end = strrchr(e->d_name, '.');
 
         if (end != NULL && strcmp(end, ".stamp") == 0) {
-            read_stamp(dirfd(dir), e->d_name, stamps);
+            read_node_timestamp_file(dirfd(dir), e->d_name, stamps);
         }
     }
     put_json(facts, "stamps", stamps);
@@ -138,17 +138,17 @@ static int inspect_mount(void)
         put_int(facts, "size", (int64_t)(s.f_blocks * s.f_frsize));
         put_int(facts, "free", (int64_t)(s.f_bavail * s.f_frsize));
         if (is_volume) {
-            read_stamps(facts);
-            put_json(facts, "exposed", inspect_exposure(mount_path));
+            read_node_timestamp_files(facts);
+            put_json(facts, "exposed", inspect_volume_image_permissions(mount_path));
         }
-        try_to_write(facts);
+        test_mount_is_writable(facts);
     }
     return print_json(facts);
 }
 
 /* ---- inspecting a volume's source on a host that is not yet a node (in a child process) ---- */
 
-static int print_missing(const char *why)
+static int print_reason_source_is_missing(const char *why)
 {
     struct json_object *facts = json_object_new_object();
 
@@ -163,10 +163,11 @@ static int inspect_directory_source(void)
 
     (void)snprintf(marker, sizeof marker, "%s/.clusterd", mount_path);
     if (access(mount_path, F_OK) != 0) {
-        return print_missing(strerror(errno));
+        return print_reason_source_is_missing(strerror(errno));
     }
     if (access(marker, F_OK) != 0) {
-        return print_missing(errno == ENOENT ? "the volume's storage is not mounted there" : strerror(errno));
+        return print_reason_source_is_missing(errno == ENOENT ? "the volume's storage is not mounted there"
+                                                              : strerror(errno));
     }
     return inspect_mount();
 }
@@ -179,12 +180,12 @@ static int inspect_device_source(void)
     struct err e = ERR_INIT;
     bool found = access(mount_path, F_OK) == 0 || (name != NULL && lvm_group_read(name, &group, &e) == RC_OK);
 
-    return print_missing(found ? NULL : "no such device or volume group");
+    return print_reason_source_is_missing(found ? NULL : "no such device or volume group");
 }
 
 /* ---- inspecting all mounts ---- */
 
-static void begin_inspection(struct mount_inspection *l)
+static void start_mount_inspection(struct mount_inspection *l)
 {
     const char *source = get_text(l->facts, "source");
 
@@ -197,14 +198,14 @@ static void begin_inspection(struct mount_inspection *l)
                              LOOK_MS);
 }
 
-static void end_inspection(struct mount_inspection *l)
+static void collect_mount_inspection_result(struct mount_inspection *l)
 {
     AUTO_JSON struct json_object *said = l->begun ? read_child_json(&l->child) : NULL;
 
     if (said == NULL) {
         put_text(l->facts, "error", "the storage is not responding");
     } else {
-        put_all_members(l->facts, said);
+        copy_all_json_members(l->facts, said);
     }
 }
 
@@ -241,7 +242,7 @@ static void describe_directory_mount(const char *path, struct json_object *facts
 
 /* Returns the request's "sources", [{"path": the volume's path, "source", "directory": BOOL}…], with mount
  * details added. */
-static struct json_object *read_sources(struct json_object *request)
+static struct json_object *read_requested_volume_sources(struct json_object *request)
 {
     struct json_object *asked = get_json(request, "sources"), *list = json_object_new_array();
 
@@ -263,7 +264,7 @@ static struct json_object *read_sources(struct json_object *request)
 void inspect_volumes(struct json_object *request, struct json_object *facts)
 {
     struct json_object *mounts = read_mount_table("/proc/self/mounts", true),
-                       *sources = read_sources(request);
+                       *sources = read_requested_volume_sources(request);
     struct mount_inspection l[2 * MOUNTS_MAX];
     size_t mounted = list_length(mounts), n = mounted + list_length(sources);
 
@@ -274,10 +275,10 @@ void inspect_volumes(struct json_object *request, struct json_object *facts)
         } else {
             l[i].facts = json_object_array_get_idx(sources, i - mounted);
         }
-        begin_inspection(&l[i]);
+        start_mount_inspection(&l[i]);
     }
     for (size_t i = 0; i < n; i++) {
-        end_inspection(&l[i]);
+        collect_mount_inspection_result(&l[i]);
     }
     put_json(facts, "mounts", mounts);
     put_json(facts, "sources", sources);
@@ -303,7 +304,7 @@ static void put_disk_id(struct json_object *facts, const char *sys)
 
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
         (void)snprintf(path, sizeof path, "%s/%s", sys, files[i]);
-        if (read_line(path, id, sizeof id)) {
+        if (read_first_line_of_file(path, id, sizeof id)) {
             put_text(facts, "id", id);
             return;
         }
@@ -322,7 +323,7 @@ static void describe_block_device(const struct stat *st, struct json_object *fac
         put_text(facts, "kernel_name", strrchr(target, '/') != NULL ? strrchr(target, '/') + 1 : target);
     }
     (void)snprintf(path, sizeof path, "%s/size", sys);
-    put_int(facts, "size", read_number(path) * 512);
+    put_int(facts, "size", read_number_from_file(path) * 512);
     put_disk_id(facts, sys);
 }
 
@@ -423,32 +424,33 @@ static const char *string_or_empty(struct json_object *o)
     return json_object_is_type(o, json_type_string) ? json_object_get_string(o) : "";
 }
 
-static const char *volume_field(const char *key)
+static const char *current_volume_field_text(const char *key)
 {
     return string_or_empty(get_json(volume, key));
 }
 
-static void add_sign_of_life(struct json_object *signs, const char *kind, const char *key, const char *what)
+static void add_node_activity_evidence(struct json_object *signs, const char *kind, const char *key,
+                                       const char *what)
 {
     struct json_object *o = json_object_new_object();
 
     put_text(o, "kind", kind);
     put_text(o, key, what);
-    put_text(o, "volume", volume_field("name"));
+    put_text(o, "volume", current_volume_field_text("name"));
     append_json(signs, o);
 }
 
 /* Stops at the first locked image. A lock does not name its holder, so further locks add no information. */
-static void check_image_locks(struct json_object *signs)
+static void report_first_locked_image(struct json_object *signs)
 {
     struct json_object *images = get_json(volume, "images");
     char path[2 * PATH_MAX];
 
     for (size_t i = 0; i < list_length(images); i++) {
-        (void)snprintf(path, sizeof path, "%s%s", volume_field("source"),
+        (void)snprintf(path, sizeof path, "%s%s", current_volume_field_text("source"),
                        string_or_empty(json_object_array_get_idx(images, i)));
         if (imagelock_is_written(path) == 1) {
-            add_sign_of_life(signs, "image-lock", "image", path);
+            add_node_activity_evidence(signs, "image-lock", "image", path);
             return;
         }
     }
@@ -459,21 +461,21 @@ static void check_image_locks(struct json_object *signs)
  * not agree. Reopening the file each time makes an NFS client query its server. VMs on block devices hold
  * their locks on this file (disk_lock.h).
  */
-static void check_stamp(const char *node, struct stamp *s, struct json_object *signs)
+static void check_stamp_file_for_activity(const char *node, struct stamp *s, struct json_object *signs)
 {
     char path[2 * PATH_MAX], now[STAMP_MAX] = "";
     AUTO_CLOSE int fd = -1;
 
-    (void)snprintf(path, sizeof path, "%s/.clusterd/%s.stamp", volume_field("source"), node);
+    (void)snprintf(path, sizeof path, "%s/.clusterd/%s.stamp", current_volume_field_text("source"), node);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0) {
         return;
     }
     if (read(fd, now, sizeof now - 1) > 0 && s->text[0] != '\0' && strcmp(now, s->text) != 0) {
-        add_sign_of_life(signs, "stamp", "node", node);
+        add_node_activity_evidence(signs, "stamp", "node", node);
         s->alive = true;
     } else if (s->text[0] == '\0' && imagelock_is_used(path) == 1) {
-        add_sign_of_life(signs, "disk-lock", "node", node);
+        add_node_activity_evidence(signs, "disk-lock", "node", node);
         s->alive = true;
     } else if (s->text[0] == '\0') {
         memcpy(s->text, now, sizeof now);
@@ -481,7 +483,7 @@ static void check_stamp(const char *node, struct stamp *s, struct json_object *s
 }
 
 /* Watches one volume, in a child process. Fails if the storage is not mounted. */
-static int watch_volume(void)
+static int watch_volume_for_node_activity(void)
 {
     static struct stamp stamp[NODES];
     struct json_object *signs;
@@ -489,7 +491,7 @@ static int watch_volume(void)
     long until = ocf_now_ms() + WATCH_MS;
     char directory[PATH_MAX + 16];
 
-    (void)snprintf(directory, sizeof directory, "%s/.clusterd", volume_field("source"));
+    (void)snprintf(directory, sizeof directory, "%s/.clusterd", current_volume_field_text("source"));
     if (access(directory, R_OK | X_OK) != 0) {
         return 1;
     }
@@ -497,17 +499,18 @@ static int watch_volume(void)
     while (silent > 0 && ocf_now_ms() < until) {
         for (size_t i = 0; i < n; i++) {
             if (!stamp[i].alive) {
-                check_stamp(string_or_empty(json_object_array_get_idx(nodes, i)), &stamp[i], signs);
+                check_stamp_file_for_activity(string_or_empty(json_object_array_get_idx(nodes, i)), &stamp[i],
+                                              signs);
                 silent -= stamp[i].alive;
             }
         }
         (void)poll(NULL, 0, POLL_MS);
     }
-    check_image_locks(signs);
+    report_first_locked_image(signs);
     return print_json(signs);
 }
 
-int find_signs_of_life(struct json_object *request, struct json_object *result, struct err *err)
+int find_node_activity_on_volumes(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct json_object *volumes = get_json(request, "volumes"), *signs, *unread;
     size_t n = list_length(volumes);
@@ -522,7 +525,7 @@ int find_signs_of_life(struct json_object *request, struct json_object *result, 
     nodes = get_json(request, "nodes");
     for (size_t i = 0; i < n; i++) {
         volume = json_object_array_get_idx(volumes, i);
-        run[i].begun = bounded_begin(&run[i].child, watch_volume, VOLUME_MS);
+        run[i].begun = bounded_begin(&run[i].child, watch_volume_for_node_activity, VOLUME_MS);
     }
     signs = json_object_new_array();
     unread = json_object_new_array();
@@ -531,7 +534,7 @@ int find_signs_of_life(struct json_object *request, struct json_object *result, 
 
         volume = json_object_array_get_idx(volumes, i);
         if (found == NULL) {
-            append_text(unread, volume_field("name"));
+            append_text(unread, current_volume_field_text("name"));
         }
         for (size_t k = 0; k < list_length(found); k++) {
             append_json(signs, json_object_get(json_object_array_get_idx(found, k)));

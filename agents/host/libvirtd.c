@@ -66,7 +66,7 @@ static int query_domain_states(void)
     return 0;
 }
 
-static bool responds_within(long ms)
+static bool libvirt_responds_within_ms(long ms)
 {
     for (long until = ocf_now_ms() + ms; ms > 0; ms = until - ocf_now_ms()) {
         CLEANUP(buf_fini) struct buf unused = BUF_INIT;
@@ -85,7 +85,7 @@ static bool responds_within(long ms)
 static char thread_state(const char *path)
 {
     char line[512];
-    const char *end = read_line(path, line, sizeof line) ? strrchr(line, ')') : NULL;
+    const char *end = read_first_line_of_file(path, line, sizeof line) ? strrchr(line, ')') : NULL;
 
     return end != NULL && end[1] == ' ' ? end[2] : '\0';
 }
@@ -98,7 +98,7 @@ static char process_state(pid_t pid)
     return thread_state(path);
 }
 
-static bool is_stopped(pid_t pid)
+static bool is_process_stopped(pid_t pid)
 {
     char state = process_state(pid);
 
@@ -106,7 +106,7 @@ static bool is_stopped(pid_t pid)
 }
 
 /* Whether a thread of the process is in one of these states. */
-static bool has_thread_in(pid_t pid, const char *states)
+static bool process_has_thread_in_state(pid_t pid, const char *states)
 {
     char pattern[64];
     glob_t threads;
@@ -126,11 +126,11 @@ static bool has_thread_in(pid_t pid, const char *states)
 }
 
 /* Also checks the child processes, because libvirt uses one to open files on NFS and to set their owner. */
-static bool family_has_thread_in(pid_t pid, const char *states)
+static bool process_tree_has_thread_in_state(pid_t pid, const char *states)
 {
     char pattern[64], children[512];
     glob_t lists;
-    bool found = has_thread_in(pid, states);
+    bool found = process_has_thread_in_state(pid, states);
 
     (void)snprintf(pattern, sizeof pattern, "/proc/%d/task/*/children", (int)pid);
     if (found || glob(pattern, GLOB_NOSORT, NULL, &lists) != 0) {
@@ -139,9 +139,9 @@ static bool family_has_thread_in(pid_t pid, const char *states)
     for (size_t i = 0; i < lists.gl_pathc && !found; i++) {
         char *at = children;
 
-        (void)read_line(lists.gl_pathv[i], children, sizeof children);
+        (void)read_first_line_of_file(lists.gl_pathv[i], children, sizeof children);
         for (long child; !found && (child = strtol(at, &at, 10)) > 0;) {
-            found = has_thread_in((pid_t)child, states);
+            found = process_has_thread_in_state((pid_t)child, states);
         }
     }
     globfree(&lists);
@@ -149,20 +149,20 @@ static bool family_has_thread_in(pid_t pid, const char *states)
 }
 
 /* Uninterruptible sleep, as on hung storage. */
-static bool tree_waits_in_kernel(pid_t pid)
+static bool process_tree_waits_in_kernel(pid_t pid)
 {
-    return family_has_thread_in(pid, "D");
+    return process_tree_has_thread_in_state(pid, "D");
 }
 
 /* 0 if the process is gone. */
-static long cpu_ms(pid_t pid)
+static long process_cpu_time_ms(pid_t pid)
 {
     char path[64], line[512];
     const char *end;
     long user, system;
 
     (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-    end = read_line(path, line, sizeof line) ? strrchr(line, ')') : NULL;
+    end = read_first_line_of_file(path, line, sizeof line) ? strrchr(line, ')') : NULL;
     if (end == NULL ||
         sscanf(end, ") %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %ld %ld", &user, &system) != 2) {
         return 0;
@@ -174,25 +174,26 @@ static long cpu_ms(pid_t pid)
  * A slow daemon has threads or children that work, or that wait for a CPU or a disk. In a deadlock they all
  * sleep, and in an endless loop the daemon itself gets most of a CPU.
  */
-static bool is_slow(pid_t pid)
+static bool is_daemon_slow_but_working(pid_t pid)
 {
-    long began = ocf_now_ms(), used = cpu_ms(pid);
+    long began = ocf_now_ms(), used = process_cpu_time_ms(pid);
     int active = 0;
 
     for (int i = 0; i < SAMPLES; i++) {
-        active += family_has_thread_in(pid, "RD");
+        active += process_tree_has_thread_in_state(pid, "RD");
         ocf_sleep_ms(SAMPLE_MS);
     }
-    return active >= ACTIVE_SAMPLES && (cpu_ms(pid) - used) * 100 < (ocf_now_ms() - began) * LOOP_PERCENT;
+    return active >= ACTIVE_SAMPLES &&
+           (process_cpu_time_ms(pid) - used) * 100 < (ocf_now_ms() - began) * LOOP_PERCENT;
 }
 
 /* Checks only QEMU's main thread, which serves the monitor. The other threads routinely wait for disks. */
-static bool is_monitor_blocked(pid_t pid)
+static bool is_qemu_monitor_blocked(pid_t pid)
 {
-    return process_state(pid) == 'D' || is_stopped(pid);
+    return process_state(pid) == 'D' || is_process_stopped(pid);
 }
 
-static bool holds_in_all_samples(bool (*is_so)(pid_t pid), pid_t pid)
+static bool condition_holds_in_all_samples(bool (*is_so)(pid_t pid), pid_t pid)
 {
     for (int i = 0; i < SAMPLES; i++) {
         if (!is_so(pid)) {
@@ -209,7 +210,7 @@ static bool find_stuck_qemu(struct qemu *out)
     int n = qemu_scan(&all);
 
     for (int i = 0; i < n; i++) {
-        if (holds_in_all_samples(is_monitor_blocked, all[i].pid)) {
+        if (condition_holds_in_all_samples(is_qemu_monitor_blocked, all[i].pid)) {
             *out = all[i];
             return true;
         }
@@ -229,7 +230,7 @@ static bool service_property_is(const struct daemon *d, const char *property, co
 
 /* A stop that times out also leaves the service failed, but is not a crash. systemd retries a start that
  * times out. */
-static bool has_crashed(const struct daemon *d)
+static bool daemon_has_crashed(const struct daemon *d)
 {
     return service_property_is(d, "ActiveState", "failed") && !service_property_is(d, "Result", "timeout");
 }
@@ -246,14 +247,14 @@ static bool should_skip_restart(const struct daemon *d, char *why, size_t size)
     if (d->pid == 0) { /* an operator may have stopped it */
         (void)snprintf(why, size, "%s is not running; to start it, run on that host: systemctl start %s",
                        d->name, d->name);
-        return !has_crashed(d);
+        return !daemon_has_crashed(d);
     }
     if (process_state(d->pid) == 'T') {
         return false;
     }
     if (process_state(d->pid) == 't') {
         (void)snprintf(why, size, "%s is stopped by a debugger", d->name);
-    } else if (holds_in_all_samples(tree_waits_in_kernel, d->pid)) {
+    } else if (condition_holds_in_all_samples(process_tree_waits_in_kernel, d->pid)) {
         (void)snprintf(why, size,
                        "%s is blocked in the kernel, probably by hung storage, so a restart would not help",
                        d->name);
@@ -264,7 +265,7 @@ static bool should_skip_restart(const struct daemon *d, char *why, size_t size)
                        d->name, q.name, (int)q.pid);
     } else if (time(NULL) - qemu_began(d->pid) < START_MS / 1000) {
         (void)snprintf(why, size, "%s is still starting", d->name);
-    } else if (is_slow(d->pid)) {
+    } else if (is_daemon_slow_but_working(d->pid)) {
         (void)snprintf(
             why, size,
             "%s is slow but still working, so a restart would not help; check the load on that host",
@@ -278,25 +279,28 @@ static bool should_skip_restart(const struct daemon *d, char *why, size_t size)
 /* ---- the restart ---- */
 
 /* Returns 0 if the pid file is missing, or if its pid now belongs to another program. */
-static pid_t find_pid(const char *name)
+static pid_t read_daemon_pid_file(const char *name)
 {
     char path[64], program[32];
     int64_t pid;
 
     (void)snprintf(path, sizeof path, "/run/%s.pid", name);
-    pid = read_number(path);
+    pid = read_number_from_file(path);
     (void)snprintf(path, sizeof path, "/proc/%lld/comm", (long long)pid);
-    return pid > 1 && read_line(path, program, sizeof program) && strcmp(program, name) == 0 ? (pid_t)pid : 0;
+    return pid > 1 && read_first_line_of_file(path, program, sizeof program) && strcmp(program, name) == 0
+               ? (pid_t)pid
+               : 0;
 }
 
 static void find_daemon(struct daemon *d)
 {
     d->systemd = access("/run/systemd/system", F_OK) == 0;
-    d->name = find_pid("virtqemud") != 0 || (d->systemd && find_pid("libvirtd") == 0 &&
-                                             configure_query("systemctl", "is-enabled", "virtqemud.socket"))
+    d->name = read_daemon_pid_file("virtqemud") != 0 ||
+                      (d->systemd && read_daemon_pid_file("libvirtd") == 0 &&
+                       configure_query_command_succeeds("systemctl", "is-enabled", "virtqemud.socket"))
                   ? "virtqemud"
                   : "libvirtd";
-    d->pid = find_pid(d->name);
+    d->pid = read_daemon_pid_file(d->name);
     (void)snprintf(d->service, sizeof d->service, "%s.service", d->name);
 }
 
@@ -307,7 +311,7 @@ static int restart_daemon(const struct daemon *d, struct err *err)
     AUTO_CLOSE int pidfd = d->pid != 0 ? bounded_pidfd(d->pid) : -1;
     char socket[32];
 
-    if (pidfd >= 0 && find_pid(d->name) == d->pid &&
+    if (pidfd >= 0 && read_daemon_pid_file(d->name) == d->pid &&
         syscall(SYS_pidfd_send_signal, pidfd, SIGKILL, NULL, 0u) != 0 && errno != ESRCH) {
         return err_set(err, RC_FAILED, "cannot kill process %d: %s", (int)d->pid, strerror(errno));
     }
@@ -316,17 +320,19 @@ static int restart_daemon(const struct daemon *d, struct err *err)
     }
     (void)snprintf(socket, sizeof socket, "%s.socket", d->name);
     /* This clears systemd's start limit. The sockets stay open, so clients wait instead of failing. */
-    (void)configure_run((const char *const[]){"systemctl", "reset-failed", socket, d->service, NULL}, NULL);
-    return configure_run((const char *const[]){"systemctl", "restart", "--no-block", d->service, NULL}, err);
+    (void)configure_run_program((const char *const[]){"systemctl", "reset-failed", socket, d->service, NULL},
+                                NULL);
+    return configure_run_program(
+        (const char *const[]){"systemctl", "restart", "--no-block", d->service, NULL}, err);
 }
 
-int check_libvirtd(bool may_restart)
+int diagnose_and_restart_libvirtd(bool may_restart)
 {
     struct err err = ERR_INIT;
     struct daemon d;
     char why[320];
 
-    if (responds_within(ANSWER_MS)) {
+    if (libvirt_responds_within_ms(ANSWER_MS)) {
         return print_verdict("ok", "%s", "");
     }
     find_daemon(&d);
@@ -339,7 +345,7 @@ int check_libvirtd(bool may_restart)
     if (restart_daemon(&d, &err) != RC_OK) {
         return print_verdict("failed", "%s is hung and could not be restarted: %.250s", d.name, err.msg);
     }
-    if (!responds_within(START_MS)) {
+    if (!libvirt_responds_within_ms(START_MS)) {
         return print_verdict("failed", "%s was restarted, but did not respond within %s", d.name,
                              duration_text(START_MS).text);
     }

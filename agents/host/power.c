@@ -25,7 +25,7 @@ static int fail_with_reason(const char *why)
 }
 
 /* systemd then stops clusterd, which leaves the cluster cleanly (N2). */
-int power_off(void)
+int power_off_this_host(void)
 {
     static const char *const args[] = {"systemctl", "--no-block", "poweroff", NULL};
     struct err err = ERR_INIT;

@@ -36,12 +36,12 @@ static int64_t read_clock(clockid_t clock, int64_t per_second)
     return (int64_t)t.tv_sec * per_second + t.tv_nsec / (1000000000 / per_second);
 }
 
-int64_t probe_now_ms(void)
+int64_t probe_monotonic_ms(void)
 {
     return read_clock(CLOCK_MONOTONIC, 1000);
 }
 
-int64_t probe_clock_us(void)
+int64_t probe_wall_clock_us(void)
 {
     return read_clock(CLOCK_REALTIME, 1000000);
 }
@@ -102,7 +102,7 @@ static struct json_object *collect_name_lookups(struct names *all, int64_t until
         const struct gaicb *one = all->list[i];
         int64_t left;
 
-        while (gai_error(all->list[i]) == EAI_INPROGRESS && (left = until_ms - probe_now_ms()) > 0) {
+        while (gai_error(all->list[i]) == EAI_INPROGRESS && (left = until_ms - probe_monotonic_ms()) > 0) {
             struct timespec t = {.tv_sec = left / 1000, .tv_nsec = left % 1000 * 1000000};
 
             (void)gai_suspend(&one, 1, &t);
@@ -194,7 +194,7 @@ static void answer_datagram(const struct listener *l, int fd)
     struct probe_message n;
 
     if (recvfrom(fd, &n, sizeof n, 0, &from.any, &size) == sizeof n && n.id == l->p->id) {
-        n.clock_us = probe_clock_us();
+        n.clock_us = probe_wall_clock_us();
         (void)sendto(fd, &n, sizeof n, 0, &from.any, size);
     }
 }
@@ -209,7 +209,7 @@ static void accept_peer(struct listener *l, int door, enum probe_port port)
     if (fd < 0) {
         return;
     }
-    n.clock_us = probe_clock_us();
+    n.clock_us = probe_wall_clock_us();
     if (port == PORT_MIGRATION && l->guests < PEER_CONNECTIONS &&
         send(fd, &n, sizeof n, MSG_NOSIGNAL) == sizeof n) {
         l->from[l->guests] = from;
@@ -243,9 +243,9 @@ static bool all_peers_finished(const struct listener *l)
     return true;
 }
 
-static void listener_run(struct listener *l)
+static void serve_peer_probes(struct listener *l)
 {
-    while (probe_now_ms() < l->p->until_ms && !(l->p->ended && all_peers_finished(l))) {
+    while (probe_monotonic_ms() < l->p->until_ms && !(l->p->ended && all_peers_finished(l))) {
         unsigned doors = l->doors, guests = l->guests;
 
         if (poll(l->fd, doors + guests, TURN_MS) <= 0) {
@@ -290,23 +290,23 @@ struct path_test {
     bool runs;
 };
 
-static void *run_path_test(void *data)
+static void *run_network_path_test(void *data)
 {
     struct path_test *t = data;
 
     if (t->what == PROBE_PORTS) {
-        probe_ping(t->p, t->path);
+        probe_path_with_pings(t->p, t->path);
     } else if (t->what == PORT_COROSYNC) {
-        probe_udp(t->p, t->path);
+        probe_corosync_udp_port(t->p, t->path);
     } else {
-        probe_tcp(t->p, t->path, t->what);
+        probe_tcp_port(t->p, t->path, t->what);
     }
     return NULL;
 }
 
-static void *run_listener(void *data)
+static void *listener_thread_main(void *data)
 {
-    listener_run(data);
+    serve_peer_probes(data);
     return NULL;
 }
 
@@ -322,7 +322,7 @@ static bool start_thread(pthread_t *thread, void *(*run)(void *), void *data)
 
 /* Runs all tests in parallel. The control connections are closed last, because that signals to the peers
  * that this host has finished. */
-static void run_all_tests(struct probe *p)
+static void run_all_network_path_tests(struct probe *p)
 {
     unsigned n = p->paths * TRIES;
     struct path_test *t = calloc(n + 1, sizeof *t);
@@ -330,7 +330,7 @@ static void run_all_tests(struct probe *p)
     for (unsigned i = 0; t != NULL && i < n; i++) {
         t[i] = (struct path_test){.p = p, .path = &p->path[i / TRIES], .what = i % TRIES};
         t[i].runs = (t[i].what != PORT_COROSYNC || !t[i].path->corosync) &&
-                    start_thread(&t[i].thread, run_path_test, &t[i]);
+                    start_thread(&t[i].thread, run_network_path_test, &t[i]);
     }
     for (unsigned i = 0; t != NULL && i < n; i++) {
         if (t[i].runs) {
@@ -346,7 +346,7 @@ static void run_all_tests(struct probe *p)
     p->ended = true;
 }
 
-static size_t capped_length(struct json_object *list, size_t max)
+static size_t capped_json_array_length(struct json_object *list, size_t max)
 {
     size_t n = list != NULL ? json_object_array_length(list) : 0;
 
@@ -354,17 +354,17 @@ static size_t capped_length(struct json_object *list, size_t max)
 }
 
 /* Creates a path for each address of each peer. */
-static int read_paths(struct probe *p, struct json_object *peers, struct err *err)
+static int create_paths_to_peer_addresses(struct probe *p, struct json_object *peers, struct err *err)
 {
-    p->path = calloc(capped_length(peers, PROBE_PEERS) * PROBE_ADDRESSES + 1, sizeof *p->path);
+    p->path = calloc(capped_json_array_length(peers, PROBE_PEERS) * PROBE_ADDRESSES + 1, sizeof *p->path);
     if (p->path == NULL) {
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
-    for (size_t i = 0; i < capped_length(peers, PROBE_PEERS); i++) {
+    for (size_t i = 0; i < capped_json_array_length(peers, PROBE_PEERS); i++) {
         struct json_object *peer = json_object_array_get_idx(peers, i);
         struct json_object *addresses = get_typed(peer, "addresses", json_type_array);
 
-        for (size_t k = 0; k < capped_length(addresses, PROBE_ADDRESSES); k++) {
+        for (size_t k = 0; k < capped_json_array_length(addresses, PROBE_ADDRESSES); k++) {
             struct path *path = &p->path[p->paths];
 
             *path = (struct path){.peer = json_object_get_string(get_typed(peer, "name", json_type_string)),
@@ -384,7 +384,7 @@ static int read_paths(struct probe *p, struct json_object *peers, struct err *er
     return RC_OK;
 }
 
-static struct json_object *describe_path(const struct path *path)
+static struct json_object *describe_path_test_results(const struct path *path)
 {
     struct json_object *o = json_object_new_object(), *ports = json_object_new_object();
     const struct pings *g = &path->pings;
@@ -422,7 +422,7 @@ static void raise_file_limit(void)
     }
 }
 
-int probe(struct json_object *request, struct json_object *result, struct err *err)
+int probe_network_to_peers(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct json_object *self = get_typed(request, "self", json_type_object), *found = json_object_new_array();
     struct json_object *peers = get_typed(request, "peers", json_type_array);
@@ -436,18 +436,18 @@ int probe(struct json_object *request, struct json_object *result, struct err *e
 
     raise_file_limit();
     seconds = seconds < 1 ? SECONDS : seconds > SECONDS_MAX ? SECONDS_MAX : seconds;
-    p.until_ms = probe_now_ms() + seconds * 1000;
-    rc = read_paths(&p, peers, err);
+    p.until_ms = probe_monotonic_ms() + seconds * 1000;
+    rc = create_paths_to_peer_addresses(&p, peers, err);
     if (rc == RC_OK) {
         l = listener_open(&p, get_typed(self, "addresses", json_type_array),
                           json_object_get_boolean(get_typed(self, "corosync", json_type_boolean)));
-        listens = l != NULL && start_thread(&thread, run_listener, l);
-        run_all_tests(&p);
+        listens = l != NULL && start_thread(&thread, listener_thread_main, l);
+        run_all_network_path_tests(&p);
         if (listens) {
             (void)pthread_join(thread, NULL);
         }
         for (unsigned i = 0; i < p.paths; i++) {
-            append_json(found, describe_path(&p.path[i]));
+            append_json(found, describe_path_test_results(&p.path[i]));
         }
     }
     listener_close(l);

@@ -79,14 +79,14 @@ struct probe_message {
 /* Sets path->interface and path->mtu. */
 void path_find_interface(struct path *path);
 
-int64_t probe_now_ms(void);
-int64_t probe_clock_us(void); /* wall-clock time */
+int64_t probe_monotonic_ms(void);
+int64_t probe_wall_clock_us(void); /* wall-clock time */
 
 /* Sends ICMP echo requests, which need no listener on the peer and disturb no service. */
-void probe_ping(const struct probe *p, struct path *path);
+void probe_path_with_pings(const struct probe *p, struct path *path);
 /* Tests a port repeatedly until it is open or the deadline has passed. */
-void probe_udp(const struct probe *p, struct path *path);
-void probe_tcp(const struct probe *p, struct path *path, enum probe_port port);
+void probe_corosync_udp_port(const struct probe *p, struct path *path);
+void probe_tcp_port(const struct probe *p, struct path *path, enum probe_port port);
 
 /*
  * Listens on this host's addresses and answers the peers' tests. Stops when this host and all peers have

@@ -60,7 +60,7 @@ bool address_same_host(const union address *a, const union address *b)
 }
 
 /* Finds the interface that has the local address `own`, and its MTU. */
-static void find_interface(struct path *path, const union address *own)
+static void find_interface_by_local_address(struct path *path, const union address *own)
 {
     struct ifaddrs *all = NULL, *i;
     AUTO_CLOSE int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -84,7 +84,7 @@ void path_find_interface(struct path *path)
     socklen_t size = sizeof own;
 
     if (fd >= 0 && connect(fd, &to.any, address_size(&to)) == 0 && getsockname(fd, &own.any, &size) == 0) {
-        find_interface(path, &own);
+        find_interface_by_local_address(path, &own);
     }
 }
 
@@ -114,7 +114,7 @@ struct ping_round {
     int64_t sent_us[WARM_UP + 1], took_us[WARM_UP + 1]; /* took_us is 0 if there was no reply */
 };
 
-static uint16_t checksum(const uint8_t *data, size_t len)
+static uint16_t compute_icmp_checksum(const uint8_t *data, size_t len)
 {
     uint32_t sum = 0;
 
@@ -168,7 +168,7 @@ static int send_ping(struct ping_round *r, unsigned number, size_t bytes)
     echo.head.un.echo.sequence = htons((uint16_t)number);
     memcpy(r->packet, &echo, sizeof echo);
     if (!r->v6) { /* the kernel computes the ICMPv6 checksum */
-        echo.head.checksum = checksum(r->packet, len);
+        echo.head.checksum = compute_icmp_checksum(r->packet, len);
         memcpy(r->packet, &echo, sizeof echo);
     }
     r->sent_us[number] = monotonic_us();
@@ -217,7 +217,7 @@ static void receive_replies_until(struct ping_round *r, int64_t until_us)
 
 /* Pings until a first reply arrives. If an ARP request is lost, the kernel delays all pings by a second,
  * which must not count as latency. */
-static void warm_up(struct ping_round *r)
+static void ping_until_first_reply(struct ping_round *r)
 {
     for (unsigned ms = 0; ms < WARM_UP_MS && r->took_us[WARM_UP] == 0; ms += EACH_MS) {
         if (send_ping(r, WARM_UP, SMALL_BYTES) != 0) {
@@ -247,7 +247,7 @@ static void summarize_pings(struct ping_round *r, struct pings *out)
     }
 }
 
-void probe_ping(const struct probe *p, struct path *path)
+void probe_path_with_pings(const struct probe *p, struct path *path)
 {
     bool v6 = path->to.any.sa_family == AF_INET6;
     size_t full = path->mtu > SMALL_BYTES && path->mtu < BYTES_MAX ? (size_t)path->mtu : BYTES_MAX - 1;
@@ -259,7 +259,7 @@ void probe_ping(const struct probe *p, struct path *path)
     if (r.fd < 0 || r.packet == NULL) {
         path->pings.error = r.fd < 0 ? errno : ENOMEM;
     } else {
-        warm_up(&r);
+        ping_until_first_reply(&r);
     }
     next = monotonic_us();
     for (unsigned i = 0; i < SMALL + FULL && path->pings.error == 0; i++) {
@@ -284,7 +284,7 @@ void probe_ping(const struct probe *p, struct path *path)
 static bool wait_for_fd(int fd, short events, int64_t until_ms)
 {
     struct pollfd p = {.fd = fd, .events = events};
-    int64_t left = until_ms - probe_now_ms();
+    int64_t left = until_ms - probe_monotonic_ms();
 
     return left > 0 && poll(&p, 1, (int)left) > 0;
 }
@@ -293,7 +293,7 @@ static bool wait_for_fd(int fd, short events, int64_t until_ms)
 static void update_clock_offset(struct path *path, int64_t asked_us, const struct probe_message *n)
 {
     static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* the UDP and TCP tests share a path */
-    int64_t delay = probe_clock_us() - asked_us + 1;
+    int64_t delay = probe_wall_clock_us() - asked_us + 1;
 
     (void)pthread_mutex_lock(&mutex);
     if (path->delay_us == 0 || delay < path->delay_us) {
@@ -328,7 +328,7 @@ static int exchange_datagram(int fd, uint64_t id, struct probe_message *n, int64
 
 /* Sends from an ephemeral port. Sending from corosync's port would make a stateful firewall on this host
  * admit incoming packets to that port, and so falsify the peer's test. */
-void probe_udp(const struct probe *p, struct path *path)
+void probe_corosync_udp_port(const struct probe *p, struct path *path)
 {
     union address to = address_with_port(&path->to, PORT_COROSYNC);
     AUTO_CLOSE int fd = socket(to.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -338,8 +338,8 @@ void probe_udp(const struct probe *p, struct path *path)
     if (fd < 0 || connect(fd, &to.any, address_size(&to)) != 0) {
         error = errno;
     }
-    while (fd >= 0 && answers < ANSWERS && probe_now_ms() < p->until_ms) {
-        int64_t asked = probe_clock_us(), next = probe_now_ms() + AGAIN_MS;
+    while (fd >= 0 && answers < ANSWERS && probe_monotonic_ms() < p->until_ms) {
+        int64_t asked = probe_wall_clock_us(), next = probe_monotonic_ms() + AGAIN_MS;
         struct probe_message n;
 
         error = exchange_datagram(fd, p->id, &n, next);
@@ -372,11 +372,11 @@ static int try_connect(int fd, const union address *to, int64_t until_ms)
 }
 
 /* Makes one connection attempt. Returns 0 or an errno value. */
-static int try_tcp(const struct probe *p, struct path *path, enum probe_port port)
+static int try_tcp_connection(const struct probe *p, struct path *path, enum probe_port port)
 {
     union address to = address_with_port(&path->to, port);
     int fd = socket(to.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    int64_t asked = probe_clock_us();
+    int64_t asked = probe_wall_clock_us();
     int error = fd < 0 ? errno : try_connect(fd, &to, p->until_ms);
     struct probe_message n;
 
@@ -390,14 +390,14 @@ static int try_tcp(const struct probe *p, struct path *path, enum probe_port por
     return error;
 }
 
-void probe_tcp(const struct probe *p, struct path *path, enum probe_port port)
+void probe_tcp_port(const struct probe *p, struct path *path, enum probe_port port)
 {
     int error = ETIMEDOUT;
 
-    while (error != 0 && probe_now_ms() < p->until_ms) {
-        error = try_tcp(p, path, port);
+    while (error != 0 && probe_monotonic_ms() < p->until_ms) {
+        error = try_tcp_connection(p, path, port);
         if (error != 0) {
-            (void)wait_for_fd(-1, 0, probe_now_ms() + AGAIN_MS);
+            (void)wait_for_fd(-1, 0, probe_monotonic_ms() + AGAIN_MS);
         }
     }
     path->port[port] = error == 0 ? "open" : port_state_from_errno(error);

@@ -30,7 +30,7 @@ struct json_object *read_child_json(struct bounded_child *child)
     return said;
 }
 
-bool read_line(const char *path, char *out, size_t size)
+bool read_first_line_of_file(const char *path, char *out, size_t size)
 {
     AUTO_FCLOSE FILE *f = fopen(path, "re");
     bool is = f != NULL && fgets(out, (int)size, f) != NULL;
@@ -42,10 +42,10 @@ bool read_line(const char *path, char *out, size_t size)
     return is;
 }
 
-int64_t read_number(const char *path)
+int64_t read_number_from_file(const char *path)
 {
     char line[64], *end = line;
-    long long n = read_line(path, line, sizeof line) ? strtoll(line, &end, 10) : 0;
+    long long n = read_first_line_of_file(path, line, sizeof line) ? strtoll(line, &end, 10) : 0;
 
     return end != line ? n : -1;
 }
@@ -66,14 +66,14 @@ static int exec_program(void)
 
 static long until; /* deadline by ocf_now_ms(); 0 for no overall limit */
 
-void read_set_time_limit(long ms)
+void read_set_program_time_limit(long ms)
 {
     until = ocf_now_ms() + ms;
 }
 
 static struct json_object *slow;
 
-static void note_slow(const char *name)
+static void record_slow_program(const char *name)
 {
     slow = slow != NULL ? slow : json_object_new_array();
     for (size_t i = 0; i < list_length(slow); i++) {
@@ -84,7 +84,7 @@ static void note_slow(const char *name)
     append_text(slow, name);
 }
 
-void read_put_slow(struct json_object *facts)
+void read_put_slow_program_names(struct json_object *facts)
 {
     if (slow != NULL) {
         put_json(facts, "slow_programs", slow);
@@ -92,7 +92,7 @@ void read_put_slow(struct json_object *facts)
     }
 }
 
-bool read_is_installed(const char *name)
+bool read_is_program_installed(const char *name)
 {
     const char *search = getenv("PATH");
     char directories[PATH_MAX], path[PATH_MAX], *rest = NULL;
@@ -109,7 +109,7 @@ bool read_is_installed(const char *name)
     return false;
 }
 
-int read_probe(const char *const *args, struct buf *out)
+int read_program_output_and_status(const char *const *args, struct buf *out)
 {
     long ms = until == 0 ? OUTPUT_MS : until - ocf_now_ms();
     long began = ocf_now_ms();
@@ -122,25 +122,25 @@ int read_probe(const char *const *args, struct buf *out)
     if (status == 0 && !out->failed) {
         return RC_OK;
     }
-    if (!read_is_installed(args[0])) {
+    if (!read_is_program_installed(args[0])) {
         return RC_NOT_FOUND;
     }
     if (status >= 0 || ocf_now_ms() - began < ms) {
         return RC_FAILED;
     }
-    note_slow(args[0]);
+    record_slow_program(args[0]);
     return RC_TIMED_OUT;
 }
 
-bool read_program(const char *const *args, struct buf *out)
+bool read_program_output(const char *const *args, struct buf *out)
 {
-    return read_probe(args, out) == RC_OK;
+    return read_program_output_and_status(args, out) == RC_OK;
 }
 
-bool read_program_line(const char *const *args, char *out, size_t size)
+bool read_first_line_of_program_output(const char *const *args, char *out, size_t size)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    bool is = read_program(args, &b);
+    bool is = read_program_output(args, &b);
 
     (void)snprintf(out, size, "%s", is ? (const char *)b.data : "");
     out[strcspn(out, "\n")] = '\0';
@@ -168,7 +168,7 @@ static void parse_unit_block(char *block, struct json_object *o)
     }
 }
 
-void read_units(const char *const *units, struct json_object *o)
+void read_systemd_unit_states(const char *const *units, struct json_object *o)
 {
     const char *args[32] = {"systemctl", "show", "--property=Id,LoadState,ActiveState,UnitFileState", "--"};
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -177,7 +177,7 @@ void read_units(const char *const *units, struct json_object *o)
     for (size_t i = 0; units[i] != NULL && n < sizeof args / sizeof *args - 1; i++) {
         args[n++] = units[i];
     }
-    if (read_program(args, &b)) {
+    if (read_program_output(args, &b)) {
         char *block = (char *)b.data, *end;
 
         for (; (end = strstr(block, "\n\n")) != NULL; block = end + 2) {
@@ -189,7 +189,7 @@ void read_units(const char *const *units, struct json_object *o)
 }
 
 /* Returns the value of a line `KEY = VALUE`, terminated in place, or NULL if the line does not set `key`. */
-static char *setting_value(char *line, const char *key)
+static char *parse_setting_value(char *line, const char *key)
 {
     size_t n = strlen(key);
     char *end;
@@ -227,13 +227,13 @@ static void parse_settings(char *text, const char *const *keys, struct json_obje
         const char *value = NULL;
 
         for (size_t i = 0; keys[i] != NULL && value == NULL; i++) {
-            value = setting_value(line, keys[i]);
+            value = parse_setting_value(line, keys[i]);
             put_text(o, keys[i], value);
         }
     }
 }
 
-void read_settings(const char *path, const char *const *keys, struct json_object *o)
+void read_settings_from_file(const char *path, const char *const *keys, struct json_object *o)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
@@ -246,7 +246,7 @@ void read_clusterd_settings(const char *const *keys, struct json_object *o)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
-    (void)read_program((const char *const[]){"clusterd", "--check", NULL}, &b);
+    (void)read_program_output((const char *const[]){"clusterd", "--check", NULL}, &b);
     if (!b.failed) {
         parse_settings((char *)b.data, keys, o);
     }

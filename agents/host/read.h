@@ -11,34 +11,34 @@
 struct json_object *read_child_json(struct bounded_child *child);
 /* Reads the first line of a file, without the newline. Returns false and sets `out` to "" if there is
  * none. */
-bool read_line(const char *path, char *out, size_t size);
+bool read_first_line_of_file(const char *path, char *out, size_t size);
 /* Returns the number at the start of a file, or -1 if there is none. */
-int64_t read_number(const char *path);
+int64_t read_number_from_file(const char *path);
 /* Sets a total time limit for all programs that this process runs from now on. After it, no program is
  * started. */
-void read_set_time_limit(long ms);
-bool read_is_installed(const char *name);
+void read_set_program_time_limit(long ms);
+bool read_is_program_installed(const char *name);
 /*
  * Runs a program for at most 6 s. args ends with NULL. out gets the program's output and a NUL, and the
  * caller frees it. Returns RC_OK, RC_NOT_FOUND (not installed), RC_TIMED_OUT or RC_FAILED.
  */
-int read_probe(const char *const *args, struct buf *out);
+int read_program_output_and_status(const char *const *args, struct buf *out);
 /* Adds "slow_programs" if any have timed out: the other facts may then be incomplete. */
-void read_put_slow(struct json_object *facts);
-/* Whether read_probe() returns RC_OK. */
-bool read_program(const char *const *args, struct buf *out);
-/* Like read_program(), but returns only the first line. On failure, `out` is "". */
-bool read_program_line(const char *const *args, char *out, size_t size);
+void read_put_slow_program_names(struct json_object *facts);
+/* Whether read_program_output_and_status() returns RC_OK. */
+bool read_program_output(const char *const *args, struct buf *out);
+/* Like read_program_output(), but returns only the first line. On failure, `out` is "". */
+bool read_first_line_of_program_output(const char *const *args, char *out, size_t size);
 /* Adds a member to `o` for each unit that systemd has loaded: {"UNIT": {"active": "inactive", "enabled":
  * "disabled"}}. `units` is NULL-terminated. */
-void read_units(const char *const *units, struct json_object *o);
+void read_systemd_unit_states(const char *const *units, struct json_object *o);
 /*
  * Adds a string member to `o` for each of `keys` that the file sets, as `KEY = VALUE` or `KEY="VALUE"`.
  * The last assignment wins. Other keys are not read, because the file may contain passwords. `keys` is
  * NULL-terminated.
  */
-void read_settings(const char *path, const char *const *keys, struct json_object *o);
-/* Like read_settings(), for clusterd.conf as the daemon parses it. */
+void read_settings_from_file(const char *path, const char *const *keys, struct json_object *o);
+/* Like read_settings_from_file(), for clusterd.conf as the daemon parses it. */
 void read_clusterd_settings(const char *const *keys, struct json_object *o);
 
 /* Microseconds of CLOCK_MONOTONIC. */

@@ -19,7 +19,7 @@
 
 /* ---- the tasks ---- */
 
-static int check_program(const char *program, struct err *err)
+static int check_program_is_executable(const char *program, struct err *err)
 {
     return program[0] == '/' && access(program, X_OK) == 0
                ? 0
@@ -32,23 +32,23 @@ static int64_t count_unlisted_upgrades(struct json_object *list)
     struct err ignored = ERR_INIT;
     int64_t n = 0;
 
-    (void)apt_list(false, &now, &ignored);
+    (void)apt_list_upgrades(false, &now, &ignored);
     for (size_t i = 0; i < list_length(now); i++) {
-        n += !apt_list_has(list, json_object_array_get_idx(now, i));
+        n += !apt_list_has_package(list, json_object_array_get_idx(now, i));
     }
     return n;
 }
 
-static int task_list(struct json_object *request, struct json_object *result, struct err *err)
+static int list_upgradable_packages(struct json_object *request, struct json_object *result, struct err *err)
 {
     bool dry_run = get_bool(request, "dry_run");
-    AUTO_JSON struct json_object *stored = dry_run ? NULL : update_load(DRY_RUN);
+    AUTO_JSON struct json_object *stored = dry_run ? NULL : update_load_state_file(DRY_RUN);
     struct json_object *list = NULL;
 
     if (stored != NULL) {
         put_json(result, "dry_run_ms", json_object_get(get_json(stored, "time_ms")));
         put_int(result, "newer", count_unlisted_upgrades(get_json(stored, "packages")));
-    } else if (apt_list(true, &list, err) == 0) {
+    } else if (apt_list_upgrades(true, &list, err) == 0) {
         stored = json_object_new_object();
         put_int(stored, "time_ms", (int64_t)time(NULL) * 1000);
         put_json(stored, "packages", list);
@@ -62,70 +62,71 @@ static int task_list(struct json_object *request, struct json_object *result, st
         struct json_object *o = json_object_array_get_idx(list, i);
 
         if (strcmp(get_text(o, "name"), "clusterd") == 0) {
-            put_json(result, "replay", replay_compare(get_text(o, "to")));
+            put_json(result, "replay", replay_journal_and_compare_versions(get_text(o, "to")));
         }
     }
     if (!dry_run && list_length(list) == 0) {
-        update_remove(DRY_RUN); /* no update step will run on this host */
+        update_remove_state_file(DRY_RUN); /* no update step will run on this host */
     }
     put_text(stored, "list", get_text(request, "list"));
-    return update_save(dry_run ? DRY_RUN : PLANNED, stored, err);
+    return update_save_state_file(dry_run ? DRY_RUN : PLANNED, stored, err);
 }
 
 /* Downloads or installs what remains of the planned packages. */
 static int apply_planned_packages(struct json_object *request, bool download_only, struct json_object *result,
                                   struct err *err)
 {
-    AUTO_JSON struct json_object *planned = update_load(PLANNED), *remaining = NULL;
+    AUTO_JSON struct json_object *planned = update_load_state_file(PLANNED), *remaining = NULL;
     const char *list = get_text(planned, "list");
     int rc;
 
     if (list == NULL || strcmp(list, get_text(request, "list")) != 0) {
         return err_set(err, RC_NOT_FOUND, "the host no longer has the list of packages for this update");
     }
-    update_remove(DRY_RUN); /* consumed, even if apt can no longer install it */
-    rc = apt_remaining(get_json(planned, "packages"), &remaining, err);
+    update_remove_state_file(DRY_RUN); /* consumed, even if apt can no longer install it */
+    rc = apt_list_packages_left_to_install(get_json(planned, "packages"), &remaining, err);
     put_int(result, "packages", (int64_t)list_length(remaining));
     rc = rc != 0 || list_length(remaining) == 0 ? rc : apt_install(remaining, download_only, err);
-    return rc != 0 ? rc : apt_audit(err);
+    return rc != 0 ? rc : apt_check_no_partial_installs(err);
 }
 
-static int task_download(struct json_object *request, struct json_object *result, struct err *err)
+static int download_planned_packages(struct json_object *request, struct json_object *result, struct err *err)
 {
     return apply_planned_packages(request, true, result, err);
 }
 
-static int task_install(struct json_object *request, struct json_object *result, struct err *err)
+static int install_packages_or_run_program(struct json_object *request, struct json_object *result,
+                                           struct err *err)
 {
     const char *program = get_text(request, "program");
 
-    return program != NULL ? task_program((const char *const[]){program, NULL}, err)
+    return program != NULL ? task_run_program((const char *const[]){program, NULL}, err)
                            : apply_planned_packages(request, false, result, err);
 }
 
-int update_task(const char *name)
+int update_run_named_task(const char *name)
 {
-    task_work *work = strcmp(name, "list") == 0       ? task_list
-                      : strcmp(name, "download") == 0 ? task_download
-                      : strcmp(name, "install") == 0  ? task_install
+    task_work *work = strcmp(name, "list") == 0       ? list_upgradable_packages
+                      : strcmp(name, "download") == 0 ? download_planned_packages
+                      : strcmp(name, "install") == 0  ? install_packages_or_run_program
                                                       : NULL;
 
-    return work != NULL ? task_serve(name, work) : 2;
+    return work != NULL ? task_run_and_save_result(name, work) : 2;
 }
 
 /* ---- the action that clusterctl runs ---- */
 
-int update_packages(struct json_object *request, struct json_object *result, struct err *err)
+int update_list_planned_packages(struct json_object *request, struct json_object *result, struct err *err)
 {
     int rc;
 
     if (get_text(request, "program") != NULL) {
-        return check_program(get_text(request, "program"), err);
+        return check_program_is_executable(get_text(request, "program"), err);
     }
     if (get_text(request, "list") == NULL) {
         return err_set(err, RC_USAGE, "the request has no member 'list'");
     }
-    rc = task_await("list", get_text(request, "list"), request, ANSWER_MS, result, err);
+    rc = task_start_and_await_result("list", get_text(request, "list"), request, ANSWER_MS, result, err);
     if (rc == RC_BUSY) {
         put_bool(result, "pending", true);
     }
@@ -141,30 +142,30 @@ struct step {
     struct json_object *request; /* for a task: "list" and "program" */
 };
 
-static int step_prepare(const struct step *s, struct err *err)
+static int run_download_step(const struct step *s, struct err *err)
 {
     AUTO_JSON struct json_object *result = json_object_new_object();
     int rc;
 
     if (get_text(s->request, "program") != NULL) {
-        return check_program(get_text(s->request, "program"), err);
+        return check_program_is_executable(get_text(s->request, "program"), err);
     }
-    rc = task_await("download", s->id, s->request, STEP_MS, result, err);
+    rc = task_start_and_await_result("download", s->id, s->request, STEP_MS, result, err);
     if (rc == 0 && json_object_get_int(get_json(result, "packages")) == 0 && !host_needs_reboot()) {
         printf("update: none\n");
     }
     return rc;
 }
 
-static int step_record(const struct step *s, struct err *err)
+static int run_record_host_state_step(const struct step *s, struct err *err)
 {
-    return verify_record(s->changed, err);
+    return verify_save_pre_update_state(s->changed, err);
 }
 
-static int step_install(const struct step *s, struct err *err)
+static int run_install_step(const struct step *s, struct err *err)
 {
     AUTO_JSON struct json_object *result = json_object_new_object();
-    int rc = task_await("install", s->id, s->request, STEP_MS, result, err);
+    int rc = task_start_and_await_result("install", s->id, s->request, STEP_MS, result, err);
 
     if (rc == 0 && host_needs_reboot()) {
         printf("update: reboot\n");
@@ -173,18 +174,18 @@ static int step_install(const struct step *s, struct err *err)
 }
 
 /* systemd then stops clusterd, which leaves the cluster cleanly (N2). */
-static int step_reboot(const struct step *s, struct err *err)
+static int run_reboot_step(const struct step *s, struct err *err)
 {
     (void)s;
     return program_run((const char *const[]){"systemctl", "--no-block", "reboot", NULL}, err);
 }
 
-static int step_verify(const struct step *s, struct err *err)
+static int run_verify_host_state_step(const struct step *s, struct err *err)
 {
-    return verify_compare(s->patience_ms, err);
+    return verify_host_has_not_regressed(s->patience_ms, err);
 }
 
-static bool read_step(struct step *s)
+static bool read_step_parameters_from_stdin(struct step *s)
 {
     char line[512], list[32], changed[2], patience[16], program[256] = "";
 
@@ -199,23 +200,23 @@ static bool read_step(struct step *s)
     return true;
 }
 
-int update_step(const char *step)
+int update_run_named_step(const char *step)
 {
     static const struct {
         const char *name;
         int (*run)(const struct step *s, struct err *err);
-    } steps[] = {{"prepare", step_prepare},
-                 {"record", step_record},
-                 {"install", step_install},
-                 {"reboot", step_reboot},
-                 {"verify", step_verify}};
+    } steps[] = {{"prepare", run_download_step},
+                 {"record", run_record_host_state_step},
+                 {"install", run_install_step},
+                 {"reboot", run_reboot_step},
+                 {"verify", run_verify_host_state_step}};
     AUTO_JSON struct json_object *request = json_object_new_object();
     struct step s = {.request = request};
     struct err err = ERR_INIT;
     int rc = err_set(&err, RC_USAGE, "invalid step or request");
 
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
-        if (strcmp(step, steps[i].name) == 0 && read_step(&s)) {
+        if (strcmp(step, steps[i].name) == 0 && read_step_parameters_from_stdin(&s)) {
             rc = steps[i].run(&s, &err);
         }
     }

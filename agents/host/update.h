@@ -28,66 +28,67 @@
  * A dry run stores its list. A real run keeps that stored list, or a new one, for the update with this
  * number.
  */
-int update_packages(struct json_object *request, struct json_object *result, struct err *err);
+int update_list_planned_packages(struct json_object *request, struct json_object *result, struct err *err);
 /*
  * clusterd runs `host update-STEP` as a job. It reads one line, "ID LIST CHANGED PATIENCE_MS [PROGRAM]".
  * ID identifies the update, and LIST its package list. CHANGED is 1 if an installation has begun on this
  * host and was not verified. Returns the exit status.
  */
-int update_step(const char *step);
-/* `host update-task NAME`, the process that task_await() starts. Returns the exit status. */
-int update_task(const char *name);
+int update_run_named_step(const char *step);
+/* `host update-task NAME`, the process that task_start_and_await_result() starts. Returns the exit status. */
+int update_run_named_task(const char *name);
 
 /* ---- update_task.c ---- */
 
 typedef int task_work(struct json_object *request, struct json_object *result, struct err *err);
 
 /* Loads a JSON file from UPDATE_DIR. The caller owns the result. Returns NULL if there is no such file. */
-struct json_object *update_load(const char *name);
-int update_save(const char *name, struct json_object *value, struct err *err);
-void update_remove(const char *name);
+struct json_object *update_load_state_file(const char *name);
+int update_save_state_file(const char *name, struct json_object *value, struct err *err);
+void update_remove_state_file(const char *name);
 
 /*
  * Starts the task, unless it was already started with this id, and adds its result to `result`. Returns
  * RC_BUSY if it is still running after wait_ms. An interrupted task fails; it never runs twice.
  */
-int task_await(const char *name, const char *id, struct json_object *request, long wait_ms,
-               struct json_object *result, struct err *err);
-int task_serve(const char *name, task_work *work);
+int task_start_and_await_result(const char *name, const char *id, struct json_object *request, long wait_ms,
+                                struct json_object *result, struct err *err);
+int task_run_and_save_result(const char *name, task_work *work);
 /* Runs a program from within a task. The output goes to the task's log. */
-int task_program(const char *const *args, struct err *err);
+int task_run_program(const char *const *args, struct err *err);
 
 /* ---- update_list.c ---- */
 
 /* Parses the output of `apt-get --simulate` into [{"name", "from", "to"}…]; a new package has no "from".
  * The caller owns the result. Returns NULL if a package line is malformed. */
-struct json_object *apt_read_list(const char *text);
-bool apt_list_has(struct json_object *list, struct json_object *package);
+struct json_object *apt_parse_package_list(const char *text);
+bool apt_list_has_package(struct json_object *list, struct json_object *package);
 
 /* ---- update_apt.c; the caller owns the lists ---- */
 
 /* Lists the packages that an upgrade would install. With `refresh`, first downloads the package indexes. */
-int apt_list(bool refresh, struct json_object **list, struct err *err);
+int apt_list_upgrades(bool refresh, struct json_object **list, struct err *err);
 /* Lists the packages of `list` that are not yet installed. Fails if they would need an unlisted package. */
-int apt_remaining(struct json_object *list, struct json_object **remaining, struct err *err);
+int apt_list_packages_left_to_install(struct json_object *list, struct json_object **remaining,
+                                      struct err *err);
 int apt_install(struct json_object *list, bool download_only, struct err *err);
 /* Fails if a package is half installed. */
-int apt_audit(struct err *err);
+int apt_check_no_partial_installs(struct err *err);
 bool host_needs_reboot(void);
 
 /* ---- update_replay.c ---- */
 
 /* Replays the journal with the installed clusterd and with `version`. Returns {"entries": N, "differing":
  * N, "differences": [{"running", "new"}…]} or {"error"}, owned by the caller. */
-struct json_object *replay_compare(const char *version);
+struct json_object *replay_journal_and_compare_versions(const char *version);
 
 /* ---- update_verify.c ---- */
 
 /* Records the host's state before an update. With `keep`, an earlier record stays, because the host has
  * not passed its checks since. */
-int verify_record(bool keep, struct err *err);
+int verify_save_pre_update_state(bool keep, struct err *err);
 /* Compares the host with the record. Retries for up to patience_ms, because a host needs time to settle
  * after a boot. */
-int verify_compare(long patience_ms, struct err *err);
+int verify_host_has_not_regressed(long patience_ms, struct err *err);
 
 #endif

@@ -11,7 +11,7 @@
 
 #define OPTIONS_MAX 16
 
-static void set_environment(void)
+static void set_noninteractive_apt_environment(void)
 {
     (void)setenv("LC_ALL", "C", 1);
     (void)setenv("DEBIAN_FRONTEND", "noninteractive", 1);
@@ -26,7 +26,7 @@ static int run_apt_simulation(const char *const *args, struct json_object **list
     int rc = program_capture_output(args, &out, err);
 
     buf_u8(&out, '\0');
-    *list = rc == 0 && !out.failed ? apt_read_list((const char *)out.data) : NULL;
+    *list = rc == 0 && !out.failed ? apt_parse_package_list((const char *)out.data) : NULL;
     if (rc == 0 && *list == NULL) {
         return err_set(err, RC_FAILED, "cannot read the list of packages that apt-get has printed");
     }
@@ -71,11 +71,11 @@ static int run_apt_install(struct json_object *list, const char *mode, struct js
             args[n++] = text_at(words, list_length(words) - 1);
         }
     }
-    set_environment();
-    return simulated != NULL ? run_apt_simulation(args, simulated, err) : task_program(args, err);
+    set_noninteractive_apt_environment();
+    return simulated != NULL ? run_apt_simulation(args, simulated, err) : task_run_program(args, err);
 }
 
-int apt_list(bool refresh, struct json_object **list, struct err *err)
+int apt_list_upgrades(bool refresh, struct json_object **list, struct err *err)
 {
     /* By default, apt-get reports success even if it could not reach a repository. */
     static const char *const update[] = {"apt-get", "update", "--quiet", "--error-on=any", NULL};
@@ -83,20 +83,21 @@ int apt_list(bool refresh, struct json_object **list, struct err *err)
     AUTO_JSON struct json_object *upgrades = NULL;
     int rc;
 
-    set_environment();
-    rc = refresh ? task_program(update, err) : 0;
+    set_noninteractive_apt_environment();
+    rc = refresh ? task_run_program(update, err) : 0;
     rc = rc != 0 ? rc : run_apt_simulation(upgrade, &upgrades, err);
     return rc != 0 ? rc : run_apt_install(upgrades, "--simulate", list, err);
 }
 
-int apt_remaining(struct json_object *list, struct json_object **remaining, struct err *err)
+int apt_list_packages_left_to_install(struct json_object *list, struct json_object **remaining,
+                                      struct err *err)
 {
     int rc = run_apt_install(list, "--simulate", remaining, err);
 
     for (size_t i = 0; rc == 0 && i < list_length(*remaining); i++) {
         struct json_object *o = json_object_array_get_idx(*remaining, i);
 
-        if (!apt_list_has(list, o)) {
+        if (!apt_list_has_package(list, o)) {
             rc = err_set(err, RC_REFUSED, "apt would install %s %s, which the plan does not list",
                          get_text(o, "name"), get_text(o, "to"));
         }
@@ -109,7 +110,7 @@ int apt_install(struct json_object *list, bool download_only, struct err *err)
     return run_apt_install(list, download_only ? "--download-only" : "--download", NULL, err);
 }
 
-int apt_audit(struct err *err)
+int apt_check_no_partial_installs(struct err *err)
 {
     static const char *const audit[] = {"dpkg", "--audit", NULL};
     CLEANUP(buf_fini) struct buf out = BUF_INIT;

@@ -11,7 +11,7 @@
 
 /* Parses a line such as "Inst libc6 [2.36-9] (2.36-9+deb12u1 Debian:12.1/stable [amd64])". Returns NULL if
  * it is malformed. */
-static struct json_object *read_package(const char *line)
+static struct json_object *parse_apt_install_line(const char *line)
 {
     char name[128], from[128], to[128], end = '\0';
     bool upgrade = sscanf(line, "Inst " NAME " [" VERSION "] (" VERSION "%c", name, from, to, &end) == 4;
@@ -28,7 +28,7 @@ static struct json_object *read_package(const char *line)
     return o;
 }
 
-struct json_object *apt_read_list(const char *text)
+struct json_object *apt_parse_package_list(const char *text)
 {
     AUTO_JSON struct json_object *list = json_object_new_array();
 
@@ -41,7 +41,7 @@ struct json_object *apt_read_list(const char *text)
             continue;
         }
         (void)snprintf(line, sizeof line, "%.*s", (int)(len < sizeof line ? len : sizeof line - 1), text);
-        package = read_package(line);
+        package = parse_apt_install_line(line);
         if (package == NULL) {
             return NULL;
         }
@@ -50,7 +50,7 @@ struct json_object *apt_read_list(const char *text)
     return STEAL(list);
 }
 
-bool apt_list_has(struct json_object *list, struct json_object *package)
+bool apt_list_has_package(struct json_object *list, struct json_object *package)
 {
     for (size_t i = 0; i < list_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);

@@ -21,7 +21,7 @@
 
 static int run_shell_script(const char *script, const char *argument, struct err *err)
 {
-    return task_program((const char *const[]){"sh", "-ec", script, "sh", argument, NULL}, err);
+    return task_run_program((const char *const[]){"sh", "-ec", script, "sh", argument, NULL}, err);
 }
 
 static int replay_journal(const char *program, struct buf *out, struct err *err)
@@ -35,7 +35,8 @@ static int replay_journal(const char *program, struct buf *out, struct err *err)
     return rc == 0 && out->failed ? err_set(err, RC_NO_MEMORY, "out of memory") : rc;
 }
 
-static int replay_both(const char *version, struct buf *running, struct buf *fresh, struct err *err)
+static int replay_with_old_and_new_clusterd(const char *version, struct buf *running, struct buf *fresh,
+                                            struct err *err)
 {
     static const char *const keys[] = {"state_dir", NULL};
     AUTO_JSON struct json_object *settings = json_object_new_object();
@@ -64,7 +65,7 @@ static void put_truncated_line(struct json_object *o, const char *key, const cha
     put_json(o, key, json_object_new_string_len(line, (int)(len < LINE_BYTES ? len : LINE_BYTES)));
 }
 
-static void put_differences(struct json_object *result, const char *a, const char *b)
+static void put_differing_lines(struct json_object *result, const char *a, const char *b)
 {
     struct json_object *list = json_object_new_array();
     int64_t lines = 0, differing = 0;
@@ -87,7 +88,7 @@ static void put_differences(struct json_object *result, const char *a, const cha
     put_json(result, "differences", list);
 }
 
-struct json_object *replay_compare(const char *version)
+struct json_object *replay_journal_and_compare_versions(const char *version)
 {
     CLEANUP(buf_fini) struct buf running = BUF_INIT;
     CLEANUP(buf_fini) struct buf fresh = BUF_INIT;
@@ -95,8 +96,8 @@ struct json_object *replay_compare(const char *version)
     struct err err = ERR_INIT;
 
     put_text(result, "version", version);
-    if (replay_both(version, &running, &fresh, &err) == 0) {
-        put_differences(result, (const char *)running.data, (const char *)fresh.data);
+    if (replay_with_old_and_new_clusterd(version, &running, &fresh, &err) == 0) {
+        put_differing_lines(result, (const char *)running.data, (const char *)fresh.data);
     } else {
         put_text(result, "error", err.msg);
     }

@@ -35,14 +35,14 @@ static const char *task_file_path(const char *name, const char *ending, char out
     return out;
 }
 
-struct json_object *update_load(const char *name)
+struct json_object *update_load_state_file(const char *name)
 {
     char path[NAME_BYTES];
 
     return json_object_from_file(task_file_path(name, ".json", path));
 }
 
-int update_save(const char *name, struct json_object *value, struct err *err)
+int update_save_state_file(const char *name, struct json_object *value, struct err *err)
 {
     const char *text = json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN);
     char path[NAME_BYTES];
@@ -51,7 +51,7 @@ int update_save(const char *name, struct json_object *value, struct err *err)
     return rc != 0 ? rc : files_replace(task_file_path(name, ".json", path), text, strlen(text), 0600, err);
 }
 
-void update_remove(const char *name)
+void update_remove_state_file(const char *name)
 {
     char path[NAME_BYTES];
 
@@ -77,7 +77,7 @@ static int start_task_process(const char *name, struct err *err)
 static int poll_task_state(const char *name, const char *id, struct json_object *request,
                            struct json_object *result, struct err *err)
 {
-    AUTO_JSON struct json_object *task = update_load(name);
+    AUTO_JSON struct json_object *task = update_load_state_file(name);
     char path[NAME_BYTES];
 
     if (get_text(task, "id") == NULL || strcmp(get_text(task, "id"), id) != 0) {
@@ -85,10 +85,10 @@ static int poll_task_state(const char *name, const char *id, struct json_object 
 
         put_text(fresh, "id", id);
         put_json(fresh, "request", json_object_get(request));
-        return update_save(name, fresh, err) != 0 ? RC_IO : RC_NOT_FOUND;
+        return update_save_state_file(name, fresh, err) != 0 ? RC_IO : RC_NOT_FOUND;
     }
     if (get_json(task, "result") != NULL) {
-        put_all_members(result, get_json(task, "result"));
+        copy_all_json_members(result, get_json(task, "result"));
         return 0;
     }
     if (!get_bool(task, "started")) {
@@ -100,8 +100,8 @@ static int poll_task_state(const char *name, const char *id, struct json_object 
                    task_file_path(name, ".log", path));
 }
 
-int task_await(const char *name, const char *id, struct json_object *request, long wait_ms,
-               struct json_object *result, struct err *err)
+int task_start_and_await_result(const char *name, const char *id, struct json_object *request, long wait_ms,
+                                struct json_object *result, struct err *err)
 {
     int64_t until_us = monotonic_us() + wait_ms * INT64_C(1000), start_us = 0;
     struct err not_started = ERR_INIT;
@@ -158,7 +158,7 @@ static void read_failure_cause(char *out, size_t size)
     (void)snprintf(out, size, "%.*s", (int)strcspn(line, "\r\n"), line);
 }
 
-int task_program(const char *const *args, struct err *err)
+int task_run_program(const char *const *args, struct err *err)
 {
     char cause[160];
     int status = 0;
@@ -180,7 +180,7 @@ int task_program(const char *const *args, struct err *err)
                    cause);
 }
 
-static bool open_log(const char *name)
+static bool redirect_output_to_task_log(const char *name)
 {
     AUTO_CLOSE int log =
         open(task_file_path(name, ".log", log_path), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -188,18 +188,18 @@ static bool open_log(const char *name)
     return dup2(log, STDOUT_FILENO) >= 0 && dup2(log, STDERR_FILENO) >= 0;
 }
 
-int task_serve(const char *name, task_work *work)
+int task_run_and_save_result(const char *name, task_work *work)
 {
     struct err err = ERR_INIT;
     AUTO_CLOSE int lock = lock_take(UPDATE_DIR, name, START_MS, &err);
-    AUTO_JSON struct json_object *task = lock >= 0 ? update_load(name) : NULL;
+    AUTO_JSON struct json_object *task = lock >= 0 ? update_load_state_file(name) : NULL;
     AUTO_JSON struct json_object *result = json_object_new_object();
 
     if (task == NULL || get_bool(task, "started")) {
         return 1;
     }
     put_bool(task, "started", true);
-    if (!open_log(name) || update_save(name, task, &err) != 0) {
+    if (!redirect_output_to_task_log(name) || update_save_state_file(name, task, &err) != 0) {
         return 1;
     }
     (void)fcntl(lock, F_SETFD, FD_CLOEXEC); /* a daemon started by the update must not inherit the lock */
@@ -209,5 +209,5 @@ int task_serve(const char *name, task_work *work)
     } else {
         put_text(task, "error", err.msg);
     }
-    return update_save(name, task, &err) == 0 ? 0 : 1;
+    return update_save_state_file(name, task, &err) == 0 ? 0 : 1;
 }

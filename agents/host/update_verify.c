@@ -37,7 +37,7 @@ static bool is_expected_warning(const char *topic, struct json_object *test)
 
 /* Groups findings by test, host and result. Only their numbers are compared, because the texts contain
  * measurements. */
-static void add_finding(struct json_object *findings, const char *topic, struct json_object *test)
+static void add_validation_finding(struct json_object *findings, const char *topic, struct json_object *test)
 {
     const char *host = get_text(test, "host"), *seen = get_text(test, "seen");
     char key[400], text[400];
@@ -56,7 +56,7 @@ static void add_finding(struct json_object *findings, const char *topic, struct 
     append_text(get_json(findings, key), text);
 }
 
-static int add_findings(struct json_object *state, struct err *err)
+static int run_validation_and_add_findings(struct json_object *state, struct err *err)
 {
     static const char *const validate[] = {
         "sh", "-c", "\"$0\" --json validate || true", /* a failed test is not an error here */
@@ -78,7 +78,7 @@ static int add_findings(struct json_object *state, struct err *err)
         struct json_object *topic = json_object_array_get_idx(topics, i), *tests = get_json(topic, "tests");
 
         for (size_t k = 0; k < list_length(tests) && get_text(topic, "topic") != NULL; k++) {
-            add_finding(findings, get_text(topic, "topic"), json_object_array_get_idx(tests, k));
+            add_validation_finding(findings, get_text(topic, "topic"), json_object_array_get_idx(tests, k));
         }
     }
     return 0;
@@ -89,7 +89,7 @@ static int read_host_state(struct json_object *state, struct err *err)
     AUTO_JSON struct json_object *request = json_tokener_parse("{\"topics\": [\"network\", \"processors\"]}");
     AUTO_JSON struct json_object *facts = json_object_new_object();
     struct json_object *guests;
-    int rc = inspect(request, facts, err);
+    int rc = inspect_requested_topics(request, facts, err);
 
     guests = get_json(get_json(facts, "processors"), "guests");
     if (rc == 0 && (guests == NULL || get_json(get_json(facts, "network"), "bridges") == NULL)) {
@@ -98,12 +98,12 @@ static int read_host_state(struct json_object *state, struct err *err)
     put_json(state, "bridges", json_object_get(get_json(get_json(facts, "network"), "bridges")));
     put_json(state, "features", json_object_get(get_json(guests, "features")));
     put_json(state, "machines", json_object_get(get_json(guests, "machines")));
-    return rc != 0 ? rc : add_findings(state, err);
+    return rc != 0 ? rc : run_validation_and_add_findings(state, err);
 }
 
-int verify_record(bool keep, struct err *err)
+int verify_save_pre_update_state(bool keep, struct err *err)
 {
-    AUTO_JSON struct json_object *earlier = keep ? update_load(RECORD) : NULL;
+    AUTO_JSON struct json_object *earlier = keep ? update_load_state_file(RECORD) : NULL;
     AUTO_JSON struct json_object *state = json_object_new_object();
     int rc = RC_FAILED;
 
@@ -113,7 +113,7 @@ int verify_record(bool keep, struct err *err)
     for (unsigned tries = 0; tries < RECORD_TRIES && rc != 0; tries++) {
         rc = read_host_state(state, err);
     }
-    return rc != 0 ? rc : update_save(RECORD, state, err);
+    return rc != 0 ? rc : update_save_state_file(RECORD, state, err);
 }
 
 static bool list_contains(struct json_object *list, struct json_object *value)
@@ -128,7 +128,8 @@ static bool list_contains(struct json_object *list, struct json_object *value)
 
 /* Writes the strings in `all` that are missing from `some`, separated by commas. Returns false if there
  * are none. */
-static bool format_missing(struct json_object *all, struct json_object *some, char *out, size_t size)
+static bool format_missing_list_items(struct json_object *all, struct json_object *some, char *out,
+                                      size_t size)
 {
     size_t len = 0;
 
@@ -140,14 +141,15 @@ static bool format_missing(struct json_object *all, struct json_object *some, ch
     return len > 0;
 }
 
-static int compare_with_record(struct json_object *before, struct err *err)
+static int compare_with_pre_update_state(struct json_object *before, struct err *err)
 {
     AUTO_JSON struct json_object *now = json_object_new_object();
     char text[260];
     int rc = read_host_state(now, err);
 
     for (size_t i = 0; rc == 0 && i < sizeof lists / sizeof *lists; i++) {
-        if (format_missing(get_json(before, lists[i].key), get_json(now, lists[i].key), text, sizeof text)) {
+        if (format_missing_list_items(get_json(before, lists[i].key), get_json(now, lists[i].key), text,
+                                      sizeof text)) {
             rc = err_set(err, RC_FAILED, "the host has lost these %s: %s", lists[i].what, text);
         }
     }
@@ -161,15 +163,16 @@ static int compare_with_record(struct json_object *before, struct err *err)
 
         if (list_length(found) > list_length(old)) {
             return err_set(err, RC_FAILED, "'clusterctl validate' has a new finding: %s",
-                           format_missing(found, old, text, sizeof text) ? text : text_at(found, 0));
+                           format_missing_list_items(found, old, text, sizeof text) ? text
+                                                                                    : text_at(found, 0));
         }
     }
     return 0;
 }
 
-int verify_compare(long patience_ms, struct err *err)
+int verify_host_has_not_regressed(long patience_ms, struct err *err)
 {
-    AUTO_JSON struct json_object *before = update_load(RECORD);
+    AUTO_JSON struct json_object *before = update_load_state_file(RECORD);
     int64_t until_us =
         monotonic_us() + (patience_ms < PATIENCE_MAX_MS ? patience_ms : PATIENCE_MAX_MS) * INT64_C(1000);
     int rc;
@@ -177,7 +180,7 @@ int verify_compare(long patience_ms, struct err *err)
     if (before == NULL) {
         return err_set(err, RC_FAILED, "the record of the host's state before the update is missing");
     }
-    while ((rc = compare_with_record(before, err)) != 0 && monotonic_us() < until_us) {
+    while ((rc = compare_with_pre_update_state(before, err)) != 0 && monotonic_us() < until_us) {
         (void)sleep(PAUSE_S);
     }
     return rc;

@@ -59,10 +59,11 @@ static int migrate_canary(struct action *a, struct copying *c, const char *targe
     if (dom == NULL && virt_find(a->conn, vm.uuid, &dom) <= 0) {
         return err_set(&a->error, RC_FAILED, "the canary VM has stopped on the updated host");
     }
-    if (copying_check(c, dom, &a->error) != RC_OK) {
+    if (copying_check_migration_settings(c, dom, &a->error) != RC_OK) {
         return a->error.rc;
     }
-    if (copying_run(c, dom, target, ocf_now_ms() + ocf_left_ms() / 2, &remaining) != JOB_DONE) {
+    if (copying_migrate_with_retries(c, dom, target, ocf_now_ms() + ocf_left_ms() / 2, &remaining) !=
+        JOB_DONE) {
         return err_set(&a->error, RC_FAILED, "cannot migrate the canary VM to node '%s': %s", target,
                        c->why[0] != '\0' ? c->why : "the migration timed out");
     }
@@ -87,8 +88,8 @@ static int run_canary_test(struct action *a)
     }
     (void)snprintf(vm.name, sizeof vm.name, CANARY_NAME);
     c.channel = channel_parse(ocf_get("migrate_transport"));
-    rc =
-        route_find(c.channel, ocf_get("node_addresses"), uri, ocf_left_ms() / 3, &c.route, &there, &a->error);
+    rc = route_find_reachable(c.channel, ocf_get("node_addresses"), uri, ocf_left_ms() / 3, &c.route, &there,
+                              &a->error);
     if (rc == RC_OK) {
         if (there != VIRT_ABSENT) { /* left over from an interrupted update */
             stop_remote_canary(c.route.uri);

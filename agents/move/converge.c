@@ -72,7 +72,7 @@ static uint32_t next_throttle_percent(const struct converge_facts *f)
     return THROTTLE_MAX;
 }
 
-struct converge_next converge_decide(const struct converge_facts *f)
+struct converge_next converge_decide_next_step(const struct converge_facts *f)
 {
     uint64_t need = expected_downtime_ms(f);
     char why[200];

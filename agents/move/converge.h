@@ -50,6 +50,6 @@ struct converge_next {
 };
 
 /* Returns the next step. Call this when a pass begins and the rate is known, and again after each step. */
-struct converge_next converge_decide(const struct converge_facts *f);
+struct converge_next converge_decide_next_step(const struct converge_facts *f);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * copy.c - the actions `copy` and `make_disks`. `copy` copies a stopped VM's files to other volumes and
- * reports the updated definition (D2).
+ * copy.c - the actions `copy` and `prepare_target_disks_and_report`. `copy` copies a stopped VM's files to
+ * other volumes and reports the updated definition (D2).
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -52,16 +52,16 @@ static struct {
 } now;
 
 /* Returns true if the source or the target is a block device or network disk. */
-static bool copy_needs_convert(const char *from, const char *to)
+static bool copy_needs_qemu_img_convert(const char *from, const char *to)
 {
     return disk_is_device_or_network(from) || disk_is_device_or_network(to);
 }
 
 /* Refuses a qcow2 image with internal snapshots or encryption, which a raw copy cannot hold. */
-static int check_image(const char *path, const char *format, struct err *e)
+static int check_image_convertible_to_raw(const char *path, const char *format, struct err *e)
 {
     struct qcow2 q = {0};
-    int rc = strcmp(format, "qcow2") == 0 && path[0] == '/' ? qcow2_read(path, &q, e) : RC_OK;
+    int rc = strcmp(format, "qcow2") == 0 && path[0] == '/' ? qcow2_read_header(path, &q, e) : RC_OK;
 
     if (rc == RC_OK && strcmp(format, "qcow2") == 0 && path[0] == '/' && (q.snapshots > 0 || q.encrypted)) {
         (void)err_set(e, RC_REFUSED,
@@ -76,14 +76,15 @@ static int check_image(const char *path, const char *format, struct err *e)
 
 /* Gets the disk's virtual size in bytes. Returns RC_REFUSED if a raw copy would lose data, such as
  * snapshots. */
-static int copy_disk_size(const struct domain_disk *k, uint64_t *bytes, struct err *e)
+static int get_offline_disk_virtual_size(const struct domain_disk *k, uint64_t *bytes, struct err *e)
 {
     bool activated;
-    int rc = target_activate(k->source, &activated, e);
+    int rc = target_activate_logical_volume(k->source, &activated, e);
 
-    rc = rc == RC_OK ? check_image(k->source, image_format(k), e) : rc;
-    rc = rc == RC_OK ? target_size(k->source, slice_of(k), image_format(k), bytes, e) : rc;
-    target_deactivate(k->source, activated);
+    rc = rc == RC_OK ? check_image_convertible_to_raw(k->source, image_format(k), e) : rc;
+    rc =
+        rc == RC_OK ? target_get_virtual_size(k->source, disk_slice_range(k), image_format(k), bytes, e) : rc;
+    target_deactivate_logical_volume(k->source, activated);
     return rc;
 }
 
@@ -120,8 +121,8 @@ static int check_free_space(const char *to, uint64_t bytes, struct err *e)
 
 static int run_qemu_img_convert(const struct domain_disk *k, const char *to, struct err *e)
 {
-    AUTO_FREE char *source = target_locator(k->source, slice_of(k), e);
-    AUTO_FREE char *target = target_locator(to, (struct slice){0, 0}, e);
+    AUTO_FREE char *source = target_build_qemu_filename(k->source, disk_slice_range(k), e);
+    AUTO_FREE char *target = target_build_qemu_filename(to, (struct slice){0, 0}, e);
     char rate[32];
     const char *args[24] = {"qemu-img", "convert", "-f", image_format(k), "-O", "raw",
                             "-T",       "none",    "-t", "none"};
@@ -155,27 +156,28 @@ static int copy_disk(struct copy_pace *p, const struct domain_disk *k, const cha
 {
     bool from_activated = false, to_activated = false;
     struct slice part = {0, 0};
-    int rc = target_activate(k->source, &from_activated, e);
+    int rc = target_activate_logical_volume(k->source, &from_activated, e);
 
     now.pace = p;
-    rc = rc == RC_OK ? target_activate(to, &to_activated, e) : rc;
-    rc = rc == RC_OK ? copy_disk_size(k, &now.bytes, e) : rc;
+    rc = rc == RC_OK ? target_activate_logical_volume(to, &to_activated, e) : rc;
+    rc = rc == RC_OK ? get_offline_disk_virtual_size(k, &now.bytes, e) : rc;
     if (rc == RC_OK) {
-        rc = disk_is_device_or_network(to) ? target_open(to, now.bytes, &part, e)
+        rc = disk_is_device_or_network(to) ? target_verify_disk_before_copy(to, now.bytes, &part, e)
                                            : check_free_space(to, now.bytes, e);
     }
     if (rc == RC_OK) {
         /* A new logical volume is larger than the disk only through rounding. It gets no slice, so that
          * lvextend is enough to enlarge the disk. */
-        *described = target_describe(to, disk_is_named_target(to) ? part : (struct slice){0, 0}, e);
+        *described = target_build_disk_xml(
+            to, disk_is_user_named_device_or_network(to) ? part : (struct slice){0, 0}, e);
         rc = *described != NULL ? run_qemu_img_convert(k, to, e) : e->rc;
     }
     if (rc == RC_OK) {
         p->done += now.bytes;
         p->copied += now.bytes;
     }
-    target_deactivate(k->source, from_activated);
-    target_deactivate(to, to_activated);
+    target_deactivate_logical_volume(k->source, from_activated);
+    target_deactivate_logical_volume(to, to_activated);
     return rc;
 }
 
@@ -205,7 +207,7 @@ struct copy_file {
 
 struct copy_files {
     struct copy_file *v; /* owned */
-    xmlNode **described; /* owned; one per file, see rename_disks() */
+    xmlNode **described; /* owned; one per file, see rename_moved_disks_in_xml() */
     size_t n;
     struct copy_pace pace;
 };
@@ -228,7 +230,7 @@ static struct copy_file *find_copy_file(struct copy_files *c, const char *path)
     return NULL;
 }
 
-static int open_original(struct copy_file *f, struct err *e)
+static int open_original_file(struct copy_file *f, struct err *e)
 {
     if (f->bare) {
         return RC_OK;
@@ -260,7 +262,7 @@ static int check_destination(const struct copy_file *f, struct err *e)
     if (disk_is_device_or_network(f->to)) {
         return RC_OK;
     }
-    if (!volume_of(f->to, volume)) {
+    if (!volume_root_of_path(f->to, volume)) {
         return err_set(e, RC_REFUSED, "'%s' is not on a cluster volume", f->to);
     }
     if (!volume_is_mounted(volume)) {
@@ -272,14 +274,14 @@ static int check_destination(const struct copy_file *f, struct err *e)
                : err_set(e, RC_REFUSED, "'%s' already exists", f->to);
 }
 
-static int refuse_format(const char *path, const char *format, struct err *e)
+static int refuse_unsupported_image_format(const char *path, const char *format, struct err *e)
 {
     (void)err_set(e, RC_REFUSED, "image '%s' has the unsupported format %s", path, format);
     err_hint(e, "only raw and qcow2 images can be moved; convert the image with qemu-img convert -O qcow2");
     return RC_REFUSED;
 }
 
-static int refuse_data_file(const char *path, const char *data, struct err *e)
+static int refuse_external_data_file(const char *path, const char *data, struct err *e)
 {
     (void)err_set(e, RC_REFUSED, "image '%s' uses an external data file, '%s'", path, data);
     err_hint(e, "merge the two files with qemu-img convert -O qcow2");
@@ -287,7 +289,8 @@ static int refuse_data_file(const char *path, const char *data, struct err *e)
 }
 
 /* Walks a disk's backing chain, checks the formats, and records the backing file that each copy must get. */
-static int plan_backing_chain(struct copy_files *c, const char *path, const char *format, struct err *e)
+static int plan_backing_files_of_copies(struct copy_files *c, const char *path, const char *format,
+                                        struct err *e)
 {
     char image[PATH_MAX], kind[32];
     struct image_backing b;
@@ -298,9 +301,9 @@ static int plan_backing_chain(struct copy_files *c, const char *path, const char
         struct copy_file *f = find_copy_file(c, image), *below;
 
         if (f != NULL && *kind && strcmp(kind, "raw") != 0 && strcmp(kind, "qcow2") != 0) {
-            return refuse_format(image, kind, e);
+            return refuse_unsupported_image_format(image, kind, e);
         }
-        if (depth == IMAGE_CHAIN_MAX || image_read_backing(image, kind, &b) != RC_OK) {
+        if (depth == IMAGE_CHAIN_MAX || image_read_backing_info(image, kind, &b) != RC_OK) {
             return err_set(e, RC_IO,
                            depth < IMAGE_CHAIN_MAX
                                ? "cannot read '%s'"
@@ -308,7 +311,7 @@ static int plan_backing_chain(struct copy_files *c, const char *path, const char
                            depth < IMAGE_CHAIN_MAX ? image : path);
         }
         if (f != NULL && b.data[0] != '\0') {
-            return refuse_data_file(image, b.data, e);
+            return refuse_external_data_file(image, b.data, e);
         }
         below = b.backing[0] != '\0' ? find_copy_file(c, b.backing) : NULL;
         if (f != NULL) {
@@ -322,7 +325,7 @@ static int plan_backing_chain(struct copy_files *c, const char *path, const char
     return RC_OK;
 }
 
-static int inspect_images(struct copy_files *c, const struct domain *d, struct err *e)
+static int check_images_and_plan_copies(struct copy_files *c, const struct domain *d, struct err *e)
 {
     int rc = RC_OK;
 
@@ -334,10 +337,10 @@ static int inspect_images(struct copy_files *c, const struct domain *d, struct e
 
         if (f != NULL && f->bare) {
             f->disk = k;
-            rc = copy_disk_size(k, &bytes, e);
+            rc = get_offline_disk_virtual_size(k, &bytes, e);
             c->pace.total += bytes;
         } else if (f != NULL) {
-            rc = plan_backing_chain(c, k->source, format, e);
+            rc = plan_backing_files_of_copies(c, k->source, format, e);
         }
     }
     return rc;
@@ -345,7 +348,7 @@ static int inspect_images(struct copy_files *c, const struct domain *d, struct e
 
 /* ---- locks ---- */
 
-static int fail_locked(const char *path, struct err *e)
+static int set_file_in_use_error(const char *path, struct err *e)
 {
     struct qemu q;
 
@@ -361,12 +364,12 @@ static int fail_locked(const char *path, struct err *e)
 
 /* Locks the original like a QEMU image. Fails if a disk is open elsewhere, even read-only, because it may
  * be another VM's template. If the file system has no locks, the claims alone protect the file. */
-static int lock_original(const struct copy_file *f, struct err *e)
+static int lock_original_file(const struct copy_file *f, struct err *e)
 {
     int got = f->below ? 0 : imagelock_take(f->in);
 
     got = got == 0 ? imagelock_take_to_read(f->in) : got;
-    return got != 0 ? RC_OK : fail_locked(f->from, e);
+    return got != 0 ? RC_OK : set_file_in_use_error(f->from, e);
 }
 
 /*
@@ -376,8 +379,8 @@ static int lock_original(const struct copy_file *f, struct err *e)
  * Returns RC_OK, RC_NOT_FOUND, RC_REFUSED, RC_BUSY, RC_IO or RC_NO_MEMORY. Call copy_files_fini() in every
  * case.
  */
-static int copy_files_open(struct copy_files *c, const char *const *names, size_t n, const struct domain *d,
-                           struct err *e)
+static int open_and_lock_original_files(struct copy_files *c, const char *const *names, size_t n,
+                                        const struct domain *d, struct err *e)
 {
     int rc = RC_OK;
 
@@ -390,19 +393,19 @@ static int copy_files_open(struct copy_files *c, const char *const *names, size_
         struct copy_file *f = &c->v[c->n++];
 
         *f = (struct copy_file){.from = names[2 * i], .to = names[2 * i + 1], .in = -1, .out = -1};
-        f->bare = copy_needs_convert(f->from, f->to);
-        rc = open_original(f, e);
+        f->bare = copy_needs_qemu_img_convert(f->from, f->to);
+        rc = open_original_file(f, e);
         rc = rc == RC_OK ? check_destination(f, e) : rc;
-        c->pace.total += f->folder || f->bare ? 0 : copy_data_size(&f->st);
+        c->pace.total += f->folder || f->bare ? 0 : copy_allocated_bytes_of_file(&f->st);
     }
-    rc = rc == RC_OK ? inspect_images(c, d, e) : rc;
+    rc = rc == RC_OK ? check_images_and_plan_copies(c, d, e) : rc;
     for (size_t i = 0; i < c->n && rc == RC_OK; i++) {
-        rc = c->v[i].folder || c->v[i].bare ? RC_OK : lock_original(&c->v[i], e);
+        rc = c->v[i].folder || c->v[i].bare ? RC_OK : lock_original_file(&c->v[i], e);
         if (rc == RC_OK && c->v[i].image && !c->v[i].bare) {
-            (void)reuse_offer(c->v[i].from, c->v[i].to);
+            (void)reuse_add_candidate_file(c->v[i].from, c->v[i].to);
         }
     }
-    reuse_confirm();
+    reuse_drop_all_if_backing_in_use();
     return rc;
 }
 
@@ -428,7 +431,7 @@ static int create_copy_file(struct copy_file *f, bool *reused, struct err *e)
     if (rc != RC_OK) {
         return rc;
     }
-    f->out = reuse_create(f->from, f->to, reused, e);
+    f->out = reuse_or_create_target_file(f->from, f->to, reused, e);
     f->made = f->out >= 0;
     return f->made ? RC_OK : f->out;
 }
@@ -453,8 +456,8 @@ static int copy_image(struct copy_files *c, struct copy_file *f, struct err *e)
         return rc;
     }
     (void)imagelock_take(f->out);
-    rc = reused ? copy_all_changes(&c->pace, &(struct copy_pair){f->in, f->out, f->from, f->to}, e)
-                : copy_data(&c->pace, f->in, f->from, f->out, f->to, e);
+    rc = reused ? copy_all_changed_blocks(&c->pace, &(struct copy_pair){f->in, f->out, f->from, f->to}, e)
+                : copy_file_contents(&c->pace, f->in, f->from, f->out, f->to, e);
     rc = rc == RC_OK && f->leads_to[0] != '\0' ? image_set_backing_file(f->to, f->leads_to, e) : rc;
     rc = rc == RC_OK ? copy_file_attributes(f, e) : rc;
     if (rc == RC_OK && f->image) {
@@ -463,8 +466,8 @@ static int copy_image(struct copy_files *c, struct copy_file *f, struct err *e)
     return rc == RC_OK ? files_sync_folder(f->to, e) : rc;
 }
 
-/* Creates and syncs all copies. After an error, the caller removes them with copy_files_remove(). */
-static int copy_files_run(struct copy_files *c, struct err *e)
+/* Creates and syncs all copies. After an error, the caller removes them with remove_created_file_copies(). */
+static int create_all_file_copies(struct copy_files *c, struct err *e)
 {
     int rc = RC_OK;
 
@@ -483,8 +486,8 @@ static int copy_files_run(struct copy_files *c, struct err *e)
     return rc;
 }
 
-/* Removes the copies and directories that copy_files_run() created. */
-static void copy_files_remove(struct copy_files *c)
+/* Removes the copies and directories that create_all_file_copies() created. */
+static void remove_created_file_copies(struct copy_files *c)
 {
     for (size_t i = 0; i < c->n; i++) {
         struct copy_file *f = &c->v[i];
@@ -493,7 +496,7 @@ static void copy_files_remove(struct copy_files *c)
             (void)firmware_dir_delete(f->to, NULL);
         } else if (f->made) {
             (void)unlink(f->to);
-            reuse_delete_record(f->to);
+            reuse_delete_origin_record(f->to);
         }
         if (f->made) {
             volume_remove_empty_dirs(f->to);
@@ -534,7 +537,7 @@ struct copy_state {
 };
 
 /* Sets *is if `path` has a .meta file, which marks it as a saved state, and then reads that file. */
-static int read_state_meta(struct copy_state *s, const char *path, bool *is, struct err *e)
+static int read_saved_state_meta_file(struct copy_state *s, const char *path, bool *is, struct err *e)
 {
     char beside[PATH_MAX];
 
@@ -544,13 +547,14 @@ static int read_state_meta(struct copy_state *s, const char *path, bool *is, str
 
 /* Finds the saved state among the n paths in names (FROM, TO pairs). Returns RC_REFUSED if the state no
  * longer matches the VM's disks. s must be zeroed. */
-static int copy_state_read(struct copy_state *s, const char *const *names, size_t n, struct err *e)
+static int find_and_verify_saved_state(struct copy_state *s, const char *const *names, size_t n,
+                                       struct err *e)
 {
     bool is = false;
     int rc = RC_OK;
 
     for (size_t i = 0; i + 1 < n && rc == RC_OK && !is; i += 2) {
-        rc = read_state_meta(s, names[i], &is, e);
+        rc = read_saved_state_meta_file(s, names[i], &is, e);
         if (is) {
             (void)snprintf(s->to, sizeof s->to, "%s.meta", names[i + 1]);
         }
@@ -568,7 +572,8 @@ static int copy_state_read(struct copy_state *s, const char *const *names, size_
 }
 
 /* Writes the .meta file for the copied state. Call this after all files are copied. */
-static int copy_state_write(struct copy_state *s, const char *const *names, size_t n, struct err *e)
+static int write_copied_state_meta_file(struct copy_state *s, const char *const *names, size_t n,
+                                        struct err *e)
 {
     int rc;
 
@@ -579,8 +584,8 @@ static int copy_state_write(struct copy_state *s, const char *const *names, size
     return rc == RC_OK ? state_write(s->to, &s->state, e) : rc;
 }
 
-/* Removes the file that copy_state_write() wrote. */
-static void copy_state_remove(const struct copy_state *s)
+/* Removes the file that write_copied_state_meta_file() wrote. */
+static void remove_copied_state_meta_file(const struct copy_state *s)
 {
     if (s->to[0] != '\0') {
         (void)unlink(s->to);
@@ -594,7 +599,7 @@ static void copy_state_fini(struct copy_state *s)
 
 /* ---- the action `copy` ---- */
 
-static int fail_copy(const struct err *e)
+static int report_disk_copy_failure(const struct err *e)
 {
     return ocf_fail(OCF_ERR_GENERIC, "cannot copy the disks of VM '%s': %s%s%s; the VM is unchanged", vm.name,
                     e->msg, e->hint[0] ? "; " : "", e->hint);
@@ -613,44 +618,44 @@ static int check_vm_stopped(struct err *e)
 
 /* Copies the files and the saved state, and prints a definition that names the copies. The VM keeps using
  * the old files until the cluster commits that definition. */
-static int copy_all(struct copy_files *c, const struct paths *names, struct err *e)
+static int copy_files_and_report_definition(struct copy_files *c, const struct paths *names, struct err *e)
 {
     CLEANUP(copy_state_fini) struct copy_state saved = {.to = ""};
-    int rc = copy_state_read(&saved, names->v, names->n, e);
+    int rc = find_and_verify_saved_state(&saved, names->v, names->n, e);
 
-    rc = rc == RC_OK ? copy_files_run(c, e) : rc;
-    rc = rc == RC_OK ? copy_state_write(&saved, names->v, names->n, e) : rc;
+    rc = rc == RC_OK ? create_all_file_copies(c, e) : rc;
+    rc = rc == RC_OK ? write_copied_state_meta_file(&saved, names->v, names->n, e) : rc;
     rc = rc == RC_OK && bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled") : rc;
     rc = rc == RC_OK ? vm_report_renamed_files(names->v, names->n, c->described, e) : rc;
     if (rc != RC_OK) {
-        copy_state_remove(&saved);
+        remove_copied_state_meta_file(&saved);
     }
     return rc;
 }
 
-static int run_copy(struct action *a)
+static int copy_files_of_stopped_vm(struct action *a)
 {
     struct copy_files c = {.v = NULL};
     struct err e = ERR_INIT;
     long began = ocf_now_ms();
     int rc = check_vm_stopped(&e);
 
-    rc = rc == RC_OK ? copy_files_open(&c, a->paths.v, a->paths.n, &vm.domain, &e) : rc;
+    rc = rc == RC_OK ? open_and_lock_original_files(&c, a->paths.v, a->paths.n, &vm.domain, &e) : rc;
     c.pace.limit = (uint64_t)ocf_int("limit");
-    rc = rc == RC_OK ? copy_all(&c, &a->paths, &e) : rc;
+    rc = rc == RC_OK ? copy_files_and_report_definition(&c, &a->paths, &e) : rc;
     if (rc == RC_OK) {
         uint64_t bytes = c.pace.copied + c.pace.unchanged;
 
         ocf_say("copied: bytes=%" PRIu64 " ms=%ld shared=%" PRIu64 " unchanged=%" PRIu64, bytes,
                 ocf_now_ms() - began, c.pace.done > bytes ? c.pace.done - bytes : 0, c.pace.unchanged);
     } else {
-        copy_files_remove(&c);
+        remove_created_file_copies(&c);
     }
     copy_files_fini(&c);
-    return rc == RC_OK ? OCF_SUCCESS : fail_copy(&e);
+    return rc == RC_OK ? OCF_SUCCESS : report_disk_copy_failure(&e);
 }
 
-static int prepare_copy(struct action *a)
+static int set_copy_stall_timeout(struct action *a)
 {
     (void)a;
     bounded_by_silence(ocf_int("stall_ms"), "the source or target volume");
@@ -663,13 +668,14 @@ const struct action_row action_copy = {
     .description = "copies a stopped VM's files to the destinations listed in `paths`, and prints domain XML "
                    "that refers to the copies.",
     .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK,
-    .prepare = prepare_copy,
-    .run = run_copy,
+    .prepare = set_copy_stall_timeout,
+    .run = copy_files_of_stopped_vm,
 };
 
-/* ---- the action `make_disks` ---- */
+/* ---- the action `prepare_target_disks_and_report` ---- */
 
-/* `make_disks` creates or checks the targets that are not files (D6, D12). It copies nothing. */
+/* `prepare_target_disks_and_report` creates or checks the targets that are not files (D6, D12). It copies
+ * nothing. */
 
 /* Gets the disk's virtual size. For a running VM this asks libvirt, because QEMU's image may differ from
  * the one in the definition (D1). */
@@ -678,7 +684,7 @@ static int get_disk_size(virDomainPtr dom, const struct domain_disk *k, uint64_t
     virDomainBlockInfo info;
 
     if (dom == NULL) {
-        return copy_disk_size(k, bytes, e);
+        return get_offline_disk_virtual_size(k, bytes, e);
     }
     if (virDomainGetBlockInfo(dom, k->target, &info, 0) < 0) {
         return err_set(e, RC_FAILED, "cannot get the size of disk %s from libvirt: %s", k->target,
@@ -707,15 +713,15 @@ static uint64_t estimate_data_bytes(const struct domain_disk *k, uint64_t bytes)
     struct stat st;
 
     return stat(k->source, &st) == 0 && S_ISREG(st.st_mode) &&
-                   image_read_backing(k->source, image_format(k), &b) == RC_OK && b.backing[0] == '\0'
-               ? copy_data_size(&st)
+                   image_read_backing_info(k->source, image_format(k), &b) == RC_OK && b.backing[0] == '\0'
+               ? copy_allocated_bytes_of_file(&st)
                : bytes;
 }
 
 /* Refuses two target names that refer to the same disk (D12). */
-static int check_distinct(const struct paths *names, const char *to, struct err *e)
+static int check_target_disks_distinct(const struct paths *names, const char *to, struct err *e)
 {
-    const struct target_driver *driver = target_driver(to);
+    const struct target_driver *driver = target_find_driver_for_disk(to);
 
     for (size_t i = 1; driver != NULL && driver->is_alias != NULL && i < names->n; i += 2) {
         if (strcmp(names->v[i], to) != 0 && driver->is_alias(to, names->v[i])) {
@@ -728,7 +734,7 @@ static int check_distinct(const struct paths *names, const char *to, struct err 
 
 /* Prepares a target for each disk that moves. Backing files get no target, because they are merged into
  * the copy. */
-static int prepare_all_targets(struct action *a, const struct domain *d)
+static int prepare_all_target_disks(struct action *a, const struct domain *d)
 {
     int rc = RC_OK;
 
@@ -739,8 +745,10 @@ static int prepare_all_targets(struct action *a, const struct domain *d)
 
         if (to != NULL) {
             rc = get_disk_size(a->dom, k, &bytes, &a->error);
-            rc = rc == RC_OK ? check_distinct(&a->paths, to, &a->error) : rc;
-            rc = rc == RC_OK ? target_prepare(to, bytes, estimate_data_bytes(k, bytes), &a->error) : rc;
+            rc = rc == RC_OK ? check_target_disks_distinct(&a->paths, to, &a->error) : rc;
+            rc = rc == RC_OK
+                     ? target_prepare_disk_for_copy(to, bytes, estimate_data_bytes(k, bytes), &a->error)
+                     : rc;
         }
     }
     return rc;
@@ -753,20 +761,20 @@ static void print_vm_state(const struct action *a)
     }
 }
 
-static int make_disks(struct action *a)
+static int prepare_target_disks_and_report(struct action *a)
 {
-    int rc = prepare_all_targets(a, a->dom != NULL ? &a->live : &vm.domain);
+    int rc = prepare_all_target_disks(a, a->dom != NULL ? &a->live : &vm.domain);
 
     print_vm_state(a);
     return rc;
 }
 
-static int unmet_make_disks(struct action *a, enum action_unmet what)
+static int report_unmet_precondition(struct action *a, enum action_unmet what)
 {
     print_vm_state(a);
     return what == UNMET_LOOKUP
                ? err_set(&a->error, RC_FAILED, "cannot get the VM's state from libvirt: %s", virt_why())
-               : action_unmet(a, what);
+               : action_report_unmet_precondition(a, what);
 }
 
 const struct action_row action_make_disks = {
@@ -777,6 +785,6 @@ const struct action_row action_make_disks = {
         "image, or checks that an existing disk is unused, empty and large enough.",
     .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK | NEEDS_LIVE_XML,
     .failure = "cannot prepare the target disks",
-    .unmet = unmet_make_disks,
-    .run = make_disks,
+    .unmet = report_unmet_precondition,
+    .run = prepare_target_disks_and_report,
 };

@@ -52,12 +52,12 @@ static unsigned migration_flags(const struct copying *c)
 }
 
 /* Gets the URI that the memory is sent to, or "" to let libvirt choose. */
-static void find_data_uri(const struct copying *c, char out[600])
+static void build_migration_data_uri(const struct copying *c, char out[600])
 {
     char lane[80];
-    const char *uri = lanes_uri(&c->lanes, lane, sizeof lane) ? lane
-                      : c->data_uri[0] != '\0'                ? c->data_uri
-                                                              : c->route.data_uri;
+    const char *uri = lanes_format_current_network_uri(&c->lanes, lane, sizeof lane) ? lane
+                      : c->data_uri[0] != '\0'                                       ? c->data_uri
+                                                                                     : c->route.data_uri;
 
     if (c->method == METHOD_RDMA) {
         const char *host = strstr(uri, "://");
@@ -83,7 +83,7 @@ static void save_libvirt_error(struct copying *c)
     (void)snprintf(c->why, sizeof c->why, "%.*s", (int)strcspn(own, "\n"), own);
 }
 
-static int perform_migration(void *arg)
+static int call_libvirt_migrate(void *arg)
 {
     struct copying *c = arg;
     unsigned flags = migration_flags(c);
@@ -91,7 +91,7 @@ static int perform_migration(void *arg)
     int n = 0, max = 0, rc = 0;
     char uri[600];
 
-    find_data_uri(c, uri);
+    build_migration_data_uri(c, uri);
     if (uri[0] != '\0' && !c->route.tunnelled) {
         rc = virTypedParamsAddString(&params, &n, &max, VIR_MIGRATE_PARAM_URI, uri);
     }
@@ -106,7 +106,7 @@ static int perform_migration(void *arg)
         rc = add_auto_converge_params(&params, &n, &max);
     }
     if (rc == 0) {
-        rc = method_add_params(c->method, &flags, &params, &n, &max);
+        rc = method_add_migration_params(c->method, &flags, &params, &n, &max);
     }
     if (rc == 0 && !c->resumes) { /* reset the previous migration's value */
         rc = virDomainMigrateSetMaxDowntime(c->dom, c->steer.stop_ms, 0);
@@ -132,21 +132,21 @@ static bool wants_post_copy(const struct copying *c)
 
 /* Limits the downtime and disables throttling, because a member of a guest cluster must not miss a
  * heartbeat (G1). */
-static void limit_for_guest_heartbeat(struct steer *s, uint32_t heartbeat_ms)
+static void limit_downtime_for_guest_heartbeat(struct steer *s, uint32_t heartbeat_ms)
 {
     s->stop_max_ms = s->stop_max_ms < heartbeat_ms / 3 ? s->stop_max_ms : heartbeat_ms / 3;
     s->stop_ms = s->stop_ms < s->stop_max_ms ? s->stop_ms : s->stop_max_ms;
     s->may_slow = false;
 }
 
-static bool uses_networks(const struct copying *c)
+static bool may_use_migration_networks(const struct copying *c)
 {
     return c->data_uri[0] == '\0' && !c->route.tunnelled;
 }
 
 /* Initialises c->steer for a new attempt. Post-copy is disabled with parallel streams, because QEMU
  * crashes on that combination. */
-static void steer_begin(struct copying *c, virDomainPtr dom, long until)
+static void init_convergence_control(struct copying *c, virDomainPtr dom, long until)
 {
     c->steer = (struct steer){.dom = dom, .until = until};
     c->steer.stop_ms = (uint32_t)ocf_int("migrate_max_downtime_ms");
@@ -154,28 +154,28 @@ static void steer_begin(struct copying *c, virDomainPtr dom, long until)
     c->steer.stop_max_ms = (uint32_t)ocf_int("migrate_stop_max_ms");
     c->steer.may_slow = ocf_bool("migrate_auto_converge");
     if (ocf_int("heartbeat_ms") > 0) {
-        limit_for_guest_heartbeat(&c->steer, (uint32_t)ocf_int("heartbeat_ms"));
+        limit_downtime_for_guest_heartbeat(&c->steer, (uint32_t)ocf_int("heartbeat_ms"));
     }
     c->steer.may_post_copy = wants_post_copy(c) && !method_is_parallel(c->method) && c->method != METHOD_RDMA;
     c->steer.may_pack = c->may_pack;
-    c->steer.may_change_network = uses_networks(c);
+    c->steer.may_change_network = may_use_migration_networks(c);
     c->steer.compresses = method_compresses(c->method) && ocf_int("heartbeat_ms") == 0;
     bandwidth_share_init(&c->steer.share, &c->lanes, dom);
     c->limit_mib = c->steer.share.mib;
 }
 
-int copying_check(struct copying *c, virDomainPtr dom, struct err *e)
+int copying_check_migration_settings(struct copying *c, virDomainPtr dom, struct err *e)
 {
     c->transport = transport_parse(ocf_get("migrate_method"));
     if (c->transport == TRANSPORT_COUNT) {
         return err_set(e, RC_USAGE, "invalid parameter 'migrate_method' ('%.100s'): expected %s",
                        ocf_get("migrate_method"), TRANSPORT_WORDS);
     }
-    if (channel_check(c->channel, c->transport == TRANSPORT_RDMA, c->transport == TRANSPORT_PARALLEL, e) !=
-        RC_OK) {
+    if (channel_check_supports_method(c->channel, c->transport == TRANSPORT_RDMA,
+                                      c->transport == TRANSPORT_PARALLEL, e) != RC_OK) {
         return RC_REFUSED;
     }
-    return c->transport == TRANSPORT_RDMA ? transport_check_rdma(dom, c->route.uri, e) : RC_OK;
+    return c->transport == TRANSPORT_RDMA ? transport_check_rdma_usable(dom, c->route.uri, e) : RC_OK;
 }
 
 /* Returns true if the host's CPUs are too busy for compression, which would multiply the downtime. Linux
@@ -197,7 +197,7 @@ static bool cpus_are_busy(void)
 
 /* Lists what the source supports. The target's QEMU is not running yet, so only a failed attempt reveals
  * what it lacks. */
-static struct method_facts method_facts(const struct copying *c)
+static struct method_facts get_supported_copy_methods(const struct copying *c)
 {
     return (struct method_facts){.mt = steer_qemu_has_capability(c->dom, "compress"),
                                  .streams = !c->route.tunnelled && !wants_post_copy(c)};
@@ -205,7 +205,7 @@ static struct method_facts method_facts(const struct copying *c)
 
 static void use_slow_link_method(struct copying *c)
 {
-    struct method_facts facts = method_facts(c);
+    struct method_facts facts = get_supported_copy_methods(c);
 
     c->method = method_for_slow_link(&facts);
     c->may_pack = false;
@@ -225,7 +225,7 @@ static void compress_if_link_is_slow(struct copying *c, virDomainPtr dom)
     }
 }
 
-static void choose_method(struct copying *c, virDomainPtr dom)
+static void choose_memory_copy_method(struct copying *c, virDomainPtr dom)
 {
     struct transport_facts facts = {.memory = virDomainGetMaxMemory(dom) * 1024ull,
                                     .tls = c->route.tls,
@@ -249,8 +249,8 @@ static bool fall_back_to_next_method(struct copying *c)
     if (refused == METHOD_SINGLE || !method_error_is_unsupported(c->code, c->why)) {
         return false;
     }
-    facts = method_facts(c);
-    c->method = method_next(refused, &facts);
+    facts = get_supported_copy_methods(c);
+    c->method = method_fallback_after(refused, &facts);
     ocf_say("progress: step: continuing with %s, because libvirt or QEMU refused %s: %.150s",
             method_text(c->method), method_text(refused), c->why);
     return true;
@@ -276,7 +276,7 @@ static bool switch_network_if_assigned(struct copying *c)
         ocf_say("progress: step: restarting the migration on network '%s', because the available networks "
                 "have changed",
                 c->steer.told.assigned);
-        lanes_replace(&c->lanes, &c->steer.told);
+        lanes_replace_network_list(&c->lanes, &c->steer.told);
     }
     return c->steer.changes_network;
 }
@@ -307,7 +307,7 @@ static bool prepare_retry(struct copying *c, enum job_end end, long until)
     if (!stalled && fall_back_to_next_method(c)) {
         return true;
     }
-    return lanes_next(&c->lanes, stalled ? "stopped transferring data" : c->why);
+    return lanes_switch_to_next_network(&c->lanes, stalled ? "stopped transferring data" : c->why);
 }
 
 /* Resumes a post-copy migration after a network failure (C5). Each failed attempt moves on to the next
@@ -325,11 +325,11 @@ static enum job_end resume_post_copy(struct copying *c, const struct job_watch *
                     duration_text(POST_COPY_STALL_MS).text);
         }
         c->resumes = true;
-        end = job_run_watched(c->steer.dom, perform_migration, c, watch, remaining);
+        end = job_run_watched(c->steer.dom, call_libvirt_migrate, c, watch, remaining);
         if (end == JOB_DONE) {
             ocf_say("progress: step: the migration resumed after the network failure, and all memory has "
                     "been transferred");
-        } else if (lanes_next(&c->lanes, c->why)) {
+        } else if (lanes_switch_to_next_network(&c->lanes, c->why)) {
             bandwidth_share_init(&c->steer.share, &c->lanes, c->steer.dom);
             c->limit_mib = c->steer.share.mib;
         }
@@ -341,13 +341,13 @@ static enum job_end resume_post_copy(struct copying *c, const struct job_watch *
     return end;
 }
 
-enum job_end copying_run(struct copying *c, virDomainPtr dom, const char *target, long until,
-                         long long *remaining)
+enum job_end copying_migrate_with_retries(struct copying *c, virDomainPtr dom, const char *target, long until,
+                                          long long *remaining)
 {
     struct job_watch watch = {.until = until,
-                              .lost = post_copy_stalled,
-                              .free = post_copy_pause,
-                              .gets_on = steer,
+                              .lost = post_copy_is_stalled,
+                              .free = post_copy_pause_if_stalled,
+                              .gets_on = steer_running_migration,
                               .arg = &c->steer};
     virDomainPtr beside;
 
@@ -359,21 +359,21 @@ enum job_end copying_run(struct copying *c, virDomainPtr dom, const char *target
     (void)virt_run_events();
     beside = virt_beside(dom);
     pace_await_last(beside);
-    choose_method(c, dom);
-    lanes_parse(&c->lanes, uses_networks(c) ? ocf_get("migration_networks") : "");
-    lanes_sort_by_reachability(&c->lanes);
+    choose_memory_copy_method(c, dom);
+    lanes_parse_network_list(&c->lanes, may_use_migration_networks(c) ? ocf_get("migration_networks") : "");
+    lanes_put_reachable_networks_first(&c->lanes);
     do {
-        watch.stalled_ms = lanes_are_left(&c->lanes) ? STALLED_MS : 0;
-        steer_begin(c, beside, until);
-        end = job_run_watched(beside, perform_migration, c, &watch, remaining);
-        if (!method_compresses_all(c->method) && c->steer.rate_max != 0) {
+        watch.stalled_ms = lanes_have_untried_network(&c->lanes) ? STALLED_MS : 0;
+        init_convergence_control(c, beside, until);
+        end = job_run_watched(beside, call_libvirt_migrate, c, &watch, remaining);
+        if (!method_compresses_all_pages(c->method) && c->steer.rate_max != 0) {
             c->link_rate = c->steer.rate_max;
         }
     } while (prepare_retry(c, end, until));
     return resume_post_copy(c, &watch, end, remaining);
 }
 
-static void destroy_if_crashed(virConnectPtr conn)
+static void destroy_vm_if_crashed(virConnectPtr conn)
 {
     AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(conn, vm.uuid);
 
@@ -387,20 +387,21 @@ static void destroy_if_crashed(virConnectPtr conn)
  * the disks. Both sides are destroyed, so that the VM is restarted (C5). If the target does not respond,
  * its claim stays until it is fenced.
  */
-void copying_destroy_both_sides(struct copying *c)
+void copying_destroy_vm_on_both_hosts(struct copying *c)
 {
     AUTO_CONNECTION virConnectPtr there = NULL;
 
-    destroy_if_crashed(virDomainGetConnect(c->dom));
+    destroy_vm_if_crashed(virDomainGetConnect(c->dom));
     if (virt_open(c->route.uri, false, &there, NULL) == RC_OK) {
-        destroy_if_crashed(there);
+        destroy_vm_if_crashed(there);
     }
 }
 
 void copying_print_stats(struct copying *c, long began)
 {
-    ocf_say("transport: %s", channel_used_name(&c->route, c->method == METHOD_RDMA));
-    lanes_print_used(&c->lanes);
+    ocf_say("transport: %s", channel_name_for_route(&c->route, c->method == METHOD_RDMA));
+    lanes_print_used_network(&c->lanes);
     pace_take_last(&c->steer.pace, FINAL_STATS_MS);
-    pace_say_moved(&c->steer.pace, ocf_now_ms() - began, c->link_rate, method_compresses_all(c->method));
+    pace_say_moved(&c->steer.pace, ocf_now_ms() - began, c->link_rate,
+                   method_compresses_all_pages(c->method));
 }

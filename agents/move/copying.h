@@ -42,13 +42,14 @@ struct copying {
 /* Expands the %s in the URI parameter `param` to the node's name. Returns an OCF code. Defined in
  * migrate.c. */
 int migrate_fill_uri(const char *param, const char *node, char *out, size_t size);
-/* Checks that the parameter `migrate_method` can be used. Call it before copying_run(). */
-int copying_check(struct copying *c, virDomainPtr dom, struct err *e);
+/* Checks that the parameter `migrate_choose_method` can be used. Call it before
+ * copying_migrate_with_retries(). */
+int copying_check_migration_settings(struct copying *c, virDomainPtr dom, struct err *e);
 /* Migrates the VM, with the deadline `until`. Returns like job_run_watched(). */
-enum job_end copying_run(struct copying *c, virDomainPtr dom, const char *target, long until,
-                         long long *remaining);
+enum job_end copying_migrate_with_retries(struct copying *c, virDomainPtr dom, const char *target, long until,
+                                          long long *remaining);
 /* Stops both copies of the VM after a failed post-copy migration (C5). */
-void copying_destroy_both_sides(struct copying *c);
+void copying_destroy_vm_on_both_hosts(struct copying *c);
 /* Prints the statistics of a successful migration that started at `began`: "migrated: total_ms=…". */
 void copying_print_stats(struct copying *c, long began);
 

@@ -37,11 +37,11 @@ static struct delete_candidate candidates[PATHS_MAX];
 static size_t n_waste;
 static struct base_image bases[PATHS_MAX];
 
-static void mark_kept(struct delete_candidate *w, int rc, const char *fmt, ...)
+static void exclude_candidate_from_deletion(struct delete_candidate *w, int rc, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* Marks the file as not to be deleted. Only the first reason is recorded. */
-static void mark_kept(struct delete_candidate *w, int rc, const char *fmt, ...)
+static void exclude_candidate_from_deletion(struct delete_candidate *w, int rc, const char *fmt, ...)
 {
     char why[PATH_MAX];
     va_list ap;
@@ -62,19 +62,20 @@ static void keep_file(const char *path)
 
     for (size_t i = 0; i < n_waste; i++) {
         if (disk_is_device_or_network(path) && strcmp(candidates[i].path, path) == 0) {
-            mark_kept(&candidates[i], RC_REFUSED, "the VM's definition still refers to this disk");
+            exclude_candidate_from_deletion(&candidates[i], RC_REFUSED,
+                                            "the VM's definition still refers to this disk");
         }
     }
     for (size_t i = 0; *path == '/' && stat(path, &st) == 0 && i < n_waste; i++) {
         if (candidates[i].there && candidates[i].st.st_dev == st.st_dev &&
             candidates[i].st.st_ino == st.st_ino) {
-            mark_kept(&candidates[i], RC_REFUSED, "the VM's definition still refers to the file as '%s'",
-                      path);
+            exclude_candidate_from_deletion(&candidates[i], RC_REFUSED,
+                                            "the VM's definition still refers to the file as '%s'", path);
         }
     }
 }
 
-static void keep_chain(const struct domain_disk *k)
+static void keep_disk_and_backing_chain(const struct domain_disk *k)
 {
     char path[PATH_MAX], format[32];
     struct image_backing b;
@@ -86,7 +87,7 @@ static void keep_chain(const struct domain_disk *k)
     }
     for (int depth = 0; *path == '/' && depth < IMAGE_CHAIN_MAX; depth++) {
         keep_file(path);
-        (void)image_read_backing(path, format, &b);
+        (void)image_read_backing_info(path, format, &b);
         keep_file(b.data);
         (void)snprintf(path, sizeof path, "%s", b.backing);
         (void)snprintf(format, sizeof format, "%s", b.format);
@@ -100,15 +101,16 @@ static void keep_firmware_dir(const char *path)
         size_t len = strlen(candidates[i].path);
 
         if (strncmp(path, candidates[i].path, len) == 0 && path[len] == '/') {
-            mark_kept(&candidates[i], RC_REFUSED,
-                      "the VM's definition still refers to '%s' in this directory", path);
+            exclude_candidate_from_deletion(&candidates[i], RC_REFUSED,
+                                            "the VM's definition still refers to '%s' in this directory",
+                                            path);
         }
     }
 }
 
 /* Returns true if the VM has moved to an external host permanently and uses a copy of this disk there
  * (H1). Disks that both hosts share are not listed for deletion, so they and their backing files are kept. */
-static bool is_left_behind(const struct domain_disk *k)
+static bool is_disk_left_after_vm_export(const struct domain_disk *k)
 {
     for (size_t i = 0; ocf_bool("gone") && i < n_waste; i++) {
         if (strcmp(candidates[i].path, k->source) == 0) {
@@ -120,11 +122,11 @@ static bool is_left_behind(const struct domain_disk *k)
 
 static void keep_files_in_definition(const struct domain *d)
 {
-    const struct domain_device *tpm = firmware_tpm(d);
+    const struct domain_device *tpm = firmware_find_emulated_tpm(d);
 
     for (size_t i = 0; i < d->n_disks; i++) {
-        if (!is_left_behind(&d->disks[i])) {
-            keep_chain(&d->disks[i]);
+        if (!is_disk_left_after_vm_export(&d->disks[i])) {
+            keep_disk_and_backing_chain(&d->disks[i]);
         }
     }
     keep_file(firmware_variables_path(d));
@@ -139,9 +141,11 @@ static void check_file_unused(struct delete_candidate *w)
     int used = imagelock_is_used(w->path);
 
     if (used == 1) {
-        mark_kept(w, RC_BUSY, "the file is open in a QEMU process or an unfinished copy");
+        exclude_candidate_from_deletion(w, RC_BUSY,
+                                        "the file is open in a QEMU process or an unfinished copy");
     } else if (used < 0) {
-        mark_kept(w, RC_IO, "cannot check whether the file is in use: %s", strerror(errno));
+        exclude_candidate_from_deletion(w, RC_IO, "cannot check whether the file is in use: %s",
+                                        strerror(errno));
     }
 }
 
@@ -150,15 +154,15 @@ static void check_deletable(struct delete_candidate *w)
     char volume[PATH_MAX];
 
     if (disk_is_device_or_network(w->path)) {
-        return; /* target_remove() checks its owner and users */
+        return; /* target_delete_disk() checks its owner and users */
     }
-    if (!volume_of(w->path, volume)) {
-        mark_kept(w, RC_REFUSED, "the file is not on a cluster volume");
+    if (!volume_root_of_path(w->path, volume)) {
+        exclude_candidate_from_deletion(w, RC_REFUSED, "the file is not on a cluster volume");
     } else if (!volume_is_mounted(volume)) {
-        mark_kept(w, RC_BUSY, "volume '%s' is not mounted on this host", volume);
+        exclude_candidate_from_deletion(w, RC_BUSY, "volume '%s' is not mounted on this host", volume);
     } else if (lstat(w->path, &w->st) < 0) {
         if (errno != ENOENT && errno != ENOTDIR) {
-            mark_kept(w, RC_IO, "cannot access the file: %s", strerror(errno));
+            exclude_candidate_from_deletion(w, RC_IO, "cannot access the file: %s", strerror(errno));
         }
     } else if (S_ISREG(w->st.st_mode)) {
         w->there = true;
@@ -166,10 +170,10 @@ static void check_deletable(struct delete_candidate *w)
     } else if (S_ISDIR(w->st.st_mode) && firmware_dir_is_of_vm(w->path)) {
         w->there = true;
     } else {
-        mark_kept(w, RC_REFUSED, "%s",
-                  S_ISLNK(w->st.st_mode)
-                      ? "the file is a symbolic link, and its target may be in use elsewhere"
-                      : "not a regular file");
+        exclude_candidate_from_deletion(
+            w, RC_REFUSED, "%s",
+            S_ISLNK(w->st.st_mode) ? "the file is a symbolic link, and its target may be in use elsewhere"
+                                   : "not a regular file");
     }
 }
 
@@ -177,16 +181,17 @@ static void check_deletable(struct delete_candidate *w)
 static void keep_backing_files(void)
 {
     struct err e = ERR_INIT;
-    int rc = image_scan_volumes(bases, n_waste, ocf_get("volume_dir"), &e);
+    int rc = image_scan_volumes_for_overlays(bases, n_waste, ocf_get("volume_dir"), &e);
     bool more = true;
 
     for (size_t i = 0; i < n_waste; i++) {
         if (candidates[i].there && S_ISREG(candidates[i].st.st_mode) && bases[i].above[0] != '\0') {
-            mark_kept(&candidates[i], RC_REFUSED, "image '%s' uses the file as its backing file",
-                      bases[i].above);
+            exclude_candidate_from_deletion(&candidates[i], RC_REFUSED,
+                                            "image '%s' uses the file as its backing file", bases[i].above);
         } else if (candidates[i].there && S_ISREG(candidates[i].st.st_mode) && rc != RC_OK) {
-            mark_kept(&candidates[i], RC_IO,
-                      "cannot check whether another image uses the file as its backing file: %s", e.msg);
+            exclude_candidate_from_deletion(
+                &candidates[i], RC_IO,
+                "cannot check whether another image uses the file as its backing file: %s", e.msg);
         }
     }
     while (more) {
@@ -195,9 +200,10 @@ static void keep_backing_files(void)
             size_t on = bases[i].on;
 
             if (candidates[i].why.rc == RC_OK && on > 0 && candidates[on - 1].why.rc != RC_OK) {
-                mark_kept(&candidates[i], candidates[on - 1].why.rc,
-                          "image '%s' was not deleted and uses the file as its backing file",
-                          candidates[on - 1].path);
+                exclude_candidate_from_deletion(
+                    &candidates[i], candidates[on - 1].why.rc,
+                    "image '%s' was not deleted and uses the file as its backing file",
+                    candidates[on - 1].path);
                 more = true;
             }
         }
@@ -206,13 +212,13 @@ static void keep_backing_files(void)
 
 /* ---- the action ---- */
 
-static void delete_one(struct delete_candidate *w)
+static void delete_candidate_file(struct delete_candidate *w)
 {
     char beside[PATH_MAX];
     int rc = RC_OK;
 
     if (disk_is_device_or_network(w->path)) {
-        rc = target_remove(w->path, &w->why);
+        rc = target_delete_disk(w->path, &w->why);
     } else if (w->there && S_ISDIR(w->st.st_mode)) {
         rc = firmware_dir_delete(w->path, &w->why);
     } else if (w->there) {
@@ -223,7 +229,7 @@ static void delete_one(struct delete_candidate *w)
     if (rc == RC_OK && !disk_is_device_or_network(w->path) &&
         snprintf(beside, sizeof beside, "%s.meta", w->path) < (int)sizeof beside) {
         (void)unlink(beside); /* a saved state's .meta file */
-        reuse_delete_record(w->path);
+        reuse_delete_origin_record(w->path);
     }
     if (rc == RC_OK) {
         w->why.rc = RC_OK;
@@ -232,7 +238,7 @@ static void delete_one(struct delete_candidate *w)
     }
 }
 
-static int check_running(void)
+static int check_vm_is_running(void)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
     AUTO_DOMAIN virDomainPtr dom = NULL;
@@ -250,14 +256,14 @@ static void print_state_if_running(void)
 {
     CLEANUP(buf_fini) struct buf ignored = BUF_INIT;
 
-    if (qemu_find(vm.uuid) > 0 && bounded_ask(check_running, STATE_MS, &ignored) == OCF_SUCCESS) {
+    if (qemu_find(vm.uuid) > 0 && bounded_ask(check_vm_is_running, STATE_MS, &ignored) == OCF_SUCCESS) {
         ocf_say("state: %s", virt_state_word(VIRT_RUNNING));
     }
 }
 
 /* Fills `waste` from paths. Also adds the overlay that is left beside a copy if the host crashed while
  * switching the VM to that copy. */
-static void list_candidates(const struct paths *paths)
+static void list_deletion_candidates(const struct paths *paths)
 {
     static char *overlays[PATHS_MAX];
 
@@ -278,7 +284,7 @@ static int delete_files(struct action *a)
     bool has_files = false;
     size_t n = 0;
 
-    list_candidates(&a->paths);
+    list_deletion_candidates(&a->paths);
     for (size_t i = 0; i < n_waste; i++) {
         check_deletable(&candidates[i]);
         has_files = has_files || (candidates[i].there && S_ISREG(candidates[i].st.st_mode));
@@ -292,7 +298,7 @@ static int delete_files(struct action *a)
         struct delete_candidate *w = &candidates[i];
 
         if (w->why.rc == RC_OK) {
-            delete_one(w);
+            delete_candidate_file(w);
         }
         if (w->why.rc != RC_OK) {
             ocf_say("stays: %s: %s", w->path, w->why.msg);
@@ -308,7 +314,7 @@ static int delete_files(struct action *a)
                     n == 1 ? "" : "s", first->path, first->why.msg);
 }
 
-static int prepare_delete(struct action *a)
+static int set_delete_stall_timeout(struct action *a)
 {
     (void)a;
     bounded_by_silence(SILENT_MS, "the VM's storage");
@@ -321,6 +327,6 @@ const struct action_row action_delete = {
     .description = "deletes the files listed in `paths` that are no longer needed, and prints the reason for "
                    "each file that is kept.",
     .needs = NEEDS_DEFINITION | NEEDS_PATHS | NEEDS_LOCK,
-    .prepare = prepare_delete,
+    .prepare = set_delete_stall_timeout,
     .run = delete_files,
 };

@@ -101,7 +101,7 @@ int growing_read_progress(const char *path, struct growing *g, struct err *e)
     return rc;
 }
 
-void growing_reply(const char *path, const char *tag, enum growing_status is)
+void growing_write_reader_reply(const char *path, const char *tag, enum growing_status is)
 {
     _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
     AUTO_CLOSE int fd = files_open(path, O_WRONLY | O_DIRECT | O_NOFOLLOW | O_CLOEXEC);
@@ -133,18 +133,18 @@ struct growing_sum {
     XXH3_state_t *x;
 };
 
-struct growing_sum *growing_sum_new(void)
+struct growing_sum *growing_checksum_new(void)
 {
     struct growing_sum *s = calloc(1, sizeof *s);
 
     if (s != NULL && ((s->x = XXH3_createState()) == NULL || XXH3_128bits_reset(s->x) != XXH_OK)) {
-        growing_sum_free(s);
+        growing_checksum_free(s);
         return NULL;
     }
     return s;
 }
 
-void growing_sum_free(struct growing_sum *s)
+void growing_checksum_free(struct growing_sum *s)
 {
     if (s != NULL) {
         (void)XXH3_freeState(s->x);
@@ -152,12 +152,12 @@ void growing_sum_free(struct growing_sum *s)
     }
 }
 
-void growing_sum_add(struct growing_sum *s, const void *data, size_t len)
+void growing_checksum_add_data(struct growing_sum *s, const void *data, size_t len)
 {
     (void)XXH3_128bits_update(s->x, data, len);
 }
 
-struct hash growing_sum_digest(const struct growing_sum *s)
+struct hash growing_checksum_value(const struct growing_sum *s)
 {
     XXH128_hash_t h = XXH3_128bits_digest(s->x);
 
@@ -174,7 +174,7 @@ bool growing_mark_header_complete(uint8_t *data, size_t len)
     return true;
 }
 
-void growing_make_header(const char *xml, const char *cpu, struct buf *out)
+void growing_build_save_file_header(const char *xml, const char *cpu, struct buf *out)
 {
     static const char open[] = "<cookie>", close[] = "</cookie>";
     uint32_t xml_len = (uint32_t)strlen(xml) + 1;
@@ -194,7 +194,7 @@ void growing_make_header(const char *xml, const char *cpu, struct buf *out)
     buf_raw(out, close, sizeof close);
 }
 
-size_t growing_header_size(const uint8_t *data, size_t len)
+size_t growing_save_file_header_size(const uint8_t *data, size_t len)
 {
     uint32_t data_len;
 

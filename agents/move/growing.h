@@ -49,25 +49,25 @@ int growing_write_progress(int fd, const struct growing *g, struct err *e);
  * during a write. */
 int growing_read_progress(const char *path, struct growing *g, struct err *e);
 /* The reader reports that its QEMU is loading the memory (GROWING_ON), or never will. Errors are ignored. */
-void growing_reply(const char *path, const char *tag, enum growing_status is);
+void growing_write_reader_reply(const char *path, const char *tag, enum growing_status is);
 /* Reads the reply through the descriptor from growing_create_progress_file(). Returns false if this save has
  * no reply yet. */
 bool growing_read_reply(int fd, const char *tag, enum growing_status *is);
 
 /* An incremental checksum. Over a whole file it equals the result of state_checksum(). */
 struct growing_sum;
-struct growing_sum *growing_sum_new(void); /* NULL if out of memory */
-void growing_sum_free(struct growing_sum *s);
-void growing_sum_add(struct growing_sum *s, const void *data, size_t len);
-struct hash growing_sum_digest(const struct growing_sum *s);
+struct growing_sum *growing_checksum_new(void); /* NULL if out of memory */
+void growing_checksum_free(struct growing_sum *s);
+void growing_checksum_add_data(struct growing_sum *s, const void *data, size_t len);
+struct hash growing_checksum_value(const struct growing_sum *s);
 
 /* Replaces libvirt's magic string for an incomplete save file with the one for a complete file. Returns
  * false if data starts with neither. */
 bool growing_mark_header_complete(uint8_t *data, size_t len);
 /* Appends the header of a complete save file of a running VM. cpu is the VM's <cpu> element, or "". */
-void growing_make_header(const char *xml, const char *cpu, struct buf *out);
+void growing_build_save_file_header(const char *xml, const char *cpu, struct buf *out);
 /* Returns the size of libvirt's header and domain XML, which precede QEMU's data, or 0 if the header is
  * invalid. */
-size_t growing_header_size(const uint8_t *data, size_t len);
+size_t growing_save_file_header_size(const uint8_t *data, size_t len);
 
 #endif

@@ -49,18 +49,18 @@ static void read_cycle_stats(const char *folder, struct cycle_stats *figures)
                                     json_number_or_zero(o, LAST_CYCLE_STILL)};
 }
 
-static bool may_wait(long until)
+static bool may_keep_waiting(long until)
 {
     return !bounded_cancelled() && ocf_now_ms() < until;
 }
 
-int last_cycle_catch_up(const char *folder, long until, struct err *e)
+int last_cycle_await_replica_catch_up(const char *folder, long until, struct err *e)
 {
     struct cycle_stats first, figures;
 
     read_cycle_stats(folder, &first);
     figures = first;
-    while (may_wait(until) && (figures.done == first.done || figures.last_ms > SHORT_MS) &&
+    while (may_keep_waiting(until) && (figures.done == first.done || figures.last_ms > SHORT_MS) &&
            figures.done < first.done + CYCLES_MAX) {
         ocf_sleep_ms(CYCLE_POLL_MS);
         read_cycle_stats(folder, &figures);
@@ -74,7 +74,7 @@ static int await_last_cycle(const char *folder, uint64_t tag, long until, struct
 {
     struct cycle_stats figures;
 
-    for (read_cycle_stats(folder, &figures); figures.still != tag && may_wait(until);
+    for (read_cycle_stats(folder, &figures); figures.still != tag && may_keep_waiting(until);
          read_cycle_stats(folder, &figures)) {
         ocf_sleep_ms(CYCLE_POLL_MS);
     }
@@ -95,7 +95,7 @@ static int pause_for_last_cycle(virDomainPtr dom, struct err *e)
 }
 
 /* Resumes the VM if pause_for_last_cycle() paused it, unless the action was cancelled. */
-static void last_cycle_undo(virDomainPtr dom)
+static void resume_vm_after_failed_cycle(virDomainPtr dom)
 {
     if (virt_is_halted(dom) && !bounded_cancelled()) {
         (void)virDomainResume(dom);
@@ -103,7 +103,7 @@ static void last_cycle_undo(virDomainPtr dom)
     }
 }
 
-int last_cycle_mark(const char *folder, const char *tag, struct err *e)
+int last_cycle_write_request_file(const char *folder, const char *tag, struct err *e)
 {
     char path[PATH_MAX];
 
@@ -111,29 +111,29 @@ int last_cycle_mark(const char *folder, const char *tag, struct err *e)
     return files_replace(path, tag, strlen(tag), 0600, e);
 }
 
-int last_cycle_run(virDomainPtr dom, const char *folder, const char *tag, struct err *e)
+int last_cycle_pause_vm_and_replicate(virDomainPtr dom, const char *folder, const char *tag, struct err *e)
 {
     long now = ocf_now_ms(), third = ocf_left_ms() / 3;
-    int rc = last_cycle_catch_up(folder, now + third, e);
+    int rc = last_cycle_await_replica_catch_up(folder, now + third, e);
 
     if (rc != RC_OK) {
         return rc;
     }
-    rc = last_cycle_mark(folder, tag, e);
+    rc = last_cycle_write_request_file(folder, tag, e);
     rc = rc == RC_OK ? pause_for_last_cycle(dom, e) : rc;
     now = ocf_now_ms();
     rc = rc == RC_OK ? await_last_cycle(folder, strtoull(tag, NULL, 10),
                                         now + (third < PAUSE_MAX_MS ? third : PAUSE_MAX_MS), e)
                      : rc;
     if (rc != RC_OK) {
-        last_cycle_undo(dom);
+        resume_vm_after_failed_cycle(dom);
     }
     return rc;
 }
 
-int last_cycle_flush(const char *folder, const char *tag, struct err *e)
+int last_cycle_request_and_await(const char *folder, const char *tag, struct err *e)
 {
-    int rc = last_cycle_mark(folder, tag, e);
+    int rc = last_cycle_write_request_file(folder, tag, e);
 
     return rc == RC_OK ? await_last_cycle(folder, strtoull(tag, NULL, 10), ocf_now_ms() + PAUSE_MAX_MS, e)
                        : rc;

@@ -21,16 +21,16 @@
 
 /* Runs all steps. On RC_OK the VM is paused and the other site has all its writes. After a failure the VM
  * runs as before. */
-int last_cycle_run(virDomainPtr dom, const char *folder, const char *tag, struct err *e);
+int last_cycle_pause_vm_and_replicate(virDomainPtr dom, const char *folder, const char *tag, struct err *e);
 
 /* The separate steps, for a live migration. */
 
 /* Waits, while the VM runs, until the cycles are short. */
-int last_cycle_catch_up(const char *folder, long until, struct err *e);
+int last_cycle_await_replica_catch_up(const char *folder, long until, struct err *e);
 /* Writes the marker file. A cycle that finds the marker and a paused VM transfers all remaining disk
  * writes. */
-int last_cycle_mark(const char *folder, const char *tag, struct err *e);
+int last_cycle_write_request_file(const char *folder, const char *tag, struct err *e);
 /* Writes the marker for a VM that is already paused, and waits for the last cycle. */
-int last_cycle_flush(const char *folder, const char *tag, struct err *e);
+int last_cycle_request_and_await(const char *folder, const char *tag, struct err *e);
 
 #endif

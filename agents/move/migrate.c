@@ -117,10 +117,10 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
                        m.c.why, vm.name, vm.name, target);
     } else {
         (void)snprintf(what, sizeof what, "failed: %s", m.c.why);
-        vm_note_refusal(m.dom, m.c.why);
+        vm_recheck_blockers_after_refusal(m.dom, m.c.why);
     }
     if (end == JOB_TIMED_OUT || end == JOB_CANCELLED) {
-        pace_say_tried(&m.c.steer.pace, m.c.link_rate, method_compresses_all(m.c.method));
+        pace_say_tried(&m.c.steer.pace, m.c.link_rate, method_compresses_all_pages(m.c.method));
     }
     if (here == VIRT_RUNNING) {
         bool busy = end == JOB_TIMED_OUT && m.c.steer.pace.pass > 0;
@@ -192,8 +192,8 @@ static int check_target(const char *source, const char *target)
         return ocf_fail(OCF_ERR_CONFIGURED, "invalid parameter 'migrate_transport' ('%.100s'): expected %s",
                         ocf_get("migrate_transport"), CHANNEL_WORDS);
     }
-    if (route_find(m.c.channel, ocf_get("node_addresses"), m.uri, ocf_left_ms() / 3, &m.c.route, &there,
-                   &e) != RC_OK) {
+    if (route_find_reachable(m.c.channel, ocf_get("node_addresses"), m.uri, ocf_left_ms() / 3, &m.c.route,
+                             &there, &e) != RC_OK) {
         ocf_say("begun: no");
         return ocf_fail(OCF_ERR_GENERIC, "cannot migrate VM '%s': %s; the VM is still running on %s; %s",
                         vm.name, e.msg, source, e.hint);
@@ -213,7 +213,7 @@ static int compare_target_cpu(void)
     struct err e = ERR_INIT;
 
     if (virt_open(m.c.route.uri, false, &conn, &e) == RC_OK &&
-        cpu_check_reported(conn, ocf_get("cpu_features"), &e) == RC_OK) {
+        cpu_check_host_has_features(conn, ocf_get("cpu_features"), &e) == RC_OK) {
         return OCF_SUCCESS;
     }
     printf("%s", e.msg);
@@ -252,7 +252,7 @@ static int check_running(void)
     int moves = OCF_SUCCESS;
 
     if (rc == RC_OK) {
-        moves = vm_check_blockers(&d);
+        moves = vm_check_no_migration_blockers(&d);
         moves = moves == OCF_SUCCESS ? vm_check_moves(&d) : moves;
         d.may_share = ocf_bool("shared_disks");
         rc = domain_safe(&d, &e);
@@ -271,7 +271,7 @@ static int check_method(void)
 {
     struct err e = ERR_INIT;
 
-    if (copying_check(&m.c, m.dom, &e) == RC_OK) {
+    if (copying_check_migration_settings(&m.c, m.dom, &e) == RC_OK) {
         return OCF_SUCCESS;
     }
     ocf_say("begun: no");
@@ -284,7 +284,7 @@ static int plan_placeholders(char **xml)
 {
     struct err e = ERR_INIT;
 
-    if (placeholder_plan(m.dom, xml, &e) == RC_OK) {
+    if (placeholder_build_migration_xml(m.dom, xml, &e) == RC_OK) {
         return OCF_SUCCESS;
     }
     ocf_say("begun: no");
@@ -317,7 +317,7 @@ static int take_firmware(void)
     if (firmware_move_begin(m.dom, &m.xml, &e) == RC_OK) {
         return OCF_SUCCESS;
     }
-    snapshots_reload(m.dom);
+    snapshots_reload_into_libvirt(m.dom);
     ocf_say("begun: no");
     return ocf_fail(OCF_ERR_GENERIC,
                     "cannot live-migrate VM '%s': cannot move its firmware state (UEFI variables, TPM) to "
@@ -388,12 +388,13 @@ static int migrate_dom(const char *source, const char *target)
         return rc;
     }
     m.c.xml = on_placeholders != NULL ? on_placeholders : m.xml;
-    end = copying_run(&m.c, m.dom, target, ocf_now_ms() + ocf_left_ms() - reserve_ms(), &remaining);
+    end = copying_migrate_with_retries(&m.c, m.dom, target, ocf_now_ms() + ocf_left_ms() - reserve_ms(),
+                                       &remaining);
     if (end != JOB_DONE) {
         enum virt_state here = vm_state_afterwards();
 
         if (here == VIRT_CRASHED && m.c.steer.switched) {
-            copying_destroy_both_sides(&m.c);
+            copying_destroy_vm_on_both_hosts(&m.c);
             return ocf_fail(OCF_ERR_GENERIC,
                             "VM '%s' crashed during post-copy migration: it was already running on %s, but "
                             "its remaining memory could not be copied from %s: %s",
@@ -402,7 +403,7 @@ static int migrate_dom(const char *source, const char *target)
         /* libvirt may have gone on without us. It says "migrated" only once the target has confirmed it. */
         if (here != VIRT_ABSENT || !ending_was(vm.name, "migrated", since)) {
             if (here != VIRT_ABSENT && here != VIRT_UNKNOWN) {
-                snapshots_reload(m.dom);
+                snapshots_reload_into_libvirt(m.dom);
                 firmware_move_undo();
             }
             return fail(end, here, source, target, remaining);
@@ -442,7 +443,7 @@ static int unmet_migrate_to(struct action *a, enum action_unmet what)
     if (what == UNMET_LIBVIRT) {
         ocf_say("begun: no");
     }
-    return action_unmet(a, what);
+    return action_report_unmet_precondition(a, what);
 }
 
 static int migrate_to(struct action *a)

@@ -94,7 +94,7 @@ static int start_block_copy(const struct mirror *v)
                          (v->below != NULL || v->exact != NULL ? VIR_DOMAIN_BLOCK_COPY_SHALLOW : 0);
     unsigned long long limit = (unsigned long long)ocf_int("limit") / m.n;
     virTypedParameterPtr params = NULL;
-    AUTO_FREE char *made = v->xml == NULL ? mirror_xml(&m, v, &why) : NULL;
+    AUTO_FREE char *made = v->xml == NULL ? mirror_build_target_disk_xml(&m, v, &why) : NULL;
     const char *xml = v->xml != NULL ? v->xml : made;
     int n = 0, max = 0, rc = 0;
 
@@ -135,17 +135,18 @@ static bool any_mirror_in_state(enum mirror_state state)
     return false;
 }
 
-static bool any_job_ending(void)
+static bool any_block_job_is_ending(void)
 {
     return any_mirror_in_state(MIRROR_ENDS);
 }
 
-static bool any_job(void)
+static bool any_block_job_exists(void)
 {
-    return any_mirror_in_state(MIRROR_COPIES) || any_mirror_in_state(MIRROR_READY) || any_job_ending();
+    return any_mirror_in_state(MIRROR_COPIES) || any_mirror_in_state(MIRROR_READY) ||
+           any_block_job_is_ending();
 }
 
-static bool any_switched(void)
+static bool any_disk_uses_new_file(void)
 {
     for (size_t i = 0; i < m.n; i++) {
         if (m.v[i].switched) {
@@ -155,7 +156,7 @@ static bool any_switched(void)
     return false;
 }
 
-static bool all_disks_switched(void)
+static bool all_disks_use_new_files(void)
 {
     for (size_t i = 0; i < m.n; i++) {
         if (!m.v[i].switched) {
@@ -172,7 +173,7 @@ static bool poll_jobs_while(bool (*is)(void), long pause_ms)
     long until = ocf_now_ms() + END_MS;
     int rc;
 
-    while ((rc = mirrors_refresh(&m, &why)) == RC_OK && is() && ocf_now_ms() < until) {
+    while ((rc = mirrors_refresh_job_states(&m, &why)) == RC_OK && is() && ocf_now_ms() < until) {
         ocf_sleep_ms(pause_ms);
     }
     return rc == RC_OK && !is();
@@ -182,7 +183,7 @@ static bool poll_jobs_while(bool (*is)(void), long pause_ms)
  * overlay remains. */
 static bool abort_block_copies(void)
 {
-    if (mirrors_refresh(&m, &why) != RC_OK) {
+    if (mirrors_refresh_job_states(&m, &why) != RC_OK) {
         return false;
     }
     for (size_t i = 0; i < m.n; i++) {
@@ -190,12 +191,12 @@ static bool abort_block_copies(void)
             (void)virDomainBlockJobAbort(m.dom, m.v[i].disk, VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
         }
     }
-    return poll_jobs_while(any_job, POLL_MS) && exact_remove_overlays(&m, &why) == RC_OK;
+    return poll_jobs_while(any_block_job_exists, POLL_MS) && exact_remove_overlays(&m, &why) == RC_OK;
 }
 
 /* Switches all disks to their new files, which equal the old ones because the guest is paused (D2).
  * Returns RC_OK only if every disk has switched. */
-static int switch_all(void)
+static int switch_all_disks_to_new_files(void)
 {
     bool ended;
 
@@ -209,7 +210,7 @@ static int switch_all(void)
             break;
         }
     }
-    ended = poll_jobs_while(any_job_ending, SWITCH_MS);
+    ended = poll_jobs_while(any_block_job_is_ending, SWITCH_MS);
     for (size_t i = 0; i < m.n; i++) {
         if (!m.v[i].switched) {
             return why.msg[0]
@@ -224,14 +225,14 @@ static int switch_all(void)
 /* ---- the migration from start to finish ---- */
 
 /* Returns false for a VM outside the cluster, whose definition libvirt updates. */
-static bool has_definition(void)
+static bool vm_has_cluster_definition(void)
 {
     return vm.domain.tree != NULL;
 }
 
 /* Reports the updated definition, using only the live XML, because a paused guest cannot answer balloon
  * queries. */
-static int report_definition(void)
+static int report_updated_vm_definition(void)
 {
     struct err e = ERR_INIT;
     AUTO_FREE char *live = virDomainGetXMLDesc(m.dom, 0);
@@ -244,7 +245,7 @@ static int report_definition(void)
     return rc;
 }
 
-static void add_pair(const char **names, size_t *n, const char *from, const char *to)
+static void add_path_pair_if_both_files(const char **names, size_t *n, const char *from, const char *to)
 {
     if (!disk_is_device_or_network(from) && !disk_is_device_or_network(to)) {
         names[(*n)++] = from;
@@ -254,7 +255,7 @@ static void add_pair(const char **names, size_t *n, const char *from, const char
 
 /* Updates the image paths in the VM's snapshot metadata. `before` is true when all disks are about to
  * switch, and false after only some of them have switched. */
-static int move_snapshots(bool before)
+static int update_snapshot_image_paths(bool before)
 {
     const char *names[4 * MIRRORS_MAX];
     struct err e = ERR_INIT;
@@ -262,85 +263,90 @@ static int move_snapshots(bool before)
 
     for (size_t i = 0; i < m.n; i++) {
         if (before || m.v[i].switched) {
-            add_pair(names, &n, m.v[i].from, m.v[i].to);
+            add_path_pair_if_both_files(names, &n, m.v[i].from, m.v[i].to);
         }
     }
     for (size_t i = 0; i < m.n && !before; i++) {
         if (!m.v[i].switched) {
-            add_pair(names, &n, m.v[i].to, m.v[i].from);
+            add_path_pair_if_both_files(names, &n, m.v[i].to, m.v[i].from);
         }
     }
     for (size_t i = 0; i < m.backings; i++) {
         if (before || m.backing[i].disk == NULL || m.backing[i].disk->switched) {
-            add_pair(names, &n, m.backing[i].from, m.backing[i].to);
+            add_path_pair_if_both_files(names, &n, m.backing[i].from, m.backing[i].to);
         }
     }
-    if (n == 0 || !has_definition() || snapshots_move(m.dom, names, n, &e) == RC_OK) {
+    if (n == 0 || !vm_has_cluster_definition() ||
+        snapshots_save_and_rename_paths(m.dom, names, n, &e) == RC_OK) {
         return RC_OK;
     }
     return err_set(&why, RC_IO, "cannot move the VM's snapshot metadata: %s", e.msg);
 }
 
-static int report_files(void)
+static int fix_snapshots_and_report_definition(void)
 {
-    int rc = any_switched() && !all_disks_switched() ? move_snapshots(false) : RC_OK;
+    int rc =
+        any_disk_uses_new_file() && !all_disks_use_new_files() ? update_snapshot_image_paths(false) : RC_OK;
 
-    return rc == RC_OK && has_definition() ? report_definition() : rc;
+    return rc == RC_OK && vm_has_cluster_definition() ? report_updated_vm_definition() : rc;
 }
 
 /* Cleans up after a failure and reports it. The VM is either unchanged, or the report names the disks that
  * have moved. */
-static int abort_and_report(bool suspended)
+static int abort_move_and_report_failure(bool suspended)
 {
     bool ended = abort_block_copies();
     enum virt_state state;
 
-    if (suspended && (!switching || (ended && !any_switched())) && virDomainResume(m.dom) < 0) {
+    if (suspended && (!switching || (ended && !any_disk_uses_new_file())) && virDomainResume(m.dom) < 0) {
         ocf_say("note: cannot resume the VM: %s", virt_why());
     }
     mirrors_delete_unused_files(&m);
     /* Disks that have switched keep their new files, which equal the old ones (D2). */
-    ocf_say("settled: %s", ended && report_files() == RC_OK ? "yes" : "no");
+    ocf_say("settled: %s", ended && fix_snapshots_and_report_definition() == RC_OK ? "yes" : "no");
     state = virt_state(m.dom);
     ocf_say("state: %s", virt_state_word(state));
-    return ocf_fail(
-        OCF_ERR_GENERIC, "storage migration of VM '%s' failed%s: %s%s%s; state of the VM on this host: %s%s",
-        vm.name, any_switched() ? " after some disks had moved" : "", why.msg, why.hint[0] ? "; " : "",
-        why.hint, virt_state_word(state), ended ? "" : "; a block copy or its overlay remains");
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "storage migration of VM '%s' failed%s: %s%s%s; state of the VM on this host: %s%s",
+                    vm.name, any_disk_uses_new_file() ? " after some disks had moved" : "", why.msg,
+                    why.hint[0] ? "; " : "", why.hint, virt_state_word(state),
+                    ended ? "" : "; a block copy or its overlay remains");
 }
 
 /* Copies the disks while the VM runs, until little data is left. */
-static int copy_while_running(void)
+static int copy_disks_while_vm_runs(void)
 {
-    int rc = backing_copy(&m, &why);
+    int rc = backing_copy_all_files(&m, &why);
 
-    rc = rc == RC_OK ? exact_copy(&m, &why) : rc;
-    rc = rc == RC_OK && m.pace.total > 0 ? mirrors_refresh(&m, &why) : rc; /* libvirtd may have restarted */
+    rc = rc == RC_OK ? exact_run_initial_image_copy(&m, &why) : rc;
+    rc = rc == RC_OK && m.pace.total > 0 ? mirrors_refresh_job_states(&m, &why)
+                                         : rc; /* libvirtd may have restarted */
     rc = rc == RC_OK ? start_block_copies(false) : rc;
-    rc = rc == RC_OK ? mirrors_watch(&m, false, &why) : rc;
-    rc = rc == RC_OK ? move_snapshots(true) : rc;
+    rc = rc == RC_OK ? mirrors_wait_until_copies_ready(&m, false, &why) : rc;
+    rc = rc == RC_OK ? update_snapshot_image_paths(true) : rc;
     if (rc == RC_OK) {
-        mirrors_sync(&m);
+        mirrors_sync_files_with_timeout(&m);
     }
-    rc = rc == RC_OK ? exact_catch_up(&m, &why) : rc;
-    return rc == RC_OK ? mirrors_watch(&m, false, &why) : rc; /* catch up with the latest writes */
+    rc = rc == RC_OK ? exact_copy_changes_until_caught_up(&m, &why) : rc;
+    return rc == RC_OK ? mirrors_wait_until_copies_ready(&m, false, &why)
+                       : rc; /* catch up with the latest writes */
 }
 
-static int switch_while_paused(void)
+static int switch_disks_while_vm_paused(void)
 {
-    int rc = mirrors_watch(&m, true, &why);
+    int rc = mirrors_wait_until_copies_ready(&m, true, &why);
 
     switching = rc == RC_OK;
-    rc = rc == RC_OK ? exact_complete(&m, &why) : rc;
+    rc = rc == RC_OK ? exact_finish_copies_while_paused(&m, &why) : rc;
     if (rc == RC_OK && has_exact_copies(&m)) {
         rc = start_block_copies(true);
-        rc = rc == RC_OK ? mirrors_watch(&m, true, &why) : rc;
+        rc = rc == RC_OK ? mirrors_wait_until_copies_ready(&m, true, &why) : rc;
     }
-    rc = rc == RC_OK ? switch_all() : rc;
+    rc = rc == RC_OK ? switch_all_disks_to_new_files() : rc;
     return rc == RC_OK ? exact_remove_overlays(&m, &why) : rc;
 }
 
-static void remember_old_files(void)
+static void record_old_files_for_reuse(void)
 {
     for (size_t i = 0; i < m.n; i++) {
         if (m.v[i].made) {
@@ -356,29 +362,29 @@ static int move_disks(void)
 {
     long began = ocf_now_ms(), stopped;
     bool ran = virt_state(m.dom) != VIRT_PAUSED, suspended = false;
-    int rc = copy_while_running();
+    int rc = copy_disks_while_vm_runs();
 
-    mirrors_remove_limit(&m); /* no bandwidth limit during the pause */
+    mirrors_remove_bandwidth_limit(&m); /* no bandwidth limit during the pause */
     stopped = ocf_now_ms();
     if (rc == RC_OK && (ran || virt_state(m.dom) != VIRT_PAUSED)) {
         suspended = virDomainSuspend(m.dom) == 0;
         rc = suspended ? RC_OK : err_set(&why, RC_FAILED, "cannot pause the VM: %s", virt_why());
     }
-    rc = rc == RC_OK ? switch_while_paused() : rc;
-    rc = rc == RC_OK ? report_files() : rc;
+    rc = rc == RC_OK ? switch_disks_while_vm_paused() : rc;
+    rc = rc == RC_OK ? fix_snapshots_and_report_definition() : rc;
     if (rc != RC_OK) {
-        return abort_and_report(suspended);
+        return abort_move_and_report_failure(suspended);
     }
-    remember_old_files();
+    record_old_files_for_reuse();
     ocf_say("settled: yes");
     ocf_say("state: %s", virt_state_word(virt_state(m.dom)));
     ocf_say("copied: bytes=%llu ms=%ld stopped_ms=%ld unchanged=%" PRIu64,
-            mirrors_written(&m) + m.pace.copied + m.pace.unchanged, stopped - began, ocf_now_ms() - stopped,
-            m.pace.unchanged);
+            mirrors_total_bytes_written(&m) + m.pace.copied + m.pace.unchanged, stopped - began,
+            ocf_now_ms() - stopped, m.pace.unchanged);
     return OCF_SUCCESS;
 }
 
-static int refuse_unstarted(void)
+static int report_move_refused_before_start(void)
 {
     ocf_say("begun: no");
     return ocf_fail(OCF_ERR_GENERIC, "cannot move the disks of VM '%s': %s%s%s", vm.name, why.msg,
@@ -395,7 +401,7 @@ static int clean_up_interrupted_move(void)
                         : err_set(&why, RC_FAILED,
                                   "cannot stop a libvirt block job that copies one of the VM's disks");
     }
-    rc = rc == RC_OK ? report_files() : rc;
+    rc = rc == RC_OK ? fix_snapshots_and_report_definition() : rc;
     ocf_say("state: %s", virt_state_word(virt_state(m.dom)));
     if (rc == RC_OK) {
         ocf_say("settled: yes");
@@ -412,31 +418,32 @@ static int check_and_move_disks(void)
 
     if (state != VIRT_RUNNING && state != VIRT_PAUSED) {
         (void)err_set(&why, RC_REFUSED, "the VM's state is %s", virt_state_word(state));
-        return refuse_unstarted();
+        return report_move_refused_before_start();
     }
     rc = mirrors_init(&m, true, &why);
-    if (rc == RC_OK && all_disks_switched()) { /* No disk is left to move: the other files move when the VM is
-                                       off, or an earlier agent crashed after the switch. */
+    if (rc == RC_OK && all_disks_use_new_files()) { /* No disk is left to move: the other files move when the
+                                       VM is off, or an earlier agent crashed after the switch. */
         return clean_up_interrupted_move();
     }
     rc = rc == RC_OK ? await_conflicting_jobs() : rc;
-    rc = rc == RC_OK ? mirrors_make_files(&m, &why) : rc;
+    rc = rc == RC_OK ? mirrors_create_target_files(&m, &why) : rc;
     if (rc != RC_OK) {
-        return refuse_unstarted();
+        return report_move_refused_before_start();
     }
     return move_disks();
 }
 
-static int init_and_clean_up(void)
+static int load_and_clean_up_interrupted_move(void)
 {
-    return mirrors_init(&m, false, &why) == RC_OK ? clean_up_interrupted_move() : refuse_unstarted();
+    return mirrors_init(&m, false, &why) == RC_OK ? clean_up_interrupted_move()
+                                                  : report_move_refused_before_start();
 }
 
 /* ---- the actions ---- */
 
-/* Runs fn and then updates a, because mirrors_refresh() replaces the connection and the domain if libvirtd
- * restarts. */
-static int with_mirrors(struct action *a, int (*fn)(void))
+/* Runs fn and then updates a, because mirrors_refresh_job_states() replaces the connection and the domain if
+ * libvirtd restarts. */
+static int call_with_mirror_context(struct action *a, int (*fn)(void))
 {
     int rc;
 
@@ -449,23 +456,23 @@ static int with_mirrors(struct action *a, int (*fn)(void))
     return rc;
 }
 
-static int run_mirror(struct action *a)
+static int run_live_disk_move_action(struct action *a)
 {
-    return with_mirrors(a, check_and_move_disks);
+    return call_with_mirror_context(a, check_and_move_disks);
 }
 
-int mirror_prepared(struct action *a, const struct mirror *copies, size_t n)
+int mirror_disks_to_prepared_targets(struct action *a, const struct mirror *copies, size_t n)
 {
     for (m.n = 0; m.n < n; m.n++) {
         m.v[m.n] = copies[m.n];
         m.v[m.n].device = true; /* not a file on this host */
     }
-    return with_mirrors(a, move_disks);
+    return call_with_mirror_context(a, move_disks);
 }
 
-static int run_settle(struct action *a)
+static int run_disk_move_cleanup_action(struct action *a)
 {
-    return with_mirrors(a, init_and_clean_up);
+    return call_with_mirror_context(a, load_and_clean_up_interrupted_move);
 }
 
 /* Handles an unmet precondition, and reports that no disk was touched (D2). */
@@ -473,12 +480,12 @@ static int report_unmet_precondition(struct action *a, enum action_unmet what)
 {
     ocf_say("begun: no");
     return what == UNMET_RUNNING ? ocf_fail(OCF_ERR_GENERIC, "VM '%s' is not running on this host", vm.name)
-                                 : action_unmet(a, what);
+                                 : action_report_unmet_precondition(a, what);
 }
 
 /* Lets the parent process time out a silent child, which cannot check stall_ms while libvirt or the
  * storage blocks it (L2). */
-static int prepare_mirror(struct action *a)
+static int set_mirror_stall_timeout(struct action *a)
 {
     a->row.silence_ms = ocf_int("stall_ms") + SILENT_MS;
     return OCF_SUCCESS;
@@ -492,9 +499,9 @@ const struct action_row action_mirror = {
                    "paused and prints its new domain XML. A failure before the switch changes nothing.",
     .needs = NEEDS_DEFINITION | NEEDS_LAUNCHER | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
     .hangs = "libvirtd or a volume of the VM",
-    .prepare = prepare_mirror,
+    .prepare = set_mirror_stall_timeout,
     .unmet = report_unmet_precondition,
-    .run = run_mirror,
+    .run = run_live_disk_move_action,
 };
 
 const struct action_row action_settle = {
@@ -504,5 +511,5 @@ const struct action_row action_settle = {
                    "disk files the VM uses.",
     .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
     .unmet = report_unmet_precondition,
-    .run = run_settle,
+    .run = run_disk_move_cleanup_action,
 };

@@ -42,7 +42,7 @@ struct mirror {
     bool switched; /* the VM uses the new file */
     enum mirror_state state;
     unsigned long long done, total; /* the progress of the copy, in bytes */
-    /* The new image as a <disk> element. Only mirror_prepared() uses it. */
+    /* The new image as a <disk> element. Only mirror_disks_to_prepared_targets() uses it. */
     char *xml;
     bool can_be_exact;
     /* The state of the agent's own exact copy; owned. NULL if QEMU's block copy copies the data. */
@@ -63,7 +63,8 @@ struct backing_file {
 };
 
 struct mirrors {
-    /* The caller sets `conn` and `dom` before mirrors_init(). mirrors_refresh() may replace both. */
+    /* The caller sets `conn` and `dom` before mirrors_init(). mirrors_refresh_job_states() may replace both.
+     */
     virConnectPtr conn;
     virDomainPtr dom;
     struct paths paths; /* owned */
@@ -84,18 +85,18 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e);
 void mirrors_fini(struct mirrors *m);
 /* Returns the <disk> XML that describes a disk's new file to libvirt; the caller frees it. On failure,
  * returns NULL and sets e. */
-char *mirror_xml(const struct mirrors *m, const struct mirror *v, struct err *e);
+char *mirror_build_target_disk_xml(const struct mirrors *m, const struct mirror *v, struct err *e);
 /* Returns the disk's virtual size, or 0 if libvirt does not report it. */
-unsigned long long mirror_size(const struct mirrors *m, const struct mirror *v);
+unsigned long long mirror_disk_virtual_size(const struct mirrors *m, const struct mirror *v);
 /* Refreshes state, switched, done and total from libvirt's block jobs. Waits for libvirtd if it is
  * restarting. Returns RC_OK, or sets e. */
-int mirrors_refresh(struct mirrors *m, struct err *e);
+int mirrors_refresh_job_states(struct mirrors *m, struct err *e);
 
 struct action;
 /* Runs the action `mirror` for new images that the caller has created. After a failure, the caller must
  * delete those images. a->conn may be a connection to another host. Each of the n copies needs `disk`,
  * `from`, `to` and `xml`. Returns an OCF code. */
-int mirror_prepared(struct action *a, const struct mirror *copies, size_t n);
+int mirror_disks_to_prepared_targets(struct action *a, const struct mirror *copies, size_t n);
 
 /* ---- mirror_watch.c ---- */
 
@@ -103,41 +104,41 @@ int mirror_prepared(struct action *a, const struct mirror *copies, size_t n);
  * Waits until the VM can be paused or, if it is already paused (`still`), until its disks can switch.
  * Prints progress. Returns RC_OK, or sets e if a copy fails or stalls, or the action is cancelled.
  */
-int mirrors_watch(struct mirrors *m, bool still, struct err *e);
+int mirrors_wait_until_copies_ready(struct mirrors *m, bool still, struct err *e);
 /* Removes the bandwidth limit, to keep the guest's pause short. */
-void mirrors_remove_limit(const struct mirrors *m);
+void mirrors_remove_bandwidth_limit(const struct mirrors *m);
 /* Sets and returns the error for a guest that writes too fast. */
-int mirrors_fail_too_busy(unsigned long long left, struct err *e);
+int mirrors_fail_guest_writes_too_fast(unsigned long long left, struct err *e);
 
 /* ---- mirror_backing.c ---- */
 
 /* Decides which backing files of a disk are copied, and which backing file the disk's copy gets. */
-void backing_plan(struct mirrors *m, const struct domain_disk *disk, struct mirror *v);
-int backing_copy(struct mirrors *m, struct err *e);
+void backing_plan_file_copies(struct mirrors *m, const struct domain_disk *disk, struct mirror *v);
+int backing_copy_all_files(struct mirrors *m, struct err *e);
 /* Fails if a backing file, or the chain of a moving disk, has changed. `now` is the VM's current domain. */
-int backing_check(const struct mirrors *m, const struct domain *now, struct err *e);
+int backing_check_files_unchanged(const struct mirrors *m, const struct domain *now, struct err *e);
 /* Opens an image, if it is the file that QEMU has open (D1). Returns its descriptor, or a negative code. */
-int mirror_open_source(const struct mirrors *m, const char *path, struct stat *st, struct err *e);
+int mirror_open_source_image(const struct mirrors *m, const char *path, struct stat *st, struct err *e);
 
 /* ---- mirror_exact.c, in calling order ---- */
 
 /* Chooses the disks that get an exact copy, and starts to track their writes. */
-int exact_choose_disks(struct mirrors *m, struct err *e);
+int exact_choose_disks_to_byte_copy(struct mirrors *m, struct err *e);
 bool has_exact_copies(const struct mirrors *m);
-int exact_copy(struct mirrors *m, struct err *e);
+int exact_run_initial_image_copy(struct mirrors *m, struct err *e);
 /* Copies the guest's writes until few are left. */
-int exact_catch_up(struct mirrors *m, struct err *e);
+int exact_copy_changes_until_caught_up(struct mirrors *m, struct err *e);
 /* Adds the overlays and copies the remaining writes, while the VM is paused. The caller then starts the
  * block copies of the overlays. */
-int exact_complete(struct mirrors *m, struct err *e);
+int exact_finish_copies_while_paused(struct mirrors *m, struct err *e);
 /* Removes the overlays and bitmaps, including those of a crashed agent. Call this after all block copies
  * have ended. */
 int exact_remove_overlays(struct mirrors *m, struct err *e);
-void exact_fini(struct mirrors *m);
+void exact_free_all_copy_state(struct mirrors *m);
 
 /* ---- mirror_bitmap.c (`node` is QEMU's block node name of an image) ---- */
 
-int bitmap_begin(const struct mirrors *m, const char *node, struct err *e);
+int bitmap_start_tracking_writes(const struct mirrors *m, const char *node, struct err *e);
 /* Appends the sorted `struct range`s that the guest has written since the previous call. Waits up to
  * wait_ms if a backup is using QEMU's NBD server. */
 int bitmap_collect_writes(const struct mirrors *m, const char *node, long wait_ms, struct buf *written,
@@ -150,13 +151,13 @@ void bitmaps_remove(const struct mirrors *m);
 /* ---- the new files ---- */
 
 /* Creates empty new files with the same options as the old ones. On failure, none is left. */
-int mirrors_make_files(struct mirrors *m, struct err *e);
+int mirrors_create_target_files(struct mirrors *m, struct err *e);
 /* Returns the bytes that the block copies occupy on their volumes. For targets that are not files, counts
  * the bytes copied. */
-unsigned long long mirrors_written(const struct mirrors *m);
+unsigned long long mirrors_total_bytes_written(const struct mirrors *m);
 /* Flushes this host's cached data of the old and new files, which would otherwise lengthen the pause.
  * Waits at most stall_ms, because a volume may hang. */
-void mirrors_sync(const struct mirrors *m);
+void mirrors_sync_files_with_timeout(const struct mirrors *m);
 /* Returns true if the volume of the disk's new file is full. */
 bool mirror_volume_is_full(const struct mirror *v);
 /* Deletes the files that this process created and that the VM does not use. */

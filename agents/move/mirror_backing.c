@@ -17,12 +17,12 @@
 #define X(text) ((const xmlChar *)(text))
 
 /* Returns the backing file of image k in domain d, or NULL if it has none. */
-static const struct domain_disk *backing_of(const struct domain *d, const struct domain_disk *k)
+static const struct domain_disk *backing_file_of_image(const struct domain *d, const struct domain_disk *k)
 {
     return k + 1 < d->disks + d->n_disks && k[1].below > 0 ? k + 1 : NULL;
 }
 
-static const char *format_of(const struct mirrors *m, const struct domain_disk *k)
+static const char *format_of_image(const struct mirrors *m, const struct domain_disk *k)
 {
     const xmlNode *format = xml_child(k->node, "format", false);
     AUTO_XML_TEXT xmlChar *type = format != NULL ? xmlGetNoNsProp(format, X("type")) : NULL;
@@ -32,7 +32,7 @@ static const char *format_of(const struct mirrors *m, const struct domain_disk *
 }
 
 /* Returns the new path of an image, or NULL if the image does not move. */
-static const char *new_path_of(const struct mirrors *m, const char *image)
+static const char *new_path_of_image(const struct mirrors *m, const char *image)
 {
     for (size_t i = 0; i + 1 < m->paths.n; i += 2) {
         if (strcmp(m->paths.v[i], image) == 0 || files_same(m->paths.v[i], image)) {
@@ -46,8 +46,8 @@ static const char *new_path_of(const struct mirrors *m, const char *image)
  * switch, libvirt has only the headers. */
 static bool header_matches_xml(const struct mirrors *m, const struct domain_disk *k)
 {
-    const struct domain_disk *below = backing_of(&m->live, k);
-    const char *format = format_of(m, k);
+    const struct domain_disk *below = backing_file_of_image(&m->live, k);
+    const char *format = format_of_image(m, k);
     struct image_backing header;
     struct qcow2 q;
 
@@ -59,23 +59,24 @@ static bool header_matches_xml(const struct mirrors *m, const struct domain_disk
     if (strcmp(format, "qcow2") != 0) {
         return strcmp(format, "raw") == 0;
     }
-    if (qcow2_read(k->source, &q, NULL) != RC_OK || q.encrypted || q.data_file ||
-        image_read_backing(k->source, format, &header) != RC_OK) {
+    if (qcow2_read_header(k->source, &q, NULL) != RC_OK || q.encrypted || q.data_file ||
+        image_read_backing_info(k->source, format, &header) != RC_OK) {
         return false;
     }
     return below == NULL ? header.whole
                          : header.by_path && files_same(header.backing, below->source) &&
-                               strcmp(header.format, format_of(m, below)) == 0;
+                               strcmp(header.format, format_of_image(m, below)) == 0;
 }
 
 static void add_backing_file(struct mirrors *m, struct mirror *v, const struct domain_disk *k)
 {
-    const struct domain_disk *below = backing_of(&m->live, k);
+    const struct domain_disk *below = backing_file_of_image(&m->live, k);
     struct backing_file *f = &m->backing[m->backings];
 
-    *f = (struct backing_file){.from = k->source, .to = new_path_of(m, k->source), .disk = v};
+    *f = (struct backing_file){.from = k->source, .to = new_path_of_image(m, k->source), .disk = v};
     if (below != NULL) {
-        f->below = new_path_of(m, below->source) != NULL ? new_path_of(m, below->source) : below->source;
+        f->below =
+            new_path_of_image(m, below->source) != NULL ? new_path_of_image(m, below->source) : below->source;
     }
     for (size_t i = 0; i < m->backings; i++) {
         if (m->backing[i].to == f->to) {
@@ -85,18 +86,18 @@ static void add_backing_file(struct mirrors *m, struct mirror *v, const struct d
     m->backings++;
 }
 
-void backing_plan(struct mirrors *m, const struct domain_disk *disk, struct mirror *v)
+void backing_plan_file_copies(struct mirrors *m, const struct domain_disk *disk, struct mirror *v)
 {
-    const struct domain_disk *first = backing_of(&m->live, disk);
+    const struct domain_disk *first = backing_file_of_image(&m->live, disk);
     bool copyable = true;
     size_t moving = 0;
 
-    if (first != NULL && new_path_of(m, first->source) != NULL &&
-        strcmp(new_path_of(m, first->source), v->to) == 0) {
+    if (first != NULL && new_path_of_image(m, first->source) != NULL &&
+        strcmp(new_path_of_image(m, first->source), v->to) == 0) {
         return; /* same target as the disk: flatten the chain */
     }
-    for (const struct domain_disk *k = first; k != NULL; k = backing_of(&m->live, k)) {
-        const char *to = new_path_of(m, k->source);
+    for (const struct domain_disk *k = first; k != NULL; k = backing_file_of_image(&m->live, k)) {
+        const char *to = new_path_of_image(m, k->source);
 
         if (to !=
             NULL) { /* Every image above this one must move too, or it would keep its old backing file. */
@@ -114,13 +115,13 @@ void backing_plan(struct mirrors *m, const struct domain_disk *disk, struct mirr
         add_backing_file(m, v, first + i);
     }
     if (first != NULL) {
-        v->below = moving > 0 ? new_path_of(m, first->source) : first->source;
-        v->below_format = format_of(m, first);
+        v->below = moving > 0 ? new_path_of_image(m, first->source) : first->source;
+        v->below_format = format_of_image(m, first);
     }
     v->can_be_exact = disk->writable && header_matches_xml(m, disk);
 }
 
-int mirror_open_source(const struct mirrors *m, const char *path, struct stat *st, struct err *e)
+int mirror_open_source_image(const struct mirrors *m, const char *path, struct stat *st, struct err *e)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
 
@@ -136,24 +137,24 @@ int mirror_open_source(const struct mirrors *m, const char *path, struct stat *s
 
 static int copy_file(struct mirrors *m, struct backing_file *f, struct err *e)
 {
-    AUTO_CLOSE int from = mirror_open_source(m, f->from, &f->st, e);
+    AUTO_CLOSE int from = mirror_open_source_image(m, f->from, &f->st, e);
     AUTO_CLOSE int to = -1;
     bool reused = false;
     int rc = from < 0 ? from : volume_make_parent_dirs(f->to, e);
 
-    to = rc == RC_OK ? reuse_create(f->from, f->to, &reused, e) : rc;
+    to = rc == RC_OK ? reuse_or_create_target_file(f->from, f->to, &reused, e) : rc;
     if (to < 0) {
         return to;
     }
     f->made = true;
     (void)fchmod(to, f->st.st_mode & 0777);
-    rc = reused ? copy_all_changes(&m->pace, &(struct copy_pair){from, to, f->from, f->to}, e)
-                : copy_data(&m->pace, from, f->from, to, f->to, e);
+    rc = reused ? copy_all_changed_blocks(&m->pace, &(struct copy_pair){from, to, f->from, f->to}, e)
+                : copy_file_contents(&m->pace, from, f->from, to, f->to, e);
     rc = rc == RC_OK && f->below != NULL ? image_set_backing_file(f->to, f->below, e) : rc;
     return rc == RC_OK ? files_sync_folder(f->to, e) : rc;
 }
 
-int backing_copy(struct mirrors *m, struct err *e)
+int backing_copy_all_files(struct mirrors *m, struct err *e)
 {
     int rc = RC_OK;
 
@@ -168,13 +169,13 @@ static bool is_same_chain(const struct domain *before, const struct domain *now,
     const struct domain_disk *a = domain_disk(before, disk), *b = domain_disk(now, disk);
 
     while (a != NULL && b != NULL && strcmp(a->source, b->source) == 0) {
-        a = backing_of(before, a);
-        b = backing_of(now, b);
+        a = backing_file_of_image(before, a);
+        b = backing_file_of_image(now, b);
     }
     return a == NULL && b == NULL;
 }
 
-int backing_check(const struct mirrors *m, const struct domain *now, struct err *e)
+int backing_check_files_unchanged(const struct mirrors *m, const struct domain *now, struct err *e)
 {
     for (size_t i = 0; i < m->n; i++) {
         if (!is_same_chain(&m->live, now, m->v[i].disk)) {
@@ -186,7 +187,7 @@ int backing_check(const struct mirrors *m, const struct domain *now, struct err 
     for (size_t i = 0; i < m->backings; i++) {
         const struct backing_file *f = &m->backing[i];
         struct stat st = {0};
-        AUTO_CLOSE int fd = mirror_open_source(m, f->from, &st, e);
+        AUTO_CLOSE int fd = mirror_open_source_image(m, f->from, &st, e);
 
         if (fd < 0) {
             return fd;

@@ -28,52 +28,55 @@ DEFINE_CLEANUP(cleanup_nbd, struct nbd_handle *, nbd_close)
 
 /* Builds the path of the VM's run directory (name "") or of a file in it. The directory exists while QEMU
  * may have our bitmaps, and the socket exists while we use QEMU's NBD server. */
-static const char *run_path(const char *name, char out[PATH_SIZE])
+static const char *build_vm_runtime_dir_path(const char *name, char out[PATH_SIZE])
 {
     (void)snprintf(out, PATH_SIZE, SOCKETS "/move-%.40s%.8s", vm.uuid, name);
     return out;
 }
 
-static int call_qemu(const struct mirrors *m, const char *command, struct json_object *args,
-                     struct json_object **result, struct err *e)
+static int send_qmp_command(const struct mirrors *m, const char *command, struct json_object *args,
+                            struct json_object **result, struct err *e)
 {
     struct qmp q;
 
-    qmp_of_domain(&q, m->dom);
+    qmp_init_for_domain(&q, m->dom);
     return qmp_call(&q, command, args, result, e);
 }
 
-static struct json_object *bitmap_args(const char *node, const char *name)
+static struct json_object *build_bitmap_qmp_args(const char *node, const char *name)
 {
-    return qmp_object("node:s name:s", node, name);
+    return qmp_build_object("node:s name:s", node, name);
 }
 
-int bitmap_begin(const struct mirrors *m, const char *node, struct err *e)
+int bitmap_start_tracking_writes(const struct mirrors *m, const char *node, struct err *e)
 {
     char folder[PATH_SIZE];
     uid_t uid;
     gid_t gid;
     int rc = files_mkdirs(SOCKETS, 0711, e);
 
-    rc = rc == RC_OK ? files_mkdirs(run_path("", folder), 0700, e) : rc;
+    rc = rc == RC_OK ? files_mkdirs(build_vm_runtime_dir_path("", folder), 0700, e) : rc;
     if (rc == RC_OK && (qemu_user(m->pace.qemu, &uid, &gid) != RC_OK || chown(folder, uid, gid) < 0)) {
         rc = err_set(e, RC_IO, "cannot give the QEMU user ownership of '%s': %s", folder, strerror(errno));
     }
-    return rc == RC_OK ? call_qemu(m, "block-dirty-bitmap-add", bitmap_args(node, RECORDING), NULL, e) : rc;
+    return rc == RC_OK ? send_qmp_command(m, "block-dirty-bitmap-add", build_bitmap_qmp_args(node, RECORDING),
+                                          NULL, e)
+                       : rc;
 }
 
 /* Starts QEMU's NBD server, waiting up to wait_ms if it is busy. A replication cycle releases the server
  * soon after it sees the VM's lock. */
-static int start_server(const struct mirrors *m, long wait_ms, struct err *e)
+static int start_qemu_nbd_server(const struct mirrors *m, long wait_ms, struct err *e)
 {
     long until = ocf_now_ms() + wait_ms;
     char path[PATH_SIZE];
 
     for (;;) {
-        struct json_object *data = qmp_object("path:s", run_path("/nbd", path));
+        struct json_object *data = qmp_build_object("path:s", build_vm_runtime_dir_path("/nbd", path));
         struct err attempt = ERR_INIT;
-        int rc = call_qemu(m, "nbd-server-start",
-                           qmp_object("addr:o", qmp_object("type:s data:o", "unix", data)), NULL, &attempt);
+        int rc = send_qmp_command(m, "nbd-server-start",
+                                  qmp_build_object("addr:o", qmp_build_object("type:s data:o", "unix", data)),
+                                  NULL, &attempt);
 
         if (rc == RC_OK) {
             return RC_OK;
@@ -88,28 +91,32 @@ static int start_server(const struct mirrors *m, long wait_ms, struct err *e)
     }
 }
 
-static void stop_server(const struct mirrors *m)
+static void stop_qemu_nbd_server(const struct mirrors *m)
 {
     char path[PATH_SIZE];
 
-    if (access(run_path("/nbd", path), F_OK) == 0 &&
-        call_qemu(m, "nbd-server-stop", NULL, NULL, NULL) == RC_OK) { /* this also removes the export */
+    if (access(build_vm_runtime_dir_path("/nbd", path), F_OK) == 0 &&
+        send_qmp_command(m, "nbd-server-stop", NULL, NULL, NULL) ==
+            RC_OK) { /* this also removes the export */
         (void)unlink(path);
     }
 }
 
 /* Atomically moves the recorded writes to a second bitmap. */
-static int rotate_bitmap(const struct mirrors *m, const char *node, struct err *e)
+static int move_writes_to_second_bitmap(const struct mirrors *m, const char *node, struct err *e)
 {
     struct json_object *steps = json_object_new_array(), *sources = json_object_new_array();
 
     append_json(sources, json_object_new_string(RECORDING));
-    append_json(steps, qmp_action("block-dirty-bitmap-add",
-                                  qmp_object("node:s name:s disabled:b", node, READING, true)));
-    append_json(steps, qmp_action("block-dirty-bitmap-merge",
-                                  qmp_object("node:s target:s bitmaps:o", node, READING, sources)));
-    append_json(steps, qmp_action("block-dirty-bitmap-clear", bitmap_args(node, RECORDING)));
-    return call_qemu(m, "transaction", qmp_object("actions:o", steps), NULL, e);
+    append_json(steps, qmp_build_transaction_action(
+                           "block-dirty-bitmap-add",
+                           qmp_build_object("node:s name:s disabled:b", node, READING, true)));
+    append_json(steps, qmp_build_transaction_action(
+                           "block-dirty-bitmap-merge",
+                           qmp_build_object("node:s target:s bitmaps:o", node, READING, sources)));
+    append_json(steps, qmp_build_transaction_action("block-dirty-bitmap-clear",
+                                                    build_bitmap_qmp_args(node, RECORDING)));
+    return send_qmp_command(m, "transaction", qmp_build_object("actions:o", steps), NULL, e);
 }
 
 static int export_bitmap(const struct mirrors *m, const char *node, struct err *e)
@@ -117,9 +124,10 @@ static int export_bitmap(const struct mirrors *m, const char *node, struct err *
     struct json_object *bitmaps = json_object_new_array();
 
     append_json(bitmaps, json_object_new_string(READING));
-    return call_qemu(
+    return send_qmp_command(
         m, "block-export-add",
-        qmp_object("type:s id:s node-name:s name:s bitmaps:o", "nbd", READING, node, "", bitmaps), NULL, e);
+        qmp_build_object("type:s id:s node-name:s name:s bitmaps:o", "nbd", READING, node, "", bitmaps), NULL,
+        e);
 }
 
 struct reading {
@@ -127,7 +135,8 @@ struct reading {
     uint64_t at;
 };
 
-static int add_extents(void *arg, const char *context, uint64_t at, uint32_t *entries, size_t n, int *error)
+static int append_dirty_extents(void *arg, const char *context, uint64_t at, uint32_t *entries, size_t n,
+                                int *error)
 {
     struct reading *r = arg;
 
@@ -143,21 +152,22 @@ static int add_extents(void *arg, const char *context, uint64_t at, uint32_t *en
     return 0;
 }
 
-static int read_export(struct buf *written, struct err *e)
+static int read_dirty_ranges_over_nbd(struct buf *written, struct err *e)
 {
     CLEANUP(cleanup_nbd) struct nbd_handle *nbd = nbd_create();
     struct reading r = {written, 0};
     char path[PATH_SIZE];
     int64_t size = -1;
     bool ok = nbd != NULL && nbd_add_meta_context(nbd, CONTEXT) == 0 &&
-              nbd_connect_unix(nbd, run_path("/nbd", path)) == 0 && nbd_can_meta_context(nbd, CONTEXT) == 1 &&
-              (size = nbd_get_size(nbd)) >= 0;
+              nbd_connect_unix(nbd, build_vm_runtime_dir_path("/nbd", path)) == 0 &&
+              nbd_can_meta_context(nbd, CONTEXT) == 1 && (size = nbd_get_size(nbd)) >= 0;
 
     while (ok && r.at < (uint64_t)size) {
         uint64_t at = r.at, left = (uint64_t)size - at;
 
         ok = nbd_block_status(nbd, left < STATUS_REQUEST_MAX ? left : STATUS_REQUEST_MAX, at,
-                              (nbd_extent_callback){.callback = add_extents, .user_data = &r}, 0) == 0 &&
+                              (nbd_extent_callback){.callback = append_dirty_extents, .user_data = &r},
+                              0) == 0 &&
              r.at > at;
     }
     if (!ok) {
@@ -171,13 +181,15 @@ static int read_export(struct buf *written, struct err *e)
 int bitmap_collect_writes(const struct mirrors *m, const char *node, long wait_ms, struct buf *written,
                           struct err *e)
 {
-    int rc = start_server(m, wait_ms, e);
+    int rc = start_qemu_nbd_server(m, wait_ms, e);
 
-    rc = rc == RC_OK ? rotate_bitmap(m, node, e) : rc;
+    rc = rc == RC_OK ? move_writes_to_second_bitmap(m, node, e) : rc;
     rc = rc == RC_OK ? export_bitmap(m, node, e) : rc;
-    rc = rc == RC_OK ? read_export(written, e) : rc;
-    stop_server(m);
-    return rc == RC_OK ? call_qemu(m, "block-dirty-bitmap-remove", bitmap_args(node, READING), NULL, e) : rc;
+    rc = rc == RC_OK ? read_dirty_ranges_over_nbd(written, e) : rc;
+    stop_qemu_nbd_server(m);
+    return rc == RC_OK ? send_qmp_command(m, "block-dirty-bitmap-remove",
+                                          build_bitmap_qmp_args(node, READING), NULL, e)
+                       : rc;
 }
 
 int overlay_check_unused(const struct mirrors *m, const struct mirror *v, struct err *e)
@@ -189,9 +201,10 @@ int overlay_check_unused(const struct mirrors *m, const struct mirror *v, struct
     if (v->switched || stat(v->overlay, &st) < 0 || qemu_has_open(m->pace.qemu, &st) != 1) {
         return RC_OK;
     }
-    rc = call_qemu(m, "query-block", NULL, &disks, e);
+    rc = send_qmp_command(m, "query-block", NULL, &disks, e);
     for (size_t i = 0; rc == RC_OK && i < json_object_array_length(disks); i++) {
-        if (strstr(qmp_text(json_object_array_get_idx(disks, i), "inserted.file"), v->overlay) != NULL) {
+        if (strstr(qmp_get_member_text(json_object_array_get_idx(disks, i), "inserted.file"), v->overlay) !=
+            NULL) {
             rc = err_set(e, RC_FAILED,
                          "QEMU uses the temporary overlay '%s' for disk %s, but libvirt does not know it; "
                          "do not resume the VM, but stop it with --force and start it again",
@@ -206,23 +219,25 @@ void bitmaps_remove(const struct mirrors *m)
     AUTO_JSON struct json_object *nodes = NULL;
     char folder[PATH_SIZE];
 
-    if (access(run_path("", folder), F_OK) < 0) {
+    if (access(build_vm_runtime_dir_path("", folder), F_OK) < 0) {
         return;
     }
-    stop_server(m);
-    if (call_qemu(m, "query-named-block-nodes", qmp_object("flat:b", true), &nodes, NULL) != RC_OK) {
+    stop_qemu_nbd_server(m);
+    if (send_qmp_command(m, "query-named-block-nodes", qmp_build_object("flat:b", true), &nodes, NULL) !=
+        RC_OK) {
         return;
     }
     for (size_t i = 0; i < json_object_array_length(nodes); i++) {
         struct json_object *node = json_object_array_get_idx(nodes, i),
-                           *all = qmp_member(node, "dirty-bitmaps");
+                           *all = qmp_get_member(node, "dirty-bitmaps");
 
         for (size_t k = 0; all != NULL && k < json_object_array_length(all); k++) {
-            const char *name = qmp_text(json_object_array_get_idx(all, k), "name");
+            const char *name = qmp_get_member_text(json_object_array_get_idx(all, k), "name");
 
             if (strcmp(name, RECORDING) == 0 || strcmp(name, READING) == 0) {
-                (void)call_qemu(m, "block-dirty-bitmap-remove",
-                                bitmap_args(qmp_text(node, "node-name"), name), NULL, NULL);
+                (void)send_qmp_command(m, "block-dirty-bitmap-remove",
+                                       build_bitmap_qmp_args(qmp_get_member_text(node, "node-name"), name),
+                                       NULL, NULL);
             }
         }
     }

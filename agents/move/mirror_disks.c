@@ -64,7 +64,7 @@ static int add_mirror(struct mirrors *m, size_t disk, const char *from, const ch
     if (v->device || from[0] != '/') { /* a network disk's header cannot be read here */
         v->format = "raw";             /* flattens the backing chain */
     } else if (plans && !v->switched) {
-        backing_plan(m, k, v);
+        backing_plan_file_copies(m, k, v);
     }
     m->n++;
     return RC_OK;
@@ -106,7 +106,7 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
             rc = all ? err_set(e, RC_NOT_FOUND,
                                "cannot move image '%s', because the running VM no longer uses it", from)
                      : RC_OK;
-        } else if (image_is_medium(&m->live.disks[disk])) {
+        } else if (image_is_removable_medium(&m->live.disks[disk])) {
             ocf_say("stays: %s", from); /* the guest would notice a media change */
         } else if (m->live.disks[disk].below == 0) {
             rc = add_mirror(m, disk, from, to, all, e);
@@ -121,17 +121,17 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
 
 void mirrors_fini(struct mirrors *m)
 {
-    exact_fini(m);
+    exact_free_all_copy_state(m);
     domain_fini(&m->live);
     paths_fini(&m->paths);
 }
 
 /* ---- XML for libvirt ---- */
 
-char *mirror_xml(const struct mirrors *m, const struct mirror *v, struct err *e)
+char *mirror_build_target_disk_xml(const struct mirrors *m, const struct mirror *v, struct err *e)
 {
     const struct domain_disk *k = domain_disk(&m->live, v->disk);
-    xmlNode *disk = target_describe(v->to, v->part, e),
+    xmlNode *disk = target_build_disk_xml(v->to, v->part, e),
             *driver = k ? xml_child(k->node, "driver", false) : NULL;
     xmlBuffer *b = xmlBufferCreate();
     char *xml = NULL;
@@ -160,7 +160,7 @@ static const char *text_or_empty(const xmlChar *attribute)
 }
 
 /* Returns true if the <source> element refers to this file, device or network disk. */
-static bool is_source(const xmlNode *source, const char *name)
+static bool source_element_refers_to(const xmlNode *source, const char *name)
 {
     const xmlNode *server = xml_child(source, "host", false);
     AUTO_XML_TEXT xmlChar *path = xmlGetNoNsProp(source, X(disk_is_device_or_network(name) ? "dev" : "file"));
@@ -173,8 +173,8 @@ static bool is_source(const xmlNode *source, const char *name)
     if (protocol == NULL) {
         return strcmp(text_or_empty(path), name) == 0;
     }
-    return net_disk_format(text_or_empty(protocol), text_or_empty(host), text_or_empty(port),
-                           text_or_empty(image), text) &&
+    return net_disk_format_name(text_or_empty(protocol), text_or_empty(host), text_or_empty(port),
+                                text_or_empty(image), text) &&
            strcmp(text, name) == 0;
 }
 
@@ -187,7 +187,7 @@ static enum mirror_state block_copy_state(const struct domain_disk *k, const str
     AUTO_XML_TEXT xmlChar *ready = job != NULL ? xmlGetNoNsProp(job, X("ready")) : NULL;
     enum mirror_state state = MIRROR_ENDS;
 
-    if (source == NULL || (v->xml == NULL && !is_source(source, v->to))) {
+    if (source == NULL || (v->xml == NULL && !source_element_refers_to(source, v->to))) {
         state = MIRROR_NONE; /* no job, or another tool's job */
     } else if (ready != NULL && strcmp((const char *)ready, "yes") == 0) {
         state = MIRROR_READY;
@@ -197,7 +197,7 @@ static enum mirror_state block_copy_state(const struct domain_disk *k, const str
     return state;
 }
 
-static void refresh_mirror(struct mirrors *m, struct mirror *v, const struct domain *now)
+static void refresh_block_copy_state(struct mirrors *m, struct mirror *v, const struct domain *now)
 {
     const struct domain_disk *k = domain_disk(now, v->disk);
     virDomainBlockJobInfo info;
@@ -241,7 +241,7 @@ static int reconnect_libvirt(struct mirrors *m, struct err *e)
     return err_set(e, RC_UNREACHABLE, "libvirtd stopped responding");
 }
 
-int mirrors_refresh(struct mirrors *m, struct err *e)
+int mirrors_refresh_job_states(struct mirrors *m, struct err *e)
 {
     CLEANUP(domain_fini) struct domain now = {.n_disks = 0};
     struct err ignored = ERR_INIT;
@@ -253,7 +253,7 @@ int mirrors_refresh(struct mirrors *m, struct err *e)
     }
 
     for (size_t i = 0; rc == RC_OK && i < m->n; i++) {
-        refresh_mirror(m, &m->v[i], &now);
+        refresh_block_copy_state(m, &m->v[i], &now);
     }
     return rc;
 }
@@ -267,7 +267,7 @@ static void directory_of(const char *path, char out[PATH_MAX])
 
 /* ---- checks ---- */
 
-static int check_qcow2(const struct mirror *v, const struct qcow2 *q, struct err *e)
+static int check_qcow2_movable_live(const struct mirror *v, const struct qcow2 *q, struct err *e)
 {
     const char *has = q->snapshots > 0 ? "internal snapshots, which would be lost in a live storage migration"
                       : q->encrypted   ? "encrypted contents, which cannot be copied while the VM is running"
@@ -294,7 +294,7 @@ static unsigned long long allocated_bytes(const char *path)
     return stat(path, &st) == 0 ? (unsigned long long)st.st_blocks * 512 : 0;
 }
 
-unsigned long long mirrors_written(const struct mirrors *m)
+unsigned long long mirrors_total_bytes_written(const struct mirrors *m)
 {
     unsigned long long sum = 0;
 
@@ -313,7 +313,7 @@ static bool is_same_volume(const char *a, const char *b)
     return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev;
 }
 
-unsigned long long mirror_size(const struct mirrors *m, const struct mirror *v)
+unsigned long long mirror_disk_virtual_size(const struct mirrors *m, const struct mirror *v)
 {
     virDomainBlockInfo info;
 
@@ -323,7 +323,7 @@ unsigned long long mirror_size(const struct mirrors *m, const struct mirror *v)
 /* Returns the additional space that the copy of a file needs, allowing for a kept file that it reuses. */
 static unsigned long long extra_space_for_copy(const char *path)
 {
-    unsigned long long all = allocated_bytes(path), kept = reuse_bytes(path);
+    unsigned long long all = allocated_bytes(path), kept = reuse_candidate_data_bytes(path);
 
     return all > kept ? all - kept : 0;
 }
@@ -333,8 +333,8 @@ static unsigned long long extra_space_for_copy(const char *path)
 static unsigned long long space_needed_for_disk(const struct mirrors *m, const struct mirror *v)
 {
     struct stat st;
-    unsigned long long sum =
-        stat(v->from, &st) == 0 && S_ISREG(st.st_mode) ? extra_space_for_copy(v->from) : mirror_size(m, v);
+    unsigned long long sum = stat(v->from, &st) == 0 && S_ISREG(st.st_mode) ? extra_space_for_copy(v->from)
+                                                                            : mirror_disk_virtual_size(m, v);
 
     for (size_t i = 0; i < m->backings; i++) {
         sum += m->backing[i].disk == v ? extra_space_for_copy(m->backing[i].from) : 0;
@@ -371,7 +371,7 @@ static int check_free_space(const struct mirrors *m, const struct mirror *first,
 
 static int init_raw_file(const struct mirrors *m, const struct mirror *v, int fd, struct err *e)
 {
-    unsigned long long size = mirror_size(m, v);
+    unsigned long long size = mirror_disk_virtual_size(m, v);
 
     if (size == 0) {
         return err_set(e, RC_FAILED, "cannot get the size of disk %s from libvirt: %s", v->disk, virt_why());
@@ -385,27 +385,27 @@ static int init_raw_file(const struct mirrors *m, const struct mirror *v, int fd
 static int init_qcow2_file(const struct mirror *v, struct err *e)
 {
     struct qcow2 q = {0};
-    int rc = qcow2_read(v->from, &q, e);
+    int rc = qcow2_read_header(v->from, &q, e);
 
-    rc = rc == RC_OK ? check_qcow2(v, &q, e) : rc;
-    return rc == RC_OK ? qcow2_make(v->to, &q, v->below, v->below_format, e) : rc;
+    rc = rc == RC_OK ? check_qcow2_movable_live(v, &q, e) : rc;
+    return rc == RC_OK ? qcow2_create_image(v->to, &q, v->below, v->below_format, e) : rc;
 }
 
 /* Activates and opens a target that is not a file. An earlier job has created or checked the target (D6,
  * D12). A larger target gets a slice, because QEMU copies only between disks of equal size. */
 static int open_non_file_target(const struct mirrors *m, struct mirror *v, struct err *e)
 {
-    unsigned long long size = mirror_size(m, v);
+    unsigned long long size = mirror_disk_virtual_size(m, v);
     bool qcow2 = strcmp(v->old_format, "qcow2") == 0 && v->from[0] == '/', activated;
     struct qcow2 q = {0};
-    int rc = qcow2 ? qcow2_read(v->from, &q, e) : RC_OK;
+    int rc = qcow2 ? qcow2_read_header(v->from, &q, e) : RC_OK;
 
     if (size == 0) {
         return err_set(e, RC_FAILED, "cannot get the size of disk %s from libvirt: %s", v->disk, virt_why());
     }
-    rc = rc == RC_OK && qcow2 ? check_qcow2(v, &q, e) : rc;
-    rc = rc == RC_OK ? target_activate(v->to, &activated, e) : rc;
-    return rc == RC_OK ? target_open(v->to, size, &v->part, e) : rc;
+    rc = rc == RC_OK && qcow2 ? check_qcow2_movable_live(v, &q, e) : rc;
+    rc = rc == RC_OK ? target_activate_logical_volume(v->to, &activated, e) : rc;
+    return rc == RC_OK ? target_verify_disk_before_copy(v->to, size, &v->part, e) : rc;
 }
 
 /* Creates the disk's new file, under a name that was never used before (D3). */
@@ -421,7 +421,7 @@ static int create_target_file(struct mirrors *m, struct mirror *v, struct err *e
             "disk %s (%s) has format %s; only raw and qcow2 images can be moved while the VM is running",
             v->disk, v->from, v->format);
     }
-    fd = reuse_create(v->from, v->to, &reused, e);
+    fd = reuse_or_create_target_file(v->from, v->to, &reused, e);
     if (fd < 0) {
         return fd;
     }
@@ -438,15 +438,15 @@ static int create_target_file(struct mirrors *m, struct mirror *v, struct err *e
     return rc == RC_OK ? files_sync_folder(v->to, e) : rc;
 }
 
-int mirrors_make_files(struct mirrors *m, struct err *e)
+int mirrors_create_target_files(struct mirrors *m, struct err *e)
 {
-    int rc = exact_choose_disks(m, e);
+    int rc = exact_choose_disks_to_byte_copy(m, e);
 
     for (size_t i = 0; i < m->backings; i++) {
-        (void)reuse_offer(m->backing[i].from, m->backing[i].to);
+        (void)reuse_add_candidate_file(m->backing[i].from, m->backing[i].to);
         m->pace.total += allocated_bytes(m->backing[i].from);
     }
-    reuse_confirm();
+    reuse_drop_all_if_backing_in_use();
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
         rc = m->v[i].device ? RC_OK : volume_make_parent_dirs(m->v[i].to, e);
         rc = rc == RC_OK && !m->v[i].device ? check_free_space(m, &m->v[i], e) : rc;
@@ -475,7 +475,7 @@ static void sync_file(const char *path)
 
 static const struct mirrors *synced;
 
-static int sync_all(void)
+static int sync_source_and_target_files(void)
 {
     for (size_t i = 0; i < synced->n; i++) {
         if (!synced->v[i].switched) {
@@ -486,12 +486,12 @@ static int sync_all(void)
     return OCF_SUCCESS;
 }
 
-void mirrors_sync(const struct mirrors *m)
+void mirrors_sync_files_with_timeout(const struct mirrors *m)
 {
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
 
     synced = m;
-    (void)bounded_ask(sync_all, ocf_int("stall_ms"), &said);
+    (void)bounded_ask(sync_source_and_target_files, ocf_int("stall_ms"), &said);
 }
 
 bool mirror_volume_is_full(const struct mirror *v)
@@ -505,7 +505,7 @@ void mirrors_delete_unused_files(struct mirrors *m)
 {
     bool unused = true;
 
-    exact_fini(m);
+    exact_free_all_copy_state(m);
     for (size_t i = 0; i < m->n; i++) {
         struct mirror *v = &m->v[i];
 

@@ -47,11 +47,11 @@ static bool is_qcow2(const struct mirror *v)
     return strcmp(v->format, "qcow2") == 0;
 }
 
-static int copy_part(void *ctx, struct range part, struct err *e)
+static int copy_changes_in_image_range(void *ctx, struct range part, struct err *e)
 {
     struct exact *x = ctx;
 
-    return copy_changes(x->pace, &x->files, part.at, part.end, e);
+    return copy_changed_blocks_in_range(x->pace, &x->files, part.at, part.end, e);
 }
 
 /* ---- selecting the disks ---- */
@@ -69,7 +69,7 @@ static void free_exact_copy(struct mirror *v)
 }
 
 /* Adds a dirty bitmap to the image's block node. Since libvirt 10, a raw image has only a storage node. */
-static int begin_tracking(const struct mirrors *m, struct mirror *v, struct err *e)
+static int start_tracking_guest_writes(const struct mirrors *m, struct mirror *v, struct err *e)
 {
     AUTO_XML_TEXT xmlChar *index = xmlGetNoNsProp(domain_disk(&m->live, v->disk)->source_node, X("index"));
     const char *number = index != NULL ? (const char *)index : "";
@@ -77,13 +77,13 @@ static int begin_tracking(const struct mirrors *m, struct mirror *v, struct err 
 
     (void)snprintf(x->node, sizeof x->node, "libvirt-%.20s-format", number);
     if (is_qcow2(v)) {
-        return bitmap_begin(m, x->node, e);
+        return bitmap_start_tracking_writes(m, x->node, e);
     }
-    if (bitmap_begin(m, x->node, &(struct err)ERR_INIT) == RC_OK) {
+    if (bitmap_start_tracking_writes(m, x->node, &(struct err)ERR_INIT) == RC_OK) {
         return RC_OK;
     }
     (void)snprintf(x->node, sizeof x->node, "libvirt-%.20s-storage", number);
-    return bitmap_begin(m, x->node, e);
+    return bitmap_start_tracking_writes(m, x->node, e);
 }
 
 /* Sets up an exact copy and tries each step of a pass, so that problems show before anything is copied. */
@@ -98,18 +98,19 @@ static int prepare_exact_copy(struct mirrors *m, struct mirror *v, uint64_t most
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     v->exact = x;
-    x->size = mirror_size(m, v);
+    x->size = mirror_disk_virtual_size(m, v);
     x->pace = &m->pace;
-    x->files = (struct copy_pair){mirror_open_source(m, v->from, &st, e), -1, v->from, v->to};
-    x->walk = (struct qcow2_walk){.fd = x->files.from, .path = v->from, .visit = copy_part, .ctx = x};
+    x->files = (struct copy_pair){mirror_open_source_image(m, v->from, &st, e), -1, v->from, v->to};
+    x->walk = (struct qcow2_walk){
+        .fd = x->files.from, .path = v->from, .visit = copy_changes_in_image_range, .ctx = x};
     x->walk.most_l2_bytes = most_l2_bytes;
     if (x->files.from < 0) {
         return x->files.from;
     }
-    copy_bypass_cache(x->files.from);
-    rc = begin_tracking(m, v, e);
+    copy_enable_direct_io(x->files.from);
+    rc = start_tracking_guest_writes(m, v, e);
     rc = rc == RC_OK ? bitmap_collect_writes(m, x->node, SERVER_MS, &written, e) : rc;
-    return rc == RC_OK && is_qcow2(v) ? qcow2_walk(&x->walk, NULL, 0, e) : rc;
+    return rc == RC_OK && is_qcow2(v) ? qcow2_walk_changed_ranges(&x->walk, NULL, 0, e) : rc;
 }
 
 /*
@@ -118,11 +119,11 @@ static int prepare_exact_copy(struct mirrors *m, struct mirror *v, uint64_t most
  */
 static bool is_large_and_sparse(const struct mirrors *m, const struct mirror *v)
 {
-    uint64_t size = mirror_size(m, v);
+    uint64_t size = mirror_disk_virtual_size(m, v);
     struct stat st;
 
     return v->below == NULL && size >= LARGE && stat(v->from, &st) == 0 && S_ISREG(st.st_mode) &&
-           copy_data_size(&st) < size / SPARSE;
+           copy_allocated_bytes_of_file(&st) < size / SPARSE;
 }
 
 /* Chooses an exact copy for a disk with internal snapshots, a kept file or mostly holes. `keep` also needs
@@ -131,15 +132,15 @@ static int choose_copy_method(struct mirrors *m, struct mirror *v, struct err *e
 {
     struct qcow2 q = {0};
     struct err why = ERR_INIT;
-    bool needed = is_qcow2(v) && qcow2_read(v->from, &q, NULL) == RC_OK && q.snapshots > 0;
-    bool useful = reuse_offer(v->from, v->to) || (is_qcow2(v) && ocf_bool("keep"));
+    bool needed = is_qcow2(v) && qcow2_read_header(v->from, &q, NULL) == RC_OK && q.snapshots > 0;
+    bool useful = reuse_add_candidate_file(v->from, v->to) || (is_qcow2(v) && ocf_bool("keep"));
     bool sparse = !needed && !useful && is_large_and_sparse(m, v);
 
     if ((!needed && !useful && !sparse) || prepare_exact_copy(m, v, sparse ? L2_MAX : 0, &why) == RC_OK) {
         return RC_OK;
     }
     free_exact_copy(v);
-    reuse_withdraw(v->from, why.msg);
+    reuse_drop_candidate_file(v->from, why.msg);
     if (sparse) {
         ocf_say("note: the copy of disk %s cannot skip its holes: %s", v->disk, why.msg);
     }
@@ -147,7 +148,7 @@ static int choose_copy_method(struct mirrors *m, struct mirror *v, struct err *e
                   : RC_OK;
 }
 
-int exact_choose_disks(struct mirrors *m, struct err *e)
+int exact_choose_disks_to_byte_copy(struct mirrors *m, struct err *e)
 {
     int rc = RC_OK;
 
@@ -170,7 +171,7 @@ bool has_exact_copies(const struct mirrors *m)
 
 /* ---- copying ---- */
 
-int exact_copy(struct mirrors *m, struct err *e)
+int exact_run_initial_image_copy(struct mirrors *m, struct err *e)
 {
     int rc = RC_OK;
 
@@ -180,7 +181,7 @@ int exact_copy(struct mirrors *m, struct err *e)
         if (x != NULL) {
             x->files.to = open(x->files.to_name, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
             rc = x->files.to >= 0
-                     ? copy_all_changes(x->pace, &x->files, e)
+                     ? copy_all_changed_blocks(x->pace, &x->files, e)
                      : err_set(e, RC_IO, "cannot open '%s': %s", x->files.to_name, strerror(errno));
         }
     }
@@ -198,16 +199,16 @@ static int copy_changed_ranges(const struct mirrors *m, const struct mirror *v, 
     for (size_t i = 0; i < n; i++) {
         x->pace->total += written[i].end - written[i].at;
     }
-    rc = rc == RC_OK && is_qcow2(v) ? qcow2_walk(&x->walk, written, n, e) : rc;
+    rc = rc == RC_OK && is_qcow2(v) ? qcow2_walk_changed_ranges(&x->walk, written, n, e) : rc;
     for (size_t i = 0; i < n && rc == RC_OK && !is_qcow2(v); i++) {
-        rc = copy_part(x, written[i], e);
+        rc = copy_changes_in_image_range(x, written[i], e);
     }
-    return rc == RC_OK ? copy_finish(&x->files, e) : rc;
+    return rc == RC_OK ? copy_resize_and_sync_target(&x->files, e) : rc;
 }
 
-static int copy_pass(struct mirrors *m, struct err *e)
+static int copy_changed_ranges_of_all_disks(struct mirrors *m, struct err *e)
 {
-    int rc = mirrors_refresh(m, e);
+    int rc = mirrors_refresh_job_states(m, e);
 
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
         rc = m->v[i].exact != NULL ? copy_changed_ranges(m, &m->v[i], e) : RC_OK;
@@ -215,7 +216,7 @@ static int copy_pass(struct mirrors *m, struct err *e)
     return rc;
 }
 
-int exact_catch_up(struct mirrors *m, struct err *e)
+int exact_copy_changes_until_caught_up(struct mirrors *m, struct err *e)
 {
     uint64_t least = UINT64_MAX;
     long better_ms = 0;
@@ -223,7 +224,7 @@ int exact_catch_up(struct mirrors *m, struct err *e)
     while (has_exact_copies(m) && !ocf_bool("quick")) {
         uint64_t before = m->pace.total, written;
         long began = ocf_now_ms();
-        int rc = copy_pass(m, e);
+        int rc = copy_changed_ranges_of_all_disks(m, e);
 
         written = m->pace.total - before;
         if (rc != RC_OK || written <= SMALL || ocf_now_ms() - began <= SHORT_MS) {
@@ -233,7 +234,7 @@ int exact_catch_up(struct mirrors *m, struct err *e)
             least = written - written / 8;
             better_ms = ocf_now_ms();
         } else if (ocf_now_ms() - better_ms > ocf_int("stall_ms")) {
-            return mirrors_fail_too_busy(written, e);
+            return mirrors_fail_guest_writes_too_fast(written, e);
         }
     }
     return RC_OK;
@@ -294,14 +295,14 @@ static int check_no_snapshots(const struct mirror *v, struct err *e)
 {
     struct qcow2 q = {0};
     bool qcow2 = strcmp(v->old_format, "qcow2") == 0 && v->from[0] == '/';
-    int rc = qcow2 && v->exact == NULL && !v->switched ? qcow2_read(v->from, &q, e) : RC_OK;
+    int rc = qcow2 && v->exact == NULL && !v->switched ? qcow2_read_header(v->from, &q, e) : RC_OK;
 
     return rc == RC_OK && q.snapshots > 0
                ? err_set(e, RC_FAILED, "a snapshot of disk %s was created during the copy", v->disk)
                : rc;
 }
 
-int exact_complete(struct mirrors *m, struct err *e)
+int exact_finish_copies_while_paused(struct mirrors *m, struct err *e)
 {
     CLEANUP(domain_fini) struct domain now = {.n_disks = 0};
     int rc;
@@ -310,16 +311,16 @@ int exact_complete(struct mirrors *m, struct err *e)
         return RC_OK;
     }
     rc = vm_load_live(m->dom, &now, e);
-    rc = rc == RC_OK ? backing_check(m, &now, e) : rc;
+    rc = rc == RC_OK ? backing_check_files_unchanged(m, &now, e) : rc;
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
-        if (m->v[i].exact != NULL && mirror_size(m, &m->v[i]) != m->v[i].exact->size) {
+        if (m->v[i].exact != NULL && mirror_disk_virtual_size(m, &m->v[i]) != m->v[i].exact->size) {
             rc = err_set(e, RC_FAILED, "disk %s was resized during the copy", m->v[i].disk);
         }
         rc = rc == RC_OK ? check_no_snapshots(&m->v[i], e) : rc;
     }
     m->pace.limit = 0;
     rc = rc == RC_OK && has_exact_copies(m) ? add_overlays(m, &now, e) : rc;
-    rc = rc == RC_OK ? copy_pass(m, e) : rc;
+    rc = rc == RC_OK ? copy_changed_ranges_of_all_disks(m, e) : rc;
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
         const struct mirror *v = &m->v[i];
 
@@ -348,7 +349,7 @@ static int remove_overlay(struct mirrors *m, const struct mirror *v, struct err 
                            v->overlay, v->disk, virt_why());
         }
         ocf_sleep_ms(POLL_MS);
-        rc = mirrors_refresh(m, e);
+        rc = mirrors_refresh_job_states(m, e);
     }
     return rc;
 }
@@ -368,7 +369,7 @@ int exact_remove_overlays(struct mirrors *m, struct err *e)
     return rc;
 }
 
-void exact_fini(struct mirrors *m)
+void exact_free_all_copy_state(struct mirrors *m)
 {
     for (size_t i = 0; i < m->n; i++) {
         free_exact_copy(&m->v[i]);

@@ -63,7 +63,7 @@ static void update_progress(const struct mirrors *m)
 }
 
 /* Sets the bandwidth limit for all disks together, in bytes per second; 0 means unlimited. */
-static void set_speed(const struct mirrors *m, unsigned long long speed)
+static void set_block_copy_bandwidth_limit(const struct mirrors *m, unsigned long long speed)
 {
     if (speed == p.speed) {
         return;
@@ -87,7 +87,7 @@ static void adjust_speed_limit(const struct mirrors *m)
     if (limit == 0 || (done == p.steered && done < p.first)) {
         return;
     }
-    written = mirrors_written(m);
+    written = mirrors_total_bytes_written(m);
     fair = limit * (unsigned long long)(ocf_now_ms() - p.began_ms + BURST_MS) / 1000;
     /*
      * Each increase wakes a throttled job for one more buffer, and QEMU charges that to its next pause. If
@@ -95,26 +95,26 @@ static void adjust_speed_limit(const struct mirrors *m)
      * a lowered limit stays until there is capacity for those buffers.
      */
     if (written + (p.speed < limit ? BUFFER * m->n : 0) > fair) {
-        set_speed(m, limit / 2);
+        set_block_copy_bandwidth_limit(m, limit / 2);
     } else if (done >= p.first || written - p.written > (done - p.steered) / 4) {
-        set_speed(m, limit);
+        set_block_copy_bandwidth_limit(m, limit);
     } else {
-        set_speed(m, p.speed < limit * HOLE_SPEEDUP ? p.speed * 2 : p.speed);
+        set_block_copy_bandwidth_limit(m, p.speed < limit * HOLE_SPEEDUP ? p.speed * 2 : p.speed);
     }
     p.written = written;
     p.steered = done;
 }
 
 /* An exact copy gets its block copy only at the switch. */
-static bool needs_job(const struct mirror *v)
+static bool mirror_needs_block_job(const struct mirror *v)
 {
     return !v->switched && (v->exact == NULL || v->on_overlay);
 }
 
-static bool all_ready(const struct mirrors *m)
+static bool all_block_jobs_are_ready(const struct mirrors *m)
 {
     for (size_t i = 0; i < m->n; i++) {
-        if (needs_job(&m->v[i]) && m->v[i].state != MIRROR_READY) {
+        if (mirror_needs_block_job(&m->v[i]) && m->v[i].state != MIRROR_READY) {
             return false;
         }
     }
@@ -127,7 +127,7 @@ static int check_jobs_exist(const struct mirrors *m, struct err *e)
     for (size_t i = 0; i < m->n; i++) {
         const struct mirror *v = &m->v[i];
 
-        if (needs_job(v) && v->state == MIRROR_NONE) {
+        if (mirror_needs_block_job(v) && v->state == MIRROR_NONE) {
             return err_set(e, RC_FAILED, "the copy of disk %s to '%s' failed: %s", v->disk, v->to,
                            mirror_volume_is_full(v) ? "the target volume is full"
                                                     : "a write failed, or the block job was aborted");
@@ -136,7 +136,7 @@ static int check_jobs_exist(const struct mirrors *m, struct err *e)
     return RC_OK;
 }
 
-int mirrors_fail_too_busy(unsigned long long left, struct err *e)
+int mirrors_fail_guest_writes_too_fast(unsigned long long left, struct err *e)
 {
     (void)err_set(
         e, RC_TIMED_OUT,
@@ -147,10 +147,10 @@ int mirrors_fail_too_busy(unsigned long long left, struct err *e)
     return RC_TIMED_OUT;
 }
 
-static int fail_stalled(struct err *e)
+static int set_copy_stalled_error(struct err *e)
 {
     if (p.total - p.left > p.done + SMALL) {
-        return mirrors_fail_too_busy(p.left, e);
+        return mirrors_fail_guest_writes_too_fast(p.left, e);
     }
     return err_set(e, RC_TIMED_OUT,
                    "the disk copy made no progress for %s (%s still to copy); check whether the target "
@@ -159,12 +159,12 @@ static int fail_stalled(struct err *e)
 }
 
 /* Returns true if the wait is over. If the guest is paused (`still`), all copies must be in sync. */
-static bool copies_are_ready(const struct mirrors *m, bool still)
+static bool copies_are_ready_for_switch(const struct mirrors *m, bool still)
 {
     if (!still && ocf_bool("quick") && p.first > 0 && p.total - p.left >= p.first) {
         return true;
     }
-    return all_ready(m) && (still || p.left <= SMALL);
+    return all_block_jobs_are_ready(m) && (still || p.left <= SMALL);
 }
 
 /* Returns the polling interval, which shrinks near the end so that a finished copy does not wait. With a
@@ -180,7 +180,7 @@ static long poll_interval_ms(void)
     return half > NEAR_MS ? (long)half : NEAR_MS;
 }
 
-int mirrors_watch(struct mirrors *m, bool still, struct err *e)
+int mirrors_wait_until_copies_ready(struct mirrors *m, bool still, struct err *e)
 {
     int rc;
 
@@ -190,7 +190,7 @@ int mirrors_watch(struct mirrors *m, bool still, struct err *e)
     }
     p.better_ms = 0;
     for (;;) {
-        rc = mirrors_refresh(m, e);
+        rc = mirrors_refresh_job_states(m, e);
         rc = rc == RC_OK ? check_jobs_exist(m, e) : rc;
         if (rc != RC_OK) {
             return rc;
@@ -199,20 +199,20 @@ int mirrors_watch(struct mirrors *m, bool still, struct err *e)
         if (bounded_cancelled()) {
             return err_set(e, RC_FAILED, "the operation was cancelled");
         }
-        if (copies_are_ready(m, still)) {
+        if (copies_are_ready_for_switch(m, still)) {
             return RC_OK;
         }
         if (!still) {
             adjust_speed_limit(m);
         }
         if (ocf_now_ms() - p.better_ms > ocf_int("stall_ms")) {
-            return fail_stalled(e);
+            return set_copy_stalled_error(e);
         }
         ocf_sleep_ms(still ? SWITCH_MS : poll_interval_ms());
     }
 }
 
-void mirrors_remove_limit(const struct mirrors *m)
+void mirrors_remove_bandwidth_limit(const struct mirrors *m)
 {
-    set_speed(m, 0);
+    set_block_copy_bandwidth_limit(m, 0);
 }

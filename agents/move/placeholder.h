@@ -29,6 +29,6 @@ int placeholder_probe_device(const char *device, struct device_facts *out, struc
  * that has arrived cannot return. *xml gets the domain XML for the target, which the caller frees, or NULL
  * if the parameter is empty.
  */
-int placeholder_plan(virDomainPtr dom, char **xml, struct err *e);
+int placeholder_build_migration_xml(virDomainPtr dom, char **xml, struct err *e);
 
 #endif

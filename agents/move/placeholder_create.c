@@ -29,7 +29,7 @@
     9010000 /* from this version on, libvirt opens a writable raw image read-write immediately */
 
 /* Returns the path relative to the directory, or NULL if the path is not inside it. */
-static const char *relative_to(const char *directory, const char *path)
+static const char *path_relative_to_dir(const char *directory, const char *path)
 {
     size_t n = strlen(directory);
 
@@ -55,11 +55,11 @@ int placeholder_probe_device(const char *device, struct device_facts *out, struc
     }
     out->bytes = (unsigned long long)end;
     out->read_only = ioctl(fd, BLKROGET, &read_only) == 0 && read_only != 0;
-    (void)luns_below("/sys", st.st_rdev, out->luns, sizeof out->luns);
+    (void)luns_list_under_device("/sys", st.st_rdev, out->luns, sizeof out->luns);
     return RC_OK;
 }
 
-static int check_device(const xmlNode *volume, struct err *e)
+static int check_device_matches_source(const xmlNode *volume, struct err *e)
 {
     const char *device = placeholder_attribute(volume, "device"),
                *luns = placeholder_attribute(volume, "luns");
@@ -77,7 +77,7 @@ static int check_device(const xmlNode *volume, struct err *e)
 
 /* Checks that the kernel supports the file system type. fsopen() loads the module if necessary. Only
  * ENODEV shows that the driver is missing. */
-static int check_driver(const char *type, struct err *e)
+static int check_filesystem_driver(const char *type, struct err *e)
 {
     AUTO_CLOSE int fd = (int)syscall(SYS_fsopen, type, 0u);
 
@@ -91,12 +91,12 @@ static int check_driver(const char *type, struct err *e)
 
 /* Checks that nothing is mounted at or below path, because the Filesystem agent would refuse to mount the
  * volume. */
-static int check_mount_point(const char *path, struct err *e)
+static int check_mount_point_unused(const char *path, struct err *e)
 {
     CLEANUP(mount_table_fini) struct mount_table s = {.n = 0};
     char real[PATH_MAX];
 
-    if (relative_to(ocf_get("volume_dir"), path) == NULL) {
+    if (path_relative_to_dir(ocf_get("volume_dir"), path) == NULL) {
         return err_set(e, RC_BAD_INPUT, "'%s' is not the path of a volume", path);
     }
     if (files_mkdirs(path, 0755, e) != RC_OK) {
@@ -107,7 +107,7 @@ static int check_mount_point(const char *path, struct err *e)
     }
     mounts_resolve(path, real, sizeof real);
     for (size_t i = 0; i < s.n; i++) {
-        if (strcmp(s.mount[i].point, real) == 0 || relative_to(real, s.mount[i].point) != NULL) {
+        if (strcmp(s.mount[i].point, real) == 0 || path_relative_to_dir(real, s.mount[i].point) != NULL) {
             return err_set(e, RC_REFUSED, "something is already mounted at '%s' (D5)", s.mount[i].point);
         }
     }
@@ -119,7 +119,7 @@ static int check_mount_point(const char *path, struct err *e)
  * and underlying devices are inactive, so other validate-all errors are ignored. All agents of
  * resource-agents report a missing program with the same message.
  */
-static int check_programs(const char *agent, const xmlNode *volume, struct err *e)
+static int check_agent_programs_installed(const char *agent, const xmlNode *volume, struct err *e)
 {
     const char *const args[] = {"timeout", VALIDATE_S, agent, "validate-all", NULL};
     struct err said = ERR_INIT;
@@ -130,14 +130,16 @@ static int check_programs(const char *agent, const xmlNode *volume, struct err *
         setenv("OCF_RESKEY_directory", placeholder_attribute(volume, "path"), 1) < 0) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    missing = program_status(args, environ, &said) == OCF_ERR_INSTALLED ? strstr(said.msg, NO_PROGRAM) : NULL;
+    missing = program_run_for_exit_status(args, environ, &said) == OCF_ERR_INSTALLED
+                  ? strstr(said.msg, NO_PROGRAM)
+                  : NULL;
     return missing == NULL ? RC_OK
                            : err_set(e, RC_NOT_FOUND,
                                      "OCF agent '%s' needs the program '%.100s'; install it on that node",
                                      strrchr(agent, '/') + 1, missing + strlen(NO_PROGRAM));
 }
 
-static int check_agents(const xmlNode *volume, struct err *e)
+static int check_volume_agents_installed(const xmlNode *volume, struct err *e)
 {
     const char *names = placeholder_attribute(volume, "agents"); /* "ocf:PROVIDER:TYPE …" */
     char provider[100], type[100], agent[PATH_MAX];
@@ -146,7 +148,7 @@ static int check_agents(const xmlNode *volume, struct err *e)
     for (; rc == RC_OK && sscanf(names, " ocf:%99[^:/ ]:%99[^/ ]%n", provider, type, &n) == 2; names += n) {
         (void)snprintf(agent, sizeof agent, OCF_ROOT "/resource.d/%s/%s", provider, type);
         rc = access(agent, X_OK) == 0
-                 ? check_programs(agent, volume, e)
+                 ? check_agent_programs_installed(agent, volume, e)
                  : err_set(e, RC_NOT_FOUND, "OCF agent ocf:%s:%s is not installed", provider, type);
     }
     return rc;
@@ -154,18 +156,18 @@ static int check_agents(const xmlNode *volume, struct err *e)
 
 /* Checks everything that could prevent the mount, because a VM that has arrived loses its memory if the
  * mount fails. */
-static int check_volume(const xmlNode *volume, struct err *e)
+static int check_volume_mountable(const xmlNode *volume, struct err *e)
 {
-    int rc = check_device(volume, e);
+    int rc = check_device_matches_source(volume, e);
 
-    rc = rc == RC_OK ? check_driver(placeholder_attribute(volume, "fstype"), e) : rc;
-    rc = rc == RC_OK ? check_mount_point(placeholder_attribute(volume, "path"), e) : rc;
-    return rc == RC_OK ? check_agents(volume, e) : rc;
+    rc = rc == RC_OK ? check_filesystem_driver(placeholder_attribute(volume, "fstype"), e) : rc;
+    rc = rc == RC_OK ? check_mount_point_unused(placeholder_attribute(volume, "path"), e) : rc;
+    return rc == RC_OK ? check_volume_agents_installed(volume, e) : rc;
 }
 
 /* ---- creating the placeholder files ---- */
 
-static bool make_parents(int root, const char *name)
+static bool make_parent_dirs(int root, const char *name)
 {
     char parent[PATH_MAX];
 
@@ -190,7 +192,7 @@ static mode_t placeholder_mode(const xmlNode *image)
                : S_ISVTX | 0444;
 }
 
-static int format_file(int fd, const xmlNode *image, struct err *e)
+static int format_placeholder_image(int fd, const xmlNode *image, struct err *e)
 {
     const char *bytes = placeholder_attribute(image, "bytes");
     char path[64];
@@ -220,10 +222,10 @@ static int create_placeholder_file(int root, const char *name, const xmlNode *im
     }
     (void)snprintf(temporary, sizeof temporary, ".placeholder-%d", (int)getpid());
     fd = openat(root, temporary, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, placeholder_mode(image));
-    if (fd >= 0 && format_file(fd, image, e) != RC_OK) {
+    if (fd >= 0 && format_placeholder_image(fd, image, e) != RC_OK) {
         return RC_IO;
     }
-    return fd >= 0 && make_parents(root, name) && renameat(root, temporary, root, name) == 0
+    return fd >= 0 && make_parent_dirs(root, name) && renameat(root, temporary, root, name) == 0
                ? RC_OK
                : err_set(e, RC_IO, "cannot create a placeholder at '%s': %s", path, strerror(errno));
 }
@@ -231,13 +233,13 @@ static int create_placeholder_file(int root, const char *name, const xmlNode *im
 static int create_placeholder(const xmlNode *image, struct err *e)
 {
     const char *volume = placeholder_attribute(image, "volume"), *path = placeholder_attribute(image, "path");
-    const char *name = relative_to(volume, path);
+    const char *name = path_relative_to_dir(volume, path);
     AUTO_CLOSE int root = -1;
 
-    if (name == NULL || relative_to(ocf_get("volume_dir"), volume) == NULL) {
+    if (name == NULL || path_relative_to_dir(ocf_get("volume_dir"), volume) == NULL) {
         return err_set(e, RC_BAD_INPUT, "'%s' is not a plain path on a volume", path);
     }
-    root = placeholder_open_root(volume);
+    root = placeholder_open_bare_mount_point(volume);
     return root >= 0 ? create_placeholder_file(root, name, image, e)
                      : err_set(e, RC_REFUSED, "something is already mounted at '%s' (D5)", volume);
 }
@@ -252,7 +254,7 @@ static xmlNode *first_placeholder_entry(void)
     return list != NULL ? xmlFirstElementChild(list) : NULL;
 }
 
-static bool is_volume(const xmlNode *entry)
+static bool is_volume_entry(const xmlNode *entry)
 {
     return strcmp((const char *)entry->name, "volume") == 0;
 }
@@ -264,7 +266,7 @@ static int make_placeholders(struct action *a)
     (void)umask(0);
     for (xmlNode *n = rc == RC_OK ? first_placeholder_entry() : NULL; n != NULL && rc == RC_OK;
          n = xmlNextElementSibling(n)) {
-        rc = is_volume(n) ? check_volume(n, &a->error) : create_placeholder(n, &a->error);
+        rc = is_volume_entry(n) ? check_volume_mountable(n, &a->error) : create_placeholder(n, &a->error);
     }
     if (rc != RC_OK) {
         err_wrap(&a->error, "the target node cannot take the exclusive volume");
@@ -288,7 +290,8 @@ static int remove_placeholders(struct action *a)
 
     for (xmlNode *n = rc == RC_OK ? first_placeholder_entry() : NULL; n != NULL;
          n = xmlNextElementSibling(n)) {
-        if (is_volume(n) && relative_to(ocf_get("volume_dir"), placeholder_attribute(n, "path")) != NULL) {
+        if (is_volume_entry(n) &&
+            path_relative_to_dir(ocf_get("volume_dir"), placeholder_attribute(n, "path")) != NULL) {
             (void)placeholders_remove(placeholder_attribute(n, "path"));
         }
     }

@@ -41,14 +41,14 @@ static bool disk_is_on_volume(const struct domain_disk *k, const char *volume)
 
 /* ---- images ---- */
 
-static const char *format_of(const struct domain_disk *k)
+static const char *disk_image_format(const struct domain_disk *k)
 {
     const xmlNode *format = k->below != 0 ? xml_child(k->node, "format", true) : NULL;
 
     return format != NULL ? placeholder_attribute(format, "type") : image_format(k);
 }
 
-static uint64_t big_endian(const uint8_t *bytes, unsigned n)
+static uint64_t read_big_endian(const uint8_t *bytes, unsigned n)
 {
     uint64_t value = 0;
 
@@ -60,32 +60,33 @@ static uint64_t big_endian(const uint8_t *bytes, unsigned n)
 
 /* Checks that the image can have a placeholder, and gets its virtual size. The size must be exact, because
  * an emulated IDE or SCSI disk keeps the placeholder's size. */
-static int inspect_image(const struct domain_disk *k, struct stat *st, unsigned long long *bytes,
-                         struct err *e)
+static int check_image_and_get_size(const struct domain_disk *k, struct stat *st, unsigned long long *bytes,
+                                    struct err *e)
 {
     AUTO_CLOSE int fd = open(k->source, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    bool qcow2 = strcmp(format_of(k), "qcow2") == 0;
+    bool qcow2 = strcmp(disk_image_format(k), "qcow2") == 0;
     uint8_t header[QCOW2_HEADER] = {0};
 
     if (fd < 0 || fstat(fd, st) < 0 || (qcow2 && pread(fd, header, sizeof header, 0) < 0)) {
         return err_set(e, RC_IO, "cannot read image '%s': %s", k->source, strerror(errno));
     }
-    if (!S_ISREG(st->st_mode) || (!qcow2 && strcmp(format_of(k), "raw") != 0)) {
+    if (!S_ISREG(st->st_mode) || (!qcow2 && strcmp(disk_image_format(k), "raw") != 0)) {
         return err_set(e, RC_REFUSED, "image '%s' is neither a raw nor a qcow2 file", k->source);
     }
     if (xml_child(k->node, "encryption", true) != NULL ||
-        xml_child(k->source_node, "encryption", true) != NULL || big_endian(header + QCOW2_CRYPT, 4) != 0) {
+        xml_child(k->source_node, "encryption", true) != NULL ||
+        read_big_endian(header + QCOW2_CRYPT, 4) != 0) {
         return err_set(e, RC_REFUSED, "image '%s' is encrypted", k->source);
     }
-    if (big_endian(header + QCOW2_VERSION, 4) >= 3 &&
-        (big_endian(header + QCOW2_FEATURES, 8) & QCOW2_DATA_FILE) != 0) {
+    if (read_big_endian(header + QCOW2_VERSION, 4) >= 3 &&
+        (read_big_endian(header + QCOW2_FEATURES, 8) & QCOW2_DATA_FILE) != 0) {
         return err_set(e, RC_REFUSED, "image '%s' has an external data file", k->source);
     }
-    *bytes = qcow2 ? big_endian(header + QCOW2_SIZE, 8) : (unsigned long long)st->st_size;
+    *bytes = qcow2 ? read_big_endian(header + QCOW2_SIZE, 8) : (unsigned long long)st->st_size;
     return RC_OK;
 }
 
-static bool put_number(xmlNode *n, const char *name, unsigned long long value)
+static bool put_number_attribute(xmlNode *n, const char *name, unsigned long long value)
 {
     char text[24];
 
@@ -101,15 +102,16 @@ static bool add_image_element(xmlNode *list, const struct domain_disk *k, const 
 
     if (n == NULL || xmlNewProp(n, X("path"), X(k->source)) == NULL ||
         xmlNewProp(n, X("volume"), X(volume)) == NULL ||
-        xmlNewProp(n, X("format"), X(format_of(k))) == NULL) {
+        xmlNewProp(n, X("format"), X(disk_image_format(k))) == NULL) {
         return false;
     }
-    return put_number(n, "bytes", bytes) && put_number(n, "inode", inode) &&
+    return put_number_attribute(n, "bytes", bytes) && put_number_attribute(n, "inode", inode) &&
            xmlNewProp(n, X("writable"), X(k->writable ? "yes" : "")) != NULL;
 }
 
 /* Checks the domain's images on the volume, and adds them to the list unless that is NULL. */
-static int list_images(const struct domain *d, const char *volume, pid_t qemu, xmlNode *list, struct err *e)
+static int check_and_list_volume_images(const struct domain *d, const char *volume, pid_t qemu, xmlNode *list,
+                                        struct err *e)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *k = &d->disks[i];
@@ -119,7 +121,7 @@ static int list_images(const struct domain *d, const char *volume, pid_t qemu, x
         if (!disk_is_on_volume(k, volume)) {
             continue;
         }
-        if (inspect_image(k, &st, &bytes, e) != RC_OK) {
+        if (check_image_and_get_size(k, &st, &bytes, e) != RC_OK) {
             return RC_REFUSED;
         }
         if (qemu_has_open(qemu, &st) != 1 && qemu_find(d->uuid) == qemu) {
@@ -135,7 +137,7 @@ static int list_images(const struct domain *d, const char *volume, pid_t qemu, x
 
 /* ---- processes that use the volume ---- */
 
-static bool is_disk(const struct domain *d, const char *volume, const struct stat *file)
+static bool is_file_a_domain_disk(const struct domain *d, const char *volume, const struct stat *file)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
         struct stat st;
@@ -150,7 +152,8 @@ static bool is_disk(const struct domain *d, const char *volume, const struct sta
 
 /* Finds a file on the volume that QEMU has open and that is not a disk of d. If d is NULL, any open file
  * counts. */
-static bool find_open_file(pid_t qemu, const char *volume, const struct domain *d, char out[PATH_MAX])
+static bool find_open_non_disk_file(pid_t qemu, const char *volume, const struct domain *d,
+                                    char out[PATH_MAX])
 {
     AUTO_CLOSEDIR DIR *dir = NULL;
     const struct dirent *de;
@@ -165,7 +168,8 @@ static bool find_open_file(pid_t qemu, const char *volume, const struct domain *
 
         out[n > 0 ? n : 0] = '\0';
         if (strncmp(out, real, strlen(real)) == 0 && out[strlen(real)] == '/' &&
-            (d == NULL || (fstatat(dirfd(dir), de->d_name, &st, 0) == 0 && !is_disk(d, volume, &st)))) {
+            (d == NULL ||
+             (fstatat(dirfd(dir), de->d_name, &st, 0) == 0 && !is_file_a_domain_disk(d, volume, &st)))) {
             return true;
         }
     }
@@ -174,13 +178,14 @@ static bool find_open_file(pid_t qemu, const char *volume, const struct domain *
 
 /* Checks that a VM that uses the volume can migrate too. Otherwise the VMs that have already arrived would
  * wait for it. */
-static int check_qemu(virConnectPtr conn, const struct qemu *q, const char *volume, struct err *e)
+static int check_volume_user_can_migrate(virConnectPtr conn, const struct qemu *q, const char *volume,
+                                         struct err *e)
 {
     CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
     AUTO_DOMAIN virDomainPtr dom = NULL;
     char file[PATH_MAX];
 
-    if (!find_open_file(q->pid, volume, NULL, file)) {
+    if (!find_open_non_disk_file(q->pid, volume, NULL, file)) {
         return RC_OK;
     }
     if (virt_find(conn, q->uuid, &dom) <= 0 || vm_parse_live(dom, &d, NULL) != RC_OK ||
@@ -190,11 +195,11 @@ static int check_qemu(virConnectPtr conn, const struct qemu *q, const char *volu
                    : err_set(e, RC_BUSY, "VM '%s' uses '%.200s', and is not managed by the cluster", q->name,
                              file);
     }
-    if (find_open_file(q->pid, volume, &d, file)) {
+    if (find_open_non_disk_file(q->pid, volume, &d, file)) {
         return err_set(e, RC_REFUSED, "VM '%s' has file '%.200s' open, which is not one of its disk images",
                        q->name, file);
     }
-    return list_images(&d, volume, q->pid, NULL, e);
+    return check_and_list_volume_images(&d, volume, q->pid, NULL, e);
 }
 
 struct qemus {
@@ -202,7 +207,7 @@ struct qemus {
     int n;
 };
 
-static bool is_qemu(pid_t pid, void *arg)
+static bool is_qemu_process(pid_t pid, void *arg)
 {
     const struct qemus *all = arg;
 
@@ -214,7 +219,7 @@ static bool is_qemu(pid_t pid, void *arg)
     return false;
 }
 
-static int check_processes(virConnectPtr conn, const char *volume, struct err *e)
+static int check_processes_using_volume(virConnectPtr conn, const char *volume, struct err *e)
 {
     struct qemus all = {NULL, 0};
     char who[200];
@@ -223,21 +228,21 @@ static int check_processes(virConnectPtr conn, const char *volume, struct err *e
     all.n = qemu_scan(&all.v);
     rc = all.n >= 0 ? RC_OK : err_set(e, RC_IO, QEMU_BLIND);
     for (int i = 0; i < all.n && rc == RC_OK; i++) {
-        rc = check_qemu(conn, &all.v[i], volume, e);
+        rc = check_volume_user_can_migrate(conn, &all.v[i], volume, e);
     }
-    if (rc == RC_OK && mounts_users_except(volume, is_qemu, &all, who, sizeof who) != 0) {
+    if (rc == RC_OK && mounts_users_except(volume, is_qemu_process, &all, who, sizeof who) != 0) {
         rc = err_set(e, RC_BUSY, "'%s' could not be unmounted, because it is in use by %s", volume, who);
     }
     free(all.v);
     return rc;
 }
 
-static int check_users(virConnectPtr conn, const char *volume, struct err *e)
+static int await_no_blocking_volume_users(virConnectPtr conn, const char *volume, struct err *e)
 {
     long until = ocf_now_ms() + USERS_WAIT_MS;
     int rc;
 
-    while ((rc = check_processes(conn, volume, e)) == RC_BUSY && ocf_now_ms() < until) {
+    while ((rc = check_processes_using_volume(conn, volume, e)) == RC_BUSY && ocf_now_ms() < until) {
         ocf_sleep_ms(USERS_POLL_MS);
     }
     return rc;
@@ -262,13 +267,14 @@ static bool put_volume_attributes(xmlNode *n, const char *path, const char *devi
     if (xmlNewProp(n, X("path"), X(path)) == NULL || xmlNewProp(n, X("device"), X(device)) == NULL) {
         return false;
     }
-    if (!put_number(n, "bytes", facts->bytes) || xmlNewProp(n, X("luns"), X(facts->luns)) == NULL) {
+    if (!put_number_attribute(n, "bytes", facts->bytes) || xmlNewProp(n, X("luns"), X(facts->luns)) == NULL) {
         return false;
     }
     return xmlNewProp(n, X("fstype"), X(fstype)) != NULL && xmlNewProp(n, X("agents"), X(agents)) != NULL;
 }
 
-static int list_volume(xmlNode *list, const char *path, const char *device, const char *agents, struct err *e)
+static int add_volume_element(xmlNode *list, const char *path, const char *device, const char *agents,
+                              struct err *e)
 {
     CLEANUP(mount_table_fini) struct mount_table s = {.n = 0};
     xmlNode *n = xmlNewChild(list, NULL, X("volume"), NULL);
@@ -279,13 +285,13 @@ static int list_volume(xmlNode *list, const char *path, const char *device, cons
     if (mount_table_init(&s, 0, ocf_get("volume_dir")) != RC_OK) {
         return err_set(e, RC_IO, "cannot read the mount table of this host");
     }
-    own = mount_table_at(&s, path);
+    own = mount_table_find_by_mount_point(&s, path);
     if (own == NULL) {
         return err_set(e, RC_NOT_FOUND, "nothing is mounted at '%s'", path);
     }
-    if (mount_table_other_mount(&s, own) != NULL) { /* it would keep the device busy */
+    if (mount_table_find_same_device(&s, own) != NULL) { /* it would keep the device busy */
         return err_set(e, RC_BUSY, "the file system of '%s' is also mounted at '%.200s'", path,
-                       mount_table_other_mount(&s, own)->point);
+                       mount_table_find_same_device(&s, own)->point);
     }
     rc = placeholder_probe_device(device, &facts, e);
     if (rc != RC_OK) {
@@ -352,15 +358,15 @@ static int list_placeholders(virDomainPtr dom, const struct domain *d, struct er
             break;
         }
         flush_volume(path);
-        rc = check_users(virDomainGetConnect(dom), path, e);
-        rc = rc == RC_OK ? list_volume(list, path, device, agents, e) : rc;
-        rc = rc == RC_OK ? list_images(d, path, qemu_find(vm.uuid), list, e) : rc;
+        rc = await_no_blocking_volume_users(virDomainGetConnect(dom), path, e);
+        rc = rc == RC_OK ? add_volume_element(list, path, device, agents, e) : rc;
+        rc = rc == RC_OK ? check_and_list_volume_images(d, path, qemu_find(vm.uuid), list, e) : rc;
     }
     free(volumes);
     return rc;
 }
 
-int placeholder_plan(virDomainPtr dom, char **xml, struct err *e)
+int placeholder_build_migration_xml(virDomainPtr dom, char **xml, struct err *e)
 {
     CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
     AUTO_FREE char *live = NULL;

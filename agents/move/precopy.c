@@ -45,7 +45,7 @@ static void progress_path(const char *uuid, char out[PATH_MAX])
     (void)snprintf(out, PATH_MAX, PROGRESS_DIR "/%.40s", uuid);
 }
 
-static struct precopy_progress *map_progress(const char *uuid, int flags)
+static struct precopy_progress *mmap_progress_file(const char *uuid, int flags)
 {
     char path[PATH_MAX];
     AUTO_CLOSE int fd = -1;
@@ -59,19 +59,19 @@ static struct precopy_progress *map_progress(const char *uuid, int flags)
     return mapped != MAP_FAILED ? mapped : NULL;
 }
 
-struct precopy_progress *precopy_attach(const char *uuid)
+struct precopy_progress *precopy_map_progress_file(const char *uuid)
 {
-    return lock_held(PROGRESS_DIR, uuid) == 1 ? map_progress(uuid, 0) : NULL;
+    return lock_held(PROGRESS_DIR, uuid) == 1 ? mmap_progress_file(uuid, 0) : NULL;
 }
 
-void precopy_detach(struct precopy_progress *progress)
+void precopy_unmap_progress_file(struct precopy_progress *progress)
 {
     if (progress != NULL) {
         (void)munmap(progress, sizeof *progress);
     }
 }
 
-int precopy_announce(struct precopy *p, struct err *e)
+int precopy_create_progress_file(struct precopy *p, struct err *e)
 {
     char path[PATH_MAX];
     int rc = files_mkdirs(PROGRESS_DIR, 0700, e);
@@ -81,7 +81,7 @@ int precopy_announce(struct precopy *p, struct err *e)
     }
     progress_path(p->live->uuid, path);
     (void)unlink(path);
-    p->progress = map_progress(p->live->uuid, O_CREAT | O_EXCL);
+    p->progress = mmap_progress_file(p->live->uuid, O_CREAT | O_EXCL);
     if (p->progress == NULL) {
         return err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
     }
@@ -92,12 +92,12 @@ int precopy_announce(struct precopy *p, struct err *e)
 }
 
 /* The progress file is not deleted, because the replicator may read it again before this process exits. */
-void precopy_end(struct precopy *p)
+void precopy_mark_ended(struct precopy *p)
 {
     if (p->progress != NULL) {
         p->progress->ended = true;
     }
-    precopy_detach(p->progress);
+    precopy_unmap_progress_file(p->progress);
     p->progress = NULL;
 }
 
@@ -147,7 +147,7 @@ static bool migration_has_ended(const char *status)
 
 /* libvirt reports QEMU's own pause at the switchover with a different reason, so that pause does not
  * count. */
-bool precopy_is_suspended(virDomainPtr dom)
+bool precopy_is_paused_by_operator(virDomainPtr dom)
 {
     int state, reason;
 
@@ -183,7 +183,7 @@ struct stream {
 
 /* Limits QEMU to twice the link's measured rate. That lets the rate grow, and keeps QEMU's downtime
  * estimate realistic. */
-static int set_speed(const struct stream *t, struct err *e)
+static int limit_migration_bandwidth(const struct stream *t, struct err *e)
 {
     char arguments[100];
 
@@ -202,7 +202,7 @@ static int append_to_save_file(struct stream *t, const uint8_t *data, size_t len
         }
         done += n > 0 ? (size_t)n : 0;
     }
-    growing_sum_add(t->sum, data, len);
+    growing_checksum_add_data(t->sum, data, len);
     t->p->progress->written += len;
     return RC_OK;
 }
@@ -218,7 +218,7 @@ static int write_save_header(struct stream *t, struct err *e)
     if (xml == NULL) {
         return err_set(e, RC_FAILED, "cannot get the domain XML from libvirt: %s", virt_why());
     }
-    growing_make_header(xml, t->p->live->cpu_xml, &head);
+    growing_build_save_file_header(xml, t->p->live->cpu_xml, &head);
     t->file = open(t->p->file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (t->file < 0) {
         return err_set(e, RC_IO, "cannot create '%s': %s", t->p->file, strerror(errno));
@@ -245,7 +245,7 @@ static int start_migration(struct stream *t, struct err *e)
     }
     (void)umask(mask);
     rc = rc == RC_OK ? set_pause_before_switchover(t->p->dom, true, e) : rc;
-    rc = rc == RC_OK ? set_speed(t, e) : rc;
+    rc = rc == RC_OK ? limit_migration_bandwidth(t, e) : rc;
     rc = rc == RC_OK ? run_qmp_command(t->p->dom, "migrate", uri, NULL, e) : rc;
     if (rc == RC_OK && (poll(&incoming, 1, CONNECT_MS) != 1 ||
                         (t->socket = accept4(listener, NULL, NULL, SOCK_CLOEXEC)) < 0)) {
@@ -256,7 +256,7 @@ static int start_migration(struct stream *t, struct err *e)
 }
 
 /* Waits up to POLL_MS for data from QEMU, and appends it to the file. */
-static int read_some(struct stream *t, struct err *e)
+static int read_memory_chunk_from_qemu(struct stream *t, struct err *e)
 {
     struct pollfd readable = {t->socket, POLLIN, 0};
     ssize_t n;
@@ -282,7 +282,7 @@ static int check_deadline(const struct stream *t, struct err *e)
                          t->p->live->name);
 }
 
-static int check_limits(const struct stream *t, struct err *e)
+static int check_transfer_may_continue(const struct stream *t, struct err *e)
 {
     unsigned long long available = 0;
 
@@ -308,7 +308,7 @@ static int check_limits(const struct stream *t, struct err *e)
 
 /* Updates the link's rate, checks the limits and adjusts QEMU's speed. The estimate falls only gradually,
  * because the link carries no memory during a disk cycle. */
-static int adjust_rate(struct stream *t, struct err *e)
+static int adjust_transfer_rate(struct stream *t, struct err *e)
 {
     uint64_t sent = t->p->progress->sent;
     long now = ocf_now_ms();
@@ -319,26 +319,26 @@ static int adjust_rate(struct stream *t, struct err *e)
     t->moved_ms = sent != t->sent ? now : t->moved_ms;
     t->sent = sent;
     t->adjusted_ms = now;
-    rc = check_limits(t, e);
+    rc = check_transfer_may_continue(t, e);
     if (rc == RC_OK && fdatasync(t->file) < 0) { /* keeps the sync during the pause short */
         rc = err_set(e, RC_IO, "cannot sync '%s': %s", t->p->file, strerror(errno));
     }
-    return rc == RC_OK ? set_speed(t, e) : rc;
+    return rc == RC_OK ? limit_migration_bandwidth(t, e) : rc;
 }
 
 /* Gets the migration status, and fails if an operator has paused the VM. Checking in this order never
  * misses a pause that precedes the switchover. */
-static int read_status(const struct stream *t, char status[32], struct err *e)
+static int read_migration_status(const struct stream *t, char status[32], struct err *e)
 {
     int rc = run_qmp_command(t->p->dom, "query-migrate", "", status, e);
 
-    return rc == RC_OK && precopy_is_suspended(t->p->dom)
+    return rc == RC_OK && precopy_is_paused_by_operator(t->p->dom)
                ? err_set(e, RC_REFUSED, "an operator paused the VM while its memory was being sent")
                : rc;
 }
 
 /* Copies memory until QEMU has paused the guest. The file stays at most half a second ahead of the link. */
-static int copy_while_running(struct stream *t, struct err *e)
+static int copy_memory_until_guest_paused(struct stream *t, struct err *e)
 {
     const struct precopy_progress *progress = t->p->progress;
     char status[32] = "setup";
@@ -352,22 +352,22 @@ static int copy_while_running(struct stream *t, struct err *e)
                            t->p->live->name);
         }
         if (progress->written - progress->sent < t->rate / 2) {
-            rc = read_some(t, e);
+            rc = read_memory_chunk_from_qemu(t, e);
         } else {
             ocf_sleep_ms(POLL_MS);
         }
         if (rc == RC_OK && ocf_now_ms() - asked_ms >= STATUS_MS) {
             asked_ms = ocf_now_ms();
-            rc = read_status(t, status, e);
+            rc = read_migration_status(t, status, e);
         }
-        rc = rc == RC_OK && ocf_now_ms() - t->adjusted_ms >= ADJUST_MS ? adjust_rate(t, e) : rc;
+        rc = rc == RC_OK && ocf_now_ms() - t->adjusted_ms >= ADJUST_MS ? adjust_transfer_rate(t, e) : rc;
     }
     return rc;
 }
 
 /* Replicates the last disk writes and then copies the remaining memory. QEMU closes the disks only after
  * the other site has all their writes (H1). */
-static int copy_rest(struct stream *t, struct err *e)
+static int copy_remaining_memory(struct stream *t, struct err *e)
 {
     char status[32] = "";
     int rc;
@@ -379,7 +379,7 @@ static int copy_rest(struct stream *t, struct err *e)
     rc = rc == RC_OK ? run_qmp_command(t->p->dom, "migrate-continue", "\"state\":\"pre-switchover\"", NULL, e)
                      : rc;
     while (rc == RC_OK && !t->closed) {
-        rc = read_some(t, e);
+        rc = read_memory_chunk_from_qemu(t, e);
         rc = rc == RC_OK ? check_deadline(t, e) : rc;
     }
     rc = rc == RC_OK ? run_qmp_command(t->p->dom, "query-migrate", "", status, e) : rc;
@@ -397,7 +397,7 @@ int precopy_run(struct precopy *p, struct err *e)
     struct stream t = {.p = p,
                        .file = -1,
                        .socket = -1,
-                       .sum = growing_sum_new(),
+                       .sum = growing_checksum_new(),
                        .chunk = malloc(GROWING_CHUNK),
                        .limit = PASSES_MAX * 1024ull * virDomainGetMaxMemory(p->dom),
                        .rate = RATE_MIN,
@@ -407,8 +407,8 @@ int precopy_run(struct precopy *p, struct err *e)
                                               : err_set(e, RC_NO_MEMORY, "out of memory");
 
     rc = rc == RC_OK ? start_migration(&t, e) : rc;
-    rc = rc == RC_OK ? copy_while_running(&t, e) : rc;
-    rc = rc == RC_OK ? copy_rest(&t, e) : rc;
+    rc = rc == RC_OK ? copy_memory_until_guest_paused(&t, e) : rc;
+    rc = rc == RC_OK ? copy_remaining_memory(&t, e) : rc;
     if (t.socket >= 0) {
         (void)close(t.socket);
     }
@@ -417,11 +417,11 @@ int precopy_run(struct precopy *p, struct err *e)
     }
     if (rc == RC_OK) {
         p->bytes = p->progress->written;
-        p->sum = growing_sum_digest(t.sum);
+        p->sum = growing_checksum_value(t.sum);
     } else {
         precopy_cancel(p->dom);
     }
-    growing_sum_free(t.sum);
+    growing_checksum_free(t.sum);
     free(t.chunk);
     return rc;
 }

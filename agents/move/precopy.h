@@ -31,8 +31,8 @@ struct precopy_progress {
 
 /* Maps the shared progress, for the replicator. Returns NULL if no agent is running a pre-copy save of the
  * VM. */
-struct precopy_progress *precopy_attach(const char *uuid);
-void precopy_detach(struct precopy_progress *progress);
+struct precopy_progress *precopy_map_progress_file(const char *uuid);
+void precopy_unmap_progress_file(struct precopy_progress *progress);
 
 struct precopy {
     virDomainPtr dom;
@@ -51,17 +51,17 @@ struct precopy {
 
 /* Creates the shared progress. From then on, replication cycles may capture the disks while QEMU migrates
  * the VM. */
-int precopy_announce(struct precopy *p, struct err *e);
+int precopy_create_progress_file(struct precopy *p, struct err *e);
 /*
  * Runs the save. On RC_OK the file is complete and synced, and the VM is paused; the caller stops it.
  * After a failure, QEMU's migration has ended, and the VM runs or can be resumed.
  */
 int precopy_run(struct precopy *p, struct err *e);
-/* Marks the save as ended and unmaps the progress. Call this after precopy_announce(), even if that
- * failed. */
-void precopy_end(struct precopy *p);
+/* Marks the save as ended and unmaps the progress. Call this after precopy_create_progress_file(), even if
+ * that failed. */
+void precopy_mark_ended(struct precopy *p);
 /* True if an operator has paused the guest. Nothing may resume it then, at either site. */
-bool precopy_is_suspended(virDomainPtr dom);
+bool precopy_is_paused_by_operator(virDomainPtr dom);
 /* Cancels a QEMU migration that was started without libvirt. QEMU then resumes the guest if it had paused
  * it. */
 void precopy_cancel(virDomainPtr dom);

@@ -34,12 +34,12 @@ static const char *disk_destination(const struct action *a, const struct domain_
     return NULL;
 }
 
-static int check_image(const struct domain_disk *k, struct err *e)
+static int check_image_relocatable(const struct domain_disk *k, struct err *e)
 {
     const char *format = image_format(k);
     struct qcow2 q = {0};
     bool qcow2 = strcmp(format, "qcow2") == 0;
-    int rc = qcow2 ? qcow2_read(k->source, &q, e) : RC_OK;
+    int rc = qcow2 ? qcow2_read_header(k->source, &q, e) : RC_OK;
 
     if (rc == RC_OK && q.snapshots > 0) {
         rc = err_set(e, RC_REFUSED, "disk %s has internal snapshots, which would be lost", k->target);
@@ -51,7 +51,7 @@ static int check_image(const struct domain_disk *k, struct err *e)
     return rc;
 }
 
-static int check_vm(struct action *a)
+static int check_vm_relocatable(struct action *a)
 {
     char volume[PATH_MAX];
     int rc = RC_OK;
@@ -65,17 +65,17 @@ static int check_vm(struct action *a)
     for (size_t i = 0; i < vm.domain.n_disks && rc == RC_OK; i++) {
         const char *to = disk_destination(a, &vm.domain.disks[i]);
 
-        if (to != NULL && (!volume_of(to, volume) || !volume_is_mounted(volume))) {
+        if (to != NULL && (!volume_root_of_path(to, volume) || !volume_is_mounted(volume))) {
             rc = err_set(&a->error, RC_NOT_FOUND, "the volume for '%s' is not mounted on this host", to);
         } else if (to != NULL) {
-            rc = check_image(&vm.domain.disks[i], &a->error);
+            rc = check_image_relocatable(&vm.domain.disks[i], &a->error);
         }
     }
     return rc;
 }
 
 /* libvirt updates a disk in the persistent definition only if the running VM has the same source. */
-int relocate_check_definition(struct action *a)
+int relocate_check_disks_match_config(struct action *a)
 {
     AUTO_FREE char *xml = virDomainGetXMLDesc(a->dom, VIR_DOMAIN_XML_INACTIVE);
     CLEANUP(domain_fini) struct domain next = {.tree = NULL}, live = {.tree = NULL};
@@ -100,7 +100,7 @@ int relocate_check_definition(struct action *a)
  * Replaces the parameter `paths` with a list that includes the backing files, so that each copy gets their
  * data too. Only an active VM's XML names them.
  */
-static int include_backing_files(struct action *a)
+static int add_backing_files_to_paths(struct action *a)
 {
     int fd = memfd_create("paths", MFD_CLOEXEC), rc = vm_load_live(a->dom, &a->live, &a->error);
     const char *to = NULL;
@@ -123,9 +123,9 @@ static int include_backing_files(struct action *a)
 /* Copies the disks of an active VM. If the VM has switched to a copy, it is paused afterwards. */
 static int copy_disks(struct action *a)
 {
-    int rc = relocate_check_definition(a);
+    int rc = relocate_check_disks_match_config(a);
 
-    rc = rc == RC_OK ? include_backing_files(a) : rc;
+    rc = rc == RC_OK ? add_backing_files_to_paths(a) : rc;
     rc = rc == RC_OK ? action_mirror.run(a) : rc;
     for (size_t i = 1; i < a->paths.n; i += 2) {
         (void)chmod(a->paths.v[i], 0600); /* the original may have relied on a private directory */
@@ -133,7 +133,7 @@ static int copy_disks(struct action *a)
     return rc;
 }
 
-int relocate_active(struct action *a, int (*copy)(struct action *a))
+int relocate_active_vm_disks(struct action *a, int (*copy)(struct action *a))
 {
     bool ran = virt_state(a->dom) == VIRT_RUNNING;
     int rc = copy(a);
@@ -141,7 +141,7 @@ int relocate_active(struct action *a, int (*copy)(struct action *a))
     if (!ran || virt_state(a->dom) != VIRT_PAUSED) {
         return rc;
     }
-    if (relocate_check_definition(a) != RC_OK || virDomainResume(a->dom) < 0) {
+    if (relocate_check_disks_match_config(a) != RC_OK || virDomainResume(a->dom) < 0) {
         return ocf_fail(OCF_ERR_GENERIC, "VM '%s' remains paused: %s; %s%sto resume the VM: virsh resume %s",
                         vm.name, a->error.rc != RC_OK ? a->error.msg : virt_why(), a->error.hint,
                         a->error.hint[0] != '\0' ? "; " : "", vm.name);
@@ -151,7 +151,7 @@ int relocate_active(struct action *a, int (*copy)(struct action *a))
 
 /* Starts the VM paused, so that QEMU copies the disks and nothing else can start the VM meanwhile. The
  * guest never runs. */
-static int relocate_stopped(struct action *a)
+static int relocate_stopped_vm_disks(struct action *a)
 {
     int rc;
 
@@ -160,7 +160,7 @@ static int relocate_stopped(struct action *a)
                        virt_why());
     }
     rc = copy_disks(a);
-    rc = rc == RC_OK ? relocate_check_definition(a) : rc;
+    rc = rc == RC_OK ? relocate_check_disks_match_config(a) : rc;
     (void)virDomainDestroy(a->dom);
     return rc;
 }
@@ -173,11 +173,12 @@ static int run_relocate(struct action *a)
     if (a->dom == NULL) {
         return vm_fail("query libvirt for");
     }
-    rc = check_vm(a);
+    rc = check_vm_relocatable(a);
     if (rc != RC_OK) {
         return rc;
     }
-    return virDomainIsActive(a->dom) == 0 ? relocate_stopped(a) : relocate_active(a, copy_disks);
+    return virDomainIsActive(a->dom) == 0 ? relocate_stopped_vm_disks(a)
+                                          : relocate_active_vm_disks(a, copy_disks);
 }
 
 static int prepare_relocate(struct action *a)

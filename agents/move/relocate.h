@@ -7,9 +7,9 @@
 #include "vm/action.h"
 
 /* Fails, with a->error, if the active VM would use other disks at its next start. */
-int relocate_check_definition(struct action *a);
+int relocate_check_disks_match_config(struct action *a);
 /* Runs copy(), which leaves the VM paused on its new disks, and resumes the VM if it was running. Returns
  * like an action's run(). */
-int relocate_active(struct action *a, int (*copy)(struct action *a));
+int relocate_active_vm_disks(struct action *a, int (*copy)(struct action *a));
 
 #endif

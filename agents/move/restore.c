@@ -49,7 +49,7 @@
 
 static struct save_files f;
 
-static int prepare_files(struct action *a)
+static int init_save_file_paths(struct action *a)
 {
     (void)a;
     return save_files_init(&f);
@@ -83,12 +83,12 @@ static struct {
 
 /* ---- the file that records which saved state the paused QEMU has loaded ---- */
 
-static void receipt_path(char path[PATH_MAX])
+static void memory_receipt_path(char path[PATH_MAX])
 {
     (void)snprintf(path, PATH_MAX, "%s/%s.received", ocf_get("lock_dir"), vm.uuid);
 }
 
-static void format_receipt(const struct state *st, int pid, char out[512])
+static void format_memory_receipt(const struct state *st, int pid, char out[512])
 {
     char sum[33];
 
@@ -105,8 +105,8 @@ static bool qemu_has_loaded_state(const struct state *st)
     int pid = qemu_find(vm.uuid);
     bool is;
 
-    receipt_path(path);
-    format_receipt(st, pid, text);
+    memory_receipt_path(path);
+    format_memory_receipt(st, pid, text);
     is = files_read(path, sizeof text, &b, NULL) == RC_OK && b.len == strlen(text) &&
          memcmp(b.data, text, b.len) == 0 && pid > 0;
     if (!is && b.len > 0 && b.len < sizeof text &&
@@ -134,7 +134,7 @@ static void *restore_from_pipe(void *unused)
  * has a writer. Closing r.out then signals end of file. First opens and closes any old FIFO, to release a
  * reader that a killed agent left blocked.
  */
-static int open_pipe(struct err *e)
+static int create_restore_pipe(struct err *e)
 {
     int old = open(r.pipe, O_RDWR | O_NONBLOCK | O_CLOEXEC);
 
@@ -150,7 +150,7 @@ static int open_pipe(struct err *e)
     return RC_OK;
 }
 
-static int check_aborted(struct err *e)
+static int check_restore_not_aborted(struct err *e)
 {
     return bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled")
            : r.restored < 0    ? err_set(e, RC_FAILED, "%s", r.why)
@@ -158,13 +158,13 @@ static int check_aborted(struct err *e)
                                : RC_OK;
 }
 
-static int check_stalled(long read_at, struct err *e)
+static int check_restore_not_stalled(long read_at, struct err *e)
 {
     return ocf_now_ms() - read_at > STALL_MS
                ? err_set(e, RC_TIMED_OUT,
                          "the restore stalled: libvirt has not read any of the VM's saved memory for %s",
                          duration_text(STALL_MS).text)
-               : check_aborted(e);
+               : check_restore_not_aborted(e);
 }
 
 static int write_pipe(const uint8_t *data, size_t len, struct err *e)
@@ -179,13 +179,13 @@ static int write_pipe(const uint8_t *data, size_t len, struct err *e)
         data += n > 0 ? n : 0;
         len -= n > 0 ? (size_t)n : 0;
         read_at = n > 0 ? ocf_now_ms() : read_at;
-        rc = check_stalled(read_at, e);
+        rc = check_restore_not_stalled(read_at, e);
     }
     return rc;
 }
 
 /* Waits briefly, and returns true if the pipe was opened since the last call. */
-static bool was_opened(int watch)
+static bool poll_pipe_was_opened(int watch)
 {
     struct pollfd p = {watch, POLLIN, 0};
     char events[sizeof(struct inotify_event) + NAME_MAX + 1];
@@ -217,18 +217,18 @@ static int begin_restore(struct err *e)
         return err_set(e, RC_NO_MEMORY, "cannot start a thread");
     }
     while (rc == RC_OK) {
-        bool opened = was_opened(watch);
+        bool opened = poll_pipe_was_opened(watch);
         AUTO_DOMAIN virDomainPtr dom = NULL;
 
         if (virt_find(own, vm.uuid, &dom) > 0) {
             break;
         }
-        rc = opened ? write_pipe(r.head.data, r.head.len, e) : check_stalled(began, e);
+        rc = opened ? write_pipe(r.head.data, r.head.len, e) : check_restore_not_stalled(began, e);
     }
     return rc;
 }
 
-static int feed_libvirt(const uint8_t *data, size_t len, struct err *e)
+static int feed_memory_to_libvirt(const uint8_t *data, size_t len, struct err *e)
 {
     size_t n = MIN(len, r.head_size - r.head.len);
     int rc = RC_OK;
@@ -251,14 +251,14 @@ static int await_empty_pipe(struct err *e)
 
     while (rc == RC_OK && r.restored == 0 && ioctl(r.out, FIONREAD, &unread) == 0 && unread > 0) {
         ocf_sleep_ms(1); /* short, because the guest is paused */
-        rc = check_stalled(began, e);
+        rc = check_restore_not_stalled(began, e);
     }
     return rc;
 }
 
 /* ---- reading the growing file ---- */
 
-static int open_data(struct err *e)
+static int open_saved_memory_file(struct err *e)
 {
     if (r.data < 0) {
         r.data = files_open(f.tmp, O_RDONLY | O_DIRECT | O_CLOEXEC);
@@ -271,7 +271,7 @@ static int open_data(struct err *e)
 
 /* Reads the next chunk, at most up to offset `upto`, and adds it to the checksum. Returns its length, or a
  * negative error code. */
-static ssize_t read_next_chunk(uint64_t upto, struct err *e)
+static ssize_t read_next_memory_chunk(uint64_t upto, struct err *e)
 {
     uint64_t left = upto - r.at;
     size_t want = left < GROWING_CHUNK ? (size_t)left : GROWING_CHUNK;
@@ -288,18 +288,18 @@ static ssize_t read_next_chunk(uint64_t upto, struct err *e)
         }
         ocf_sleep_ms(POLL_MS);
     }
-    r.head_size = r.at == 0 ? growing_header_size(r.chunk, want) : r.head_size;
+    r.head_size = r.at == 0 ? growing_save_file_header_size(r.chunk, want) : r.head_size;
     if (r.at == 0 && (!growing_mark_header_complete(r.chunk, want) || r.head_size == 0)) {
         return err_set(e, RC_CORRUPT, "the saved memory does not start with a libvirt save header");
     }
-    growing_sum_add(r.sum, r.chunk, want);
+    growing_checksum_add_data(r.sum, r.chunk, want);
     r.at += want;
     return (ssize_t)want;
 }
 
-static int verify_checksum(const struct growing *g, struct err *e)
+static int verify_saved_memory_checksum(const struct growing *g, struct err *e)
 {
-    return hash_eq(growing_sum_digest(r.sum), g->sum)
+    return hash_eq(growing_checksum_value(r.sum), g->sum)
                ? RC_OK
                : err_set(e, RC_CORRUPT,
                          "checksum mismatch: the saved VM state that this node read differs from what the "
@@ -308,28 +308,28 @@ static int verify_checksum(const struct growing *g, struct err *e)
 
 /* Reads the file as far as g announces, and passes the data to libvirt. Holds back the last chunk of a
  * complete file in r.chunk, and stores its length in *last. */
-static int read_announced_data(const struct growing *g, ssize_t *last, struct err *e)
+static int feed_available_memory_to_libvirt(const struct growing *g, ssize_t *last, struct err *e)
 {
-    int rc = r.at < g->bytes ? open_data(e) : RC_OK;
+    int rc = r.at < g->bytes ? open_saved_memory_file(e) : RC_OK;
 
     *last = 0;
     while (rc == RC_OK && r.at < g->bytes) {
-        ssize_t n = read_next_chunk(g->bytes, e);
+        ssize_t n = read_next_memory_chunk(g->bytes, e);
 
         if (n < 0) {
             rc = (int)n;
         } else if (g->is == GROWING_WHOLE && r.at == g->bytes) {
             *last = n;
         } else {
-            rc = feed_libvirt(r.chunk, (size_t)n, e);
+            rc = feed_memory_to_libvirt(r.chunk, (size_t)n, e);
         }
     }
-    return rc == RC_OK && g->bytes > 0 ? verify_checksum(g, e) : rc;
+    return rc == RC_OK && g->bytes > 0 ? verify_saved_memory_checksum(g, e) : rc;
 }
 
 /* Checks that the metadata matches the received state and that the disks are unchanged (S7). Then sends
  * the last chunk to QEMU, and waits for the restore to finish. */
-static int finish_receive(const struct growing *g, ssize_t last, struct state *st, struct err *e)
+static int finish_receiving_memory(const struct growing *g, ssize_t last, struct state *st, struct err *e)
 {
     int rc = state_read(f.meta, st, e);
 
@@ -339,24 +339,24 @@ static int finish_receive(const struct growing *g, ssize_t last, struct state *s
         rc = err_set(e, RC_CORRUPT, "the VM's saved memory does not match its metadata file '%s'", f.meta);
     }
     rc = rc == RC_OK ? state_check_disks(st, e) : rc;
-    rc = rc == RC_OK ? feed_libvirt(r.chunk, (size_t)last, e) : rc;
+    rc = rc == RC_OK ? feed_memory_to_libvirt(r.chunk, (size_t)last, e) : rc;
     rc = rc == RC_OK ? await_empty_pipe(e) : rc;
     (void)close(r.out);
     r.out = -1;
     while (rc == RC_OK && r.restored == 0) {
         ocf_sleep_ms(1);
-        rc = check_aborted(e);
+        rc = check_restore_not_aborted(e);
     }
-    return rc == RC_OK ? check_aborted(e) : rc;
+    return rc == RC_OK ? check_restore_not_aborted(e) : rc;
 }
 
 /* ---- the action `receive` ---- */
 
 /* Tells the source that QEMU is reading from the pipe. The source slows its save until it gets this reply. */
-static void reply_if_loading(void)
+static void tell_source_if_qemu_is_loading(void)
 {
     if (!r.replied && r.at > r.head_size + PIPE_SIZE) {
-        growing_reply(f.told, f.tag, GROWING_ON);
+        growing_write_reader_reply(f.told, f.tag, GROWING_ON);
         r.replied = true;
     }
 }
@@ -367,7 +367,7 @@ static int receive_memory(struct state *st, struct err *e)
     uint64_t beat = 0;
     struct growing g;
     ssize_t last = 0;
-    int rc = open_pipe(e);
+    int rc = create_restore_pipe(e);
 
     while (rc == RC_OK) {
         int known = growing_read_progress(f.told, &g, e);
@@ -380,19 +380,19 @@ static int receive_memory(struct state *st, struct err *e)
                      ? err_set(
                            e, RC_REFUSED,
                            "the source node aborted the live save (saving the VM's memory while the VM runs)")
-                     : read_announced_data(&g, &last, e);
+                     : feed_available_memory_to_libvirt(&g, &last, e);
             if (rc == RC_OK && g.is == GROWING_WHOLE) {
-                return finish_receive(&g, last, st, e);
+                return finish_receiving_memory(&g, last, st, e);
             }
         }
         if (rc == RC_OK) {
-            reply_if_loading();
+            tell_source_if_qemu_is_loading();
         }
         if (rc == RC_OK && r.at == before) {
             rc = ocf_now_ms() - heard > SILENT_MS
                      ? err_set(e, RC_UNREACHABLE,
                                "the source node stopped reporting its progress in saving the VM's memory")
-                     : check_aborted(e);
+                     : check_restore_not_aborted(e);
             ocf_sleep_ms(POLL_MS);
         }
     }
@@ -423,15 +423,15 @@ static void discard_received_vm(void)
 
 /* Records which state was received or, if `why` is set, the failure. Only `restore` can report that
  * failure to the operator. */
-static int write_receipt(const struct state *st, const char *why, struct err *e)
+static int write_memory_receipt(const struct state *st, const char *why, struct err *e)
 {
     char path[PATH_MAX], text[512];
 
-    receipt_path(path);
+    memory_receipt_path(path);
     if (why != NULL) {
         (void)snprintf(text, sizeof text, FAILED "%.400s", why);
     } else {
-        format_receipt(st, qemu_find(vm.uuid), text);
+        format_memory_receipt(st, qemu_find(vm.uuid), text);
     }
     return files_replace(path, text, strlen(text), 0600, e);
 }
@@ -452,7 +452,7 @@ static int check_vm_absent(void)
                           vm.name);
 }
 
-static int run_receive(struct action *a)
+static int run_receive_memory_action(struct action *a)
 {
     struct err e = ERR_INIT;
     CLEANUP(state_fini) struct state st = {.n_disks = 0};
@@ -460,16 +460,17 @@ static int run_receive(struct action *a)
 
     r.conn = a->conn;
     rc = check_vm_absent();
-    r.sum = growing_sum_new();
+    r.sum = growing_checksum_new();
     r.chunk = aligned_alloc(GROWING_BLOCK, GROWING_CHUNK);
     if (rc == OCF_SUCCESS && (r.sum == NULL || r.chunk == NULL)) {
         rc = ocf_fail(OCF_ERR_GENERIC, "out of memory");
     }
-    if (rc == OCF_SUCCESS && (cpu_check_reported(a->conn, ocf_get("cpu_features"), &e) != RC_OK ||
-                              receive_memory(&st, &e) != RC_OK || write_receipt(&st, NULL, &e) != RC_OK)) {
+    if (rc == OCF_SUCCESS &&
+        (cpu_check_host_has_features(a->conn, ocf_get("cpu_features"), &e) != RC_OK ||
+         receive_memory(&st, &e) != RC_OK || write_memory_receipt(&st, NULL, &e) != RC_OK)) {
         discard_received_vm();
-        (void)write_receipt(&st, e.msg, NULL);
-        growing_reply(f.told, f.tag, GROWING_GIVEN_UP);
+        (void)write_memory_receipt(&st, e.msg, NULL);
+        growing_write_reader_reply(f.told, f.tag, GROWING_GIVEN_UP);
         rc = ocf_fail(OCF_ERR_GENERIC,
                       "cannot pre-copy the memory of running VM '%s' from the source node to this node: %s",
                       vm.name, e.msg);
@@ -479,9 +480,9 @@ static int run_receive(struct action *a)
     return rc;
 }
 
-static int prepare_receive(struct action *a)
+static int prepare_receive_memory_action(struct action *a)
 {
-    int rc = prepare_files(a);
+    int rc = init_save_file_paths(a);
 
     if (rc == OCF_SUCCESS &&
         snprintf(r.pipe, sizeof r.pipe, "%s/%s.memory", ocf_get("lock_dir"), vm.uuid) >= PATH_MAX) {
@@ -499,8 +500,8 @@ const struct action_row action_receive = {
         "this action loads it into a paused domain here. 'restore' with warm=1 then uses that domain.",
     .needs = NEEDS_UUID | NEEDS_LAUNCHER | NEEDS_LOCK | NEEDS_LIBVIRT,
     .params = {"state_file", "tag"},
-    .prepare = prepare_receive,
-    .run = run_receive,
+    .prepare = prepare_receive_memory_action,
+    .run = run_receive_memory_action,
 };
 
 /* ---- the action `restore` ---- */
@@ -514,7 +515,7 @@ static int refuse_restore(const char *what)
 }
 
 /* Checks that the state belongs to this VM and to the expected save. */
-static int check_owner(const struct state *st, struct err *e)
+static int check_state_belongs_to_vm(const struct state *st, struct err *e)
 {
     if (strcmp(st->uuid, vm.uuid) != 0) {
         return err_set(e, RC_REFUSED, "the saved state belongs to another VM (UUID %s)", st->uuid);
@@ -552,7 +553,7 @@ static int check_state_intact(const struct state *st, struct err *e)
  * Any other domain that is not running was loaded incompletely and never ran. It is destroyed and *found
  * is set to 0, so that the VM is restored from the file.
  */
-static bool has_received(virDomainPtr dom, const struct state *st, int *found)
+static bool keep_preloaded_vm_or_destroy(virDomainPtr dom, const struct state *st, int *found)
 {
     enum virt_state state = virt_state(dom);
 
@@ -568,13 +569,13 @@ static bool has_received(virDomainPtr dom, const struct state *st, int *found)
     return false;
 }
 
-static int check_absent_or_received(virConnectPtr conn, const struct state *st, bool *received)
+static int check_vm_absent_or_preloaded(virConnectPtr conn, const struct state *st, bool *received)
 {
     virDomainPtr dom;
     int found = vm_find_before_launch(conn, &dom);
 
     if (found > 0) {
-        *received = has_received(dom, st, &found);
+        *received = keep_preloaded_vm_or_destroy(dom, st, &found);
         (void)virDomainFree(dom);
     } else if (found == 0 && ocf_bool("warm") && st != NULL) {
         (void)qemu_has_loaded_state(st); /* prints why `receive` failed */
@@ -595,7 +596,7 @@ static int check_absent_or_received(virConnectPtr conn, const struct state *st, 
 
 /* Fails if another QEMU has one of the disks open for writing. QEMU itself would allow a second restore of
  * a VM that is restored and paused elsewhere (S8). */
-static int check_no_other_writer(const struct state *st)
+static int check_no_other_disk_writer(const struct state *st)
 {
     for (size_t i = 0; i < st->n_disks; i++) {
         if (imagelock_is_written(st->disks[i].path) == 1) {
@@ -666,17 +667,17 @@ static int build_restore_xml(virConnectPtr conn, const struct state *st, char **
         *xml = rc == OCF_SUCCESS ? strdup(vm.domain.xml) : NULL;
         return rc;
     }
-    *xml = rename_in_xml(saved, (const char *const *)st->names, st->n_names, &e);
+    *xml = rename_paths_in_xml(saved, (const char *const *)st->names, st->n_names, &e);
     return *xml != NULL ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &e);
 }
 
 /* Restores the VM paused. It is resumed only after the journal records the saved state as consumed (C6). */
-static int restore_file(virConnectPtr conn, const struct state *st)
+static int restore_vm_from_save_file(virConnectPtr conn, const struct state *st)
 {
     char *xml;
     int rc = build_restore_xml(conn, st, &xml);
 
-    rc = rc == OCF_SUCCESS ? firmware_restore_xml(conn, f.file, &xml) : rc;
+    rc = rc == OCF_SUCCESS ? firmware_build_restore_xml(conn, f.file, &xml) : rc;
     if (rc == OCF_SUCCESS && virDomainRestoreFlags(conn, f.file, xml, VIR_DOMAIN_SAVE_PAUSED) < 0) {
         rc = vm_fail_start("restore");
     }
@@ -684,14 +685,14 @@ static int restore_file(virConnectPtr conn, const struct state *st)
     return rc;
 }
 
-static int lock_and_restore(virConnectPtr conn, const struct state *st, long checksum_ms)
+static int lock_and_restore_vm(virConnectPtr conn, const struct state *st, long checksum_ms)
 {
     long began = ocf_now_ms();
     enum virt_state state = VIRT_UNKNOWN;
     AUTO_DOMAIN virDomainPtr dom = NULL;
     int rc = vm_lock_disks();
 
-    rc = rc == OCF_SUCCESS ? restore_file(conn, st) : rc;
+    rc = rc == OCF_SUCCESS ? restore_vm_from_save_file(conn, st) : rc;
     if (rc != OCF_SUCCESS) {
         tpm_stop_if_unused(vm.uuid);
         disk_keeper_stop(vm.uuid);
@@ -752,9 +753,9 @@ static int run_restore(struct action *a)
     int known = state_read(f.meta, &st, &e), rc;
 
     if (known == RC_OK) {
-        known = check_owner(&st, &e);
+        known = check_state_belongs_to_vm(&st, &e);
     }
-    rc = check_absent_or_received(a->conn, known == RC_OK ? &st : NULL, &received);
+    rc = check_vm_absent_or_preloaded(a->conn, known == RC_OK ? &st : NULL, &received);
     if (received) {
         lock_images(a->conn, &st);
         ocf_say("state: %s", virt_state_word(VIRT_PAUSED));
@@ -767,18 +768,18 @@ static int run_restore(struct action *a)
     if (rc == OCF_SUCCESS && (known != RC_OK || check_state_intact(&st, &e) != RC_OK)) {
         rc = refuse_restore(e.msg);
     }
-    if (rc == OCF_SUCCESS && cpu_check_reported(a->conn, ocf_get("cpu_features"), &e) != RC_OK) {
+    if (rc == OCF_SUCCESS && cpu_check_host_has_features(a->conn, ocf_get("cpu_features"), &e) != RC_OK) {
         rc = ocf_fail(OCF_ERR_GENERIC, "cannot restore VM '%s': %s; the saved state is unchanged", vm.name,
                       e.msg);
     }
     if (rc == OCF_SUCCESS) {
-        rc = check_no_other_writer(&st);
+        rc = check_no_other_disk_writer(&st);
     }
     if (rc == OCF_SUCCESS) {
         rc = prepare_firmware(&st);
     }
     if (rc == OCF_SUCCESS) {
-        rc = lock_and_restore(a->conn, &st, ocf_now_ms() - began);
+        rc = lock_and_restore_vm(a->conn, &st, ocf_now_ms() - began);
     }
     if (rc == OCF_SUCCESS) {
         lock_images(a->conn, &st);
@@ -793,7 +794,7 @@ const struct action_row action_restore = {
                    "match parameter 'tag', or if the file or a disk has changed since the VM was saved.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_LIBVIRT,
     .params = {"state_file", "tag"},
-    .prepare = prepare_files,
-    .unmet = action_unmet_launch,
+    .prepare = init_save_file_paths,
+    .unmet = action_report_launch_not_possible,
     .run = run_restore,
 };

@@ -22,7 +22,7 @@ static struct offer {
 } offers[OFFERS_MAX];
 static size_t n_offers;
 
-static struct offer *find_offer(const char *from)
+static struct offer *find_reuse_candidate(const char *from)
 {
     for (size_t i = 0; i < n_offers; i++) {
         if (strcmp(offers[i].from, from) == 0) {
@@ -34,7 +34,7 @@ static struct offer *find_offer(const char *from)
 
 /* Reports why a kept file is not reused. Only the first reason is reported, because it may cause the
  * others. */
-static void report_not_reused(const struct origin *kept, const char *obstacle, const char *detail)
+static void report_kept_file_not_reused(const struct origin *kept, const char *obstacle, const char *detail)
 {
     static bool reported;
 
@@ -47,61 +47,62 @@ static void report_not_reused(const struct origin *kept, const char *obstacle, c
 
 /* Returns true if the cluster lists the kept file as in use, or if that list is unavailable. File locks
  * would not reveal a stopped VM. */
-static bool kept_file_has_user(const struct origin *kept)
+static bool kept_file_may_be_in_use(const struct origin *kept)
 {
     CLEANUP(buf_fini) struct buf list = BUF_INIT;
     struct err e = ERR_INIT;
     char *rest, *user;
 
     if (*ocf_get("disk_users") == '\0' || files_read(ocf_get("disk_users"), USERS_MAX, &list, &e) != RC_OK) {
-        report_not_reused(kept, "may be in use by another VM", "");
+        report_kept_file_not_reused(kept, "may be in use by another VM", "");
         return true;
     }
     for (rest = (char *)list.data; (user = strsep(&rest, "\n")) != NULL;) {
         const char *path = strsep(&user, "\t");
 
         if (user != NULL && files_same(path, kept->path)) {
-            report_not_reused(kept, "is in use by ", user);
+            report_kept_file_not_reused(kept, "is in use by ", user);
             return true;
         }
     }
     return false;
 }
 
-bool reuse_offer(const char *from, const char *to)
+bool reuse_add_candidate_file(const char *from, const char *to)
 {
     char volume[PATH_MAX];
     struct origin kept;
 
-    if (n_offers == OFFERS_MAX || !volume_of(to, volume) || !origin_find(from, volume, &kept)) {
+    if (n_offers == OFFERS_MAX || !volume_root_of_path(to, volume) ||
+        !origin_find_kept_file(from, volume, &kept)) {
         return false;
     }
     if (kept.obstacle == NULL && imagelock_is_used(kept.path) != 0) {
         kept.obstacle = "is open in another process";
     }
     if (kept.obstacle != NULL) {
-        report_not_reused(&kept, kept.obstacle, "");
+        report_kept_file_not_reused(&kept, kept.obstacle, "");
         return false;
     }
-    if (kept_file_has_user(&kept)) {
+    if (kept_file_may_be_in_use(&kept)) {
         return false;
     }
     offers[n_offers++] = (struct offer){from, kept};
     return true;
 }
 
-void reuse_withdraw(const char *from, const char *reason)
+void reuse_drop_candidate_file(const char *from, const char *reason)
 {
-    struct offer *o = find_offer(from);
+    struct offer *o = find_reuse_candidate(from);
 
     if (o != NULL) {
-        report_not_reused(&o->kept, "cannot be updated: ", reason);
+        report_kept_file_not_reused(&o->kept, "cannot be updated: ", reason);
         *o = offers[--n_offers];
     }
 }
 
 /* Reuses all kept files or none, because they may be each other's backing files. */
-void reuse_confirm(void)
+void reuse_drop_all_if_backing_in_use(void)
 {
     static struct base_image bases[OFFERS_MAX];
     struct err e = ERR_INIT;
@@ -109,44 +110,45 @@ void reuse_confirm(void)
     for (size_t i = 0; i < n_offers; i++) {
         bases[i] = (struct base_image){.dev = offers[i].kept.st.st_dev, .ino = offers[i].kept.st.st_ino};
     }
-    if (n_offers > 0 && image_scan_volumes(bases, n_offers, ocf_get("volume_dir"), &e) != RC_OK) {
-        report_not_reused(&offers[0].kept, "may be the backing file of another image: ", e.msg);
+    if (n_offers > 0 &&
+        image_scan_volumes_for_overlays(bases, n_offers, ocf_get("volume_dir"), &e) != RC_OK) {
+        report_kept_file_not_reused(&offers[0].kept, "may be the backing file of another image: ", e.msg);
         n_offers = 0;
     }
     for (size_t i = 0; i < n_offers; i++) {
         if (bases[i].above[0] != '\0') {
-            report_not_reused(&offers[i].kept, "is the backing file of ", bases[i].above);
+            report_kept_file_not_reused(&offers[i].kept, "is the backing file of ", bases[i].above);
             n_offers = 0;
         }
     }
 }
 
-uint64_t reuse_bytes(const char *from)
+uint64_t reuse_candidate_data_bytes(const char *from)
 {
-    const struct offer *o = find_offer(from);
+    const struct offer *o = find_reuse_candidate(from);
 
-    return o != NULL ? copy_data_size(&o->kept.st) : 0;
+    return o != NULL ? copy_allocated_bytes_of_file(&o->kept.st) : 0;
 }
 
 /* Locks the kept file and renames it to `to`. Returns its descriptor, or -1. The file is checked again,
  * because an earlier copy may have taken hours. */
-static int claim_kept_file(const struct offer *o, const char *to)
+static int lock_and_rename_kept_file(const struct offer *o, const char *to)
 {
     const char *path = o->kept.path;
     int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
     char before[ORIGIN_SIZE], now[ORIGIN_SIZE] = "";
     struct stat st;
 
-    origin_format(path, &o->kept.st, before);
+    origin_format_record(path, &o->kept.st, before);
     if (fd >= 0 && imagelock_take(fd) == 1 && fstat(fd, &st) == 0) {
-        origin_format(path, &st, now);
+        origin_format_record(path, &st, now);
     }
     if (strcmp(before, now) == 0 && access(to, F_OK) < 0 && rename(path, to) == 0) {
-        reuse_delete_record(path);
-        reuse_delete_record(o->from);
+        reuse_delete_origin_record(path);
+        reuse_delete_origin_record(o->from);
         return fd;
     }
-    report_not_reused(&o->kept, "is in use, or cannot be renamed", "");
+    report_kept_file_not_reused(&o->kept, "is in use, or cannot be renamed", "");
     n_offers = 0; /* the other kept files may be its backing files */
     if (fd >= 0) {
         (void)close(fd);
@@ -154,17 +156,17 @@ static int claim_kept_file(const struct offer *o, const char *to)
     return -1;
 }
 
-int reuse_create(const char *from, const char *to, bool *reused, struct err *e)
+int reuse_or_create_target_file(const char *from, const char *to, bool *reused, struct err *e)
 {
-    const struct offer *o = find_offer(from);
-    int fd = o != NULL ? claim_kept_file(o, to) : -1;
+    const struct offer *o = find_reuse_candidate(from);
+    int fd = o != NULL ? lock_and_rename_kept_file(o, to) : -1;
 
     *reused = fd >= 0;
     fd = *reused ? fd : open(to, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     return fd >= 0 ? fd : err_set(e, RC_IO, "cannot create '%s': %s", to, strerror(errno));
 }
 
-static bool record_path(const char *image, char out[PATH_MAX])
+static bool origin_record_path(const char *image, char out[PATH_MAX])
 {
     return snprintf(out, PATH_MAX, "%s" ORIGIN_SUFFIX, image) < PATH_MAX;
 }
@@ -176,19 +178,19 @@ void reuse_record_kept_file(const char *from, const char *to)
     struct err e = ERR_INIT;
     struct stat st;
 
-    if (fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && record_path(to, path)) {
-        origin_format(from, &st, record);
+    if (fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && origin_record_path(to, path)) {
+        origin_format_record(from, &st, record);
         if (files_replace(path, record, strlen(record), 0644, &e) != RC_OK) {
             ocf_say("note: a move back to '%s' will need a full copy: %s", from, e.msg);
         }
     }
 }
 
-void reuse_delete_record(const char *image)
+void reuse_delete_origin_record(const char *image)
 {
     char path[PATH_MAX];
 
-    if (record_path(image, path)) {
+    if (origin_record_path(image, path)) {
         (void)unlink(path);
     }
 }

@@ -15,20 +15,20 @@
 
 /* Registers the kept file of the image `from` as a candidate for reuse. Returns false if there is no
  * usable kept file. */
-bool reuse_offer(const char *from, const char *to);
-void reuse_withdraw(const char *from, const char *reason);
-/* Drops all candidates if another image uses one as its backing file. Call this after all reuse_offer()
- * calls and before reuse_create(). */
-void reuse_confirm(void);
+bool reuse_add_candidate_file(const char *from, const char *to);
+void reuse_drop_candidate_file(const char *from, const char *reason);
+/* Drops all candidates if another image uses one as its backing file. Call this after all
+ * reuse_add_candidate_file() calls and before reuse_or_create_target_file(). */
+void reuse_drop_all_if_backing_in_use(void);
 /* Returns the space that the copy of this image saves by reusing its kept file. */
-uint64_t reuse_bytes(const char *from);
+uint64_t reuse_candidate_data_bytes(const char *from);
 /* Creates `to` by renaming the kept file, or else as an empty file. Returns its descriptor, or a negative
  * error code. */
-int reuse_create(const char *from, const char *to, bool *reused, struct err *e);
+int reuse_or_create_target_file(const char *from, const char *to, bool *reused, struct err *e);
 /* If the parameter `keep` is set, records `from` as the kept file of `to`. Nothing may write to `from` any
  * more. */
 void reuse_record_kept_file(const char *from, const char *to);
 /* Deletes the record of the image's kept file. */
-void reuse_delete_record(const char *image);
+void reuse_delete_origin_record(const char *image);
 
 #endif

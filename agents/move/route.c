@@ -60,14 +60,14 @@ static const char *explain_tls_error(const char *why)
 }
 
 /* Lists the allowed routes, best first, and returns their number. If that is 0, err has the reason. */
-static unsigned list_routes(enum channel channel, const char *addresses, const char *uri,
-                            struct route routes[ROUTES_MAX], struct err *err)
+static unsigned list_allowed_routes(enum channel channel, const char *addresses, const char *uri,
+                                    struct route routes[ROUTES_MAX], struct err *err)
 {
     bool tls, other;
     unsigned n = 0;
 
-    if (channel_routes(channel, access(PKI_DIR "/host.pem", F_OK) == 0, *addresses != '\0', uri, &tls, &other,
-                       err) != RC_OK) {
+    if (channel_get_allowed_route_kinds(channel, access(PKI_DIR "/host.pem", F_OK) == 0, *addresses != '\0',
+                                        uri, &tls, &other, err) != RC_OK) {
         return 0;
     }
     n = tls ? list_tls_routes(addresses, routes, ROUTES_MAX - 1) : 0;
@@ -84,11 +84,11 @@ static unsigned list_routes(enum channel channel, const char *addresses, const c
     return n;
 }
 
-int route_find(enum channel channel, const char *addresses, const char *uri, long ms, struct route *route,
-               enum virt_state *state, struct err *err)
+int route_find_reachable(enum channel channel, const char *addresses, const char *uri, long ms,
+                         struct route *route, enum virt_state *state, struct err *err)
 {
     struct route routes[ROUTES_MAX];
-    unsigned n = list_routes(channel, addresses, uri, routes, err);
+    unsigned n = list_allowed_routes(channel, addresses, uri, routes, err);
     long until = ocf_now_ms() + ms;
     char why[sizeof err->msg] = "";
     size_t len = 0;
@@ -126,15 +126,15 @@ static int print_route(struct action *a)
     struct route route;
 
     (void)snprintf(vm.uuid, sizeof vm.uuid, "00000000-0000-0000-0000-000000000000"); /* matches no VM */
-    if (route_find(CHANNEL_AUTO, ocf_get("node_addresses"), ocf_get("hypervisor"), ocf_left_ms(), &route,
-                   &state, &a->error) != RC_OK) {
+    if (route_find_reachable(CHANNEL_AUTO, ocf_get("node_addresses"), ocf_get("hypervisor"), ocf_left_ms(),
+                             &route, &state, &a->error) != RC_OK) {
         return RC_UNREACHABLE;
     }
     ocf_say("%s", route.uri);
     return OCF_SUCCESS;
 }
 
-/* This action needs no child process, because route_find() sets its own timeouts. */
+/* This action needs no child process, because route_find_reachable() sets its own timeouts. */
 const struct action_row action_reach = {
     .name = "reach",
     .timeout_s = 30,
@@ -146,7 +146,7 @@ const struct action_row action_reach = {
 /* ---- migration networks ---- */
 
 /* Parses one network, "NAME=ADDRESS/MIB". */
-static bool parse_network(const char *text, size_t len, struct lane *out)
+static bool parse_migration_network(const char *text, size_t len, struct lane *out)
 {
     char word[160], *address, *mib;
 
@@ -163,13 +163,13 @@ static bool parse_network(const char *text, size_t len, struct lane *out)
     return out->name[0] != '\0' && out->address[0] != '\0';
 }
 
-void lanes_parse(struct lanes *l, const char *text)
+void lanes_parse_network_list(struct lanes *l, const char *text)
 {
     memset(l, 0, sizeof *l);
     for (text += strspn(text, " "); *text != '\0' && l->n < LANES_MAX - 1; text += strspn(text, " ")) {
         size_t len = strcspn(text, " ");
 
-        l->n += parse_network(text, len, &l->lane[l->n]);
+        l->n += parse_migration_network(text, len, &l->lane[l->n]);
         text += len;
     }
     l->lane[l->n++] = (struct lane){.mib = (unsigned long)ocf_int("migrate_bandwidth")};
@@ -179,7 +179,7 @@ void lanes_parse(struct lanes *l, const char *text)
 /* ---- probing the networks ---- */
 
 /* Starts a non-blocking connection to the node on this network. Returns the socket, or -1. */
-static int start_probe(const struct lane *lane)
+static int start_network_probe(const struct lane *lane)
 {
     bool six = strchr(lane->address, ':') != NULL;
     struct sockaddr_in6 in6 = {.sin6_family = AF_INET6, .sin6_port = htons(ANY_PORT)};
@@ -197,7 +197,7 @@ static int start_probe(const struct lane *lane)
     return fd;
 }
 
-static bool has_answered(int fd)
+static bool probe_socket_has_answered(int fd)
 {
     socklen_t size = sizeof(int);
     int e = 0;
@@ -206,7 +206,7 @@ static bool has_answered(int fd)
 }
 
 /* Waits until the preferred network answers, all probes finish, or ANSWER_MS has passed. */
-static void await_probes(const struct lanes *l, struct pollfd *p, bool *answers)
+static void await_network_probes(const struct lanes *l, struct pollfd *p, bool *answers)
 {
     long until = ocf_now_ms() + ANSWER_MS;
     unsigned open = 0;
@@ -220,7 +220,7 @@ static void await_probes(const struct lanes *l, struct pollfd *p, bool *answers)
         }
         for (unsigned i = 0; i + 1 < l->n; i++) {
             if (p[i].fd >= 0 && p[i].revents != 0) {
-                answers[i] = has_answered(p[i].fd);
+                answers[i] = probe_socket_has_answered(p[i].fd);
                 (void)close(p[i].fd);
                 p[i].fd = -1;
                 open--;
@@ -238,7 +238,7 @@ static void record_skipped_network(struct lanes *l, const struct lane *lane, con
                    lane->name[0] != '\0' ? "' " : " ", why);
 }
 
-void lanes_sort_by_reachability(struct lanes *l)
+void lanes_put_reachable_networks_first(struct lanes *l)
 {
     bool answers[LANES_MAX] = {false};
     struct pollfd p[LANES_MAX];
@@ -249,9 +249,9 @@ void lanes_sort_by_reachability(struct lanes *l)
         return; /* nothing to choose from */
     }
     for (unsigned i = 0; i + 1 < l->n; i++) {
-        p[i] = (struct pollfd){.fd = start_probe(&l->lane[i]), .events = POLLOUT};
+        p[i] = (struct pollfd){.fd = start_network_probe(&l->lane[i]), .events = POLLOUT};
     }
-    await_probes(l, p, answers);
+    await_network_probes(l, p, answers);
     for (unsigned i = 0; i + 1 < l->n; i++) {
         if (p[i].fd >= 0) {
             (void)close(p[i].fd);
@@ -272,14 +272,14 @@ void lanes_sort_by_reachability(struct lanes *l)
 
 /* ---- selecting a network ---- */
 
-const struct lane *lanes_current(const struct lanes *l)
+const struct lane *lanes_current_network(const struct lanes *l)
 {
     return &l->lane[l->at];
 }
 
-bool lanes_uri(const struct lanes *l, char *out, size_t size)
+bool lanes_format_current_network_uri(const struct lanes *l, char *out, size_t size)
 {
-    const struct lane *lane = lanes_current(l);
+    const struct lane *lane = lanes_current_network(l);
 
     if (lane->name[0] == '\0') {
         return false;
@@ -294,7 +294,7 @@ int lanes_add_tls_destination(const struct lanes *l, const struct route *route, 
     const char *at = strstr(route->data_uri, "://");
     char host[sizeof route->data_uri];
 
-    if (lanes_current(l)->name[0] == '\0' || !route->tls || at == NULL) {
+    if (lanes_current_network(l)->name[0] == '\0' || !route->tls || at == NULL) {
         return 0;
     }
     at += 3 + (at[3] == '[');
@@ -302,14 +302,14 @@ int lanes_add_tls_destination(const struct lanes *l, const struct route *route, 
     return virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_TLS_DESTINATION, host);
 }
 
-bool lanes_are_left(const struct lanes *l)
+bool lanes_have_untried_network(const struct lanes *l)
 {
     return l->at + 1 < l->n;
 }
 
-bool lanes_next(struct lanes *l, const char *why)
+bool lanes_switch_to_next_network(struct lanes *l, const char *why)
 {
-    if (!lanes_are_left(l)) {
+    if (!lanes_have_untried_network(l)) {
         return false;
     }
     record_skipped_network(l, &l->lane[l->at], why);
@@ -317,18 +317,18 @@ bool lanes_next(struct lanes *l, const char *why)
     return true;
 }
 
-void lanes_replace(struct lanes *l, const struct lanes *told)
+void lanes_replace_network_list(struct lanes *l, const struct lanes *told)
 {
     struct lanes next = *told;
 
-    record_skipped_network(l, lanes_current(l), "was replaced during the migration");
+    record_skipped_network(l, lanes_current_network(l), "was replaced during the migration");
     memcpy(next.passed, l->passed, sizeof next.passed);
     next.changes = l->changes + 1;
     *l = next;
-    lanes_sort_by_reachability(l);
+    lanes_put_reachable_networks_first(l);
 }
 
-void lanes_print_used(const struct lanes *l)
+void lanes_print_used_network(const struct lanes *l)
 {
     if (l->passed[0] != '\0') {
         ocf_say("network: %s", l->lane[l->at].name);

@@ -20,8 +20,8 @@
  * Returns RC_OK, RC_REFUSED if the channel allows no route, or RC_UNREACHABLE with each route's error in
  * err.
  */
-int route_find(enum channel channel, const char *addresses, const char *uri, long ms, struct route *route,
-               enum virt_state *state, struct err *err);
+int route_find_reachable(enum channel channel, const char *addresses, const char *uri, long ms,
+                         struct route *route, enum virt_state *state, struct err *err);
 
 /* ---- migration networks ---- */
 
@@ -38,31 +38,31 @@ struct lanes {
     struct lane lane[LANES_MAX]; /* in order of preference */
     unsigned n, at;              /* the number of networks, and the index of the network in use */
     char assigned[64];           /* the name of the first network in clusterd's list */
-    unsigned changes;            /* number of lanes_replace() calls */
+    unsigned changes;            /* number of lanes_replace_network_list() calls */
     char passed[300];            /* why earlier networks were skipped or failed, or "" */
 };
 
 /* Parses a list of networks, "NAME=ADDRESS/MIB NAME=ADDRESS/MIB". The route used to reach libvirt is
  * always appended as the last entry. */
-void lanes_parse(struct lanes *l, const char *text);
+void lanes_parse_network_list(struct lanes *l, const char *text);
 /* Probes the networks, and moves those on which the other node does not answer promptly behind those on
  * which it does. */
-void lanes_sort_by_reachability(struct lanes *l);
-const struct lane *lanes_current(const struct lanes *l);
+void lanes_put_reachable_networks_first(struct lanes *l);
+const struct lane *lanes_current_network(const struct lanes *l);
 /* Builds the URI for the memory on the current network. Returns false if the current entry is libvirt's
  * own route. */
-bool lanes_uri(const struct lanes *l, char *out, size_t size);
+bool lanes_format_current_network_uri(const struct lanes *l, char *out, size_t size);
 /* Adds the TLS destination name to a migration's parameters, if needed. QEMU checks the address that it
  * connects to against the peer's certificate, which has the address used for libvirt but may lack this
  * network's. Returns 0 or -1. */
 int lanes_add_tls_destination(const struct lanes *l, const struct route *route, virTypedParameterPtr *params,
                               int *n, int *max);
-bool lanes_are_left(const struct lanes *l); /* true if untried networks remain */
+bool lanes_have_untried_network(const struct lanes *l); /* true if untried networks remain */
 /* Records why the current network failed, and advances to the next one. Returns false if none is left. */
-bool lanes_next(struct lanes *l, const char *why);
+bool lanes_switch_to_next_network(struct lanes *l, const char *why);
 /* Replaces the networks with a new list from clusterd. */
-void lanes_replace(struct lanes *l, const struct lanes *told);
+void lanes_replace_network_list(struct lanes *l, const struct lanes *told);
 /* Prints the network that was used and why others were skipped, unless the first choice was used. */
-void lanes_print_used(const struct lanes *l);
+void lanes_print_used_network(const struct lanes *l);
 
 #endif

@@ -54,13 +54,13 @@ static struct {
     bool followed; /* the target reads the memory during the save */
     long save_ms, fsync_ms, checksum_ms;
     char why[512];
-    bool stored;        /* store_state() has run */
-    const char *failed; /* the file that has the memory, if store_state() failed */
+    bool stored;        /* commit_saved_state_files() has run */
+    const char *failed; /* the file that has the memory, if commit_saved_state_files() failed */
     struct err error;
 } s;
 
 /* Returns true if the memory is sent to another site while the guest runs (precopy.h). */
-static bool is_precopy(void)
+static bool is_precopy_save(void)
 {
     return ocf_bool("warm") && *ocf_get("last_cycle") != '\0';
 }
@@ -79,13 +79,13 @@ static int call_libvirt_save(void *unused)
 static void send_result_to_target(bool whole)
 {
     if (s.followed) {
-        warm_write_status(files.told, whole ? GROWING_WHOLE : GROWING_GIVEN_UP, whole ? &s.state : NULL);
+        warm_write_save_status(files.told, whole ? GROWING_WHOLE : GROWING_GIVEN_UP, whole ? &s.state : NULL);
     }
     s.followed = false;
 }
 
 /* Reports a failed save after which no restore is needed, normally because the VM was resumed. */
-static int fail_without_restore(enum job_end end, enum virt_state state)
+static int report_save_failure_no_restore(enum job_end end, enum virt_state state)
 {
     if (state == VIRT_RUNNING || state == VIRT_PAUSED) {
         (void)unlink(files.tmp); /* in other states it may be the only copy of the memory */
@@ -104,12 +104,12 @@ static bool resume_vm(void)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
 
-    return virt_find(s.conn, vm.uuid, &dom) > 0 && !(is_precopy() && precopy_is_suspended(dom)) &&
-           virDomainResume(dom) == 0;
+    return virt_find(s.conn, vm.uuid, &dom) > 0 &&
+           !(is_precopy_save() && precopy_is_paused_by_operator(dom)) && virDomainResume(dom) == 0;
 }
 
 /* Clears the mark that the cluster paused the VM, so that a later pause is not taken for ours (W5). */
-static void clear_pause_mark(void)
+static void clear_paused_by_cluster_mark(void)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
 
@@ -135,7 +135,7 @@ static bool invalidate_saved_state(void)
  * The VM is resumed only if the save was not cancelled, because the node may have lost quorum (S2).
  * Otherwise the VM stays paused until the cluster decides to resume it.
  */
-static int restore_after_failure(const struct err *e, const char *file)
+static int restore_vm_after_failed_save(const struct err *e, const char *file)
 {
     bool runs = s.state.was_running;
 
@@ -166,7 +166,7 @@ static int check_not_cancelled(struct err *e)
 }
 
 /* Syncs and checksums the temporary file, waits for QEMU to exit, and records the disks' fingerprints. */
-static int sync_and_fingerprint(struct err *e)
+static int sync_save_and_fingerprint_disks(struct err *e)
 {
     long t = ocf_now_ms();
     int rc = sync_file(files.tmp, e);
@@ -190,7 +190,7 @@ static int sync_and_fingerprint(struct err *e)
     return rc == RC_OK ? check_not_cancelled(e) : rc;
 }
 
-static int write_meta(struct err *e)
+static int write_save_metadata(struct err *e)
 {
     time_t now = time(NULL);
     struct tm tm;
@@ -206,13 +206,13 @@ static int write_meta(struct err *e)
  * directory, which makes both names durable. A crash in between leaves a mismatched pair, which `restore`
  * refuses.
  */
-static void store_state(void)
+static void commit_saved_state_files(void)
 {
     long t;
 
     s.stored = true;
     s.failed = files.tmp;
-    if (sync_and_fingerprint(&s.error) != RC_OK) {
+    if (sync_save_and_fingerprint_disks(&s.error) != RC_OK) {
         return;
     }
     t = ocf_now_ms();
@@ -223,7 +223,7 @@ static void store_state(void)
     s.failed = files.file;
     /* Check for cancellation last: the storage may have stalled so long that clusterd no longer waits for
      * this state (S7). */
-    if (write_meta(&s.error) != RC_OK || check_not_cancelled(&s.error) != RC_OK) {
+    if (write_save_metadata(&s.error) != RC_OK || check_not_cancelled(&s.error) != RC_OK) {
         return;
     }
     s.failed = NULL;
@@ -237,10 +237,10 @@ static int publish_saved_state(void)
     char still[40];
 
     if (!s.stored) {
-        store_state();
+        commit_saved_state_files();
     }
     if (s.failed != NULL) {
-        return restore_after_failure(&s.error, s.failed);
+        return restore_vm_after_failed_save(&s.error, s.failed);
     }
     (void)snprintf(still, sizeof still, " still_ms=%ld", ocf_now_ms() - s.warm.stopped);
     ocf_say("saved: bytes=%llu save_ms=%ld fsync_ms=%ld checksum_ms=%ld%s", (unsigned long long)s.state.bytes,
@@ -264,13 +264,13 @@ static int handle_failed_save(enum job_end end, time_t since)
         (void)virDomainResume(s.dom);
         (void)virt_note_halt(s.dom, false);
     }
-    vm_note_refusal(s.dom, s.why);
+    vm_recheck_blockers_after_refusal(s.dom, s.why);
     state = vm_state_afterwards();
     /* A restarted libvirtd logs another reason after the real one. */
     saved = s.warm.complete ||
             ending_was(virDomainGetName(s.dom), s.warm.until != 0 ? "from snapshot" : "saved", since);
     if (state != VIRT_ABSENT || !saved || vm_open(&conn) != OCF_SUCCESS) {
-        return fail_without_restore(end, state);
+        return report_save_failure_no_restore(end, state);
     }
     (void)virConnectClose(s.conn);
     s.conn = conn;
@@ -292,18 +292,19 @@ static bool save_was_started(void)
 }
 
 /* Returns true if an earlier run of this job already wrote the .meta file. */
-static bool was_published(void)
+static bool was_save_metadata_written(void)
 {
     return state_read(files.meta, &s.state, NULL) == RC_OK && strcmp(s.state.tag, files.tag) == 0 &&
            strcmp(s.state.uuid, vm.uuid) == 0;
 }
 
-static bool was_completed(void)
+static bool was_save_completed(void)
 {
     struct growing g;
 
-    return is_precopy() ? growing_read_progress(files.told, &g, NULL) == RC_OK && g.is == GROWING_WHOLE
-                        : ending_was(s.live.name, "from snapshot", 0) || ending_was(s.live.name, "saved", 0);
+    return is_precopy_save()
+               ? growing_read_progress(files.told, &g, NULL) == RC_OK && g.is == GROWING_WHOLE
+               : ending_was(s.live.name, "from snapshot", 0) || ending_was(s.live.name, "saved", 0);
 }
 
 /* Reads the domain XML from the saved file, and checks that the save completed. libvirt refuses to read an
@@ -321,17 +322,17 @@ static int read_saved_xml(struct err *e)
         return err_set(e, RC_FAILED, "%s", virt_why());
     }
     rc = domain_parse(xml, strlen(xml), "the domain XML in the saved state", &s.live, e);
-    if (rc == RC_OK && !was_completed()) {
+    if (rc == RC_OK && !was_save_completed()) {
         rc = err_set(e, RC_REFUSED, "the QEMU log does not show that the save completed");
     }
     return rc == RC_OK ? domain_add_backing_chains(&s.live) : rc;
 }
 
-static int recover_after_qemu_exit(void)
+static int recover_save_after_qemu_exit(void)
 {
     struct err e = ERR_INIT;
 
-    if (was_published()) { /* too late to abort: the target may have all of it */
+    if (was_save_metadata_written()) { /* too late to abort: the target may have all of it */
         send_result_to_target(true);
         ocf_say("saved: an earlier attempt had already saved the VM before the agent was killed");
         return OCF_SUCCESS;
@@ -356,13 +357,13 @@ static void abort_libvirt_job(virDomainPtr dom)
         (void)virDomainAbortJob(dom);
         ocf_sleep_ms(POLL_MS);
     }
-    if (is_precopy()) { /* last, because a libvirt job blocks monitor commands */
+    if (is_precopy_save()) { /* last, because a libvirt job blocks monitor commands */
         precopy_cancel(dom);
     }
 }
 
 /* Recovers when the VM still exists: deletes the save's files, and resumes the VM after a warm save. */
-static int recover_running_vm(enum virt_state state)
+static int abandon_interrupted_save(enum virt_state state)
 {
     bool runs = invalidate_saved_state() &&
                 (state == VIRT_RUNNING || (ocf_bool("warm") && !bounded_cancelled() && resume_vm()));
@@ -370,8 +371,8 @@ static int recover_running_vm(enum virt_state state)
     (void)unlink(files.tmp);
     (void)unlink(files.file);
     send_result_to_target(false);
-    if (runs && is_precopy()) {
-        clear_pause_mark();
+    if (runs && is_precopy_save()) {
+        clear_paused_by_cluster_mark();
     }
     return ocf_fail(OCF_ERR_GENERIC,
                     "cannot save VM '%s': the agent was killed; the VM's state on this host is now %s",
@@ -392,10 +393,10 @@ static int recover_interrupted_save(void)
         (void)vm_adopt(dom);
     }
     if (state == VIRT_ABSENT) {
-        return recover_after_qemu_exit();
+        return recover_save_after_qemu_exit();
     }
     return state == VIRT_RUNNING || state == VIRT_PAUSED
-               ? recover_running_vm(state)
+               ? abandon_interrupted_save(state)
                : ocf_fail(OCF_ERR_GENERIC,
                           "cannot save VM '%s': the agent was killed; the VM's state on this host is now %s",
                           vm.name, virt_state_word(state));
@@ -436,7 +437,7 @@ static int check_free_space(void)
 }
 
 /* Returns true if QEMU may have exited, in which case the file may hold the only copy of the memory. */
-static bool may_have_exited(void)
+static bool qemu_may_have_exited(void)
 {
     enum virt_state state = virt_state(s.dom);
 
@@ -447,13 +448,13 @@ static bool may_have_exited(void)
  * Saves the memory while the guest runs. Returns false if the caller must fall back to an ordinary (cold)
  * save; the VM is then unchanged.
  */
-static bool save_warm(enum job_end *end)
+static bool save_memory_while_running(enum job_end *end)
 {
     unsigned long long used = vm_memory_bytes(), room = 0;
     struct err e = ERR_INIT;
-    int rc = warm_check(&s.live, &e);
+    int rc = warm_check_live_save_possible(&s.live, &e);
 
-    s.warm = (struct warm){.file = files.tmp, .most = used + used / 2, .saved = store_state};
+    s.warm = (struct warm){.file = files.tmp, .most = used + used / 2, .saved = commit_saved_state_files};
     s.warm.until = ocf_now_ms() + ocf_left_ms() / 2; /* leaves time for a cold save */
     if (rc == RC_OK && !has_free_space(s.warm.most, &room)) {
         rc = err_set(&e, RC_REFUSED,
@@ -461,9 +462,9 @@ static bool save_warm(enum job_end *end)
                      "free space for a live save");
     }
     if (rc == RC_OK) {
-        *end = warm_save(s.dom, &s.live, &s.warm);
+        *end = warm_save_running_vm_memory(s.dom, &s.live, &s.warm);
         (void)snprintf(s.why, sizeof s.why, "%s", s.warm.why);
-        if (*end != JOB_FAILED || s.warm.complete || may_have_exited()) {
+        if (*end != JOB_FAILED || s.warm.complete || qemu_may_have_exited()) {
             return true;
         }
         (void)err_set(&e, RC_FAILED, "%s", s.warm.why);
@@ -482,30 +483,31 @@ static void reset_save_files(void)
     (void)unlink(files.tmp); /* left over from a host crash */
     (void)unlink(files.file);
     (void)unlink(files.meta);
-    warm_write_status(files.told, GROWING_ON, NULL);
+    warm_write_save_status(files.told, GROWING_ON, NULL);
     s.followed = ocf_bool("warm");
 }
 
-static int flush_disks(struct err *e)
+static int replicate_last_disk_writes(struct err *e)
 {
-    return last_cycle_flush(ocf_get("last_cycle"), files.tag, e);
+    return last_cycle_request_and_await(ocf_get("last_cycle"), files.tag, e);
 }
 
 /* Runs a pre-copy save. On RC_OK, QEMU has exited and files.tmp holds the VM's memory. */
 static int run_precopy(struct precopy *p, struct err *e)
 {
     const char *folder = ocf_get("last_cycle");
-    int rc = precopy_announce(p, e);
+    int rc = precopy_create_progress_file(p, e);
 
-    rc = rc == RC_OK ? last_cycle_catch_up(folder, ocf_now_ms() + ocf_left_ms() / 3, e) : rc;
-    rc = rc == RC_OK ? last_cycle_mark(folder, "0", e) : rc; /* only QEMU's own pause is final (H1) */
+    rc = rc == RC_OK ? last_cycle_await_replica_catch_up(folder, ocf_now_ms() + ocf_left_ms() / 3, e) : rc;
+    rc = rc == RC_OK ? last_cycle_write_request_file(folder, "0", e)
+                     : rc; /* only QEMU's own pause is final (H1) */
     rc = rc == RC_OK ? precopy_run(p, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
     s.warm = (struct warm){.stopped = p->stopped, .summed = true, .bytes = p->bytes, .sum = p->sum};
-    warm_write_status(files.told, GROWING_WHOLE,
-                      NULL); /* for recover_interrupted_save(), if this process is killed */
+    warm_write_save_status(files.told, GROWING_WHOLE,
+                           NULL); /* for recover_interrupted_save(), if this process is killed */
     s.followed = false;
     if (virDomainDestroy(s.dom) < 0) {
         rc = err_set(e, RC_FAILED, "cannot stop QEMU: %s", virt_why());
@@ -513,19 +515,19 @@ static int run_precopy(struct precopy *p, struct err *e)
     return rc != RC_OK && qemu_wait_end(vm.uuid, CANCEL_MS) != 0 ? rc : RC_OK;
 }
 
-static int save_precopy(time_t since)
+static int save_vm_by_precopy(time_t since)
 {
     struct precopy p = {.dom = s.dom,
                         .live = &s.live,
                         .file = files.tmp,
                         .tag = strtoull(files.tag, NULL, 10),
                         .until = ocf_now_ms() + ocf_left_ms() * 9 / 10,
-                        .flush_disks = flush_disks};
+                        .flush_disks = replicate_last_disk_writes};
     long began = ocf_now_ms();
     struct err e = ERR_INIT;
     int rc = run_precopy(&p, &e);
 
-    precopy_end(&p);
+    precopy_mark_ended(&p);
     s.save_ms = ocf_now_ms() - began;
     if (rc == RC_OK) {
         return publish_saved_state();
@@ -533,9 +535,9 @@ static int save_precopy(time_t since)
     (void)snprintf(s.why, sizeof s.why, "%s", e.msg);
     (void)unlink(files.tmp);
     if (virt_state(s.dom) == VIRT_RUNNING) {
-        clear_pause_mark();
+        clear_paused_by_cluster_mark();
     }
-    s.state.was_running = !precopy_is_suspended(s.dom);
+    s.state.was_running = !precopy_is_paused_by_operator(s.dom);
     return handle_failed_save(JOB_FAILED, since);
 }
 
@@ -555,32 +557,33 @@ static int save_domain(void)
     if (state != VIRT_RUNNING && state != VIRT_PAUSED) {
         return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s' in state %s", vm.name, virt_state_word(state));
     }
-    if (is_precopy() && state == VIRT_PAUSED) { /* recovery from a pre-copy would resume it */
+    if (is_precopy_save() && state == VIRT_PAUSED) { /* recovery from a pre-copy would resume it */
         return ocf_fail(OCF_ERR_GENERIC, "cannot move VM '%s' live to the other site: the VM is paused",
                         vm.name);
     }
     s.state.was_running = state == VIRT_RUNNING;
     /* Fingerprint the disks now, so that an unsuitable disk is found before the VM stops. */
     if (vm_parse_live(s.dom, &s.live, &e) != RC_OK || state_look_at_disks(&s.live, &s.state, &e) != RC_OK ||
-        snapshots_save(s.dom, &e) != RC_OK) {
+        snapshots_save_metadata(s.dom, &e) != RC_OK) {
         err_wrap(&e, "cannot save VM '%s'", vm.name);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
-    rc = vm_check_blockers(&s.live); /* S7: never write a state that no node can restore */
+    rc = vm_check_no_migration_blockers(&s.live); /* S7: never write a state that no node can restore */
     rc = rc == OCF_SUCCESS ? check_free_space() : rc;
     if (rc != OCF_SUCCESS) {
         return rc;
     }
     reset_save_files();
-    if (is_precopy()) {
-        return save_precopy(since);
+    if (is_precopy_save()) {
+        return save_vm_by_precopy(since);
     }
-    if (*ocf_get("last_cycle") && last_cycle_run(s.dom, ocf_get("last_cycle"), files.tag, &e) != RC_OK) {
+    if (*ocf_get("last_cycle") &&
+        last_cycle_pause_vm_and_replicate(s.dom, ocf_get("last_cycle"), files.tag, &e) != RC_OK) {
         err_wrap(&e, "cannot move VM '%s' to the other site", vm.name);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
     (void)snprintf(s.why, sizeof s.why, "cannot start a thread");
-    if (!ocf_bool("warm") || !s.state.was_running || !save_warm(&end)) {
+    if (!ocf_bool("warm") || !s.state.was_running || !save_memory_while_running(&end)) {
         s.warm.stopped = s.state.was_running ? ocf_now_ms() : 0;
         end = job_run(s.dom, call_libvirt_save, NULL, ocf_now_ms() + ocf_left_ms() * 3 / 4, &remaining);
     }
@@ -591,18 +594,18 @@ static int save_domain(void)
 /* Deletes the progress file after a failure, unless the target of a warm save still needs to read it. */
 static void drop_progress_file(void)
 {
-    if (!ocf_bool("warm") || is_precopy()) {
+    if (!ocf_bool("warm") || is_precopy_save()) {
         (void)unlink(files.told);
     }
 }
 
-static int save_or_recover(struct action *a)
+static int start_or_recover_save(struct action *a)
 {
     if (save_was_started()) {
         return recover_interrupted_save();
     }
     if (a->dom == NULL) {
-        return action_unmet(a, UNMET_RUNNING);
+        return action_report_unmet_precondition(a, UNMET_RUNNING);
     }
     if (ocf_bool("again")) { /* a job starts at most once (C2) */
         return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s': the agent was killed before the save started",
@@ -620,7 +623,7 @@ static int run_save(struct action *a)
 
     s.conn = a->conn;
     s.dom = a->dom;
-    rc = save_or_recover(a);
+    rc = start_or_recover_save(a);
     a->conn = s.conn;
     if (rc == OCF_SUCCESS) {
         vm_say_gone(a->conn);
@@ -632,9 +635,9 @@ static int run_save(struct action *a)
     return rc;
 }
 
-static int unmet_save(struct action *a, enum action_unmet what)
+static int handle_unmet_save_precondition(struct action *a, enum action_unmet what)
 {
-    int rc = action_unmet(a, what);
+    int rc = action_report_unmet_precondition(a, what);
 
     if (what == UNMET_LOOKUP) {
         drop_progress_file();
@@ -657,7 +660,7 @@ static int abort_orphaned_save(void)
     if (virt_find(conn, vm.uuid, &dom) > 0) {
         if (virDomainAbortJob(dom) == 0) {
             ocf_sleep_ms(ABORTED_MS);
-        } else if (is_precopy()) {
+        } else if (is_precopy_save()) {
             precopy_cancel(dom);
         }
         (void)vm_adopt(dom);
@@ -665,7 +668,7 @@ static int abort_orphaned_save(void)
     return OCF_SUCCESS;
 }
 
-static void finish_save(struct action *a, int rc)
+static void abort_live_save_if_failed(struct action *a, int rc)
 {
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
 
@@ -693,7 +696,7 @@ const struct action_row action_save = {
              NEEDS_DOMAIN | NEEDS_LIVE_NAME,
     .params = {"state_file", "tag"},
     .prepare = prepare_save,
-    .unmet = unmet_save,
+    .unmet = handle_unmet_save_precondition,
     .run = run_save,
-    .finish = finish_save,
+    .finish = abort_live_save_if_failed,
 };

@@ -5,7 +5,7 @@
 #include "base/files.h"
 #include "base/ocf.h"
 
-static bool build_paths(struct save_files *f, const char *file)
+static bool build_save_file_paths(struct save_files *f, const char *file)
 {
     return *file == '/' && snprintf(f->file, sizeof f->file, "%s", file) < PATH_MAX &&
            snprintf(f->tmp, sizeof f->tmp, "%s.tmp", file) < PATH_MAX &&
@@ -22,7 +22,7 @@ int save_files_init(struct save_files *f)
             "invalid parameter 'tag' ('%.100s'): expected 1 to %d printable characters without spaces",
             f->tag, STATE_TAG_MAX - 1);
     }
-    if (!build_paths(f, ocf_get("state_file"))) {
+    if (!build_save_file_paths(f, ocf_get("state_file"))) {
         return ocf_fail(OCF_ERR_CONFIGURED,
                         "invalid parameter 'state_file' ('%.100s'): expected an absolute path",
                         ocf_get("state_file"));

@@ -31,7 +31,7 @@
 
 /* Sets the bandwidth limit in MiB/s (0: unlimited). Returns false if libvirt refuses, for example because
  * the migration has just ended. */
-static bool set_speed(virDomainPtr dom, unsigned long mib)
+static bool set_migration_bandwidth(virDomainPtr dom, unsigned long mib)
 {
     unsigned long most = mib != 0 ? mib : (unsigned long)UNLIMITED_MIB;
 
@@ -51,11 +51,11 @@ static bool read_network_update(struct lanes *told)
     ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : 0;
 
     text[n > 0 ? n : 0] = '\0';
-    lanes_parse(told, text);
+    lanes_parse_network_list(told, text);
     return told->n > 1;
 }
 
-static const struct lane *find_lane(const struct lanes *l, const char *name)
+static const struct lane *find_migration_network(const struct lanes *l, const char *name)
 {
     for (unsigned i = 0; i + 1 < l->n; i++) {
         if (strcmp(l->lane[i].name, name) == 0) {
@@ -66,12 +66,13 @@ static const struct lane *find_lane(const struct lanes *l, const char *name)
 }
 
 /* Returns the latest bandwidth limit for the network in use. */
-static unsigned long read_limit(const struct lanes *l)
+static unsigned long read_bandwidth_limit(const struct lanes *l)
 {
     struct lanes told;
-    const struct lane *latest = read_network_update(&told) ? find_lane(&told, lanes_current(l)->name) : NULL;
+    const struct lane *latest =
+        read_network_update(&told) ? find_migration_network(&told, lanes_current_network(l)->name) : NULL;
 
-    return (latest != NULL ? latest : lanes_current(l))->mib;
+    return (latest != NULL ? latest : lanes_current_network(l))->mib;
 }
 
 /* Returns true if the migration should restart on a newly assigned network (REQ-L12). QEMU cannot change
@@ -80,39 +81,39 @@ static unsigned long read_limit(const struct lanes *l)
 static bool should_change_network(struct steer *s, const struct pace *p)
 {
     const struct lanes *l = s->share.lanes;
-    const char *own = lanes_current(l)->name;
+    const char *own = lanes_current_network(l)->name;
 
     if (!s->may_change_network || l->changes >= NETWORK_CHANGES_MAX || !read_network_update(&s->told) ||
         strcmp(s->told.assigned, l->assigned) == 0 || strcmp(s->told.assigned, own) == 0) {
         return false;
     }
-    s->changes_network =
-        (own[0] != '\0' && find_lane(&s->told, own) == NULL) || (p->pass == 1 && p->left > p->total / 2);
+    s->changes_network = (own[0] != '\0' && find_migration_network(&s->told, own) == NULL) ||
+                         (p->pass == 1 && p->left > p->total / 2);
     return s->changes_network;
 }
 
 void bandwidth_share_init(struct share *s, const struct lanes *l, virDomainPtr dom)
 {
-    *s = (struct share){.lanes = l, .mib = read_limit(l)};
-    (void)set_speed(dom, s->mib);
+    *s = (struct share){.lanes = l, .mib = read_bandwidth_limit(l)};
+    (void)set_migration_bandwidth(dom, s->mib);
 }
 
 /* Applies clusterd's latest bandwidth limit to the migration. */
 static void update_bandwidth_share(struct share *s, virDomainPtr dom)
 {
-    unsigned long mib = read_limit(s->lanes);
+    unsigned long mib = read_bandwidth_limit(s->lanes);
 
-    if (mib != s->mib && set_speed(dom, mib)) { /* otherwise the next call retries */
+    if (mib != s->mib && set_migration_bandwidth(dom, mib)) { /* otherwise the next call retries */
         s->mib = mib;
     }
 }
 
 /* ---- reports ---- */
 
-static void report_step(const struct converge_next *next, const char *fmt, ...)
+static void report_convergence_step(const struct converge_next *next, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-static void report_step(const struct converge_next *next, const char *fmt, ...)
+static void report_convergence_step(const struct converge_next *next, const char *fmt, ...)
 {
     char what[100];
     va_list ap;
@@ -203,7 +204,8 @@ static bool apply_converge_step(struct steer *s, const struct converge_next *nex
     case CONVERGE_STOP:
         s->stop_ms = next->value;
         if (virDomainMigrateSetMaxDowntime(s->dom, next->value, 0) == 0) {
-            report_step(next, "raising the allowed downtime to %s", duration_text(next->value).text);
+            report_convergence_step(next, "raising the allowed downtime to %s",
+                                    duration_text(next->value).text);
         }
         return true;
     case CONVERGE_SLOW:
@@ -211,7 +213,7 @@ static bool apply_converge_step(struct steer *s, const struct converge_next *nex
         s->slowed = false;
         s->slow_since = s->pass;
         if (throttle_vcpus(s, next->value)) {
-            report_step(next, "throttling the guest's vCPUs by %u %%", next->value);
+            report_convergence_step(next, "throttling the guest's vCPUs by %u %%", next->value);
         } else {
             s->may_slow = false;
         }
@@ -221,14 +223,14 @@ static bool apply_converge_step(struct steer *s, const struct converge_next *nex
             s->switched = true;
             s->post_copy_moved = ocf_now_ms();
             /* clusterd searches this message for "(post-copy)" */
-            report_step(
+            report_convergence_step(
                 next, "the VM now runs on the target node while its remaining memory is copied (post-copy)");
         } else {
             s->may_post_copy = false;
         }
         return true;
     case CONVERGE_GIVE_UP:
-        report_step(next, "aborting the live migration");
+        report_convergence_step(next, "aborting the live migration");
         (void)snprintf(s->why, sizeof s->why, "%s", next->why);
         return false;
     case CONVERGE_GOES_ON:
@@ -290,14 +292,14 @@ static struct converge_facts collect_converge_facts(const struct steer *s, unsig
 
 /* Decides and applies the steps for a new pass, which has `left` bytes to copy. Returns false to abort the
  * migration. */
-static bool decide_for_pass(struct steer *s, unsigned long long left)
+static bool apply_convergence_steps_for_pass(struct steer *s, unsigned long long left)
 {
     struct converge_next next;
 
     do {
         struct converge_facts f = collect_converge_facts(s, left);
 
-        next = converge_decide(&f);
+        next = converge_decide_next_step(&f);
         if (!apply_converge_step(s, &next)) {
             return false;
         }
@@ -307,7 +309,7 @@ static bool decide_for_pass(struct steer *s, unsigned long long left)
 
 /* Decides once, in the first pass, whether the link is so slow that a restart with compression would
  * finish sooner. */
-static bool should_compress(struct steer *s, const struct pace *p, long now)
+static bool should_restart_with_compression(struct steer *s, const struct pace *p, long now)
 {
     unsigned long long ms = (unsigned long long)(now - s->began) + 1, gone = p->total - p->left;
 
@@ -322,7 +324,7 @@ static bool should_compress(struct steer *s, const struct pace *p, long now)
 }
 
 /* Records the latest statistics, the peak rate and whether throttling has taken effect. */
-static void record_statistics(struct steer *s, const struct pace *p, long now)
+static void record_migration_statistics(struct steer *s, const struct pace *p, long now)
 {
     if (s->began == 0 && p->pass > 0) {
         s->began = s->pass_began = s->looked = now;
@@ -336,20 +338,20 @@ static void record_statistics(struct steer *s, const struct pace *p, long now)
     }
 }
 
-bool steer(void *arg, const struct pace *p)
+bool steer_running_migration(void *arg, const struct pace *p)
 {
     struct steer *s = arg;
     long now = ocf_now_ms(), since_ms = now - s->looked;
     unsigned long long left;
     bool gets_on;
 
-    record_statistics(s, p, now);
+    record_migration_statistics(s, p, now);
     update_bandwidth_share(&s->share, s->dom);
     s->looked = now;
     if (p->pass == 0 || s->switched || now - s->began < SHORT_MS) {
         return true;
     }
-    if (should_change_network(s, p) || (s->may_pack && should_compress(s, p, now))) {
+    if (should_change_network(s, p) || (s->may_pack && should_restart_with_compression(s, p, now))) {
         return false;
     }
     if (s->dirty == 0) {
@@ -363,7 +365,7 @@ bool steer(void *arg, const struct pace *p)
     left = p->left + (p->pass > 1 ? s->speed * (unsigned long long)since_ms / 2000
                                   : 0); /* estimate for the pass's start */
     s->pass = p->pass;
-    gets_on = decide_for_pass(s, left);
+    gets_on = apply_convergence_steps_for_pass(s, left);
     if (p->pass > 1) {
         s->left = left;
         s->pass_began = now;
@@ -386,7 +388,7 @@ unsigned post_copy_resume_flag(void)
 
 /* Queries libvirt directly, because QEMU may keep sending after libvirt's migration call has failed or was
  * cancelled. */
-bool post_copy_stalled(void *steer)
+bool post_copy_is_stalled(void *steer)
 {
     struct steer *s = steer;
     virDomainJobInfo job;
@@ -401,9 +403,9 @@ bool post_copy_stalled(void *steer)
     return ocf_now_ms() - s->post_copy_moved > POST_COPY_STALL_MS;
 }
 
-void post_copy_pause(void *steer)
+void post_copy_pause_if_stalled(void *steer)
 {
-    if (post_copy_stalled(steer)) {
+    if (post_copy_is_stalled(steer)) {
 #if LIBVIR_CHECK_VERSION(8, 5, 0)
         (void)virDomainAbortJobFlags(((struct steer *)steer)->dom, VIR_DOMAIN_ABORT_JOB_POSTCOPY);
 #endif
@@ -414,7 +416,7 @@ static const char *asked_uri;
 
 enum { RESUMES, SILENT, CANNOT_RESUME };
 
-static int query_resume_support(void)
+static int query_post_copy_resume_support(void)
 {
     unsigned long version = 0;
     AUTO_CONNECTION virConnectPtr conn = NULL;
@@ -427,13 +429,13 @@ static int query_resume_support(void)
 
 /* Checks whether the libvirt at uri can resume post-copy. Uses a child process, because the link to that
  * host may be down. */
-static int resume_support_at(const char *uri)
+static int query_resume_support_in_child(const char *uri)
 {
     CLEANUP(buf_fini) struct buf unused = BUF_INIT;
     int answer;
 
     asked_uri = uri;
-    answer = bounded_ask(query_resume_support, ASK_MS, &unused);
+    answer = bounded_ask(query_post_copy_resume_support, ASK_MS, &unused);
     return answer < 0 ? SILENT : answer;
 }
 
@@ -459,15 +461,15 @@ bool post_copy_await_resumable(struct steer *s, const char *uri, char *why, size
         if (here != VIRT_CRASHED && here != VIRT_UNKNOWN) {
             return false; /* never switched, or QEMU finished without libvirt */
         }
-        if (bounded_cancelled() || ocf_now_ms() >= s->until || post_copy_stalled(s)) {
+        if (bounded_cancelled() || ocf_now_ms() >= s->until || post_copy_is_stalled(s)) {
             return fail_with_reason(
                 why, size, "the interrupted post-copy migration could not be resumed before the timeout");
         }
         if (vm_state_at(uri) == VIRT_ABSENT) {
             return fail_with_reason(why, size, "QEMU has exited on the target node");
         }
-        local = resume_support_at(ocf_get("hypervisor"));
-        remote = resume_support_at(uri);
+        local = query_resume_support_in_child(ocf_get("hypervisor"));
+        remote = query_resume_support_in_child(uri);
         if (RESUME_FLAG == 0 || local == CANNOT_RESUME || remote == CANNOT_RESUME) {
             return fail_with_reason(why, size,
                                     "libvirt 11.2, 11.3 and versions before 8.5 cannot resume a migration");

@@ -23,8 +23,8 @@ struct share {
     unsigned long mib;         /* the limit set in libvirt, in MiB/s; 0: unlimited */
 };
 
-/* Sets the bandwidth limit for a migration that is about to start on lanes_current(), replacing any limit
- * left by an earlier migration. */
+/* Sets the bandwidth limit for a migration that is about to start on lanes_current_network(), replacing any
+ * limit left by an earlier migration. */
 void bandwidth_share_init(struct share *s, const struct lanes *l, virDomainPtr dom);
 
 struct steer {
@@ -45,8 +45,8 @@ struct steer {
      * ocf_now_ms() time. */
     long began, pass_began, looked;
     struct pace pace;
-    /* `pass` is the last copy pass for which converge_decide() was called. slow_since is the pass in which
-     * QEMU reached the requested throttling or, until then, the pass in which it was requested. */
+    /* `pass` is the last copy pass for which converge_decide_next_step() was called. slow_since is the pass
+     * in which QEMU reached the requested throttling or, until then, the pass in which it was requested. */
     unsigned pass, slow_since;
     /* `left` is the number of bytes to copy at the start of the current pass. `speed` is the transfer rate
      * of the previous pass, in bytes per second. */
@@ -68,7 +68,7 @@ struct steer {
 bool steer_qemu_has_capability(virDomainPtr dom, const char *capability);
 
 /* Callback for struct job_watch: acts on the latest statistics. Returns false to abort the migration. */
-bool steer(void *steer, const struct pace *p);
+bool steer_running_migration(void *steer, const struct pace *p);
 
 /*
  * The following functions handle a live migration after its switch to post-copy (C5).
@@ -82,9 +82,9 @@ bool steer(void *steer, const struct pace *p);
 
 /* Callback for struct job_watch: returns true if post-copy has sent no memory for POST_COPY_STALL_MS. The
  * argument is a struct steer. */
-bool post_copy_stalled(void *steer);
+bool post_copy_is_stalled(void *steer);
 /* Callback for struct job_watch: pauses a stalled post-copy migration, because libvirt cannot abort one. */
-void post_copy_pause(void *steer);
+void post_copy_pause_if_stalled(void *steer);
 
 /* Returns libvirt's flag to resume a post-copy migration, or 0 if built against a libvirt without it. */
 unsigned post_copy_resume_flag(void);

@@ -25,18 +25,18 @@
 
 /* ---- addressing ---- */
 
-static uint64_t number_attribute(const xmlNode *n, const char *name)
+static uint64_t get_number_attribute(const xmlNode *n, const char *name)
 {
     AUTO_XML_TEXT xmlChar *text = n != NULL ? xmlGetNoNsProp(n, X(name)) : NULL;
 
     return text != NULL ? strtoull((const char *)text, NULL, 10) : 0;
 }
 
-struct slice slice_of(const struct domain_disk *k)
+struct slice disk_slice_range(const struct domain_disk *k)
 {
     const xmlNode *n = xml_child(xml_child(k->source_node, "slices", false), "slice", false);
 
-    return (struct slice){number_attribute(n, "offset"), number_attribute(n, "size")};
+    return (struct slice){get_number_attribute(n, "offset"), get_number_attribute(n, "size")};
 }
 
 static int fail_no_driver(const char *disk, struct err *e)
@@ -44,7 +44,7 @@ static int fail_no_driver(const char *disk, struct err *e)
     return err_set(e, RC_REFUSED, "the storage type of '%s' does not support this kind of copy", disk);
 }
 
-static char *json_locator(const struct target_driver *driver, const char *disk, struct slice part)
+static char *build_qemu_json_filename(const struct target_driver *driver, const char *disk, struct slice part)
 {
     AUTO_JSON json_object *top = json_object_new_object();
     json_object *file = json_object_new_object();
@@ -65,18 +65,18 @@ static char *json_locator(const struct target_driver *driver, const char *disk, 
                                                                                                        : NULL;
 }
 
-char *target_locator(const char *disk, struct slice part, struct err *e)
+char *target_build_qemu_filename(const char *disk, struct slice part, struct err *e)
 {
-    const struct target_driver *driver = target_driver(disk);
+    const struct target_driver *driver = target_find_driver_for_disk(disk);
     char url[NET_DISK_SIZE + 8], *text;
 
     if (part.size == 0 && (disk[0] == '/' || driver == NULL)) {
-        text = strdup(net_disk_url(disk, url) ? url : disk);
+        text = strdup(net_disk_format_url(disk, url) ? url : disk);
     } else if (driver == NULL) {
         (void)fail_no_driver(disk, e);
         return NULL;
     } else {
-        text = json_locator(driver, disk, part);
+        text = build_qemu_json_filename(driver, disk, part);
     }
     if (text == NULL) {
         (void)err_set(e, RC_NO_MEMORY, "out of memory");
@@ -94,9 +94,10 @@ static int fail_qemu_img(const char *verb, const char *disk, struct err *e)
     return err_set(e, RC_FAILED, "cannot %s '%s': %s", verb, disk, why);
 }
 
-int target_size(const char *disk, struct slice part, const char *format, uint64_t *bytes, struct err *e)
+int target_get_virtual_size(const char *disk, struct slice part, const char *format, uint64_t *bytes,
+                            struct err *e)
 {
-    char *locator = target_locator(disk, part, e);
+    char *locator = target_build_qemu_filename(disk, part, e);
     bool known;
     int rc;
 
@@ -111,7 +112,7 @@ int target_size(const char *disk, struct slice part, const char *format, uint64_
     return known ? RC_OK : err_set(e, RC_FAILED, "qemu-img did not report the size of '%s'", disk);
 }
 
-static void set_number(xmlNode *n, const char *name, uint64_t value)
+static void set_number_attribute(xmlNode *n, const char *name, uint64_t value)
 {
     char text[24];
 
@@ -119,9 +120,9 @@ static void set_number(xmlNode *n, const char *name, uint64_t value)
     (void)xmlSetProp(n, X(name), X(text));
 }
 
-xmlNode *target_describe(const char *disk, struct slice part, struct err *e)
+xmlNode *target_build_disk_xml(const char *disk, struct slice part, struct err *e)
 {
-    const struct target_driver *driver = target_driver(disk);
+    const struct target_driver *driver = target_find_driver_for_disk(disk);
     xmlNode *n = xmlNewNode(NULL, X("disk")), *source = xmlNewChild(n, NULL, X("source"), NULL);
     int rc = source == NULL   ? err_set(e, RC_NO_MEMORY, "out of memory")
              : driver == NULL ? fail_no_driver(disk, e)
@@ -136,15 +137,15 @@ xmlNode *target_describe(const char *disk, struct slice part, struct err *e)
         xmlNode *slice = xmlNewChild(xmlNewChild(source, NULL, X("slices"), NULL), NULL, X("slice"), NULL);
 
         (void)xmlSetProp(slice, X("type"), X("storage"));
-        set_number(slice, "offset", part.offset);
-        set_number(slice, "size", part.size);
+        set_number_attribute(slice, "offset", part.offset);
+        set_number_attribute(slice, "size", part.size);
     }
     return n;
 }
 
 /* ---- activation (D6) ---- */
 
-int target_activate(const char *disk, bool *activated, struct err *e)
+int target_activate_logical_volume(const char *disk, bool *activated, struct err *e)
 {
     *activated = lvm_is_volume_path(disk) && access(disk, F_OK) != 0;
     if (*activated && lvm_volume_activate(disk, true, e) != RC_OK) {
@@ -155,7 +156,7 @@ int target_activate(const char *disk, bool *activated, struct err *e)
     return RC_OK;
 }
 
-void target_deactivate(const char *disk, bool activated)
+void target_deactivate_logical_volume(const char *disk, bool activated)
 {
     struct err e = ERR_INIT;
 
@@ -166,7 +167,7 @@ void target_deactivate(const char *disk, bool activated)
 
 /* ---- named targets (D12) ---- */
 
-static int check_users(const struct target_driver *driver, const char *disk, struct err *e)
+static int check_target_disk_unused(const struct target_driver *driver, const char *disk, struct err *e)
 {
     CLEANUP(buf_fini) struct buf list = BUF_INIT;
     const char *path = ocf_get("disk_users");
@@ -181,12 +182,12 @@ static int check_users(const struct target_driver *driver, const char *disk, str
             rc = err_set(e, RC_REFUSED, "target disk '%s' is in use by %s, as '%s' (D12)", disk, user, other);
         }
     }
-    return rc == RC_OK ? disk_keeper_probe(disk, e) : rc;
+    return rc == RC_OK ? disk_keeper_check_disk_unlocked(disk, e) : rc;
 }
 
 /* Checks that both ends of the disk are zero, or with `write` overwrites them with zeros. Returns
  * RC_REFUSED if the check finds data. */
-static int zero_edges(const char *disk, uint64_t size, bool write, struct err *e)
+static int check_or_zero_disk_ends(const char *disk, uint64_t size, bool write, struct err *e)
 {
     uint64_t edge = size < EDGE ? size : EDGE;
     char zeros[120];
@@ -196,7 +197,7 @@ static int zero_edges(const char *disk, uint64_t size, bool write, struct err *e
                    "json:{\"file\":{\"driver\":\"null-co\",\"read-zeroes\":true,\"size\":%" PRIu64 "}}",
                    edge);
     for (int i = 0; i < 2 && status == 0; i++) {
-        char *part = target_locator(disk, (struct slice){i == 0 ? 0 : size - edge, edge}, e);
+        char *part = target_build_qemu_filename(disk, (struct slice){i == 0 ? 0 : size - edge, edge}, e);
         const char *const compare[] = {"qemu-img", "compare", "-q",  "-T",  "none", "-f",
                                        "raw",      "-F",      "raw", zeros, part,   NULL};
         const char *const convert[] = {"qemu-img", "convert", "-n",  "-t",  "none", "-f",
@@ -205,7 +206,7 @@ static int zero_edges(const char *disk, uint64_t size, bool write, struct err *e
         if (part == NULL) {
             return e->rc;
         }
-        status = program_status(write ? convert : compare, environ, e);
+        status = program_run_for_exit_status(write ? convert : compare, environ, e);
         free(part);
     }
     if (status == 1 && !write) {
@@ -224,7 +225,7 @@ static int zero_edges(const char *disk, uint64_t size, bool write, struct err *e
 
 /* Returns true if the cluster has recorded that this disk was empty when it was chosen as this VM's
  * target. */
-static bool was_checked(uint64_t id)
+static bool was_disk_verified_empty(uint64_t id)
 {
     const char *at = ocf_get("checked");
 
@@ -236,9 +237,9 @@ static bool was_checked(uint64_t id)
     return false;
 }
 
-static int check_size(const char *disk, uint64_t bytes, uint64_t *size, struct err *e)
+static int check_target_large_enough(const char *disk, uint64_t bytes, uint64_t *size, struct err *e)
 {
-    int rc = target_size(disk, (struct slice){0, 0}, "raw", size, e);
+    int rc = target_get_virtual_size(disk, (struct slice){0, 0}, "raw", size, e);
 
     if (rc == RC_OK && *size < bytes) {
         rc = err_set(e, RC_REFUSED, "target disk '%s' is too small: it has %s, and needs %s more", disk,
@@ -249,9 +250,10 @@ static int check_size(const char *disk, uint64_t bytes, uint64_t *size, struct e
 }
 
 /* Checks a named target's users, identity and size, but not its contents. */
-static int check_named_target(const char *disk, uint64_t bytes, uint64_t *size, uint64_t *id, struct err *e)
+static int check_user_chosen_target_disk(const char *disk, uint64_t bytes, uint64_t *size, uint64_t *id,
+                                         struct err *e)
 {
-    const struct target_driver *driver = target_driver(disk);
+    const struct target_driver *driver = target_find_driver_for_disk(disk);
     char identity[DISK_ID_SIZE] = "";
     struct hash h = hash_bytes((struct hash){0, 0}, disk, strlen(disk));
     int rc;
@@ -259,21 +261,22 @@ static int check_named_target(const char *disk, uint64_t bytes, uint64_t *size, 
     if (driver == NULL || driver->check == NULL) {
         return fail_no_driver(disk, e);
     }
-    rc = check_users(driver, disk, e);
+    rc = check_target_disk_unused(driver, disk, e);
     rc = rc == RC_OK ? driver->check(disk, identity, e) : rc;
     *id = hash_bytes(h, identity, strlen(identity)).lo >> 1;
-    return rc == RC_OK ? check_size(disk, bytes, size, e) : rc;
+    return rc == RC_OK ? check_target_large_enough(disk, bytes, size, e) : rc;
 }
 
-static int prepare_named_target(const char *disk, uint64_t bytes, struct err *e)
+static int prepare_user_chosen_target_disk(const char *disk, uint64_t bytes, struct err *e)
 {
     uint64_t size = 0, id = 0;
     bool activated;
-    int rc = target_activate(disk, &activated, e);
+    int rc = target_activate_logical_volume(disk, &activated, e);
 
-    rc = rc == RC_OK ? check_named_target(disk, bytes, &size, &id, e) : rc;
-    rc = rc == RC_OK ? zero_edges(disk, size, was_checked(id), e) : rc; /* erases this VM's partial copy */
-    target_deactivate(disk, activated);
+    rc = rc == RC_OK ? check_user_chosen_target_disk(disk, bytes, &size, &id, e) : rc;
+    rc = rc == RC_OK ? check_or_zero_disk_ends(disk, size, was_disk_verified_empty(id), e)
+                     : rc; /* erases this VM's partial copy */
+    target_deactivate_logical_volume(disk, activated);
     if (rc == RC_OK) {
         ocf_say("checked: %" PRIu64 ":%s", id, disk);
     }
@@ -282,18 +285,19 @@ static int prepare_named_target(const char *disk, uint64_t bytes, struct err *e)
 
 /* ---- all targets ---- */
 
-int target_prepare(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
+int target_prepare_disk_for_copy(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
 {
-    const struct target_driver *driver = target_driver(disk);
-    xmlNode *described = target_describe(disk, (struct slice){0, 0}, e); /* fail before the copy, not after */
+    const struct target_driver *driver = target_find_driver_for_disk(disk);
+    xmlNode *described =
+        target_build_disk_xml(disk, (struct slice){0, 0}, e); /* fail before the copy, not after */
     int rc;
 
     if (described == NULL) {
         return e->rc;
     }
     xmlFreeNode(described);
-    if (disk_is_named_target(disk)) {
-        return prepare_named_target(disk, bytes, e);
+    if (disk_is_user_named_device_or_network(disk)) {
+        return prepare_user_chosen_target_disk(disk, bytes, e);
     }
     rc = driver->create != NULL ? driver->create(disk, bytes, data, e) : fail_no_driver(disk, e);
     if (rc == RC_OK) {
@@ -302,24 +306,25 @@ int target_prepare(const char *disk, uint64_t bytes, uint64_t data, struct err *
     return rc;
 }
 
-int target_open(const char *disk, uint64_t bytes, struct slice *part, struct err *e)
+int target_verify_disk_before_copy(const char *disk, uint64_t bytes, struct slice *part, struct err *e)
 {
-    bool named = disk_is_named_target(disk);
+    bool named = disk_is_user_named_device_or_network(disk);
     uint64_t size = 0, id = 0;
-    int rc = named ? check_named_target(disk, bytes, &size, &id, e) : check_size(disk, bytes, &size, e);
+    int rc = named ? check_user_chosen_target_disk(disk, bytes, &size, &id, e)
+                   : check_target_large_enough(disk, bytes, &size, e);
 
-    if (rc == RC_OK && named && *ocf_get("checked") != '\0' && !was_checked(id)) {
+    if (rc == RC_OK && named && *ocf_get("checked") != '\0' && !was_disk_verified_empty(id)) {
         rc = err_set(e, RC_REFUSED, "'%s' on this host is not the disk that was checked for the copy (D1)",
                      disk);
     }
-    rc = rc == RC_OK && named ? zero_edges(disk, size, false, e) : rc;
+    rc = rc == RC_OK && named ? check_or_zero_disk_ends(disk, size, false, e) : rc;
     *part = (struct slice){0, size > bytes ? bytes : 0};
     return rc;
 }
 
-int target_remove(const char *disk, struct err *e)
+int target_delete_disk(const char *disk, struct err *e)
 {
-    const struct target_driver *driver = target_driver(disk);
+    const struct target_driver *driver = target_find_driver_for_disk(disk);
 
     return driver != NULL && driver->remove != NULL
                ? driver->remove(disk, e)

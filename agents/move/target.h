@@ -38,7 +38,7 @@ struct target_driver {
 };
 
 /* Returns the driver for this disk name, or NULL if there is none. */
-const struct target_driver *target_driver(const char *disk);
+const struct target_driver *target_find_driver_for_disk(const char *disk);
 
 /* ---- target.c ---- */
 
@@ -48,28 +48,29 @@ struct slice {
 };
 
 /* Returns the disk's <slice type='storage'>, or a size of 0 if it has none. */
-struct slice slice_of(const struct domain_disk *k);
+struct slice disk_slice_range(const struct domain_disk *k);
 /* Returns the file name argument for qemu-img; the caller frees it. On failure, returns NULL and sets e. */
-char *target_locator(const char *disk, struct slice part, struct err *e);
+char *target_build_qemu_filename(const char *disk, struct slice part, struct err *e);
 /* Gets the virtual size of the disk or slice. */
-int target_size(const char *disk, struct slice part, const char *format, uint64_t *bytes, struct err *e);
+int target_get_virtual_size(const char *disk, struct slice part, const char *format, uint64_t *bytes,
+                            struct err *e);
 
 /* Activates a logical volume that is inactive on this host, and sets *activated. Other disks need nothing. */
-int target_activate(const char *disk, bool *activated, struct err *e);
-void target_deactivate(const char *disk, bool activated);
+int target_activate_logical_volume(const char *disk, bool *activated, struct err *e);
+void target_deactivate_logical_volume(const char *disk, bool activated);
 
 /* Creates the target before a copy. For an existing disk that the operator named, checks it instead (D12)
  * and prints "checked". */
-int target_prepare(const char *disk, uint64_t bytes, uint64_t data, struct err *e);
+int target_prepare_disk_for_copy(const char *disk, uint64_t bytes, uint64_t data, struct err *e);
 /*
  * Checks an activated target immediately before the first write, repeating the checks of a named target.
  * If the target is larger than `bytes`, *part gets the slice that keeps the guest's disk size unchanged.
  */
-int target_open(const char *disk, uint64_t bytes, struct slice *part, struct err *e);
+int target_verify_disk_before_copy(const char *disk, uint64_t bytes, struct slice *part, struct err *e);
 /* Returns a <disk> element with the type and <source> of a target, which may be a file. The caller frees
  * it. On failure, returns NULL and sets e. */
-xmlNode *target_describe(const char *disk, struct slice part, struct err *e);
+xmlNode *target_build_disk_xml(const char *disk, struct slice part, struct err *e);
 /* Deletes the disk through its driver's remove(). */
-int target_remove(const char *disk, struct err *e);
+int target_delete_disk(const char *disk, struct err *e);
 
 #endif

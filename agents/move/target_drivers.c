@@ -33,14 +33,14 @@ static void set_option(json_object *options, const char *key, const char *value)
 
 /* ---- files; copy.c and mirror_disks.c create them in the format of the original ---- */
 
-static int file_describe(const char *disk, xmlNode *source, struct err *e)
+static int file_fill_source_xml(const char *disk, xmlNode *source, struct err *e)
 {
     (void)e;
     (void)xmlSetProp(source, X("file"), X(disk));
     return RC_OK;
 }
 
-static void file_locate(const char *disk, json_object *options)
+static void file_set_qemu_options(const char *disk, json_object *options)
 {
     set_option(options, "driver", "file");
     set_option(options, "filename", disk);
@@ -48,13 +48,13 @@ static void file_locate(const char *disk, json_object *options)
 
 /* ---- block devices: LUNs and logical volumes ---- */
 
-static int device_create(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
+static int device_create_disk(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
 {
     (void)data;
     return lvm_volume_create(disk, vm.uuid, bytes, e);
 }
 
-static int device_remove(const char *disk, struct err *e)
+static int device_remove_disk(const char *disk, struct err *e)
 {
     int rc = lvm_is_volume_path(disk) ? lvm_volume_remove(disk, vm.uuid, e) : RC_NOT_FOUND;
 
@@ -67,7 +67,7 @@ static int device_remove(const char *disk, struct err *e)
 
 /* Checks that the kernel is not using the device, by opening it with O_EXCL. Retries, because the volume's
  * monitor also holds the device briefly. */
-static int check_not_held(const char *disk, struct err *e)
+static int check_device_not_in_use(const char *disk, struct err *e)
 {
     for (int i = 0; i < OPEN_TRIES; i++) {
         AUTO_CLOSE int fd = open(disk, O_RDWR | O_EXCL | O_CLOEXEC);
@@ -86,33 +86,33 @@ static int check_not_held(const char *disk, struct err *e)
     return RC_REFUSED;
 }
 
-static int device_check(const char *disk, char id[DISK_ID_SIZE], struct err *e)
+static int device_check_and_get_id(const char *disk, char id[DISK_ID_SIZE], struct err *e)
 {
     struct stat st;
 
     if (stat(disk, &st) < 0 || !S_ISBLK(st.st_mode)) {
         return err_set(e, RC_NOT_FOUND, "target disk '%s' is not a block device on this host", disk);
     }
-    if (!disk_id("/sys", st.st_rdev, id) && lvm_disk_id("/sys", disk, id, NULL) != RC_OK) {
+    if (!disk_id_of_block_device("/sys", st.st_rdev, id) && lvm_disk_id("/sys", disk, id, NULL) != RC_OK) {
         return err_set(
             e, RC_REFUSED,
             "target disk '%s' is neither a LUN with a WWN nor a plain logical volume on such LUNs, "
             "so the cluster cannot verify that all nodes see the same disk (D1)",
             disk);
     }
-    return check_not_held(disk, e);
+    return check_device_not_in_use(disk, e);
 }
 
 /* Returns true if the disk ID `part` equals `whole` or is a partition of it. A partition's ID is its LUN's
  * ID followed by " part N". */
-static bool disk_id_contains(const char *whole, const char *part)
+static bool is_same_disk_or_its_partition(const char *whole, const char *part)
 {
     size_t len = strlen(whole);
 
     return strncmp(whole, part, len) == 0 && (part[len] == '\0' || part[len] == ' ');
 }
 
-static bool device_is_alias(const char *disk, const char *other)
+static bool device_is_same_disk(const char *disk, const char *other)
 {
     char ours[DISK_ID_SIZE], theirs[DISK_ID_SIZE];
     struct stat a, b;
@@ -121,18 +121,19 @@ static bool device_is_alias(const char *disk, const char *other)
         return false;
     }
     return a.st_rdev == b.st_rdev ||
-           (disk_id("/sys", a.st_rdev, ours) && disk_id("/sys", b.st_rdev, theirs) &&
-            (disk_id_contains(ours, theirs) || disk_id_contains(theirs, ours)));
+           (disk_id_of_block_device("/sys", a.st_rdev, ours) &&
+            disk_id_of_block_device("/sys", b.st_rdev, theirs) &&
+            (is_same_disk_or_its_partition(ours, theirs) || is_same_disk_or_its_partition(theirs, ours)));
 }
 
-static int device_describe(const char *disk, xmlNode *source, struct err *e)
+static int device_fill_source_xml(const char *disk, xmlNode *source, struct err *e)
 {
     (void)e;
     (void)xmlSetProp(source, X("dev"), X(disk));
     return RC_OK;
 }
 
-static void device_locate(const char *disk, json_object *options)
+static void device_set_qemu_options(const char *disk, json_object *options)
 {
     set_option(options, "driver", "host_device");
     set_option(options, "filename", disk);
@@ -140,19 +141,19 @@ static void device_locate(const char *disk, json_object *options)
 
 /* ---- NBD exports and iSCSI LUNs ---- */
 
-static int server_check(const char *disk, char id[DISK_ID_SIZE], struct err *e)
+static int network_disk_check_and_get_id(const char *disk, char id[DISK_ID_SIZE], struct err *e)
 {
     (void)e;
     (void)snprintf(id, DISK_ID_SIZE, "%s", disk);
     return RC_OK;
 }
 
-static int server_describe(const char *disk, xmlNode *source, struct err *e)
+static int network_disk_fill_source_xml(const char *disk, xmlNode *source, struct err *e)
 {
     xmlNode *host = xmlNewChild(source, NULL, X("host"), NULL);
     struct net_disk d;
 
-    if (!net_disk_parse(disk, &d)) {
+    if (!net_disk_parse_name(disk, &d)) {
         return err_set(e, RC_BAD_INPUT, "'%s' is not a valid network disk", disk);
     }
     (void)xmlSetProp(source, X("protocol"), X(d.protocol));
@@ -184,21 +185,21 @@ static bool is_same_host(const char *a, const char *b)
 }
 
 /* iSCSI disks match regardless of the portal, because a target's name is globally unique. */
-static bool server_is_alias(const char *disk, const char *other)
+static bool network_disk_is_same_disk(const char *disk, const char *other)
 {
     struct net_disk a, b;
 
-    return net_disk_parse(disk, &a) && net_disk_parse(other, &b) && strcmp(a.protocol, b.protocol) == 0 &&
-           strcmp(a.name, b.name) == 0 &&
+    return net_disk_parse_name(disk, &a) && net_disk_parse_name(other, &b) &&
+           strcmp(a.protocol, b.protocol) == 0 && strcmp(a.name, b.name) == 0 &&
            (strcmp(a.protocol, "iscsi") == 0 ||
             (strcmp(a.port, b.port) == 0 && is_same_host(a.host, b.host)));
 }
 
-static void nbd_locate(const char *disk, json_object *options)
+static void nbd_set_qemu_options(const char *disk, json_object *options)
 {
     struct net_disk d;
 
-    if (net_disk_parse(disk, &d)) {
+    if (net_disk_parse_name(disk, &d)) {
         set_option(options, "driver", "nbd");
         set_option(options, "server.type", "inet");
         set_option(options, "server.host", d.host);
@@ -208,7 +209,7 @@ static void nbd_locate(const char *disk, json_object *options)
 }
 
 /* Requires a plain LUN number. libvirt would report "01" as "1", and the copy would not be recognized. */
-static int iscsi_check(const char *disk, char id[DISK_ID_SIZE], struct err *e)
+static int iscsi_check_and_get_id(const char *disk, char id[DISK_ID_SIZE], struct err *e)
 {
     const char *lun = strrchr(disk, '/') + 1;
 
@@ -216,15 +217,15 @@ static int iscsi_check(const char *disk, char id[DISK_ID_SIZE], struct err *e)
         return err_set(e, RC_REFUSED, "'%s' is not a LUN number; name the target like this: vda=VOLUME:1",
                        lun);
     }
-    return server_check(disk, id, e);
+    return network_disk_check_and_get_id(disk, id, e);
 }
 
-static void iscsi_locate(const char *disk, json_object *options)
+static void iscsi_set_qemu_options(const char *disk, json_object *options)
 {
     char text[NET_DISK_SIZE + 16];
     struct net_disk d;
 
-    if (net_disk_parse(disk, &d) && strchr(d.name, '/') != NULL) {
+    if (net_disk_parse_name(disk, &d) && strchr(d.name, '/') != NULL) {
         set_option(options, "driver", "iscsi");
         set_option(options, "transport", "tcp");
         (void)snprintf(text, sizeof text, strchr(d.host, ':') != NULL ? "[%s]:%s" : "%s:%s", d.host, d.port);
@@ -244,7 +245,7 @@ static void iscsi_locate(const char *disk, json_object *options)
 #define REMOVE_S  "240" /* seconds; a later attempt continues the removal */
 
 /* Gets the UUID of the libvirt secret for the disk's volume, or "" if it has none. */
-static void find_secret(const char *disk, char uuid[VIR_UUID_STRING_BUFLEN])
+static void find_disk_secret_uuid(const char *disk, char uuid[VIR_UUID_STRING_BUFLEN])
 {
     uuid[0] = '\0';
     for (const char *at = ocf_get("secrets"); *at != '\0'; at += strspn(at, " ")) {
@@ -289,7 +290,7 @@ static void ceph_user_for_tools(const char *disk, char user[USER_SIZE])
     char uuid[VIR_UUID_STRING_BUFLEN], keyring[USER_SIZE + 40];
     struct err ignored = ERR_INIT;
 
-    find_secret(disk, uuid);
+    find_disk_secret_uuid(disk, uuid);
     if (uuid[0] != '\0' && ceph_user_from_secret(uuid, user, &ignored) == RC_OK) {
         (void)snprintf(keyring, sizeof keyring, "/etc/ceph/ceph.client.%s.keyring", user);
         if (access(keyring, R_OK) == 0) {
@@ -334,7 +335,7 @@ static int check_pool_space(const char *disk, const char *user, uint64_t data, s
     return RC_OK;
 }
 
-static int rbd_create(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
+static int rbd_create_disk(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
 {
     char user[USER_SIZE], size[24];
     const char *const args[] = {"rbd", "create",           "--id", user, "--size", size,
@@ -344,13 +345,13 @@ static int rbd_create(const char *disk, uint64_t bytes, uint64_t data, struct er
     ceph_user_for_tools(disk, user);
     (void)snprintf(size, sizeof size, "%" PRIu64 "B", bytes);
     rc = check_pool_space(disk, user, data, e);
-    if (rc == RC_OK && (rc = program_run_within(args, CREATE_S, e)) != RC_OK) {
+    if (rc == RC_OK && (rc = program_run_with_timeout(args, CREATE_S, e)) != RC_OK) {
         err_hint(e, "this host needs the package ceph-common, and the Ceph user's keyring in /etc/ceph");
     }
     return rc;
 }
 
-static int rbd_remove(const char *disk, struct err *e)
+static int rbd_remove_disk(const char *disk, struct err *e)
 {
     char user[USER_SIZE];
     const char *image = disk + strlen(RBD);
@@ -362,7 +363,7 @@ static int rbd_remove(const char *disk, struct err *e)
         return err_set(e, RC_REFUSED, "the cluster deletes only Ceph images that it created for this VM");
     }
     ceph_user_for_tools(disk, user);
-    status = program_status(args, environ, e); /* rbd exits with an errno */
+    status = program_run_for_exit_status(args, environ, e); /* rbd exits with an errno */
     if (status == EBUSY) {
         return err_set(e, RC_BUSY, "a Ceph client still has the image open");
     }
@@ -378,14 +379,14 @@ static int rbd_remove(const char *disk, struct err *e)
     return RC_OK;
 }
 
-static int rbd_check(const char *disk, char id[DISK_ID_SIZE], struct err *e)
+static int rbd_check_and_get_id(const char *disk, char id[DISK_ID_SIZE], struct err *e)
 {
     return ceph_cluster_id(CEPH_CONF, id, DISK_ID_SIZE)
                ? RC_OK
                : err_set(e, RC_NOT_FOUND, "cannot open '%s': " CEPH_CONF " names no Ceph cluster", disk);
 }
 
-static int rbd_describe(const char *disk, xmlNode *source, struct err *e)
+static int rbd_fill_source_xml(const char *disk, xmlNode *source, struct err *e)
 {
     char uuid[VIR_UUID_STRING_BUFLEN], user[USER_SIZE];
     xmlNode *auth, *secret;
@@ -395,7 +396,7 @@ static int rbd_describe(const char *disk, xmlNode *source, struct err *e)
     }
     (void)xmlSetProp(source, X("protocol"), X("rbd"));
     (void)xmlSetProp(source, X("name"), X(disk + strlen(RBD)));
-    find_secret(disk, uuid);
+    find_disk_secret_uuid(disk, uuid);
     if (uuid[0] == '\0') {
         return RC_OK;
     }
@@ -410,7 +411,7 @@ static int rbd_describe(const char *disk, xmlNode *source, struct err *e)
     return RC_OK;
 }
 
-static void rbd_locate(const char *disk, json_object *options)
+static void rbd_set_qemu_options(const char *disk, json_object *options)
 {
     char name[NET_DISK_SIZE], user[USER_SIZE], *rest = name;
 
@@ -428,15 +429,18 @@ static void rbd_locate(const char *disk, json_object *options)
 /* ---- the driver table; the first matching prefix wins ---- */
 
 static const struct target_driver drivers[] = {
-    {"/dev/", "block", device_create, device_remove, device_check, device_is_alias, device_describe,
-     device_locate},
-    {"/", "file", NULL, NULL, NULL, NULL, file_describe, file_locate},
-    {RBD, "network", rbd_create, rbd_remove, rbd_check, NULL, rbd_describe, rbd_locate},
-    {"nbd:", "network", NULL, NULL, server_check, server_is_alias, server_describe, nbd_locate},
-    {"iscsi:", "network", NULL, NULL, iscsi_check, server_is_alias, server_describe, iscsi_locate},
+    {"/dev/", "block", device_create_disk, device_remove_disk, device_check_and_get_id, device_is_same_disk,
+     device_fill_source_xml, device_set_qemu_options},
+    {"/", "file", NULL, NULL, NULL, NULL, file_fill_source_xml, file_set_qemu_options},
+    {RBD, "network", rbd_create_disk, rbd_remove_disk, rbd_check_and_get_id, NULL, rbd_fill_source_xml,
+     rbd_set_qemu_options},
+    {"nbd:", "network", NULL, NULL, network_disk_check_and_get_id, network_disk_is_same_disk,
+     network_disk_fill_source_xml, nbd_set_qemu_options},
+    {"iscsi:", "network", NULL, NULL, iscsi_check_and_get_id, network_disk_is_same_disk,
+     network_disk_fill_source_xml, iscsi_set_qemu_options},
 };
 
-const struct target_driver *target_driver(const char *disk)
+const struct target_driver *target_find_driver_for_disk(const char *disk)
 {
     for (size_t i = 0; i < sizeof drivers / sizeof *drivers; i++) {
         if (strncmp(disk, drivers[i].prefix, strlen(drivers[i].prefix)) == 0) {

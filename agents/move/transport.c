@@ -48,7 +48,7 @@ static bool uri_uses_transport(const char *uri, const char *protocol)
            strncmp(plus + 1 + strlen(protocol), "://", 3) == 0;
 }
 
-static int refuse_uri(const char *uri, const char *word, struct err *e)
+static int refuse_conflicting_uri(const char *uri, const char *word, struct err *e)
 {
     (void)err_set(e, RC_REFUSED, "migration_transport=%s conflicts with this host's migration_uri '%.200s'",
                   word, uri);
@@ -57,19 +57,19 @@ static int refuse_uri(const char *uri, const char *word, struct err *e)
     return RC_REFUSED;
 }
 
-int channel_routes(enum channel c, bool has_certificate, bool has_addresses, const char *uri, bool *tls,
-                   bool *other, struct err *e)
+int channel_get_allowed_route_kinds(enum channel c, bool has_certificate, bool has_addresses, const char *uri,
+                                    bool *tls, bool *other, struct err *e)
 {
     *tls = c != CHANNEL_SSH && has_certificate && has_addresses;
     *other = c != CHANNEL_TLS || uri_uses_transport(uri, "tls");
     if (c == CHANNEL_SSH && !uri_uses_transport(uri, "ssh")) {
-        return refuse_uri(uri, "ssh", e);
+        return refuse_conflicting_uri(uri, "ssh", e);
     }
     if (*tls || *other) {
         return RC_OK;
     }
     if (!has_addresses) {
-        return refuse_uri(uri, "tls", e);
+        return refuse_conflicting_uri(uri, "tls", e);
     }
     (void)err_set(e, RC_REFUSED,
                   "migration_transport=tls requires a cluster certificate, but this host has none");
@@ -85,7 +85,7 @@ void channel_apply_to_route(enum channel c, struct route *route)
     route->tunnelled = c == CHANNEL_SSH;
 }
 
-int channel_check(enum channel c, bool rdma, bool parallel, struct err *e)
+int channel_check_supports_method(enum channel c, bool rdma, bool parallel, struct err *e)
 {
     if (rdma && (c == CHANNEL_TLS || c == CHANNEL_SSH)) {
         (void)err_set(e, RC_REFUSED,
@@ -105,7 +105,7 @@ int channel_check(enum channel c, bool rdma, bool parallel, struct err *e)
     return RC_OK;
 }
 
-const char *channel_used_name(const struct route *route, bool rdma)
+const char *channel_name_for_route(const struct route *route, bool rdma)
 {
     return route->tunnelled ? "ssh" : route->tls && !rdma ? "tls" : "plain";
 }
@@ -136,7 +136,7 @@ enum transport transport_choose(const struct transport_facts *f)
 /* ---- RDMA ---- */
 
 /* Returns true if libvirt lists a network adapter with the RDMA feature on this connection's host. */
-static bool has_rdma(virConnectPtr conn)
+static bool host_has_rdma_adapter(virConnectPtr conn)
 {
     virNodeDevicePtr *devices = NULL;
     int n = virConnectListAllNodeDevices(conn, &devices, VIR_CONNECT_LIST_NODE_DEVICES_CAP_NET);
@@ -152,19 +152,19 @@ static bool has_rdma(virConnectPtr conn)
     return has;
 }
 
-int transport_check_rdma(virDomainPtr dom, const char *there, struct err *e)
+int transport_check_rdma_usable(virDomainPtr dom, const char *there, struct err *e)
 {
     virConnectPtr conn = NULL;
     AUTO_FREE char *xml = NULL;
     bool limited;
 
-    if (!has_rdma(virDomainGetConnect(dom))) {
+    if (!host_has_rdma_adapter(virDomainGetConnect(dom))) {
         return err_set(e, RC_REFUSED, "the source node has no RDMA-capable network adapter");
     }
     if (virt_open(there, true, &conn, e) != RC_OK) {
         return RC_UNREACHABLE;
     }
-    limited = has_rdma(conn);
+    limited = host_has_rdma_adapter(conn);
     (void)virConnectClose(conn);
     if (!limited) {
         return err_set(e, RC_REFUSED, "the target node has no RDMA-capable network adapter");
@@ -193,25 +193,25 @@ enum method method_for_transport(enum transport t)
 
 enum method method_for_slow_link(const struct method_facts *f)
 {
-    return f->mt ? METHOD_MT : method_next(METHOD_MT, f);
+    return f->mt ? METHOD_MT : method_fallback_after(METHOD_MT, f);
 }
 
-enum method method_next(enum method m, const struct method_facts *f)
+enum method method_fallback_after(enum method m, const struct method_facts *f)
 {
     if (m == METHOD_MT && f->streams) {
         return METHOD_ZSTD;
     }
-    return method_compresses_all(m) ? METHOD_XBZRLE : METHOD_SINGLE;
+    return method_compresses_all_pages(m) ? METHOD_XBZRLE : METHOD_SINGLE;
 }
 
-bool method_compresses_all(enum method m)
+bool method_compresses_all_pages(enum method m)
 {
     return m == METHOD_MT || m == METHOD_ZSTD;
 }
 
 bool method_compresses(enum method m)
 {
-    return method_compresses_all(m) || m == METHOD_XBZRLE;
+    return method_compresses_all_pages(m) || m == METHOD_XBZRLE;
 }
 
 bool method_is_parallel(enum method m)
@@ -242,7 +242,7 @@ bool method_error_is_unsupported(int code, const char *message)
            strstr(message, "migrate-set-parameters") != NULL;
 }
 
-static int add_compression(enum method m, virTypedParameterPtr *params, int *n, int *max)
+static int add_compression_params(enum method m, virTypedParameterPtr *params, int *n, int *max)
 {
     int rc = virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION,
                                      m == METHOD_ZSTD ? "zstd" : "xbzrle");
@@ -262,7 +262,8 @@ static int add_compression(enum method m, virTypedParameterPtr *params, int *n, 
                    : rc;
 }
 
-int method_add_params(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n, int *max)
+int method_add_migration_params(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n,
+                                int *max)
 {
     int rc = 0;
 
@@ -272,7 +273,7 @@ int method_add_params(enum method m, unsigned *flags, virTypedParameterPtr *para
     }
     if (rc == 0 && method_compresses(m)) {
         *flags |= VIR_MIGRATE_COMPRESSED;
-        rc = add_compression(m, params, n, max);
+        rc = add_compression_params(m, params, n, max);
     }
     return rc;
 }

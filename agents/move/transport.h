@@ -46,18 +46,18 @@ enum channel channel_parse(const char *word);
  * certificate, and *other for `uri`. Returns RC_OK, or RC_REFUSED with a hint in e if the channel allows
  * no route.
  */
-int channel_routes(enum channel c, bool has_certificate, bool has_addresses, const char *uri, bool *tls,
-                   bool *other, struct err *e);
+int channel_get_allowed_route_kinds(enum channel c, bool has_certificate, bool has_addresses, const char *uri,
+                                    bool *tls, bool *other, struct err *e);
 
 /* Sets the route's `tls` and `tunnelled` fields as the channel requires. */
 void channel_apply_to_route(enum channel c, struct route *route);
 
 /* Checks that the channel allows RDMA or parallel streams, if requested. Returns RC_OK, or RC_REFUSED with
  * a hint in e. */
-int channel_check(enum channel c, bool rdma, bool parallel, struct err *e);
+int channel_check_supports_method(enum channel c, bool rdma, bool parallel, struct err *e);
 
 /* Returns the transport that the memory actually used: "tls", "plain" or "ssh". */
-const char *channel_used_name(const struct route *route, bool rdma);
+const char *channel_name_for_route(const struct route *route, bool rdma);
 
 /* ---- the option migration_method ---- */
 
@@ -100,11 +100,11 @@ bool transport_should_compress(unsigned long long link_rate, unsigned long long 
 
 /* Checks that both hosts have an RDMA device and that the VM has a memory hard limit. `there` is the
  * target's libvirt URI. On failure, e says what is missing. */
-int transport_check_rdma(virDomainPtr dom, const char *there, struct err *e);
+int transport_check_rdma_usable(virDomainPtr dom, const char *there, struct err *e);
 
 /* ---- libvirt's flags and parameters ---- */
 
-/* The ways to send memory. If one is refused, method_next() chooses the fallback. */
+/* The ways to send memory. If one is refused, method_fallback_after() chooses the fallback. */
 enum method {
     METHOD_MT,     /* compresses all memory; removed in QEMU 9.1 */
     METHOD_ZSTD,   /* compresses all memory in parallel streams; needs libvirt 9.4 */
@@ -124,12 +124,12 @@ struct method_facts {
 /* Returns the method for a transport other than `auto`. */
 enum method method_for_transport(enum transport t);
 /* Returns the best method for a slow link. It does not always compress all memory: see
- * method_compresses_all(). */
+ * method_compresses_all_pages(). */
 enum method method_for_slow_link(const struct method_facts *f);
 /* Returns the method to try when m is refused. METHOD_SINGLE is the last resort. */
-enum method method_next(enum method m, const struct method_facts *f);
+enum method method_fallback_after(enum method m, const struct method_facts *f);
 /* Returns true if the method compresses all memory, not only resent pages. */
-bool method_compresses_all(enum method m);
+bool method_compresses_all_pages(enum method m);
 /* Returns true if the method uses any compression, including xbzrle. */
 bool method_compresses(enum method m);
 bool method_is_parallel(enum method m);
@@ -139,6 +139,7 @@ const char *method_text(enum method m);
 bool method_error_is_unsupported(int code, const char *message);
 
 /* Adds the method's flags and parameters for libvirt. Returns 0, or -1 if out of memory. */
-int method_add_params(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n, int *max);
+int method_add_migration_params(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n,
+                                int *max);
 
 #endif

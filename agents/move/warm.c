@@ -64,9 +64,9 @@ static struct {
     int qemu; /* a pidfd */
 } t = {.file = -1, .told = -1, .qemu = -1};
 
-int warm_check(const struct domain *live, struct err *e)
+int warm_check_live_save_possible(const struct domain *live, struct err *e)
 {
-    if (firmware_tpm(live) != NULL) {
+    if (firmware_find_emulated_tpm(live) != NULL) {
         return err_set(e, RC_REFUSED,
                        "the VM must be paused while its memory is saved, because only one host at a time can "
                        "open its TPM");
@@ -84,7 +84,7 @@ int warm_check(const struct domain *live, struct err *e)
 
 /* ---- reporting progress to the target ---- */
 
-static bool checksum_up_to(uint64_t upto)
+static bool checksum_save_file_up_to(uint64_t upto)
 {
     while (t.g.bytes < upto) {
         uint64_t left = upto - t.g.bytes;
@@ -99,16 +99,16 @@ static bool checksum_up_to(uint64_t upto)
             }
             memcpy(t.head, t.chunk, sizeof t.head);
         }
-        growing_sum_add(t.sum, t.chunk, (size_t)n);
+        growing_checksum_add_data(t.sum, t.chunk, (size_t)n);
         t.g.bytes += (uint64_t)n;
     }
-    t.g.sum = growing_sum_digest(t.sum);
+    t.g.sum = growing_checksum_value(t.sum);
     return true;
 }
 
 /* Syncs the file and adds its new data to the checksum. Unless `whole` is set, holds back the last
  * GROWING_HELD bytes. Returns false on failure. */
-static bool sync_and_checksum(bool whole)
+static bool sync_and_checksum_save_file(bool whole)
 {
     uint64_t upto;
     struct stat st;
@@ -126,10 +126,10 @@ static bool sync_and_checksum(bool whole)
     upto = whole                    ? t.seen
            : t.seen <= GROWING_HELD ? 0
                                     : (t.seen - GROWING_HELD) / GROWING_BLOCK * GROWING_BLOCK;
-    return upto <= t.g.bytes ? upto == t.g.bytes || !whole : checksum_up_to(upto);
+    return upto <= t.g.bytes ? upto == t.g.bytes || !whole : checksum_save_file_up_to(upto);
 }
 
-static void write_progress(enum growing_status is)
+static void write_save_progress(enum growing_status is)
 {
     struct err e = ERR_INIT;
 
@@ -142,7 +142,7 @@ static void write_progress(enum growing_status is)
 
 /* Makes the save finish even if the guest dirties memory faster than the storage writes it: raises the
  * downtime limit, and finally pauses the guest. */
-static void force_convergence(void)
+static void force_save_to_converge(void)
 {
     long now = ocf_now_ms();
 
@@ -167,7 +167,7 @@ static int on_lifecycle_event(virConnectPtr conn, virDomainPtr dom, int event, i
     return 0;
 }
 
-static void on_iteration(virConnectPtr conn, virDomainPtr dom, int iteration, void *arg)
+static void on_migration_iteration(virConnectPtr conn, virDomainPtr dom, int iteration, void *arg)
 {
     (void)conn;
     (void)dom;
@@ -178,7 +178,7 @@ static void on_iteration(virConnectPtr conn, virDomainPtr dom, int iteration, vo
 
 /* Opens a connection for each thread, and subscribes to the events for the guest's pause and the start of
  * the copy. */
-static void connect_threads(virDomainPtr dom)
+static void open_thread_libvirt_connections(virDomainPtr dom)
 {
     (void)virt_run_events();
     t.beside = virt_beside(dom);
@@ -188,7 +188,7 @@ static void connect_threads(virDomainPtr dom)
         VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_lifecycle_event), NULL, NULL);
     (void)virConnectDomainEventRegisterAny(
         virDomainGetConnect(t.beside), t.beside, VIR_DOMAIN_EVENT_ID_MIGRATION_ITERATION,
-        VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_iteration), NULL, NULL);
+        VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_migration_iteration), NULL, NULL);
 }
 
 static void remove_speed_limit(void)
@@ -219,7 +219,7 @@ static void throttle_until_target_ready(void)
 }
 
 /* Waits up to ms for QEMU to exit. Returns true, only once, if QEMU has exited after a complete save. */
-static bool await_completion(int ms)
+static bool await_save_completion(int ms)
 {
     struct pollfd p = {t.qemu, POLLIN, 0};
 
@@ -235,34 +235,34 @@ static bool await_completion(int ms)
 
 /* Completes the checksum of the finished file. The checksum is valid only if the header, which libvirt
  * rewrites at the end, matches the one that was checksummed. */
-static void finish_checksum(void)
+static void finish_save_file_checksum(void)
 {
     uint8_t head[GROWING_BLOCK];
 
-    t.w->summed = !t.failed && sync_and_checksum(true) &&
+    t.w->summed = !t.failed && sync_and_checksum_save_file(true) &&
                   pread(t.file, head, sizeof head, 0) == (ssize_t)sizeof head &&
                   memcmp(head, t.head, sizeof head) == 0;
     t.w->bytes = t.g.bytes;
     t.w->sum = t.g.sum;
 }
 
-static void *progress_thread(void *unused)
+static void *run_save_progress_thread(void *unused)
 {
     uint64_t before = 0;
 
     while (!t.ended) {
         throttle_until_target_ready();
-        if (!t.failed && !sync_and_checksum(false)) {
+        if (!t.failed && !sync_and_checksum_save_file(false)) {
             t.failed = true;
-            write_progress(GROWING_GIVEN_UP);
+            write_save_progress(GROWING_GIVEN_UP);
         }
         t.begun = t.begun || t.file >= 0;
         if (!t.failed) {
-            write_progress(GROWING_ON);
+            write_save_progress(GROWING_ON);
         }
-        force_convergence();
-        if (await_completion(t.seen == before ? POLL_MS : 0) && t.target_loads && !t.failed) {
-            finish_checksum();
+        force_save_to_converge();
+        if (await_save_completion(t.seen == before ? POLL_MS : 0) && t.target_loads && !t.failed) {
+            finish_save_file_checksum();
             t.w->saved();
             return unused;
         }
@@ -294,7 +294,7 @@ static int take_memory_snapshot(void *unused)
  * A thread that removes the temporary definition (S1). libvirt queues the call until the snapshot ends,
  * and then runs it even if the caller has died. The call times out after 30 s, so it is repeated.
  */
-static void *undefine_thread(void *unused)
+static void *run_undefine_domain_thread(void *unused)
 {
     while (!t.begun && !t.ended) {
         ocf_sleep_ms(POLL_MS);
@@ -305,7 +305,7 @@ static void *undefine_thread(void *unused)
     return unused;
 }
 
-static int define_temporarily(void)
+static int define_domain_temporarily(void)
 {
     AUTO_FREE char *xml = virDomainGetXMLDesc(t.dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
     AUTO_DOMAIN virDomainPtr defined =
@@ -319,7 +319,7 @@ static int define_temporarily(void)
 }
 
 /* Returns the XML for a snapshot of the memory only, without disks. Returns NULL if out of memory. */
-static char *snapshot_xml(const struct domain *live, const char *file)
+static char *build_memory_snapshot_xml(const struct domain *live, const char *file)
 {
     AUTO_XML_DOC xmlDoc *doc = xmlNewDoc(X("1.0"));
     xmlNode *root = xmlNewNode(NULL, X("domainsnapshot")), *memory, *disks;
@@ -343,15 +343,16 @@ static char *snapshot_xml(const struct domain *live, const char *file)
 
 static bool prepare_warm_save(const struct domain *live)
 {
-    t.xml = snapshot_xml(live, t.w->file);
-    t.sum = growing_sum_new();
+    t.xml = build_memory_snapshot_xml(live, t.w->file);
+    t.sum = growing_checksum_new();
     t.chunk = aligned_alloc(GROWING_BLOCK, GROWING_CHUNK);
     (void)snprintf(t.w->why, sizeof t.w->why, "%s",
                    t.told < 0 ? "the volume does not support direct I/O" : "out of memory");
-    return t.told >= 0 && t.xml != NULL && t.sum != NULL && t.chunk != NULL && define_temporarily() == 0;
+    return t.told >= 0 && t.xml != NULL && t.sum != NULL && t.chunk != NULL &&
+           define_domain_temporarily() == 0;
 }
 
-enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm *w)
+enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *live, struct warm *w)
 {
     pthread_t teller, undefiner;
     enum job_end end = JOB_FAILED;
@@ -365,15 +366,15 @@ enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm 
     if (!prepare_warm_save(live)) {
         return JOB_FAILED;
     }
-    connect_threads(dom);
+    open_thread_libvirt_connections(dom);
     /* An existing log line is stale: libvirtd died after logging it in an earlier save, and QEMU kept
      * running (S7). */
     if (!ending_was(virDomainGetName(dom), "from snapshot", 0)) {
         t.qemu = bounded_pidfd(qemu_find(vm.uuid));
     }
     (void)virDomainMigrateSetMaxDowntime(dom, PAUSE_MS, 0);
-    told = pthread_create(&teller, NULL, progress_thread, NULL) == 0;
-    undefined = pthread_create(&undefiner, NULL, undefine_thread, NULL) == 0;
+    told = pthread_create(&teller, NULL, run_save_progress_thread, NULL) == 0;
+    undefined = pthread_create(&undefiner, NULL, run_undefine_domain_thread, NULL) == 0;
     (void)snprintf(w->why, sizeof w->why, "cannot start a thread");
     if (told && undefined) {
         end = job_run(dom, take_memory_snapshot, NULL, w->until, &remaining);
@@ -388,19 +389,19 @@ enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm 
         (void)virDomainUndefineFlags(dom, UNDEFINE);
     }
     if (end != JOB_DONE && t.qemu >= 0 && ending_was(virDomainGetName(dom), "from snapshot", 0)) {
-        (void)await_completion(EXIT_MS);
+        (void)await_save_completion(EXIT_MS);
     }
     cleanup_close(&t.qemu);
     w->stopped = t.stopped;
     if (end == JOB_DONE && !w->summed) {
-        finish_checksum();
+        finish_save_file_checksum();
     } else if (end != JOB_DONE && t.suspended) {
         (void)virDomainResume(dom); /* undo our pause, which would look like an operator's */
     }
     return end;
 }
 
-void warm_write_status(const char *told, enum growing_status is, const struct state *st)
+void warm_write_save_status(const char *told, enum growing_status is, const struct state *st)
 {
     struct err e = ERR_INIT;
 
@@ -411,7 +412,7 @@ void warm_write_status(const char *told, enum growing_status is, const struct st
     }
     t.told = t.told < 0 ? growing_create_progress_file(told, &e) : t.told;
     if (t.told >= 0) {
-        write_progress(is);
+        write_save_progress(is);
     }
     if (t.told >= 0 && is != GROWING_ON) {
         (void)close(t.told);

@@ -25,7 +25,7 @@ struct warm {
     /*
      * If the target is loading the memory, this is called as soon as QEMU has exited and the file is
      * complete. That saves time, because libvirt returns only 200 ms after signalling QEMU. It runs in
-     * another thread and must not call libvirt; warm_save() waits for it.
+     * another thread and must not call libvirt; warm_save_running_vm_memory() waits for it.
      */
     void (*saved)(void);
     /* Results. */
@@ -39,18 +39,18 @@ struct warm {
 
 /* Checks that the VM can be saved live while the target loads it. Returns RC_OK, or RC_REFUSED with the
  * reason. */
-int warm_check(const struct domain *live, struct err *e);
+int warm_check_live_save_possible(const struct domain *live, struct err *e);
 /*
  * Runs the save. On JOB_DONE, QEMU has exited and the file holds all memory. Otherwise, unless w->complete
  * is set, the VM normally still exists, possibly paused.
  */
-enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm *w);
+enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *live, struct warm *w);
 /*
  * Writes the save's status for the target to the progress file `told`:
- * - GROWING_ON: the save begins; call this before warm_save();
+ * - GROWING_ON: the save begins; call this before warm_save_running_vm_memory();
  * - GROWING_WHOLE: the state st is complete and has its final name;
  * - GROWING_GIVEN_UP: there is no live save, and the target must discard what it has loaded.
  */
-void warm_write_status(const char *told, enum growing_status is, const struct state *st);
+void warm_write_save_status(const char *told, enum growing_status is, const struct state *st);
 
 #endif

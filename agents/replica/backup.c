@@ -45,7 +45,7 @@
 
 #define COPY_CHUNK (4u << 20)
 
-int backup_open(const struct sender *s, bool make, struct store *store, struct err *e)
+int backup_open_store(const struct sender *s, bool make, struct store *store, struct err *e)
 {
     int rc = store_open(store, s->site->folder, make, e);
 
@@ -56,13 +56,13 @@ int backup_open(const struct sender *s, bool make, struct store *store, struct e
     return rc;
 }
 
-int send_state(struct sender *s, struct replica_state *out, struct err *e)
+int send_replica_state_request(struct sender *s, struct replica_state *out, struct err *e)
 {
     CLEANUP(store_close) struct store store = STORE_INIT;
     int rc;
 
     memset(out, 0, sizeof *out);
-    rc = backup_open(s, false, &store, e);
+    rc = backup_open_store(s, false, &store, e);
     if (rc == RC_OK) {
         *out = (struct replica_state){.there = true,
                                       .taken_over = store.state == STORE_TAKEN_OVER,
@@ -100,31 +100,32 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     CLEANUP(store_close) struct store store = STORE_INIT;
     char path[4096];
     uint64_t at = 0;
-    int rc = backup_open(s, true, &store, e);
+    int rc = backup_open_store(s, true, &store, e);
 
     (void)progress;
     (void)ctx;
     if (rc != RC_OK) {
         return rc;
     }
-    rc = store_offer(&store, head->point, head->base, head->part, (uint64_t)size, path, &at, e);
+    rc =
+        store_prepare_delta_upload(&store, head->point, head->base, head->part, (uint64_t)size, path, &at, e);
     if (rc == RC_OK && at < (uint64_t)size) {
         rc = copy_remaining_bytes(s, fd, path, at, (uint64_t)size, e);
     }
     rc = rc == RC_OK ? store_commit_delta(&store, head->point, head->part, e) : rc;
-    if (rc == RC_OK && store_is_apply_due(&store)) {
-        rc = store_apply(&store, e);
+    if (rc == RC_OK && store_should_apply_deltas(&store)) {
+        rc = store_apply_deltas_and_prune(&store, e);
     }
     return rc;
 }
 
-int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
-              struct err *e)
+int send_block_checksums_request(struct sender *s, const char *disk, uint64_t first, size_t n,
+                                 struct block_sum *out, struct err *e)
 {
     CLEANUP(store_close) struct store store = STORE_INIT;
-    int rc = backup_open(s, false, &store, e);
+    int rc = backup_open_store(s, false, &store, e);
 
-    return rc == RC_OK ? store_sums(&store, disk, first, n, out, e) : rc;
+    return rc == RC_OK ? store_compute_block_checksums(&store, disk, first, n, out, e) : rc;
 }
 
 #define LOCKS   "/run/clusterd/backups"
@@ -163,7 +164,7 @@ static void show_progress(void)
 }
 
 /* Reports that the VM is busy and pauses before a retry. Returns false once the deadline has passed. */
-static bool wait_while_busy(const struct err *e, int64_t until, char said[512])
+static bool wait_before_busy_vm_retry(const struct err *e, int64_t until, char said[512])
 {
     clear_progress_line();
     if (!now.quiet && strcmp(said, e->msg) != 0) {
@@ -184,13 +185,13 @@ struct backup {
     int64_t wait_ms;
 };
 
-static void copy_text(char *out, size_t size, struct json_object *o, const char *key)
+static void copy_string_member(char *out, size_t size, struct json_object *o, const char *key)
 {
-    (void)snprintf(out, size, "%s", message_text(o, key));
+    (void)snprintf(out, size, "%s", message_get_text(o, key));
 }
 
 /* True if clusterd confirms that the VM is stopped, and that nothing has acted on it since the request. */
-static bool stayed_off(const struct sender *to)
+static bool has_vm_stayed_off(const struct sender *to)
 {
     struct json_object *args = json_object_new_object();
     AUTO_JSON struct json_object *answer = NULL;
@@ -200,13 +201,13 @@ static bool stayed_off(const struct sender *to)
 
     put_text(args, "vm", to->vm->name);
     rc = call_clusterd(&client, "replica scratch", args, &answer, &e);
-    call_free(client);
-    return rc == RC_OK && to->vm->changed != 0 && message_number(answer, "off_since") == to->vm->changed;
+    call_free_client(client);
+    return rc == RC_OK && to->vm->changed != 0 && message_get_number(answer, "off_since") == to->vm->changed;
 }
 
-static int check_stayed_off(const struct backup *b, struct err *e)
+static int check_vm_stayed_off(const struct backup *b, struct err *e)
 {
-    if (b->to.stayed_off == NULL || stayed_off(&b->to)) {
+    if (b->to.stayed_off == NULL || has_vm_stayed_off(&b->to)) {
         return RC_OK;
     }
     (void)err_set(e, RC_BUSY,
@@ -218,30 +219,30 @@ static int check_stayed_off(const struct backup *b, struct err *e)
 
 static int parse_backup_request(struct backup *b, struct json_object *request, struct err *e)
 {
-    const char *dir = message_text(request, "dir");
+    const char *dir = message_get_text(request, "dir");
     struct stat st;
 
-    copy_text(b->vm.name, sizeof b->vm.name, request, "name");
-    copy_text(b->vm.uuid, sizeof b->vm.uuid, request, "uuid");
-    copy_text(b->vm.folder, sizeof b->vm.folder, request, "volume");
-    b->vm.points = (uint32_t)message_number(request, "keep");
-    b->wait_ms = (int64_t)message_number(request, "wait_ms");
+    copy_string_member(b->vm.name, sizeof b->vm.name, request, "name");
+    copy_string_member(b->vm.uuid, sizeof b->vm.uuid, request, "uuid");
+    copy_string_member(b->vm.folder, sizeof b->vm.folder, request, "volume");
+    b->vm.points = (uint32_t)message_get_number(request, "keep");
+    b->wait_ms = (int64_t)message_get_number(request, "wait_ms");
     b->to = (struct sender){
         .work = &b->work, .site = &b->site, .vm = &b->vm, .backup = true, .alive = show_progress};
-    b->to.definition = message_text(request, "definition");
+    b->to.definition = message_get_text(request, "definition");
     b->to.definition = b->to.definition[0] != '\0' ? b->to.definition : NULL;
     now.name = b->vm.name;
-    now.quiet = message_flag(request, "quiet");
+    now.quiet = message_get_bool(request, "quiet");
     if (dir[0] != '/' || stat(dir, &st) < 0 || !S_ISDIR(st.st_mode)) {
         (void)err_set(e, RC_NOT_FOUND, "directory '%s' does not exist on this host", dir);
         err_hint(e, "mount the backup storage first; clusterd does not create this directory");
         return RC_NOT_FOUND;
     }
-    if (b->to.definition != NULL && source_may_start_while_open(b->to.definition)) {
-        b->vm.changed = message_number(request, "off_since");
-        b->to.stayed_off = stayed_off;
+    if (b->to.definition != NULL && source_vm_may_start_during_read(b->to.definition)) {
+        b->vm.changed = message_get_number(request, "off_since");
+        b->to.stayed_off = has_vm_stayed_off;
     }
-    return store_find_dir_in(dir, b->vm.name, b->vm.uuid, b->site.folder, e);
+    return store_find_vm_dir_in_parent(dir, b->vm.name, b->vm.uuid, b->site.folder, e);
 }
 
 /* Runs the backup cycle, and retries while another operation uses the VM. Any progress restarts the
@@ -250,7 +251,7 @@ static int run_backup_cycle(struct backup *b, struct err *e)
 {
     char said[512] = "";
     int64_t until = monotonic_ms() + b->wait_ms;
-    int rc = check_stayed_off(b, e);
+    int rc = check_vm_stayed_off(b, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -262,7 +263,8 @@ static int run_backup_cycle(struct backup *b, struct err *e)
         now.news = (struct cycle_status){.may_copy = true};
         rc = cycle_run(&b->to, &now.news, e);
         until = now.news.bytes > before ? monotonic_ms() + b->wait_ms : until;
-    } while (rc == RC_BUSY && check_stayed_off(b, e) == RC_OK && wait_while_busy(e, until, said));
+    } while (rc == RC_BUSY && check_vm_stayed_off(b, e) == RC_OK &&
+             wait_before_busy_vm_retry(e, until, said));
     clear_progress_line();
     if (rc == RC_OK && now.news.omitted.rc != RC_OK) {
         (void)fprintf(stderr, "%s: warning: the backup is incomplete: %s\n", now.name, now.news.omitted.msg);
@@ -274,7 +276,7 @@ static int run_backup_cycle(struct backup *b, struct err *e)
 static int finish_backup(const struct backup *b, struct json_object *result, struct err *e)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = backup_open(&b->to, false, &s, e);
+    int rc = backup_open_store(&b->to, false, &s, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -282,7 +284,7 @@ static int finish_backup(const struct backup *b, struct json_object *result, str
     if (!now.quiet && s.points > s.keep) {
         (void)fprintf(stderr, "%s: removing old recovery points, keeping the newest %u\n", now.name, s.keep);
     }
-    rc = store_apply(&s, e);
+    rc = store_apply_deltas_and_prune(&s, e);
     if (rc == RC_OK && s.points > 0) {
         const struct store_point *p = &s.point[s.points - 1];
 
@@ -306,7 +308,7 @@ int backup_create(struct json_object *request, struct json_object *result, struc
         rc = lock >= 0 ? run_backup_cycle(b, e) : lock;
         rc = rc == RC_OK ? finish_backup(b, result, e) : rc;
         /* Only the current settings are stored, not one set per recovery point. */
-        rc = rc == RC_OK ? notes_save_settings(b->site.folder, get_json(request, "settings"), e) : rc;
+        rc = rc == RC_OK ? notes_save_vm_settings(b->site.folder, get_json(request, "settings"), e) : rc;
         if (lock >= 0) {
             (void)close(lock);
         }
@@ -321,12 +323,12 @@ int backup_create(struct json_object *request, struct json_object *result, struc
 static struct json_object *list_point_images(struct store *s, uint64_t point)
 {
     struct json_object *list = json_object_new_array();
-    const struct layer *l = store_layer(s, point);
+    const struct layer *l = store_find_layer_for_point(s, point);
     char path[STORE_PATH];
 
     for (unsigned i = 0; l != NULL && i < l->disks; i++) {
         store_image_path(s, &l->disk[i], path);
-        if (firmware_disk_file(l->disk[i].name) == NULL) {
+        if (firmware_disk_state_file_name(l->disk[i].name) == NULL) {
             append_text(list, path);
         }
     }
@@ -334,10 +336,10 @@ static struct json_object *list_point_images(struct store *s, uint64_t point)
 }
 
 /* Returns the path of the VM's first writable disk in its newest definition, or NULL if unknown. */
-static struct json_object *first_disk(const struct store *s)
+static struct json_object *first_writable_disk_path(const struct store *s)
 {
-    const struct layer *newest = store_layer(s, 0);
-    const char *xml = newest != NULL ? store_xml_at(s, newest) : NULL;
+    const struct layer *newest = store_find_layer_for_point(s, 0);
+    const char *xml = newest != NULL ? store_domain_xml_for_layer(s, newest) : NULL;
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     struct json_object *path = NULL;
 
@@ -356,7 +358,7 @@ static struct json_object *describe_backup(struct store *s)
     put_text(o, "vm", s->name);
     put_text(o, "uuid", s->uuid);
     put_text(o, "folder", s->folder);
-    put_json(o, "disk", first_disk(s));
+    put_json(o, "disk", first_writable_disk_path(s));
     for (unsigned i = 0; i < s->points; i++) {
         struct json_object *p = json_object_new_object();
 
@@ -383,7 +385,7 @@ static bool add_backup_to_list(struct json_object *list, const char *path, struc
 
 int backup_list(struct json_object *request, struct json_object *result, struct err *e)
 {
-    const char *dir = message_text(request, "dir");
+    const char *dir = message_get_text(request, "dir");
     struct json_object *list = json_object_new_array();
     AUTO_CLOSEDIR DIR *d = opendir(dir);
     const struct dirent *f;
@@ -424,7 +426,7 @@ struct restore {
 static const struct placed_disk *find_image(const struct restore *r, const char *disk)
 {
     for (unsigned i = 0; i < r->images; i++) {
-        if (strcmp(r->image[i].name, disk) == 0 && firmware_disk_file(disk) == NULL) {
+        if (strcmp(r->image[i].name, disk) == 0 && firmware_disk_state_file_name(disk) == NULL) {
             return &r->image[i];
         }
     }
@@ -433,7 +435,7 @@ static const struct placed_disk *find_image(const struct restore *r, const char 
 
 /* ---- restoring the definition ---- */
 
-static void set_child(xmlNode *root, const char *name, const char *text)
+static void set_child_element_text(xmlNode *root, const char *name, const char *text)
 {
     xmlNode *n = xml_child(root, name, true);
 
@@ -446,14 +448,14 @@ static void set_child(xmlNode *root, const char *name, const char *text)
 }
 
 /* Gives a copy its own identity: sets a new UUID and removes the MAC addresses. */
-static int assign_new_identity(struct domain *d, struct err *e)
+static int assign_new_uuid_and_drop_macs(struct domain *d, struct err *e)
 {
     CLEANUP(buf_fini) struct buf uuid = BUF_INIT;
     int rc = files_read("/proc/sys/kernel/random/uuid", 64, &uuid, e);
 
     if (rc == RC_OK) {
         uuid.data[strcspn((const char *)uuid.data, "\n")] = '\0';
-        set_child(xmlDocGetRootElement(d->tree), "uuid", (const char *)uuid.data);
+        set_child_element_text(xmlDocGetRootElement(d->tree), "uuid", (const char *)uuid.data);
     }
     for (size_t i = 0; i < d->n_devices; i++) {
         xmlNode *mac =
@@ -467,7 +469,7 @@ static int assign_new_identity(struct domain *d, struct err *e)
 }
 
 /* Removes the disks that are not in the backup, such as host-local ones, from the definition. */
-static void drop_missing_disks(struct restore *r)
+static void drop_disks_not_in_backup(struct restore *r)
 {
     char line[256];
 
@@ -485,7 +487,7 @@ static void drop_missing_disks(struct restore *r)
 }
 
 /* Removes <auth>, because a network disk is restored as a file. */
-static void drop_credentials(const struct restore *r)
+static void drop_disk_auth_elements(const struct restore *r)
 {
     for (size_t i = 0; i < r->domain.n_disks; i++) {
         const struct domain_disk *k = &r->domain.disks[i];
@@ -498,10 +500,10 @@ static void drop_credentials(const struct restore *r)
 }
 
 /* Builds the restored VM's definition, with new paths for its disks. */
-static int make_definition(struct restore *r, struct err *e)
+static int build_restored_definition(struct restore *r, struct err *e)
 {
     struct domain_arrival to = {.folder = r->volume};
-    char *xml = r->copy ? adapt_definition(r->xml, NULL, true, "", e) : strdup(r->xml);
+    char *xml = r->copy ? adapt_definition_to_site(r->xml, NULL, true, "", e) : strdup(r->xml);
     int rc = xml != NULL ? domain_load(xml, strlen(xml), "the definition in the backup", &r->domain, e)
                          : err_set(e, RC_NO_MEMORY, "out of memory");
 
@@ -509,22 +511,22 @@ static int make_definition(struct restore *r, struct err *e)
     if (rc != RC_OK) {
         return rc;
     }
-    set_child(xmlDocGetRootElement(r->domain.tree), "name", r->name);
-    rc = r->copy ? assign_new_identity(&r->domain, e) : RC_OK;
-    drop_credentials(r);
-    drop_missing_disks(r);
+    set_child_element_text(xmlDocGetRootElement(r->domain.tree), "name", r->name);
+    rc = r->copy ? assign_new_uuid_and_drop_macs(&r->domain, e) : RC_OK;
+    drop_disk_auth_elements(r);
+    drop_disks_not_in_backup(r);
     firmware_strip_paths(r->domain.tree); /* the firmware state goes next to the new disks */
     if (rc != RC_OK || domain_renew(&r->domain) != RC_OK || getrandom(&to.chance, sizeof to.chance, 0) < 0) {
         return rc != RC_OK ? rc : err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    adapt_arrival(&r->domain, r->name, &to, &r->said);
+    adapt_imported_vm_definition(&r->domain, r->name, &to, &r->said);
     return domain_renew(&r->domain) == RC_OK ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 }
 
 /* ---- restoring the disks ---- */
 
 /* Adds the size of the image's non-zero data to *bytes. */
-static int add_data_size(const struct placed_disk *image, uint64_t *bytes, struct err *e)
+static int add_image_data_size(const struct placed_disk *image, uint64_t *bytes, struct err *e)
 {
     struct disk *d = NULL;
     uint64_t len = 0;
@@ -532,7 +534,7 @@ static int add_data_size(const struct placed_disk *image, uint64_t *bytes, struc
     int rc = disk_open(&d, image->path, false, e);
 
     for (uint64_t at = 0; rc == RC_OK && at < disk_size(d); at += len) {
-        rc = disk_extent(d, at, &len, &zero, e);
+        rc = disk_query_extent(d, at, &len, &zero, e);
         *bytes += zero ? 0 : len;
     }
     (void)disk_close(d, NULL);
@@ -547,7 +549,7 @@ static int check_free_space(const struct restore *r, struct err *e)
     int rc = RC_OK;
 
     for (unsigned i = 0; i < r->images && rc == RC_OK; i++) {
-        rc = add_data_size(&r->image[i], &bytes, e);
+        rc = add_image_data_size(&r->image[i], &bytes, e);
     }
     if (rc != RC_OK) {
         return rc;
@@ -575,7 +577,7 @@ static int make_parent_dirs(const char *file, struct err *e)
     return rc == RC_OK ? files_sync_folder(folder, e) : rc;
 }
 
-static int copy_disk(struct restore *r, const struct domain_disk *k, struct err *e)
+static int restore_disk_image(struct restore *r, const struct domain_disk *k, struct err *e)
 {
     const struct placed_disk *image = find_image(r, k->target);
     const char *const args[] = {"qemu-img", "convert", "-p",        "-W",    "-f", "qcow2",
@@ -598,7 +600,7 @@ static int copy_disk(struct restore *r, const struct domain_disk *k, struct err 
     return rc == RC_OK ? image_sync(k->file, e) : rc;
 }
 
-static int copy_disks(struct restore *r, struct err *e)
+static int restore_disk_images(struct restore *r, struct err *e)
 {
     int rc = check_free_space(r, e);
 
@@ -606,7 +608,7 @@ static int copy_disks(struct restore *r, struct err *e)
         const struct domain_disk *k = &r->domain.disks[i];
 
         if (k->below == 0 && k->writable && find_image(r, k->target) != NULL) {
-            rc = copy_disk(r, k, e);
+            rc = restore_disk_image(r, k, e);
         }
     }
     return rc;
@@ -623,17 +625,17 @@ int backup_open_for_reading(struct store *s, const char *folder, struct err *e)
     return rc;
 }
 
-static int restore_point(struct restore *r, uint64_t point, struct err *e)
+static int restore_from_recovery_point(struct restore *r, uint64_t point, struct err *e)
 {
     char volume_dir[STORE_PATH];
-    int rc = store_images(&r->store, point, r->image, &r->images, &r->xml, e);
+    int rc = store_get_recovery_point_images(&r->store, point, r->image, &r->images, &r->xml, e);
 
     (void)snprintf(volume_dir, sizeof volume_dir, "%s", r->volume);
     if (rc == RC_OK && strrchr(volume_dir, '/') == NULL) {
         rc = err_set(e, RC_BAD_INPUT, "'%s' is not a volume path", volume_dir);
     }
-    rc = rc == RC_OK ? make_definition(r, e) : rc;
-    rc = rc == RC_OK ? copy_disks(r, e) : rc;
+    rc = rc == RC_OK ? build_restored_definition(r, e) : rc;
+    rc = rc == RC_OK ? restore_disk_images(r, e) : rc;
     if (rc == RC_OK) {
         *strrchr(volume_dir, '/') = '\0';
         rc = store_restore_firmware(r->image, r->images, &r->domain, volume_dir, e);
@@ -673,20 +675,20 @@ static void catch_termination_signals(void)
 int backup_restore(struct json_object *request, struct json_object *result, struct err *e)
 {
     struct restore *r = calloc(1, sizeof *r);
-    int rc = r != NULL ? backup_open_for_reading(&r->store, message_text(request, "folder"), e)
+    int rc = r != NULL ? backup_open_for_reading(&r->store, message_get_text(request, "folder"), e)
                        : err_set(e, RC_NO_MEMORY, "out of memory");
 
     if (r != NULL && rc == RC_OK) {
-        r->name = message_text(request, "name");
-        r->volume = message_text(request, "volume");
-        r->copy = message_flag(request, "copy");
-        r->quiet = message_flag(request, "quiet");
+        r->name = message_get_text(request, "name");
+        r->volume = message_get_text(request, "volume");
+        r->copy = message_get_bool(request, "copy");
+        r->quiet = message_get_bool(request, "quiet");
         r->files = json_object_new_array();
         catch_termination_signals();
-        rc = restore_point(r, message_number(request, "point"), e);
+        rc = restore_from_recovery_point(r, message_get_number(request, "point"), e);
         if (rc == RC_OK) {
             put_text(result, "xml", r->domain.xml);
-            put_json(result, "settings", notes_read(r->store.folder, NOTES_SETTINGS));
+            put_json(result, "settings", notes_read_json_file(r->store.folder, NOTES_SETTINGS));
             put_json(result, "said", json_lines(&r->said));
             put_json(result, "files", json_object_get(r->files));
         } else {

@@ -42,7 +42,7 @@ int backup_list(struct json_object *request, struct json_object *result, struct 
 int backup_restore(struct json_object *request, struct json_object *result, struct err *e);
 
 /* Opens the store that a backup cycle writes to, which is the directory of s->site. */
-int backup_open(const struct sender *s, bool make, struct store *store, struct err *e);
+int backup_open_store(const struct sender *s, bool make, struct store *store, struct err *e);
 /* Opens a backup to read its recovery points. Also works on a read-only file system. */
 int backup_open_for_reading(struct store *s, const char *folder, struct err *e);
 

@@ -45,14 +45,14 @@ struct receiver {
 /* ---- authorization ---- */
 
 /* Finds the peer's site, and refreshes the list periodically so that a removed site loses access. */
-static int refresh_peer_site(struct receiver *r, struct err *e)
+static int refresh_peer_site_lookup(struct receiver *r, struct err *e)
 {
     int rc = RC_OK;
 
     if (r->site == NULL || monotonic_ms() / 1000 - r->asked > FRESH_S) {
-        rc = work_fetch(r->daemon, &r->work, e);
+        rc = work_fetch_list_from_daemon(r->daemon, &r->work, e);
         r->asked = monotonic_ms() / 1000;
-        r->site = rc == RC_OK ? work_site_by_peer(&r->work, r->peer) : NULL;
+        r->site = rc == RC_OK ? work_find_site_by_ca_fingerprint(&r->work, r->peer) : NULL;
     }
     return rc;
 }
@@ -70,13 +70,14 @@ static int pair_site(struct receiver *r, const char *secret, struct err *e)
     args = json_object_new_object();
     put_text(args, "site", site->name);
     put_text(args, "peer", r->peer);
-    rc = daemon_command(r->daemon, "replica pair", args, e);
-    return rc == RC_OK ? refresh_peer_site(r, e) : rc;
+    rc = daemon_run_command(r->daemon, "replica pair", args, e);
+    return rc == RC_OK ? refresh_peer_site_lookup(r, e) : rc;
 }
 
-static int check_version(struct json_object *hello, struct err *e)
+static int check_protocol_version(struct json_object *hello, struct err *e)
 {
-    if (message_number(hello, "oldest") <= WIRE_VERSION && message_number(hello, "version") >= WIRE_OLDEST) {
+    if (message_get_number(hello, "oldest") <= WIRE_VERSION &&
+        message_get_number(hello, "version") >= WIRE_OLDEST) {
         return RC_OK;
     }
     (void)err_set(e, RC_REFUSED, "the clusterd versions of the two sites are too different for replication");
@@ -90,12 +91,12 @@ static int answer_hello(struct receiver *r, struct err *e)
     struct json_object *welcome;
     int rc = wire_receive(r->wire, &hello, NULL, NULL, HELLO_MS, e);
 
-    if (rc == RC_OK && !message_is(hello, "hello")) {
+    if (rc == RC_OK && !message_has_type(hello, "hello")) {
         rc = err_set(e, RC_BAD_INPUT, "protocol error: the first message must be 'hello'");
     }
-    rc = rc == RC_OK ? check_version(hello, e) : rc;
-    rc = rc == RC_OK ? refresh_peer_site(r, e) : rc;
-    rc = rc == RC_OK && r->site == NULL ? pair_site(r, message_text(hello, "secret"), e) : rc;
+    rc = rc == RC_OK ? check_protocol_version(hello, e) : rc;
+    rc = rc == RC_OK ? refresh_peer_site_lookup(r, e) : rc;
+    rc = rc == RC_OK && r->site == NULL ? pair_site(r, message_get_text(hello, "secret"), e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
@@ -124,7 +125,7 @@ static int answer_hello(struct receiver *r, struct err *e)
 static int open_store(struct receiver *r, const struct request *q, bool make, struct store *s, struct err *e)
 {
     char folder[4096];
-    int rc = store_find_dir(r->site->folder, r->site->name, q->name, q->vm, folder, e);
+    int rc = store_find_replica_dir(r->site->folder, r->site->name, q->name, q->vm, folder, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -145,7 +146,7 @@ static int open_store(struct receiver *r, const struct request *q, bool make, st
 static int load_replica_state(struct receiver *r, const struct request *q, struct store *s, struct err *e)
 {
     char folder[4096];
-    int rc = store_find_dir(r->site->folder, r->site->name, q->name, q->vm, folder, e);
+    int rc = store_find_replica_dir(r->site->folder, r->site->name, q->name, q->vm, folder, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -163,7 +164,7 @@ static int load_replica_state(struct receiver *r, const struct request *q, struc
 }
 
 /* Records the primary site's report, which is needed if that site is later lost. */
-static void record_source_report(const struct store *s, const struct request *q)
+static void record_primary_site_report(const struct store *s, const struct request *q)
 {
     struct source_report w;
 
@@ -186,8 +187,8 @@ static void put_boot_test_result(struct json_object *answer, const char *folder)
     put_text(answer, "unproven", p.error);
 }
 
-static int answer_state(struct receiver *r, const struct request *q, struct json_object **answer,
-                        struct err *e)
+static int answer_replica_state_request(struct receiver *r, const struct request *q,
+                                        struct json_object **answer, struct err *e)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = load_replica_state(r, q, &s, e);
@@ -204,7 +205,7 @@ static int answer_state(struct receiver *r, const struct request *q, struct json
         message_put_number(*answer, "parts", s.parts);
         put_boot_test_result(*answer, s.folder);
         if (s.state == STORE_RECEIVING) {
-            record_source_report(&s, q);
+            record_primary_site_report(&s, q);
         }
     }
     return RC_OK;
@@ -217,8 +218,8 @@ static void write_u64(uint8_t *p, uint64_t v)
     }
 }
 
-static int answer_sums(struct receiver *r, const struct request *q, struct json_object **answer,
-                       struct err *e)
+static int answer_checksums_request(struct receiver *r, const struct request *q, struct json_object **answer,
+                                    struct err *e)
 {
     struct block_sum *sum = q->count <= SUMS_MAX ? calloc(q->count + 1, sizeof *sum) : NULL;
     struct store s;
@@ -231,7 +232,7 @@ static int answer_sums(struct receiver *r, const struct request *q, struct json_
     }
     rc = open_store(r, q, false, &s, e);
     if (rc == RC_OK) {
-        rc = store_sums(&s, q->disk, q->first, q->count, sum, e);
+        rc = store_compute_block_checksums(&s, q->disk, q->first, q->count, sum, e);
         store_close(&s);
     }
     for (uint32_t i = 0; rc == RC_OK && i < q->count; i++) {
@@ -282,8 +283,9 @@ static bool is_failover_pending(struct receiver *r, const struct request *q, con
     struct store s;
 
     for (unsigned i = 0; i < ALONE_S && open && !lives; i++) {
-        open = store_find_dir(r->site->folder, r->site->name, q->name, q->vm, folder, NULL) == RC_OK &&
-               store_open_readonly(&s, folder, NULL) == RC_OK;
+        open =
+            store_find_replica_dir(r->site->folder, r->site->name, q->name, q->vm, folder, NULL) == RC_OK &&
+            store_open_readonly(&s, folder, NULL) == RC_OK;
         if (open) {
             open = s.wanted != WANTED_NOT && s.wish == q->wish;
             store_close(&s);
@@ -315,7 +317,7 @@ static int answer_failover_report(struct receiver *r, const struct request *q, s
     gift = (struct store_release){q->ran, q->memory, realtime_ms() - q->still_ms};
     if (!taken && s.wish == q->wish && s.wanted != WANTED_NOT) {
         rc = q->refused || !awaited ? store_cancel_failover(&s, e)
-             : q->whole             ? store_record_release(&s, q->wish, &gift, e)
+             : q->whole             ? store_record_vm_handover(&s, q->wish, &gift, e)
                                     : RC_OK;
     }
     if (rc == RC_OK) {
@@ -329,7 +331,7 @@ static int answer_failover_report(struct receiver *r, const struct request *q, s
 /* ---- receiving deltas and memory ---- */
 
 /* Locks the partial file, because an earlier connection from the same site may not have timed out yet. */
-static int lock_file(int fd, const char *path, uint64_t at, struct err *e)
+static int lock_partial_file(int fd, const char *path, uint64_t at, struct err *e)
 {
     struct stat st;
 
@@ -347,15 +349,15 @@ static int receive_file_data(struct receiver *r, const char *path, uint64_t at, 
                              struct err *e)
 {
     AUTO_CLOSE int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
-    int rc = lock_file(fd, path, at, e);
+    int rc = lock_partial_file(fd, path, at, e);
 
     while (rc == RC_OK && missing > 0) {
         AUTO_JSON struct json_object *m = NULL;
         size_t len = 0;
 
-        task_alive();
+        task_reset_hang_timer();
         rc = wire_receive(r->wire, &m, r->data, &len, WIRE_SILENT_MS, e);
-        if (rc == RC_OK && (!message_is(m, "data") || len == 0 || len > missing)) {
+        if (rc == RC_OK && (!message_has_type(m, "data") || len == 0 || len > missing)) {
             rc = err_set(e, RC_BAD_INPUT,
                          "protocol error: the primary site sent an unexpected message while transferring "
                          "disk changes");
@@ -371,15 +373,16 @@ static int receive_file_data(struct receiver *r, const char *path, uint64_t at, 
 }
 
 /* Gets the path of the offered file, and in *at how much of it has already arrived. */
-static int accept_offer(struct receiver *r, const struct request *q, char path[4096], uint64_t *at,
-                        struct err *e)
+static int accept_file_offer(struct receiver *r, const struct request *q, char path[4096], uint64_t *at,
+                             struct err *e)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = open_store(r, q, q->kind == REQUEST_OFFER, &s, e);
 
     if (rc == RC_OK) {
-        rc = q->kind != REQUEST_OFFER ? store_memory_offer(&s, q->wish, q->size, path, at, e)
-                                      : store_offer(&s, q->point, q->base, q->part, q->size, path, at, e);
+        rc = q->kind != REQUEST_OFFER
+                 ? store_prepare_memory_upload(&s, q->wish, q->size, path, at, e)
+                 : store_prepare_delta_upload(&s, q->point, q->base, q->part, q->size, path, at, e);
     }
     return rc;
 }
@@ -399,9 +402,9 @@ static int store_delta(struct receiver *r, const struct request *q, struct err *
     rc = rc == RC_OK ? store_commit_delta(&s, q->point, q->part, e) : rc;
     wire_stop_keepalive(r->wire);
     rc = rc == RC_OK ? wire_send(r->wire, message_new("done"), NULL, e) : rc;
-    if (rc == RC_OK && store_is_apply_due(&s)) {
+    if (rc == RC_OK && store_should_apply_deltas(&s)) {
         (void)wire_start_keepalive(r->wire, NULL);
-        (void)store_apply(&s, e); /* a failure is retried with the next delta */
+        (void)store_apply_deltas_and_prune(&s, e); /* a failure is retried with the next delta */
     }
     return rc;
 }
@@ -412,7 +415,7 @@ static int store_received_memory(struct receiver *r, const struct request *q, st
     int rc = open_store(r, q, false, &s, e);
 
     if (rc == RC_OK) {
-        rc = store_memory_commit(&s, q->wish, q->sum, e);
+        rc = store_commit_received_memory(&s, q->wish, q->sum, e);
         store_close(&s);
     }
     wire_stop_keepalive(r->wire);
@@ -421,12 +424,12 @@ static int store_received_memory(struct receiver *r, const struct request *q, st
 
 /* Receives a file. The transfer may take hours, so the store stays unlocked meanwhile, for tests and
  * failover. */
-static int answer_offer(struct receiver *r, const struct request *q, struct err *e)
+static int receive_offered_file(struct receiver *r, const struct request *q, struct err *e)
 {
     struct json_object *from;
     char path[4096];
     uint64_t at = 0;
-    int rc = accept_offer(r, q, path, &at, e);
+    int rc = accept_file_offer(r, q, path, &at, e);
 
     wire_stop_keepalive(r->wire);
     if (rc != RC_OK) {
@@ -452,7 +455,7 @@ static int answer_request(struct receiver *r, const struct request *q, struct er
 {
     struct json_object *m = NULL;
     char site[4096];
-    int rc = refresh_peer_site(r, e);
+    int rc = refresh_peer_site_lookup(r, e);
 
     if (rc == RC_OK && r->site == NULL) {
         return err_set(e, RC_DENIED, "the replica site no longer authorizes this cluster");
@@ -471,20 +474,20 @@ static int answer_request(struct receiver *r, const struct request *q, struct er
         rc = answer_failover_report(r, q, &m, e);
         break;
     case REQUEST_STATE:
-        rc = answer_state(r, q, &m, e);
+        rc = answer_replica_state_request(r, q, &m, e);
         break;
     case REQUEST_SUMS:
-        rc = answer_sums(r, q, &m, e);
+        rc = answer_checksums_request(r, q, &m, e);
         break;
     case REQUEST_OFFER:
     case REQUEST_MEMORY:
     case REQUEST_MEMORY_PART:
-        rc = answer_offer(r, q, e);
+        rc = receive_offered_file(r, q, e);
         break;
     case REQUEST_COME:
     case REQUEST_COME_LIVE:
         wire_stop_keepalive(r->wire);
-        return switchover_serve_move(r->wire, r->site, q, e);
+        return switchover_serve_migration_request(r->wire, r->site, q, e);
     case REQUEST_HELLO:
     case REQUEST_DATA:
     default:
@@ -502,16 +505,16 @@ static int serve_requests(struct receiver *r, struct err *e)
         struct request q;
         int rc;
 
-        task_alive();
+        task_reset_hang_timer();
         rc = wire_receive(r->wire, &m, NULL, NULL, IDLE_MS, e);
         if (rc != RC_OK) {
             return wire_is_down(rc) ? RC_OK : rc;
         }
-        rc = request_read(m, &q, e);
+        rc = request_parse_message(m, &q, e);
         json_object_put(m);
         rc = rc == RC_OK ? answer_request(r, &q, e) : rc;
         if (rc != RC_OK && !wire_is_down(rc)) {
-            rc = wire_send(r->wire, message_of_error(e), NULL, e);
+            rc = wire_send(r->wire, message_from_error(e), NULL, e);
         }
         if (rc != RC_OK) {
             return rc;
@@ -519,7 +522,7 @@ static int serve_requests(struct receiver *r, struct err *e)
     }
 }
 
-int receive_serve(int fd, const struct daemon *daemon, const char *pki, struct err *e)
+int receive_serve_site_connection(int fd, const struct daemon *daemon, const char *pki, struct err *e)
 {
     struct receiver r = {.daemon = daemon, .data = malloc(MESSAGE_DATA_MAX)};
     int rc;
@@ -532,7 +535,7 @@ int receive_serve(int fd, const struct daemon *daemon, const char *pki, struct e
     if (rc == RC_OK) {
         rc = answer_hello(&r, e);
         if (rc != RC_OK && !wire_is_down(rc)) {
-            (void)wire_send(r.wire, message_of_error(e), NULL, NULL);
+            (void)wire_send(r.wire, message_from_error(e), NULL, NULL);
         }
     }
     rc = rc == RC_OK ? serve_requests(&r, e) : rc;

@@ -57,8 +57,8 @@ static void open_site_connection(const struct sites *s, const struct task *t, st
     s->begin(s->ctx);
     *none = (struct work_vm){.name = ""};
     (void)snprintf(none->site, sizeof none->site, "%s", t->site);
-    send_begin(to, s->work, none, PKI_DIR);
-    to->alive = task_alive;
+    send_init_sender(to, s->work, none, PKI_DIR);
+    to->alive = task_reset_hang_timer;
 }
 
 /* Pairs with a newly added site immediately, so that a wrong key shows before the first replication. */
@@ -69,9 +69,9 @@ static int pair_with_site(struct task *t, void *ctx)
     int rc;
 
     open_site_connection(ctx, t, &none, &to);
-    rc = send_hello(&to, &t->news.err);
+    rc = send_ensure_connected(&to, &t->news.err);
     t->paired = to.paired;
-    send_end(&to);
+    send_close_connection(&to);
     return rc;
 }
 
@@ -83,8 +83,8 @@ static int poll_failover_requests(struct task *t, void *ctx)
     int rc;
 
     open_site_connection(s, t, &none, &to);
-    rc = switchover_listen(&to, s->daemon, &t->news.err);
-    send_end(&to);
+    rc = switchover_poll_failover_requests(&to, s->daemon, &t->news.err);
+    send_close_connection(&to);
     (void)sleep(AGAIN_S);
     return rc;
 }
@@ -102,13 +102,13 @@ static struct task *find_task(const struct sites *s, enum task_kind kind, const 
     return NULL;
 }
 
-static void begin_site_task(struct sites *s, const struct work_site *site, enum task_kind kind)
+static void start_site_task(struct sites *s, const struct work_site *site, enum task_kind kind)
 {
-    struct task *t = tasks_new(s->tasks, kind);
+    struct task *t = tasks_allocate_slot(s->tasks, kind);
 
     if (t != NULL) {
         (void)snprintf(t->site, sizeof t->site, "%s", site->name);
-        (void)tasks_run(t, kind == TASK_GREET ? pair_with_site : poll_failover_requests, s, NULL);
+        (void)tasks_run_in_child(t, kind == TASK_GREET ? pair_with_site : poll_failover_requests, s, NULL);
     }
 }
 
@@ -123,7 +123,7 @@ static void pair_new_sites(struct sites *s, int64_t now)
         const struct work_site *site = &s->work->site[i];
 
         if (site->secret[0] != '\0' && site->addresses[0] != '\0') {
-            begin_site_task(s, site, TASK_GREET);
+            start_site_task(s, site, TASK_GREET);
             next = now + GREET_MS;
         }
     }
@@ -139,7 +139,7 @@ static void update_site_tasks(struct sites *s, int64_t now_ms)
         const struct task *t = find_task(s, TASK_HEAR, site->name);
 
         if (site->hears && t == NULL) {
-            begin_site_task(s, site, TASK_HEAR);
+            start_site_task(s, site, TASK_HEAR);
         } else if (!site->hears && t != NULL) { /* another node polls now */
             (void)kill(t->pid, SIGKILL);
         }
@@ -178,8 +178,8 @@ static void log_message(int level, const char *fmt, ...)
 }
 
 /* Calls clusterd and then disconnects, so that no child process inherits the connection. */
-static int call_and_disconnect(void *ctx, const char *command, struct json_object *args,
-                               struct json_object **result, struct err *e)
+static int call_clusterd_and_disconnect(void *ctx, const char *command, struct json_object *args,
+                                        struct json_object **result, struct err *e)
 {
     struct client **client = ctx;
     int rc = call_clusterd(client, command, args, result, e);
@@ -213,24 +213,25 @@ static int serve_connection(struct task *t, void *ctx)
 
     (void)t;
     close_inherited_fds(incoming->r);
-    rc = receive_serve(incoming->fd, &incoming->r->daemon, PKI_DIR, &e);
+    rc = receive_serve_site_connection(incoming->fd, &incoming->r->daemon, PKI_DIR, &e);
     if (rc != RC_OK) { /* connections fail routinely, and transfers resume on the next one */
         log_message(wire_is_down(rc) ? LOG_INFO : LOG_WARNING, "%s", e.msg);
     }
     return rc;
 }
 
-static bool stayed_off(const struct sender *to)
+static bool has_vm_stayed_off(const struct sender *to)
 {
     CLEANUP(work_fini) struct work now = {.port = 0};
     struct err e = ERR_INIT;
-    const struct work_vm *vm =
-        work_fetch(to->daemon, &now, &e) == RC_OK ? schedule_find_work_vm(&now, to->vm->uuid) : NULL;
+    const struct work_vm *vm = work_fetch_list_from_daemon(to->daemon, &now, &e) == RC_OK
+                                   ? schedule_find_work_vm(&now, to->vm->uuid)
+                                   : NULL;
 
     return vm != NULL && vm->off && vm->changed == to->vm->changed;
 }
 
-static int run_cycle(struct task *t, void *ctx)
+static int run_replication_cycle(struct task *t, void *ctx)
 {
     struct replicator *r = ctx;
     const struct work_vm *vm = schedule_find_work_vm(&r->work, t->uuid);
@@ -239,32 +240,32 @@ static int run_cycle(struct task *t, void *ctx)
     int rc;
 
     close_inherited_fds(r);
-    send_begin(&to, &r->work, vm, PKI_DIR);
-    to.alive = task_alive;
+    send_init_sender(&to, &r->work, vm, PKI_DIR);
+    to.alive = task_reset_hang_timer;
     to.daemon = &r->daemon;
     if (vm->off && vm->memory[0] != '\0') {
         rc = switchover_send_memory(&to, &t->news.err);
-        send_end(&to);
+        send_close_connection(&to);
         return rc;
     }
     /* libvirt has no definition of a stopped VM. */
-    if (vm->off && (definition = daemon_show_vm(&r->daemon, t->name, &t->news.err)) == NULL) {
+    if (vm->off && (definition = daemon_fetch_vm_details(&r->daemon, t->name, &t->news.err)) == NULL) {
         return t->news.err.rc;
     }
     if (vm->off) { /* prefer the definition for the next start */
-        to.definition = message_text(definition, "next_xml");
-        to.definition = to.definition[0] != '\0' ? to.definition : message_text(definition, "xml");
-        to.stayed_off = stayed_off;
+        to.definition = message_get_text(definition, "next_xml");
+        to.definition = to.definition[0] != '\0' ? to.definition : message_get_text(definition, "xml");
+        to.stayed_off = has_vm_stayed_off;
     }
-    rc = (vm->leaving ? switchover_precopy : cycle_run)(&to, &t->news, &t->news.err);
+    rc = (vm->leaving ? switchover_run_precopy_or_cycle : cycle_run)(&to, &t->news, &t->news.err);
     t->paired = to.paired;
     t->taken_over = to.taken_over;
-    send_end(&to);
+    send_close_connection(&to);
     return rc;
 }
 
 /* Asks the replica site whether it has taken the VM over (H1, H2). */
-static int query_takeover(struct task *t, void *ctx)
+static int ask_if_site_took_over_vm(struct task *t, void *ctx)
 {
     struct replicator *r = ctx;
     const struct work_vm *vm = schedule_find_work_vm(&r->work, t->uuid);
@@ -274,20 +275,21 @@ static int query_takeover(struct task *t, void *ctx)
     int rc;
 
     close_inherited_fds(r);
-    send_begin(&to, &r->work, vm, PKI_DIR);
+    send_init_sender(&to, &r->work, vm, PKI_DIR);
     if (vm->wish != 0) {
-        rc = switchover_report(&to, schedule_find(&r->schedule, t->uuid)->whole, &said, &t->news.err);
+        rc = switchover_report_progress(&to, schedule_find_entry(&r->schedule, t->uuid)->whole, &said,
+                                        &t->news.err);
         t->taken_over = said == OUTCOME_TAKEN_OVER;
         t->open = said == OUTCOME_OPEN;
         if (t->taken_over) {
-            switchover_drop_memory(vm);
+            switchover_delete_saved_memory(vm);
         }
     } else {
-        rc = send_state(&to, &there, &t->news.err);
+        rc = send_replica_state_request(&to, &there, &t->news.err);
         t->taken_over = there.taken_over;
     }
     t->paired = to.paired;
-    send_end(&to);
+    send_close_connection(&to);
     return rc;
 }
 
@@ -301,9 +303,9 @@ static bool has_task_of_kind(const struct replicator *r, enum task_kind kind)
     return false;
 }
 
-static void boot_test_sleep(void)
+static void sleep_between_boot_polls(void)
 {
-    task_alive();
+    task_reset_hang_timer();
     (void)sleep(BOOT_TEST_POLL_S);
 }
 
@@ -311,13 +313,13 @@ static void boot_test_sleep(void)
 static int run_boot_tests(struct task *t, void *ctx)
 {
     struct replicator *r = ctx;
-    const struct boot_tester p = {&r->daemon, boot_test_sleep};
+    const struct boot_tester p = {&r->daemon, sleep_between_boot_polls};
     int rc = RC_OK;
 
     close_inherited_fds(r);
     for (unsigned i = 0; i < r->work.sites && rc == RC_OK; i++) {
         if (r->work.site[i].prove) {
-            rc = boot_test_next(&p, &r->work.site[i], &t->news.err);
+            rc = boot_test_run_next_due(&p, &r->work.site[i], &t->news.err);
         }
     }
     return rc > 0 ? RC_OK : rc;
@@ -336,16 +338,16 @@ static void start_boot_test_task(struct replicator *r)
         return;
     }
     r->prove = now + PROVE_MS;
-    t = tasks_new(&r->tasks, TASK_PROVE);
+    t = tasks_allocate_slot(&r->tasks, TASK_PROVE);
     if (t != NULL) {
-        (void)tasks_run(t, run_boot_tests, r, NULL);
+        (void)tasks_run_in_child(t, run_boot_tests, r, NULL);
     }
 }
 
 static void start_vm_task(struct replicator *r, enum task_kind kind, const struct work_vm *vm)
 {
-    struct task *t = tasks_new(&r->tasks, kind);
-    struct schedule_entry *turn = schedule_find(&r->schedule, vm->uuid);
+    struct task *t = tasks_allocate_slot(&r->tasks, kind);
+    struct schedule_entry *turn = schedule_find_entry(&r->schedule, vm->uuid);
     struct err e = ERR_INIT;
 
     if (t == NULL) {
@@ -356,10 +358,11 @@ static void start_vm_task(struct replicator *r, enum task_kind kind, const struc
     (void)snprintf(t->site, sizeof t->site, "%s", vm->site);
     t->begin = monotonic_ms();
     t->asked = vm->asked;
-    t->news.may_copy = schedule_may_copy(&r->schedule);
+    t->news.may_copy = schedule_may_start_full_copy(&r->schedule);
     turn->sync = vm->sync;
     turn->changed = kind == TASK_CYCLE ? vm->changed : turn->changed;
-    turn->runs = tasks_run(t, kind == TASK_ASK ? query_takeover : run_cycle, r, &e) == RC_OK;
+    turn->runs = tasks_run_in_child(t, kind == TASK_ASK ? ask_if_site_took_over_vm : run_replication_cycle, r,
+                                    &e) == RC_OK;
     if (!turn->runs) {
         log_message(LOG_WARNING, "VM '%s': %s", vm->name, e.msg);
     }
@@ -370,7 +373,7 @@ static void start_vm_task(struct replicator *r, enum task_kind kind, const struc
 static int report_to_clusterd(struct replicator *r, const char *command, struct json_object *args)
 {
     struct err e = ERR_INIT;
-    int rc = daemon_command(&r->daemon, command, args, &e);
+    int rc = daemon_run_command(&r->daemon, command, args, &e);
 
     if (rc != RC_OK && strcmp(r->refusal, e.msg) != 0) {
         log_message(LOG_WARNING, "clusterd rejected request '%s': %s", command, e.msg);
@@ -379,9 +382,9 @@ static int report_to_clusterd(struct replicator *r, const char *command, struct 
     return rc;
 }
 
-static void report_paired(struct replicator *r, const char *name)
+static void report_site_paired(struct replicator *r, const char *name)
 {
-    const struct work_site *site = work_site(&r->work, name);
+    const struct work_site *site = work_find_site_by_name(&r->work, name);
     struct json_object *args;
 
     if (site != NULL && site->secret[0] != '\0') {
@@ -392,7 +395,7 @@ static void report_paired(struct replicator *r, const char *name)
     }
 }
 
-static void report_taken_over(struct replicator *r, const struct task *t)
+static void report_vm_takeover_status(struct replicator *r, const struct task *t)
 {
     struct json_object *args = json_object_new_object();
 
@@ -411,7 +414,7 @@ static void report_boot_test(struct replicator *r, const struct schedule_entry *
     (void)report_to_clusterd(r, "replica report", args);
 }
 
-static void report_health(struct replicator *r)
+static void report_replica_health(struct replicator *r)
 {
     for (unsigned i = 0; i < r->schedule.turns; i++) {
         struct schedule_entry *t = &r->schedule.turn[i];
@@ -449,25 +452,25 @@ static void log_task_error_once(const struct task *t, char said[512])
 static void handle_finished_task(struct replicator *r, struct task *t)
 {
     const struct work_vm *vm = schedule_find_work_vm(&r->work, t->uuid);
-    struct schedule_entry *turn = schedule_find(&r->schedule, t->uuid);
+    struct schedule_entry *turn = schedule_find_entry(&r->schedule, t->uuid);
     int64_t age = t->news.point_ms > 0 ? realtime_ms() - t->news.point_ms : -1;
 
     if (t->paired) {
-        report_paired(r, t->site);
+        report_site_paired(r, t->site);
     }
     if (t->kind == TASK_GREET || t->kind == TASK_PROVE) {
         log_task_error_once(t, t->kind == TASK_GREET ? r->deaf : r->unable);
     }
     if (t->taken_over || (t->kind == TASK_ASK && t->rc == RC_OK && t->asked != 0 && !t->open)) {
-        report_taken_over(r, t);
+        report_vm_takeover_status(r, t);
     }
     if (t->kind == TASK_ASK && turn != NULL) {
-        schedule_query_done(turn, vm, t->rc, &t->news.err, monotonic_ms());
+        schedule_record_takeover_query(turn, vm, t->rc, &t->news.err, monotonic_ms());
         r->soon = r->soon || (t->open && !turn->wanted && vm != NULL && vm->off && !turn->whole);
         turn->wanted = t->open;
     }
     if (t->kind == TASK_CYCLE && turn != NULL) {
-        bool ended = turn->rests && (vm == NULL || !vm->off); /* killed by check_running_cycles() */
+        bool ended = turn->rests && (vm == NULL || !vm->off); /* killed by supervise_running_cycles() */
 
         if (t->rc != RC_OK && t->rc != RC_BUSY && !ended && strcmp(turn->err.msg, t->news.err.msg) != 0) {
             log_message(LOG_WARNING, "VM '%s': %s", t->name, t->news.err.msg); /* once, not per retry */
@@ -476,7 +479,7 @@ static void handle_finished_task(struct replicator *r, struct task *t)
             turn->proven_ms = t->news.proven_ms;
             (void)snprintf(turn->unproven, sizeof turn->unproven, "%s", t->news.unproven);
         }
-        schedule_cycle_done(turn, vm, t->rc, &t->news.err, age, t->begin, monotonic_ms());
+        schedule_record_cycle_result(turn, vm, t->rc, &t->news.err, age, t->begin, monotonic_ms());
         r->soon = r->soon || (vm != NULL && vm->wish != 0 && t->rc == RC_OK);
     }
     t->kind = TASK_NONE;
@@ -484,7 +487,7 @@ static void handle_finished_task(struct replicator *r, struct task *t)
 
 /* Opens or closes the listening socket. The port is open only while this cluster accepts replicas from
  * some site. */
-static void update_listener(struct replicator *r)
+static void open_or_close_listen_socket(struct replicator *r)
 {
     struct sockaddr_in6 a = {.sin6_family = AF_INET6, .sin6_port = htons(r->work.port)};
     bool wanted = false;
@@ -516,13 +519,13 @@ static void start_due_tasks(struct replicator *r)
     struct schedule_entry *next;
 
     for (unsigned i = 0; i < r->work.vms; i++) {
-        const struct schedule_entry *t = schedule_find(&r->schedule, r->work.vm[i].uuid);
+        const struct schedule_entry *t = schedule_find_entry(&r->schedule, r->work.vm[i].uuid);
 
-        if (schedule_is_query_due(t, &r->work.vm[i], now)) {
+        if (schedule_is_takeover_query_due(t, &r->work.vm[i], now)) {
             start_vm_task(r, TASK_ASK, &r->work.vm[i]);
         }
     }
-    while ((next = schedule_next(&r->schedule, &r->work, now)) != NULL) {
+    while ((next = schedule_pick_next_due_vm(&r->schedule, &r->work, now)) != NULL) {
         start_vm_task(r, TASK_CYCLE, schedule_find_work_vm(&r->work, next->uuid));
         if (!next->runs) {
             break;
@@ -532,11 +535,12 @@ static void start_due_tasks(struct replicator *r)
 
 /* Updates the schedule from the running cycles. Kills a cycle that reads a stopped VM's disks when the VM
  * is about to start. */
-static void check_running_cycles(struct replicator *r)
+static void supervise_running_cycles(struct replicator *r)
 {
     for (unsigned i = 0; i < TASKS_MAX; i++) {
         const struct task *t = &r->tasks.task[i];
-        struct schedule_entry *turn = t->kind == TASK_CYCLE ? schedule_find(&r->schedule, t->uuid) : NULL;
+        struct schedule_entry *turn =
+            t->kind == TASK_CYCLE ? schedule_find_entry(&r->schedule, t->uuid) : NULL;
         const struct work_vm *vm = schedule_find_work_vm(&r->work, t->uuid);
 
         if (turn != NULL) {
@@ -549,7 +553,7 @@ static void check_running_cycles(struct replicator *r)
 }
 
 /* Pauses replication until the start time that the operator chose for the first copy. */
-static void delay_first_copies(struct replicator *r)
+static void pause_vms_until_first_copy_time(struct replicator *r)
 {
     for (unsigned i = 0; i < r->work.vms; i++) {
         r->work.vm[i].paused = r->work.vm[i].paused || r->work.vm[i].begin_ms > realtime_ms();
@@ -559,30 +563,30 @@ static void delay_first_copies(struct replicator *r)
 static void run_periodic_work(struct replicator *r)
 {
     struct err e = ERR_INIT;
-    int rc = work_fetch(&r->daemon, &r->work, &e);
+    int rc = work_fetch_list_from_daemon(&r->daemon, &r->work, &e);
 
     if (rc != RC_OK && rc != r->quiet) {
         log_message(LOG_WARNING, "%s", e.msg);
     }
     r->quiet = rc;
-    delay_first_copies(r);
-    if (rc == RC_OK && schedule_update(&r->schedule, &r->work, monotonic_ms()) == RC_OK) {
-        update_listener(r);
-        check_running_cycles(r);
+    pause_vms_until_first_copy_time(r);
+    if (rc == RC_OK && schedule_sync_with_work_list(&r->schedule, &r->work, monotonic_ms()) == RC_OK) {
+        open_or_close_listen_socket(r);
+        supervise_running_cycles(r);
         update_site_tasks(&r->sites, monotonic_ms());
         start_boot_test_task(r);
         start_due_tasks(r);
-        report_health(r);
+        report_replica_health(r);
     }
 }
 
 static void accept_connection(struct replicator *r)
 {
     struct incoming_connection incoming = {r, accept4(r->listener, NULL, NULL, SOCK_CLOEXEC)};
-    struct task *t = incoming.fd >= 0 ? tasks_new(&r->tasks, TASK_CONNECTION) : NULL;
+    struct task *t = incoming.fd >= 0 ? tasks_allocate_slot(&r->tasks, TASK_CONNECTION) : NULL;
     struct err e = ERR_INIT;
 
-    if (t != NULL && tasks_run(t, serve_connection, &incoming, &e) != RC_OK) {
+    if (t != NULL && tasks_run_in_child(t, serve_connection, &incoming, &e) != RC_OK) {
         log_message(LOG_WARNING, "%s", e.msg);
     }
     if (incoming.fd >= 0) {
@@ -608,7 +612,7 @@ static bool handle_signals(struct replicator *r)
 }
 
 /* Ticks faster during a failover, because an operator is waiting for it. */
-static int64_t tick_ms(const struct replicator *r)
+static int64_t main_loop_interval_ms(const struct replicator *r)
 {
     for (unsigned i = 0; i < r->work.vms; i++) {
         if (r->work.vm[i].wish != 0) {
@@ -629,7 +633,7 @@ static int run_main_loop(struct replicator *r)
         if (now >= next || r->soon) {
             r->soon = false;
             run_periodic_work(r);
-            next = monotonic_ms() + tick_ms(r);
+            next = monotonic_ms() + main_loop_interval_ms(r);
             continue;
         }
         (void)poll(p, 2, (int)(next - now));
@@ -665,9 +669,9 @@ int main(int argc, char **argv)
     (void)sigprocmask(SIG_BLOCK, &set, NULL);
     (void)signal(SIGPIPE, SIG_IGN);
     r.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-    r.daemon = (struct daemon){call_and_disconnect, &r.client};
+    r.daemon = (struct daemon){call_clusterd_and_disconnect, &r.client};
     r.sites = (struct sites){&r.tasks, &r.work, &r.daemon, close_inherited_fds, &r, 0};
-    if (r.signals < 0 || tasks_begin(&r.tasks, &e) != RC_OK) {
+    if (r.signals < 0 || tasks_init_table(&r.tasks, &e) != RC_OK) {
         log_message(LOG_ERR, "cannot start the replication service: %s",
                     e.msg[0] != '\0' ? e.msg : strerror(errno));
         return 1;

@@ -40,7 +40,7 @@ static void add_vm_statistics(const char *volume, const char *uuid, struct json_
     char folder[4160];
 
     (void)snprintf(folder, sizeof folder, "%.4096s/.clusterd/replica/%.40s", volume, uuid);
-    o = notes_read(folder, "state.json");
+    o = notes_read_json_file(folder, "state.json");
     if (json_object_is_type(o, json_type_object)) {
         put_json(figures, uuid, json_object_get(o));
     }
@@ -109,10 +109,10 @@ static int list_replicas(struct json_object *request, struct json_object *result
 
     (void)err;
     for (size_t i = 0; i < list_length(vms); i++) {
-        add_vm_statistics(message_text(request, "volume"), text_at(vms, i), figures);
+        add_vm_statistics(message_get_text(request, "volume"), text_at(vms, i), figures);
     }
     for (size_t i = 0; i < list_length(sites); i++) {
-        (void)snprintf(path, sizeof path, "%.4096s/replicas/%.64s", message_text(request, "volume"),
+        (void)snprintf(path, sizeof path, "%.4096s/replicas/%.64s", message_get_text(request, "volume"),
                        text_at(sites, i));
         list_site_replicas(path, received);
     }
@@ -123,22 +123,22 @@ static int list_replicas(struct json_object *request, struct json_object *result
 
 /* ---- actions on one replica ---- */
 
-static uint64_t requested_point(struct json_object *request)
+static uint64_t requested_recovery_point(struct json_object *request)
 {
     return json_object_get_uint64(get_json(request, "point"));
 }
 
-static uint64_t requested_failover_number(struct json_object *request)
+static uint64_t requested_failover_id(struct json_object *request)
 {
     return json_object_get_uint64(get_json(request, "wish"));
 }
 
 /* Adapts the definition to this site and adds it to the result. */
-static int put_definition(struct json_object *request, struct json_object *result, const char *xml, bool copy,
-                          struct err *err)
+static int put_adapted_definition(struct json_object *request, struct json_object *result, const char *xml,
+                                  bool copy, struct err *err)
 {
-    AUTO_FREE char *adapted =
-        adapt_definition(xml, get_json(request, "networks"), copy, message_text(request, "network"), err);
+    AUTO_FREE char *adapted = adapt_definition_to_site(xml, get_json(request, "networks"), copy,
+                                                       message_get_text(request, "network"), err);
 
     if (adapted == NULL) {
         return err->rc;
@@ -148,7 +148,7 @@ static int put_definition(struct json_object *request, struct json_object *resul
 }
 
 /* Puts the replicated firmware state where the agents expect it (D4). */
-static int place_firmware(struct store *s, const char *xml, struct err *err)
+static int install_replicated_firmware(struct store *s, const char *xml, struct err *err)
 {
     struct placed_disk *image = calloc(DELTA_DISKS_MAX, sizeof *image);
     const char *of_volume = strstr(s->folder, "/replicas/"), *unused;
@@ -158,7 +158,7 @@ static int place_firmware(struct store *s, const char *xml, struct err *err)
     int rc = image != NULL ? domain_load(xml, strlen(xml), "the VM's definition", &d, err)
                            : err_set(err, RC_NO_MEMORY, "out of memory");
 
-    rc = rc == RC_OK ? store_images(s, 0, image, &images, &unused, err) : rc;
+    rc = rc == RC_OK ? store_get_recovery_point_images(s, 0, image, &images, &unused, err) : rc;
     if (rc == RC_OK && of_volume != NULL) {
         (void)snprintf(volumes, sizeof volumes, "%.*s", (int)(of_volume - s->folder), s->folder);
         *strrchr(volumes, '/') = '\0';
@@ -170,10 +170,10 @@ static int place_firmware(struct store *s, const char *xml, struct err *err)
 
 /* Puts the transferred memory where the agents restore it from (H1). After a forced failover, the memory
  * is not used. */
-static int place_memory(struct store *s, struct json_object *result, struct err *err)
+static int install_received_memory(struct store *s, struct json_object *result, struct err *err)
 {
     uint64_t tag = 0;
-    int rc = store_memory_place(s, message_text(result, "xml"), &tag, err);
+    int rc = store_install_received_memory(s, message_get_text(result, "xml"), &tag, err);
 
     if (tag != 0) {
         put_int(result, "saved", (int64_t)tag);
@@ -182,7 +182,7 @@ static int place_memory(struct store *s, struct json_object *result, struct err 
 }
 
 /* Adds the settings from when the VM last ran at this site. */
-static void put_settings(const char *folder, struct json_object *result)
+static void put_saved_vm_settings(const char *folder, struct json_object *result)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[4200];
@@ -201,11 +201,11 @@ static int assign_guest_address(const char *folder, struct json_object *result, 
     AUTO_FREE char *xml = NULL;
 
     source_report_read(&word, folder);
-    if (!guest_address_valid(word.address)) {
+    if (!guest_address_list_is_valid(word.address)) {
         return RC_OK;
     }
     (void)snprintf(path, sizeof path, "%.4096s/address.img", folder);
-    xml = address_add_cloud_init_disk(message_text(result, "xml"), word.address, path, err);
+    xml = address_add_cloud_init_disk(message_get_text(result, "xml"), word.address, path, err);
     if (xml == NULL) {
         return err->rc;
     }
@@ -220,25 +220,25 @@ static int take_over_replica(struct json_object *request, struct json_object *re
 {
     struct store s;
     AUTO_FREE char *xml = NULL;
-    int rc = store_open(&s, message_text(request, "folder"), false, err);
+    int rc = store_open(&s, message_get_text(request, "folder"), false, err);
 
     if (rc == RC_OK) {
-        rc = requested_failover_number(request) != 0
-                 ? store_check_released(&s, requested_failover_number(request), err)
+        rc = requested_failover_id(request) != 0
+                 ? store_check_vm_handed_over(&s, requested_failover_id(request), err)
              : s.state == STORE_TAKEN_OVER ? RC_OK
                                            : store_cancel_failover(&s, err); /* voids any earlier release */
-        rc = rc == RC_OK ? store_take_over(&s, requested_point(request), &xml, err) : rc;
-        rc = rc == RC_OK ? put_definition(request, result, xml, false, err) : rc;
-        rc = rc == RC_OK ? place_firmware(&s, message_text(result, "xml"), err) : rc;
-        rc = rc == RC_OK ? place_memory(&s, result, err) : rc;
+        rc = rc == RC_OK ? store_fail_over_to_point(&s, requested_recovery_point(request), &xml, err) : rc;
+        rc = rc == RC_OK ? put_adapted_definition(request, result, xml, false, err) : rc;
+        rc = rc == RC_OK ? install_replicated_firmware(&s, message_get_text(result, "xml"), err) : rc;
+        rc = rc == RC_OK ? install_received_memory(&s, result, err) : rc;
         store_close(&s);
     }
-    put_settings(message_text(request, "folder"), result);
+    put_saved_vm_settings(message_get_text(request, "folder"), result);
     if (rc == RC_OK && get_json(result, "saved") == NULL) { /* a resumed guest keeps its address */
-        rc = assign_guest_address(message_text(request, "folder"), result, err);
+        rc = assign_guest_address(message_get_text(request, "folder"), result, err);
     }
     if (rc == RC_OK) {
-        boot_test_result_delete(message_text(request, "folder"));
+        boot_test_result_delete(message_get_text(request, "folder"));
     }
     return rc;
 }
@@ -249,13 +249,14 @@ static int create_test_copy(struct json_object *request, struct json_object *res
 {
     struct store s;
     AUTO_FREE char *xml = NULL;
-    int rc = store_open(&s, message_text(request, "folder"), false, err);
+    int rc = store_open(&s, message_get_text(request, "folder"), false, err);
 
     if (rc == RC_OK) {
-        rc = store_create_test_copy(&s, requested_point(request), message_text(request, "copy"), &xml, err);
+        rc = store_create_test_copy(&s, requested_recovery_point(request), message_get_text(request, "copy"),
+                                    &xml, err);
         store_close(&s);
     }
-    return rc == RC_OK ? put_definition(request, result, xml, true, err) : rc;
+    return rc == RC_OK ? put_adapted_definition(request, result, xml, true, err) : rc;
 }
 
 /* Deletes a test copy. The request is {"folder", "copy", "disks": the test VM's disks, as the cluster
@@ -263,12 +264,12 @@ static int create_test_copy(struct json_object *request, struct json_object *res
 static int delete_test_copy(struct json_object *request, struct json_object *result, struct err *err)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = store_open(&s, message_text(request, "folder"), false, err);
+    int rc = store_open(&s, message_get_text(request, "folder"), false, err);
 
     (void)result;
     if (rc == RC_OK) {
-        copy_firmware_delete(get_json(request, "disks"));
-        rc = store_delete_test_copy(&s, message_text(request, "copy"), err);
+        delete_test_copy_firmware(get_json(request, "disks"));
+        rc = store_delete_test_copy(&s, message_get_text(request, "copy"), err);
     }
     return rc;
 }
@@ -278,10 +279,11 @@ static int delete_test_copy(struct json_object *request, struct json_object *res
 static int seed_replica(struct json_object *request, struct json_object *result, struct err *err)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = store_open(&s, message_text(request, "folder"), false, err);
+    int rc = store_open(&s, message_get_text(request, "folder"), false, err);
 
     (void)result;
-    return rc == RC_OK ? store_seed(&s, message_text(request, "disk"), message_text(request, "file"), err)
+    return rc == RC_OK ? store_seed_disk_from_file(&s, message_get_text(request, "disk"),
+                                                   message_get_text(request, "file"), err)
                        : rc;
 }
 
@@ -290,21 +292,22 @@ static int seed_replica(struct json_object *request, struct json_object *result,
 static int move_replica(struct json_object *request, struct json_object *result, struct err *err)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = store_open(&s, message_text(request, "folder"), false, err);
+    int rc = store_open(&s, message_get_text(request, "folder"), false, err);
 
     (void)result;
-    return rc == RC_OK ? store_move(&s, message_text(request, "volume"), message_text(request, "home"), err)
+    return rc == RC_OK ? store_move_to_volume(&s, message_get_text(request, "volume"),
+                                              message_get_text(request, "home"), err)
                        : rc;
 }
 
 /* Resumes replication after the VM has failed back. The request is {"folder"}. */
-static int resume_receiving(struct json_object *request, struct json_object *result, struct err *err)
+static int resume_receiving_replica(struct json_object *request, struct json_object *result, struct err *err)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = store_open(&s, message_text(request, "folder"), false, err);
+    int rc = store_open(&s, message_get_text(request, "folder"), false, err);
 
     (void)result;
-    return rc == RC_OK ? store_receive_again(&s, err) : rc;
+    return rc == RC_OK ? store_revert_to_replica(&s, err) : rc;
 }
 
 /* ---- requesting a planned failover (H1) ---- */
@@ -319,19 +322,19 @@ static int refresh_failover_request(const struct store *s, struct json_object *r
 
     store_site_dir(s->folder, site);
     (void)snprintf(w.uuid, sizeof w.uuid, "%s", s->uuid);
-    return failover_request_refresh(site, &w, err);
+    return failover_request_write_heartbeat(site, &w, err);
 }
 
 /* Checks that the VM could resume here from its memory. The request is {"folder", "networks"}, and the
  * result is {"memory_mib"}. */
-static int check_memory_compatible(struct json_object *request, struct json_object *result, struct err *err)
+static int check_vm_can_resume_here(struct json_object *request, struct json_object *result, struct err *err)
 {
     uint64_t memory_mib = 0;
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = store_open(&s, message_text(request, "folder"), false, err);
+    int rc = store_open(&s, message_get_text(request, "folder"), false, err);
 
     if (rc == RC_OK) {
-        rc = compatibility_check(&s, get_json(request, "networks"), &memory_mib, err);
+        rc = compatibility_check_vm_can_resume(&s, get_json(request, "networks"), &memory_mib, err);
         put_int(result, "memory_mib", (int64_t)memory_mib);
     }
     return rc;
@@ -343,7 +346,7 @@ static int request_failover(struct json_object *request, struct json_object *res
 {
     char site[4096];
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = store_open(&s, message_text(request, "folder"), false, err);
+    int rc = store_open(&s, message_get_text(request, "folder"), false, err);
 
     if (rc == RC_OK) {
         store_site_dir(s.folder, site);
@@ -363,17 +366,16 @@ static int poll_failover(struct json_object *request, struct json_object *result
 {
     char site[4096], said[FAILOVER_STATUS_SIZE];
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = store_open_readonly(&s, message_text(request, "folder"), err);
+    int rc = store_open_readonly(&s, message_get_text(request, "folder"), err);
     bool stands;
 
     if (rc != RC_OK) {
         return rc;
     }
-    stands =
-        s.state == STORE_RECEIVING && s.wanted != WANTED_NOT && s.wish == requested_failover_number(request);
+    stands = s.state == STORE_RECEIVING && s.wanted != WANTED_NOT && s.wish == requested_failover_id(request);
     rc = stands ? refresh_failover_request(&s, request, err) : RC_OK;
     store_site_dir(s.folder, site);
-    put_int(result, "said_ms", failover_request_status(site, s.uuid, said));
+    put_int(result, "said_ms", failover_request_read_status(site, s.uuid, said));
     put_text(result, "said", said);
     put_text(result, "state", !stands ? "called-off" : s.wanted == WANTED_GIVEN ? "given" : "wanted");
     put_bool(result, "ran", s.ran);
@@ -391,13 +393,13 @@ static int withdraw_failover(struct json_object *request, struct json_object *re
 
     (void)result;
     if (!get_bool(request, "taken")) {
-        rc = store_open(&s, message_text(request, "folder"), false, err);
+        rc = store_open(&s, message_get_text(request, "folder"), false, err);
         if (rc == RC_OK) {
             rc = store_cancel_failover(&s, err);
             store_close(&s);
         }
     }
-    if (rc == RC_OK && store_open_readonly(&s, message_text(request, "folder"), err) == RC_OK) {
+    if (rc == RC_OK && store_open_readonly(&s, message_get_text(request, "folder"), err) == RC_OK) {
         store_site_dir(s.folder, site);
         failover_request_remove(site, s.uuid);
         store_close(&s);
@@ -410,13 +412,20 @@ static int withdraw_failover(struct json_object *request, struct json_object *re
 static const struct {
     const char *name;
     int (*run)(struct json_object *request, struct json_object *result, struct err *err);
-} actions[] = {{"look", list_replicas},       {"take-over", take_over_replica},
-               {"test", create_test_copy},    {"test-end", delete_test_copy},
-               {"seed", seed_replica},        {"move", move_replica},
-               {"receive", resume_receiving}, {"fits", check_memory_compatible},
-               {"wish", request_failover},    {"await", poll_failover},
-               {"unwish", withdraw_failover}, {"backup", backup_create},
-               {"backups", backup_list},      {"restore", backup_restore}};
+} actions[] = {{"look", list_replicas},
+               {"take-over", take_over_replica},
+               {"test", create_test_copy},
+               {"test-end", delete_test_copy},
+               {"seed", seed_replica},
+               {"move", move_replica},
+               {"receive", resume_receiving_replica},
+               {"fits", check_vm_can_resume_here},
+               {"wish", request_failover},
+               {"await", poll_failover},
+               {"unwish", withdraw_failover},
+               {"backup", backup_create},
+               {"backups", backup_list},
+               {"restore", backup_restore}};
 
 static struct json_object *read_request(struct err *err)
 {

@@ -23,14 +23,14 @@ static const struct action_row *const *all_rows;
 static struct action current;
 static int lock_fd = -1;
 
-static bool action_has_need(const struct action *a, unsigned need)
+static bool action_has_requirement(const struct action *a, unsigned need)
 {
     return (a->row.needs & need) == need;
 }
 
 /* ---- in the child process ---- */
 
-int action_unmet(struct action *a, enum action_unmet what)
+int action_report_unmet_precondition(struct action *a, enum action_unmet what)
 {
     switch (what) {
     case UNMET_LIBVIRT:
@@ -48,9 +48,9 @@ int action_unmet(struct action *a, enum action_unmet what)
     return OCF_ERR_GENERIC;
 }
 
-int action_unmet_launch(struct action *a, enum action_unmet what)
+int action_report_launch_not_possible(struct action *a, enum action_unmet what)
 {
-    int rc = action_unmet(a, what);
+    int rc = action_report_unmet_precondition(a, what);
 
     if (what == UNMET_LIBVIRT && qemu_find(vm.uuid) == 0) {
         ocf_say("begun: no");
@@ -58,45 +58,47 @@ int action_unmet_launch(struct action *a, enum action_unmet what)
     return rc;
 }
 
-static int handle_unmet(struct action *a, enum action_unmet what)
+static int handle_unmet_precondition(struct action *a, enum action_unmet what)
 {
-    int rc = a->row.unmet != NULL ? a->row.unmet(a, what) : action_unmet(a, what);
+    int rc = a->row.unmet != NULL ? a->row.unmet(a, what) : action_report_unmet_precondition(a, what);
 
     assert(rc != OCF_SUCCESS);
     return rc;
 }
 
-static int open_local(struct action *a)
+static int open_local_libvirt(struct action *a)
 {
-    if (action_has_need(a, NEEDS_LIBVIRT) &&
+    if (action_has_requirement(a, NEEDS_LIBVIRT) &&
         virt_open(ocf_get("hypervisor"), false, &a->conn, &a->error) != RC_OK) {
-        return handle_unmet(a, UNMET_LIBVIRT);
+        return handle_unmet_precondition(a, UNMET_LIBVIRT);
     }
-    if (action_has_need(a, NEEDS_DOMAIN) && virt_find(a->conn, vm.uuid, &a->dom) < 0) {
-        return handle_unmet(a, UNMET_LOOKUP);
+    if (action_has_requirement(a, NEEDS_DOMAIN) && virt_find(a->conn, vm.uuid, &a->dom) < 0) {
+        return handle_unmet_precondition(a, UNMET_LOOKUP);
     }
     if (a->dom == NULL) {
-        return action_has_need(a, NEEDS_RUNNING) ? handle_unmet(a, UNMET_RUNNING) : OCF_SUCCESS;
+        return action_has_requirement(a, NEEDS_RUNNING) ? handle_unmet_precondition(a, UNMET_RUNNING)
+                                                        : OCF_SUCCESS;
     }
-    if (action_has_need(a, NEEDS_LIVE_NAME)) {
+    if (action_has_requirement(a, NEEDS_LIVE_NAME)) {
         (void)snprintf(vm.name, sizeof vm.name, "%s", virDomainGetName(a->dom));
     }
-    if (action_has_need(a, NEEDS_LIVE_XML) && vm_load_live(a->dom, &a->live, &a->error) != RC_OK) {
-        return handle_unmet(a, UNMET_LIVE_XML);
+    if (action_has_requirement(a, NEEDS_LIVE_XML) && vm_load_live(a->dom, &a->live, &a->error) != RC_OK) {
+        return handle_unmet_precondition(a, UNMET_LIVE_XML);
     }
     return OCF_SUCCESS;
 }
 
-static void close_local(struct action *a)
+static void close_local_libvirt(struct action *a)
 {
     domain_fini(&a->live);
     cleanup_domain(&a->dom);
     cleanup_connection(&a->conn);
 }
 
-static int run_with_remote(struct action *a)
+static int run_with_remote_connection(struct action *a)
 {
-    int rc = a->row.remote->open(a) == OCF_SUCCESS ? a->row.run(a) : handle_unmet(a, UNMET_REMOTE);
+    int rc =
+        a->row.remote->open(a) == OCF_SUCCESS ? a->row.run(a) : handle_unmet_precondition(a, UNMET_REMOTE);
 
     a->row.remote->close(a);
     return rc;
@@ -116,31 +118,31 @@ static int report_error(const struct action *a)
 static int execute_action(void)
 {
     struct action *a = &current;
-    int rc = open_local(a);
+    int rc = open_local_libvirt(a);
 
     if (rc == OCF_SUCCESS) {
-        rc = a->row.remote != NULL ? run_with_remote(a) : a->row.run(a);
+        rc = a->row.remote != NULL ? run_with_remote_connection(a) : a->row.run(a);
     }
     if (rc < 0) {
         rc = report_error(a);
     }
-    close_local(a);
+    close_local_libvirt(a);
     return rc;
 }
 
 /* ---- the VM's lock ---- */
 
-void action_record_in_lock(void)
+void action_record_name_in_lock_file(void)
 {
     lock_note(lock_fd, ocf_action());
 }
 
-void action_record_stop(void)
+void action_record_stop_in_lock_file(void)
 {
     lock_note(lock_fd, "stop");
 }
 
-void action_note_end(const char *cause)
+void action_record_vm_stop_cause(const char *cause)
 {
     lock_note(lock_fd, cause);
 }
@@ -178,10 +180,11 @@ static int await_pending_stop(void)
 
 /* Checks that the volumes were not replaced since the cluster verified them (D9). A read error fails the
  * action only if the VM has no QEMU process on this host. */
-static int check_volumes(void)
+static int check_volumes_not_replaced(void)
 {
     struct err e = ERR_INIT;
-    int rc = volume_id_check_all(ocf_get("volume_dir"), ocf_get("cluster_id"), ocf_get("nonces"), &e);
+    int rc =
+        volume_id_check_listed_volumes(ocf_get("volume_dir"), ocf_get("cluster_id"), ocf_get("nonces"), &e);
     bool absent = rc != RC_OK && qemu_find(vm.uuid) == 0;
 
     if (rc != RC_REFUSED && !absent) {
@@ -196,14 +199,14 @@ static int check_volumes(void)
     return ocf_fail_err(OCF_ERR_GENERIC, &e);
 }
 
-static int execute_locked(void)
+static int check_volumes_and_execute_action(void)
 {
-    int rc = check_volumes();
+    int rc = check_volumes_not_replaced();
 
     if (rc != OCF_SUCCESS) {
         return rc;
     }
-    action_record_in_lock();
+    action_record_name_in_lock_file();
     return execute_action();
 }
 
@@ -211,7 +214,7 @@ static int execute_locked(void)
  * Runs an action that changes the VM. Takes the VM's lock (C3), checks that the launching process is still
  * alive, and runs the action in a child. If libvirtd hangs, the child is left running and keeps the lock.
  */
-static int run_locked(const struct bounded_last *last)
+static int run_action_under_vm_lock(const struct bounded_last *last)
 {
     long wait_ms = ocf_left_ms() / 2 < LOCK_WAIT_MS ? ocf_left_ms() / 2 : LOCK_WAIT_MS;
     struct err e = ERR_INIT;
@@ -236,65 +239,65 @@ static int run_locked(const struct bounded_last *last)
                         "action %s on VM '%s' was skipped because the calling process (pid %ld) has exited",
                         ocf_action(), vm.name, launcher);
     }
-    return bounded_run(execute_locked, BOUNDED_LEAVE, "libvirtd", last);
+    return bounded_run(check_volumes_and_execute_action, BOUNDED_LEAVE, "libvirtd", last);
 }
 
 /* ---- in the agent's main process ---- */
 
 /* Reads and checks the action's parameters. Returns like a row's prepare(). */
-static int read_input(struct action *a)
+static int read_action_parameters(struct action *a)
 {
-    int rc = action_has_need(a, NEEDS_IMAGE_GUARD) ? images_check_last_copy() : OCF_SUCCESS;
+    int rc = action_has_requirement(a, NEEDS_IMAGE_GUARD) ? images_refuse_stop_if_deleted() : OCF_SUCCESS;
 
-    if (rc == OCF_SUCCESS && action_has_need(a, NEEDS_DEFINITION)) {
+    if (rc == OCF_SUCCESS && action_has_requirement(a, NEEDS_DEFINITION)) {
         rc = vm_configure();
-    } else if (rc == OCF_SUCCESS && action_has_need(a, NEEDS_UUID)) {
+    } else if (rc == OCF_SUCCESS && action_has_requirement(a, NEEDS_UUID)) {
         rc = vm_identify();
     }
     for (size_t i = 0; rc == OCF_SUCCESS && i < ACTION_PARAMS_MAX && a->row.params[i] != NULL; i++) {
         rc = ocf_need(a->row.params[i]);
     }
-    if (rc == OCF_SUCCESS && action_has_need(a, NEEDS_SAFE_DEFINITION)) {
+    if (rc == OCF_SUCCESS && action_has_requirement(a, NEEDS_SAFE_DEFINITION)) {
         rc = domain_safe(&vm.domain, &a->error);
     }
-    if (rc == OCF_SUCCESS && action_has_need(a, NEEDS_PATHS)) {
-        rc = paths_read(&a->paths, action_has_need(a, NEEDS_PATH_PAIRS), &a->error);
+    if (rc == OCF_SUCCESS && action_has_requirement(a, NEEDS_PATHS)) {
+        rc = paths_read(&a->paths, action_has_requirement(a, NEEDS_PATH_PAIRS), &a->error);
     }
     return rc == OCF_SUCCESS && a->row.prepare != NULL ? a->row.prepare(a) : rc;
 }
 
-static int run_supervised(struct action *a)
+static int run_action_with_timeout(struct action *a)
 {
     const struct action_row *row = &a->row;
 
     if (row->silence_ms != 0) {
         bounded_by_silence_if_long(row->silence_ms, row->hangs);
     }
-    if (action_has_need(a, NEEDS_LOCK)) {
-        return run_locked(row->last_resort.fn != NULL ? &row->last_resort : NULL);
+    if (action_has_requirement(a, NEEDS_LOCK)) {
+        return run_action_under_vm_lock(row->last_resort.fn != NULL ? &row->last_resort : NULL);
     }
     if (row->hangs != NULL) {
         return bounded_run(execute_action, BOUNDED_KILL, row->hangs, NULL);
     }
-    assert(!action_has_need(a, NEEDS_LIBVIRT) &&
+    assert(!action_has_requirement(a, NEEDS_LIBVIRT) &&
            row->remote == NULL); /* without a child, they could hang the agent */
     return execute_action();
 }
 
-static int perform_action(struct action *a)
+static int prepare_and_run_action(struct action *a)
 {
-    int rc = read_input(a);
+    int rc = read_action_parameters(a);
 
     if (rc != OCF_SUCCESS) {
         return rc < 0 ? ocf_fail_err(OCF_ERR_CONFIGURED, &a->error) : rc;
     }
-    if (action_has_need(a, NEEDS_LAUNCHER)) {
+    if (action_has_requirement(a, NEEDS_LAUNCHER)) {
         (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
     }
-    if (action_has_need(a, NEEDS_NO_PENDING_STOP) && await_pending_stop() != OCF_SUCCESS) {
+    if (action_has_requirement(a, NEEDS_NO_PENDING_STOP) && await_pending_stop() != OCF_SUCCESS) {
         return OCF_ERR_GENERIC;
     }
-    rc = run_supervised(a);
+    rc = run_action_with_timeout(a);
     if (a->row.finish != NULL) {
         a->row.finish(a, rc);
     }
@@ -310,7 +313,7 @@ static int dispatch_action(void)
         row++;
     }
     current.row = **row;
-    rc = perform_action(&current);
+    rc = prepare_and_run_action(&current);
     paths_fini(&current.paths);
     return rc;
 }

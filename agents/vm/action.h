@@ -106,7 +106,7 @@ struct action_row {
      * and is printed without the `failure` prefix. */
     int (*prepare)(struct action *a);
     /* Optional. Called instead of run() if a precondition fails, and must return a failure. The default is
-     * action_unmet(). */
+     * action_report_unmet_precondition(). */
     int (*unmet)(struct action *a, enum action_unmet what);
     /* Performs the action. A negative result becomes OCF_ERR_GENERIC. */
     int (*run)(struct action *a);
@@ -132,18 +132,18 @@ int action_main(const struct ocf_agent *agent, const struct action_row *const *r
 
 /* Reports the standard error for a failed precondition. A row's unmet() calls it for the cases that it
  * does not handle itself. */
-int action_unmet(struct action *a, enum action_unmet what);
+int action_report_unmet_precondition(struct action *a, enum action_unmet what);
 /*
  * The unmet() for an action that launches a VM. If libvirt is unreachable and the VM has no QEMU process,
  * prints "begun: no", so that the cluster withdraws its claim and tries another node (C1).
  */
-int action_unmet_launch(struct action *a, enum action_unmet what);
+int action_report_launch_not_possible(struct action *a, enum action_unmet what);
 
 /* Records this action and the current time in the VM's lock file, for NEEDS_NO_PENDING_STOP and cause.h. */
-void action_record_in_lock(void);
+void action_record_name_in_lock_file(void);
 /* Records that this action has stopped the VM, so that cause.h does not blame an operator. */
-void action_record_stop(void);
+void action_record_stop_in_lock_file(void);
 /* Records that this action has stopped the VM for a cause that cause.h must report. */
-void action_note_end(const char *cause);
+void action_record_vm_stop_cause(const char *cause);
 
 #endif

@@ -17,7 +17,7 @@
 
 /* Returns true if libvirt would delete the VM's TPM state. It does so when a transient domain stops,
  * unless the state is marked as persistent. */
-static bool would_lose_tpm(virDomainPtr dom)
+static bool would_lose_tpm_state(virDomainPtr dom)
 {
     CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
     bool lose = vm_load_live(dom, &d, NULL) != RC_OK;
@@ -31,9 +31,9 @@ static bool would_lose_tpm(virDomainPtr dom)
 
 /* Makes a transient domain persistent if it would lose its TPM state, until that state is copied to the
  * VM's volume. */
-static void keep_tpm(virDomainPtr dom)
+static void persist_domain_to_keep_tpm(virDomainPtr dom)
 {
-    AUTO_FREE char *xml = virDomainIsActive(dom) == 1 && would_lose_tpm(dom)
+    AUTO_FREE char *xml = virDomainIsActive(dom) == 1 && would_lose_tpm_state(dom)
                               ? virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE)
                               : NULL;
     AUTO_DOMAIN virDomainPtr defined = xml ? virDomainDefineXML(virDomainGetConnect(dom), xml) : NULL;
@@ -53,10 +53,10 @@ static void keep_tpm(virDomainPtr dom)
 static void undefine_in_libvirt(virDomainPtr dom)
 {
     if (virDomainIsPersistent(dom) != 1) {
-        keep_tpm(dom);
+        persist_domain_to_keep_tpm(dom);
         return;
     }
-    if (virDomainIsActive(dom) == 1 && would_lose_tpm(dom)) {
+    if (virDomainIsActive(dom) == 1 && would_lose_tpm_state(dom)) {
         return;
     }
     if (virDomainUndefineFlags(dom, KEEP) < 0) {
@@ -83,7 +83,7 @@ bool vm_adopt(virDomainPtr dom)
 
 /* Also handles a stopped VM, because libvirt's autostart at the next boot could make the VM run twice
  * (S1). */
-static int run_adopt(struct action *a)
+static int run_adopt_vm_action(struct action *a)
 {
     AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(a->conn, vm.uuid);
 
@@ -99,14 +99,14 @@ const struct action_row action_adopt = {
     .description = "takes control of a VM that was defined in libvirt outside the cluster. Disables libvirt "
                    "autostart for the VM. If the VM is running, also marks it as managed by clusterd.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_LIBVIRT,
-    .run = run_adopt,
+    .run = run_adopt_vm_action,
 };
 
 /* ---- dump: the XML of any domain, on this host or another ---- */
 
 #define NAMES_MAX 20
 
-static int by_name(const void *a, const void *b)
+static int compare_domains_by_name(const void *a, const void *b)
 {
     return strcmp(virDomainGetName(*(const virDomainPtr *)a), virDomainGetName(*(const virDomainPtr *)b));
 }
@@ -119,7 +119,7 @@ static int fail_unknown_domain(virConnectPtr conn)
     int n = virConnectListAllDomains(conn, &doms, 0);
 
     if (n > 1) {
-        qsort(doms, (size_t)n, sizeof(virDomainPtr), by_name);
+        qsort(doms, (size_t)n, sizeof(virDomainPtr), compare_domains_by_name);
     }
     for (int i = 0; i < n; i++) {
         const char *name = i < NAMES_MAX ? virDomainGetName(doms[i]) : i == NAMES_MAX ? "…" : "";
@@ -150,7 +150,7 @@ static int check_no_managed_save(virDomainPtr dom)
 
 /* Prints the domain XML, which is the live XML for a running VM. Includes console passwords, which would
  * otherwise be lost. */
-static int print_xml(virDomainPtr dom)
+static int print_domain_xml(virDomainPtr dom)
 {
     unsigned flags = VIR_DOMAIN_XML_SECURE | (virDomainIsActive(dom) == 1 ? 0 : VIR_DOMAIN_XML_INACTIVE);
     AUTO_FREE char *xml = virDomainGetXMLDesc(dom, flags);
@@ -161,7 +161,7 @@ static int print_xml(virDomainPtr dom)
                           virt_why());
 }
 
-static int run_dump(struct action *a)
+static int run_dump_xml_action(struct action *a)
 {
     const char *domain = ocf_get("domain");
     AUTO_DOMAIN virDomainPtr dom = virDomainLookupByName(a->conn, domain);
@@ -172,7 +172,7 @@ static int run_dump(struct action *a)
         return fail_unknown_domain(a->conn);
     }
     rc = check_no_managed_save(dom);
-    return rc == OCF_SUCCESS ? print_xml(dom) : rc;
+    return rc == OCF_SUCCESS ? print_domain_xml(dom) : rc;
 }
 
 const struct action_row action_dump = {
@@ -183,5 +183,5 @@ const struct action_row action_dump = {
     .needs = NEEDS_LIBVIRT,
     .params = {"domain"},
     .hangs = "libvirtd",
-    .run = run_dump,
+    .run = run_dump_xml_action,
 };

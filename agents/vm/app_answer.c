@@ -6,7 +6,7 @@
 #include "common/cleanup.h"
 #include "common/json_access.h"
 
-int app_http_status(const char *response)
+int app_parse_http_status(const char *response)
 {
     const char *code = response + APP_STATUS_BYTES - 3;
 
@@ -17,14 +17,14 @@ int app_http_status(const char *response)
     return 100 * (code[0] - '0') + 10 * (code[1] - '0') + (code[2] - '0');
 }
 
-static bool is_remote_ipv4(const unsigned char *bytes)
+static bool is_routable_ipv4(const unsigned char *bytes)
 {
     bool link_local = bytes[0] == 169 && bytes[1] == 254;
 
     return bytes[0] != 0 && bytes[0] != 127 && bytes[0] < 224 && !link_local;
 }
 
-static bool is_remote_ipv6(const unsigned char *bytes)
+static bool is_routable_ipv6(const unsigned char *bytes)
 {
     bool global = (bytes[0] & 0xe0) == 0x20, unique_local = (bytes[0] & 0xfe) == 0xfc;
 
@@ -41,13 +41,14 @@ static bool parse_unicast_address(int family, const char *text, char out[SUBNET_
     if (text == NULL || inet_pton(family, text, &a) != 1) {
         return false;
     }
-    if (family == AF_INET ? !is_remote_ipv4(b) : !is_remote_ipv6(b)) {
+    if (family == AF_INET ? !is_routable_ipv4(b) : !is_routable_ipv6(b)) {
         return false;
     }
     return inet_ntop(family, &a, out, SUBNET_ADDRESS) != NULL;
 }
 
-static unsigned add_addresses(json_object *interface, int family, char (*out)[SUBNET_ADDRESS], unsigned n)
+static unsigned collect_interface_addresses(json_object *interface, int family, char (*out)[SUBNET_ADDRESS],
+                                            unsigned n)
 {
     json_object *all = json_object_is_type(interface, json_type_object)
                            ? json_object_object_get(interface, "ip-addresses")
@@ -59,7 +60,8 @@ static unsigned add_addresses(json_object *interface, int family, char (*out)[SU
     return n;
 }
 
-unsigned app_guest_addresses(const char *reply, const char *xml, char out[APP_ADDRESSES_MAX][SUBNET_ADDRESS])
+unsigned app_parse_guest_addresses(const char *reply, const char *xml,
+                                   char out[APP_ADDRESSES_MAX][SUBNET_ADDRESS])
 {
     static const int families[] = {AF_INET, AF_INET6};
     AUTO_JSON json_object *answer = json_tokener_parse(reply);
@@ -73,7 +75,7 @@ unsigned app_guest_addresses(const char *reply, const char *xml, char out[APP_AD
             const char *mac = get_text(interface, "hardware-address");
 
             if (mac != NULL && strlen(mac) == strlen("52:54:00:12:34:56") && strcasestr(xml, mac) != NULL) {
-                n = add_addresses(interface, families[f], out, n);
+                n = collect_interface_addresses(interface, families[f], out, n);
             }
         }
     }

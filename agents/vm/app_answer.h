@@ -8,13 +8,14 @@
 #define APP_STATUS_BYTES  12 /* "HTTP/1.1 200" */
 
 /* Returns the status code at the start of an HTTP response, or 0 if there is no valid status line. */
-int app_http_status(const char *response);
+int app_parse_http_status(const char *response);
 
 /*
  * Extracts the addresses from a reply to guest-network-get-interfaces, IPv4 first, and returns their
  * number. Ignores interfaces whose MAC address is not in the domain XML, and loopback, link-local and
  * multicast addresses.
  */
-unsigned app_guest_addresses(const char *reply, const char *xml, char out[APP_ADDRESSES_MAX][SUBNET_ADDRESS]);
+unsigned app_parse_guest_addresses(const char *reply, const char *xml,
+                                   char out[APP_ADDRESSES_MAX][SUBNET_ADDRESS]);
 
 #endif

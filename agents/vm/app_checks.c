@@ -74,7 +74,7 @@ static struct result probe_http(int fd, const struct app_check *check, const cha
         n = error == 0 ? recv(fd, text + got, APP_STATUS_BYTES - got, 0) : 0;
     }
     text[got] = '\0';
-    status = app_http_status(text);
+    status = app_parse_http_status(text);
     if (status == 0) {
         return make_result(FAILED, "%s sent no HTTP response: %s", where,
                            error != 0 ? strerror(error)
@@ -115,50 +115,50 @@ static struct result probe_address(const struct app_check *check, const char *ad
 
 /* Gets the path of the file with the address at which the check last passed. That address is used if the
  * guest agent hangs along with the application. */
-static void address_file(const char *uuid, char path[PATH_MAX])
+static void last_address_file_path(const char *uuid, char path[PATH_MAX])
 {
     (void)snprintf(path, PATH_MAX, "%s/%s.address", ocf_get("lock_dir"), uuid);
 }
 
-static void save_last_address(const char *uuid, const char *address)
+static void save_last_working_address(const char *uuid, const char *address)
 {
     char path[PATH_MAX];
     AUTO_FCLOSE FILE *f = NULL;
 
-    address_file(uuid, path);
+    last_address_file_path(uuid, path);
     f = fopen(path, "we");
     if (f != NULL) {
         (void)fputs(address, f);
     }
 }
 
-static unsigned load_last_address(const char *uuid, char address[SUBNET_ADDRESS])
+static unsigned load_last_working_address(const char *uuid, char address[SUBNET_ADDRESS])
 {
     char path[PATH_MAX];
     AUTO_FCLOSE FILE *f = NULL;
 
-    address_file(uuid, path);
+    last_address_file_path(uuid, path);
     f = fopen(path, "re");
     return f != NULL && fgets(address, SUBNET_ADDRESS, f) != NULL;
 }
 
-static struct result probe_guest(virDomainPtr dom, const char *uuid, const struct app_check *check)
+static struct result probe_guest_addresses(virDomainPtr dom, const char *uuid, const struct app_check *check)
 {
     AUTO_FREE char *reply = virDomainQemuAgentCommand(dom, "{\"execute\":\"guest-network-get-interfaces\"}",
                                                       APP_CHECK_MS / 1000, 0);
     AUTO_FREE char *xml = reply != NULL ? virDomainGetXMLDesc(dom, 0) : NULL;
     char address[APP_ADDRESSES_MAX][SUBNET_ADDRESS];
-    unsigned n = xml != NULL ? app_guest_addresses(reply, xml, address) : 0;
+    unsigned n = xml != NULL ? app_parse_guest_addresses(reply, xml, address) : 0;
     struct result best =
         make_result(UNKNOWN, "the guest agent reports no address; start it, or add one to the check");
 
-    n = n > 0 ? n : load_last_address(uuid, address[0]);
+    n = n > 0 ? n : load_last_working_address(uuid, address[0]);
     for (unsigned i = 0; i < n && best.verdict != PASSED; i++) {
         struct result r = probe_address(check, address[i]);
 
         best = i == 0 || r.verdict < best.verdict ? r : best;
         if (r.verdict == PASSED) {
-            save_last_address(uuid, address[i]);
+            save_last_working_address(uuid, address[i]);
         }
     }
     return best;
@@ -194,7 +194,7 @@ static json_object *run_guest_agent_command(virDomainPtr dom, const char *comman
     return json_object_get(json_object_object_get(answer, "return"));
 }
 
-static json_object *exec_arguments(const char *command)
+static json_object *build_guest_exec_arguments(const char *command)
 {
     json_object *arguments = json_object_new_object(), *words = json_object_new_array();
     char copy[APP_CHECK_SIZE], *rest = NULL;
@@ -208,12 +208,12 @@ static json_object *exec_arguments(const char *command)
     return arguments;
 }
 
-static struct result probe_program(virDomainPtr dom, const struct app_check *check)
+static struct result run_check_program_in_guest(virDomainPtr dom, const struct app_check *check)
 {
     long until = ocf_now_ms() + APP_CHECK_MS;
     struct result failure;
     AUTO_JSON json_object *started =
-        run_guest_agent_command(dom, "guest-exec", exec_arguments(check->target), &failure);
+        run_guest_agent_command(dom, "guest-exec", build_guest_exec_arguments(check->target), &failure);
 
     while (started != NULL && ocf_now_ms() < until) {
         json_object *pid = json_object_new_object(), *code = NULL;
@@ -244,7 +244,8 @@ struct work {
     pthread_mutex_t mutex;
 };
 
-static struct result probe_vm(virConnectPtr *conn, const char *uuid, const struct app_check *check)
+static struct result probe_vm_application(virConnectPtr *conn, const char *uuid,
+                                          const struct app_check *check)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
     struct result r;
@@ -256,9 +257,9 @@ static struct result probe_vm(virConnectPtr *conn, const char *uuid, const struc
     if (dom == NULL) {
         return make_result(UNKNOWN, "the VM is not running");
     }
-    r = check->kind == APP_CHECK_AGENT ? probe_program(dom, check)
+    r = check->kind == APP_CHECK_AGENT ? run_check_program_in_guest(dom, check)
         : check->address[0] != '\0'    ? probe_address(check, check->address)
-                                       : probe_guest(dom, uuid, check);
+                                       : probe_guest_addresses(dom, uuid, check);
     return r.verdict == FAILED && virt_state(dom) != VIRT_RUNNING
                ? make_result(UNKNOWN, "the VM is not running")
                : r;
@@ -266,7 +267,7 @@ static struct result probe_vm(virConnectPtr *conn, const char *uuid, const struc
 
 /* A worker thread that runs checks until none are left. Each thread has its own connection: see
  * virt_beside(). */
-static void *check_worker(void *arg)
+static void *run_app_check_worker(void *arg)
 {
     static const char *const words[] = {"passed", "failed", "unknown"};
     struct work *w = arg;
@@ -285,8 +286,8 @@ static void *check_worker(void *arg)
         if (n == 0 || !qemu_uuid(word, uuid)) {
             return NULL;
         }
-        r = app_check_parse(text, &check) ? probe_vm(&conn, uuid, &check)
-                                          : make_result(UNKNOWN, "expected " APP_CHECK_FORMS);
+        r = app_check_parse_setting(text, &check) ? probe_vm_application(&conn, uuid, &check)
+                                                  : make_result(UNKNOWN, "expected " APP_CHECK_FORMS);
         (void)pthread_mutex_lock(&w->mutex);
         printf("check %s %s %s\n", uuid, words[r.verdict], r.text);
         (void)fflush(stdout); /* keeps the results so far after a timeout */
@@ -294,7 +295,7 @@ static void *check_worker(void *arg)
     }
 }
 
-static int probe_all(void)
+static int probe_all_applications(void)
 {
     struct work w = {.at = ocf_get("checks"), .mutex = PTHREAD_MUTEX_INITIALIZER};
     pthread_t thread[THREADS];
@@ -302,21 +303,21 @@ static int probe_all(void)
 
     for (const char *at = strchr(ocf_get("checks"), '\n'); at != NULL && at[1] != '\0' && n < THREADS - 1;
          at = strchr(at + 1, '\n')) {
-        n += pthread_create(&thread[n], NULL, check_worker, &w) == 0;
+        n += pthread_create(&thread[n], NULL, run_app_check_worker, &w) == 0;
     }
-    (void)check_worker(&w);
+    (void)run_app_check_worker(&w);
     while (n > 0) {
         (void)pthread_join(thread[--n], NULL);
     }
     return OCF_SUCCESS;
 }
 
-static int run_checks(struct action *a)
+static int run_application_checks(struct action *a)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
     (void)a;
-    (void)bounded_ask(probe_all, ocf_left_ms() - SPARE_MS, &b);
+    (void)bounded_ask(probe_all_applications, ocf_left_ms() - SPARE_MS, &b);
     if (b.len > 0) {
         (void)fwrite(b.data, 1, b.len, stdout);
     }
@@ -328,5 +329,5 @@ const struct action_row action_checks = {
     .timeout_s = 90,
     .description =
         "probes the applications of the VMs in `checks`, and prints for each whether it has passed.",
-    .run = run_checks,
+    .run = run_application_checks,
 };

@@ -27,9 +27,9 @@ struct answer {
     char reasons[200];
 };
 
-int vm_check_blockers(const struct domain *live)
+int vm_check_no_migration_blockers(const struct domain *live)
 {
-    const char *blocker = domain_blocker(live);
+    const char *blocker = domain_find_migration_blocker(live);
 
     if (blocker == NULL) {
         return OCF_SUCCESS;
@@ -37,57 +37,57 @@ int vm_check_blockers(const struct domain *live)
     return ocf_fail(OCF_ERR_GENERIC, "VM '%s' cannot be live-migrated or saved: %s", vm.name, blocker);
 }
 
-static void status_path(char path[PATH_MAX])
+static void libvirt_status_file_path(char path[PATH_MAX])
 {
     (void)snprintf(path, PATH_MAX, "%s/%s.xml", ocf_get("libvirt_run_dir"), vm.name);
 }
 
-static void cache_path(char path[PATH_MAX])
+static void blocker_cache_path(char path[PATH_MAX])
 {
     (void)snprintf(path, PATH_MAX, "%s/%s.blockers", ocf_get("lock_dir"), vm.uuid);
 }
 
 /* Monitor commands may have added any device, and one more taints nothing. */
-static bool has_monitor_taint(void)
+static bool has_custom_monitor_taint(void)
 {
     CLEANUP(buf_fini) struct buf status = BUF_INIT;
     char path[PATH_MAX];
 
-    status_path(path);
+    libvirt_status_file_path(path);
     return files_read(path, STATUS_MAX, &status, NULL) == RC_OK && status.len > 0 &&
            strstr((const char *)status.data, "<taint flag='custom-monitor'/>") != NULL;
 }
 
 /* An answer is valid for one QEMU process with one set of devices. A blocker also expires with the status
  * file, because a monitor command may have removed it. */
-static struct hash key_of(const struct domain *live, const struct answer *answer)
+static struct hash blocker_cache_key(const struct domain *live, const struct answer *answer)
 {
     struct hash key = {.lo = (uint64_t)qemu_find(vm.uuid)};
     char path[PATH_MAX];
     struct stat st;
 
-    status_path(path);
+    libvirt_status_file_path(path);
     if (answer->reasons[0] != '\0' && stat(path, &st) == 0) {
         key = hash_bytes(key, &st.st_mtim, sizeof st.st_mtim);
     }
     return hash_bytes(key, live->xml, strlen(live->xml));
 }
 
-static bool read_cache(const struct domain *live, struct answer *answer)
+static bool read_blocker_cache(const struct domain *live, struct answer *answer)
 {
     CLEANUP(buf_fini) struct buf cached = BUF_INIT;
     char path[PATH_MAX];
 
-    cache_path(path);
+    blocker_cache_path(path);
     if (files_read(path, sizeof *answer, &cached, NULL) != RC_OK || cached.len != sizeof *answer) {
         return false;
     }
     memcpy(answer, cached.data, sizeof *answer);
     answer->reasons[sizeof answer->reasons - 1] = '\0';
-    return hash_eq(answer->key, key_of(live, answer));
+    return hash_eq(answer->key, blocker_cache_key(live, answer));
 }
 
-static bool ask_qemu(virDomainPtr dom, struct answer *answer)
+static bool query_qemu_migration_blockers(virDomainPtr dom, struct answer *answer)
 {
     AUTO_JSON struct json_object *result = NULL;
     struct json_object *reasons;
@@ -96,19 +96,20 @@ static bool ask_qemu(virDomainPtr dom, struct answer *answer)
     struct qmp q;
     size_t len = 0;
 
-    qmp_of_domain(&q, dom);
+    qmp_init_for_domain(&q, dom);
     /* The command would wait for a running migration or a hung QEMU. */
     if (virDomainGetControlInfo(dom, &control, 0) < 0 || control.state != VIR_DOMAIN_CONTROL_OK ||
         qmp_call(&q, "query-migrate", NULL, &result, &e) != RC_OK) {
         return false;
     }
     *answer = (struct answer){.reasons = ""};
-    reasons = qmp_member(result, "blocked-reasons");
+    reasons = qmp_get_member(result, "blocked-reasons");
     for (size_t i = 0; json_object_is_type(reasons, json_type_array) &&
                        i < json_object_array_length(reasons) && len < sizeof answer->reasons;
          i++) {
-        len += (size_t)snprintf(answer->reasons + len, sizeof answer->reasons - len, "%s%s",
-                                i > 0 ? "; " : "", qmp_text(json_object_array_get_idx(reasons, i), ""));
+        len +=
+            (size_t)snprintf(answer->reasons + len, sizeof answer->reasons - len, "%s%s", i > 0 ? "; " : "",
+                             qmp_get_member_text(json_object_array_get_idx(reasons, i), ""));
     }
     xml_printable(answer->reasons);
     return true;
@@ -119,13 +120,13 @@ static void report_qemu_blocker(virDomainPtr dom, const struct domain *live)
     struct answer answer;
     char path[PATH_MAX];
 
-    if (!read_cache(live, &answer)) {
-        if (!ask_qemu(dom, &answer)) {
+    if (!read_blocker_cache(live, &answer)) {
+        if (!query_qemu_migration_blockers(dom, &answer)) {
             ocf_say("again: QEMU cannot be asked for migration blockers now");
             return;
         }
-        answer.key = key_of(live, &answer);
-        cache_path(path);
+        answer.key = blocker_cache_key(live, &answer);
+        blocker_cache_path(path);
         (void)files_replace(path, &answer, sizeof answer, 0600, NULL);
     }
     if (answer.reasons[0] != '\0') {
@@ -133,7 +134,7 @@ static void report_qemu_blocker(virDomainPtr dom, const struct domain *live)
     }
 }
 
-void vm_report_blocker(virDomainPtr dom)
+void vm_report_migration_blocker(virDomainPtr dom)
 {
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
     CLEANUP(domain_needs_fini) struct domain_needs needs = {.n = 0};
@@ -142,19 +143,20 @@ void vm_report_blocker(virDomainPtr dom)
         ocf_say("again: the running domain's XML cannot be read");
     } else if (needs.fixed != NULL || needs.blocker != NULL) {
         ocf_say("blocker: %s", needs.fixed != NULL ? needs.fixed : needs.blocker);
-    } else if (domain_may_have_qemu_blocker(&live) || has_monitor_taint()) {
+    } else if (domain_qemu_may_block_migration(&live) || has_custom_monitor_taint()) {
         report_qemu_blocker(dom, &live); /* not for every VM, because libvirt marks it as tainted */
     }
 }
 
-void vm_note_refusal(virDomainPtr dom, const char *error)
+void vm_recheck_blockers_after_refusal(virDomainPtr dom, const char *error)
 {
     struct answer answer;
     char path[PATH_MAX];
 
     if (strstr(error, "cannot migrate domain: ") != NULL) {
-        cache_path(path);
+        blocker_cache_path(path);
         (void)unlink(path);
-        (void)ask_qemu(dom, &answer); /* taints the domain, and so makes clusterd check it */
+        (void)query_qemu_migration_blockers(dom,
+                                            &answer); /* taints the domain, and so makes clusterd check it */
     }
 }

@@ -7,11 +7,11 @@
 #include "domain/domain.h"
 
 /* Fails the action if the running VM's XML has a blocker that the cluster may not know yet. */
-int vm_check_blockers(const struct domain *live);
+int vm_check_no_migration_blockers(const struct domain *live);
 /* Prints the VM's blocker if it has one, or "again" if that cannot be determined now. */
-void vm_report_blocker(virDomainPtr dom);
+void vm_report_migration_blocker(virDomainPtr dom);
 /* Call this after a migration or save has failed with libvirt's `error`. If QEMU blocked the operation,
- * the next vm_report_blocker() reports that blocker. */
-void vm_note_refusal(virDomainPtr dom, const char *error);
+ * the next vm_report_migration_blocker() reports that blocker. */
+void vm_recheck_blockers_after_refusal(virDomainPtr dom, const char *error);
 
 #endif

@@ -92,7 +92,7 @@ static void parse_log_line(char *line, struct last_run *life)
     }
 }
 
-static void parse_last_run(const char *log, struct last_run *life)
+static void parse_last_run_from_log(const char *log, struct last_run *life)
 {
     const char *begin = log;
     char line[1024];
@@ -110,7 +110,7 @@ static void parse_last_run(const char *log, struct last_run *life)
     }
 }
 
-static bool signalled_by_libvirt(const struct last_run *life)
+static bool was_qemu_signalled_by_libvirt(const struct last_run *life)
 {
     return strstr(life->who, "libvirtd") != NULL || strstr(life->who, "virtqemud") != NULL;
 }
@@ -140,14 +140,14 @@ void cause_from_domain_log(const char *log, struct cause *c)
                 {"failed", CAUSE_NO_LIFE}};
     struct last_run life;
 
-    parse_last_run(log, &life);
+    parse_last_run_from_log(log, &life);
     set_cause(c, CAUSE_UNKNOWN);
     for (size_t i = 0; i < sizeof said / sizeof *said; i++) {
         if (strcmp(life.reason, said[i].reason) == 0) {
             set_cause(c, said[i].kind);
         }
     }
-    if (c->kind != CAUSE_NO_LIFE && life.signal != 0 && !signalled_by_libvirt(&life)) {
+    if (c->kind != CAUSE_NO_LIFE && life.signal != 0 && !was_qemu_signalled_by_libvirt(&life)) {
         set_killed_cause(&life, c);
     } else if (c->kind == CAUSE_CRASHED && life.signal != 0) {
         set_cause(c, CAUSE_PANICKED); /* the guest crashed, and libvirt terminated QEMU */
@@ -157,7 +157,7 @@ void cause_from_domain_log(const char *log, struct cause *c)
     }
 }
 
-bool cause_last_line(const char *name, char *line, size_t size)
+bool cause_read_last_qemu_message(const char *name, char *line, size_t size)
 {
     char log[ENDING_TAIL];
     struct last_run life;
@@ -166,12 +166,13 @@ bool cause_last_line(const char *name, char *line, size_t size)
     if (!ending_tail(name, log, sizeof log, &ended)) {
         return false;
     }
-    parse_last_run(log, &life);
+    parse_last_run_from_log(log, &life);
     (void)snprintf(line, size, "%s", life.last);
     return life.last[0] != '\0';
 }
 
-bool cause_is_libvirt_guests(const char *list, time_t listed, const char *uuid, time_t began, time_t ended)
+bool cause_matches_libvirt_guests_stop(const char *list, time_t listed, const char *uuid, time_t began,
+                                       time_t ended)
 {
     return strcasestr(list, uuid) != NULL && listed >= began && ended >= listed && ended - listed <= GUESTS_S;
 }
@@ -182,15 +183,15 @@ static bool stopped_by_libvirt_guests(const char *uuid, time_t began, time_t end
     struct stat st;
 
     return stat(GUESTS_LIST, &st) == 0 && files_read(GUESTS_LIST, LIST_MAX, &b, NULL) == RC_OK &&
-           cause_is_libvirt_guests((const char *)b.data, st.st_mtime, uuid, began, ended);
+           cause_matches_libvirt_guests_stop((const char *)b.data, st.st_mtime, uuid, began, ended);
 }
 
 /* Refines the cause of a crash from the kernel log, because QEMU had no time to log anything. */
-static void refine_from_kernel_log(const char *name, time_t ended, struct cause *c)
+static void refine_cause_from_kernel_log(const char *name, time_t ended, struct cause *c)
 {
     char line[LINE_SHOWN];
 
-    switch (kernlog_find_on_host(name, ended, line, sizeof line)) {
+    switch (kernlog_find_qemu_crash_on_host(name, ended, line, sizeof line)) {
     case KERNLOG_MEMORY:
         set_cause(c, CAUSE_MEMORY);
         break;
@@ -215,18 +216,18 @@ static bool stopped_by_our_agent(const char *note, const struct cause *c)
 }
 
 /* QEMU logs KVM's error, and then many lines of registers. */
-void cause_of_internal_error(const char *log, struct cause *c)
+void cause_describe_kvm_internal_error(const char *log, struct cause *c)
 {
     struct last_run life;
 
-    parse_last_run(log, &life);
+    parse_last_run_from_log(log, &life);
     set_cause(c, CAUSE_INTERNAL_ERROR);
     if (life.kvm[0] != '\0') {
         (void)snprintf(c->text, sizeof c->text, "%s; QEMU's log says: %s", causes[c->kind].text, life.kvm);
     }
 }
 
-bool cause_find(const char *lock_dir, const char *uuid, const char *name, struct cause *c)
+bool cause_find_why_vm_stopped(const char *lock_dir, const char *uuid, const char *name, struct cause *c)
 {
     char log[ENDING_TAIL], last[128];
     time_t ended = 0, noted, began;
@@ -247,9 +248,9 @@ bool cause_find(const char *lock_dir, const char *uuid, const char *name, struct
     }
     cause_from_domain_log(log, c);
     if (c->kind == CAUSE_DESTROYED && strstr(last, cause_keyword(CAUSE_INTERNAL_ERROR)) != NULL) {
-        cause_of_internal_error(log, c); /* failed_guest.h has stopped it */
+        cause_describe_kvm_internal_error(log, c); /* failed_guest.h has stopped it */
     } else if (c->kind == CAUSE_CRASHED) {
-        refine_from_kernel_log(name, ended, c);
+        refine_cause_from_kernel_log(name, ended, c);
     } else if ((c->kind == CAUSE_SHUTDOWN || c->kind == CAUSE_SAVED) &&
                stopped_by_libvirt_guests(uuid, began, ended)) {
         set_cause(c, CAUSE_HOST);
@@ -266,7 +267,7 @@ bool cause_find(const char *lock_dir, const char *uuid, const char *name, struct
 
 /* Returns true if a systemd scope such as "machine-qemu\x2d3\x2dweb1.scope" belongs to the domain.
  * Compares only letters and digits, and allows for a truncated name. */
-static bool is_scope_of(const char *scope, const char *name)
+static bool is_systemd_scope_of_domain(const char *scope, const char *name)
 {
     const char *end = strstr(scope, ".scope");
     size_t same = 0;
@@ -301,7 +302,7 @@ static enum kernlog_verdict classify_kernel_message(const char *text, const char
     if (strncmp(text, "oom-kill:", 9) == 0) {
         const char *scope = strstr(text, "machine-qemu"), *group = strstr(text, "task_memcg=");
 
-        if (scope != NULL && group != NULL && scope > group ? !is_scope_of(scope, name)
+        if (scope != NULL && group != NULL && scope > group ? !is_systemd_scope_of_domain(scope, name)
                                                             : strstr(text, "task=qemu") == NULL) {
             return KERNLOG_NOTHING;
         }
@@ -313,8 +314,8 @@ static enum kernlog_verdict classify_kernel_message(const char *text, const char
                : KERNLOG_NOTHING;
 }
 
-enum kernlog_verdict kernlog_find(const char *records, const char *name, long long at_us, long long slack_us,
-                                  char *line, size_t size)
+enum kernlog_verdict kernlog_find_qemu_crash(const char *records, const char *name, long long at_us,
+                                             long long slack_us, char *line, size_t size)
 {
     enum kernlog_verdict found = KERNLOG_NOTHING;
     char text[1024];
@@ -341,7 +342,7 @@ enum kernlog_verdict kernlog_find(const char *records, const char *name, long lo
 
 /* Collects the first line of each kernel log record that mentions QEMU. Each read() returns one record;
  * its further lines are metadata. */
-static void read_records(struct buf *out)
+static void read_qemu_kernel_log_records(struct buf *out)
 {
     AUTO_CLOSE int fd = open("/dev/kmsg", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     char record[RECORD_MAX + 1];
@@ -365,7 +366,7 @@ static void read_records(struct buf *out)
     buf_u8(out, 0);
 }
 
-enum kernlog_verdict kernlog_find_on_host(const char *name, time_t ended, char *line, size_t size)
+enum kernlog_verdict kernlog_find_qemu_crash_on_host(const char *name, time_t ended, char *line, size_t size)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     struct timespec up = {0, 0};
@@ -373,9 +374,9 @@ enum kernlog_verdict kernlog_find_on_host(const char *name, time_t ended, char *
 
     (void)clock_gettime(CLOCK_MONOTONIC, &up);
     now_us = (long long)up.tv_sec * 1000000;
-    read_records(&b);
-    return b.failed
-               ? KERNLOG_NOTHING
-               : kernlog_find((const char *)b.data, name, now_us - (long long)(time(NULL) - ended) * 1000000,
-                              SLACK_US + now_us / DRIFT, line, size);
+    read_qemu_kernel_log_records(&b);
+    return b.failed ? KERNLOG_NOTHING
+                    : kernlog_find_qemu_crash((const char *)b.data, name,
+                                              now_us - (long long)(time(NULL) - ended) * 1000000,
+                                              SLACK_US + now_us / DRIFT, line, size);
 }

@@ -44,18 +44,19 @@ const char *cause_keyword(enum cause_kind kind);
 /* Determines the cause of the last QEMU exit from `log`, the tail of the domain's log. */
 void cause_from_domain_log(const char *log, struct cause *c);
 /* The same for a guest that is known to have ended in the run state internal-error. */
-void cause_of_internal_error(const char *log, struct cause *c);
+void cause_describe_kvm_internal_error(const char *log, struct cause *c);
 /* Gets the last line that QEMU wrote to the domain's log since it was last started. Returns false if there
  * is none. */
-bool cause_last_line(const char *name, char *line, size_t size);
+bool cause_read_last_qemu_message(const char *name, char *line, size_t size);
 /* Returns true if libvirt-guests was shutting this VM down when it stopped. `list` is the contents of that
  * service's list file, and `listed` is the file's modification time. */
-bool cause_is_libvirt_guests(const char *list, time_t listed, const char *uuid, time_t began, time_t ended);
+bool cause_matches_libvirt_guests_stop(const char *list, time_t listed, const char *uuid, time_t began,
+                                       time_t ended);
 /*
  * Finds out why the VM last stopped on this host. Returns false if the guest never ran, or if the VM's
  * lock file in lock_dir shows that one of our agents stopped, saved or migrated it.
  */
-bool cause_find(const char *lock_dir, const char *uuid, const char *name, struct cause *c);
+bool cause_find_why_vm_stopped(const char *lock_dir, const char *uuid, const char *name, struct cause *c);
 
 /* ---- the kernel log's explanation of a QEMU crash: out of memory, or a fault ---- */
 
@@ -75,10 +76,10 @@ enum kernlog_verdict {
  * QEMU killed at that time matches. So does any QEMU fault, because a fault message names only the
  * program.
  */
-enum kernlog_verdict kernlog_find(const char *records, const char *name, long long at_us, long long slack_us,
-                                  char *line, size_t size);
-/* Runs kernlog_find() on this host's kernel log, for a domain that stopped at `ended`. Returns
+enum kernlog_verdict kernlog_find_qemu_crash(const char *records, const char *name, long long at_us,
+                                             long long slack_us, char *line, size_t size);
+/* Runs kernlog_find_qemu_crash() on this host's kernel log, for a domain that stopped at `ended`. Returns
  * KERNLOG_NOTHING if the log cannot be read. */
-enum kernlog_verdict kernlog_find_on_host(const char *name, time_t ended, char *line, size_t size);
+enum kernlog_verdict kernlog_find_qemu_crash_on_host(const char *name, time_t ended, char *line, size_t size);
 
 #endif

@@ -51,7 +51,8 @@ void cpu_fini(struct cpu *cpu)
 
 /* ---- libvirt's XML ---- */
 
-void cpu_find(const char *xml, const char *path, void (*each)(const char *text, void *ctx), void *ctx)
+void cpu_for_each_xpath_match(const char *xml, const char *path, void (*each)(const char *text, void *ctx),
+                              void *ctx)
 {
     xmlDoc *doc = xmlReadMemory(xml, (int)strlen(xml), NULL, NULL, XML_PARSE_NONET | XML_PARSE_NOERROR);
     xmlXPathContext *context = doc != NULL ? xmlXPathNewContext(doc) : NULL;
@@ -82,53 +83,53 @@ static void copy_text(const char *text, void *ctx)
     (void)snprintf(out->text, out->size, "%s", text);
 }
 
-void cpu_find_text(const char *xml, const char *path, char *out, size_t size)
+void cpu_get_xpath_text(const char *xml, const char *path, char *out, size_t size)
 {
     out[0] = '\0';
-    cpu_find(xml, path, copy_text, &(struct text_buffer){out, size});
+    cpu_for_each_xpath_match(xml, path, copy_text, &(struct text_buffer){out, size});
 }
 
 static bool xml_matches_path(const char *xml, const char *path)
 {
     char text[2];
 
-    cpu_find_text(xml, path, text, sizeof text);
+    cpu_get_xpath_text(xml, path, text, sizeof text);
     return text[0] != '\0';
 }
 
 /* Returns 0 if the XPath selects no plausible number of address bits. */
-static unsigned find_bits(const char *xml, const char *path)
+static unsigned read_address_bits(const char *xml, const char *path)
 {
     char text[8];
     unsigned long bits;
 
-    cpu_find_text(xml, path, text, sizeof text);
+    cpu_get_xpath_text(xml, path, text, sizeof text);
     bits = strtoul(text, NULL, 10);
     return bits <= 64 ? (unsigned)bits : 0;
 }
 
-void cpu_features(virConnectPtr conn, const char *type, const char *cpu,
-                  void (*each)(const char *text, void *ctx), void *ctx)
+void cpu_for_each_required_feature(virConnectPtr conn, const char *type, const char *cpu,
+                                   void (*each)(const char *text, void *ctx), void *ctx)
 {
     AUTO_FREE char *expanded = virConnectBaselineHypervisorCPU(conn, NULL, NULL, NULL, type, &cpu, 1,
                                                                VIR_CONNECT_BASELINE_CPU_EXPAND_FEATURES);
 
     if (expanded != NULL) {
-        cpu_find(expanded, REQUIRED_FEATURES, each, ctx);
+        cpu_for_each_xpath_match(expanded, REQUIRED_FEATURES, each, ctx);
     }
 }
 
-void cpu_model_features(virConnectPtr conn, const char *type, const char *model, struct cpu_words *out)
+void cpu_add_model_features(virConnectPtr conn, const char *type, const char *model, struct cpu_words *out)
 {
     char cpu[256];
 
     (void)snprintf(cpu, sizeof cpu, "<cpu mode='custom' match='exact'><model>%s</model></cpu>", model);
-    cpu_features(conn, type, cpu, cpu_words_add, out);
+    cpu_for_each_required_feature(conn, type, cpu, cpu_words_add, out);
 }
 
 /* Returns a <cpu> element (owned by the caller) with the text from `first` to `end`, inside the element that
  * begins with `start`. NULL if the document has no such text. */
-static char *extract_cpu(const char *xml, const char *start, const char *first, const char *end)
+static char *extract_cpu_element(const char *xml, const char *start, const char *first, const char *end)
 {
     const char *element = xml != NULL ? strstr(xml, start) : NULL;
     const char *from = element != NULL ? strstr(element, first) : NULL;
@@ -146,19 +147,19 @@ static char *extract_cpu(const char *xml, const char *start, const char *first, 
 bool cpu_read_host(virConnectPtr conn, const char *type, struct cpu *host)
 {
     AUTO_FREE char *for_domains = virConnectGetDomainCapabilities(conn, NULL, NULL, NULL, type, 0);
-    AUTO_FREE char *model = extract_cpu(for_domains, "<mode name='host-model'", "<model", "</mode>");
+    AUTO_FREE char *model = extract_cpu_element(for_domains, "<mode name='host-model'", "<model", "</mode>");
     AUTO_FREE char *capabilities = NULL;
 
     if (model == NULL) {
         return false;
     }
-    cpu_features(conn, type, model, cpu_words_add, &host->features);
+    cpu_for_each_required_feature(conn, type, model, cpu_words_add, &host->features);
     if (xml_matches_path(for_domains,
                          "/domainCapabilities/domain[.='kvm']")) { /* emulation needs no address bits */
         capabilities = virConnectGetCapabilities(conn);
     }
     if (capabilities != NULL) {
-        host->phys_bits = find_bits(capabilities, "/capabilities/host/cpu/maxphysaddr/@bits");
+        host->phys_bits = read_address_bits(capabilities, "/capabilities/host/cpu/maxphysaddr/@bits");
     }
     return host->features.count > 0;
 }
@@ -174,7 +175,7 @@ static void add_host_features(const char *cpu_xml, const struct cpu *host, struc
 {
     CLEANUP(cpu_words_fini) struct cpu_words hidden = {.count = 0};
 
-    cpu_find(cpu_xml, DISABLED_FEATURES, cpu_words_add, &hidden);
+    cpu_for_each_xpath_match(cpu_xml, DISABLED_FEATURES, cpu_words_add, &hidden);
     if (!xml_matches_path(cpu_xml, "/cpu/@migratable[.='off'] | " REQUIRED_FEATURES "[.='invtsc']")) {
         cpu_words_add("invtsc", &hidden);
     }
@@ -190,12 +191,12 @@ static void add_host_features(const char *cpu_xml, const struct cpu *host, struc
  * enables them only for a model or a topology: topoext on EPYC, and ht. They say nothing about the target,
  * and would keep the guest off identical hosts. libvirt still checks them when the guest arrives.
  */
-static void add_model_features(virConnectPtr conn, const struct domain *live, const struct cpu *host,
-                               struct cpu *guest)
+static void add_enabled_host_features(virConnectPtr conn, const struct domain *live, const struct cpu *host,
+                                      struct cpu *guest)
 {
     CLEANUP(cpu_words_fini) struct cpu_words enabled = {.count = 0};
 
-    cpu_features(conn, live->type, live->cpu_xml, cpu_words_add, &enabled);
+    cpu_for_each_required_feature(conn, live->type, live->cpu_xml, cpu_words_add, &enabled);
     for (size_t i = 0; i < enabled.count; i++) {
         if (cpu_words_have(&host->features, enabled.word[i])) {
             cpu_words_add(enabled.word[i], &guest->features);
@@ -204,7 +205,7 @@ static void add_model_features(virConnectPtr conn, const struct domain *live, co
 }
 
 /* QEMU gives a host-passthrough guest its host's address bits, unless the definition sets a number. */
-static bool takes_host_bits(const char *cpu_xml)
+static bool uses_host_address_bits(const char *cpu_xml)
 {
     if (xml_matches_path(cpu_xml, "/cpu/maxphysaddr/@mode")) {
         return xml_matches_path(cpu_xml, "/cpu/maxphysaddr/@mode[.='passthrough']");
@@ -218,10 +219,10 @@ bool cpu_read_guest(virConnectPtr conn, const struct domain *live, const struct 
         guest->from_host = true;
         add_host_features(live->cpu_xml, host, guest);
     } else if (live->cpu[0] != '\0') {
-        add_model_features(conn, live, host, guest);
+        add_enabled_host_features(conn, live, host, guest);
     }
-    if (takes_host_bits(live->cpu_xml)) {
-        unsigned limit = find_bits(live->cpu_xml, "/cpu/maxphysaddr/@limit");
+    if (uses_host_address_bits(live->cpu_xml)) {
+        unsigned limit = read_address_bits(live->cpu_xml, "/cpu/maxphysaddr/@limit");
 
         guest->from_host = true;
         guest->phys_bits = limit != 0 && limit < host->phys_bits ? limit : host->phys_bits;
@@ -236,7 +237,7 @@ static void append_name(char *out, size_t size, const char *name)
     (void)snprintf(out + len, size - len, "%s%s", len > 0 ? ", " : "", name);
 }
 
-bool cpu_list_missing(const struct cpu *guest, const struct cpu *host, char *out, size_t size)
+bool cpu_list_missing_features(const struct cpu *guest, const struct cpu *host, char *out, size_t size)
 {
     out[0] = '\0';
     if (host->phys_bits != 0 && guest->phys_bits > host->phys_bits) {
@@ -250,7 +251,7 @@ bool cpu_list_missing(const struct cpu *guest, const struct cpu *host, char *out
     return out[0] != '\0';
 }
 
-int cpu_check_reported(virConnectPtr conn, const char *words, struct err *e)
+int cpu_check_host_has_features(virConnectPtr conn, const char *words, struct err *e)
 {
     CLEANUP(cpu_fini) struct cpu host = {.phys_bits = 0};
     CLEANUP(cpu_fini) struct cpu guest = {.phys_bits = 0};
@@ -264,14 +265,14 @@ int cpu_check_reported(virConnectPtr conn, const char *words, struct err *e)
         }
     }
     if (guest.features.count == 0 || !cpu_read_host(conn, NULL, &host) ||
-        !cpu_list_missing(&guest, &host, missing, sizeof missing)) {
+        !cpu_list_missing_features(&guest, &host, missing, sizeof missing)) {
         return RC_OK;
     }
     return err_set(e, RC_REFUSED, "the node's CPU lacks features that the VM uses: %s", missing);
 }
 
 /* Without the attribute, libvirt checks the CPU only of KVM domains. */
-static bool is_checked_at_start(const struct domain *d)
+static bool libvirt_checks_cpu_at_start(const struct domain *d)
 {
     if (xml_matches_path(d->cpu_xml, "/cpu/@check")) {
         return !xml_matches_path(d->cpu_xml, "/cpu/@check[.='none']");
@@ -285,7 +286,7 @@ static bool is_model_usable(virConnectPtr conn, const struct domain *d)
     AUTO_FREE char *capabilities = virConnectGetDomainCapabilities(conn, NULL, NULL, NULL, d->type, 0);
 
     if (capabilities != NULL) {
-        cpu_find(capabilities, CPU_USABLE_MODELS, cpu_words_add, &usable);
+        cpu_for_each_xpath_match(capabilities, CPU_USABLE_MODELS, cpu_words_add, &usable);
     }
     return cpu_words_have(&usable, d->cpu);
 }
@@ -305,14 +306,14 @@ bool cpu_prevents_start(virConnectPtr conn, const struct domain *d, char *out, s
     if (d->cpu[0] == '\0' || !cpu_read_host(conn, d->type, &host)) {
         return false;
     }
-    if (!is_checked_at_start(d) && is_model_usable(conn, d)) {
-        cpu_model_features(conn, d->type, d->cpu, &host.features);
+    if (!libvirt_checks_cpu_at_start(d) && is_model_usable(conn, d)) {
+        cpu_add_model_features(conn, d->type, d->cpu, &host.features);
     }
     capabilities = virConnectGetCapabilities(conn);
-    physical = extract_cpu(capabilities, "<cpu>", "<arch", "</cpu>");
+    physical = extract_cpu_element(capabilities, "<cpu>", "<arch", "</cpu>");
     if (physical != NULL && strcmp(d->type, "kvm") == 0) {
-        cpu_features(conn, d->type, physical, cpu_words_add, &host.features);
+        cpu_for_each_required_feature(conn, d->type, physical, cpu_words_add, &host.features);
     }
-    cpu_features(conn, d->type, d->cpu_xml, cpu_words_add, &guest.features);
-    return cpu_list_missing(&guest, &host, out, size);
+    cpu_for_each_required_feature(conn, d->type, d->cpu_xml, cpu_words_add, &guest.features);
+    return cpu_list_missing_features(&guest, &host, out, size);
 }

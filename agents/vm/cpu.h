@@ -23,7 +23,7 @@ struct cpu_words {
     size_t count;
 };
 
-/* `words` is a struct cpu_words, so that this function can be a callback of cpu_find(). */
+/* `words` is a struct cpu_words, so that this function can be a callback of cpu_for_each_xpath_match(). */
 void cpu_words_add(const char *word, void *words);
 bool cpu_words_have(const struct cpu_words *words, const char *word);
 void cpu_words_fini(struct cpu_words *words);
@@ -40,15 +40,16 @@ struct cpu {
 void cpu_fini(struct cpu *cpu);
 
 /* Calls `each` with the text of every element or attribute that the XPath selects. */
-void cpu_find(const char *xml, const char *path, void (*each)(const char *text, void *ctx), void *ctx);
+void cpu_for_each_xpath_match(const char *xml, const char *path, void (*each)(const char *text, void *ctx),
+                              void *ctx);
 /* Copies the text that the XPath selects; "" if it selects nothing. */
-void cpu_find_text(const char *xml, const char *path, char *out, size_t size);
+void cpu_get_xpath_text(const char *xml, const char *path, char *out, size_t size);
 /* Calls `each` with every feature of a <cpu> element, including those of its model. `type` is the domain
  * type, or NULL for libvirt's default. */
-void cpu_features(virConnectPtr conn, const char *type, const char *cpu,
-                  void (*each)(const char *text, void *ctx), void *ctx);
+void cpu_for_each_required_feature(virConnectPtr conn, const char *type, const char *cpu,
+                                   void (*each)(const char *text, void *ctx), void *ctx);
 /* The same for a named model. */
-void cpu_model_features(virConnectPtr conn, const char *type, const char *model, struct cpu_words *out);
+void cpu_add_model_features(virConnectPtr conn, const char *type, const char *model, struct cpu_words *out);
 
 /* Reads what the host offers to domains of this type (NULL: the default). False if libvirt does not say. */
 bool cpu_read_host(virConnectPtr conn, const char *type, struct cpu *host);
@@ -56,11 +57,11 @@ bool cpu_read_host(virConnectPtr conn, const char *type, struct cpu *host);
  * on. False if libvirt does not say. */
 bool cpu_read_guest(virConnectPtr conn, const struct domain *live, const struct cpu *host, struct cpu *guest);
 /* Lists what the guest needs and the host lacks, separated by commas. False if nothing is missing. */
-bool cpu_list_missing(const struct cpu *guest, const struct cpu *host, char *out, size_t size);
+bool cpu_list_missing_features(const struct cpu *guest, const struct cpu *host, char *out, size_t size);
 /* Compares a guest's CPU, as the words that the action `processors` has reported, with this host's. Returns
  * RC_OK, also if libvirt does not say, or RC_REFUSED. */
-int cpu_check_reported(virConnectPtr conn, const char *words, struct err *e);
-/* Like cpu_list_missing(), for a cold start of the definition on this host. */
+int cpu_check_host_has_features(virConnectPtr conn, const char *words, struct err *e);
+/* Like cpu_list_missing_features(), for a cold start of the definition on this host. */
 bool cpu_prevents_start(virConnectPtr conn, const struct domain *d, char *out, size_t size);
 
 #endif

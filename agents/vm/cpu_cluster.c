@@ -44,7 +44,7 @@ static bool add_feature(xmlNode *cpu, const char *policy, const char *name)
 }
 
 /* A guest that would take its host's address bits gets the number that all nodes have. */
-static bool fix_address_bits(xmlNode *cpu, const char *common)
+static bool set_common_address_bits(xmlNode *cpu, const char *common)
 {
     xmlNode *address = xml_child(cpu, "maxphysaddr", true);
     bool host_cpu = has_attribute(cpu, "mode", "host-passthrough") || has_attribute(cpu, "mode", "maximum");
@@ -52,7 +52,7 @@ static bool fix_address_bits(xmlNode *cpu, const char *common)
     AUTO_XML_TEXT xmlChar *limit = address != NULL ? xmlGetNoNsProp(address, X("limit")) : NULL;
     char bits[OFFER_SIZE];
 
-    if (!host_bits || !offers_next(&common, "phys-bits", bits)) {
+    if (!host_bits || !offers_next_value_for_key(&common, "phys-bits", bits)) {
         return true;
     }
     if (limit != NULL && strtoul((const char *)limit, NULL, 10) < strtoul(bits, NULL, 10)) {
@@ -64,7 +64,7 @@ static bool fix_address_bits(xmlNode *cpu, const char *common)
 }
 
 /* Removes the settings that libvirt accepts only with host-passthrough, or that belong to the old model. */
-static void drop_old_mode(xmlNode *cpu)
+static void remove_old_cpu_mode_settings(xmlNode *cpu)
 {
     xmlNode *cache = xml_child(cpu, "cache", true);
     xmlNode *vendor = xml_child(cpu, "vendor", true);
@@ -106,7 +106,7 @@ static bool disable_absent_features(xmlNode *cpu, const struct cpu_words *model,
 }
 
 /* Only flags that this host has are added, so that a node which was not counted can still start the VM. */
-static bool add_mitigations(xmlNode *cpu, const char *common, const struct cpu *host)
+static bool require_mitigation_features(xmlNode *cpu, const char *common, const struct cpu *host)
 {
     char flag[64];
 
@@ -125,15 +125,15 @@ int cpu_use_cluster_model(virConnectPtr conn, struct domain *d, const char *mode
     xmlNode *cpu = ensure_child(xmlDocGetRootElement(d->tree), "cpu");
     bool is_kvm = strcmp(d->type, "kvm") == 0;
 
-    if (cpu == NULL || (is_kvm && !fix_address_bits(cpu, common))) {
+    if (cpu == NULL || (is_kvm && !set_common_address_bits(cpu, common))) {
         return RC_NO_MEMORY;
     }
-    drop_old_mode(cpu);
+    remove_old_cpu_mode_settings(cpu);
     if (cpu_read_host(conn, d->type, &host)) {
-        cpu_model_features(conn, d->type, model, &of_model);
+        cpu_add_model_features(conn, d->type, model, &of_model);
     }
     if (!set_model(cpu, model) || !disable_absent_features(cpu, &of_model, &host) ||
-        !add_mitigations(cpu, common, &host)) {
+        !require_mitigation_features(cpu, common, &host)) {
         return RC_NO_MEMORY;
     }
     return domain_renew(d);

@@ -32,21 +32,22 @@ void vm_report_final_changes(virDomainPtr dom);
 /*
  * Prints the updated definition of a stopped VM whose files were copied. names holds n paths in FROM, TO
  * pairs. The snapshot metadata switches to the copies once the VM has that definition. For `described`,
- * see rename_disks().
+ * see rename_moved_disks_in_xml().
  */
 int vm_report_renamed_files(const char *const *names, size_t n, struct _xmlNode *const *described,
                             struct err *e);
 /* Prepares only the snapshot metadata, for a running VM that is about to switch to the copies. */
-int snapshots_rename(const char *const *names, size_t n, struct err *e);
+int snapshots_rename_disk_paths(const char *const *names, size_t n, struct err *e);
 /* Returns true if definition d names the copies, but the snapshot metadata file at path has not been
  * updated yet. */
-bool snapshots_have_moved(const char *path, const struct domain *d);
-/* snapshots_read() reads the snapshot metadata that is valid for definition d. Call snapshot_list_fini() even
- * after a failure. */
+bool snapshots_have_moved_metadata(const char *path, const struct domain *d);
+/* snapshots_read_metadata() reads the snapshot metadata that is valid for definition d. Call
+ * snapshot_list_fini() even after a failure. */
 struct snapshot_list;
-int snapshots_read(const char *path, const struct domain *d, struct snapshot_list *k, struct err *e);
-/* If snapshots_have_moved() is true, replaces the metadata file with the version that names the copies. */
-int snapshots_commit_moved(const char *path, const struct domain *d, struct err *e);
+int snapshots_read_metadata(const char *path, const struct domain *d, struct snapshot_list *k, struct err *e);
+/* If snapshots_have_moved_metadata() is true, replaces the metadata file with the version that names the
+ * copies. */
+int snapshots_commit_moved_metadata(const char *path, const struct domain *d, struct err *e);
 
 /* ---- definition_report.c ---- */
 

@@ -25,7 +25,7 @@ static virDomainPtr compared;
 #define FULL_S   300 /* time for a new guest to load its balloon driver */
 #define PAUSE_MS 150
 
-static uint64_t balloon_now(void)
+static uint64_t read_balloon_size_kib(void)
 {
     return virt_memory_stat(compared, VIR_DOMAIN_MEMORY_STAT_ACTUAL_BALLOON);
 }
@@ -44,15 +44,15 @@ static bool balloon_driver_may_be_missing(uint64_t kib)
 
 /* Returns the balloon's size, or 0 if it is unknown or still changing. libvirt rewrites the VM's status
  * file when the balloon settles, which triggers another comparison. */
-static uint64_t balloon_kib(void)
+static uint64_t settled_balloon_size_kib(void)
 {
-    uint64_t now = compared != NULL ? balloon_now() : 0; /* the VM may have stopped */
+    uint64_t now = compared != NULL ? read_balloon_size_kib() : 0; /* the VM may have stopped */
 
     if (now == 0 || balloon_driver_may_be_missing(now)) {
         return 0;
     }
     ocf_sleep_ms(PAUSE_MS);
-    return balloon_now() == now ? now : 0;
+    return read_balloon_size_kib() == now ? now : 0;
 }
 
 /* ---- the comparison ---- */
@@ -92,10 +92,11 @@ static int report_restart_reasons(const struct domain *d, const char *live, cons
 
 /* Compares the live XML with the definition, and prints the result. live is NULL if libvirt failed to
  * return it. runs is true if the guest may be writing to a switch overlay. */
-static int compare_and_report(const char *live, bool runs, struct err *e)
+static int report_live_xml_differences(const char *live, bool runs, struct err *e)
 {
     CLEANUP(follow_fini)
-    struct follow f = {.whole = ocf_bool("whole"), .balloon_kib = balloon_kib, .same = files_same};
+    struct follow f = {
+        .whole = ocf_bool("whole"), .balloon_kib = settled_balloon_size_kib, .same = files_same};
     CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
     CLEANUP(domain_fini) struct domain next = {.n_disks = 0};
     int rc;
@@ -134,13 +135,13 @@ int vm_report_changes(virDomainPtr dom, struct err *e)
         live = virDomainGetXMLDesc(dom, 0);
     }
     compared = dom;
-    return compare_and_report(live, runs, e);
+    return report_live_xml_differences(live, runs, e);
 }
 
 int vm_report_changes_from_xml(const char *live, struct err *e)
 {
     compared = NULL;
-    return compare_and_report(live, false, e);
+    return report_live_xml_differences(live, false, e);
 }
 
 void vm_report_final_changes(virDomainPtr dom)
@@ -156,7 +157,7 @@ void vm_report_final_changes(virDomainPtr dom)
 
 /* ---- the action ---- */
 
-static int run_disks(struct action *a)
+static int run_compare_definition_action(struct action *a)
 {
     int rc;
 
@@ -166,7 +167,7 @@ static int run_disks(struct action *a)
     rc = vm_report_changes(a->dom, &a->error) == RC_OK ? OCF_SUCCESS
                                                        : ocf_fail_err(OCF_ERR_GENERIC, &a->error);
     snapshots_sync_and_report(a->dom);
-    vm_report_blocker(a->dom);
+    vm_report_migration_blocker(a->dom);
     return rc;
 }
 
@@ -178,5 +179,5 @@ const struct action_row action_disks = {
         "changed (for example by a snapshot or a hot-plugged device), prints the new domain XML.",
     .needs = NEEDS_DEFINITION | NEEDS_DOMAIN,
     .hangs = "libvirtd",
-    .run = run_disks,
+    .run = run_compare_definition_action,
 };

@@ -35,7 +35,7 @@ static bool definition_has_disk(const struct domain *d, const char *path, size_t
     return false;
 }
 
-static void moved_path(const char *path, char out[PATH_MAX])
+static void format_moved_metadata_path(const char *path, char out[PATH_MAX])
 {
     (void)snprintf(out, PATH_MAX, "%.4000s.moved", path);
 }
@@ -43,14 +43,14 @@ static void moved_path(const char *path, char out[PATH_MAX])
 /* Reads the ".moved" file into b. Its first line is the path of a copy, and the rest is in the format of
  * snapshot_list.h. *rest points to that rest, or is NULL if the file is missing or d does not name the copy.
  */
-static int read_moved(const char *path, const struct domain *d, struct buf *b, const char **rest,
-                      struct err *e)
+static int read_moved_snapshot_metadata(const char *path, const struct domain *d, struct buf *b,
+                                        const char **rest, struct err *e)
 {
     char moved[PATH_MAX];
     const char *end;
     int rc;
 
-    moved_path(path, moved);
+    format_moved_metadata_path(path, moved);
     *rest = NULL;
     rc = access(moved, F_OK) == 0 ? files_read(moved, SNAPSHOT_FILE_MAX, b, e) : RC_NOT_FOUND;
     if (rc == RC_OK && (end = memchr(b->data, '\n', b->len)) != NULL &&
@@ -60,23 +60,23 @@ static int read_moved(const char *path, const struct domain *d, struct buf *b, c
     return rc == RC_NOT_FOUND ? RC_OK : rc;
 }
 
-bool snapshots_have_moved(const char *path, const struct domain *d)
+bool snapshots_have_moved_metadata(const char *path, const struct domain *d)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     const char *rest;
 
-    return read_moved(path, d, &b, &rest, NULL) == RC_OK && rest != NULL;
+    return read_moved_snapshot_metadata(path, d, &b, &rest, NULL) == RC_OK && rest != NULL;
 }
 
-int snapshots_commit_moved(const char *path, const struct domain *d, struct err *e)
+int snapshots_commit_moved_metadata(const char *path, const struct domain *d, struct err *e)
 {
     char moved[PATH_MAX];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     const char *rest;
-    int rc = read_moved(path, d, &b, &rest, e);
+    int rc = read_moved_snapshot_metadata(path, d, &b, &rest, e);
 
     if (rc == RC_OK && rest != NULL) {
-        moved_path(path, moved);
+        format_moved_metadata_path(path, moved);
         rc = files_replace(path, rest, b.len - (size_t)(rest - (const char *)b.data), 0600, e);
         if (rc == RC_OK && unlink(moved) < 0) {
             rc = err_set(e, RC_IO, "cannot remove '%s': %s", moved, strerror(errno));
@@ -85,11 +85,11 @@ int snapshots_commit_moved(const char *path, const struct domain *d, struct err 
     return rc;
 }
 
-int snapshots_read(const char *path, const struct domain *d, struct snapshot_list *k, struct err *e)
+int snapshots_read_metadata(const char *path, const struct domain *d, struct snapshot_list *k, struct err *e)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     const char *rest;
-    int rc = read_moved(path, d, &b, &rest, e);
+    int rc = read_moved_snapshot_metadata(path, d, &b, &rest, e);
 
     snapshot_list_init(k);
     if (rc == RC_OK && rest != NULL) {
@@ -101,10 +101,11 @@ int snapshots_read(const char *path, const struct domain *d, struct snapshot_lis
     return rc;
 }
 
-static int rename_items(struct snapshot_list *k, const char *const *pairs, size_t n, struct err *e)
+static int rename_paths_in_snapshots(struct snapshot_list *k, const char *const *pairs, size_t n,
+                                     struct err *e)
 {
     for (size_t i = 0; i < k->n; i++) {
-        char *xml = rename_in_xml(k->item[i].xml, pairs, n, e);
+        char *xml = rename_paths_in_xml(k->item[i].xml, pairs, n, e);
 
         if (xml == NULL) {
             return RC_NO_MEMORY;
@@ -116,14 +117,15 @@ static int rename_items(struct snapshot_list *k, const char *const *pairs, size_
 }
 
 /* Writes the ".moved" file. `copy` is a copied image that only the new definition names. */
-static int write_moved(const char *path, const char *copy, const struct snapshot_list *k, struct err *e)
+static int write_moved_snapshot_metadata(const char *path, const char *copy, const struct snapshot_list *k,
+                                         struct err *e)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     CLEANUP(buf_fini) struct buf text = BUF_INIT;
     char moved[PATH_MAX];
     int rc = volume_make_parent_dirs(path, e);
 
-    moved_path(path, moved);
+    format_moved_metadata_path(path, moved);
     snapshot_list_format(k, &text);
     buf_raw(&b, copy, strlen(copy));
     buf_u8(&b, '\n');
@@ -145,7 +147,7 @@ static bool snapshots_file_path(const struct domain *d, char out[PATH_MAX])
 }
 
 /* Returns the path of a copy that `next` names as a disk, or NULL if there is none. */
-static const char *copied_disk(const struct domain *next, const char *const *pairs, size_t n)
+static const char *find_copied_disk_path(const struct domain *next, const char *const *pairs, size_t n)
 {
     for (size_t i = 1; i < n; i += 2) {
         if (definition_has_disk(next, pairs[i], strlen(pairs[i]))) {
@@ -159,9 +161,10 @@ static const char *copied_disk(const struct domain *next, const char *const *pai
  * Writes snapshot metadata that names the copies. It becomes valid when the VM gets the definition `next`.
  * pairs holds n paths in FROM, TO pairs.
  */
-static int snapshots_copy(const struct domain *next, const char *const *pairs, size_t n, struct err *e)
+static int write_snapshot_metadata_for_copies(const struct domain *next, const char *const *pairs, size_t n,
+                                              struct err *e)
 {
-    const char *copy = copied_disk(next, pairs, n);
+    const char *copy = find_copied_disk_path(next, pairs, n);
     char from[PATH_MAX], to[PATH_MAX];
     CLEANUP(snapshot_list_fini) struct snapshot_list k = {.n = 0};
     int rc;
@@ -169,21 +172,21 @@ static int snapshots_copy(const struct domain *next, const char *const *pairs, s
     if (copy == NULL || !snapshots_file_path(next, to)) {
         return RC_OK;
     }
-    rc = snapshots_file_path(&vm.domain, from) ? snapshots_read(from, &vm.domain, &k, e) : RC_OK;
-    rc = rc == RC_OK ? rename_items(&k, pairs, n, e) : rc;
+    rc = snapshots_file_path(&vm.domain, from) ? snapshots_read_metadata(from, &vm.domain, &k, e) : RC_OK;
+    rc = rc == RC_OK ? rename_paths_in_snapshots(&k, pairs, n, e) : rc;
     if (rc == RC_OK && (k.n > 0 || access(to, F_OK) == 0)) { /* an existing file may be outdated */
-        rc = write_moved(to, copy, &k, e);
+        rc = write_moved_snapshot_metadata(to, copy, &k, e);
     }
     return rc;
 }
 
-int snapshots_rename(const char *const *names, size_t n, struct err *e)
+int snapshots_rename_disk_paths(const char *const *names, size_t n, struct err *e)
 {
     CLEANUP(domain_fini) struct domain next = {.n_disks = 0};
-    AUTO_FREE char *xml = rename_in_xml(vm.domain.xml, names, n, e);
+    AUTO_FREE char *xml = rename_paths_in_xml(vm.domain.xml, names, n, e);
     int rc = xml != NULL ? domain_load(xml, strlen(xml), "the VM's definition", &next, e) : RC_NO_MEMORY;
 
-    return rc == RC_OK ? snapshots_copy(&next, names, n, e) : rc;
+    return rc == RC_OK ? write_snapshot_metadata_for_copies(&next, names, n, e) : rc;
 }
 
 /* ---- the definition ---- */
@@ -201,7 +204,7 @@ static int list_backing_files(const struct domain *d, struct buf *images)
         (void)snprintf(path, sizeof path, "%s", said || d->disks[i].below > 0 ? "" : d->disks[i].source);
         (void)snprintf(format, sizeof format, "%s", *d->disks[i].format ? d->disks[i].format : "raw");
         for (int depth = 0; *path == '/' && depth < DOMAIN_DISKS_MAX && rc == RC_OK; depth++) {
-            rc = image_read_backing(path, format, &b);
+            rc = image_read_backing_info(path, format, &b);
             (void)snprintf(path, sizeof path, "%s", b.backing);
             (void)snprintf(format, sizeof format, "%s", b.format);
             if (rc == RC_OK && *path) {
@@ -213,10 +216,10 @@ static int list_backing_files(const struct domain *d, struct buf *images)
 }
 
 /* Replaces d with a definition that has the new paths, and lists its images. */
-static int rename_files(struct domain *d, const char *const *names, size_t n,
-                        struct _xmlNode *const *described, struct buf *images, struct err *e)
+static int rename_files_in_definition(struct domain *d, const char *const *names, size_t n,
+                                      struct _xmlNode *const *described, struct buf *images, struct err *e)
 {
-    AUTO_FREE char *xml = rename_disks(d->xml, names, n, described, e);
+    AUTO_FREE char *xml = rename_moved_disks_in_xml(d->xml, names, n, described, e);
     int rc = xml != NULL ? RC_OK : RC_NO_MEMORY;
 
     domain_fini(d);
@@ -237,9 +240,11 @@ int vm_report_renamed_files(const char *const *names, size_t n, struct _xmlNode 
     CLEANUP(follow_fini) struct follow f = {.whole = ocf_bool("whole")};
     int rc = definition_load(&d, &next, e);
 
-    rc = rc == RC_OK ? rename_files(&d, names, n, described, &f.images, e) : rc;
-    rc = rc == RC_OK && next.tree != NULL ? rename_files(&next, names, n, described, &f.next_images, e) : rc;
-    rc = rc == RC_OK ? snapshots_copy(&d, names, n, e) : rc;
+    rc = rc == RC_OK ? rename_files_in_definition(&d, names, n, described, &f.images, e) : rc;
+    rc = rc == RC_OK && next.tree != NULL
+             ? rename_files_in_definition(&next, names, n, described, &f.next_images, e)
+             : rc;
+    rc = rc == RC_OK ? write_snapshot_metadata_for_copies(&d, names, n, e) : rc;
     if (rc == RC_OK) {
         ocf_say("moved: %s -> %s%s", names[0], names[1], n > 2 ? ", …" : "");
         definition_report(&d, &next, &f);

@@ -52,7 +52,7 @@ static void print_encoded_xml(const char *xml)
 /* Prints the memory, vCPUs and networks that a host must provide for the VM. */
 static void print_resource_needs(const struct domain *d)
 {
-    struct domain_size size = domain_size(d);
+    struct domain_size size = domain_get_memory_and_vcpus(d);
 
     ocf_say("memory_mib: %" PRIu64, size.memory_mib);
     ocf_say("cpus: %u", size.cpus);

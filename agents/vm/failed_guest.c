@@ -15,9 +15,9 @@ const struct run_state *guest_run_state(virDomainPtr dom)
     AUTO_JSON struct json_object *status = NULL;
     struct qmp qmp;
 
-    qmp_of_domain(&qmp, dom);
+    qmp_init_for_domain(&qmp, dom);
     (void)qmp_call(&qmp, "query-status", NULL, &status, NULL);
-    return run_state_find(qmp_text(status, "status"));
+    return qemu_run_state_find(qmp_get_member_text(status, "status"));
 }
 
 bool guest_has_failed(virDomainPtr dom)
@@ -29,7 +29,7 @@ bool guest_has_failed(virDomainPtr dom)
 }
 
 /* D11: if an image was deleted or replaced, only this QEMU still has its data. */
-static int check_images_remain(virDomainPtr dom)
+static int check_disk_images_still_exist(virDomainPtr dom)
 {
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
     struct err e = ERR_INIT;
@@ -58,10 +58,10 @@ static int check_images_remain(virDomainPtr dom)
 /* A reset would keep the failed KVM state and host devices, and would not count against restart_limit. */
 int failed_guest_stop(virDomainPtr dom)
 {
-    if (check_images_remain(dom) != OCF_SUCCESS) {
+    if (check_disk_images_still_exist(dom) != OCF_SUCCESS) {
         return OCF_ERR_GENERIC;
     }
-    action_note_end(cause_keyword(CAUSE_INTERNAL_ERROR));
+    action_record_vm_stop_cause(cause_keyword(CAUSE_INTERNAL_ERROR));
     if (virDomainDestroy(dom) < 0) {
         return vm_fail("stop crashed");
     }

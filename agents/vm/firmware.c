@@ -67,7 +67,7 @@ static bool find_libvirt_tpm_state(const struct domain *d, char dir[PATH_MAX], c
     return false;
 }
 
-static bool is_newer(const char *a, const char *b)
+static bool is_file_newer(const char *a, const char *b)
 {
     struct stat x, y;
 
@@ -78,7 +78,7 @@ static bool is_newer(const char *a, const char *b)
                                                 : x.st_mtim.tv_nsec > y.st_mtim.tv_nsec;
 }
 
-static int copy_variables(const char *from, const char *to, struct err *e)
+static int copy_uefi_variables(const char *from, const char *to, struct err *e)
 {
     int rc = files_copy(from, to, FILE_MAX, e);
 
@@ -90,7 +90,7 @@ static int copy_variables(const char *from, const char *to, struct err *e)
 
 /* Copies `state`, the permanent TPM state file in directory `from`. Volatile state is skipped, because it
  * is useless after a restart. */
-static int copy_tpm(const char *from, const char *state, const char *to, struct err *e)
+static int copy_tpm_state(const char *from, const char *state, const char *to, struct err *e)
 {
     char path[PATH_MAX];
     int rc = files_mkdirs(to, 0700, e);
@@ -110,13 +110,13 @@ static int copy_tpm(const char *from, const char *state, const char *to, struct 
 /* Gets the VM's firmware directory. Returns false if it has none. */
 static bool firmware_dir_of(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
 {
-    const struct domain_device *tpm = firmware_tpm(d);
+    const struct domain_device *tpm = firmware_find_emulated_tpm(d);
 
     return firmware_dir_from_path(firmware_variables_path(d), out) ||
            (tpm != NULL && firmware_dir_from_path(tpm->source, out));
 }
 
-static void allow_search(const char *dir)
+static void make_directory_searchable(const char *dir)
 {
     struct stat st;
 
@@ -125,13 +125,13 @@ static void allow_search(const char *dir)
     }
 }
 
-void firmware_repair_modes(const char *folder)
+void firmware_repair_dir_permissions(const char *folder)
 {
     char parent[PATH_MAX];
 
     (void)snprintf(parent, sizeof parent, "%s/..", folder);
-    allow_search(parent);
-    allow_search(folder);
+    make_directory_searchable(parent);
+    make_directory_searchable(folder);
 }
 
 /* Creates the directory together with its `new` marker, by renaming a temporary directory. Otherwise
@@ -159,7 +159,7 @@ static int create_firmware_dir(const char *folder, struct err *e)
 
 /* Locks the directory's `new` marker, and sets *fd to hold the lock. *fd is -1 if there is no marker, so
  * the directory is already in use. */
-static int lock_new_marker(const char *folder, int *fd, struct err *e)
+static int lock_unused_dir_marker(const char *folder, int *fd, struct err *e)
 {
     long until = ocf_now_ms() + LOCK_MS;
     struct flock l = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
@@ -180,25 +180,26 @@ static int lock_new_marker(const char *folder, int *fd, struct err *e)
     return RC_OK;
 }
 
-static int copy_newer_files(const struct domain *d, const char *variables, const char *tpm, const char *state,
-                            struct err *e)
+static int copy_newer_firmware_files(const struct domain *d, const char *variables, const char *tpm,
+                                     const char *state, struct err *e)
 {
-    const struct domain_device *device = firmware_tpm(d);
+    const struct domain_device *device = firmware_find_emulated_tpm(d);
     char there[PATH_MAX];
     int rc = RC_OK;
 
-    if (variables != NULL && is_newer(variables, firmware_variables_path(d))) {
-        rc = copy_variables(variables, firmware_variables_path(d), e);
+    if (variables != NULL && is_file_newer(variables, firmware_variables_path(d))) {
+        rc = copy_uefi_variables(variables, firmware_variables_path(d), e);
     }
-    if (rc == RC_OK && tpm != NULL && (!find_tpm_state(device->source, there) || is_newer(state, there))) {
-        rc = copy_tpm(tpm, state, device->source, e);
+    if (rc == RC_OK && tpm != NULL &&
+        (!find_tpm_state(device->source, there) || is_file_newer(state, there))) {
+        rc = copy_tpm_state(tpm, state, device->source, e);
     }
     return rc;
 }
 
 /* Returns true if the directory's volume is mounted here. Otherwise the path would lead to the host's own
  * disk. */
-static bool is_mounted(const char *folder)
+static bool is_firmware_volume_mounted(const char *folder)
 {
     char volume[FIRMWARE_PATH_SIZE];
 
@@ -218,7 +219,7 @@ static void find_host_firmware(const struct domain *d, struct host_firmware *f)
     f->pid = qemu_find(d->uuid);
     firmware_original_nvram_path(d, f->from);
     f->variables = firmware_variables_path(d)[0] != '\0' && access(f->from, R_OK) == 0;
-    f->tpm = firmware_tpm(d) != NULL && find_libvirt_tpm_state(d, f->dir, f->state);
+    f->tpm = firmware_find_emulated_tpm(d) != NULL && find_libvirt_tpm_state(d, f->dir, f->state);
 }
 
 /* Copies this host's files into the directory. The caller holds the lock on the `new` marker. */
@@ -227,8 +228,8 @@ static int import_host_firmware(const char *folder, const struct host_firmware *
     char word[PATH_MAX];
 
     if (f->pid == 0) {
-        return copy_newer_files(&vm.domain, f->variables ? f->from : NULL, f->tpm ? f->dir : NULL, f->state,
-                                e);
+        return copy_newer_firmware_files(&vm.domain, f->variables ? f->from : NULL, f->tpm ? f->dir : NULL,
+                                         f->state, e);
     }
     /* A running VM's files are copied after it stops. Remove the marker, so that no other host creates a
      * new TPM meanwhile (D4). */
@@ -236,7 +237,7 @@ static int import_host_firmware(const char *folder, const struct host_firmware *
     return unlink(word) == 0 ? RC_OK : err_set(e, RC_IO, "cannot remove '%s': %s", word, strerror(errno));
 }
 
-static int gather_firmware(struct action *a)
+static int gather_host_firmware_on_volume(struct action *a)
 {
     char folder[FIRMWARE_PATH_SIZE];
     int rc = RC_OK, fd = -1;
@@ -246,9 +247,9 @@ static int gather_firmware(struct action *a)
         return OCF_SUCCESS;
     }
     find_host_firmware(&vm.domain, &f);
-    if (is_mounted(folder)) {
+    if (is_firmware_volume_mounted(folder)) {
         rc = create_firmware_dir(folder, &a->error);
-        rc = rc == RC_OK ? lock_new_marker(folder, &fd, &a->error) : rc;
+        rc = rc == RC_OK ? lock_unused_dir_marker(folder, &fd, &a->error) : rc;
     } else if (f.pid != 0 || f.variables || f.tpm) {
         rc = err_set(
             &a->error, RC_NOT_FOUND,
@@ -269,12 +270,12 @@ const struct action_row action_firmware = {
     .timeout_s = 60,
     .description = "copies the UEFI variables and TPM state of a new VM from this host to the VM's volume.",
     .needs = NEEDS_DEFINITION | NEEDS_LOCK,
-    .run = gather_firmware,
+    .run = gather_host_firmware_on_volume,
 };
 
 /* ---- before a start ---- */
 
-static bool has_new_marker(const char *folder)
+static bool has_unused_dir_marker(const char *folder)
 {
     char path[PATH_MAX];
 
@@ -294,18 +295,18 @@ static int refuse_missing_files(const char *what, const char *path, const char *
 
 /* Refuses a start if the UEFI variables are missing unexpectedly, because libvirt would silently create
  * new ones. */
-static int check_variables(const struct domain *d, struct err *e)
+static int check_uefi_variables_exist(const struct domain *d, struct err *e)
 {
     const char *path = firmware_variables_path(d);
     char folder[FIRMWARE_PATH_SIZE];
 
-    if (!firmware_dir_from_path(path, folder) || access(path, F_OK) == 0 || has_new_marker(folder)) {
+    if (!firmware_dir_from_path(path, folder) || access(path, F_OK) == 0 || has_unused_dir_marker(folder)) {
         return RC_OK;
     }
     return refuse_missing_files("its UEFI variables", path, folder, e);
 }
 
-static int check_tpm(const struct domain *d, const char *dir, struct err *e)
+static int require_or_create_tpm_state(const struct domain *d, const char *dir, struct err *e)
 {
     char folder[FIRMWARE_PATH_SIZE], state[PATH_MAX];
     int rc;
@@ -313,11 +314,11 @@ static int check_tpm(const struct domain *d, const char *dir, struct err *e)
     if (find_tpm_state(dir, state)) {
         return RC_OK;
     }
-    if (!firmware_dir_from_path(dir, folder) || !has_new_marker(folder)) {
+    if (!firmware_dir_from_path(dir, folder) || !has_unused_dir_marker(folder)) {
         return refuse_missing_files("its TPM keys", dir, folder, e);
     }
     rc = files_mkdirs(dir, 0700, e);
-    return rc == RC_OK ? tpm_create(d, dir, e) : rc;
+    return rc == RC_OK ? tpm_create_state(d, dir, e) : rc;
 }
 
 /*
@@ -355,7 +356,7 @@ static void rename_to_old(const char *path)
 static int copy_host_files_to_volume(struct domain *d, struct err *e)
 {
     char variables[FIRMWARE_PATH_SIZE], tpm[FIRMWARE_PATH_SIZE], state[PATH_MAX], folder[FIRMWARE_PATH_SIZE];
-    const struct domain_device *device = firmware_tpm(d);
+    const struct domain_device *device = firmware_find_emulated_tpm(d);
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
     int rc = RC_OK;
 
@@ -364,17 +365,17 @@ static int copy_host_files_to_volume(struct domain *d, struct err *e)
     firmware_assign_paths(d, d->name, d->uuid, ocf_get("volume_dir"), false, &said);
     if (said.len > 0) {
         rc = domain_renew(d) != RC_OK ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
-        device = firmware_tpm(d);
+        device = firmware_find_emulated_tpm(d);
         rc = rc == RC_OK && firmware_dir_of(d, folder) ? files_mkdirs(folder, 0711, e) : rc;
     }
     if (rc == RC_OK && strcmp(firmware_variables_path(d), variables) != 0) {
         rename_to_old(firmware_variables_path(d));
-        rc = copy_variables(variables, firmware_variables_path(d), e);
+        rc = copy_uefi_variables(variables, firmware_variables_path(d), e);
     }
     if (rc == RC_OK && device != NULL && strcmp(device->source, tpm) != 0) {
         rename_to_old(device->source);
         rc = find_tpm_state(tpm, state)
-                 ? copy_tpm(tpm, state, device->source, e)
+                 ? copy_tpm_state(tpm, state, device->source, e)
                  : err_set(e, RC_NOT_FOUND, "the VM's TPM keys are missing from '%s'", tpm);
     }
     return rc;
@@ -388,7 +389,7 @@ static int check_and_start_tpm(const struct domain *d, const struct domain_devic
     if (tpm->source[0] == '\0') {
         return check_libvirt_tpm_state(d, e);
     }
-    rc = check_tpm(d, tpm->source, e);
+    rc = require_or_create_tpm_state(d, tpm->source, e);
     return rc == RC_OK ? tpm_start(d, tpm->source, false, e) : rc;
 }
 
@@ -399,10 +400,10 @@ int firmware_prepare_start(struct domain *d)
     char socket[TPM_SOCKET_SIZE];
     int rc = copy_host_files_to_volume(d, &e);
 
-    rc = rc == RC_OK ? check_variables(d, &e) : rc;
-    tpm = firmware_tpm(d);
+    rc = rc == RC_OK ? check_uefi_variables_exist(d, &e) : rc;
+    tpm = firmware_find_emulated_tpm(d);
     if (firmware_dir_of(d, started_from)) {
-        firmware_repair_modes(started_from);
+        firmware_repair_dir_permissions(started_from);
     }
     rc = rc == RC_OK && tpm != NULL ? check_and_start_tpm(d, tpm, &e) : rc;
     if (rc == RC_OK && tpm != NULL && tpm->source[0] != '\0') {
@@ -415,13 +416,13 @@ int firmware_prepare_start(struct domain *d)
 
 int firmware_prepare_restore(const struct domain *d)
 {
-    const struct domain_device *tpm = firmware_tpm(d);
+    const struct domain_device *tpm = firmware_find_emulated_tpm(d);
     const char *volumes = ocf_get("volume_dir");
     char folder[FIRMWARE_PATH_SIZE];
     struct err e = ERR_INIT;
 
     if (firmware_dir_of(d, folder)) {
-        firmware_repair_modes(folder);
+        firmware_repair_dir_permissions(folder);
     }
     if (tpm == NULL || strncmp(tpm->source, volumes, strlen(volumes)) != 0) {
         return OCF_SUCCESS; /* libvirt runs swtpm itself */
@@ -438,7 +439,7 @@ static bool live_firmware_dir(const struct domain *d, char out[FIRMWARE_PATH_SIZ
            (firmware_tpm_state_path(d, state) && firmware_dir_from_path(state, out));
 }
 
-int firmware_restore_xml(virConnectPtr conn, const char *file, char **xml)
+int firmware_build_restore_xml(virConnectPtr conn, const char *file, char **xml)
 {
     char from[FIRMWARE_PATH_SIZE], to[FIRMWARE_PATH_SIZE];
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
@@ -462,7 +463,7 @@ int firmware_restore_xml(virConnectPtr conn, const char *file, char **xml)
     if (!live_firmware_dir(&d, from) || strcmp(from, to) == 0 || !firmware_change_dir(&d, from, to)) {
         return OCF_SUCCESS;
     }
-    firmware_set_sync_writes(firmware_variables_path(&vm.domain));
+    firmware_enable_synchronous_writes(firmware_variables_path(&vm.domain));
     free(*xml);
     *xml = domain_renew(&d) == RC_OK ? strdup(d.xml) : NULL;
     return *xml != NULL ? OCF_SUCCESS : ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name);
@@ -477,14 +478,14 @@ static bool is_host_local_path(const char *path)
 
 bool firmware_is_host_local(const struct domain *d)
 {
-    const struct domain_device *tpm = firmware_tpm(d);
+    const struct domain_device *tpm = firmware_find_emulated_tpm(d);
 
     return is_host_local_path(firmware_variables_path(d)) || (tpm != NULL && is_host_local_path(tpm->source));
 }
 
 /* Copies the host-local firmware files, puts their new paths into the VM's last live XML, and reports the
  * updated definition. */
-static int copy_files_and_report(struct domain *d, struct domain *live, struct err *e)
+static int copy_firmware_and_report_paths(struct domain *d, struct domain *live, struct err *e)
 {
     struct buf said = BUF_INIT;
     int rc = copy_host_files_to_volume(d, e);
@@ -507,7 +508,7 @@ void firmware_copy_after_stop(const char *live)
 
     if (rc == RC_OK && firmware_is_host_local(&d)) {
         rc = domain_load(live, strlen(live), "the VM's last domain XML", &was, &e);
-        rc = rc == RC_OK ? copy_files_and_report(&d, &was, &e) : rc;
+        rc = rc == RC_OK ? copy_firmware_and_report_paths(&d, &was, &e) : rc;
         if (rc != RC_OK) {
             ocf_say("note: the VM's firmware state (UEFI variables, TPM) was not copied to shared storage "
                     "and exists only on this host: %s",
@@ -521,7 +522,7 @@ static int prepare_incoming_vm(struct action *a)
     char state[FIRMWARE_PATH_SIZE];
     int rc = vm_definition(&vm.domain, &a->error);
 
-    rc = rc == RC_OK ? arrivals_check(vm.domain.xml, &a->error) : rc; /* D9 */
+    rc = rc == RC_OK ? arrivals_check_vm_not_blocked(vm.domain.xml, &a->error) : rc; /* D9 */
     if (rc == RC_OK && firmware_undo_external_tpm(&vm.domain)) {
         (void)snprintf(vm.name, sizeof vm.name, "%s", vm.domain.name);
         rc = domain_renew(&vm.domain) == RC_OK ? RC_OK : err_set(&a->error, RC_NO_MEMORY, "out of memory");
@@ -543,7 +544,7 @@ const struct action_row action_expect = {
 };
 
 /* QEMU writes the UEFI variables through the page cache, and libvirt has no setting to change that. */
-void firmware_set_sync_writes(const char *path)
+void firmware_enable_synchronous_writes(const char *path)
 {
     AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     int flags = 0;
@@ -561,7 +562,7 @@ void firmware_mark_started(void)
     if (started_from[0] != '\0') {
         (void)snprintf(path, sizeof path, "%s/new", started_from);
         (void)unlink(path);
-        firmware_set_sync_writes(firmware_variables_path(&vm.domain));
+        firmware_enable_synchronous_writes(firmware_variables_path(&vm.domain));
     }
 }
 
@@ -616,7 +617,7 @@ static bool in_part; /* keep the snapshot metadata */
 
 /* nftw() callback. Returns 0 if the file is unused, 1 if it is in use, or 2 on error, with errno in
  * why_not_known. */
-static int check_entry_unused(const char *path, const struct stat *st, int kind, struct FTW *at)
+static int check_walked_file_unused(const char *path, const struct stat *st, int kind, struct FTW *at)
 {
     int used = kind == FTW_F && S_ISREG(st->st_mode) ? imagelock_is_used(path) : 0;
 
@@ -628,7 +629,7 @@ static int check_entry_unused(const char *path, const struct stat *st, int kind,
     return used < 0 ? 2 : used;
 }
 
-static int delete_entry(const char *path, const struct stat *st, int kind, struct FTW *at)
+static int delete_walked_file(const char *path, const struct stat *st, int kind, struct FTW *at)
 {
     (void)st;
     if (in_part && at->level == 1 && strncmp(path + at->base, "snapshots", 9) == 0) {
@@ -652,13 +653,13 @@ int firmware_dir_delete(const char *path, struct err *e)
     in_the_way[0] = '\0';
     in_part = firmware_choose_dir(&vm.domain, vm.domain.name, vm.domain.uuid, ocf_get("volume_dir"), place) &&
               strcmp(path, place) == 0;
-    used = nftw(path, check_entry_unused, FDS, FTW_PHYS);
+    used = nftw(path, check_walked_file_unused, FDS, FTW_PHYS);
     if (used > 0) {
         return used == 1 ? err_set(e, RC_BUSY, "'%s' is in use", in_the_way)
                          : err_set(e, RC_IO, "cannot check whether '%s' is in use: %s", in_the_way,
                                    strerror(why_not_known));
     }
-    return nftw(path, delete_entry, FDS, FTW_PHYS | FTW_DEPTH) == 0
+    return nftw(path, delete_walked_file, FDS, FTW_PHYS | FTW_DEPTH) == 0
                ? files_sync_folder(path, e)
                : err_set(e, RC_IO, "cannot delete '%s': %s", in_the_way, strerror(errno));
 }
@@ -667,7 +668,7 @@ int firmware_dir_delete(const char *path, struct err *e)
 
 static char made[FIRMWARE_PATH_SIZE], made_from[FIRMWARE_PATH_SIZE];
 
-static int copy_for_target(const char *from, const char *to, const char *name, struct err *e)
+static int copy_file_for_migration_target(const char *from, const char *to, const char *name, struct err *e)
 {
     char source[PATH_MAX], target[PATH_MAX], folder[PATH_MAX];
     struct stat st;
@@ -681,7 +682,7 @@ static int copy_for_target(const char *from, const char *to, const char *name, s
     (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(target, '/') - target), target);
     rc = files_mkdirs(folder, 0700, e);
     rc = rc == RC_OK ? files_copy(source, target, FILE_MAX, e) : rc;
-    firmware_set_sync_writes(target);
+    firmware_enable_synchronous_writes(target);
     /* Copy the owner too. The user IDs of swtpm and QEMU may differ between hosts. */
     if (rc == RC_OK && strcmp(folder, to) != 0 &&
         (chown(folder, st.st_uid, st.st_gid) < 0 || chown(target, st.st_uid, st.st_gid) < 0)) {
@@ -690,7 +691,8 @@ static int copy_for_target(const char *from, const char *to, const char *name, s
     return rc;
 }
 
-static int build_target_xml(virDomainPtr dom, const char *from, const char *to, char **xml, struct err *e)
+static int build_migration_target_xml(virDomainPtr dom, const char *from, const char *to, char **xml,
+                                      struct err *e)
 {
     AUTO_FREE char *live = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_MIGRATABLE | VIR_DOMAIN_XML_SECURE);
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
@@ -730,13 +732,13 @@ int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e)
     }
     rc = paths_read(&p, true, e);
     if (rc == RC_OK && find_firmware_dir_pair(&p, &from, &to)) {
-        rc = build_target_xml(dom, from, to, xml, e);
+        rc = build_migration_target_xml(dom, from, to, xml, e);
         (void)snprintf(made, sizeof made, "%s", *xml != NULL ? to : "");
         (void)snprintf(made_from, sizeof made_from, "%s", from);
         rc = rc == RC_OK && *xml != NULL ? files_mkdirs(to, 0711, e) : rc;
-        firmware_repair_modes(to);
+        firmware_repair_dir_permissions(to);
         for (size_t i = 0; i < sizeof state_files / sizeof *state_files && *xml != NULL && rc == RC_OK; i++) {
-            rc = copy_for_target(from, to, state_files[i], e);
+            rc = copy_file_for_migration_target(from, to, state_files[i], e);
         }
     }
     if (rc != RC_OK) {

@@ -32,12 +32,12 @@ int firmware_prepare_restore(const struct domain *d);
  * since the save (D4). *xml, which the caller owns, replaces the XML in the saved state `file`; NULL means
  * no replacement. Returns an OCF code.
  */
-int firmware_restore_xml(virConnectPtr conn, const char *file, char **xml);
+int firmware_build_restore_xml(virConnectPtr conn, const char *file, char **xml);
 /*
  * QEMU and swtpm run as other users, and must be able to enter a VM's directory and VOLUME/firmware. Earlier
  * releases created both with mode 0700 when they stored a snapshot list.
  */
-void firmware_repair_modes(const char *folder);
+void firmware_repair_dir_permissions(const char *folder);
 /* Returns true if the definition has UEFI variables or TPM state in a host-local directory. */
 bool firmware_is_host_local(const struct domain *d);
 /* After the VM has stopped here, copies its host-local firmware files to its volume and reports the
@@ -46,7 +46,7 @@ bool firmware_is_host_local(const struct domain *d);
 void firmware_copy_after_stop(const char *live);
 /* Marks the UEFI variables file for synchronous writes, if the file system supports that. Otherwise a host
  * crash would lose the last half minute of changes. */
-void firmware_set_sync_writes(const char *path);
+void firmware_enable_synchronous_writes(const char *path);
 /* Removes the `new` marker after a successful start. After a failed start, call tpm_stop_if_unused() instead.
  */
 void firmware_mark_started(void);

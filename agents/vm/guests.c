@@ -45,7 +45,7 @@ static void count_guest_io(virDomainPtr dom, uint64_t *disks, uint64_t *sent)
     }
 }
 
-static int add_bytes(virStreamPtr stream, const char *data, size_t len, void *hash)
+static int hash_stream_chunk(virStreamPtr stream, const char *data, size_t len, void *hash)
 {
     struct hash *h = hash;
 
@@ -61,7 +61,7 @@ static uint64_t screen_checksum(virConnectPtr conn, virDomainPtr dom)
     struct hash h = {0, 0};
     char *type = stream != NULL ? virDomainScreenshot(dom, stream, 0, 0) : NULL;
 
-    if (type != NULL && virStreamRecvAll(stream, add_bytes, &h) == 0) {
+    if (type != NULL && virStreamRecvAll(stream, hash_stream_chunk, &h) == 0) {
         (void)virStreamFinish(stream);
     }
     free(type);
@@ -94,7 +94,7 @@ static const char *ping_guest_agent(virDomainPtr dom)
     return NULL;
 }
 
-static void check_guest(struct ping_queue *a, virConnectPtr conn, const char *uuid)
+static void ping_guest_and_print_status(struct ping_queue *a, virConnectPtr conn, const char *uuid)
 {
     AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(conn, uuid);
     const char *word = dom != NULL && virt_state(dom) == VIRT_RUNNING ? ping_guest_agent(dom) : NULL;
@@ -114,7 +114,7 @@ static void check_guest(struct ping_queue *a, virConnectPtr conn, const char *uu
 
 /* Pings guests until the list is empty. Each thread has its own connection: see virt_beside(). Returns
  * false if libvirtd is unreachable. */
-static bool ping_worker(struct ping_queue *a)
+static bool ping_queued_guests(struct ping_queue *a)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
     char word[QEMU_UUID_SIZE], uuid[QEMU_UUID_SIZE];
@@ -129,15 +129,15 @@ static bool ping_worker(struct ping_queue *a)
         a->at += more ? n : 0;
         (void)pthread_mutex_unlock(&a->mutex);
         if (more && qemu_uuid(word, uuid)) {
-            check_guest(a, conn, uuid);
+            ping_guest_and_print_status(a, conn, uuid);
         }
     }
     return true;
 }
 
-static void *ping_thread(void *asking)
+static void *run_ping_thread(void *asking)
 {
-    (void)ping_worker(asking);
+    (void)ping_queued_guests(asking);
     return NULL;
 }
 
@@ -151,17 +151,18 @@ static int ping_all_guests(void)
     unsigned n = 0;
     bool reached;
 
-    while (n < PING_THREADS - 1 && n + 1 < guests && pthread_create(&thread[n], NULL, ping_thread, &a) == 0) {
+    while (n < PING_THREADS - 1 && n + 1 < guests &&
+           pthread_create(&thread[n], NULL, run_ping_thread, &a) == 0) {
         n++;
     }
-    reached = ping_worker(&a);
+    reached = ping_queued_guests(&a);
     while (n > 0) {
         (void)pthread_join(thread[--n], NULL);
     }
     return reached ? OCF_SUCCESS : OCF_ERR_GENERIC;
 }
 
-static int run_guests(struct action *a)
+static int run_ping_guests_action(struct action *a)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = bounded_ask(ping_all_guests, ocf_left_ms() - SPARE_MS, &b);
@@ -181,5 +182,5 @@ const struct action_row action_guests = {
     .description =
         "reports whether the guest agent of each VM in `guests` responds. If an agent does not, also prints "
         "checksums of that VM's disk activity, network output and screen, to help detect a hung guest.",
-    .run = run_guests,
+    .run = run_ping_guests_action,
 };

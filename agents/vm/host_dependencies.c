@@ -43,8 +43,8 @@ struct dependency_check {
 
 /* ---- recording missing and host-local dependencies ---- */
 
-static void record_missing(struct dependency_check *l, const struct domain_need *need, const char *path,
-                           const char *why)
+static void record_missing_dependency(struct dependency_check *l, const struct domain_need *need,
+                                      const char *path, const char *why)
 {
     if (l->out->lacks[0] == '\0') {
         (void)snprintf(l->out->lacks, sizeof l->out->lacks, "%s '%.200s' %.200s", need->what, path, why);
@@ -65,11 +65,11 @@ static void record_missing_file(struct dependency_check *l, const struct domain_
         (void)snprintf(why + strlen(why), sizeof why - strlen(why),
                        "; copy it to this host, or move it to a volume");
     }
-    record_missing(l, need, path, why);
+    record_missing_dependency(l, need, path, why);
 }
 
-static void record_host_local(struct dependency_check *l, const struct domain_need *need, const char *path,
-                              struct hash sum)
+static void record_host_local_dependency(struct dependency_check *l, const struct domain_need *need,
+                                         const char *path, struct hash sum)
 {
     const struct hash before = {l->out->files, 0};
 
@@ -90,8 +90,8 @@ static bool find_cached_checksum(const struct dependency_check *l, const char *k
 }
 
 /* Gets the checksum of the file's contents, from the cache if possible. */
-static int checksum_contents(struct dependency_check *l, const char *path, const struct stat *st,
-                             struct hash *sum)
+static int checksum_file_contents(struct dependency_check *l, const char *path, const struct stat *st,
+                                  struct hash *sum)
 {
     char key[160], line[200];
     uint64_t bytes;
@@ -132,7 +132,8 @@ static struct hash checksum_file_identity(const struct stat *st)
 
 /* Records a block device by its identity rather than its name, so that hosts with the same disk get the
  * same checksum. Returns false if the device is missing or cannot be identified. */
-static bool check_block_device(struct dependency_check *l, const struct domain_need *need, const char *path)
+static bool record_block_device_identity(struct dependency_check *l, const struct domain_need *need,
+                                         const char *path)
 {
     const struct hash zero = {0, 0};
     char id[DISK_ID_SIZE];
@@ -144,14 +145,15 @@ static bool check_block_device(struct dependency_check *l, const struct domain_n
     if (there && !S_ISBLK(st.st_mode)) {
         return false;
     }
-    if (!there || (!drbd_check_disk(st.st_rdev, id, &rc, &e) && !disk_id("/sys", st.st_rdev, id))) {
+    if (!there ||
+        (!drbd_check_disk(st.st_rdev, id, &rc, &e) && !disk_id_of_block_device("/sys", st.st_rdev, id))) {
         rc = lvm_disk_id("/sys", path, id, &e); /* LVM also identifies inactive volumes */
     }
     if (rc == RC_REFUSED) {
-        record_missing(l, need, path, e.msg);
+        record_missing_dependency(l, need, path, e.msg);
     } else if (id[0] != '\0') {
-        record_host_local(l, need, path,
-                          hash_bytes(rc == RC_OK ? zero : checksum_host_name(), id, strlen(id)));
+        record_host_local_dependency(l, need, path,
+                                     hash_bytes(rc == RC_OK ? zero : checksum_host_name(), id, strlen(id)));
     }
     return rc == RC_REFUSED || id[0] != '\0';
 }
@@ -160,30 +162,31 @@ static bool check_block_device(struct dependency_check *l, const struct domain_n
 
 /* Records a network disk by its server and name. For Ceph without monitors, this host's configuration
  * selects the cluster. */
-static void check_network_disk(struct dependency_check *l, const struct domain_need *need)
+static void record_network_disk_identity(struct dependency_check *l, const struct domain_need *need)
 {
     bool of_host = need->bare && strncmp(need->name, "rbd:", 4) == 0;
     char id[DISK_ID_SIZE + 256], cluster[256] = "";
     const struct hash zero = {0, 0};
 
     if (of_host && !ceph_cluster_id(CEPH_CONF, cluster, sizeof cluster)) {
-        record_missing(l, need, need->name, "lists no Ceph monitors, and neither does the host's " CEPH_CONF);
+        record_missing_dependency(l, need, need->name,
+                                  "lists no Ceph monitors, and neither does the host's " CEPH_CONF);
         return;
     }
     (void)snprintf(id, sizeof id, "%s at %s", need->name, cluster);
-    record_host_local(l, need, need->name, hash_bytes(zero, id, strlen(id)));
+    record_host_local_dependency(l, need, need->name, hash_bytes(zero, id, strlen(id)));
 }
 
 /* ---- images and their backing files ---- */
 
-static int check_file(struct dependency_check *l, const struct domain_need *need, const char *path,
-                      const char *format, bool writable, unsigned depth);
+static int check_file_dependency(struct dependency_check *l, const struct domain_need *need, const char *path,
+                                 const char *format, bool writable, unsigned depth);
 
 static int check_backing_files(struct dependency_check *l, const struct domain_need *need, const char *path,
                                const char *format, unsigned depth)
 {
     struct image_backing b;
-    int rc = image_read_backing(path, format, &b);
+    int rc = image_read_backing_info(path, format, &b);
 
     if (rc != RC_OK || depth >= CHAIN_MAX) {
         return rc != RC_OK ? err_set(l->e, rc, "cannot read '%s'", path)
@@ -191,11 +194,11 @@ static int check_backing_files(struct dependency_check *l, const struct domain_n
                                      "the backing chain of '%s' is too long or contains a loop", need->name);
     }
     if (b.data[0] != '\0') {
-        rc = check_file(l, need, b.data, "raw", need->writable && depth == 0, depth + 1);
+        rc = check_file_dependency(l, need, b.data, "raw", need->writable && depth == 0, depth + 1);
     }
     if (rc == RC_OK && b.backing[0] != '\0' && !need->ends) {
-        l->out->fixed = l->out->fixed != NULL ? l->out->fixed : format_blocks_migration(b.format);
-        rc = check_file(l, need, b.backing, b.format, false, depth + 1);
+        l->out->fixed = l->out->fixed != NULL ? l->out->fixed : format_migration_blocker_reason(b.format);
+        rc = check_file_dependency(l, need, b.backing, b.format, false, depth + 1);
     }
     return rc;
 }
@@ -228,15 +231,15 @@ static bool resolve_path(const char *path, char real[PATH_MAX])
     return false;
 }
 
-static int check_file(struct dependency_check *l, const struct domain_need *need, const char *path,
-                      const char *format, bool writable, unsigned depth)
+static int check_file_dependency(struct dependency_check *l, const struct domain_need *need, const char *path,
+                                 const char *format, bool writable, unsigned depth)
 {
     char real[PATH_MAX];
     struct hash sum;
     struct stat st;
     int rc = RC_OK;
 
-    if (strncmp(path, "/dev/", 5) == 0 && !need->optional && check_block_device(l, need, path)) {
+    if (strncmp(path, "/dev/", 5) == 0 && !need->optional && record_block_device_identity(l, need, path)) {
         return need->kind == NEED_IMAGE && access(path, F_OK) == 0
                    ? check_backing_files(l, need, path, format, depth)
                    : RC_OK;
@@ -250,15 +253,15 @@ static int check_file(struct dependency_check *l, const struct domain_need *need
         }
         return RC_OK;
     }
-    if (!mount_table_on_volume(&l->mounts, real, NULL) && !need->optional && !need->any_copy &&
-        !need_is_packaged(real)) {
+    if (!mount_table_map_path_to_volume(&l->mounts, real, NULL) && !need->optional && !need->any_copy &&
+        !need_path_is_in_package_dir(real)) {
         if (writable || !S_ISREG(st.st_mode)) {
             sum = checksum_file_identity(&st);
         } else {
-            rc = checksum_contents(l, real, &st, &sum);
+            rc = checksum_file_contents(l, real, &st, &sum);
         }
         if (rc == RC_OK) {
-            record_host_local(l, need, real, sum);
+            record_host_local_dependency(l, need, real, sum);
         }
     }
     return rc == RC_OK && need->kind == NEED_IMAGE ? check_backing_files(l, need, path, format, depth) : rc;
@@ -283,7 +286,7 @@ static void check_disk_not_replaced(struct dependency_check *l, const struct dom
 
 /* ---- devices, addresses and directories ---- */
 
-static bool has_address(const char *address)
+static bool host_has_ip_address(const char *address)
 {
     struct ifaddrs *all = NULL;
     bool found = false;
@@ -319,7 +322,7 @@ static bool usb_attribute_matches(const char *device, const char *file, const ch
 }
 
 /* Returns true if a USB device with this "VENDOR:PRODUCT" ID, such as "1050:0407", is plugged in. */
-static bool has_usb(const char *id)
+static bool host_has_usb_device(const char *id)
 {
     AUTO_CLOSEDIR DIR *d = opendir("/sys/bus/usb/devices");
     struct dirent *de;
@@ -332,7 +335,7 @@ static bool has_usb(const char *id)
     return found;
 }
 
-static const char *pci_missing(const char *name)
+static const char *why_pci_device_unavailable(const char *name)
 {
     char path[PATH_MAX], real[PATH_MAX];
 
@@ -346,7 +349,7 @@ static const char *pci_missing(const char *name)
                : "is not bound to the vfio-pci driver (see driverctl set-override)";
 }
 
-static bool has_path(const struct domain_need *need)
+static bool dependency_path_exists(const struct domain_need *need)
 {
     const char *slash = strrchr(need->name, '/');
     char path[PATH_MAX];
@@ -364,21 +367,21 @@ static bool has_path(const struct domain_need *need)
 
 /* Returns why the dependency is unavailable, as text that follows its name ("does not exist"), or NULL if
  * it is available. Not for images and files. */
-static const char *device_missing(const struct domain_need *need)
+static const char *why_dependency_unavailable(const struct domain_need *need)
 {
     if (need->kind == NEED_PCI) {
-        return pci_missing(need->name);
+        return why_pci_device_unavailable(need->name);
     }
     if (need->kind == NEED_USB) {
-        return has_usb(need->name) ? NULL : "is not plugged in";
+        return host_has_usb_device(need->name) ? NULL : "is not plugged in";
     }
     if (need->kind == NEED_ADDRESS) {
-        return has_address(need->name) ? NULL : "is not an address of the host";
+        return host_has_ip_address(need->name) ? NULL : "is not an address of the host";
     }
     if (need->kind == NEED_NETDEV) {
         return if_nametoindex(need->name) != 0 ? NULL : "does not exist";
     }
-    if (need->kind == NEED_OTHER || need->kind == NEED_NETWORK || has_path(need)) {
+    if (need->kind == NEED_OTHER || need->kind == NEED_NETWORK || dependency_path_exists(need)) {
         return NULL; /* preflight.c checks libvirt's networks */
     }
     if (need->kind == NEED_EMULATOR) {
@@ -396,18 +399,18 @@ static int check_dependency(struct dependency_check *l, const struct domain_need
 
     if (need->kind == NEED_IMAGE) {
         check_disk_not_replaced(l, need);
-        return check_file(l, need, need->name, need->format, need->writable, 0);
+        return check_file_dependency(l, need, need->name, need->format, need->writable, 0);
     }
     if (need->kind == NEED_SERVED) {
-        check_network_disk(l, need);
+        record_network_disk_identity(l, need);
         return RC_OK;
     }
     if (need->kind == NEED_FILE) {
-        return check_file(l, need, need->name, "raw", false, 0);
+        return check_file_dependency(l, need, need->name, "raw", false, 0);
     }
-    why = need->optional ? NULL : device_missing(need);
+    why = need->optional ? NULL : why_dependency_unavailable(need);
     if (why != NULL) {
-        record_missing(l, need, need->name, why);
+        record_missing_dependency(l, need, need->name, why);
     }
     return RC_OK;
 }

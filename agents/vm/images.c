@@ -26,12 +26,12 @@ struct images_scan {
     struct err e;
 };
 
-static bool mode_is(const char *mode)
+static bool image_check_mode_is(const char *mode)
 {
     return strcmp(ocf_get("image_check"), mode) == 0;
 }
 
-static int read_cluster_record(struct images_scan *c)
+static int read_recorded_image_list(struct images_scan *c)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = *ocf_get("images") != '\0' ? files_read(ocf_get("images"), LIST_MAX, &b, &c->e) : RC_OK;
@@ -39,11 +39,12 @@ static int read_cluster_record(struct images_scan *c)
     return rc == RC_OK && b.len > 0 ? image_set_parse((const char *)b.data, &c->given, &c->e) : rc;
 }
 
-static int read_files(struct images_scan *c)
+static int load_recorded_and_current_images(struct images_scan *c)
 {
-    int rc = read_cluster_record(c);
+    int rc = read_recorded_image_list(c);
 
-    return rc == RC_OK ? image_set_of(&vm.domain, ocf_get("volume_dir"), &c->files, &c->e) : rc;
+    return rc == RC_OK ? image_set_collect_from_domain(&vm.domain, ocf_get("volume_dir"), &c->files, &c->e)
+                       : rc;
 }
 
 static int find_overlays(struct images_scan *c, bool neighbours)
@@ -51,11 +52,11 @@ static int find_overlays(struct images_scan *c, bool neighbours)
     CLEANUP(backing_cache_close) struct backing_cache cache;
 
     backing_cache_open(&cache, ocf_get("lock_dir"), ocf_get("images_time"));
-    return image_set_overlays(&c->files, &c->given, neighbours, &cache, &c->overlays, &c->e);
+    return image_set_find_overlays(&c->files, &c->given, neighbours, &cache, &c->overlays, &c->e);
 }
 
 /* Frees the check, and returns the OCF code for rc. */
-static int check_fini(struct images_scan *c, int rc)
+static int free_scan_and_return_ocf_code(struct images_scan *c, int rc)
 {
     image_set_fini(&c->given);
     image_set_fini(&c->files);
@@ -69,14 +70,14 @@ static const struct image_entry *find_recorded_entry(const struct images_scan *c
     return image_set_find(&c->given, path, IMAGE_DISK, IMAGE_LOST);
 }
 
-static bool is_older(const struct image_entry *now, const struct image_entry *before)
+static bool is_image_older_than_recorded(const struct image_entry *now, const struct image_entry *before)
 {
     return now->mtime_ns + SKEW_NS < before->mtime_ns;
 }
 
 /* ---- building the new record ---- */
 
-static void add_to_record(struct images_scan *c, const struct image_entry *entry, enum image_kind kind)
+static void add_image_to_record(struct images_scan *c, const struct image_entry *entry, enum image_kind kind)
 {
     struct image_entry kept = *entry;
 
@@ -86,7 +87,7 @@ static void add_to_record(struct images_scan *c, const struct image_entry *entry
     }
 }
 
-static int print_record(struct images_scan *c, const char *end)
+static int print_image_record(struct images_scan *c, const char *end)
 {
     const char *at = image_list_text(&c->record);
 
@@ -103,7 +104,7 @@ static int print_record(struct images_scan *c, const char *end)
 
 /* ---- before a start (D10) ---- */
 
-static const char *time_text(uint64_t ns, char out[32])
+static const char *format_local_time(uint64_t ns, char out[32])
 {
     time_t seconds = (time_t)(ns / 1000000000);
     struct tm tm;
@@ -136,21 +137,21 @@ static bool has_backup_marker(const char *path)
 
 /* Returns true if the image's modification time changed unexpectedly. A backup restores that time before
  * it removes its marker, so the time is read again after the marker check. */
-static bool is_modified(const struct image_file *file, const struct image_entry *before)
+static bool is_image_unexpectedly_modified(const struct image_file *file, const struct image_entry *before)
 {
     struct image_file again = *file;
 
     /* Other members of a guest cluster write to a shared disk while this VM is off. */
     return (ocf_bool("images_sealed") && !domain_shares(&vm.domain, file->entry.path)
                 ? file->entry.mtime_ns != before->mtime_ns
-                : is_older(&file->entry, before)) &&
-           !has_backup_marker(file->entry.path) && image_probe(&again) == 0 &&
+                : is_image_older_than_recorded(&file->entry, before)) &&
+           !has_backup_marker(file->entry.path) && image_read_inode_and_mtime(&again) == 0 &&
            again.entry.mtime_ns != before->mtime_ns;
 }
 
 /* Returns true if the file was replaced or modified since the VM last used it, and explains that in `why`. */
-static bool differs_from_record(const struct images_scan *c, const struct image_file *file,
-                                char why[REASON_SIZE])
+static bool image_differs_from_record(const struct images_scan *c, const struct image_file *file,
+                                      char why[REASON_SIZE])
 {
     const struct image_entry *now = &file->entry, *before = find_recorded_entry(c, now->path);
     char is[32], was[32];
@@ -162,15 +163,15 @@ static bool differs_from_record(const struct images_scan *c, const struct image_
         (void)snprintf(why, REASON_SIZE,
                        "image '%.100s' (disk %s, modified %s) is not the file that the VM last used, and may "
                        "be an older copy",
-                       path_tail(now->path), now->target, time_text(now->mtime_ns, is));
+                       path_tail(now->path), now->target, format_local_time(now->mtime_ns, is));
         return true;
     }
-    if (is_modified(file, before)) {
+    if (is_image_unexpectedly_modified(file, before)) {
         (void)snprintf(why, REASON_SIZE,
                        "image '%.100s' (disk %s) was modified while the VM was off, and may be an older copy "
                        "(modified %s, expected %s)",
-                       path_tail(now->path), now->target, time_text(now->mtime_ns, is),
-                       time_text(before->mtime_ns, was));
+                       path_tail(now->path), now->target, format_local_time(now->mtime_ns, is),
+                       format_local_time(before->mtime_ns, was));
         return true;
     }
     return false;
@@ -213,7 +214,7 @@ static unsigned print_stale_images(const struct images_scan *c, char first[REASO
     unsigned n = 0;
 
     for (size_t i = 0; i < c->files.n + c->overlays.n; i++) {
-        if (i < c->files.n ? differs_from_record(c, &c->files.v[i], why)
+        if (i < c->files.n ? image_differs_from_record(c, &c->files.v[i], why)
                            : overlay_blocks_start(c, &c->overlays.v[i - c->files.n], why)) {
             ocf_say("stale: %s", why);
             if (n++ == 0) {
@@ -226,58 +227,60 @@ static unsigned print_stale_images(const struct images_scan *c, char first[REASO
 
 /* Checks the images before a start. Mode "first" does not search the disks' directories, because an older
  * version ran the VM and did not record the overlays that its block commits left. */
-static int check_start(struct images_scan *c)
+static int check_images_before_start(struct images_scan *c)
 {
     char first[REASON_SIZE], more[32] = "";
-    int rc = read_files(c);
+    int rc = load_recorded_and_current_images(c);
     unsigned n;
 
-    rc = rc == RC_OK ? find_overlays(c, !mode_is("first")) : rc;
+    rc = rc == RC_OK ? find_overlays(c, !image_check_mode_is("first")) : rc;
     if (rc != RC_OK) {
         return rc;
     }
     n = print_stale_images(c, first);
-    if (n > 0 && !mode_is("confirmed") && !mode_is("add")) {
+    if (n > 0 && !image_check_mode_is("confirmed") && !image_check_mode_is("add")) {
         if (n > 1) {
             (void)snprintf(more, sizeof more, "; %u more like this", n - 1);
         }
         return err_set(&c->e, RC_REFUSED, "%s%s" IMAGE_RULE, first, more);
     }
-    for (size_t i = 0; i < c->files.n && !mode_is("add"); i++) {
-        add_to_record(c, &c->files.v[i].entry, c->files.v[i].entry.kind);
+    for (size_t i = 0; i < c->files.n && !image_check_mode_is("add"); i++) {
+        add_image_to_record(c, &c->files.v[i].entry, c->files.v[i].entry.kind);
     }
     for (size_t i = 0; i < c->overlays.n; i++) {
-        add_to_record(c, &c->overlays.v[i].entry, IMAGE_KNOWN);
+        add_image_to_record(c, &c->overlays.v[i].entry, IMAGE_KNOWN);
     }
-    return print_record(c, "running");
+    return print_image_record(c, "running");
 }
 
-int images_check_start(void)
+int images_check_before_vm_start(void)
 {
     struct images_scan c = {.e = ERR_INIT};
 
-    return *ocf_get("image_check") == '\0' ? OCF_SUCCESS : check_fini(&c, check_start(&c));
+    return *ocf_get("image_check") == '\0' ? OCF_SUCCESS
+                                           : free_scan_and_return_ocf_code(&c, check_images_before_start(&c));
 }
 
 /* Before many VMs are added, prints those whose disks may have an overlay. Only they need the check of
  * mode "add". */
-static int screen_for_overlays(struct images_scan *c)
+static int print_vms_with_possible_overlays(struct images_scan *c)
 {
     const char *name = NULL;
-    int rc = read_cluster_record(c);
+    int rc = read_recorded_image_list(c);
 
-    rc = rc == RC_OK ? image_set_bases(&c->given, &c->files, &c->e) : rc;
+    rc = rc == RC_OK ? image_set_find_backing_files(&c->given, &c->files, &c->e) : rc;
     for (size_t i = 0; i < c->given.n && rc == RC_OK; i++) {
         const struct image_entry *entry = &c->given.v[i].entry;
 
         if (entry->kind == IMAGE_VM) {
             name = entry->path;
-        } else if (name != NULL && entry->kind == IMAGE_DISK && image_set_has(&c->files, entry->path)) {
+        } else if (name != NULL && entry->kind == IMAGE_DISK &&
+                   image_set_contains_file(&c->files, entry->path)) {
             ocf_say("changed: %s", name);
             name = NULL;
         }
     }
-    return rc == RC_OK ? print_record(c, "screened") : rc;
+    return rc == RC_OK ? print_image_record(c, "screened") : rc;
 }
 
 /* ---- while the VM runs (D11) ---- */
@@ -302,8 +305,8 @@ static bool is_same_image(const struct stat *st, bool named, const struct image_
            (st->st_dev == file->dev || st->st_ino == inode_before || named);
 }
 
-static enum open_state fd_open_state(int dir, const char *fd, const struct image_file *file, const char *real,
-                                     uint64_t inode_before)
+static enum open_state image_open_state_of_fd(int dir, const char *fd, const struct image_file *file,
+                                              const char *real, uint64_t inode_before)
 {
     size_t len = strlen(real);
     char link[PATH_MAX];
@@ -325,8 +328,8 @@ static enum open_state fd_open_state(int dir, const char *fd, const struct image
     return named || (known && st.st_ino == inode_before) ? OPEN_UNNAMED : NOT_OPEN;
 }
 
-static enum open_state qemu_open_state(int pid, const struct image_file *file,
-                                       const struct image_entry *before)
+static enum open_state image_open_state_in_qemu(int pid, const struct image_file *file,
+                                                const struct image_entry *before)
 {
     char path[64], real[PATH_MAX];
     enum open_state held = NOT_OPEN;
@@ -341,7 +344,7 @@ static enum open_state qemu_open_state(int pid, const struct image_file *file,
     dir = opendir(path);
     while (dir != NULL && (de = readdir(dir)) != NULL) {
         enum open_state one =
-            fd_open_state(dirfd(dir), de->d_name, file, real, before != NULL ? before->inode : 0);
+            image_open_state_of_fd(dirfd(dir), de->d_name, file, real, before != NULL ? before->inode : 0);
 
         unnamed = unnamed || one == OPEN_UNNAMED;
         held = one != OPEN_UNNAMED && one > held ? one : held;
@@ -357,14 +360,14 @@ static void record_old_backing_files(struct images_scan *c, const char *target)
 
         if (entry->kind == IMAGE_BACKING && strcmp(entry->target, target) == 0 &&
             image_set_find(&c->files, entry->path, IMAGE_DISK, IMAGE_BACKING) == NULL) {
-            add_to_record(c, entry, IMAGE_BACKING);
+            add_image_to_record(c, entry, IMAGE_BACKING);
         }
     }
 }
 
 /* Removes a backup's marker file. Since the VM writes to the image, the marker was left by a killed
  * backup. */
-static void remove_mark(const char *path)
+static void remove_backup_marker(const char *path)
 {
     char mark[PATH_MAX];
 
@@ -381,20 +384,20 @@ static int record_open_files(struct images_scan *c, int pid, const char **lost)
     for (size_t i = 0; i < c->files.n; i++) {
         struct image_entry now = c->files.v[i].entry;
         const struct image_entry *before = find_recorded_entry(c, now.path);
-        enum open_state held = qemu_open_state(pid, &c->files.v[i], before);
+        enum open_state held = image_open_state_in_qemu(pid, &c->files.v[i], before);
 
         if (held == OPEN_WRITING) {
-            remove_mark(now.path);
+            remove_backup_marker(now.path);
         }
         if (held == OPEN_UNNAMED) {
             *lost = c->files.v[i].entry.path;
-            add_to_record(c, before != NULL ? before : &now, IMAGE_LOST);
+            add_image_to_record(c, before != NULL ? before : &now, IMAGE_LOST);
             record_old_backing_files(c, now.target);
         } else if (held != NOT_OPEN) {
             if (before != NULL && before->inode == now.inode && before->mtime_ns < now.mtime_ns) {
                 now.mtime_ns = before->mtime_ns; /* the guest's writes do not change the record */
             }
-            add_to_record(c, &now, now.kind);
+            add_image_to_record(c, &now, now.kind);
         } else if (now.kind == IMAGE_DISK) {
             rc = err_set(&c->e, RC_BUSY, "disk image '%s' is not open in the VM's QEMU process", now.path);
         }
@@ -412,22 +415,23 @@ static void record_obsolete_overlays(struct images_scan *c, int pid)
 
         if (overlay_is_obsolete(c, overlay) ||
             (!overlay->foreign &&
-             qemu_open_state(pid, base, find_recorded_entry(c, base->entry.path)) == OPEN_WRITING)) {
+             image_open_state_in_qemu(pid, base, find_recorded_entry(c, base->entry.path)) == OPEN_WRITING)) {
             struct image_entry entry = overlay->entry;
-            bool scratch = qemu_open_state(pid, overlay, NULL) != NOT_OPEN; /* a backup job's scratch file */
+            bool scratch =
+                image_open_state_in_qemu(pid, overlay, NULL) != NOT_OPEN; /* a backup job's scratch file */
 
             entry.mtime_ns = scratch ? 0 : entry.mtime_ns;
-            add_to_record(c, &entry, scratch ? IMAGE_KNOWN : IMAGE_OVERLAY);
+            add_image_to_record(c, &entry, scratch ? IMAGE_KNOWN : IMAGE_OVERLAY);
         }
     }
 }
 
 /* Prints the record of a running VM's images. With `guard`, does so only if an image is lost, and then
  * returns RC_REFUSED. */
-static int check_running(struct images_scan *c, bool guard)
+static int report_running_vm_images(struct images_scan *c, bool guard)
 {
-    int pid = qemu_find(vm.uuid),
-        rc = pid > 0 ? read_files(c) : err_set(&c->e, RC_NOT_FOUND, "the VM is not running");
+    int pid = qemu_find(vm.uuid), rc = pid > 0 ? load_recorded_and_current_images(c)
+                                               : err_set(&c->e, RC_NOT_FOUND, "the VM is not running");
     const char *lost = NULL;
 
     rc = rc == RC_OK ? record_open_files(c, pid, &lost) : rc;
@@ -437,7 +441,7 @@ static int check_running(struct images_scan *c, bool guard)
     rc = rc == RC_OK ? find_overlays(c, true) : rc;
     if (rc == RC_OK) {
         record_obsolete_overlays(c, pid);
-        rc = print_record(c, "running");
+        rc = print_image_record(c, "running");
     }
     return guard ? RC_REFUSED : rc;
 }
@@ -447,7 +451,7 @@ static bool image_may_have_changed(const struct image_file *recorded)
     const struct image_entry *before = &recorded->entry;
     struct image_file now = *recorded;
 
-    if (before->kind == IMAGE_LOST || before->kind == IMAGE_KNOWN || image_probe(&now) != 0) {
+    if (before->kind == IMAGE_LOST || before->kind == IMAGE_KNOWN || image_read_inode_and_mtime(&now) != 0) {
         return true;
     }
     if (now.entry.inode != before->inode || now.entry.mtime_ns < before->mtime_ns) {
@@ -458,10 +462,10 @@ static bool image_may_have_changed(const struct image_file *recorded)
 
 /* Prints the VMs whose images may have changed. Uses neither libvirt nor /proc, so that it is cheap for
  * many VMs. */
-static int report_changed_vms(struct images_scan *c)
+static int report_vms_with_changed_images(struct images_scan *c)
 {
     const char *uuid = NULL;
-    int rc = read_cluster_record(c);
+    int rc = read_recorded_image_list(c);
 
     for (size_t i = 0; i < c->given.n && rc == RC_OK; i++) {
         const struct image_entry *before = &c->given.v[i].entry;
@@ -482,41 +486,44 @@ static int report_changed_vms(struct images_scan *c)
  * entry, so that the next start detects it. */
 static int record_stopped_images(struct images_scan *c)
 {
-    int rc = read_cluster_record(c);
+    int rc = read_recorded_image_list(c);
 
     for (size_t i = 0; i < c->given.n && rc == RC_OK; i++) {
         const struct image_entry *before = &c->given.v[i].entry;
         struct image_file now = c->given.v[i];
-        int error = image_is_own(before) || before->mtime_ns == 0 ? image_probe(&now) : 0;
+        int error = image_is_own(before) || before->mtime_ns == 0 ? image_read_inode_and_mtime(&now) : 0;
 
         if (error != 0 && error != ENOENT) {
             rc = err_set(&c->e, RC_IO, "cannot read image '%s': %s", before->path, strerror(error));
         }
-        add_to_record(c,
-                      now.entry.inode == before->inode && !is_older(&now.entry, before) ? &now.entry : before,
-                      before->kind);
+        add_image_to_record(
+            c,
+            now.entry.inode == before->inode && !is_image_older_than_recorded(&now.entry, before) ? &now.entry
+                                                                                                  : before,
+            before->kind);
     }
-    return rc == RC_OK ? print_record(c, "stopped") : rc;
+    return rc == RC_OK ? print_image_record(c, "stopped") : rc;
 }
 
 /* ---- the actions ---- */
 
-static int check_images(struct action *a)
+static int run_image_check_action(struct action *a)
 {
     struct images_scan c = {.e = ERR_INIT};
 
     (void)a;
-    return check_fini(&c, mode_is("watch")     ? report_changed_vms(&c)
-                          : mode_is("screen")  ? screen_for_overlays(&c)
-                          : mode_is("running") ? check_running(&c, false)
-                          : mode_is("stopped") ? record_stopped_images(&c)
-                                               : check_start(&c));
+    return free_scan_and_return_ocf_code(
+        &c, image_check_mode_is("watch")     ? report_vms_with_changed_images(&c)
+            : image_check_mode_is("screen")  ? print_vms_with_possible_overlays(&c)
+            : image_check_mode_is("running") ? report_running_vm_images(&c, false)
+            : image_check_mode_is("stopped") ? record_stopped_images(&c)
+                                             : check_images_before_start(&c));
 }
 
-static int prepare_images(struct action *a)
+static int prepare_image_check_action(struct action *a)
 {
     (void)a;
-    return mode_is("watch") || mode_is("screen") ? OCF_SUCCESS : vm_configure();
+    return image_check_mode_is("watch") || image_check_mode_is("screen") ? OCF_SUCCESS : vm_configure();
 }
 
 const struct action_row action_images = {
@@ -525,27 +532,27 @@ const struct action_row action_images = {
     .description = "detects replaced or outdated disk images: compares the VM's image files with their last "
                    "known state in parameter 'images', and prints their current state.",
     .hangs = "the VM's storage",
-    .prepare = prepare_images,
-    .run = check_images,
+    .prepare = prepare_image_check_action,
+    .run = run_image_check_action,
 };
 
-static int check_last_copy_in_child(void)
+static int detect_lost_images_in_child(void)
 {
     struct images_scan c = {.e = ERR_INIT};
     bool lost = vm_definition(&vm.domain, &c.e) == RC_OK && qemu_uuid(vm.domain.uuid, vm.uuid) &&
-                check_running(&c, true) == RC_REFUSED;
+                report_running_vm_images(&c, true) == RC_REFUSED;
 
-    (void)check_fini(&c, RC_OK);
+    (void)free_scan_and_return_ocf_code(&c, RC_OK);
     domain_fini(&vm.domain);
     return lost ? OCF_ERR_GENERIC : OCF_SUCCESS;
 }
 
-static int record_stopped_in_child(void)
+static int record_stopped_images_in_child(void)
 {
     struct images_scan c = {.e = ERR_INIT};
 
     (void)record_stopped_images(&c); /* on failure, the cluster retries later */
-    return check_fini(&c, RC_OK);
+    return free_scan_and_return_ocf_code(&c, RC_OK);
 }
 
 /* Runs fn in a child and passes on its output. Returns -1 if the storage hangs, which must not prevent a
@@ -565,17 +572,17 @@ static int run_in_child(int (*fn)(void))
 
 /* The agent checks again, because the image may have been deleted so recently that the cluster does not
  * know yet (D11). */
-int images_check_last_copy(void)
+int images_refuse_stop_if_deleted(void)
 {
-    return mode_is("guard") && run_in_child(check_last_copy_in_child) == OCF_ERR_GENERIC
+    return image_check_mode_is("guard") && run_in_child(detect_lost_images_in_child) == OCF_ERR_GENERIC
                ? ocf_fail(OCF_ERR_GENERIC, "a disk image was deleted or replaced, and its data now exists "
                                            "only in the running VM (D11)")
                : OCF_SUCCESS;
 }
 
-void images_record_stopped(void)
+void images_record_after_vm_stop(void)
 {
     if (*ocf_get("images") != '\0') {
-        (void)run_in_child(record_stopped_in_child);
+        (void)run_in_child(record_stopped_images_in_child);
     }
 }

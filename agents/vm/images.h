@@ -9,11 +9,11 @@
 #define CLUSTERD_AGENTS_IMAGES_H
 
 /* Before a launch, fails if a disk is not the VM's newest state (D10). Returns an OCF code. */
-int images_check_start(void);
+int images_check_before_vm_start(void);
 
 /* Before a stop or save, fails if the running VM holds the last copy of a disk (D11). Returns an OCF code. */
-int images_check_last_copy(void);
+int images_refuse_stop_if_deleted(void);
 /* After a stop, prints the record with the files' final modification times. */
-void images_record_stopped(void);
+void images_record_after_vm_stop(void);
 
 #endif

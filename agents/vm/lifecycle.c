@@ -292,7 +292,7 @@ const struct action_row action_start = {
     .name = "start",
     .timeout_s = 60,
     .needs = NEEDS_SAFE_DEFINITION | NEEDS_LOCK | NEEDS_LIBVIRT,
-    .unmet = action_unmet_launch,
+    .unmet = action_report_launch_not_possible,
     .run = start,
 };
 
@@ -382,7 +382,7 @@ static bool shut_down(virDomainPtr dom, long until)
         if (bounded_cancelled() || virt_state(dom) != VIRT_RUNNING) {
             break; /* a paused guest hears nothing, and must not be resumed for it (S7) */
         }
-        action_record_in_lock();
+        action_record_name_in_lock_file();
         (void)virDomainShutdownFlags(dom, ways[asked++ % 2]); /* a refusal now (a job in the way) may pass */
         if (qemu_wait_end(vm.uuid, left < RESEND_MS ? left : RESEND_MS) == 0) {
             return true;
@@ -481,7 +481,7 @@ static void finish_stop(struct action *a, int rc)
 {
     (void)a;
     if (rc == OCF_SUCCESS) {
-        images_record_stopped();
+        images_record_after_vm_stop();
     }
 }
 
@@ -545,7 +545,7 @@ static int leave_placeholders(struct action *a)
     int rc = reopen_images(a->dom, &a->error);
 
     if (rc == RC_CORRUPT && virDomainDestroy(a->dom) == 0) {
-        action_record_stop();
+        action_record_stop_in_lock_file();
         return ocf_fail(OCF_ERR_GENERIC, "VM '%s' was stopped and must boot again, because %s (D13)", vm.name,
                         a->error.msg);
     }

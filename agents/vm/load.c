@@ -86,7 +86,7 @@ static uint64_t vcpu_wait_us(struct buf *b, pid_t pid)
 
 /* Returns the bytes received and sent by one device. `devices` is the text of /proc/net/dev, whose lines
  * begin with spaces and "NAME:". */
-static uint64_t device_bytes(const char *devices, const char *name, size_t len)
+static uint64_t network_device_traffic_bytes(const char *devices, const char *name, size_t len)
 {
     for (const char *line = devices; line != NULL; line = text_after(line, "\n")) {
         line += strspn(line, " ");
@@ -98,7 +98,7 @@ static uint64_t device_bytes(const char *devices, const char *name, size_t len)
 }
 
 /* Returns the VM's total network traffic. libvirt's status file names the host device of each interface. */
-static uint64_t network_bytes(struct buf *b, const char *vm_name, const char *devices)
+static uint64_t vm_network_traffic_bytes(struct buf *b, const char *vm_name, const char *devices)
 {
     const char *at = read_file_text(b, "%s/%s.xml", ocf_get("libvirt_run_dir"), vm_name);
     uint64_t bytes = 0;
@@ -107,7 +107,7 @@ static uint64_t network_bytes(struct buf *b, const char *vm_name, const char *de
         const char *end = strstr(at, "</interface>"), *name = text_after(at, "<target dev='");
 
         if (name != NULL && end != NULL && name < end) {
-            bytes += device_bytes(devices, name, strcspn(name, "'"));
+            bytes += network_device_traffic_bytes(devices, name, strcspn(name, "'"));
         }
     }
     return bytes;
@@ -147,7 +147,8 @@ static void add_vhost_ticks(struct buf *b, const struct qemu *list, size_t n, ui
     }
 }
 
-static void print_vm(struct buf *b, const struct qemu *q, uint64_t vhost_ticks, const char *devices)
+static void print_vm_usage_counters(struct buf *b, const struct qemu *q, uint64_t vhost_ticks,
+                                    const char *devices)
 {
     const char *stat =
         strrchr(read_file_text(b, "/proc/%d/stat", (int)q->pid), ')'); /* the process name may contain ')' */
@@ -163,10 +164,11 @@ static void print_vm(struct buf *b, const struct qemu *q, uint64_t vhost_ticks, 
     disk = number_after_words(text_after(io, "\nread_bytes:"), 0) +
            number_after_words(text_after(io, "\nwrite_bytes:"), 0);
     printf("vm %s %d %" PRIu64 " %" PRIu64, q->uuid, (int)q->pid, cpu, vcpu_wait_us(b, q->pid));
-    printf(" %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", swap, disk, network_bytes(b, q->name, devices));
+    printf(" %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", swap, disk,
+           vm_network_traffic_bytes(b, q->name, devices));
 }
 
-static void print_host(struct buf *b)
+static void print_host_usage_counters(struct buf *b)
 {
     static const unsigned busy[] = {1, 2, 3, 6,
                                     7}; /* user, nice, system, irq and softirq in the "cpu" line */
@@ -184,7 +186,7 @@ static void print_host(struct buf *b)
            number_after_words(text_after(read_file_text(b, "/proc/meminfo"), "\nMemAvailable:"), 0));
 }
 
-static int run_load(struct action *a)
+static int run_report_load_action(struct action *a)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     CLEANUP(buf_fini) struct buf net = BUF_INIT;
@@ -207,11 +209,11 @@ static int run_load(struct action *a)
     }
     for (int i = 0; i < n; i++) {
         if (!list[i].exits) {
-            print_vm(&b, &list[i], vhost_ticks[i], devices);
+            print_vm_usage_counters(&b, &list[i], vhost_ticks[i], devices);
         }
     }
     free(vhost_ticks);
-    print_host(&b);
+    print_host_usage_counters(&b);
     return fflush(stdout) == 0 ? OCF_SUCCESS : OCF_ERR_GENERIC;
 }
 
@@ -220,5 +222,5 @@ const struct action_row action_load = {
     .timeout_s = 20,
     .description = "prints counters for each running VM (vm UUID PID CPU_US READY_US SWAP_KIB DISK_BYTES "
                    "NETWORK_BYTES), then for the host (host TIME_US CPU_US MEMORY_STALL_US AVAILABLE_KIB).",
-    .run = run_load,
+    .run = run_report_load_action,
 };

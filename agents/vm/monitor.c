@@ -239,7 +239,7 @@ static int take_endings(struct inventory *inv)
     while (rc == RC_OK && sscanf(at, " %36s %255s%n", word, name, &n) == 2) {
         struct cause c;
 
-        if (qemu_uuid(word, uuid) && cause_find(ocf_get("lock_dir"), uuid, name, &c)) {
+        if (qemu_uuid(word, uuid) && cause_find_why_vm_stopped(ocf_get("lock_dir"), uuid, name, &c)) {
             rc = inventory_add_end(inv, uuid, name, &c);
         }
         at += n;

@@ -32,7 +32,7 @@ static void append_feature(const char *value, void *ctx)
 }
 
 /* Returns the file's first line, or "" if it cannot be read or does not fit. */
-static const char *read_line(const char *directory, const char *file, char line[OFFER_SIZE])
+static const char *read_first_line(const char *directory, const char *file, char line[OFFER_SIZE])
 {
     char path[PATH_MAX];
     FILE *f;
@@ -50,7 +50,7 @@ static const char *read_line(const char *directory, const char *file, char line[
 }
 
 /* Whether libvirt runs a hook script other than clusterd's before it starts a VM. */
-static bool has_foreign_hook(const char *root)
+static bool has_third_party_libvirt_hook(const char *root)
 {
     char pattern[PATH_MAX];
     glob_t hooks;
@@ -71,10 +71,10 @@ static bool has_foreign_hook(const char *root)
 
 /* Reads a page count, capped at UINT_MAX. The kernel accepts any number as a limit, and sums of such
  * numbers would overflow. */
-static unsigned long long read_pages(const char *pool, const char *file)
+static unsigned long long read_hugepage_count(const char *pool, const char *file)
 {
     char line[OFFER_SIZE];
-    unsigned long long pages = strtoull(read_line(pool, file, line), NULL, 10);
+    unsigned long long pages = strtoull(read_first_line(pool, file, line), NULL, 10);
 
     return pages < UINT_MAX ? pages : UINT_MAX;
 }
@@ -91,11 +91,11 @@ static void append_hugepages(const char *root, struct buf *out)
     }
     for (size_t i = 0; i < pools.gl_pathc; i++) {
         const char *pool = pools.gl_pathv[i];
-        unsigned long long now = read_pages(pool, "nr_hugepages");
+        unsigned long long now = read_hugepage_count(pool, "nr_hugepages");
         unsigned long long surplus =
-            read_pages(pool, "surplus_hugepages"); /* counted in both other numbers */
+            read_hugepage_count(pool, "surplus_hugepages"); /* counted in both other numbers */
         unsigned long long pages =
-            (now > surplus ? now - surplus : 0) + read_pages(pool, "nr_overcommit_hugepages");
+            (now > surplus ? now - surplus : 0) + read_hugepage_count(pool, "nr_overcommit_hugepages");
 
         (void)snprintf(value, sizeof value, "%lu/%llu", strtoul(strrchr(pool, '-') + 1, NULL, 10), pages);
         append_feature(value, &(struct key){out, "hugepages", NULL});
@@ -103,35 +103,39 @@ static void append_hugepages(const char *root, struct buf *out)
     globfree(&pools);
 }
 
-void offers_collect(const char *capabilities, const char *root, struct buf *out)
+void offers_collect_host_features(const char *capabilities, const char *root, struct buf *out)
 {
     static const char *const links[] = {EMULATOR_LINKS};
     char line[OFFER_SIZE], path[PATH_MAX];
 
-    cpu_find(capabilities, "/capabilities/host/cpu/arch", append_feature, &(struct key){out, "arch", NULL});
-    cpu_find(capabilities, GUEST "[domain/@type='kvm']/@name", append_feature,
-             &(struct key){out, "guest", "/kvm"});
-    cpu_find(capabilities, GUEST "[domain/@type='qemu']/@name", append_feature,
-             &(struct key){out, "guest", "/qemu"});
-    cpu_find(capabilities, GUEST PACKAGED "[@name=/capabilities/host/cpu/arch]/machine", append_feature,
-             &(struct key){out, "machine", NULL});
-    cpu_find(capabilities, "/capabilities/host/cpu/maxphysaddr/@bits", append_feature,
-             &(struct key){out, "phys-bits", NULL});
-    cpu_find(capabilities, "/capabilities/host/cpu/counter[@name='tsc'][@scaling='no']/@frequency",
-             append_feature, &(struct key){out, "fixed-tsc", NULL});
+    cpu_for_each_xpath_match(capabilities, "/capabilities/host/cpu/arch", append_feature,
+                             &(struct key){out, "arch", NULL});
+    cpu_for_each_xpath_match(capabilities, GUEST "[domain/@type='kvm']/@name", append_feature,
+                             &(struct key){out, "guest", "/kvm"});
+    cpu_for_each_xpath_match(capabilities, GUEST "[domain/@type='qemu']/@name", append_feature,
+                             &(struct key){out, "guest", "/qemu"});
+    cpu_for_each_xpath_match(capabilities, GUEST PACKAGED "[@name=/capabilities/host/cpu/arch]/machine",
+                             append_feature, &(struct key){out, "machine", NULL});
+    cpu_for_each_xpath_match(capabilities, "/capabilities/host/cpu/maxphysaddr/@bits", append_feature,
+                             &(struct key){out, "phys-bits", NULL});
+    cpu_for_each_xpath_match(capabilities,
+                             "/capabilities/host/cpu/counter[@name='tsc'][@scaling='no']/@frequency",
+                             append_feature, &(struct key){out, "fixed-tsc", NULL});
     for (size_t i = 0; i < sizeof links / sizeof *links; i++) {
         (void)snprintf(path, sizeof path, "%s%s", root, links[i]);
         if (access(path, X_OK) == 0) {
             append_feature(links[i], &(struct key){out, "emulator", NULL});
         }
     }
-    append_feature(read_line(root, "sys/devices/system/cpu/online", line), &(struct key){out, "cpus", NULL});
-    if (strstr(read_line(root, "sys/fs/cgroup/cgroup.controllers", line), "cpuset") != NULL) {
-        append_feature(read_line(root, "sys/devices/system/cpu/possible", line),
+    append_feature(read_first_line(root, "sys/devices/system/cpu/online", line),
+                   &(struct key){out, "cpus", NULL});
+    if (strstr(read_first_line(root, "sys/fs/cgroup/cgroup.controllers", line), "cpuset") != NULL) {
+        append_feature(read_first_line(root, "sys/devices/system/cpu/possible", line),
                        &(struct key){out, "cpuset", NULL});
     }
-    append_feature(read_line(root, "sys/devices/system/node/online", line), &(struct key){out, "numa", NULL});
-    if (!has_foreign_hook(root)) { /* hooks often allocate huge pages just before a start */
+    append_feature(read_first_line(root, "sys/devices/system/node/online", line),
+                   &(struct key){out, "numa", NULL});
+    if (!has_third_party_libvirt_hook(root)) { /* hooks often allocate huge pages just before a start */
         append_hugepages(root, out);
     }
 }

@@ -202,7 +202,7 @@ static int say_needs(struct action *a, int pid)
         }
         /* Only for placement: at a start libvirt decides. A VM that runs here has what it needs. */
         if (p.lacks[0] == '\0' && pid <= 0 &&
-            features_missing(&vm.domain, ocf_get("offers"), p.lacks, sizeof p.lacks)) {
+            features_describe_first_missing(&vm.domain, ocf_get("offers"), p.lacks, sizeof p.lacks)) {
             ocf_say("feature: yes");
         }
         if (p.lacks[0] != '\0') {
@@ -295,7 +295,7 @@ int vm_check_needs(void)
 {
     int rc = check_needs();
 
-    rc = rc == OCF_SUCCESS ? images_check_start() : rc;
+    rc = rc == OCF_SUCCESS ? images_check_before_vm_start() : rc;
     if (rc != OCF_SUCCESS) {
         ocf_say("begun: no");
     }
@@ -319,8 +319,8 @@ static int check_open(const struct mount_table *mounts, int pid, const struct do
                         "running, so the target node cannot open the same file (D1)",
                         vm.name, k->source);
     }
-    return S_ISBLK(st.st_mode) ||
-                   mount_table_on_volume(mounts, real, NULL) /* which disk it is there the cluster knows */
+    return S_ISBLK(st.st_mode) || mount_table_map_path_to_volume(
+                                      mounts, real, NULL) /* which disk it is there the cluster knows */
                ? OCF_SUCCESS
                : ocf_fail(OCF_ERR_GENERIC,
                           "cannot live-migrate VM '%s': disk '%s' exists only on this host; move it to a "

@@ -32,7 +32,7 @@ static int compare_words(const void *a, const void *b)
 }
 
 /* The core expects sorted lists. */
-static void print_words(const char *key, struct cpu_words *words)
+static void print_sorted_words(const char *key, struct cpu_words *words)
 {
     size_t len = 0;
 
@@ -49,7 +49,7 @@ static void print_words(const char *key, struct cpu_words *words)
     }
 }
 
-static void print_cpu(const struct cpu *cpu)
+static void print_cpu_features(const struct cpu *cpu)
 {
     CLEANUP(cpu_words_fini) struct cpu_words words = {.count = 0};
     char bits[32];
@@ -61,7 +61,7 @@ static void print_cpu(const struct cpu *cpu)
         (void)snprintf(bits, sizeof bits, CPU_PHYS_BITS "%u", cpu->phys_bits);
         cpu_words_add(bits, &words);
     }
-    print_words("features", &words);
+    print_sorted_words("features", &words);
 }
 
 /* ---- the host ---- */
@@ -73,16 +73,16 @@ static void list_usable_models(const struct host *host, struct cpu_words *names)
     char vendor[32], path[256];
 
     if (strcmp(host->type, "kvm") != 0) {
-        cpu_find(host->capabilities, MODELS "[not(@vendor='AMD')]", cpu_words_add, names);
+        cpu_for_each_xpath_match(host->capabilities, MODELS "[not(@vendor='AMD')]", cpu_words_add, names);
         return;
     }
-    cpu_find_text(host->capabilities, "/domainCapabilities/cpu/mode[@name='host-model']/vendor", vendor,
-                  sizeof vendor);
+    cpu_get_xpath_text(host->capabilities, "/domainCapabilities/cpu/mode[@name='host-model']/vendor", vendor,
+                       sizeof vendor);
     (void)snprintf(path, sizeof path, MODELS "[not(@vendor) or @vendor='unknown' or @vendor='%s']", vendor);
-    cpu_find(host->capabilities, path, cpu_words_add, names);
+    cpu_for_each_xpath_match(host->capabilities, path, cpu_words_add, names);
 }
 
-static void print_models(const struct host *host)
+static void print_usable_cpu_models(const struct host *host)
 {
     CLEANUP(cpu_words_fini) struct cpu_words names = {.count = 0};
     CLEANUP(cpu_words_fini) struct cpu_words models = {.count = 0};
@@ -92,28 +92,28 @@ static void print_models(const struct host *host)
         CLEANUP(cpu_words_fini) struct cpu_words features = {.count = 0};
         char model[128];
 
-        cpu_model_features(host->conn, NULL, names.word[i], &features);
+        cpu_add_model_features(host->conn, NULL, names.word[i], &features);
         (void)snprintf(model, sizeof model, "%s=%zu", names.word[i], features.count);
         if (features.count > 0) {
             cpu_words_add(model, &models);
         }
     }
-    print_words("models", &models);
+    print_sorted_words("models", &models);
 }
 
-static void print_host(struct host *host)
+static void print_host_cpu_and_models(struct host *host)
 {
-    cpu_find_text(host->capabilities, "/domainCapabilities/domain", host->type, sizeof host->type);
+    cpu_get_xpath_text(host->capabilities, "/domainCapabilities/domain", host->type, sizeof host->type);
     if (cpu_read_host(host->conn, NULL, &host->cpu)) {
-        print_cpu(&host->cpu);
-        print_models(host);
+        print_cpu_features(&host->cpu);
+        print_usable_cpu_models(host);
         (void)puts("host: yes");
     }
     (void)puts("end: yes");
 }
 
 /* Also leaves the words in host->offers, as one string. */
-static void print_offers(struct host *host)
+static void print_host_capabilities(struct host *host)
 {
     CLEANUP(cpu_words_fini) struct cpu_words words = {.count = 0};
     AUTO_FREE char *capabilities = virConnectGetCapabilities(host->conn);
@@ -121,7 +121,7 @@ static void print_offers(struct host *host)
     char *rest = NULL;
 
     if (capabilities != NULL) {
-        offers_collect(capabilities, "", &host->offers);
+        offers_collect_host_features(capabilities, "", &host->offers);
     }
     buf_u8(&host->offers, 0);
     copy = host->offers.failed ? NULL : strdup((const char *)host->offers.data);
@@ -129,24 +129,24 @@ static void print_offers(struct host *host)
          word = strtok_r(NULL, " ", &rest)) {
         cpu_words_add(word, &words);
     }
-    print_words("offers", &words);
+    print_sorted_words("offers", &words);
     (void)puts("end: yes");
 }
 
 /* ---- VMs ---- */
 
-static void print_machine(const struct host *host, const char *uuid, const struct domain *live)
+static void print_vm_machine_type(const struct host *host, const char *uuid, const struct domain *live)
 {
     const char *offers = host->offers.failed ? "" : (const char *)host->offers.data;
     char type[OFFER_SIZE];
 
     machine_type_of(live->tree, type);
     printf("machine: %s %s\n", uuid,
-           type[0] != '\0' && offers_list_machines_of(offers, live) ? type : MACHINE_UNCHECKED);
+           type[0] != '\0' && offers_cover_domain_machine_types(offers, live) ? type : MACHINE_UNCHECKED);
 }
 
 /* An emulated guest on a KVM host does not use the host's CPU features, so its list is empty. */
-static void print_vm(const struct host *host, const char *uuid)
+static void print_vm_machine_and_cpu(const struct host *host, const char *uuid)
 {
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
     CLEANUP(cpu_fini) struct cpu guest = {.phys_bits = 0};
@@ -156,11 +156,11 @@ static void print_vm(const struct host *host, const char *uuid)
     if (xml == NULL || domain_load(xml, strlen(xml), "the running VM's XML", &live, NULL) != RC_OK) {
         return;
     }
-    print_machine(host, uuid, &live);
+    print_vm_machine_type(host, uuid, &live);
     if (strcmp(host->type, live.type) == 0 && !cpu_read_guest(host->conn, &live, &host->cpu, &guest)) {
         return;
     }
-    print_cpu(&guest);
+    print_cpu_features(&guest);
     if (guest.from_host) {
         (void)puts("host_cpu: yes");
     }
@@ -177,7 +177,7 @@ static void host_fini(struct host *host)
     buf_fini(&host->offers);
 }
 
-static int print_report(void)
+static int print_host_and_vm_cpu_report(void)
 {
     CLEANUP(host_fini) struct host host = {.offers = BUF_INIT};
     const char *at = ocf_get("vms");
@@ -187,25 +187,25 @@ static int print_report(void)
     if (virt_open(ocf_get("hypervisor"), false, &host.conn, &e) != RC_OK) {
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
-    print_offers(&host);
+    print_host_capabilities(&host);
     host.capabilities = virConnectGetDomainCapabilities(host.conn, NULL, NULL, NULL, NULL, 0);
     if (host.capabilities == NULL) {
         return ocf_fail(OCF_ERR_GENERIC, "cannot get this host's CPU capabilities from libvirt: %s",
                         virt_why());
     }
-    print_host(&host);
+    print_host_cpu_and_models(&host);
     for (int n = 0; sscanf(at, " %36s%n", word, &n) == 1; at += n) {
         if (qemu_uuid(word, uuid)) {
-            print_vm(&host, uuid);
+            print_vm_machine_and_cpu(&host, uuid);
         }
     }
     return OCF_SUCCESS;
 }
 
-static int run_processors(struct action *a)
+static int run_report_cpus_action(struct action *a)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    int rc = bounded_ask(print_report, ocf_left_ms() - SPARE_MS, &b);
+    int rc = bounded_ask(print_host_and_vm_cpu_report, ocf_left_ms() - SPARE_MS, &b);
 
     (void)a;
     (void)fwrite(b.data, 1, b.len, stdout);
@@ -221,5 +221,5 @@ const struct action_row action_processors = {
     .timeout_s = 60,
     .description = "lists the CPU features and models that this host can offer to guests, its machine types "
                    "and other features, and the CPU features and machine type of each VM in `vms`.",
-    .run = run_processors,
+    .run = run_report_cpus_action,
 };

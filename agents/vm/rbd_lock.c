@@ -73,7 +73,7 @@ static const char *json_string_or_empty(json_object *lock, const char *key)
 }
 
 /* Appends the lock's client if the lock is automatic. Returns false if the lock has no ID or address. */
-static bool add_holder(const char *id, json_object *lock, struct buf *clients)
+static bool append_automatic_lock_holder(const char *id, json_object *lock, struct buf *clients)
 {
     const char *client = json_string_or_empty(lock, "address");
 
@@ -86,7 +86,7 @@ static bool add_holder(const char *id, json_object *lock, struct buf *clients)
     return true;
 }
 
-bool rbd_lock_holders(const char *text, struct buf *clients)
+bool rbd_parse_lock_holders(const char *text, struct buf *clients)
 {
     AUTO_JSON json_object *list = json_tokener_parse(text);
     bool good = true;
@@ -95,13 +95,13 @@ bool rbd_lock_holders(const char *text, struct buf *clients)
         for (size_t i = 0; i < json_object_array_length(list); i++) {
             json_object *lock = json_object_array_get_idx(list, i);
 
-            good = good && add_holder(json_string_or_empty(lock, "id"), lock, clients);
+            good = good && append_automatic_lock_holder(json_string_or_empty(lock, "id"), lock, clients);
         }
     } else if (json_object_is_type(list, json_type_object)) {
         JSON_EACH(list, it)
         {
-            good = good &&
-                   add_holder(json_object_iter_peek_name(&it), json_object_iter_peek_value(&it), clients);
+            good = good && append_automatic_lock_holder(json_object_iter_peek_name(&it),
+                                                        json_object_iter_peek_value(&it), clients);
         }
     } else {
         good = text[strspn(text, " \n")] == '\0';
@@ -109,7 +109,7 @@ bool rbd_lock_holders(const char *text, struct buf *clients)
     return good && !clients->failed;
 }
 
-static int break_lock(const struct domain_disk *k, const char *user, struct err *e)
+static int blocklist_disk_lock_holders(const struct domain_disk *k, const char *user, struct err *e)
 {
     const char *image = k->source + strlen(RBD);
     const char *const args[] = {"timeout", "-k1", ANSWER_S, "rbd",      "--id", user,
@@ -119,7 +119,7 @@ static int break_lock(const struct domain_disk *k, const char *user, struct err 
     int rc = program_capture_output(args, &out, e);
 
     buf_u8(&out, 0);
-    if (rc == RC_OK && (out.failed || !rbd_lock_holders((const char *)out.data, &clients))) {
+    if (rc == RC_OK && (out.failed || !rbd_parse_lock_holders((const char *)out.data, &clients))) {
         rc = err_set(e, RC_BAD_INPUT, "cannot parse the output of 'rbd lock ls %s --format json'", image);
     }
     for (size_t at = 0; rc == RC_OK && at < clients.len; at += strlen((const char *)clients.data + at) + 1) {
@@ -156,7 +156,7 @@ int rbd_locks_break(const struct domain *d, struct err *e)
 
         if (k->writable && !k->shareable && strncmp(k->source, RBD, strlen(RBD)) == 0) {
             get_ceph_user(k, user);
-            rc = break_lock(k, has_keyring(user) ? user : "admin", e);
+            rc = blocklist_disk_lock_holders(k, has_keyring(user) ? user : "admin", e);
             if (rc != RC_OK && rc != RC_BAD_INPUT) {
                 add_ceph_hint(user, rc, e);
             }

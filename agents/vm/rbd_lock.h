@@ -21,7 +21,7 @@
  * Appends the NUL-terminated address of each client that holds an automatic lock. Returns false for an
  * unknown format.
  */
-bool rbd_lock_holders(const char *text, struct buf *clients);
+bool rbd_parse_lock_holders(const char *text, struct buf *clients);
 
 /* Blocklists the lock holders of the domain's writable, unshared RBD disks. On failure, sets e; Ceph then
  * breaks the locks after its own timeout. */

@@ -32,7 +32,7 @@ const char *placeholder_attribute(const xmlNode *element, const char *name)
                                                                             : "";
 }
 
-static bool is_image(const xmlNode *n)
+static bool is_image_element(const xmlNode *n)
 {
     return n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, "image") == 0;
 }
@@ -67,7 +67,7 @@ static int check_and_chown_image(const xmlNode *image, pid_t qemu, struct err *e
 }
 
 /* Returns 1 if QEMU's descriptor fd holds a lock of an active image, 0 if not, or -1 if unknown. */
-static int holds_active_lock(pid_t qemu, const char *fd)
+static int fd_holds_active_image_lock(pid_t qemu, const char *fd)
 {
     AUTO_FCLOSE FILE *f = NULL;
     char path[PATH_MAX], line[200];
@@ -96,7 +96,7 @@ static int holds_active_lock(pid_t qemu, const char *fd)
  * the placeholder's empty qcow2 tables. The locks reveal that, and survive reopening. Other VMs may lock
  * the same file, so only this QEMU's locks count.
  */
-static int check_inactive(pid_t qemu, const struct stat *image, struct err *e)
+static int check_image_inactive(pid_t qemu, const struct stat *image, struct err *e)
 {
     AUTO_CLOSEDIR DIR *dir = NULL;
     const struct dirent *de;
@@ -110,7 +110,7 @@ static int check_inactive(pid_t qemu, const struct stat *image, struct err *e)
     while (active == 0 && (de = readdir(dir)) != NULL) {
         if (fstatat(dirfd(dir), de->d_name, &st, 0) == 0 && st.st_dev == image->st_dev &&
             st.st_ino == image->st_ino) {
-            active = holds_active_lock(qemu, de->d_name);
+            active = fd_holds_active_image_lock(qemu, de->d_name);
         }
     }
     if (active < 0) {
@@ -127,14 +127,14 @@ static int verify_images_reopened(xmlNode *list, pid_t qemu, struct err *e)
         struct stat st;
         int rc;
 
-        if (!is_image(n)) {
+        if (!is_image_element(n)) {
             continue;
         }
         if (stat(placeholder_attribute(n, "path"), &st) < 0 || qemu_has_open(qemu, &st) != 1) {
             return err_set(e, RC_FAILED, "QEMU has not reopened image '%s'",
                            placeholder_attribute(n, "path"));
         }
-        rc = check_inactive(qemu, &st, e);
+        rc = check_image_inactive(qemu, &st, e);
         if (rc != RC_OK) {
             return rc;
         }
@@ -144,12 +144,12 @@ static int verify_images_reopened(xmlNode *list, pid_t qemu, struct err *e)
 
 /* ---- QEMU's block nodes ---- */
 
-static bool is_listed(xmlNode *list, struct json_object *node)
+static bool is_block_node_in_image_list(xmlNode *list, struct json_object *node)
 {
     const char *filename = json_object_get_string(json_object_object_get(node, "filename"));
 
     for (xmlNode *n = list->children; n != NULL && filename != NULL; n = n->next) {
-        if (is_image(n) && strcmp(placeholder_attribute(n, "path"), filename) == 0) {
+        if (is_image_element(n) && strcmp(placeholder_attribute(n, "path"), filename) == 0) {
             return true;
         }
     }
@@ -196,9 +196,10 @@ static int deactivate_block_nodes(const struct qmp *q, struct json_object *nodes
     int rc = RC_OK;
 
     for (size_t i = json_object_array_length(nodes); i > 0 && rc == RC_OK; i--) {
-        const char *name = qmp_text(json_object_array_get_idx(nodes, i - 1), "node-name");
+        const char *name = qmp_get_member_text(json_object_array_get_idx(nodes, i - 1), "node-name");
 
-        rc = qmp_call(q, "blockdev-set-active", qmp_object("active:b node-name:s", false, name), NULL, e);
+        rc = qmp_call(q, "blockdev-set-active", qmp_build_object("active:b node-name:s", false, name), NULL,
+                      e);
     }
     return rc == RC_USAGE ? RC_OK : rc; /* older QEMU versions do not activate the images */
 }
@@ -231,37 +232,39 @@ static void toggle_direct_io(struct json_object *node)
 
 /* Reopens the listed images with direct I/O toggled, because QEMU opens a file by name again only if
  * O_DIRECT changes. */
-static int reopen_toggled(const struct qmp *q, xmlNode *list, struct json_object *nodes, struct err *e)
+static int reopen_with_direct_io_toggled(const struct qmp *q, xmlNode *list, struct json_object *nodes,
+                                         struct err *e)
 {
     struct json_object *files = json_object_new_array();
 
     for (size_t i = 0; files != NULL && i < json_object_array_length(nodes); i++) {
         struct json_object *node = json_object_array_get_idx(nodes, i);
 
-        if (is_listed(list, node)) {
+        if (is_block_node_in_image_list(list, node)) {
             toggle_direct_io(node);
             (void)json_object_array_add(files, json_object_get(node));
         }
     }
-    return qmp_call(q, "blockdev-reopen", qmp_object("options:o", files), NULL, e);
+    return qmp_call(q, "blockdev-reopen", qmp_build_object("options:o", files), NULL, e);
 }
 
-static int reopen_listed(virDomainPtr dom, xmlNode *list, struct err *e)
+static int reopen_listed_images(virDomainPtr dom, xmlNode *list, struct err *e)
 {
     CLEANUP(cleanup_object) struct json_object *nodes = json_object_new_array();
     int qemu = qemu_find(vm.uuid);
     int rc = qemu > 0 && nodes != NULL ? RC_OK : err_set(e, RC_FAILED, "cannot find the VM's QEMU process");
     struct qmp q;
 
-    qmp_of_domain(&q, dom);
+    qmp_init_for_domain(&q, dom);
     for (xmlNode *n = list->children; n != NULL && rc == RC_OK; n = n->next) {
-        rc = is_image(n) ? check_and_chown_image(n, qemu, e) : RC_OK;
+        rc = is_image_element(n) ? check_and_chown_image(n, qemu, e) : RC_OK;
     }
     rc = rc == RC_OK ? read_blockdev_options(qemu, nodes, e) : rc;
     rc = rc == RC_OK ? deactivate_block_nodes(&q, nodes, e) : rc;
     rc = rc == RC_OK ? check_no_guest_io(dom, e) : rc;
-    rc = rc == RC_OK ? reopen_toggled(&q, list, nodes, e) : rc;
-    rc = rc == RC_OK ? reopen_toggled(&q, list, nodes, e) : rc; /* restores the VM's own cache mode (C4) */
+    rc = rc == RC_OK ? reopen_with_direct_io_toggled(&q, list, nodes, e) : rc;
+    rc = rc == RC_OK ? reopen_with_direct_io_toggled(&q, list, nodes, e)
+                     : rc; /* restores the VM's own cache mode (C4) */
     return rc == RC_OK ? verify_images_reopened(list, qemu, e) : rc;
 }
 
@@ -281,7 +284,7 @@ int reopen_images(virDomainPtr dom, struct err *e)
         return err_set(e, RC_CORRUPT, RESUMED_EARLY);
     }
     doc = xml_read(text, strlen(text), "the list of placeholders", e);
-    rc = doc != NULL ? reopen_listed(dom, xmlDocGetRootElement(doc), e) : RC_BAD_INPUT;
+    rc = doc != NULL ? reopen_listed_images(dom, xmlDocGetRootElement(doc), e) : RC_BAD_INPUT;
     if (rc == RC_OK && virDomainSetMetadata(dom, VIR_DOMAIN_METADATA_ELEMENT, NULL, NULL, PLACEHOLDERS_URI,
                                             VIR_DOMAIN_AFFECT_LIVE) < 0) {
         return err_set(e, RC_FAILED, "cannot update the VM's metadata: %s", virt_why());

@@ -24,7 +24,7 @@
 /* ---- reading libvirt's metadata ---- */
 
 /* Returns the number of snapshots and checkpoints in libvirt, or -1 on error. */
-static int count_in_libvirt(virDomainPtr dom)
+static int count_snapshots_and_checkpoints(virDomainPtr dom)
 {
     int snapshots = virDomainListAllSnapshots(dom, NULL, 0);
     int checkpoints = snapshots < 0 ? -1 : virDomainListAllCheckpoints(dom, NULL, 0);
@@ -34,14 +34,14 @@ static int count_in_libvirt(virDomainPtr dom)
 
 /* Sets the error for a failed listing. Returns RC_BUSY if the domain is busy, because libvirt may not know
  * the name of a snapshot that is still being created. */
-static int fail_listing(virDomainPtr dom, struct err *e)
+static int set_snapshot_listing_error(virDomainPtr dom, struct err *e)
 {
     (void)err_set(e, RC_FAILED, "cannot list the VM's snapshots in libvirt: %s", virt_why());
     return virt_is_held(dom) ? RC_BUSY : RC_FAILED;
 }
 
-static int add_item(struct snapshot_list *k, enum snapshot_kind kind, const char *name, char *xml,
-                    bool current, struct err *e)
+static int add_snapshot_list_item(struct snapshot_list *k, enum snapshot_kind kind, const char *name,
+                                  char *xml, bool current, struct err *e)
 {
     struct snapshot_list_item *item = snapshot_list_add(k, kind, name, xml);
     int rc = item ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
@@ -57,16 +57,16 @@ static int read_snapshots(virDomainPtr dom, struct snapshot_list *k, struct err 
 {
     AUTO_FREE virDomainSnapshotPtr *list = NULL;
     int n = virDomainListAllSnapshots(dom, &list, VIR_DOMAIN_SNAPSHOT_LIST_TOPOLOGICAL);
-    int rc = n < 0 ? fail_listing(dom, e) : RC_OK;
+    int rc = n < 0 ? set_snapshot_listing_error(dom, e) : RC_OK;
 
     for (int i = 0; i < n; i++) {
         char *xml = rc == RC_OK ? virDomainSnapshotGetXMLDesc(list[i], VIR_DOMAIN_SNAPSHOT_XML_SECURE) : NULL;
 
         if (xml) {
-            rc = add_item(k, KIND_SNAPSHOT, virDomainSnapshotGetName(list[i]), xml,
-                          virDomainSnapshotIsCurrent(list[i], 0) == 1, e);
+            rc = add_snapshot_list_item(k, KIND_SNAPSHOT, virDomainSnapshotGetName(list[i]), xml,
+                                        virDomainSnapshotIsCurrent(list[i], 0) == 1, e);
         } else if (rc == RC_OK) {
-            rc = fail_listing(dom, e);
+            rc = set_snapshot_listing_error(dom, e);
         }
         (void)virDomainSnapshotFree(list[i]);
     }
@@ -77,23 +77,24 @@ static int read_checkpoints(virDomainPtr dom, struct snapshot_list *k, struct er
 {
     AUTO_FREE virDomainCheckpointPtr *list = NULL;
     int n = virDomainListAllCheckpoints(dom, &list, VIR_DOMAIN_CHECKPOINT_LIST_TOPOLOGICAL);
-    int rc = n < 0 ? fail_listing(dom, e) : RC_OK;
+    int rc = n < 0 ? set_snapshot_listing_error(dom, e) : RC_OK;
 
     for (int i = 0; i < n; i++) {
         char *xml =
             rc == RC_OK ? virDomainCheckpointGetXMLDesc(list[i], VIR_DOMAIN_CHECKPOINT_XML_SECURE) : NULL;
 
         if (xml) {
-            rc = add_item(k, KIND_CHECKPOINT, virDomainCheckpointGetName(list[i]), xml, false, e);
+            rc = add_snapshot_list_item(k, KIND_CHECKPOINT, virDomainCheckpointGetName(list[i]), xml, false,
+                                        e);
         } else if (rc == RC_OK) {
-            rc = fail_listing(dom, e);
+            rc = set_snapshot_listing_error(dom, e);
         }
         (void)virDomainCheckpointFree(list[i]);
     }
     return rc;
 }
 
-static int read_libvirt(virDomainPtr dom, struct snapshot_list *k, struct err *e)
+static int read_metadata_from_libvirt(virDomainPtr dom, struct snapshot_list *k, struct err *e)
 {
     int rc;
 
@@ -117,26 +118,26 @@ struct snapshot_sync {
     struct snapshot_list file, libvirt;
 };
 
-static void lock_name(char out[QEMU_UUID_SIZE + 16])
+static void format_snapshot_lock_name(char out[QEMU_UUID_SIZE + 16])
 {
     (void)snprintf(out, QEMU_UUID_SIZE + 16, "%s.snapshots", vm.uuid);
 }
 
 /* Returns true if the file's metadata was already loaded into libvirt for the current QEMU process. */
-static bool is_loaded_into_libvirt(const struct snapshot_sync *s)
+static bool is_metadata_loaded_into_libvirt(const struct snapshot_sync *s)
 {
     char name[QEMU_UUID_SIZE + 16], note[128];
     time_t when;
 
-    lock_name(name);
+    format_snapshot_lock_name(name);
     return lock_last(ocf_get("lock_dir"), name, note, sizeof note, &when) && strstr(note, s->life) != NULL;
 }
 
-static int take_lock(struct snapshot_sync *s, long ms, struct err *e)
+static int take_snapshot_metadata_lock(struct snapshot_sync *s, long ms, struct err *e)
 {
     char name[QEMU_UUID_SIZE + 16];
 
-    lock_name(name);
+    format_snapshot_lock_name(name);
     s->lock = lock_take(ocf_get("lock_dir"), name, ms, e);
     return s->lock < 0 ? s->lock : RC_OK;
 }
@@ -145,10 +146,11 @@ static bool redefine_snapshot(const struct snapshot_sync *s, const struct snapsh
 
 /* Redefines libvirt's snapshots with the new disk paths. Otherwise a revert would start QEMU with the old
  * paths. */
-static int redefine_moved(const struct snapshot_sync *s, const struct domain *d, struct err *e)
+static int redefine_snapshots_with_new_paths(const struct snapshot_sync *s, const struct domain *d,
+                                             struct err *e)
 {
     CLEANUP(snapshot_list_fini) struct snapshot_list moved = {.n = 0};
-    int rc = snapshots_read(s->path, d, &moved, e);
+    int rc = snapshots_read_metadata(s->path, d, &moved, e);
 
     for (size_t i = 0; rc == RC_OK && i < moved.n; i++) {
         const struct snapshot_list_item *item = &moved.item[i];
@@ -163,17 +165,17 @@ static int redefine_moved(const struct snapshot_sync *s, const struct domain *d,
                                virt_why());
         }
     }
-    return rc == RC_CORRUPT ? RC_OK : rc; /* read_file() reports that */
+    return rc == RC_CORRUPT ? RC_OK : rc; /* read_snapshot_metadata_file() reports that */
 }
 
 /* Switches the metadata to the new paths after the VM's files have been copied. */
 static int switch_to_moved_metadata(struct snapshot_sync *s, const struct domain *d, struct err *e)
 {
-    int rc = take_lock(s, TAKE_MS, e);
+    int rc = take_snapshot_metadata_lock(s, TAKE_MS, e);
 
     if (rc == RC_OK) {
-        rc = is_loaded_into_libvirt(s) ? redefine_moved(s, d, e) : RC_OK;
-        rc = rc == RC_OK ? snapshots_commit_moved(s->path, d, e) : rc;
+        rc = is_metadata_loaded_into_libvirt(s) ? redefine_snapshots_with_new_paths(s, d, e) : RC_OK;
+        rc = rc == RC_OK ? snapshots_commit_moved_metadata(s->path, d, e) : rc;
         (void)close(s->lock);
     }
     s->lock = -1;
@@ -195,7 +197,7 @@ static int find_metadata_file(struct snapshot_sync *s, struct err *e)
     if (rc == RC_OK) {
         (void)snprintf(s->path, sizeof s->path, "%s/snapshots", folder);
     }
-    if (rc == RC_OK && snapshots_have_moved(s->path, def)) {
+    if (rc == RC_OK && snapshots_have_moved_metadata(s->path, def)) {
         rc = switch_to_moved_metadata(s, def, e);
     }
     return rc;
@@ -210,8 +212,9 @@ static int sync_init(struct snapshot_sync *s, virDomainPtr dom, struct err *e)
     s->lock = -1;
     (void)snprintf(s->life, sizeof s->life, "domain %u, QEMU %d;", virDomainGetID(dom), qemu_find(vm.uuid));
     rc = find_metadata_file(s, e);
-    return rc == RC_NOT_FOUND && count_in_libvirt(dom) == 0 ? RC_OK
-                                                            : rc; /* no snapshots, so no file is needed */
+    return rc == RC_NOT_FOUND && count_snapshots_and_checkpoints(dom) == 0
+               ? RC_OK
+               : rc; /* no snapshots, so no file is needed */
 }
 
 static void sync_fini(struct snapshot_sync *s)
@@ -227,11 +230,11 @@ static void sync_fini(struct snapshot_sync *s)
 /* Returns true if there is no metadata file and libvirt has no snapshots or checkpoints, as for most VMs. */
 static bool has_no_metadata(const struct snapshot_sync *s)
 {
-    return access(s->path, F_OK) < 0 && errno == ENOENT && count_in_libvirt(s->dom) == 0;
+    return access(s->path, F_OK) < 0 && errno == ENOENT && count_snapshots_and_checkpoints(s->dom) == 0;
 }
 
 /* Reads the metadata file. A damaged file is renamed, and libvirt's current metadata is used instead. */
-static int read_file(struct snapshot_sync *s, struct err *e)
+static int read_snapshot_metadata_file(struct snapshot_sync *s, struct err *e)
 {
     char aside[PATH_MAX + 8];
     int rc = files_read(s->path, SNAPSHOT_FILE_MAX, &s->text, e);
@@ -252,7 +255,7 @@ static int read_file(struct snapshot_sync *s, struct err *e)
 
 /* Writes libvirt's metadata to the file, plus the items that libvirt has rejected. Deletes the file if
  * that list is empty. */
-static int write_file(struct snapshot_sync *s, struct err *e)
+static int write_snapshot_metadata_file(struct snapshot_sync *s, struct err *e)
 {
     char folder[PATH_MAX];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -313,7 +316,7 @@ static bool redefine_checkpoint(const struct snapshot_sync *s, const struct snap
 
 /* Deletes the leftover bitmaps of a dropped checkpoint. They would block a new checkpoint with that name,
  * and every revert. */
-static void clear_checkpoint(const struct snapshot_sync *s, const struct snapshot_list_item *item)
+static void delete_checkpoint_bitmaps(const struct snapshot_sync *s, const struct snapshot_list_item *item)
 {
     virDomainCheckpointPtr checkpoint =
         virDomainCheckpointCreateXML(s->dom, item->xml, VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE);
@@ -333,7 +336,7 @@ static void clear_checkpoint(const struct snapshot_sync *s, const struct snapsho
  * the next backup must be full. A rejected snapshot still has its data, so its metadata is kept for a
  * later attempt.
  */
-static void load_into_libvirt(struct snapshot_sync *s)
+static void load_metadata_into_libvirt(struct snapshot_sync *s)
 {
     for (size_t i = 0; i < s->file.n; i++) {
         struct snapshot_list_item *item = &s->file.item[i];
@@ -350,7 +353,7 @@ static void load_into_libvirt(struct snapshot_sync *s)
         } else if (item->kind == KIND_CHECKPOINT && !redefine_checkpoint(s, item)) {
             ocf_say("event: checkpoint '%.80s' was dropped, so the next backup must be a full backup: %.200s",
                     item->name, virt_why());
-            clear_checkpoint(s, item);
+            delete_checkpoint_bitmaps(s, item);
         }
     }
 }
@@ -359,29 +362,29 @@ static void load_into_libvirt(struct snapshot_sync *s)
  * caller holds the lock. */
 static int sync_file_and_libvirt(struct snapshot_sync *s, struct err *e)
 {
-    bool known = is_loaded_into_libvirt(s);
-    int rc = read_file(s, e);
+    bool known = is_metadata_loaded_into_libvirt(s);
+    int rc = read_snapshot_metadata_file(s, e);
 
-    rc = rc == RC_OK ? read_libvirt(s->dom, &s->libvirt, e) : rc;
+    rc = rc == RC_OK ? read_metadata_from_libvirt(s->dom, &s->libvirt, e) : rc;
     if (rc == RC_OK && !known && s->file.n > 0) {
-        load_into_libvirt(s);
+        load_metadata_into_libvirt(s);
         snapshot_list_fini(&s->libvirt);
-        rc = read_libvirt(s->dom, &s->libvirt, e);
+        rc = read_metadata_from_libvirt(s->dom, &s->libvirt, e);
     }
-    rc = rc == RC_OK ? write_file(s, e) : rc;
+    rc = rc == RC_OK ? write_snapshot_metadata_file(s, e) : rc;
     if (rc == RC_OK && !known) {
         lock_note(s->lock, s->life);
     }
     return rc;
 }
 
-int snapshots_sync(virDomainPtr dom, struct err *e)
+int snapshots_sync_metadata(virDomainPtr dom, struct err *e)
 {
     CLEANUP(sync_fini) struct snapshot_sync s = {.lock = -1};
     int rc = sync_init(&s, dom, e);
 
     if (rc == RC_OK && !has_no_metadata(&s)) {
-        rc = take_lock(&s, 0, e);
+        rc = take_snapshot_metadata_lock(&s, 0, e);
         rc = rc == RC_OK ? sync_file_and_libvirt(&s, e) : rc;
     }
     return rc == RC_NOT_FOUND ? RC_OK : rc;
@@ -391,7 +394,7 @@ void snapshots_sync_and_report(virDomainPtr dom)
 {
     struct err e = ERR_INIT;
 
-    int rc = snapshots_sync(dom, &e);
+    int rc = snapshots_sync_metadata(dom, &e);
 
     if (rc != RC_OK && rc != RC_BUSY) {
         ocf_say("note: the VM's snapshot metadata is not saved to its volume yet, so other nodes would not "
@@ -405,28 +408,28 @@ void snapshots_sync_and_report(virDomainPtr dom)
 
 /* Returns true if the file may need an update, without accessing the volume, which may hang. Metadata that
  * was not loaded into libvirt yet is still in the file. */
-static bool may_have_changed(const struct snapshot_sync *s)
+static bool metadata_may_have_changed(const struct snapshot_sync *s)
 {
-    return is_loaded_into_libvirt(s) || count_in_libvirt(s->dom) != 0;
+    return is_metadata_loaded_into_libvirt(s) || count_snapshots_and_checkpoints(s->dom) != 0;
 }
 
-int snapshots_save(virDomainPtr dom, struct err *e)
+int snapshots_save_metadata(virDomainPtr dom, struct err *e)
 {
     CLEANUP(sync_fini) struct snapshot_sync s = {.lock = -1};
     int rc = sync_init(&s, dom, e);
 
-    if (rc == RC_OK && may_have_changed(&s)) {
-        rc = take_lock(&s, TAKE_MS, e);
+    if (rc == RC_OK && metadata_may_have_changed(&s)) {
+        rc = take_snapshot_metadata_lock(&s, TAKE_MS, e);
         rc = rc == RC_OK ? sync_file_and_libvirt(&s, e) : rc;
     }
     return rc;
 }
 
-int snapshots_move(virDomainPtr dom, const char *const *names, size_t n, struct err *e)
+int snapshots_save_and_rename_paths(virDomainPtr dom, const char *const *names, size_t n, struct err *e)
 {
-    int rc = snapshots_save(dom, e);
+    int rc = snapshots_save_metadata(dom, e);
 
-    return rc == RC_OK || rc == RC_NOT_FOUND ? snapshots_rename(names, n, e) : rc;
+    return rc == RC_OK || rc == RC_NOT_FOUND ? snapshots_rename_disk_paths(names, n, e) : rc;
 }
 
 static int save_metadata_in_child(void)
@@ -437,7 +440,7 @@ static int save_metadata_in_child(void)
     int rc = vm_open(&conn);
 
     if (rc == OCF_SUCCESS && virt_find(conn, vm.uuid, &dom) > 0) {
-        rc = snapshots_save(dom, &e) == RC_OK ? OCF_SUCCESS : OCF_ERR_GENERIC;
+        rc = snapshots_save_metadata(dom, &e) == RC_OK ? OCF_SUCCESS : OCF_ERR_GENERIC;
     }
     return rc;
 }
@@ -449,7 +452,7 @@ void snapshots_save_before_stop(virDomainPtr dom)
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
     struct snapshot_sync s;
 
-    if (!tried && sync_init(&s, dom, &e) == RC_OK && may_have_changed(&s) &&
+    if (!tried && sync_init(&s, dom, &e) == RC_OK && metadata_may_have_changed(&s) &&
         bounded_ask(save_metadata_in_child, LAST_MS, &said) != OCF_SUCCESS) {
         ocf_say("note: cannot save the VM's latest snapshot metadata; a snapshot taken just before the stop "
                 "will be unknown to libvirt at the next start");
@@ -494,8 +497,8 @@ int snapshots_save_and_unload(virDomainPtr dom, struct err *e)
 {
     int rc = sync_init(&moving, dom, e);
 
-    rc = rc == RC_OK ? take_lock(&moving, TAKE_MS, e) : rc;
-    if (rc == RC_OK && may_have_changed(&moving)) {
+    rc = rc == RC_OK ? take_snapshot_metadata_lock(&moving, TAKE_MS, e) : rc;
+    if (rc == RC_OK && metadata_may_have_changed(&moving)) {
         rc = sync_file_and_libvirt(&moving, e);
         taken = rc == RC_OK;
         if (taken) {
@@ -504,13 +507,13 @@ int snapshots_save_and_unload(virDomainPtr dom, struct err *e)
         if (taken && (delete_snapshot_metadata(dom) < 0 || delete_checkpoint_metadata(dom) < 0)) {
             rc = err_set(e, RC_FAILED, "cannot remove the VM's snapshot metadata from libvirt: %s",
                          virt_why());
-            snapshots_reload(dom);
+            snapshots_reload_into_libvirt(dom);
         }
     }
-    return rc == RC_NOT_FOUND && count_in_libvirt(dom) == 0 ? RC_OK : rc;
+    return rc == RC_NOT_FOUND && count_snapshots_and_checkpoints(dom) == 0 ? RC_OK : rc;
 }
 
-void snapshots_reload(virDomainPtr dom)
+void snapshots_reload_into_libvirt(virDomainPtr dom)
 {
     struct err e = ERR_INIT;
 

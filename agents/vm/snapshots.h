@@ -23,25 +23,25 @@
  * because its bitmap is damaged, and for a snapshot that libvirt rejects. Returns RC_OK, RC_BUSY if
  * another agent is synchronising, or another error with e set.
  */
-int snapshots_sync(virDomainPtr dom, struct err *e);
-/* Calls snapshots_sync(), and on failure prints "again: …" so that clusterd retries. */
+int snapshots_sync_metadata(virDomainPtr dom, struct err *e);
+/* Calls snapshots_sync_metadata(), and on failure prints "again: …" so that clusterd retries. */
 void snapshots_sync_and_report(virDomainPtr dom);
 /* Saves libvirt's metadata to the file before the domain stops. Returns RC_OK, or sets e. */
-int snapshots_save(virDomainPtr dom, struct err *e);
+int snapshots_save_metadata(virDomainPtr dom, struct err *e);
 /*
  * Prepares the metadata before a running VM switches to copies of its images. names holds n paths in FROM,
  * TO pairs. The snapshots name the copies as soon as the definition does. Returns RC_OK, or sets e.
  */
-int snapshots_move(virDomainPtr dom, const char *const *names, size_t n, struct err *e);
-/* Like snapshots_save(), but with a timeout, because a stop must not wait for a hung volume (S2). */
+int snapshots_save_and_rename_paths(virDomainPtr dom, const char *const *names, size_t n, struct err *e);
+/* Like snapshots_save_metadata(), but with a timeout, because a stop must not wait for a hung volume (S2). */
 void snapshots_save_before_stop(virDomainPtr dom);
 /*
  * Before a live migration, saves the metadata to the file and removes it from this host's libvirt.
- * snapshots_sync() returns RC_BUSY until this process exits or calls snapshots_reload(). On failure,
- * sets e and leaves libvirt's metadata as it was.
+ * snapshots_sync_metadata() returns RC_BUSY until this process exits or calls
+ * snapshots_reload_into_libvirt(). On failure, sets e and leaves libvirt's metadata as it was.
  */
 int snapshots_save_and_unload(virDomainPtr dom, struct err *e);
 /* After a failed migration, reloads the metadata that snapshots_save_and_unload() removed from libvirt. */
-void snapshots_reload(virDomainPtr dom);
+void snapshots_reload_into_libvirt(virDomainPtr dom);
 
 #endif

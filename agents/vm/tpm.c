@@ -125,7 +125,7 @@ static void exec_as_user(const char *const *args, struct owner who, int ctrl, in
     _exit(127);
 }
 
-static int open_log(const char *name, struct err *e)
+static int open_swtpm_log(const char *name, struct err *e)
 {
     char path[PATH_MAX];
     int fd;
@@ -141,7 +141,7 @@ static int open_log(const char *name, struct err *e)
 /* Runs a program as `who`, and waits for it to exit. */
 static int run_as_user(const char *const *args, struct owner who, const char *name, struct err *e)
 {
-    int log = open_log(name, e), status = 0;
+    int log = open_swtpm_log(name, e), status = 0;
     pid_t pid = log >= 0 ? fork() : -1;
 
     if (pid == 0) {
@@ -187,7 +187,7 @@ static int spawn_detached(const char *const *args, struct owner who, int ctrl, i
 
 /* ---- the TPM ---- */
 
-int tpm_create(const struct domain *d, const char *state, struct err *e)
+int tpm_create_state(const struct domain *d, const char *state, struct err *e)
 {
     static const char *const rest[] = {"--createek", "--create-ek-cert", "--create-platform-cert",
                                        "--lock-nvram", "--not-overwrite"};
@@ -199,7 +199,7 @@ int tpm_create(const struct domain *d, const char *state, struct err *e)
 
     (void)snprintf(id, sizeof id, "%.200s:%s", d->name, d->uuid);
     add_arg(args, &n, SETUP);
-    if (firmware_is_tpm2(firmware_tpm(d))) {
+    if (firmware_is_tpm2(firmware_find_emulated_tpm(d))) {
         add_arg(args, &n, "--tpm2");
     }
     add_arg(args, &n, "--tpm-state");
@@ -215,7 +215,7 @@ int tpm_create(const struct domain *d, const char *state, struct err *e)
 
 /* Creates the emulator's listening socket, accessible only to QEMU's user. Returns its descriptor, or
  * RC_IO. */
-static int listen_at(const char *path, struct err *e)
+static int listen_on_unix_socket(const char *path, struct err *e)
 {
     struct sockaddr_un a = {.sun_family = AF_UNIX};
     struct stat qemu = {.st_uid = 0};
@@ -248,8 +248,8 @@ static int launch_emulator(const struct domain *d, const char *state, struct own
     size_t n = 0;
 
     tpm_socket_path(d->uuid, socket);
-    ctrl = listen_at(socket, e);
-    log = ctrl >= 0 ? open_log(d->name, e) : -1;
+    ctrl = listen_on_unix_socket(socket, e);
+    log = ctrl >= 0 ? open_swtpm_log(d->name, e) : -1;
     (void)snprintf(dir, sizeof dir, "dir=%s,mode=0600", state);
     (void)snprintf(name, sizeof name, QEMU_TPM_LOG "%s", d->uuid);
     add_arg(args, &n, EMULATOR);
@@ -261,7 +261,7 @@ static int launch_emulator(const struct domain *d, const char *state, struct own
     add_arg(args, &n, "--log");
     add_arg(args, &n, name);
     add_arg(args, &n, "--terminate");
-    if (firmware_is_tpm2(firmware_tpm(d))) {
+    if (firmware_is_tpm2(firmware_find_emulated_tpm(d))) {
         add_arg(args, &n, "--tpm2");
     }
     return log >= 0 ? spawn_detached(args, who, ctrl, log, e) : RC_IO;

@@ -23,7 +23,7 @@
 /* Gets the path of the socket on which the VM's emulator listens. */
 void tpm_socket_path(const char *uuid, char out[TPM_SOCKET_SIZE]);
 /* Creates a new TPM, with an endorsement key and its certificates, in the empty directory `state`. */
-int tpm_create(const struct domain *d, const char *state, struct err *e);
+int tpm_create_state(const struct domain *d, const char *state, struct err *e);
 /*
  * Starts the emulator for the domain's TPM, whose state is in the directory `state`. `comes` is true for
  * an incoming migration, while the source's emulator has that state open. Returns RC_OK, RC_FAILED, RC_IO

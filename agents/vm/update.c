@@ -71,7 +71,7 @@ static bool detach_device(struct live_change *l)
     return !there;
 }
 
-static bool change_device(struct live_change *l)
+static bool apply_live_device_change(struct live_change *l)
 {
     if (l->c->is == NULL) {
         return detach_device(l);
@@ -98,7 +98,7 @@ static bool check_libvirt_result(struct live_change *l, int rc)
 /* Applies one change. Returns false if it must wait for the next start. */
 static bool apply_change(struct live_change *l)
 {
-    struct domain_size size = domain_size(&next);
+    struct domain_size size = domain_get_memory_and_vcpus(&next);
 
     switch (l->c->part) {
     case CHANGE_MEMORY:
@@ -111,7 +111,7 @@ static bool apply_change(struct live_change *l)
     case CHANGE_DISK:
     case CHANGE_MEDIUM:
     case CHANGE_CARD:
-        return change_device(l);
+        return apply_live_device_change(l);
     case CHANGE_MEMORY_MAX:
     case CHANGE_CPUS_MAX:
     case CHANGE_REST:
@@ -120,7 +120,7 @@ static bool apply_change(struct live_change *l)
     return false;
 }
 
-static int run_update(struct action *a)
+static int run_live_update_action(struct action *a)
 {
     struct change_list left = {.more = 0};
 
@@ -140,7 +140,7 @@ static int run_update(struct action *a)
             }
         }
     }
-    change_list_end(&left, changes.more);
+    change_list_append_omitted_count(&left, changes.more);
     if (*left.text) {
         ocf_say("left: %s", left.text);
     }
@@ -178,5 +178,5 @@ const struct action_row action_update = {
     .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_RUNNING,
     .params = {"next"},
     .prepare = read_pending_definition,
-    .run = run_update,
+    .run = run_live_update_action,
 };

@@ -247,7 +247,7 @@ int vm_fail_start(const char *what)
 
     if (!strstr(why, "Failed to get ") || !strstr(why, "lock")) {
         /* On a busy host libvirt reads the log before virtlogd has written QEMU's error to it. */
-        if (strstr(why, "closed the monitor") && cause_last_line(vm.name, last, sizeof last) &&
+        if (strstr(why, "closed the monitor") && cause_read_last_qemu_message(vm.name, last, sizeof last) &&
             !strstr(why, last)) {
             return ocf_fail(OCF_ERR_GENERIC, "cannot %s VM '%s': %s: %s", what, vm.name, why, last);
         }

@@ -22,7 +22,7 @@ struct luns {
 };
 
 /* Reads the first line of a sysfs file. The result is "" if the file cannot be read. */
-static void read_line(const char *dir, const char *name, char out[256])
+static void read_first_sysfs_line(const char *dir, const char *name, char out[256])
 {
     char path[PATH_MAX + 32];
     AUTO_FCLOSE FILE *f = NULL;
@@ -36,7 +36,7 @@ static void read_line(const char *dir, const char *name, char out[256])
 }
 
 /* Only these types of ID are globally unique. An ID that a vendor made up is not. */
-static bool is_world_wide(const char *text)
+static bool is_globally_unique_id(const char *text)
 {
     return strncmp(text, "naa.", 4) == 0 || strncmp(text, "eui.", 4) == 0 || strncmp(text, "uuid.", 5) == 0;
 }
@@ -47,12 +47,12 @@ static bool read_wwn(const char *dir, bool any, char name[LUN_SIZE])
 {
     char text[256];
 
-    read_line(dir, "device/wwid", text);
+    read_first_sysfs_line(dir, "device/wwid", text);
     if (text[0] == '\0') {
-        read_line(dir, "wwid", text);
+        read_first_sysfs_line(dir, "wwid", text);
     }
     if (any) {
-        return is_world_wide(text) && snprintf(name, LUN_SIZE, "%s", text) < LUN_SIZE;
+        return is_globally_unique_id(text) && snprintf(name, LUN_SIZE, "%s", text) < LUN_SIZE;
     }
     if (strncmp(text, "naa.", 4) != 0 || strlen(text + 4) >= LUN_SIZE ||
         strspn(text + 4, "0123456789abcdef") != strlen(text + 4) || text[4] == '\0') {
@@ -80,7 +80,7 @@ static bool add_lun(struct luns *l, const char *name)
 static bool collect_luns(const char *dir, unsigned depth, struct luns *l);
 
 /* Collects the LUNs under a device-mapper or RAID device. Returns false if one of them has no WWN. */
-static bool collect_slaves(const char *dir, unsigned depth, struct luns *l, bool *any)
+static bool collect_luns_of_slave_devices(const char *dir, unsigned depth, struct luns *l, bool *any)
 {
     char path[PATH_MAX + 300];
     struct dirent *e;
@@ -107,7 +107,7 @@ static bool collect_luns(const char *dir, unsigned depth, struct luns *l)
     bool any = false;
     FILE *f;
 
-    if (depth > DEPTH_MAX || !collect_slaves(dir, depth, l, &any)) {
+    if (depth > DEPTH_MAX || !collect_luns_of_slave_devices(dir, depth, l, &any)) {
         return false;
     }
     if (any) {
@@ -123,7 +123,7 @@ static bool collect_luns(const char *dir, unsigned depth, struct luns *l)
     return read_wwn(dir, l->any, name) && add_lun(l, name);
 }
 
-static int by_name(const void *a, const void *b)
+static int compare_names(const void *a, const void *b)
 {
     return strcmp(a, b);
 }
@@ -142,7 +142,7 @@ static bool format_lun_names(const char *sys, const dev_t *dev, size_t n, struct
             return false;
         }
     }
-    qsort(l->name, l->n, sizeof l->name[0], by_name);
+    qsort(l->name, l->n, sizeof l->name[0], compare_names);
     for (unsigned i = 0; i < l->n; i++) {
         len += (size_t)snprintf(out + len, size - len, "%s%s", i > 0 ? " " : "", l->name[i]);
         if (len >= size) {
@@ -153,21 +153,21 @@ static bool format_lun_names(const char *sys, const dev_t *dev, size_t n, struct
     return l->n > 0;
 }
 
-bool luns_below(const char *sys, dev_t dev, char *out, size_t size)
+bool luns_list_under_device(const char *sys, dev_t dev, char *out, size_t size)
 {
-    return luns_below_all(sys, &dev, 1, out, size);
+    return luns_list_under_devices(sys, &dev, 1, out, size);
 }
 
-bool luns_below_all(const char *sys, const dev_t *dev, size_t n, char *out, size_t size)
+bool luns_list_under_devices(const char *sys, const dev_t *dev, size_t n, char *out, size_t size)
 {
     struct luns l = {.n = 0};
 
     return format_lun_names(sys, dev, n, &l, out, size);
 }
 
-/* Like luns_below(), but accepts every globally unique type of ID, such as NVMe's "eui.", and keeps the
- * type prefix. */
-static bool luns_below_any_type(const char *sys, dev_t dev, char *out, size_t size)
+/* Like luns_list_under_device(), but accepts every globally unique type of ID, such as NVMe's "eui.", and
+ * keeps the type prefix. */
+static bool list_luns_of_any_id_type(const char *sys, dev_t dev, char *out, size_t size)
 {
     struct luns l = {.any = true};
 
@@ -190,27 +190,27 @@ static bool has_slave_devices(const char *dir)
     return e != NULL;
 }
 
-bool disk_id(const char *sys, dev_t dev, char out[DISK_ID_SIZE])
+bool disk_id_of_block_device(const char *sys, dev_t dev, char out[DISK_ID_SIZE])
 {
     char path[PATH_MAX], part[256], uuid[256], names[DISK_ID_SIZE - 64];
     bool multipath;
 
     (void)snprintf(path, sizeof path, "%s/dev/block/%u:%u", sys, major(dev), minor(dev));
-    read_line(path, "partition", part);
-    read_line(path, "dm/uuid", uuid);
+    read_first_sysfs_line(path, "partition", part);
+    read_first_sysfs_line(path, "dm/uuid", uuid);
     multipath = strncmp(uuid, "mpath-", 6) == 0 || sscanf(uuid, "part%31[0-9]-mpath-", part) == 1;
-    if ((!multipath && has_slave_devices(path)) || !luns_below_any_type(sys, dev, names, sizeof names)) {
+    if ((!multipath && has_slave_devices(path)) || !list_luns_of_any_id_type(sys, dev, names, sizeof names)) {
         return false; /* no WWN, or another host may assemble the device differently */
     }
     (void)snprintf(out, DISK_ID_SIZE, "%s%s%.31s", names, part[0] != '\0' ? " part " : "", part);
     return true;
 }
 
-bool disk_id_append_sorted(char id[DISK_ID_SIZE], void *names, unsigned n, size_t size)
+bool disk_id_append_sorted_names(char id[DISK_ID_SIZE], void *names, unsigned n, size_t size)
 {
     size_t len = strlen(id);
 
-    qsort(names, n, size, by_name);
+    qsort(names, n, size, compare_names);
     for (const char *name = names; n > 0 && len < DISK_ID_SIZE; name += size, n--) {
         len += (size_t)snprintf(id + len, DISK_ID_SIZE - len, " %s", name);
     }

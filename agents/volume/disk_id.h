@@ -18,10 +18,10 @@
  * any. `sys` is the mount point of sysfs. Returns false if the device has no ID that is valid on other
  * hosts, such as a loop device or a host's own software RAID.
  */
-bool disk_id(const char *sys, dev_t dev, char out[DISK_ID_SIZE]);
+bool disk_id_of_block_device(const char *sys, dev_t dev, char out[DISK_ID_SIZE]);
 /* Appends n names of `size` bytes each to `id`. Sorts the names first, because hosts may list them in any
  * order. Returns false if they do not fit. */
-bool disk_id_append_sorted(char id[DISK_ID_SIZE], void *names, unsigned n, size_t size);
+bool disk_id_append_sorted_names(char id[DISK_ID_SIZE], void *names, unsigned n, size_t size);
 
 /* ---- the LUNs below a block device ---- */
 
@@ -30,8 +30,8 @@ bool disk_id_append_sorted(char id[DISK_ID_SIZE], void *names, unsigned n, size_
  * spaces. `sys` is the mount point of sysfs. Returns false with an empty `out` if `dev` is not a block
  * device (as with NFS), if a disk has no world wide name, or if there are too many disks.
  */
-bool luns_below(const char *sys, dev_t dev, char *out, size_t size);
-/* Like luns_below(), for the disks under n devices. */
-bool luns_below_all(const char *sys, const dev_t *dev, size_t n, char *out, size_t size);
+bool luns_list_under_device(const char *sys, dev_t dev, char *out, size_t size);
+/* Like luns_list_under_device(), for the disks under n devices. */
+bool luns_list_under_devices(const char *sys, const dev_t *dev, size_t n, char *out, size_t size);
 
 #endif

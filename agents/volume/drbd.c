@@ -80,7 +80,7 @@ static bool add_address(struct resource *x, const char *address)
 
 /* Handles one token inside a resource. DRBD 8.4 has a fencing policy per volume, DRBD 9 per connection.
  * Returns false if an address is missing or there are too many. */
-static bool handle_token(struct resource *x, struct reader *r, unsigned minor)
+static bool parse_resource_token(struct resource *x, struct reader *r, unsigned minor)
 {
     if (token_is(r, "{")) {
         x->depth++;
@@ -109,11 +109,11 @@ static bool handle_token(struct resource *x, struct reader *r, unsigned minor)
 static bool format_drbd_id(struct resource *x, char id[DISK_ID_SIZE])
 {
     (void)snprintf(id, DISK_ID_SIZE, "DRBD %s/%s", x->name, x->volume);
-    return disk_id_append_sorted(id, x->address, x->n, sizeof x->address[0]) &&
+    return disk_id_append_sorted_names(id, x->address, x->n, sizeof x->address[0]) &&
            x->n > 1; /* without a peer, the disk is local to this host */
 }
 
-bool drbd_find(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fenced)
+bool drbd_find_resource_by_minor(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fenced)
 {
     struct reader r = {.at = show};
     struct resource *x = calloc(1, sizeof *x);
@@ -127,7 +127,7 @@ bool drbd_find(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fe
         } else if (x->depth == 0 && !token_is(&r, "{")) {
             good = false;
         } else {
-            good = handle_token(x, &r, minor);
+            good = parse_resource_token(x, &r, minor);
             found = good && x->depth == 0 && x->found;
         }
     }
@@ -140,7 +140,7 @@ bool drbd_find(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fe
 /* ---- this host's copy ---- */
 
 /* Fails unless the local copy is up to date. drbdsetup prints "LOCAL/PEER", e.g. "UpToDate/UpToDate". */
-static int check_state(unsigned minor, struct err *e)
+static int check_local_copy_up_to_date(unsigned minor, struct err *e)
 {
     char number[16];
     const char *const args[] = {"drbdsetup", "dstate", number, NULL};
@@ -176,10 +176,11 @@ bool drbd_check_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e)
     }
     *rc = program_capture_output(args, &show, e);
     buf_u8(&show, 0);
-    if (*rc != RC_OK || show.failed || !drbd_find((const char *)show.data, minor(dev), id, &fenced)) {
+    if (*rc != RC_OK || show.failed ||
+        !drbd_find_resource_by_minor((const char *)show.data, minor(dev), id, &fenced)) {
         id[0] = '\0';
     }
-    *rc = *rc == RC_OK ? check_state(minor(dev), e) : *rc;
+    *rc = *rc == RC_OK ? check_local_copy_up_to_date(minor(dev), e) : *rc;
     if (*rc == RC_OK && id[0] == '\0') {
         *rc = err_set(e, RC_REFUSED, "has no DRBD peer in the output of 'drbdsetup show'");
     } else if (*rc == RC_OK && !fenced) {
@@ -211,7 +212,7 @@ int drbd_set_role(unsigned minor, const char *role)
     return program_run(set, NULL);
 }
 
-static int set_role(const char *path, const char *role)
+static int set_drbd_role_by_path(const char *path, const char *role)
 {
     struct stat st;
 
@@ -219,17 +220,17 @@ static int set_role(const char *path, const char *role)
                                                                    : RC_NOT_FOUND;
 }
 
-int drbd_open(const char *path, int flags, bool *raised)
+int drbd_open_promoting_if_needed(const char *path, int flags, bool *raised)
 {
     int fd = open(path, flags);
 
-    *raised = fd < 0 && errno == EMEDIUMTYPE && set_role(path, "primary") == RC_OK;
+    *raised = fd < 0 && errno == EMEDIUMTYPE && set_drbd_role_by_path(path, "primary") == RC_OK;
     return *raised ? open(path, flags) : fd;
 }
 
 void drbd_demote_if_promoted(const char *path, bool raised)
 {
     if (raised) {
-        (void)set_role(path, "secondary");
+        (void)set_drbd_role_by_path(path, "secondary");
     }
 }

@@ -18,7 +18,7 @@
  * addresses, which are the same on all hosts. `fenced` is set if DRBD fencing is configured, so that a
  * disconnected copy counts as outdated until it reconnects.
  */
-bool drbd_find(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fenced);
+bool drbd_find_resource_by_minor(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fenced);
 
 /*
  * Returns whether `dev` is a DRBD device. If so, `id` receives an ID that is the same on all hosts, or "".
@@ -38,7 +38,7 @@ int drbd_set_role(unsigned minor, const char *role);
  * device to primary and sets *raised. Call drbd_demote_if_promoted() after closing the descriptor to demote
  * the device again. Returns a file descriptor, or -1 with errno set.
  */
-int drbd_open(const char *path, int flags, bool *raised);
+int drbd_open_promoting_if_needed(const char *path, int flags, bool *raised);
 void drbd_demote_if_promoted(const char *path, bool raised);
 
 #endif

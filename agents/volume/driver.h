@@ -53,13 +53,13 @@ extern const struct volume_driver directory_driver, device_driver, network_drive
 /* ---- filesystem.c ---- */
 
 /* Checks that this node can write to the mounted volume. Prints its LUNs and its free space. */
-int filesystem_check(const struct volume *v);
+int filesystem_check_writable(const struct volume *v);
 /* Reports "cannot WHAT 'PATH'" with errno, and returns rc. */
-int filesystem_fail(const struct volume *v, int rc, const char *what, const char *path);
-int filesystem_fail_mountinfo(const struct volume *v);
+int filesystem_fail_with_errno(const struct volume *v, int rc, const char *what, const char *path);
+int filesystem_fail_reading_mountinfo(const struct volume *v);
 /* The actions lock-hold and lock-try. They print `lock: held`, `lock: granted` or `lock: refused`. */
-int filesystem_lock_hold(const struct volume *v);
-int filesystem_lock_try(const struct volume *v);
+int filesystem_hold_test_lock(const struct volume *v);
+int filesystem_try_test_lock(const struct volume *v);
 
 /* ---- volume_verify.c ---- */
 
@@ -71,14 +71,14 @@ int verify_storage(const char *root);
 /* Like verify_storage(), for storage without a file system, which is identified by `id`. */
 int verify_storage_id(const char *id);
 /* Call before bind-mounting the volume at `root`. */
-int verify_starting(const char *root);
+int verify_prepare_volume_start(const char *root);
 /* Call after a successful start. `bound` means that `root` is a bind mount that the start created or
  * checked. */
-void verify_started(const char *root, bool bound);
+void verify_record_volume_start(const char *root, bool bound);
 /* Reports to the daemon that the volume supports the action `verify`. */
-void verify_advertise(void);
+void verify_print_nonce_support(void);
 /* Call before unmounting the volume. */
-void verify_stopping(const char *root);
+void verify_release_owner_on_stop(const char *root);
 /* Implements the action `verify`. */
 int verify_nonce(const char *root);
 

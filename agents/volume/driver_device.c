@@ -82,7 +82,7 @@ static bool device_responds(int fd)
 }
 
 /* Whether the device is not yet counted and still fits in the list. Several names can lead to one device. */
-static bool is_new_device(dev_t dev)
+static bool is_uncounted_device(dev_t dev)
 {
     for (unsigned i = 0; i < v.n; i++) {
         if (v.dev[i] == dev) {
@@ -94,13 +94,13 @@ static bool is_new_device(dev_t dev)
 
 /* Counts a block device and checks that it responds. With O_EXCL in `flags`, skips devices that the host
  * itself has mounted or uses otherwise, because /dev/disk also lists the host's own disks. */
-static void check_device(const char *path, int flags)
+static void count_and_probe_device(const char *path, int flags)
 {
     struct stat st;
     uint64_t size = 0;
     AUTO_CLOSE int fd = -1;
 
-    if (stat(path, &st) < 0 || !S_ISBLK(st.st_mode) || !is_new_device(st.st_rdev)) {
+    if (stat(path, &st) < 0 || !S_ISBLK(st.st_mode) || !is_uncounted_device(st.st_rdev)) {
         return;
     }
     fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC | flags);
@@ -120,7 +120,7 @@ static void check_device(const char *path, int flags)
 
 /* Fails if no device responded. Otherwise prints the sizes, and the LUNs that a fence device must block to
  * keep this host from the volume (D7). */
-static int report_devices(uint64_t size_bytes, uint64_t free_bytes)
+static int report_capacity_and_luns(uint64_t size_bytes, uint64_t free_bytes)
 {
     char luns[240], why[PATH_MAX + 100];
 
@@ -128,7 +128,7 @@ static int report_devices(uint64_t size_bytes, uint64_t free_bytes)
         (void)snprintf(why, sizeof why, "device '%s' is not responding: %s", v.silent, strerror(v.why));
         return v.n == 0 ? fail_not_connected("no block devices for VMs were found") : fail_not_connected(why);
     }
-    if (luns_below_all("/sys", v.dev, v.n, luns, sizeof luns)) {
+    if (luns_list_under_devices("/sys", v.dev, v.n, luns, sizeof luns)) {
         ocf_say("luns: %s", luns);
     }
     ocf_say("free_bytes: %llu", (unsigned long long)free_bytes);
@@ -136,14 +136,14 @@ static int report_devices(uint64_t size_bytes, uint64_t free_bytes)
     return OCF_SUCCESS;
 }
 
-static bool is_drbd(const char *source)
+static bool is_drbd_path(const char *source)
 {
     return strncmp(source, "/dev/drbd/", 10) == 0;
 }
 
 /* Creates the marker file that makes libvirt's hook (qemu.d/clusterd) activate this group's disks for a
  * VM. */
-static void create_group_marker(const char *group)
+static void create_lvm_group_marker(const char *group)
 {
     char path[PATH_MAX];
     int fd;
@@ -165,7 +165,7 @@ static void create_group_marker(const char *group)
 /* Removes the group's marker file, because the cluster no longer manages the group. */
 static int detach_volume(const struct volume *volume)
 {
-    const char *group = is_drbd(volume->location) ? "drbd" : lvm_group_name(volume->location);
+    const char *group = is_drbd_path(volume->location) ? "drbd" : lvm_group_name(volume->location);
     char path[PATH_MAX];
 
     if (group != NULL && snprintf(path, sizeof path, GROUPS "/%s", group) < (int)sizeof path) {
@@ -185,7 +185,7 @@ static int check_lvm_group(const struct lvm_group *g)
         return OCF_ERR_INSTALLED;
     }
     for (const char *disk = (const char *)g->disks.data; disk < end; disk += strlen(disk) + 1) {
-        check_device(disk, 0);
+        count_and_probe_device(disk, 0);
     }
     if (v.answer < v.n) {
         v.answer = 0; /* all must respond: a logical volume can be on any of them */
@@ -195,8 +195,8 @@ static int check_lvm_group(const struct lvm_group *g)
                 "should activate it; run: vgchange --setautoactivation n %s",
                 v.name, v.source + 5, v.source + 5);
     }
-    create_group_marker(v.source + 5);
-    return report_devices(g->size_bytes, g->free_bytes);
+    create_lvm_group_marker(v.source + 5);
+    return report_capacity_and_luns(g->size_bytes, g->free_bytes);
 }
 
 /* Checks every device in a directory. `deep` includes subdirectories, for DRBD's by-res/RESOURCE/VOLUME.
@@ -213,7 +213,7 @@ static bool scan_device_directory(const char *folder, bool deep)
         if (deep && entry[i]->d_type == DT_DIR && entry[i]->d_name[0] != '.') {
             (void)scan_device_directory(path, false);
         } else {
-            check_device(path, O_EXCL);
+            count_and_probe_device(path, O_EXCL);
         }
         free(entry[i]);
     }
@@ -230,21 +230,21 @@ static int check_device_directory(const char *lvm)
     /* Retry, because a concurrent check also opens the devices exclusively. */
     for (int i = 0; i < TRIES && read && v.n == 0; i++) {
         ocf_sleep_ms(i > 0 ? PAUSE_MS : 0);
-        read = scan_device_directory(v.source, is_drbd(v.source));
+        read = scan_device_directory(v.source, is_drbd_path(v.source));
     }
     if (!read) {
         (void)snprintf(why, sizeof why, "cannot read '%s': %s%s%s", v.source, strerror(errno),
                        *lvm != '\0' ? "; it is not an LVM volume group either: " : "", lvm);
         return fail_not_connected(why);
     }
-    if (is_drbd(v.source)) {
-        create_group_marker("drbd");
+    if (is_drbd_path(v.source)) {
+        create_lvm_group_marker("drbd");
     }
-    return report_devices(v.size_bytes, 0);
+    return report_capacity_and_luns(v.size_bytes, 0);
 }
 
 /* Checks that the devices are present and respond; prints their size and their LUNs. */
-static int check_volume(const struct volume *volume)
+static int check_volume_devices_respond(const struct volume *volume)
 {
     const char *group = lvm_group_name(volume->location);
     struct err e = ERR_INIT;
@@ -262,9 +262,9 @@ static int check_volume(const struct volume *volume)
 const struct volume_driver device_driver = {
     .type = "device",
     .late = BOUNDED_KILL,
-    .start = check_volume,
-    .monitor = check_volume,
-    .validate = check_volume,
-    .mount = check_volume,
+    .start = check_volume_devices_respond,
+    .monitor = check_volume_devices_respond,
+    .validate = check_volume_devices_respond,
+    .mount = check_volume_devices_respond,
     .detach = detach_volume,
 };

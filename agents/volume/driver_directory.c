@@ -21,10 +21,10 @@ static int compare_mount_with_source(const struct volume *v, bool *same)
     struct stat a, b;
 
     if (stat(v->source, &a) < 0) {
-        return filesystem_fail(v, OCF_ERR_INSTALLED, "find directory", v->source);
+        return filesystem_fail_with_errno(v, OCF_ERR_INSTALLED, "find directory", v->source);
     }
     if (stat(v->path, &b) < 0) {
-        return filesystem_fail(v, OCF_ERR_GENERIC, "access", v->path);
+        return filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "access", v->path);
     }
     *same = a.st_dev == b.st_dev && a.st_ino == b.st_ino;
     return OCF_SUCCESS;
@@ -40,7 +40,7 @@ static int fail_foreign_mount(const struct volume *v)
 
 /* Fails with a message that names the processes using the mount. A busy mount is never unmounted lazily,
  * because its writers would continue unnoticed (S8). `what` precedes the path in the message. */
-static int fail_in_use(const struct volume *v, const char *what)
+static int fail_mount_in_use(const struct volume *v, const char *what)
 {
     char who[1024];
 
@@ -65,7 +65,7 @@ static int check_storage_identity(const struct volume *v)
         return verify_storage(v->source);
     }
     if (errno != ENOENT) {
-        return filesystem_fail(v, OCF_ERR_GENERIC, "access", folder);
+        return filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "access", folder);
     }
     ocf_say("different: empty");
     return ocf_fail(
@@ -96,22 +96,23 @@ static bool is_write_refused(const struct volume *v)
     return why == EACCES || why == EPERM || why == EROFS || why == EIO;
 }
 
-static int check_source(const struct volume *v)
+static int check_source_is_writable_dir(const struct volume *v)
 {
     struct stat st;
 
     if (stat(v->source, &st) < 0) {
-        return filesystem_fail(v, OCF_ERR_INSTALLED, "find directory", v->source);
+        return filesystem_fail_with_errno(v, OCF_ERR_INSTALLED, "find directory", v->source);
     }
     if (!S_ISDIR(st.st_mode)) {
         return ocf_fail(OCF_ERR_CONFIGURED, "volume '%s': source '%s' is not a directory", v->name,
                         v->source);
     }
-    return is_write_refused(v) ? filesystem_fail(v, OCF_ERR_PERM, "write to", v->source)
+    return is_write_refused(v) ? filesystem_fail_with_errno(v, OCF_ERR_PERM, "write to", v->source)
                                : check_storage_identity(v);
 }
 
-/* Mounts the source if necessary, then calls check_source(). The storage may come up later than this host. */
+/* Mounts the source if necessary, then calls check_source_is_writable_dir(). The storage may come up later
+ * than this host. */
 static int mount_and_check_source(const struct volume *v)
 {
     struct err e = ERR_INIT;
@@ -120,10 +121,10 @@ static int mount_and_check_source(const struct volume *v)
         err_wrap(&e, "volume '%s' on %s", v->name, v->node);
         return ocf_fail_err(OCF_ERR_INSTALLED, &e);
     }
-    return check_source(v);
+    return check_source_is_writable_dir(v);
 }
 
-static int bind_source(const struct volume *v)
+static int bind_mount_source(const struct volume *v)
 {
     struct err e = ERR_INIT;
     int rc = mount_and_check_source(v);
@@ -135,7 +136,7 @@ static int bind_source(const struct volume *v)
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
     return mount(v->source, v->path, NULL, MS_BIND, NULL) < 0
-               ? filesystem_fail(v, OCF_ERR_GENERIC, "bind-mount the source directory at", v->path)
+               ? filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "bind-mount the source directory at", v->path)
                : OCF_SUCCESS;
 }
 
@@ -168,7 +169,7 @@ static bool is_mount_dead(const struct volume *v)
  * Keeps the existing mount if it is the source. Otherwise unmounts it if it is dead, or if it has this
  * node's stamp file, which means that the source was remounted after an earlier start.
  */
-static int keep_or_unmount(const struct volume *v, int *mounted)
+static int keep_mount_or_unmount_stale(const struct volume *v, int *mounted)
 {
     bool dead = is_mount_dead(v), same = false;
     int rc = dead ? OCF_SUCCESS : compare_mount_with_source(v, &same);
@@ -189,17 +190,17 @@ static int keep_or_unmount(const struct volume *v, int *mounted)
         if (busy && dead) {
             ocf_say("dead: yes"); /* D8: the mount's users can no longer reach the storage */
         }
-        return busy ? fail_in_use(v, "the storage was remounted, but the old mount at ")
-                    : filesystem_fail(v, OCF_ERR_GENERIC, "unmount", v->path);
+        return busy ? fail_mount_in_use(v, "the storage was remounted, but the old mount at ")
+                    : filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "unmount", v->path);
     }
     *mounted = mounts_at(v->path);
     return *mounted == 0 ? OCF_SUCCESS : fail_foreign_mount(v);
 }
 
 /* Checks the mounted volume, then lets VMs on block devices take their lock files on it. */
-static int check_and_join_locks(const struct volume *v)
+static int check_volume_and_join_disk_locks(const struct volume *v)
 {
-    int rc = filesystem_check(v);
+    int rc = filesystem_check_writable(v);
 
     if (rc == OCF_SUCCESS) {
         v->join_locks(v->name, v->stamp);
@@ -207,26 +208,26 @@ static int check_and_join_locks(const struct volume *v)
     return rc;
 }
 
-static int directory_start(const struct volume *v)
+static int start_directory_volume(const struct volume *v)
 {
     int mounted = mounts_at(v->path), rc;
 
     if (mounted < 0) {
-        return filesystem_fail_mountinfo(v);
+        return filesystem_fail_reading_mountinfo(v);
     }
-    rc = verify_starting(v->path);
-    rc = rc == OCF_SUCCESS && mounted ? keep_or_unmount(v, &mounted) : rc;
+    rc = verify_prepare_volume_start(v->path);
+    rc = rc == OCF_SUCCESS && mounted ? keep_mount_or_unmount_stale(v, &mounted) : rc;
     if (rc == OCF_SUCCESS && !mounted) {
-        rc = bind_source(v);
+        rc = bind_mount_source(v);
     }
     if (rc == OCF_SUCCESS) {
-        rc = check_and_join_locks(v);
+        rc = check_volume_and_join_disk_locks(v);
         if (rc != OCF_SUCCESS && !mounted) {
             (void)umount2(v->path, UMOUNT_NOFOLLOW); /* a failed start leaves no mount */
         }
     }
     if (rc == OCF_SUCCESS) {
-        verify_started(v->path, true);
+        verify_record_volume_start(v->path, true);
     }
     return rc;
 }
@@ -236,12 +237,12 @@ static int check_mounted(const struct volume *v)
     int mounted = mounts_at(v->path);
 
     if (mounted < 0) {
-        return filesystem_fail_mountinfo(v);
+        return filesystem_fail_reading_mountinfo(v);
     }
     return mounted ? OCF_SUCCESS : OCF_NOT_RUNNING;
 }
 
-static int directory_monitor(const struct volume *v)
+static int monitor_directory_volume(const struct volume *v)
 {
     bool same = true;
     int rc = *v->source ? compare_mount_with_source(v, &same) : OCF_SUCCESS;
@@ -249,30 +250,31 @@ static int directory_monitor(const struct volume *v)
     if (rc == OCF_SUCCESS && !same) {
         return fail_foreign_mount(v);
     }
-    return rc == OCF_SUCCESS ? check_and_join_locks(v) : rc;
+    return rc == OCF_SUCCESS ? check_volume_and_join_disk_locks(v) : rc;
 }
 
-static int directory_stop(const struct volume *v)
+static int stop_directory_volume(const struct volume *v)
 {
     int mounted;
 
     while ((mounted = mounts_at(v->path)) == 1) {
-        verify_stopping(v->path);
+        verify_release_owner_on_stop(v->path);
         if (unmount(v) == 0) {
             continue;
         }
-        return errno == EBUSY ? fail_in_use(v, "") : filesystem_fail(v, OCF_ERR_GENERIC, "unmount", v->path);
+        return errno == EBUSY ? fail_mount_in_use(v, "")
+                              : filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "unmount", v->path);
     }
-    return mounted < 0 ? filesystem_fail_mountinfo(v) : OCF_SUCCESS;
+    return mounted < 0 ? filesystem_fail_reading_mountinfo(v) : OCF_SUCCESS;
 }
 
 const struct volume_driver directory_driver = {
     .type = "directory",
     .late = BOUNDED_KILL,
-    .start = directory_start,
-    .monitor = directory_monitor,
-    .stop = directory_stop,
-    .validate = check_source,
+    .start = start_directory_volume,
+    .monitor = monitor_directory_volume,
+    .stop = stop_directory_volume,
+    .validate = check_source_is_writable_dir,
     .mount = mount_and_check_source,
     .before_monitor = check_mounted,
 };

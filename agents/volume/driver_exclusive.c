@@ -48,21 +48,21 @@ struct agent_chain {
     unsigned words, n;
 };
 
-/* Parses the volume's list of OCF agents. The cluster already ran ocf_agents_check() when the volume was
- * added. */
+/* Parses the volume's list of OCF agents. The cluster already ran ocf_agents_validate_list() when the volume
+ * was added. */
 static int parse_agent_chain(const struct volume *v, struct agent_chain *l)
 {
     const char *at = v->agents;
     struct err e = ERR_INIT;
 
     memset(l, 0, sizeof *l);
-    if (ocf_agents_check(at, &e) != 0) {
+    if (ocf_agents_validate_list(at, &e) != 0) {
         return ocf_fail_err(OCF_ERR_CONFIGURED, &e);
     }
-    while (l->words < WORDS_MAX && ocf_agents_next(&at, l->text[l->words], sizeof l->text[0])) {
+    while (l->words < WORDS_MAX && ocf_agents_read_next_line(&at, l->text[l->words], sizeof l->text[0])) {
         const char *line = l->text[l->words++];
 
-        if (ocf_agents_is_name(line)) {
+        if (ocf_agents_line_is_agent_name(line)) {
             l->link[l->n++] = (struct link){line, l->words, l->words};
         } else {
             l->link[l->n - 1].to = l->words;
@@ -75,7 +75,7 @@ static int parse_agent_chain(const struct volume *v, struct agent_chain *l)
                                   v->name);
 }
 
-static int exclusive_validate(const struct volume *v)
+static int validate_exclusive_volume(const struct volume *v)
 {
     struct agent_chain l;
 
@@ -132,8 +132,8 @@ static void environment_put(struct environment *env, const char *fmt, ...)
 }
 
 /* Copies this process's environment, replacing SharedVolume's parameters with those of the agent `one`. */
-static void environment_fill(struct environment *env, const struct volume *v, const struct agent_chain *l,
-                             const struct link *one)
+static void build_agent_environment(struct environment *env, const struct volume *v,
+                                    const struct agent_chain *l, const struct link *one)
 {
     for (char **own = environ; own != NULL && *own != NULL; own++) {
         if (strncmp(*own, PREFIX, sizeof PREFIX - 1) != 0) {
@@ -164,16 +164,16 @@ static int run_agent(const struct volume *v, const struct agent_chain *l, const 
     (void)snprintf(program, sizeof program, OCF_ROOT "/resource.d/%.*s/%s", (int)(type - 1 - provider),
                    provider, type);
     (void)snprintf(limit, sizeof limit, "%ld.%03ld", limit_ms / 1000, limit_ms % 1000);
-    environment_fill(&env, v, l, one);
+    build_agent_environment(&env, v, l, one);
     if (env.failed) {
         (void)err_set(e, RC_NO_MEMORY, "out of memory");
         return -1;
     }
-    return program_status(limit_ms != 0 ? args : args + 3, env.v, e);
+    return program_run_for_exit_status(limit_ms != 0 ? args : args + 3, env.v, e);
 }
 
-static int fail_agent(const struct volume *v, const struct link *one, const char *action, int code,
-                      const struct err *e)
+static int report_agent_failure(const struct volume *v, const struct link *one, const char *action, int code,
+                                const struct err *e)
 {
     static const char reason[] = "ocf-exit-reason:";
     const char *why = strncmp(e->msg, reason, sizeof reason - 1) == 0 ? e->msg + sizeof reason - 1 : e->msg;
@@ -214,8 +214,8 @@ static int fail_device_in_use(const struct volume *v)
 
 /* Runs an agent's monitor action with a deadline, which is safe because a monitor changes nothing. An
  * agent that is too slow counts as running. */
-static int monitor_until(const struct volume *v, const struct agent_chain *l, const struct link *one,
-                         long until, struct err *e)
+static int monitor_agent_with_deadline(const struct volume *v, const struct agent_chain *l,
+                                       const struct link *one, long until, struct err *e)
 {
     long ms = until - ocf_now_ms();
     int code = ms > 0 ? run_agent(v, l, one, "monitor", ms, e) : TIMED_OUT;
@@ -236,7 +236,7 @@ static int monitor_agents(const struct volume *v, const struct agent_chain *l, l
     int rc = OCF_SUCCESS;
 
     for (unsigned i = 0; rc == OCF_SUCCESS && i < l->n; i++) {
-        int code = until != 0 ? monitor_until(v, l, &l->link[i], until, &e)
+        int code = until != 0 ? monitor_agent_with_deadline(v, l, &l->link[i], until, &e)
                               : run_agent(v, l, &l->link[i], "monitor", 0, &e);
 
         running += code == OCF_SUCCESS;
@@ -244,7 +244,7 @@ static int monitor_agents(const struct volume *v, const struct agent_chain *l, l
          * that below. */
         if (code != OCF_SUCCESS && code != OCF_NOT_RUNNING && code != OCF_ERR_INSTALLED &&
             code != EXIT_NOT_INSTALLED) {
-            rc = fail_agent(v, &l->link[i], "monitor", code, &e);
+            rc = report_agent_failure(v, &l->link[i], "monitor", code, &e);
         }
     }
     if (rc != OCF_SUCCESS) {
@@ -310,7 +310,7 @@ static int start_agents(const struct volume *v, bool awaited)
                        ? OCF_SUCCESS
                        : run_agent(v, &l, &l.link[i], "start", 0, &e);
 
-        rc = code == OCF_SUCCESS ? OCF_SUCCESS : fail_agent(v, &l.link[i], "start", code, &e);
+        rc = code == OCF_SUCCESS ? OCF_SUCCESS : report_agent_failure(v, &l.link[i], "start", code, &e);
     }
     if (rc == OCF_SUCCESS && mounts_at(v->path) != 1) {
         rc = ocf_fail(OCF_ERR_CONFIGURED,
@@ -351,10 +351,11 @@ static bool try_direct_unmount(const struct volume *v, const struct link *last)
     const char *const args[] = {"umount", "--", v->path, NULL};
     CLEANUP(mount_table_fini) struct mount_table s = {.n = 0};
     const struct mount_table_entry *own =
-        mount_table_init(&s, 0, v->path) == RC_OK ? mount_table_at(&s, v->path) : NULL;
+        mount_table_init(&s, 0, v->path) == RC_OK ? mount_table_find_by_mount_point(&s, v->path) : NULL;
 
-    return strcmp(last->name, FILESYSTEM) == 0 && own != NULL && mount_table_other_mount(&s, own) == NULL &&
-           program_run(args, NULL) == RC_OK && mounts_at(v->path) == 0;
+    return strcmp(last->name, FILESYSTEM) == 0 && own != NULL &&
+           mount_table_find_same_device(&s, own) == NULL && program_run(args, NULL) == RC_OK &&
+           mounts_at(v->path) == 0;
 }
 
 static int stop_agents(const struct volume *v)
@@ -372,8 +373,9 @@ static int stop_agents(const struct volume *v)
     }
     code = stop_agent_chain(v, &l, &failed, &e);
     if (failed != NULL) { /* stop also fails if the agent lacks a program and so started nothing */
-        return mounts_at(v->path) == 0 && is_device_released(v) ? OCF_SUCCESS
-                                                                : fail_agent(v, failed, "stop", code, &e);
+        return mounts_at(v->path) == 0 && is_device_released(v)
+                   ? OCF_SUCCESS
+                   : report_agent_failure(v, failed, "stop", code, &e);
     }
     rc = monitor_agents(v, &l, 0); /* verify the stop: the next node mounts the volume immediately */
     return rc == OCF_NOT_RUNNING ? OCF_SUCCESS
@@ -386,20 +388,20 @@ static int stop_agents(const struct volume *v)
 }
 
 /* Does not clean up after a failure: the cluster stops the volume here before another node starts it. */
-static int exclusive_start(const struct volume *v)
+static int start_exclusive_volume(const struct volume *v)
 {
     bool awaited = placeholders_remove(v->path); /* D13: the mount would hide the files */
     int rc = start_agents(v, awaited);
 
     rc = rc == OCF_SUCCESS ? verify_storage(v->path) : rc;
-    rc = rc == OCF_SUCCESS ? filesystem_check(v) : rc;
+    rc = rc == OCF_SUCCESS ? filesystem_check_writable(v) : rc;
     if (rc == OCF_SUCCESS) {
-        verify_started(v->path, false);
+        verify_record_volume_start(v->path, false);
     }
     return rc;
 }
 
-static int exclusive_monitor(const struct volume *v)
+static int monitor_exclusive_volume(const struct volume *v)
 {
     /* If the volume is mounted, the write test suffices, so the agents get a deadline. Otherwise wait for
      * them, because only they can confirm that the volume is released (D5). */
@@ -411,12 +413,12 @@ static int exclusive_monitor(const struct volume *v)
     if (rc == OCF_NOT_RUNNING) {
         (void)placeholders_remove(v->path); /* D13: a crash may have left placeholders */
     }
-    return rc == OCF_SUCCESS ? filesystem_check(v) : rc;
+    return rc == OCF_SUCCESS ? filesystem_check_writable(v) : rc;
 }
 
-static int exclusive_stop(const struct volume *v)
+static int stop_exclusive_volume(const struct volume *v)
 {
-    verify_stopping(v->path);
+    verify_release_owner_on_stop(v->path);
     return stop_agents(v);
 }
 
@@ -426,9 +428,9 @@ const struct volume_driver exclusive_driver = {
     /* Killing an OCF agent would leave an unknown state (C3). The agent continues, and holds the volume's
      * lock until it exits. */
     .late = BOUNDED_LEAVE,
-    .start = exclusive_start,
-    .monitor = exclusive_monitor,
-    .stop = exclusive_stop,
-    .validate = exclusive_validate,
-    .mount = exclusive_validate,
+    .start = start_exclusive_volume,
+    .monitor = monitor_exclusive_volume,
+    .stop = stop_exclusive_volume,
+    .validate = validate_exclusive_volume,
+    .mount = validate_exclusive_volume,
 };

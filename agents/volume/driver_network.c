@@ -24,7 +24,7 @@ static bool any_ceph_monitor_responds(long ms, char why[256])
     const char *at = list;
     long until = ocf_now_ms() + ms;
 
-    if (!ceph_monitors(CEPH_CONF, list, sizeof list)) {
+    if (!ceph_read_monitor_list(CEPH_CONF, list, sizeof list)) {
         (void)snprintf(
             why, 256,
             CEPH_CONF
@@ -32,7 +32,7 @@ static bool any_ceph_monitor_responds(long ms, char why[256])
         return false;
     }
     (void)snprintf(why, 256, "no Ceph monitor responded");
-    while (ceph_monitor_next(&at, host, port)) {
+    while (ceph_parse_next_monitor(&at, host, port)) {
         long left = until - ocf_now_ms();
 
         if (server_responds(host, port[0] != '\0' ? port : "3300", NULL, left / 2, why) ||
@@ -45,7 +45,7 @@ static bool any_ceph_monitor_responds(long ms, char why[256])
 
 /* Verifies the Ceph cluster's fsid (D9). Without an fsid the check is skipped, because the monitors in
  * ceph.conf may differ between hosts. */
-static int verify_ceph(void)
+static int verify_ceph_cluster_id(void)
 {
     char fsid[40], id[NAME_SIZE];
 
@@ -56,19 +56,19 @@ static int verify_ceph(void)
     return verify_storage_id(id);
 }
 
-static int network_monitor(const struct volume *v)
+static int monitor_network_volume(const struct volume *v)
 {
     long ms = ocf_left_ms() / 2 < CONNECT_TIMEOUT_MS ? ocf_left_ms() / 2 : CONNECT_TIMEOUT_MS;
     struct net_disk d;
     char why[256] = "";
     bool good;
 
-    if (!net_disk_parse(v->location, &d)) {
+    if (!net_disk_parse_name(v->location, &d)) {
         return ocf_fail(OCF_ERR_CONFIGURED,
                         "volume '%s': invalid parameter 'source' ('%.200s'); " NET_DISK_HELP, v->name,
                         v->location);
     }
-    if (d.host[0] == '\0' && verify_ceph() != OCF_SUCCESS) {
+    if (d.host[0] == '\0' && verify_ceph_cluster_id() != OCF_SUCCESS) {
         return OCF_ERR_INSTALLED;
     }
     good = d.host[0] == '\0'
@@ -81,7 +81,7 @@ static int network_monitor(const struct volume *v)
 
 /* Checks that this host's libvirt has the secret with this UUID ("": none is needed). Does not read its
  * value. */
-static int check_secret(const struct volume *v, const char *uuid)
+static int check_libvirt_secret_exists(const struct volume *v, const char *uuid)
 {
     const char *const args[] = {"virsh", "--connect", "qemu:///system", "secret-dumpxml", uuid, NULL};
     struct err e = ERR_INIT;
@@ -95,19 +95,19 @@ static int check_secret(const struct volume *v, const char *uuid)
                     v->name, v->node, uuid, e.msg);
 }
 
-static int network_start(const struct volume *v)
+static int start_network_volume(const struct volume *v)
 {
-    int rc = network_monitor(v);
+    int rc = monitor_network_volume(v);
 
-    return rc == OCF_SUCCESS ? check_secret(v, ocf_get("secret")) : rc;
+    return rc == OCF_SUCCESS ? check_libvirt_secret_exists(v, ocf_get("secret")) : rc;
 }
 
 const struct volume_driver network_driver = {
     .type = "network",
     .remote = true,
     .late = BOUNDED_KILL,
-    .start = network_start,
-    .monitor = network_monitor,
-    .validate = network_start,
-    .mount = network_start,
+    .start = start_network_volume,
+    .monitor = monitor_network_volume,
+    .validate = start_network_volume,
+    .mount = start_network_volume,
 };

@@ -24,7 +24,7 @@
 
 #define TAKE_MS 500
 
-int filesystem_fail(const struct volume *v, int rc, const char *what, const char *path)
+int filesystem_fail_with_errno(const struct volume *v, int rc, const char *what, const char *path)
 {
     return ocf_fail(
         rc,
@@ -32,7 +32,7 @@ int filesystem_fail(const struct volume *v, int rc, const char *what, const char
         v->name, v->node, what, path, strerror(errno));
 }
 
-int filesystem_fail_mountinfo(const struct volume *v)
+int filesystem_fail_reading_mountinfo(const struct volume *v)
 {
     return ocf_fail(OCF_ERR_GENERIC,
                     "volume '%s' on %s: cannot read /proc/self/mountinfo; check that /proc is mounted",
@@ -43,7 +43,7 @@ int filesystem_fail_mountinfo(const struct volume *v)
  * Overwrites the stamp file in place, so that the write also succeeds on a full volume. VMs with fully
  * allocated images keep running on such a volume. Returns 0 or errno.
  */
-static int write_in_place(const struct volume *v, const char *text, size_t len)
+static int overwrite_stamp_file_in_place(const struct volume *v, const char *text, size_t len)
 {
     int fd = open(v->stamp, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600), why = 0;
     ssize_t n = fd < 0 ? -1 : pwrite(fd, text, len, 0);
@@ -61,7 +61,7 @@ static int write_in_place(const struct volume *v, const char *text, size_t len)
 
 /* Writes this node's stamp file durably and reads it back, because being mounted does not mean that a
  * volume works. */
-static int write_stamp(const struct volume *v)
+static int write_and_verify_stamp_file(const struct volume *v)
 {
     char folder[PATH_MAX + 16], text[400];
     struct err e = ERR_INIT;
@@ -74,7 +74,7 @@ static int write_stamp(const struct volume *v)
     n = snprintf(text, sizeof text, "%s %lld.%09ld\n", v->node, (long long)now.tv_sec, now.tv_nsec);
     if (mkdir(folder, 0700) < 0 && errno != EEXIST) {
         rc = err_set(&e, RC_IO, "cannot create '%s': %s", folder, strerror(errno));
-    } else if ((why = write_in_place(v, text, (size_t)n)) == ENOSPC || why == EDQUOT) {
+    } else if ((why = overwrite_stamp_file_in_place(v, text, (size_t)n)) == ENOSPC || why == EDQUOT) {
         ocf_say("note: volume '%s' is full: its VMs will pause at the next write that needs more space; free "
                 "some space",
                 v->name);
@@ -95,12 +95,12 @@ static int write_stamp(const struct volume *v)
     return OCF_SUCCESS;
 }
 
-static int print_space(const struct volume *v)
+static int print_free_and_total_space(const struct volume *v)
 {
     struct statvfs s;
 
     if (statvfs(v->path, &s) < 0) {
-        return filesystem_fail(v, OCF_ERR_GENERIC, "get the free space of", v->path);
+        return filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "get the free space of", v->path);
     }
     ocf_say("free_bytes: %llu", (unsigned long long)s.f_bavail * s.f_frsize);
     ocf_say("size_bytes: %llu", (unsigned long long)s.f_blocks * s.f_frsize);
@@ -113,21 +113,21 @@ static void print_luns(const struct volume *v)
     char luns[240];
     struct stat st;
 
-    if (stat(v->path, &st) == 0 && luns_below("/sys", st.st_dev, luns, sizeof luns)) {
+    if (stat(v->path, &st) == 0 && luns_list_under_device("/sys", st.st_dev, luns, sizeof luns)) {
         ocf_say("luns: %s", luns);
     }
 }
 
-int filesystem_check(const struct volume *v)
+int filesystem_check_writable(const struct volume *v)
 {
     long begin_ms = ocf_now_ms();
-    int rc = write_stamp(v);
+    int rc = write_and_verify_stamp_file(v);
 
     if (rc == OCF_SUCCESS) {
         ocf_say("latency_ms: %ld", ocf_now_ms() - begin_ms);
         print_luns(v);
-        verify_advertise();
-        rc = print_space(v);
+        verify_print_nonce_support();
+        rc = print_free_and_total_space(v);
     }
     return rc;
 }
@@ -148,7 +148,7 @@ static int open_lock_test_file(const struct volume *v, int *fd)
     struct statfs fs;
 
     if (statfs(v->path, &fs) < 0) {
-        return filesystem_fail(v, OCF_ERR_GENERIC, "access", v->path);
+        return filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "access", v->path);
     }
     if (fs.f_type == FUSE_SUPER_MAGIC) {
         /* For example, GlusterFS silently loses all locks when its bricks restart. */
@@ -159,7 +159,7 @@ static int open_lock_test_file(const struct volume *v, int *fd)
     }
     (void)snprintf(path, sizeof path, "%s/.clusterd/%s.lock", v->path, ocf_get("proof"));
     *fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    return *fd < 0 ? filesystem_fail(v, OCF_ERR_GENERIC, "open", path) : OCF_SUCCESS;
+    return *fd < 0 ? filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "open", path) : OCF_SUCCESS;
 }
 
 /* Waits until `ms` have passed, SIGTERM arrives, or standard input is closed (if it is a pipe or socket). */
@@ -180,7 +180,7 @@ static void wait_while_holding_lock(long ms)
     }
 }
 
-int filesystem_lock_hold(const struct volume *v)
+int filesystem_hold_test_lock(const struct volume *v)
 {
     int fd = -1, rc = open_lock_test_file(v, &fd), got;
     long until = ocf_now_ms() + TAKE_MS;
@@ -192,7 +192,7 @@ int filesystem_lock_hold(const struct volume *v)
         (void)poll(NULL, 0, 5); /* another node's lock-try may hold the lock briefly */
     }
     if (got < 0) {
-        return filesystem_fail(v, OCF_ERR_GENERIC, "lock the test file in", v->path);
+        return filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "lock the test file in", v->path);
     }
     ocf_say("lock: %s", got ? "held" : "refused");
     if (got) {
@@ -200,13 +200,13 @@ int filesystem_lock_hold(const struct volume *v)
 
         wait_while_holding_lock(wish && wish < most ? wish : most);
         return imagelock_drop(fd) < 0
-                   ? filesystem_fail(v, OCF_ERR_GENERIC, "unlock the test file in", v->path)
+                   ? filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "unlock the test file in", v->path)
                    : OCF_SUCCESS;
     }
     return OCF_SUCCESS;
 }
 
-int filesystem_lock_try(const struct volume *v)
+int filesystem_try_test_lock(const struct volume *v)
 {
     int fd = -1, rc = open_lock_test_file(v, &fd), got;
     const char *want = ocf_get("want");
@@ -218,13 +218,13 @@ int filesystem_lock_try(const struct volume *v)
     for (;;) {
         got = imagelock_take(fd);
         if (got < 0) {
-            return filesystem_fail(v, OCF_ERR_GENERIC, "lock the test file in", v->path);
+            return filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "lock the test file in", v->path);
         }
         if (*want == '\0' || strcmp(want, got ? "granted" : "refused") == 0 || ocf_now_ms() > until) {
             break;
         }
         if (got && imagelock_drop(fd) < 0) {
-            return filesystem_fail(v, OCF_ERR_GENERIC, "unlock the test file in", v->path);
+            return filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "unlock the test file in", v->path);
         }
         (void)poll(NULL, 0, 20);
     }

@@ -93,7 +93,7 @@ void lvm_group_fini(struct lvm_group *g)
     buf_fini(&g->disks);
 }
 
-const char *lvm_group_activation(const char *name)
+const char *lvm_group_activation_mode(const char *name)
 {
     CLEANUP(buf_fini) struct buf rows = BUF_INIT;
     bool shared = false;
@@ -116,7 +116,7 @@ struct disks {
 
 /* Adds the IDs of the disks in an lvs "devices" field, such as "/dev/sdb(0),/dev/sdc(0)". Returns false if
  * a disk has no WWN. */
-static bool add_disks(struct disks *d, const char *sys, char *parts)
+static bool add_physical_disk_ids(struct disks *d, const char *sys, char *parts)
 {
     char id[DISK_ID_SIZE], *part;
     struct stat st;
@@ -125,7 +125,7 @@ static bool add_disks(struct disks *d, const char *sys, char *parts)
         unsigned i = 0;
 
         part[strcspn(part, "(")] = '\0';
-        if (stat(part, &st) < 0 || !S_ISBLK(st.st_mode) || !disk_id(sys, st.st_rdev, id)) {
+        if (stat(part, &st) < 0 || !S_ISBLK(st.st_mode) || !disk_id_of_block_device(sys, st.st_rdev, id)) {
             return false;
         }
         while (i < d->n && strcmp(d->id[i], id) != 0) {
@@ -145,7 +145,7 @@ static bool add_disks(struct disks *d, const char *sys, char *parts)
 static bool format_volume_id(struct disks *d, const char *uuid, char out[DISK_ID_SIZE])
 {
     (void)snprintf(out, DISK_ID_SIZE, "LVM %s", uuid);
-    return disk_id_append_sorted(out, d->id, d->n, sizeof d->id[0]);
+    return disk_id_append_sorted_names(out, d->id, d->n, sizeof d->id[0]);
 }
 
 int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struct err *e)
@@ -171,7 +171,7 @@ int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struc
                          "cannot be shared, because it is not a plain logical volume (lvs attributes '%s') "
                          "and only one host at a time may activate it (D6)",
                          attributes);
-        } else if (!add_disks(d, sys, row)) {
+        } else if (!add_physical_disk_ids(d, sys, row)) {
             rc = err_set(e, RC_NOT_FOUND,
                          "is stored on disks that have no WWN, so the cluster cannot verify that all nodes "
                          "see the same disks");
@@ -270,8 +270,8 @@ int lvm_volume_create(const char *path, const char *vm_uuid, uint64_t bytes, str
 }
 
 /* Finds out whether the logical volume exists (*there), has this VM's tag (*ours) and is open (*open). */
-static int query_volume(const char *path, const char *vm_uuid, bool *there, bool *ours, bool *open,
-                        struct err *e)
+static int query_logical_volume_state(const char *path, const char *vm_uuid, bool *there, bool *ours,
+                                      bool *open, struct err *e)
 {
     char group[256], select[300], tag[80];
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
@@ -303,7 +303,7 @@ int lvm_volume_activate(const char *path, bool active, struct err *e)
 
     if (active) {
         split_volume_path(path, group, &name);
-        args[2] = lvm_group_activation(group);
+        args[2] = lvm_group_activation_mode(group);
     }
     return program_run(args, e);
 }
@@ -312,7 +312,7 @@ int lvm_volume_remove(const char *path, const char *vm_uuid, struct err *e)
 {
     const char *const args[] = {"lvremove", "--yes", "--", lvm_name_of_path(path), NULL};
     bool there, ours, open;
-    int rc = query_volume(path, vm_uuid, &there, &ours, &open, e);
+    int rc = query_logical_volume_state(path, vm_uuid, &there, &ours, &open, e);
 
     if (rc != RC_OK || !there) {
         return rc;

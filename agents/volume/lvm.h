@@ -29,7 +29,7 @@ int lvm_group_read(const char *name, struct lvm_group *out, struct err *e);
 void lvm_group_fini(struct lvm_group *g);
 /* Returns the argument for `lvchange --activate`. With lvmlockd, "y" is exclusive and would prevent live
  * migration. */
-const char *lvm_group_activation(const char *name);
+const char *lvm_group_activation_mode(const char *name);
 
 /*
  * Writes an ID for the logical volume at `path` and its disks; the volume need not be active here.

@@ -31,7 +31,7 @@ bool placeholder_is_open(pid_t pid)
     return false;
 }
 
-int placeholder_open_root(const char *volume)
+int placeholder_open_bare_mount_point(const char *volume)
 {
     int fd = mounts_at(volume) == 0 ? open(volume, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1;
     struct stat own, parent;
@@ -46,7 +46,7 @@ int placeholder_open_root(const char *volume)
 }
 
 /* Recursively deletes the placeholders in a directory, and closes `fd`. Returns whether there were any. */
-static bool remove_below(int fd)
+static bool remove_placeholders_recursively(int fd)
 {
     AUTO_CLOSEDIR DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
     const struct dirent *de;
@@ -65,7 +65,8 @@ static bool remove_below(int fd)
             (void)unlinkat(fd, de->d_name, 0);
             found = true;
         } else if (S_ISDIR(st.st_mode) && st.st_dev == root.st_dev) {
-            found |= remove_below(openat(fd, de->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+            found |= remove_placeholders_recursively(
+                openat(fd, de->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
             if ((st.st_mode & S_ISVTX) != 0) {
                 (void)unlinkat(fd, de->d_name, AT_REMOVEDIR);
             }
@@ -76,5 +77,5 @@ static bool remove_below(int fd)
 
 bool placeholders_remove(const char *volume)
 {
-    return remove_below(placeholder_open_root(volume));
+    return remove_placeholders_recursively(placeholder_open_bare_mount_point(volume));
 }

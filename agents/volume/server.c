@@ -94,7 +94,7 @@ bool server_responds(const char *host, const char *port, const char *greeting, l
 #define BLANKS " \t\r\n"
 
 /* Ceph treats spaces, '_' and '-' in option names as equivalent. */
-static bool is_option(const char *line, size_t len, const char *name)
+static bool ceph_option_name_matches(const char *line, size_t len, const char *name)
 {
     size_t n = strlen(name);
 
@@ -109,7 +109,7 @@ static bool is_option(const char *line, size_t len, const char *name)
     return len == n;
 }
 
-static bool read_option(const char *conf, const char *name, char *out, size_t size)
+static bool read_ceph_option(const char *conf, const char *name, char *out, size_t size)
 {
     char line[4096];
     AUTO_FCLOSE FILE *f = fopen(conf, "re");
@@ -119,7 +119,7 @@ static bool read_option(const char *conf, const char *name, char *out, size_t si
     while (f != NULL && *out == '\0' && fgets(line, sizeof line, f) != NULL) {
         const char *from = line + strspn(line, BLANKS), *equals = strchr(from, '=');
 
-        if (equals != NULL && is_option(from, (size_t)(equals - from), name)) {
+        if (equals != NULL && ceph_option_name_matches(from, (size_t)(equals - from), name)) {
             equals += 1 + strspn(equals + 1, BLANKS);
             (void)snprintf(out, size, "%.*s", (int)strcspn(equals, "\r\n#;"), equals);
         }
@@ -132,21 +132,21 @@ static bool read_option(const char *conf, const char *name, char *out, size_t si
 
 bool ceph_fsid(const char *conf, char *out, size_t size)
 {
-    return read_option(conf, "fsid", out, size);
+    return read_ceph_option(conf, "fsid", out, size);
 }
 
 bool ceph_cluster_id(const char *conf, char *out, size_t size)
 {
-    return ceph_fsid(conf, out, size) || ceph_monitors(conf, out, size);
+    return ceph_fsid(conf, out, size) || ceph_read_monitor_list(conf, out, size);
 }
 
-bool ceph_monitors(const char *conf, char *out, size_t size)
+bool ceph_read_monitor_list(const char *conf, char *out, size_t size)
 {
-    return read_option(conf, "mon_host", out, size);
+    return read_ceph_option(conf, "mon_host", out, size);
 }
 
 /* Example list: "[v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0] 10.0.0.2, mon3:6789 [2001:db8::1]:6789" */
-bool ceph_monitor_next(const char **at, char host[256], char port[8])
+bool ceph_parse_next_monitor(const char **at, char host[256], char port[8])
 {
     const char *from = *at + strspn(*at, " \t,;"), *end;
     size_t len;

@@ -22,9 +22,9 @@ bool ceph_cluster_id(const char *conf, char *out, size_t size);
 /* Reads the option fsid. Returns false if it is not set. */
 bool ceph_fsid(const char *conf, char *out, size_t size);
 /* Reads the option mon_host, the list of monitors. Returns false if it is not set. */
-bool ceph_monitors(const char *conf, char *out, size_t size);
+bool ceph_read_monitor_list(const char *conf, char *out, size_t size);
 /* Parses the next monitor in a mon_host list and advances *at. `port` is "" if the entry has none. Returns
  * false at the end of the list. */
-bool ceph_monitor_next(const char **at, char host[256], char port[8]);
+bool ceph_parse_next_monitor(const char **at, char host[256], char port[8]);
 
 #endif

@@ -17,7 +17,7 @@
 
 /* Whether a relative path escapes from its starting directory. libvirt writes "web1/../base" for an image
  * whose backing file is "../base". */
-static bool path_escapes(const char *path)
+static bool path_escapes_directory(const char *path)
 {
     int depth = 0;
 
@@ -32,14 +32,14 @@ static bool path_escapes(const char *path)
     return depth < 0;
 }
 
-bool volume_of(const char *path, char out[PATH_MAX])
+bool volume_root_of_path(const char *path, char out[PATH_MAX])
 {
     const char *volumes = ocf_get("volume_dir");
     size_t len = strlen(volumes);
     const char *end =
         strncmp(path, volumes, len) == 0 && path[len] == '/' ? strchr(path + len + 1, '/') : NULL;
 
-    return end != NULL && end > path + len + 1 && !path_escapes(end) &&
+    return end != NULL && end > path + len + 1 && !path_escapes_directory(end) &&
            snprintf(out, PATH_MAX, "%.*s", (int)(end - path), path) < PATH_MAX;
 }
 
@@ -69,7 +69,7 @@ int volume_make_parent_dirs(const char *path, struct err *e)
         return RC_OK;
     }
     rc = files_mkdirs(folder, DIRECTORY_MODE, e);
-    while (rc == RC_OK && volume_of(folder, volume)) {
+    while (rc == RC_OK && volume_root_of_path(folder, volume)) {
         rc = files_sync_folder(folder, e);
         *strrchr(folder, '/') = '\0';
     }
@@ -83,7 +83,7 @@ void volume_remove_empty_dirs(const char *path)
     (void)snprintf(folder, sizeof folder, "%s", path);
     do {
         *strrchr(folder, '/') = '\0';
-        if (!volume_of(folder, volume) || strcmp(folder + strlen(volume), "/firmware") == 0 ||
+        if (!volume_root_of_path(folder, volume) || strcmp(folder + strlen(volume), "/firmware") == 0 ||
             strcmp(folder + strlen(volume), "/.clusterd") == 0) {
             return;
         }
@@ -106,7 +106,7 @@ static char *next_mountinfo_field(char **at)
 }
 
 /* Parses one mountinfo line: "36 35 98:0 /root /point options ... - type ..." */
-static bool parse_line(char *line, struct mount_table_entry *m)
+static bool parse_mountinfo_line(char *line, struct mount_table_entry *m)
 {
     const char *id = next_mountinfo_field(&line), *parent = next_mountinfo_field(&line), *word;
 
@@ -137,7 +137,7 @@ int mount_table_parse(struct mount_table *s, const char *mountinfo, const char *
     for (char *line = s->text, *next; *line; line = next) {
         next = line + strcspn(line, "\n");
         next += *next == '\n';
-        s->n += parse_line(line, &s->mount[s->n]);
+        s->n += parse_mountinfo_line(line, &s->mount[s->n]);
     }
     if (realpath(volume_dir, s->volumes) == NULL) {
         (void)snprintf(s->volumes, sizeof s->volumes, "%s", volume_dir);
@@ -164,7 +164,7 @@ void mount_table_fini(struct mount_table *s)
     *s = (struct mount_table){.n = 0};
 }
 
-const struct mount_table_entry *mount_table_at(const struct mount_table *s, const char *path)
+const struct mount_table_entry *mount_table_find_by_mount_point(const struct mount_table *s, const char *path)
 {
     char real[PATH_MAX];
 
@@ -177,8 +177,8 @@ const struct mount_table_entry *mount_table_at(const struct mount_table *s, cons
     return NULL;
 }
 
-const struct mount_table_entry *mount_table_other_mount(const struct mount_table *s,
-                                                        const struct mount_table_entry *m)
+const struct mount_table_entry *mount_table_find_same_device(const struct mount_table *s,
+                                                             const struct mount_table_entry *m)
 {
     for (size_t i = 0; i < s->n; i++) {
         if (strcmp(s->mount[i].dev, m->dev) == 0 && strcmp(s->mount[i].point, m->point) != 0) {
@@ -189,7 +189,7 @@ const struct mount_table_entry *mount_table_other_mount(const struct mount_table
 }
 
 /* Returns the part of `path` below `folder`: "" if both are equal, NULL if the path is outside. */
-static const char *path_below(const char *path, const char *folder)
+static const char *path_relative_to_directory(const char *path, const char *folder)
 {
     size_t n = strcmp(folder, "/") == 0 ? 0 : strlen(folder);
 
@@ -198,12 +198,13 @@ static const char *path_below(const char *path, const char *folder)
 
 /* Returns the mount that contains a path: the one with the longest mount point, and among those the
  * topmost. */
-static const struct mount_table_entry *mount_of(const struct mount_table *s, const char *path)
+static const struct mount_table_entry *find_mount_containing_path(const struct mount_table *s,
+                                                                  const char *path)
 {
     const struct mount_table_entry *found = NULL;
 
     for (size_t i = 0; i < s->n; i++) {
-        if (path_below(path, s->mount[i].point) != NULL &&
+        if (path_relative_to_directory(path, s->mount[i].point) != NULL &&
             (found == NULL || strlen(s->mount[i].point) >= strlen(found->point))) {
             found = &s->mount[i];
         }
@@ -211,18 +212,19 @@ static const struct mount_table_entry *mount_of(const struct mount_table *s, con
     return found;
 }
 
-bool mount_table_on_volume(const struct mount_table *s, const char *path, char place[PATH_MAX])
+bool mount_table_map_path_to_volume(const struct mount_table *s, const char *path, char place[PATH_MAX])
 {
-    const struct mount_table_entry *m = mount_of(s, path);
+    const struct mount_table_entry *m = find_mount_containing_path(s, path);
     char inner[PATH_MAX];
 
     if (m == NULL || snprintf(inner, sizeof inner, "%s%s", strcmp(m->root, "/") == 0 ? "" : m->root,
-                              path_below(path, m->point)) >= (int)sizeof inner) {
+                              path_relative_to_directory(path, m->point)) >= (int)sizeof inner) {
         return false;
     }
     for (size_t i = s->n; i-- > 0;) {
         const struct mount_table_entry *v = &s->mount[i];
-        const char *name = path_below(v->point, s->volumes), *below = path_below(inner, v->root);
+        const char *name = path_relative_to_directory(v->point, s->volumes),
+                   *below = path_relative_to_directory(inner, v->root);
 
         if (name != NULL && name[0] == '/' && strchr(name + 1, '/') == NULL && strcmp(v->dev, m->dev) == 0 &&
             below != NULL) {

@@ -12,7 +12,7 @@
 #define VOLUME_RESERVE (64ull << 20)
 
 /* Writes the mount point of the volume that contains `path`. Returns false if the path is on no volume. */
-bool volume_of(const char *path, char out[PATH_MAX]);
+bool volume_root_of_path(const char *path, char out[PATH_MAX]);
 /* If the volume is not mounted, files below its path are on the host's own file system. */
 bool volume_is_mounted(const char *volume);
 /*
@@ -55,15 +55,16 @@ int mount_table_init(struct mount_table *s, int pid, const char *volume_dir);
 int mount_table_parse(struct mount_table *s, const char *mountinfo, const char *volume_dir);
 void mount_table_fini(struct mount_table *s);
 /* Returns the topmost mount at exactly this path, or NULL. */
-const struct mount_table_entry *mount_table_at(const struct mount_table *s, const char *path);
+const struct mount_table_entry *mount_table_find_by_mount_point(const struct mount_table *s,
+                                                                const char *path);
 /* Returns a mount of the same file system as `m` at another path, or NULL. */
-const struct mount_table_entry *mount_table_other_mount(const struct mount_table *s,
-                                                        const struct mount_table_entry *m);
+const struct mount_table_entry *mount_table_find_same_device(const struct mount_table *s,
+                                                             const struct mount_table_entry *m);
 
 /*
  * Whether the file is on a volume. `path` must not contain symbolic links. `place`, if not NULL, receives
  * the file's path below VOLUME_DIR/NAME.
  */
-bool mount_table_on_volume(const struct mount_table *s, const char *path, char place[PATH_MAX]);
+bool mount_table_map_path_to_volume(const struct mount_table *s, const char *path, char place[PATH_MAX]);
 
 #endif

@@ -24,7 +24,7 @@
 
 /* ---- nonces ---- */
 
-static uint64_t checksum(const uint8_t *block)
+static uint64_t nonce_block_checksum(const uint8_t *block)
 {
     return hash_bytes((struct hash){0, 0}, block, 2 * sizeof(uint64_t)).lo;
 }
@@ -37,14 +37,14 @@ uint64_t nonce_decode(const uint8_t block[NONCE_BLOCK])
     rd_init(&r, block, NONCE_BLOCK);
     magic = rd_u64(&r);
     nonce = rd_u64(&r);
-    return magic == NONCE_MAGIC && rd_u64(&r) == checksum(block) ? nonce : 0;
+    return magic == NONCE_MAGIC && rd_u64(&r) == nonce_block_checksum(block) ? nonce : 0;
 }
 
 static void nonce_encode(uint8_t block[NONCE_BLOCK], uint64_t nonce)
 {
     uint64_t field[3] = {htole64(NONCE_MAGIC), htole64(nonce)};
 
-    field[2] = htole64(checksum((const uint8_t *)field));
+    field[2] = htole64(nonce_block_checksum((const uint8_t *)field));
     memset(block, 0, NONCE_BLOCK);
     memcpy(block, field, sizeof field);
 }
@@ -69,7 +69,7 @@ static int open_uncached(const char *path, int flags)
 
 /* Reads up to `size` bytes into memory aligned for O_DIRECT, zero-filled past the end of the file. The
  * caller frees the result. Returns NULL with errno set on failure. */
-static uint8_t *read_blocks(int fd, off_t offset, size_t size, size_t *got)
+static uint8_t *read_aligned_blocks(int fd, off_t offset, size_t size, size_t *got)
 {
     uint8_t *data = aligned_alloc(NONCE_BLOCK, size);
     ssize_t n = data != NULL ? pread(fd, data, size, offset) : -1;
@@ -97,7 +97,7 @@ int nonce_read(const struct volume_id *v, uint64_t *nonce, struct err *e)
     if (fd < 0 && errno == ENOENT) {
         return RC_OK;
     }
-    if (fd < 0 || (data = read_blocks(fd, 0, NONCE_FILE, &got)) == NULL) {
+    if (fd < 0 || (data = read_aligned_blocks(fd, 0, NONCE_FILE, &got)) == NULL) {
         rc = err_set(e, RC_IO, "cannot read '%s': %s", path, strerror(errno));
     }
     for (size_t at = 0; at < got; at += NONCE_BLOCK) {
@@ -110,11 +110,11 @@ int nonce_read(const struct volume_id *v, uint64_t *nonce, struct err *e)
 }
 
 /* Overwrites the older of this node's two blocks. Returns 0 or errno. */
-static int write_own_block(int fd, unsigned node, uint64_t nonce)
+static int write_node_nonce_block(int fd, unsigned node, uint64_t nonce)
 {
     off_t offset = (off_t)(node - 1) * 2 * NONCE_BLOCK;
     size_t got;
-    uint8_t *pair = read_blocks(fd, offset, (size_t)2 * NONCE_BLOCK, &got);
+    uint8_t *pair = read_aligned_blocks(fd, offset, (size_t)2 * NONCE_BLOCK, &got);
     ssize_t n;
     int why;
 
@@ -148,7 +148,7 @@ int nonce_write(const struct volume_id *v, unsigned node, uint64_t nonce, bool *
         fd = open_uncached(path, O_RDWR);
         created = true;
     }
-    why = fd < 0 ? errno : write_own_block(fd, node, nonce);
+    why = fd < 0 ? errno : write_node_nonce_block(fd, node, nonce);
     if (fd >= 0 && close(fd) < 0 && why == 0) {
         why = errno;
     }
@@ -161,7 +161,7 @@ int nonce_write(const struct volume_id *v, unsigned node, uint64_t nonce, bool *
 
 /* ---- the owner file ---- */
 
-static void owner_path(const struct volume_id *v, char path[PATH_MAX])
+static void format_owner_file_path(const struct volume_id *v, char path[PATH_MAX])
 {
     (void)snprintf(path, PATH_MAX, "%.4000s/.clusterd/owner", v->root);
 }
@@ -188,7 +188,7 @@ int owner_read(const struct volume_id *v, struct volume_owner *out, struct err *
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc;
 
-    owner_path(v, path);
+    format_owner_file_path(v, path);
     files_look_anew(path);
     rc = files_read(path, TEXT_MAX, &b, e);
     if (rc == RC_BAD_INPUT || (rc == RC_OK && (b.len == 0 || !owner_decode((const char *)b.data, out)))) {
@@ -202,16 +202,16 @@ int owner_write(const struct volume_id *v, const char *cluster_name, struct err 
     char path[PATH_MAX], text[TEXT_MAX];
     int len = snprintf(text, sizeof text, "%.32s %.64s\n", v->cluster, cluster_name);
 
-    owner_path(v, path);
+    format_owner_file_path(v, path);
     return files_replace(path, text, (size_t)len, 0600, e);
 }
 
-void owner_release(const struct volume_id *v)
+void owner_remove_file_if_ours(const struct volume_id *v)
 {
     struct volume_owner owner;
     char path[PATH_MAX];
 
-    owner_path(v, path);
+    format_owner_file_path(v, path);
     if (owner_read(v, &owner, NULL) == RC_OK && strcmp(owner.id, v->cluster) == 0) {
         (void)unlink(path);
     }
@@ -221,7 +221,7 @@ void owner_release(const struct volume_id *v)
 
 /* Fills in the path of the mount record, and its text: the root's device and inode. Returns the text's
  * length, or 0 if stat() fails. */
-static size_t describe_mount(const struct volume_id *v, char path[PATH_MAX], char text[TEXT_MAX])
+static size_t format_mount_record(const struct volume_id *v, char path[PATH_MAX], char text[TEXT_MAX])
 {
     struct stat st;
 
@@ -232,10 +232,10 @@ static size_t describe_mount(const struct volume_id *v, char path[PATH_MAX], cha
                                   (unsigned long long)st.st_ino);
 }
 
-void mount_remember(const struct volume_id *v)
+void mount_record_identity(const struct volume_id *v)
 {
     char path[PATH_MAX], text[TEXT_MAX];
-    size_t len = describe_mount(v, path, text);
+    size_t len = format_mount_record(v, path, text);
 
     if (len == 0 || files_mkdirs(MOUNTS, 0755, NULL) != RC_OK ||
         files_replace(path, text, len, 0600, NULL) != RC_OK) {
@@ -246,7 +246,7 @@ void mount_remember(const struct volume_id *v)
 bool mount_has_changed(const struct volume_id *v)
 {
     char path[PATH_MAX], text[TEXT_MAX];
-    size_t len = describe_mount(v, path, text);
+    size_t len = format_mount_record(v, path, text);
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
     return len > 0 && files_read(path, TEXT_MAX, &b, NULL) == RC_OK &&
@@ -275,7 +275,8 @@ static int check_volume_identity(const struct volume_id *v, uint64_t current, st
     return rc;
 }
 
-int volume_id_check_all(const char *directory, const char *cluster, const char *list, struct err *e)
+int volume_id_check_listed_volumes(const char *directory, const char *cluster, const char *list,
+                                   struct err *e)
 {
     int worst = RC_OK;
 
@@ -308,30 +309,30 @@ struct hold {
     char cluster[33], root[PATH_MAX];
 };
 
-static void hold_path(const char *volume, char path[PATH_MAX])
+static void format_migration_hold_path(const char *volume, char path[PATH_MAX])
 {
     (void)snprintf(path, PATH_MAX, HOLDS "/%.64s.hold", volume);
 }
 
-static int hold_write(const struct volume_id *v, uint64_t nonce, struct err *e)
+static int write_migration_hold(const struct volume_id *v, uint64_t nonce, struct err *e)
 {
     char path[PATH_MAX], text[PATH_MAX];
     int len =
         snprintf(text, sizeof text, "%llu %.32s %.4000s", (unsigned long long)nonce, v->cluster, v->root);
     int rc = files_mkdirs(HOLDS, 0755, e);
 
-    hold_path(v->volume, path);
+    format_migration_hold_path(v->volume, path);
     return rc == RC_OK ? files_replace(path, text, (size_t)len, 0600, e) : rc;
 }
 
 /* Returns RC_NOT_FOUND if the volume is not held. */
-static int hold_read(const char *volume, struct hold *h, struct err *e)
+static int read_migration_hold(const char *volume, struct hold *h, struct err *e)
 {
     char path[PATH_MAX];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc;
 
-    hold_path(volume, path);
+    format_migration_hold_path(volume, path);
     rc = files_read(path, PATH_MAX, &b, e);
     if (rc == RC_OK) {
         char *rest;
@@ -344,35 +345,35 @@ static int hold_read(const char *volume, struct hold *h, struct err *e)
     return rc;
 }
 
-int arrivals_hold(const struct volume_id *v, struct err *e)
+int arrivals_block_for_volume(const struct volume_id *v, struct err *e)
 {
-    return hold_write(v, NOT_READ, e);
+    return write_migration_hold(v, NOT_READ, e);
 }
 
-void arrivals_note_nonce(const struct volume_id *v, uint64_t nonce)
+void arrivals_record_volume_nonce(const struct volume_id *v, uint64_t nonce)
 {
     struct hold h;
 
-    if (hold_read(v->volume, &h, NULL) == RC_OK && h.nonce == NOT_READ) {
-        (void)hold_write(v, nonce, NULL); /* on failure, the next nonce read retries */
+    if (read_migration_hold(v->volume, &h, NULL) == RC_OK && h.nonce == NOT_READ) {
+        (void)write_migration_hold(v, nonce, NULL); /* on failure, the next nonce read retries */
     }
 }
 
-void arrivals_release(const struct volume_id *v)
+void arrivals_unblock_for_volume(const struct volume_id *v)
 {
     char path[PATH_MAX];
 
-    hold_path(v->volume, path);
+    format_migration_hold_path(v->volume, path);
     (void)unlink(path);
 }
 
-static int check_hold(const char *volume, const char *xml, struct err *e)
+static int check_migration_hold(const char *volume, const char *xml, struct err *e)
 {
     char below[PATH_MAX + 1];
     struct hold h;
     const struct volume_id v = {h.root, h.cluster, volume};
     uint64_t nonce;
-    int rc = hold_read(volume, &h, e);
+    int rc = read_migration_hold(volume, &h, e);
 
     if (rc != RC_OK) {
         return rc == RC_NOT_FOUND ? RC_OK : rc;
@@ -391,7 +392,7 @@ static int check_hold(const char *volume, const char *xml, struct err *e)
     return rc;
 }
 
-int arrivals_check(const char *xml, struct err *e)
+int arrivals_check_vm_not_blocked(const char *xml, struct err *e)
 {
     AUTO_CLOSEDIR DIR *dir = opendir(HOLDS);
     int rc = RC_OK;
@@ -405,7 +406,7 @@ int arrivals_check(const char *xml, struct err *e)
 
         if (dot != NULL && strcmp(dot, ".hold") == 0) {
             (void)snprintf(volume, sizeof volume, "%.*s", (int)(dot - d->d_name), d->d_name);
-            rc = check_hold(volume, xml, e);
+            rc = check_migration_hold(volume, xml, e);
         }
     }
     return rc;

@@ -42,18 +42,19 @@ bool owner_decode(const char *text, struct volume_owner *out);
 int owner_read(const struct volume_id *v, struct volume_owner *out, struct err *e);
 int owner_write(const struct volume_id *v, const char *cluster_name, struct err *e);
 /* Deletes the owner file if it names this cluster. */
-void owner_release(const struct volume_id *v);
+void owner_remove_file_if_ours(const struct volume_id *v);
 
 /* Records which directory is mounted at the root. The record lasts until this host reboots. */
-void mount_remember(const struct volume_id *v);
-/* Whether the root is known to be a different directory than mount_remember() recorded. */
+void mount_record_identity(const struct volume_id *v);
+/* Whether the root is known to be a different directory than mount_record_identity() recorded. */
 bool mount_has_changed(const struct volume_id *v);
 
 /*
  * Checks the volumes in a list "NAME=NONCE NAME=NONCE", which are mounted below `directory`. Returns
  * RC_REFUSED if a volume is the wrong storage, or RC_IO if a volume could not be read.
  */
-int volume_id_check_all(const char *directory, const char *cluster, const char *list, struct err *e);
+int volume_id_check_listed_volumes(const char *directory, const char *cluster, const char *list,
+                                   struct err *e);
 
 /* ---- incoming live migrations ---- */
 
@@ -66,11 +67,11 @@ int volume_id_check_all(const char *directory, const char *cluster, const char *
  */
 
 /* Starts refusing all incoming VMs that use the volume. Call before mounting the volume. */
-int arrivals_hold(const struct volume_id *v, struct err *e);
+int arrivals_block_for_volume(const struct volume_id *v, struct err *e);
 /* Records the first nonce read after the mount. Any higher nonce then releases the hold. */
-void arrivals_note_nonce(const struct volume_id *v, uint64_t nonce);
-void arrivals_release(const struct volume_id *v);
+void arrivals_record_volume_nonce(const struct volume_id *v, uint64_t nonce);
+void arrivals_unblock_for_volume(const struct volume_id *v);
 /* Returns RC_OK if the VM with this domain XML may migrate to this node. */
-int arrivals_check(const char *xml, struct err *e);
+int arrivals_check_vm_not_blocked(const char *xml, struct err *e);
 
 #endif

@@ -15,7 +15,7 @@ static struct volume_id volume_id_at(const char *root)
     return (struct volume_id){root, ocf_get("cluster_id"), ocf_get("name")};
 }
 
-static bool is_enabled(void)
+static bool is_verification_enabled(void)
 {
     return *ocf_get("cluster_id") != '\0';
 }
@@ -30,7 +30,7 @@ static uint64_t u64_parameter(const char *name)
     return strtoull(ocf_get(name), NULL, 10);
 }
 
-static int check_owner(const struct volume_id *v)
+static int check_storage_owner_cluster(const struct volume_id *v)
 {
     struct volume_owner owner;
     struct err e = ERR_INIT;
@@ -53,11 +53,11 @@ int verify_storage(const char *root)
     const struct volume_id v = volume_id_at(root);
     uint64_t nonce;
 
-    if (!is_enabled()) {
+    if (!is_verification_enabled()) {
         return OCF_SUCCESS;
     }
     if (owner_mode_is("check")) {
-        return check_owner(&v);
+        return check_storage_owner_cluster(&v);
     }
     /* A failed read does not show that the storage is wrong. The node stays unverified until the action
      * `verify` succeeds. */
@@ -76,7 +76,7 @@ int verify_storage_id(const char *id)
 {
     const char *known = ocf_get("storage_id");
 
-    if (!is_enabled()) {
+    if (!is_verification_enabled()) {
         return OCF_SUCCESS;
     }
     if (*known != '\0' && strcmp(id, known) != 0) {
@@ -89,49 +89,49 @@ int verify_storage_id(const char *id)
     return OCF_SUCCESS;
 }
 
-void verify_advertise(void)
+void verify_print_nonce_support(void)
 {
-    if (is_enabled()) {
+    if (is_verification_enabled()) {
         ocf_say("has_nonce: yes");
     }
 }
 
-int verify_starting(const char *root)
+int verify_prepare_volume_start(const char *root)
 {
     const struct volume_id v = volume_id_at(root);
     struct err e = ERR_INIT;
 
-    if (!is_enabled() || !ocf_bool("hold_arrivals")) {
-        arrivals_release(&v);
+    if (!is_verification_enabled() || !ocf_bool("hold_arrivals")) {
+        arrivals_unblock_for_volume(&v);
         return OCF_SUCCESS;
     }
-    return arrivals_hold(&v, &e) == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &e);
+    return arrivals_block_for_volume(&v, &e) == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &e);
 }
 
-void verify_started(const char *root, bool bound)
+void verify_record_volume_start(const char *root, bool bound)
 {
     const struct volume_id v = volume_id_at(root);
     struct err e = ERR_INIT;
     uint64_t nonce;
 
-    if (is_enabled() && ocf_bool("hold_arrivals") && nonce_read(&v, &nonce, NULL) == RC_OK) {
-        arrivals_note_nonce(&v, nonce);
+    if (is_verification_enabled() && ocf_bool("hold_arrivals") && nonce_read(&v, &nonce, NULL) == RC_OK) {
+        arrivals_record_volume_nonce(&v, nonce);
     }
-    if (is_enabled() && bound) {
-        mount_remember(&v);
+    if (is_verification_enabled() && bound) {
+        mount_record_identity(&v);
     }
-    if (is_enabled() && (owner_mode_is("check") || owner_mode_is("take")) &&
+    if (is_verification_enabled() && (owner_mode_is("check") || owner_mode_is("take")) &&
         owner_write(&v, ocf_get("cluster"), &e) != RC_OK) {
         ocf_say("note: cannot record this cluster as the owner of volume '%s' yet: %s", v.volume, e.msg);
     }
 }
 
-void verify_stopping(const char *root)
+void verify_release_owner_on_stop(const char *root)
 {
     const struct volume_id v = volume_id_at(root);
 
-    if (is_enabled() && owner_mode_is("release")) {
-        owner_release(&v);
+    if (is_verification_enabled() && owner_mode_is("release")) {
+        owner_remove_file_if_ours(&v);
     }
 }
 
@@ -156,7 +156,7 @@ int verify_nonce(const char *root)
     bool full = false;
     int rc;
 
-    if (!is_enabled() || ocf_int("node_id") < 1 || ocf_int("node_id") > NONCE_NODES_MAX) {
+    if (!is_verification_enabled() || ocf_int("node_id") < 1 || ocf_int("node_id") > NONCE_NODES_MAX) {
         return ocf_fail(OCF_ERR_CONFIGURED,
                         "the verify action requires the parameters 'cluster_id' and 'node_id' (1 to %d)",
                         NONCE_NODES_MAX);
@@ -183,7 +183,7 @@ int verify_nonce(const char *root)
     if (rc != RC_OK) {
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
-    arrivals_note_nonce(&v, nonce);
+    arrivals_record_volume_nonce(&v, nonce);
     if (full) {
         ocf_say("full: yes");
     }

@@ -12,7 +12,7 @@
 #define TEST_MS 60000 /* an alert program may run for 30 s */
 #define POLL_MS 200
 
-static void print_list(struct json_object *document)
+static void print_alert_list(struct json_object *document)
 {
     struct json_object *list = out_get(document, "alerts");
     struct table *t = table_new(4);
@@ -33,12 +33,12 @@ static void print_list(struct json_object *document)
     table_print(t, 0);
 }
 
-static int run_list(struct cli *c)
+static int run_alert_list(struct cli *c)
 {
-    return query_print(c, "alert list", NULL, NULL, print_list, "list the alerts");
+    return query_print(c, "alert list", NULL, NULL, print_alert_list, "list the alerts");
 }
 
-static int run_add(struct cli *c)
+static int run_alert_add(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("alert", c->arg[0], NULL), *pairs = NULL;
     char text[160];
@@ -54,7 +54,7 @@ static int run_add(struct cli *c)
     return query_change(c, "alert add", STEAL(args), "alert", NULL, text);
 }
 
-static int run_remove(struct cli *c)
+static int run_alert_remove(struct cli *c)
 {
     return query_change(c, "alert remove", client_args("alert", c->arg[0], NULL), "removed", NULL, "removed");
 }
@@ -80,7 +80,7 @@ static struct json_object *fetch_alert(struct cli *c)
 
 /* The test event has been delivered once the alert's queue is empty, because earlier events are sent
  * first. */
-static int run_test(struct cli *c)
+static int run_alert_test(struct cli *c)
 {
     const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     int64_t until = client_now_ms() + TEST_MS;
@@ -115,6 +115,9 @@ static int run_test(struct cli *c)
 }
 
 const struct cli_handler cmd_alert[] = {
-    {"alert list", run_list}, {"alert add", run_add}, {"alert remove", run_remove},
-    {"alert test", run_test}, {NULL, NULL},
+    {"alert list", run_alert_list},
+    {"alert add", run_alert_add},
+    {"alert remove", run_alert_remove},
+    {"alert test", run_alert_test},
+    {NULL, NULL},
 };

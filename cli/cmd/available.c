@@ -14,14 +14,15 @@
 #define INSPECT_MS 30000
 #define PLAIN      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-"
 
-static struct json_object *storage_of(const struct asked *node)
+static struct json_object *storage_reported_by_node(const struct asked *node)
 {
     return out_get(out_get(node->result, "available"), "storage");
 }
 
 /* Suggests a volume name: the source's last path component if that name is free, else volN. `names` maps
  * each source seen so far to its suggested name. */
-static const char *choose_name(const char *source, struct json_object *names, struct json_object *volumes)
+static const char *suggest_volume_name(const char *source, struct json_object *names,
+                                       struct json_object *volumes)
 {
     const char *slash = strrchr(source, '/');
     struct cli_text name =
@@ -44,7 +45,8 @@ static const char *choose_name(const char *source, struct json_object *names, st
     return get_text(names, source);
 }
 
-static void put_command(struct json_object *o, struct json_object *names, struct json_object *volumes)
+static void put_volume_add_command(struct json_object *o, struct json_object *names,
+                                   struct json_object *volumes)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     struct cli_text source = cli_format("%s", out_text(o, "path")), words;
@@ -53,8 +55,9 @@ static void put_command(struct json_object *o, struct json_object *names, struct
     if (strcmp(out_text(o, "kind"), "block-device") == 0 && slash != NULL) {
         *slash = '\0'; /* the volume is the directory with all such devices */
     }
-    words = cli_format("clusterctl volume add %s %s--source ", choose_name(source.text, names, volumes),
-                       strcmp(out_text(o, "kind"), "mount") == 0 ? "" : "--type device ");
+    words =
+        cli_format("clusterctl volume add %s %s--source ", suggest_volume_name(source.text, names, volumes),
+                   strcmp(out_text(o, "kind"), "mount") == 0 ? "" : "--type device ");
     buf_raw(&b, words.text, strlen(words.text));
     for (const char *at = source.text; *at != '\0'; at++) {
         buf_raw(&b, "\\", strchr(PLAIN, *at) == NULL && (unsigned char)*at < 0x80);
@@ -72,8 +75,8 @@ static struct json_object *describe_storage(struct json_object *storage, const s
     const struct cli_text id = cli_format("%s", out_text(storage, "id"));
 
     for (unsigned i = 0; i < n; i++) {
-        if (storage_of(&nodes[i]) != NULL) {
-            append_text(out_find(storage_of(&nodes[i]), "id", id.text) != NULL ? seen : missing,
+        if (storage_reported_by_node(&nodes[i]) != NULL) {
+            append_text(out_find(storage_reported_by_node(&nodes[i]), "id", id.text) != NULL ? seen : missing,
                         nodes[i].host);
         }
     }
@@ -86,15 +89,16 @@ static struct json_object *describe_storage(struct json_object *storage, const s
     return o;
 }
 
-struct json_object *available_merge(const struct asked *nodes, unsigned n, struct json_object *volumes)
+struct json_object *available_merge_node_storage(const struct asked *nodes, unsigned n,
+                                                 struct json_object *volumes)
 {
     AUTO_JSON struct json_object *names = json_object_new_object();
     struct json_object *all = json_object_new_array();
 
     for (unsigned i = 0; i < n; i++) {
-        for (size_t k = 0; k < out_length(storage_of(&nodes[i])); k++) {
+        for (size_t k = 0; k < out_length(storage_reported_by_node(&nodes[i])); k++) {
             struct json_object *o =
-                describe_storage(json_object_array_get_idx(storage_of(&nodes[i]), k), nodes, n);
+                describe_storage(json_object_array_get_idx(storage_reported_by_node(&nodes[i]), k), nodes, n);
             /* A disk that only one of several nodes sees is a local disk. */
             bool local =
                 strcmp(out_text(o, "kind"), "mount") != 0 && n > 1 && out_length(out_get(o, "seen_on")) < 2;
@@ -102,7 +106,7 @@ struct json_object *available_merge(const struct asked *nodes, unsigned n, struc
             if (local || out_find(all, "path", get_text(o, "path")) != NULL) {
                 json_object_put(o);
             } else {
-                put_command(o, names, volumes);
+                put_volume_add_command(o, names, volumes);
                 append_json(all, o);
             }
         }
@@ -110,7 +114,7 @@ struct json_object *available_merge(const struct asked *nodes, unsigned n, struc
     return all;
 }
 
-static void print_available(struct json_object *all)
+static void print_available_storage(struct json_object *all)
 {
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *o = json_object_array_get_idx(all, i);
@@ -134,7 +138,7 @@ static void print_available(struct json_object *all)
     }
 }
 
-static struct json_object *make_request(struct cli *c, struct json_object *volumes)
+static struct json_object *build_storage_query(struct cli *c, struct json_object *volumes)
 {
     struct json_object *request = json_tokener_parse("{\"topics\": [\"available\"], \"used\": []}"),
                        *used = out_get(request, "used");
@@ -162,7 +166,7 @@ static int report_missing_replies(struct cli *c, const struct asked *nodes, unsi
     for (unsigned i = 0; i < n; i++) {
         struct json_object *facts = out_get(nodes[i].result, "available");
 
-        if (storage_of(&nodes[i]) == NULL) {
+        if (storage_reported_by_node(&nodes[i]) == NULL) {
             cli_note(c, "warning: the storage of node '%s' is not listed: %s", nodes[i].host,
                      nodes[i].result == NULL ? out_clean(nodes[i].err.msg)
                      : facts == NULL         ? "its clusterd version is too old"
@@ -172,7 +176,7 @@ static int report_missing_replies(struct cli *c, const struct asked *nodes, unsi
     return 0;
 }
 
-int available_list(struct cli *c)
+int available_list_unused_storage(struct cli *c)
 {
     AUTO_JSON struct json_object *status = NULL, *request = NULL, *document = json_object_new_object();
     int rc = query_get(c, "status", NULL, &status, "list the nodes and volumes");
@@ -183,7 +187,7 @@ int available_list(struct cli *c)
     if (rc != 0) {
         return rc;
     }
-    request = make_request(c, volumes);
+    request = build_storage_query(c, volumes);
     nodes = calloc((size_t)n + 1, sizeof *nodes);
     if (nodes == NULL) {
         abort();
@@ -193,11 +197,11 @@ int available_list(struct cli *c)
                                   .way = ASK_CLUSTER,
                                   .request = request};
     }
-    ask_hosts("inspect", nodes, n, INSPECT_MS);
+    ask_hosts_in_parallel("inspect", nodes, n, INSPECT_MS);
     rc = report_missing_replies(c, nodes, n);
-    put_json(document, "available", available_merge(nodes, n, volumes));
+    put_json(document, "available", available_merge_node_storage(nodes, n, volumes));
     if (rc == 0 && !output_document(c, document, NULL)) {
-        print_available(out_get(document, "available"));
+        print_available_storage(out_get(document, "available"));
     }
     for (unsigned i = 0; i < n; i++) {
         json_object_put(nodes[i].result);

@@ -49,7 +49,7 @@ static void format_local_time(int64_t ms, char out[64])
 
 /* Returns the entry of `volumes` (from `volume list`) that contains the file, or NULL. The entry is
  * borrowed. */
-static struct json_object *volume_of(struct json_object *volumes, const char *path)
+static struct json_object *find_volume_containing_path(struct json_object *volumes, const char *path)
 {
     for (size_t i = 0; i < out_length(volumes); i++) {
         struct json_object *o = json_object_array_get_idx(volumes, i);
@@ -64,7 +64,7 @@ static struct json_object *volume_of(struct json_object *volumes, const char *pa
 
 /* ---- vm backup ---- */
 
-static int get_vm(struct cli *c, struct json_object **vm)
+static int fetch_vm_with_xml(struct cli *c, struct json_object **vm)
 {
     struct json_object *args = client_args("vm", c->arg[0], NULL);
 
@@ -73,7 +73,7 @@ static int get_vm(struct cli *c, struct json_object **vm)
 }
 
 /* Whether the VM is stopped, is meant to stay stopped, and has no operation in progress. */
-static bool is_off(struct json_object *vm)
+static bool is_vm_stopped_and_idle(struct json_object *vm)
 {
     return out_is_null(vm, "node") && out_is_null(vm, "operation") && out_is_null(vm, "moving_files") &&
            out_is_null(vm, "abroad") && strcmp(out_text(vm, "wanted"), "running") != 0;
@@ -81,22 +81,23 @@ static bool is_off(struct json_object *vm)
 
 /* Polled during an offline backup, which must release the disks as soon as the VM should start. If the
  * daemon does not reply, the VM counts as off, because nothing can start it. */
-static bool is_still_off(struct cli *c)
+static bool is_vm_still_stopped(struct cli *c)
 {
     AUTO_JSON struct json_object *vm = NULL;
     struct err err = ERR_INIT;
-    bool off = client_call(c, "vm show", client_args("vm", c->arg[0], NULL), &vm, &err) != 0 || is_off(vm);
+    bool off = client_call(c, "vm show", client_args("vm", c->arg[0], NULL), &vm, &err) != 0 ||
+               is_vm_stopped_and_idle(vm);
 
     return off;
 }
 
 /* Waits until the VM is either running or stopped, and returns its description in *vm. Refuses a saved VM. */
-static int wait_settled(struct cli *c, struct json_object **vm)
+static int wait_until_vm_running_or_stopped(struct cli *c, struct json_object **vm)
 {
     int64_t until = client_now_ms() + START_MS;
-    int rc = get_vm(c, vm);
+    int rc = fetch_vm_with_xml(c, vm);
 
-    while (rc == 0 && out_is_null(*vm, "node") && !is_off(*vm)) {
+    while (rc == 0 && out_is_null(*vm, "node") && !is_vm_stopped_and_idle(*vm)) {
         if (client_now_ms() > until) {
             return cli_refuse(
                 c, RC_BUSY,
@@ -107,7 +108,7 @@ static int wait_settled(struct cli *c, struct json_object **vm)
         client_pause(c, POLL_MS);
         json_object_put(*vm);
         *vm = NULL;
-        rc = get_vm(c, vm);
+        rc = fetch_vm_with_xml(c, vm);
     }
     if (rc == 0 && !out_is_null(*vm, "saved_state")) {
         return cli_refuse(
@@ -120,14 +121,14 @@ static int wait_settled(struct cli *c, struct json_object **vm)
     return rc;
 }
 
-static struct json_object *make_request(struct cli *c, struct json_object *vm, const char *dir,
-                                        struct json_object *scratch)
+static struct json_object *build_backup_request(struct cli *c, struct json_object *vm, const char *dir,
+                                                struct json_object *scratch)
 {
     const char *xml = get_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml"),
                *keep = cli_value(c, "keep");
     struct json_object *o =
         client_args("name", c->arg[0], "uuid", out_text(vm, "uuid"), "volume", out_text(scratch, "folder"),
-                    "dir", dir, "definition", is_off(vm) ? xml : NULL, NULL);
+                    "dir", dir, "definition", is_vm_stopped_and_idle(vm) ? xml : NULL, NULL);
 
     put_int(o, "keep", keep != NULL ? strtol(keep, NULL, 10) : 0);
     put_int(o, "off_since", out_int(scratch, "off_since"));
@@ -142,7 +143,9 @@ static struct json_object *make_request(struct cli *c, struct json_object *vm, c
 static void warn_about_backup_location(struct cli *c, const char *dir, struct json_object *volumes,
                                        struct json_object *disks)
 {
-    const char *volume = out_length(disks) > 0 ? out_text(volume_of(volumes, text_at(disks, 0)), "path") : "";
+    const char *volume = out_length(disks) > 0
+                             ? out_text(find_volume_containing_path(volumes, text_at(disks, 0)), "path")
+                             : "";
     struct stat at, other;
 
     if (stat(dir, &at) == 0 && stat("/", &other) == 0 && at.st_dev == other.st_dev) {
@@ -170,7 +173,7 @@ static int report_backup_failure(struct cli *c, struct json_object *vm, const ch
                       c->arg[0], out_text(vm, "node"));
 }
 
-static void print_backup(struct cli *c, struct json_object *result)
+static void print_backup_result(struct cli *c, struct json_object *result)
 {
     char when[64];
 
@@ -186,7 +189,7 @@ static int try_backup(struct cli *c, struct json_object *volumes, const char *di
     AUTO_JSON struct json_object *vm = NULL, *scratch = NULL, *request = NULL, *result = NULL;
     struct err err = ERR_INIT;
     bool first = !*again;
-    int rc = wait_settled(c, &vm);
+    int rc = wait_until_vm_running_or_stopped(c, &vm);
 
     *again = false;
     if (rc != 0) {
@@ -198,18 +201,19 @@ static int try_backup(struct cli *c, struct json_object *volumes, const char *di
     if (first) {
         warn_about_backup_location(c, dir, volumes, out_get(vm, "disks"));
     }
-    request = make_request(c, vm, dir, scratch);
-    rc = replica_runner_run(c, "backup", request, is_off(vm) ? is_still_off : NULL, &result, &err);
-    *again = rc == RC_BUSY && is_off(vm) && !is_still_off(c);
+    request = build_backup_request(c, vm, dir, scratch);
+    rc = replica_runner_run_action(c, "backup", request,
+                                   is_vm_stopped_and_idle(vm) ? is_vm_still_stopped : NULL, &result, &err);
+    *again = rc == RC_BUSY && is_vm_stopped_and_idle(vm) && !is_vm_still_stopped(c);
     if (rc != 0 && !*again) {
         rc = report_backup_failure(c, vm, dir, &err);
     } else if (rc == 0 && !output_document(c, result, "backup")) {
-        print_backup(c, result);
+        print_backup_result(c, result);
     }
     return rc;
 }
 
-static int check_keep(struct cli *c)
+static int check_keep_option(struct cli *c)
 {
     const char *keep = cli_value(c, "keep");
     char *end = NULL;
@@ -226,7 +230,7 @@ static int run_backup(struct cli *c)
     AUTO_JSON struct json_object *volumes = NULL;
     char dir[PATH_MAX];
     bool again = false;
-    int rc = check_keep(c);
+    int rc = check_keep_option(c);
 
     rc = rc != 0 ? rc : resolve_directory(c, cli_value(c, "to"), dir);
     rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "list the volumes");
@@ -266,7 +270,7 @@ static int choose_backup(struct cli *c, struct json_object *backups, const char 
     return 0;
 }
 
-static void print_list(struct json_object *backups)
+static void print_backup_list(struct json_object *backups)
 {
     struct table *t = table_new(4);
     char when[64];
@@ -292,7 +296,7 @@ static void print_list(struct json_object *backups)
 }
 
 /* Whether the cluster has a VM with this name. If the query fails, returns false and sets `failure`. */
-static bool has_vm(struct cli *c, const char *name, struct err *failure)
+static bool cluster_has_vm(struct cli *c, const char *name, struct err *failure)
 {
     AUTO_JSON struct json_object *vm = NULL;
     struct err err = ERR_INIT;
@@ -306,12 +310,12 @@ static bool has_vm(struct cli *c, const char *name, struct err *failure)
 
 /* Chooses the volume for the restored disks: --volume, else the volume of the backup's first disk, else
  * this node's default volume. *volume is borrowed from `volumes`. */
-static int find_volume(struct cli *c, struct json_object *volumes, struct json_object *backup,
-                       struct json_object **volume)
+static int choose_restore_volume(struct cli *c, struct json_object *volumes, struct json_object *backup,
+                                 struct json_object **volume)
 {
     const char *name = cli_value(c, "volume");
 
-    *volume = name == NULL ? volume_of(volumes, out_text(backup, "disk")) : NULL;
+    *volume = name == NULL ? find_volume_containing_path(volumes, out_text(backup, "disk")) : NULL;
     for (size_t i = 0; i < out_length(volumes) && *volume == NULL; i++) {
         struct json_object *o = json_object_array_get_idx(volumes, i);
 
@@ -347,7 +351,7 @@ static void delete_restored_files(struct json_object *files)
 
 /* Adds the restored VM. Unless it is a copy, the VM keeps its settings except start_after, because those
  * VMs may not exist in this cluster. */
-static int add_vm(struct cli *c, const char *name, bool copy, struct json_object *answer)
+static int add_restored_vm(struct cli *c, const char *name, bool copy, struct json_object *answer)
 {
     struct json_object *settings = copy ? NULL : out_get(answer, "settings");
     int rc;
@@ -355,14 +359,15 @@ static int add_vm(struct cli *c, const char *name, bool copy, struct json_object
     if (settings != NULL) {
         json_object_object_del(settings, "start_after");
     }
-    rc = arrival_add(c, name, answer, settings);
+    rc = arrival_add_vm_to_cluster(c, name, answer, settings);
     if (rc != 0) {
         delete_restored_files(out_get(answer, "files"));
     }
     return rc;
 }
 
-static void print_restore(const char *name, struct json_object *point, bool copy, struct json_object *answer)
+static void print_restore_result(const char *name, struct json_object *point, bool copy,
+                                 struct json_object *answer)
 {
     struct json_object *said = out_get(answer, "said");
     char when[64];
@@ -386,8 +391,8 @@ static int restore_from_backup(struct cli *c, struct json_object *backup, struct
                *name = cli_value(c, "name") != NULL ? cli_value(c, "name") : old;
     struct json_object *request, *answer = NULL;
     struct err err = ERR_INIT;
-    bool copy = has_vm(c, old, &err);
-    bool name_is_used = err.rc == 0 && has_vm(c, name, &err);
+    bool copy = cluster_has_vm(c, old, &err);
+    bool name_is_used = err.rc == 0 && cluster_has_vm(c, name, &err);
     int rc;
 
     if (err.rc != 0) {
@@ -403,8 +408,8 @@ static int restore_from_backup(struct cli *c, struct json_object *backup, struct
     put_int(request, "point", out_int(point, "point"));
     put_bool(request, "copy", copy);
     put_bool(request, "quiet", c->json || c->xml);
-    rc = replica_runner_run(c, "restore", request, NULL, &answer, &err);
-    rc = rc != 0 ? cli_fail(c, &err, "cannot restore VM '%s'", name) : add_vm(c, name, copy, answer);
+    rc = replica_runner_run_action(c, "restore", request, NULL, &answer, &err);
+    rc = rc != 0 ? cli_fail(c, &err, "cannot restore VM '%s'", name) : add_restored_vm(c, name, copy, answer);
     if (rc == 0) {
         json_object_object_del(answer, "xml");
         json_object_object_del(answer, "settings");
@@ -413,7 +418,7 @@ static int restore_from_backup(struct cli *c, struct json_object *backup, struct
         put_bool(answer, "copy", copy);
     }
     if (rc == 0 && !output_document(c, answer, "restored")) {
-        print_restore(name, point, copy, answer);
+        print_restore_result(name, point, copy, answer);
     }
     json_object_put(request);
     json_object_put(answer);
@@ -432,21 +437,21 @@ static int run_restore(struct cli *c)
         return rc;
     }
     request = client_args("dir", dir, NULL);
-    rc = replicas_call("backups", request, LIST_TIMEOUT_MS, &found, &err);
+    rc = replicas_run_local_action("backups", request, LIST_TIMEOUT_MS, &found, &err);
     rc = rc != 0 ? cli_fail(c, &err, "cannot search for backups") : 0;
     if (rc == 0 && cli_flag(c, "list")) {
         if (!output_document(c, found, NULL)) {
-            print_list(out_get(found, "backups"));
+            print_backup_list(out_get(found, "backups"));
         }
         return 0;
     }
     rc = rc != 0 ? rc : choose_backup(c, out_get(found, "backups"), dir, &backup);
     if (rc == 0) {
-        rc = arrival_point(c, backup, "backup", "list the recovery points: clusterctl vm restore DIR --list",
-                           &point);
+        rc = arrival_select_recovery_point(
+            c, backup, "backup", "list the recovery points: clusterctl vm restore DIR --list", &point);
     }
     rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "list the volumes");
-    rc = rc != 0 ? rc : find_volume(c, out_get(volumes, "volumes"), backup, &volume);
+    rc = rc != 0 ? rc : choose_restore_volume(c, out_get(volumes, "volumes"), backup, &volume);
     return rc != 0 ? rc : restore_from_backup(c, backup, point, volume);
 }
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 /* Returns the key that identifies the elements of this list, or NULL if the member is compared as a whole. */
-static const char *key_of(const char *member)
+static const char *list_element_key_name(const char *member)
 {
     static const struct {
         const char *member, *key;
@@ -38,7 +38,7 @@ static struct json_object *diff_keyed_list(struct json_object *known, const char
 
     for (size_t i = 0; i < json_object_array_length(now); i++) {
         struct json_object *element = json_object_array_get_idx(now, i);
-        const char *key = json_object_get_string(get_json(element, key_of(name)));
+        const char *key = json_object_get_string(get_json(element, list_element_key_name(name)));
 
         if (!json_object_equal(get_json(before, key), element)) {
             append_json(set, json_object_get(element));
@@ -63,7 +63,8 @@ static struct json_object *diff_keyed_list(struct json_object *known, const char
     return change;
 }
 
-struct json_object *changes_since_last(struct json_object *known, struct json_object *status, bool some_vms)
+struct json_object *changes_since_last_status(struct json_object *known, struct json_object *status,
+                                              bool some_vms)
 {
     struct json_object *changes = NULL;
 
@@ -72,8 +73,9 @@ struct json_object *changes_since_last(struct json_object *known, struct json_ob
         const char *name = json_object_iter_peek_name(&it);
         struct json_object *now = json_object_iter_peek_value(&it);
         struct json_object *change =
-            key_of(name) == NULL ? diff_whole_member(known, name, now)
-                                 : diff_keyed_list(known, name, now, some_vms && strcmp(name, "vms") == 0);
+            list_element_key_name(name) == NULL
+                ? diff_whole_member(known, name, now)
+                : diff_keyed_list(known, name, now, some_vms && strcmp(name, "vms") == 0);
 
         if (change != NULL) {
             changes = changes ? changes : json_object_new_object();

@@ -15,6 +15,7 @@
  * NULL if nothing changed. `known` starts as an empty object; this function updates it to match `status`,
  * and both then share elements. `some_vms` means that `status` lists only the VMs that may have changed,
  * and that no VM was removed. */
-struct json_object *changes_since_last(struct json_object *known, struct json_object *status, bool some_vms);
+struct json_object *changes_since_last_status(struct json_object *known, struct json_object *status,
+                                              bool some_vms);
 
 #endif

@@ -61,7 +61,7 @@ static int run_create(struct cli *c)
 
 const struct cli_handler cmd_cluster[] = {
     {"cluster setup", setup_cluster},
-    {"cluster join", setup_join},
+    {"cluster join", setup_join_host_to_cluster},
     {"cluster create", run_create},
     {NULL, NULL},
 };

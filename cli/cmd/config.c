@@ -165,7 +165,7 @@ static int run_import(struct cli *c)
     AUTO_JSON struct json_object *model = NULL, *remarks = NULL;
     struct json_object *document;
     char name[64], *text;
-    int rc = import_pacemaker(c, c->arg[1], cli_value(c, "root"), &model, &remarks, name);
+    int rc = import_pacemaker_config(c, c->arg[1], cli_value(c, "root"), &model, &remarks, name);
 
     if (rc == 0 && (c->json || c->xml)) {
         text = config_to_xml(model, name);
@@ -250,10 +250,10 @@ static void check_images(struct cli *c, struct changes *d)
             append_json(adds, json_object_get(d->v[i].args));
         }
     }
-    images_screen(c, adds, harmless);
+    images_bulk_check_for_staleness(c, adds, harmless);
     for (unsigned i = 0, k = 0; i < d->n; i++) {
         if (adds_vm(&d->v[i]) && !harmless[k++]) {
-            d->v[i].stale = images_objections(c, d->v[i].args);
+            d->v[i].stale = images_collect_staleness_warnings(c, d->v[i].args);
         }
     }
     free(harmless);
@@ -277,7 +277,7 @@ static int make_diff(struct cli *c, struct changes *d, bool apply)
         rc = check_alone(c, &f);
     }
     if (rc == 0 && apply) {
-        rc = import_check_released(c, f.model);
+        rc = import_check_pacemaker_released_vms(c, f.model);
     }
     if (rc == 0) {
         print_warnings(c, &f);
@@ -428,7 +428,7 @@ static int confirm_images(struct cli *c, const struct changes *d)
     int rc = 0;
 
     for (unsigned i = 0; i < d->n && rc == 0 && !c->yes; i++) { /* with --yes each change prints them */
-        rc = images_confirm(c, d->v[i].name, d->v[i].stale);
+        rc = images_confirm_stale_disk_use(c, d->v[i].name, d->v[i].stale);
     }
     return rc;
 }

@@ -18,7 +18,7 @@ static int run(struct cli *c, const char *command, const char *node, const char 
     int rc;
 
     rc = query_get(c, command, client_args("vm", vm, "node", node, NULL), &document, what);
-    last = rc == 0 ? recoveries_last(c, node, vm) : NULL;
+    last = rc == 0 ? recoveries_fetch_latest_summary(c, node, vm) : NULL;
     if (last != NULL && asprintf(&text, "%s%s\n", get_text(document, "text"), last) >= 0) {
         put_text(document, "text", text);
         free(text);

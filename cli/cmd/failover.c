@@ -38,7 +38,7 @@ static void format_local_time(int64_t ms, char *out, size_t size)
 
 /* Whether the VM's first disk is in this replica directory, which means that an earlier failover added the
  * VM. */
-static bool has_disks_in_replica(struct json_object *vm, const char *folder)
+static bool vm_uses_replica_directory(struct json_object *vm, const char *folder)
 {
     struct json_object *disks = out_get(vm, "disks");
     const char *disk = out_length(disks) > 0 ? text_at(disks, 0) : NULL;
@@ -119,8 +119,8 @@ static int confirm_data_loss(struct failover *f, struct json_object *replica, st
  * Asks the primary site to hand over the VM with all its writes (H1). If that site does not respond, or an
  * older recovery point was chosen, the operator must confirm instead.
  */
-static int request_handover(struct failover *f, struct json_object *replica, struct json_object *point,
-                            struct switch_handover *got)
+static int request_handover_from_primary(struct failover *f, struct json_object *replica,
+                                         struct json_object *point, struct switch_handover *got)
 {
     int rc;
 
@@ -129,11 +129,11 @@ static int request_handover(struct failover *f, struct json_object *replica, str
         return 0; /* already agreed in an earlier attempt */
     }
     if (!f->vouched && !cli_flag(f->c, "unplanned") && cli_value(f->c, "point") == NULL) {
-        rc = cli_flag(f->c, "live") ? switch_check(f->c, replica) : 0;
+        rc = cli_flag(f->c, "live") ? switch_check_failover_possible(f->c, replica) : 0;
         if (rc != 0 || cli_flag(f->c, "dry-run")) {
             return rc;
         }
-        rc = switch_request_vm(f->c, replica, got);
+        rc = switch_request_vm_handover(f->c, replica, got);
         if (rc != 0 || got->wish != 0) {
             return rc;
         }
@@ -163,8 +163,8 @@ static int remove_old_definition(struct cli *c, const char *name, struct json_ob
 
 /* Returns the VM's settings, owned by the caller: those from when it last ran here, else those from the
  * primary site, else only its priority. */
-static struct json_object *settings_of(struct json_object *replica, struct json_object *answer,
-                                       struct json_object *old)
+static struct json_object *choose_failover_vm_settings(struct json_object *replica,
+                                                       struct json_object *answer, struct json_object *old)
 {
     struct json_object *known = old != NULL ? out_get(old, "settings") : out_get(answer, "settings");
     const char *priority = out_text(replica, "priority");
@@ -186,7 +186,7 @@ static void ignore_signals(bool hold)
 
 /* Reports that the VM now runs from the replica's images, because the other site's devices and storage
  * servers are not valid here (H3). */
-static void note_storage(struct cli *c, const char *name, const char *folder)
+static void report_new_disk_location(struct cli *c, const char *name, const char *folder)
 {
     cli_note(c,
              "%s: the VM's disks are now qcow2 files in '%s'; to move them to other storage: clusterctl vm "
@@ -195,10 +195,10 @@ static void note_storage(struct cli *c, const char *name, const char *folder)
 }
 
 /* `old` is this cluster's existing VM of the same name, or NULL. */
-static int take_over(struct cli *c, struct json_object *replica, struct json_object *point,
-                     const struct switch_handover *got, struct json_object *old)
+static int take_over_vm_from_replica(struct cli *c, struct json_object *replica, struct json_object *point,
+                                     const struct switch_handover *got, struct json_object *old)
 {
-    AUTO_JSON struct json_object *args = arrival_request(replica, got->wish != 0 ? NULL : point),
+    AUTO_JSON struct json_object *args = arrival_build_point_request(replica, got->wish != 0 ? NULL : point),
                                  *answer = NULL, *settings = NULL;
     const char *name = out_text(replica, "vm");
     struct err err = ERR_INIT;
@@ -208,24 +208,24 @@ static int take_over(struct cli *c, struct json_object *replica, struct json_obj
 
     ignore_signals(true);
     put_int(args, "wish", got->wish);
-    if (rc == 0 && switch_call(c, "take-over", args, &answer, &err) != 0) {
+    if (rc == 0 && switch_run_action_retry_if_busy(c, "take-over", args, &answer, &err) != 0) {
         rc = cli_fail(c, &err, "cannot take over VM '%s'", name);
     }
     taken = rc == 0;
     if (got->wish != 0) {
-        switch_end(c, replica, taken);
+        switch_report_failover_outcome(c, replica, taken);
     }
     rc = rc != 0 ? rc : remove_old_definition(c, name, old);
-    settings = settings_of(replica, answer, old);
-    rc = rc != 0 ? rc : arrival_add(c, name, answer, settings);
+    settings = choose_failover_vm_settings(replica, answer, old);
+    rc = rc != 0 ? rc : arrival_add_vm_to_cluster(c, name, answer, settings);
     if (rc == 0) {
-        note_storage(c, name, out_text(replica, "folder"));
+        report_new_disk_location(c, name, out_text(replica, "folder"));
     }
     return rc;
 }
 
 /* Whether another site has taken this VM over. */
-static bool was_taken_over(struct json_object *vm)
+static bool was_vm_taken_over_by_other_site(struct json_object *vm)
 {
     return strcmp(out_text(out_get(vm, "replica"), "state"), "taken-over") == 0;
 }
@@ -233,7 +233,7 @@ static bool was_taken_over(struct json_object *vm)
 /* Refuses if this cluster has a VM of that name, unless another site took that VM over. */
 static int check_name_conflict(struct cli *c, const char *name, struct json_object *old)
 {
-    if (old == NULL || was_taken_over(old)) {
+    if (old == NULL || was_vm_taken_over_by_other_site(old)) {
         return 0;
     }
     return cli_refuse(
@@ -250,23 +250,24 @@ static int fail_over_vm(struct failover *f, const char *name, bool *start)
     struct json_object *replica, *point, *old = NULL;
     struct switch_handover got = {0, true, 0};
     struct cli *c = f->c;
-    int rc = arrival_find(c, name, &replica, &point);
+    int rc = arrival_find_replica_and_point(c, name, &replica, &point);
 
     ignore_signals(false);
-    old = rc == 0 ? arrival_get_vm(c, name) : NULL;
-    if (rc == 0 && has_disks_in_replica(old, out_text(replica, "folder")) && was_taken_over(old)) {
+    old = rc == 0 ? arrival_fetch_cluster_vm(c, name) : NULL;
+    if (rc == 0 && vm_uses_replica_directory(old, out_text(replica, "folder")) &&
+        was_vm_taken_over_by_other_site(old)) {
         rc = cli_refuse(c, RC_REFUSED,
                         "wait until the replica's state is 'receiving': clusterctl replica list",
                         "site '%s' has taken over VM '%s' and is not replicating it back to this site yet",
                         out_text(replica, "site"), name);
     }
-    if (rc == 0 && !has_disks_in_replica(old, out_text(replica, "folder"))) {
+    if (rc == 0 && !vm_uses_replica_directory(old, out_text(replica, "folder"))) {
         rc = check_name_conflict(c, name, old);
-        rc = rc != 0 ? rc : request_handover(f, replica, point, &got);
+        rc = rc != 0 ? rc : request_handover_from_primary(f, replica, point, &got);
         if (rc == 0 && cli_flag(c, "dry-run")) {
             cli_note(c, "%s: dry run passed; the VM can move to this site", name);
         } else {
-            rc = rc != 0 ? rc : take_over(c, replica, point, &got, old);
+            rc = rc != 0 ? rc : take_over_vm_from_replica(c, replica, point, &got, old);
         }
         f->still_ms = got.still_ms;
         f->back = rc == 0 && got.wish != 0 ? json_object_get(replica) : NULL;
@@ -289,7 +290,7 @@ static int fail_over_vm(struct failover *f, const char *name, bool *start)
 static void reverse_replication(struct failover *f)
 {
     if (f->back != NULL) {
-        switch_reverse(f->c, f->back);
+        switch_reverse_replication(f->c, f->back);
         json_object_put(f->back);
         f->back = NULL;
     }
@@ -298,7 +299,7 @@ static void reverse_replication(struct failover *f)
 /* ---- a whole site ---- */
 
 /* Starts the VM without waiting, so that the next VM's failover can begin. */
-static int begin_start(struct failover *f, const char *name)
+static int start_vm_without_waiting(struct failover *f, const char *name)
 {
     AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
@@ -326,7 +327,7 @@ static int priority_rank(struct json_object *replica)
     return 2;
 }
 
-static int by_priority(const void *a, const void *b)
+static int compare_replicas_by_priority(const void *a, const void *b)
 {
     struct json_object *x = *(struct json_object *const *)a, *y = *(struct json_object *const *)b;
     int d = priority_rank(y) - priority_rank(x);
@@ -343,7 +344,7 @@ static int list_site_replicas(struct cli *c, struct json_object **list)
     int rc = query_get(c, "site list", NULL, &sites, "list the sites");
 
     *list = json_object_new_array();
-    received = rc == 0 ? replicas_read_volumes(NULL, out_get(sites, "sites")) : NULL;
+    received = rc == 0 ? replicas_read_state_from_volumes(NULL, out_get(sites, "sites")) : NULL;
     for (size_t i = 0; rc == 0 && i < out_length(received); i++) {
         struct json_object *o = json_object_array_get_idx(received, i);
 
@@ -360,7 +361,7 @@ static int list_site_replicas(struct cli *c, struct json_object **list)
         site = out_text(o, "site");
         append_json(*list, json_object_get(o));
     }
-    json_object_array_sort(*list, by_priority);
+    json_object_array_sort(*list, compare_replicas_by_priority);
     json_object_put(received);
     json_object_put(sites);
     return rc;
@@ -379,7 +380,7 @@ static int fail_over_site(struct failover *f)
         bool start = false;
         int one = fail_over_vm(f, name, &start);
 
-        one = one == 0 && start ? begin_start(f, name) : one;
+        one = one == 0 && start ? start_vm_without_waiting(f, name) : one;
         reverse_replication(f);
         f->rc = f->rc != 0 ? f->rc : one;
     }
@@ -400,9 +401,9 @@ static int fail_over_site(struct failover *f)
 
 /* Whether restoring the VM's saved memory failed at this site. A VM that only waits for capacity has no
  * error. */
-static bool saved_state_failed(struct cli *c, const char *name)
+static bool saved_state_restore_failed(struct cli *c, const char *name)
 {
-    AUTO_JSON struct json_object *vm = arrival_get_vm(c, name);
+    AUTO_JSON struct json_object *vm = arrival_fetch_cluster_vm(c, name);
     bool unfit = !out_is_null(vm, "saved_state") && !out_is_null(vm, "error");
 
     return unfit;
@@ -411,7 +412,7 @@ static bool saved_state_failed(struct cli *c, const char *name)
 static int start_failed_over_vm(struct failover *f, const char *name)
 {
     struct cli *c = f->c;
-    int rc = arrival_run(c, "vm start", "start VM", name, false);
+    int rc = arrival_run_vm_command(c, "vm start", "start VM", name, false);
 
     if (f->still_ms == 0) {
         return rc;
@@ -419,13 +420,13 @@ static int start_failed_over_vm(struct failover *f, const char *name)
     if (rc == 0) {
         cli_note(c, "%s: resumed at this site with its memory; downtime %.1f s", name,
                  (double)(now_ms() - f->still_ms) / 1e3);
-    } else if (saved_state_failed(c, name)) {
+    } else if (saved_state_restore_failed(c, name)) {
         cli_note(c,
                  "%s: the saved state cannot be restored at this site, so the VM boots as it would after a "
                  "power failure",
                  name);
-        rc = arrival_run(c, "vm stop", "discard the saved state of VM", name, true);
-        rc = rc != 0 ? rc : arrival_run(c, "vm start", "start VM", name, false);
+        rc = arrival_run_vm_command(c, "vm stop", "discard the saved state of VM", name, true);
+        rc = rc != 0 ? rc : arrival_run_vm_command(c, "vm start", "start VM", name, false);
     }
     return rc;
 }

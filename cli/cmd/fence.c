@@ -72,14 +72,14 @@ static int check(struct cli *c, struct json_object *pairs)
     int rc = 0;
 
     if (agent != NULL) {
-        fence_agent_check(agent, pairs, &wrong, &odd);
+        fence_agent_check_parameters(agent, pairs, &wrong, &odd);
         for (unsigned i = 0; i < odd.n && wrong.n == 0; i++) {
             const struct err *e = &odd.v[i];
 
             cli_note(c, "%s%s%s%s", e->msg, e->hint[0] ? " (" : "", e->hint, e->hint[0] ? ")" : "");
         }
     } else if (err.rc == RC_NOT_FOUND) { /* the nodes may have it */
-        (void)fence_agent_suggest(name, &err);
+        (void)fence_agent_suggest_similar_name(name, &err);
         cli_note(c, "%s, so the agent's parameters were not checked (%s)", err.msg, err.hint);
     }
     if (wrong.n > 0) {

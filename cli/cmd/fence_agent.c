@@ -45,7 +45,8 @@ static void put_xml_text(struct json_object *o, const char *key, xmlChar *text)
     xmlFree(text);
 }
 
-static void add_attribute(struct json_object *o, const char *key, xmlNode *from, const char *name)
+static void copy_xml_attribute_to_json(struct json_object *o, const char *key, xmlNode *from,
+                                       const char *name)
 {
     put_xml_text(o, key, from != NULL ? xmlGetProp(from, (const xmlChar *)name) : NULL);
 }
@@ -59,23 +60,23 @@ static bool attribute_is_true(xmlNode *from, const char *name)
     return set;
 }
 
-static struct json_object *read_parameter(xmlNode *from)
+static struct json_object *parse_parameter_metadata(xmlNode *from)
 {
     struct json_object *o = json_object_new_object(), *choices = json_object_new_array();
     xmlNode *content = find_child_element(from, "content"), *summary = find_child_element(from, "shortdesc");
 
-    add_attribute(o, "name", from, "name");
+    copy_xml_attribute_to_json(o, "name", from, "name");
     put_xml_text(o, "summary", summary != NULL ? xmlNodeGetContent(summary) : NULL);
-    add_attribute(o, "type", content, "type");
-    add_attribute(o, "default", content, "default");
-    add_attribute(o, "replaces", from, "obsoletes");
+    copy_xml_attribute_to_json(o, "type", content, "type");
+    copy_xml_attribute_to_json(o, "default", content, "default");
+    copy_xml_attribute_to_json(o, "replaces", from, "obsoletes");
     put_bool(o, "required", attribute_is_true(from, "required"));
     put_bool(o, "deprecated", attribute_is_true(from, "deprecated"));
     for (xmlNode *n = content != NULL ? content->children : NULL; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, "option") == 0) {
             AUTO_JSON struct json_object *choice = json_object_new_object();
 
-            add_attribute(choice, "value", n, "value");
+            copy_xml_attribute_to_json(choice, "value", n, "value");
             append_json(choices, json_object_get(out_get(choice, "value")));
         }
     }
@@ -83,7 +84,7 @@ static struct json_object *read_parameter(xmlNode *from)
     return o;
 }
 
-struct json_object *fence_agent_parse(const char *metadata)
+struct json_object *fence_agent_parse_metadata(const char *metadata)
 {
     xmlDoc *doc = xmlReadDoc((const xmlChar *)metadata, NULL, NULL,
                              XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
@@ -95,12 +96,12 @@ struct json_object *fence_agent_parse(const char *metadata)
     if (parameters != NULL) {
         o = json_object_new_object();
         list = json_object_new_array();
-        add_attribute(o, "agent", root, "name");
-        add_attribute(o, "summary", root, "shortdesc");
+        copy_xml_attribute_to_json(o, "agent", root, "name");
+        copy_xml_attribute_to_json(o, "summary", root, "shortdesc");
         put_xml_text(o, "description", text != NULL ? xmlNodeGetContent(text) : NULL);
         for (xmlNode *n = parameters->children; n != NULL; n = n->next) {
             if (n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, "parameter") == 0) {
-                append_json(list, read_parameter(n));
+                append_json(list, parse_parameter_metadata(n));
             }
         }
         put_json(o, "parameters", list);
@@ -112,7 +113,7 @@ struct json_object *fence_agent_parse(const char *metadata)
 /* ---- querying this host's agents ---- */
 
 /* OCF resource agents have metadata in the same format as fence agents. */
-static bool is_ocf(const char *agent)
+static bool is_ocf_agent(const char *agent)
 {
     return agent != NULL && strncmp(agent, "ocf:", 4) == 0;
 }
@@ -121,7 +122,7 @@ static struct json_object *query_local_agents(const char *kind, const char *agen
 {
     struct asked asked = {.host = "this host", .way = ASK_HERE, .request = client_args("agent", agent, NULL)};
 
-    ask_hosts(kind, &asked, 1, DEADLINE_MS);
+    ask_hosts_in_parallel(kind, &asked, 1, DEADLINE_MS);
     json_object_put(asked.request);
     *err = asked.err;
     return asked.result;
@@ -129,12 +130,12 @@ static struct json_object *query_local_agents(const char *kind, const char *agen
 
 struct json_object *fence_agent_describe(const char *agent, struct err *err)
 {
-    struct json_object *answer =
-                           query_local_agents(is_ocf(agent) ? "ocf-agents" : "fence-agents", agent, err),
+    struct json_object *answer = query_local_agents(is_ocf_agent(agent) ? "ocf-agents" : "fence-agents",
+                                                    agent, err),
                        *read = NULL;
 
     if (answer != NULL) {
-        read = fence_agent_parse(out_text(answer, "metadata"));
+        read = fence_agent_parse_metadata(out_text(answer, "metadata"));
         if (read == NULL) {
             (void)err_set(err, RC_FAILED, "agent '%.63s' returned invalid metadata", agent);
         } else { /* an agent with aliases reports only one of its names */
@@ -159,12 +160,13 @@ struct json_object *fence_agents_list(struct err *err)
     return list_local_agents("fence-agents", err);
 }
 
-bool fence_agent_suggest(const char *agent, struct err *err)
+bool fence_agent_suggest_similar_name(const char *agent, struct err *err)
 {
     struct err none = ERR_INIT;
     AUTO_JSON struct json_object *agents =
-        err->rc == RC_NOT_FOUND ? list_local_agents(is_ocf(agent) ? "ocf-agents" : "fence-agents", &none)
-                                : NULL;
+        err->rc == RC_NOT_FOUND
+            ? list_local_agents(is_ocf_agent(agent) ? "ocf-agents" : "fence-agents", &none)
+            : NULL;
     const char *known[KNOWN_MAX], *near;
     unsigned n = 0;
 
@@ -176,8 +178,8 @@ bool fence_agent_suggest(const char *agent, struct err *err)
     if (near != NULL) {
         err_hint(err, "did you mean '%s'?", near);
     } else if (err->rc == RC_NOT_FOUND) {
-        err_hint(err, is_ocf(agent) ? "list the OCF agents on this host: ls /usr/lib/ocf/resource.d/*"
-                                    : "list the fence agents on this host: clusterctl fence agents");
+        err_hint(err, is_ocf_agent(agent) ? "list the OCF agents on this host: ls /usr/lib/ocf/resource.d/*"
+                                          : "list the fence agents on this host: clusterctl fence agents");
     }
     return near != NULL;
 }
@@ -219,7 +221,7 @@ static void report_unknown_parameter(struct json_object *agent, const char *name
         err_hint(err, "did you mean '%s'?", near);
     } else {
         err_hint(err,
-                 is_ocf(out_text(agent, "agent"))
+                 is_ocf_agent(out_text(agent, "agent"))
                      ? "list the agent's parameters: crm_resource --show-metadata %s"
                      : "list the agent's parameters: clusterctl fence describe %s",
                  out_text(agent, "agent"));
@@ -245,7 +247,8 @@ static bool is_boolean_text(const char *value)
 }
 
 /* The error never quotes the value, which may be a secret. */
-static int check_value(struct json_object *parameter, const char *key, const char *value, struct err *err)
+static int check_parameter_value(struct json_object *parameter, const char *key, const char *value,
+                                 struct err *err)
 {
     struct json_object *choices = out_get(parameter, "choices");
     const char *type = out_text(parameter, "type");
@@ -264,7 +267,7 @@ static int check_value(struct json_object *parameter, const char *key, const cha
 }
 
 /* Whether the parameter is set under its current or its obsolete name, for all nodes or for one node. */
-static bool is_given(struct json_object *pairs, struct json_object *parameter)
+static bool is_parameter_given(struct json_object *pairs, struct json_object *parameter)
 {
     JSON_EACH(pairs, it)
     {
@@ -282,8 +285,8 @@ static bool is_given(struct json_object *pairs, struct json_object *parameter)
     return false;
 }
 
-void fence_agent_check(struct json_object *agent, struct json_object *pairs, struct errs *wrong,
-                       struct errs *odd)
+void fence_agent_check_parameters(struct json_object *agent, struct json_object *pairs, struct errs *wrong,
+                                  struct errs *odd)
 {
     struct json_object *parameters = out_get(agent, "parameters");
 
@@ -298,14 +301,14 @@ void fence_agent_check(struct json_object *agent, struct json_object *pairs, str
         if (parameter == NULL) {
             report_unknown_parameter(agent, name, wrong, odd);
         } else {
-            (void)errs_keep(wrong, check_value(parameter, key, value, errs_next(wrong)));
+            (void)errs_keep(wrong, check_parameter_value(parameter, key, value, errs_next(wrong)));
         }
     }
     for (size_t i = 0; i < out_length(parameters); i++) {
         struct json_object *p = json_object_array_get_idx(parameters, i);
 
         if (out_bool(p, "required") && !out_bool(p, "deprecated") && out_is_null(p, "default") &&
-            strcmp(out_text(p, "name"), "action") != 0 && !is_given(pairs, p)) {
+            strcmp(out_text(p, "name"), "action") != 0 && !is_parameter_given(pairs, p)) {
             (void)errs_keep(odd,
                             err_set(errs_next(odd), RC_USAGE, "agent %s requires the parameter %s: %s",
                                     out_text(agent, "agent"), out_text(p, "name"), out_text(p, "summary")));

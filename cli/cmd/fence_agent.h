@@ -9,18 +9,19 @@
  * "required", "default", "choices": […], "replaces", "deprecated"}…]}. Empty texts are omitted. The caller
  * owns the result. Returns NULL if the metadata is invalid.
  */
-struct json_object *fence_agent_parse(const char *metadata);
-/* Like fence_agent_parse(), for an agent installed on this host. Returns NULL and sets `err` on failure. */
+struct json_object *fence_agent_parse_metadata(const char *metadata);
+/* Like fence_agent_parse_metadata(), for an agent installed on this host. Returns NULL and sets `err` on
+ * failure. */
 struct json_object *fence_agent_describe(const char *agent, struct err *err);
 /* Returns the names of the fence agents on this host. Returns NULL and sets `err` on failure. */
 struct json_object *fence_agents_list(struct err *err);
 /* Adds a hint to an "agent not found" error: a similar agent name, or the command that lists the agents.
  * Returns true if a similar name exists. */
-bool fence_agent_suggest(const char *agent, struct err *err);
+bool fence_agent_suggest_similar_name(const char *agent, struct err *err);
 /* Checks the parameters in `pairs` (KEY or KEY.NODE). `wrong` receives the errors: misspelled names and
  * invalid values. `odd` receives the warnings: other unknown names, which the agent ignores, and missing
  * required parameters. */
-void fence_agent_check(struct json_object *agent, struct json_object *pairs, struct errs *wrong,
-                       struct errs *odd);
+void fence_agent_check_parameters(struct json_object *agent, struct json_object *pairs, struct errs *wrong,
+                                  struct errs *odd);
 
 #endif

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static int run_agents(struct cli *c)
+static int run_list_fence_agents(struct cli *c)
 {
     struct err err = ERR_INIT;
     struct json_object *agents = fence_agents_list(&err), *document;
@@ -54,7 +54,7 @@ static const char *allowed_values_text(struct json_object *parameter)
                                                          : "text";
 }
 
-static void print_agent(struct json_object *agent)
+static void print_agent_parameters(struct json_object *agent)
 {
     struct json_object *list = out_get(agent, "parameters");
     struct table *t = table_new(4);
@@ -79,24 +79,24 @@ static void print_agent(struct json_object *agent)
            out_text(agent, "agent"));
 }
 
-static int run_describe(struct cli *c)
+static int run_describe_fence_agent(struct cli *c)
 {
     struct err err = ERR_INIT;
     struct json_object *agent = fence_agent_describe(c->arg[0], &err);
 
     if (agent == NULL) {
-        (void)fence_agent_suggest(c->arg[0], &err);
+        (void)fence_agent_suggest_similar_name(c->arg[0], &err);
         return cli_fail(c, &err, "cannot describe fence agent '%.64s'", c->arg[0]);
     }
     if (!output_document(c, agent, "agent")) {
-        print_agent(agent);
+        print_agent_parameters(agent);
     }
     json_object_put(agent);
     return 0;
 }
 
 const struct cli_handler cmd_fence_agents[] = {
-    {"fence agents", run_agents},
-    {"fence describe", run_describe},
+    {"fence agents", run_list_fence_agents},
+    {"fence describe", run_describe_fence_agent},
     {NULL, NULL},
 };

@@ -15,32 +15,32 @@ static double get_double(struct json_object *o, const char *key)
     return json_object_get_double(out_get(o, key));
 }
 
-static struct unit_text rate_of(struct json_object *o, const char *key)
+static struct unit_text format_kib_rate_member(struct json_object *o, const char *key)
 {
     return size_text((uint64_t)get_double(o, key) * 1024);
 }
 
-static void print_line(const char *label, struct json_object *load)
+static void print_load_line(const char *label, struct json_object *load)
 {
     printf("  %-12s %.2f CPUs in use, %.2f vCPUs waiting, %s swapped out", label, get_double(load, "cpu"),
            get_double(load, "cpu_ready"), mib_text((uint64_t)get_double(load, "swap_mib")).text);
     if (!out_is_null(load, "memory_stall")) {
         printf(", memory stalls %.0f %%", 100 * get_double(load, "memory_stall"));
     }
-    printf(", disk %s/s, network %s/s\n", rate_of(load, "disk_kib_s").text,
-           rate_of(load, "network_kib_s").text);
+    printf(", disk %s/s, network %s/s\n", format_kib_rate_member(load, "disk_kib_s").text,
+           format_kib_rate_member(load, "network_kib_s").text);
 }
 
-void load_print(struct json_object *vm_or_node)
+void load_print_current_and_long_term(struct json_object *vm_or_node)
 {
     if (!out_is_null(vm_or_node, "load")) {
-        print_line("load", out_get(vm_or_node, "load"));
-        print_line("long-term", out_get(vm_or_node, "load_long_term"));
+        print_load_line("load", out_get(vm_or_node, "load"));
+        print_load_line("long-term", out_get(vm_or_node, "load_long_term"));
     }
 }
 
 /* `first` is the title of the first column, which shows each row's name or time. */
-static void print_table(const char *first, struct json_object *rows)
+static void print_load_table(const char *first, struct json_object *rows)
 {
     struct json_object *sample = json_object_array_get_idx(rows, 0);
     bool stalls = !out_is_null(sample, "memory_stall"), nodes = !out_is_null(sample, "node");
@@ -76,8 +76,8 @@ static void print_table(const char *first, struct json_object *rows)
             table_cell(t, "%.0f %%", 100 * get_double(o, "memory_stall"));
         }
         table_cell(t, "%s", mib_text((uint64_t)get_double(o, "swap_mib")).text);
-        table_cell(t, "%s/s", rate_of(o, "disk_kib_s").text);
-        table_cell(t, "%s/s", rate_of(o, "network_kib_s").text);
+        table_cell(t, "%s/s", format_kib_rate_member(o, "disk_kib_s").text);
+        table_cell(t, "%s/s", format_kib_rate_member(o, "network_kib_s").text);
     }
     table_print(t, 0);
 }
@@ -87,19 +87,19 @@ static void print_loads(struct json_object *document)
     struct json_object *history = out_get(document, "history"), *vms = out_get(document, "vm_loads");
 
     if (out_length(history) > 0) {
-        print_table("FROM", history);
+        print_load_table("FROM", history);
     } else if (out_length(out_get(document, "node_loads")) == 0) {
         printf("the load is not measured yet\n");
     } else {
-        print_table("NODE", out_get(document, "node_loads"));
+        print_load_table("NODE", out_get(document, "node_loads"));
     }
     if (out_length(vms) > 0) {
         printf("\n");
-        print_table("VM", vms);
+        print_load_table("VM", vms);
     }
 }
 
-static int run_load(struct cli *c)
+static int run_show_load(struct cli *c)
 {
     const char *vm = cli_value(c, "vm"), *node = cli_value(c, "node");
 
@@ -110,7 +110,7 @@ static int run_load(struct cli *c)
                        "show the load");
 }
 
-static int run_balance(struct cli *c)
+static int run_balance_load(struct cli *c)
 {
     AUTO_JSON struct json_object *document = NULL;
     int rc = query_get(c, "balance plan", NULL, &document, "balance the load");
@@ -135,7 +135,7 @@ static int run_balance(struct cli *c)
 }
 
 const struct cli_handler cmd_load[] = {
-    {"load", run_load},
-    {"balance", run_balance},
+    {"load", run_show_load},
+    {"balance", run_balance_load},
     {NULL, NULL},
 };

@@ -5,6 +5,6 @@
 #include "cli.h"
 
 /* Prints the load lines of `vm show` and `node show`. Prints nothing if the load is not measured. */
-void load_print(struct json_object *vm_or_node);
+void load_print_current_and_long_term(struct json_object *vm_or_node);
 
 #endif

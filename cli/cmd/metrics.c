@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 /* Builds the metric clusterd_up. clusterctl adds it, because a daemon that is down cannot report it. */
-static struct json_object *up_family(bool up)
+static struct json_object *build_daemon_up_metric(bool up)
 {
     struct json_object *f =
         client_args("name", "clusterd_up", "type", "gauge", "help",
@@ -28,12 +28,12 @@ static struct json_object *up_family(bool up)
 
 /* Returns {"metrics": […]}: clusterd_up, then the daemon's metrics. `answer` is NULL if the daemon did not
  * reply. */
-static struct json_object *metrics_document(struct json_object *answer)
+static struct json_object *build_metrics_document(struct json_object *answer)
 {
     struct json_object *o = json_object_new_object(), *list = json_object_new_array();
     struct json_object *families = out_get(answer, "metrics");
 
-    append_json(list, up_family(answer != NULL));
+    append_json(list, build_daemon_up_metric(answer != NULL));
     for (size_t i = 0; i < out_length(families); i++) {
         append_json(list, json_object_get(json_object_array_get_idx(families, i)));
     }
@@ -42,7 +42,7 @@ static struct json_object *metrics_document(struct json_object *answer)
 }
 
 /* Replaces the file atomically, so that a reader never sees a partial file. The file is world-readable. */
-static int write_file(struct cli *c, const char *path, struct json_object *families)
+static int write_metrics_file(struct cli *c, const char *path, struct json_object *families)
 {
     char *fresh = NULL;
     FILE *out = NULL;
@@ -69,16 +69,16 @@ static int write_file(struct cli *c, const char *path, struct json_object *famil
     return rc;
 }
 
-static int run_metrics(struct cli *c)
+static int run_print_metrics(struct cli *c)
 {
     const char *path = cli_value(c, "output");
     AUTO_JSON struct json_object *answer = NULL, *o = NULL;
     struct err err = ERR_INIT;
     int rc = client_call(c, "metrics", NULL, &answer, &err), written = 0;
 
-    o = metrics_document(answer);
+    o = build_metrics_document(answer);
     if (path != NULL) {
-        written = write_file(c, path, out_get(o, "metrics"));
+        written = write_metrics_file(c, path, out_get(o, "metrics"));
     } else if (!output_document(c, o, NULL)) {
         metrics_write(stdout, out_get(o, "metrics"));
         written = fflush(stdout) == 0 ? 0 : RC_IO;
@@ -91,6 +91,6 @@ static int run_metrics(struct cli *c)
 }
 
 const struct cli_handler cmd_metrics[] = {
-    {"metrics", run_metrics},
+    {"metrics", run_print_metrics},
     {NULL, NULL},
 };

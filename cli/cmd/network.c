@@ -29,7 +29,7 @@ static const char *format_node_names(struct json_object *nodes, bool there, char
     return out;
 }
 
-static void print_list(struct json_object *document)
+static void print_network_list(struct json_object *document)
 {
     struct json_object *list = out_get(document, "networks");
     struct table *t = table_new(7);
@@ -60,12 +60,12 @@ static void print_list(struct json_object *document)
     table_print(t, 0);
 }
 
-static int run_list(struct cli *c)
+static int run_network_list(struct cli *c)
 {
-    return query_print(c, "network list", NULL, NULL, print_list, "list the networks");
+    return query_print(c, "network list", NULL, NULL, print_network_list, "list the networks");
 }
 
-static int run_add(struct cli *c)
+static int run_network_add(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("network", c->arg[0], NULL);
 
@@ -74,15 +74,15 @@ static int run_add(struct cli *c)
                         "added; to see which nodes have this network: clusterctl network list");
 }
 
-static int run_remove(struct cli *c)
+static int run_network_remove(struct cli *c)
 {
     return query_change(c, "network remove", client_args("network", c->arg[0], NULL), "removed", NULL,
                         "removed");
 }
 
 const struct cli_handler cmd_network[] = {
-    {"network list", run_list},
-    {"network add", run_add},
-    {"network remove", run_remove},
+    {"network list", run_network_list},
+    {"network add", run_network_add},
+    {"network remove", run_network_remove},
     {NULL, NULL},
 };

@@ -26,7 +26,7 @@ static void print_node(struct json_object *n)
     printf("  memory       %s of %s used by VMs\n", mib_text((uint64_t)out_int(n, "memory_used_mib")).text,
            mib_text((uint64_t)out_int(n, "memory_mib")).text);
     printf("  CPUs         %" PRId64 "\n", out_int(n, "cpus"));
-    load_print(n);
+    load_print_current_and_long_term(n);
     printf("  VMs          %s\n", out_join(out_get(n, "vm_names")));
     printf("  fencing      %s\n", out_join(out_get(n, "fences")));
     if (!out_is_null(n, "operation")) {

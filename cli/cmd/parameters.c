@@ -31,7 +31,8 @@ static char *prompt_for_secret(struct cli *c, const char *key, size_t *len)
 
 /* Reads a value from a file that must contain exactly one line. Errors never quote the value, which may be
  * a secret. */
-static int read_value(struct cli *c, const char *key, const char *path, struct json_object *pairs)
+static int read_parameter_from_file(struct cli *c, const char *key, const char *path,
+                                    struct json_object *pairs)
 {
     size_t len = 0, skip, line;
     char *text = strcmp(path, "-") == 0 && isatty(STDIN_FILENO)
@@ -55,7 +56,7 @@ static int read_value(struct cli *c, const char *key, const char *path, struct j
     return rc;
 }
 
-static int read_values(struct cli *c, struct json_object *files, struct json_object *pairs)
+static int read_parameters_from_files(struct cli *c, struct json_object *files, struct json_object *pairs)
 {
     unsigned from_input = 0;
 
@@ -76,7 +77,8 @@ static int read_values(struct cli *c, struct json_object *files, struct json_obj
     JSON_EACH(files, it)
     {
         const char *key = json_object_iter_peek_name(&it);
-        int rc = read_value(c, key, json_object_get_string(json_object_iter_peek_value(&it)), pairs);
+        int rc =
+            read_parameter_from_file(c, key, json_object_get_string(json_object_iter_peek_value(&it)), pairs);
 
         if (rc != 0) {
             return rc;
@@ -95,7 +97,7 @@ int parameters_read(struct cli *c, struct json_object **pairs)
     if (*pairs == NULL) {
         rc = RC_USAGE;
     } else if (out_get(options, "files") != NULL) {
-        rc = read_values(c, out_get(options, "files"), *pairs);
+        rc = read_parameters_from_files(c, out_get(options, "files"), *pairs);
     }
     if (rc != 0) {
         json_object_put(*pairs);

@@ -34,7 +34,7 @@ static bool initial_copy_is_scheduled(struct json_object *o)
     return !out_is_null(o, "begins") && out_time_ms(out_text(o, "begins")) > (int64_t)time(NULL) * 1000;
 }
 
-static void print_sent(struct json_object *list)
+static void print_outgoing_replicas(struct json_object *list)
 {
     struct table *t = table_new(8);
 
@@ -68,7 +68,7 @@ static void print_sent(struct json_object *list)
 }
 
 /* Returns the time of the newest recovery point, or 0 if there is none. */
-static int64_t newest_ms(struct json_object *points)
+static int64_t newest_recovery_point_ms(struct json_object *points)
 {
     return out_length(points) == 0
                ? 0
@@ -83,7 +83,7 @@ static const char *boot_test_problem(struct json_object *replica)
     return out_text(proof, "error")[0] != '\0' ? out_text(proof, "error") : out_text(proof, "waits");
 }
 
-static void print_received(struct json_object *list)
+static void print_incoming_replicas(struct json_object *list)
 {
     struct table *t = table_new(7);
 
@@ -100,7 +100,7 @@ static void print_received(struct json_object *list)
         table_cell(t, "%s", out_text(o, "vm"));
         table_cell(t, "%s", out_text(o, "site"));
         table_cell(t, "%s", out_text(o, "state"));
-        table_cell(t, "%s", age_text(newest_ms(out_get(o, "points"))).text);
+        table_cell(t, "%s", age_text(newest_recovery_point_ms(out_get(o, "points"))).text);
         table_cell(t, "%s", age_text(out_int(out_get(o, "proof"), "proven_ms")).text);
         table_cell(t, "%zu", out_length(out_get(o, "points")));
         table_cell(t, "%s", boot_test_problem(o)[0] != '\0' ? boot_test_problem(o) : "-");
@@ -108,20 +108,20 @@ static void print_received(struct json_object *list)
     table_print(t, 0);
 }
 
-static void print_list(struct json_object *document)
+static void print_replica_list(struct json_object *document)
 {
     struct json_object *sent = out_get(document, "replicas"), *received = out_get(document, "received");
 
     if (out_length(sent) > 0 || out_length(received) == 0) {
-        print_sent(sent);
+        print_outgoing_replicas(sent);
     }
     if (out_length(received) > 0) {
         printf("%s", out_length(sent) > 0 ? "\n" : "");
-        print_received(received);
+        print_incoming_replicas(received);
     }
 }
 
-static int run_list(struct cli *c)
+static int run_replica_list(struct cli *c)
 {
     AUTO_JSON struct json_object *result = NULL, *sites = NULL;
     int rc = query_get(c, "replica list", NULL, &result, "list the replicas");
@@ -129,9 +129,9 @@ static int run_list(struct cli *c)
     rc = rc != 0 ? rc : query_get(c, "site list", NULL, &sites, "list the sites");
     if (rc == 0) {
         put_json(result, "received",
-                 replicas_read_volumes(out_get(result, "replicas"), out_get(sites, "sites")));
+                 replicas_read_state_from_volumes(out_get(result, "replicas"), out_get(sites, "sites")));
         if (!output_document(c, result, NULL)) {
-            print_list(result);
+            print_replica_list(result);
         }
     }
     return rc;
@@ -153,13 +153,13 @@ static void print_statistics(struct json_object *f)
     printf("  not yet sent %s\n", size_text((uint64_t)out_int(f, "pending_bytes")).text);
 }
 
-static void print_show(struct json_object *o)
+static void print_outgoing_replica_details(struct json_object *o)
 {
     const char *hours = out_is_null(o, "hours") ? "" : out_text(o, "hours");
     bool limited = out_int(o, "limit") > 0 || hours[0] != '\0';
     char rate[300];
 
-    rate_hours_text((uint64_t)out_int(o, "limit"), hours, rate, sizeof rate);
+    rate_hours_format((uint64_t)out_int(o, "limit"), hours, rate, sizeof rate);
     printf("VM '%s' is replicated to site '%s': %s%s%s\n", out_text(o, "vm"), out_text(o, "site"),
            out_text(o, "state"), out_is_null(o, "text") ? "" : ": ",
            out_is_null(o, "text") ? "" : out_text(o, "text"));
@@ -179,14 +179,14 @@ static void print_show(struct json_object *o)
 }
 
 /* Prints `replica show` for a replica that this site receives. */
-static void print_show_received(struct json_object *o)
+static void print_incoming_replica_details(struct json_object *o)
 {
     struct json_object *proof = out_get(o, "proof"), *points = out_get(o, "points");
     const char *address = out_text(out_get(o, "last_word"), "address");
 
     printf("VM '%s' is replicated from site '%s': %s\n", out_text(o, "vm"), out_text(o, "site"),
            out_text(o, "state"));
-    printf("  newest point %s old (recovery points: %zu)\n", age_text(newest_ms(points)).text,
+    printf("  newest point %s old (recovery points: %zu)\n", age_text(newest_recovery_point_ms(points)).text,
            out_length(points));
     if (out_int(proof, "proven_ms") > 0) {
         printf("  verified     %s ago: the test copy booted in %s, detected by %s\n",
@@ -205,7 +205,7 @@ static void print_show_received(struct json_object *o)
 }
 
 /* Shows the named VM's received replica. Returns 0, or RC_NOT_FOUND without printing anything. */
-static int show_received(struct cli *c)
+static int show_incoming_replica(struct cli *c)
 {
     struct json_object *sites = NULL, *received, *found = NULL;
     struct err err = ERR_INIT;
@@ -213,36 +213,36 @@ static int show_received(struct cli *c)
     if (client_call(c, "site list", NULL, &sites, &err) != 0) {
         return RC_NOT_FOUND;
     }
-    received = replicas_read_volumes(NULL, out_get(sites, "sites"));
+    received = replicas_read_state_from_volumes(NULL, out_get(sites, "sites"));
     for (size_t i = 0; i < out_length(received) && found == NULL; i++) {
         struct json_object *o = json_object_array_get_idx(received, i);
 
         found = strcmp(out_text(o, "vm"), c->arg[0]) == 0 ? o : NULL;
     }
     if (found != NULL && !output_document(c, found, "received")) {
-        print_show_received(found);
+        print_incoming_replica_details(found);
     }
     json_object_put(received);
     json_object_put(sites);
     return found != NULL ? 0 : RC_NOT_FOUND;
 }
 
-static int run_show(struct cli *c)
+static int run_replica_show(struct cli *c)
 {
     AUTO_JSON struct json_object *result = NULL, *list = json_object_new_array();
     struct err err = ERR_INIT;
     int rc = client_call(c, "replica show", client_args("vm", c->arg[0], NULL), &result, &err);
 
-    if (rc == RC_NOT_FOUND && show_received(c) == 0) {
+    if (rc == RC_NOT_FOUND && show_incoming_replica(c) == 0) {
         return 0;
     }
     rc = rc == 0 ? 0 : cli_fail(c, &err, "cannot show the replica");
 
     if (rc == 0) {
         append_json(list, json_object_get(result));
-        json_object_put(replicas_read_volumes(list, NULL));
+        json_object_put(replicas_read_state_from_volumes(list, NULL));
         if (!output_document(c, result, "replica")) {
-            print_show(result);
+            print_outgoing_replica_details(result);
         }
     }
     return rc;
@@ -250,20 +250,20 @@ static int run_show(struct cli *c)
 
 /* ---- commands that change a replica ---- */
 
-static int change_replica(struct cli *c, const char *command, struct json_object *args, const char *what,
-                          const char *text)
+static int send_replica_change_command(struct cli *c, const char *command, struct json_object *args,
+                                       const char *what, const char *text)
 {
     return query_change(c, command, args, "replica", what, text);
 }
 
-static int fill_address(struct cli *c, struct json_object *args)
+static int put_guest_address_option(struct cli *c, struct json_object *args)
 {
     const char *text = cli_value(c, "address");
 
     if (text == NULL) {
         return 0;
     }
-    if (strcmp(text, "none") != 0 && !guest_address_valid(text)) {
+    if (strcmp(text, "none") != 0 && !guest_address_list_is_valid(text)) {
         return cli_refuse(c, RC_USAGE, GUEST_ADDRESS_HELP, "'%.200s' is not a valid guest address", text);
     }
     put_text(args, "address", strcmp(text, "none") != 0 ? text : "");
@@ -291,10 +291,10 @@ static int put_replication_options(struct cli *c, struct json_object *args)
     if (cli_flag(c, "limit") && rate_hours_parse(cli_value(c, "limit"), &rate, hours)) {
         put_text(args, "hours", hours);
     }
-    return fill_address(c, args);
+    return put_guest_address_option(c, args);
 }
 
-static int run_add(struct cli *c)
+static int run_replica_add(struct cli *c)
 {
     AUTO_JSON struct json_object *args =
         client_args("vm", c->arg[0], "site", cli_value(c, "to"), "disks", cli_value(c, "disks"), NULL);
@@ -303,7 +303,7 @@ static int run_add(struct cli *c)
     if (rc != 0) {
         return rc;
     }
-    return change_replica(
+    return send_replica_change_command(
         c, "replica add", STEAL(args), "replicate the VM",
         cli_value(c, "at") != NULL
             ? cli_format("initial copy scheduled; to start it now: clusterctl replica sync %s", c->arg[0])
@@ -311,7 +311,7 @@ static int run_add(struct cli *c)
             : "initial copy started; to see its progress: clusterctl replica list");
 }
 
-static int run_set(struct cli *c)
+static int run_replica_set(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("vm", c->arg[0], NULL);
     int rc = put_replication_options(c, args);
@@ -323,54 +323,61 @@ static int run_set(struct cli *c)
     if (rc != 0) {
         return rc;
     }
-    return change_replica(c, "replica set", STEAL(args), "change the replica", "changed");
+    return send_replica_change_command(c, "replica set", STEAL(args), "change the replica", "changed");
 }
 
-static bool is_paused(struct cli *c)
+static bool is_replication_paused(struct cli *c)
 {
-    AUTO_JSON struct json_object *vm = arrival_get_vm(c, c->arg[0]);
+    AUTO_JSON struct json_object *vm = arrival_fetch_cluster_vm(c, c->arg[0]);
     bool paused = strcmp(out_text(out_get(vm, "replica"), "state"), "paused") == 0;
 
     return paused;
 }
 
-static int run_sync(struct cli *c)
+static int run_replica_sync(struct cli *c)
 {
-    return change_replica(c, "replica sync", client_args("vm", c->arg[0], NULL), "synchronize the replica",
-                          is_paused(c)
-                              ? cli_format("replication is paused, so the replica is not updated; to resume "
-                                           "it: clusterctl replica resume %s",
-                                           c->arg[0])
-                                    .text
-                              : "replica update started");
+    return send_replica_change_command(
+        c, "replica sync", client_args("vm", c->arg[0], NULL), "synchronize the replica",
+        is_replication_paused(c)
+            ? cli_format("replication is paused, so the replica is not updated; to resume "
+                         "it: clusterctl replica resume %s",
+                         c->arg[0])
+                  .text
+            : "replica update started");
 }
 
-static int run_pause(struct cli *c)
+static int run_replica_pause(struct cli *c)
 {
-    return change_replica(
+    return send_replica_change_command(
         c, "replica pause", client_args("vm", c->arg[0], NULL), "pause the replica",
         cli_format("replication paused; to resume it: clusterctl replica resume %s", c->arg[0]).text);
 }
 
-static int run_resume(struct cli *c)
+static int run_replica_resume(struct cli *c)
 {
-    return change_replica(c, "replica resume", client_args("vm", c->arg[0], NULL), "resume the replica",
-                          "replication resumed");
+    return send_replica_change_command(c, "replica resume", client_args("vm", c->arg[0], NULL),
+                                       "resume the replica", "replication resumed");
 }
 
-static int run_remove(struct cli *c)
+static int run_replica_remove(struct cli *c)
 {
     struct json_object *args = client_args("vm", c->arg[0], NULL);
 
     if (cli_flag(c, "force")) {
         put_bool(args, "force", true);
     }
-    return change_replica(c, "replica remove", args, "stop the replication",
-                          "replication stopped; the replica's files remain at the other site");
+    return send_replica_change_command(c, "replica remove", args, "stop the replication",
+                                       "replication stopped; the replica's files remain at the other site");
 }
 
 const struct cli_handler cmd_replica[] = {
-    {"replica list", run_list},     {"replica show", run_show},     {"replica add", run_add},
-    {"replica set", run_set},       {"replica sync", run_sync},     {"replica pause", run_pause},
-    {"replica resume", run_resume}, {"replica remove", run_remove}, {NULL, NULL},
+    {"replica list", run_replica_list},
+    {"replica show", run_replica_show},
+    {"replica add", run_replica_add},
+    {"replica set", run_replica_set},
+    {"replica sync", run_replica_sync},
+    {"replica pause", run_replica_pause},
+    {"replica resume", run_replica_resume},
+    {"replica remove", run_replica_remove},
+    {NULL, NULL},
 };

@@ -24,7 +24,7 @@ static int find_replica_directory(struct cli *c, struct json_object **folder)
     if (rc != 0) {
         return rc;
     }
-    received = replicas_read_volumes(NULL, out_get(sites, "sites"));
+    received = replicas_read_state_from_volumes(NULL, out_get(sites, "sites"));
     for (size_t i = 0; i < out_length(received); i++) {
         struct json_object *o = json_object_array_get_idx(received, i);
 
@@ -51,7 +51,8 @@ static int find_replica_directory(struct cli *c, struct json_object **folder)
                                "%u sites replicate a VM named '%s' to this site", n, c->arg[0]);
 }
 
-static int seed_disk(struct cli *c, struct json_object *folder, const char *disk, const char *file)
+static int seed_replica_disk_from_image(struct cli *c, struct json_object *folder, const char *disk,
+                                        const char *file)
 {
     AUTO_JSON struct json_object *args =
         client_args("folder", json_object_get_string(folder), "disk", disk, "file", file, NULL);
@@ -60,13 +61,13 @@ static int seed_disk(struct cli *c, struct json_object *folder, const char *disk
     int rc = 0;
 
     cli_note(c, "%s: copying disk %s from '%s'; this can take a long time", c->arg[0], disk, file);
-    if (replicas_call("seed", args, SEED_MS, &result, &err) != 0) {
+    if (replicas_run_local_action("seed", args, SEED_MS, &result, &err) != 0) {
         rc = cli_fail(c, &err, "cannot seed the replica of VM '%s' from that disk image", c->arg[0]);
     }
     return rc;
 }
 
-static int run_seed(struct cli *c)
+static int run_replica_seed(struct cli *c)
 {
     AUTO_JSON struct json_object *folder = NULL, *args = json_object_new_object();
     int rc = query_option_pairs(c, "disk", "disks",
@@ -75,8 +76,8 @@ static int run_seed(struct cli *c)
     rc = rc == 0 ? find_replica_directory(c, &folder) : rc;
     JSON_EACH(out_get(args, "disks"), it)
     {
-        rc = rc == 0 ? seed_disk(c, folder, json_object_iter_peek_name(&it),
-                                 json_object_get_string(json_object_iter_peek_value(&it)))
+        rc = rc == 0 ? seed_replica_disk_from_image(c, folder, json_object_iter_peek_name(&it),
+                                                    json_object_get_string(json_object_iter_peek_value(&it)))
                      : rc;
     }
     return rc;
@@ -104,7 +105,7 @@ static int check_vm_is_removed(struct cli *c)
                                   : cli_fail(c, &err, "cannot check whether the VM exists in this cluster");
 }
 
-static int run_receive(struct cli *c)
+static int run_resume_receiving_replica(struct cli *c)
 {
     struct json_object *folder = NULL, *args, *result = NULL;
     struct err err = ERR_INIT;
@@ -115,7 +116,7 @@ static int run_receive(struct cli *c)
         return rc;
     }
     args = client_args("folder", json_object_get_string(folder), NULL);
-    if (replicas_call("receive", args, SEED_MS, &result, &err) != 0) {
+    if (replicas_run_local_action("receive", args, SEED_MS, &result, &err) != 0) {
         rc = cli_fail(c, &err, "cannot resume receiving the replica of VM '%s'", c->arg[0]);
     } else {
         cli_note(c,
@@ -130,7 +131,7 @@ static int run_receive(struct cli *c)
 }
 
 const struct cli_handler cmd_seed[] = {
-    {"replica seed", run_seed},
-    {"replica receive", run_receive},
+    {"replica seed", run_replica_seed},
+    {"replica receive", run_resume_receiving_replica},
     {NULL, NULL},
 };

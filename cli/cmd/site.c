@@ -14,7 +14,7 @@
 #define FINGERPRINT_LEN 64 /* a key is the CA's fingerprint of this length, '-', and the secret */
 #define DEFAULT_PORT    5414
 
-static void print_list(struct json_object *document)
+static void print_site_list(struct json_object *document)
 {
     struct json_object *list = out_get(document, "sites");
     struct table *t = table_new(6);
@@ -38,15 +38,15 @@ static void print_list(struct json_object *document)
     table_print(t, 0);
 }
 
-static int run_list(struct cli *c)
+static int run_site_list(struct cli *c)
 {
-    return query_print(c, "site list", NULL, NULL, print_list, "list the sites");
+    return query_print(c, "site list", NULL, NULL, print_site_list, "list the sites");
 }
 
 /* ---- accept ---- */
 
 /* Prints how to open the port in this host's firewall. */
-static void print_firewall(struct json_object *firewalls, int port)
+static void print_open_port_instructions(struct json_object *firewalls, int port)
 {
     if (out_has(firewalls, "firewalld")) {
         printf("  firewall-cmd --permanent --add-port=%d/tcp; firewall-cmd --reload\n", port);
@@ -88,7 +88,8 @@ static void join_addresses(struct json_object *here, char *out, size_t size)
 
 /* `key` is {"authority", "secret", "firewalls"}. `secret` is false for a site that is already paired and
  * needs no key. */
-static void print_accepted(struct cli *c, struct json_object *here, struct json_object *key, bool secret)
+static void print_site_pairing_instructions(struct cli *c, struct json_object *here, struct json_object *key,
+                                            bool secret)
 {
     char addresses[1024], text[160] = "";
     AUTO_JSON struct json_object *document = NULL;
@@ -106,7 +107,7 @@ static void print_accepted(struct cli *c, struct json_object *here, struct json_
                secret ? " --key " : "", text);
         printf("%sOpen the replication port on each node of this cluster:\n\n",
                secret ? "The key is shown only once, and only one cluster can use it.\n\n" : "");
-        print_firewall(out_get(key, "firewalls"), (int)out_int(here, "port"));
+        print_open_port_instructions(out_get(key, "firewalls"), (int)out_int(here, "port"));
     }
 }
 
@@ -123,7 +124,7 @@ static bool is_site_paired(struct json_object *sites, const char *name)
     return false;
 }
 
-static int run_accept(struct cli *c)
+static int run_site_accept(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("site", c->arg[0], NULL);
     AUTO_JSON struct json_object *list = NULL, *result = NULL, *request = json_object_new_object();
@@ -133,7 +134,7 @@ static int run_accept(struct cli *c)
 
     query_fields(c, &site_type, args);
     if (rc == 0) {
-        ask_hosts("site-key", &key, 1, KEY_MS);
+        ask_hosts_in_parallel("site-key", &key, 1, KEY_MS);
         rc = key.result != NULL ? 0 : cli_fail(c, &key.err, "cannot generate a site key");
         known = is_site_paired(out_get(list, "sites"), c->arg[0]);
     }
@@ -144,7 +145,7 @@ static int run_accept(struct cli *c)
         rc = query_get(c, "site accept", json_object_get(args), &result, "accept the site");
     }
     if (rc == 0) {
-        print_accepted(c, out_get(list, "here"), key.result, !known);
+        print_site_pairing_instructions(c, out_get(list, "here"), key.result, !known);
     }
     json_object_put(key.result);
     return rc;
@@ -152,7 +153,7 @@ static int run_accept(struct cli *c)
 
 /* ---- add, remove ---- */
 
-static int run_add(struct cli *c)
+static int run_site_add(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("site", c->arg[0], NULL);
     const char *key = cli_value(c, "key");
@@ -174,16 +175,16 @@ static int run_add(struct cli *c)
             .text);
 }
 
-static int run_remove(struct cli *c)
+static int run_site_remove(struct cli *c)
 {
     return query_change(c, "site remove", client_args("site", c->arg[0], NULL), "removed", "remove the site",
                         "removed; replicas received from that site remain on their volume");
 }
 
 const struct cli_handler cmd_site[] = {
-    {"site list", run_list},
-    {"site accept", run_accept},
-    {"site add", run_add},
-    {"site remove", run_remove},
+    {"site list", run_site_list},
+    {"site accept", run_site_accept},
+    {"site add", run_site_add},
+    {"site remove", run_site_remove},
     {NULL, NULL},
 };

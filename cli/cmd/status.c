@@ -194,7 +194,7 @@ static bool take_news(struct changes *ch, struct json_object *news)
 
     if (status != NULL) {
         ch->known = whole ? json_object_new_object() : ch->known;
-        changes = changes_since_last(ch->known, status, out_bool(news, "some_vms"));
+        changes = changes_since_last_status(ch->known, status, out_bool(news, "some_vms"));
     }
     json_object_put(ch->stamp);
     ch->stamp = json_object_get(out_get(news, "stamp"));

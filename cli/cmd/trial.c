@@ -12,16 +12,16 @@
 #define COPY_MS 1800000 /* includes applying received data that is not in the images yet */
 
 /* Writes the test copy's directory, which is on the replica's volume, next to the directory `replicas`. */
-static void test_copy_directory(struct json_object *replica, const char *name, char *out, size_t size)
+static void format_test_copy_directory(struct json_object *replica, const char *name, char *out, size_t size)
 {
     const char *folder = out_text(replica, "folder"), *end = strstr(folder, "/replicas/");
 
     (void)snprintf(out, size, "%.*s/replica-tests/%s", end != NULL ? (int)(end - folder) : 0, folder, name);
 }
 
-static int end_test(struct cli *c, const char *name, struct json_object *args)
+static int remove_replica_test_vm(struct cli *c, const char *name, struct json_object *args)
 {
-    struct json_object *there = arrival_get_vm(c, name), *result = NULL;
+    struct json_object *there = arrival_fetch_cluster_vm(c, name), *result = NULL;
     struct err err = ERR_INIT;
     bool was = there != NULL;
     int rc = 0;
@@ -29,7 +29,7 @@ static int end_test(struct cli *c, const char *name, struct json_object *args)
     if (was) {
         rc = strcmp(out_text(there, "state"), "stopped") == 0
                  ? 0
-                 : arrival_run(c, "vm stop", "stop VM", name, true);
+                 : arrival_run_vm_command(c, "vm stop", "stop VM", name, true);
         rc = rc != 0
                  ? rc
                  : query_get(c, "vm remove", client_args("vm", name, NULL), &result, "remove the test VM");
@@ -38,7 +38,7 @@ static int end_test(struct cli *c, const char *name, struct json_object *args)
     json_object_put(there);
     json_object_put(result);
     result = NULL;
-    if (rc == 0 && replicas_call("test-end", args, COPY_MS, &result, &err) != 0) {
+    if (rc == 0 && replicas_run_local_action("test-end", args, COPY_MS, &result, &err) != 0) {
         rc = cli_fail(c, &err, "cannot delete the disks of the test VM");
     }
     if (rc == 0) {
@@ -48,7 +48,7 @@ static int end_test(struct cli *c, const char *name, struct json_object *args)
     return rc;
 }
 
-static int begin_test(struct cli *c, const char *name, struct json_object *args)
+static int start_replica_test_vm(struct cli *c, const char *name, struct json_object *args)
 {
     AUTO_JSON struct json_object *answer = NULL, *settings = client_args("priority", "none", NULL);
     struct err err = ERR_INIT;
@@ -57,11 +57,11 @@ static int begin_test(struct cli *c, const char *name, struct json_object *args)
     if (cli_value(c, "network") != NULL) {
         put_text(args, "network", cli_value(c, "network"));
     }
-    if (replicas_call("test", args, COPY_MS, &answer, &err) != 0) {
+    if (replicas_run_local_action("test", args, COPY_MS, &answer, &err) != 0) {
         rc = cli_fail(c, &err, "cannot create a test copy of VM '%s'", c->arg[0]);
     }
-    rc = rc != 0 ? rc : arrival_add(c, name, answer, settings);
-    rc = rc != 0 ? rc : arrival_run(c, "vm start", "start VM", name, false);
+    rc = rc != 0 ? rc : arrival_add_vm_to_cluster(c, name, answer, settings);
+    rc = rc != 0 ? rc : arrival_run_vm_command(c, "vm start", "start VM", name, false);
     if (rc == 0) {
         cli_note(c,
                  "%s: test VM started; open its console (clusterctl vm console %s), and delete it when you "
@@ -71,26 +71,26 @@ static int begin_test(struct cli *c, const char *name, struct json_object *args)
     return rc;
 }
 
-static int run_test(struct cli *c)
+static int run_replica_test(struct cli *c)
 {
     struct json_object *replica, *point, *args;
     char name[NAME_SIZE], folder[4200];
-    int rc = arrival_find(c, c->arg[0], &replica, &point);
+    int rc = arrival_find_replica_and_point(c, c->arg[0], &replica, &point);
 
     if (rc != 0) {
         return rc;
     }
     (void)snprintf(name, sizeof name, "%.58s-test", c->arg[0]);
-    test_copy_directory(replica, name, folder, sizeof folder);
-    args = arrival_request(replica, point);
+    format_test_copy_directory(replica, name, folder, sizeof folder);
+    args = arrival_build_point_request(replica, point);
     put_text(args, "copy", folder);
-    rc = cli_flag(c, "end") ? end_test(c, name, args) : begin_test(c, name, args);
+    rc = cli_flag(c, "end") ? remove_replica_test_vm(c, name, args) : start_replica_test_vm(c, name, args);
     json_object_put(args);
     json_object_put(replica);
     return rc;
 }
 
 const struct cli_handler cmd_trial[] = {
-    {"replica test", run_test},
+    {"replica test", run_replica_test},
     {NULL, NULL},
 };

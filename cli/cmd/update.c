@@ -26,7 +26,7 @@ struct update {
     struct json_object *packages; /* owned; each host's reply, keyed by host name */
 };
 
-static int read_times(struct update *u)
+static int parse_update_time_window(struct update *u)
 {
     const char *until = cli_value(u->c, "until");
 
@@ -39,7 +39,7 @@ static int read_times(struct update *u)
     return 0;
 }
 
-static void put_list(struct json_object *args, const char *key, struct json_object *list)
+static void put_list_if_not_empty(struct json_object *args, const char *key, struct json_object *list)
 {
     if (out_length(list) > 0) {
         put_json(args, key, json_object_get(list));
@@ -48,7 +48,7 @@ static void put_list(struct json_object *args, const char *key, struct json_obje
 }
 
 /* Returns the hosts that an update would not change. */
-static struct json_object *idle_hosts(const struct update *u)
+static struct json_object *list_up_to_date_hosts(const struct update *u)
 {
     const char *reboot = cli_flag(u->c, "reboot") ? cli_value(u->c, "reboot") : "auto";
     struct json_object *list = json_object_new_array();
@@ -66,7 +66,7 @@ static struct json_object *idle_hosts(const struct update *u)
     return list;
 }
 
-static void add_totals(const struct update *u)
+static void add_totals_to_plan(const struct update *u)
 {
     struct json_object *hosts = out_get(u->plan, "hosts"), *moves = out_get(u->plan, "moves");
     struct json_object *lists = json_object_new_array();
@@ -95,19 +95,19 @@ static void add_totals(const struct update *u)
     }
 }
 
-static int get_plan(struct update *u)
+static int fetch_update_plan(struct update *u)
 {
     struct json_object *args = json_object_new_object();
     int rc;
 
-    put_list(args, "nodes", plan_names(u->c));
-    put_list(args, "idle", idle_hosts(u));
+    put_list_if_not_empty(args, "nodes", plan_names(u->c));
+    put_list_if_not_empty(args, "idle", list_up_to_date_hosts(u));
     query_option(u->c, "settle", args);
     query_option(u->c, "blocked", args);
     json_object_put(STEAL(u->plan));
     rc = query_get(u->c, "update plan", args, &u->plan, "plan the update");
     if (rc == 0) {
-        add_totals(u);
+        add_totals_to_plan(u);
     }
     return rc;
 }
@@ -160,7 +160,7 @@ static unsigned poll_package_lists(const struct update *u, struct errs *all)
             asked[n++] = (struct asked){.host = name, .way = ASK_CLUSTER, .request = request};
         }
     }
-    ask_hosts("packages", asked, n, ASK_MS);
+    ask_hosts_in_parallel("packages", asked, n, ASK_MS);
     for (unsigned i = 0; i < n; i++) {
         if (asked[i].result == NULL) {
             *errs_next(all) = asked[i].err;
@@ -209,16 +209,16 @@ static struct json_object *vms_with_flag(const struct update *u, const char *fla
 
 /* Whether the cluster's state prevents the update. A scheduled update (--at) is checked only when it
  * starts. */
-static bool has_obstacle(const struct update *u)
+static bool is_update_blocked(const struct update *u)
 {
     return !out_is_null(u->plan, "obstacle") && !cli_flag(u->c, "at");
 }
 
-static int check_plan(const struct update *u)
+static int check_update_plan_can_run(const struct update *u)
 {
     AUTO_JSON struct json_object *refused = vms_with_flag(u, "refused");
 
-    if (has_obstacle(u)) {
+    if (is_update_blocked(u)) {
         return cli_refuse(u->c, RC_REFUSED, "clusterctl status", "cannot update the hosts: %s",
                           out_text(u->plan, "obstacle"));
     }
@@ -233,7 +233,7 @@ static int check_plan(const struct update *u)
     return 0;
 }
 
-static struct json_object *update_args(const struct update *u)
+static struct json_object *build_update_request_args(const struct update *u)
 {
     static const char *const options[] = {"run", "reboot", "settle", "boot-timeout", "blocked", "at"};
     struct json_object *args = json_object_new_object(), *hosts = out_get(u->plan, "hosts");
@@ -245,8 +245,8 @@ static struct json_object *update_args(const struct update *u)
     for (size_t i = 0; i < out_length(hosts); i++) {
         append_text(nodes, out_text(json_object_array_get_idx(hosts, i), "node"));
     }
-    put_list(args, "nodes", nodes);
-    put_list(args, "vms", vms_with_flag(u, "blocked"));
+    put_list_if_not_empty(args, "nodes", nodes);
+    put_list_if_not_empty(args, "vms", vms_with_flag(u, "blocked"));
     if (u->until_ms != 0) {
         put_int(args, "until_ms", u->until_ms);
     }
@@ -266,7 +266,7 @@ static int start_update(const struct update *u)
     put_json(extra, "update_plan", json_object_get(u->plan));
     u->c->no_wait = u->c->no_wait || cli_flag(u->c, "at");
     batch_init(&b, u->c, "update the hosts");
-    (void)batch_send(&b, "update", NULL, update_args(u));
+    (void)batch_send(&b, "update", NULL, build_update_request_args(u));
     rc = batch_finish(&b, false, extra);
     op = json_object_array_get_idx(b.ops, 0);
     if (!b.quiet && strcmp(out_text(op, "state"), "done") == 0 && !out_is_null(op, "update")) {
@@ -276,16 +276,16 @@ static int start_update(const struct update *u)
     return rc;
 }
 
-static int plan_and_run(struct update *u)
+static int plan_and_run_update(struct update *u)
 {
     struct cli *c = u->c;
     bool dry_run = cli_flag(c, "dry-run"), documents = c->json || c->xml;
-    int rc = get_plan(u);
+    int rc = fetch_update_plan(u);
 
-    rc = rc == 0 && has_obstacle(u) ? check_plan(u) : rc;
+    rc = rc == 0 && is_update_blocked(u) ? check_update_plan_can_run(u) : rc;
     rc = rc != 0 || dry_run ? rc : wake_hosts(u);
     rc = rc != 0 ? rc : list_packages(u);
-    rc = rc != 0 ? rc : get_plan(u);
+    rc = rc != 0 ? rc : fetch_update_plan(u);
     if (rc != 0) {
         return rc;
     }
@@ -304,16 +304,16 @@ static int plan_and_run(struct update *u)
         (void)output_document(c, document, NULL);
         return out_length(refused) > 0 ? RC_REFUSED : 0;
     }
-    rc = check_plan(u);
+    rc = check_update_plan_can_run(u);
     return rc != 0 || dry_run || out_length(out_get(u->plan, "hosts")) == 0 ? rc : start_update(u);
 }
 
-static int run_update(struct cli *c)
+static int run_rolling_update(struct cli *c)
 {
     const char *program = cli_value(c, "run");
     struct update u = {.c = c, .list = client_now_ms(), .packages = json_object_new_object()};
     uint32_t random;
-    int rc = read_times(&u);
+    int rc = parse_update_time_window(&u);
 
     if (rc == 0 && program != NULL && program[0] != '/') {
         rc = cli_refuse(c, RC_USAGE, NULL, "--run needs the absolute path that the program has on the hosts");
@@ -321,13 +321,13 @@ static int run_update(struct cli *c)
     if (getrandom(&random, sizeof random, 0) == (ssize_t)sizeof random) {
         u.list = random;
     }
-    rc = rc != 0 ? rc : plan_and_run(&u);
+    rc = rc != 0 ? rc : plan_and_run_update(&u);
     json_object_put(u.plan);
     json_object_put(u.packages);
     return rc;
 }
 
 const struct cli_handler cmd_update[] = {
-    {"update", run_update},
+    {"update", run_rolling_update},
     {NULL, NULL},
 };

@@ -6,55 +6,55 @@
 
 #include <stdio.h>
 
-static int print_report(struct cli *c, const struct validation *v)
+static int print_validation_report(struct cli *c, const struct validation *v)
 {
-    AUTO_JSON struct json_object *document = report_document(v);
+    AUTO_JSON struct json_object *document = report_build_json(v);
     const char *path = cli_value(c, "html");
     int rc = path != NULL ? report_write_html(c, document, path) : 0;
 
     if (!output_document(c, document, "validation")) {
         report_print(document, cli_flag(c, "all"));
     }
-    return rc != 0 ? rc : findings_verdict(&v->findings) == FAILED ? RC_FAILED : 0;
+    return rc != 0 ? rc : findings_overall_verdict(&v->findings) == FAILED ? RC_FAILED : 0;
 }
 
 /* Implements --timing, which skips the network probes and checks only the topic "timing". */
-static int run_timing(struct cli *c)
+static int run_timing_validation(struct cli *c)
 {
     struct validation v;
     struct times t = {0};
     int rc;
 
-    validate_inspect(c, &v, c->arg, c->args);
-    validate_cluster(c, &v);
+    validate_inspect_hosts(c, &v, c->arg, c->args);
+    validate_collect_cluster_data(c, &v);
     judge_topic(&v.in, &v.findings, "timing");
     if (!c->json && !c->xml) {
-        timing_collect(&v.in, &t);
-        timing_print(&t);
+        timing_collect_timeouts(&v.in, &t);
+        timing_print_timeout_table(&t);
         printf("\n");
     }
-    rc = print_report(c, &v);
+    rc = print_validation_report(c, &v);
     validate_fini(&v);
     return rc;
 }
 
-static int run_validate(struct cli *c)
+static int run_host_validation(struct cli *c)
 {
     struct validation v;
     int rc;
 
     if (cli_flag(c, "timing")) {
-        return run_timing(c);
+        return run_timing_validation(c);
     }
-    validate_inspect(c, &v, c->arg, c->args);
-    validate_probe(c, &v);
-    validate_judge(&v);
-    rc = print_report(c, &v);
+    validate_inspect_hosts(c, &v, c->arg, c->args);
+    validate_probe_hosts_and_cluster(c, &v);
+    validate_evaluate_collected_data(&v);
+    rc = print_validation_report(c, &v);
     validate_fini(&v);
     return rc;
 }
 
 const struct cli_handler cmd_validate[] = {
-    {"validate", run_validate},
+    {"validate", run_host_validation},
     {NULL, NULL},
 };

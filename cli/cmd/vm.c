@@ -104,7 +104,7 @@ static void print_vm(struct json_object *vm)
     printf("  size         %s memory, %" PRId64 " vCPU%s\n",
            mib_text((uint64_t)out_int(vm, "memory_mib")).text, out_int(vm, "cpus"),
            out_int(vm, "cpus") == 1 ? "" : "s");
-    load_print(vm);
+    load_print_current_and_long_term(vm);
     printf("  disks        %s\n", out_join(out_get(vm, "disks")));
     print_moving(out_get(vm, "moving_files"));
     printf("  networks     %s\n", out_join(out_get(vm, "networks")));
@@ -193,7 +193,7 @@ static int run_remove(struct cli *c)
                 printf("%s: its firmware state (UEFI variables, TPM) was kept in '%s'\n", c->arg[0],
                        out_clean(folder));
             }
-            storage_print_leftovers(
+            storage_print_leftover_files(
                 vm, "is left over from a storage migration and could not be deleted; delete it manually");
         }
     }
@@ -362,7 +362,7 @@ static int run_start(struct cli *c)
     if (cli_flag(c, "all")) {
         add_names(names, out_get(list, "vms"), to_start);
     }
-    names = order_listed(names, out_get(list, "vms"));
+    names = order_sort_by_listed_start_after(names, out_get(list, "vms"));
     if (out_length(names) >= BATCH_GROUPS_FROM) {
         independent = independent_starts(c, out_get(list, "vms"));
     }
@@ -494,7 +494,8 @@ static int move_vms(struct cli *c)
         return rc;
     }
     if (disks) {
-        return cli_flag(c, "dry-run") ? storage_plan(c, options) : storage_move(c, options);
+        return cli_flag(c, "dry-run") ? storage_print_migration_plan(c, options)
+                                      : storage_migrate_vm_disks(c, options);
     }
     if (cli_flag(c, "dry-run") && cli_flag(c, "to-host")) { /* only a node can ask that host */
         put_bool(options, "check", true);
@@ -513,12 +514,12 @@ static int move_vms(struct cli *c)
 static int run_migrate(struct cli *c)
 {
     if (cli_flag(c, "from-host")) {
-        return from_host_move(c);
+        return from_host_migrate_unmanaged_vm(c);
     }
-    external_prepare_leaving(c);
-    return cli_flag(c, "to-site")       ? to_site_move(c)
-           : replica_storage_applies(c) ? replica_storage_move(c)
-                                        : move_vms(c);
+    external_prepare_outgoing_migration(c);
+    return cli_flag(c, "to-site")                 ? to_site_migrate_vms(c)
+           : replica_storage_move_is_requested(c) ? replica_storage_move_to_volume(c)
+                                                  : move_vms(c);
 }
 
 static int run_reclaim(struct cli *c)

@@ -38,7 +38,7 @@ struct addition {
     struct errs qemu_disks;     /* problems that the daemon does not check for */
     struct buf old;             /* imported VM: paths of its disks on the source host, one per line */
     char uuid[40], host[40];    /* imported VM: its UUID, and the source host's UUID */
-    struct json_object *survey; /* owned; from external_prepare_arrival() */
+    struct json_object *survey; /* owned; from external_prepare_incoming_migration() */
 };
 
 /* Whether the VM is imported from an external host. */
@@ -80,7 +80,7 @@ static bool check_domain_locally(struct cli *c, struct addition *a)
     }
     is_xml = d->domain.tree != NULL;
     if (is_xml) {
-        (void)qemu_disks_check(&d->domain, NULL, &a->qemu_disks);
+        (void)qemu_disks_refuse_new_writable(&d->domain, NULL, &a->qemu_disks);
     }
     memcpy(a->name, d->name, NAME_SIZE);
     a->runs = d->runs;
@@ -89,7 +89,7 @@ static bool check_domain_locally(struct cli *c, struct addition *a)
         memcpy(a->uuid, d->domain.uuid, sizeof a->uuid);
         record_source_disks(a, &d->domain);
     }
-    a->install = !is_external_import(c) && install_is_due(a->xml, a->len, a->why_not, sizeof a->why_not);
+    a->install = !is_external_import(c) && install_is_needed(a->xml, a->len, a->why_not, sizeof a->why_not);
     domain_vm_fini(d);
     free(d);
     return is_xml;
@@ -116,7 +116,7 @@ static int report_add_failure(struct cli *c, const struct addition *a, const str
     return rc;
 }
 
-static struct json_object *add_args(struct cli *c, const struct addition *a)
+static struct json_object *build_vm_add_args(struct cli *c, const struct addition *a)
 {
     struct json_object *args = client_args("name", cli_value(c, "name"), NULL);
     const char *cache = cli_flag(c, "host-cache") ? "accept" : NULL;
@@ -131,12 +131,12 @@ static struct json_object *add_args(struct cli *c, const struct addition *a)
 }
 
 /* The first three options also apply to a VM with disks on a node's local storage. */
-static int check_options(struct cli *c)
+static int check_import_only_options(struct cli *c)
 {
     static const char *const only[] = {"storage", "limit", "keep", "to", "network"};
 
-    for (size_t i = local_disks_wanted(c) ? 3 : 0; i < sizeof only / sizeof *only && !is_external_import(c);
-         i++) {
+    for (size_t i = local_disks_move_is_requested(c) ? 3 : 0;
+         i < sizeof only / sizeof *only && !is_external_import(c); i++) {
         if (cli_flag(c, only[i])) {
             return cli_refuse(
                 c, RC_USAGE, "specify the host to import the VM from: --from qemu+ssh://HOST/system",
@@ -194,8 +194,8 @@ static struct json_object *wait_for_takeover(struct cli *c, const struct additio
     }
 }
 
-static void print_added(struct cli *c, const struct addition *a, struct json_object *adapted,
-                        struct json_object *vm)
+static void print_added_vm_summary(struct cli *c, const struct addition *a, struct json_object *adapted,
+                                   struct json_object *vm)
 {
     if (is_external_import(c)) {
         printf("%s: importing from '%s'\n", a->name, cli_value(c, "from"));
@@ -287,7 +287,7 @@ static void report_shared_images(struct cli *c, const struct addition *a)
 }
 
 /* Prints the result of the add, and waits for the VM's start or import. */
-static int finish_add(struct cli *c, const struct addition *a, struct json_object *answer)
+static int report_add_and_wait_for_vm(struct cli *c, const struct addition *a, struct json_object *answer)
 {
     struct json_object *extra = json_object_new_object(), *adapted = out_get(answer, "adapted"),
                        *vm = wait_for_takeover(c, a);
@@ -299,7 +299,7 @@ static int finish_add(struct cli *c, const struct addition *a, struct json_objec
         batch_add(&b, a->name, out_get(answer, "operation"));
     }
     if (!b.quiet) {
-        print_added(c, a, adapted, vm);
+        print_added_vm_summary(c, a, adapted, vm);
     }
     if (vm != NULL) {
         put_json(extra, "vm", vm);
@@ -346,7 +346,7 @@ static bool is_disk_image(const char *path)
 }
 
 /* Catches arguments that users give instead of a domain XML file. */
-static int check_file(struct cli *c, const char *path)
+static int check_argument_is_xml_file(struct cli *c, const char *path)
 {
     char hint[512];
 
@@ -372,14 +372,14 @@ static int check_file(struct cli *c, const char *path)
 
 /* Reads the domain XML from a file, or from the libvirt that --from names. Returns 0, or the code of the
  * printed error. */
-static int read_domain(struct cli *c, struct addition *a)
+static int read_domain_xml(struct cli *c, struct addition *a)
 {
     const char *node = cli_value(c, "from");
 
     if (node != NULL) {
-        return libvirt_dump(c, node, c->arg[0], ADMIT_XML_MAX, &a->xml, &a->len);
+        return libvirt_dump_domain_xml(c, node, c->arg[0], ADMIT_XML_MAX, &a->xml, &a->len);
     }
-    if (check_file(c, c->arg[0]) != 0) {
+    if (check_argument_is_xml_file(c, c->arg[0]) != 0) {
         return RC_BAD_INPUT;
     }
     a->xml = read_xml(c, c->arg[0], ADMIT_XML_MAX, "a domain XML", &a->len);
@@ -388,15 +388,16 @@ static int read_domain(struct cli *c, struct addition *a)
 
 /* Asks for confirmation if the VM might start from an outdated image (D10). That cannot happen to a VM
  * that is already running or is imported with its disks. */
-static int confirm_images(struct cli *c, const struct addition *a, struct json_object *args)
+static int confirm_possibly_outdated_images(struct cli *c, const struct addition *a, struct json_object *args)
 {
     AUTO_JSON struct json_object *reasons =
-        a->runs || is_external_import(c) || a->seen.n > 0 ? NULL : images_objections(c, args);
+        a->runs || is_external_import(c) || a->seen.n > 0 ? NULL : images_collect_staleness_warnings(c, args);
 
-    return images_confirm(c, a->name, reasons);
+    return images_confirm_stale_disk_use(c, a->name, reasons);
 }
 
-static int send_add(struct cli *c, struct json_object *args, struct json_object **answer, struct err *err)
+static int send_vm_add_request(struct cli *c, struct json_object *args, struct json_object **answer,
+                               struct err *err)
 {
     int rc = client_call(c, "vm add", json_object_get(args), answer, err);
 
@@ -408,7 +409,7 @@ static int send_add(struct cli *c, struct json_object *args, struct json_object 
     return rc;
 }
 
-static int run_add(struct cli *c)
+static int run_vm_add(struct cli *c)
 {
     struct addition *a = calloc(1, sizeof *a);
     struct json_object *answer = NULL, *args;
@@ -418,12 +419,12 @@ static int run_add(struct cli *c)
     if (a == NULL) {
         abort();
     }
-    rc = check_options(c);
-    rc = rc != 0 ? rc : read_domain(c, a);
-    rc = rc != 0 || !local_disks_wanted(c) ? rc : local_disks_move(c, &a->xml, &a->len);
+    rc = check_import_only_options(c);
+    rc = rc != 0 ? rc : read_domain_xml(c, a);
+    rc = rc != 0 || !local_disks_move_is_requested(c) ? rc : local_disks_move_to_volume(c, &a->xml, &a->len);
     if (rc == 0 && is_external_import(c)) {
-        a->survey = external_prepare_arrival(c, a->xml);
-        rc = external_check_survey(c, a->survey);
+        a->survey = external_prepare_incoming_migration(c, a->xml);
+        rc = external_refuse_on_survey_errors(c, a->survey);
     }
     if (rc == 0) {
         bool is_xml = check_domain_locally(c, a);
@@ -433,20 +434,20 @@ static int run_add(struct cli *c)
             (void)libvirt_delete_old_disks(c, cli_value(c, "from"), a->uuid, "", a->host, &none);
             free(none);
         }
-        args = add_args(c, a);
+        args = build_vm_add_args(c, a);
         rc = put_import_options(c, a, args);
         if (rc == 0 && a->qemu_disks.n > 0) {
             rc = cli_fail_errs(c, &a->qemu_disks, "cannot add the VM from '%.400s'", c->arg[0]);
         }
-        rc = rc != 0 || !is_xml ? rc : confirm_images(c, a, args);
+        rc = rc != 0 || !is_xml ? rc : confirm_possibly_outdated_images(c, a, args);
         if (rc != 0) {
             json_object_put(args);
         } else {
-            rc = is_xml ? send_add(c, args, &answer, &err) : a->seen.v[0].rc;
+            rc = is_xml ? send_vm_add_request(c, args, &answer, &err) : a->seen.v[0].rc;
             json_object_put(args);
-            rc = rc == 0 ? finish_add(c, a, answer) : report_add_failure(c, a, &err, answer);
+            rc = rc == 0 ? report_add_and_wait_for_vm(c, a, answer) : report_add_failure(c, a, &err, answer);
             if (rc == RC_REFUSED) {
-                local_disks_advise(c, a->xml, a->len);
+                local_disks_print_move_hint(c, a->xml, a->len);
             }
         }
     }
@@ -459,6 +460,6 @@ static int run_add(struct cli *c)
 }
 
 const struct cli_handler cmd_vm_adding[] = {
-    {"vm add", run_add},
+    {"vm add", run_vm_add},
     {NULL, NULL},
 };

@@ -21,7 +21,7 @@
 
 extern char **environ;
 
-static int get_vm(struct cli *c, struct json_object **vm)
+static int fetch_vm_with_xml(struct cli *c, struct json_object **vm)
 {
     struct json_object *args = client_args("vm", c->arg[0], NULL);
     char what[128];
@@ -53,7 +53,7 @@ static bool has_console(const char *xml)
     return has;
 }
 
-static int check_console(struct cli *c, struct json_object *vm)
+static int check_console_can_be_opened(struct cli *c, struct json_object *vm)
 {
     char hint[256];
 
@@ -79,7 +79,7 @@ static int check_console(struct cli *c, struct json_object *vm)
 
 /* Runs `virsh console`, ignoring Ctrl-C, which belongs to the guest. Returns 0, or the code of the printed
  * error. */
-static int run_virsh(struct cli *c, const char *uri, const char *uuid)
+static int run_virsh_console(struct cli *c, const char *uri, const char *uuid)
 {
     const char *argv[] = {"virsh", "-q", "-c", uri, "console", uuid, cli_flag(c, "force") ? "--force" : NULL,
                           NULL};
@@ -108,7 +108,7 @@ static void report_vm_location(struct cli *c, const char *node)
 
     for (int64_t until = client_now_ms() + MOVED_MS; moves && client_now_ms() < until;) {
         json_object_put(vm);
-        if (get_vm(c, &vm) != 0) {
+        if (fetch_vm_with_xml(c, &vm) != 0) {
             return;
         }
         moves = !out_is_null(vm, "operation") && strcmp(out_text(vm, "node"), node) == 0;
@@ -123,19 +123,19 @@ static void report_vm_location(struct cli *c, const char *node)
     json_object_put(vm);
 }
 
-static int run_console(struct cli *c)
+static int run_open_vm_console(struct cli *c)
 {
     AUTO_JSON struct json_object *vm = NULL, *libvirt = NULL;
-    int rc = get_vm(c, &vm);
+    int rc = fetch_vm_with_xml(c, &vm);
 
-    rc = rc != 0 ? rc : check_console(c, vm);
+    rc = rc != 0 ? rc : check_console_can_be_opened(c, vm);
     if (rc == 0) {
         rc = libvirt_find_uri(c, out_text(vm, "node"), &libvirt);
     }
     if (rc == 0) {
         cli_note(c, "opening the console of VM %s on %s; press Ctrl+] to exit", c->arg[0],
                  out_text(vm, "node"));
-        rc = run_virsh(c, out_text(libvirt, "uri"), out_text(vm, "uuid"));
+        rc = run_virsh_console(c, out_text(libvirt, "uri"), out_text(vm, "uuid"));
         (void)fprintf(stderr, "\n");
         report_vm_location(c, out_text(vm, "node"));
     }
@@ -143,6 +143,6 @@ static int run_console(struct cli *c)
 }
 
 const struct cli_handler cmd_vm_console[] = {
-    {"vm console", run_console},
+    {"vm console", run_open_vm_console},
     {NULL, NULL},
 };

@@ -25,7 +25,7 @@
 /* ---- reporting the changes ---- */
 
 /* Fetches the VM and its definition into *vm (owned by the caller). Prints the error on failure. */
-static int get_vm(struct cli *c, struct json_object **vm)
+static int fetch_vm_with_xml(struct cli *c, struct json_object **vm)
 {
     struct json_object *args = client_args("vm", c->arg[0], NULL);
     char what[128];
@@ -35,17 +35,17 @@ static int get_vm(struct cli *c, struct json_object **vm)
     return query_get(c, "vm show", args, vm, what);
 }
 
-/* Like get_vm(), but waits briefly until the VM's pending definition includes the changes made to the
- * running VM. */
-static int get_vm_when_settled(struct cli *c, struct json_object **vm)
+/* Like fetch_vm_with_xml(), but waits briefly until the VM's pending definition includes the changes made to
+ * the running VM. */
+static int fetch_vm_await_pending_xml(struct cli *c, struct json_object **vm)
 {
-    int rc = get_vm(c, vm);
+    int rc = fetch_vm_with_xml(c, vm);
 
     for (int i = 0; i < SETTLE_TRIES && rc == 0 && !out_is_null(*vm, "next") && out_is_null(*vm, "next_xml");
          i++) {
         client_pause(c, SETTLE_MS);
         json_object_put(*vm);
-        rc = get_vm(c, vm);
+        rc = fetch_vm_with_xml(c, vm);
     }
     return rc;
 }
@@ -80,7 +80,8 @@ static bool compare_definitions(const char *was, const char *is, struct domain *
 }
 
 /* Prints one line per change, saying whether it applies now or at the next cold start. */
-static void print_changes(const char *name, struct json_object *was, struct json_object *vm, bool runs)
+static void print_definition_changes(const char *name, struct json_object *was, struct json_object *vm,
+                                     bool runs)
 {
     const char *next = out_is_null(vm, "next") ? NULL : out_text(vm, "next");
     char why[CHANGE_LIST_SIZE];
@@ -107,7 +108,7 @@ static void print_changes(const char *name, struct json_object *was, struct json
 }
 
 /* Prints the VM's `vm show` document as JSON or XML, after a command that began no operation. */
-static int print_vm(struct cli *c)
+static int print_vm_document(struct cli *c)
 {
     struct json_object *document = json_object_new_object(), *vm;
     int rc = query_get(c, "vm show", client_args("vm", c->arg[0], NULL), &vm, "show the VM");
@@ -121,7 +122,7 @@ static int print_vm(struct cli *c)
 }
 
 /* Waits for the operation that applies the changes to the running VM. */
-static int wait_for_update(struct cli *c, struct json_object *answer)
+static int wait_for_live_vm_update(struct cli *c, struct json_object *answer)
 {
     struct json_object *adapted = out_get(answer, "adapted"), *extra = json_object_new_object();
     struct batch b;
@@ -148,9 +149,9 @@ static int report_edit_result(struct cli *c, struct json_object *was, struct jso
     for (size_t i = 0; i < out_length(adapted) && !quiet; i++) {
         printf("%s: %s\n", c->arg[0], out_clean(text_at(adapted, i)));
     }
-    rc = runs ? wait_for_update(c, answer) : quiet ? print_vm(c) : 0;
-    if (!quiet && !(runs && c->no_wait) && get_vm_when_settled(c, &vm) == 0) {
-        print_changes(c->arg[0], was, vm, runs);
+    rc = runs ? wait_for_live_vm_update(c, answer) : quiet ? print_vm_document(c) : 0;
+    if (!quiet && !(runs && c->no_wait) && fetch_vm_await_pending_xml(c, &vm) == 0) {
+        print_definition_changes(c->arg[0], was, vm, runs);
         json_object_put(vm);
     }
     return rc;
@@ -158,14 +159,14 @@ static int report_edit_result(struct cli *c, struct json_object *was, struct jso
 
 /* ---- vm set ---- */
 
-static int run_set(struct cli *c)
+static int run_change_vm_settings(struct cli *c)
 {
     struct json_object *pairs = query_pairs(c, 1), *args, *was = NULL, *answer = NULL;
     bool resized = json_object_object_get_ex(pairs, "memory", NULL) ||
                    json_object_object_get_ex(pairs, "cpus", NULL) ||
                    json_object_object_get_ex(pairs, "machine", NULL);
     char what[128];
-    int rc = pairs == NULL ? RC_USAGE : resized ? get_vm(c, &was) : 0;
+    int rc = pairs == NULL ? RC_USAGE : resized ? fetch_vm_with_xml(c, &was) : 0;
 
     if (rc != 0) {
         json_object_put(pairs);
@@ -184,7 +185,7 @@ static int run_set(struct cli *c)
     if (rc == 0 && resized) {
         rc = report_edit_result(c, was, answer);
     } else if (rc == 0 && (c->json || c->xml)) {
-        rc = print_vm(c);
+        rc = print_vm_document(c);
     }
     json_object_put(was);
     json_object_put(answer);
@@ -195,7 +196,7 @@ static int run_set(struct cli *c)
 
 /* Asks for confirmation before a disk's image is replaced, because an older or mixed-up image lacks the
  * guest's latest writes (S7). */
-static int confirm_images(struct cli *c, const char *was, const char *is)
+static int confirm_disk_image_replacement(struct cli *c, const char *was, const char *is)
 {
     struct domain_changes *all;
     struct domain a, b;
@@ -225,7 +226,8 @@ static int check_qemu_disks(struct cli *c, const char *was, const char *is)
     struct errs all = {.n = 0};
 
     if (domain_load(was, strlen(was), "the definition", &a, NULL) != 0 ||
-        domain_load(is, strlen(is), "the definition", &b, NULL) != 0 || qemu_disks_check(&b, &a, &all) == 0) {
+        domain_load(is, strlen(is), "the definition", &b, NULL) != 0 ||
+        qemu_disks_refuse_new_writable(&b, &a, &all) == 0) {
         return 0;
     }
     return cli_fail_errs(c, &all, "cannot change VM '%.64s'", c->arg[0]);
@@ -233,7 +235,8 @@ static int check_qemu_disks(struct cli *c, const char *was, const char *is)
 
 /* Sends the new definition. Sets *taken if the cluster accepted it, even if updating the running VM then
  * fails. */
-static int send_edit(struct cli *c, struct json_object *vm, const char *xml, size_t len, bool *taken)
+static int send_edited_definition(struct cli *c, struct json_object *vm, const char *xml, size_t len,
+                                  bool *taken)
 {
     const char *was = newest_definition(vm);
     struct json_object *args, *answer = NULL;
@@ -242,7 +245,7 @@ static int send_edit(struct cli *c, struct json_object *vm, const char *xml, siz
     int rc = check_qemu_disks(c, was, xml);
 
     *taken = false;
-    rc = rc != 0 ? rc : confirm_images(c, was, xml);
+    rc = rc != 0 ? rc : confirm_disk_image_replacement(c, was, xml);
     if (rc != 0) {
         return rc;
     }
@@ -270,7 +273,7 @@ static int report_unchanged(struct cli *c, struct json_object *vm)
 }
 
 /* Makes the file's XML the VM's definition. Sets *taken if the file was accepted or has no changes. */
-static int edit_file(struct cli *c, struct json_object *vm, const char *path, bool *taken)
+static int apply_definition_from_file(struct cli *c, struct json_object *vm, const char *path, bool *taken)
 {
     size_t len;
     char *xml = read_xml(c, path, ADMIT_XML_MAX, "a domain XML", &len);
@@ -280,7 +283,7 @@ static int edit_file(struct cli *c, struct json_object *vm, const char *path, bo
     if (*taken) {
         rc = report_unchanged(c, vm);
     } else if (xml != NULL) {
-        rc = send_edit(c, vm, xml, len, taken);
+        rc = send_edited_definition(c, vm, xml, len, taken);
     }
     free(xml);
     return rc;
@@ -297,7 +300,7 @@ static bool ask_to_edit_again(struct cli *c, struct json_object *vm)
     if (c->json || c->xml || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
         return false;
     }
-    same = get_vm(c, &now) == 0 && strcmp(newest_definition(now), newest_definition(vm)) == 0;
+    same = fetch_vm_with_xml(c, &now) == 0 && strcmp(newest_definition(now), newest_definition(vm)) == 0;
     json_object_put(now);
     if (same) {
         (void)fprintf(stderr, "Edit the XML again? [Y/n] ");
@@ -305,7 +308,7 @@ static bool ask_to_edit_again(struct cli *c, struct json_object *vm)
     return same && fgets(answer, sizeof answer, stdin) != NULL && answer[0] != 'n' && answer[0] != 'N';
 }
 
-static int edit_in_editor(struct cli *c, struct json_object *vm)
+static int edit_definition_in_editor(struct cli *c, struct json_object *vm)
 {
     struct draft d;
     bool taken = false;
@@ -315,11 +318,11 @@ static int edit_in_editor(struct cli *c, struct json_object *vm)
         return rc;
     }
     do {
-        rc = draft_edit(&d, c);
+        rc = draft_open_in_editor(&d, c);
         if (rc != 0) {
             return rc;
         }
-        rc = edit_file(c, vm, d.path, &taken);
+        rc = apply_definition_from_file(c, vm, d.path, &taken);
     } while (!taken && ask_to_edit_again(c, vm));
     if (taken) {
         draft_remove(&d);
@@ -330,20 +333,21 @@ static int edit_in_editor(struct cli *c, struct json_object *vm)
     return rc;
 }
 
-static int run_edit(struct cli *c)
+static int run_vm_edit(struct cli *c)
 {
     AUTO_JSON struct json_object *vm = NULL;
     bool taken;
-    int rc = get_vm(c, &vm);
+    int rc = fetch_vm_with_xml(c, &vm);
 
     if (rc == 0) {
-        rc = cli_flag(c, "file") ? edit_file(c, vm, cli_value(c, "file"), &taken) : edit_in_editor(c, vm);
+        rc = cli_flag(c, "file") ? apply_definition_from_file(c, vm, cli_value(c, "file"), &taken)
+                                 : edit_definition_in_editor(c, vm);
     }
     return rc;
 }
 
 const struct cli_handler cmd_vm_editing[] = {
-    {"vm edit", run_edit},
-    {"vm set", run_set},
+    {"vm edit", run_vm_edit},
+    {"vm set", run_change_vm_settings},
     {NULL, NULL},
 };

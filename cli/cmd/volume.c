@@ -20,7 +20,7 @@
 static int run_list(struct cli *c)
 {
     if (cli_flag(c, "available")) {
-        return available_list(c);
+        return available_list_unused_storage(c);
     }
     return query_print(c, "volume list", NULL, NULL, list_volumes, "list the volumes");
 }
@@ -208,7 +208,7 @@ static int run_add(struct cli *c)
     AUTO_JSON struct json_object *args = client_args("volume", c->arg[0], NULL), *agents = query_words(c, 1);
     AUTO_JSON struct json_object *volume = NULL, *result = NULL, *document = NULL;
     char what[128];
-    int rc = volume_agents_check(c, agents);
+    int rc = volume_agents_check_parameters(c, agents);
 
     (void)snprintf(what, sizeof what, "add volume '%.64s'", c->arg[0]);
     if (rc != 0) {

@@ -8,14 +8,15 @@
 #include "output/output.h"
 
 /* Checks one agent's parameters against the metadata of the agent installed on this host. */
-static void check_agent(struct cli *c, const char *name, struct json_object *pairs, struct errs *wrong)
+static void check_agent_parameters(struct cli *c, const char *name, struct json_object *pairs,
+                                   struct errs *wrong)
 {
     struct err err = ERR_INIT;
     struct errs odd = {0};
     struct json_object *agent = fence_agent_describe(name, &err);
 
     if (agent == NULL) {
-        if (fence_agent_suggest(name, &err)) {
+        if (fence_agent_suggest_similar_name(name, &err)) {
             *errs_next(wrong) = err;
             (void)errs_keep(wrong, RC_USAGE);
         } else if (err.rc == RC_NOT_FOUND) { /* other nodes may have the agent */
@@ -25,7 +26,7 @@ static void check_agent(struct cli *c, const char *name, struct json_object *pai
     }
     /* The cluster passes the volume's mount point as `directory`, so that parameter is not missing. */
     put_text(pairs, "directory", "/");
-    fence_agent_check(agent, pairs, wrong, &odd);
+    fence_agent_check_parameters(agent, pairs, wrong, &odd);
     for (unsigned i = 0; i < odd.n && wrong->n == 0; i++) {
         if (strstr(odd.v[i].msg, "'directory'") == NULL) {
             cli_note(c, "%s%s%s%s", odd.v[i].msg, odd.v[i].hint[0] ? " (" : "", odd.v[i].hint,
@@ -35,7 +36,7 @@ static void check_agent(struct cli *c, const char *name, struct json_object *pai
     json_object_put(agent);
 }
 
-int volume_agents_check(struct cli *c, struct json_object *words)
+int volume_agents_check_parameters(struct cli *c, struct json_object *words)
 {
     struct json_object *pairs = json_object_new_object();
     struct errs wrong = {0};
@@ -46,13 +47,14 @@ int volume_agents_check(struct cli *c, struct json_object *words)
         const char *value = word != NULL ? strchr(word, '=') : NULL;
         char key[128];
 
-        if (word != NULL && !ocf_agents_is_name(word)) { /* the daemon refuses a word that is not KEY=VALUE */
+        if (word != NULL &&
+            !ocf_agents_line_is_agent_name(word)) { /* the daemon refuses a word that is not KEY=VALUE */
             (void)snprintf(key, sizeof key, "%.*s", (int)strcspn(word, "="), word);
             put_text(pairs, key, value != NULL ? value + 1 : "");
             continue;
         }
         if (name != NULL) {
-            check_agent(c, name, pairs, &wrong);
+            check_agent_parameters(c, name, pairs, &wrong);
         }
         json_object_put(pairs);
         pairs = json_object_new_object();

@@ -9,6 +9,6 @@
 
 /* `words` lists each agent's name, followed by its KEY=VALUE parameters. Returns 0, or the code of the
  * printed error. */
-int volume_agents_check(struct cli *c, struct json_object *words);
+int volume_agents_check_parameters(struct cli *c, struct json_object *words);
 
 #endif

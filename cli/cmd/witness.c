@@ -46,7 +46,7 @@ void witness_print(struct json_object *w)
     }
 }
 
-static void print_witness_only(struct json_object *q)
+static void print_witness_and_advice(struct json_object *q)
 {
     struct json_object *w = out_get(q, "witness");
 
@@ -63,13 +63,13 @@ static void print_witness_only(struct json_object *q)
 /* With --json or --xml, prints the whole `quorum` document. */
 static int show_witness(struct cli *c)
 {
-    return query_print(c, "quorum", NULL, NULL, print_witness_only, "show the witness");
+    return query_print(c, "quorum", NULL, NULL, print_witness_and_advice, "show the witness");
 }
 
 /* ---- add ---- */
 
 /* Reports why the witness has no vote: the problem that this node sees, or else a general reason. */
-static int report_no_vote(struct cli *c, struct json_object *w, int rc)
+static int report_witness_has_no_vote(struct cli *c, struct json_object *w, int rc)
 {
     return cli_refuse(c, rc,
                       "check the witness's state (clusterctl quorum); to use another location, remove the "
@@ -81,7 +81,7 @@ static int report_no_vote(struct cli *c, struct json_object *w, int rc)
                           : "the nodes have not yet added the witness to the cluster's voting members");
 }
 
-static int wait_for_vote(struct cli *c)
+static int wait_for_witness_vote(struct cli *c)
 {
     long max = c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS, ailing = 0;
 
@@ -103,7 +103,7 @@ static int wait_for_vote(struct cli *c)
         }
         ailing = out_is_null(w, "problem") ? 0 : ailing + POLL_MS;
         if (ailing >= PROBLEM_MS || waited >= max) {
-            rc = report_no_vote(c, w, ailing >= PROBLEM_MS ? RC_FAILED : RC_TIMED_OUT);
+            rc = report_witness_has_no_vote(c, w, ailing >= PROBLEM_MS ? RC_FAILED : RC_TIMED_OUT);
             return rc;
         }
         client_pause(c, POLL_MS);
@@ -119,12 +119,12 @@ static int add_witness(struct cli *c, const char *where)
     rc = rc != 0 ? rc
                  : query_get(c, "quorum witness add", client_args(device ? "path" : "volume", where, NULL),
                              &result, "add the witness");
-    return rc != 0 ? rc : wait_for_vote(c);
+    return rc != 0 ? rc : wait_for_witness_vote(c);
 }
 
 /* ---- remove ---- */
 
-static int wait_until_gone(struct cli *c)
+static int wait_until_witness_removed(struct cli *c)
 {
     long max = c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS;
 
@@ -155,10 +155,10 @@ static int remove_witness(struct cli *c)
     AUTO_JSON struct json_object *result = NULL;
     int rc = query_get(c, "quorum witness remove", NULL, &result, "remove the witness");
 
-    return rc != 0 ? rc : wait_until_gone(c);
+    return rc != 0 ? rc : wait_until_witness_removed(c);
 }
 
-static int run_witness(struct cli *c)
+static int run_quorum_witness_command(struct cli *c)
 {
     bool adds = c->args > 0 && strcmp(c->arg[0], "add") == 0;
     bool removes = c->args > 0 && strcmp(c->arg[0], "remove") == 0;
@@ -175,6 +175,6 @@ static int run_witness(struct cli *c)
 }
 
 const struct cli_handler cmd_witness[] = {
-    {"quorum witness", run_witness},
+    {"quorum witness", run_quorum_witness_command},
     {NULL, NULL},
 };

@@ -23,7 +23,7 @@ struct place {
     unsigned n;
 };
 
-static struct json_object *witness_facts(const struct asked *a)
+static struct json_object *witness_report_of_node(const struct asked *a)
 {
     return out_get(a->result, "witness");
 }
@@ -55,7 +55,7 @@ static int check_witness_device(struct cli *c, const struct place *p)
     const struct asked *first = NULL;
 
     for (unsigned i = 0; i < p->n; i++) {
-        struct json_object *f = witness_facts(&p->asked[i]);
+        struct json_object *f = witness_report_of_node(&p->asked[i]);
         char why[300];
 
         if (f == NULL) {
@@ -71,10 +71,11 @@ static int check_witness_device(struct cli *c, const struct place *p)
             (void)snprintf(why, sizeof why, "it is the host-local device %s", out_text(f, "kernel_name"));
             return refuse_dependent_storage(c, p, p->asked[i].host, why);
         }
-        if (first != NULL && (out_int(f, "size") != out_int(witness_facts(first), "size") ||
-                              strcmp(out_text(f, "id"), out_text(witness_facts(first), "id")) != 0)) {
+        if (first != NULL &&
+            (out_int(f, "size") != out_int(witness_report_of_node(first), "size") ||
+             strcmp(out_text(f, "id"), out_text(witness_report_of_node(first), "id")) != 0)) {
             (void)snprintf(why, sizeof why, "it is a different disk (%s) than on node %s (%s)",
-                           out_text(f, "id"), first->host, out_text(witness_facts(first), "id"));
+                           out_text(f, "id"), first->host, out_text(witness_report_of_node(first), "id"));
             return refuse_dependent_storage(c, p, p->asked[i].host, why);
         }
         first = first != NULL ? first : &p->asked[i];
@@ -89,10 +90,10 @@ static int check_witness_volume(struct cli *c, const struct place *p)
     bool network = false;
 
     for (unsigned i = 0; i < p->n; i++) {
-        network = network || out_bool(witness_facts(&p->asked[i]), "network");
+        network = network || out_bool(witness_report_of_node(&p->asked[i]), "network");
     }
     for (unsigned i = 0; i < p->n; i++) {
-        struct json_object *f = witness_facts(&p->asked[i]);
+        struct json_object *f = witness_report_of_node(&p->asked[i]);
 
         if (f == NULL) {
             continue;
@@ -118,7 +119,7 @@ static int check_witness_volume(struct cli *c, const struct place *p)
 
 /* ---- all nodes ---- */
 
-static struct json_object *make_request(const char *where)
+static struct json_object *build_witness_storage_query(const char *where)
 {
     struct json_object *request = json_object_new_object(), *topics = json_object_new_array();
     char path[600];
@@ -132,7 +133,7 @@ static struct json_object *make_request(const char *where)
 
 int witness_check_location(struct cli *c, const char *where)
 {
-    struct json_object *list = NULL, *nodes, *request = make_request(where);
+    struct json_object *list = NULL, *nodes, *request = build_witness_storage_query(where);
     struct place p = {.where = where};
     int rc = query_get(c, "node list", NULL, &list, "list the nodes");
 
@@ -148,7 +149,7 @@ int witness_check_location(struct cli *c, const char *where)
         }
     }
     if (rc == 0 && p.n > 0) {
-        ask_hosts("inspect", p.asked, p.n, ASK_MS);
+        ask_hosts_in_parallel("inspect", p.asked, p.n, ASK_MS);
         rc = where[0] == '/' ? check_witness_device(c, &p) : check_witness_volume(c, &p);
     }
     for (unsigned i = 0; i < p.n; i++) {

@@ -11,7 +11,7 @@
 
 #define WHAT "read the cluster's configuration"
 
-static int get_options(struct cli *c, struct json_object *model)
+static int fetch_nondefault_options(struct cli *c, struct json_object *model)
 {
     AUTO_JSON struct json_object *result = NULL;
     int rc = query_get(c, "option list", NULL, &result, WHAT);
@@ -28,7 +28,7 @@ static int get_options(struct cli *c, struct json_object *model)
 }
 
 /* Copies one field from `listed`, an entry in the reply to `OBJECT list`. */
-static void get_field(struct json_object *o, const struct field *f, struct json_object *listed)
+static void copy_listed_field(struct json_object *o, const struct field *f, struct json_object *listed)
 {
     const char *name = field_name(f);
     struct json_object *value = out_get(listed, name);
@@ -46,15 +46,15 @@ static void get_field(struct json_object *o, const struct field *f, struct json_
     }
 }
 
-static void get_object(struct json_object *objects, const struct config_part *part,
-                       struct json_object *listed)
+static void copy_listed_object(struct json_object *objects, const struct config_part *part,
+                               struct json_object *listed)
 {
     struct json_object *o = json_object_new_object();
 
     EACH_FIELD(part->type, f)
     {
         if ((f->use & IN_CONFIG) != 0) {
-            get_field(o, f, listed);
+            copy_listed_field(o, f, listed);
         }
     }
     if (part == &config_rules) {
@@ -71,7 +71,7 @@ static void get_object(struct json_object *objects, const struct config_part *pa
     }
 }
 
-static int get_part(struct cli *c, struct json_object *model, const struct config_part *part)
+static int fetch_config_section(struct cli *c, struct json_object *model, const struct config_part *part)
 {
     AUTO_JSON struct json_object *result = NULL;
     struct json_object *args = json_object_new_object(), *list;
@@ -89,13 +89,13 @@ static int get_part(struct cli *c, struct json_object *model, const struct confi
     }
     list = out_get(result, part->list);
     for (size_t i = 0; i < out_length(list); i++) {
-        get_object(out_get(model, part->list), part, json_object_array_get_idx(list, i));
+        copy_listed_object(out_get(model, part->list), part, json_object_array_get_idx(list, i));
     }
     return 0;
 }
 
 /* An older daemon reports no witness. */
-static int get_witness(struct cli *c, struct json_object *model)
+static int fetch_witness_into_model(struct cli *c, struct json_object *model)
 {
     AUTO_JSON struct json_object *result = NULL;
     int rc = query_get(c, "quorum", NULL, &result, WHAT);
@@ -108,7 +108,7 @@ static int get_witness(struct cli *c, struct json_object *model)
 }
 
 /* Returns the settings that differ from their defaults. */
-static struct json_object *changed_settings(struct json_object *all)
+static struct json_object *nondefault_vm_settings(struct json_object *all)
 {
     struct json_object *changed = json_object_new_object();
     struct vm_settings dflt;
@@ -126,7 +126,8 @@ static struct json_object *changed_settings(struct json_object *all)
     return changed;
 }
 
-static int get_vm(struct cli *c, struct json_object *model, const char *name, struct json_object *states)
+static int fetch_vm_into_model(struct cli *c, struct json_object *model, const char *name,
+                               struct json_object *states)
 {
     AUTO_JSON struct json_object *vm = NULL;
     struct json_object *args = client_args("vm", name, NULL), *o;
@@ -145,7 +146,7 @@ static int get_vm(struct cli *c, struct json_object *model, const char *name, st
     }
     o = json_object_new_object();
     put_text(o, "wanted", out_text(vm, "wanted"));
-    put_json(o, "settings", changed_settings(out_get(vm, "settings")));
+    put_json(o, "settings", nondefault_vm_settings(out_get(vm, "settings")));
     put_text(o, "xml", get_text(vm, "xml"));
     put_json(out_get(model, "vms"), name, o);
     if (states != NULL) {
@@ -154,14 +155,14 @@ static int get_vm(struct cli *c, struct json_object *model, const char *name, st
     return 0;
 }
 
-static int get_vms(struct cli *c, struct json_object *model, struct json_object *states)
+static int fetch_vms_into_model(struct cli *c, struct json_object *model, struct json_object *states)
 {
     AUTO_JSON struct json_object *result = NULL;
     int rc = query_get(c, "vm list", NULL, &result, WHAT);
     struct json_object *list = out_get(result, "vms");
 
     for (size_t i = 0; rc == 0 && i < out_length(list); i++) {
-        rc = get_vm(c, model, out_text(json_object_array_get_idx(list, i), "name"), states);
+        rc = fetch_vm_into_model(c, model, out_text(json_object_array_get_idx(list, i), "name"), states);
     }
     return rc;
 }
@@ -169,17 +170,17 @@ static int get_vms(struct cli *c, struct json_object *model, struct json_object 
 int config_from_cluster(struct cli *c, struct json_object *states, struct json_object **model)
 {
     AUTO_JSON struct json_object *m = config_new();
-    int rc = get_options(c, m);
+    int rc = fetch_nondefault_options(c, m);
 
-    rc = rc != 0 ? rc : get_part(c, m, &config_volumes);
-    rc = rc != 0 ? rc : get_witness(c, m);
-    rc = rc != 0 ? rc : get_part(c, m, &config_fences);
-    rc = rc != 0 ? rc : get_vms(c, m, states);
-    rc = rc != 0 ? rc : get_part(c, m, &config_rules);
-    rc = rc != 0 ? rc : get_part(c, m, &config_alerts);
-    rc = rc != 0 ? rc : get_part(c, m, &config_sites);
-    rc = rc != 0 ? rc : get_part(c, m, &config_replicas);
-    rc = rc != 0 ? rc : get_part(c, m, &config_networks);
+    rc = rc != 0 ? rc : fetch_config_section(c, m, &config_volumes);
+    rc = rc != 0 ? rc : fetch_witness_into_model(c, m);
+    rc = rc != 0 ? rc : fetch_config_section(c, m, &config_fences);
+    rc = rc != 0 ? rc : fetch_vms_into_model(c, m, states);
+    rc = rc != 0 ? rc : fetch_config_section(c, m, &config_rules);
+    rc = rc != 0 ? rc : fetch_config_section(c, m, &config_alerts);
+    rc = rc != 0 ? rc : fetch_config_section(c, m, &config_sites);
+    rc = rc != 0 ? rc : fetch_config_section(c, m, &config_replicas);
+    rc = rc != 0 ? rc : fetch_config_section(c, m, &config_networks);
     *model = rc == 0 ? STEAL(m) : NULL;
     return rc;
 }

@@ -457,7 +457,7 @@ static struct json_object *in_order(struct json_object *wanted)
         append_text(names, json_object_iter_peek_name(&it));
         put_text(after, json_object_iter_peek_name(&it), order_after(json_object_iter_peek_value(&it)));
     }
-    return order_names(names, after);
+    return order_sort_vms_by_dependencies(names, after);
 }
 
 /* After the VMs are there, and before they start. In their order: what each follows has its own place by

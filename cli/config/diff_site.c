@@ -8,14 +8,14 @@
 #include "output/output.h"
 #include "common/units.h"
 
-static const char *text_or(struct json_object *o, const char *key, const char *otherwise)
+static const char *member_text_or_default(struct json_object *o, const char *key, const char *otherwise)
 {
     return out_is_null(o, key) ? otherwise : out_text(o, key);
 }
 
 static bool member_differs(struct json_object *a, struct json_object *b, const char *key)
 {
-    return strcmp(text_or(a, key, ""), text_or(b, key, "")) != 0;
+    return strcmp(member_text_or_default(a, key, ""), member_text_or_default(b, key, "")) != 0;
 }
 
 /* Compares one replication direction of a site: receiving (member "volume") or sending (member
@@ -29,12 +29,13 @@ static void diff_site_direction(struct changes *d, const char *name, struct json
     if (!diff_settings_differ(&site_type, command, now, wanted)) {
         return;
     }
-    args = client_args("site", name, "peer", text_or(wanted, "authority", NULL), "share",
+    args = client_args("site", name, "peer", member_text_or_default(wanted, "authority", NULL), "share",
                        strcmp(member, "volume") == 0 ? "0" : NULL, NULL);
     c = diff_change(d, now != NULL ? '~' : '+', "site", name, command,
                     diff_with_fields(args, &site_type, command, wanted));
-    (void)snprintf(c->text, sizeof c->text, "%s %s -> %s", member, text_or(now, member, "none"),
-                   text_or(wanted, member, "none"));
+    (void)snprintf(c->text, sizeof c->text, "%s %s -> %s", member,
+                   member_text_or_default(now, member, "none"),
+                   member_text_or_default(wanted, member, "none"));
     if (out_is_null(wanted, member)) {
         (void)snprintf(
             c->refusal, sizeof c->refusal,
@@ -62,7 +63,7 @@ void diff_sites(struct changes *d, struct json_object *now, struct json_object *
 }
 
 /* Whether the replica must be recreated, because its site and disks cannot be changed in place. */
-static bool needs_recreation(struct json_object *now, struct json_object *wanted)
+static bool replica_needs_recreation(struct json_object *now, struct json_object *wanted)
 {
     return wanted != NULL && (member_differs(now, wanted, "site") || member_differs(now, wanted, "disks"));
 }
@@ -75,7 +76,7 @@ void diff_replicas_removed(struct changes *d, struct json_object *now, struct js
         struct json_object *n = json_object_iter_peek_value(&it),
                            *w = out_get(out_get(wanted, "replicas"), name);
 
-        if (w == NULL || needs_recreation(n, w) || diff_vm_leaves(name, now, wanted)) {
+        if (w == NULL || replica_needs_recreation(n, w) || diff_vm_leaves(name, now, wanted)) {
             diff_change(d, '-', "replica", name, "replica remove", client_args("vm", name, NULL))->replaced =
                 w != NULL;
         }
@@ -94,8 +95,8 @@ static bool replica_options_differ(struct json_object *now, struct json_object *
     return false;
 }
 
-static void diff_paused(struct changes *d, const char *name, struct json_object *now,
-                        struct json_object *wanted)
+static void diff_replica_pause_state(struct changes *d, const char *name, struct json_object *now,
+                                     struct json_object *wanted)
 {
     if (member_differs(now, wanted, "paused")) {
         (void)diff_change(d, '~', "replica", name,
@@ -114,15 +115,17 @@ void diff_replicas(struct changes *d, struct json_object *now, struct json_objec
         struct json_object *args;
         struct change *c;
 
-        if (n != NULL && (needs_recreation(n, w) || diff_vm_leaves(name, now, wanted))) {
+        if (n != NULL && (replica_needs_recreation(n, w) || diff_vm_leaves(name, now, wanted))) {
             n = NULL;
         }
         if (n == NULL || replica_options_differ(n, w)) {
-            args = client_args("vm", name, "points", text_or(w, "points", "0"), "limit",
-                               text_or(w, "limit", "0"), "hours", text_or(w, "hours", ""), "address",
-                               text_or(w, "address", ""), "every_ms", text_or(w, "every_ms", NULL), NULL);
+            args = client_args("vm", name, "points", member_text_or_default(w, "points", "0"), "limit",
+                               member_text_or_default(w, "limit", "0"), "hours",
+                               member_text_or_default(w, "hours", ""), "address",
+                               member_text_or_default(w, "address", ""), "every_ms",
+                               member_text_or_default(w, "every_ms", NULL), NULL);
             if (n == NULL) {
-                put_text(args, "site", text_or(w, "site", ""));
+                put_text(args, "site", member_text_or_default(w, "site", ""));
             }
             if (n == NULL && !out_is_null(w, "disks")) {
                 put_text(args, "disks", out_text(w, "disks"));
@@ -132,6 +135,6 @@ void diff_replicas(struct changes *d, struct json_object *now, struct json_objec
             (void)snprintf(c->text, sizeof c->text, "to %s every %s", out_text(w, "site"),
                            duration_text(out_int(w, "every_ms")).text);
         }
-        diff_paused(d, name, n, w);
+        diff_replica_pause_state(d, name, n, w);
     }
 }

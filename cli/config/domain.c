@@ -15,7 +15,7 @@
 #define X(text) ((const xmlChar *)(text))
 
 /* Canonical XML refuses a namespace name that is not an absolute URI, but libvirt accepts any. */
-static void make_absolute(xmlNs *ns)
+static void make_namespace_uris_absolute(xmlNs *ns)
 {
     for (; ns != NULL; ns = ns->next) {
         if (xmlStrlen(ns->href) > 0) {
@@ -31,7 +31,7 @@ static void make_absolute(xmlNs *ns)
 /* Removes whitespace-only text between nodes. Earlier releases did not export it, so it must not count as
  * a difference. */
 /* NOLINTNEXTLINE(misc-no-recursion): libxml2 limits the depth of a document */
-static void strip_blanks(xmlNode *n)
+static void remove_blank_text_nodes(xmlNode *n)
 {
     xmlNode *child = n->children, *next;
 
@@ -41,23 +41,23 @@ static void strip_blanks(xmlNode *n)
             xmlUnlinkNode(child);
             xmlFreeNode(child);
         } else if (child->type == XML_ELEMENT_NODE) {
-            strip_blanks(child);
+            remove_blank_text_nodes(child);
         }
     }
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): libxml2 limits the depth of a document */
-static void make_all_absolute(xmlNode *element)
+static void make_tree_namespaces_absolute(xmlNode *element)
 {
-    make_absolute(element->nsDef);
+    make_namespace_uris_absolute(element->nsDef);
     for (xmlNode *n = xmlFirstElementChild(element); n != NULL; n = xmlNextElementSibling(n)) {
-        make_all_absolute(n);
+        make_tree_namespaces_absolute(n);
     }
 }
 
 /* Parses the XML and keeps only the root element, because libvirt begins each file in /etc/libvirt/qemu
  * with a comment. */
-static xmlDoc *parse_root(const char *text)
+static xmlDoc *parse_xml_keeping_only_root(const char *text)
 {
     xmlDoc *doc = xml_read(text, strlen(text), "domain XML", NULL);
 
@@ -65,7 +65,7 @@ static xmlDoc *parse_root(const char *text)
         next = n->next;
         if (n->type == XML_ELEMENT_NODE) {
             xmlSetNs(n, NULL); /* as in an export */
-            strip_blanks(n);
+            remove_blank_text_nodes(n);
         } else {
             xmlUnlinkNode(n);
             xmlFreeNode(n);
@@ -140,7 +140,7 @@ static void drop_generated_macs(xmlDoc *x, xmlDoc *y)
 
 bool config_same_domain(const char *a, const char *b)
 {
-    xmlDoc *x = parse_root(a), *y = parse_root(b);
+    xmlDoc *x = parse_xml_keeping_only_root(a), *y = parse_xml_keeping_only_root(b);
     xmlChar *text_x = NULL, *text_y = NULL;
     bool same = false;
 
@@ -155,8 +155,8 @@ bool config_same_domain(const char *a, const char *b)
         machine_resolve_alias(y, x);
         firmware_strip_paths(x);
         firmware_strip_paths(y);
-        make_all_absolute(xmlDocGetRootElement(x));
-        make_all_absolute(xmlDocGetRootElement(y));
+        make_tree_namespaces_absolute(xmlDocGetRootElement(x));
+        make_tree_namespaces_absolute(xmlDocGetRootElement(y));
         same = xmlC14NDocDumpMemory(x, NULL, XML_C14N_1_0, NULL, 1, &text_x) >= 0 &&
                xmlC14NDocDumpMemory(y, NULL, XML_C14N_1_0, NULL, 1, &text_y) >= 0 &&
                xmlStrEqual(text_x, text_y);

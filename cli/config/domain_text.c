@@ -14,7 +14,7 @@
 
 /* Whether the element's text is only indentation between child elements. In another program's namespace
  * (`foreign`), whitespace without a line break may be significant. */
-static bool has_only_layout(const xmlNode *element, bool foreign)
+static bool text_is_only_indentation(const xmlNode *element, bool foreign)
 {
     bool elements = false;
 
@@ -30,10 +30,10 @@ static bool has_only_layout(const xmlNode *element, bool foreign)
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): libxml2 limits the depth of a document */
-static void strip_layout(xmlNode *element, bool foreign)
+static void strip_indentation(xmlNode *element, bool foreign)
 {
     foreign = foreign || element->ns != NULL;
-    if (!has_only_layout(element, foreign)) {
+    if (!text_is_only_indentation(element, foreign)) {
         if (element->children != NULL) { /* libxml2 does not indent within an element that has text */
             (void)xmlAddChild(element, xmlNewDocText(element->doc, X("")));
         }
@@ -45,7 +45,7 @@ static void strip_layout(xmlNode *element, bool foreign)
             xmlUnlinkNode(n);
             xmlFreeNode(n);
         } else if (n->type == XML_ELEMENT_NODE) {
-            strip_layout(n, foreign);
+            strip_indentation(n, foreign);
         }
     }
 }
@@ -58,7 +58,7 @@ xmlNode *config_copy_domain(xmlNode *domain, xmlDoc *to)
         abort();
     }
     xmlSetNs(copy, NULL); /* `vm add` accepts <x:domain>, but the schema cannot */
-    strip_layout(copy, false);
+    strip_indentation(copy, false);
     return copy;
 }
 
@@ -72,7 +72,7 @@ static void append_string(struct buf *b, const void *text)
 }
 
 /* `quote` is the quote character around an attribute value, or 0 for an element's text. */
-static void put_escaped(struct buf *b, const xmlChar *text, char quote)
+static void append_xml_escaped_text(struct buf *b, const xmlChar *text, char quote)
 {
     for (const xmlChar *at = text; at != NULL && *at != '\0'; at++) {
         bool ends_cdata = *at == '>' && b->len >= 2 && memcmp(b->data + b->len - 2, "]]", 2) == 0;
@@ -89,7 +89,8 @@ static void put_escaped(struct buf *b, const xmlChar *text, char quote)
     }
 }
 
-static void put_name(struct buf *b, const char *before, const xmlChar *prefix, const xmlChar *name)
+static void append_qualified_xml_name(struct buf *b, const char *before, const xmlChar *prefix,
+                                      const xmlChar *name)
 {
     append_string(b, before);
     append_string(b, prefix);
@@ -97,7 +98,7 @@ static void put_name(struct buf *b, const char *before, const xmlChar *prefix, c
     append_string(b, name);
 }
 
-static void put_value(struct buf *b, const xmlChar *value)
+static void append_quoted_attribute_value(struct buf *b, const xmlChar *value)
 {
     int surplus = 0; /* double quotes minus single quotes */
     char quote;
@@ -108,38 +109,38 @@ static void put_value(struct buf *b, const xmlChar *value)
     quote = surplus > 0 ? '\'' : '"';
     buf_u8(b, '=');
     buf_u8(b, (uint8_t)quote);
-    put_escaped(b, value, quote);
+    append_xml_escaped_text(b, value, quote);
     buf_u8(b, (uint8_t)quote);
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): libxml2 limits the depth of a document */
-static void put_node(struct buf *b, const xmlNode *n)
+static void append_serialized_xml_node(struct buf *b, const xmlNode *n)
 {
     if (n->type == XML_TEXT_NODE) {
-        put_escaped(b, n->content, 0);
+        append_xml_escaped_text(b, n->content, 0);
     } else if (n->type == XML_PI_NODE) {
-        put_name(b, "<?", NULL, n->name);
-        put_name(b, n->content != NULL ? " " : "", NULL, n->content);
+        append_qualified_xml_name(b, "<?", NULL, n->name);
+        append_qualified_xml_name(b, n->content != NULL ? " " : "", NULL, n->content);
         append_string(b, "?>");
     } else if (n->type != XML_ELEMENT_NODE) {
-        put_name(b, n->type == XML_COMMENT_NODE ? "<!--" : "<![CDATA[", NULL, n->content);
+        append_qualified_xml_name(b, n->type == XML_COMMENT_NODE ? "<!--" : "<![CDATA[", NULL, n->content);
         append_string(b, n->type == XML_COMMENT_NODE ? "-->" : "]]>");
     } else {
-        put_name(b, "<", n->ns != NULL ? n->ns->prefix : NULL, n->name);
+        append_qualified_xml_name(b, "<", n->ns != NULL ? n->ns->prefix : NULL, n->name);
         for (const xmlNs *ns = n->nsDef; ns != NULL; ns = ns->next) {
-            put_name(b, " ", X("xmlns"), ns->prefix);
-            put_value(b, ns->href);
+            append_qualified_xml_name(b, " ", X("xmlns"), ns->prefix);
+            append_quoted_attribute_value(b, ns->href);
         }
         for (const xmlAttr *a = n->properties; a != NULL; a = a->next) {
-            put_name(b, " ", a->ns != NULL ? a->ns->prefix : NULL, a->name);
-            put_value(b, a->children != NULL ? a->children->content : NULL);
+            append_qualified_xml_name(b, " ", a->ns != NULL ? a->ns->prefix : NULL, a->name);
+            append_quoted_attribute_value(b, a->children != NULL ? a->children->content : NULL);
         }
         append_string(b, n->children != NULL ? ">" : "/");
         for (const xmlNode *child = n->children; child != NULL; child = child->next) {
-            put_node(b, child);
+            append_serialized_xml_node(b, child);
         }
         if (n->children != NULL) {
-            put_name(b, "</", n->ns != NULL ? n->ns->prefix : NULL, n->name);
+            append_qualified_xml_name(b, "</", n->ns != NULL ? n->ns->prefix : NULL, n->name);
         }
         append_string(b, ">");
     }
@@ -159,8 +160,8 @@ char *config_domain_text(xmlNode *domain)
     (void)xmlDocSetRootElement(doc, xmlDocCopyNode(domain, doc, 1));
     xmlDocDumpMemoryEnc(doc, &laid_out, &size, "UTF-8");
     if (size > ADMIT_XML_MAX - ADDED_MAX) {
-        strip_layout(xmlDocGetRootElement(doc), false);
-        put_node(&b, xmlDocGetRootElement(doc));
+        strip_indentation(xmlDocGetRootElement(doc), false);
+        append_serialized_xml_node(&b, xmlDocGetRootElement(doc));
     } else {
         append_string(&b, laid_out);
     }

@@ -30,7 +30,7 @@ static xmlNode *add_element(xmlNode *parent, const char *element, const char *na
     return n;
 }
 
-static void add_pairs(xmlNode *parent, const char *element, struct json_object *pairs)
+static void add_name_value_elements(xmlNode *parent, const char *element, struct json_object *pairs)
 {
     JSON_EACH(pairs, it)
     {
@@ -39,7 +39,7 @@ static void add_pairs(xmlNode *parent, const char *element, struct json_object *
     }
 }
 
-static void add_names(xmlNode *parent, const char *element, struct json_object *names)
+static void add_element_per_name(xmlNode *parent, const char *element, struct json_object *names)
 {
     for (size_t i = 0; i < out_length(names); i++) {
         (void)add_element(parent, element, text_at(names, i), NULL);
@@ -47,7 +47,7 @@ static void add_names(xmlNode *parent, const char *element, struct json_object *
 }
 
 /* `words` lists each agent's name, followed by its KEY=VALUE parameters. */
-static void add_agents(xmlNode *volume, struct json_object *words)
+static void add_volume_agent_elements(xmlNode *volume, struct json_object *words)
 {
     xmlNode *agent = NULL;
 
@@ -56,7 +56,7 @@ static void add_agents(xmlNode *volume, struct json_object *words)
         const char *value = strchr(word, '=');
         char key[128];
 
-        if (ocf_agents_is_name(word) || agent == NULL) {
+        if (ocf_agents_line_is_agent_name(word) || agent == NULL) {
             agent = add_element(volume, "agent", word, NULL);
             continue;
         }
@@ -72,22 +72,22 @@ static void add_attribute(xmlNode *n, struct json_object *o, const char *name)
     }
 }
 
-static void add_field(xmlNode *n, const struct field *f, struct json_object *o)
+static void export_object_field(xmlNode *n, const struct field *f, struct json_object *o)
 {
     struct json_object *value = out_get(o, field_name(f));
 
     if (f->element == NULL) {
         add_attribute(n, o, field_name(f));
     } else if (f->arg.type == ARG_PAIRS) {
-        add_pairs(n, f->element, value);
+        add_name_value_elements(n, f->element, value);
     } else if (f->arg.type == ARG_TEXTS) {
-        add_agents(n, value);
+        add_volume_agent_elements(n, value);
     } else {
-        add_names(n, f->element, value);
+        add_element_per_name(n, f->element, value);
     }
 }
 
-static void add_part(xmlNode *root, struct json_object *model, const struct config_part *part)
+static void export_config_section(xmlNode *root, struct json_object *model, const struct config_part *part)
 {
     struct json_object *objects = out_get(model, part->list);
     xmlNode *list;
@@ -109,13 +109,13 @@ static void add_part(xmlNode *root, struct json_object *model, const struct conf
         EACH_FIELD(part->type, f)
         {
             if ((f->use & IN_CONFIG) != 0) {
-                add_field(n, f, o);
+                export_object_field(n, f, o);
             }
         }
     }
 }
 
-static void add_vms(xmlNode *root, struct json_object *vms)
+static void export_vm_elements(xmlNode *root, struct json_object *vms)
 {
     xmlNode *list = add_element(root, "vms", NULL, NULL);
 
@@ -126,7 +126,7 @@ static void add_vms(xmlNode *root, struct json_object *vms)
         xmlDoc *domain = xml_read(get_text(o, "xml"), strlen(get_text(o, "xml")), "domain XML", NULL);
 
         (void)xmlNewProp(n, X("wanted"), X(out_text(o, "wanted")));
-        add_pairs(n, "setting", out_get(o, "settings"));
+        add_name_value_elements(n, "setting", out_get(o, "settings"));
         if (domain != NULL) {
             (void)xmlAddChild(n, config_copy_domain(xmlDocGetRootElement(domain), root->doc));
             xmlFreeDoc(domain);
@@ -134,13 +134,13 @@ static void add_vms(xmlNode *root, struct json_object *vms)
     }
 }
 
-static void add_origin(xmlNode *root, struct json_object *origin)
+static void export_import_origin(xmlNode *root, struct json_object *origin)
 {
     xmlNode *n = add_element(root, "origin", NULL, NULL);
 
     (void)xmlNewProp(n, X("manager"), X(out_text(origin, "manager")));
-    add_names(n, "node", out_get(origin, "nodes"));
-    add_names(n, "resource", out_get(origin, "resources"));
+    add_element_per_name(n, "node", out_get(origin, "nodes"));
+    add_element_per_name(n, "resource", out_get(origin, "resources"));
 }
 
 char *config_to_xml(struct json_object *model, const char *cluster)
@@ -158,23 +158,23 @@ char *config_to_xml(struct json_object *model, const char *cluster)
     (void)xmlNewProp(root, X("version"), X("1"));
     (void)xmlNewProp(root, X("cluster"), X(cluster));
     if (out_get(model, "origin") != NULL) {
-        add_origin(root, out_get(model, "origin"));
+        export_import_origin(root, out_get(model, "origin"));
     }
-    add_pairs(add_element(root, "options", NULL, NULL), "option", out_get(model, "options"));
-    add_part(root, model, &config_volumes);
+    add_name_value_elements(add_element(root, "options", NULL, NULL), "option", out_get(model, "options"));
+    export_config_section(root, model, &config_volumes);
     if (out_get(model, "witness") != NULL) {
         const char *place = out_text(model, "witness");
 
         (void)xmlNewProp(add_element(root, "witness", NULL, NULL), X(place[0] == '/' ? "device" : "volume"),
                          X(place));
     }
-    add_part(root, model, &config_fences);
-    add_vms(root, out_get(model, "vms"));
-    add_part(root, model, &config_rules);
-    add_part(root, model, &config_alerts);
-    add_part(root, model, &config_sites);
-    add_part(root, model, &config_replicas);
-    add_part(root, model, &config_networks);
+    export_config_section(root, model, &config_fences);
+    export_vm_elements(root, out_get(model, "vms"));
+    export_config_section(root, model, &config_rules);
+    export_config_section(root, model, &config_alerts);
+    export_config_section(root, model, &config_sites);
+    export_config_section(root, model, &config_replicas);
+    export_config_section(root, model, &config_networks);
     xmlDocDumpFormatMemoryEnc(doc, &mem, &size, "UTF-8", 1);
     text = mem ? strdup((const char *)mem) : NULL;
     xmlFree(mem);

@@ -26,7 +26,7 @@ struct json_object *config_fault(struct config_file *f, long line, const char *h
     return fault;
 }
 
-static int by_line(const void *a, const void *b)
+static int compare_faults_by_line(const void *a, const void *b)
 {
     struct json_object *x = *(struct json_object *const *)a, *y = *(struct json_object *const *)b;
     const char *key = out_int(x, "line") != out_int(y, "line") ? "line" : "number";
@@ -50,7 +50,7 @@ int config_print_faults(struct cli *c, struct config_file *f)
     AUTO_JSON struct json_object *causes = json_object_new_array();
     struct err first = ERR_INIT;
 
-    json_object_array_sort(f->faults, by_line);
+    json_object_array_sort(f->faults, compare_faults_by_line);
     for (size_t i = 0; i < out_length(f->faults); i++) {
         struct json_object *fault = json_object_array_get_idx(f->faults, i);
 
@@ -65,7 +65,7 @@ int config_print_faults(struct cli *c, struct config_file *f)
                                         cli_format("'%.400s' is not a valid configuration", f->path).text);
 }
 
-static bool keeps_volumes(struct json_object *now, struct json_object *wanted)
+static bool wanted_config_keeps_all_volumes(struct json_object *now, struct json_object *wanted)
 {
     JSON_EACH(out_get(now, "volumes"), it)
     {
@@ -88,7 +88,7 @@ bool config_faults_need_cluster(const struct config_file *f)
 
 void config_excuse_existing(struct config_file *f, struct json_object *now)
 {
-    for (size_t i = keeps_volumes(now, f->model) ? out_length(f->faults) : 0; i > 0; i--) {
+    for (size_t i = wanted_config_keeps_all_volumes(now, f->model) ? out_length(f->faults) : 0; i > 0; i--) {
         const char *name = out_text(json_object_array_get_idx(f->faults, i - 1), "vm");
         struct json_object *n = out_get(out_get(now, "vms"), name),
                            *w = out_get(out_get(f->model, "vms"), name);

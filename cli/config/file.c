@@ -299,7 +299,7 @@ static void add_mac_warning(struct json_object *vm, const char *name, const char
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
     AUTO_JSON struct json_object *lines = NULL;
 
-    domain_warn_mac(name, mac, other, &said);
+    domain_warn_duplicate_mac(name, mac, other, &said);
     lines = json_lines(&said);
     if (out_get(vm, "adapted") == NULL) {
         put_json(vm, "adapted", json_object_new_array());
@@ -379,7 +379,7 @@ static void check_domain(struct loader *l, const xmlNode *n, const char *name, c
         check_place(l, d, name, &conflicts);
     }
     if (all.n == 0) {
-        domain_warn(d, &in);
+        domain_collect_warnings(d, &in);
         keep_fitted(d, vm);
         keep_fitted_earlier(in, text, vm);
         warn_macs(l, d, vm);

@@ -12,7 +12,7 @@ struct order {
 
 /* Appends a VM after its dependencies. The VM is removed from `left` first, so that a cycle stops the
  * recursion. */
-static void append_in_order(struct order *o, const char *name)
+static void append_vm_after_dependencies(struct order *o, const char *name)
 {
     const char *at = get_text(o->after, name);
     char first[NAME_SIZE];
@@ -22,12 +22,12 @@ static void append_in_order(struct order *o, const char *name)
     }
     json_object_object_del(o->left, name);
     while (at != NULL && list_next(&at, first)) {
-        append_in_order(o, first);
+        append_vm_after_dependencies(o, first);
     }
     append_text(o->out, name);
 }
 
-struct json_object *order_names(struct json_object *names, struct json_object *after)
+struct json_object *order_sort_vms_by_dependencies(struct json_object *names, struct json_object *after)
 {
     struct order o = {json_object_new_object(), after, json_object_new_array()};
 
@@ -35,7 +35,7 @@ struct json_object *order_names(struct json_object *names, struct json_object *a
         put_bool(o.left, text_at(names, i), true);
     }
     for (size_t i = 0; i < out_length(names); i++) {
-        append_in_order(&o, text_at(names, i));
+        append_vm_after_dependencies(&o, text_at(names, i));
     }
     json_object_put(names);
     json_object_put(after);
@@ -92,7 +92,7 @@ bool order_is_invalid(struct json_object *vms, char *why, size_t size)
     return why[0] != '\0';
 }
 
-struct json_object *order_listed(struct json_object *names, struct json_object *vms)
+struct json_object *order_sort_by_listed_start_after(struct json_object *names, struct json_object *vms)
 {
     struct json_object *after = json_object_new_object();
 
@@ -103,5 +103,5 @@ struct json_object *order_listed(struct json_object *names, struct json_object *
             put_json(after, out_text(vm, "name"), json_object_get(out_get(vm, "start_after")));
         }
     }
-    return order_names(names, after);
+    return order_sort_vms_by_dependencies(names, after);
 }

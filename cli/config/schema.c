@@ -57,7 +57,7 @@ static const char *attribute_value(const xmlNode *n, const char *name)
     return a != NULL ? text_of(a->children) : NULL;
 }
 
-static const char *name_of(const xmlNode *pattern)
+static const char *pattern_name_attribute(const xmlNode *pattern)
 {
     const char *name = attribute_value(pattern, "name");
 
@@ -70,7 +70,8 @@ static xmlNode *resolve_ref(xmlNode *pattern)
     if (has_name(pattern, "ref")) {
         EACH_CHILD(xmlDocGetRootElement(pattern->doc), n)
         {
-            if (has_name(n, "define") && xmlStrEqual(X(name_of(n)), X(name_of(pattern)))) {
+            if (has_name(n, "define") &&
+                xmlStrEqual(X(pattern_name_attribute(n)), X(pattern_name_attribute(pattern)))) {
                 return n;
             }
         }
@@ -90,12 +91,12 @@ static bool data_pattern_allows(xmlNode *data, const char *value)
     {
         const char *bound = text_of(param->children);
 
-        if (xmlStrEqual(X(name_of(param)), X("pattern"))) {
+        if (xmlStrEqual(X(pattern_name_attribute(param)), X("pattern"))) {
             xmlRegexp *regexp = xmlRegexpCompile(X(bound));
 
             fits = fits && xmlRegexpExec(regexp, X(value)) == 1;
             xmlRegFreeRegexp(regexp);
-        } else if (xmlStrEqual(X(name_of(param)), X("minInclusive"))) {
+        } else if (xmlStrEqual(X(pattern_name_attribute(param)), X("minInclusive"))) {
             fits = fits && strtoll(value, NULL, 10) >= strtoll(bound, NULL, 10);
         } else {
             fits = fits && strtoll(value, NULL, 10) <= strtoll(bound, NULL, 10);
@@ -140,10 +141,11 @@ static struct cli_text join_with_or(struct json_object *words)
 
 /* ---- what the schema allows in an element ---- */
 
-static struct part *find_part(struct shape *s, const char *kind, const xmlChar *name)
+static struct part *find_allowed_attribute_or_element(struct shape *s, const char *kind, const xmlChar *name)
 {
     for (unsigned i = 0; i < s->n; i++) {
-        if (has_name(s->part[i].pattern, kind) && xmlStrEqual(X(name_of(s->part[i].pattern)), name)) {
+        if (has_name(s->part[i].pattern, kind) &&
+            xmlStrEqual(X(pattern_name_attribute(s->part[i].pattern)), name)) {
             return &s->part[i];
         }
     }
@@ -160,8 +162,8 @@ static xmlNode *select_alternative(struct shape *s, xmlNode *choice)
     EACH_CHILD(choice, alternative)
     {
         xmlNode *first = has_name(alternative, "group") ? xmlFirstElementChild(alternative) : alternative;
-        const char *value = attribute_value(s->element, name_of(first));
-        struct cli_text name = cli_format("'%s'", name_of(first));
+        const char *value = attribute_value(s->element, pattern_name_attribute(first));
+        struct cli_text name = cli_format("'%s'", pattern_name_attribute(first));
 
         if (value != NULL && pattern_allows(first, value, NULL)) {
             return alternative;
@@ -179,13 +181,15 @@ static xmlNode *select_alternative(struct shape *s, xmlNode *choice)
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): the depth is that of the built-in schema */
-static void collect_allowed_parts(struct shape *s, xmlNode *pattern, unsigned min, unsigned max)
+static void collect_allowed_content(struct shape *s, xmlNode *pattern, unsigned min, unsigned max)
 {
     xmlNode *chosen = has_name(pattern, "choice") ? select_alternative(s, pattern) : NULL;
 
     if (has_name(pattern, "attribute") || has_name(pattern, "element")) {
         struct part *same =
-            has_name(pattern, "element") ? find_part(s, "element", X(name_of(pattern))) : NULL;
+            has_name(pattern, "element")
+                ? find_allowed_attribute_or_element(s, "element", X(pattern_name_attribute(pattern)))
+                : NULL;
 
         if (same != NULL) {
             *same = (struct part){same->pattern, same->min + min, UINT_MAX};
@@ -193,7 +197,7 @@ static void collect_allowed_parts(struct shape *s, xmlNode *pattern, unsigned mi
             s->part[s->n++] = (struct part){pattern, min, max};
         }
     } else if (chosen != NULL) {
-        collect_allowed_parts(s, chosen, min, max);
+        collect_allowed_content(s, chosen, min, max);
     } else {
         min = has_name(pattern, "optional") || has_name(pattern, "zeroOrMore") || has_name(pattern, "choice")
                   ? 0
@@ -201,18 +205,20 @@ static void collect_allowed_parts(struct shape *s, xmlNode *pattern, unsigned mi
         max = has_name(pattern, "zeroOrMore") || has_name(pattern, "oneOrMore") ? UINT_MAX : max;
         EACH_CHILD(resolve_ref(pattern), n)
         {
-            collect_allowed_parts(s, n, min, max);
+            collect_allowed_content(s, n, min, max);
         }
     }
 }
 
-static void report_unknown(struct shape *s, const xmlNode *at, const char *kind, const xmlChar *name)
+static void report_unknown_attribute_or_element(struct shape *s, const xmlNode *at, const char *kind,
+                                                const xmlChar *name)
 {
     AUTO_JSON struct json_object *names = json_object_new_array();
 
     for (unsigned i = 0; i < s->n; i++) {
-        if (has_name(s->part[i].pattern, kind) && !out_has(names, name_of(s->part[i].pattern))) {
-            append_text(names, name_of(s->part[i].pattern));
+        if (has_name(s->part[i].pattern, kind) &&
+            !out_has(names, pattern_name_attribute(s->part[i].pattern))) {
+            append_text(names, pattern_name_attribute(s->part[i].pattern));
         }
     }
     config_fault(s->file, xmlGetLineNo(at), "", "%s '%s' is not allowed in this <%s>%s%s", kind, name,
@@ -221,20 +227,20 @@ static void report_unknown(struct shape *s, const xmlNode *at, const char *kind,
 
 /* ---- explaining errors ---- */
 
-static void explain_attribute(struct shape *s, const xmlAttr *a)
+static void report_attribute_violations(struct shape *s, const xmlAttr *a)
 {
     AUTO_JSON struct json_object *allowed = json_object_new_array();
     const char *value = text_of(a->children);
     bool good = false, secret = has_name(s->element, "parameter") && xmlStrEqual(a->name, X("value"));
 
-    if (a->ns != NULL || find_part(s, "attribute", a->name) == NULL) {
-        report_unknown(s, s->element, "attribute", a->name);
+    if (a->ns != NULL || find_allowed_attribute_or_element(s, "attribute", a->name) == NULL) {
+        report_unknown_attribute_or_element(s, s->element, "attribute", a->name);
         return;
     }
     for (unsigned i = 0; i < s->n; i++) {
         xmlNode *pattern = s->part[i].pattern;
 
-        if (has_name(pattern, "attribute") && xmlStrEqual(X(name_of(pattern)), a->name)) {
+        if (has_name(pattern, "attribute") && xmlStrEqual(X(pattern_name_attribute(pattern)), a->name)) {
             good = pattern_allows(pattern, value, allowed) || good;
         }
     }
@@ -246,9 +252,9 @@ static void explain_attribute(struct shape *s, const xmlAttr *a)
     }
 }
 
-static void explain_count(struct shape *s, const struct part *p)
+static void report_occurrence_violations(struct shape *s, const struct part *p)
 {
-    const char *name = name_of(p->pattern);
+    const char *name = pattern_name_attribute(p->pattern);
     long line = xmlGetLineNo(s->element);
     unsigned count = 0;
 
@@ -276,40 +282,41 @@ static void explain_count(struct shape *s, const struct part *p)
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): the depth is that of the built-in schema */
-static void explain_element(struct config_file *f, xmlNode *element, xmlNode *pattern)
+static void report_element_violations(struct config_file *f, xmlNode *element, xmlNode *pattern)
 {
     struct shape s = {.file = f, .element = element};
     const struct part *last = NULL;
 
     EACH_CHILD(pattern, n)
     {
-        collect_allowed_parts(&s, n, 1, 1);
+        collect_allowed_content(&s, n, 1, 1);
     }
     for (const xmlAttr *a = element->properties; a != NULL; a = a->next) {
-        explain_attribute(&s, a);
+        report_attribute_violations(&s, a);
     }
     for (unsigned i = 0; i < s.n; i++) {
-        explain_count(&s, &s.part[i]);
+        report_occurrence_violations(&s, &s.part[i]);
     }
     for (xmlNode *n = element->children; n != NULL; n = n->next) {
-        const struct part *p = n->type == XML_ELEMENT_NODE ? find_part(&s, "element", n->name) : NULL;
+        const struct part *p =
+            n->type == XML_ELEMENT_NODE ? find_allowed_attribute_or_element(&s, "element", n->name) : NULL;
 
         if (n->type == XML_TEXT_NODE && !xmlIsBlankNode(n)) {
             config_fault(f, xmlGetLineNo(element), "", "<%s> must not contain text", element->name);
         } else if (n->type == XML_ELEMENT_NODE && p == NULL) {
-            report_unknown(&s, n, "element", n->name);
+            report_unknown_attribute_or_element(&s, n, "element", n->name);
         } else if (p != NULL && last != NULL && p < last) {
             config_fault(f, xmlGetLineNo(n), "", "<%s> must come before <%s>", n->name,
-                         name_of(last->pattern));
+                         pattern_name_attribute(last->pattern));
         }
         if (p != NULL && !has_name(n, "domain")) { /* a domain may contain anything */
-            explain_element(f, n, p->pattern);
+            report_element_violations(f, n, p->pattern);
         }
         last = p != NULL ? p : last;
     }
 }
 
-static void explain_document(struct config_file *f, xmlNode *root)
+static void report_document_violations(struct config_file *f, xmlNode *root)
 {
     xmlDoc *grammar = xml_read((const char *)configuration_rng, sizeof configuration_rng, "schema", NULL);
 
@@ -320,8 +327,8 @@ static void explain_document(struct config_file *f, xmlNode *root)
         config_fault(f, xmlGetLineNo(root), "remove its xmlns attribute",
                      "<configuration> must not be in an XML namespace");
     } else if (grammar != NULL) {
-        explain_element(f, root,
-                        xmlFirstElementChild(xml_child(xmlDocGetRootElement(grammar), "start", false)));
+        report_element_violations(
+            f, root, xmlFirstElementChild(xml_child(xmlDocGetRootElement(grammar), "start", false)));
     }
     xmlFreeDoc(grammar);
 }
@@ -371,7 +378,7 @@ bool config_fits_schema(struct config_file *f, xmlDoc *doc)
     good = xmlRelaxNGValidateDoc(valid, doc) == 0;
     xmlRelaxNGFreeValidCtxt(valid);
     if (!good) {
-        explain_document(f, xmlDocGetRootElement(doc));
+        report_document_violations(f, xmlDocGetRootElement(doc));
     }
     if (!good && out_length(f->faults) == 0) {
         config_fault(f, first.line, HINT, "%s",

@@ -32,11 +32,11 @@ static bool is_follow_up_error(const struct attempt *a, const struct err *err)
 
 /* Runs one change on the private state. Returns false, and records the reason in `x`, if the change is
  * refused. */
-static bool try_change(struct attempt *a, struct change *x)
+static bool try_change_on_trial_state(struct attempt *a, struct change *x)
 {
     struct errs all;
 
-    if (trial_run(a->trial, x->command, x->args, &all) == 0) {
+    if (trial_run_command(a->trial, x->command, x->args, &all) == 0) {
         return true;
     }
     for (unsigned i = 0; i < all.n; i++) {
@@ -67,7 +67,7 @@ static void try_all_changes(struct attempt *a, struct changes *d)
             (!a->real && (x->sign == '>' || (rule && x->sign == '-')))) {
             continue;
         }
-        if ((x->refusal[0] != '\0' || !try_change(a, x)) && !rule && x->sign != '~') {
+        if ((x->refusal[0] != '\0' || !try_change_on_trial_state(a, x)) && !rule && x->sign != '~') {
             put_bool(a->failed, object.text, true);
         }
     }
@@ -87,7 +87,8 @@ static void build_trial_state(struct attempt *a, struct json_object *model, stru
 
 /* ---- without a cluster ---- */
 
-static void add_nodes(struct json_object *names, struct json_object *objects, const char *key)
+static void collect_referenced_node_names(struct json_object *names, struct json_object *objects,
+                                          const char *key)
 {
     JSON_EACH(objects, it)
     {
@@ -107,14 +108,14 @@ void config_try_alone(struct config_file *f)
     struct attempt a = {.failed = failed};
     struct changes d;
 
-    add_nodes(names, out_get(f->model, "fences"), "nodes");
-    add_nodes(names, out_get(f->model, "rules"), "possible");
-    add_nodes(names, out_get(f->model, "rules"), "preferred");
+    collect_referenced_node_names(names, out_get(f->model, "fences"), "nodes");
+    collect_referenced_node_names(names, out_get(f->model, "rules"), "possible");
+    collect_referenced_node_names(names, out_get(f->model, "rules"), "preferred");
     if (out_length(names) > NODES_MAX) {
         config_fault(f, 0, "", "the file names more than %d nodes, which is the limit", NODES_MAX);
         return;
     }
-    a.trial = trial_from_nodes(names, FEATURE_LEVEL, VOLUME_DIR);
+    a.trial = trial_new_from_node_names(names, FEATURE_LEVEL, VOLUME_DIR);
     build_trial_state(&a, f->model, &d);
     for (unsigned i = 0; i < d.n; i++) {
         const struct change *x = &d.v[i];
@@ -138,7 +139,7 @@ void config_try_alone(struct config_file *f)
 /* ---- with a cluster ---- */
 
 /* Returns a shallow copy of the model without the rules that `d` removes. */
-static struct json_object *without_removed_rules(struct json_object *now, const struct changes *d)
+static struct json_object *copy_model_without_removed_rules(struct json_object *now, const struct changes *d)
 {
     struct json_object *model = json_object_new_object(), *rules = json_object_new_object();
 
@@ -165,7 +166,7 @@ static int build_state_from_cluster(struct cli *c, struct attempt *a, struct jso
                                     const struct changes *d)
 {
     AUTO_JSON struct json_object *quorum = NULL, *list = NULL, *names = json_object_new_array();
-    AUTO_JSON struct json_object *model = without_removed_rules(now, d);
+    AUTO_JSON struct json_object *model = copy_model_without_removed_rules(now, d);
     struct changes existing;
     int rc = query_get(c, "quorum", NULL, &quorum, "read the cluster's feature level");
 
@@ -176,7 +177,7 @@ static int build_state_from_cluster(struct cli *c, struct attempt *a, struct jso
     for (size_t i = 0; i < out_length(out_get(list, "nodes")); i++) {
         append_text(names, out_text(json_object_array_get_idx(out_get(list, "nodes"), i), "name"));
     }
-    a->trial = trial_from_nodes(names, (unsigned)out_int(quorum, "feature_level"), VOLUME_DIR);
+    a->trial = trial_new_from_node_names(names, (unsigned)out_int(quorum, "feature_level"), VOLUME_DIR);
     build_trial_state(a, model, &existing);
     diff_fini(&existing);
     return 0;
@@ -190,7 +191,7 @@ int config_try(struct cli *c, struct json_object *now, struct changes *d)
     int rc = 0;
 
     if (client_call(c, "state copy", NULL, &copy, &err) == 0) {
-        a.trial = trial_from_copy(copy, VOLUME_DIR);
+        a.trial = trial_new_from_state_copy(copy, VOLUME_DIR);
     }
     a.real = a.trial != NULL;
     if (!a.real) {

@@ -47,7 +47,7 @@ static int memfd_with_text(const char *text)
     return fd;
 }
 
-static int spawn_query(struct run *r, const char *const *argv, int in, int out)
+static int spawn_host_query_process(struct run *r, const char *const *argv, int in, int out)
 {
     posix_spawn_file_actions_t a;
     int rc = posix_spawn_file_actions_init(&a);
@@ -60,13 +60,13 @@ static int spawn_query(struct run *r, const char *const *argv, int in, int out)
     return rc;
 }
 
-static void start_query(struct run *r, const char *action)
+static void start_host_query(struct run *r, const char *action)
 {
     const char *const here[] = {r->asked->program ? r->asked->program : CLUSTERD_HOST_PROGRAM, action, NULL};
     const char *const node[] = {"/proc/self/exe", "_host", action, r->asked->host, NULL};
     const char *ssh[SSH_ARGS + 6];
     const char *const *const argv[] = {[ASK_HERE] = here, [ASK_SSH] = ssh, [ASK_CLUSTER] = node};
-    unsigned words = ssh_command(r->asked->host, ssh);
+    unsigned words = ssh_build_base_argv(r->asked->host, ssh);
     int in = memfd_with_text(json_object_to_json_string_ext(r->asked->request, JSON_C_TO_STRING_PLAIN)),
         ends[2], rc;
 
@@ -80,7 +80,7 @@ static void start_query(struct run *r, const char *action)
     if (in < 0 || r->err < 0 || pipe2(ends, O_CLOEXEC) != 0) {
         rc = errno;
     } else {
-        rc = spawn_query(r, argv[r->asked->way], in, ends[1]);
+        rc = spawn_host_query_process(r, argv[r->asked->way], in, ends[1]);
         (void)close(ends[1]);
         r->out = ends[0];
     }
@@ -92,7 +92,7 @@ static void start_query(struct run *r, const char *action)
     }
 }
 
-static void set_exit_error(struct run *r, int status)
+static void set_error_from_exit_status(struct run *r, int status)
 {
     struct err *e = &r->asked->err;
     char why[400];
@@ -115,7 +115,7 @@ static void set_exit_error(struct run *r, int status)
 }
 
 /* Waits for the process to exit, and parses its reply. */
-static void parse_reply(struct run *r)
+static void reap_query_and_parse_reply(struct run *r)
 {
     struct json_object *answer = NULL, *error;
     int status = 0;
@@ -129,13 +129,13 @@ static void parse_reply(struct run *r)
         (void)err_set(&r->asked->err, rc_from_key(out_text(error, "code")), "%s", out_text(error, "message"));
         err_hint(&r->asked->err, "%s", out_is_null(error, "hint") ? "" : out_text(error, "hint"));
     } else {
-        set_exit_error(r, status);
+        set_error_from_exit_status(r, status);
     }
     json_object_put(answer);
 }
 
 /* Reads the available output. Returns true once the process has finished. */
-static bool read_output(struct run *r)
+static bool read_query_output(struct run *r)
 {
     char text[65536];
     ssize_t n = read(r->out, text, sizeof text);
@@ -144,7 +144,7 @@ static bool read_output(struct run *r)
         buf_raw(&r->got, text, (size_t)n);
         return false;
     }
-    parse_reply(r);
+    reap_query_and_parse_reply(r);
     return true;
 }
 
@@ -189,7 +189,7 @@ static void login_ssh_hosts(struct asked *asked, unsigned n)
     free(err);
 }
 
-void ask_hosts(const char *action, struct asked *asked, unsigned n, long timeout_ms)
+void ask_hosts_in_parallel(const char *action, struct asked *asked, unsigned n, long timeout_ms)
 {
     struct run *run = calloc(n, sizeof *run);
     struct pollfd *p = calloc(n, sizeof *p);
@@ -205,7 +205,7 @@ void ask_hosts(const char *action, struct asked *asked, unsigned n, long timeout
         }
         run[i] = (struct run){.asked = &asked[i], .out = -1, .err = -1, .got = BUF_INIT};
         if (asked[i].err.rc == 0) {
-            start_query(&run[i], action);
+            start_host_query(&run[i], action);
         }
         p[i] = (struct pollfd){.fd = run[i].pid > 0 ? run[i].out : -1, .events = POLLIN};
         open += run[i].pid > 0;
@@ -215,7 +215,7 @@ void ask_hosts(const char *action, struct asked *asked, unsigned n, long timeout
             break;
         }
         for (unsigned i = 0; i < n; i++) {
-            if (p[i].fd >= 0 && p[i].revents != 0 && read_output(&run[i])) {
+            if (p[i].fd >= 0 && p[i].revents != 0 && read_query_output(&run[i])) {
                 p[i].fd = -1;
                 open--;
             }
@@ -269,7 +269,7 @@ int ask_exec_host_program(struct cli *c, const char *action)
     return cli_refuse(c, RC_FAILED, NULL, "cannot run '%s': %s", CLUSTERD_HOST_PROGRAM, strerror(errno));
 }
 
-int ask_node(struct cli *c, const char *action, const char *node)
+int ask_node_via_daemon(struct cli *c, const char *action, const char *node)
 {
     struct json_object *request = json_object_from_fd(STDIN_FILENO), *result = NULL, *answer, *error;
     struct err err = ERR_INIT;

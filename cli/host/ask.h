@@ -26,7 +26,7 @@ struct asked {
 };
 
 /* Runs `action` on all hosts in parallel. Returns when each host has replied, failed or timed out. */
-void ask_hosts(const char *action, struct asked *asked, unsigned n, long timeout_ms);
+void ask_hosts_in_parallel(const char *action, struct asked *asked, unsigned n, long timeout_ms);
 /* Whether this host name or address refers to the local host. */
 bool ask_is_local_host(const char *host);
 /* Implements `clusterctl _host ACTION` by executing the program `host`. Returns only on failure, with the
@@ -34,6 +34,6 @@ bool ask_is_local_host(const char *host);
 int ask_exec_host_program(struct cli *c, const char *action);
 /* Implements `clusterctl _host ACTION NODE`: has clusterd run the program `host` on a node, and prints the
  * reply. */
-int ask_node(struct cli *c, const char *action, const char *node);
+int ask_node_via_daemon(struct cli *c, const char *action, const char *node);
 
 #endif

@@ -31,7 +31,7 @@
 extern char **environ;
 
 /* Extracts the last "ocf-exit-reason:" from the agent's standard error. */
-static void read_reason(int fd, char out[TEXT_MAX])
+static void read_ocf_exit_reason(int fd, char out[TEXT_MAX])
 {
     char text[TEXT_MAX];
     ssize_t n = pread(fd, text, sizeof text - 1, 0);
@@ -69,7 +69,7 @@ static int spawn_agent(const char *path, const char *action, const posix_spawnat
     return rc;
 }
 
-static int run_agent(const char *path, const char *action, int err, int *out, pid_t *pid)
+static int spawn_agent_with_defaults(const char *path, const char *action, int err, int *out, pid_t *pid)
 {
     return spawn_agent(path, action, NULL, err, out, pid);
 }
@@ -100,14 +100,14 @@ static int check_dump_result(struct cli *c, int status, const char *xml, size_t 
                           vm, size_text(max).text);
     }
     if (xml == NULL || status != 0) {
-        read_reason(err, why);
+        read_ocf_exit_reason(err, why);
         return report_dump_failure(c, status, node, vm, out_clean(why));
     }
     return 0;
 }
 
-static int run_dump(struct cli *c, struct json_object *how, const char *node, const char *vm, size_t max,
-                    char **xml, size_t *len)
+static int dump_domain_xml_via_agent(struct cli *c, struct json_object *how, const char *node, const char *vm,
+                                     size_t max, char **xml, size_t *len)
 {
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = 0, rc;
     pid_t pid = 0;
@@ -117,7 +117,7 @@ static int run_dump(struct cli *c, struct json_object *how, const char *node, co
         setenv("OCF_RESKEY_CRM_meta_timeout", DEADLINE_MS, 1) != 0) {
         rc = errno;
     } else {
-        rc = run_agent(out_text(how, "agent"), "dump", err, &out, &pid);
+        rc = spawn_agent_with_defaults(out_text(how, "agent"), "dump", err, &out, &pid);
     }
     if (rc != 0) {
         rc = cli_refuse(c, RC_FAILED, NULL, "cannot run '%s': %s", out_text(how, "agent"), strerror(rc));
@@ -143,7 +143,7 @@ bool libvirt_is_uri(const char *from)
 }
 
 /* Has the agent pick a working URI: one of the node's addresses, or the URI that works with all versions. */
-static int choose_uri(struct cli *c, struct json_object *how, const char *node)
+static int choose_reachable_libvirt_uri(struct cli *c, struct json_object *how, const char *node)
 {
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = -1;
     char *uri = NULL, why[TEXT_MAX] = "cannot run clusterd's VM resource agent";
@@ -153,10 +153,10 @@ static int choose_uri(struct cli *c, struct json_object *how, const char *node)
     if (err >= 0 && setenv("OCF_RESKEY_hypervisor", out_text(how, "uri"), 1) == 0 &&
         setenv("OCF_RESKEY_node_addresses", out_text(how, "addresses"), 1) == 0 &&
         setenv("OCF_RESKEY_CRM_meta_timeout", REACH_MS, 1) == 0 &&
-        run_agent(out_text(how, "agent"), "reach", err, &out, &pid) == 0) {
+        spawn_agent_with_defaults(out_text(how, "agent"), "reach", err, &out, &pid) == 0) {
         uri = read_all(out, URI_MAX, &len);
         (void)waitpid(pid, &status, 0);
-        read_reason(err, why);
+        read_ocf_exit_reason(err, why);
     }
     if (status == 0 && uri != NULL) {
         uri[strcspn(uri, "\n")] = '\0';
@@ -180,12 +180,13 @@ int libvirt_find_uri(struct cli *c, const char *node, struct json_object **how)
         query_get(c, "node libvirt", client_args("node", node, NULL), how, "look up the node's libvirt URI");
 
     if (rc == 0 && json_object_object_get(*how, "addresses") != NULL) {
-        rc = choose_uri(c, *how, node);
+        rc = choose_reachable_libvirt_uri(c, *how, node);
     }
     return rc;
 }
 
-int libvirt_dump(struct cli *c, const char *node, const char *vm, size_t max, char **xml, size_t *len)
+int libvirt_dump_domain_xml(struct cli *c, const char *node, const char *vm, size_t max, char **xml,
+                            size_t *len)
 {
     bool uri = libvirt_is_uri(node);
     AUTO_JSON struct json_object *how = NULL;
@@ -196,7 +197,7 @@ int libvirt_dump(struct cli *c, const char *node, const char *vm, size_t max, ch
     }
     *xml = NULL;
     *len = 0;
-    rc = rc != 0 ? rc : run_dump(c, how, node, vm, max, xml, len);
+    rc = rc != 0 ? rc : dump_domain_xml_via_agent(c, how, node, vm, max, xml, len);
     if (rc != 0) {
         free(*xml);
         *xml = NULL;
@@ -240,10 +241,10 @@ bool libvirt_delete_old_disks(struct cli *c, const char *uri, const char *uuid, 
 
     if (err >= 0 && client_call(c, "node libvirt", client_args("node", NULL, NULL), &how, &e) == 0 &&
         set_discard_parameters(uri, uuid, disks, host) &&
-        run_agent(out_text(how, "agent"), "discard", err, &out, &pid) == 0) {
+        spawn_agent_with_defaults(out_text(how, "agent"), "discard", err, &out, &pid) == 0) {
         text = read_all(out, KEPT_MAX, &len);
         (void)waitpid(pid, &status, 0);
-        read_reason(err, why);
+        read_ocf_exit_reason(err, why);
     }
     *kept = status == 0 && text != NULL ? parse_discard_output(text, host) : strdup(why);
     free(text);
@@ -293,7 +294,7 @@ char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, con
 
     if (prepared && client_call(c, "node libvirt", client_args("node", NULL, NULL), &how, &e) == 0 &&
         set_image_check_parameters(mode, sealed) &&
-        run_agent(out_text(how, "agent"), "images", fd[0], &fd[3], &pid) == 0) {
+        spawn_agent_with_defaults(out_text(how, "agent"), "images", fd[0], &fd[3], &pid) == 0) {
         text = read_all(fd[3], KEPT_MAX, &len);
         (void)close(fd[3]); /* stops an agent whose output exceeds the limit */
         fd[3] = -1;
@@ -352,7 +353,7 @@ static bool set_relocate_parameters(const char *uri, int64_t limit)
            unsetenv("OCF_RESKEY_CRM_meta_timeout") == 0;
 }
 
-int libvirt_relocate(struct cli *c, const char *xml, struct json_object *paths, int64_t limit)
+int libvirt_move_local_vm_disks(struct cli *c, const char *xml, struct json_object *paths, int64_t limit)
 {
     AUTO_CLOSE int err = memfd_create("reason", MFD_CLOEXEC),
                    config = pass_text_as_file("OCF_RESKEY_config", xml),
@@ -364,10 +365,10 @@ int libvirt_relocate(struct cli *c, const char *xml, struct json_object *paths, 
     bool prepared = rc == 0 && err >= 0 && config >= 0 && list >= 0;
 
     if (prepared && set_relocate_parameters(out_text(how, "uri"), limit) &&
-        run_agent(out_text(how, "agent"), "relocate", err, &out, &pid) == 0) {
+        spawn_agent_with_defaults(out_text(how, "agent"), "relocate", err, &out, &pid) == 0) {
         print_copy_progress(c, out);
         (void)waitpid(pid, &status, 0);
-        read_reason(err, why);
+        read_ocf_exit_reason(err, why);
     }
     (void)unsetenv("OCF_RESKEY_config");
     (void)unsetenv("OCF_RESKEY_paths");
@@ -392,7 +393,7 @@ static void cancel_agent(int sig)
     (void)kill((pid_t)running_agent, SIGTERM);
 }
 
-static bool export_params(struct json_object *params, bool set)
+static bool set_or_unset_agent_environment(struct json_object *params, bool set)
 {
     bool done = true;
 
@@ -408,25 +409,26 @@ static bool export_params(struct json_object *params, bool set)
 
 /* Starts the agent in its own session, because Ctrl-C would otherwise kill the ssh processes that the
  * agent needs to clean up. */
-static int start_detached(const struct libvirt_run *run, int err, int *out, pid_t *pid)
+static int start_agent_in_new_session(const struct libvirt_run *run, int err, int *out, pid_t *pid)
 {
     AUTO_CLOSE int config = run->config != NULL ? pass_text_as_file("OCF_RESKEY_config", run->config) : -1;
     posix_spawnattr_t how;
     int rc = posix_spawnattr_init(&how);
 
     rc = rc != 0 ? rc : posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSID);
-    if (rc == 0 && (err < 0 || (run->config != NULL && config < 0) || !export_params(run->params, true) ||
+    if (rc == 0 && (err < 0 || (run->config != NULL && config < 0) ||
+                    !set_or_unset_agent_environment(run->params, true) ||
                     unsetenv("OCF_RESKEY_CRM_meta_timeout") != 0)) {
         rc = errno;
     }
     rc = rc != 0 ? rc : spawn_agent(run->agent, run->action, &how, err, out, pid);
     (void)posix_spawnattr_destroy(&how);
-    (void)export_params(run->params, false);
+    (void)set_or_unset_agent_environment(run->params, false);
     (void)unsetenv("OCF_RESKEY_config");
     return rc;
 }
 
-static struct json_object *read_report(const struct libvirt_run *run, int *fd)
+static struct json_object *read_agent_json_report(const struct libvirt_run *run, int *fd)
 {
     AUTO_FCLOSE FILE *in = fdopen(*fd, "r");
     AUTO_FREE char *line = NULL;
@@ -444,7 +446,7 @@ static struct json_object *read_report(const struct libvirt_run *run, int *fd)
     return report;
 }
 
-struct json_object *libvirt_report(const struct libvirt_run *run, struct err *err)
+struct json_object *libvirt_run_agent_for_report(const struct libvirt_run *run, struct err *err)
 {
     const struct sigaction cancel = {.sa_handler = cancel_agent, .sa_flags = SA_RESTART};
     struct sigaction old[CANCEL_SIGNALS];
@@ -452,7 +454,7 @@ struct json_object *libvirt_report(const struct libvirt_run *run, struct err *er
     struct json_object *report;
     char why[TEXT_MAX];
     pid_t pid = 0;
-    int status = -1, rc = start_detached(run, reason, &out, &pid);
+    int status = -1, rc = start_agent_in_new_session(run, reason, &out, &pid);
 
     if (rc != 0) {
         (void)err_set(err, RC_NOT_FOUND, "cannot run '%s': %s", run->agent, strerror(rc));
@@ -462,13 +464,13 @@ struct json_object *libvirt_report(const struct libvirt_run *run, struct err *er
     for (size_t i = 0; i < CANCEL_SIGNALS && run->line != NULL; i++) {
         (void)sigaction(cancel_signals[i], &cancel, &old[i]);
     }
-    report = read_report(run, &out);
+    report = read_agent_json_report(run, &out);
     for (size_t i = 0; i < CANCEL_SIGNALS && run->line != NULL; i++) {
         (void)sigaction(cancel_signals[i], &old[i], NULL);
     }
     (void)waitpid(pid, &status, 0);
     if (status != 0 || report == NULL) {
-        read_reason(reason, why);
+        read_ocf_exit_reason(reason, why);
         (void)err_set(err, RC_FAILED, "%s", why);
     }
     return report;

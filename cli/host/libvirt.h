@@ -14,7 +14,8 @@ int libvirt_find_uri(struct cli *c, const char *node, struct json_object **how);
 /* Reads the XML of a running or stopped VM from the libvirt of `node`, which may also be a URI. *xml is
  * NUL-terminated, at most `max` bytes long and owned by the caller. Never display it, because it contains
  * the VM's console passwords. Returns 0, or the code of the printed error. */
-int libvirt_dump(struct cli *c, const char *node, const char *vm, size_t max, char **xml, size_t *len);
+int libvirt_dump_domain_xml(struct cli *c, const char *node, const char *vm, size_t max, char **xml,
+                            size_t *len);
 
 /*
  * Deletes the old disks that an imported VM left on the libvirt host `uri`. `disks` has one path per line.
@@ -32,7 +33,7 @@ char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, con
  * `paths` lists each disk's old and new path. limit: bytes per second, or 0. Returns 0, or the code of the
  * printed error.
  */
-int libvirt_relocate(struct cli *c, const char *xml, struct json_object *paths, int64_t limit);
+int libvirt_move_local_vm_disks(struct cli *c, const char *xml, struct json_object *paths, int64_t limit);
 
 /* Describes an agent action that prints "report: JSON". */
 struct libvirt_run {
@@ -46,6 +47,6 @@ struct libvirt_run {
 };
 /* Runs the agent and returns its report (owned by the caller), or NULL. If the agent failed, `err` has the
  * reason; RC_NOT_FOUND means that the agent could not be started. */
-struct json_object *libvirt_report(const struct libvirt_run *run, struct err *err);
+struct json_object *libvirt_run_agent_for_report(const struct libvirt_run *run, struct err *err);
 
 #endif

@@ -35,7 +35,7 @@ struct login {
     int said; /* memfd with ssh's standard error; -1 if it goes to the terminal */
 };
 
-static bool is_open(const char *host)
+static bool is_ssh_connection_open(const char *host)
 {
     for (unsigned i = 0; i < opened; i++) {
         if (strcmp(open_to[i], host) == 0) {
@@ -58,7 +58,7 @@ static bool make_socket_directory(struct err *err)
     return true;
 }
 
-unsigned ssh_command(const char *host, const char *argv[SSH_ARGS])
+unsigned ssh_build_base_argv(const char *host, const char *argv[SSH_ARGS])
 {
     unsigned n = 0;
 
@@ -79,7 +79,7 @@ static int start_login(struct login *l, const char *host, bool typing)
 {
     const char *argv[SSH_ARGS + 8];
     posix_spawn_file_actions_t a;
-    unsigned n = ssh_command(host, argv);
+    unsigned n = ssh_build_base_argv(host, argv);
     int rc = posix_spawn_file_actions_init(&a);
 
     argv[n++] = typing ? "-oBatchMode=no" : "-oBatchMode=yes";
@@ -154,7 +154,7 @@ void ssh_login(const char *const *host, unsigned n, struct err *err)
             (void)err_set(&err[i], RC_NO_MEMORY, "out of memory");
         } else if (opened + n > HOSTS_MAX) {
             (void)err_set(&err[i], RC_REFUSED, "one command can open at most %d SSH connections", HOSTS_MAX);
-        } else if (!is_open(host[i]) && make_socket_directory(&err[i]) &&
+        } else if (!is_ssh_connection_open(host[i]) && make_socket_directory(&err[i]) &&
                    (rc = start_login(&l[i], host[i], false)) != 0) {
             (void)err_set(&err[i], RC_FAILED, "cannot run 'ssh': %s", strerror(rc));
         }
@@ -177,7 +177,7 @@ void ssh_logout(void)
     while (opened > 0) {
         char *host = open_to[--opened];
         const char *argv[SSH_ARGS + 8];
-        unsigned n = ssh_command(host, argv);
+        unsigned n = ssh_build_base_argv(host, argv);
         posix_spawn_file_actions_t a;
         pid_t pid;
 

@@ -15,7 +15,7 @@
  * set if host i fails. */
 void ssh_login(const char *const *host, unsigned n, struct err *err);
 /* Fills argv with the ssh command line up to, but excluding, the host. Returns the number of words. */
-unsigned ssh_command(const char *host, const char *argv[SSH_ARGS]);
+unsigned ssh_build_base_argv(const char *host, const char *argv[SSH_ARGS]);
 /* Closes all connections. Also runs automatically when clusterctl exits. */
 void ssh_logout(void);
 

@@ -9,7 +9,7 @@
 
 /* Translates Pacemaker's event selectors to clusterd's event kinds. The alert agents themselves work
  * unchanged. */
-static struct json_object *alert_kinds(struct json_object *selected)
+static struct json_object *translate_alert_event_kinds(struct json_object *selected)
 {
     static const char *const kinds[][2] = {
         {"select_nodes", "node"}, {"select_fencing", "fencing"}, {"select_resources", "vm"}};
@@ -23,7 +23,7 @@ static struct json_object *alert_kinds(struct json_object *selected)
     return list;
 }
 
-static bool is_plain_alert(struct json_object *a)
+static bool is_alert_importable(struct json_object *a)
 {
     const char *path = get_text(a, "path"), *recipient = get_text(a, "recipient");
 
@@ -46,13 +46,14 @@ static bool is_plain_alert(struct json_object *a)
     return recipient[0] != '\0' && strlen(recipient) < 256 && import_text_is_valid(recipient);
 }
 
-static void put_alert(struct import *im, struct json_object *a)
+static void import_one_alert(struct import *im, struct json_object *a)
 {
-    struct json_object *alerts = out_get(im->model, "alerts"), *o, *kinds = alert_kinds(out_get(a, "kinds"));
+    struct json_object *alerts = out_get(im->model, "alerts"), *o,
+                       *kinds = translate_alert_event_kinds(out_get(a, "kinds"));
     const char *id = out_text(a, "id");
     char name[64];
 
-    if (out_length(kinds) == 0 || !is_plain_alert(a)) {
+    if (out_length(kinds) == 0 || !is_alert_importable(a)) {
         import_add_remark(im, REMARK_LEFT_OUT, id,
                           "add an alert manually: clusterctl alert add NAME --program FILE",
                           out_length(kinds) == 0
@@ -62,7 +63,7 @@ static void put_alert(struct import *im, struct json_object *a)
         json_object_put(kinds);
         return;
     }
-    import_unique_name(id, alerts, name);
+    import_make_unique_name(id, alerts, name);
     o = json_object_new_object();
     put_text(o, "program", get_text(a, "path"));
     if (get_text(a, "recipient") != NULL) {
@@ -78,6 +79,6 @@ void import_alerts(struct import *im)
     struct json_object *alerts = out_get(im->facts, "alerts");
 
     for (size_t i = 0; i < out_length(alerts); i++) {
-        put_alert(im, json_object_array_get_idx(alerts, i));
+        import_one_alert(im, json_object_array_get_idx(alerts, i));
     }
 }

@@ -15,7 +15,7 @@
 #define DEADLINE_S 120
 #define SCHEMAS    "/usr/share/pacemaker"
 
-void cib_put(struct json_object *o, const char *key, const char *text)
+void cib_put_text_if_set(struct json_object *o, const char *key, const char *text)
 {
     if (text != NULL) {
         put_text(o, key, text);
@@ -32,7 +32,7 @@ xmlNode *cib_child(const xmlNode *parent, const char *name)
     return xml_child(parent, name, false);
 }
 
-xmlNode *cib_next(const xmlNode *n)
+xmlNode *cib_next_sibling_of_same_name(const xmlNode *n)
 {
     xmlNode *next = n->next;
 
@@ -47,8 +47,8 @@ GHashTable *cib_table(void)
     return g_hash_table_new_full(g_str_hash, g_str_equal, free, free);
 }
 
-void cib_read_sets(struct cib *c, const xmlNode *parent, const char *name, const pe_rule_eval_data_t *with,
-                   GHashTable *table)
+void cib_read_attribute_sets(struct cib *c, const xmlNode *parent, const char *name,
+                             const pe_rule_eval_data_t *with, GHashTable *table)
 {
     pe_rule_eval_data_t data = with != NULL ? *with : (pe_rule_eval_data_t){.now = NULL};
 
@@ -100,13 +100,13 @@ unsigned cib_interval_ms(const char *text)
 }
 #endif
 
-struct json_object *cib_pairs(GHashTable *table)
+struct json_object *cib_hash_table_to_json(GHashTable *table)
 {
     struct json_object *o = json_object_new_object();
     GList *keys = g_list_sort(g_hash_table_get_keys(table), (GCompareFunc)strcmp);
 
     for (GList *i = keys; i != NULL; i = i->next) {
-        cib_put(o, i->data, g_hash_table_lookup(table, i->data));
+        cib_put_text_if_set(o, i->data, g_hash_table_lookup(table, i->data));
     }
     g_list_free(keys);
     return o;
@@ -115,7 +115,7 @@ struct json_object *cib_pairs(GHashTable *table)
 /* ---- reading the input ---- */
 
 /* Returns all of standard input, NUL-terminated, or NULL if it cannot be read or is too long. */
-static char *read_input(size_t *len)
+static char *read_all_stdin(size_t *len)
 {
     size_t size = 1u << 16;
     char *text = malloc(size + 1), *more;
@@ -143,7 +143,7 @@ static char *read_input(size_t *len)
 }
 
 /* Decompresses bzip2 data, which Pacemaker uses for its saved scheduler inputs. Frees `packed`. */
-static char *decompress(char *packed, size_t *len, struct err *err)
+static char *decompress_bzip2(char *packed, size_t *len, struct err *err)
 {
     unsigned size = (unsigned)*len, got;
     char *text = NULL;
@@ -174,7 +174,7 @@ static char *decompress(char *packed, size_t *len, struct err *err)
 
 /* Makes the <cib> element the root and returns it, or NULL. `cibadmin --output-as=xml` wraps that element,
  * and `--scope configuration` omits it. */
-static xmlNode *find_cib(xmlDoc *doc)
+static xmlNode *make_cib_element_root(xmlDoc *doc)
 {
     xmlNode *root = xmlDocGetRootElement(doc), *cib = root;
 
@@ -199,7 +199,7 @@ static xmlNode *find_cib(xmlDoc *doc)
 
 /* Removes the resource operation history. It makes up most of a CIB, is irrelevant here, and would slow
  * down searches. */
-static void drop_history(xmlNode *cib)
+static void remove_operation_history(xmlNode *cib)
 {
     xmlNode *status = xml_child(cib, "status", false), *lrm;
 
@@ -247,13 +247,13 @@ static int upgrade_schema(xmlNode **cib, struct err *err)
 
 /* ---- extracting the facts ---- */
 
-static void read_properties(struct cib *c)
+static void read_cluster_properties(struct cib *c)
 {
     GHashTable *set = cib_table();
 
-    cib_read_sets(c, cib_child(c->configuration, "crm_config"), "cluster_property_set", NULL, set);
-    cib_put(c->facts, "name", g_hash_table_lookup(set, "cluster-name"));
-    put_json(c->facts, "properties", cib_pairs(set));
+    cib_read_attribute_sets(c, cib_child(c->configuration, "crm_config"), "cluster_property_set", NULL, set);
+    cib_put_text_if_set(c->facts, "name", g_hash_table_lookup(set, "cluster-name"));
+    put_json(c->facts, "properties", cib_hash_table_to_json(set));
     g_hash_table_destroy(set);
 }
 
@@ -265,7 +265,7 @@ static void free_node(gpointer data)
     g_free(node);
 }
 
-static struct json_object *read_cib(xmlNode *cib)
+static struct json_object *convert_cib_to_json(xmlNode *cib)
 {
     struct cib c = {.root = cib,
                     .configuration = cib_child(cib, "configuration"),
@@ -273,19 +273,19 @@ static struct json_object *read_cib(xmlNode *cib)
                     .by_id = g_hash_table_new(g_str_hash, g_str_equal),
                     .facts = json_object_new_object()};
 
-    read_properties(&c);
-    cib_resources(&c);
-    cib_nodes(&c);
-    cib_constraints(&c);
-    cib_levels(&c);
-    cib_alerts(&c);
+    read_cluster_properties(&c);
+    cib_read_resources(&c);
+    cib_read_nodes(&c);
+    cib_read_constraints(&c);
+    cib_read_fencing_levels(&c);
+    cib_read_alerts(&c);
     g_list_free_full(c.nodes, free_node);
     g_hash_table_destroy(c.by_id);
     crm_time_free(c.now);
     return c.facts;
 }
 
-static struct json_object *read_facts_from_text(char *text, size_t len, struct err *err)
+static struct json_object *convert_cib_text_to_json(char *text, size_t len, struct err *err)
 {
     char *utf8 = xml_to_utf8(text, &len);
     xmlDoc *doc;
@@ -295,7 +295,7 @@ static struct json_object *read_facts_from_text(char *text, size_t len, struct e
     crm_xml_init(); /* the library keeps private data in each XML node */
     doc = xml_read(utf8 != NULL ? utf8 : text, len, "file", err);
     free(utf8);
-    cib = doc != NULL ? find_cib(doc) : NULL;
+    cib = doc != NULL ? make_cib_element_root(doc) : NULL;
     if (cib == NULL) {
         if (doc != NULL) {
             (void)err_set(
@@ -306,10 +306,10 @@ static struct json_object *read_facts_from_text(char *text, size_t len, struct e
         }
         return NULL;
     }
-    drop_history(cib);
+    remove_operation_history(cib);
     cib = copy_xml(cib); /* Pacemaker 3 can upgrade only a document that it has created */
     xmlFreeDoc(doc);
-    facts = upgrade_schema(&cib, err) == RC_OK ? read_cib(cib) : NULL;
+    facts = upgrade_schema(&cib, err) == RC_OK ? convert_cib_to_json(cib) : NULL;
     free_xml(cib);
     return facts;
 }
@@ -322,21 +322,21 @@ int main(void)
     char *text;
 
     (void)alarm(DEADLINE_S);
-    text = read_input(&len);
+    text = read_all_stdin(&len);
     if (text == NULL) {
         (void)err_set(&err, RC_BAD_INPUT, "the file cannot be read, or is larger than 256 MiB");
     } else if (len > 3 && memcmp(text, "BZh", 3) == 0) {
-        text = decompress(text, &len, &err);
+        text = decompress_bzip2(text, &len, &err);
     }
-    facts = text != NULL ? read_facts_from_text(text, len, &err) : NULL;
+    facts = text != NULL ? convert_cib_text_to_json(text, len, &err) : NULL;
     free(text);
     if (facts != NULL) {
         put_json(answer, "result", facts);
     } else {
         error = json_object_new_object();
-        cib_put(error, "code", rc_key(err.rc));
-        cib_put(error, "message", err.msg);
-        cib_put(error, "hint", err.hint);
+        cib_put_text_if_set(error, "code", rc_key(err.rc));
+        cib_put_text_if_set(error, "message", err.msg);
+        cib_put_text_if_set(error, "hint", err.hint);
         put_json(answer, "error", error);
     }
     (void)fputs(json_object_to_json_string_ext(answer, JSON_C_TO_STRING_PLAIN), stdout);

@@ -65,34 +65,34 @@ struct cib_match {
     regmatch_t part[CIB_MATCH_PARTS];
 };
 
-void cib_put(struct json_object *o, const char *key, const char *text); /* omits a NULL text */
+void cib_put_text_if_set(struct json_object *o, const char *key, const char *text); /* omits a NULL text */
 /* Returns an element's attribute (borrowed), or NULL. */
 const char *cib_attribute(const xmlNode *n, const char *name);
-/* cib_child() returns the first child element with this name, and cib_next() the next sibling with the
- * same name. Both return NULL if there is none. */
+/* cib_child() returns the first child element with this name, and cib_next_sibling_of_same_name() the next
+ * sibling with the same name. Both return NULL if there is none. */
 xmlNode *cib_child(const xmlNode *parent, const char *name);
-xmlNode *cib_next(const xmlNode *n);
+xmlNode *cib_next_sibling_of_same_name(const xmlNode *n);
 
 /* Returns an empty hash table that owns its keys and values. */
 GHashTable *cib_table(void);
 /* Adds the name/value pairs from the parent's attribute sets called `name`. Keeps keys that the table
  * already has. `with` may be NULL. */
-void cib_read_sets(struct cib *c, const xmlNode *parent, const char *name, const pe_rule_eval_data_t *with,
-                   GHashTable *table);
+void cib_read_attribute_sets(struct cib *c, const xmlNode *parent, const char *name,
+                             const pe_rule_eval_data_t *with, GHashTable *table);
 /* Evaluates a Pacemaker rule. `attributes` and `match` may be NULL. */
 bool cib_rule_passes(struct cib *c, xmlNode *rule, GHashTable *attributes, struct cib_match *match);
 unsigned cib_interval_ms(const char *text);
 /* Converts a hash table of strings to a JSON object, sorted by key. */
-struct json_object *cib_pairs(GHashTable *table);
+struct json_object *cib_hash_table_to_json(GHashTable *table);
 
 /* Each of these functions adds its part of the facts. Call them in this order. */
-void cib_resources(struct cib *c);
-void cib_nodes(struct cib *c);
-void cib_constraints(struct cib *c);
-void cib_levels(struct cib *c);
-void cib_alerts(struct cib *c);
+void cib_read_resources(struct cib *c);
+void cib_read_nodes(struct cib *c);
+void cib_read_constraints(struct cib *c);
+void cib_read_fencing_levels(struct cib *c);
+void cib_read_alerts(struct cib *c);
 
 /* Appends to `list` the primitives and bundles that an ID refers to, without duplicates. */
-void cib_members(struct cib *c, const char *id, struct json_object *list);
+void cib_collect_member_resources(struct cib *c, const char *id, struct json_object *list);
 
 #endif

@@ -9,15 +9,15 @@
 
 #define SCORE_INFINITY 1000000
 
-static struct json_object *member_list(struct cib *c, const char *id)
+static struct json_object *list_member_resources(struct cib *c, const char *id)
 {
     struct json_object *list = json_object_new_array();
 
-    cib_members(c, id, list);
+    cib_collect_member_resources(c, id, list);
     return list;
 }
 
-static void append_fact(struct cib *c, const char *part, struct json_object *o)
+static void append_to_output_section(struct cib *c, const char *part, struct json_object *o)
 {
     append_json(json_object_object_get(c->facts, part), o);
 }
@@ -31,7 +31,7 @@ static bool is_false(const char *value)
 
 /* ---- locations ---- */
 
-static void add_score(struct json_object *scores, const char *node, int score)
+static void add_to_node_score(struct json_object *scores, const char *node, int score)
 {
     struct json_object *old = json_object_object_get(scores, node);
     int before = old != NULL ? json_object_get_int(old) : 0;
@@ -47,7 +47,7 @@ static void add_score(struct json_object *scores, const char *node, int score)
 
 /* Returns the text with %0 to %9 replaced by the submatches of `re`, which may be NULL. Free the result
  * with g_free(). */
-static char *expand_match(const char *text, const struct cib_match *re)
+static char *expand_regex_submatches(const char *text, const struct cib_match *re)
 {
     GString *out = g_string_new("");
 
@@ -65,10 +65,11 @@ static char *expand_match(const char *text, const struct cib_match *re)
 
 /* Adds a score to each node that matches the rule: the rule's own score, or the value of the node's
  * score-attribute. */
-static void score_rule(struct cib *c, xmlNode *rule, struct cib_match *re, struct json_object *scores)
+static void score_nodes_matching_rule(struct cib *c, xmlNode *rule, struct cib_match *re,
+                                      struct json_object *scores)
 {
     const char *score = cib_attribute(rule, "score"), *attribute = cib_attribute(rule, "score-attribute");
-    char *expanded = attribute != NULL ? expand_match(attribute, re) : NULL;
+    char *expanded = attribute != NULL ? expand_regex_submatches(attribute, re) : NULL;
 
     for (GList *i = c->nodes; i != NULL; i = i->next) {
         const struct cib_node *n = i->data;
@@ -81,39 +82,40 @@ static void score_rule(struct cib *c, xmlNode *rule, struct cib_match *re, struc
             value = g_hash_table_lookup(n->attributes, expanded);
             value = value != NULL ? value : "-INFINITY";
         }
-        add_score(scores, n->name, value != NULL ? char2score(value) : 0);
+        add_to_node_score(scores, n->name, value != NULL ? char2score(value) : 0);
     }
     g_free(expanded);
 }
 
-static void put_location(struct cib *c, xmlNode *n, struct json_object *resources, const char *score,
-                         struct cib_match *re)
+static void add_location_constraint(struct cib *c, xmlNode *n, struct json_object *resources,
+                                    const char *score, struct cib_match *re)
 {
     struct json_object *o = json_object_new_object(), *scores = json_object_new_object();
     const char *node = cib_attribute(n, "node"), *role = cib_attribute(n, "role");
 
     score = score != NULL ? score : cib_attribute(n, "score");
     if (node != NULL && score != NULL) {
-        add_score(scores, node, char2score(score));
+        add_to_node_score(scores, node, char2score(score));
     }
-    for (xmlNode *i = node == NULL ? cib_child(n, "rule") : NULL; i != NULL; i = cib_next(i)) {
+    for (xmlNode *i = node == NULL ? cib_child(n, "rule") : NULL; i != NULL;
+         i = cib_next_sibling_of_same_name(i)) {
         xmlNode *rule = expand_idref(i, c->root);
 
         if (rule != NULL) {
             role = role != NULL ? role : cib_attribute(rule, "role");
-            score_rule(c, rule, re, scores);
+            score_nodes_matching_rule(c, rule, re, scores);
         }
     }
-    cib_put(o, "id", cib_attribute(n, "id"));
-    cib_put(o, "role", role);
-    cib_put(o, "discovery", cib_attribute(n, "resource-discovery"));
+    cib_put_text_if_set(o, "id", cib_attribute(n, "id"));
+    cib_put_text_if_set(o, "role", role);
+    cib_put_text_if_set(o, "discovery", cib_attribute(n, "resource-discovery"));
     put_json(o, "resources", resources);
     put_json(o, "scores", scores);
-    append_fact(c, "locations", o);
+    append_to_output_section(c, "locations", o);
 }
 
 /* An rsc-pattern matches only top-level resources, not the members of groups and clones. */
-static void read_pattern_location(struct cib *c, xmlNode *n, const char *pattern)
+static void read_pattern_location_constraint(struct cib *c, xmlNode *n, const char *pattern)
 {
     bool invert = pattern[0] == '!';
     regex_t compiled;
@@ -127,30 +129,30 @@ static void read_pattern_location(struct cib *c, xmlNode *n, const char *pattern
 
         if (re.id != NULL && !xmlStrEqual(r->name, (const xmlChar *)"template") &&
             (regexec(&compiled, re.id, CIB_MATCH_PARTS, re.part, 0) == 0) != invert) {
-            put_location(c, n, member_list(c, re.id), NULL, invert ? NULL : &re);
+            add_location_constraint(c, n, list_member_resources(c, re.id), NULL, invert ? NULL : &re);
         }
         g_free(re.id);
     }
     regfree(&compiled);
 }
 
-static void read_location(struct cib *c, xmlNode *n)
+static void read_location_constraint(struct cib *c, xmlNode *n)
 {
     const char *resource = cib_attribute(n, "rsc"), *pattern = cib_attribute(n, "rsc-pattern");
 
     if (resource != NULL) {
-        put_location(c, n, member_list(c, resource), NULL, NULL);
+        add_location_constraint(c, n, list_member_resources(c, resource), NULL, NULL);
     } else if (pattern != NULL) {
-        read_pattern_location(c, n, pattern);
+        read_pattern_location_constraint(c, n, pattern);
     }
-    for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next(s)) {
+    for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next_sibling_of_same_name(s)) {
         xmlNode *set = expand_idref(s, c->root);
         struct json_object *all = json_object_new_array();
 
-        for (xmlNode *r = cib_child(set, "resource_ref"); r != NULL; r = cib_next(r)) {
-            cib_members(c, cib_attribute(r, "id"), all);
+        for (xmlNode *r = cib_child(set, "resource_ref"); r != NULL; r = cib_next_sibling_of_same_name(r)) {
+            cib_collect_member_resources(c, cib_attribute(r, "id"), all);
         }
-        put_location(c, n, all, cib_attribute(set, "score"), NULL);
+        add_location_constraint(c, n, all, cib_attribute(set, "score"), NULL);
     }
 }
 
@@ -160,31 +162,32 @@ static struct json_object *add_set_constraint(struct cib *c, const char *part, c
 {
     struct json_object *o = json_object_new_object();
 
-    cib_put(o, "id", cib_attribute(n, "id"));
+    cib_put_text_if_set(o, "id", cib_attribute(n, "id"));
     put_json(o, "sets", json_object_new_array());
-    append_fact(c, part, o);
+    append_to_output_section(c, part, o);
     return o;
 }
 
-static struct json_object *begin_colocation(struct cib *c, const xmlNode *n, const char *score)
+static struct json_object *add_empty_colocation(struct cib *c, const xmlNode *n, const char *score)
 {
     struct json_object *o = add_set_constraint(c, "colocations", n);
 
     put_json(o, "score", json_object_new_int(score != NULL ? char2score(score) : 0));
-    cib_put(o, "attribute", cib_attribute(n, "node-attribute"));
+    cib_put_text_if_set(o, "attribute", cib_attribute(n, "node-attribute"));
     return get_json(o, "sets");
 }
 
 /* Appends a resource set's members to `sets`: each as its own set if `apart`, otherwise all as one set. */
-static void add_refs(struct cib *c, const xmlNode *set, bool apart, struct json_object *sets)
+static void append_resource_set_members(struct cib *c, const xmlNode *set, bool apart,
+                                        struct json_object *sets)
 {
     struct json_object *all = json_object_new_array();
 
-    for (xmlNode *r = cib_child(set, "resource_ref"); r != NULL; r = cib_next(r)) {
+    for (xmlNode *r = cib_child(set, "resource_ref"); r != NULL; r = cib_next_sibling_of_same_name(r)) {
         if (apart) {
-            append_json(sets, member_list(c, cib_attribute(r, "id")));
+            append_json(sets, list_member_resources(c, cib_attribute(r, "id")));
         } else {
-            cib_members(c, cib_attribute(r, "id"), all);
+            cib_collect_member_resources(c, cib_attribute(r, "id"), all);
         }
     }
     if (apart) {
@@ -195,22 +198,22 @@ static void add_refs(struct cib *c, const xmlNode *set, bool apart, struct json_
 }
 
 /* A set's own score applies among its members. The constraint's score applies between consecutive sets. */
-static void colocate_sets(struct cib *c, xmlNode *n, const char *score)
+static void read_resource_set_colocations(struct cib *c, xmlNode *n, const char *score)
 {
     xmlNode *before = NULL;
 
-    for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next(s)) {
+    for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next_sibling_of_same_name(s)) {
         xmlNode *set = expand_idref(s, c->root);
         const char *own = cib_attribute(set, "score");
 
         if (!is_false(cib_attribute(set, "sequential"))) {
-            add_refs(c, set, true, begin_colocation(c, n, own != NULL ? own : score));
+            append_resource_set_members(c, set, true, add_empty_colocation(c, n, own != NULL ? own : score));
         }
         if (before != NULL) {
-            struct json_object *sets = begin_colocation(c, n, score);
+            struct json_object *sets = add_empty_colocation(c, n, score);
 
-            add_refs(c, before, false, sets);
-            add_refs(c, set, false, sets);
+            append_resource_set_members(c, before, false, sets);
+            append_resource_set_members(c, set, false, sets);
         }
         before = set;
     }
@@ -222,62 +225,63 @@ static void read_colocation(struct cib *c, xmlNode *n)
     struct json_object *sets;
 
     if (cib_attribute(n, "rsc") != NULL) {
-        sets = begin_colocation(c, n, score);
-        append_json(sets, member_list(c, cib_attribute(n, "rsc")));
-        append_json(sets, member_list(c, cib_attribute(n, "with-rsc")));
+        sets = add_empty_colocation(c, n, score);
+        append_json(sets, list_member_resources(c, cib_attribute(n, "rsc")));
+        append_json(sets, list_member_resources(c, cib_attribute(n, "with-rsc")));
     } else {
-        colocate_sets(c, n, score != NULL ? score : "INFINITY");
+        read_resource_set_colocations(c, n, score != NULL ? score : "INFINITY");
     }
 }
 
-static bool is_start(const char *action)
+static bool is_start_action(const char *action)
 {
     return action == NULL || strcmp(action, "start") == 0;
 }
 
-static void read_order(struct cib *c, xmlNode *n)
+static void read_order_constraint(struct cib *c, xmlNode *n)
 {
     struct json_object *o = add_set_constraint(c, "orders", n), *sets = get_json(o, "sets");
     const char *kind = cib_attribute(n, "kind"), *score = cib_attribute(n, "score");
-    bool special = g_strcmp0(kind, "Serialize") == 0 || !is_start(cib_attribute(n, "first-action")) ||
-                   !is_start(cib_attribute(n, "then-action"));
+    bool special = g_strcmp0(kind, "Serialize") == 0 || !is_start_action(cib_attribute(n, "first-action")) ||
+                   !is_start_action(cib_attribute(n, "then-action"));
 
     if (cib_attribute(n, "first") != NULL) {
-        append_json(sets, member_list(c, cib_attribute(n, "first")));
-        append_json(sets, member_list(c, cib_attribute(n, "then")));
+        append_json(sets, list_member_resources(c, cib_attribute(n, "first")));
+        append_json(sets, list_member_resources(c, cib_attribute(n, "then")));
     }
-    for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next(s)) {
+    for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next_sibling_of_same_name(s)) {
         xmlNode *set = expand_idref(s, c->root);
 
-        add_refs(c, set, !is_false(cib_attribute(set, "sequential")), sets);
-        special =
-            special || !is_start(cib_attribute(set, "action")) || is_false(cib_attribute(set, "require-all"));
+        append_resource_set_members(c, set, !is_false(cib_attribute(set, "sequential")), sets);
+        special = special || !is_start_action(cib_attribute(set, "action")) ||
+                  is_false(cib_attribute(set, "require-all"));
     }
     put_bool(o, "optional", kind != NULL ? strcmp(kind, "Optional") == 0 : g_strcmp0(score, "0") == 0);
     put_bool(o, "special", special);
 }
 
-static void read_ticket(struct cib *c, xmlNode *n)
+static void read_ticket_constraint(struct cib *c, xmlNode *n)
 {
-    struct json_object *o = json_object_new_object(), *all = member_list(c, cib_attribute(n, "rsc"));
+    struct json_object *o = json_object_new_object(),
+                       *all = list_member_resources(c, cib_attribute(n, "rsc"));
 
-    for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next(s)) {
-        for (xmlNode *r = cib_child(s, "resource_ref"); r != NULL; r = cib_next(r)) {
-            cib_members(c, cib_attribute(r, "id"), all);
+    for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next_sibling_of_same_name(s)) {
+        for (xmlNode *r = cib_child(s, "resource_ref"); r != NULL; r = cib_next_sibling_of_same_name(r)) {
+            cib_collect_member_resources(c, cib_attribute(r, "id"), all);
         }
     }
-    cib_put(o, "id", cib_attribute(n, "id"));
-    cib_put(o, "ticket", cib_attribute(n, "ticket"));
+    cib_put_text_if_set(o, "id", cib_attribute(n, "id"));
+    cib_put_text_if_set(o, "ticket", cib_attribute(n, "ticket"));
     put_json(o, "resources", all);
-    append_fact(c, "tickets", o);
+    append_to_output_section(c, "tickets", o);
 }
 
 /* Whether the constraint is in effect now, according to its <lifetime> rules. */
-static bool is_in_lifetime(struct cib *c, xmlNode *n)
+static bool is_constraint_in_effect(struct cib *c, xmlNode *n)
 {
     xmlNode *first = cib_child(cib_child(n, "lifetime"), "rule");
 
-    for (xmlNode *rule = first; rule != NULL; rule = cib_next(rule)) {
+    for (xmlNode *rule = first; rule != NULL; rule = cib_next_sibling_of_same_name(rule)) {
         if (cib_rule_passes(c, rule, NULL, NULL)) {
             return true;
         }
@@ -285,23 +289,23 @@ static bool is_in_lifetime(struct cib *c, xmlNode *n)
     return first == NULL;
 }
 
-void cib_constraints(struct cib *c)
+void cib_read_constraints(struct cib *c)
 {
     static const struct {
         const char *element, *part;
         void (*read)(struct cib *c, xmlNode *n);
     } kinds[] = {
-        {"rsc_location", "locations", read_location},
+        {"rsc_location", "locations", read_location_constraint},
         {"rsc_colocation", "colocations", read_colocation},
-        {"rsc_order", "orders", read_order},
-        {"rsc_ticket", "tickets", read_ticket},
+        {"rsc_order", "orders", read_order_constraint},
+        {"rsc_ticket", "tickets", read_ticket_constraint},
     };
     xmlNode *all = cib_child(c->configuration, "constraints");
 
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         put_json(c->facts, kinds[i].part, json_object_new_array());
-        for (xmlNode *n = cib_child(all, kinds[i].element); n != NULL; n = cib_next(n)) {
-            if (is_in_lifetime(c, n)) {
+        for (xmlNode *n = cib_child(all, kinds[i].element); n != NULL; n = cib_next_sibling_of_same_name(n)) {
+            if (is_constraint_in_effect(c, n)) {
                 kinds[i].read(c, n);
             }
         }
@@ -312,7 +316,7 @@ void cib_constraints(struct cib *c)
 
 /* Whether a fencing level applies to the node. A level targets a node name, a name pattern or a node
  * attribute. */
-static bool is_target(const xmlNode *level, const struct cib_node *n)
+static bool fencing_level_targets_node(const xmlNode *level, const struct cib_node *n)
 {
     const char *name = cib_attribute(level, "target"), *pattern = cib_attribute(level, "target-pattern"),
                *attribute = cib_attribute(level, "target-attribute"),
@@ -335,7 +339,7 @@ static bool is_target(const xmlNode *level, const struct cib_node *n)
     return has != NULL && value != NULL && strcmp(has, value) == 0;
 }
 
-static bool is_same_target(const xmlNode *a, const xmlNode *b)
+static bool fencing_levels_share_target(const xmlNode *a, const xmlNode *b)
 {
     static const char *const keys[] = {"target-pattern", "target-attribute", "target-value"};
     bool same = true;
@@ -353,12 +357,12 @@ static bool is_same_target(const xmlNode *a, const xmlNode *b)
 /* Pacemaker uses the levels of one target only: the node's name if a level has it, else one of the matching
  * patterns and attributes (find_topology_for_host() in its fenced_remote.c). Returns a level of that target.
  */
-static const xmlNode *chosen_target(const xmlNode *all, const struct cib_node *node)
+static const xmlNode *find_effective_fencing_level(const xmlNode *all, const struct cib_node *node)
 {
     const xmlNode *first = NULL;
 
-    for (xmlNode *n = cib_child(all, "fencing-level"); n != NULL; n = cib_next(n)) {
-        if (!is_target(n, node)) {
+    for (xmlNode *n = cib_child(all, "fencing-level"); n != NULL; n = cib_next_sibling_of_same_name(n)) {
+        if (!fencing_level_targets_node(n, node)) {
             continue;
         }
         if (cib_attribute(n, "target") != NULL) {
@@ -369,7 +373,7 @@ static const xmlNode *chosen_target(const xmlNode *all, const struct cib_node *n
     return first;
 }
 
-static void put_level(struct cib *c, const xmlNode *n, const struct cib_node *node)
+static void add_node_fencing_level(struct cib *c, const xmlNode *n, const struct cib_node *node)
 {
     const char *index = cib_attribute(n, "index"), *devices = cib_attribute(n, "devices");
     struct json_object *o, *list;
@@ -381,17 +385,17 @@ static void put_level(struct cib *c, const xmlNode *n, const struct cib_node *no
     id = g_strsplit(devices, ",", -1);
     o = json_object_new_object();
     list = json_object_new_array();
-    cib_put(o, "node", node->name);
+    cib_put_text_if_set(o, "node", node->name);
     put_json(o, "level", json_object_new_int((int)strtol(index, NULL, 10)));
     for (char **d = id; *d != NULL; d++) {
         append_text(list, g_strstrip(*d));
     }
     put_json(o, "devices", list);
-    append_fact(c, "levels", o);
+    append_to_output_section(c, "levels", o);
     g_strfreev(id);
 }
 
-void cib_levels(struct cib *c)
+void cib_read_fencing_levels(struct cib *c)
 {
     xmlNode *all = cib_child(c->configuration, "fencing-topology");
 
@@ -399,18 +403,18 @@ void cib_levels(struct cib *c)
     put_json(c->facts, "ambiguous_levels", json_object_new_array());
     for (GList *i = c->nodes; i != NULL; i = i->next) {
         const struct cib_node *node = i->data;
-        const xmlNode *chosen = chosen_target(all, node);
+        const xmlNode *chosen = find_effective_fencing_level(all, node);
         bool others = false;
 
-        for (xmlNode *n = cib_child(all, "fencing-level"); n != NULL; n = cib_next(n)) {
-            if (is_target(n, node) && is_same_target(n, chosen)) {
-                put_level(c, n, node);
+        for (xmlNode *n = cib_child(all, "fencing-level"); n != NULL; n = cib_next_sibling_of_same_name(n)) {
+            if (fencing_level_targets_node(n, node) && fencing_levels_share_target(n, chosen)) {
+                add_node_fencing_level(c, n, node);
             } else {
-                others = others || is_target(n, node);
+                others = others || fencing_level_targets_node(n, node);
             }
         }
         if (others && cib_attribute(chosen, "target") == NULL) {
-            append_fact(c, "ambiguous_levels", json_object_new_string(node->name));
+            append_to_output_section(c, "ambiguous_levels", json_object_new_string(node->name));
         }
     }
 }
@@ -419,19 +423,19 @@ void cib_levels(struct cib *c)
 
 /* Returns the variables for the alert program's environment. The recipient's attributes override the
  * alert's. */
-static struct json_object *alert_pairs(struct cib *c, xmlNode *alert, xmlNode *recipient)
+static struct json_object *collect_alert_environment(struct cib *c, xmlNode *alert, xmlNode *recipient)
 {
     GHashTable *all = cib_table();
     struct json_object *pairs;
 
-    cib_read_sets(c, recipient, "instance_attributes", NULL, all);
-    cib_read_sets(c, alert, "instance_attributes", NULL, all);
-    pairs = cib_pairs(all);
+    cib_read_attribute_sets(c, recipient, "instance_attributes", NULL, all);
+    cib_read_attribute_sets(c, alert, "instance_attributes", NULL, all);
+    pairs = cib_hash_table_to_json(all);
     g_hash_table_destroy(all);
     return pairs;
 }
 
-static void put_alert(struct cib *c, xmlNode *alert, xmlNode *recipient)
+static void add_alert_for_recipient(struct cib *c, xmlNode *alert, xmlNode *recipient)
 {
     struct json_object *o = json_object_new_object(), *kinds = json_object_new_array();
     xmlNode *select = cib_child(alert, "select");
@@ -441,25 +445,25 @@ static void put_alert(struct cib *c, xmlNode *alert, xmlNode *recipient)
             append_text(kinds, (const char *)k->name);
         }
     }
-    cib_put(o, "id", cib_attribute(alert, "id"));
-    cib_put(o, "path", cib_attribute(alert, "path"));
-    cib_put(o, "recipient", cib_attribute(recipient, "value"));
+    cib_put_text_if_set(o, "id", cib_attribute(alert, "id"));
+    cib_put_text_if_set(o, "path", cib_attribute(alert, "path"));
+    cib_put_text_if_set(o, "recipient", cib_attribute(recipient, "value"));
     put_json(o, "kinds", kinds);
-    put_json(o, "parameters", alert_pairs(c, alert, recipient));
-    append_fact(c, "alerts", o);
+    put_json(o, "parameters", collect_alert_environment(c, alert, recipient));
+    append_to_output_section(c, "alerts", o);
 }
 
-void cib_alerts(struct cib *c)
+void cib_read_alerts(struct cib *c)
 {
     xmlNode *all = cib_child(c->configuration, "alerts");
 
     put_json(c->facts, "alerts", json_object_new_array());
-    for (xmlNode *n = cib_child(all, "alert"); n != NULL; n = cib_next(n)) {
+    for (xmlNode *n = cib_child(all, "alert"); n != NULL; n = cib_next_sibling_of_same_name(n)) {
         xmlNode *r = cib_child(n, "recipient");
 
         do {
-            put_alert(c, n, r);
-            r = r != NULL ? cib_next(r) : NULL;
+            add_alert_for_recipient(c, n, r);
+            r = r != NULL ? cib_next_sibling_of_same_name(r) : NULL;
         } while (r != NULL);
     }
     if (cib_child(c->configuration, "acls") != NULL) {

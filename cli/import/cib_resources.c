@@ -17,7 +17,7 @@ static bool is_leaf_resource(const xmlNode *n)
 }
 
 /* "master" is the old name of a promotable clone. */
-static bool is_container(const xmlNode *n)
+static bool is_group_or_clone(const xmlNode *n)
 {
     return is_element(n, "group") || is_element(n, "clone") || is_element(n, "master");
 }
@@ -42,13 +42,13 @@ static struct json_object *inherited_attributes(struct cib *c, struct resource *
     GHashTable *table = cib_table();
     struct json_object *pairs;
 
-    cib_read_sets(c, r->own, sets, &with, table);
-    cib_read_sets(c, r->template, sets, &with, table);
-    for (xmlNode *n = r->own->parent; is_container(n); n = n->parent) {
-        cib_read_sets(c, n, sets, &with, table);
+    cib_read_attribute_sets(c, r->own, sets, &with, table);
+    cib_read_attribute_sets(c, r->template, sets, &with, table);
+    for (xmlNode *n = r->own->parent; is_group_or_clone(n); n = n->parent) {
+        cib_read_attribute_sets(c, n, sets, &with, table);
     }
-    cib_read_sets(c, cib_child(c->configuration, "rsc_defaults"), sets, &with, table);
-    pairs = cib_pairs(table);
+    cib_read_attribute_sets(c, cib_child(c->configuration, "rsc_defaults"), sets, &with, table);
+    pairs = cib_hash_table_to_json(table);
     g_hash_table_destroy(table);
     return pairs;
 }
@@ -59,12 +59,13 @@ static xmlNode *find_operation(struct cib *c, const xmlNode *resource, const cha
     xmlNode *op = all != NULL ? cib_child(expand_idref(all, c->root), "op") : NULL;
 
     while (op != NULL && g_strcmp0(cib_attribute(op, "name"), action) != 0) {
-        op = cib_next(op);
+        op = cib_next_sibling_of_same_name(op);
     }
     return op;
 }
 
-static void put_timeout(struct cib *c, struct resource *r, const char *action, struct json_object *o)
+static void put_operation_timeout(struct cib *c, struct resource *r, const char *action,
+                                  struct json_object *o)
 {
     pe_op_eval_data_t data = {.op_name = action};
     pe_rule_eval_data_t with = {.rsc_data = &r->agent, .op_data = &data};
@@ -73,8 +74,8 @@ static void put_timeout(struct cib *c, struct resource *r, const char *action, s
     const char *value;
 
     op = op != NULL ? op : find_operation(c, r->template, action);
-    cib_read_sets(c, op, "meta_attributes", &with, meta);
-    cib_read_sets(c, cib_child(c->configuration, "op_defaults"), "meta_attributes", &with, meta);
+    cib_read_attribute_sets(c, op, "meta_attributes", &with, meta);
+    cib_read_attribute_sets(c, cib_child(c->configuration, "op_defaults"), "meta_attributes", &with, meta);
     value = cib_attribute(op, "timeout");
     value = value != NULL ? value : g_hash_table_lookup(meta, "timeout");
     if (value != NULL) {
@@ -89,7 +90,7 @@ static struct json_object *operation_timeouts(struct cib *c, struct resource *r)
     struct json_object *o = json_object_new_object();
 
     for (size_t i = 0; i < sizeof actions / sizeof *actions; i++) {
-        put_timeout(c, r, actions[i], o);
+        put_operation_timeout(c, r, actions[i], o);
     }
     return o;
 }
@@ -112,12 +113,12 @@ static void put_leaf_resource(struct cib *c, xmlNode *n)
     r.agent.standard = is_element(n, "bundle") ? "bundle" : cib_attribute(agent, "class");
     r.agent.provider = cib_attribute(agent, "provider");
     r.agent.agent = cib_attribute(agent, "type");
-    cib_put(o, "id", cib_attribute(n, "id"));
-    cib_put(o, "class", r.agent.standard);
-    cib_put(o, "provider", r.agent.provider);
-    cib_put(o, "type", r.agent.agent);
-    for (const xmlNode *up = n->parent; is_container(up); up = up->parent) {
-        cib_put(o, is_element(up, "group") ? "group" : "clone", cib_attribute(up, "id"));
+    cib_put_text_if_set(o, "id", cib_attribute(n, "id"));
+    cib_put_text_if_set(o, "class", r.agent.standard);
+    cib_put_text_if_set(o, "provider", r.agent.provider);
+    cib_put_text_if_set(o, "type", r.agent.agent);
+    for (const xmlNode *up = n->parent; is_group_or_clone(up); up = up->parent) {
+        cib_put_text_if_set(o, is_element(up, "group") ? "group" : "clone", cib_attribute(up, "id"));
     }
     put_json(o, "parameters", inherited_attributes(c, &r, "instance_attributes"));
     put_json(o, "meta", inherited_attributes(c, &r, "meta_attributes"));
@@ -135,27 +136,28 @@ static bool index_by_id(struct cib *c, xmlNode *n)
            g_hash_table_insert(c->by_id, (gpointer)(uintptr_t)id, n);
 }
 
-static void put_children(struct cib *c, xmlNode *parent)
+static void add_child_resources(struct cib *c, xmlNode *parent)
 {
     for (xmlNode *n = xmlFirstElementChild(parent); n != NULL; n = xmlNextElementSibling(n)) {
         if (is_leaf_resource(n) && index_by_id(c, n)) {
             put_leaf_resource(c, n);
-        } else if (is_container(n) && index_by_id(c, n)) {
-            put_children(c, n);
+        } else if (is_group_or_clone(n) && index_by_id(c, n)) {
+            add_child_resources(c, n);
         }
     }
 }
 
-void cib_resources(struct cib *c)
+void cib_read_resources(struct cib *c)
 {
     xmlNode *all = cib_child(c->configuration, "resources");
 
-    for (xmlNode *n = cib_child(all, "template"); n != NULL; n = cib_next(n)) {
+    for (xmlNode *n = cib_child(all, "template"); n != NULL; n = cib_next_sibling_of_same_name(n)) {
         (void)index_by_id(c, n);
     }
     put_json(c->facts, "resources", json_object_new_array());
-    put_children(c, all);
-    for (xmlNode *n = cib_child(cib_child(c->configuration, "tags"), "tag"); n != NULL; n = cib_next(n)) {
+    add_child_resources(c, all);
+    for (xmlNode *n = cib_child(cib_child(c->configuration, "tags"), "tag"); n != NULL;
+         n = cib_next_sibling_of_same_name(n)) {
         (void)index_by_id(c, n);
     }
 }
@@ -169,7 +171,7 @@ static void set_attribute(struct cib_node *node, const char *key, const char *va
     }
 }
 
-static int by_name(gconstpointer a, gconstpointer b)
+static int compare_nodes_by_name(gconstpointer a, gconstpointer b)
 {
     return strverscmp(((const struct cib_node *)a)->name, ((const struct cib_node *)b)->name);
 }
@@ -178,14 +180,14 @@ static int by_name(gconstpointer a, gconstpointer b)
 static struct cib_node *add_node(struct cib *c, const char *name, const char *kind)
 {
     struct cib_node wanted = {.name = name}, *node;
-    GList *known = g_list_find_custom(c->nodes, &wanted, by_name);
+    GList *known = g_list_find_custom(c->nodes, &wanted, compare_nodes_by_name);
 
     if (known != NULL) {
         node = known->data;
     } else {
         node = g_new(struct cib_node, 1);
         *node = (struct cib_node){name, cib_table()};
-        c->nodes = g_list_insert_sorted(c->nodes, node, by_name);
+        c->nodes = g_list_insert_sorted(c->nodes, node, compare_nodes_by_name);
     }
     set_attribute(node, "#uname", name);
     set_attribute(node, "#kind", kind);
@@ -205,19 +207,20 @@ static void add_configured_node(struct cib *c, const xmlNode *n)
     node = add_node(c, name != NULL ? name : id,
                     g_strcmp0(cib_attribute(n, "type"), "remote") == 0 ? "remote" : "cluster");
     set_attribute(node, "#id", id);
-    for (xmlNode *s = cib_child(cib_child(c->root, "status"), "node_state"); s != NULL; s = cib_next(s)) {
+    for (xmlNode *s = cib_child(cib_child(c->root, "status"), "node_state"); s != NULL;
+         s = cib_next_sibling_of_same_name(s)) {
         if (g_strcmp0(cib_attribute(s, "id"), id) == 0) {
-            cib_read_sets(c, cib_child(s, "transient_attributes"), "instance_attributes", NULL,
-                          node->attributes);
+            cib_read_attribute_sets(c, cib_child(s, "transient_attributes"), "instance_attributes", NULL,
+                                    node->attributes);
         }
     }
-    cib_read_sets(c, n, "instance_attributes", NULL, node->attributes);
+    cib_read_attribute_sets(c, n, "instance_attributes", NULL, node->attributes);
     site = g_hash_table_lookup(node->attributes, "site-name");
     set_attribute(node, "#site-name", site != NULL ? site : get_text(c->facts, "name"));
 }
 
 /* A resource defines a node if it connects to a remote host, or if it is a VM with remote-node. */
-static void add_resource_node(struct cib *c, struct json_object *r)
+static void add_remote_or_guest_node(struct cib *c, struct json_object *r)
 {
     const char *guest = get_text(get_json(r, "meta"), "remote-node");
 
@@ -229,24 +232,25 @@ static void add_resource_node(struct cib *c, struct json_object *r)
     }
 }
 
-void cib_nodes(struct cib *c)
+void cib_read_nodes(struct cib *c)
 {
     struct json_object *list = json_object_new_array(), *resources = get_json(c->facts, "resources");
 
-    for (xmlNode *n = cib_child(cib_child(c->configuration, "nodes"), "node"); n != NULL; n = cib_next(n)) {
+    for (xmlNode *n = cib_child(cib_child(c->configuration, "nodes"), "node"); n != NULL;
+         n = cib_next_sibling_of_same_name(n)) {
         add_configured_node(c, n);
     }
     for (size_t i = 0; i < list_length(resources); i++) {
-        add_resource_node(c, json_object_array_get_idx(resources, i));
+        add_remote_or_guest_node(c, json_object_array_get_idx(resources, i));
     }
     for (GList *i = c->nodes; i != NULL; i = i->next) {
         const struct cib_node *n = i->data;
         struct json_object *o = json_object_new_object();
 
-        cib_put(o, "name", n->name);
+        cib_put_text_if_set(o, "name", n->name);
         if (g_strcmp0(g_hash_table_lookup(n->attributes, "#kind"), "cluster") != 0) {
             put_bool(o, "remote", true);
-            cib_put(o, "guest", g_hash_table_lookup(n->attributes, "#guest"));
+            cib_put_text_if_set(o, "guest", g_hash_table_lookup(n->attributes, "#guest"));
         }
         if (crm_is_true(g_hash_table_lookup(n->attributes, "standby"))) {
             put_bool(o, "standby", true);
@@ -274,7 +278,7 @@ static void add_leaf_resources(xmlNode *n, const char *template, struct json_obj
 {
     const char *id = cib_attribute(n, "id");
 
-    if (is_container(n) || is_element(n, "resources")) {
+    if (is_group_or_clone(n) || is_element(n, "resources")) {
         for (xmlNode *child = xmlFirstElementChild(n); child != NULL; child = xmlNextElementSibling(child)) {
             add_leaf_resources(child, template, list);
         }
@@ -284,7 +288,7 @@ static void add_leaf_resources(xmlNode *n, const char *template, struct json_obj
     }
 }
 
-void cib_members(struct cib *c, const char *id, struct json_object *list)
+void cib_collect_member_resources(struct cib *c, const char *id, struct json_object *list)
 {
     xmlNode *n = find_by_id(c, id);
 
@@ -296,7 +300,7 @@ void cib_members(struct cib *c, const char *id, struct json_object *list)
         return;
     }
     add_leaf_resources(n, NULL, list);
-    for (xmlNode *ref = cib_child(n, "obj_ref"); ref != NULL; ref = cib_next(ref)) {
+    for (xmlNode *ref = cib_child(n, "obj_ref"); ref != NULL; ref = cib_next_sibling_of_same_name(ref)) {
         xmlNode *tagged = find_by_id(c, cib_attribute(ref, "id"));
 
         if (tagged != NULL) {

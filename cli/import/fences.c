@@ -17,8 +17,8 @@
 
 /* Adds a device's target to `nodes`. Returns the node's own spelling of the name, or NULL if it is not a
  * cluster node. */
-static const char *add_node(struct import *im, const char *id, struct json_object *nodes, const char *name,
-                            size_t len)
+static const char *add_fence_target_node(struct import *im, const char *id, struct json_object *nodes,
+                                         const char *name, size_t len)
 {
     const char *node = len > 0 ? import_find_node(im, name, len) : NULL;
 
@@ -33,12 +33,12 @@ static const char *add_node(struct import *im, const char *id, struct json_objec
 }
 
 /* Parses pcmk_host_map, such as "node1:3;node2:4,5", which gives each node's port on the device. */
-static void read_map(struct import *im, const char *id, const char *map, const char *key,
-                     struct json_object *nodes, struct json_object *pairs)
+static void parse_pcmk_host_map(struct import *im, const char *id, const char *map, const char *key,
+                                struct json_object *nodes, struct json_object *pairs)
 {
     while (*(map += strspn(map, " \t\r\n;")) != '\0') {
         size_t len = strcspn(map, ":= \t\r\n;"), value;
-        const char *node = add_node(im, id, nodes, map, len);
+        const char *node = add_fence_target_node(im, id, nodes, map, len);
         char own[160], port[256];
 
         map += len;
@@ -55,16 +55,17 @@ static void read_map(struct import *im, const char *id, const char *map, const c
     }
 }
 
-static void read_list(struct import *im, const char *id, const char *list, struct json_object *nodes)
+static void parse_fence_host_list(struct import *im, const char *id, const char *list,
+                                  struct json_object *nodes)
 {
     while (list != NULL && *(list += strspn(list, SEPARATORS)) != '\0') {
-        (void)add_node(im, id, nodes, list, strcspn(list, SEPARATORS));
+        (void)add_fence_target_node(im, id, nodes, list, strcspn(list, SEPARATORS));
         list += strcspn(list, SEPARATORS);
     }
 }
 
 /* Adds the nodes whose fencing levels name this device. */
-static void read_levels(struct import *im, const char *id, struct json_object *nodes)
+static void add_nodes_from_fencing_levels(struct import *im, const char *id, struct json_object *nodes)
 {
     struct json_object *levels = out_get(im->facts, "levels");
 
@@ -72,14 +73,14 @@ static void read_levels(struct import *im, const char *id, struct json_object *n
         struct json_object *l = json_object_array_get_idx(levels, i);
 
         if (out_has(out_get(l, "devices"), id)) {
-            (void)add_node(im, id, nodes, out_text(l, "node"), strlen(out_text(l, "node")));
+            (void)add_fence_target_node(im, id, nodes, out_text(l, "node"), strlen(out_text(l, "node")));
         }
     }
 }
 
 /* Returns the device's fencing level for a node: 1 if the node has no levels, 0 if none of its levels has
  * the device. */
-static int level_of(struct import *im, const char *id, const char *node)
+static int device_fencing_level_for_node(struct import *im, const char *id, const char *node)
 {
     struct json_object *levels = out_get(im->facts, "levels");
     int level = 1;
@@ -114,7 +115,7 @@ static bool is_pacemaker_parameter(const char *key)
 }
 
 /* Returns the agent parameter that selects the outlet or machine, or NULL if there is none. */
-static const char *target_key(const char *agent, struct json_object *parameters)
+static const char *target_parameter_name(const char *agent, struct json_object *parameters)
 {
     const char *key = get_text(parameters, "pcmk_host_argument");
 
@@ -153,8 +154,8 @@ static void copy_parameters(struct json_object *from, struct json_object *to)
 }
 
 /* Passes each node's name as the target if no map gives one, as Pacemaker does. */
-static void default_targets_to_names(const char *agent, const char *key, struct json_object *nodes,
-                                     struct json_object *pairs)
+static void use_node_names_as_default_plugs(const char *agent, const char *key, struct json_object *nodes,
+                                            struct json_object *pairs)
 {
     char own[160];
 
@@ -192,7 +193,7 @@ static struct json_object *parameters_for_nodes(struct json_object *pairs, struc
 }
 
 /* Whether the agent name and the parameters are valid in a configuration file. */
-static bool is_representable(const char *agent, struct json_object *pairs, struct err *err)
+static bool is_device_valid_in_config_file(const char *agent, struct json_object *pairs, struct err *err)
 {
     if (!name_valid(agent) || strlen(agent) < 7) {
         (void)err_set(err, RC_BAD_INPUT, "'%s' is not a valid fence agent name", agent);
@@ -211,8 +212,8 @@ static bool is_representable(const char *agent, struct json_object *pairs, struc
 }
 
 /* Checks the device as `fence add` does (S1, S3). */
-static bool passes_fence_check(const char *agent, struct json_object *nodes, struct json_object *pairs,
-                               struct err *err)
+static bool device_passes_fence_add_checks(const char *agent, struct json_object *nodes,
+                                           struct json_object *pairs, struct err *err)
 {
     const char **node = calloc(out_length(nodes) + 1, sizeof *node);
     struct event e;
@@ -236,21 +237,22 @@ static bool passes_fence_check(const char *agent, struct json_object *nodes, str
     return rc == 0;
 }
 
-static void put_device(struct import *im, const char *id, const char *agent, int level,
-                       struct json_object *nodes, struct json_object *pairs)
+static void add_fence_device_to_model(struct import *im, const char *id, const char *agent, int level,
+                                      struct json_object *nodes, struct json_object *pairs)
 {
     struct json_object *fences = out_get(im->model, "fences"), *o = json_object_new_object(),
                        *own = parameters_for_nodes(pairs, nodes);
     struct err err = ERR_INIT;
     char name[64], text[16];
 
-    if (!is_representable(agent, own, &err) || !passes_fence_check(agent, nodes, own, &err)) {
+    if (!is_device_valid_in_config_file(agent, own, &err) ||
+        !device_passes_fence_add_checks(agent, nodes, own, &err)) {
         import_add_remark(im, REMARK_LEFT_OUT, id, err.hint[0] != '\0' ? err.hint : NULL, "%s", err.msg);
         json_object_put(own);
         json_object_put(o);
         return;
     }
-    import_unique_name(id, fences, name);
+    import_make_unique_name(id, fences, name);
     (void)snprintf(text, sizeof text, "%d", level < 9 ? level : 9);
     put_text(o, "agent", agent);
     put_text(o, "level", text);
@@ -261,8 +263,8 @@ static void put_device(struct import *im, const char *id, const char *agent, int
 
 /* Adds one device per level. Pacemaker allows a different level for each node, but a clusterd device has
  * only one. */
-static void put_levels(struct import *im, const char *id, const char *agent, struct json_object *nodes,
-                       struct json_object *pairs)
+static void add_fence_device_per_level(struct import *im, const char *id, const char *agent,
+                                       struct json_object *nodes, struct json_object *pairs)
 {
     for (int level = 0; level <= 9; level++) {
         AUTO_JSON struct json_object *own = json_object_new_array();
@@ -270,7 +272,7 @@ static void put_levels(struct import *im, const char *id, const char *agent, str
         for (size_t i = 0; i < out_length(nodes); i++) {
             const char *node = text_at(nodes, i);
 
-            if (level_of(im, id, node) == level) {
+            if (device_fencing_level_for_node(im, id, node) == level) {
                 append_text(own, node);
             }
         }
@@ -281,7 +283,7 @@ static void put_levels(struct import *im, const char *id, const char *agent, str
                 "not assign it to those nodes",
                 out_join(own));
         } else if (out_length(own) > 0) {
-            put_device(im, id, agent, level, own, pairs);
+            add_fence_device_to_model(im, id, agent, level, own, pairs);
         }
     }
 }
@@ -317,14 +319,14 @@ static const char *translate_external_ipmi(const char *type, struct json_object 
         }
     }
     (void)json_object_object_del(pairs, "interface");
-    if (import_member_is(from, "interface", "lanplus")) {
+    if (import_json_member_equals(from, "interface", "lanplus")) {
         put_text(pairs, "lanplus", "1");
     }
     return "fence_ipmilan";
 }
 
 /* Pacemaker's keys stay on the disks. A host that still has such a key could write after it is fenced. */
-static void remark_on_reservations(struct import *im, const char *id, bool scsi)
+static void warn_about_scsi_reservations(struct import *im, const char *id, bool scsi)
 {
     char remedy[400];
 
@@ -344,29 +346,29 @@ static void import_fence(struct import *im, struct json_object *r)
     struct json_object *from = out_get(r, "parameters");
     AUTO_JSON struct json_object *nodes = json_object_new_array(), *pairs = json_object_new_object();
     const char *map = get_text(from, "pcmk_host_map"), *list = get_text(from, "pcmk_host_list"),
-               *key = target_key(agent, from), *why;
+               *key = target_parameter_name(agent, from), *why;
 
     copy_parameters(from, pairs);
     agent = translate_external_ipmi(agent, from, pairs);
     why = why_agent_unsupported(agent);
     if (map != NULL) {
-        read_map(im, id, map, key != NULL ? key : "plug", nodes, pairs);
+        parse_pcmk_host_map(im, id, map, key != NULL ? key : "plug", nodes, pairs);
     }
-    read_list(im, id, list != NULL ? list : get_text(from, "hostlist"), nodes);
+    parse_fence_host_list(im, id, list != NULL ? list : get_text(from, "hostlist"), nodes);
     if (out_length(nodes) == 0) { /* the parameter that external/ipmi uses */
-        read_list(im, id, get_text(from, "hostname"), nodes);
+        parse_fence_host_list(im, id, get_text(from, "hostname"), nodes);
     }
     if (out_length(nodes) == 0) {
-        read_levels(im, id, nodes);
+        add_nodes_from_fencing_levels(im, id, nodes);
     }
-    if (import_member_is(out_get(r, "meta"), "target-role", "Stopped")) {
+    if (import_json_member_equals(out_get(r, "meta"), "target-role", "Stopped")) {
         import_add_remark(
             im, REMARK_LEFT_OUT, id,
             "if the device works, add it manually: clusterctl fence add NAME --agent AGENT --nodes "
             "NODE KEY=VALUE…",
             "the device is disabled in Pacemaker (target-role is Stopped)");
     } else if (strstr(agent, "fence_scsi") != NULL || strstr(agent, "fence_mpath") != NULL) {
-        remark_on_reservations(im, id, strstr(agent, "fence_scsi") != NULL);
+        warn_about_scsi_reservations(im, id, strstr(agent, "fence_scsi") != NULL);
     } else if (why != NULL) {
         import_add_remark(
             im, REMARK_LEFT_OUT, id,
@@ -379,15 +381,15 @@ static void import_fence(struct import *im, struct json_object *r)
             "the device's configuration has no pcmk_host_list; Pacemaker then asks the device which "
             "nodes it can fence, but clusterd needs the list");
     } else if (is_bmc_agent(agent) && out_length(nodes) > 1 && map == NULL &&
-               !import_boolean(from, "port_as_ip", false)) {
+               !import_parse_boolean_member(from, "port_as_ip", false)) {
         import_add_remark(
             im, REMARK_LEFT_OUT, id,
             "add one fence device per host, each with the address of that host's BMC",
             "the device is configured for several nodes (%s), but a BMC can power off only its own host (S1)",
             out_join(nodes));
     } else {
-        default_targets_to_names(agent, key, nodes, pairs);
-        put_levels(im, id, agent, nodes, pairs);
+        use_node_names_as_default_plugs(agent, key, nodes, pairs);
+        add_fence_device_per_level(im, id, agent, nodes, pairs);
     }
 }
 
@@ -398,7 +400,7 @@ void import_fences(struct import *im)
     for (size_t i = 0; i < out_length(resources); i++) {
         struct json_object *r = json_object_array_get_idx(resources, i);
 
-        if (import_member_is(r, "class", "stonith")) {
+        if (import_json_member_equals(r, "class", "stonith")) {
             import_fence(im, r);
         }
     }

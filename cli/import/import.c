@@ -37,7 +37,7 @@ static bool run_cib_program(int in, int out, int err)
     return rc == 0 && WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
-static bool write_all(int fd, const char *data, size_t len)
+static bool write_all_and_rewind(int fd, const char *data, size_t len)
 {
     ssize_t n = 1;
 
@@ -50,7 +50,7 @@ static bool write_all(int fd, const char *data, size_t len)
 }
 
 /* Converts a CIB to its facts by running the program `cib`. Returns NULL and sets `err` on failure. */
-static struct json_object *read_facts(const char *text, size_t len, struct err *err)
+static struct json_object *convert_cib_to_json(const char *text, size_t len, struct err *err)
 {
     int in = memfd_create("cib", MFD_CLOEXEC), out = memfd_create("facts", MFD_CLOEXEC),
         words = memfd_create("words", MFD_CLOEXEC);
@@ -58,8 +58,8 @@ static struct json_object *read_facts(const char *text, size_t len, struct err *
     size_t size;
     char *said = NULL, why[300];
 
-    if (in >= 0 && out >= 0 && words >= 0 && write_all(in, text, len) && run_cib_program(in, out, words) &&
-        lseek(out, 0, SEEK_SET) == 0) {
+    if (in >= 0 && out >= 0 && words >= 0 && write_all_and_rewind(in, text, len) &&
+        run_cib_program(in, out, words) && lseek(out, 0, SEEK_SET) == 0) {
         said = read_all(out, FACTS_MAX, &size);
         answer = said != NULL ? json_tokener_parse(said) : NULL;
     }
@@ -85,7 +85,7 @@ static struct json_object *read_facts(const char *text, size_t len, struct err *
     return facts;
 }
 #else
-static struct json_object *read_facts(const char *text, size_t len, struct err *err)
+static struct json_object *convert_cib_to_json(const char *text, size_t len, struct err *err)
 {
     (void)text;
     (void)len;
@@ -96,7 +96,7 @@ static struct json_object *read_facts(const char *text, size_t len, struct err *
 }
 #endif
 
-static void note_clones(struct import *im)
+static void record_cloned_resources(struct import *im)
 {
     struct json_object *resources = out_get(im->facts, "resources");
 
@@ -111,7 +111,7 @@ static void note_clones(struct import *im)
 
 /* Records Pacemaker's nodes and resources, so that `config apply` can check that Pacemaker has released
  * the VMs and their storage. */
-static void put_origin(struct import *im)
+static void record_pacemaker_origin(struct import *im)
 {
     struct json_object *o = json_object_new_object(), *nodes = json_object_new_array(),
                        *resources = json_object_new_array(), *all = out_get(im->facts, "nodes");
@@ -139,7 +139,7 @@ static void put_origin(struct import *im)
 }
 
 /* Removes nodes whose names clusterd does not allow, and resources without an ID, class or type. */
-static void drop_invalid_facts(struct import *im)
+static void drop_invalid_nodes_and_resources(struct import *im)
 {
     struct json_object *nodes = out_get(im->facts, "nodes"), *resources = out_get(im->facts, "resources");
 
@@ -157,14 +157,14 @@ static void drop_invalid_facts(struct import *im)
         struct json_object *r = json_object_array_get_idx(resources, i);
 
         if (get_text(r, "id") == NULL || get_text(r, "class") == NULL ||
-            (get_text(r, "type") == NULL && !import_member_is(r, "class", "bundle"))) {
+            (get_text(r, "type") == NULL && !import_json_member_equals(r, "class", "bundle"))) {
             (void)json_object_array_del_idx(resources, i, 1);
         }
     }
 }
 
-void import_facts(struct json_object *facts, const char *root, struct json_object **model,
-                  struct json_object **remarks, char name[64])
+void import_model_from_parsed_cib(struct json_object *facts, const char *root, struct json_object **model,
+                                  struct json_object **remarks, char name[64])
 {
     struct import im = {.root = root != NULL && strcmp(root, "/") != 0 ? root : "",
                         .facts = facts,
@@ -177,17 +177,17 @@ void import_facts(struct json_object *facts, const char *root, struct json_objec
                         .remark = json_object_new_object()};
     const char *cluster = get_text(facts, "name");
 
-    drop_invalid_facts(&im);
-    note_clones(&im);
+    drop_invalid_nodes_and_resources(&im);
+    record_cloned_resources(&im);
     import_vms(&im);
     import_fences(&im);
     import_rules(&im);
-    import_orders(&im);
+    import_vm_start_order(&im);
     import_alerts(&im);
     import_options(&im);
-    put_origin(&im);
-    import_unique_name(cluster != NULL ? cluster : "cluster", NULL, name);
-    *remarks = import_remarks(&im);
+    record_pacemaker_origin(&im);
+    import_make_unique_name(cluster != NULL ? cluster : "cluster", NULL, name);
+    *remarks = import_list_remarks_by_kind(&im);
     *model = im.model;
     json_object_put(im.vm_of);
     json_object_put(im.cloned);
@@ -197,19 +197,19 @@ void import_facts(struct json_object *facts, const char *root, struct json_objec
     json_object_put(im.remark);
 }
 
-int import_pacemaker(struct cli *c, const char *path, const char *root, struct json_object **model,
-                     struct json_object **remarks, char name[64])
+int import_pacemaker_config(struct cli *c, const char *path, const char *root, struct json_object **model,
+                            struct json_object **remarks, char name[64])
 {
     struct err err = ERR_INIT;
     size_t len;
     char *text = read_file(c, path, CONFIG_FILE_MAX, "a Pacemaker configuration", &len);
-    struct json_object *facts = text != NULL ? read_facts(text, len, &err) : NULL;
+    struct json_object *facts = text != NULL ? convert_cib_to_json(text, len, &err) : NULL;
 
     free(text);
     if (facts == NULL) { /* without `err`, read_file() has printed the error */
         return err.rc == 0 ? RC_BAD_INPUT : cli_fail(c, &err, "cannot import '%s'", path);
     }
-    import_facts(facts, root, model, remarks, name);
+    import_model_from_parsed_cib(facts, root, model, remarks, name);
     json_object_put(facts);
     return 0;
 }

@@ -38,53 +38,53 @@ void import_add_remark(struct import *im, enum remark kind, const char *name, co
                        const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 /* Returns all remarks as [{"kind", "names", "text", "remedy"}…], the most important kind first. The caller
  * owns the list. */
-struct json_object *import_remarks(struct import *im);
+struct json_object *import_list_remarks_by_kind(struct import *im);
 
-bool import_member_is(struct json_object *o, const char *key, const char *value);
+bool import_json_member_equals(struct json_object *o, const char *key, const char *value);
 /* Whether the member equals one of `values` (NULL-terminated), ignoring case. */
-bool import_member_is_any(struct json_object *o, const char *key, const char *const *values);
+bool import_json_member_equals_any(struct json_object *o, const char *key, const char *const *values);
 bool import_is_vm(struct json_object *resource);
 /* Whether a volume can have this path as its source. */
-bool import_source_valid(const char *path);
+bool import_source_path_is_valid(const char *path);
 /* Reads a Pacemaker boolean. Returns `otherwise` if the member is missing. */
-bool import_boolean(struct json_object *o, const char *key, bool otherwise);
+bool import_parse_boolean_member(struct json_object *o, const char *key, bool otherwise);
 /* Converts a Pacemaker duration ("60", "60s", "1min") to milliseconds. Returns -1 if it is invalid. */
-int64_t import_duration_ms(const char *text);
+int64_t import_parse_duration_ms(const char *text);
 /* Whether the text is valid in a configuration file: it has no control characters, and is not too long. */
 bool import_text_is_valid(const char *text);
 /* Finds a full member of the Pacemaker cluster by name, ignoring case. Returns the node's own spelling, or
  * NULL. */
 const char *import_find_node(struct import *im, const char *name, size_t len);
 /* Derives a valid clusterd name from `text` that is not yet a key of `taken`. */
-void import_unique_name(const char *text, struct json_object *taken, char out[64]);
+void import_make_unique_name(const char *text, struct json_object *taken, char out[64]);
 
 /* Each of these functions converts one part of the configuration. Call them in this order. */
 void import_vms(struct import *im); /* also the volumes that the VMs need */
 void import_fences(struct import *im);
 void import_rules(struct import *im);
-void import_orders(struct import *im);
+void import_vm_start_order(struct import *im);
 void import_alerts(struct import *im);
 void import_options(struct import *im); /* also remarks on nodes and unsupported resources */
 
 /* Returns the names of the VMs among these resources, without duplicates. The caller owns the list. */
-struct json_object *import_vms_of(struct import *im, struct json_object *resources);
+struct json_object *import_map_resources_to_vms(struct import *im, struct json_object *resources);
 /* Returns {GROUP: [RESOURCE…]}, owned by the caller. */
-struct json_object *import_groups(struct import *im);
+struct json_object *import_collect_group_members(struct import *im);
 
 /* Adds the volumes that hold the disks. disks: [{"path", "vm": RESOURCE, "secret": UUID}…]. */
 void import_volumes(struct import *im, struct json_object *disks);
 
 /* Converts the facts (cib.h); never fails. Sets *model and *remarks, both owned by the caller, and the
  * cluster's name. */
-void import_facts(struct json_object *facts, const char *root, struct json_object **model,
-                  struct json_object **remarks, char name[64]);
-/* Like import_facts(), for a CIB file. Returns 0, or the code of the printed error. */
-int import_pacemaker(struct cli *c, const char *path, const char *root, struct json_object **model,
-                     struct json_object **remarks, char name[64]);
+void import_model_from_parsed_cib(struct json_object *facts, const char *root, struct json_object **model,
+                                  struct json_object **remarks, char name[64]);
+/* Like import_model_from_parsed_cib(), for a CIB file. Returns 0, or the code of the printed error. */
+int import_pacemaker_config(struct cli *c, const char *path, const char *root, struct json_object **model,
+                            struct json_object **remarks, char name[64]);
 
 /* Checks that an imported configuration is safe to apply: Pacemaker must no longer manage its VMs. For a
  * host that cannot be queried, the operator must confirm that. Returns 0 (always, if the configuration was
  * not imported), or the code of the printed error. */
-int import_check_released(struct cli *c, struct json_object *model);
+int import_check_pacemaker_released_vms(struct cli *c, struct json_object *model);
 
 #endif

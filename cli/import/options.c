@@ -14,7 +14,7 @@
 
 /* ---- nodes ---- */
 
-static void remark_on_nodes(struct import *im)
+static void add_node_import_remarks(struct import *im)
 {
     struct json_object *nodes = out_get(im->facts, "nodes"), *members = json_object_new_array();
     char hosts[1024];
@@ -57,7 +57,7 @@ static void remark_on_nodes(struct import *im)
 
 /* ---- properties ---- */
 
-static void raise_option(struct import *im, const char *key, int64_t value)
+static void raise_option_to_at_least(struct import *im, const char *key, int64_t value)
 {
     unsigned n;
     const struct option_row *row = option_rows(&n);
@@ -76,7 +76,8 @@ static void raise_option(struct import *im, const char *key, int64_t value)
 
 /* Pacemaker 3.0.2 renamed stonith-NAME to fencing-NAME. It still reads the old name if the new one is unset.
  */
-static const char *fencing_key(struct json_object *properties, const char *key, const char *old_key)
+static const char *choose_fencing_property_name(struct json_object *properties, const char *key,
+                                                const char *old_key)
 {
     return get_text(properties, key) != NULL ? key : old_key;
 }
@@ -87,28 +88,32 @@ static void raise_fence_timeout(struct import *im)
     struct json_object *resources = out_get(im->facts, "resources"),
                        *properties = out_get(im->facts, "properties");
 
-    raise_option(im, "fence_timeout_ms",
-                 import_duration_ms(
-                     get_text(properties, fencing_key(properties, "fencing-timeout", "stonith-timeout"))));
+    raise_option_to_at_least(
+        im, "fence_timeout_ms",
+        import_parse_duration_ms(get_text(
+            properties, choose_fencing_property_name(properties, "fencing-timeout", "stonith-timeout"))));
     for (size_t i = 0; i < out_length(resources); i++) {
         struct json_object *r = json_object_array_get_idx(resources, i), *p = out_get(r, "parameters");
 
-        if (import_member_is(r, "class", "stonith")) {
-            raise_option(im, "fence_timeout_ms", import_duration_ms(get_text(p, "pcmk_off_timeout")));
-            raise_option(im, "fence_timeout_ms", import_duration_ms(get_text(p, "pcmk_reboot_timeout")));
+        if (import_json_member_equals(r, "class", "stonith")) {
+            raise_option_to_at_least(im, "fence_timeout_ms",
+                                     import_parse_duration_ms(get_text(p, "pcmk_off_timeout")));
+            raise_option_to_at_least(im, "fence_timeout_ms",
+                                     import_parse_duration_ms(get_text(p, "pcmk_reboot_timeout")));
         }
     }
 }
 
-static void convert_properties(struct import *im)
+static void convert_cluster_properties(struct import *im)
 {
     struct json_object *p = out_get(im->facts, "properties");
     const char *policy = get_text(p, "no-quorum-policy"), *limit = get_text(p, "migration-limit"),
-               *enabled_key = fencing_key(p, "fencing-enabled", "stonith-enabled"),
-               *watchdog_key = fencing_key(p, "fencing-watchdog-timeout", "stonith-watchdog-timeout"),
+               *enabled_key = choose_fencing_property_name(p, "fencing-enabled", "stonith-enabled"),
+               *watchdog_key =
+                   choose_fencing_property_name(p, "fencing-watchdog-timeout", "stonith-watchdog-timeout"),
                *watchdog = get_text(p, watchdog_key);
 
-    if (!import_boolean(p, enabled_key, true)) {
+    if (!import_parse_boolean_member(p, enabled_key, true)) {
         import_add_remark(
             im, REMARK_TO_DO, enabled_key, "add a fence device for each host; see docs/fencing.md",
             "FENCING IS DISABLED in Pacemaker, but clusterd needs fencing: it restarts a lost host's "
@@ -130,19 +135,19 @@ static void convert_properties(struct import *im)
             "add a power fence device, or configure a watchdog in clusterd.conf; see docs/fencing.md",
             "watchdog fencing with SBD is not imported");
     }
-    if (import_boolean(p, "stop-all-resources", false)) {
+    if (import_parse_boolean_member(p, "stop-all-resources", false)) {
         import_add_remark(
             im, REMARK_TO_DO, "stop-all-resources",
             "in the imported configuration, set wanted=\"stopped\" on each VM that should stay off",
             "Pacemaker currently keeps all VMs stopped, but the imported configuration starts them");
     }
     if (limit != NULL && strtol(limit, NULL, 10) > 0) {
-        raise_option(im, "migrations_per_node", strtol(limit, NULL, 10));
+        raise_option_to_at_least(im, "migrations_per_node", strtol(limit, NULL, 10));
     }
     raise_fence_timeout(im);
 }
 
-static void remark_on_ambiguous_levels(struct import *im)
+static void warn_about_ambiguous_fence_levels(struct import *im)
 {
     struct json_object *nodes = out_get(im->facts, "ambiguous_levels");
 
@@ -158,7 +163,7 @@ static void remark_on_ambiguous_levels(struct import *im)
 
 /* ---- resources that are not VMs ---- */
 
-static void remark_on_resource(struct import *im, struct json_object *r)
+static void warn_about_unsupported_resource(struct import *im, struct json_object *r)
 {
     const char *id = out_text(r, "id"), *class = out_text(r, "class"), *type = out_text(r, "type");
     char remedy[256];
@@ -198,12 +203,12 @@ static void remark_on_resource(struct import *im, struct json_object *r)
                       "the resource is not a VM (%s:%s), and clusterd runs only VMs", class, type);
 }
 
-static void remark_on_unsupported(struct import *im)
+static void warn_about_unsupported_features(struct import *im)
 {
     struct json_object *resources = out_get(im->facts, "resources"), *tickets = out_get(im->facts, "tickets");
 
     for (size_t i = 0; i < out_length(resources); i++) {
-        remark_on_resource(im, json_object_array_get_idx(resources, i));
+        warn_about_unsupported_resource(im, json_object_array_get_idx(resources, i));
     }
     for (size_t i = 0; i < out_length(tickets); i++) {
         struct json_object *t = json_object_array_get_idx(tickets, i);
@@ -220,8 +225,8 @@ static void remark_on_unsupported(struct import *im)
 
 void import_options(struct import *im)
 {
-    remark_on_nodes(im);
-    convert_properties(im);
-    remark_on_ambiguous_levels(im);
-    remark_on_unsupported(im);
+    add_node_import_remarks(im);
+    convert_cluster_properties(im);
+    warn_about_ambiguous_fence_levels(im);
+    warn_about_unsupported_features(im);
 }

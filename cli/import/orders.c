@@ -12,7 +12,7 @@
 #define SET_BY_HAND "to start one VM after another: clusterctl vm set VM start_after=OTHER"
 
 /* Whether the start order has a cycle, or a longer chain than the cluster accepts. */
-static bool is_too_deep(struct json_object *vms)
+static bool is_start_order_too_deep(struct json_object *vms)
 {
     AUTO_JSON struct json_object *level = json_object_get(vms);
     char name[NAME_SIZE];
@@ -36,7 +36,7 @@ static bool is_too_deep(struct json_object *vms)
 
 /* Makes VM `then` start after VM `first`. Returns false, and changes nothing, if the cluster would refuse
  * that. */
-static bool add_start_after(struct import *im, const char *then, const char *first)
+static bool add_vm_start_dependency(struct import *im, const char *then, const char *first)
 {
     struct json_object *vms = out_get(im->model, "vms"), *settings = out_get(out_get(vms, then), "settings");
     char old[OPTION_TEXT_SIZE], list[OPTION_TEXT_SIZE], name[NAME_SIZE];
@@ -51,7 +51,7 @@ static bool add_start_after(struct import *im, const char *then, const char *fir
         return false;
     }
     put_text(settings, "start_after", list);
-    if (!is_too_deep(vms)) {
+    if (!is_start_order_too_deep(vms)) {
         return true;
     }
     json_object_object_del(settings, "start_after");
@@ -60,15 +60,15 @@ static bool add_start_after(struct import *im, const char *then, const char *fir
 }
 
 /* Imports the start order of two VMs. `order` is the constraint, or NULL for a group. */
-static void put_ordered_pair(struct import *im, const char *id, struct json_object *order, const char *first,
-                             const char *then)
+static void import_vm_pair_start_order(struct import *im, const char *id, struct json_object *order,
+                                       const char *first, const char *then)
 {
     if (out_bool(order, "special")) {
         import_add_remark(
             im, REMARK_LEFT_OUT, id, SET_BY_HAND,
             "clusterd can only make a VM wait until other VMs have started, but this order constraint "
             "uses Serialize, require-all=false or an action other than start");
-    } else if (!add_start_after(im, then, first)) {
+    } else if (!add_vm_start_dependency(im, then, first)) {
         import_add_remark(
             im, REMARK_LEFT_OUT, id, SET_BY_HAND,
             "part of the start order is not imported, because it is circular, has more than %d steps, "
@@ -83,16 +83,18 @@ static void put_ordered_pair(struct import *im, const char *id, struct json_obje
 }
 
 /* The VMs of each set start after those of the previous set that has VMs. */
-static void put_sets(struct import *im, const char *id, struct json_object *order, struct json_object *sets)
+static void import_resource_set_start_order(struct import *im, const char *id, struct json_object *order,
+                                            struct json_object *sets)
 {
     AUTO_JSON struct json_object *before = NULL;
 
     for (size_t i = 0; i < out_length(sets); i++) {
-        AUTO_JSON struct json_object *vms = import_vms_of(im, json_object_array_get_idx(sets, i));
+        AUTO_JSON struct json_object *vms =
+            import_map_resources_to_vms(im, json_object_array_get_idx(sets, i));
 
         for (size_t then = 0; then < out_length(vms); then++) {
             for (size_t first = 0; first < out_length(before); first++) {
-                put_ordered_pair(im, id, order, text_at(before, first), text_at(vms, then));
+                import_vm_pair_start_order(im, id, order, text_at(before, first), text_at(vms, then));
             }
         }
         if (out_length(vms) > 0) {
@@ -102,22 +104,23 @@ static void put_sets(struct import *im, const char *id, struct json_object *orde
     }
 }
 
-void import_orders(struct import *im)
+void import_vm_start_order(struct import *im)
 {
-    AUTO_JSON struct json_object *groups = import_groups(im);
+    AUTO_JSON struct json_object *groups = import_collect_group_members(im);
     struct json_object *orders = out_get(im->facts, "orders");
 
     JSON_EACH(groups, it)
     {
-        AUTO_JSON struct json_object *vms = import_vms_of(im, json_object_iter_peek_value(&it));
+        AUTO_JSON struct json_object *vms = import_map_resources_to_vms(im, json_object_iter_peek_value(&it));
 
         for (size_t i = 1; i < out_length(vms); i++) {
-            put_ordered_pair(im, json_object_iter_peek_name(&it), NULL, text_at(vms, i - 1), text_at(vms, i));
+            import_vm_pair_start_order(im, json_object_iter_peek_name(&it), NULL, text_at(vms, i - 1),
+                                       text_at(vms, i));
         }
     }
     for (size_t i = 0; i < out_length(orders); i++) {
         struct json_object *o = json_object_array_get_idx(orders, i);
 
-        put_sets(im, out_text(o, "id"), o, out_get(o, "sets"));
+        import_resource_set_start_order(im, out_text(o, "id"), o, out_get(o, "sets"));
     }
 }

@@ -52,7 +52,8 @@ static enum word classify_host_reply(struct json_object *answer, struct json_obj
 
 /* Sets *hosts (owned by the caller) to Pacemaker's hosts and the cluster's nodes, as {NAME: is it a
  * clusterd node}. */
-static int find_hosts(struct cli *c, struct json_object *origin, struct json_object **hosts)
+static int list_pacemaker_and_cluster_hosts(struct cli *c, struct json_object *origin,
+                                            struct json_object **hosts)
 {
     struct json_object *answer, *nodes, *names = out_get(origin, "nodes");
     int rc = query_get(c, "node list", NULL, &answer, "check whether Pacemaker has stopped managing the VMs");
@@ -94,7 +95,7 @@ static void query_pacemaker_state(struct json_object *hosts, struct json_object 
             append_text(unknown, host);
         }
     }
-    ask_hosts("inspect", asked, n, ASK_MS);
+    ask_hosts_in_parallel("inspect", asked, n, ASK_MS);
     for (unsigned i = 0; i < n; i++) {
         enum word word = classify_host_reply(asked[i].result, origin);
 
@@ -109,7 +110,7 @@ static void query_pacemaker_state(struct json_object *hosts, struct json_object 
 
 /* Refuses a VM without a UUID. The cluster recognizes a running VM only by its UUID, and could otherwise
  * start the VM twice. */
-static int check_uuids(struct cli *c, struct json_object *vms)
+static int check_all_vms_have_uuids(struct cli *c, struct json_object *vms)
 {
     JSON_EACH(vms, it)
     {
@@ -136,43 +137,44 @@ static int check_uuids(struct cli *c, struct json_object *vms)
     return 0;
 }
 
-static bool has_exclusive(struct json_object *model)
+static bool has_exclusive_volume(struct json_object *model)
 {
     JSON_EACH(out_get(model, "volumes"), it)
     {
-        if (import_member_is(json_object_iter_peek_value(&it), "type", "exclusive")) {
+        if (import_json_member_equals(json_object_iter_peek_value(&it), "type", "exclusive")) {
             return true;
         }
     }
     return false;
 }
 
-int import_check_released(struct cli *c, struct json_object *model)
+int import_check_pacemaker_released_vms(struct cli *c, struct json_object *model)
 {
     struct json_object *origin = out_get(model, "origin");
     AUTO_JSON struct json_object *hosts = NULL, *managed = json_object_new_array(),
                                  *unknown = json_object_new_array();
-    int rc = origin != NULL ? find_hosts(c, origin, &hosts) : 0;
+    int rc = origin != NULL ? list_pacemaker_and_cluster_hosts(c, origin, &hosts) : 0;
 
     if (rc == 0 && origin != NULL) {
         query_pacemaker_state(hosts, origin, managed, unknown);
-        rc = check_uuids(c, out_get(model, "vms"));
+        rc = check_all_vms_have_uuids(c, out_get(model, "vms"));
     }
     if (rc == 0 && out_length(managed) > 0) {
         rc = cli_refuse(c, RC_REFUSED,
                         "run: crm_attribute --name maintenance-mode --update true; then on each host: "
                         "systemctl disable --now pacemaker; then apply the file again. The VMs keep running",
                         "Pacemaker still manages these VMs%s on %s, so they could run twice",
-                        has_exclusive(model) ? " or their storage" : "", out_join(managed));
+                        has_exclusive_volume(model) ? " or their storage" : "", out_join(managed));
     } else if (rc == 0 && out_length(unknown) > 0) {
         rc = cli_confirm(c,
                          "Cannot check whether Pacemaker or any of these VMs still runs on %s. If either "
                          "does, a VM could run on two hosts at the same time. Confirm that Pacemaker is "
                          "stopped and disabled there, and that no VM runs there.%s",
                          out_join(unknown),
-                         has_exclusive(model) ? " Also confirm that no exclusive volume's file system is "
-                                                "mounted there, because a second mount would destroy it."
-                                              : "");
+                         has_exclusive_volume(model)
+                             ? " Also confirm that no exclusive volume's file system is "
+                               "mounted there, because a second mount would destroy it."
+                             : "");
     }
     return rc;
 }

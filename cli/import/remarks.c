@@ -40,7 +40,7 @@ void import_add_remark(struct import *im, enum remark kind, const char *name, co
     }
 }
 
-struct json_object *import_remarks(struct import *im)
+struct json_object *import_list_remarks_by_kind(struct import *im)
 {
     struct json_object *list = json_object_new_array();
 
@@ -57,29 +57,29 @@ struct json_object *import_remarks(struct import *im)
     return list;
 }
 
-bool import_member_is(struct json_object *o, const char *key, const char *value)
+bool import_json_member_equals(struct json_object *o, const char *key, const char *value)
 {
     const char *is = get_text(o, key);
 
     return is != NULL && strcasecmp(is, value) == 0;
 }
 
-bool import_member_is_any(struct json_object *o, const char *key, const char *const *values)
+bool import_json_member_equals_any(struct json_object *o, const char *key, const char *const *values)
 {
-    while (*values != NULL && !import_member_is(o, key, *values)) {
+    while (*values != NULL && !import_json_member_equals(o, key, *values)) {
         values++;
     }
     return *values != NULL;
 }
 
-bool import_boolean(struct json_object *o, const char *key, bool otherwise)
+bool import_parse_boolean_member(struct json_object *o, const char *key, bool otherwise)
 {
     static const char *const words[] = {"true", "on", "yes", "y", "1", NULL};
 
-    return get_text(o, key) == NULL ? otherwise : import_member_is_any(o, key, words);
+    return get_text(o, key) == NULL ? otherwise : import_json_member_equals_any(o, key, words);
 }
 
-int64_t import_duration_ms(const char *text)
+int64_t import_parse_duration_ms(const char *text)
 {
     static const struct {
         const char *unit;
@@ -130,7 +130,7 @@ const char *import_find_node(struct import *im, const char *name, size_t len)
     return NULL;
 }
 
-void import_unique_name(const char *text, struct json_object *taken, char out[64])
+void import_make_unique_name(const char *text, struct json_object *taken, char out[64])
 {
     char base[56];
     size_t n = 0;

@@ -11,17 +11,17 @@
 
 #define INFINITE 1000000 /* Pacemaker's INFINITY: mandatory; lower scores are preferences */
 
-static const char *vm_of(struct import *im, struct json_object *list, size_t i)
+static const char *vm_name_of_resource_at(struct import *im, struct json_object *list, size_t i)
 {
     return get_text(im->vm_of, text_at(list, i));
 }
 
-struct json_object *import_vms_of(struct import *im, struct json_object *resources)
+struct json_object *import_map_resources_to_vms(struct import *im, struct json_object *resources)
 {
     struct json_object *vms = json_object_new_array(), *seen = json_object_new_object();
 
     for (size_t i = 0; i < out_length(resources); i++) {
-        const char *vm = vm_of(im, resources, i);
+        const char *vm = vm_name_of_resource_at(im, resources, i);
 
         if (vm != NULL && out_get(seen, vm) == NULL) {
             append_text(vms, vm);
@@ -32,8 +32,8 @@ struct json_object *import_vms_of(struct import *im, struct json_object *resourc
     return vms;
 }
 
-static void put_rule(struct import *im, const char *kind, struct json_object *vms,
-                     struct json_object *possible, struct json_object *preferred)
+static void add_placement_rule(struct import *im, const char *kind, struct json_object *vms,
+                               struct json_object *possible, struct json_object *preferred)
 {
     struct json_object *o = json_object_new_object();
 
@@ -73,7 +73,7 @@ static struct json_object *get_or_add_object(struct json_object *o, const char *
     return out_get(o, name);
 }
 
-static void add_location(struct places *p, const char *vm, struct json_object *location)
+static void add_location_scores_for_vm(struct places *p, const char *vm, struct json_object *location)
 {
     struct json_object *sum = get_or_add_object(p->scores, vm);
 
@@ -83,22 +83,22 @@ static void add_location(struct places *p, const char *vm, struct json_object *l
         int score = json_object_get_int(json_object_iter_peek_value(&it));
 
         put_json(sum, node, json_object_new_int(add_scores((int)out_int(sum, node), score)));
-        if (import_member_is(location, "discovery", "exclusive")) {
+        if (import_json_member_equals(location, "discovery", "exclusive")) {
             put_json(get_or_add_object(p->only, vm), node, NULL);
         }
     }
 }
 
-static void add_locations(struct import *im, struct places *p)
+static void sum_all_location_scores(struct import *im, struct places *p)
 {
     struct json_object *list = out_get(im->facts, "locations");
 
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *l = json_object_array_get_idx(list, i),
-                           *vms = import_vms_of(im, out_get(l, "resources"));
+                           *vms = import_map_resources_to_vms(im, out_get(l, "resources"));
 
         for (size_t k = 0; k < out_length(vms); k++) {
-            add_location(p, text_at(vms, k), l);
+            add_location_scores_for_vm(p, text_at(vms, k), l);
         }
         if (out_length(vms) > 0 && strncmp(out_text(l, "id"), "cli-", 4) == 0) {
             import_add_remark(
@@ -112,7 +112,7 @@ static void add_locations(struct import *im, struct places *p)
     }
 }
 
-static bool may_run(struct import *im, const struct places *p, const char *vm, const char *node)
+static bool vm_may_run_on_node(struct import *im, const struct places *p, const char *vm, const char *node)
 {
     struct json_object *scores = out_get(p->scores, vm), *only = out_get(p->only, vm);
     int64_t score = out_int(scores, node);
@@ -120,7 +120,7 @@ static bool may_run(struct import *im, const struct places *p, const char *vm, c
     if (score <= -INFINITE || (only != NULL && !json_object_object_get_ex(only, node, NULL))) {
         return false;
     }
-    return import_boolean(out_get(im->facts, "properties"), "symmetric-cluster", true) ||
+    return import_parse_boolean_member(out_get(im->facts, "properties"), "symmetric-cluster", true) ||
            (out_get(scores, node) != NULL && score >= 0);
 }
 
@@ -142,8 +142,8 @@ static bool has_unequal_lower_scores(struct json_object *possible, struct json_o
 
 /* Adds an owners rule that allows the nodes in `possible` and prefers those with the best score. Omits the
  * preference if all scores are equal. */
-static void put_owners(struct import *im, const char *vm, struct json_object *scores,
-                       struct json_object *possible, size_t members)
+static void add_allowed_nodes_rule(struct import *im, const char *vm, struct json_object *scores,
+                                   struct json_object *possible, size_t members)
 {
     struct json_object *preferred = json_object_new_array(), *vms;
     int best = -INFINITE;
@@ -165,8 +165,9 @@ static void put_owners(struct import *im, const char *vm, struct json_object *sc
     if (likes || out_length(possible) < members) {
         vms = json_object_new_array();
         append_text(vms, vm);
-        put_rule(im, "owners", vms, out_length(possible) < members ? json_object_get(possible) : NULL,
-                 likes ? json_object_get(preferred) : NULL);
+        add_placement_rule(im, "owners", vms,
+                           out_length(possible) < members ? json_object_get(possible) : NULL,
+                           likes ? json_object_get(preferred) : NULL);
     }
     if (likes && has_unequal_lower_scores(possible, scores, best)) {
         import_add_remark(im, REMARK_DIFFERS, vm, NULL,
@@ -176,12 +177,12 @@ static void put_owners(struct import *im, const char *vm, struct json_object *sc
     json_object_put(preferred);
 }
 
-static void put_all_owners(struct import *im)
+static void add_all_allowed_nodes_rules(struct import *im)
 {
     struct places p = {.scores = json_object_new_object(), .only = json_object_new_object()};
     struct json_object *vms = out_get(im->model, "vms"), *nodes = out_get(im->facts, "nodes");
 
-    add_locations(im, &p);
+    sum_all_location_scores(im, &p);
     JSON_EACH(vms, it)
     {
         const char *vm = json_object_iter_peek_name(&it);
@@ -192,12 +193,12 @@ static void put_all_owners(struct import *im)
             struct json_object *n = json_object_array_get_idx(nodes, i);
 
             members += !out_bool(n, "remote");
-            if (!out_bool(n, "remote") && may_run(im, &p, vm, get_text(n, "name"))) {
+            if (!out_bool(n, "remote") && vm_may_run_on_node(im, &p, vm, get_text(n, "name"))) {
                 append_json(possible, json_object_get(out_get(n, "name")));
             }
         }
         if (out_length(possible) > 0) {
-            put_owners(im, vm, out_get(p.scores, vm), possible, members);
+            add_allowed_nodes_rule(im, vm, out_get(p.scores, vm), possible, members);
         } else if (members > 0) {
             put_text(json_object_iter_peek_value(&it), "wanted", "stopped");
             import_add_remark(
@@ -234,32 +235,34 @@ static struct json_object *vms_of_all_sets(struct import *im, struct json_object
             append_json(all, json_object_get(json_object_array_get_idx(set, k)));
         }
     }
-    vms = import_vms_of(im, all);
+    vms = import_map_resources_to_vms(im, all);
     json_object_put(all);
     return vms;
 }
 
 /* Keeps VMs of different sets apart. VMs within one set may share a node, so each pair needs its own rule.
  * If no set has more than one VM, a single rule suffices. */
-static void put_apart(struct import *im, const char *id, struct json_object *sets)
+static void add_anti_affinity_rules(struct import *im, const char *id, struct json_object *sets)
 {
     AUTO_JSON struct json_object *all = vms_of_all_sets(im, sets);
     size_t n = out_length(sets), single = 0, pairs = 0;
 
     for (size_t i = 0; i < n; i++) {
-        AUTO_JSON struct json_object *vms = import_vms_of(im, json_object_array_get_idx(sets, i));
+        AUTO_JSON struct json_object *vms =
+            import_map_resources_to_vms(im, json_object_array_get_idx(sets, i));
 
         single += out_length(vms) <= 1;
     }
     if (single == n) {
-        put_rule(im, "apart", json_object_get(all), NULL, NULL);
+        add_placement_rule(im, "apart", json_object_get(all), NULL, NULL);
         return;
     }
     for (size_t i = 0; i < n; i++) {
-        AUTO_JSON struct json_object *a = import_vms_of(im, json_object_array_get_idx(sets, i));
+        AUTO_JSON struct json_object *a = import_map_resources_to_vms(im, json_object_array_get_idx(sets, i));
 
         for (size_t k = i + 1; k < n; k++) {
-            AUTO_JSON struct json_object *b = import_vms_of(im, json_object_array_get_idx(sets, k));
+            AUTO_JSON struct json_object *b =
+                import_map_resources_to_vms(im, json_object_array_get_idx(sets, k));
 
             for (size_t x = 0; x < out_length(a); x++) {
                 for (size_t y = 0; y < out_length(b) && pairs < RULES_MAX; y++, pairs++) {
@@ -267,7 +270,7 @@ static void put_apart(struct import *im, const char *id, struct json_object *set
                                        *other = json_object_array_get_idx(b, y);
 
                     if (!json_object_equal(one, other)) {
-                        put_rule(im, "apart", list_of_two(one, other), NULL, NULL);
+                        add_placement_rule(im, "apart", list_of_two(one, other), NULL, NULL);
                     }
                 }
             }
@@ -293,7 +296,7 @@ static bool has_uncloned_resource(struct import *im, struct json_object *set)
 }
 
 /* Adds a together rule for each run of consecutive sets. A set of clones breaks the run. */
-static void put_together(struct import *im, struct json_object *sets)
+static void add_affinity_rules(struct import *im, struct json_object *sets)
 {
     struct json_object *chain = json_object_new_array();
 
@@ -306,7 +309,7 @@ static void put_together(struct import *im, struct json_object *sets)
         }
         vms = out_length(chain) > 1 ? vms_of_all_sets(im, chain) : NULL;
         if (out_length(vms) > 1) {
-            put_rule(im, "together", json_object_get(vms), NULL, NULL);
+            add_placement_rule(im, "together", json_object_get(vms), NULL, NULL);
         }
         json_object_put(vms);
         json_object_put(chain);
@@ -316,8 +319,8 @@ static void put_together(struct import *im, struct json_object *sets)
 }
 
 /* Adds a remark if the constraint ties the VM to a resource that is neither a VM nor imported storage. */
-static void remark_on_non_vm(struct import *im, const char *id, struct json_object *sets,
-                             struct json_object *vms)
+static void warn_about_non_vm_colocation(struct import *im, const char *id, struct json_object *sets,
+                                         struct json_object *vms)
 {
     for (size_t i = 0; i < out_length(sets); i++) {
         struct json_object *set = json_object_array_get_idx(sets, i);
@@ -336,7 +339,7 @@ static void remark_on_non_vm(struct import *im, const char *id, struct json_obje
     }
 }
 
-static void put_colocation(struct import *im, struct json_object *o)
+static void import_colocation_constraint(struct import *im, struct json_object *o)
 {
     struct json_object *sets = out_get(o, "sets"), *vms = vms_of_all_sets(im, sets);
     int score = (int)out_int(o, "score");
@@ -345,8 +348,8 @@ static void put_colocation(struct import *im, struct json_object *o)
     if (out_length(vms) == 0 || score == 0) {
         /* the constraint does not affect any VM */
     } else if (out_length(vms) == 1) {
-        remark_on_non_vm(im, id, sets, vms);
-    } else if (get_text(o, "attribute") != NULL && !import_member_is(o, "attribute", "#uname")) {
+        warn_about_non_vm_colocation(im, id, sets, vms);
+    } else if (get_text(o, "attribute") != NULL && !import_json_member_equals(o, "attribute", "#uname")) {
         import_add_remark(
             im, REMARK_LEFT_OUT, id,
             "restrict the VMs to nodes that share one value of that attribute: clusterctl rule add "
@@ -361,9 +364,9 @@ static void put_colocation(struct import *im, struct json_object *o)
             "VM VM…, or clusterctl rule add apart VM VM…",
             "the constraint has %zu VMs, but a rule can have at most %u", out_length(vms), RULE_VMS_MAX);
     } else if (score >= INFINITE) {
-        put_together(im, sets);
+        add_affinity_rules(im, sets);
     } else if (score <= -INFINITE) {
-        put_apart(im, id, sets);
+        add_anti_affinity_rules(im, id, sets);
     } else {
         import_add_remark(
             im, REMARK_LEFT_OUT, id,
@@ -376,7 +379,7 @@ static void put_colocation(struct import *im, struct json_object *o)
     json_object_put(vms);
 }
 
-struct json_object *import_groups(struct import *im)
+struct json_object *import_collect_group_members(struct import *im)
 {
     struct json_object *groups = json_object_new_object(), *resources = out_get(im->facts, "resources");
 
@@ -396,16 +399,16 @@ struct json_object *import_groups(struct import *im)
 }
 
 /* Adds a together rule for each Pacemaker group, because a group's members always run on one node. */
-static void put_groups(struct import *im)
+static void add_group_affinity_rules(struct import *im)
 {
-    struct json_object *groups = import_groups(im);
+    struct json_object *groups = import_collect_group_members(im);
 
     JSON_EACH(groups, it)
     {
-        AUTO_JSON struct json_object *vms = import_vms_of(im, json_object_iter_peek_value(&it));
+        AUTO_JSON struct json_object *vms = import_map_resources_to_vms(im, json_object_iter_peek_value(&it));
 
         if (out_length(vms) > 1 && out_length(vms) <= RULE_VMS_MAX) {
-            put_rule(im, "together", json_object_get(vms), NULL, NULL);
+            add_placement_rule(im, "together", json_object_get(vms), NULL, NULL);
         }
     }
     json_object_put(groups);
@@ -415,9 +418,9 @@ void import_rules(struct import *im)
 {
     struct json_object *list = out_get(im->facts, "colocations");
 
-    put_all_owners(im);
-    put_groups(im);
+    add_all_allowed_nodes_rules(im);
+    add_group_affinity_rules(im);
     for (size_t i = 0; i < out_length(list); i++) {
-        put_colocation(im, json_object_array_get_idx(list, i));
+        import_colocation_constraint(im, json_object_array_get_idx(list, i));
     }
 }

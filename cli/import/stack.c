@@ -26,14 +26,14 @@ static const char *const device_agents[] = {"Raid1", "mdraid", "crypt", "rbd", N
 static const char *const unrelated_agents[] = {"iscsi", "IPaddr", "IPaddr2", "Route",
                                                "Dummy", "Delay",  "MailTo",  NULL};
 
-static bool is_agent(struct json_object *r, const char *const *types)
+static bool is_ocf_resource_of_type(struct json_object *r, const char *const *types)
 {
-    return import_member_is(r, "class", "ocf") && import_member_is_any(r, "type", types);
+    return import_json_member_equals(r, "class", "ocf") && import_json_member_equals_any(r, "type", types);
 }
 
-bool stack_is_mount(struct json_object *r)
+bool stack_is_filesystem_resource(struct json_object *r)
 {
-    return import_member_is(r, "class", "ocf") && import_member_is(r, "type", "Filesystem");
+    return import_json_member_equals(r, "class", "ocf") && import_json_member_equals(r, "type", "Filesystem");
 }
 
 /* ---- dependencies ---- */
@@ -53,8 +53,8 @@ static struct json_object *find_resource(struct import *im, const char *id)
 static void add_dependencies(struct import *im, struct json_object *r, struct json_object *seen,
                              struct json_object *below);
 
-static void add_resource(struct import *im, struct json_object *r, struct json_object *seen,
-                         struct json_object *below)
+static void add_resource_with_dependencies(struct import *im, struct json_object *r, struct json_object *seen,
+                                           struct json_object *below)
 {
     if (r != NULL && out_get(seen, out_text(r, "id")) == NULL) {
         add_dependencies(im, r, seen, below);
@@ -64,8 +64,8 @@ static void add_resource(struct import *im, struct json_object *r, struct json_o
 
 /* Adds the resources of the sets before the set that contains `id`. With `all`, adds the clones of all
  * other sets instead. */
-static void add_constrained(struct import *im, struct json_object *sets, const char *id, bool all,
-                            struct json_object *seen, struct json_object *below)
+static void add_constraint_dependencies(struct import *im, struct json_object *sets, const char *id, bool all,
+                                        struct json_object *seen, struct json_object *below)
 {
     size_t own = 0, n = out_length(sets);
 
@@ -79,7 +79,7 @@ static void add_constrained(struct import *im, struct json_object *sets, const c
             struct json_object *r = find_resource(im, text_at(set, k));
 
             if (!all || get_text(r, "clone") != NULL) {
-                add_resource(im, r, seen, below);
+                add_resource_with_dependencies(im, r, seen, below);
             }
         }
     }
@@ -97,19 +97,19 @@ static void add_dependencies(struct import *im, struct json_object *r, struct js
     put_bool(seen, id, true);
     for (size_t i = 0; group != NULL && (o = json_object_array_get_idx(all, i)) != r; i++) {
         if (strcmp(out_text(o, "group"), group) == 0) {
-            add_resource(im, o, seen, below);
+            add_resource_with_dependencies(im, o, seen, below);
         }
     }
     for (size_t i = 0; i < out_length(orders); i++) {
         o = json_object_array_get_idx(orders, i);
         if (!out_bool(o, "optional")) {
-            add_constrained(im, out_get(o, "sets"), id, false, seen, below);
+            add_constraint_dependencies(im, out_get(o, "sets"), id, false, seen, below);
         }
     }
     for (size_t i = 0; get_text(r, "clone") == NULL && i < out_length(colocations); i++) {
         o = json_object_array_get_idx(colocations, i);
         if (out_int(o, "score") > 0) {
-            add_constrained(im, out_get(o, "sets"), id, true, seen, below);
+            add_constraint_dependencies(im, out_get(o, "sets"), id, true, seen, below);
         }
     }
 }
@@ -139,7 +139,7 @@ static bool list_contains(struct json_object *list, struct json_object *r)
 
 /* ---- devices ---- */
 
-bool stack_device(struct json_object *mount, char out[STACK_PATH_SIZE])
+bool stack_get_mount_device_path(struct json_object *mount, char out[STACK_PATH_SIZE])
 {
     static const char *const forms[][2] = {{"/dev/", "/dev/"},
                                            {"UUID=", "/dev/disk/by-uuid/"},
@@ -164,21 +164,21 @@ bool stack_device(struct json_object *mount, char out[STACK_PATH_SIZE])
     return false;
 }
 
-const char *stack_group(struct json_object *lvm)
+const char *stack_volume_group_name(struct json_object *lvm)
 {
     struct json_object *p = out_get(lvm, "parameters");
 
     return out_text(p, get_text(p, "vgname") != NULL ? "vgname" : "volgrpname");
 }
 
-static bool is_mapped(const char *device)
+static bool is_device_mapper_path(const char *device)
 {
     return strncmp(device, "/dev/mapper/", 12) == 0;
 }
 
 /* Skips the LVM name at the start of `text`; /dev/mapper doubles its dashes. Returns NULL if the name does
  * not match. */
-static const char *after_name(const char *text, const char *name, bool mapped)
+static const char *skip_lvm_name(const char *text, const char *name, bool mapped)
 {
     for (; text != NULL && *name != '\0'; name++) {
         if (*text++ != *name || (mapped && *name == '-' && *text++ != '-')) {
@@ -189,52 +189,53 @@ static const char *after_name(const char *text, const char *name, bool mapped)
 }
 
 /* Returns the LV part of /dev/GROUP/LV or /dev/mapper/GROUP-LV, or NULL if the device is not in the group. */
-static const char *after_group(const char *device, const char *group)
+static const char *skip_volume_group_prefix(const char *device, const char *group)
 {
-    bool mapped = is_mapped(device);
+    bool mapped = is_device_mapper_path(device);
     const char *rest =
-        strncmp(device, "/dev/", 5) == 0 ? after_name(device + (mapped ? 12 : 5), group, mapped) : NULL;
+        strncmp(device, "/dev/", 5) == 0 ? skip_lvm_name(device + (mapped ? 12 : 5), group, mapped) : NULL;
 
     return rest != NULL && (mapped ? rest[0] == '-' && rest[1] != '-' : rest[0] == '/') ? rest + 1 : NULL;
 }
 
-static bool is_in_group(const char *device, const char *group)
+static bool is_device_in_volume_group(const char *device, const char *group)
 {
-    return after_group(device, group) != NULL;
+    return skip_volume_group_prefix(device, group) != NULL;
 }
 
 /* Whether the resource's parameter lvname names the device's logical volume. */
-static bool names_volume(struct json_object *lvm, const char *device)
+static bool resource_names_logical_volume(struct json_object *lvm, const char *device)
 {
-    const char *rest = after_group(device, stack_group(lvm));
+    const char *rest = skip_volume_group_prefix(device, stack_volume_group_name(lvm));
 
-    rest = after_name(rest, out_text(out_get(lvm, "parameters"), "lvname"), is_mapped(device));
+    rest = skip_lvm_name(rest, out_text(out_get(lvm, "parameters"), "lvname"), is_device_mapper_path(device));
     return rest != NULL && *rest == '\0';
 }
 
-struct json_object *stack_lvm(struct import *im, const char *device)
+struct json_object *stack_find_lvm_resource(struct import *im, const char *device)
 {
     struct json_object *all = out_get(im->facts, "resources"), *found = NULL;
 
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *r = json_object_array_get_idx(all, i);
 
-        if (is_agent(r, lvm_agents) && is_in_group(device, stack_group(r)) &&
-            (found == NULL || names_volume(r, device))) {
+        if (is_ocf_resource_of_type(r, lvm_agents) &&
+            is_device_in_volume_group(device, stack_volume_group_name(r)) &&
+            (found == NULL || resource_names_logical_volume(r, device))) {
             found = r;
         }
     }
     return found;
 }
 
-bool stack_on_drbd(struct import *im, struct json_object *mount)
+bool stack_is_mount_on_drbd(struct import *im, struct json_object *mount)
 {
     AUTO_JSON struct json_object *below = list_dependencies(im, mount);
     char device[STACK_PATH_SIZE];
-    bool is_block = stack_device(mount, device), drbd = strncmp(device, "/dev/drbd", 9) == 0;
+    bool is_block = stack_get_mount_device_path(mount, device), drbd = strncmp(device, "/dev/drbd", 9) == 0;
 
     for (size_t i = 0; is_block && i < out_length(below); i++) {
-        drbd = drbd || import_member_is(json_object_array_get_idx(below, i), "type", "drbd");
+        drbd = drbd || import_json_member_equals(json_object_array_get_idx(below, i), "type", "drbd");
     }
     return drbd;
 }
@@ -246,21 +247,21 @@ static int refuse_resource(struct err *err, const char *remedy, const char *why,
     return RC_REFUSED;
 }
 
-int stack_check_device(struct import *im, const char *device, const char *vm, struct err *err)
+int stack_check_device_importable(struct import *im, const char *device, const char *vm, struct err *err)
 {
     static const char *const raid[] = {"Raid1", "mdraid", NULL};
-    struct json_object *lvm = stack_lvm(im, device);
+    struct json_object *lvm = stack_find_lvm_resource(im, device);
     AUTO_JSON struct json_object *below = list_dependencies(im, lvm != NULL ? lvm : find_resource(im, vm));
 
     for (size_t i = 0; i < out_length(below); i++) {
         struct json_object *r = json_object_array_get_idx(below, i);
 
-        if (import_member_is(r, "type", "drbd") && strncmp(device, "/dev/drbd", 9) != 0) {
+        if (import_json_member_equals(r, "type", "drbd") && strncmp(device, "/dev/drbd", 9) != 0) {
             return refuse_resource(
                 err, PER_VM_DRBD,
                 "clusterd promotes DRBD only if a VM uses it directly, but the disk depends on", r);
         }
-        if (is_agent(r, raid) && get_text(r, "clone") == NULL) {
+        if (is_ocf_resource_of_type(r, raid) && get_text(r, "clone") == NULL) {
             return refuse_resource(
                 err, "move the disk to storage that all hosts can use simultaneously; see docs/storage.md",
                 "only one host at a time may assemble the RAID array of", r);
@@ -272,11 +273,12 @@ int stack_check_device(struct import *im, const char *device, const char *vm, st
 /* ---- single-node file systems ---- */
 
 /* Each volume moves between nodes separately, so no other storage may need the same device or agents. */
-static int check_unshared(struct import *im, struct json_object *mount, const char *device,
-                          struct json_object *chain, struct json_object *disks, struct err *err)
+static int check_mount_storage_not_shared(struct import *im, struct json_object *mount, const char *device,
+                                          struct json_object *chain, struct json_object *disks,
+                                          struct err *err)
 {
     static const char remedy[] = "give the file system its own disk and volume group; see docs/storage.md";
-    struct json_object *all = out_get(im->facts, "resources"), *lvm = stack_lvm(im, device);
+    struct json_object *all = out_get(im->facts, "resources"), *lvm = stack_find_lvm_resource(im, device);
     char other[STACK_PATH_SIZE];
 
     lvm = list_contains(chain, lvm) ? lvm : NULL;
@@ -284,24 +286,27 @@ static int check_unshared(struct import *im, struct json_object *mount, const ch
         struct json_object *d = json_object_array_get_idx(disks, i);
         const char *path = out_text(d, "path");
 
-        if (strcmp(path, device) == 0 || (lvm != NULL && is_in_group(path, stack_group(lvm)))) {
+        if (strcmp(path, device) == 0 ||
+            (lvm != NULL && is_device_in_volume_group(path, stack_volume_group_name(lvm)))) {
             return refuse_resource(err, remedy, "it shares its storage with a disk of",
                                    find_resource(im, out_text(d, "vm")));
         }
     }
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *r = json_object_array_get_idx(all, i);
-        bool is_other = r != mount && stack_is_mount(r) && stack_device(r, other);
+        bool is_other =
+            r != mount && stack_is_filesystem_resource(r) && stack_get_mount_device_path(r, other);
         AUTO_JSON struct json_object *below = list_dependencies(im, is_other ? r : NULL);
         bool shared =
-            is_other && (strcmp(other, device) == 0 || (lvm != NULL && is_in_group(other, stack_group(lvm))));
+            is_other && (strcmp(other, device) == 0 ||
+                         (lvm != NULL && is_device_in_volume_group(other, stack_volume_group_name(lvm))));
 
         /* A file system that is named by UUID or label may be in any volume group that starts before it. */
         for (size_t k = 0; is_other && k < out_length(chain); k++) {
             struct json_object *link = json_object_array_get_idx(chain, k);
 
             shared = shared || (link != mount && list_contains(below, link) &&
-                                (link != lvm || stack_lvm(im, other) == NULL));
+                                (link != lvm || stack_find_lvm_resource(im, other) == NULL));
         }
         if (shared) {
             return refuse_resource(err, remedy, "it shares its storage with", r);
@@ -311,27 +316,28 @@ static int check_unshared(struct import *im, struct json_object *mount, const ch
 }
 
 /* Appends to `chain` the mount's dependencies that the volume must start. */
-static int find_chain(struct import *im, struct json_object *mount, const char *device,
-                      struct json_object *chain, struct err *err)
+static int collect_mount_dependencies(struct import *im, struct json_object *mount, const char *device,
+                                      struct json_object *chain, struct err *err)
 {
-    struct json_object *lvm = stack_lvm(im, device);
+    struct json_object *lvm = stack_find_lvm_resource(im, device);
     AUTO_JSON struct json_object *seen = json_object_new_object(), *below = json_object_new_array();
 
     add_dependencies(im, mount, seen, below);
-    add_resource(im, lvm, seen, below);
+    add_resource_with_dependencies(im, lvm, seen, below);
     for (size_t i = 0; i < out_length(below); i++) {
         struct json_object *r = json_object_array_get_idx(below, i);
 
-        if (import_member_is(r, "type", "drbd")) {
+        if (import_json_member_equals(r, "type", "drbd")) {
             return refuse_resource(err, PER_VM_DRBD, "clusterd cannot promote", r);
         }
-        if (get_text(r, "clone") != NULL || import_member_is(r, "class", "stonith") || stack_is_mount(r) ||
-            import_is_vm(r) || is_agent(r, unrelated_agents)) {
+        if (get_text(r, "clone") != NULL || import_json_member_equals(r, "class", "stonith") ||
+            stack_is_filesystem_resource(r) || import_is_vm(r) ||
+            is_ocf_resource_of_type(r, unrelated_agents)) {
             continue;
         }
-        if (r == lvm || is_agent(r, device_agents)) {
+        if (r == lvm || is_ocf_resource_of_type(r, device_agents)) {
             append_json(chain, json_object_get(r));
-        } else if (lvm == NULL || !is_agent(r, lvm_agents)) {
+        } else if (lvm == NULL || !is_ocf_resource_of_type(r, lvm_agents)) {
             return refuse_resource(err, BY_HAND, "the import cannot determine whether it needs", r);
         }
     }
@@ -371,11 +377,11 @@ static int check_agent_list(struct json_object *words, struct err *err)
         }
         (void)snprintf(text + len, sizeof text - len, "%s\n", word);
     }
-    return ocf_agents_check(text, err);
+    return ocf_agents_validate_list(text, err);
 }
 
-int stack_exclusive(struct import *im, struct json_object *mount, struct json_object *disks,
-                    struct json_object *chain, struct json_object *words, struct err *err)
+int stack_build_exclusive_agent_list(struct import *im, struct json_object *mount, struct json_object *disks,
+                                     struct json_object *chain, struct json_object *words, struct err *err)
 {
     char device[STACK_PATH_SIZE];
 
@@ -383,15 +389,15 @@ int stack_exclusive(struct import *im, struct json_object *mount, struct json_ob
         (void)err_set(err, RC_REFUSED,
                       "Pacemaker mounts it on several hosts, so each host may have different data");
         err_hint(err, "move the disk to shared storage; see docs/storage.md");
-    } else if (!stack_device(mount, device) || !import_source_valid(device)) {
+    } else if (!stack_get_mount_device_path(mount, device) || !import_source_path_is_valid(device)) {
         (void)err_set(err, RC_REFUSED, "'%s' is not a block device",
                       out_text(out_get(mount, "parameters"), "device"));
         err_hint(err, BY_HAND);
     } else if (strncmp(device, "/dev/drbd", 9) == 0) {
         (void)err_set(err, RC_REFUSED, "clusterd cannot promote DRBD device '%s' for a file system", device);
         err_hint(err, PER_VM_DRBD);
-    } else if (find_chain(im, mount, device, chain, err) == 0 &&
-               check_unshared(im, mount, device, chain, disks, err) == 0) {
+    } else if (collect_mount_dependencies(im, mount, device, chain, err) == 0 &&
+               check_mount_storage_not_shared(im, mount, device, chain, disks, err) == 0) {
         append_json(chain, json_object_get(mount));
         for (size_t i = 0; i < out_length(chain); i++) {
             append_agent(json_object_array_get_idx(chain, i), words);

@@ -31,20 +31,21 @@ bool import_is_vm(struct json_object *r)
 {
     const char *type = get_text(r, "type");
 
-    return import_member_is(r, "class", "ocf") &&
+    return import_json_member_equals(r, "class", "ocf") &&
            ((type != NULL && strstr(type, "VirtualDomain") != NULL) ||
-            (import_member_is(r, "provider", "clusterd") && import_member_is(r, "type", "VirtualMachine")));
+            (import_json_member_equals(r, "provider", "clusterd") &&
+             import_json_member_equals(r, "type", "VirtualMachine")));
 }
 
 /* Adds a remark if the resource is a container or a guest of another hypervisor, which clusterd cannot
  * run. */
-static void remark_on_other_guest(struct import *im, struct json_object *r)
+static void remark_on_unsupported_guest(struct import *im, struct json_object *r)
 {
     static const char *const others[] = {"Xen", "ManageVE", "lxc",    "docker", "podman",
                                          "rkt", "vmware",   "VMware", "KVM",    "lxd-info"};
 
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
-        if (import_member_is(r, "class", "ocf") && import_member_is(r, "type", others[i])) {
+        if (import_json_member_equals(r, "class", "ocf") && import_json_member_equals(r, "type", others[i])) {
             import_add_remark(im, REMARK_LEFT_OUT, get_text(r, "id"),
                               "convert the guest to a libvirt/QEMU VM, or run it inside such a VM",
                               "the resource is a %s guest, and clusterd runs only libvirt/QEMU VMs",
@@ -57,7 +58,7 @@ static void remark_on_other_guest(struct import *im, struct json_object *r)
 /* ---- reading the domain XML ---- */
 
 /* Returns the file's text in UTF-8 (owned by the caller), or NULL with errno set. */
-static char *read_domain(const char *path, size_t *len)
+static char *read_domain_xml_file(const char *path, size_t *len)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     char *text = fd >= 0 ? read_all(fd, ADMIT_XML_MAX, len) : NULL, *utf8;
@@ -99,7 +100,7 @@ static void load_domain_xml(struct import *im, struct guest *g)
                           "the resource has no 'config' parameter, so its domain XML is unknown");
     } else {
         (void)snprintf(path, sizeof path, "%s%s%s", im->root, config[0] == '/' ? "" : "/", config);
-        g->xml = read_domain(path, &g->len);
+        g->xml = read_domain_xml_file(path, &g->len);
         if (g->xml == NULL) {
             (void)snprintf(remedy, sizeof remedy,
                            "copy that file to the same path on this host; or copy it to that path under a "
@@ -113,7 +114,7 @@ static void load_domain_xml(struct import *im, struct guest *g)
 /* ---- settings ---- */
 
 /* Clamps a setting to its valid range, and stores it unless it equals the default. */
-static void put_number(struct json_object *settings, const char *key, int64_t value)
+static void put_numeric_vm_setting(struct json_object *settings, const char *key, int64_t value)
 {
     unsigned n;
     const struct option_row *row = vm_setting_rows(&n);
@@ -132,28 +133,28 @@ static void put_number(struct json_object *settings, const char *key, int64_t va
 
 /* Imports a timeout only if it exceeds clusterd's default. A shorter one may just be Pacemaker's default
  * of 20 s. */
-static void put_timeout(struct json_object *timeouts, const char *action, const char *key, int64_t dflt,
-                        struct json_object *settings)
+static void import_timeout_if_longer(struct json_object *timeouts, const char *action, const char *key,
+                                     int64_t dflt, struct json_object *settings)
 {
     int64_t ms = out_int(timeouts, action);
 
     if (ms > dflt) {
-        put_number(settings, key, ms);
+        put_numeric_vm_setting(settings, key, ms);
     }
 }
 
-static void put_timeouts(struct json_object *resource, struct json_object *settings)
+static void import_vm_timeouts(struct json_object *resource, struct json_object *settings)
 {
     struct json_object *timeouts = out_get(resource, "timeouts");
     struct vm_settings dflt;
 
     vm_settings_init(&dflt);
-    put_timeout(timeouts, "start", "start_timeout_ms", dflt.start_timeout_ms, settings);
-    put_timeout(timeouts, "stop", "stop_timeout_ms", dflt.stop_timeout_ms, settings);
-    put_timeout(timeouts, "migrate_to", "migrate_timeout_ms", dflt.migrate_timeout_ms, settings);
+    import_timeout_if_longer(timeouts, "start", "start_timeout_ms", dflt.start_timeout_ms, settings);
+    import_timeout_if_longer(timeouts, "stop", "stop_timeout_ms", dflt.stop_timeout_ms, settings);
+    import_timeout_if_longer(timeouts, "migrate_to", "migrate_timeout_ms", dflt.migrate_timeout_ms, settings);
 }
 
-static unsigned count_full_nodes(struct import *im)
+static unsigned count_non_remote_nodes(struct import *im)
 {
     struct json_object *nodes = out_get(im->facts, "nodes");
     unsigned n = 0;
@@ -166,29 +167,29 @@ static unsigned count_full_nodes(struct import *im)
 
 /* Converts migration-threshold and failure-timeout. Pacemaker's threshold counts failures per node, so it
  * is multiplied by the number of nodes. */
-static void put_restarts(struct import *im, struct json_object *meta, struct json_object *settings)
+static void import_restart_limits(struct import *im, struct json_object *meta, struct json_object *settings)
 {
     const char *threshold = get_text(meta, "migration-threshold");
     long n = threshold != NULL ? strtol(threshold, NULL, 10) : 0;
-    int64_t window = import_duration_ms(get_text(meta, "failure-timeout"));
+    int64_t window = import_parse_duration_ms(get_text(meta, "failure-timeout"));
 
     if (n > 0 && n < 1000) {
-        put_number(settings, "restart_limit", n * (long)count_full_nodes(im));
+        put_numeric_vm_setting(settings, "restart_limit", n * (long)count_non_remote_nodes(im));
     }
     if (n > 0 && window > 0) {
-        put_number(settings, "restart_window_ms", window);
+        put_numeric_vm_setting(settings, "restart_window_ms", window);
     }
 }
 
-static void put_migration(struct import *im, const char *vm, struct json_object *meta,
-                          struct json_object *settings)
+static void import_migration_setting(struct import *im, const char *vm, struct json_object *meta,
+                                     struct json_object *settings)
 {
     if (get_text(meta, "allow-migrate") == NULL) {
         import_add_remark(
             im, REMARK_DIFFERS, vm, "to prevent migration: clusterctl vm set VM migration=none",
             "allow-migrate is not set, so Pacemaker moves this VM by stopping and restarting it; "
             "clusterd will live-migrate it instead");
-    } else if (!import_boolean(meta, "allow-migrate", false)) {
+    } else if (!import_parse_boolean_member(meta, "allow-migrate", false)) {
         put_text(settings, "migration", "none");
         import_add_remark(
             im, REMARK_DIFFERS, vm,
@@ -198,22 +199,22 @@ static void put_migration(struct import *im, const char *vm, struct json_object 
     }
 }
 
-static const char *desired_state(struct import *im, const char *vm, struct json_object *resource)
+static const char *import_desired_vm_state(struct import *im, const char *vm, struct json_object *resource)
 {
     struct json_object *meta = out_get(resource, "meta");
 
-    if (!import_boolean(out_get(im->facts, "properties"), "maintenance-mode", false) &&
+    if (!import_parse_boolean_member(out_get(im->facts, "properties"), "maintenance-mode", false) &&
         !out_bool(resource, "managed")) {
         import_add_remark(
             im, REMARK_DIFFERS, vm, "to prevent automatic restarts: clusterctl vm set VM priority=none",
             "the VM is unmanaged in Pacemaker (is-managed is false), but clusterd will manage it, and "
             "restart it if it fails");
     }
-    return import_member_is(meta, "target-role", "Stopped") ? "stopped" : "running";
+    return import_json_member_equals(meta, "target-role", "Stopped") ? "stopped" : "running";
 }
 
 /* Adds a remark for each VirtualDomain parameter that clusterd ignores. */
-static void remark_on_parameters(struct import *im, const char *vm, struct json_object *parameters)
+static void remark_on_ignored_parameters(struct import *im, const char *vm, struct json_object *parameters)
 {
     static const struct {
         const char *key, *text, *remedy;
@@ -256,7 +257,7 @@ static void remark_on_parameters(struct import *im, const char *vm, struct json_
                               known[i].key);
         }
     }
-    if (import_boolean(parameters, "force_stop", false)) {
+    if (import_parse_boolean_member(parameters, "force_stop", false)) {
         import_add_remark(
             im, REMARK_DIFFERS, vm, "to power the VM off immediately: clusterctl vm stop --force VM",
             "to stop this VM, clusterd first asks the guest to shut down, whereas Pacemaker powers "
@@ -281,14 +282,16 @@ static struct domain_volume *list_model_volumes(struct import *im, unsigned *n)
         const char *name = json_object_iter_peek_name(&it), *old = get_text(im->mounted_at, name);
 
         /* With the old mount point as its source, disk paths on an exclusive volume are rewritten. */
-        list[(*n)++] = (struct domain_volume){name, old != NULL ? old : get_text(v, "source"),
-                                              old == NULL && !import_member_is(v, "type", "directory")};
+        list[(*n)++] =
+            (struct domain_volume){name, old != NULL ? old : get_text(v, "source"),
+                                   old == NULL && !import_json_member_equals(v, "type", "directory")};
     }
     return list;
 }
 
 /* Checks the domain XML as `vm add` and `config check` do. Returns true if it has no errors. */
-static bool check_domain(struct domain_vm *d, const struct guest *g, struct admission *in, struct errs *all)
+static bool domain_xml_is_acceptable(struct domain_vm *d, const struct guest *g, struct admission *in,
+                                     struct errs *all)
 {
     domain_vm_fini(d);
     memset(all, 0, sizeof *all);
@@ -309,7 +312,7 @@ static void remark_on_errors(struct import *im, const struct guest *g, const str
 }
 
 /* Returns the exclusive volume that holds one of the VM's files, or NULL. */
-static const char *exclusive_volume(struct import *im, const struct domain_vm *d)
+static const char *find_vm_exclusive_volume(struct import *im, const struct domain_vm *d)
 {
     char prefix[128];
 
@@ -325,13 +328,13 @@ static const char *exclusive_volume(struct import *im, const struct domain_vm *d
     return NULL;
 }
 
-static void put_vm(struct import *im, const struct guest *g, const struct domain_vm *d)
+static void add_vm_to_config(struct import *im, const struct guest *g, const struct domain_vm *d)
 {
     struct json_object *o = json_object_new_object(), *settings = json_object_new_object(),
                        *meta = out_get(g->resource, "meta");
-    const char *exclusive = exclusive_volume(im, d);
+    const char *exclusive = find_vm_exclusive_volume(im, d);
 
-    put_text(o, "wanted", desired_state(im, d->name, g->resource));
+    put_text(o, "wanted", import_desired_vm_state(im, d->name, g->resource));
     put_json(o, "settings", settings);
     put_text(o, "xml", exclusive != NULL ? d->domain.xml : g->xml);
     if (d->host_cache) {
@@ -341,8 +344,8 @@ static void put_vm(struct import *im, const struct guest *g, const struct domain
                           "clusterctl vm set VM host_cache=refuse",
                           "the VM cannot live migrate, because its disks use the host's page cache");
     }
-    put_timeouts(g->resource, settings);
-    put_restarts(im, meta, settings);
+    import_vm_timeouts(g->resource, settings);
+    import_restart_limits(im, meta, settings);
     if (exclusive != NULL) {
         import_add_remark(
             im, REMARK_DIFFERS, d->name,
@@ -352,9 +355,9 @@ static void put_vm(struct import *im, const struct guest *g, const struct domain
             "volume, and cannot migrate live",
             exclusive);
     } else if (!d->host_cache) {
-        put_migration(im, d->name, meta, settings);
+        import_migration_setting(im, d->name, meta, settings);
     }
-    remark_on_parameters(im, d->name, out_get(g->resource, "parameters"));
+    remark_on_ignored_parameters(im, d->name, out_get(g->resource, "parameters"));
     if (d->uuid[0] == '\0') {
         import_add_remark(
             im, REMARK_TO_DO, d->name,
@@ -368,7 +371,7 @@ static void put_vm(struct import *im, const struct guest *g, const struct domain
 }
 
 /* Returns the VM's first writable disk that is already in `owners`, or NULL. */
-static const char *used_disk(const struct domain_vm *d, struct json_object *owners)
+static const char *find_disk_used_by_other_vm(const struct domain_vm *d, struct json_object *owners)
 {
     for (unsigned i = 0; i < d->disks; i++) {
         if (d->disk[i].writable && out_get(owners, d->disk[i].path) != NULL) {
@@ -391,15 +394,15 @@ static void import_one_vm(struct import *im, const struct guest *g, struct json_
         abort();
     }
     in.volume = list_model_volumes(im, &in.volumes);
-    if (!check_domain(d, g, &in, &all)) {
+    if (!domain_xml_is_acceptable(d, g, &in, &all)) {
         in.host_cache = true;
-        if (!check_domain(d, g, &in, &cached)) {
+        if (!domain_xml_is_acceptable(d, g, &in, &cached)) {
             remark_on_errors(im, g, cached.n < all.n ? &cached : &all);
             goto out;
         }
     }
     other = get_text(owners, d->uuid);
-    disk = used_disk(d, owners);
+    disk = find_disk_used_by_other_vm(d, owners);
     if (out_get(out_get(im->model, "vms"), d->name) != NULL) {
         import_add_remark(im, REMARK_LEFT_OUT, g->id, "give each VM a unique name",
                           "another resource already defines a VM named '%s'", d->name);
@@ -411,7 +414,7 @@ static void import_one_vm(struct import *im, const struct guest *g, struct json_
                           "the VM writes to disk '%s', which VM '%s' also uses", disk,
                           get_text(owners, disk));
     } else {
-        put_vm(im, g, d);
+        add_vm_to_config(im, g, d);
         put_text(owners, d->uuid, d->name);
         for (unsigned i = 0; i < d->disks; i++) {
             put_text(owners, d->disk[i].path, d->disk[i].writable ? d->name : NULL);
@@ -425,7 +428,7 @@ out:
 
 /* ---- priorities ---- */
 
-static int by_number(const void *a, const void *b)
+static int compare_int64_ascending(const void *a, const void *b)
 {
     const int64_t *x = a, *y = b;
 
@@ -433,14 +436,14 @@ static int by_number(const void *a, const void *b)
 }
 
 /* Fills `rank` with the distinct priorities in ascending order, and returns their number. */
-static unsigned distinct_priorities(const struct guest *all, unsigned n, int64_t *rank)
+static unsigned collect_distinct_priorities(const struct guest *all, unsigned n, int64_t *rank)
 {
     unsigned kept = 0;
 
     for (unsigned i = 0; i < n; i++) {
         rank[i] = strtoll(out_text(out_get(all[i].resource, "meta"), "priority"), NULL, 10);
     }
-    qsort(rank, n, sizeof *rank, by_number);
+    qsort(rank, n, sizeof *rank, compare_int64_ascending);
     for (unsigned i = 0; i < n; i++) {
         if (kept == 0 || rank[kept - 1] != rank[i]) {
             rank[kept++] = rank[i];
@@ -450,10 +453,10 @@ static unsigned distinct_priorities(const struct guest *all, unsigned n, int64_t
 }
 
 /* Maps Pacemaker's numeric priorities, where only the order matters, to clusterd's high, medium and low. */
-static void put_priorities(struct import *im, const struct guest *all, unsigned n)
+static void import_vm_priorities(struct import *im, const struct guest *all, unsigned n)
 {
     int64_t *rank = calloc((size_t)n + 1, sizeof *rank);
-    unsigned steps = rank != NULL ? distinct_priorities(all, n, rank) : 0;
+    unsigned steps = rank != NULL ? collect_distinct_priorities(all, n, rank) : 0;
 
     for (unsigned i = 0; i < n && steps > 1; i++) {
         const char *vm = get_text(im->vm_of, all[i].id), *word;
@@ -482,7 +485,7 @@ static void put_priorities(struct import *im, const struct guest *all, unsigned 
 /* ---- importing all VMs ---- */
 
 /* libvirt accepts <auth> in <source> or in <disk>. */
-static void put_secret(const struct domain_disk *k, struct json_object *disk)
+static void put_disk_secret_uuid(const struct domain_disk *k, struct json_object *disk)
 {
     xmlNode *auth = xml_child(k->source_node, "auth", true);
     xmlNode *secret = xml_child(auth != NULL ? auth : xml_child(k->node, "auth", true), "secret", true);
@@ -510,7 +513,7 @@ static void collect_disks(const struct guest *g, struct json_object *disks)
 
             put_text(disk, "path", k->source);
             put_text(disk, "vm", g->id);
-            put_secret(k, disk);
+            put_disk_secret_uuid(k, disk);
             append_json(disks, disk);
         }
     }
@@ -537,7 +540,7 @@ void import_vms(struct import *im)
             collect_disks(&all[n], disks);
             n++;
         } else {
-            remark_on_other_guest(im, r);
+            remark_on_unsupported_guest(im, r);
         }
     }
     import_volumes(im, disks);
@@ -547,6 +550,6 @@ void import_vms(struct import *im)
         }
         free(all[i].xml);
     }
-    put_priorities(im, all, n);
+    import_vm_priorities(im, all, n);
     free(all);
 }

@@ -16,7 +16,7 @@
 #define DRBD_BY_RES "/dev/drbd/by-res/"
 #define BIND_DEPTH  8
 
-static bool is_below(const char *path, const char *folder)
+static bool path_is_inside_directory(const char *path, const char *folder)
 {
     size_t len = strlen(folder);
 
@@ -36,7 +36,7 @@ static void squeeze_slashes(char *path)
     *to = '\0';
 }
 
-bool import_source_valid(const char *path)
+bool import_source_path_is_valid(const char *path)
 {
     char text[260];
 
@@ -64,8 +64,8 @@ static const char *find_volume(struct import *im, const char *source)
 
 /* Adds a volume named after the last path component of `label`. Returns NULL if the source already has a
  * volume. */
-static struct json_object *put_volume(struct import *im, const char *type, const char *source,
-                                      const char *label)
+static struct json_object *add_volume_if_new(struct import *im, const char *type, const char *source,
+                                             const char *label)
 {
     struct json_object *volumes = out_get(im->model, "volumes"), *o;
     const char *base = strrchr(label, '/');
@@ -74,7 +74,7 @@ static struct json_object *put_volume(struct import *im, const char *type, const
     if (find_volume(im, source) != NULL) {
         return NULL;
     }
-    import_unique_name(base != NULL ? base + 1 : label, volumes, name);
+    import_make_unique_name(base != NULL ? base + 1 : label, volumes, name);
     o = json_object_new_object();
     put_text(o, "type", type);
     put_text(o, "source", source);
@@ -98,11 +98,11 @@ static void import_network_disk(struct import *im, struct json_object *disk)
     char text[NET_DISK_SIZE], source[NET_DISK_SIZE];
     struct json_object *o;
 
-    if (!net_disk_source(out_text(disk, "path"), text) || net_source_normalize(text, source) != NULL ||
-        !import_text_is_valid(source) || strlen(source) > 240) {
+    if (!net_disk_derive_volume_source(out_text(disk, "path"), text) ||
+        net_source_normalize(text, source) != NULL || !import_text_is_valid(source) || strlen(source) > 240) {
         return;
     }
-    o = put_volume(im, "network", source, strchr(source, ':') + 1);
+    o = add_volume_if_new(im, "network", source, strchr(source, ':') + 1);
     if (o != NULL) {
         put_text(o, "secret", get_text(disk, "secret"));
     }
@@ -118,15 +118,15 @@ static void import_network_disk(struct import *im, struct json_object *disk)
 static void remark_on_lvm(struct import *im, struct json_object *lvm)
 {
     struct json_object *p = out_get(lvm, "parameters");
-    const char *group = stack_group(lvm);
+    const char *group = stack_volume_group_name(lvm);
     char remedy[600];
 
-    if (import_member_is(p, "vg_access_mode", "lvmlockd") || import_member_is(p, "vg_access_mode", "clvmd") ||
-        get_text(lvm, "clone") != NULL) {
+    if (import_json_member_equals(p, "vg_access_mode", "lvmlockd") ||
+        import_json_member_equals(p, "vg_access_mode", "clvmd") || get_text(lvm, "clone") != NULL) {
         (void)snprintf(remedy, sizeof remedy,
                        "if the group uses lvmlockd, shut its VMs down before corosync stops, and start dlm, "
                        "lvmlockd and lvmlocks at boot on each host");
-    } else if (import_member_is(p, "vg_access_mode", "system_id")) {
+    } else if (import_json_member_equals(p, "vg_access_mode", "system_id")) {
         (void)snprintf(remedy, sizeof remedy,
                        "after Pacemaker has stopped, run on the host that owns the group: vgchange "
                        "--setautoactivation n %.128s && vgchange --systemid '' %.128s",
@@ -154,8 +154,8 @@ static void remark_on_drbd(struct import *im, const char *path)
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *r = json_object_array_get_idx(all, i);
 
-        if (import_member_is(r, "type", "drbd") &&
-            import_member_is(out_get(r, "parameters"), "drbd_resource", name)) {
+        if (import_json_member_equals(r, "type", "drbd") &&
+            import_json_member_equals(out_get(r, "parameters"), "drbd_resource", name)) {
             mark_storage_taken_over(im, r);
         }
     }
@@ -169,7 +169,7 @@ static void remark_on_drbd(struct import *im, const char *path)
 
 /* Returns the length of the path's directory prefix that becomes the volume. Returns 0 and sets *remedy if
  * the path is unusable. */
-static size_t device_directory(const char *path, const char **remedy)
+static size_t device_directory_length(const char *path, const char **remedy)
 {
     const char *slash = strchr(path + (strncmp(path, "/dev/disk/", 10) == 0 ? 10 : 5), '/');
 
@@ -182,7 +182,7 @@ static size_t device_directory(const char *path, const char **remedy)
         *remedy = "change the disk to <disk type='network'> as in docs/ceph.md, then repeat the import";
     } else if (strncmp(path, "/dev/zvol/", 10) == 0 || strncmp(path, "/dev/shm/", 9) == 0) {
         *remedy = "move the disk to shared storage; see docs/storage.md";
-    } else if (slash == NULL || !import_source_valid(path)) {
+    } else if (slash == NULL || !import_source_path_is_valid(path)) {
         *remedy =
             "use the disk's path in /dev/disk/by-id or /dev/mapper in the domain XML, then repeat the import";
     } else {
@@ -217,28 +217,28 @@ static int check_drbd_unshared(const char *path, const char *vm, struct json_obj
 
 static void import_block_disk(struct import *im, const char *path, const char *vm, struct json_object *disks)
 {
-    struct json_object *lvm = stack_lvm(im, path);
+    struct json_object *lvm = stack_find_lvm_resource(im, path);
     struct err err = ERR_INIT;
     const char *remedy = NULL;
     char source[STACK_PATH_SIZE];
-    size_t len = device_directory(path, &remedy);
+    size_t len = device_directory_length(path, &remedy);
 
     if (len == 0) {
         (void)err_set(&err, RC_REFUSED, "the path '%s' may not lead to the same disk on every host", path);
         err_hint(&err, "%s", remedy);
     }
-    if (len == 0 || stack_check_device(im, path, vm, &err) != 0 ||
+    if (len == 0 || stack_check_device_importable(im, path, vm, &err) != 0 ||
         check_drbd_unshared(path, vm, disks, &err) != 0) {
         leave_out_vm(im, vm, err.hint, err.msg);
         return;
     }
     (void)snprintf(source, sizeof source, "%.*s", (int)len, path);
     if (strcmp(source, "/dev/drbd/by-res") == 0) {
-        (void)put_volume(im, "device", source, "drbd");
+        (void)add_volume_if_new(im, "device", source, "drbd");
         remark_on_drbd(im, path);
         return;
     }
-    (void)put_volume(im, "device", source, source);
+    (void)add_volume_if_new(im, "device", source, source);
     if (lvm != NULL) {
         mark_storage_taken_over(im, lvm);
         remark_on_lvm(im, lvm);
@@ -263,12 +263,12 @@ static struct json_object *find_mount(struct import *im, const char *path, char 
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *r = json_object_array_get_idx(all, i);
 
-        if (!stack_is_mount(r)) {
+        if (!stack_is_filesystem_resource(r)) {
             continue;
         }
         (void)snprintf(directory, sizeof directory, "%s", out_text(out_get(r, "parameters"), "directory"));
         squeeze_slashes(directory);
-        if (is_below(path, directory) && strlen(directory) >= strlen(out)) {
+        if (path_is_inside_directory(path, directory) && strlen(directory) >= strlen(out)) {
             *rival = strcmp(directory, out) == 0 ? nearest : NULL;
             nearest = r;
             (void)snprintf(out, PATH_MAX, "%s", directory);
@@ -279,7 +279,7 @@ static struct json_object *find_mount(struct import *im, const char *path, char 
 
 /* Whether all hosts may mount the file system simultaneously. An unknown type on a block device or in an
  * image file counts as shared only if Pacemaker clones the resource. */
-static bool is_shared_type(struct json_object *mount)
+static bool mount_has_shared_fs_type(struct json_object *mount)
 {
     static const char *const local[] = {"ext2", "ext3", "ext4", "xfs",   "btrfs", "reiserfs",
                                         "jfs",  "vfat", "zfs",  "tmpfs", NULL};
@@ -290,23 +290,25 @@ static bool is_shared_type(struct json_object *mount)
     bool is_path = given[0] == '/' && given[1] != '/' && strstr(options, "bind") == NULL;
     bool is_image =
         strstr(options, "loop") != NULL ||
-        (is_path && (get_text(p, "fstype") == NULL || import_member_is_any(p, "fstype", guessed)));
+        (is_path && (get_text(p, "fstype") == NULL || import_json_member_equals_any(p, "fstype", guessed)));
     char device[STACK_PATH_SIZE];
 
-    if (import_member_is_any(p, "fstype", local) || strstr(options, "lock_nolock") != NULL) {
+    if (import_json_member_equals_any(p, "fstype", local) || strstr(options, "lock_nolock") != NULL) {
         return false;
     }
     /* Without force_clones, the agent refuses to clone a single-node file system. */
-    return import_member_is_any(p, "fstype", clustered) || (!stack_device(mount, device) && !is_image) ||
-           (get_text(mount, "clone") != NULL && !import_boolean(p, "force_clones", false));
+    return import_json_member_equals_any(p, "fstype", clustered) ||
+           (!stack_get_mount_device_path(mount, device) && !is_image) ||
+           (get_text(mount, "clone") != NULL && !import_parse_boolean_member(p, "force_clones", false));
 }
 
-/* Like is_shared_type(), but follows bind mounts, which are shared only if the underlying file system is. */
-static bool is_shared(struct import *im, struct json_object *mount)
+/* Like mount_has_shared_fs_type(), but follows bind mounts, which are shared only if the underlying file
+ * system is. */
+static bool mount_is_shared(struct import *im, struct json_object *mount)
 {
     char path[PATH_MAX], above[PATH_MAX];
 
-    for (unsigned depth = 0; depth < BIND_DEPTH && is_shared_type(mount); depth++) {
+    for (unsigned depth = 0; depth < BIND_DEPTH && mount_has_shared_fs_type(mount); depth++) {
         struct json_object *rival = NULL, *origin;
 
         (void)snprintf(path, sizeof path, "%s/", out_text(out_get(mount, "parameters"), "device"));
@@ -327,14 +329,14 @@ static void import_exclusive_mount(struct import *im, struct json_object *mount,
     struct err err = ERR_INIT;
     char device[STACK_PATH_SIZE];
 
-    if (stack_exclusive(im, mount, disks, chain, words, &err) != 0) {
+    if (stack_build_exclusive_agent_list(im, mount, disks, chain, words, &err) != 0) {
         err_wrap(&err, "the VM's disk is on the single-node file system '%s', which cannot become a volume",
                  directory);
         leave_out_vm(im, vm, err.hint, err.msg);
         return;
     }
-    (void)stack_device(mount, device);
-    o = put_volume(im, "exclusive", device, directory);
+    (void)stack_get_mount_device_path(mount, device);
+    o = add_volume_if_new(im, "exclusive", device, directory);
     if (o == NULL) {
         return;
     }
@@ -354,7 +356,7 @@ static void import_exclusive_mount(struct import *im, struct json_object *mount,
 
 /* Finds the mount point that contains the path on this host. Returns false if the path is missing or on
  * the root file system. */
-static bool mount_point(const char *path, char out[PATH_MAX])
+static bool find_local_mount_point(const char *path, char out[PATH_MAX])
 {
     char at[PATH_MAX], *slash;
     struct stat here, above;
@@ -374,15 +376,15 @@ static bool mount_point(const char *path, char out[PATH_MAX])
 }
 
 /* A disk that gets no volume is reported when its VM is checked. */
-static void put_directory(struct import *im, const char *directory)
+static void add_directory_volume(struct import *im, const char *directory)
 {
-    if (import_source_valid(directory)) {
-        (void)put_volume(im, "directory", directory, directory);
+    if (import_source_path_is_valid(directory)) {
+        (void)add_volume_if_new(im, "directory", directory, directory);
     }
 }
 
 /* Adds a remark that each host must now mount this file system at boot, because Pacemaker no longer does. */
-static void remark_on_mount(struct import *im, struct json_object *r)
+static void remark_on_needed_fstab_entry(struct import *im, struct json_object *r)
 {
     struct json_object *p = out_get(r, "parameters");
     const char *options = get_text(p, "options"), *type = get_text(p, "fstype");
@@ -403,7 +405,7 @@ static void remark_on_mount(struct import *im, struct json_object *r)
         "Pacemaker mounts '%s', which holds VM disks; clusterd will not mount it, so each host must "
         "mount it at boot",
         out_text(p, "directory"));
-    if (stack_on_drbd(im, r)) {
+    if (stack_is_mount_on_drbd(im, r)) {
         import_add_remark(
             im, REMARK_TO_DO, get_text(r, "id"),
             "promote DRBD at boot on both hosts, and replace its handlers (crm-fence-peer) with the "
@@ -418,9 +420,9 @@ static void import_mount(struct import *im, struct json_object *mount, const cha
                          struct json_object *disks, const char *vm)
 {
     put_json(im->vm_of, get_text(mount, "id"), NULL);
-    if (is_shared(im, mount)) {
-        remark_on_mount(im, mount);
-        put_directory(im, directory);
+    if (mount_is_shared(im, mount)) {
+        remark_on_needed_fstab_entry(im, mount);
+        add_directory_volume(im, directory);
     } else {
         import_exclusive_mount(im, mount, directory, disks, vm);
     }
@@ -434,7 +436,7 @@ static void import_file_disk(struct import *im, const char *given, const char *i
 
     (void)snprintf(path, sizeof path, "%s", given);
     squeeze_slashes(path);
-    if (is_below(path, VOLUME_DIR)) {
+    if (path_is_inside_directory(path, VOLUME_DIR)) {
         (void)snprintf(folder, sizeof folder, "%s", path + strlen(VOLUME_DIR) + 1);
         folder[strcspn(folder, "/")] = '\0';
         import_add_remark(
@@ -446,7 +448,7 @@ static void import_file_disk(struct import *im, const char *given, const char *i
         return;
     }
     mount = find_mount(im, path, folder, &rival);
-    if (rival != NULL && !(is_shared(im, mount) && is_shared(im, rival))) {
+    if (rival != NULL && !(mount_is_shared(im, mount) && mount_is_shared(im, rival))) {
         leave_out_vm(
             im, id, "give each file system its own directory, then repeat the import",
             "several Filesystem resources mount the directory of the VM's disk, so the disk's storage "
@@ -457,7 +459,7 @@ static void import_file_disk(struct import *im, const char *given, const char *i
         import_mount(im, mount, folder, disks, id);
         return;
     }
-    if (im->root[0] != '\0' || !mount_point(path, folder)) {
+    if (im->root[0] != '\0' || !find_local_mount_point(path, folder)) {
         (void)snprintf(folder, sizeof folder, "%s", path);
         folder[path[0] != '\0' ? strrchr(path, '/') - path : 0] = '\0';
     }
@@ -471,7 +473,7 @@ static bool has_parent_in(struct json_object *folders, const char *folder)
 {
     JSON_EACH(folders, it)
     {
-        if (is_below(folder, json_object_iter_peek_name(&it))) {
+        if (path_is_inside_directory(folder, json_object_iter_peek_name(&it))) {
             return true;
         }
     }
@@ -508,7 +510,7 @@ void import_volumes(struct import *im, struct json_object *disks)
                 "XFS) twice; see docs/storage.md",
                 "this directory holds VM disks, so every host must mount the same shared storage at "
                 "this path");
-            put_directory(im, folder);
+            add_directory_volume(im, folder);
         }
     }
 }

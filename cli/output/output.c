@@ -72,7 +72,7 @@ int cli_fail(struct cli *c, const struct err *err, const char *what, ...)
 }
 
 /* Returns the JSON string "WHAT: WHY", without a length limit. */
-static struct json_object *join_message(const char *what, const char *why)
+static struct json_object *join_error_and_cause(const char *what, const char *why)
 {
     struct json_object *joined;
     char *text;
@@ -111,7 +111,7 @@ int cli_fail_all(struct cli *c, const struct err *err, struct json_object *cause
     document = error_document(&none, "");
     error = out_get(document, "error");
     text = json_errors_text(causes);
-    put_json(error, "message", join_message(what, json_object_get_string(text)));
+    put_json(error, "message", join_error_and_cause(what, json_object_get_string(text)));
     put_json(error, "causes", json_object_get(causes));
     (void)output_document(c, document, NULL);
     json_object_put(text);

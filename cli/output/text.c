@@ -72,7 +72,7 @@ struct json_object *out_find(struct json_object *list, const char *key, const ch
     return NULL;
 }
 
-static char *next_ring_buffer(size_t size)
+static char *allocate_temporary_string(size_t size)
 {
     static char *slot[RING];
     static unsigned next;
@@ -88,7 +88,7 @@ static char *next_ring_buffer(size_t size)
 
 /* Whether a control character begins here, including C1 controls in UTF-8. These could manipulate a
  * terminal. */
-static bool is_control(const char *at)
+static bool starts_with_control_char(const char *at)
 {
     unsigned char c = (unsigned char)at[0];
 
@@ -100,16 +100,16 @@ const char *out_clean(const char *text)
     const char *at = text;
     char *out;
 
-    while (*at != '\0' && !is_control(at)) {
+    while (*at != '\0' && !starts_with_control_char(at)) {
         at++;
     }
     if (*at == '\0') {
         return text;
     }
-    out = next_ring_buffer(strlen(text) + 1);
+    out = allocate_temporary_string(strlen(text) + 1);
     memcpy(out, text, strlen(text) + 1);
     for (char *p = out + (at - text); *p != '\0'; p++) {
-        if (is_control(p)) {
+        if (starts_with_control_char(p)) {
             bool two = (unsigned char)*p == 0xc2 && p[1] != '\0';
 
             *p = '?';
@@ -128,7 +128,7 @@ const char *out_join(struct json_object *list)
     for (size_t i = 0; i < n; i++) {
         size += strlen(text_at(list, i)) + 2;
     }
-    out = next_ring_buffer(size);
+    out = allocate_temporary_string(size);
     if (n == 0) {
         return "-";
     }
@@ -161,7 +161,7 @@ const char *out_setting(const char *key, const char *value)
     } else {
         return value;
     }
-    out = next_ring_buffer(64);
+    out = allocate_temporary_string(64);
     (void)snprintf(out, 64, "%s (%lld)", t.text, n);
     return out;
 }
@@ -184,7 +184,7 @@ const char *out_when(const char *text)
 {
     time_t then = (time_t)(out_time_ms(text) / 1000), now = time(NULL);
     struct tm a, b;
-    char *out = next_ring_buffer(32);
+    char *out = allocate_temporary_string(32);
 
     if (then == 0 || localtime_r(&then, &a) == NULL || localtime_r(&now, &b) == NULL) {
         return "-";
@@ -198,7 +198,7 @@ const char *out_lasted(const char *from, const char *to)
 {
     struct timespec now;
     int64_t ms;
-    char *out = next_ring_buffer(40);
+    char *out = allocate_temporary_string(40);
 
     (void)clock_gettime(CLOCK_REALTIME, &now);
     ms = (to ? out_time_ms(to) : (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000) - out_time_ms(from);

@@ -20,10 +20,10 @@ static void print_candidate(const char *word, const char *prefix, const char *da
     }
 }
 
-static void complete_type(struct cli *c, enum arg_type type, const char *prefix)
+static void complete_names_of_type(struct cli *c, enum arg_type type, const char *prefix)
 {
     struct err err = ERR_INIT; /* ignored: a failure just yields no candidates */
-    AUTO_JSON struct json_object *names = names_list(c, type, &err);
+    AUTO_JSON struct json_object *names = names_fetch_existing(c, type, &err);
     unsigned n = 0;
     const struct option_row *rows = type == ARG_OPTIONS    ? option_rows(&n)
                                     : type == ARG_SETTINGS ? vm_setting_rows(&n)
@@ -59,7 +59,7 @@ static void complete_options(const struct command *command, const char *prefix)
 }
 
 /* Returns the option that `word` names if that option takes a value, or NULL. */
-static const struct command_arg *option_before(const struct command *m, const char *word)
+static const struct command_arg *find_option_taking_value(const struct command *m, const char *word)
 {
     EACH_ARG(m, a)
     {
@@ -71,10 +71,10 @@ static const struct command_arg *option_before(const struct command *m, const ch
     return NULL;
 }
 
-static void complete_command(struct cli *c, const struct command *m, char **word, unsigned n)
+static void complete_command_arguments(struct cli *c, const struct command *m, char **word, unsigned n)
 {
     const char *prefix = word[n - 1];
-    const struct command_arg *a = n > 1 ? option_before(m, word[n - 2]) : NULL;
+    const struct command_arg *a = n > 1 ? find_option_taking_value(m, word[n - 2]) : NULL;
     unsigned args = 0;
 
     for (unsigned i = 0; i + 1 < n; i++) {
@@ -87,7 +87,7 @@ static void complete_command(struct cli *c, const struct command *m, char **word
     }
     a = a != NULL ? a : command_word(m, args);
     if (a != NULL) {
-        a->choices ? complete_choices(a->choices, prefix) : complete_type(c, a->type, prefix);
+        a->choices ? complete_choices(a->choices, prefix) : complete_names_of_type(c, a->type, prefix);
     }
 }
 
@@ -109,7 +109,7 @@ int complete_line(struct cli *c, char **word, unsigned n)
             if (n == words) {
                 print_candidate(find_word_of(g, m), word[n - 1], "");
             } else if (n > words && strcmp(find_word_of(g, m), word[words - 1]) == 0) {
-                complete_command(c, m, word + words, n - words);
+                complete_command_arguments(c, m, word + words, n - words);
             }
         }
     }

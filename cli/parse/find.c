@@ -22,7 +22,7 @@ static const struct {
 #define WORDS_MAX 64
 
 /* Lists the subcommands of a group, or the first words of all commands if `group` is NULL. */
-static unsigned list_words(const char *group, const char *known[WORDS_MAX])
+static unsigned list_command_words(const char *group, const char *known[WORDS_MAX])
 {
     unsigned n = 0;
 
@@ -39,11 +39,11 @@ static unsigned list_words(const char *group, const char *known[WORDS_MAX])
     return n;
 }
 
-static const char *synonym_in(const char *group, const char *word)
+static const char *find_command_synonym(const char *group, const char *word)
 {
     const char *known[WORDS_MAX];
 
-    return names_synonym(word, known, list_words(group, known));
+    return names_find_known_synonym(word, known, list_command_words(group, known));
 }
 
 /* Suggests a replacement for an unknown word, or "" if nothing is similar. `typed` is the group and the
@@ -51,23 +51,23 @@ static const char *synonym_in(const char *group, const char *word)
 static struct cli_text suggest_command(const char *group, const char *word, const char *typed)
 {
     static const char *const implied[] = {"vm", "node"}; /* virsh and qm have no groups */
-    const char *known[WORDS_MAX], *near = synonym_in(group, word);
+    const char *known[WORDS_MAX], *near = find_command_synonym(group, word);
 
     for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++) {
         near = strcmp(phrases[i].theirs, typed) == 0 ? phrases[i].ours : near;
     }
     for (size_t i = 0; near == NULL && group == NULL && i < sizeof implied / sizeof *implied; i++) {
-        if (synonym_in(implied[i], word) != NULL) {
-            return cli_format("%s %s", implied[i], synonym_in(implied[i], word));
+        if (find_command_synonym(implied[i], word) != NULL) {
+            return cli_format("%s %s", implied[i], find_command_synonym(implied[i], word));
         }
     }
-    if (near == NULL && !names_is_foreign(word)) {
-        near = nearest(word, known, list_words(group, known));
+    if (near == NULL && !names_is_synonym_or_opposite(word)) {
+        near = nearest(word, known, list_command_words(group, known));
     }
     return cli_format("%s", near != NULL ? near : "");
 }
 
-static int unknown_word(struct cli *c, const char *group, const char *word)
+static int refuse_unknown_command(struct cli *c, const char *group, const char *word)
 {
     struct cli_text prefix = cli_format("%s%s", group != NULL ? group : "", group != NULL ? " " : "");
     struct cli_text typed = cli_format("%s%s", prefix.text, word),
@@ -81,7 +81,7 @@ static int unknown_word(struct cli *c, const char *group, const char *word)
 
 /* Whether the word is a complete command. A group's name can be one: `quorum` and `quorum force` are both
  * commands. */
-static bool is_command_itself(const char *word)
+static bool is_top_level_command(const char *word)
 {
     for (const struct command_group *g = command_groups; g->commands != NULL; g++) {
         for (const struct command *m = g->commands; g->name == NULL && m->name != NULL; m++) {
@@ -99,8 +99,8 @@ unsigned find_command(struct cli *c, char **word, unsigned n, bool help, int *rc
     for (const struct command_group *g = command_groups; g->commands != NULL; g++) {
         unsigned words = g->name ? 2 : 1;
 
-        if (g->name != NULL &&
-            (strcmp(g->name, word[0]) != 0 || ((n < 2 || word[1][0] == '-') && is_command_itself(word[0])))) {
+        if (g->name != NULL && (strcmp(g->name, word[0]) != 0 ||
+                                ((n < 2 || word[1][0] == '-') && is_top_level_command(word[0])))) {
             continue;
         }
         if (g->name != NULL && (n > 1 ? line_is_help(word[1]) : help)) {
@@ -122,10 +122,10 @@ unsigned find_command(struct cli *c, char **word, unsigned n, bool help, int *rc
             }
         }
         if (g->name != NULL) {
-            *rc = unknown_word(c, g->name, word[1]);
+            *rc = refuse_unknown_command(c, g->name, word[1]);
             return 0;
         }
     }
-    *rc = unknown_word(c, NULL, word[0]);
+    *rc = refuse_unknown_command(c, NULL, word[0]);
     return 0;
 }

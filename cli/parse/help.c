@@ -106,7 +106,7 @@ static const char *print_wrapped(const char *text, size_t indent, size_t column,
     return text;
 }
 
-static void print_entry(const char *what, const char *text, size_t indent)
+static void print_help_entry(const char *what, const char *text, size_t indent)
 {
     size_t column = 2 + utf8_width(what, strlen(what));
 
@@ -119,7 +119,7 @@ static void print_entry(const char *what, const char *text, size_t indent)
     (void)print_wrapped(text, indent, indent, "");
 }
 
-static void option_entry(const struct command_arg *a, size_t indent)
+static void print_option_help(const struct command_arg *a, size_t indent)
 {
     char what[COMMAND_LINE_SIZE] = "";
 
@@ -127,7 +127,7 @@ static void option_entry(const struct command_arg *a, size_t indent)
     if (a->value != NULL) {
         append_format(what, sizeof what, " %s", a->choices && !a->many ? a->choices : a->value);
     }
-    print_entry(what, a->help, indent);
+    print_help_entry(what, a->help, indent);
 }
 
 const struct option_row *help_keys(const struct command *m, unsigned *n)
@@ -167,7 +167,7 @@ void help_key(const struct option_row *row, char *out, size_t size)
     }
 }
 
-static void print_keys(const struct command *m)
+static void print_setting_keys(const struct command *m)
 {
     unsigned n;
     const struct option_row *rows = help_keys(m, &n);
@@ -179,7 +179,7 @@ static void print_keys(const struct command *m)
     printf("\nkeys:\n");
     for (unsigned i = 0; i < n; i++) {
         help_key(&rows[i], text, sizeof text);
-        print_entry(rows[i].key, text, INDENT);
+        print_help_entry(rows[i].key, text, INDENT);
     }
 }
 
@@ -192,19 +192,19 @@ static void print_options(const char *title, const struct command *command, size
         if (a->option != NULL) {
             printf("%s", any ? "" : title);
             any = true;
-            option_entry(a, indent);
+            print_option_help(a, indent);
         }
     }
 }
 
 /* Prints a group in the main help. A named group gets one entry that lists its subcommands. */
-static void overview_entries(const struct command_group *g)
+static void print_group_overview(const struct command_group *g)
 {
     char label[COMMAND_LINE_SIZE] = "", text[COMMAND_LINE_SIZE] = "";
 
     if (g->name == NULL) {
         for (const struct command *m = g->commands; m->name != NULL; m++) {
-            print_entry(m->name, m->summary, OVERVIEW_INDENT);
+            print_help_entry(m->name, m->summary, OVERVIEW_INDENT);
         }
         return;
     }
@@ -213,7 +213,7 @@ static void overview_entries(const struct command_group *g)
     for (const struct command *m = g->commands; m->name != NULL; m++) {
         append_format(text, sizeof text, "%s %s", m == g->commands ? "" : ",", find_word_of(g, m));
     }
-    print_entry(label, text, OVERVIEW_INDENT);
+    print_help_entry(label, text, OVERVIEW_INDENT);
 }
 
 void help_main(void)
@@ -223,7 +223,7 @@ void help_main(void)
         if (g->topic != NULL) {
             printf("\n%s:\n", g->topic);
         }
-        overview_entries(g);
+        print_group_overview(g);
     }
     print_options("\nOptions for all commands:\n", &command_globals, OVERVIEW_INDENT);
     printf("\nList the commands of a group:  clusterctl vm --help\n"
@@ -233,7 +233,7 @@ void help_main(void)
 static void print_commands(const struct command_group *g)
 {
     for (const struct command *m = g->commands; m->name != NULL; m++) {
-        print_entry(m->name, m->summary, INDENT);
+        print_help_entry(m->name, m->summary, INDENT);
     }
 }
 
@@ -245,7 +245,7 @@ void help_group(const struct command_group *g)
 }
 
 /* An example is indented, and wrapped so that it can be pasted into a shell. */
-static void print_details(const char *text)
+static void print_command_details(const char *text)
 {
     while (text != NULL && *text != '\0') {
         bool example = strncmp(text, "clusterctl ", strlen("clusterctl ")) == 0;
@@ -275,9 +275,9 @@ void help_command(const struct command *m)
     printf("usage: ");
     (void)print_wrapped(line, 7 + 4, 7, "");
     printf("\n%c%s.\n", toupper((unsigned char)m->summary[0]), m->summary + 1);
-    print_details(m->details);
+    print_command_details(m->details);
     print_subcommands(m);
-    print_keys(m);
+    print_setting_keys(m);
     print_options("\noptions:\n", m, INDENT);
     printf("\nexit status:");
     for (size_t i = 0, col = 13; i < sizeof exit_codes / sizeof exit_codes[0]; i++) {

@@ -28,8 +28,8 @@ static const struct command_arg *find_option(const struct command *command, cons
     return NULL;
 }
 
-static int usage_error(struct cli *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-static int usage_error(struct cli *c, const char *fmt, ...)
+static int report_usage_error(struct cli *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static int report_usage_error(struct cli *c, const char *fmt, ...)
 {
     char hint[COMMAND_LINE_SIZE + 7] = "clusterctl --help", msg[400];
     va_list ap;
@@ -64,7 +64,7 @@ int64_t cli_number(const struct cli *c, const char *name)
     return a != NULL ? c->number[command_arg_index(c->command, a)] : 0;
 }
 
-static int set_global(struct cli *c, struct line *l, const char *name, const char *value)
+static int set_global_option(struct cli *c, struct line *l, const char *name, const char *value)
 {
     char *end = NULL;
 
@@ -86,7 +86,7 @@ static int set_global(struct cli *c, struct line *l, const char *name, const cha
         double s = has_unit ? (double)ms / 1000 : strtod(value, &end);
 
         if ((!has_unit && (*end != '\0' || end == value)) || !(s >= 0) || s > 1e6) {
-            return usage_error(
+            return report_usage_error(
                 c, "option --%s needs a number of seconds or a duration such as 5min, not '%s'", name, value);
         }
         c->timeout_ms = (long)(s * 1000);
@@ -94,7 +94,7 @@ static int set_global(struct cli *c, struct line *l, const char *name, const cha
     return 0;
 }
 
-static unsigned add_options(const struct command *command, const char **known, unsigned n)
+static unsigned collect_option_names(const struct command *command, const char **known, unsigned n)
 {
     EACH_ARG(command, a)
     {
@@ -106,25 +106,25 @@ static unsigned add_options(const struct command *command, const char **known, u
 }
 
 /* `dashes` is "-" or "--", as the user typed it. */
-static int unknown_option(struct cli *c, const char *dashes, const char *name)
+static int refuse_unknown_option(struct cli *c, const char *dashes, const char *name)
 {
     const char *known[COMMAND_ARGS_MAX + 8], *near;
-    unsigned n = c->command != NULL ? add_options(c->command, known, 0) : 0;
+    unsigned n = c->command != NULL ? collect_option_names(c->command, known, 0) : 0;
 
-    n = add_options(&command_globals, known, n);
-    near = names_synonym(name, known, n);
+    n = collect_option_names(&command_globals, known, n);
+    near = names_find_known_synonym(name, known, n);
     if (near == NULL && dashes[1] != '\0') {
         near = nearest(name, known, n);
     }
     if (near == NULL) {
-        return usage_error(c, "unknown option %s%s", dashes, name);
+        return report_usage_error(c, "unknown option %s%s", dashes, name);
     }
     return cli_refuse(c, RC_USAGE, cli_format("did you mean --%s?", near).text, "unknown option %s%s", dashes,
                       name);
 }
 
 /* Stores an option's value, after its earlier ones if `append` is set. */
-static int set_value(struct cli *c, const struct command_arg *o, const char *value, bool append)
+static int store_option_value(struct cli *c, const struct command_arg *o, const char *value, bool append)
 {
     char **stored = &c->value[command_arg_index(c->command, o)], *text;
     const char *before = append && *stored != NULL ? *stored : "";
@@ -146,7 +146,7 @@ void line_fini(struct cli *c)
     }
 }
 
-static unsigned words_needed(const struct command *command)
+static unsigned count_required_arguments(const struct command *command)
 {
     unsigned needed = 0;
 
@@ -159,26 +159,26 @@ static unsigned words_needed(const struct command *command)
 
 /* Whether the next word continues an option's list, because the shell splits `--nodes node2, node3` after
  * the comma. */
-static bool continues_list(const struct cli *c, const struct command_arg *o, const char *last,
-                           const char *next)
+static bool word_continues_option_list(const struct cli *c, const struct command_arg *o, const char *last,
+                                       const char *next)
 {
-    return value_is_list(o) && c->args >= words_needed(c->command) && *last != '\0' &&
+    return value_is_list(o) && c->args >= count_required_arguments(c->command) && *last != '\0' &&
            last[strlen(last) - 1] == ',' && *next != '-' &&
            (strchr(next, '=') != NULL) == (o->type == ARG_PAIRS);
 }
 
-static int read_value(struct cli *c, const struct command_arg *o, const char *value, char **word, unsigned n,
-                      unsigned *used)
+static int parse_option_value(struct cli *c, const struct command_arg *o, const char *value, char **word,
+                              unsigned n, unsigned *used)
 {
-    int rc = set_value(c, o, value, o->many);
+    int rc = store_option_value(c, o, value, o->many);
     char **stored = &c->value[command_arg_index(c->command, o)];
 
-    for (; rc == 0 && *used < n && continues_list(c, o, *stored, word[*used]); ++*used) {
-        rc = set_value(c, o, word[*used], true);
+    for (; rc == 0 && *used < n && word_continues_option_list(c, o, *stored, word[*used]); ++*used) {
+        rc = store_option_value(c, o, word[*used], true);
     }
     if (rc == 0 && !value_normalize(o, *stored)) {
-        return usage_error(c, "invalid value '%s' for --%s; valid values: %s", *stored, o->option,
-                           o->choices);
+        return report_usage_error(c, "invalid value '%s' for --%s; valid values: %s", *stored, o->option,
+                                  o->choices);
     }
     return rc;
 }
@@ -199,22 +199,23 @@ static int read_option(struct cli *c, struct line *l, char **word, unsigned n, u
         char bare[64];
 
         (void)snprintf(bare, sizeof bare, "%.*s", (int)(len < 63 ? len : 63), name);
-        return unknown_option(c, "--", bare);
+        return refuse_unknown_option(c, "--", bare);
     }
     *used = 1;
     if (o->value == NULL && value != NULL) {
-        return usage_error(c, "option --%s does not take a value", o->option);
+        return report_usage_error(c, "option --%s does not take a value", o->option);
     }
     if (o->value != NULL && value == NULL) {
         if (n < 2) {
-            return usage_error(c, "option --%s needs a value: %s", o->option, o->value);
+            return report_usage_error(c, "option --%s needs a value: %s", o->option, o->value);
         }
         value = word[1];
         *used = 2;
     } else {
         value = value ? value + 1 : "";
     }
-    return global ? set_global(c, l, o->option, value) : read_value(c, o, value, word, n, used);
+    return global ? set_global_option(c, l, o->option, value)
+                  : parse_option_value(c, o, value, word, n, used);
 }
 
 int line_begin(struct cli *c, struct line *l, char **word, unsigned n)
@@ -276,7 +277,7 @@ int line_rest(struct cli *c, struct line *l, unsigned from)
                 l->v[c->args++] = value;
             }
         } else if (!only_arguments && l->v[i][0] == '-' && l->v[i][1] != '\0') {
-            rc = unknown_option(c, "-", l->v[i] + 1);
+            rc = refuse_unknown_option(c, "-", l->v[i] + 1);
         } else {
             l->v[c->args++] = l->v[i];
         }
@@ -289,7 +290,7 @@ int line_rest(struct cli *c, struct line *l, unsigned from)
     return 0;
 }
 
-static int check_encoding(struct cli *c, const struct command_arg *a, const char *text)
+static int check_argument_is_utf8(struct cli *c, const struct command_arg *a, const char *text)
 {
     /* The text may be a password, so it is not quoted. */
     if (a->key != NULL && a->type != ARG_FILE && !xmlCheckUTF8((const xmlChar *)text)) {
@@ -301,16 +302,16 @@ static int check_encoding(struct cli *c, const struct command_arg *a, const char
     return 0;
 }
 
-static int check_word(struct cli *c, const struct command_arg *a, char *word)
+static int check_positional_argument(struct cli *c, const struct command_arg *a, char *word)
 {
     if (a == NULL) {
-        return usage_error(c, "unexpected argument '%s' for '%s'", word, c->command->name);
+        return report_usage_error(c, "unexpected argument '%s' for '%s'", word, c->command->name);
     }
     if (!value_normalize(a, word)) {
-        return usage_error(c, "invalid argument '%s' for '%s'; valid values: %s", word, c->command->name,
-                           a->choices);
+        return report_usage_error(c, "invalid argument '%s' for '%s'; valid values: %s", word,
+                                  c->command->name, a->choices);
     }
-    return check_encoding(c, a, word);
+    return check_argument_is_utf8(c, a, word);
 }
 
 static int check_option(struct cli *c, const struct command_arg *a)
@@ -320,11 +321,11 @@ static int check_option(struct cli *c, const struct command_arg *a)
 
     if (c->value[i] == NULL) {
         return (a->needed & ON_LINE) != 0
-                   ? usage_error(c, "missing option: '%s' needs --%s", c->command->name, a->option)
+                   ? report_usage_error(c, "missing option: '%s' needs --%s", c->command->name, a->option)
                    : 0;
     }
-    rc = check_encoding(c, a, c->value[i]);
-    return rc != 0 ? rc : value_number(c, a, c->value[i], &c->number[i]);
+    rc = check_argument_is_utf8(c, a, c->value[i]);
+    return rc != 0 ? rc : value_parse_number(c, a, c->value[i], &c->number[i]);
 }
 
 int line_check(struct cli *c)
@@ -332,16 +333,16 @@ int line_check(struct cli *c)
     int rc = 0;
 
     if (c->json && c->xml) {
-        return usage_error(c, "--json and --xml cannot be used together");
+        return report_usage_error(c, "--json and --xml cannot be used together");
     }
-    if (c->args < words_needed(c->command)) {
+    if (c->args < count_required_arguments(c->command)) {
         char words[COMMAND_LINE_SIZE];
 
         help_words(c->command, words, sizeof words);
-        return usage_error(c, "missing argument: '%s' needs %s", c->command->name, words);
+        return report_usage_error(c, "missing argument: '%s' needs %s", c->command->name, words);
     }
     for (unsigned i = 0; i < c->args && rc == 0; i++) {
-        rc = check_word(c, command_word(c->command, i), c->arg[i]);
+        rc = check_positional_argument(c, command_word(c->command, i), c->arg[i]);
     }
     EACH_ARG(c->command, a)
     {

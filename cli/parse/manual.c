@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* Prints text escaped for troff. An empty line starts a new paragraph. */
-static void man_text(const char *text)
+static void print_troff_escaped_text(const char *text)
 {
     bool start = true;
 
@@ -35,38 +35,38 @@ static void man_text(const char *text)
     }
 }
 
-static void man_line(const char *text)
+static void print_troff_escaped_line(const char *text)
 {
-    man_text(text);
+    print_troff_escaped_text(text);
     printf("\n");
 }
 
-static void man_option(const struct command_arg *o)
+static void print_man_option(const struct command_arg *o)
 {
     printf(".RS\n.TP\n\\fB\\-\\-");
-    man_text(o->option);
+    print_troff_escaped_text(o->option);
     printf("\\fR");
     if (o->value != NULL) {
         printf(" \\fI");
-        man_text(o->choices && !o->many ? o->choices : o->value);
+        print_troff_escaped_text(o->choices && !o->many ? o->choices : o->value);
         printf("\\fR");
     }
     printf("\n");
-    man_line(o->help);
+    print_troff_escaped_line(o->help);
     printf(".RE\n");
 }
 
-static void man_options(const struct command *command)
+static void print_man_options(const struct command *command)
 {
     EACH_ARG(command, a)
     {
         if (a->option != NULL) {
-            man_option(a);
+            print_man_option(a);
         }
     }
 }
 
-static void man_keys(const struct command *m)
+static void print_man_setting_keys(const struct command *m)
 {
     unsigned n;
     const struct option_row *rows = help_keys(m, &n);
@@ -75,42 +75,42 @@ static void man_keys(const struct command *m)
     for (unsigned i = 0; rows != NULL && i < n; i++) {
         help_key(&rows[i], text, sizeof text);
         printf(".RS\n.TP\n\\fB");
-        man_text(rows[i].key);
+        print_troff_escaped_text(rows[i].key);
         printf("\\fR\n");
-        man_line(text);
+        print_troff_escaped_line(text);
         printf(".RE\n");
     }
 }
 
-static void man_command(const struct command *m)
+static void print_man_command(const struct command *m)
 {
     char usage[COMMAND_LINE_SIZE];
 
     help_usage(m, usage, sizeof usage);
     printf(".TP\n.B ");
-    man_line(usage + strlen("clusterctl "));
+    print_troff_escaped_line(usage + strlen("clusterctl "));
     printf("%c", toupper((unsigned char)m->summary[0]));
-    man_text(m->summary + 1);
+    print_troff_escaped_text(m->summary + 1);
     printf(".\n");
     if (m->details != NULL) {
         printf(".IP\n");
-        man_line(m->details);
+        print_troff_escaped_line(m->details);
     }
-    man_keys(m);
-    man_options(m);
+    print_man_setting_keys(m);
+    print_man_options(m);
 }
 
 void manual_print(void)
 {
     printf(".SS Options for all commands\n");
-    man_options(&command_globals);
+    print_man_options(&command_globals);
     for (const struct command_group *g = command_groups; g->commands != NULL; g++) {
         if (g->topic != NULL) {
             printf(".SS ");
-            man_line(g->topic);
+            print_troff_escaped_line(g->topic);
         }
         for (const struct command *m = g->commands; m->name != NULL; m++) {
-            man_command(m);
+            print_man_command(m);
         }
     }
 }

@@ -40,7 +40,7 @@ static int query_daemon(struct cli *c, const struct search_request *w, const cha
     return rc == 0 || w->quiet ? rc : cli_fail(c, &err, "cannot read the events");
 }
 
-static int read_page(struct cli *c, const struct search_request *w, struct rows *rows)
+static int fetch_next_event_page(struct cli *c, const struct search_request *w, struct rows *rows)
 {
     struct json_object *args = json_object_new_object(), *result = NULL;
     int rc;
@@ -58,14 +58,14 @@ static int read_page(struct cli *c, const struct search_request *w, struct rows 
     return rc;
 }
 
-static int64_t oldest_ms(const struct rows *rows)
+static int64_t oldest_row_time_ms(const struct rows *rows)
 {
     struct json_object *page = rows->page[rows->pages - 1];
 
     return out_length(page) == 0 ? 0 : out_time_ms(out_text(json_object_array_get_idx(page, 0), "time"));
 }
 
-static struct recoveries *read_rows(const struct rows *rows)
+static struct recoveries *build_recoveries_from_rows(const struct rows *rows)
 {
     struct recoveries *r = recoveries_new(rows->before != 0);
 
@@ -96,8 +96,8 @@ static void record_wait_reason(struct cli *c, struct recoveries *r, struct json_
 
 /* Adds the VMs that should be running but are down. The audit trail has no rows for that, so this uses the
  * current state. */
-static void add_waiting(struct cli *c, const struct search_request *w, struct recoveries *r,
-                        struct json_object *vms)
+static void add_waiting_vms(struct cli *c, const struct search_request *w, struct recoveries *r,
+                            struct json_object *vms)
 {
     unsigned n = 0;
 
@@ -120,7 +120,7 @@ static void add_waiting(struct cli *c, const struct search_request *w, struct re
 static bool has_enough_rows(const struct rows *rows, const struct search_request *w)
 {
     return rows->before == 0 || rows->pages >= w->pages ||
-           (w->since_ms != 0 && oldest_ms(rows) < w->since_ms);
+           (w->since_ms != 0 && oldest_row_time_ms(rows) < w->since_ms);
 }
 
 static struct json_object *search_recoveries(struct cli *c, const struct search_request *w, int *rc)
@@ -133,19 +133,19 @@ static struct json_object *search_recoveries(struct cli *c, const struct search_
     while (*rc == 0 && !enough) {
         struct recoveries *r;
 
-        *rc = read_page(c, w, &rows);
+        *rc = fetch_next_event_page(c, w, &rows);
         enough = *rc != 0 || has_enough_rows(&rows, w);
         if (*rc != 0 || (!enough && (w->since_ms != 0 || (rows.pages & (rows.pages - 1)) != 0))) {
             continue; /* parsing all rows again for every page would be slow */
         }
-        r = read_rows(&rows);
+        r = build_recoveries_from_rows(&rows);
         json_object_put(document);
-        document = recoveries_document(r, w->since_ms, w->node, w->vm);
+        document = recoveries_to_json(r, w->since_ms, w->node, w->vm);
         enough = enough || out_length(out_get(document, "recoveries")) >= w->shown;
         if (enough) {
-            add_waiting(c, w, r, out_get(vms, "vms"));
+            add_waiting_vms(c, w, r, out_get(vms, "vms"));
             json_object_put(document);
-            document = recoveries_document(r, w->since_ms, w->node, w->vm);
+            document = recoveries_to_json(r, w->since_ms, w->node, w->vm);
         }
         recoveries_free(r);
     }
@@ -166,12 +166,12 @@ struct json_object *recoveries_fetch(struct cli *c, int64_t since_ms, const char
     return search_recoveries(c, &(struct search_request){since_ms, node, vm, SHOWN, PAGES_MAX, false}, rc);
 }
 
-char *recoveries_last(struct cli *c, const char *node, const char *vm)
+char *recoveries_fetch_latest_summary(struct cli *c, const char *node, const char *vm)
 {
     int rc;
     struct json_object *document =
         search_recoveries(c, &(struct search_request){0, node, vm, 1, PAGES_LATELY, true}, &rc);
-    char *line = recoveries_line(document, vm);
+    char *line = recoveries_format_latest_summary(document, vm);
 
     json_object_put(document);
     return line;

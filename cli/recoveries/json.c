@@ -7,7 +7,7 @@
 
 #define HINT_MIN_MS 1000 /* a shorter step gets no hint */
 
-static const char *how_key(enum recovery_how how)
+static const char *confirmation_method_json_name(enum recovery_how how)
 {
     static const char *const keys[] = {
         [HOW_OPEN] = NULL,           [HOW_FENCED] = "fenced",     [HOW_OFF] = "off",
@@ -16,7 +16,7 @@ static const char *how_key(enum recovery_how how)
     return keys[how];
 }
 
-static const char *state_key(enum recovered_state state)
+static const char *recovered_state_json_name(enum recovered_state state)
 {
     static const char *const keys[] = {[RECOVERED_WAITING] = "waiting",
                                        [RECOVERED_STARTING] = "starting",
@@ -87,20 +87,21 @@ static const char *speed_up_hint(const struct recovery *v, const struct recovere
 }
 
 /* Returns when the VM was usable again: when its guest agent responded, or else when it started running. */
-static int64_t usable_again_ms(const struct recovered *p)
+static int64_t vm_usable_again_time_ms(const struct recovered *p)
 {
     return p->guest_ms != 0 ? p->guest_ms : p->up_ms;
 }
 
 /* Adds the slowest step of the VM that came up last, because that VM determines the recovery's duration. */
-static void put_slowest(struct json_object *o, const struct recovery *v)
+static void put_slowest_step(struct json_object *o, const struct recovery *v)
 {
     static const char *const parts[PARTS] = {"detect", "confirm", "place", "turn", "start", "guest"};
     const struct recovered *last = NULL;
     struct json_object *slowest = NULL;
 
     for (unsigned i = 0; i < v->vms; i++) {
-        if (v->of[i].up_ms != 0 && (last == NULL || usable_again_ms(&v->of[i]) > usable_again_ms(last))) {
+        if (v->of[i].up_ms != 0 &&
+            (last == NULL || vm_usable_again_time_ms(&v->of[i]) > vm_usable_again_time_ms(last))) {
             last = &v->of[i];
         }
     }
@@ -111,7 +112,7 @@ static void put_slowest(struct json_object *o, const struct recovery *v)
                                     last->decided_ms,
                                     last->started_ms,
                                     last->up_ms,
-                                    usable_again_ms(last)};
+                                    vm_usable_again_time_ms(last)};
         enum part at = CONFIRM;
 
         for (enum part i = DETECT; i < PARTS; i++) {
@@ -143,14 +144,14 @@ static struct json_object *recovered_vm_json(const struct recovery *v, const str
     put_time(o, "started", p->started_ms);
     put_time(o, "up", p->up_ms);
     put_time(o, "guest", p->guest_ms);
-    put_text_or_null(o, "state", state_key(p->state));
+    put_text_or_null(o, "state", recovered_state_json_name(p->state));
     put_text_or_null(o, "why", p->state == RECOVERED_UP || p->error[0] == '\0' ? p->place : p->error);
     put_int(o, "starts", p->starts);
     put_text_or_null(o, "error", p->error);
     return o;
 }
 
-static int64_t ended_ms(const struct recovery *v)
+static int64_t recovery_end_time_ms(const struct recovery *v)
 {
     int64_t ms = v->confirmed_ms;
 
@@ -174,12 +175,12 @@ static struct json_object *recovery_json(const struct recovery *v)
     put_time(o, "lost", v->lost_ms);
     put_bool(o, "seen", !v->unseen);
     put_time(o, "confirmed", v->confirmed_ms);
-    put_text_or_null(o, "how", how_key(v->how));
+    put_text_or_null(o, "how", confirmation_method_json_name(v->how));
     put_int(o, "fences", v->fences);
     put_text_or_null(o, "error", v->error);
     put_time(o, "back", v->back_ms);
-    put_time(o, "ended", ended_ms(v));
-    put_slowest(o, v);
+    put_time(o, "ended", recovery_end_time_ms(v));
+    put_slowest_step(o, v);
     put_json(o, "vms", vms);
     for (unsigned i = 0; i < v->vms; i++) {
         append_json(vms, recovered_vm_json(v, &v->of[i]));
@@ -187,7 +188,7 @@ static struct json_object *recovery_json(const struct recovery *v)
     return o;
 }
 
-static bool involves(const struct recovery *v, const char *node, const char *vm)
+static bool recovery_involves_node_and_vm(const struct recovery *v, const char *node, const char *vm)
 {
     bool there = vm == NULL, ours = node == NULL || strcmp(v->node, node) == 0;
 
@@ -198,25 +199,25 @@ static bool involves(const struct recovery *v, const char *node, const char *vm)
     return there && ours;
 }
 
-static int newer_first(const void *a, const void *b)
+static int compare_recoveries_newest_first(const void *a, const void *b)
 {
     struct json_object *const *x = a, *const *y = b;
 
     return strcmp(get_text(*y, "lost"), get_text(*x, "lost"));
 }
 
-struct json_object *recoveries_document(const struct recoveries *r, int64_t since_ms, const char *node,
-                                        const char *vm)
+struct json_object *recoveries_to_json(const struct recoveries *r, int64_t since_ms, const char *node,
+                                       const char *vm)
 {
     struct json_object *document = json_object_new_object(), *list = json_object_new_array();
     const struct recovery *v;
 
     put_json(document, "recoveries", list);
-    for (unsigned i = 0; (v = recoveries_at(r, i)) != NULL; i++) {
-        if (v->lost_ms >= since_ms && involves(v, node, vm)) {
+    for (unsigned i = 0; (v = recoveries_get_by_index(r, i)) != NULL; i++) {
+        if (v->lost_ms >= since_ms && recovery_involves_node_and_vm(v, node, vm)) {
             append_json(list, recovery_json(v));
         }
     }
-    json_object_array_sort(list, newer_first);
+    json_object_array_sort(list, compare_recoveries_newest_first);
     return document;
 }

@@ -101,7 +101,7 @@ struct row {
 
 /* ---- helpers ---- */
 
-static const char *text_of(struct json_object *e, const char *key)
+static const char *member_text_or_empty(struct json_object *e, const char *key)
 {
     struct json_object *value = out_get(e, key);
 
@@ -146,7 +146,7 @@ static bool starts_with_phrase(const char *text, enum phrase phrase)
 }
 
 /* Returns the length of a leading rule citation such as " (S3)" or " (C5, S6)" that closes a clause, or 0. */
-static size_t rules_length(const char *text)
+static size_t rule_citation_length(const char *text)
 {
     const char *at = text;
 
@@ -158,11 +158,12 @@ static size_t rules_length(const char *text)
 }
 
 /* Copies a reason without its rule numbers: "text (S3)", or "S3: text" from older versions. */
-static void copy_without_rules(char *out, size_t size, const char *why)
+static void copy_without_rule_citations(char *out, size_t size, const char *why)
 {
     size_t n = 0;
 
-    for (const char *at = why_without_rule(why); *(at += rules_length(at)) != '\0' && n + 1 < size; at++) {
+    for (const char *at = why_strip_rule_prefix(why);
+         *(at += rule_citation_length(at)) != '\0' && n + 1 < size; at++) {
         out[n++] = *at;
     }
     out[n] = '\0';
@@ -186,7 +187,7 @@ static void copy_quoted_name(const char *text, unsigned n, char out[NAME_SIZE])
     }
 }
 
-static void *grow_by_one(void *list, unsigned n, size_t size)
+static void *grow_array_by_one(void *list, unsigned n, size_t size)
 {
     void *more = (n & (n - 1)) == 0 ? reallocarray(list, n ? 2 * (size_t)n : 1, size) : list;
 
@@ -197,26 +198,26 @@ static void *grow_by_one(void *list, unsigned n, size_t size)
     return more;
 }
 
-static struct known_vm *known_vm(struct recoveries *r, const char *name)
+static struct known_vm *find_or_add_known_vm(struct recoveries *r, const char *name)
 {
     for (unsigned i = 0; i < r->vms; i++) {
         if (strcmp(r->vm[i].vm, name) == 0) {
             return &r->vm[i];
         }
     }
-    r->vm = grow_by_one(r->vm, r->vms, sizeof *r->vm);
+    r->vm = grow_array_by_one(r->vm, r->vms, sizeof *r->vm);
     copy_text(r->vm[r->vms].vm, NAME_SIZE, name);
     return &r->vm[r->vms++];
 }
 
-static struct known_node *known_node(struct recoveries *r, const char *name)
+static struct known_node *find_or_add_known_node(struct recoveries *r, const char *name)
 {
     for (unsigned i = 0; i < r->nodes; i++) {
         if (strcmp(r->node[i].node, name) == 0) {
             return &r->node[i];
         }
     }
-    r->node = grow_by_one(r->node, r->nodes, sizeof *r->node);
+    r->node = grow_array_by_one(r->node, r->nodes, sizeof *r->node);
     copy_text(r->node[r->nodes].node, NAME_SIZE, name);
     return &r->node[r->nodes++];
 }
@@ -228,7 +229,7 @@ static struct recovery *add_recovery(struct recoveries *r, const char *node, con
     if (new == NULL) {
         abort();
     }
-    r->all = grow_by_one(r->all, r->n, sizeof(struct recovery *));
+    r->all = grow_array_by_one(r->all, r->n, sizeof(struct recovery *));
     r->all[r->n++] = new;
     copy_text(new->node, NAME_SIZE, node);
     new->index = e->index;
@@ -237,7 +238,7 @@ static struct recovery *add_recovery(struct recoveries *r, const char *node, con
 }
 
 /* Returns the node's most recent loss, or NULL. */
-static struct recovery *loss_of(const struct recoveries *r, const char *node)
+static struct recovery *find_latest_node_loss(const struct recoveries *r, const char *node)
 {
     for (unsigned i = r->n; i-- > 0;) {
         if (r->all[i]->vm[0] == '\0' && strcmp(r->all[i]->node, node) == 0) {
@@ -261,10 +262,10 @@ static struct recovered *add_recovered_vm(struct recoveries *r, struct recovery 
                                           const char *from)
 {
     struct recovered *p = find_recovered_vm(v, vm);
-    struct known_vm *known = known_vm(r, vm);
+    struct known_vm *known = find_or_add_known_vm(r, vm);
 
     if (p == NULL) {
-        v->of = grow_by_one(v->of, v->vms, sizeof *v->of);
+        v->of = grow_array_by_one(v->of, v->vms, sizeof *v->of);
         p = &v->of[v->vms++];
         copy_text(p->vm, NAME_SIZE, vm);
         copy_text(p->from, NAME_SIZE, from);
@@ -277,7 +278,7 @@ static struct recovered *add_recovered_vm(struct recoveries *r, struct recovery 
 /* Returns the VM's entry in a recovery that is still trying to start it, or NULL. */
 static struct recovered *pending_recovered_vm(struct recoveries *r, const char *vm)
 {
-    const struct known_vm *known = known_vm(r, vm);
+    const struct known_vm *known = find_or_add_known_vm(r, vm);
     struct recovered *p = known->in != NULL ? &known->in->of[known->part] : NULL;
 
     return p == NULL || p->state == RECOVERED_UP || p->closed ? NULL : p;
@@ -287,7 +288,7 @@ static struct recovered *pending_recovered_vm(struct recoveries *r, const char *
 
 /* Adds the VMs that were starting on the lost node to its recovery, because their starts continue
  * elsewhere. The rows do not say which other VMs were on the node. */
-static void take_over_lost_starts(struct recoveries *r, struct recovery *v)
+static void add_interrupted_vm_starts(struct recoveries *r, struct recovery *v)
 {
     for (unsigned i = 0; i < r->vms; i++) {
         struct recovered *old = pending_recovered_vm(r, r->vm[i].vm);
@@ -306,27 +307,27 @@ static void take_over_lost_starts(struct recoveries *r, struct recovery *v)
     }
 }
 
-static void node_lost(struct recoveries *r, const struct row *e, const char *why)
+static void record_node_lost(struct recoveries *r, const struct row *e, const char *why)
 {
-    struct recovery *v = loss_of(r, e->node);
+    struct recovery *v = find_latest_node_loss(r, e->node);
     const char *seconds = NULL, *heard = find_phrase(why, LAST_CONTACT, &seconds);
     char text[RECOVERY_TEXT];
 
     if (v == NULL || v->how != HOW_OPEN) { /* else the loss is already open: its clusterd failed first */
         v = add_recovery(r, e->node, e);
         v->heard_ms = heard != NULL ? e->ms - (int64_t)(1000 * strtod(seconds, NULL)) : 0;
-        take_over_lost_starts(r, v);
+        add_interrupted_vm_starts(r, v);
     }
     (void)snprintf(text, sizeof text, "%.*s", (int)(heard != NULL ? heard - why : RECOVERY_TEXT), why);
-    copy_without_rules(v->why, sizeof v->why, text);
+    copy_without_rule_citations(v->why, sizeof v->why, text);
 }
 
 /* Records that the node is confirmed off, so no VM runs there any more. */
-static void node_confirmed_off(struct recoveries *r, const struct row *e, const char *node,
-                               enum recovery_how how)
+static void record_node_confirmed_off(struct recoveries *r, const struct row *e, const char *node,
+                                      enum recovery_how how)
 {
-    struct recovery *v = loss_of(r, node);
-    struct known_node *n = known_node(r, node);
+    struct recovery *v = find_latest_node_loss(r, node);
+    struct known_node *n = find_or_add_known_node(r, node);
 
     n->down_ms = e->ms;
     n->how = how;
@@ -336,10 +337,10 @@ static void node_confirmed_off(struct recoveries *r, const struct row *e, const 
     }
 }
 
-static void node_up(struct recoveries *r, const struct row *e)
+static void record_node_up(struct recoveries *r, const struct row *e)
 {
-    struct recovery *v = loss_of(r, e->node);
-    struct known_node *n = known_node(r, e->node);
+    struct recovery *v = find_latest_node_loss(r, e->node);
+    struct known_node *n = find_or_add_known_node(r, e->node);
 
     if (!has_phrase(e->text, SAME_BOOT)) { /* else only its clusterd restarted */
         n->up_ms = e->ms;
@@ -353,13 +354,13 @@ static void node_up(struct recoveries *r, const struct row *e)
     }
 }
 
-static void fence_begins(struct recoveries *r, const struct row *e)
+static void record_fencing_begin(struct recoveries *r, const struct row *e)
 {
     char node[NAME_SIZE];
     struct recovery *v;
 
     copy_quoted_name(e->text, 0, node);
-    v = loss_of(r, node);
+    v = find_latest_node_loss(r, node);
     if (v != NULL && v->how == HOW_OPEN) {
         v->fences++;
         v->fence_ms = e->ms;
@@ -370,19 +371,19 @@ static void fence_begins(struct recoveries *r, const struct row *e)
 
 /* Returns the loss that a fencing result belongs to. Rows of older versions name only the device and the
  * node that ran it; the oldest matching loss is then assumed. */
-static struct recovery *loss_of_fence_result(const struct recoveries *r, const struct row *e, const char *by,
-                                             const char *from)
+static struct recovery *find_loss_for_fence_result(const struct recoveries *r, const struct row *e,
+                                                   const char *by, const char *from)
 {
     const char *of = find_phrase(e->text, FENCED_NODE, NULL);
     char node[NAME_SIZE];
 
     if (e->node[0] != '\0' && strcmp(e->node, from) != 0) { /* older rows have the node that ran the agent */
-        return loss_of(r, e->node);
+        return find_latest_node_loss(r, e->node);
     }
 
     if (of != NULL) {
         copy_quoted_name(of, 0, node);
-        return loss_of(r, node);
+        return find_latest_node_loss(r, node);
     }
     for (unsigned i = 0; i < r->n; i++) {
         if (r->all[i]->how == HOW_OPEN && strcmp(r->all[i]->by, by) == 0 &&
@@ -393,7 +394,7 @@ static struct recovery *loss_of_fence_result(const struct recoveries *r, const s
     return NULL;
 }
 
-static void fence_ends(struct recoveries *r, const struct row *e)
+static void record_fencing_result(struct recoveries *r, const struct row *e)
 {
     char by[NAME_SIZE], from[NAME_SIZE];
     const char *reason = strstr(e->text, "): ");
@@ -401,13 +402,13 @@ static void fence_ends(struct recoveries *r, const struct row *e)
 
     copy_quoted_name(e->text, 0, by);
     copy_quoted_name(e->text, 1, from);
-    v = loss_of_fence_result(r, e, by, from);
+    v = find_loss_for_fence_result(r, e, by, from);
     if (v == NULL || v->how != HOW_OPEN || strcmp(v->by, by) != 0) { /* the result is for an earlier loss */
         return;
     }
     v->by[0] = '\0';
     if (!has_phrase(e->text, JOB_FAILED)) {
-        node_confirmed_off(r, e, v->node, HOW_FENCED);
+        record_node_confirmed_off(r, e, v->node, HOW_FENCED);
     } else {
         reason = reason != NULL ? reason + 3 : "no reason given";
         (void)snprintf(
@@ -420,7 +421,7 @@ static void fence_ends(struct recoveries *r, const struct row *e)
 /* ---- restarting the VMs ---- */
 
 /* Creates a recovery for a single VM that stopped unexpectedly, with the reason that its node reported. */
-static struct recovery *recovery_for_vm_crash(struct recoveries *r, const struct row *e,
+static struct recovery *add_vm_crash_recovery(struct recoveries *r, const struct row *e,
                                               const struct known_vm *vm)
 {
     struct recovery *v = add_recovery(r, e->node, e);
@@ -434,8 +435,8 @@ static struct recovery *recovery_for_vm_crash(struct recoveries *r, const struct
 }
 
 /* Creates a recovery for a node whose failure no other node detected, as after a power outage. */
-static struct recovery *recovery_for_unseen_loss(struct recoveries *r, const struct row *e,
-                                                 const struct known_node *n)
+static struct recovery *add_undetected_loss_recovery(struct recoveries *r, const struct row *e,
+                                                     const struct known_node *n)
 {
     struct recovery *v = add_recovery(r, e->node, e);
 
@@ -451,9 +452,10 @@ static struct recovery *recovery_for_unseen_loss(struct recoveries *r, const str
 
 /* Returns the recovery for VMs whose stop was not observed. VMs that are restarted at about the same time
  * share one, with the reason `why`. */
-static struct recovery *recovery_for_unseen_stops(struct recoveries *r, const struct row *e, const char *why)
+static struct recovery *find_or_add_unseen_stop_recovery(struct recoveries *r, const struct row *e,
+                                                         const char *why)
 {
-    struct recovery *v = loss_of(r, e->node);
+    struct recovery *v = find_latest_node_loss(r, e->node);
 
     if (v == NULL || v->how != HOW_ENDED || e->ms - v->lost_ms > TOGETHER_MS ||
         find_recovered_vm(v, e->vm) != NULL) {
@@ -468,45 +470,46 @@ static struct recovery *recovery_for_unseen_stops(struct recoveries *r, const st
 
 /* Returns the recovery that explains why a VM being started was not running. Returns NULL if there was no
  * failure (for example, a drain shut the VM down), or if the relevant rows were not read. */
-static struct recovery *cause_of(struct recoveries *r, const struct row *e, const struct known_vm *vm)
+static struct recovery *find_or_add_recovery_for_start(struct recoveries *r, const struct row *e,
+                                                       const struct known_vm *vm)
 {
-    const struct known_node *n = known_node(r, e->node);
-    struct recovery *v = loss_of(r, e->node);
+    const struct known_node *n = find_or_add_known_node(r, e->node);
+    struct recovery *v = find_latest_node_loss(r, e->node);
     int64_t word = n->up_ms > n->down_ms ? n->up_ms : n->down_ms;
 
     if (vm->ended_ms != 0) {
-        return recovery_for_vm_crash(r, e, vm);
+        return add_vm_crash_recovery(r, e, vm);
     }
     if (v != NULL && v->how != HOW_OPEN && v->how != HOW_ENDED && vm->up_ms <= v->lost_ms &&
         (v->back_ms == 0 || e->ms - v->back_ms < LATE_MS)) {
         return v;
     }
     if (word != 0 && word > vm->up_ms && e->ms - word < LATE_MS) {
-        return recovery_for_unseen_loss(r, e, n);
+        return add_undetected_loss_recovery(r, e, n);
     }
     if (has_phrase(e->why, ENDED_UNHEARD)) {
-        return recovery_for_unseen_stops(
+        return find_or_add_unseen_stop_recovery(
             r, e,
             "the VMs were no longer running when their node rejoined, probably because it "
             "stopped them after losing quorum");
     }
     return r->gap_ms != 0 && e->ms - r->gap_ms < LATE_MS
-               ? recovery_for_unseen_stops(
+               ? find_or_add_unseen_stop_recovery(
                      r, e,
                      "the cause is missing from this node's audit trail; try the command on another node")
                : NULL;
 }
 
-static void start_begins(struct recoveries *r, const struct row *e)
+static void record_vm_start_begin(struct recoveries *r, const struct row *e)
 {
-    struct known_vm *vm = known_vm(r, e->vm);
+    struct known_vm *vm = find_or_add_known_vm(r, e->vm);
     struct recovered *p = pending_recovered_vm(r, e->vm);
 
     if (!has_phrase(e->why, NOT_RUNNING)) {
         return;
     }
     if (p == NULL) {
-        struct recovery *v = cause_of(r, e, vm);
+        struct recovery *v = find_or_add_recovery_for_start(r, e, vm);
 
         if (v == NULL) {
             return;
@@ -516,17 +519,17 @@ static void start_begins(struct recoveries *r, const struct row *e)
     p->op = e->op;
     p->state = RECOVERED_STARTING;
     p->decided_ms = p->decided_ms ? p->decided_ms : e->ms;
-    copy_without_rules(p->place, sizeof p->place, e->why);
+    copy_without_rule_citations(p->place, sizeof p->place, e->why);
     vm->ended_ms = 0;
 }
 
-static void job_begins(struct recoveries *r, const struct row *e)
+static void record_job_begin(struct recoveries *r, const struct row *e)
 {
     struct recovered *p = pending_recovered_vm(r, e->vm);
     bool launch = starts_with_phrase(e->text, START_JOB);
 
     if (launch) {
-        copy_text(known_vm(r, e->vm)->starts_on, NAME_SIZE, e->node);
+        copy_text(find_or_add_known_vm(r, e->vm)->starts_on, NAME_SIZE, e->node);
     }
     if (!launch || p == NULL) {
         return;
@@ -538,14 +541,14 @@ static void job_begins(struct recoveries *r, const struct row *e)
     p->started_ms = p->started_ms ? p->started_ms : e->ms;
     copy_text(p->to, NAME_SIZE, e->node);
     if (!has_phrase(e->why, NOT_RUNNING)) { /* else it is a retry on the same node */
-        copy_without_rules(p->place, sizeof p->place, e->why);
+        copy_without_rule_citations(p->place, sizeof p->place, e->why);
     }
 }
 
-static void job_ends(struct recoveries *r, const struct row *e)
+static void record_job_result(struct recoveries *r, const struct row *e)
 {
     struct recovered *p = pending_recovered_vm(r, e->vm);
-    struct known_vm *vm = known_vm(r, e->vm);
+    struct known_vm *vm = find_or_add_known_vm(r, e->vm);
     const char *reason = strstr(e->text, "): ");
 
     reason = reason != NULL ? reason : strstr(e->text, ": ");
@@ -569,7 +572,7 @@ static void job_ends(struct recoveries *r, const struct row *e)
 }
 
 /* Marks the VM as up when its start operation succeeds, in case no job result reported it as running. */
-static void op_ends(struct recoveries *r, const struct row *e)
+static void record_operation_end(struct recoveries *r, const struct row *e)
 {
     struct recovered *p = pending_recovered_vm(r, e->vm);
 
@@ -593,9 +596,9 @@ static void close_vm_recovery(struct recoveries *r, const struct row *e, const c
 
 /* Records the guest agent's first response, if the guest has an agent. A much later response does not mark
  * the end of the boot. */
-static void guest_agent_responded(struct recoveries *r, const struct row *e)
+static void record_guest_agent_response(struct recoveries *r, const struct row *e)
 {
-    const struct known_vm *known = known_vm(r, e->vm);
+    const struct known_vm *known = find_or_add_known_vm(r, e->vm);
     struct recovered *p = known->in != NULL ? &known->in->of[known->part] : NULL;
 
     if (p != NULL && p->state == RECOVERED_UP && p->guest_ms == 0 && has_phrase(e->text, GUEST_ANSWERS) &&
@@ -604,9 +607,9 @@ static void guest_agent_responded(struct recoveries *r, const struct row *e)
     }
 }
 
-static void vm_ended(struct recoveries *r, const struct row *e)
+static void record_unexpected_vm_stop(struct recoveries *r, const struct row *e)
 {
-    struct known_vm *vm = known_vm(r, e->vm);
+    struct known_vm *vm = find_or_add_known_vm(r, e->vm);
     const char *cause = "the VM stopped unexpectedly";
 
     vm->ended_ms = e->ms;
@@ -620,30 +623,31 @@ static void vm_ended(struct recoveries *r, const struct row *e)
 static void handle_node_row(struct recoveries *r, const struct row *e)
 {
     if (strcmp(e->kind, "node-lost") == 0) {
-        node_lost(r, e, e->why);
+        record_node_lost(r, e, e->why);
     } else if (strcmp(e->kind, "node-fence") == 0) {
-        node_lost(r, e, "an operator requested fencing of the node");
+        record_node_lost(r, e, "an operator requested fencing of the node");
     } else if (strcmp(e->kind, "node-up") == 0) {
-        node_up(r, e);
+        record_node_up(r, e);
     } else if (strcmp(e->kind, "node-confirmed-down") == 0) {
-        node_confirmed_off(r, e, e->node, has_phrase(e->why, DEVICES_CONFIRM) ? HOW_OFF : HOW_OPERATOR);
+        record_node_confirmed_off(r, e, e->node,
+                                  has_phrase(e->why, DEVICES_CONFIRM) ? HOW_OFF : HOW_OPERATOR);
     }
 }
 
 static void handle_vm_row(struct recoveries *r, const struct row *e)
 {
     if (strcmp(e->kind, "op-begin") == 0 && starts_with_phrase(e->text, START_OP)) {
-        start_begins(r, e);
+        record_vm_start_begin(r, e);
     } else if (strcmp(e->kind, "job") == 0) {
-        job_begins(r, e);
+        record_job_begin(r, e);
     } else if (strcmp(e->kind, "job-result") == 0) {
-        job_ends(r, e);
+        record_job_result(r, e);
     } else if (strcmp(e->kind, "op-end") == 0) {
-        op_ends(r, e);
+        record_operation_end(r, e);
     } else if (strcmp(e->kind, "vm-ended") == 0) {
-        vm_ended(r, e);
+        record_unexpected_vm_stop(r, e);
     } else if (strcmp(e->kind, "vm-guest") == 0) {
-        guest_agent_responded(r, e);
+        record_guest_agent_response(r, e);
     } else if (strcmp(e->kind, "vm-stop") == 0) {
         close_vm_recovery(r, e, "an operator stopped the VM");
     } else if (strcmp(e->kind, "vm-remove") == 0) {
@@ -653,14 +657,14 @@ static void handle_vm_row(struct recoveries *r, const struct row *e)
 
 void recoveries_add_row(struct recoveries *r, struct json_object *event)
 {
-    struct row e = {.kind = text_of(event, "kind"),
-                    .node = text_of(event, "node"),
-                    .vm = text_of(event, "vm"),
-                    .text = text_of(event, "text"),
-                    .why = text_of(event, "why"),
-                    .ms = out_time_ms(text_of(event, "time")),
+    struct row e = {.kind = member_text_or_empty(event, "kind"),
+                    .node = member_text_or_empty(event, "node"),
+                    .vm = member_text_or_empty(event, "vm"),
+                    .text = member_text_or_empty(event, "text"),
+                    .why = member_text_or_empty(event, "why"),
+                    .ms = out_time_ms(member_text_or_empty(event, "time")),
                     .index = (uint64_t)out_int(event, "index"),
-                    .op = strtoull(text_of(event, "op"), NULL, 10)};
+                    .op = strtoull(member_text_or_empty(event, "op"), NULL, 10)};
 
     if (has_phrase(e.text, REJECTED)) {
         return; /* a rejected event changed nothing */
@@ -670,9 +674,9 @@ void recoveries_add_row(struct recoveries *r, struct json_object *event)
     }
     r->begun = true;
     if (strcmp(e.kind, "job") == 0 && starts_with_phrase(e.text, FENCE_JOB)) {
-        fence_begins(r, &e);
+        record_fencing_begin(r, &e);
     } else if (strcmp(e.kind, "job-result") == 0 && starts_with_phrase(e.text, FENCE_RESULT)) {
-        fence_ends(r, &e);
+        record_fencing_result(r, &e);
     } else if (e.vm[0] != '\0') {
         handle_vm_row(r, &e);
     } else if (e.node[0] != '\0') {
@@ -682,22 +686,22 @@ void recoveries_add_row(struct recoveries *r, struct json_object *event)
 
 void recoveries_add_waiting_vm(struct recoveries *r, const char *vm, const char *owner, const char *why)
 {
-    const struct known_vm *known = known_vm(r, vm);
+    const struct known_vm *known = find_or_add_known_vm(r, vm);
     struct recovered *p = pending_recovered_vm(r, vm);
-    struct recovery *v = loss_of(r, owner);
+    struct recovery *v = find_latest_node_loss(r, owner);
 
     if (p == NULL && known->ended_ms != 0) { /* it stopped unexpectedly and is not being restarted */
-        p = add_recovered_vm(r, recovery_for_vm_crash(r, &(struct row){.node = owner}, known), vm, owner);
+        p = add_recovered_vm(r, add_vm_crash_recovery(r, &(struct row){.node = owner}, known), vm, owner);
     }
     /* After the node has rejoined, the VM may be down for another reason. */
     if (p == NULL && v != NULL && v->how != HOW_ENDED && v->back_ms == 0 &&
-        find_recovered_vm(v, vm) == NULL && known_vm(r, vm)->up_ms <= v->lost_ms) {
+        find_recovered_vm(v, vm) == NULL && find_or_add_known_vm(r, vm)->up_ms <= v->lost_ms) {
         p = add_recovered_vm(r, v, vm, owner);
     }
     if (p != NULL) {
         p->state = p->state == RECOVERED_FAILED ? p->state : RECOVERED_WAITING;
         p->closed = starts_with_phrase(why, NO_RESTART); /* priority=none: it is meant to stay down */
-        copy_without_rules(p->error, sizeof p->error, why);
+        copy_without_rule_citations(p->error, sizeof p->error, why);
     }
 }
 
@@ -724,7 +728,7 @@ void recoveries_free(struct recoveries *r)
     free(r);
 }
 
-const struct recovery *recoveries_at(const struct recoveries *r, unsigned n)
+const struct recovery *recoveries_get_by_index(const struct recoveries *r, unsigned n)
 {
     return n < r->n ? r->all[n] : NULL;
 }

@@ -71,25 +71,25 @@ void recoveries_add_row(struct recoveries *r, struct json_object *event);
 void recoveries_add_waiting_vm(struct recoveries *r, const char *vm, const char *owner, const char *why);
 /* Returns the n-th recovery, oldest first, or NULL after the last. The pointer is valid until the next row
  * is processed. */
-const struct recovery *recoveries_at(const struct recoveries *r, unsigned n);
+const struct recovery *recoveries_get_by_index(const struct recoveries *r, unsigned n);
 /* Returns {"recoveries": […]}, newest first. Includes those that began at or after since_ms and that
  * involve `node` and `vm`, if these are not NULL. */
-struct json_object *recoveries_document(const struct recoveries *r, int64_t since_ms, const char *node,
-                                        const char *vm);
+struct json_object *recoveries_to_json(const struct recoveries *r, int64_t since_ms, const char *node,
+                                       const char *vm);
 
 /* Queries the cluster, and returns the recoveries since since_ms (0: the most recent ones) like
- * recoveries_document(). On failure, prints the error, sets *rc and returns NULL (recoveries/ask.c). */
+ * recoveries_to_json(). On failure, prints the error, sets *rc and returns NULL (recoveries/ask.c). */
 struct json_object *recoveries_fetch(struct cli *c, int64_t since_ms, const char *node, const char *vm,
                                      int *rc);
 
 /* Returns a one-line summary of the last recovery that involved `node` or `vm`, or NULL if there is no
  * recent one. The caller frees it. */
-char *recoveries_last(struct cli *c, const char *node, const char *vm);
+char *recoveries_fetch_latest_summary(struct cli *c, const char *node, const char *vm);
 
 /* Prints the document as text, oldest first (recoveries/text.c). */
 void recoveries_print(struct json_object *document);
 /* Returns a one-line summary of the document's newest recovery, or NULL if it has none. Includes the
  * outcome for `vm`, unless that is NULL. The caller frees the result. */
-char *recoveries_line(struct json_object *document, const char *vm);
+char *recoveries_format_latest_summary(struct json_object *document, const char *vm);
 
 #endif

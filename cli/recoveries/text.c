@@ -9,7 +9,7 @@
 
 #define SHOWN_MS 50 /* shorter steps are omitted, because they would print as "0.0 s" */
 
-static const char *how_text(struct json_object *v)
+static const char *confirmation_method_text(struct json_object *v)
 {
     static const char *const words[][2] = {{"fenced", "fenced"},
                                            {"off", "confirmed off by its fence devices"},
@@ -35,7 +35,7 @@ static unsigned count_vms_up(struct json_object *vms)
 }
 
 /* Prints, for example, "node3 lost at 02:14:07, fenced after 0.6 s". */
-static void print_loss(FILE *f, struct json_object *v)
+static void print_failure_summary(FILE *f, struct json_object *v)
 {
     const char *lost = out_text(v, "lost"), *node = out_text(v, "node");
 
@@ -44,8 +44,8 @@ static void print_loss(FILE *f, struct json_object *v)
     } else if (strcmp(out_text(v, "how"), "ended") == 0) {
         fprintf(f, "VMs on %s had stopped for an unknown reason; detected at %s", node, out_when(lost));
     } else if (!out_bool(v, "seen")) {
-        fprintf(f, "%s went down, but no other node detected the failure; %s at %s", node, how_text(v),
-                out_when(lost));
+        fprintf(f, "%s went down, but no other node detected the failure; %s at %s", node,
+                confirmation_method_text(v), out_when(lost));
     } else {
         fprintf(f, "%s lost at %s", node, out_when(lost));
         if (!out_is_null(v, "heard")) {
@@ -54,7 +54,8 @@ static void print_loss(FILE *f, struct json_object *v)
         if (out_is_null(v, "confirmed")) {
             fprintf(f, ", not confirmed off yet");
         } else {
-            fprintf(f, ", %s after %s", how_text(v), out_lasted(lost, out_text(v, "confirmed")));
+            fprintf(f, ", %s after %s", confirmation_method_text(v),
+                    out_lasted(lost, out_text(v, "confirmed")));
         }
     }
 }
@@ -98,7 +99,7 @@ static void print_slowest_step(FILE *f, struct json_object *slowest)
 }
 
 /* Returns the duration of step i for this VM, or a negative number if it is unknown. */
-static int64_t step_ms(struct json_object *vm, size_t i)
+static int64_t step_duration_ms(struct json_object *vm, size_t i)
 {
     return out_is_null(vm, parts[i].from) || out_is_null(vm, parts[i].until)
                ? -1
@@ -112,10 +113,10 @@ static void print_step_durations(FILE *f, struct json_object *vm)
     size_t slowest = 0;
 
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-        slowest = step_ms(vm, i) > step_ms(vm, slowest) ? i : slowest;
+        slowest = step_duration_ms(vm, i) > step_duration_ms(vm, slowest) ? i : slowest;
     }
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-        int64_t ms = step_ms(vm, i);
+        int64_t ms = step_duration_ms(vm, i);
 
         if (ms >= SHOWN_MS) {
             fprintf(f, "%s%.1f s %s%s", before, (double)ms / 1000, parts[i].text,
@@ -142,7 +143,7 @@ static void print_vm_outcome(FILE *f, struct json_object *o, struct json_object 
     }
 }
 
-char *recoveries_line(struct json_object *document, const char *vm)
+char *recoveries_format_latest_summary(struct json_object *document, const char *vm)
 {
     struct json_object *v = json_object_array_get_idx(out_get(document, "recoveries"), 0),
                        *vms = out_get(v, "vms");
@@ -154,7 +155,7 @@ char *recoveries_line(struct json_object *document, const char *vm)
         return NULL;
     }
     fprintf(f, "last recovery: ");
-    print_loss(f, v);
+    print_failure_summary(f, v);
     for (size_t i = 0; vm != NULL && i < out_length(vms); i++) {
         if (strcmp(out_text(json_object_array_get_idx(vms, i), "vm"), vm) == 0) {
             print_vm_outcome(f, json_object_array_get_idx(vms, i), out_get(v, "slowest"));
@@ -183,7 +184,7 @@ static bool any_guest_responded(struct json_object *vms)
     return false;
 }
 
-static void print_vms(struct json_object *vms)
+static void print_recovered_vm_table(struct json_object *vms)
 {
     static const char *const titles[] = {"VM",    "STATE", "NODE",       "PLACEMENT", "QUEUED",
                                          "START", "TOTAL", "GUEST BOOT", "REASON"};
@@ -224,7 +225,7 @@ void recoveries_print(struct json_object *document)
         struct json_object *v = json_object_array_get_idx(list, i);
 
         printf("%s", colour(COLOUR_BOLD));
-        print_loss(stdout, v);
+        print_failure_summary(stdout, v);
         print_vms_up(stdout, v);
         printf("%s", colour(COLOUR_NONE));
         print_slowest_step(stdout, out_get(v, "slowest"));
@@ -238,7 +239,7 @@ void recoveries_print(struct json_object *document)
             printf("  to speed this up: %s\n", out_text(out_get(v, "slowest"), "hint"));
         }
         if (out_length(out_get(v, "vms")) > 0) {
-            print_vms(out_get(v, "vms"));
+            print_recovered_vm_table(out_get(v, "vms"));
         }
         if (i > 0) {
             printf("\n");

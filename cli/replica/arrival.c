@@ -11,9 +11,9 @@
 
 /* ---- selecting the replica and recovery point ---- */
 
-static int refuse_unknown(struct cli *c, const char *name)
+static int refuse_unknown_replica(struct cli *c, const char *name)
 {
-    struct json_object *vm = arrival_get_vm(c, name), *sent = out_get(vm, "replica");
+    struct json_object *vm = arrival_fetch_cluster_vm(c, name), *sent = out_get(vm, "replica");
     char hint[400] = "to list the replicas, run this command on a node that has their volume mounted: "
                      "clusterctl replica list";
 
@@ -49,11 +49,11 @@ static int choose_replica(struct cli *c, const char *name, struct json_object *r
         }
         *found = o;
     }
-    return *found != NULL ? 0 : refuse_unknown(c, name);
+    return *found != NULL ? 0 : refuse_unknown_replica(c, name);
 }
 
-int arrival_point(struct cli *c, struct json_object *of, const char *kind, const char *hint,
-                  struct json_object **point)
+int arrival_select_recovery_point(struct cli *c, struct json_object *of, const char *kind, const char *hint,
+                                  struct json_object **point)
 {
     struct json_object *points = out_get(of, "points");
     const char *when = cli_value(c, "point");
@@ -70,19 +70,20 @@ int arrival_point(struct cli *c, struct json_object *of, const char *kind, const
                       out_text(of, "vm"), when != NULL ? " before " : " yet", when != NULL ? when : "");
 }
 
-int arrival_find(struct cli *c, const char *name, struct json_object **replica, struct json_object **point)
+int arrival_find_replica_and_point(struct cli *c, const char *name, struct json_object **replica,
+                                   struct json_object **point)
 {
     AUTO_JSON struct json_object *sites = NULL, *received = NULL;
     int rc = query_get(c, "site list", NULL, &sites, "list the sites");
 
     *replica = *point = NULL;
     if (rc == 0) {
-        received = replicas_read_volumes(NULL, out_get(sites, "sites"));
+        received = replicas_read_state_from_volumes(NULL, out_get(sites, "sites"));
         rc = choose_replica(c, name, received, replica);
     }
     if (rc == 0) {
-        rc = arrival_point(c, *replica, "replica", "list the recovery points: clusterctl --json replica list",
-                           point);
+        rc = arrival_select_recovery_point(c, *replica, "replica",
+                                           "list the recovery points: clusterctl --json replica list", point);
     }
     *replica = rc == 0 ? json_object_get(*replica) : NULL;
     return rc;
@@ -90,7 +91,7 @@ int arrival_find(struct cli *c, const char *name, struct json_object **replica, 
 
 /* ---- the VM in this cluster ---- */
 
-struct json_object *arrival_get_vm(struct cli *c, const char *name)
+struct json_object *arrival_fetch_cluster_vm(struct cli *c, const char *name)
 {
     struct json_object *vm = NULL;
     struct err err = ERR_INIT;
@@ -100,7 +101,7 @@ struct json_object *arrival_get_vm(struct cli *c, const char *name)
 }
 
 /* Returns a copy of the settings without the null values, owned by the caller. */
-static struct json_object *known_settings(struct json_object *settings)
+static struct json_object *copy_non_null_settings(struct json_object *settings)
 {
     struct json_object *set = json_object_new_object();
 
@@ -115,14 +116,15 @@ static struct json_object *known_settings(struct json_object *settings)
     return set;
 }
 
-int arrival_add(struct cli *c, const char *name, struct json_object *answer, struct json_object *settings)
+int arrival_add_vm_to_cluster(struct cli *c, const char *name, struct json_object *answer,
+                              struct json_object *settings)
 {
     struct json_object *args = client_args("name", name, "xml", get_text(answer, "xml"), NULL);
     AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
     int rc;
 
-    put_json(args, "set", known_settings(settings));
+    put_json(args, "set", copy_non_null_settings(settings));
     if (out_get(answer, "saved") != NULL) { /* the VM resumes from saved memory */
         put_json(args, "saved", json_object_get(out_get(answer, "saved")));
     } else {
@@ -142,7 +144,7 @@ int arrival_add(struct cli *c, const char *name, struct json_object *answer, str
     return 0;
 }
 
-int arrival_run(struct cli *c, const char *command, const char *verb, const char *name, bool force)
+int arrival_run_vm_command(struct cli *c, const char *command, const char *verb, const char *name, bool force)
 {
     struct json_object *args = client_args("vm", name, NULL);
     struct batch b;
@@ -158,7 +160,7 @@ int arrival_run(struct cli *c, const char *command, const char *verb, const char
     return rc;
 }
 
-struct json_object *arrival_request(struct json_object *replica, struct json_object *point)
+struct json_object *arrival_build_point_request(struct json_object *replica, struct json_object *point)
 {
     struct json_object *o = client_args("folder", out_text(replica, "folder"), NULL);
 

@@ -10,21 +10,24 @@
 /* Finds the named replica and its recovery point, according to --from and --point. The caller owns
  * *replica; *point is borrowed from it. Returns 0, or the code of the printed error, in which case both
  * are NULL. */
-int arrival_find(struct cli *c, const char *name, struct json_object **replica, struct json_object **point);
+int arrival_find_replica_and_point(struct cli *c, const char *name, struct json_object **replica,
+                                   struct json_object **point);
 /* Selects the newest recovery point of a replica or backup, or the last one before --point. *point is
  * borrowed from `of`. `kind` ("replica" or "backup") and `hint` are for the error. Returns 0, or the code
  * of the printed error. */
-int arrival_point(struct cli *c, struct json_object *of, const char *kind, const char *hint,
-                  struct json_object **point);
-/* Builds a request for replicas_call() about this replica and recovery point. A NULL point means the
- * newest. */
-struct json_object *arrival_request(struct json_object *replica, struct json_object *point);
+int arrival_select_recovery_point(struct cli *c, struct json_object *of, const char *kind, const char *hint,
+                                  struct json_object **point);
+/* Builds a request for replicas_run_local_action() about this replica and recovery point. A NULL point means
+ * the newest. */
+struct json_object *arrival_build_point_request(struct json_object *replica, struct json_object *point);
 
 /* Returns the VM's `vm show` document (owned by the caller), or NULL if the query fails. */
-struct json_object *arrival_get_vm(struct cli *c, const char *name);
+struct json_object *arrival_fetch_cluster_vm(struct cli *c, const char *name);
 /* Adds the VM with the definition in `answer`. `settings` is in the form of `vm show`, or NULL. */
-int arrival_add(struct cli *c, const char *name, struct json_object *answer, struct json_object *settings);
+int arrival_add_vm_to_cluster(struct cli *c, const char *name, struct json_object *answer,
+                              struct json_object *settings);
 /* Sends `vm start` or `vm stop`, and waits for the operation. */
-int arrival_run(struct cli *c, const char *command, const char *verb, const char *name, bool force);
+int arrival_run_vm_command(struct cli *c, const char *command, const char *verb, const char *name,
+                           bool force);
 
 #endif

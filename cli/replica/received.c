@@ -7,13 +7,13 @@
 
 #define READ_TIMEOUT_MS 3000
 
-int replicas_call(const char *action, struct json_object *request, long timeout_ms,
-                  struct json_object **result, struct err *err)
+int replicas_run_local_action(const char *action, struct json_object *request, long timeout_ms,
+                              struct json_object **result, struct err *err)
 {
     struct asked asked = {
         .host = "this host", .way = ASK_HERE, .program = CLUSTERD_REPLICAS_PROGRAM, .request = request};
 
-    ask_hosts(action, &asked, 1, timeout_ms);
+    ask_hosts_in_parallel(action, &asked, 1, timeout_ms);
     *result = asked.result;
     *err = asked.err;
     return asked.result != NULL ? 0 : err->rc;
@@ -21,7 +21,7 @@ int replicas_call(const char *action, struct json_object *request, long timeout_
 
 /* Returns a volume's request in `volumes`, which is {PATH: {"volume", "vms", "sites"}}. Creates the
  * request if needed. */
-static struct json_object *request_for_volume(struct json_object *volumes, const char *path)
+static struct json_object *find_or_add_volume_request(struct json_object *volumes, const char *path)
 {
     struct json_object *o = out_get(volumes, path);
 
@@ -35,14 +35,14 @@ static struct json_object *request_for_volume(struct json_object *volumes, const
     return o;
 }
 
-static void add_to_requests(struct json_object *volumes, struct json_object *list, const char *member,
-                            const char *key)
+static void add_items_to_volume_requests(struct json_object *volumes, struct json_object *list,
+                                         const char *member, const char *key)
 {
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
         if (!out_is_null(o, "folder")) {
-            append_text(out_get(request_for_volume(volumes, out_text(o, "folder")), member),
+            append_text(out_get(find_or_add_volume_request(volumes, out_text(o, "folder")), member),
                         out_text(o, key));
         }
     }
@@ -66,7 +66,7 @@ static void merge_volume_reply(struct json_object *answer, struct json_object *r
     }
 }
 
-struct json_object *replicas_read_volumes(struct json_object *replicas, struct json_object *sites)
+struct json_object *replicas_read_state_from_volumes(struct json_object *replicas, struct json_object *sites)
 {
     struct json_object *volumes = json_object_new_object(), *received = json_object_new_array();
     struct asked *asked;
@@ -75,8 +75,8 @@ struct json_object *replicas_read_volumes(struct json_object *replicas, struct j
     for (size_t i = 0; i < out_length(replicas); i++) {
         put_json(json_object_array_get_idx(replicas, i), "figures", NULL);
     }
-    add_to_requests(volumes, replicas, "vms", "uuid");
-    add_to_requests(volumes, sites, "sites", "name");
+    add_items_to_volume_requests(volumes, replicas, "vms", "uuid");
+    add_items_to_volume_requests(volumes, sites, "sites", "name");
     asked = calloc((size_t)json_object_object_length(volumes) + 1, sizeof *asked);
     JSON_EACH(volumes, it)
     {
@@ -88,7 +88,7 @@ struct json_object *replicas_read_volumes(struct json_object *replicas, struct j
         }
     }
     if (n > 0) {
-        ask_hosts("look", asked, n, READ_TIMEOUT_MS);
+        ask_hosts_in_parallel("look", asked, n, READ_TIMEOUT_MS);
     }
     for (unsigned i = 0; i < n; i++) {
         merge_volume_reply(asked[i].result, replicas, received);

@@ -10,14 +10,14 @@
 
 /* Runs an action of the program `replicas`. Returns 0 and sets *result (owned by the caller), or returns a
  * code and sets `err`. */
-int replicas_call(const char *action, struct json_object *request, long timeout_ms,
-                  struct json_object **result, struct err *err);
+int replicas_run_local_action(const char *action, struct json_object *request, long timeout_ms,
+                              struct json_object **result, struct err *err);
 
 /*
  * Adds the member "figures" (statistics, or null) to each entry of `replicas`, from `replica list`.
  * Returns the replicas received from `sites`, from `site list`, as an array that the caller owns. A volume
  * that hangs times out, and its data is omitted.
  */
-struct json_object *replicas_read_volumes(struct json_object *replicas, struct json_object *sites);
+struct json_object *replicas_read_state_from_volumes(struct json_object *replicas, struct json_object *sites);
 
 #endif

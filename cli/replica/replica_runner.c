@@ -20,7 +20,7 @@
 extern char **environ;
 
 /* The action "go" connects to the other site, so the replicator program runs it. */
-static const char *program_of(const char *action)
+static const char *program_path_for_action(const char *action)
 {
     if (strcmp(action, "go") == 0) {
         return CLUSTERD_REPLICA_PROGRAM;
@@ -30,7 +30,7 @@ static const char *program_of(const char *action)
 
 static int spawn_action(const char *action, int in, int out, pid_t *pid)
 {
-    const char *const argv[] = {program_of(action), action, NULL};
+    const char *const argv[] = {program_path_for_action(action), action, NULL};
     posix_spawn_file_actions_t files;
     posix_spawnattr_t how;
     sigset_t interrupt;
@@ -68,7 +68,7 @@ static bool wait_for_action(struct cli *c, pid_t pid, bool (*goes_on)(struct cli
     return ended;
 }
 
-static int read_answer(int fd, int status, struct json_object **result, struct err *err)
+static int read_action_result(int fd, int status, struct json_object **result, struct err *err)
 {
     size_t len = 0;
     char *text = lseek(fd, 0, SEEK_SET) == 0 ? read_all(fd, ANSWER_MAX, &len) : NULL;
@@ -88,8 +88,8 @@ static int read_answer(int fd, int status, struct json_object **result, struct e
     return *result != NULL ? 0 : err->rc;
 }
 
-int replica_runner_run(struct cli *c, const char *action, struct json_object *request,
-                       bool (*goes_on)(struct cli *c), struct json_object **result, struct err *err)
+int replica_runner_run_action(struct cli *c, const char *action, struct json_object *request,
+                              bool (*goes_on)(struct cli *c), struct json_object **result, struct err *err)
 {
     const char *text = json_object_to_json_string_ext(request, JSON_C_TO_STRING_PLAIN);
     int in = memfd_create("request", MFD_CLOEXEC), out = memfd_create("answer", MFD_CLOEXEC), status = 0, rc;
@@ -101,11 +101,11 @@ int replica_runner_run(struct cli *c, const char *action, struct json_object *re
              ? errno
              : spawn_action(action, in, out, &pid);
     if (rc != 0) {
-        rc = err_set(err, RC_FAILED, "cannot run '%s': %s", program_of(action), strerror(rc));
+        rc = err_set(err, RC_FAILED, "cannot run '%s': %s", program_path_for_action(action), strerror(rc));
     } else if (wait_for_action(c, pid, goes_on, &status)) {
         rc = err_set(err, RC_BUSY, "the operation was aborted");
     } else {
-        rc = read_answer(out, status, result, err);
+        rc = read_action_result(out, status, result, err);
     }
     if (in >= 0) {
         (void)close(in);

@@ -12,8 +12,8 @@
  * returns false, the action is killed and the result is RC_BUSY. Returns 0 and sets *result (owned by the
  * caller), or returns a code and sets `err`.
  */
-int replica_runner_run(struct cli *c, const char *action, struct json_object *request,
-                       bool (*goes_on)(struct cli *c), struct json_object **result, struct err *err);
+int replica_runner_run_action(struct cli *c, const char *action, struct json_object *request,
+                              bool (*goes_on)(struct cli *c), struct json_object **result, struct err *err);
 
 /* Equals STORE_KEEP_MAX in agents/replica/store/store.h. Earlier releases accepted up to
  * REPLICA_POINTS_MAX without keeping that many, so a larger number is reduced instead of refused. */

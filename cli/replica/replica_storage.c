@@ -21,7 +21,7 @@ static struct json_object *list_sites(struct cli *c)
     return result;
 }
 
-bool replica_storage_applies(struct cli *c)
+bool replica_storage_move_is_requested(struct cli *c)
 {
     AUTO_JSON struct json_object *vm = NULL, *sites = NULL, *received = NULL;
     bool is = false;
@@ -29,9 +29,9 @@ bool replica_storage_applies(struct cli *c)
     if (c->args != 1 || cli_value(c, "storage") == NULL) {
         return false;
     }
-    vm = arrival_get_vm(c, c->arg[0]);
+    vm = arrival_fetch_cluster_vm(c, c->arg[0]);
     sites = vm == NULL ? list_sites(c) : NULL;
-    received = sites != NULL ? replicas_read_volumes(NULL, out_get(sites, "sites")) : NULL;
+    received = sites != NULL ? replicas_read_state_from_volumes(NULL, out_get(sites, "sites")) : NULL;
     for (size_t i = 0; i < out_length(received); i++) {
         is = is || strcmp(out_text(json_object_array_get_idx(received, i), "vm"), c->arg[0]) == 0;
     }
@@ -55,14 +55,14 @@ static void default_replica_directory(struct cli *c, struct json_object *replica
     json_object_put(result);
 }
 
-int replica_storage_move(struct cli *c)
+int replica_storage_move_to_volume(struct cli *c)
 {
     const char *name = c->arg[0], *volume = cli_value(c, "storage");
     AUTO_JSON struct json_object *replica = NULL, *found = NULL, *args = NULL, *answer = NULL;
     struct json_object *point;
     struct err err = ERR_INIT;
     char home[4200];
-    int rc = arrival_find(c, name, &replica, &point);
+    int rc = arrival_find_replica_and_point(c, name, &replica, &point);
 
     rc = rc != 0
              ? rc
@@ -76,7 +76,7 @@ int replica_storage_move(struct cli *c)
                            home, NULL);
         cli_note(c, "%s: moving the replica (received from site '%s') to volume '%s'", name,
                  out_text(replica, "site"), volume);
-        rc = replicas_call("move", args, MOVE_MS, &answer, &err) == 0
+        rc = replicas_run_local_action("move", args, MOVE_MS, &answer, &err) == 0
                  ? 0
                  : cli_fail(c, &err, "cannot move the replica");
     }

@@ -5,7 +5,7 @@
 #include "cli.h"
 
 /* Whether the command line names a single VM that exists here only as a received replica. */
-bool replica_storage_applies(struct cli *c);
-int replica_storage_move(struct cli *c);
+bool replica_storage_move_is_requested(struct cli *c);
+int replica_storage_move_to_volume(struct cli *c);
 
 #endif

@@ -15,15 +15,15 @@
 #define FIRST_REPLY_MS 20000   /* time for the primary site's first response */
 #define SILENT_MS      600000  /* longest allowed gap between its later responses */
 
-int switch_call(struct cli *c, const char *action, struct json_object *request, struct json_object **result,
-                struct err *err)
+int switch_run_action_retry_if_busy(struct cli *c, const char *action, struct json_object *request,
+                                    struct json_object **result, struct err *err)
 {
     int64_t until = client_now_ms() + BUSY_MS;
     int rc;
 
     do {
         *err = (struct err)ERR_INIT;
-        rc = replicas_call(action, request, CALL_MS, result, err);
+        rc = replicas_run_local_action(action, request, CALL_MS, result, err);
     } while (rc == RC_BUSY && client_now_ms() < until && (client_pause(c, BEAT_MS), true));
     return rc;
 }
@@ -39,7 +39,7 @@ struct handover_request {
     char said[400];
 };
 
-static int refuse_timed_out(struct handover_request *a, const char *why)
+static int report_handover_timeout(struct handover_request *a, const char *why)
 {
     return cli_refuse(
         a->c, RC_TIMED_OUT,
@@ -77,9 +77,9 @@ static int check_handover_reply(struct handover_request *a, struct json_object *
         return now - a->begun < FIRST_REPLY_MS ? 1 : 0;
     }
     if (a->c->timeout_ms >= 0 && now - a->begun > a->c->timeout_ms) {
-        return refuse_timed_out(a, "did not hand over the VM before the timeout");
+        return report_handover_timeout(a, "did not hand over the VM before the timeout");
     }
-    return now - a->last < SILENT_MS ? 1 : refuse_timed_out(a, "stopped responding");
+    return now - a->last < SILENT_MS ? 1 : report_handover_timeout(a, "stopped responding");
 }
 
 static int await_handover(struct handover_request *a, struct switch_handover *out)
@@ -91,7 +91,7 @@ static int await_handover(struct handover_request *a, struct switch_handover *ou
         struct err err = ERR_INIT;
 
         client_pause(a->c, BEAT_MS);
-        if (replicas_call("await", a->request, CALL_MS, &answer, &err) != 0) {
+        if (replicas_run_local_action("await", a->request, CALL_MS, &answer, &err) != 0) {
             return cli_fail(a->c, &err, "cannot check whether the other site has handed over VM '%s'",
                             a->name);
         }
@@ -128,7 +128,7 @@ static int check_free_memory(struct cli *c, const char *name, int64_t needs_mib)
                             name, mib_text((uint64_t)needs_mib).text, mib_text((uint64_t)most).text);
 }
 
-int switch_check(struct cli *c, struct json_object *replica)
+int switch_check_failover_possible(struct cli *c, struct json_object *replica)
 {
     AUTO_JSON struct json_object *args = client_args("folder", out_text(replica, "folder"), NULL),
                                  *answer = NULL;
@@ -141,14 +141,14 @@ int switch_check(struct cli *c, struct json_object *replica)
 
         rc = query_get(c, "replica live", NULL, &checked, "receive the memory of a running VM");
     }
-    if (rc == 0 && switch_call(c, "fits", args, &answer, &err) != 0) {
+    if (rc == 0 && switch_run_action_retry_if_busy(c, "fits", args, &answer, &err) != 0) {
         rc = cli_fail(c, &err, "cannot fail over VM '%s' from site '%s'", out_text(replica, "vm"),
                       out_text(replica, "site"));
     }
     return rc != 0 ? rc : check_free_memory(c, out_text(replica, "vm"), out_int(answer, "memory_mib"));
 }
 
-int switch_request_vm(struct cli *c, struct json_object *replica, struct switch_handover *out)
+int switch_request_vm_handover(struct cli *c, struct json_object *replica, struct switch_handover *out)
 {
     struct handover_request a = {.c = c, .name = out_text(replica, "vm"), .site = out_text(replica, "site")};
     AUTO_JSON struct json_object *answer = NULL;
@@ -160,7 +160,7 @@ int switch_request_vm(struct cli *c, struct json_object *replica, struct switch_
     put_bool(a.request, "memory", cli_flag(c, "live"));
     put_bool(a.request, "precopy", cli_flag(c, "pre-copy"));
     a.begun = client_now_ms();
-    rc = switch_call(c, "wish", a.request, &answer, &err);
+    rc = switch_run_action_retry_if_busy(c, "wish", a.request, &answer, &err);
     if (rc != 0) {
         rc = cli_fail(c, &err, "cannot ask the primary site to hand over VM '%s'", a.name);
     } else {
@@ -168,21 +168,21 @@ int switch_request_vm(struct cli *c, struct json_object *replica, struct switch_
         cli_note(c, "%s: requesting the handover from site '%s'", a.name, a.site);
         rc = await_handover(&a, out);
         if (out->wish == 0) {
-            switch_end(c, replica, false);
+            switch_report_failover_outcome(c, replica, false);
         }
     }
     json_object_put(a.request);
     return rc;
 }
 
-void switch_end(struct cli *c, struct json_object *replica, bool taken)
+void switch_report_failover_outcome(struct cli *c, struct json_object *replica, bool taken)
 {
     AUTO_JSON struct json_object *args = client_args("folder", out_text(replica, "folder"), NULL),
                                  *answer = NULL;
     struct err err = ERR_INIT;
 
     put_bool(args, "taken", taken);
-    if (switch_call(c, "unwish", args, &answer, &err) != 0) {
+    if (switch_run_action_retry_if_busy(c, "unwish", args, &answer, &err) != 0) {
         cli_note(c, "%s: cannot notify site '%s' that %s: %s", out_text(replica, "vm"),
                  out_text(replica, "site"),
                  taken ? "this site has taken over the VM" : "the failover was cancelled", err.msg);
@@ -209,7 +209,7 @@ static bool can_send_to_site(struct cli *c, const char *site)
     return open;
 }
 
-void switch_reverse(struct cli *c, struct json_object *replica)
+void switch_reverse_replication(struct cli *c, struct json_object *replica)
 {
     static const char *const how[][2] = {{"every_ms", "every_ms"}, {"keep", "points"}, {"limit", "limit"}};
     const char *name = out_text(replica, "vm"), *site = out_text(replica, "site");

@@ -9,7 +9,8 @@
 
 #include "cli.h"
 
-/* The result of a handover. In the functions below, `replica` is an entry from replicas_read_volumes(). */
+/* The result of a handover. In the functions below, `replica` is an entry from
+ * replicas_read_state_from_volumes(). */
 struct switch_handover {
     int64_t wish; /* ID of the granted request; 0 if the primary site did not respond */
     bool ran;     /* the VM was running before the handover */
@@ -19,18 +20,18 @@ struct switch_handover {
 };
 
 /* Checks that the VM could resume here from its memory. Returns 0, or the code of the printed error. */
-int switch_check(struct cli *c, struct json_object *replica);
+int switch_check_failover_possible(struct cli *c, struct json_object *replica);
 /* Requests the VM and waits for the handover. Returns 0, or the code of the printed error; the VM then
  * stays at its site. */
-int switch_request_vm(struct cli *c, struct json_object *replica, struct switch_handover *out);
+int switch_request_vm_handover(struct cli *c, struct json_object *replica, struct switch_handover *out);
 /* Closes the request: the VM now belongs to this site, or, if `taken` is false, the primary site may start
  * it again. */
-void switch_end(struct cli *c, struct json_object *replica, bool taken);
+void switch_report_failover_outcome(struct cli *c, struct json_object *replica, bool taken);
 /* Replicates the VM back to the site that it came from, with the same settings. */
-void switch_reverse(struct cli *c, struct json_object *replica);
+void switch_reverse_replication(struct cli *c, struct json_object *replica);
 
-/* Like replicas_call(), but retries while another process is working on the replica. */
-int switch_call(struct cli *c, const char *action, struct json_object *request, struct json_object **result,
-                struct err *err);
+/* Like replicas_run_local_action(), but retries while another process is working on the replica. */
+int switch_run_action_retry_if_busy(struct cli *c, const char *action, struct json_object *request,
+                                    struct json_object **result, struct err *err);
 
 #endif

@@ -49,19 +49,19 @@ static int add_replica(const struct site_move *l)
 }
 
 /* Reads the replica's statistics into its member "figures", and returns that member (borrowed). */
-static struct json_object *read_statistics(struct json_object *replica)
+static struct json_object *read_replica_statistics(struct json_object *replica)
 {
     AUTO_JSON struct json_object *list = json_object_new_array();
 
     append_json(list, json_object_get(replica));
-    json_object_put(replicas_read_volumes(list, NULL));
+    json_object_put(replicas_read_state_from_volumes(list, NULL));
     return out_get(replica, "figures");
 }
 
 /* Prints the progress of the initial copy if it has changed. */
 static void print_copy_progress(struct site_move *l, struct json_object *replica)
 {
-    struct json_object *figures = read_statistics(replica);
+    struct json_object *figures = read_replica_statistics(replica);
     int64_t all = out_int(figures, "copy_bytes");
     char text[100] = "";
 
@@ -76,7 +76,7 @@ static void print_copy_progress(struct site_move *l, struct json_object *replica
     }
 }
 
-static void print_live_downtime(const struct site_move *l, int64_t memory, int64_t rate)
+static void print_live_downtime_estimate(const struct site_move *l, int64_t memory, int64_t rate)
 {
     cli_note(l->c,
              "%s: estimated downtime %.0f s: about %d s for the handover, and the rest for site '%s' to load "
@@ -92,11 +92,12 @@ static void print_live_downtime(const struct site_move *l, int64_t memory, int64
 }
 
 /* Prints the estimated downtime. Only the memory has to be transferred while the VM is paused. */
-static void print_downtime(const struct site_move *l, struct json_object *vm)
+static void print_downtime_estimate(const struct site_move *l, struct json_object *vm)
 {
     int64_t memory = out_int(vm, "memory_mib") << 20;
-    int64_t rate =
-        out_is_null(vm, "replica") ? 0 : out_int(read_statistics(out_get(vm, "replica")), "line_rate");
+    int64_t rate = out_is_null(vm, "replica")
+                       ? 0
+                       : out_int(read_replica_statistics(out_get(vm, "replica")), "line_rate");
 
     if (out_is_null(vm, "node")) {
         return; /* the VM is not running */
@@ -105,7 +106,7 @@ static void print_downtime(const struct site_move *l, struct json_object *vm)
              cli_flag(l->c, "live") ? "live; the memory is sent while the VM runs"
                                     : "the VM is paused while its memory is sent; --live shortens the pause");
     if (cli_flag(l->c, "live")) {
-        print_live_downtime(l, memory, rate);
+        print_live_downtime_estimate(l, memory, rate);
     } else if (rate > 0) {
         cli_note(
             l->c,
@@ -132,7 +133,7 @@ static int check_replica_ready(struct site_move *l, struct json_object *vm)
                  "%s: no replica at site '%s' yet; the disks would be copied first while the VM runs. "
                  "Whether that site can run the VM is checked only after the copy",
                  l->name, l->site);
-        print_downtime(l, vm);
+        print_downtime_estimate(l, vm);
         return NOTHING_TO_ASK;
     }
     if (replica == NULL) {
@@ -158,12 +159,12 @@ static int check_replica_ready(struct site_move *l, struct json_object *vm)
         return 1;
     }
     if (cli_flag(l->c, "dry-run")) {
-        print_downtime(l, vm);
+        print_downtime_estimate(l, vm);
     }
     return 0;
 }
 
-static int wait_for_copy(struct site_move *l)
+static int wait_until_replica_ready(struct site_move *l)
 {
     int rc = 1;
 
@@ -193,7 +194,8 @@ static bool replica_state_is(const struct site_move *l, const char *state)
  * finishes the migration without this command (H1). Returns 0 and sets *result if that happened, otherwise
  * the code in `err`.
  */
-static int await_outcome(const struct site_move *l, struct json_object **result, struct err *err)
+static int await_site_migration_outcome(const struct site_move *l, struct json_object **result,
+                                        struct err *err)
 {
     int64_t until = client_now_ms() + OUTCOME_MS;
     bool leaving;
@@ -236,10 +238,10 @@ static int run_site_migration(struct site_move *l, struct json_object *moved)
     put_bool(request, "dry", cli_flag(l->c, "dry-run"));
     put_bool(request, "live", cli_flag(l->c, "live"));
     put_bool(request, "quiet", l->c->json || l->c->xml);
-    if (rc == 0 && replica_runner_run(l->c, "go", request, NULL, &result, &err) != 0) {
+    if (rc == 0 && replica_runner_run_action(l->c, "go", request, NULL, &result, &err) != 0) {
         bool answered = cli_flag(l->c, "dry-run") || err.rc == RC_REFUSED || err.rc == RC_DENIED;
 
-        if (answered || await_outcome(l, &result, &err) != 0) {
+        if (answered || await_site_migration_outcome(l, &result, &err) != 0) {
             rc = cli_fail(l->c, &err, "cannot migrate VM '%s' to site '%s'", l->name, l->site);
         }
     }
@@ -264,12 +266,12 @@ static int move_one_vm(struct cli *c, const char *name, struct json_object *move
         client_call(c, "replica live", client_args("vm", name, NULL), &checked, &err) != 0) {
         return cli_fail(c, &err, "cannot migrate VM '%s' to site '%s'", name, l.site);
     }
-    rc = wait_for_copy(&l);
+    rc = wait_until_replica_ready(&l);
     return rc == NOTHING_TO_ASK ? 0 : rc != 0 ? rc : run_site_migration(&l, moved);
 }
 
 /* Refuses options that belong to other kinds of migration. */
-static int check_options(struct cli *c)
+static int refuse_incompatible_options(struct cli *c)
 {
     static const char *const others[] = {"to", "storage", "disk", "to-host", "pool", "quick", "keep"};
     char named[200] = "";
@@ -289,10 +291,10 @@ static int check_options(struct cli *c)
                             "--to-site cannot be combined with %s", named);
 }
 
-int to_site_move(struct cli *c)
+int to_site_migrate_vms(struct cli *c)
 {
     struct json_object *moved = json_object_new_array(), *document = json_object_new_object();
-    int rc = check_options(c), first = rc;
+    int rc = refuse_incompatible_options(c), first = rc;
 
     for (unsigned i = 0; rc == 0 && i < c->args; i++) {
         int one = move_one_vm(c, c->arg[i], moved);

@@ -12,6 +12,6 @@
 #include "cli.h"
 
 /* Moves the VMs on the command line one at a time. Returns 0, or the code of the first printed error. */
-int to_site_move(struct cli *c);
+int to_site_migrate_vms(struct cli *c);
 
 #endif

@@ -15,7 +15,7 @@ int client_call(struct cli *c, const char *command, struct json_object *args, st
     int rc = call_clusterd(&c->client, command, args, result, err);
 
     if (rc != 0 && err != NULL) {
-        names_suggest(c, err);
+        names_add_hint_to_error(c, err);
     }
     return rc;
 }

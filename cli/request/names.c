@@ -33,16 +33,16 @@ static const struct source {
     [ARG_RULE] = {"rule list", "rules", "id", NULL},
 };
 
-static const struct source *source_of(enum arg_type type)
+static const struct source *name_source_for_arg_type(enum arg_type type)
 {
     static const struct source none;
 
     return type < sizeof sources / sizeof *sources ? &sources[type] : &none;
 }
 
-struct json_object *names_list(struct cli *c, enum arg_type type, struct err *err)
+struct json_object *names_fetch_existing(struct cli *c, enum arg_type type, struct err *err)
 {
-    const struct source *of = source_of(type);
+    const struct source *of = name_source_for_arg_type(type);
     AUTO_JSON struct json_object *result = NULL;
     struct json_object *items, *names;
 
@@ -89,19 +89,20 @@ static const struct {
     {"yes", "y"},
 };
 
-static bool is_foreign_synonym(size_t row, const char *word)
+static bool word_is_in_synonym_row(size_t row, const char *word)
 {
     struct cli_text copy = cli_format("%s", word);
 
     return value_normalize(&(struct command_arg){.choices = synonyms[row].theirs}, copy.text);
 }
 
-const char *names_synonym(const char *word, const char *const *known, unsigned n)
+const char *names_find_known_synonym(const char *word, const char *const *known, unsigned n)
 {
-    const char *undone = strncasecmp(word, "un", 2) == 0 ? names_synonym(word + 2, known, n) : NULL;
+    const char *undone =
+        strncasecmp(word, "un", 2) == 0 ? names_find_known_synonym(word + 2, known, n) : NULL;
 
     if (undone != NULL && strcmp(undone, "drain") == 0) {
-        return names_synonym("resume", known, n);
+        return names_find_known_synonym("resume", known, n);
     }
     for (unsigned k = 0; k < n; k++) {
         if (strcasecmp(known[k], word) == 0) {
@@ -110,7 +111,7 @@ const char *names_synonym(const char *word, const char *const *known, unsigned n
     }
     for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++) {
         for (unsigned k = 0; k < n; k++) {
-            if (strcmp(known[k], synonyms[i].ours) == 0 && is_foreign_synonym(i, word)) {
+            if (strcmp(known[k], synonyms[i].ours) == 0 && word_is_in_synonym_row(i, word)) {
                 return known[k];
             }
         }
@@ -118,17 +119,17 @@ const char *names_synonym(const char *word, const char *const *known, unsigned n
     return NULL;
 }
 
-bool names_is_foreign(const char *word)
+bool names_is_synonym_or_opposite(const char *word)
 {
     bool foreign = strncasecmp(word, "un", 2) == 0; /* "unfence" is the opposite of "fence" */
 
     for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++) {
-        foreign = foreign || is_foreign_synonym(i, word);
+        foreign = foreign || word_is_in_synonym_row(i, word);
     }
     return foreign;
 }
 
-static bool same_digits(const char *a, const char *b)
+static bool have_same_digits(const char *a, const char *b)
 {
     for (;; a++, b++) {
         a += strcspn(a, DIGITS);
@@ -149,7 +150,7 @@ static const char *similar_name(struct json_object *names, const char *word)
     for (size_t i = 0; known != NULL && i < out_length(names); i++) {
         const char *name = text_at(names, i);
 
-        if (nearest_is_same(word, name) || (strlen(word) > 3 && same_digits(word, name))) {
+        if (nearest_is_same(word, name) || (strlen(word) > 3 && have_same_digits(word, name))) {
             known[n++] = name;
         }
     }
@@ -184,10 +185,11 @@ static struct cli_text corrected_command_line(const struct cli *c, const char *w
 }
 
 /* Returns the existing object of the option's type that the word names, or "". */
-static struct cli_text named_by(struct cli *c, const struct command_arg *a, const char *word)
+static struct cli_text find_object_named_by_word(struct cli *c, const struct command_arg *a, const char *word)
 {
-    bool has_names = source_of(a->type)->noun != NULL;
-    AUTO_JSON struct json_object *names = has_names ? names_list(c, a->type, &(struct err)ERR_INIT) : NULL;
+    bool has_names = name_source_for_arg_type(a->type)->noun != NULL;
+    AUTO_JSON struct json_object *names =
+        has_names ? names_fetch_existing(c, a->type, &(struct err)ERR_INIT) : NULL;
     const char *name = similar_name(names, word);
 
     return cli_format("%s", name != NULL && nearest_is_same(word, name) ? name : "");
@@ -202,16 +204,18 @@ static bool suggest_option(struct cli *c, const char *word, struct err *err)
     EACH_ARG(c->command, a)
     {
         if (a->option != NULL && cli_flag(c, a->option) && value_is_list(a) &&
-            (name = named_by(c, a, word)).text[0] != '\0') {
+            (name = find_object_named_by_word(c, a, word)).text[0] != '\0') {
             err_hint(err, "'%s' is a %s; separate the values of an option with commas, such as --%s %s,%s",
-                     name.text, source_of(a->type)->noun, a->option, cli_value(c, a->option), name.text);
+                     name.text, name_source_for_arg_type(a->type)->noun, a->option, cli_value(c, a->option),
+                     name.text);
             return true;
         }
     }
     EACH_ARG(c->command, a)
     {
-        if (a->option != NULL && !cli_flag(c, a->option) && (name = named_by(c, a, word)).text[0] != '\0') {
-            err_hint(err, "'%s' is a %s; use: %s", name.text, source_of(a->type)->noun,
+        if (a->option != NULL && !cli_flag(c, a->option) &&
+            (name = find_object_named_by_word(c, a, word)).text[0] != '\0') {
+            err_hint(err, "'%s' is a %s; use: %s", name.text, name_source_for_arg_type(a->type)->noun,
                      corrected_command_line(c, word, a->option, name.text).text);
             return true;
         }
@@ -231,7 +235,7 @@ static void suggest_name(struct cli *c, const struct command_arg *a, struct json
 }
 
 /* Suggests a similar key. The error message quotes the key as value_put_setting() normalized it. */
-static void suggest_key(const struct cli *c, bool of_vm, struct err *err)
+static void suggest_similar_setting_key(const struct cli *c, bool of_vm, struct err *err)
 {
     unsigned n;
     const struct option_row *rows = help_keys(c->command, &n);
@@ -253,37 +257,39 @@ static void suggest_key(const struct cli *c, bool of_vm, struct err *err)
     free((void *)known);
 }
 
-static void suggest_list(const struct command_arg *a, const char *word, struct err *err)
+static void suggest_list_command_or_syntax(const struct command_arg *a, const char *word, struct err *err)
 {
     if (a->word != NULL && a->many && strchr(word, ',') != NULL) {
         err_hint(err, "separate the names with spaces, without commas");
     } else {
-        err_hint(err, "list the %ss: clusterctl %s", source_of(a->type)->noun, source_of(a->type)->query);
+        err_hint(err, "list the %ss: clusterctl %s", name_source_for_arg_type(a->type)->noun,
+                 name_source_for_arg_type(a->type)->query);
     }
 }
 
 /* `text` is one name or a comma-separated list. */
-static void suggest_for(struct cli *c, const struct command_arg *a, const char *text, struct err *err)
+static void add_hint_for_argument(struct cli *c, const struct command_arg *a, const char *text,
+                                  struct err *err)
 {
-    const char *noun = a != NULL ? source_of(a->type)->noun : NULL;
+    const char *noun = a != NULL ? name_source_for_arg_type(a->type)->noun : NULL;
     char word[NAME_SIZE];
 
     if (noun != NULL && text != NULL &&
         strcmp(err->msg, cli_format("'%s' is not a valid name", text).text) == 0) {
         (void)err_set(err, err->rc, "'%s' is not a valid %s name", text, noun);
-        suggest_list(a, text, err);
+        suggest_list_command_or_syntax(a, text, err);
         return;
     }
     while (noun != NULL && text != NULL && list_next(&text, word)) {
         if (strstr(err->msg, cli_format("%s '%s' does not exist", noun, word).text) != NULL) {
-            AUTO_JSON struct json_object *names = names_list(c, a->type, &(struct err)ERR_INIT);
+            AUTO_JSON struct json_object *names = names_fetch_existing(c, a->type, &(struct err)ERR_INIT);
 
             suggest_name(c, a, names, word, err);
         }
     }
 }
 
-void names_suggest(struct cli *c, struct err *err)
+void names_add_hint_to_error(struct cli *c, struct err *err)
 {
     bool of_vm = strstr(err->msg, "' is not a VM setting") != NULL;
 
@@ -291,26 +297,26 @@ void names_suggest(struct cli *c, struct err *err)
         return;
     }
     if (err->msg[0] == '\'' && (of_vm || strstr(err->msg, "' is not a cluster option") != NULL)) {
-        suggest_key(c, of_vm, err);
+        suggest_similar_setting_key(c, of_vm, err);
     }
     if (err->rc != RC_NOT_FOUND && err->rc != RC_USAGE) {
         return;
     }
     for (unsigned i = 0; i < c->args; i++) {
-        suggest_for(c, command_word(c->command, i), c->arg[i], err);
+        add_hint_for_argument(c, command_word(c->command, i), c->arg[i], err);
     }
     EACH_ARG(c->command, a)
     {
-        suggest_for(c, a, c->value[command_arg_index(c->command, a)], err);
+        add_hint_for_argument(c, a, c->value[command_arg_index(c->command, a)], err);
     }
 }
 
 /* ---- commands for several objects ---- */
 
-static void describe_unknown(struct cli *c, const struct command_arg *a, struct json_object *names,
-                             const char *word, struct err *err)
+static void describe_unknown_name(struct cli *c, const struct command_arg *a, struct json_object *names,
+                                  const char *word, struct err *err)
 {
-    const struct source *of = source_of(a->type);
+    const struct source *of = name_source_for_arg_type(a->type);
 
     if (a->type == ARG_VM && !name_valid(word)) {
         (void)err_set(err, RC_USAGE, "'%.64s' is not a valid VM name", word);
@@ -320,7 +326,7 @@ static void describe_unknown(struct cli *c, const struct command_arg *a, struct 
     if (strchr(word, '=') != NULL && cli_flag(c, "disk")) {
         err_hint(err, "use the form DISK=VOLUME, for example --disk vda=fast,vdb=slow");
     } else {
-        suggest_list(a, word, err);
+        suggest_list_command_or_syntax(a, word, err);
         if (strchr(word, ',') == NULL) {
             suggest_name(c, a, names, word, err);
         }
@@ -329,12 +335,12 @@ static void describe_unknown(struct cli *c, const struct command_arg *a, struct 
 
 /* Reports one error per unknown name, as the command itself would. If `names` is NULL, *err says why the
  * query failed. */
-static int refuse_unknown(struct cli *c, const struct command_arg *a, struct json_object *names,
-                          struct err *err)
+static int refuse_unknown_names(struct cli *c, const struct command_arg *a, struct json_object *names,
+                                struct err *err)
 {
     const char *space = strchr(c->command->name, ' ');
-    struct cli_text verb =
-        cli_format("%s %s", space != NULL ? space + 1 : c->command->name, source_of(a->type)->noun);
+    struct cli_text verb = cli_format("%s %s", space != NULL ? space + 1 : c->command->name,
+                                      name_source_for_arg_type(a->type)->noun);
     struct batch b;
     int rc;
 
@@ -342,9 +348,9 @@ static int refuse_unknown(struct cli *c, const struct command_arg *a, struct jso
     for (unsigned i = 0; i < c->args; i++) {
         if (!out_has(names, c->arg[i])) {
             if (names != NULL) {
-                describe_unknown(c, a, names, c->arg[i], err);
+                describe_unknown_name(c, a, names, c->arg[i], err);
             }
-            outcome_error(&b, c->arg[i], err);
+            outcome_report_error(&b, c->arg[i], err);
         }
     }
     if (b.rc != 0 && c->args > 1) {
@@ -356,25 +362,25 @@ static int refuse_unknown(struct cli *c, const struct command_arg *a, struct jso
 }
 
 /* Only warns about unknown names, because a dry run still prints its plan, with a row for each unknown VM. */
-static void warn_unknown(struct cli *c, const struct command_arg *a, struct json_object *names,
-                         struct err *err)
+static void warn_about_unknown_names(struct cli *c, const struct command_arg *a, struct json_object *names,
+                                     struct err *err)
 {
     for (unsigned i = 0; names != NULL && i < c->args; i++) {
         if (!out_has(names, c->arg[i]) && name_valid(c->arg[i])) {
-            describe_unknown(c, a, names, c->arg[i], err);
+            describe_unknown_name(c, a, names, c->arg[i], err);
             cli_note(c, "warning: %s, so the command would change nothing\nhint: %s", err->msg,
                      out_clean(err->hint));
         }
     }
 }
 
-int names_check(struct cli *c)
+int names_check_arguments_exist(struct cli *c)
 {
     const struct command_arg *a = command_word(c->command, 0);
     AUTO_JSON struct json_object *names = NULL;
     struct err err = ERR_INIT;
 
-    if (c->args == 0 || !a->many || source_of(a->type)->noun == NULL || cli_flag(c, "all") ||
+    if (c->args == 0 || !a->many || name_source_for_arg_type(a->type)->noun == NULL || cli_flag(c, "all") ||
         cli_flag(c, "from-host")) {
         return 0;
     }
@@ -382,13 +388,13 @@ int names_check(struct cli *c)
     if ((c->args == 1 && strchr(c->arg[0], ',') == NULL) || (a->type == ARG_NODE && cli_flag(c, "dry-run"))) {
         return 0;
     }
-    names = names_list(c, a->type, &err);
+    names = names_fetch_existing(c, a->type, &err);
     if (names == NULL && strcmp(c->command->name, "vm start") == 0) { /* one error, as in earlier releases */
         return cli_fail(c, &err, "cannot list the VMs");
     }
     if (cli_flag(c, "dry-run")) {
-        warn_unknown(c, a, names, &err);
+        warn_about_unknown_names(c, a, names, &err);
         return 0;
     }
-    return refuse_unknown(c, a, names, &err);
+    return refuse_unknown_names(c, a, names, &err);
 }

@@ -8,16 +8,16 @@
 
 /* Returns the names of all objects of an argument type, owned by the caller. Returns NULL with *err set if
  * the query fails, or with *err unchanged if the type does not name objects. */
-struct json_object *names_list(struct cli *c, enum arg_type type, struct err *err);
+struct json_object *names_fetch_existing(struct cli *c, enum arg_type type, struct err *err);
 /* Refuses a command for several VMs or nodes unless all of them exist, so that a typo never makes it run
  * only in part. Returns 0, or the code of the printed error. */
-int names_check(struct cli *c);
+int names_check_arguments_exist(struct cli *c);
 /* If the error is about an unknown name or key on the command line, suggests a similar one in its hint. */
-void names_suggest(struct cli *c, struct err *err);
+void names_add_hint_to_error(struct cli *c, struct err *err);
 
 /* Returns the entry of `known` that is equivalent to another tool's command or option, or NULL. */
-const char *names_synonym(const char *word, const char *const *known, unsigned n);
+const char *names_find_known_synonym(const char *word, const char *const *known, unsigned n);
 /* Whether the word is a command of another tool, so that a similarly spelled command would be wrong. */
-bool names_is_foreign(const char *word);
+bool names_is_synonym_or_opposite(const char *word);
 
 #endif

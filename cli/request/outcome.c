@@ -8,7 +8,7 @@
 #include "output/output.h"
 #include "progress.h"
 
-void outcome_error(struct batch *b, const char *name, const struct err *err)
+void outcome_report_error(struct batch *b, const char *name, const struct err *err)
 {
     struct json_object *e;
     char msg[768];
@@ -38,7 +38,7 @@ void outcome_error(struct batch *b, const char *name, const struct err *err)
 bool outcome_needs_confirmation(struct json_object *op)
 {
     return strcmp(out_text(op, "kind"), "start") == 0 && strcmp(out_text(op, "state"), "failed") == 0 &&
-           image_needs_confirmation(out_text(op, "error"));
+           image_error_needs_confirmation(out_text(op, "error"));
 }
 
 void outcome_report_failures(struct batch *b)
@@ -48,7 +48,7 @@ void outcome_report_failures(struct batch *b)
         struct json_object *name = json_object_array_get_idx(b->names, i);
         struct err err = ERR_INIT;
 
-        if (!progress_ended(op) || strcmp(out_text(op, "state"), "done") == 0) {
+        if (!progress_operation_has_ended(op) || strcmp(out_text(op, "state"), "done") == 0) {
             continue;
         }
         (void)err_set(&err, RC_FAILED, "%s",
@@ -57,7 +57,7 @@ void outcome_report_failures(struct batch *b)
             err.rc = RC_REFUSED;
             err_hint(&err, "to start the VM from its current disk image anyway: clusterctl --yes vm start %s",
                      out_text(op, "vm"));
-        } else if (progress_is_update(op)) {
+        } else if (progress_op_is_rolling_update(op)) {
             err_hint(&err, "%s", out_is_null(op, "remedy") ? "clusterctl events" : out_text(op, "remedy"));
         } else if (!out_is_null(op, "vm")) {
             err_hint(&err, "clusterctl explain vm %s", out_text(op, "vm"));
@@ -67,11 +67,11 @@ void outcome_report_failures(struct batch *b)
             err_hint(&err, "to see why a VM cannot move, try to move it alone: clusterctl vm migrate VM "
                            "--storage VOLUME; fix the cause, then repeat the drain");
         }
-        outcome_error(b, name ? json_object_get_string(name) : NULL, &err);
+        outcome_report_error(b, name ? json_object_get_string(name) : NULL, &err);
     }
 }
 
-void outcome_print(struct batch *b, bool several, struct json_object *extra)
+void outcome_print_batch_result(struct batch *b, bool several, struct json_object *extra)
 {
     AUTO_JSON struct json_object *document = extra ? extra : json_object_new_object();
     size_t n = json_object_array_length(b->ops);
@@ -98,13 +98,13 @@ void outcome_print_submitted(struct batch *b)
         bool later = !out_is_null(op, "scheduled");
         char what[256];
 
-        progress_describe(op, what, sizeof what);
+        progress_describe_operation(op, what, sizeof what);
         printf("%s: %s%s (operation %s)\n", what, later ? "scheduled for " : "submitted",
                later ? out_when(out_text(op, "scheduled")) : "", out_text(op, "id"));
     }
 }
 
-void outcome_running_ids(struct batch *b, char *out, size_t size)
+void outcome_list_unfinished_op_ids(struct batch *b, char *out, size_t size)
 {
     size_t len = 0;
 
@@ -112,7 +112,7 @@ void outcome_running_ids(struct batch *b, char *out, size_t size)
     for (size_t i = 0; i < json_object_array_length(b->ops) && len < size; i++) {
         struct json_object *op = json_object_array_get_idx(b->ops, i);
 
-        if (!progress_ended(op)) {
+        if (!progress_operation_has_ended(op)) {
             len += (size_t)snprintf(out + len, size - len, "%s%s", len ? " " : "", out_text(op, "id"));
         }
     }

@@ -6,16 +6,16 @@
 
 /* Reports an error about one object: prints it, or keeps it for the JSON or XML document. `name` may be
  * NULL. */
-void outcome_error(struct batch *b, const char *name, const struct err *err);
+void outcome_report_error(struct batch *b, const char *name, const struct err *err);
 /* Reports an error for each operation that finished without success. */
 void outcome_report_failures(struct batch *b);
 /* Prints that the operations were submitted or scheduled. */
 void outcome_print_submitted(struct batch *b);
 /* Prints the JSON or XML document. `extra` has additional members or is NULL; this function takes
  * ownership of it. */
-void outcome_print(struct batch *b, bool several, struct json_object *extra);
+void outcome_print_batch_result(struct batch *b, bool several, struct json_object *extra);
 /* Writes the IDs of the unfinished operations, such as "911 912", or "--all" if they do not fit. */
-void outcome_running_ids(struct batch *b, char *out, size_t size);
+void outcome_list_unfinished_op_ids(struct batch *b, char *out, size_t size);
 /* Whether the operation is a start that was refused because of a disk image, and that an operator can
  * confirm (D10). */
 bool outcome_needs_confirmation(struct json_object *op);

@@ -13,22 +13,22 @@
 #define WAITS_MS          1500 /* shorter waits are not reported */
 #define PRINT_INTERVAL_MS 30000
 
-bool progress_ended(struct json_object *op)
+bool progress_operation_has_ended(struct json_object *op)
 {
     return !out_is_null(op, "ended");
 }
 
-bool progress_is_update(struct json_object *op)
+bool progress_op_is_rolling_update(struct json_object *op)
 {
     return strcmp(out_text(op, "kind"), "rolling-update") == 0;
 }
 
-const char *progress_copied(struct json_object *op, char out[128])
+const char *progress_format_copied_bytes(struct json_object *op, char out[128])
 {
     size_t n;
 
     out[0] = '\0';
-    if (out_is_null(op, "total_bytes") || progress_ended(op)) {
+    if (out_is_null(op, "total_bytes") || progress_operation_has_ended(op)) {
         return out;
     }
     n = (size_t)snprintf(out, 128, "%s of %s", size_text((uint64_t)out_int(op, "done_bytes")).text,
@@ -45,12 +45,12 @@ const char *progress_copied(struct json_object *op, char out[128])
     return out;
 }
 
-void progress_describe(struct json_object *op, char *out, size_t size)
+void progress_describe_operation(struct json_object *op, char *out, size_t size)
 {
     const char *about = out_text(op, "vm");
     size_t n;
 
-    if (progress_is_update(op)) {
+    if (progress_op_is_rolling_update(op)) {
         about = "cluster";
     } else if (!out_is_null(op, "vms")) {
         about = out_join(out_get(op, "vms"));
@@ -69,12 +69,12 @@ void progress_describe(struct json_object *op, char *out, size_t size)
 
 /* Prints an operation's result. Adds the error only for a sub-operation, such as a drain's migration; a
  * top-level error is printed later. */
-static void print_result(struct json_object *op, const char *indent)
+static void print_operation_result(struct json_object *op, const char *indent)
 {
     const char *state = out_text(op, "state");
     char what[256];
 
-    progress_describe(op, what, sizeof what);
+    progress_describe_operation(op, what, sizeof what);
     printf("%s%s: %s%s%s after %s", indent, what, colour(state_colour(state)), state, colour(COLOUR_NONE),
            out_lasted(out_text(op, "started"), out_text(op, "ended")));
     if (indent[0] != '\0' && !out_is_null(op, "error")) {
@@ -97,7 +97,7 @@ void progress_fini(struct progress *p)
     json_object_put(p->said);
 }
 
-void progress_wipe(struct progress *p)
+void progress_erase_bar(struct progress *p)
 {
     if (p->drawn) {
         (void)fprintf(stderr, "\r\033[K");
@@ -112,7 +112,7 @@ static void draw_bar(struct progress *p, struct json_object *op)
     int full = (int)(part * BAR_WIDTH);
     const char *lasted = out_lasted(out_text(op, "started"), NULL);
 
-    progress_describe(op, what, sizeof what);
+    progress_describe_operation(op, what, sizeof what);
     for (int i = 0; i < BAR_WIDTH; i++) {
         bar[i] = i < full ? '#' : '.';
     }
@@ -120,7 +120,7 @@ static void draw_bar(struct progress *p, struct json_object *op)
     (void)fflush(stdout);
     if (out_is_null(op, "progress")) {
         (void)fprintf(stderr, "\r\033[K%.60s  %s  %s", what, out_text(op, "state"), lasted);
-    } else if (progress_copied(op, copied)[0] != '\0') { /* too long to add a bar */
+    } else if (progress_format_copied_bytes(op, copied)[0] != '\0') { /* too long to add a bar */
         (void)fprintf(stderr, "\r\033[K%.40s %3.0f %%  %s", what, part * 100, copied);
     } else {
         (void)fprintf(stderr, "\r\033[K%.60s  [%s] %3.0f %%  %s", what, bar, part * 100, lasted);
@@ -155,14 +155,14 @@ static void print_state_change(struct progress *p, struct json_object *op, const
     if (p->quiet || (said != NULL && json_object_get_boolean(said))) {
         return;
     }
-    if (progress_ended(op)) {
-        progress_wipe(p);
+    if (progress_operation_has_ended(op)) {
+        progress_erase_bar(p);
         if (indent[0] == '\0' || !is_repeated_failure(p, op)) {
-            print_result(op, indent);
+            print_operation_result(op, indent);
         }
         put_bool(p->said, id, true);
     } else if (!p->bar && said == NULL && strcmp(out_text(op, "state"), "running") == 0) {
-        progress_describe(op, what, sizeof what);
+        progress_describe_operation(op, what, sizeof what);
         printf("%s%s: running (operation %s)\n", indent, what, id);
         put_bool(p->said, id, false);
     }
@@ -170,8 +170,8 @@ static void print_state_change(struct progress *p, struct json_object *op, const
 }
 
 /* Prints a message once, and only after the condition has lasted for after_ms. */
-static void print_once(struct progress *p, const char *indent, const char *who, const char *what,
-                       const char *text, int64_t after_ms)
+static void print_message_once(struct progress *p, const char *indent, const char *who, const char *what,
+                               const char *text, int64_t after_ms)
 {
     int64_t now = client_now_ms(), since;
     char key[600];
@@ -182,24 +182,24 @@ static void print_once(struct progress *p, const char *indent, const char *who, 
     }
     since = json_object_get_int64(out_get(p->said, key));
     if (!p->quiet && since >= 0 && now - since >= after_ms) {
-        progress_wipe(p);
+        progress_erase_bar(p);
         printf("%s%s: %s%s%s: %s\n", indent, who, colour(COLOUR_YELLOW), what, colour(COLOUR_NONE), text);
         put_int(p->said, key, -1);
     }
 }
 
-static void print_waiting(struct progress *p, const char *indent, const char *who, const char *why)
+static void print_wait_reason(struct progress *p, const char *indent, const char *who, const char *why)
 {
-    print_once(p, indent, who, "waiting", why, WAITS_MS);
+    print_message_once(p, indent, who, "waiting", why, WAITS_MS);
 }
 
-void progress_report_busy(struct progress *p, const char *vm)
+void progress_report_vm_busy(struct progress *p, const char *vm)
 {
-    print_waiting(p, "", vm, "another operation on this VM is in progress");
+    print_wait_reason(p, "", vm, "another operation on this VM is in progress");
 }
 
 /* Prints the steps taken to make a live migration converge. */
-static void print_steps(struct progress *p, struct json_object *op, const char *indent)
+static void print_migration_steps(struct progress *p, struct json_object *op, const char *indent)
 {
     struct json_object *list = out_get(op, "steps");
     const char *kind = out_text(op, "kind");
@@ -207,14 +207,14 @@ static void print_steps(struct progress *p, struct json_object *op, const char *
     bool surprising = strcmp(kind, "quick-migrate") == 0 || strcmp(kind, "hand-over") == 0;
 
     for (size_t i = 0; i < out_length(list); i++) {
-        print_once(p, indent, out_text(op, "vm"), "step", text_at(list, i), 0);
+        print_message_once(p, indent, out_text(op, "vm"), "step", text_at(list, i), 0);
     }
     if (indent[0] == '\0' && surprising && !out_is_null(op, "why")) {
-        print_once(p, indent, out_text(op, "vm"), "note", out_text(op, "why"), 0);
+        print_message_once(p, indent, out_text(op, "vm"), "note", out_text(op, "why"), 0);
     }
 }
 
-static void print_blocked(struct progress *p, struct json_object *op)
+static void print_blocked_vms(struct progress *p, struct json_object *op)
 {
     struct json_object *list = out_get(op, "blocked");
     bool stay =
@@ -223,25 +223,26 @@ static void print_blocked(struct progress *p, struct json_object *op)
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
-        print_once(p, "  ", out_text(o, "vm"), stay ? "skipped" : "waiting", out_text(o, "why"),
-                   stay ? 0 : WAITS_MS);
+        print_message_once(p, "  ", out_text(o, "vm"), stay ? "skipped" : "waiting", out_text(o, "why"),
+                           stay ? 0 : WAITS_MS);
     }
-    if (!out_is_null(op, "waits") && !progress_is_update(op)) {
-        print_waiting(p, "", out_text(op, out_is_null(op, "vm") ? "volume" : "vm"), out_text(op, "waits"));
+    if (!out_is_null(op, "waits") && !progress_op_is_rolling_update(op)) {
+        print_wait_reason(p, "", out_text(op, out_is_null(op, "vm") ? "volume" : "vm"),
+                          out_text(op, "waits"));
     }
 }
 
 /* Prints hints for the VMs that a drain cannot move. After the drain has finished, prints them without
  * delay. */
-static void print_hints(struct progress *p, struct json_object *op)
+static void print_blocked_vm_hints(struct progress *p, struct json_object *op)
 {
     struct json_object *list = out_get(op, "remedies");
 
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
-        print_once(p, "  ", out_text(o, "vm"), "hint", out_text(o, "hint"),
-                   progress_ended(op) ? 0 : WAITS_MS);
+        print_message_once(p, "  ", out_text(o, "vm"), "hint", out_text(o, "hint"),
+                           progress_operation_has_ended(op) ? 0 : WAITS_MS);
     }
 }
 
@@ -250,30 +251,30 @@ static void print_update_activity(struct progress *p, struct json_object *op)
     const char *who = out_is_null(op, "node") ? "cluster" : out_text(op, "node");
 
     if (!out_is_null(op, "activity")) {
-        print_once(p, "", who, "step", out_text(op, "activity"), 0);
+        print_message_once(p, "", who, "step", out_text(op, "activity"), 0);
     }
     if (!out_is_null(op, "waits")) {
-        print_waiting(p, "", who, out_text(op, "waits"));
+        print_wait_reason(p, "", who, out_text(op, "waits"));
     }
 }
 
-void progress_report(struct progress *p, struct json_object *op)
+void progress_print_operation_changes(struct progress *p, struct json_object *op)
 {
     struct json_object *parts = out_get(op, "operations");
 
-    if (!progress_ended(op)) {
+    if (!progress_operation_has_ended(op)) {
         print_state_change(p, op, "");
     }
-    print_steps(p, op, "");
+    print_migration_steps(p, op, "");
     for (size_t i = 0; i < out_length(parts); i++) {
-        print_steps(p, json_object_array_get_idx(parts, i), "  ");
+        print_migration_steps(p, json_object_array_get_idx(parts, i), "  ");
         print_state_change(p, json_object_array_get_idx(parts, i), "  ");
     }
-    if (progress_is_update(op)) {
+    if (progress_op_is_rolling_update(op)) {
         print_update_activity(p, op);
     }
-    print_blocked(p, op);
-    print_hints(p, op);
+    print_blocked_vms(p, op);
+    print_blocked_vm_hints(p, op);
     print_state_change(p, op, "");
 }
 
@@ -285,7 +286,7 @@ static struct json_object *operation_to_draw(struct json_object *op)
     for (size_t i = 0; i < out_length(parts); i++) {
         struct json_object *part = json_object_array_get_idx(parts, i);
 
-        if (!progress_ended(part) && strcmp(out_text(part, "state"), "running") == 0) {
+        if (!progress_operation_has_ended(part) && strcmp(out_text(part, "state"), "running") == 0) {
             return part;
         }
     }
@@ -299,8 +300,9 @@ static void print_copy_progress(struct progress *p, struct json_object *op)
     char what[256], copied[128];
 
     p->told_ms = p->told_ms == 0 ? now : p->told_ms;
-    if (!p->quiet && now - p->told_ms >= PRINT_INTERVAL_MS && progress_copied(op, copied)[0] != '\0') {
-        progress_describe(op, what, sizeof what);
+    if (!p->quiet && now - p->told_ms >= PRINT_INTERVAL_MS &&
+        progress_format_copied_bytes(op, copied)[0] != '\0') {
+        progress_describe_operation(op, what, sizeof what);
         printf("%s: %s\n", what, copied);
         (void)fflush(stdout);
         p->told_ms = now;

@@ -23,19 +23,19 @@ struct progress {
 void progress_init(struct progress *p, bool quiet);
 void progress_fini(struct progress *p);
 /* Prints any news about an operation and its sub-operations, including what they wait for. */
-void progress_report(struct progress *p, struct json_object *op);
+void progress_print_operation_changes(struct progress *p, struct json_object *op);
 /* Prints that a request is waiting because the VM has another operation in progress. */
-void progress_report_busy(struct progress *p, const char *vm);
-/* Draws the bar for an operation, or for its running sub-operation. progress_wipe() erases the bar. */
+void progress_report_vm_busy(struct progress *p, const char *vm);
+/* Draws the bar for an operation, or for its running sub-operation. progress_erase_bar() erases the bar. */
 void progress_draw(struct progress *p, struct json_object *op);
-void progress_wipe(struct progress *p);
+void progress_erase_bar(struct progress *p);
 
-bool progress_ended(struct json_object *op);
-bool progress_is_update(struct json_object *op);
+bool progress_operation_has_ended(struct json_object *op);
+bool progress_op_is_rolling_update(struct json_object *op);
 /* Writes a copy's progress, such as "4.2 GiB of 10.0 GiB, 110.0 MiB/s, ETA 14:32:10", or "" if it is
  * unknown. Returns `out`. */
-const char *progress_copied(struct json_object *op, char out[128]);
+const char *progress_format_copied_bytes(struct json_object *op, char out[128]);
 /* Writes a short description, such as "web1: live-migrate node1 -> node2". */
-void progress_describe(struct json_object *op, char *out, size_t size);
+void progress_describe_operation(struct json_object *op, char *out, size_t size);
 
 #endif

@@ -7,7 +7,7 @@
 #include "common/units.h"
 
 /* Parses a relative time: "now", "2h", "-2h", "2 hours ago" or "in 2 hours". */
-static bool read_relative(const char *text, time_t now, enum tense tense, int64_t *ms)
+static bool parse_relative_time(const char *text, time_t now, enum tense tense, int64_t *ms)
 {
     size_t len = strlen(text);
     char duration[64];
@@ -36,7 +36,7 @@ static bool read_relative(const char *text, time_t now, enum tense tense, int64_
 
 /* Parses a day into *tm, which holds today's date on entry. Returns the rest of the text, or NULL if it
  * does not begin with a day. */
-static const char *read_day(const char *text, struct tm *tm)
+static const char *parse_date(const char *text, struct tm *tm)
 {
     static const char *const days[] = {"yesterday", "today", "tomorrow"};
     struct tm date = {0}, normalized;
@@ -60,7 +60,7 @@ static const char *read_day(const char *text, struct tm *tm)
 
 /* Parses "Sat" or "Saturday", and advances *tm to that weekday unless it is today. Returns the rest of the
  * text, or NULL. */
-static const char *read_weekday(const char *text, struct tm *tm)
+static const char *parse_weekday(const char *text, struct tm *tm)
 {
     struct tm day = {0};
     const char *rest = strptime(text, "%a", &day);
@@ -73,7 +73,7 @@ static const char *read_weekday(const char *text, struct tm *tm)
 
 /* Parses "14:00", "14:00:30" or "14:00:30.250", ignoring the fraction. Returns the rest of the text, or
  * NULL. */
-static const char *read_clock(const char *text, struct tm *tm)
+static const char *parse_time_of_day(const char *text, struct tm *tm)
 {
     text = strptime(text, "%H:%M", tm);
     if (text != NULL && *text == ':') {
@@ -84,7 +84,7 @@ static const char *read_clock(const char *text, struct tm *tm)
 
 /* Converts a time in `zone`, such as "" (local), "Z", "UTC" or "+01:00". The result is negative if the
  * zone is invalid, or the time is before 1970. */
-static time_t in_zone(struct tm tm, const char *zone)
+static time_t zoned_time_to_epoch(struct tm tm, const char *zone)
 {
     struct tm offset = {0};
     const char *rest;
@@ -105,28 +105,28 @@ bool timestamp_parse(const char *text, time_t now, enum tense tense, int64_t *ms
     struct tm tm;
     time_t t;
 
-    if (read_relative(text, now, tense, ms)) {
+    if (parse_relative_time(text, now, tense, ms)) {
         return true;
     }
     if (localtime_r(&now, &tm) == NULL) {
         return false;
     }
     tm.tm_hour = tm.tm_min = tm.tm_sec = 0;
-    after_day = read_weekday(text, &tm);
+    after_day = parse_weekday(text, &tm);
     repeats_days = after_day != NULL ? 7 : 0;
-    after_day = after_day != NULL ? after_day : read_day(text, &tm);
+    after_day = after_day != NULL ? after_day : parse_date(text, &tm);
     repeats_days = after_day == NULL ? 1 : repeats_days;
     if (after_day == NULL) {
-        zone = read_clock(text, &tm);
+        zone = parse_time_of_day(text, &tm);
     } else if ((*after_day == 'T' || *after_day == ' ') && strchr(after_day, ':') != NULL) {
-        zone = read_clock(after_day + 1, &tm);
+        zone = parse_time_of_day(after_day + 1, &tm);
     } else {
         zone = *after_day == '-' ? NULL : after_day; /* "2026-01-31-08" is not an offset from UTC */
     }
-    t = zone != NULL ? in_zone(tm, zone) : -1;
+    t = zone != NULL ? zoned_time_to_epoch(tm, zone) : -1;
     if (t >= 0 && repeats_days != 0) { /* find the nearest such time in the past or future */
         for (tm.tm_mday -= tense * repeats_days;
-             t = in_zone(tm, zone), tense == TENSE_PAST ? t > now : t <= now;) {
+             t = zoned_time_to_epoch(tm, zone), tense == TENSE_PAST ? t > now : t <= now;) {
             tm.tm_mday += tense * repeats_days;
         }
     }

@@ -24,7 +24,7 @@ static void to_lowercase(char *text)
 }
 
 /* Removes the spaces next to commas. */
-static void tighten_list(char *text)
+static void strip_spaces_around_commas(char *text)
 {
     char *out = text;
 
@@ -46,7 +46,7 @@ bool value_normalize(const struct command_arg *a, char *text)
     size_t len = strlen(text);
 
     if (value_is_list(a) || a->type == ARG_RATE_HOURS) {
-        tighten_list(text);
+        strip_spaces_around_commas(text);
     }
     /* Strip trailing slashes, which shell completion adds, because clusterd compares paths as strings. */
     while (a->type == ARG_PATH && a->key != NULL && len > 1 && text[0] == '/' && text[len - 1] == '/') {
@@ -66,29 +66,29 @@ bool value_normalize(const struct command_arg *a, char *text)
 
 /* ---- numbers with units ---- */
 
-static bool read_duration(const char *text, int64_t *ms)
+static bool parse_positive_duration(const char *text, int64_t *ms)
 {
     return duration_parse(text, ms) && *ms > 0 && *ms < DURATION_LIMIT;
 }
 
-static bool read_past(const char *text, int64_t *ms)
+static bool parse_past_time(const char *text, int64_t *ms)
 {
     return timestamp_parse(text, time(NULL), TENSE_PAST, ms);
 }
 
-static bool read_future(const char *text, int64_t *ms)
+static bool parse_future_time(const char *text, int64_t *ms)
 {
     time_t now = time(NULL);
 
     return timestamp_parse(text, now, TENSE_FUTURE, ms) && *ms > (int64_t)now * 1000;
 }
 
-static bool read_rate(const char *text, int64_t *bytes_s)
+static bool parse_byte_rate(const char *text, int64_t *bytes_s)
 {
     return rate_parse(text, (uint64_t *)bytes_s);
 }
 
-static bool read_rate_hours(const char *text, int64_t *bytes_s)
+static bool parse_byte_rate_with_hours(const char *text, int64_t *bytes_s)
 {
     char hours[RATE_HOURS_SIZE];
 
@@ -96,9 +96,9 @@ static bool read_rate_hours(const char *text, int64_t *bytes_s)
 }
 
 /* Earlier releases parsed sizes as rates, so those spellings and bounds still apply. */
-static bool read_size(const char *text, int64_t *bytes)
+static bool parse_byte_size(const char *text, int64_t *bytes)
 {
-    return read_rate(text, bytes) ||
+    return parse_byte_rate(text, bytes) ||
            (size_parse(text, 1, RATE_MAX, (uint64_t *)bytes) && (uint64_t)*bytes >= RATE_MIN);
 }
 
@@ -106,17 +106,17 @@ static const struct {
     bool (*read)(const char *text, int64_t *number);
     const char *noun, *hint;
 } readers[] = {
-    [ARG_DURATION] = {read_duration, "duration",
+    [ARG_DURATION] = {parse_positive_duration, "duration",
                       "use a duration with a unit, such as 90s, 30min, 1h30m or 2d"},
-    [ARG_TIME] = {read_past, "time",
+    [ARG_TIME] = {parse_past_time, "time",
                   "use an age (10min, 2h, 3d), a time of day (08:00, 'yesterday 22:00') or an existing date "
                   "(2026-01-31, "
                   "'2026-01-31 14:00', 2026-01-31T14:00:00Z)"},
-    [ARG_FUTURE] = {read_future, "time in the future",
+    [ARG_FUTURE] = {parse_future_time, "time in the future",
                     "use a time such as 22:00, 'Sat 22:00', 'in 2h' or '2026-01-31 20:00'"},
-    [ARG_RATE] = {read_rate, "rate", RATE_HELP},
-    [ARG_RATE_HOURS] = {read_rate_hours, "rate", RATE_HOURS_HELP},
-    [ARG_SIZE] = {read_size, "size",
+    [ARG_RATE] = {parse_byte_rate, "rate", RATE_HELP},
+    [ARG_RATE_HOURS] = {parse_byte_rate_with_hours, "rate", RATE_HOURS_HELP},
+    [ARG_SIZE] = {parse_byte_size, "size",
                   "use a size with a unit, such as 500G or 1.5TiB (binary) or 500GB (decimal), or 'none' for "
                   "no limit"},
 };
@@ -126,7 +126,7 @@ bool value_is_number(const struct command_arg *a)
     return a->type < sizeof readers / sizeof *readers && readers[a->type].read != NULL;
 }
 
-int value_number(struct cli *c, const struct command_arg *a, const char *text, int64_t *number)
+int value_parse_number(struct cli *c, const struct command_arg *a, const char *text, int64_t *number)
 {
     if (!value_is_number(a) || readers[a->type].read(text, number)) {
         return 0;
@@ -139,7 +139,7 @@ int value_number(struct cli *c, const struct command_arg *a, const char *text, i
 
 /* Converts a value to the unit that the key's suffix names (_ms, _days, _mib), and normalizes lists and
  * choices. */
-static struct cli_text setting_value(const struct option_row *row, const char *value)
+static struct cli_text normalize_setting_value(const struct option_row *row, const char *value)
 {
     const char *unit = strrchr(row->key, '_') != NULL ? strrchr(row->key, '_') + 1 : "";
     struct cli_text t = cli_format("%s", value);
@@ -147,7 +147,7 @@ static struct cli_text setting_value(const struct option_row *row, const char *v
     int64_t ms;
 
     if (row->list) {
-        tighten_list(t.text);
+        strip_spaces_around_commas(t.text);
     } else if (row->choices != NULL) {
         (void)value_normalize(&(struct command_arg){.choices = row->choices}, t.text);
     } else if (strcmp(unit, "ms") == 0 && duration_parse(value, &ms)) {
@@ -171,7 +171,7 @@ void value_put_setting(const struct command *command, struct json_object *pairs,
     }
     for (unsigned i = 0; i < n && strlen(value) < sizeof(struct cli_text); i++) {
         if (strcmp(rows[i].key, key) == 0) {
-            put_text(pairs, key, setting_value(&rows[i], value).text);
+            put_text(pairs, key, normalize_setting_value(&rows[i], value).text);
             return;
         }
     }

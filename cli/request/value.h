@@ -15,7 +15,7 @@ bool value_normalize(const struct command_arg *a, char *text);
 bool value_is_number(const struct command_arg *a);
 /* Parses a duration, time, rate or size, and ignores other types. Returns 0, or the code of the printed
  * error. */
-int value_number(struct cli *c, const struct command_arg *a, const char *text, int64_t *number);
+int value_parse_number(struct cli *c, const struct command_arg *a, const char *text, int64_t *number);
 /* Adds a cluster option or VM setting to `pairs`, spelled as clusterd stores it: "Stop-Timeout-MS" and
  * "2min" become "stop_timeout_ms" and "120000". Invalid keys and values are passed on for clusterd to
  * refuse. */

@@ -73,7 +73,7 @@ void batch_init(struct batch *b, struct cli *c, const char *verb)
 static void close_connections(struct watch *w)
 {
     for (unsigned i = 0; i < BATCH_GROUP_MAX; i++) {
-        call_free(STEAL(w->line[i]));
+        call_free_client(STEAL(w->line[i]));
     }
 }
 
@@ -106,8 +106,8 @@ void batch_add(struct batch *b, const char *name, struct json_object *op)
 
 /* Sends a query. While the daemon has been unreachable for less than LOST_MAX_MS, returns 0 without a
  * result, because the daemon may be restarting. */
-static int query_with_grace(struct watch *w, const char *command, struct json_object *args,
-                            struct json_object **result, struct err *err)
+static int query_tolerating_daemon_restart(struct watch *w, const char *command, struct json_object *args,
+                                           struct json_object **result, struct err *err)
 {
     int rc = client_call(w->b->c, command, args, result, err);
 
@@ -138,16 +138,16 @@ static bool vm_matches_outcome(struct json_object *op, struct json_object *vm)
 
 /* Infers an operation's result from its VM's state. This is needed when so many later operations have
  * finished that the daemon has dropped this one. */
-static int infer_dropped_result(struct watch *w, struct json_object *op, struct err *err)
+static int infer_dropped_operation_result(struct watch *w, struct json_object *op, struct err *err)
 {
     struct json_object *vm = NULL;
     char now[32], why[128];
     time_t t = time(NULL);
     struct tm tm;
     bool done;
-    int rc = out_is_null(op, "vm")
-                 ? 0
-                 : query_with_grace(w, "vm show", client_args("vm", out_text(op, "vm"), NULL), &vm, err);
+    int rc = out_is_null(op, "vm") ? 0
+                                   : query_tolerating_daemon_restart(
+                                         w, "vm show", client_args("vm", out_text(op, "vm"), NULL), &vm, err);
 
     if (rc != 0 && rc != RC_NOT_FOUND) {
         return rc;
@@ -174,12 +174,13 @@ static int refresh_operation(struct watch *w, size_t i, struct err *err)
     struct json_object *op = json_object_array_get_idx(w->b->ops, i), *result = NULL;
     int rc;
 
-    if (progress_ended(op)) {
+    if (progress_operation_has_ended(op)) {
         return 0;
     }
-    rc = query_with_grace(w, "ops show", client_args("op", out_text(op, "id"), NULL), &result, err);
+    rc = query_tolerating_daemon_restart(w, "ops show", client_args("op", out_text(op, "id"), NULL), &result,
+                                         err);
     if (rc == RC_NOT_FOUND) {
-        return infer_dropped_result(w, op, err);
+        return infer_dropped_operation_result(w, op, err);
     }
     if (result != NULL && strcmp(out_text(op, "kind"), "node-remove") == 0) {
         /* Once the node is removed, the daemon knows only its number. */
@@ -215,8 +216,8 @@ static int poll_operations(struct watch *w, size_t most, unsigned *running, stru
             return rc;
         }
         op = json_object_array_get_idx(w->b->ops, i);
-        progress_report(&w->progress, op);
-        if (!progress_ended(op)) {
+        progress_print_operation_changes(&w->progress, op);
+        if (!progress_operation_has_ended(op)) {
             (*running)++;
             show = show ? show : op;
         }
@@ -230,7 +231,7 @@ static int poll_operations(struct watch *w, size_t most, unsigned *running, stru
 /* ---- sending ---- */
 
 /* Converts a list of objects to a map, keyed by each object's member `key`. */
-static struct json_object *index_of(struct json_object *list, const char *key)
+static struct json_object *index_list_by_key(struct json_object *list, const char *key)
 {
     struct json_object *index = json_object_new_object();
 
@@ -244,7 +245,7 @@ static struct json_object *index_of(struct json_object *list, const char *key)
 
 /* Collects finished operations while requests are still being sent, because the daemon may drop them
  * before the last request. */
-static void collect_finished(struct watch *w)
+static void collect_finished_operations(struct watch *w)
 {
     struct json_object *args = json_object_new_object();
     AUTO_JSON struct json_object *result = NULL, *index = NULL;
@@ -254,20 +255,20 @@ static void collect_finished(struct watch *w)
     w->unfinished = 0;
     put_bool(args, "all", true);
     (void)client_call(w->b->c, "ops list", args, &result, &err);
-    index = index_of(out_get(result, "operations"), "id");
+    index = index_list_by_key(out_get(result, "operations"), "id");
     for (size_t i = 0; i < json_object_array_length(w->b->ops); i++) {
         struct json_object *op = json_object_array_get_idx(w->b->ops, i),
                            *now = out_get(index, out_text(op, "id"));
 
-        if (!progress_ended(op) && now != NULL && progress_ended(now)) {
+        if (!progress_operation_has_ended(op) && now != NULL && progress_operation_has_ended(now)) {
             (void)json_object_array_put_idx(w->b->ops, i, json_object_get(now));
-            progress_report(&w->progress, now);
+            progress_print_operation_changes(&w->progress, now);
         }
-        w->unfinished += now != NULL && !progress_ended(now);
+        w->unfinished += now != NULL && !progress_operation_has_ended(now);
     }
 }
 
-static bool can_confirm(const struct batch *b)
+static bool can_obtain_confirmation(const struct batch *b)
 {
     return b->c->yes || (!b->quiet && isatty(STDIN_FILENO) && isatty(STDERR_FILENO));
 }
@@ -278,7 +279,8 @@ static bool can_confirm(const struct batch *b)
  */
 static bool confirm_restart(struct batch *b, const struct err *err)
 {
-    if (strncmp(err->hint, IPC_RESTART_HINT, strlen(IPC_RESTART_HINT)) != 0 || b->c->yes || !can_confirm(b)) {
+    if (strncmp(err->hint, IPC_RESTART_HINT, strlen(IPC_RESTART_HINT)) != 0 || b->c->yes ||
+        !can_obtain_confirmation(b)) {
         return false;
     }
     return cli_confirm(
@@ -289,8 +291,8 @@ static bool confirm_restart(struct batch *b, const struct err *err)
 }
 
 /* Sends one request. With `again`, a refused request is queued for a retry instead of being reported. */
-static int send_one(struct batch *b, const char *command, const char *name, struct json_object *args,
-                    bool again)
+static int send_batch_request(struct batch *b, const char *command, const char *name,
+                              struct json_object *args, bool again)
 {
     AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
@@ -310,7 +312,7 @@ static int send_one(struct batch *b, const char *command, const char *name, stru
         append_json(b->later, entry);
         rc = 0;
     } else if (rc != 0) {
-        outcome_error(b, name, &err);
+        outcome_report_error(b, name, &err);
     } else if (!out_is_null(result, "operation")) {
         batch_add(b, name, out_get(result, "operation"));
     }
@@ -319,13 +321,13 @@ static int send_one(struct batch *b, const char *command, const char *name, stru
 }
 
 /* The list of operations is read less often when it is long, or sending would take quadratic time. */
-static void count_sent(struct batch *b, unsigned n)
+static void record_sent_requests(struct batch *b, unsigned n)
 {
     struct watch *w = b->watch;
 
     w->sent += n;
     if (!b->c->no_wait && w->sent > SENT_MAX && w->sent > w->unfinished / 2 && out_length(b->ops) > 0) {
-        collect_finished(w);
+        collect_finished_operations(w);
     }
 }
 
@@ -342,8 +344,8 @@ int batch_send(struct batch *b, const char *command, const char *name, struct js
         b->cut = true;
         return RC_TIMED_OUT;
     }
-    count_sent(b, 1);
-    return send_one(b, command, name, args, b->wants != NULL && !b->c->no_wait);
+    record_sent_requests(b, 1);
+    return send_batch_request(b, command, name, args, b->wants != NULL && !b->c->no_wait);
 }
 
 /* Sends a cheap query to wait for one iteration of the daemon's main loop. The daemon would otherwise
@@ -359,10 +361,10 @@ static void yield_to_daemon(struct cli *c)
 
 /* Returns the number of requests sent. Stops at the first that cannot be sent, for example because the
  * daemon has no free connection. */
-static unsigned send_group(struct batch *b, struct batch_request *r, unsigned n, struct err *err)
+static unsigned send_request_group(struct batch *b, struct batch_request *r, unsigned n, struct err *err)
 {
     for (unsigned i = 0; i < n; i++) {
-        r[i].rc = call_send(&b->watch->line[i], r[i].command, json_object_get(r[i].args), err);
+        r[i].rc = call_send_request(&b->watch->line[i], r[i].command, json_object_get(r[i].args), err);
         if (r[i].rc != 0) {
             return i;
         }
@@ -379,19 +381,19 @@ unsigned batch_send_group(struct batch *b, struct batch_request *r, unsigned n)
     unsigned sent = 0;
 
     if (n > 1 && !interrupted && client_now_ms() >= b->watch->groups_ms) {
-        count_sent(b, n);
-        sent = send_group(b, r, n, &err);
+        record_sent_requests(b, n);
+        sent = send_request_group(b, r, n, &err);
         b->watch->groups_ms = sent < n ? client_now_ms() + GROUPS_PAUSE_MS : 0;
     }
     for (unsigned i = 0; i < sent; i++) {
         AUTO_JSON struct json_object *result = NULL;
 
         err = (struct err)ERR_INIT;
-        r[i].rc = call_receive(b->watch->line[i], &result, &err);
+        r[i].rc = call_receive_reply(b->watch->line[i], &result, &err);
         r[i].adapted = json_object_get(out_get(result, "adapted"));
         if (r[i].rc != 0) {
-            names_suggest(b->c, &err);
-            outcome_error(b, r[i].name, &err);
+            names_add_hint_to_error(b->c, &err);
+            outcome_report_error(b, r[i].name, &err);
         } else if (!out_is_null(result, "operation")) {
             batch_add(b, r[i].name, out_get(result, "operation"));
         }
@@ -408,7 +410,7 @@ unsigned batch_send_group(struct batch *b, struct batch_request *r, unsigned n)
 }
 
 /* Resends the refused requests whose VMs are no longer busy. A second refusal is an error. */
-static int send_again(struct watch *w, struct err *err)
+static int resend_refused_requests(struct watch *w, struct err *err)
 {
     struct batch *b = w->b;
     struct json_object *entries = b->later, *result = NULL, *vms;
@@ -418,11 +420,11 @@ static int send_again(struct watch *w, struct err *err)
         return 0;
     }
     w->again_ms = client_now_ms() + AGAIN_MS;
-    rc = query_with_grace(w, "vm list", NULL, &result, err);
+    rc = query_tolerating_daemon_restart(w, "vm list", NULL, &result, err);
     if (result == NULL) {
         return rc;
     }
-    vms = index_of(out_get(result, "vms"), "name");
+    vms = index_list_by_key(out_get(result, "vms"), "name");
     b->later = json_object_new_array();
     for (size_t i = 0; i < out_length(entries); i++) {
         struct json_object *entry = json_object_array_get_idx(entries, i);
@@ -433,10 +435,10 @@ static int send_again(struct watch *w, struct err *err)
             continue; /* the other operation made this request unnecessary */
         }
         if (out_is_null(vm, "operation") && !interrupted) {
-            (void)send_one(b, get_text(entry, "command"), name, json_object_get(out_get(entry, "args")),
-                           false);
+            (void)send_batch_request(b, get_text(entry, "command"), name,
+                                     json_object_get(out_get(entry, "args")), false);
         } else {
-            progress_report_busy(&w->progress, name);
+            progress_report_vm_busy(&w->progress, name);
             append_json(b->later, json_object_get(entry));
         }
     }
@@ -458,15 +460,15 @@ static int report_stopped_waiting(struct watch *w, const char *why)
         (void)err_set(&err, RC_TIMED_OUT,
                       "%s; the request was not sent, because another operation on the VM is in progress",
                       why);
-        outcome_error(b, out_text(json_object_array_get_idx(b->later, i), "name"), &err);
+        outcome_report_error(b, out_text(json_object_array_get_idx(b->later, i), "name"), &err);
     }
-    outcome_running_ids(b, ids, sizeof ids);
+    outcome_list_unfinished_op_ids(b, ids, sizeof ids);
     (void)err_set(&err, RC_TIMED_OUT, "%s%s", why, ids[0] ? "; the operation continues" : "");
     if (ids[0] != '\0') {
         err_hint(&err, "clusterctl ops wait %s", ids);
     }
     if (b->quiet) {
-        outcome_error(b, NULL, &err);
+        outcome_report_error(b, NULL, &err);
     } else {
         (void)cli_fail(b->c, &err, NULL);
         b->rc = RC_TIMED_OUT;
@@ -476,7 +478,7 @@ static int report_stopped_waiting(struct watch *w, const char *why)
 
 /* Returns the poll interval: 1/40 of the time waited so far, so that polling adds little delay to a short
  * operation. */
-static int pause_ms(const struct watch *w)
+static int poll_interval_ms(const struct watch *w)
 {
     int64_t ms = (client_now_ms() - w->begin_ms) / 40;
 
@@ -492,30 +494,30 @@ static int watch_operations(struct watch *w)
     for (;;) {
         bool last = interrupted || (w->deadline_ms >= 0 && client_now_ms() >= w->deadline_ms);
 
-        rc = send_again(w, &err);
+        rc = resend_refused_requests(w, &err);
         rc = rc != 0 ? rc : poll_operations(w, last ? SIZE_MAX : POLLED_MAX, &running, &err);
         if (rc != 0) {
-            progress_wipe(&w->progress);
-            outcome_error(w->b, NULL, &err);
+            progress_erase_bar(&w->progress);
+            outcome_report_error(w->b, NULL, &err);
             return rc;
         }
         if (running == 0 && out_length(w->b->later) == 0 && !w->b->cut) {
-            progress_wipe(&w->progress);
+            progress_erase_bar(&w->progress);
             return 0;
         }
         if (last) {
-            progress_wipe(&w->progress);
+            progress_erase_bar(&w->progress);
             return report_stopped_waiting(w, interrupted ? "interrupted" : "timed out waiting");
         }
-        client_pause(w->b->c, pause_ms(w));
+        client_pause(w->b->c, poll_interval_ms(w));
     }
 }
 
 /* Asks the user to confirm each start that was refused because of a disk image, and then repeats that
  * start (D10). Returns true if any start was repeated. */
-static bool confirm_starts(struct batch *b)
+static bool confirm_and_retry_vm_starts(struct batch *b)
 {
-    bool asks = can_confirm(b), again = false;
+    bool asks = can_obtain_confirmation(b), again = false;
 
     for (size_t i = 0; asks && !interrupted && i < json_object_array_length(b->ops); i++) {
         struct json_object *op = json_object_array_get_idx(b->ops, i), *args, *result = NULL;
@@ -535,7 +537,7 @@ static bool confirm_starts(struct batch *b)
             (void)json_object_array_put_idx(b->ops, i, json_object_get(out_get(result, "operation")));
             again = true;
         } else {
-            outcome_error(b, out_text(op, "vm"), &err);
+            outcome_report_error(b, out_text(op, "vm"), &err);
         }
         json_object_put(result);
     }
@@ -555,13 +557,13 @@ int batch_finish(struct batch *b, bool several, struct json_object *extra)
             (void)report_stopped_waiting(w, "interrupted");
         }
     } else if (json_object_array_length(b->ops) > 0 || out_length(b->later) > 0 || b->cut) {
-        if (watch_operations(w) == 0 && confirm_starts(b)) {
+        if (watch_operations(w) == 0 && confirm_and_retry_vm_starts(b)) {
             (void)watch_operations(w);
         }
         outcome_report_failures(b);
     }
     if (b->quiet) {
-        outcome_print(b, several, extra);
+        outcome_print_batch_result(b, several, extra);
     } else {
         json_object_put(extra);
     }

@@ -17,7 +17,7 @@
 static int find_host_address(const char *address, const struct inspected *host, char own[SUBNET_ADDRESS],
                              struct err *err)
 {
-    struct json_object *facts = out_get(judge_facts(host, "membership"), "addresses");
+    struct json_object *facts = out_get(judge_get_host_topic_facts(host, "membership"), "addresses");
     unsigned n = (unsigned)out_length(facts);
     struct host_address *list = calloc(n + 1, sizeof *list);
     const struct host_address *found;
@@ -61,7 +61,7 @@ int setup_address_check(const char *given, struct inspection *in, struct err *er
     return rc;
 }
 
-static struct json_object *find_problem(struct json_object *status)
+static struct json_object *find_unassigned_address_problem(struct json_object *status)
 {
     struct json_object *problems = out_get(status, "problems");
 
@@ -75,17 +75,17 @@ static struct json_object *find_problem(struct json_object *status)
     return NULL;
 }
 
-static int set_option(struct cli *c, const char *address)
+static int set_cluster_address_option(struct cli *c, const char *address)
 {
     struct json_object *args = json_object_new_object();
     AUTO_JSON struct json_object *result = NULL;
 
-    setup_wait_level(c, CLUSTER_ADDRESS_LEVEL);
+    setup_wait_for_feature_level(c, CLUSTER_ADDRESS_LEVEL);
     put_json(args, "set", client_args("address", address, NULL));
     return query_get(c, "option set", args, &result, "set the address of the running cluster");
 }
 
-static int wait_for_holder(struct cli *c, int64_t until)
+static int wait_until_address_assigned(struct cli *c, int64_t until)
 {
     do {
         AUTO_JSON struct json_object *status = NULL;
@@ -93,7 +93,7 @@ static int wait_for_holder(struct cli *c, int64_t until)
 
         (void)client_call(c, "status", NULL, &status, NULL);
         cluster = out_get(status, "cluster");
-        problem = find_problem(status);
+        problem = find_unassigned_address_problem(status);
         if (problem != NULL) {
             return cli_refuse(c, RC_FAILED, out_text(problem, "hint"),
                               "the cluster is running, but clusterd %s", out_text(problem, "text"));
@@ -119,6 +119,6 @@ int setup_address_assign(struct cli *c)
         return 0;
     }
     (void)cluster_address_parse(given, address, NULL);
-    rc = set_option(c, given);
-    return rc != 0 || address[0] == '\0' ? rc : wait_for_holder(c, client_now_ms() + WAIT_MS);
+    rc = set_cluster_address_option(c, given);
+    return rc != 0 || address[0] == '\0' ? rc : wait_until_address_assigned(c, client_now_ms() + WAIT_MS);
 }

@@ -11,19 +11,19 @@
 
 static struct json_object *membership_facts(const struct inspection *in, unsigned i)
 {
-    return judge_facts(&in->host[i], "membership");
+    return judge_get_host_topic_facts(&in->host[i], "membership");
 }
 
 /* Returns the host's corosync.conf, or NULL if the file does not make the host a cluster node, as with a
  * distribution's sample file. */
-static struct json_object *conf_of(const struct inspection *in, unsigned i)
+static struct json_object *host_corosync_conf(const struct inspection *in, unsigned i)
 {
     struct json_object *conf = out_get(membership_facts(in, i), "corosync");
 
     return conf == NULL || out_bool(conf, "free") ? NULL : conf;
 }
 
-static bool same_member_text(struct json_object *a, struct json_object *b, const char *key)
+static bool members_have_same_text(struct json_object *a, struct json_object *b, const char *key)
 {
     return !out_is_null(a, key) && !out_is_null(b, key) && strcmp(out_text(a, key), out_text(b, key)) == 0;
 }
@@ -50,10 +50,10 @@ static void add_error(struct errs *all, int rc, const char *hint, const char *fm
 static void read_host_names(const struct inspection *in, struct setup_plan *plan, struct errs *all)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
-        const char *name = out_text(judge_facts(&in->host[i], "system"), "name");
+        const char *name = out_text(judge_get_host_topic_facts(&in->host[i], "system"), "name");
 
         (void)snprintf(plan->node[i].name, sizeof plan->node[i].name, "%s", name);
-        if (!judge_is_node_name(name)) {
+        if (!judge_is_valid_node_name(name)) {
             add_error(all, RC_BAD_INPUT,
                       "set a host name of letters, digits, '.', '_' and '-': hostnamectl set-hostname NAME",
                       "%s has the host name '%s', which is not a valid node name", in->host[i].host, name);
@@ -83,9 +83,10 @@ static struct setup_node *find_plan_node(struct setup_plan *plan, const char *na
 /* ---- other clusters ---- */
 
 /* Checks that every node in the host's corosync.conf was listed on the command line. */
-static void check_nodes(const struct inspection *in, unsigned i, struct setup_plan *plan, struct errs *all)
+static void check_all_cluster_nodes_listed(const struct inspection *in, unsigned i, struct setup_plan *plan,
+                                           struct errs *all)
 {
-    struct json_object *nodes = out_get(conf_of(in, i), "nodes");
+    struct json_object *nodes = out_get(host_corosync_conf(in, i), "nodes");
 
     for (size_t k = 0; k < out_length(nodes); k++) {
         const char *name = out_text(json_object_array_get_idx(nodes, k), "name");
@@ -121,38 +122,39 @@ static const char *other_cluster_hint(struct json_object *membership, bool here)
 }
 
 /* Checks that the host belongs to no cluster or to this one. Adds any error to `all`. */
-static void check_host(const struct inspection *in, unsigned i, unsigned here, struct setup_plan *plan,
-                       struct errs *all)
+static void check_host_not_in_other_cluster(const struct inspection *in, unsigned i, unsigned here,
+                                            struct setup_plan *plan, struct errs *all)
 {
     const char *host = in->host[i].host;
     struct json_object *own = membership_facts(in, i), *mine = membership_facts(in, here),
-                       *conf = conf_of(in, i);
+                       *conf = host_corosync_conf(in, i);
     /* After an interrupted setup, the cluster can form between the inspections of this host and the other. */
     bool formed_meanwhile =
-        conf != NULL && same_member_text(own, mine, "key") && out_is_null(mine, "journal");
+        conf != NULL && members_have_same_text(own, mine, "key") && out_is_null(mine, "journal");
 
     if (conf != NULL && strcmp(out_text(conf, "cluster"), plan->cluster) != 0) {
         add_error(all, RC_REFUSED, other_cluster_hint(own, i == here), "%s already belongs to cluster '%s'",
                   host, out_text(conf, "cluster"));
-    } else if (conf != NULL && i != here && conf_of(in, here) == NULL) {
+    } else if (conf != NULL && i != here && host_corosync_conf(in, here) == NULL) {
         add_error(
             all, RC_REFUSED, "repeat this command on that host; the setup continues where it was interrupted",
             "an earlier setup of cluster '%s' was started on %s, and must be continued there because that "
             "host has the corosync key",
             plan->cluster, host);
-    } else if (conf != NULL && i != here && !out_is_null(own, "key") && !same_member_text(own, mine, "key")) {
+    } else if (conf != NULL && i != here && !out_is_null(own, "key") &&
+               !members_have_same_text(own, mine, "key")) {
         add_error(all, RC_REFUSED,
                   "omit that host, or first remove it from its current cluster: clusterctl node remove NODE",
                   "%s belongs to a different cluster that is also named '%s' (its corosync key differs)",
                   host, plan->cluster);
     } else if (!out_is_null(own, "journal") && !(i == here && conf != NULL) && !formed_meanwhile &&
-               !same_member_text(own, mine, "journal")) {
+               !members_have_same_text(own, mine, "journal")) {
         add_error(all, RC_REFUSED,
                   "if that cluster's data is no longer needed, stop clusterd on that host (systemctl stop "
                   "clusterd) and move /var/lib/clusterd/clusterd.* elsewhere",
                   "%s still holds the journal (stored cluster state) of another cluster", host);
     } else if (conf != NULL && i == here) { /* the other members have the same file */
-        check_nodes(in, i, plan, all);
+        check_all_cluster_nodes_listed(in, i, plan, all);
     }
 }
 
@@ -174,7 +176,7 @@ static unsigned read_node_config(struct json_object *from, struct setup_node *n)
 static void read_existing_nodes(const struct inspection *in, unsigned here, struct setup_plan *plan,
                                 struct errs *all)
 {
-    struct json_object *nodes = out_get(conf_of(in, here), "nodes");
+    struct json_object *nodes = out_get(host_corosync_conf(in, here), "nodes");
 
     for (size_t k = 0; k < out_length(nodes); k++) {
         struct json_object *from = json_object_array_get_idx(nodes, k);
@@ -197,7 +199,7 @@ static void read_host_states(const struct inspection *in, unsigned here, struct 
 {
     struct json_object *mine = membership_facts(in, here);
 
-    plan->exists = conf_of(in, here) != NULL && !out_is_null(mine, "key");
+    plan->exists = host_corosync_conf(in, here) != NULL && !out_is_null(mine, "key");
     plan->has_ca =
         strcmp(out_text(mine, "ca_cluster"), plan->cluster) == 0; /* ignore an earlier cluster's CA */
     plan->empty = true;
@@ -206,9 +208,10 @@ static void read_host_states(const struct inspection *in, unsigned here, struct 
 
         plan->empty = plan->empty && out_is_null(own, "journal");
         plan->two = plan->two || out_bool(own, "other_ca");
-        plan->node[i].member = plan->exists && conf_of(in, i) != NULL && same_member_text(own, mine, "key");
+        plan->node[i].member =
+            plan->exists && host_corosync_conf(in, i) != NULL && members_have_same_text(own, mine, "key");
         plan->node[i].certified =
-            plan->has_ca && same_member_text(own, mine, "ca") && out_bool(own, "certificate");
+            plan->has_ca && members_have_same_text(own, mine, "ca") && out_bool(own, "certificate");
     }
 }
 
@@ -216,7 +219,8 @@ static void read_host_states(const struct inspection *in, unsigned here, struct 
 static void check_host_replied(const struct inspection *in, unsigned i, struct errs *all)
 {
     const struct err *why = &in->host[i].err;
-    bool belongs = membership_facts(in, i) != NULL, is_called = judge_facts(&in->host[i], "system") != NULL;
+    bool belongs = membership_facts(in, i) != NULL,
+         is_called = judge_get_host_topic_facts(&in->host[i], "system") != NULL;
 
     if (why->rc != 0 && !(belongs && is_called)) {
         add_error(all, why->rc, why->hint, "%s", why->msg);
@@ -228,8 +232,8 @@ static void check_host_replied(const struct inspection *in, unsigned i, struct e
     }
 }
 
-int setup_decide(const char *cluster, const char *networks, const struct inspection *in, unsigned here,
-                 struct setup_plan *plan, struct errs *all)
+int setup_plan_cluster(const char *cluster, const char *networks, const struct inspection *in, unsigned here,
+                       struct setup_plan *plan, struct errs *all)
 {
     *plan = (struct setup_plan){.nodes = in->hosts <= SETUP_NODES ? in->hosts : 0};
     (void)snprintf(plan->cluster, sizeof plan->cluster, "%s", cluster);
@@ -251,13 +255,13 @@ int setup_decide(const char *cluster, const char *networks, const struct inspect
     }
     read_host_names(in, plan, all);
     for (unsigned i = 0, misnamed = all->n; i < in->hosts && misnamed == 0; i++) {
-        check_host(in, i, here, plan, all);
+        check_host_not_in_other_cluster(in, i, here, plan, all);
     }
     read_host_states(in, here, plan);
-    if (all->n == 0 && conf_of(in, here) != NULL) {
+    if (all->n == 0 && host_corosync_conf(in, here) != NULL) {
         read_existing_nodes(in, here, plan, all);
     } else if (all->n == 0) {
-        (void)errs_keep(all, setup_links(plan, networks, in, here, errs_next(all)));
+        (void)errs_keep(all, setup_choose_corosync_links(plan, networks, in, here, errs_next(all)));
         for (unsigned i = 0; i < plan->nodes; i++) {
             plan->node[i].id = i + 1;
         }
@@ -265,7 +269,7 @@ int setup_decide(const char *cluster, const char *networks, const struct inspect
     return all->n > 0 ? all->v[0].rc : 0;
 }
 
-bool setup_renew_ca(struct setup_plan *plan)
+bool setup_plan_ca_renewal(struct setup_plan *plan)
 {
     plan->renews = plan->nodes > 0;
     for (unsigned i = 0; i < plan->nodes; i++) {
@@ -282,8 +286,8 @@ bool setup_renew_ca(struct setup_plan *plan)
 
 static void read_cluster_nodes(const struct inspection *in, struct setup_plan *plan)
 {
-    struct json_object *nodes = out_get(conf_of(in, 0), "nodes");
-    const char *here = judge_text(judge_facts(&in->host[0], "system"), "name");
+    struct json_object *nodes = out_get(host_corosync_conf(in, 0), "nodes");
+    const char *here = judge_get_text_or_dash(judge_get_host_topic_facts(&in->host[0], "system"), "name");
 
     for (size_t k = 0; k < out_length(nodes) && plan->nodes < SETUP_NODES; k++) {
         struct json_object *from = json_object_array_get_idx(nodes, k);
@@ -301,7 +305,7 @@ static void read_cluster_nodes(const struct inspection *in, struct setup_plan *p
 static void add_joining_node(const struct inspection *in, struct setup_plan *plan, const char *address,
                              struct errs *all)
 {
-    const char *name = out_text(judge_facts(&in->host[1], "system"), "name");
+    const char *name = out_text(judge_get_host_topic_facts(&in->host[1], "system"), "name");
     struct setup_node *known = find_plan_node(plan, name), *last, new = {.id = 0}, *here;
 
     if (known != NULL) {
@@ -317,8 +321,8 @@ static void add_joining_node(const struct inspection *in, struct setup_plan *pla
     (void)snprintf(last->name, sizeof last->name, "%s", name);
     last->host = in->host[1].host;
     last->certified = !plan->has_ca; /* without a CA, no certificate is needed */
-    here = find_plan_node(plan, out_text(judge_facts(&in->host[0], "system"), "name"));
-    if (!judge_is_node_name(name) || here == last) {
+    here = find_plan_node(plan, out_text(judge_get_host_topic_facts(&in->host[0], "system"), "name"));
+    if (!judge_is_valid_node_name(name) || here == last) {
         add_error(all, RC_BAD_INPUT, "give the host a valid, unique name: hostnamectl set-hostname NAME",
                   "the host name of %s, '%s', %s", in->host[1].host, name,
                   here == last ? "is already in use by this host" : "is not a valid node name");
@@ -326,30 +330,30 @@ static void add_joining_node(const struct inspection *in, struct setup_plan *pla
         add_error(all, RC_BAD_INPUT, "run the command on a node whose host name matches its node name",
                   "this host's name is not in the node list of corosync.conf");
     } else if (known == NULL) {
-        (void)errs_keep(all, setup_links_join(plan, address, in, here, errs_next(all)));
+        (void)errs_keep(all, setup_choose_joining_node_links(plan, address, in, here, errs_next(all)));
     }
 }
 
-int setup_decide_join(const char *address, const struct inspection *in, struct setup_plan *plan,
-                      struct errs *all)
+int setup_plan_host_join(const char *address, const struct inspection *in, struct setup_plan *plan,
+                         struct errs *all)
 {
     *plan = (struct setup_plan){.exists = true};
     for (unsigned i = 0; i < 2; i++) {
         check_host_replied(in, i, all);
     }
-    if (all->n == 0 && conf_of(in, 0) == NULL) {
+    if (all->n == 0 && host_corosync_conf(in, 0) == NULL) {
         add_error(all, RC_REFUSED, "create a cluster first: clusterctl cluster setup NAME HOST…",
                   "this host does not belong to a cluster");
     }
     if (all->n > 0) {
         return all->v[0].rc;
     }
-    (void)snprintf(plan->cluster, sizeof plan->cluster, "%s", out_text(conf_of(in, 0), "cluster"));
+    (void)snprintf(plan->cluster, sizeof plan->cluster, "%s", out_text(host_corosync_conf(in, 0), "cluster"));
     plan->has_ca = strcmp(out_text(membership_facts(in, 0), "ca_cluster"), plan->cluster) == 0;
     read_cluster_nodes(in, plan);
     add_joining_node(in, plan, address, all);
     if (all->n == 0) {
-        check_host(in, 1, 0, plan, all);
+        check_host_not_in_other_cluster(in, 1, 0, plan, all);
     }
     return all->n > 0 ? all->v[0].rc : 0;
 }
@@ -378,12 +382,12 @@ void setup_measure_network(struct setup_plan *plan, const struct inspection *in)
             append_text(addresses, plan->node[i].address[k]);
         }
     }
-    plan->network = ring_measure(in, addresses);
+    plan->network = ring_summarize_link_measurements(in, addresses);
 }
 
-void setup_corosync_conf(const struct setup_plan *plan, struct buf *out)
+void setup_generate_corosync_conf(const struct setup_plan *plan, struct buf *out)
 {
-    struct totem totem = totem_derive(plan->nodes, plan->links, &plan->network);
+    struct totem totem = totem_derive_settings(plan->nodes, plan->links, &plan->network);
 
     append_format(
         out,
@@ -393,7 +397,7 @@ void setup_corosync_conf(const struct setup_plan *plan, struct buf *out)
         "  # let corosync hold the idle token between clusterd's heartbeats\n  seqno_unchanged_const: 10\n"
         "  # derived from the measured network; to check these settings, run: clusterctl validate\n",
         plan->cluster);
-    totem_write(&totem, plan->links, out);
+    totem_write_settings(&totem, plan->links, out);
     append_format(
         out, "}\nquorum {\n  provider: corosync_votequorum\n}\nlogging {\n  to_syslog: yes\n}\nnodelist {\n");
     for (unsigned i = 0; i < plan->nodes; i++) {

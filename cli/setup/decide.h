@@ -27,7 +27,7 @@ struct setup_plan {
     char cluster[NAME_SIZE];
     bool exists; /* this host has a corosync.conf and key, which the others receive */
     bool has_ca; /* this host has the cluster's CA */
-    bool renews; /* the CA is being replaced; set by setup_renew_ca() */
+    bool renews; /* the CA is being replaced; set by setup_plan_ca_renewal() */
     bool two;    /* some host still trusts two CAs from the last replacement */
     bool empty;  /* no host has a journal, so the cluster has never run */
     unsigned links, nodes;
@@ -41,28 +41,28 @@ struct setup_plan {
  * corosync's links. If it is NULL, networks that all hosts share are chosen, preferring the one used to
  * reach them. Returns 0, or the first error's code with all errors in `all`.
  */
-int setup_decide(const char *cluster, const char *networks, const struct inspection *in, unsigned here,
-                 struct setup_plan *plan, struct errs *all);
+int setup_plan_cluster(const char *cluster, const char *networks, const struct inspection *in, unsigned here,
+                       struct setup_plan *plan, struct errs *all);
 
 /*
  * Changes the plan to replace the CA and all certificates. Returns false if a host lacks a certificate
  * from the current CA, for example after an interrupted replacement. The plan then only issues the missing
  * certificates.
  */
-bool setup_renew_ca(struct setup_plan *plan);
+bool setup_plan_ca_renewal(struct setup_plan *plan);
 
 /*
- * Like setup_decide(), to add host[1] to the cluster of host[0]. The new host becomes the plan's last
+ * Like setup_plan_cluster(), to add host[1] to the cluster of host[0]. The new host becomes the plan's last
  * node, with ID 0 if the cluster does not know it yet. `address` is "ADDRESS,…" with one address per link,
  * or NULL to use the new host's addresses in host[0]'s link networks.
  */
-int setup_decide_join(const char *address, const struct inspection *in, struct setup_plan *plan,
-                      struct errs *all);
+int setup_plan_host_join(const char *address, const struct inspection *in, struct setup_plan *plan,
+                         struct errs *all);
 
 /* Fills plan->network from the probes of the plan's links. */
 void setup_measure_network(struct setup_plan *plan, const struct inspection *in);
 
 /* Writes the corosync.conf of a new cluster. */
-void setup_corosync_conf(const struct setup_plan *plan, struct buf *out);
+void setup_generate_corosync_conf(const struct setup_plan *plan, struct buf *out);
 
 #endif

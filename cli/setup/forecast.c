@@ -22,7 +22,7 @@ static void read_corosync_timeouts(struct forecast *f)
     AUTO_JSON struct json_object *request = json_tokener_parse("{\"topics\": [\"timing\"]}");
     struct asked here = {.host = "this host", .way = ASK_HERE, .request = request};
 
-    ask_hosts("inspect", &here, 1, INSPECT_MS);
+    ask_hosts_in_parallel("inspect", &here, 1, INSPECT_MS);
     f->token_ms = out_int(out_get(here.result, "timing"), "token_ms");
     f->detection_ms = f->token_ms + out_int(out_get(here.result, "timing"), "consensus_ms");
     json_object_put(here.result);
@@ -34,12 +34,12 @@ static void measure_fence_devices(struct forecast *f, struct cli *c)
 
     for (size_t i = 0; i < out_length(fences); i++) {
         struct json_object *fence = json_object_array_get_idx(fences, i);
-        bool works = strcmp(judge_text(out_get(fence, "test"), "state"), "done") == 0;
+        bool works = strcmp(judge_get_text_or_dash(out_get(fence, "test"), "state"), "done") == 0;
         bool cuts_power = out_is_null(out_get(fence, "parameters"), "devices");
 
-        if (works && cuts_power && timing_fence_ms(fence) > f->fence_ms) {
-            f->fence_ms = timing_fence_ms(fence);
-            (void)snprintf(f->fence, sizeof f->fence, "%s", judge_text(fence, "name"));
+        if (works && cuts_power && timing_estimate_fencing_ms(fence) > f->fence_ms) {
+            f->fence_ms = timing_estimate_fencing_ms(fence);
+            (void)snprintf(f->fence, sizeof f->fence, "%s", judge_get_text_or_dash(fence, "name"));
         }
     }
 }
@@ -47,8 +47,9 @@ static void measure_fence_devices(struct forecast *f, struct cli *c)
 static bool has_watchdog_setting(const struct inspection *in, const char *node)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
-        if (strcmp(judge_text(judge_facts(&in->host[i], "system"), "name"), node) == 0) {
-            return !out_is_null(judge_facts(&in->host[i], "timing"), "watchdog");
+        if (strcmp(judge_get_text_or_dash(judge_get_host_topic_facts(&in->host[i], "system"), "name"),
+                   node) == 0) {
+            return !out_is_null(judge_get_host_topic_facts(&in->host[i], "timing"), "watchdog");
         }
     }
     return false;
@@ -57,11 +58,11 @@ static bool has_watchdog_setting(const struct inspection *in, const char *node)
 /* Reads each node's watchdog time. Returns false if a node may still be about to announce its watchdog. */
 static bool read_watchdog_times(struct forecast *f, struct cli *c, const struct inspection *in)
 {
-    AUTO_JSON struct json_object *status = cluster_status(c);
+    AUTO_JSON struct json_object *status = cluster_fetch_status(c);
     struct json_object *nodes = out_get(status, "nodes");
     bool complete = status != NULL;
 
-    cluster_add_takeovers(c, nodes);
+    cluster_fetch_node_takeover_times(c, nodes);
     f->unguarded = (struct listing)LISTING_INIT;
     for (size_t i = 0; i < out_length(nodes); i++) {
         struct json_object *node = json_object_array_get_idx(nodes, i);
@@ -69,8 +70,8 @@ static bool read_watchdog_times(struct forecast *f, struct cli *c, const struct 
 
         f->takeover_ms = ms > f->takeover_ms ? ms : f->takeover_ms;
         if (ms == 0) {
-            listing_add(&f->unguarded, "%s", judge_text(node, "name"));
-            complete = complete && !has_watchdog_setting(in, judge_text(node, "name"));
+            listing_add(&f->unguarded, "%s", judge_get_text_or_dash(node, "name"));
+            complete = complete && !has_watchdog_setting(in, judge_get_text_or_dash(node, "name"));
         }
     }
     return complete;
@@ -88,42 +89,43 @@ void forecast_init(struct forecast *f, struct cli *c, const struct inspection *i
         client_pause(c, POLL_MS);
     }
     (void)client_call(c, "option list", NULL, &answer, NULL);
-    no_quorum_ms = timing_option(out_get(answer, "options"), "no_quorum_timeout_ms");
+    no_quorum_ms = timing_get_option_value(out_get(answer, "options"), "no_quorum_timeout_ms");
     if (no_quorum_ms != 0 && f->detection_ms != 0) {
-        timing_check_quorum(&f->quorum, no_quorum_ms, f->detection_ms);
+        timing_check_no_quorum_timeout(&f->quorum, no_quorum_ms, f->detection_ms);
     }
 }
 
 /* Returns the time from a host's failure until its first VM runs elsewhere. `off_ms` is the time to
  * confirm that the host is off. */
-static int64_t failover_ms(const struct forecast *f, int64_t off_ms)
+static int64_t estimate_failover_ms(const struct forecast *f, int64_t off_ms)
 {
     return f->detection_ms + off_ms + START_MS;
 }
 
-static void put_time(struct json_object *o, const char *key, bool known, int64_t ms)
+static void put_duration_or_null(struct json_object *o, const char *key, bool known, int64_t ms)
 {
     put_json(o, key, known ? json_object_new_int64(ms) : NULL);
 }
 
-struct json_object *forecast_document(const struct forecast *f)
+struct json_object *forecast_to_json(const struct forecast *f)
 {
     struct json_object *o = json_object_new_object();
     bool known = f->detection_ms != 0;
 
-    put_time(o, "detection_ms", known, f->detection_ms);
-    put_time(o, "fence_ms", f->fence_ms != 0, f->fence_ms);
-    put_time(o, "failover_ms", known, failover_ms(f, f->fence_ms));
-    put_time(o, "watchdog_failover_ms", known && f->takeover_ms != 0, failover_ms(f, f->takeover_ms));
+    put_duration_or_null(o, "detection_ms", known, f->detection_ms);
+    put_duration_or_null(o, "fence_ms", f->fence_ms != 0, f->fence_ms);
+    put_duration_or_null(o, "failover_ms", known, estimate_failover_ms(f, f->fence_ms));
+    put_duration_or_null(o, "watchdog_failover_ms", known && f->takeover_ms != 0,
+                         estimate_failover_ms(f, f->takeover_ms));
     return o;
 }
 
-static void print_watchdog(struct forecast *f)
+static void print_watchdog_failover_time(struct forecast *f)
 {
     printf("\nIf a BMC loses power with its host, only the host's watchdog allows an automatic failover.\n");
     if (f->takeover_ms != 0) {
         printf("With the watchdog, the first VM runs on another host after about %s.\n",
-               duration_text(failover_ms(f, f->takeover_ms)).text);
+               duration_text(estimate_failover_ms(f, f->takeover_ms)).text);
     }
     if (f->unguarded.n > 0) {
         printf("There is no usable watchdog on %s; to enable one, see docs/fencing.md.\n"
@@ -132,7 +134,7 @@ static void print_watchdog(struct forecast *f)
     }
 }
 
-void forecast_print(struct forecast *f)
+void forecast_print_failover_time(struct forecast *f)
 {
     if (f->detection_ms == 0) {
         return;
@@ -149,9 +151,9 @@ void forecast_print(struct forecast *f)
     }
     printf("   VM start    %s (typical; waiting for NFS locks and the guest's boot are additional)\n",
            duration_text(START_MS).text);
-    printf("   total       about %s%s\n", duration_text(failover_ms(f, f->fence_ms)).text,
+    printf("   total       about %s%s\n", duration_text(estimate_failover_ms(f, f->fence_ms)).text,
            f->fence_ms != 0 ? "" : " plus fencing");
-    print_watchdog(f);
+    print_watchdog_failover_time(f);
     if (!f->quorum.holds) {
         printf("\nWARNING: with this detection time, %s must be %s. Run:\n\n   %s\n", f->quorum.name,
                f->quorum.bound, f->quorum.remedy);

@@ -23,7 +23,7 @@ struct forecast {
 /* Queries corosync and clusterd on this host, and the power state of each fence device. */
 void forecast_init(struct forecast *f, struct cli *c, const struct inspection *in);
 /* Returns the forecast as JSON, owned by the caller. */
-struct json_object *forecast_document(const struct forecast *f);
-void forecast_print(struct forecast *f);
+struct json_object *forecast_to_json(const struct forecast *f);
+void forecast_print_failover_time(struct forecast *f);
 
 #endif

@@ -48,10 +48,10 @@ static bool is_kvm_test(struct json_object *topic, struct json_object *test)
     return strcmp(out_text(topic, "topic"), "processors") == 0 && strcmp(out_text(test, "test"), "KVM") == 0;
 }
 
-int setup_validate(struct cli *c, struct validation *v)
+int setup_validate_hosts(struct cli *c, struct validation *v)
 {
     /* A cluster that was set up without KVM, as in a lab, does not need it on further hosts. */
-    const char *kvm = get_text(judge_facts(&v->in.host[0], "processors"), "kvm");
+    const char *kvm = get_text(judge_get_host_topic_facts(&v->in.host[0], "processors"), "kvm");
     bool emulates = v->in.joining != NULL && kvm != NULL && strcmp(kvm, "works") != 0;
     const char *html = cli_value(c, "html");
     AUTO_JSON struct json_object *document = NULL;
@@ -59,19 +59,19 @@ int setup_validate(struct cli *c, struct validation *v)
 
     json_object_put(v->in.status); /* validate only the hosts, not their cluster */
     v->in.status = NULL;
-    validate_probe(c, v);
-    validate_judge(v);
-    findings_drop(&v->findings, is_ignored_by_setup);
+    validate_probe_hosts_and_cluster(c, v);
+    validate_evaluate_collected_data(v);
+    findings_remove_matching(&v->findings, is_ignored_by_setup);
     if (emulates) {
         cli_note(c, "warning: KVM does not work on this node, so it is not required on the other hosts");
-        findings_drop(&v->findings, is_kvm_test);
+        findings_remove_matching(&v->findings, is_kvm_test);
     }
-    document = report_document(v);
-    if (findings_verdict(&v->findings) != PASSED && !c->json && !c->xml) {
+    document = report_build_json(v);
+    if (findings_overall_verdict(&v->findings) != PASSED && !c->json && !c->xml) {
         report_print(document, false);
     }
     rc = html != NULL ? report_write_html(c, document, html) : 0;
-    if (rc != 0 || findings_verdict(&v->findings) != FAILED) {
+    if (rc != 0 || findings_overall_verdict(&v->findings) != FAILED) {
         return rc;
     }
     if (cli_flag(c, "force")) {
@@ -125,7 +125,7 @@ static int configure_hosts(struct cli *c, const struct setup_plan *plan, struct 
                                         .request = request[i]};
         }
     }
-    ask_hosts("configure", asked, n, CONFIGURE_MS);
+    ask_hosts_in_parallel("configure", asked, n, CONFIGURE_MS);
     for (unsigned i = 0; i < n; i++) {
         int one = report_host_result(c, node[i], &asked[i], report);
 
@@ -142,13 +142,13 @@ int setup_configure_hosts(struct cli *c, const struct setup_plan *plan, const st
     struct json_object *request[SETUP_NODES] = {NULL};
 
     for (unsigned i = first; i < last; i++) {
-        request[i] = secrets_request(s, plan, &plan->node[i]);
+        request[i] = secrets_build_configure_request(s, plan, &plan->node[i]);
     }
     return configure_hosts(c, plan, request, report);
 }
 
-int setup_trust_ca(struct cli *c, const struct setup_plan *plan, const char *authority,
-                   struct json_object *report)
+int setup_set_trusted_ca_on_hosts(struct cli *c, const struct setup_plan *plan, const char *authority,
+                                  struct json_object *report)
 {
     struct json_object *request[SETUP_NODES] = {NULL};
 
@@ -187,7 +187,7 @@ static unsigned list_absent_nodes(const struct setup_plan *plan, struct json_obj
 
 /* Whether `cluster create` is needed. A cluster does not form automatically if a host was in another
  * cluster before; running setup counts as the operator's confirmation. */
-static bool needs_explicit_create(const struct setup_plan *plan, struct json_object *quorum)
+static bool needs_cluster_create_command(const struct setup_plan *plan, struct json_object *quorum)
 {
     struct json_object *members = out_get(quorum, "members");
     unsigned counted = 0;
@@ -198,7 +198,7 @@ static bool needs_explicit_create(const struct setup_plan *plan, struct json_obj
     return plan->empty && counted == plan->nodes && strcmp(out_text(quorum, "role"), "empty") == 0;
 }
 
-int setup_wait(struct cli *c, const struct setup_plan *plan, struct json_object **quorum)
+int setup_wait_for_nodes_and_quorum(struct cli *c, const struct setup_plan *plan, struct json_object **quorum)
 {
     int64_t begin = client_now_ms(), until = begin + (c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS);
     bool created = false;
@@ -213,7 +213,7 @@ int setup_wait(struct cli *c, const struct setup_plan *plan, struct json_object 
             list_absent_nodes(plan, *quorum, names, sizeof names) == 0 && out_bool(*quorum, "quorate")) {
             return 0;
         }
-        if (!created && client_now_ms() - begin > ALONE_MS && needs_explicit_create(plan, *quorum)) {
+        if (!created && client_now_ms() - begin > ALONE_MS && needs_cluster_create_command(plan, *quorum)) {
             AUTO_JSON struct json_object *answer = NULL;
 
             created = client_call(c, "cluster create", NULL, &answer, &err) == 0;
@@ -234,7 +234,7 @@ int setup_wait(struct cli *c, const struct setup_plan *plan, struct json_object 
                       "timed out waiting for quorum: %s", out_text(*quorum, "problem"));
 }
 
-void setup_wait_level(struct cli *c, unsigned level)
+void setup_wait_for_feature_level(struct cli *c, unsigned level)
 {
     for (int64_t until = client_now_ms() + LEVEL_MS; client_now_ms() < until; client_pause(c, POLL_MS)) {
         AUTO_JSON struct json_object *quorum = NULL;
@@ -260,14 +260,14 @@ void setup_print_result(struct cli *c, const struct setup_plan *plan, const stru
     put_json(document, "hosts", json_object_get(report));
     if (plan->nodes > 1) {
         forecast_init(&forecast, c, in);
-        put_json(document, "failover", forecast_document(&forecast));
+        put_json(document, "failover", forecast_to_json(&forecast));
     }
     if (!output_document(c, document, "setup")) {
         printf("cluster '%s' is running on %s: %" PRId64 " of %" PRId64 " votes present\n", plan->cluster,
                out_join(names), out_int(quorum, "votes"), out_int(quorum, "expected_votes"));
-        forecast_print(&forecast);
+        forecast_print_failover_time(&forecast);
         (void)client_call(c, "status", NULL, &status, NULL);
         (void)client_call(c, "fence list", NULL, &fences, NULL);
-        next_print(plan, in, status, out_get(fences, "fences"));
+        next_print_steps_after_setup(plan, in, status, out_get(fences, "fences"));
     }
 }

@@ -15,12 +15,13 @@
 static int plan_join(struct cli *c, struct validation *v, struct setup_plan *plan)
 {
     struct errs all = {.n = 0};
-    int rc = setup_decide_join(cli_value(c, "address"), &v->in, plan, &all);
+    int rc = setup_plan_host_join(cli_value(c, "address"), &v->in, plan, &all);
 
-    return rc != 0 ? cli_fail_errs(c, &all, "cannot add host '%.100s'", c->arg[0]) : setup_validate(c, v);
+    return rc != 0 ? cli_fail_errs(c, &all, "cannot add host '%.100s'", c->arg[0])
+                   : setup_validate_hosts(c, v);
 }
 
-static bool is_member(struct cli *c, const char *name)
+static bool node_is_cluster_member(struct cli *c, const char *name)
 {
     struct json_object *quorum = NULL, *members;
     bool found = false;
@@ -56,7 +57,7 @@ static int add_node(struct cli *c, const struct setup_plan *plan)
     if (rc != 0) {
         return cli_fail(c, &err, "cannot add node '%s'", new->name);
     }
-    while (!is_member(c, new->name)) {
+    while (!node_is_cluster_member(c, new->name)) {
         if (client_now_ms() >= until) {
             return cli_refuse(
                 c, RC_TIMED_OUT, "check for problems (clusterctl status), then repeat the command",
@@ -85,7 +86,7 @@ static int configure_new_host(struct cli *c, const struct setup_plan *plan, cons
                  "clusterctl cluster setup %s",
                  plan->cluster);
     }
-    rc = rc != 0 ? rc : setup_wait(c, plan, &quorum);
+    rc = rc != 0 ? rc : setup_wait_for_nodes_and_quorum(c, plan, &quorum);
     if (rc == 0) {
         setup_print_result(c, plan, in, report, quorum);
     }
@@ -93,7 +94,7 @@ static int configure_new_host(struct cli *c, const struct setup_plan *plan, cons
     return rc;
 }
 
-int setup_join(struct cli *c)
+int setup_join_host_to_cluster(struct cli *c)
 {
     char here[256] = "", *host[] = {here, c->arg[0]};
     struct setup_plan plan;
@@ -109,7 +110,7 @@ int setup_join(struct cli *c)
                           "run the command on an existing cluster node, and specify the new host",
                           "cannot add %s: it is the host on which you are running this command", host[1]);
     }
-    validate_inspect_join(c, &v, host);
+    validate_inspect_hosts_for_join(c, &v, host);
     rc = plan_join(c, &v, &plan);
     rc = rc != 0 ? rc : configure_new_host(c, &plan, &v.in);
     validate_fini(&v);

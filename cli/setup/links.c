@@ -17,7 +17,7 @@ struct network {
     unsigned rank; /* higher is better as the first link */
 };
 
-static bool read_address(const char *text, struct network *out)
+static bool parse_ip_address(const char *text, struct network *out)
 {
     memset(out->bytes, 0, sizeof out->bytes);
     out->family = strchr(text, ':') != NULL ? AF_INET6 : AF_INET;
@@ -34,11 +34,11 @@ static bool network_contains(const struct network *n, const struct network *addr
 
 static struct json_object *host_addresses(const struct inspected *host)
 {
-    return out_get(judge_facts(host, "membership"), "addresses");
+    return out_get(judge_get_host_topic_facts(host, "membership"), "addresses");
 }
 
 /* Returns the host's address in the network, or NULL. */
-static const char *address_in(const struct inspected *host, const struct network *n)
+static const char *host_address_in_network(const struct inspected *host, const struct network *n)
 {
     struct json_object *list = host_addresses(host);
     struct network a;
@@ -46,7 +46,7 @@ static const char *address_in(const struct inspected *host, const struct network
     for (size_t i = 0; i < out_length(list); i++) {
         const char *text = out_text(json_object_array_get_idx(list, i), "address");
 
-        if (read_address(text, &a) && network_contains(n, &a)) {
+        if (parse_ip_address(text, &a) && network_contains(n, &a)) {
             return text;
         }
     }
@@ -58,10 +58,10 @@ static const char *address_in(const struct inspected *host, const struct network
 static bool connects_all_hosts(const struct network *n, const struct inspection *in)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
-        const char *a = address_in(&in->host[i], n);
+        const char *a = host_address_in_network(&in->host[i], n);
 
         for (unsigned k = 0; a != NULL && k < i; k++) {
-            if (strcmp(a, address_in(&in->host[k], n)) == 0) {
+            if (strcmp(a, host_address_in_network(&in->host[k], n)) == 0) {
                 return false;
             }
         }
@@ -74,15 +74,15 @@ static bool connects_all_hosts(const struct network *n, const struct inspection 
 
 /* Ranks a network as the first link: the one used to reach the hosts is best, then the one with the
  * default route. */
-static unsigned first_link_rank(const struct network *n, struct json_object *address,
-                                const struct inspection *in)
+static unsigned rank_network_as_first_link(const struct network *n, struct json_object *address,
+                                           const struct inspection *in)
 {
     struct network reached;
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *facts = judge_facts(&in->host[i], "membership");
+        struct json_object *facts = judge_get_host_topic_facts(&in->host[i], "membership");
 
-        if (!out_is_null(facts, "reached_at") && read_address(out_text(facts, "reached_at"), &reached) &&
+        if (!out_is_null(facts, "reached_at") && parse_ip_address(out_text(facts, "reached_at"), &reached) &&
             network_contains(n, &reached)) {
             return 3;
         }
@@ -104,17 +104,18 @@ static bool is_internal_bridge(const char *interface)
 }
 
 /* REQ-F8: heartbeat networks come first, storage and migration networks last. */
-static unsigned role_rank(const char *address, const struct inspection *in)
+static unsigned rank_address_by_network_role(const char *address, const struct inspection *in)
 {
-    return (judge_has_role(in, address, "heartbeat") ? 8 : 0) + (judge_is_busy_network(in, address) ? 0 : 4);
+    return (judge_address_has_network_role(in, address, "heartbeat") ? 8 : 0) +
+           (judge_is_storage_or_migration_net(in, address) ? 0 : 4);
 }
 
-static int by_rank(const void *a, const void *b)
+static int compare_networks_by_rank(const void *a, const void *b)
 {
     return (int)((const struct network *)b)->rank - (int)((const struct network *)a)->rank;
 }
 
-static bool is_known(const struct network *list, unsigned n, const struct network *one)
+static bool network_is_in_list(const struct network *list, unsigned n, const struct network *one)
 {
     for (unsigned i = 0; i < n; i++) {
         if (network_contains(&list[i], one)) {
@@ -124,7 +125,7 @@ static bool is_known(const struct network *list, unsigned n, const struct networ
     return false;
 }
 
-static unsigned find_networks(const struct inspection *in, unsigned here, struct network *out)
+static unsigned find_common_networks(const struct inspection *in, unsigned here, struct network *out)
 {
     struct json_object *list = host_addresses(&in->host[here]);
     unsigned n = 0;
@@ -134,20 +135,22 @@ static unsigned find_networks(const struct inspection *in, unsigned here, struct
         struct network *new = &out[n];
 
         new->prefix = (unsigned)out_int(a, "prefix");
-        if (read_address(out_text(a, "address"), new) && new->prefix <= (new->family == AF_INET ? 32 : 128) &&
-            !is_internal_bridge(out_text(a, "interface")) && !is_known(out, n, new) &&
+        if (parse_ip_address(out_text(a, "address"), new) &&
+            new->prefix <= (new->family == AF_INET ? 32 : 128) &&
+            !is_internal_bridge(out_text(a, "interface")) && !network_is_in_list(out, n, new) &&
             connects_all_hosts(new, in)) {
-            new->rank = role_rank(out_text(a, "address"), in) + first_link_rank(new, a, in);
+            new->rank = rank_address_by_network_role(out_text(a, "address"), in) +
+                        rank_network_as_first_link(new, a, in);
             n++;
         }
     }
-    qsort(out, n, sizeof *out, by_rank);
+    qsort(out, n, sizeof *out, compare_networks_by_rank);
     return n < AUTO_LINKS_MAX ? n : AUTO_LINKS_MAX;
 }
 
 /* Parses a list "ADDRESS/PREFIX,…", and checks that every host has an address in each network. */
-static int read_networks(const char *text, const struct inspection *in, struct network *out, unsigned *n,
-                         struct err *err)
+static int parse_and_check_networks(const char *text, const struct inspection *in, struct network *out,
+                                    unsigned *n, struct err *err)
 {
     char one[64];
 
@@ -163,14 +166,14 @@ static int read_networks(const char *text, const struct inspection *in, struct n
         if (*n == SETUP_LINKS) {
             return err_set(err, RC_BAD_INPUT, "too many networks: corosync supports at most %d", SETUP_LINKS);
         }
-        if (slash == NULL || !read_address(one, &out[*n]) ||
+        if (slash == NULL || !parse_ip_address(one, &out[*n]) ||
             (out[*n].prefix = (unsigned)strtoul(slash, &end, 10)) > (out[*n].family == AF_INET ? 32 : 128) ||
             end == slash || *end != '\0') {
             return err_set(err, RC_BAD_INPUT, "'%.*s' is not a valid network (for example 10.0.0.0/24)",
                            (int)len, text);
         }
         for (unsigned i = 0; i < in->hosts; i++) {
-            if (address_in(&in->host[i], &out[*n]) == NULL) {
+            if (host_address_in_network(&in->host[i], &out[*n]) == NULL) {
                 return err_set(err, RC_NOT_FOUND, "%s has no address in the network %.*s", in->host[i].host,
                                (int)len, text);
             }
@@ -187,7 +190,7 @@ static bool use_ssh_addresses(struct setup_plan *plan, const struct inspection *
     const char *from = NULL;
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *facts = judge_facts(&in->host[i], "membership");
+        struct json_object *facts = judge_get_host_topic_facts(&in->host[i], "membership");
 
         if (i != here) {
             if (out_is_null(facts, "reached_at") ||
@@ -205,21 +208,21 @@ static bool use_ssh_addresses(struct setup_plan *plan, const struct inspection *
     return from != NULL;
 }
 
-int setup_links(struct setup_plan *plan, const char *networks, const struct inspection *in, unsigned here,
-                struct err *err)
+int setup_choose_corosync_links(struct setup_plan *plan, const char *networks, const struct inspection *in,
+                                unsigned here, struct err *err)
 {
     struct network n[SETUP_LINKS + 1] = {{0}};
     int rc = 0;
 
     if (networks != NULL) {
-        rc = read_networks(networks, in, n, &plan->links, err);
+        rc = parse_and_check_networks(networks, in, n, &plan->links, err);
     } else {
-        plan->links = find_networks(in, here, n);
+        plan->links = find_common_networks(in, here, n);
     }
     for (unsigned i = 0; i < in->hosts && rc == 0; i++) {
         for (unsigned k = 0; k < plan->links; k++) {
             (void)snprintf(plan->node[i].address[k], sizeof plan->node[i].address[k], "%s",
-                           address_in(&in->host[i], &n[k]));
+                           host_address_in_network(&in->host[i], &n[k]));
         }
     }
     if (rc == 0 && plan->links == 0 && !use_ssh_addresses(plan, in, here)) {
@@ -231,7 +234,7 @@ int setup_links(struct setup_plan *plan, const char *networks, const struct insp
 }
 
 /* Finds the network of one of the host's addresses. Returns false if the host does not have that address. */
-static bool network_of(const struct inspected *host, const char *address, struct network *out)
+static bool find_network_of_address(const struct inspected *host, const char *address, struct network *out)
 {
     struct json_object *list = host_addresses(host);
 
@@ -240,7 +243,7 @@ static bool network_of(const struct inspected *host, const char *address, struct
 
         if (strcmp(out_text(a, "address"), address) == 0) {
             out->prefix = (unsigned)out_int(a, "prefix");
-            return read_address(address, out) && out->prefix <= 128;
+            return parse_ip_address(address, out) && out->prefix <= 128;
         }
     }
     return false;
@@ -256,7 +259,7 @@ static int use_given_addresses(struct setup_plan *plan, const char *address, str
         size_t len = strcspn(address, ",");
 
         (void)snprintf(new->address[links], sizeof new->address[links], "%.*s", (int)len, address);
-        if (!read_address(new->address[links], &n)) {
+        if (!parse_ip_address(new->address[links], &n)) {
             return err_set(err, RC_BAD_INPUT, "'%.*s' is not a valid IP address", (int)len, address);
         }
         address += len + (address[len] == ',');
@@ -268,8 +271,8 @@ static int use_given_addresses(struct setup_plan *plan, const char *address, str
                          plan->links);
 }
 
-int setup_links_join(struct setup_plan *plan, const char *address, const struct inspection *in,
-                     const struct setup_node *here, struct err *err)
+int setup_choose_joining_node_links(struct setup_plan *plan, const char *address, const struct inspection *in,
+                                    const struct setup_node *here, struct err *err)
 {
     struct setup_node *new = &plan->node[plan->nodes - 1];
 
@@ -278,8 +281,9 @@ int setup_links_join(struct setup_plan *plan, const char *address, const struct 
     }
     for (unsigned k = 0; k < plan->links; k++) {
         struct network n = {.family = 0};
-        const char *own =
-            network_of(&in->host[0], here->address[k], &n) ? address_in(&in->host[1], &n) : NULL;
+        const char *own = find_network_of_address(&in->host[0], here->address[k], &n)
+                              ? host_address_in_network(&in->host[1], &n)
+                              : NULL;
 
         if (own == NULL) {
             (void)err_set(

@@ -11,7 +11,7 @@ static struct json_object *host_resources(const struct inspection *in, const str
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         if (strcmp(in->host[i].host, node->host) == 0) {
-            return judge_facts(&in->host[i], "offers");
+            return judge_get_host_topic_facts(&in->host[i], "offers");
         }
     }
     return NULL;
@@ -30,8 +30,8 @@ static bool has_fence_device(struct json_object *fences, const char *name)
 
 /* Prints a `fence add` command for each node without a device. A BMC reports its address, but not its
  * credentials. */
-static void print_fences(const struct setup_plan *plan, const struct inspection *in,
-                         struct json_object *fences, unsigned *step)
+static void print_add_fence_devices_step(const struct setup_plan *plan, const struct inspection *in,
+                                         struct json_object *fences, unsigned *step)
 {
     unsigned said = 0;
 
@@ -76,7 +76,7 @@ static const char *find_shared_directory(const struct setup_plan *plan, const st
     return NULL;
 }
 
-static void print_volume(const struct setup_plan *plan, const struct inspection *in, unsigned step)
+static void print_add_volume_step(const struct setup_plan *plan, const struct inspection *in, unsigned step)
 {
     const char *folder = find_shared_directory(plan, in);
 
@@ -87,7 +87,7 @@ static void print_volume(const struct setup_plan *plan, const struct inspection 
 }
 
 /* Prints how to add the first VM: one that a host's libvirt already has, or else a new one. */
-static void print_vm(const struct setup_plan *plan, const struct inspection *in, unsigned step)
+static void print_add_first_vm_step(const struct setup_plan *plan, const struct inspection *in, unsigned step)
 {
     for (unsigned i = 0; i < plan->nodes; i++) {
         struct json_object *vms = out_get(host_resources(in, &plan->node[i]), "vms");
@@ -128,18 +128,18 @@ static void print_small_cluster_warning(const struct setup_plan *plan)
     }
 }
 
-void next_print(const struct setup_plan *plan, const struct inspection *in, struct json_object *status,
-                struct json_object *fences)
+void next_print_steps_after_setup(const struct setup_plan *plan, const struct inspection *in,
+                                  struct json_object *status, struct json_object *fences)
 {
     unsigned step = 0;
 
     printf("\nNext steps (run them on any host):\n");
-    print_fences(plan, in, fences, &step);
+    print_add_fence_devices_step(plan, in, fences, &step);
     if (out_length(out_get(status, "volumes")) == 0) {
-        print_volume(plan, in, ++step);
+        print_add_volume_step(plan, in, ++step);
     }
     if (out_length(out_get(status, "vms")) == 0) {
-        print_vm(plan, in, ++step);
+        print_add_first_vm_step(plan, in, ++step);
     }
     print_small_cluster_warning(plan);
     printf("\nTo check the cluster and see any problems: clusterctl status\n");

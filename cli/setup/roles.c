@@ -17,7 +17,8 @@
 
 /* Returns the network with this subnet, adding it if needed. A new network is named after its first role:
  * "storage", then "storage2". */
-static struct json_object *find_or_append(struct json_object *networks, const char *subnet, const char *role)
+static struct json_object *find_or_add_network_by_subnet(struct json_object *networks, const char *subnet,
+                                                         const char *role)
 {
     struct json_object *network = out_find(networks, "subnet", subnet);
     char name[NAME_SIZE];
@@ -48,12 +49,12 @@ static bool read_subnet_roles(const char *key, const char *value, struct json_ob
     if (!subnet_parse(key, &s) || s.prefix == 0 || choices_parse(NETWORK_ROLES, roles) == 0) {
         return false;
     }
-    subnet_text(&s, subnet);
+    subnet_format(&s, subnet);
     if (out_find(requests, "subnet", subnet) != NULL) {
         return false;
     }
     list = query_split(roles);
-    network = find_or_append(networks, subnet, text_at(list, 0));
+    network = find_or_add_network_by_subnet(networks, subnet, text_at(list, 0));
     put_json(network, "roles", list);
     request = client_args("network", out_text(network, "name"), "subnet", subnet, "roles", roles, NULL);
     if (out_has(list, "migration")) { /* keep an existing network's order and limit */
@@ -64,7 +65,7 @@ static bool read_subnet_roles(const char *key, const char *value, struct json_ob
     return true;
 }
 
-int setup_roles_read(struct cli *c, struct json_object *networks, struct json_object *requests)
+int setup_roles_parse_option(struct cli *c, struct json_object *networks, struct json_object *requests)
 {
     AUTO_JSON struct json_object *option = json_object_new_object();
     int rc = query_option_pairs(c, "roles", "pairs", FORM, option);
@@ -88,12 +89,12 @@ int setup_roles_read(struct cli *c, struct json_object *networks, struct json_ob
     return 0;
 }
 
-int setup_roles_store(struct cli *c, struct json_object *requests)
+int setup_roles_add_cluster_networks(struct cli *c, struct json_object *requests)
 {
     int rc = 0;
 
     if (out_length(requests) > 0) {
-        setup_wait_level(c, NETWORKS_LEVEL);
+        setup_wait_for_feature_level(c, NETWORKS_LEVEL);
     }
     for (size_t i = 0; i < out_length(requests) && rc == 0; i++) {
         AUTO_JSON struct json_object *result = NULL;

@@ -15,7 +15,7 @@
 #define FILE_MAX      (1 << 20)
 #define ISSUE_MS      60000 /* 64 hosts take about a second */
 
-static int load_or_create_conf(struct secrets *s, const struct setup_plan *plan, struct err *err)
+static int load_or_create_corosync_conf(struct secrets *s, const struct setup_plan *plan, struct err *err)
 {
     struct buf b = BUF_INIT;
     size_t len;
@@ -32,7 +32,7 @@ static int load_or_create_conf(struct secrets *s, const struct setup_plan *plan,
         }
         return s->conf != NULL ? 0 : err->rc;
     }
-    setup_corosync_conf(plan, &b);
+    setup_generate_corosync_conf(plan, &b);
     buf_u8(&b, '\0');
     if (b.failed) {
         buf_fini(&b);
@@ -43,7 +43,8 @@ static int load_or_create_conf(struct secrets *s, const struct setup_plan *plan,
 }
 
 /* Returns {"name", "addresses": […]} for the node. */
-static struct json_object *node_identity(const struct setup_plan *plan, const struct setup_node *node)
+static struct json_object *node_name_and_addresses_json(const struct setup_plan *plan,
+                                                        const struct setup_node *node)
 {
     struct json_object *o = json_object_new_object(), *addresses = json_object_new_array();
 
@@ -62,14 +63,14 @@ static int issue_secrets(struct secrets *s, const struct setup_plan *plan, struc
 
     for (unsigned i = 0; i < plan->nodes; i++) {
         if (!plan->node[i].certified) {
-            append_json(hosts, node_identity(plan, &plan->node[i]));
+            append_json(hosts, node_name_and_addresses_json(plan, &plan->node[i]));
         }
     }
     put_text(request, "cluster", plan->cluster);
     put_bool(request, "new_key", !plan->exists);
     put_bool(request, "new_ca", !plan->has_ca);
     put_json(request, "hosts", hosts);
-    ask_hosts("issue", &here, 1, ISSUE_MS);
+    ask_hosts_in_parallel("issue", &here, 1, ISSUE_MS);
     json_object_put(request);
     s->issued = here.result;
     *err = here.err;
@@ -81,7 +82,7 @@ int secrets_init(struct secrets *s, const struct setup_plan *plan, struct err *e
     int rc;
 
     *s = (struct secrets){.conf = NULL};
-    rc = load_or_create_conf(s, plan, err);
+    rc = load_or_create_corosync_conf(s, plan, err);
     return rc != 0 ? rc : issue_secrets(s, plan, err);
 }
 
@@ -92,15 +93,15 @@ void secrets_fini(struct secrets *s)
     *s = (struct secrets){.conf = NULL};
 }
 
-struct json_object *secrets_request(const struct secrets *s, const struct setup_plan *plan,
-                                    const struct setup_node *node)
+struct json_object *secrets_build_configure_request(const struct secrets *s, const struct setup_plan *plan,
+                                                    const struct setup_node *node)
 {
     struct json_object *o = json_object_new_object(), *peers = json_object_new_array(),
                        *pki = out_get(out_get(s->issued, "pki"), node->name);
 
     for (unsigned i = 0; i < plan->nodes; i++) {
         if (&plan->node[i] != node) {
-            append_json(peers, node_identity(plan, &plan->node[i]));
+            append_json(peers, node_name_and_addresses_json(plan, &plan->node[i]));
         }
     }
     put_text(o, "cluster", plan->cluster);

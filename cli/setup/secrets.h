@@ -20,8 +20,8 @@ struct secrets {
 int secrets_init(struct secrets *s, const struct setup_plan *plan, struct err *err);
 void secrets_fini(struct secrets *s);
 /* Returns the request that configures the node as a member (agents/host/configure.h), owned by the caller. */
-struct json_object *secrets_request(const struct secrets *s, const struct setup_plan *plan,
-                                    const struct setup_node *node);
+struct json_object *secrets_build_configure_request(const struct secrets *s, const struct setup_plan *plan,
+                                                    const struct setup_node *node);
 /* Returns the new CA's certificate, which all hosts must trust before any host uses a certificate signed
  * by it. Returns "" if none was issued. */
 const char *secrets_ca_certificate(const struct secrets *s, const struct setup_plan *plan);

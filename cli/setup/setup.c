@@ -38,13 +38,13 @@ static bool add_host(struct setup *s, const char *host)
 
 /* If this host already belongs to the named cluster, adds that cluster's other nodes. Used when no other
  * hosts were listed. */
-static bool add_nodes(struct setup *s, const char *cluster)
+static bool add_existing_cluster_nodes(struct setup *s, const char *cluster)
 {
     struct json_object *request = json_tokener_parse("{\"topics\": [\"membership\"]}"), *conf, *nodes;
     struct asked own = {.host = s->host[0], .way = ASK_HERE, .request = request};
     bool fine = true;
 
-    ask_hosts("inspect", &own, 1, INSPECT_MS);
+    ask_hosts_in_parallel("inspect", &own, 1, INSPECT_MS);
     conf = out_get(out_get(own.result, "membership"), "corosync");
     nodes = out_get(conf, "nodes");
     if (conf != NULL && !out_bool(conf, "free") && strcmp(out_text(conf, "cluster"), cluster) == 0) {
@@ -71,7 +71,7 @@ static int collect_hosts(struct cli *c, struct setup *s)
         fine = ask_is_local_host(c->arg[i]) || add_host(s, c->arg[i]);
     }
     if (fine && s->hosts == 1) {
-        fine = add_nodes(s, c->arg[0]);
+        fine = add_existing_cluster_nodes(s, c->arg[0]);
     }
     return fine ? 0 : cli_refuse(c, RC_NO_MEMORY, NULL, "out of memory");
 }
@@ -82,21 +82,21 @@ static int plan_setup(struct cli *c, struct setup *s)
     int rc;
 
     s->v.in.networks = s->v.in.networks != NULL ? s->v.in.networks : json_object_new_array();
-    rc = setup_roles_read(c, s->v.in.networks, s->new_networks);
+    rc = setup_roles_parse_option(c, s->v.in.networks, s->new_networks);
     if (rc != 0) {
         return rc;
     }
-    rc = setup_decide(c->arg[0], cli_value(c, "networks"), &s->v.in, 0, &s->plan, &all);
+    rc = setup_plan_cluster(c->arg[0], cli_value(c, "networks"), &s->v.in, 0, &s->plan, &all);
     if (rc == 0) {
         rc = errs_keep(&all, setup_address_check(cli_value(c, "address"), &s->v.in, errs_next(&all)));
     }
-    if (rc == 0 && cli_flag(c, "new-authority") && !setup_renew_ca(&s->plan)) {
+    if (rc == 0 && cli_flag(c, "new-authority") && !setup_plan_ca_renewal(&s->plan)) {
         cli_note(
             c, "the certificate authority (CA) is not replaced yet, because some hosts first need a "
                "certificate from the current CA; when this setup has finished, repeat it to replace the CA");
     }
     return rc != 0 ? cli_fail_errs(c, &all, "cannot set up cluster '%.64s'", c->arg[0])
-                   : setup_validate(c, &s->v);
+                   : setup_validate_hosts(c, &s->v);
 }
 
 /*
@@ -107,13 +107,16 @@ static int plan_setup(struct cli *c, struct setup *s)
 static int distribute_secrets(struct cli *c, struct setup *s)
 {
     const struct setup_plan *plan = &s->plan;
-    int rc = plan->renews ? setup_trust_ca(c, plan, secrets_ca_certificate(&s->secrets, plan), s->report) : 0;
+    int rc = plan->renews ? setup_set_trusted_ca_on_hosts(c, plan, secrets_ca_certificate(&s->secrets, plan),
+                                                          s->report)
+                          : 0;
 
     rc = rc != 0 ? rc : setup_configure_hosts(c, plan, &s->secrets, 0, 1, s->report);
     if (rc == 0 && plan->nodes > 1) {
         rc = setup_configure_hosts(c, plan, &s->secrets, 1, plan->nodes, s->report);
     }
-    return rc == 0 && (plan->renews || plan->two) ? setup_trust_ca(c, plan, "", s->report) : rc;
+    return rc == 0 && (plan->renews || plan->two) ? setup_set_trusted_ca_on_hosts(c, plan, "", s->report)
+                                                  : rc;
 }
 
 /* Measures the network for a new corosync.conf. An existing cluster keeps its file. */
@@ -149,9 +152,9 @@ static int configure_cluster(struct cli *c, struct setup *s)
         return rc;
     }
     cli_note(c, "waiting for quorum");
-    rc = setup_wait(c, &s->plan, &quorum);
+    rc = setup_wait_for_nodes_and_quorum(c, &s->plan, &quorum);
     rc = rc != 0 ? rc : setup_address_assign(c);
-    rc = rc != 0 ? rc : setup_roles_store(c, s->new_networks);
+    rc = rc != 0 ? rc : setup_roles_add_cluster_networks(c, s->new_networks);
     if (rc == 0) {
         setup_print_result(c, &s->plan, &s->v.in, s->report, quorum);
     }
@@ -166,8 +169,8 @@ int setup_cluster(struct cli *c)
                             : cli_refuse(c, RC_DENIED, NULL, "you must be root to set up a cluster");
 
     if (rc == 0) {
-        validate_inspect(c, &s.v, s.host, s.hosts);
-        validate_retry_over_ssh(&s.v);
+        validate_inspect_hosts(c, &s.v, s.host, s.hosts);
+        validate_retry_inspection_over_ssh(&s.v);
         rc = plan_setup(c, &s);
         rc = rc != 0 ? rc : configure_cluster(c, &s);
         validate_fini(&s.v);

@@ -8,26 +8,27 @@
 
 /* The commands. Both return 0, or the code of the printed error. */
 int setup_cluster(struct cli *c);
-int setup_join(struct cli *c);
+int setup_join_host_to_cluster(struct cli *c);
 
 /* The steps that both commands share. */
 
 /* Completes the validation of the inspected hosts, and prints the problems. Refuses if a test failed,
  * unless --force was given. */
-int setup_validate(struct cli *c, struct validation *v);
+int setup_validate_hosts(struct cli *c, struct validation *v);
 /* Configures the nodes from `first` up to, but excluding, `last` in parallel. Appends what was done to
  * `report`, as [{"host", "done": […], "notes": […]}…]. Prints all failures. */
 int setup_configure_hosts(struct cli *c, const struct setup_plan *plan, const struct secrets *s,
                           unsigned first, unsigned last, struct json_object *report);
 /* Makes all nodes trust the CA `authority` in addition to the cluster's CA. With "", they trust only the
  * cluster's CA. Appends to `report` like setup_configure_hosts(). */
-int setup_trust_ca(struct cli *c, const struct setup_plan *plan, const char *authority,
-                   struct json_object *report);
+int setup_set_trusted_ca_on_hosts(struct cli *c, const struct setup_plan *plan, const char *authority,
+                                  struct json_object *report);
 /* Waits until all nodes of the plan have joined and the cluster has quorum. *quorum is the reply to
  * `quorum`, owned by the caller. */
-int setup_wait(struct cli *c, const struct setup_plan *plan, struct json_object **quorum);
+int setup_wait_for_nodes_and_quorum(struct cli *c, const struct setup_plan *plan,
+                                    struct json_object **quorum);
 /* Waits up to 30 s for the feature level, which a new cluster reaches shortly after it has quorum. */
-void setup_wait_level(struct cli *c, unsigned level);
+void setup_wait_for_feature_level(struct cli *c, unsigned level);
 /* Prints the result of the setup and the next steps. */
 void setup_print_result(struct cli *c, const struct setup_plan *plan, const struct inspection *in,
                         struct json_object *report, struct json_object *quorum);

@@ -12,7 +12,7 @@
 #define MODELS_MS 10000
 #define POLL_MS   100
 
-struct json_object *cluster_status(struct cli *c)
+struct json_object *cluster_fetch_status(struct cli *c)
 {
     struct json_object *status = NULL;
     struct err err = ERR_INIT;
@@ -24,7 +24,7 @@ struct json_object *cluster_status(struct cli *c)
     return status;
 }
 
-void cluster_add_takeovers(struct cli *c, struct json_object *nodes)
+void cluster_fetch_node_takeover_times(struct cli *c, struct json_object *nodes)
 {
     for (size_t i = 0; i < out_length(nodes); i++) {
         struct json_object *node = json_object_array_get_idx(nodes, i);
@@ -41,7 +41,7 @@ void cluster_add_takeovers(struct cli *c, struct json_object *nodes)
 
 /* Starts a device's test. Adds the operation as the member "test", or the reason for a failure as
  * "untested". */
-static void begin_test(struct cli *c, struct json_object *fence)
+static void start_fence_device_test(struct cli *c, struct json_object *fence)
 {
     AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
@@ -55,17 +55,17 @@ static void begin_test(struct cli *c, struct json_object *fence)
 }
 
 /* Refreshes a device's test operation. Returns true while it is still running. */
-static bool poll_test(struct cli *c, struct json_object *fence)
+static bool poll_fence_device_test(struct cli *c, struct json_object *fence)
 {
     struct json_object *op = out_get(fence, "test"), *now = NULL;
     struct err err = ERR_INIT;
 
-    if (op == NULL || progress_ended(op)) {
+    if (op == NULL || progress_operation_has_ended(op)) {
         return false;
     }
     if (client_call(c, "ops show", client_args("op", out_text(op, "id"), NULL), &now, &err) == 0) {
         put_json(fence, "test", now);
-        return !progress_ended(now);
+        return !progress_operation_has_ended(now);
     }
     (void)json_object_object_del(fence, "test");
     put_text(fence, "untested", err.msg);
@@ -73,7 +73,7 @@ static bool poll_test(struct cli *c, struct json_object *fence)
 }
 
 /* Rereads the unverified nodes of each device, because the tests may have verified some (N5). */
-static void update_unverified(struct cli *c, struct json_object *fences)
+static void refresh_unverified_fence_nodes(struct cli *c, struct json_object *fences)
 {
     struct json_object *result = NULL, *now;
     struct err err = ERR_INIT;
@@ -99,12 +99,12 @@ static void test_fences(struct cli *c, struct json_object *fences)
     bool running = true;
 
     for (size_t i = 0; i < out_length(fences); i++) {
-        begin_test(c, json_object_array_get_idx(fences, i));
+        start_fence_device_test(c, json_object_array_get_idx(fences, i));
     }
     while (running && client_now_ms() < until) {
         running = false;
         for (size_t i = 0; i < out_length(fences); i++) {
-            running |= poll_test(c, json_object_array_get_idx(fences, i));
+            running |= poll_fence_device_test(c, json_object_array_get_idx(fences, i));
         }
         if (running) {
             client_pause(c, POLL_MS);
@@ -120,7 +120,7 @@ struct json_object *cluster_test_fences(struct cli *c)
     (void)client_call(c, "fence list", NULL, &result, NULL);
     fences = json_object_get(out_get(result, "fences"));
     test_fences(c, fences);
-    update_unverified(c, fences);
+    refresh_unverified_fence_nodes(c, fences);
     return fences;
 }
 
@@ -154,7 +154,7 @@ static struct json_object *fetch_drain_plans(struct cli *c, struct json_object *
 /* ---- VMs ---- */
 
 /* Returns an attribute, or the element's text if `attribute` is NULL. Free the result with xmlFree(). */
-static char *text_of(const xmlNode *n, const char *attribute)
+static char *xml_attribute_or_content(const xmlNode *n, const char *attribute)
 {
     return n == NULL           ? NULL
            : attribute != NULL ? (char *)xmlGetNoNsProp(n, (const xmlChar *)attribute)
@@ -163,13 +163,13 @@ static char *text_of(const xmlNode *n, const char *attribute)
 
 /* Records a VM's CPU model. Skips an emulated VM, which can have any CPU, and a VM with QEMU's default
  * model, which all hosts support. */
-static void put_model(struct json_object *models, const char *vm, const char *xml)
+static void record_vm_cpu_model(struct json_object *models, const char *vm, const char *xml)
 {
     struct err err = ERR_INIT;
     xmlDoc *doc = xml_read(xml, strlen(xml), "domain XML", &err);
     xmlNode *domain = doc != NULL ? xmlDocGetRootElement(doc) : NULL, *cpu = xml_child(domain, "cpu", true);
-    char *type = text_of(domain, "type"), *mode = text_of(cpu, "mode"),
-         *model = text_of(xml_child(cpu, "model", true), NULL);
+    char *type = xml_attribute_or_content(domain, "type"), *mode = xml_attribute_or_content(cpu, "mode"),
+         *model = xml_attribute_or_content(xml_child(cpu, "model", true), NULL);
     const char *name = mode != NULL && strncmp(mode, "host-", 5) == 0 ? mode : model;
 
     if (type != NULL && strcmp(type, "kvm") == 0 && name != NULL) {
@@ -189,7 +189,7 @@ static void fetch_vm_details(struct cli *c, struct inspection *in)
     in->models = json_object_new_object();
     in->stops = json_object_new_object();
     for (size_t i = 0; i < out_length(vms) && client_now_ms() < until; i++) {
-        const char *vm = judge_text(json_object_array_get_idx(vms, i), "name");
+        const char *vm = judge_get_text_or_dash(json_object_array_get_idx(vms, i), "name");
         struct json_object *args = client_args("vm", vm, NULL), *result = NULL;
         struct err err = ERR_INIT;
 
@@ -197,7 +197,7 @@ static void fetch_vm_details(struct cli *c, struct inspection *in)
         if (client_call(c, "vm show", args, &result, &err) == 0 && !out_is_null(result, "xml")) {
             struct json_object *stop = out_get(out_get(result, "settings"), "stop_timeout_ms");
 
-            put_model(in->models, vm, get_text(result, "xml"));
+            record_vm_cpu_model(in->models, vm, get_text(result, "xml"));
             put_int(in->stops, vm, json_object_get_int64(stop));
         }
         json_object_put(result);
@@ -222,7 +222,7 @@ static void fetch_volume_details(struct cli *c, struct json_object *volumes)
     }
 }
 
-void cluster_inspect(struct cli *c, struct inspection *in)
+void cluster_collect_validation_data(struct cli *c, struct inspection *in)
 {
     struct json_object *result = NULL;
     struct err err = ERR_INIT;
@@ -232,7 +232,7 @@ void cluster_inspect(struct cli *c, struct inspection *in)
     }
     json_object_put(result);
     in->fences = cluster_test_fences(c);
-    cluster_add_takeovers(c, out_get(in->status, "nodes"));
+    cluster_fetch_node_takeover_times(c, out_get(in->status, "nodes"));
     fetch_volume_details(c, out_get(in->status, "volumes"));
     in->plans = fetch_drain_plans(c, out_get(in->status, "nodes"));
     fetch_vm_details(c, in);

@@ -15,9 +15,9 @@ static void append_string(char *out, size_t size, const char *text)
 }
 
 /* Appends the hosts from `first` on whose value equals `of`, such as " (node1, node2)". */
-static void add_names(const struct inspection *in,
-                      const char *(*value)(const struct inspected *host, const void *x), const void *x,
-                      const char *of, unsigned first, char *out, size_t size)
+static void append_hosts_with_value(const struct inspection *in,
+                                    const char *(*value)(const struct inspected *host, const void *x),
+                                    const void *x, const char *of, unsigned first, char *out, size_t size)
 {
     unsigned names = 0;
     char more[32];
@@ -36,9 +36,9 @@ static void add_names(const struct inspection *in,
 }
 
 /* Whether an earlier host has the same value. */
-static bool is_earlier_value(const struct inspection *in,
-                             const char *(*value)(const struct inspected *host, const void *x), const void *x,
-                             const char *of, unsigned host)
+static bool earlier_host_has_value(const struct inspection *in,
+                                   const char *(*value)(const struct inspected *host, const void *x),
+                                   const void *x, const char *of, unsigned host)
 {
     for (unsigned i = 0; i < host; i++) {
         const char *v = value(&in->host[i], x);
@@ -50,9 +50,9 @@ static bool is_earlier_value(const struct inspection *in,
     return false;
 }
 
-unsigned compare_hosts(const struct inspection *in,
-                       const char *(*value)(const struct inspected *host, const void *x), const void *x,
-                       char *out, size_t size)
+unsigned compare_value_across_hosts(const struct inspection *in,
+                                    const char *(*value)(const struct inspected *host, const void *x),
+                                    const void *x, char *out, size_t size)
 {
     unsigned values = 0;
     char first[256] = "";
@@ -66,7 +66,7 @@ unsigned compare_hosts(const struct inspection *in,
             continue;
         }
         (void)snprintf(of, sizeof of, "%s", v);
-        if (is_earlier_value(in, value, x, of, i)) {
+        if (earlier_host_has_value(in, value, x, of, i)) {
             continue;
         }
         if (values++ == 0) {
@@ -74,7 +74,7 @@ unsigned compare_hosts(const struct inspection *in,
         }
         append_string(out, size, values > 1 ? ", " : "");
         append_string(out, size, of);
-        add_names(in, value, x, of, i, out, size);
+        append_hosts_with_value(in, value, x, of, i, out, size);
     }
     if (values == 1) {
         (void)snprintf(out, size, "%s", first);
@@ -86,19 +86,20 @@ struct member {
     const char *topic, *key;
 };
 
-static const char *member_text(const struct inspected *host, const void *x)
+static const char *host_fact_text(const struct inspected *host, const void *x)
 {
     const struct member *m = x;
-    struct json_object *facts = judge_facts(host, m->topic);
+    struct json_object *facts = judge_get_host_topic_facts(host, m->topic);
 
-    return out_is_null(facts, m->key) || judge_text(facts, m->key)[0] == '\0' ? NULL
-                                                                              : judge_text(facts, m->key);
+    return out_is_null(facts, m->key) || judge_get_text_or_dash(facts, m->key)[0] == '\0'
+               ? NULL
+               : judge_get_text_or_dash(facts, m->key);
 }
 
-unsigned compare_member(const struct inspection *in, const char *topic, const char *key, char *out,
-                        size_t size)
+unsigned compare_fact_across_hosts(const struct inspection *in, const char *topic, const char *key, char *out,
+                                   size_t size)
 {
     const struct member m = {topic, key};
 
-    return compare_hosts(in, member_text, &m, out, size);
+    return compare_value_across_hosts(in, host_fact_text, &m, out, size);
 }

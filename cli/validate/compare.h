@@ -11,12 +11,12 @@
  * (node1, node2), 6.1.0-18 (node3)". If all hosts agree, writes only the value. Skips hosts whose value is
  * missing or empty. Returns the number of distinct values.
  */
-unsigned compare_member(const struct inspection *in, const char *topic, const char *key, char *out,
-                        size_t size);
-/* Like compare_member(), for any text that value() returns for a host. value() returns NULL to skip the
- * host; its result must stay valid for the next two calls. */
-unsigned compare_hosts(const struct inspection *in,
-                       const char *(*value)(const struct inspected *host, const void *x), const void *x,
-                       char *out, size_t size);
+unsigned compare_fact_across_hosts(const struct inspection *in, const char *topic, const char *key, char *out,
+                                   size_t size);
+/* Like compare_fact_across_hosts(), for any text that value() returns for a host. value() returns NULL to
+ * skip the host; its result must stay valid for the next two calls. */
+unsigned compare_value_across_hosts(const struct inspection *in,
+                                    const char *(*value)(const struct inspected *host, const void *x),
+                                    const void *x, char *out, size_t size);
 
 #endif

@@ -77,7 +77,7 @@ static void sanitize_text(char *text)
     *to = '\0';
 }
 
-struct json_object *findings_text(const char *text)
+struct json_object *findings_sanitized_json_string(const char *text)
 {
     char *copy = text != NULL ? strdup(text) : NULL;
     struct json_object *o;
@@ -91,17 +91,17 @@ struct json_object *findings_text(const char *text)
     return o;
 }
 
-static void put_sanitized(struct json_object *o, const char *key, const char *text)
+static void put_sanitized_text(struct json_object *o, const char *key, const char *text)
 {
-    put_json(o, key, findings_text(text));
+    put_json(o, key, findings_sanitized_json_string(text));
 }
 
 void findings_begin_topic(struct findings *f, const char *topic, const char *title)
 {
     struct json_object *o = json_object_new_object();
 
-    put_sanitized(o, "topic", topic);
-    put_sanitized(o, "title", title);
+    put_sanitized_text(o, "topic", topic);
+    put_sanitized_text(o, "title", title);
     f->tests = json_object_new_array();
     put_json(o, "tests", f->tests);
     append_json(f->topics, o);
@@ -112,7 +112,7 @@ static struct json_object *last_element(struct json_object *array)
     return json_object_array_get_idx(array, json_object_array_length(array) - 1);
 }
 
-static const char *title_of(const char *topic, const char *test)
+static const char *title_for_test(const char *topic, const char *test)
 {
     for (size_t i = 0; i < sizeof titles / sizeof *titles; i++) {
         if (strcmp(titles[i].topic, topic) == 0 && strcmp(titles[i].test, test) == 0) {
@@ -134,20 +134,20 @@ void findings_add(struct findings *f, enum verdict verdict, const char *host, co
         abort();
     }
     va_end(ap);
-    put_sanitized(o, "result", verdict_word(verdict));
-    put_sanitized(o, "host", host);
-    put_sanitized(o, "test", test);
-    put_sanitized(o, "title", title_of(get_text(last_element(f->topics), "topic"), test));
-    put_sanitized(o, "seen", text);
-    put_sanitized(o, "remedy", remedy);
+    put_sanitized_text(o, "result", verdict_word(verdict));
+    put_sanitized_text(o, "host", host);
+    put_sanitized_text(o, "test", test);
+    put_sanitized_text(o, "title", title_for_test(get_text(last_element(f->topics), "topic"), test));
+    put_sanitized_text(o, "seen", text);
+    put_sanitized_text(o, "remedy", remedy);
     append_json(f->tests, o);
     f->count[verdict]++;
     free(text);
 }
 
-void findings_title(struct findings *f, const char *title)
+void findings_set_last_test_title(struct findings *f, const char *title)
 {
-    put_sanitized(last_element(f->tests), "title", title);
+    put_sanitized_text(last_element(f->tests), "title", title);
 }
 
 static enum verdict verdict_of(struct json_object *test)
@@ -161,7 +161,8 @@ static enum verdict verdict_of(struct json_object *test)
     return v;
 }
 
-void findings_drop(struct findings *f, bool (*drop)(struct json_object *topic, struct json_object *test))
+void findings_remove_matching(struct findings *f,
+                              bool (*drop)(struct json_object *topic, struct json_object *test))
 {
     for (size_t i = 0; i < json_object_array_length(f->topics); i++) {
         struct json_object *topic = json_object_array_get_idx(f->topics, i),
@@ -178,7 +179,7 @@ void findings_drop(struct findings *f, bool (*drop)(struct json_object *topic, s
     }
 }
 
-enum verdict findings_verdict(const struct findings *f)
+enum verdict findings_overall_verdict(const struct findings *f)
 {
     return f->count[FAILED] > 0 ? FAILED : f->count[WARNING] > 0 ? WARNING : PASSED;
 }

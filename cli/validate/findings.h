@@ -33,14 +33,15 @@ void findings_begin_topic(struct findings *f, const char *topic, const char *tit
 void findings_add(struct findings *f, enum verdict verdict, const char *host, const char *test,
                   const char *remedy, const char *seen, ...) __attribute__((format(printf, 6, 7)));
 /* Replaces the title of the test that was added last. */
-void findings_title(struct findings *f, const char *title);
+void findings_set_last_test_title(struct findings *f, const char *title);
 /* Sanitizes untrusted text into one line that is safe for JSON, XML and terminals. The caller owns the
  * result, which is NULL if `text` is NULL. */
-struct json_object *findings_text(const char *text);
+struct json_object *findings_sanitized_json_string(const char *text);
 /* Removes the tests for which drop() returns true. */
-void findings_drop(struct findings *f, bool (*drop)(struct json_object *topic, struct json_object *test));
+void findings_remove_matching(struct findings *f,
+                              bool (*drop)(struct json_object *topic, struct json_object *test));
 /* Returns the worst verdict of all tests. */
-enum verdict findings_verdict(const struct findings *f);
+enum verdict findings_overall_verdict(const struct findings *f);
 /* Returns "passed", "warning" or "failed". */
 const char *verdict_word(enum verdict v);
 

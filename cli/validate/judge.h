@@ -43,23 +43,23 @@ void judge_all_topics(const struct inspection *in, struct findings *f);
 void judge_topic(const struct inspection *in, struct findings *f, const char *topic);
 
 /* Returns a host's facts for a topic, or NULL if the host reported none or only an error. */
-struct json_object *judge_facts(const struct inspected *host, const char *topic);
+struct json_object *judge_get_host_topic_facts(const struct inspected *host, const char *topic);
 /* Returns a text member, or "-". Unlike with out_text(), the result is valid as long as the object. */
-const char *judge_text(struct json_object *o, const char *key);
+const char *judge_get_text_or_dash(struct json_object *o, const char *key);
 
 /* Whether a node of the status was powered off to save power. */
-bool judge_is_asleep(struct json_object *node);
+bool judge_node_is_asleep(struct json_object *node);
 /* Whether the name is valid for a node. libvirt refuses to migrate to a host whose name begins with
  * "localhost". */
-bool judge_is_node_name(const char *name);
+bool judge_is_valid_node_name(const char *name);
 
 /* Whether the address is on a network with that role. If `address` is NULL, whether any network has the
  * role. */
-bool judge_has_role(const struct inspection *in, const char *address, const char *role);
+bool judge_address_has_network_role(const struct inspection *in, const char *address, const char *role);
 /* Whether the address is on a storage or migration network, whose traffic can delay corosync's packets. */
-bool judge_is_busy_network(const struct inspection *in, const char *address);
+bool judge_is_storage_or_migration_net(const struct inspection *in, const char *address);
 /* Checks the network roles, as part of the topic `network`. */
-void judge_roles(const struct inspection *in, struct findings *f);
+void judge_network_roles(const struct inspection *in, struct findings *f);
 
 /* One function per topic. Each checks all hosts. */
 void judge_system(const struct inspection *in, struct findings *f);

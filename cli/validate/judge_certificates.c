@@ -22,19 +22,21 @@ static const char *renewal_hint(struct json_object *certificate)
 
 static struct json_object *certificates_of(const struct inspected *host)
 {
-    return out_get(judge_facts(host, "certificates"), "certificates");
+    return out_get(judge_get_host_topic_facts(host, "certificates"), "certificates");
 }
 
 /* Returns the first of the host's corosync addresses that the certificate lacks, or NULL. */
-static const char *missing_address(const struct inspected *host, struct json_object *certificate)
+static const char *address_missing_from_certificate(const struct inspected *host,
+                                                    struct json_object *certificate)
 {
-    struct json_object *links = out_get(judge_facts(host, "network"), "links");
+    struct json_object *links = out_get(judge_get_host_topic_facts(host, "network"), "links");
 
     for (size_t i = 0; i < out_length(links); i++) {
         struct json_object *link = json_object_array_get_idx(links, i);
 
-        if (out_bool(link, "here") && !out_has(out_get(certificate, "names"), judge_text(link, "address"))) {
-            return judge_text(link, "address");
+        if (out_bool(link, "here") &&
+            !out_has(out_get(certificate, "names"), judge_get_text_or_dash(link, "address"))) {
+            return judge_get_text_or_dash(link, "address");
         }
     }
     return NULL;
@@ -43,11 +45,11 @@ static const char *missing_address(const struct inspected *host, struct json_obj
 /* Returns true if the certificate is valid and does not expire soon. */
 static bool judge_certificate(const struct inspected *host, struct json_object *c, struct findings *f)
 {
-    const char *use = judge_text(c, "use"), *address = missing_address(host, c);
+    const char *use = judge_get_text_or_dash(c, "use"), *address = address_missing_from_certificate(host, c);
 
     if (!out_is_null(c, "fault")) {
-        findings_add(f, FAILED, host->host, use, renewal_hint(c), "%s: %s", judge_text(c, "file"),
-                     judge_text(c, "fault"));
+        findings_add(f, FAILED, host->host, use, renewal_hint(c), "%s: %s", judge_get_text_or_dash(c, "file"),
+                     judge_get_text_or_dash(c, "fault"));
         return false;
     }
     /* Only a server certificate must contain the host's addresses. */
@@ -55,12 +57,12 @@ static bool judge_certificate(const struct inspected *host, struct json_object *
         findings_add(
             f, FAILED, host->host, use, renewal_hint(c),
             "certificate %s does not include the address %s, which the other hosts use to reach this host",
-            judge_text(c, "file"), address);
+            judge_get_text_or_dash(c, "file"), address);
         return false;
     }
     if (out_int(c, "days") < SOON_DAYS) {
         findings_add(f, WARNING, host->host, use, renewal_hint(c), "certificate %s expires in %lld days",
-                     judge_text(c, "file"), (long long)out_int(c, "days"));
+                     judge_get_text_or_dash(c, "file"), (long long)out_int(c, "days"));
         return false;
     }
     return true;
@@ -74,20 +76,20 @@ static const char *certificate_ca(const struct inspected *host, const void *use)
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *c = json_object_array_get_idx(all, i);
 
-        if (strcmp(judge_text(c, "use"), use) == 0 && !out_is_null(c, "authority")) {
-            return judge_text(c, "authority");
+        if (strcmp(judge_get_text_or_dash(c, "use"), use) == 0 && !out_is_null(c, "authority")) {
+            return judge_get_text_or_dash(c, "authority");
         }
     }
     return NULL;
 }
 
-static bool judge_authorities(const struct inspection *in, struct findings *f)
+static bool check_hosts_trust_same_ca(const struct inspection *in, struct findings *f)
 {
     static const char *const uses[] = {"libvirt's server certificate", "QEMU's server certificate"};
     char all[900];
 
     for (size_t i = 0; i < sizeof uses / sizeof *uses; i++) {
-        if (compare_hosts(in, certificate_ca, uses[i], all, sizeof all) > 1) {
+        if (compare_value_across_hosts(in, certificate_ca, uses[i], all, sizeof all) > 1) {
             findings_add(f, FAILED, NULL, "authority", ISSUE_HINT,
                          "%s: the hosts trust different certificate authorities (CAs), so they reject each "
                          "other's connections: %s",
@@ -104,8 +106,8 @@ static bool is_tls_required(const struct inspection *in)
     for (size_t i = 0; i < out_length(in->options); i++) {
         struct json_object *o = json_object_array_get_idx(in->options, i);
 
-        if (strcmp(judge_text(o, "key"), "migration_transport") == 0) {
-            return strcmp(judge_text(o, "value"), "tls") == 0;
+        if (strcmp(judge_get_text_or_dash(o, "key"), "migration_transport") == 0) {
+            return strcmp(judge_get_text_or_dash(o, "value"), "tls") == 0;
         }
     }
     return false;
@@ -129,13 +131,13 @@ void judge_certificates(const struct inspection *in, struct findings *f)
             days = out_int(c, "days") < days ? out_int(c, "days") : days;
         }
     }
-    fine = judge_authorities(in, f) && fine;
+    fine = check_hosts_trust_same_ca(in, f) && fine;
     for (unsigned i = 0; i < in->hosts && (with > 0 || needed); i++) {
         struct json_object *all = certificates_of(&in->host[i]);
 
         /* Skip a host that is not a member yet, because it gets its certificate when it joins. */
         if (all != NULL && out_length(all) == 0 &&
-            !out_is_null(judge_facts(&in->host[i], "membership"), "journal")) {
+            !out_is_null(judge_get_host_topic_facts(&in->host[i], "membership"), "journal")) {
             findings_add(f, WARNING, in->host[i].host, "certificates", ISSUE_HINT,
                          "the host has no certificates: %s",
                          needed ? "no VM can live migrate to or from it, because migration_transport is tls"

@@ -26,7 +26,7 @@ static int64_t measured_offset_us(const struct inspected *by, const struct inspe
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *p = json_object_array_get_idx(list, i);
 
-        if (strcmp(judge_text(p, "name"), of->host) == 0 && !out_is_null(p, "clock_ahead_us") &&
+        if (strcmp(judge_get_text_or_dash(p, "name"), of->host) == 0 && !out_is_null(p, "clock_ahead_us") &&
             out_int(p, "clock_error_us") < error) {
             error = out_int(p, "clock_error_us");
             best = out_int(p, "clock_ahead_us");
@@ -39,7 +39,8 @@ static int64_t measured_offset_us(const struct inspected *by, const struct inspe
 static int64_t clock_ahead_us(const struct inspected *first, const struct inspected *host)
 {
     int64_t us = measured_offset_us(first, host), back = measured_offset_us(host, first);
-    struct json_object *a = judge_facts(first, "clocks"), *b = judge_facts(host, "clocks");
+    struct json_object *a = judge_get_host_topic_facts(first, "clocks"),
+                       *b = judge_get_host_topic_facts(host, "clocks");
 
     if (us != NO_OFFSET || back != NO_OFFSET) {
         return us != NO_OFFSET ? us : -back;
@@ -48,7 +49,7 @@ static int64_t clock_ahead_us(const struct inspected *first, const struct inspec
     return us > COARSE_US || us < -COARSE_US ? us : 0;
 }
 
-static int by_size(const void *a, const void *b)
+static int compare_int64_ascending(const void *a, const void *b)
 {
     const int64_t *x = a, *y = b;
 
@@ -57,14 +58,14 @@ static int by_size(const void *a, const void *b)
 
 /* Compares each clock with the median, so that the one wrong clock is reported rather than the correct
  * ones. */
-static void judge_offsets(const struct inspected *const *host, unsigned n, struct findings *f)
+static void check_clock_offsets(const struct inspected *const *host, unsigned n, struct findings *f)
 {
     int64_t us[HOSTS_MAX], sorted[HOSTS_MAX], worst = 0;
 
     for (unsigned i = 0; i < n; i++) {
         sorted[i] = us[i] = i == 0 ? 0 : clock_ahead_us(host[0], host[i]);
     }
-    qsort(sorted, n, sizeof *sorted, by_size);
+    qsort(sorted, n, sizeof *sorted, compare_int64_ascending);
     for (unsigned i = 0; i < n; i++) {
         int64_t off = us[i] - sorted[(n - 1) / 2], size = off < 0 ? -off : off;
 
@@ -91,7 +92,7 @@ static const char *active_time_service(struct json_object *facts)
     if (units != NULL) {
         JSON_EACH(units, it)
         {
-            if (strcmp(judge_text(json_object_iter_peek_value(&it), "active"), "active") == 0) {
+            if (strcmp(judge_get_text_or_dash(json_object_iter_peek_value(&it), "active"), "active") == 0) {
                 return json_object_iter_peek_name(&it);
             }
         }
@@ -99,9 +100,9 @@ static const char *active_time_service(struct json_object *facts)
     return NULL;
 }
 
-static void judge_service(const struct inspected *host, struct findings *f)
+static void check_time_sync_service(const struct inspected *host, struct findings *f)
 {
-    struct json_object *facts = judge_facts(host, "clocks");
+    struct json_object *facts = judge_get_host_topic_facts(host, "clocks");
     const char *unit = active_time_service(facts);
 
     if (out_bool(facts, "synchronized")) {
@@ -123,14 +124,14 @@ void judge_clocks(const struct inspection *in, struct findings *f)
     unsigned n = 0;
 
     for (unsigned i = 0; i < in->hosts && n < HOSTS_MAX; i++) {
-        if (judge_facts(&in->host[i], "clocks") != NULL) {
+        if (judge_get_host_topic_facts(&in->host[i], "clocks") != NULL) {
             host[n++] = &in->host[i];
         }
     }
     if (n > 0) {
-        judge_offsets(host, n, f);
+        check_clock_offsets(host, n, f);
     }
     for (unsigned i = 0; i < n; i++) {
-        judge_service(host[i], f);
+        check_time_sync_service(host[i], f);
     }
 }

@@ -12,7 +12,7 @@
 #include "output/output.h"
 
 /* Warns about exactly two votes, because one crash then costs the other node its quorum. */
-static void judge_size(struct findings *f, int64_t votes, const char *of)
+static void check_cluster_vote_count(struct findings *f, int64_t votes, const char *of)
 {
     if (votes == 2) {
         findings_add(f, WARNING, NULL, "size",
@@ -33,7 +33,7 @@ static void judge_quorum(struct findings *f, struct json_object *cluster)
 
     if (!out_bool(cluster, "quorate")) {
         findings_add(f, FAILED, NULL, "quorum", "start the missing nodes; to list them: clusterctl quorum",
-                     "no quorum: %s", judge_text(cluster, "problem"));
+                     "no quorum: %s", judge_get_text_or_dash(cluster, "problem"));
     } else if (votes < all) {
         findings_add(
             f, WARNING, NULL, "quorum", "bring the missing nodes back; to list them: clusterctl quorum",
@@ -44,22 +44,22 @@ static void judge_quorum(struct findings *f, struct json_object *cluster)
     }
 }
 
-bool judge_is_asleep(struct json_object *node)
+bool judge_node_is_asleep(struct json_object *node)
 {
-    return strcmp(judge_text(node, "power"), "asleep") == 0 &&
-           strcmp(judge_text(node, "state"), "offline") == 0;
+    return strcmp(judge_get_text_or_dash(node, "power"), "asleep") == 0 &&
+           strcmp(judge_get_text_or_dash(node, "state"), "offline") == 0;
 }
 
-static void judge_nodes(struct findings *f, struct json_object *nodes)
+static void check_node_states(struct findings *f, struct json_object *nodes)
 {
     for (size_t i = 0; i < out_length(nodes); i++) {
         struct json_object *n = json_object_array_get_idx(nodes, i);
-        const char *name = judge_text(n, "name"), *state = judge_text(n, "state"),
-                   *mode = judge_text(n, "mode");
+        const char *name = judge_get_text_or_dash(n, "name"), *state = judge_get_text_or_dash(n, "state"),
+                   *mode = judge_get_text_or_dash(n, "mode");
         char hint[160];
 
         (void)snprintf(hint, sizeof hint, "to see why: clusterctl explain node %s", name);
-        if (judge_is_asleep(n)) {
+        if (judge_node_is_asleep(n)) {
             findings_add(f, PASSED, name, "node", NULL, "asleep to save power, and therefore not tested");
         } else if (strcmp(state, "online") != 0) {
             findings_add(f, FAILED, name, "node", hint, "the node is not online (state: %s)", state);
@@ -75,10 +75,10 @@ static void judge_nodes(struct findings *f, struct json_object *nodes)
 
 /* ---- fence devices ---- */
 
-static void judge_fence(struct findings *f, struct json_object *fence)
+static void check_fence_device_test_result(struct findings *f, struct json_object *fence)
 {
     struct json_object *test = out_get(fence, "test");
-    const char *name = judge_text(fence, "name"), *state = judge_text(test, "state");
+    const char *name = judge_get_text_or_dash(fence, "name"), *state = judge_get_text_or_dash(test, "state");
     char hint[160];
 
     (void)snprintf(hint, sizeof hint, "fix the device, then: clusterctl fence test %s", name);
@@ -93,22 +93,24 @@ static void judge_fence(struct findings *f, struct json_object *fence)
                      out_join(out_get(fence, "nodes")));
     } else if (test == NULL) {
         findings_add(f, WARNING, NULL, "fence device", hint, "'%s' could not be tested: %s", name,
-                     judge_text(fence, "untested"));
+                     judge_get_text_or_dash(fence, "untested"));
     } else {
         findings_add(f, FAILED, NULL, "fence device", hint, "'%s' cannot report the status of %s: %s", name,
                      out_join(out_get(fence, "nodes")),
-                     out_is_null(test, "error") ? "no response within 1 min" : judge_text(test, "error"));
+                     out_is_null(test, "error") ? "no response within 1 min"
+                                                : judge_get_text_or_dash(test, "error"));
     }
 }
 
-static void judge_fencing(struct findings *f, struct json_object *fences, struct json_object *nodes)
+static void check_nodes_can_be_fenced(struct findings *f, struct json_object *fences,
+                                      struct json_object *nodes)
 {
     for (size_t i = 0; i < out_length(fences); i++) {
-        judge_fence(f, json_object_array_get_idx(fences, i));
+        check_fence_device_test_result(f, json_object_array_get_idx(fences, i));
     }
     for (size_t i = 0; i < out_length(nodes) && out_length(nodes) > 1; i++) {
         struct json_object *node = json_object_array_get_idx(nodes, i);
-        const char *name = judge_text(node, "name");
+        const char *name = judge_get_text_or_dash(node, "name");
         int64_t takeover = out_int(node, "takeover_ms");
         bool reached = false;
 
@@ -135,16 +137,17 @@ static void judge_fencing(struct findings *f, struct json_object *fences, struct
 static bool list_has_name(struct json_object *list, const char *name)
 {
     for (size_t i = 0; i < out_length(list); i++) {
-        if (strcmp(judge_text(json_object_array_get_idx(list, i), "name"), name) == 0) {
+        if (strcmp(judge_get_text_or_dash(json_object_array_get_idx(list, i), "name"), name) == 0) {
             return true;
         }
     }
     return false;
 }
 
-static bool is_of_quorum_or_fencing(struct json_object *problem)
+static bool is_quorum_or_fencing_problem(struct json_object *problem)
 {
-    const char *code = judge_text(problem, "code"), *text = judge_text(problem, "text");
+    const char *code = judge_get_text_or_dash(problem, "code"),
+               *text = judge_get_text_or_dash(problem, "text");
 
     if (out_is_null(problem, "code")) { /* an older clusterd */
         return strncmp(text, "no quorum", strlen("no quorum")) == 0 ||
@@ -156,21 +159,22 @@ static bool is_of_quorum_or_fencing(struct json_object *problem)
 
 /* Whether another test covers this problem. Nodes, fence devices, VMs, volumes and quorum have their own
  * tests. */
-static bool has_own_test(struct json_object *status, struct json_object *fences, struct json_object *problem)
+static bool problem_is_covered_by_other_test(struct json_object *status, struct json_object *fences,
+                                             struct json_object *problem)
 {
-    const char *about = judge_text(problem, "about");
+    const char *about = judge_get_text_or_dash(problem, "about");
 
     return list_has_name(out_get(status, "nodes"), about) || list_has_name(out_get(status, "vms"), about) ||
            list_has_name(out_get(status, "volumes"), about) || list_has_name(fences, about) ||
-           is_of_quorum_or_fencing(problem);
+           is_quorum_or_fencing_problem(problem);
 }
 
 static bool is_caused_by_update(struct json_object *status, struct json_object *problem)
 {
     struct json_object *ops = out_get(status, "operations");
 
-    for (size_t i = 0; i < out_length(ops) && strcmp(judge_text(problem, "code"), "mixed-versions") == 0;
-         i++) {
+    for (size_t i = 0;
+         i < out_length(ops) && strcmp(judge_get_text_or_dash(problem, "code"), "mixed-versions") == 0; i++) {
         if (!out_is_null(json_object_array_get_idx(ops, i), "activity")) {
             return true;
         }
@@ -178,26 +182,29 @@ static bool is_caused_by_update(struct json_object *status, struct json_object *
     return false;
 }
 
-static void judge_problems(struct findings *f, struct json_object *status, struct json_object *fences)
+static void report_other_status_problems(struct findings *f, struct json_object *status,
+                                         struct json_object *fences)
 {
     struct json_object *problems = out_get(status, "problems");
 
     for (size_t i = 0; i < out_length(problems); i++) {
         struct json_object *p = json_object_array_get_idx(problems, i);
 
-        if (!has_own_test(status, fences, p) && !is_caused_by_update(status, p)) {
-            findings_add(f, WARNING, NULL, "status", out_is_null(p, "hint") ? NULL : judge_text(p, "hint"),
-                         "%s", judge_text(p, "text"));
+        if (!problem_is_covered_by_other_test(status, fences, p) && !is_caused_by_update(status, p)) {
+            findings_add(f, WARNING, NULL, "status",
+                         out_is_null(p, "hint") ? NULL : judge_get_text_or_dash(p, "hint"), "%s",
+                         judge_get_text_or_dash(p, "text"));
         }
     }
 }
 
 /* Warns about each host that belongs to a cluster, because that cluster cannot be checked without
  * clusterd. */
-static void judge_membership(const struct inspection *in, struct findings *f)
+static void warn_if_hosts_belong_to_cluster(const struct inspection *in, struct findings *f)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *corosync = out_get(judge_facts(&in->host[i], "membership"), "corosync");
+        struct json_object *corosync =
+            out_get(judge_get_host_topic_facts(&in->host[i], "membership"), "corosync");
 
         if (corosync != NULL && !out_bool(corosync, "free")) {
             findings_add(
@@ -206,7 +213,7 @@ static void judge_membership(const struct inspection *in, struct findings *f)
                 "of that cluster: clusterctl validate",
                 "the host is configured as a node of cluster '%s', but that cluster was not checked: its "
                 "status cannot be read from the host where you ran this command",
-                judge_text(corosync, "cluster"));
+                judge_get_text_or_dash(corosync, "cluster"));
         }
     }
 }
@@ -216,13 +223,13 @@ void judge_cluster(const struct inspection *in, struct findings *f)
     struct json_object *cluster = out_get(in->status, "cluster"), *nodes = out_get(in->status, "nodes");
 
     if (in->status == NULL) {
-        judge_size(f, in->hosts, "hosts");
-        judge_membership(in, f);
+        check_cluster_vote_count(f, in->hosts, "hosts");
+        warn_if_hosts_belong_to_cluster(in, f);
         return;
     }
     judge_quorum(f, cluster);
-    judge_size(f, out_int(cluster, "expected_votes"), "nodes");
-    judge_nodes(f, nodes);
-    judge_fencing(f, in->fences, nodes);
-    judge_problems(f, in->status, in->fences);
+    check_cluster_vote_count(f, out_int(cluster, "expected_votes"), "nodes");
+    check_node_states(f, nodes);
+    check_nodes_can_be_fenced(f, in->fences, nodes);
+    report_other_status_problems(f, in->status, in->fences);
 }

@@ -13,12 +13,12 @@
 
 static bool member_equals(struct json_object *o, const char *key, const char *text)
 {
-    return !out_is_null(o, key) && strcmp(judge_text(o, key), text) == 0;
+    return !out_is_null(o, key) && strcmp(judge_get_text_or_dash(o, key), text) == 0;
 }
 
 static bool libvirt_is_unreachable(struct json_object *facts, char *seen, size_t size)
 {
-    (void)snprintf(seen, size, "%s", judge_text(facts, "refuses"));
+    (void)snprintf(seen, size, "%s", judge_get_text_or_dash(facts, "refuses"));
     return !out_is_null(facts, "refuses");
 }
 
@@ -51,7 +51,7 @@ static bool has_auto_shutdown(struct json_object *facts, char *seen, size_t size
             (void)snprintf(seen, size,
                            "qemu.conf sets %s = \"%s\": at host shutdown, libvirt stops the VMs instead of "
                            "letting the cluster migrate them",
-                           keys[i], judge_text(qemu, keys[i]));
+                           keys[i], judge_get_text_or_dash(qemu, keys[i]));
             return true;
         }
     }
@@ -65,18 +65,20 @@ static bool keepalive_is_off(struct json_object *facts, char *seen, size_t size)
     (void)snprintf(
         seen, size,
         "qemu.conf sets keepalive_interval = %s: a migration hangs forever if the target host fails",
-        judge_text(qemu, "keepalive_interval"));
+        judge_get_text_or_dash(qemu, "keepalive_interval"));
     return !out_is_null(qemu, "keepalive_interval") &&
-           strtol(judge_text(qemu, "keepalive_interval"), NULL, 10) <= 0;
+           strtol(judge_get_text_or_dash(qemu, "keepalive_interval"), NULL, 10) <= 0;
 }
 
-static bool has_custom_ports(struct json_object *facts, char *seen, size_t size)
+static bool has_custom_migration_ports(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *qemu = out_get(facts, "qemu");
-    const char *from =
-                   out_is_null(qemu, "migration_port_min") ? "49152" : judge_text(qemu, "migration_port_min"),
-               *to =
-                   out_is_null(qemu, "migration_port_max") ? "49215" : judge_text(qemu, "migration_port_max");
+    const char *from = out_is_null(qemu, "migration_port_min")
+                           ? "49152"
+                           : judge_get_text_or_dash(qemu, "migration_port_min"),
+               *to = out_is_null(qemu, "migration_port_max")
+                         ? "49215"
+                         : judge_get_text_or_dash(qemu, "migration_port_max");
 
     (void)snprintf(seen, size,
                    "qemu.conf sets TCP ports %s to %s for incoming migrations, but clusterd opens only the "
@@ -85,7 +87,7 @@ static bool has_custom_ports(struct json_object *facts, char *seen, size_t size)
     return strcmp(from, "49152") != 0 || strcmp(to, "49215") != 0;
 }
 
-static bool allows_open_tcp(struct json_object *facts, char *seen, size_t size)
+static bool allows_unauthenticated_tcp(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *units = out_get(facts, "units");
 
@@ -167,11 +169,11 @@ static const struct {
     {"keepalive", WARNING, keepalive_is_off,
      "remove keepalive_interval from /etc/libvirt/qemu.conf, then restart libvirt",
      "libvirt's keepalive is enabled, so a migration is aborted if the target host fails"},
-    {"ports of moves", WARNING, has_custom_ports,
+    {"ports of moves", WARNING, has_custom_migration_ports,
      "open these ports in the firewalls manually, or remove migration_port_min and migration_port_max from "
      "/etc/libvirt/qemu.conf",
      "incoming migrations use the default TCP ports 49152 to 49215"},
-    {"access", FAILED, allows_open_tcp,
+    {"access", FAILED, allows_unauthenticated_tcp,
      "close the port (systemctl disable --now libvirtd-tcp.socket), or require authentication: set auth_tcp "
      "= \"sasl\" in /etc/libvirt/libvirtd.conf",
      "libvirt accepts no unauthenticated TCP connections"},
@@ -206,7 +208,7 @@ static const struct {
 
 static const char *libvirt_fact(const struct inspected *host, const void *key)
 {
-    struct json_object *facts = judge_facts(host, "libvirt");
+    struct json_object *facts = judge_get_host_topic_facts(host, "libvirt");
 
     if (out_is_null(facts, key)) {
         return NULL;
@@ -214,14 +216,14 @@ static const char *libvirt_fact(const struct inspected *host, const void *key)
     if (json_object_is_type(out_get(facts, key), json_type_array)) {
         return out_length(out_get(facts, key)) > 0 ? out_join(out_get(facts, key)) : "none";
     }
-    return judge_text(facts, key);
+    return judge_get_text_or_dash(facts, key);
 }
 
-static void judge_equal_settings(const struct inspection *in, struct findings *f)
+static void check_settings_match_across_hosts(const struct inspection *in, struct findings *f)
 {
     for (size_t i = 0; i < sizeof same / sizeof *same; i++) {
         char all[900];
-        unsigned n = compare_hosts(in, libvirt_fact, same[i].key, all, sizeof all);
+        unsigned n = compare_value_across_hosts(in, libvirt_fact, same[i].key, all, sizeof all);
 
         if (n > 0) {
             findings_add(f, n > 1 ? same[i].differs : PASSED, NULL, same[i].test,
@@ -237,7 +239,7 @@ void judge_libvirt(const struct inspection *in, struct findings *f)
         unsigned known = 0, wrong = 0;
 
         for (unsigned k = 0; k < in->hosts; k++) {
-            struct json_object *facts = judge_facts(&in->host[k], "libvirt");
+            struct json_object *facts = judge_get_host_topic_facts(&in->host[k], "libvirt");
             char seen[900];
 
             known += facts != NULL;
@@ -253,5 +255,5 @@ void judge_libvirt(const struct inspection *in, struct findings *f)
             findings_add(f, PASSED, NULL, tests[i].test, NULL, "%s", tests[i].well);
         }
     }
-    judge_equal_settings(in, f);
+    check_settings_match_across_hosts(in, f);
 }

@@ -15,7 +15,7 @@
 #define AIO_FEW_TIMES 8
 
 /* Like the following checks, returns true if there is no problem. */
-static bool judge_swap(const char *host, struct json_object *facts, struct findings *f)
+static bool check_swap_usage(const char *host, struct json_object *facts, struct findings *f)
 {
     int64_t used = out_int(facts, "swap") - out_int(facts, "swap_free");
 
@@ -29,7 +29,7 @@ static bool judge_swap(const char *host, struct json_object *facts, struct findi
     return false;
 }
 
-static bool judge_overcommit(const char *host, struct json_object *facts, struct findings *f)
+static bool check_memory_overcommit(const char *host, struct json_object *facts, struct findings *f)
 {
     if (out_int(facts, "overcommit") != 2) {
         return true;
@@ -41,7 +41,7 @@ static bool judge_overcommit(const char *host, struct json_object *facts, struct
     return false;
 }
 
-static bool judge_aio(const char *host, struct json_object *facts, struct findings *f)
+static bool check_free_aio_slots(const char *host, struct json_object *facts, struct findings *f)
 {
     int64_t used = out_int(facts, "aio_used"), most = out_int(facts, "aio_max");
 
@@ -56,7 +56,7 @@ static bool judge_aio(const char *host, struct json_object *facts, struct findin
     return false;
 }
 
-static bool judge_space(const char *host, struct json_object *facts, struct findings *f)
+static bool check_journal_free_space(const char *host, struct json_object *facts, struct findings *f)
 {
     int64_t space = out_int(facts, "state_free");
 
@@ -70,7 +70,7 @@ static bool judge_space(const char *host, struct json_object *facts, struct find
     return false;
 }
 
-static bool judge_sync(const char *host, struct json_object *facts, struct findings *f)
+static bool check_journal_sync_latency(const char *host, struct json_object *facts, struct findings *f)
 {
     int64_t us = out_int(facts, "state_sync_us");
 
@@ -85,7 +85,7 @@ static bool judge_sync(const char *host, struct json_object *facts, struct findi
     return false;
 }
 
-static bool judge_ecc_errors(const char *host, struct json_object *facts, struct findings *f)
+static bool check_ecc_errors(const char *host, struct json_object *facts, struct findings *f)
 {
     int64_t lost = out_int(facts, "uncorrected"), corrected = out_int(facts, "corrected");
 
@@ -100,9 +100,9 @@ static bool judge_ecc_errors(const char *host, struct json_object *facts, struct
 }
 
 /* Warns if systemd limits the total memory of all VMs, because the cluster does not know about that limit. */
-static bool judge_slice(const char *host, struct json_object *facts, struct findings *f)
+static bool check_machine_slice_memory_limit(const char *host, struct json_object *facts, struct findings *f)
 {
-    const char *most = judge_text(facts, "MemoryMax");
+    const char *most = judge_get_text_or_dash(facts, "MemoryMax");
 
     if (out_is_null(facts, "MemoryMax") || strtoll(most, NULL, 10) <= 0) { /* "infinity" */
         return true;
@@ -115,9 +115,9 @@ static bool judge_slice(const char *host, struct json_object *facts, struct find
     return false;
 }
 
-static bool judge_memory_setting(const char *host, struct json_object *facts, struct findings *f)
+static bool check_vm_memory_setting_fits_host(const char *host, struct json_object *facts, struct findings *f)
 {
-    int64_t share = strtoll(judge_text(facts, "memory_mib"), NULL, 10) * MIB;
+    int64_t share = strtoll(judge_get_text_or_dash(facts, "memory_mib"), NULL, 10) * MIB;
 
     if (share <= out_int(facts, "total")) {
         return true;
@@ -130,13 +130,13 @@ static bool judge_memory_setting(const char *host, struct json_object *facts, st
     return false;
 }
 
-static void judge_hugepages(const struct inspection *in, struct findings *f)
+static void check_hugepages_across_hosts(const struct inspection *in, struct findings *f)
 {
     unsigned with = 0, known = 0;
     const char *without = NULL;
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *facts = judge_facts(&in->host[i], "memory");
+        struct json_object *facts = judge_get_host_topic_facts(&in->host[i], "memory");
         bool has = out_length(out_get(facts, "hugepages")) > 0;
 
         known += facts != NULL;
@@ -155,25 +155,25 @@ void judge_memory(const struct inspection *in, struct findings *f)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         const char *host = in->host[i].host;
-        struct json_object *facts = judge_facts(&in->host[i], "memory");
+        struct json_object *facts = judge_get_host_topic_facts(&in->host[i], "memory");
         bool fine;
 
         if (facts == NULL) {
             continue;
         }
-        fine = judge_swap(host, facts, f);
-        fine = judge_overcommit(host, facts, f) && fine;
-        fine = judge_aio(host, facts, f) && fine;
-        fine = judge_space(host, facts, f) && fine;
-        fine = judge_sync(host, facts, f) && fine;
-        fine = judge_ecc_errors(host, facts, f) && fine;
-        fine = judge_slice(host, facts, f) && fine;
-        fine = judge_memory_setting(host, facts, f) && fine;
+        fine = check_swap_usage(host, facts, f);
+        fine = check_memory_overcommit(host, facts, f) && fine;
+        fine = check_free_aio_slots(host, facts, f) && fine;
+        fine = check_journal_free_space(host, facts, f) && fine;
+        fine = check_journal_sync_latency(host, facts, f) && fine;
+        fine = check_ecc_errors(host, facts, f) && fine;
+        fine = check_machine_slice_memory_limit(host, facts, f) && fine;
+        fine = check_vm_memory_setting_fits_host(host, facts, f) && fine;
         if (fine) {
             findings_add(f, PASSED, host, "memory", NULL, "%s total, %s available",
                          size_text((uint64_t)out_int(facts, "total")).text,
                          size_text((uint64_t)out_int(facts, "available")).text);
         }
     }
-    judge_hugepages(in, f);
+    check_hugepages_across_hosts(in, f);
 }

@@ -8,23 +8,23 @@
 #include "listing.h"
 #include "output/output.h"
 
-static const char *name_of(const struct inspected *host)
+static const char *reported_host_name(const struct inspected *host)
 {
-    return judge_text(judge_facts(host, "names"), "name");
+    return judge_get_text_or_dash(judge_get_host_topic_facts(host, "names"), "name");
 }
 
-bool judge_is_node_name(const char *name)
+bool judge_is_valid_node_name(const char *name)
 {
     return name_valid(name) && strncmp(name, "localhost", strlen("localhost")) != 0;
 }
 
 static void judge_host_name(const struct inspection *in, const struct inspected *host, struct findings *f)
 {
-    struct json_object *facts = judge_facts(host, "names");
-    const char *name = name_of(host);
+    struct json_object *facts = judge_get_host_topic_facts(host, "names");
+    const char *name = reported_host_name(host);
     char remedy[200];
 
-    if (!judge_is_node_name(name)) {
+    if (!judge_is_valid_node_name(name)) {
         findings_add(f, FAILED, host->host, "name",
                      "set a host name of at most 63 letters, digits, '.', '-' and '_' that does not begin "
                      "with 'localhost': hostnamectl set-hostname NAME",
@@ -32,7 +32,8 @@ static void judge_host_name(const struct inspection *in, const struct inspected 
         return;
     }
     for (const struct inspected *other = in->host; other < host; other++) {
-        if (judge_facts(other, "names") != NULL && strcmp(name_of(other), name) == 0) {
+        if (judge_get_host_topic_facts(other, "names") != NULL &&
+            strcmp(reported_host_name(other), name) == 0) {
             findings_add(f, FAILED, host->host, "name",
                          "give this host a unique name: hostnamectl set-hostname NAME",
                          "%s has the same host name, '%s'", other->host, name);
@@ -43,7 +44,7 @@ static void judge_host_name(const struct inspection *in, const struct inspected 
         (void)snprintf(remedy, sizeof remedy, "echo '127.0.1.1 %s' >>/etc/hosts", name);
         findings_add(f, WARNING, host->host, "name", remedy,
                      "the host cannot resolve its own name '%s' (%s), which delays libvirt and sudo", name,
-                     judge_text(facts, "unknown"));
+                     judge_get_text_or_dash(facts, "unknown"));
     }
 }
 
@@ -51,10 +52,10 @@ static void judge_host_name(const struct inspection *in, const struct inspected 
 
 static bool has_address(const struct inspected *host, const char *address)
 {
-    struct json_object *list = out_get(judge_facts(host, "network"), "addresses");
+    struct json_object *list = out_get(judge_get_host_topic_facts(host, "network"), "addresses");
 
     for (size_t i = 0; i < out_length(list); i++) {
-        if (strcmp(judge_text(json_object_array_get_idx(list, i), "address"), address) == 0) {
+        if (strcmp(judge_get_text_or_dash(json_object_array_get_idx(list, i), "address"), address) == 0) {
             return true;
         }
     }
@@ -66,7 +67,7 @@ static const char *wrong_resolved_address(const struct inspected *host, struct j
 {
     struct json_object *list = out_get(found, "addresses");
 
-    for (size_t i = 0; judge_facts(host, "network") != NULL && i < out_length(list); i++) {
+    for (size_t i = 0; judge_get_host_topic_facts(host, "network") != NULL && i < out_length(list); i++) {
         const char *address = text_at(list, i);
 
         if (!has_address(host, address)) {
@@ -77,15 +78,15 @@ static const char *wrong_resolved_address(const struct inspected *host, struct j
 }
 
 /* Returns an address of the host that the others can reach, for the suggested /etc/hosts line. */
-static const char *address_of(const struct inspected *host)
+static const char *reachable_host_address(const struct inspected *host)
 {
-    struct json_object *list = out_get(judge_facts(host, "network"), "addresses");
+    struct json_object *list = out_get(judge_get_host_topic_facts(host, "network"), "addresses");
 
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *a = json_object_array_get_idx(list, i);
 
         if (!out_bool(a, "inner")) {
-            return judge_text(a, "address");
+            return judge_get_text_or_dash(a, "address");
         }
     }
     return "ADDRESS";
@@ -96,7 +97,7 @@ static const char *address_of(const struct inspected *host)
 static void judge_name_resolution(const struct inspection *in, const struct inspected *host,
                                   struct findings *f)
 {
-    bool by_name = in->status != NULL && !out_bool(judge_facts(host, "names"), "certificate");
+    bool by_name = in->status != NULL && !out_bool(judge_get_host_topic_facts(host, "names"), "certificate");
     struct listing unknown = LISTING_INIT, wrong = LISTING_INIT;
     char remedy[300];
 
@@ -107,18 +108,19 @@ static void judge_name_resolution(const struct inspection *in, const struct insp
             struct json_object *n = json_object_array_get_idx(names, k);
             const char *other = wrong_resolved_address(host, n);
 
-            if (strcmp(judge_text(n, "host"), host->host) != 0) {
+            if (strcmp(judge_get_text_or_dash(n, "host"), host->host) != 0) {
                 continue;
             }
             if (other != NULL) {
-                listing_add(&wrong, "%s resolves '%s' to %s", in->host[i].host, judge_text(n, "name"), other);
+                listing_add(&wrong, "%s resolves '%s' to %s", in->host[i].host,
+                            judge_get_text_or_dash(n, "name"), other);
             } else if (!out_is_null(n, "error")) {
                 listing_add(&unknown, "%s", in->host[i].host);
             }
         }
     }
     (void)snprintf(remedy, sizeof remedy, "add this entry to DNS, or to /etc/hosts on those hosts: %s %s",
-                   address_of(host), name_of(host));
+                   reachable_host_address(host), reported_host_name(host));
     if (wrong.n > 0) {
         findings_add(f, by_name ? FAILED : WARNING, host->host, "known", remedy,
                      "the host name resolves to a wrong address: %s", listing_text(&wrong));
@@ -141,10 +143,10 @@ void judge_names(const struct inspection *in, struct findings *f)
     unsigned before = f->count[WARNING] + f->count[FAILED];
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        if (judge_facts(&in->host[i], "names") != NULL) {
+        if (judge_get_host_topic_facts(&in->host[i], "names") != NULL) {
             judge_host_name(in, &in->host[i], f);
             judge_name_resolution(in, &in->host[i], f);
-            listing_add(&all, "%s", name_of(&in->host[i]));
+            listing_add(&all, "%s", reported_host_name(&in->host[i]));
         }
     }
     if (all.n > 0 && f->count[WARNING] + f->count[FAILED] == before) {

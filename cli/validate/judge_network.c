@@ -22,7 +22,7 @@ struct network_summary {
     int64_t sent, received, median_us, worst_us, mtu;
 };
 
-static void add_path_result(struct network_summary *s, const struct net_path *w)
+static void add_path_to_network_summary(struct network_summary *s, const struct net_path *w)
 {
     int64_t sent = out_int(w->tried, "sent"), received = out_int(w->tried, "received");
     int64_t median = out_int(w->tried, "median_us"), worst = out_int(w->tried, "worst_us");
@@ -51,8 +51,8 @@ static void add_path_result(struct network_summary *s, const struct net_path *w)
 }
 
 /* Adds the findings for one network. `other` means that some network connects all hosts. */
-static void report_network(struct network_summary *s, const char *network, unsigned hosts, bool other,
-                           struct findings *f)
+static void add_network_findings(struct network_summary *s, const char *network, unsigned hosts, bool other,
+                                 struct findings *f)
 {
     bool lost_much = (s->sent - s->received) * 100 > s->sent * LOST_MAX;
 
@@ -98,7 +98,8 @@ static bool connects_all_hosts(const struct net_paths *w, const char *network, c
     return reached >= in->hosts * (in->hosts - 1);
 }
 
-static unsigned hosts_in(const struct net_paths *w, const char *network, const struct inspection *in)
+static unsigned count_hosts_in_network(const struct net_paths *w, const char *network,
+                                       const struct inspection *in)
 {
     unsigned n = 0;
 
@@ -113,7 +114,8 @@ static unsigned hosts_in(const struct net_paths *w, const char *network, const s
     return n;
 }
 
-static void judge_networks(const struct inspection *in, const struct net_paths *w, struct findings *f)
+static void check_connectivity_per_network(const struct inspection *in, const struct net_paths *w,
+                                           struct findings *f)
 {
     const char *network[NETWORKS];
     unsigned n = 0, whole = 0;
@@ -134,33 +136,35 @@ static void judge_networks(const struct inspection *in, const struct net_paths *
 
         for (size_t i = 0; i < w->n; i++) {
             if (strcmp(w->path[i].network, network[k]) == 0) {
-                add_path_result(&s, &w->path[i]);
+                add_path_to_network_summary(&s, &w->path[i]);
             }
         }
-        report_network(&s, network[k], hosts_in(w, network[k], in), whole > 0, f);
+        add_network_findings(&s, network[k], count_hosts_in_network(w, network[k], in), whole > 0, f);
     }
 }
 
 /* ---- corosync's links ---- */
 
 /* Reports the state of corosync's links, which corosync itself monitors continuously. */
-static void judge_links(const struct inspection *in, const struct inspected *host, struct findings *f)
+static void check_corosync_links(const struct inspection *in, const struct inspected *host,
+                                 struct findings *f)
 {
-    struct json_object *links = out_get(judge_facts(host, "network"), "links");
+    struct json_object *links = out_get(judge_get_host_topic_facts(host, "network"), "links");
     struct listing down = LISTING_INIT;
     int64_t worst = 0;
     unsigned up = 0;
 
     for (size_t i = 0; i < out_length(links); i++) {
         struct json_object *l = json_object_array_get_idx(links, i);
-        struct json_object *node = out_find(out_get(in->status, "nodes"), "name", judge_text(l, "node"));
+        struct json_object *node =
+            out_find(out_get(in->status, "nodes"), "name", judge_get_text_or_dash(l, "node"));
 
-        if (out_bool(l, "here") || judge_is_asleep(node)) {
+        if (out_bool(l, "here") || judge_node_is_asleep(node)) {
             continue;
         }
         if (!out_bool(l, "connected")) {
-            listing_add(&down, "link %" PRId64 " to %s at %s", out_int(l, "link"), judge_text(l, "node"),
-                        judge_text(l, "address"));
+            listing_add(&down, "link %" PRId64 " to %s at %s", out_int(l, "link"),
+                        judge_get_text_or_dash(l, "node"), judge_get_text_or_dash(l, "address"));
         } else {
             up++;
             worst = out_int(l, "latency_us") > worst ? out_int(l, "latency_us") : worst;
@@ -180,17 +184,18 @@ static void judge_links(const struct inspection *in, const struct inspected *hos
 /* ---- bridges ---- */
 
 /* Checks that all hosts have the same bridges, because a VM can run only on a host that has its bridge. */
-static void judge_bridges(const struct inspection *in, struct findings *f)
+static void check_hosts_have_same_bridges(const struct inspection *in, struct findings *f)
 {
     struct listing all = LISTING_INIT;
     bool alike = true;
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *own = judge_facts(&in->host[i], "network");
+        struct json_object *own = judge_get_host_topic_facts(&in->host[i], "network");
         struct listing missing = LISTING_INIT;
 
         for (unsigned other = 0; other < in->hosts; other++) {
-            struct json_object *list = out_get(judge_facts(&in->host[other], "network"), "bridges");
+            struct json_object *list =
+                out_get(judge_get_host_topic_facts(&in->host[other], "network"), "bridges");
 
             for (size_t k = 0; k < out_length(list); k++) {
                 const char *name = text_at(list, k);
@@ -219,9 +224,10 @@ static void judge_bridges(const struct inspection *in, struct findings *f)
 
 /* ---- each host ---- */
 
-static void judge_host(const struct inspection *in, const struct inspected *host, struct findings *f)
+static void check_host_network_interfaces(const struct inspection *in, const struct inspected *host,
+                                          struct findings *f)
 {
-    struct json_object *list = out_get(judge_facts(host, "network"), "addresses");
+    struct json_object *list = out_get(judge_get_host_topic_facts(host, "network"), "addresses");
     unsigned addresses = 0, others = 0;
 
     for (unsigned i = 0; i < in->hosts; i++) {
@@ -233,7 +239,7 @@ static void judge_host(const struct inspection *in, const struct inspected *host
 
         addresses += !out_bool(a, "inner");
         if (speed > 0 && speed < SLOW_MBIT) {
-            findings_add(f, WARNING, host->host, judge_text(a, "interface"),
+            findings_add(f, WARNING, host->host, judge_get_text_or_dash(a, "interface"),
                          "check for a faulty cable, or a port that is fixed to this speed (ethtool)",
                          "the link runs at only %" PRId64 " Mbit/s, so live migrations will be slow", speed);
         }
@@ -255,16 +261,16 @@ void judge_network(const struct inspection *in, struct findings *f)
 
     net_paths_init(&w, in);
     for (unsigned i = 0; i < in->hosts; i++) {
-        if (judge_facts(&in->host[i], "network") != NULL) {
-            judge_host(in, &in->host[i], f);
+        if (judge_get_host_topic_facts(&in->host[i], "network") != NULL) {
+            check_host_network_interfaces(in, &in->host[i], f);
         }
     }
-    judge_networks(in, &w, f);
-    judge_ports(in, &w, f);
+    check_connectivity_per_network(in, &w, f);
+    judge_port_reachability(in, &w, f);
     for (unsigned i = 0; i < in->hosts; i++) {
-        judge_links(in, &in->host[i], f);
+        check_corosync_links(in, &in->host[i], f);
     }
-    judge_bridges(in, f);
-    judge_roles(in, f);
+    check_hosts_have_same_bridges(in, f);
+    judge_network_roles(in, f);
     net_paths_fini(&w);
 }

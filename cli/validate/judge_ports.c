@@ -41,7 +41,7 @@ static const struct firewall {
 
 static const struct firewall *firewall_of(const struct inspected *host)
 {
-    struct json_object *list = out_get(judge_facts(host, "network"), "firewalls");
+    struct json_object *list = out_get(judge_get_host_topic_facts(host, "network"), "firewalls");
     const char *name = out_length(list) > 0 ? text_at(list, 0) : "";
     const struct firewall *f = firewalls;
 
@@ -52,17 +52,17 @@ static const struct firewall *firewall_of(const struct inspected *host)
 }
 
 /* Reports the ports on this host that other hosts cannot reach. Returns true if there are any. */
-static bool judge_host(const struct inspection *in, const struct net_paths *w, const struct inspected *host,
-                       struct findings *f)
+static bool report_unreachable_host_ports(const struct inspection *in, const struct net_paths *w,
+                                          const struct inspected *host, struct findings *f)
 {
     struct listing ports = LISTING_INIT, hosts = LISTING_INIT;
     const struct firewall *wall = firewall_of(host);
-    bool later = wall->by_setup && !out_bool(judge_facts(host, "network"), "corosync");
+    bool later = wall->by_setup && !out_bool(judge_get_host_topic_facts(host, "network"), "corosync");
 
     for (size_t p = 0; host->probed != NULL && p < sizeof openings / sizeof *openings; p++) {
         for (unsigned i = 0; i < in->hosts; i++) {
             /* Skip a peer whose addresses are unknown, because no host listened for it. */
-            if (judge_facts(&in->host[i], "network") != NULL &&
+            if (judge_get_host_topic_facts(&in->host[i], "network") != NULL &&
                 !net_paths_port_is_open(w, &in->host[i], host, openings[p].port)) {
                 listing_add(&ports, "%s", openings[p].what);
                 listing_add(&hosts, "%s", in->host[i].host);
@@ -81,13 +81,13 @@ static bool judge_host(const struct inspection *in, const struct net_paths *w, c
     return ports.n > 0;
 }
 
-void judge_ports(const struct inspection *in, const struct net_paths *w, struct findings *f)
+void judge_port_reachability(const struct inspection *in, const struct net_paths *w, struct findings *f)
 {
     unsigned closed = 0, unknown = 0;
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        closed += judge_host(in, w, &in->host[i], f);
-        unknown += judge_facts(&in->host[i], "network") == NULL;
+        closed += report_unreachable_host_ports(in, w, &in->host[i], f);
+        unknown += judge_get_host_topic_facts(&in->host[i], "network") == NULL;
     }
     if (closed == 0 && unknown == 0 && w->n > 0) {
         findings_add(f, PASSED, NULL, "ports", NULL,

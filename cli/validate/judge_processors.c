@@ -11,24 +11,25 @@
 
 static bool has_kvm(const struct inspected *host)
 {
-    return strcmp(judge_text(judge_facts(host, "processors"), "kvm"), "works") == 0;
+    return strcmp(judge_get_text_or_dash(judge_get_host_topic_facts(host, "processors"), "kvm"), "works") ==
+           0;
 }
 
 /* What a host offers to guests. NULL for a host without KVM beside hosts with KVM, because it runs none of
  * their VMs. */
-static struct json_object *guests_of(const struct inspection *in, unsigned host)
+static struct json_object *host_guest_cpu_capabilities(const struct inspection *in, unsigned host)
 {
     for (unsigned i = 0; i < in->hosts && !has_kvm(&in->host[host]); i++) {
         if (has_kvm(&in->host[i])) {
             return NULL;
         }
     }
-    return out_get(judge_facts(&in->host[host], "processors"), "guests");
+    return out_get(judge_get_host_topic_facts(&in->host[host], "processors"), "guests");
 }
 
 static const char *kvm_remedy(struct json_object *facts)
 {
-    if (strcmp(judge_text(facts, "kvm"), "hangs") == 0) {
+    if (strcmp(judge_get_text_or_dash(facts, "kvm"), "hangs") == 0) {
         return "reboot the host and check the kernel log (dmesg); if the host is itself a VM, nested "
                "virtualization may not work";
     }
@@ -38,12 +39,12 @@ static const char *kvm_remedy(struct json_object *facts)
                                                "nested virtualization if the host is itself a VM";
 }
 
-static void judge_kvm(const struct inspection *in, struct findings *f)
+static void check_kvm_works(const struct inspection *in, struct findings *f)
 {
     unsigned works = 0, known = 0;
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *facts = judge_facts(&in->host[i], "processors");
+        struct json_object *facts = judge_get_host_topic_facts(&in->host[i], "processors");
 
         if (facts == NULL) {
             continue;
@@ -53,9 +54,11 @@ static void judge_kvm(const struct inspection *in, struct findings *f)
             works++;
         } else {
             findings_add(f, FAILED, in->host[i].host, "KVM", kvm_remedy(facts), "%s%s",
-                         strcmp(judge_text(facts, "kvm"), "absent") == 0  ? "/dev/kvm does not exist"
-                         : strcmp(judge_text(facts, "kvm"), "hangs") == 0 ? "a minimal test guest hangs"
-                                                                          : judge_text(facts, "kvm"),
+                         strcmp(judge_get_text_or_dash(facts, "kvm"), "absent") == 0
+                             ? "/dev/kvm does not exist"
+                         : strcmp(judge_get_text_or_dash(facts, "kvm"), "hangs") == 0
+                             ? "a minimal test guest hangs"
+                             : judge_get_text_or_dash(facts, "kvm"),
                          "; KVM guests cannot run");
         }
     }
@@ -65,10 +68,10 @@ static void judge_kvm(const struct inspection *in, struct findings *f)
 }
 
 /* True if every inspected host can run the model. Lowers *features to the smallest count among them. */
-static bool is_common(const struct inspection *in, const char *model, int64_t *features)
+static bool all_hosts_support_cpu_model(const struct inspection *in, const char *model, int64_t *features)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *models = out_get(guests_of(in, i), "models");
+        struct json_object *models = out_get(host_guest_cpu_capabilities(in, i), "models");
 
         if (models != NULL && out_is_null(models, model)) {
             return false;
@@ -81,7 +84,7 @@ static bool is_common(const struct inspection *in, const char *model, int64_t *f
 }
 
 /* Returns the model with the most features that all hosts can run, or NULL. *known counts those hosts. */
-static const char *common_model(const struct inspection *in, unsigned *known)
+static const char *best_common_cpu_model(const struct inspection *in, unsigned *known)
 {
     struct json_object *models = NULL;
     const char *best = NULL;
@@ -89,7 +92,7 @@ static const char *common_model(const struct inspection *in, unsigned *known)
 
     *known = 0;
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *m = out_get(guests_of(in, i), "models");
+        struct json_object *m = out_get(host_guest_cpu_capabilities(in, i), "models");
 
         models = models == NULL ? m : models;
         *known += m != NULL;
@@ -102,7 +105,7 @@ static const char *common_model(const struct inspection *in, unsigned *known)
         const char *name = json_object_iter_peek_name(&it);
         int64_t features = INT64_MAX;
 
-        if (is_common(in, name, &features) && features > most) {
+        if (all_hosts_support_cpu_model(in, name, &features) && features > most) {
             best = name;
             most = features;
         }
@@ -111,12 +114,12 @@ static const char *common_model(const struct inspection *in, unsigned *known)
 }
 
 /* Returns {"FLAG": true, …} with every flag that any host has. */
-static struct json_object *all_flags(const struct inspection *in)
+static struct json_object *collect_cpu_flags_of_all_hosts(const struct inspection *in)
 {
     struct json_object *all = json_object_new_object();
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *flags = out_get(guests_of(in, i), "features");
+        struct json_object *flags = out_get(host_guest_cpu_capabilities(in, i), "features");
 
         for (size_t k = 0; k < out_length(flags); k++) {
             put_bool(all, text_at(flags, k), true);
@@ -145,9 +148,9 @@ static unsigned list_missing_flags(struct json_object *all, struct json_object *
     return n;
 }
 
-static void judge_flags(const struct inspection *in, const char *model, struct findings *f)
+static void report_missing_cpu_flags(const struct inspection *in, const char *model, struct findings *f)
 {
-    AUTO_JSON struct json_object *all = all_flags(in);
+    AUTO_JSON struct json_object *all = collect_cpu_flags_of_all_hosts(in);
     char names[600], remedy[300];
 
     (void)snprintf(remedy, sizeof remedy,
@@ -155,7 +158,7 @@ static void judge_flags(const struct inspection *in, const char *model, struct f
                    "host-model or host-passthrough: <cpu mode='custom'><model>%s</model></cpu>",
                    model);
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *flags = out_get(guests_of(in, i), "features");
+        struct json_object *flags = out_get(host_guest_cpu_capabilities(in, i), "features");
 
         if (flags != NULL && list_missing_flags(all, flags, names, sizeof names) > 0) {
             findings_add(f, WARNING, in->host[i].host, "flags", remedy,
@@ -167,21 +170,21 @@ static void judge_flags(const struct inspection *in, const char *model, struct f
 void judge_processors(const struct inspection *in, struct findings *f)
 {
     char vendors[900], models[900];
-    unsigned known, n = compare_member(in, "processors", "vendor", vendors, sizeof vendors);
-    const char *model = common_model(in, &known);
+    unsigned known, n = compare_fact_across_hosts(in, "processors", "vendor", vendors, sizeof vendors);
+    const char *model = best_common_cpu_model(in, &known);
 
-    judge_kvm(in, f);
+    check_kvm_works(in, f);
     if (n > 1) {
         findings_add(f, FAILED, NULL, "vendor",
                      "use a separate cluster for each CPU vendor: VMs cannot live migrate between vendors",
                      "%s", vendors);
     } else if (n == 1) {
-        (void)compare_member(in, "processors", "model", models, sizeof models);
+        (void)compare_fact_across_hosts(in, "processors", "model", models, sizeof models);
         findings_add(f, PASSED, NULL, "vendor", NULL, "%s", models);
     }
     if (model != NULL) {
         findings_add(f, PASSED, NULL, "newest common model", NULL, "%s", model);
-        judge_flags(in, model, f);
+        report_missing_cpu_flags(in, model, f);
     } else if (known > 0) {
         findings_add(
             f, FAILED, NULL, "newest common model",

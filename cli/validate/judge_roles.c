@@ -17,10 +17,10 @@ static bool network_contains(struct json_object *network, const char *address)
 {
     struct subnet s;
 
-    return subnet_parse(judge_text(network, "subnet"), &s) && subnet_contains_text(&s, address);
+    return subnet_parse(judge_get_text_or_dash(network, "subnet"), &s) && subnet_contains_text(&s, address);
 }
 
-bool judge_has_role(const struct inspection *in, const char *address, const char *role)
+bool judge_address_has_network_role(const struct inspection *in, const char *address, const char *role)
 {
     for (size_t i = 0; i < out_length(in->networks); i++) {
         struct json_object *network = json_object_array_get_idx(in->networks, i);
@@ -32,18 +32,20 @@ bool judge_has_role(const struct inspection *in, const char *address, const char
     return false;
 }
 
-bool judge_is_busy_network(const struct inspection *in, const char *address)
+bool judge_is_storage_or_migration_net(const struct inspection *in, const char *address)
 {
-    return judge_has_role(in, address, "storage") || judge_has_role(in, address, "migration");
+    return judge_address_has_network_role(in, address, "storage") ||
+           judge_address_has_network_role(in, address, "migration");
 }
 
 /* Returns the host's entry of "addresses" that is in the network, or NULL. */
-static struct json_object *address_in(struct json_object *facts, struct json_object *network)
+static struct json_object *host_address_in_network(struct json_object *facts, struct json_object *network)
 {
     struct json_object *list = out_get(facts, "addresses");
 
     for (size_t i = 0; i < out_length(list); i++) {
-        if (network_contains(network, judge_text(json_object_array_get_idx(list, i), "address"))) {
+        if (network_contains(network,
+                             judge_get_text_or_dash(json_object_array_get_idx(list, i), "address"))) {
             return json_object_array_get_idx(list, i);
         }
     }
@@ -51,43 +53,46 @@ static struct json_object *address_in(struct json_object *facts, struct json_obj
 }
 
 /* A host needs no address of its own on the clients' network, but its VMs need a bridge. */
-static void judge_addresses(const struct inspection *in, struct json_object *network, struct findings *f)
+static void check_hosts_have_address_in_network(const struct inspection *in, struct json_object *network,
+                                                struct findings *f)
 {
     bool only_clients = has_role(network, "clients") && out_length(out_get(network, "roles")) == 1;
-    const char *subnet = judge_text(network, "subnet");
+    const char *subnet = judge_get_text_or_dash(network, "subnet");
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *facts = judge_facts(&in->host[i], "network"), *own = address_in(facts, network);
+        struct json_object *facts = judge_get_host_topic_facts(&in->host[i], "network"),
+                           *own = host_address_in_network(facts, network);
 
         if (facts != NULL && own == NULL && !only_clients) {
             findings_add(f, WARNING, in->host[i].host, "roles", "give the host an address in that subnet",
                          "the host has no address in %s (%s)", subnet, out_join(out_get(network, "roles")));
         } else if (own != NULL && has_role(network, "clients") &&
-                   !out_has(out_get(facts, "bridges"), judge_text(own, "interface"))) {
+                   !out_has(out_get(facts, "bridges"), judge_get_text_or_dash(own, "interface"))) {
             findings_add(f, WARNING, in->host[i].host, "roles",
                          "create a bridge on that interface, unless the VMs use macvtap or Open vSwitch",
                          "interface %s on the client network %s is not a bridge, so VMs cannot attach to it",
-                         judge_text(own, "interface"), subnet);
+                         judge_get_text_or_dash(own, "interface"), subnet);
         }
     }
 }
 
-static void judge_heartbeat(const struct inspection *in, const struct inspected *host, struct findings *f)
+static void check_corosync_link_network_roles(const struct inspection *in, const struct inspected *host,
+                                              struct findings *f)
 {
-    struct json_object *links = out_get(judge_facts(host, "network"), "links");
+    struct json_object *links = out_get(judge_get_host_topic_facts(host, "network"), "links");
     unsigned heartbeat = 0, quiet = 0;
 
-    if (out_length(links) == 0 || !judge_has_role(in, NULL, "heartbeat")) {
+    if (out_length(links) == 0 || !judge_address_has_network_role(in, NULL, "heartbeat")) {
         return;
     }
     for (size_t i = 0; i < out_length(links); i++) {
         struct json_object *link = json_object_array_get_idx(links, i);
-        const char *address = judge_text(link, "address");
+        const char *address = judge_get_text_or_dash(link, "address");
         /* Without a migration network, migrations use corosync's first link. */
-        bool busy = judge_is_busy_network(in, address) ||
-                    (out_int(link, "link") == 0 && !judge_has_role(in, NULL, "migration"));
+        bool busy = judge_is_storage_or_migration_net(in, address) ||
+                    (out_int(link, "link") == 0 && !judge_address_has_network_role(in, NULL, "migration"));
 
-        if (out_bool(link, "here") && judge_has_role(in, address, "heartbeat")) {
+        if (out_bool(link, "here") && judge_address_has_network_role(in, address, "heartbeat")) {
             heartbeat++;
             quiet += !busy;
         }
@@ -106,38 +111,39 @@ static void judge_heartbeat(const struct inspection *in, const struct inspected 
 }
 
 /* The kernel shows an NFS 4 mount's local address as the option clientaddr. */
-static void judge_storage(const struct inspection *in, const struct inspected *host, struct findings *f)
+static void check_nfs_uses_storage_network(const struct inspection *in, const struct inspected *host,
+                                           struct findings *f)
 {
-    struct json_object *mounts = out_get(judge_facts(host, "volumes"), "mounts");
+    struct json_object *mounts = out_get(judge_get_host_topic_facts(host, "volumes"), "mounts");
 
-    for (size_t i = 0; i < out_length(mounts) && judge_has_role(in, NULL, "storage"); i++) {
+    for (size_t i = 0; i < out_length(mounts) && judge_address_has_network_role(in, NULL, "storage"); i++) {
         struct json_object *mount = json_object_array_get_idx(mounts, i);
-        const char *option = strstr(judge_text(mount, "options"), "clientaddr=");
+        const char *option = strstr(judge_get_text_or_dash(mount, "options"), "clientaddr=");
         char address[SUBNET_ADDRESS];
 
         if (option != NULL && sscanf(option, "clientaddr=%45[^,]", address) == 1 &&
-            !judge_has_role(in, address, "storage")) {
+            !judge_address_has_network_role(in, address, "storage")) {
             findings_add(f, WARNING, host->host, "roles",
                          "mount the share by the server's address on the storage network",
-                         "%s is not mounted over a storage network", judge_text(mount, "path"));
+                         "%s is not mounted over a storage network", judge_get_text_or_dash(mount, "path"));
         }
     }
 }
 
-static void judge_management(const struct inspection *in, struct findings *f)
+static void check_cluster_address_network_role(const struct inspection *in, struct findings *f)
 {
     const char *address =
         in->new_address[0] != '\0' ? in->new_address : get_text(out_get(in->status, "cluster"), "address");
 
-    if (address != NULL && judge_has_role(in, NULL, "management") &&
-        !judge_has_role(in, address, "management")) {
+    if (address != NULL && judge_address_has_network_role(in, NULL, "management") &&
+        !judge_address_has_network_role(in, address, "management")) {
         findings_add(f, WARNING, NULL, "roles",
                      "choose an address on a management network: clusterctl option set address=IP",
                      "the cluster address %s is not on a management network", address);
     }
 }
 
-void judge_roles(const struct inspection *in, struct findings *f)
+void judge_network_roles(const struct inspection *in, struct findings *f)
 {
     struct listing all = LISTING_INIT;
     unsigned before = f->count[WARNING];
@@ -145,14 +151,15 @@ void judge_roles(const struct inspection *in, struct findings *f)
     for (size_t i = 0; i < out_length(in->networks); i++) {
         struct json_object *network = json_object_array_get_idx(in->networks, i);
 
-        judge_addresses(in, network, f);
-        listing_add(&all, "%s (%s)", judge_text(network, "subnet"), out_join(out_get(network, "roles")));
+        check_hosts_have_address_in_network(in, network, f);
+        listing_add(&all, "%s (%s)", judge_get_text_or_dash(network, "subnet"),
+                    out_join(out_get(network, "roles")));
     }
     for (unsigned i = 0; i < in->hosts; i++) {
-        judge_heartbeat(in, &in->host[i], f);
-        judge_storage(in, &in->host[i], f);
+        check_corosync_link_network_roles(in, &in->host[i], f);
+        check_nfs_uses_storage_network(in, &in->host[i], f);
     }
-    judge_management(in, f);
+    check_cluster_address_network_role(in, f);
     if (all.n > 0 && f->count[WARNING] == before) {
         findings_add(f, PASSED, NULL, "roles", NULL, "%s", listing_text(&all));
     }

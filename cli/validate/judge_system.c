@@ -26,7 +26,7 @@ static const struct version {
      "install the same updates on all hosts: a VM can migrate to a newer QEMU, but not always back"},
 };
 
-static bool is_older(const char *version, const char *least)
+static bool version_is_older(const char *version, const char *least)
 {
     unsigned a[2] = {0, 0}, b[2] = {0, 0};
 
@@ -36,14 +36,14 @@ static bool is_older(const char *version, const char *least)
     return a[0] != b[0] ? a[0] < b[0] : a[1] < b[1];
 }
 
-static void judge_version(const struct inspection *in, const struct version *v, struct findings *f)
+static void check_software_version(const struct inspection *in, const struct version *v, struct findings *f)
 {
     bool fit = true;
     char all[900];
-    unsigned values = compare_member(in, "system", v->key, all, sizeof all);
+    unsigned values = compare_fact_across_hosts(in, "system", v->key, all, sizeof all);
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *facts = judge_facts(&in->host[i], "system");
+        struct json_object *facts = judge_get_host_topic_facts(&in->host[i], "system");
 
         if (facts == NULL) {
             continue;
@@ -53,15 +53,15 @@ static void judge_version(const struct inspection *in, const struct version *v, 
                          "install the missing software; the clusterd package pulls in all required packages",
                          "not installed");
             fit = false;
-        } else if (judge_text(facts, v->key)[0] == '\0') {
+        } else if (judge_get_text_or_dash(facts, v->key)[0] == '\0') {
             findings_add(f, WARNING, in->host[i].host, v->key,
                          "check whether the host is overloaded or its disk hangs, then repeat the validation",
                          "timed out reading the version");
             fit = false;
-        } else if (v->least != NULL && is_older(judge_text(facts, v->key), v->least)) {
+        } else if (v->least != NULL && version_is_older(judge_get_text_or_dash(facts, v->key), v->least)) {
             findings_add(f, FAILED, in->host[i].host, v->key, "install a newer release of the distribution",
-                         "version %s is too old: %s or later is required", judge_text(facts, v->key),
-                         v->least);
+                         "version %s is too old: %s or later is required",
+                         judge_get_text_or_dash(facts, v->key), v->least);
             fit = false;
         }
     }
@@ -73,7 +73,7 @@ static void judge_version(const struct inspection *in, const struct version *v, 
 }
 
 /* Checks root access, pending reboots, automatic upgrades, and other cluster managers. */
-static void judge_state(const struct inspected *h, struct json_object *facts, struct findings *f)
+static void check_host_os_state(const struct inspected *h, struct json_object *facts, struct findings *f)
 {
     struct json_object *managers = out_get(facts, "managers");
 
@@ -92,14 +92,16 @@ static void judge_state(const struct inspected *h, struct json_object *facts, st
                      "turn it off (dpkg-reconfigure unattended-upgrades), and update one host at a time: "
                      "clusterctl update",
                      "it can install packages%s on several hosts simultaneously, or during a rolling update",
-                     strcmp(judge_text(facts, "unattended_upgrades"), "reboots") == 0 ? " and reboot" : "");
+                     strcmp(judge_get_text_or_dash(facts, "unattended_upgrades"), "reboots") == 0
+                         ? " and reboot"
+                         : "");
     }
     if (managers == NULL) {
         return;
     }
     JSON_EACH(managers, it)
     {
-        if (strcmp(judge_text(json_object_iter_peek_value(&it), "active"), "active") == 0) {
+        if (strcmp(judge_get_text_or_dash(json_object_iter_peek_value(&it), "active"), "active") == 0) {
             findings_add(f, WARNING, h->host, "other managers",
                          "only one program may manage a host's VMs: move the VMs out of the other manager, "
                          "then disable it",
@@ -109,10 +111,10 @@ static void judge_state(const struct inspected *h, struct json_object *facts, st
 }
 
 /* Checks for mistakes in a handwritten corosync.conf that corosync does not report. */
-static void judge_corosync(const struct inspected *h, const struct ring *ring, struct findings *f)
+static void check_corosync_conf(const struct inspected *h, const struct ring *ring, struct findings *f)
 {
-    struct json_object *conf = out_get(judge_facts(h, "membership"), "corosync");
-    struct json_object *running = judge_facts(h, "timing");
+    struct json_object *conf = out_get(judge_get_host_topic_facts(h, "membership"), "corosync");
+    struct json_object *running = judge_get_host_topic_facts(h, "timing");
     int64_t token_ms = out_int(out_is_null(running, "token_ms") ? conf : running, "token_ms");
 
     if (conf == NULL || out_bool(conf, "free")) {
@@ -137,14 +139,15 @@ static void judge_corosync(const struct inspected *h, const struct ring *ring, s
 static const char *host_identifier(const struct inspected *host, const void *x)
 {
     const char *const *member = x; /* topic, key */
-    struct json_object *facts = judge_facts(host, member[0]);
+    struct json_object *facts = judge_get_host_topic_facts(host, member[0]);
 
-    return out_is_null(facts, member[1]) ? NULL : judge_text(facts, member[1]);
+    return out_is_null(facts, member[1]) ? NULL : judge_get_text_or_dash(facts, member[1]);
 }
 
 /* Reports the first two hosts that have the same ID. Returns true if there are any. */
-static bool judge_clones(const struct inspection *in, const char *const member[2], const char *test,
-                         enum verdict verdict, const char *what, const char *remedy, struct findings *f)
+static bool report_duplicate_host_id(const struct inspection *in, const char *const member[2],
+                                     const char *test, enum verdict verdict, const char *what,
+                                     const char *remedy, struct findings *f)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         const char *a = host_identifier(&in->host[i], member);
@@ -162,23 +165,24 @@ static bool judge_clones(const struct inspection *in, const char *const member[2
     return false;
 }
 
-static void judge_identities(const struct inspection *in, struct findings *f)
+static void check_host_ids_are_unique(const struct inspection *in, struct findings *f)
 {
     unsigned known = 0;
-    bool found = judge_clones(
+    bool found = report_duplicate_host_id(
         in, (const char *const[]){"system", "machine_id"}, "machine-id", WARNING,
         "/etc/machine-id: one host is a clone of the other, and DHCP may give both the same address",
         "on the clone, run these commands and reboot: rm /etc/machine-id /var/lib/dbus/machine-id; "
         "systemd-machine-id-setup",
         f);
 
-    found |= judge_clones(in, (const char *const[]){"libvirt", "uuid"}, "host UUID", FAILED,
-                          "libvirt host UUID, so libvirt refuses to migrate VMs between them",
-                          "on one of the hosts, set host_uuid in /etc/libvirt/libvirtd.conf to a new UUID "
-                          "(uuidgen), then run: systemctl restart libvirtd",
-                          f);
+    found |= report_duplicate_host_id(
+        in, (const char *const[]){"libvirt", "uuid"}, "host UUID", FAILED,
+        "libvirt host UUID, so libvirt refuses to migrate VMs between them",
+        "on one of the hosts, set host_uuid in /etc/libvirt/libvirtd.conf to a new UUID "
+        "(uuidgen), then run: systemctl restart libvirtd",
+        f);
     for (unsigned i = 0; i < in->hosts; i++) {
-        known += judge_facts(&in->host[i], "system") != NULL;
+        known += judge_get_host_topic_facts(&in->host[i], "system") != NULL;
     }
     if (!found && known > 1) {
         findings_add(f, PASSED, NULL, "identity", NULL,
@@ -193,19 +197,20 @@ void judge_system(const struct inspection *in, struct findings *f)
     ring_init(&ring, in);
     for (unsigned i = 0; i < in->hosts; i++) {
         const struct inspected *h = &in->host[i];
-        struct json_object *facts = judge_facts(h, "system");
+        struct json_object *facts = judge_get_host_topic_facts(h, "system");
 
         if (h->facts == NULL) {
             findings_add(f, FAILED, h->host, "answer", h->err.hint[0] != '\0' ? h->err.hint : NULL, "%s",
                          h->err.msg);
         } else if (facts != NULL) {
-            findings_add(f, PASSED, h->host, "answer", NULL, "clusterd %s", judge_text(facts, "clusterd"));
-            judge_state(h, facts, f);
-            judge_corosync(h, &ring, f);
+            findings_add(f, PASSED, h->host, "answer", NULL, "clusterd %s",
+                         judge_get_text_or_dash(facts, "clusterd"));
+            check_host_os_state(h, facts, f);
+            check_corosync_conf(h, &ring, f);
         }
     }
     for (size_t i = 0; i < sizeof versions / sizeof *versions; i++) {
-        judge_version(in, &versions[i], f);
+        check_software_version(in, &versions[i], f);
     }
-    judge_identities(in, f);
+    check_host_ids_are_unique(in, f);
 }

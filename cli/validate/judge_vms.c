@@ -10,26 +10,27 @@
 #define NAMES_MAX 6 /* VMs named in a finding; the rest are only counted */
 
 /* Whether the problem is about a VM. A node or a volume may have the same name as a VM. */
-static bool is_of_vm(struct json_object *problem)
+static bool problem_is_about_vm(struct json_object *problem)
 {
     if (out_is_null(problem, "code")) { /* an older clusterd */
-        return strncmp(judge_text(problem, "text"), "VM ", 3) == 0;
+        return strncmp(judge_get_text_or_dash(problem, "text"), "VM ", 3) == 0;
     }
-    return strncmp(judge_text(problem, "code"), "vm-", 3) == 0;
+    return strncmp(judge_get_text_or_dash(problem, "code"), "vm-", 3) == 0;
 }
 
 /* Reports the problems that clusterd lists for a VM: it cannot run, can run only on some nodes, or needs a
  * restart. Returns their number. */
-static unsigned judge_problems(struct findings *f, struct json_object *problems, const char *vm)
+static unsigned report_vm_problems(struct findings *f, struct json_object *problems, const char *vm)
 {
     unsigned found = 0;
 
     for (size_t i = 0; i < out_length(problems); i++) {
         struct json_object *p = json_object_array_get_idx(problems, i);
 
-        if (strcmp(judge_text(p, "about"), vm) == 0 && is_of_vm(p)) {
-            findings_add(f, WARNING, NULL, "VM", out_is_null(p, "hint") ? NULL : judge_text(p, "hint"), "%s",
-                         judge_text(p, "text"));
+        if (strcmp(judge_get_text_or_dash(p, "about"), vm) == 0 && problem_is_about_vm(p)) {
+            findings_add(f, WARNING, NULL, "VM",
+                         out_is_null(p, "hint") ? NULL : judge_get_text_or_dash(p, "hint"), "%s",
+                         judge_get_text_or_dash(p, "text"));
             found++;
         }
     }
@@ -37,7 +38,8 @@ static unsigned judge_problems(struct findings *f, struct json_object *problems,
 }
 
 /* Reports if the VM would block a drain of its node. Returns 1 in that case, else 0. */
-static unsigned judge_plan(struct findings *f, struct json_object *plan, const char *vm, const char *owner)
+static unsigned warn_if_vm_blocks_drain(struct findings *f, struct json_object *plan, const char *vm,
+                                        const char *owner)
 {
     char hint[160];
 
@@ -45,9 +47,11 @@ static unsigned judge_plan(struct findings *f, struct json_object *plan, const c
     for (size_t i = 0; i < out_length(plan); i++) {
         struct json_object *row = json_object_array_get_idx(plan, i);
 
-        if (strcmp(judge_text(row, "vm"), vm) == 0 && out_bool(row, "refused")) {
-            findings_add(f, WARNING, NULL, "VM", out_is_null(row, "hint") ? hint : judge_text(row, "hint"),
-                         "VM '%s' would block a drain of node '%s': %s", vm, owner, judge_text(row, "why"));
+        if (strcmp(judge_get_text_or_dash(row, "vm"), vm) == 0 && out_bool(row, "refused")) {
+            findings_add(f, WARNING, NULL, "VM",
+                         out_is_null(row, "hint") ? hint : judge_get_text_or_dash(row, "hint"),
+                         "VM '%s' would block a drain of node '%s': %s", vm, owner,
+                         judge_get_text_or_dash(row, "why"));
             return 1;
         }
     }
@@ -58,14 +62,14 @@ static unsigned judge_plan(struct findings *f, struct json_object *plan, const c
 
 /* Lists the hosts that do not support this CPU model, such as "node2, node3". Skips hosts whose models are
  * unknown. */
-static const char *hosts_lacking_model(const struct inspection *in, const char *model, char out[256])
+static const char *list_hosts_lacking_cpu_model(const struct inspection *in, const char *model, char out[256])
 {
     size_t len = 0;
 
     out[0] = '\0';
     for (unsigned i = 0; i < in->hosts && len < 256; i++) {
         struct json_object *models =
-            out_get(out_get(judge_facts(&in->host[i], "processors"), "guests"), "models");
+            out_get(out_get(judge_get_host_topic_facts(&in->host[i], "processors"), "guests"), "models");
 
         if (models != NULL && out_is_null(models, model)) {
             len += (size_t)snprintf(out + len, 256 - len, "%s%s", len > 0 ? ", " : "", in->host[i].host);
@@ -81,7 +85,7 @@ static bool cpu_features_differ(const struct inspection *in)
 
     for (unsigned i = 0; i < in->hosts; i++) {
         struct json_object *features =
-            out_get(out_get(judge_facts(&in->host[i], "processors"), "guests"), "features");
+            out_get(out_get(judge_get_host_topic_facts(&in->host[i], "processors"), "guests"), "features");
 
         first = first != NULL ? first : features;
         if (features != NULL && json_object_equal(first, features) == 0) {
@@ -91,7 +95,7 @@ static bool cpu_features_differ(const struct inspection *in)
     return false;
 }
 
-static void judge_models(const struct inspection *in, struct findings *f)
+static void check_vm_cpu_models(const struct inspection *in, struct findings *f)
 {
     static const char remedy[] =
         "edit the VM (clusterctl vm edit VM) and set <cpu mode='custom'><model>…</model></cpu> to the newest "
@@ -109,7 +113,7 @@ static void judge_models(const struct inspection *in, struct findings *f)
             if (n++ < NAMES_MAX && len < sizeof names) {
                 len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? ", " : "", vm);
             }
-        } else if (hosts_lacking_model(in, model, hosts)[0] != '\0') {
+        } else if (list_hosts_lacking_cpu_model(in, model, hosts)[0] != '\0') {
             findings_add(f, WARNING, NULL, "processor", remedy,
                          "VM '%s' uses CPU model %s and cannot run on %s, where that model is not supported",
                          vm, model, hosts);
@@ -130,16 +134,16 @@ void judge_vms(const struct inspection *in, struct findings *f)
 
     for (size_t i = 0; i < n; i++) {
         struct json_object *vm = json_object_array_get_idx(vms, i);
-        const char *name = judge_text(vm, "name"), *owner = judge_text(vm, "owner");
+        const char *name = judge_get_text_or_dash(vm, "name"), *owner = judge_get_text_or_dash(vm, "owner");
 
-        if (judge_problems(f, problems, name) > 0) {
+        if (report_vm_problems(f, problems, name) > 0) {
             bad++;
         } else if (out_length(out_get(in->status, "nodes")) > 1) {
-            bad += judge_plan(f, out_get(in->plans, owner), name, owner);
+            bad += warn_if_vm_blocks_drain(f, out_get(in->plans, owner), name, owner);
         }
     }
     if (in->models != NULL) {
-        judge_models(in, f);
+        check_vm_cpu_models(in, f);
     }
     if (bad < n) {
         findings_add(f, PASSED, NULL, "VMs", NULL, "%zu of %zu VMs can run on another node", n - bad, n);

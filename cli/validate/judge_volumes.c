@@ -17,12 +17,12 @@
 #define LEASE_LONG_S  30
 #define GIB           ((int64_t)1 << 30)
 
-static struct json_object *find_path(struct json_object *list, const char *path)
+static struct json_object *find_entry_by_path(struct json_object *list, const char *path)
 {
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *m = json_object_array_get_idx(list, i);
 
-        if (strcmp(judge_text(m, "path"), path) == 0) {
+        if (strcmp(judge_get_text_or_dash(m, "path"), path) == 0) {
             return m;
         }
     }
@@ -30,18 +30,18 @@ static struct json_object *find_path(struct json_object *list, const char *path)
 }
 
 /* Returns the host's mount at that path, or NULL if it reported none. */
-static struct json_object *mount_at(const struct inspected *host, const char *path)
+static struct json_object *find_host_mount(const struct inspected *host, const char *path)
 {
-    return find_path(out_get(judge_facts(host, "volumes"), "mounts"), path);
+    return find_entry_by_path(out_get(judge_get_host_topic_facts(host, "volumes"), "mounts"), path);
 }
 
 /* Returns what a host that is not a node yet found at the source of the volume with this path. */
-static struct json_object *source_of(const struct inspected *host, const char *path)
+static struct json_object *find_volume_source_on_host(const struct inspected *host, const char *path)
 {
-    return find_path(out_get(judge_facts(host, "volumes"), "sources"), path);
+    return find_entry_by_path(out_get(judge_get_host_topic_facts(host, "volumes"), "sources"), path);
 }
 
-static const char *name_of(const char *path)
+static const char *volume_name_from_path(const char *path)
 {
     return strncmp(path, VOLUME_PREFIX, strlen(VOLUME_PREFIX)) == 0 ? path + strlen(VOLUME_PREFIX) : path;
 }
@@ -60,10 +60,10 @@ static bool has_option(const char *options, const char *option)
 
 /* ---- one host ---- */
 
-static bool judge_options(const char *host, const char *name, struct json_object *m, struct findings *f)
+static bool check_mount_options(const char *host, const char *name, struct json_object *m, struct findings *f)
 {
     static const char *const local[] = {"nolock", "local_lock=all", "local_lock=posix"};
-    const char *options = judge_text(m, "options");
+    const char *options = judge_get_text_or_dash(m, "options");
     bool fine = true;
 
     if (has_option(options, "soft") || has_option(options, "softerr")) {
@@ -90,7 +90,8 @@ static bool judge_options(const char *host, const char *name, struct json_object
     return fine;
 }
 
-static bool judge_writes(const char *host, const char *name, struct json_object *m, struct findings *f)
+static bool check_mount_write_test(const char *host, const char *name, struct json_object *m,
+                                   struct findings *f)
 {
     int64_t us = out_int(m, "write_us"), worst = out_int(m, "write_worst_us");
 
@@ -98,7 +99,7 @@ static bool judge_writes(const char *host, const char *name, struct json_object 
         findings_add(f, FAILED, host, name,
                      "allow root to write to the storage (an NFS export needs no_root_squash), or free up "
                      "space if it is full",
-                     "root cannot write to this storage: %s", judge_text(m, "write_error"));
+                     "root cannot write to this storage: %s", judge_get_text_or_dash(m, "write_error"));
         return false;
     }
     if (us > WRITE_SLOW_US || worst > WRITE_HANG_US) {
@@ -111,7 +112,8 @@ static bool judge_writes(const char *host, const char *name, struct json_object 
 }
 
 /* Warns if the volume is nearly full, using the same threshold as `status`. */
-static bool judge_free_space(const char *host, const char *name, struct json_object *m, struct findings *f)
+static bool check_mount_free_space(const char *host, const char *name, struct json_object *m,
+                                   struct findings *f)
 {
     int64_t size = out_int(m, "size"), free = out_int(m, "free");
 
@@ -124,7 +126,8 @@ static bool judge_free_space(const char *host, const char *name, struct json_obj
     return false;
 }
 
-static bool judge_lease(const char *host, const char *name, struct json_object *m, struct findings *f)
+static bool check_nfs_lease_time(const char *host, const char *name, struct json_object *m,
+                                 struct findings *f)
 {
     int64_t lease = out_int(m, "lease_s");
 
@@ -142,8 +145,8 @@ static bool judge_lease(const char *host, const char *name, struct json_object *
 
 /* Warns about VM files that other users can read (REQ-C3). The suggested `find` command selects the same
  * files as agents/host/inspect_exposure.c. */
-static bool judge_exposed(const char *host, const char *name, struct json_object *found, const char *cause,
-                          const char *fix, struct findings *f)
+static bool warn_about_exposed_vm_files(const char *host, const char *name, struct json_object *found,
+                                        const char *cause, const char *fix, struct findings *f)
 {
     if (found != NULL) {
         findings_add(
@@ -154,45 +157,46 @@ static bool judge_exposed(const char *host, const char *name, struct json_object
                 .text,
             "only root, QEMU and swtpm should be able to read VM data, but %s %lld file%s, such as '%s'",
             cause, (long long)out_int(found, "files"), out_int(found, "files") == 1 ? "" : "s",
-            judge_text(found, "example"));
+            judge_get_text_or_dash(found, "example"));
     }
     return found == NULL;
 }
 
-static bool judge_exposure(const char *host, const char *name, struct json_object *m, struct findings *f)
+static bool check_vm_file_permissions(const char *host, const char *name, struct json_object *m,
+                                      struct findings *f)
 {
     struct json_object *exposed = out_get(m, "exposed"), *owned = out_get(exposed, "owner");
-    bool fine =
-        judge_exposed(host, name, out_get(exposed, "mode"), "other users can read", "-exec chmod go=", f);
+    bool fine = warn_about_exposed_vm_files(host, name, out_get(exposed, "mode"), "other users can read",
+                                            "-exec chmod go=", f);
 
-    return judge_exposed(host, name, owned, "another user owns",
-                         cli_format("-uid %lld -exec chown root:", (long long)out_int(owned, "uid")).text,
-                         f) &&
+    return warn_about_exposed_vm_files(
+               host, name, owned, "another user owns",
+               cli_format("-uid %lld -exec chown root:", (long long)out_int(owned, "uid")).text, f) &&
            fine;
 }
 
 /* Checks one mount on one host. `name` is the test's name in the report. */
-static bool judge_mount(const char *host, const char *name, struct json_object *m, struct findings *f)
+static bool check_mount_on_host(const char *host, const char *name, struct json_object *m, struct findings *f)
 {
     bool fine;
 
     if (!out_is_null(m, "error")) {
         findings_add(f, FAILED, host, name, "check the storage and its network, then remount the file system",
-                     "%s", judge_text(m, "error"));
+                     "%s", judge_get_text_or_dash(m, "error"));
         return false;
     }
-    fine = judge_options(host, name, m, f);
-    fine = judge_writes(host, name, m, f) && fine;
-    fine = judge_free_space(host, name, m, f) && fine;
-    fine = judge_exposure(host, name, m, f) && fine;
-    return judge_lease(host, name, m, f) && fine;
+    fine = check_mount_options(host, name, m, f);
+    fine = check_mount_write_test(host, name, m, f) && fine;
+    fine = check_mount_free_space(host, name, m, f) && fine;
+    fine = check_vm_file_permissions(host, name, m, f) && fine;
+    return check_nfs_lease_time(host, name, m, f) && fine;
 }
 
 /* ---- comparing the hosts ---- */
 
 /* Whether `b` has all node stamp files of `a` with similar times, as it does if both hosts see the same
  * storage. */
-static bool same_stamps(struct json_object *a, struct json_object *b)
+static bool node_stamp_files_match(struct json_object *a, struct json_object *b)
 {
     JSON_EACH(a, it)
     {
@@ -208,10 +212,11 @@ static bool same_stamps(struct json_object *a, struct json_object *b)
 /* Returns the volume as the host sees it: clusterd's mount, or else the volume's source. */
 static struct json_object *volume_on_host(const struct inspected *host, const char *path)
 {
-    return mount_at(host, path) != NULL ? mount_at(host, path) : source_of(host, path);
+    return find_host_mount(host, path) != NULL ? find_host_mount(host, path)
+                                               : find_volume_source_on_host(host, path);
 }
 
-static bool judge_same_storage(const struct inspection *in, const char *path, struct findings *f)
+static bool check_hosts_see_same_storage(const struct inspection *in, const char *path, struct findings *f)
 {
     const struct inspected *first = NULL;
     struct json_object *known = NULL;
@@ -223,8 +228,9 @@ static bool judge_same_storage(const struct inspection *in, const char *path, st
         if (stamps != NULL && first == NULL) {
             first = &in->host[i];
             known = stamps;
-        } else if (stamps != NULL && (!same_stamps(known, stamps) || !same_stamps(stamps, known))) {
-            findings_add(f, FAILED, in->host[i].host, name_of(path),
+        } else if (stamps != NULL &&
+                   (!node_stamp_files_match(known, stamps) || !node_stamp_files_match(stamps, known))) {
+            findings_add(f, FAILED, in->host[i].host, volume_name_from_path(path),
                          "mount the same storage on every host, and check that all hosts see the same files",
                          "the volume is on different storage on this host than on %s: the hosts do not see "
                          "each other's writes",
@@ -235,23 +241,23 @@ static bool judge_same_storage(const struct inspection *in, const char *path, st
     return fine;
 }
 
-static bool is_exclusive(const struct inspection *in, const char *path)
+static bool path_is_exclusive_volume(const struct inspection *in, const char *path)
 {
-    return strcmp(judge_text(find_path(in->volumes, path), "type"), "exclusive") == 0;
+    return strcmp(judge_get_text_or_dash(find_entry_by_path(in->volumes, path), "type"), "exclusive") == 0;
 }
 
-static bool judge_mounted_everywhere(const struct inspection *in, const char *path, struct findings *f)
+static bool check_mounted_on_all_hosts(const struct inspection *in, const char *path, struct findings *f)
 {
-    bool volume = name_of(path) != path, fine = true;
+    bool volume = volume_name_from_path(path) != path, fine = true;
 
-    for (unsigned i = 0; i < in->hosts && !is_exclusive(in, path); i++) {
+    for (unsigned i = 0; i < in->hosts && !path_is_exclusive_volume(in, path); i++) {
         const struct inspected *host = &in->host[i];
 
-        if (judge_facts(host, "volumes") != NULL && volume_on_host(host, path) == NULL) {
-            findings_add(f, volume ? FAILED : WARNING, host->host, name_of(path),
+        if (judge_get_host_topic_facts(host, "volumes") != NULL && volume_on_host(host, path) == NULL) {
+            findings_add(f, volume ? FAILED : WARNING, host->host, volume_name_from_path(path),
                          volume
                              ? cli_format("see why the host cannot use the volume: clusterctl volume show %s",
-                                          name_of(path))
+                                          volume_name_from_path(path))
                                    .text
                              : "if this file system will hold VM disks, mount it on this host too",
                          "mounted on other hosts, but not on this host");
@@ -262,21 +268,21 @@ static bool judge_mounted_everywhere(const struct inspection *in, const char *pa
 }
 
 /* Returns the volume's entry in the cluster's status, or NULL. */
-static struct json_object *volume_of(const struct inspection *in, const char *path)
+static struct json_object *find_volume_status(const struct inspection *in, const char *path)
 {
-    return find_path(out_get(in->status, "volumes"), path);
+    return find_entry_by_path(out_get(in->status, "volumes"), path);
 }
 
-static bool judge_locks(const struct inspection *in, const char *path, struct findings *f)
+static bool check_cross_node_file_locks(const struct inspection *in, const char *path, struct findings *f)
 {
-    struct json_object *volume = volume_of(in, path);
+    struct json_object *volume = find_volume_status(in, path);
 
     if (out_is_null(volume, "locks_proven") || out_length(out_get(volume, "nodes")) < 2 ||
         out_bool(volume, "locks_proven")) {
         return true;
     }
     findings_add(
-        f, WARNING, NULL, name_of(path),
+        f, WARNING, NULL, volume_name_from_path(path),
         "use NFS 4.1 or later, whose locks work between nodes; clusterd does not trust the locks of "
         "GlusterFS or other FUSE file systems",
         "the cluster has not confirmed that file locks work between the nodes. Only fencing keeps two nodes "
@@ -284,28 +290,28 @@ static bool judge_locks(const struct inspection *in, const char *path, struct fi
     return false;
 }
 
-static void judge_path(const struct inspection *in, const char *path, struct findings *f)
+static void check_storage_path_on_all_hosts(const struct inspection *in, const char *path, struct findings *f)
 {
     int64_t slowest = 0, free = 0, size = 0;
-    bool fine = judge_mounted_everywhere(in, path, f);
+    bool fine = check_mounted_on_all_hosts(in, path, f);
 
-    fine = judge_same_storage(in, path, f) && fine;
-    fine = judge_locks(in, path, f) && fine;
+    fine = check_hosts_see_same_storage(in, path, f) && fine;
+    fine = check_cross_node_file_locks(in, path, f) && fine;
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *m = mount_at(&in->host[i], path);
+        struct json_object *m = find_host_mount(&in->host[i], path);
 
-        fine = out_is_null(source_of(&in->host[i], path), "missing") && fine;
+        fine = out_is_null(find_volume_source_on_host(&in->host[i], path), "missing") && fine;
         if (m != NULL) {
-            fine = judge_mount(in->host[i].host, name_of(path), m, f) && fine;
+            fine = check_mount_on_host(in->host[i].host, volume_name_from_path(path), m, f) && fine;
             slowest = out_int(m, "write_us") > slowest ? out_int(m, "write_us") : slowest;
             size = out_int(m, "size");
             free = out_int(m, "free");
         }
     }
     if (fine) {
-        findings_add(f, PASSED, NULL, name_of(path), NULL,
+        findings_add(f, PASSED, NULL, volume_name_from_path(path), NULL,
                      "mounted on %s; %s of %s free; a synchronous write takes %.1f ms",
-                     is_exclusive(in, path) ? "one host at a time" : "all hosts",
+                     path_is_exclusive_volume(in, path) ? "one host at a time" : "all hosts",
                      size_text((uint64_t)free).text, size_text((uint64_t)size).text, (double)slowest / 1000);
     }
 }
@@ -314,7 +320,7 @@ static void judge_path(const struct inspection *in, const char *path, struct fin
 static bool is_first_host_with_mount(const struct inspection *in, unsigned host, const char *path)
 {
     for (unsigned i = 0; i < host; i++) {
-        if (mount_at(&in->host[i], path) != NULL) {
+        if (find_host_mount(&in->host[i], path) != NULL) {
             return false;
         }
     }
@@ -323,18 +329,18 @@ static bool is_first_host_with_mount(const struct inspection *in, unsigned host,
 
 /* Checks each mounted volume or, if `volumes` is false, each other shared file system. Returns their
  * number. */
-static unsigned judge_mounts(const struct inspection *in, bool volumes, struct findings *f)
+static unsigned check_shared_mounts(const struct inspection *in, bool volumes, struct findings *f)
 {
     unsigned n = 0;
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *mounts = out_get(judge_facts(&in->host[i], "volumes"), "mounts");
+        struct json_object *mounts = out_get(judge_get_host_topic_facts(&in->host[i], "volumes"), "mounts");
 
         for (size_t k = 0; k < out_length(mounts); k++) {
-            const char *path = judge_text(json_object_array_get_idx(mounts, k), "path");
+            const char *path = judge_get_text_or_dash(json_object_array_get_idx(mounts, k), "path");
 
-            if ((name_of(path) != path) == volumes && is_first_host_with_mount(in, i, path)) {
-                judge_path(in, path, f);
+            if ((volume_name_from_path(path) != path) == volumes && is_first_host_with_mount(in, i, path)) {
+                check_storage_path_on_all_hosts(in, path, f);
                 n++;
             }
         }
@@ -344,35 +350,36 @@ static unsigned judge_mounts(const struct inspection *in, bool volumes, struct f
 
 /* Checks a device or network volume. These have no mount, so the result comes from clusterd's own
  * monitoring. */
-static void judge_unmounted_type(struct json_object *v, struct findings *f)
+static void check_device_or_network_volume(struct json_object *v, struct findings *f)
 {
-    bool served = strcmp(judge_text(v, "type"), "network") == 0,
-         online = strcmp(judge_text(v, "state"), "online") == 0;
+    bool served = strcmp(judge_get_text_or_dash(v, "type"), "network") == 0,
+         online = strcmp(judge_get_text_or_dash(v, "state"), "online") == 0;
 
     if (online && !out_is_null(v, "disk_locks_proven") && !out_bool(v, "disk_locks_proven")) {
-        findings_add(f, WARNING, NULL, judge_text(v, "name"),
+        findings_add(f, WARNING, NULL, judge_get_text_or_dash(v, "name"),
                      "add a directory volume on NFS 4.1 or later, CephFS or GFS2: "
                      "clusterctl volume add NAME --source DIRECTORY",
                      "this volume's disks need lock files on a directory volume, but no directory volume has "
                      "passed the test of file locking between all nodes. A VM started with virsh could open "
                      "a disk that another node uses (C7)");
     } else if (online && served) {
-        findings_add(f, PASSED, NULL, judge_text(v, "name"), NULL, "all hosts can reach the storage server");
+        findings_add(f, PASSED, NULL, judge_get_text_or_dash(v, "name"), NULL,
+                     "all hosts can reach the storage server");
     } else if (online) {
-        findings_add(f, PASSED, NULL, judge_text(v, "name"), NULL,
+        findings_add(f, PASSED, NULL, judge_get_text_or_dash(v, "name"), NULL,
                      "the block devices (%s in total) are visible on all hosts",
                      size_text((uint64_t)out_int(v, "size_bytes")).text);
     } else {
-        findings_add(f, FAILED, NULL, judge_text(v, "name"),
+        findings_add(f, FAILED, NULL, judge_get_text_or_dash(v, "name"),
                      "connect the storage to all hosts; the nodes then bring the volume online automatically",
                      "some hosts cannot reach the volume's %s%s%s", served ? "server" : "block devices",
                      out_is_null(v, "error") ? "" : ": ",
-                     out_is_null(v, "error") ? "" : judge_text(v, "error"));
+                     out_is_null(v, "error") ? "" : judge_get_text_or_dash(v, "error"));
     }
 }
 
 /* Checks the cluster's volumes that no host has mounted. Returns their number. */
-static unsigned judge_missing(const struct inspection *in, struct findings *f)
+static unsigned check_unmounted_volumes(const struct inspection *in, struct findings *f)
 {
     struct json_object *volumes = out_get(in->status, "volumes");
     unsigned n = 0;
@@ -380,15 +387,16 @@ static unsigned judge_missing(const struct inspection *in, struct findings *f)
     for (size_t i = 0; i < out_length(volumes); i++) {
         struct json_object *v = json_object_array_get_idx(volumes, i);
 
-        if (strcmp(judge_text(v, "type"), "device") == 0 || strcmp(judge_text(v, "type"), "network") == 0) {
-            judge_unmounted_type(v, f);
+        if (strcmp(judge_get_text_or_dash(v, "type"), "device") == 0 ||
+            strcmp(judge_get_text_or_dash(v, "type"), "network") == 0) {
+            check_device_or_network_volume(v, f);
             n++;
-        } else if (is_first_host_with_mount(in, in->hosts, judge_text(v, "path"))) {
+        } else if (is_first_host_with_mount(in, in->hosts, judge_get_text_or_dash(v, "path"))) {
             findings_add(
-                f, FAILED, NULL, judge_text(v, "name"),
+                f, FAILED, NULL, judge_get_text_or_dash(v, "name"),
                 "mount the storage on the hosts; the nodes then bring the volume online automatically",
                 "the volume is not mounted on any host%s%s", out_is_null(v, "error") ? "" : ": ",
-                out_is_null(v, "error") ? "" : judge_text(v, "error"));
+                out_is_null(v, "error") ? "" : judge_get_text_or_dash(v, "error"));
             n++;
         }
     }
@@ -398,13 +406,13 @@ static unsigned judge_missing(const struct inspection *in, struct findings *f)
 /* ---- a host that is not a node yet ---- */
 
 /* A missing block device is only a warning, because some nodes may not have it, as with DRBD. */
-static void judge_sources(const struct inspected *host, struct findings *f)
+static void check_volume_sources_on_host(const struct inspected *host, struct findings *f)
 {
-    struct json_object *sources = out_get(judge_facts(host, "volumes"), "sources");
+    struct json_object *sources = out_get(judge_get_host_topic_facts(host, "volumes"), "sources");
 
     for (size_t i = 0; i < out_length(sources); i++) {
         struct json_object *s = json_object_array_get_idx(sources, i);
-        const char *name = judge_text(s, "name"), *source = judge_text(s, "source");
+        const char *name = judge_get_text_or_dash(s, "name"), *source = judge_get_text_or_dash(s, "source");
         bool directory = out_bool(s, "directory");
 
         if (!out_is_null(s, "missing")) {
@@ -415,24 +423,25 @@ static void judge_sources(const struct inspected *host, struct findings *f)
                                        source)
                                 .text
                           : "connect the storage to this host; until then, the volume's VMs cannot run here",
-                "cannot access the volume's source '%s': %s", source, judge_text(s, "missing"));
+                "cannot access the volume's source '%s': %s", source, judge_get_text_or_dash(s, "missing"));
         } else {
-            (void)judge_mount(host->host, name, s, f);
+            (void)check_mount_on_host(host->host, name, s, f);
         }
     }
 }
 
 /* ---- mounts at the next boot ---- */
 
-static void judge_fstab(const struct inspected *host, struct findings *f)
+static void check_fstab_nfs_entries(const struct inspected *host, struct findings *f)
 {
-    struct json_object *lines = out_get(judge_facts(host, "volumes"), "fstab");
+    struct json_object *lines = out_get(judge_get_host_topic_facts(host, "volumes"), "fstab");
 
     for (size_t i = 0; i < out_length(lines); i++) {
         struct json_object *line = json_object_array_get_idx(lines, i);
-        const char *options = judge_text(line, "options"), *path = judge_text(line, "path");
+        const char *options = judge_get_text_or_dash(line, "options"),
+                   *path = judge_get_text_or_dash(line, "path");
 
-        if (strncmp(judge_text(line, "type"), "nfs", 3) != 0 || has_option(options, "noauto") ||
+        if (strncmp(judge_get_text_or_dash(line, "type"), "nfs", 3) != 0 || has_option(options, "noauto") ||
             has_option(options, "x-systemd.automount")) {
             continue;
         }
@@ -449,13 +458,13 @@ static void judge_fstab(const struct inspected *host, struct findings *f)
 
 void judge_volumes(const struct inspection *in, struct findings *f)
 {
-    unsigned known = 0, n = judge_mounts(in, true, f) + judge_missing(in, f);
+    unsigned known = 0, n = check_shared_mounts(in, true, f) + check_unmounted_volumes(in, f);
 
-    n = n > 0 ? n : judge_mounts(in, false, f);
+    n = n > 0 ? n : check_shared_mounts(in, false, f);
     for (unsigned i = 0; i < in->hosts; i++) {
-        known += judge_facts(&in->host[i], "volumes") != NULL;
-        judge_sources(&in->host[i], f);
-        judge_fstab(&in->host[i], f);
+        known += judge_get_host_topic_facts(&in->host[i], "volumes") != NULL;
+        check_volume_sources_on_host(&in->host[i], f);
+        check_fstab_nfs_entries(&in->host[i], f);
     }
     if (n == 0 && known > 1 && out_length(in->volumes) == 0) {
         findings_add(

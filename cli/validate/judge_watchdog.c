@@ -11,7 +11,7 @@ static const char *describe_watchdog(const struct inspected *host, const void *x
 {
     static char text[2][200];
     static unsigned next;
-    struct json_object *devices = out_get(judge_facts(host, "watchdog"), "devices"), *d;
+    struct json_object *devices = out_get(judge_get_host_topic_facts(host, "watchdog"), "devices"), *d;
 
     (void)x;
     if (devices == NULL) {
@@ -23,13 +23,14 @@ static const char *describe_watchdog(const struct inspected *host, const void *x
     d = json_object_array_get_idx(devices, 0);
     next = (next + 1) % 2;
     if (out_is_null(d, "identity")) {
-        (void)snprintf(text[next], sizeof text[next], "/dev/%s, unknown driver", judge_text(d, "device"));
+        (void)snprintf(text[next], sizeof text[next], "/dev/%s, unknown driver",
+                       judge_get_text_or_dash(d, "device"));
     } else { /* ipmi_watchdog reports its action, but no state */
         bool ipmi = !out_is_null(d, "action");
 
-        (void)snprintf(text[next], sizeof text[next], "%s, %s s, %s%s", judge_text(d, "identity"),
-                       judge_text(d, "timeout"), ipmi ? "action " : "",
-                       judge_text(d, ipmi ? "action" : "state"));
+        (void)snprintf(text[next], sizeof text[next], "%s, %s s, %s%s", judge_get_text_or_dash(d, "identity"),
+                       judge_get_text_or_dash(d, "timeout"), ipmi ? "action " : "",
+                       judge_get_text_or_dash(d, ipmi ? "action" : "state"));
     }
     return text[next];
 }
@@ -39,7 +40,7 @@ void judge_watchdog(const struct inspection *in, struct findings *f)
 {
     char all[900];
 
-    if (compare_hosts(in, describe_watchdog, NULL, all, sizeof all) > 0) {
+    if (compare_value_across_hosts(in, describe_watchdog, NULL, all, sizeof all) > 0) {
         findings_add(f, PASSED, NULL, "watchdog", NULL,
                      "%s; clusterd uses a watchdog only on hosts where it is configured in clusterd.conf",
                      all);

@@ -16,15 +16,15 @@ static const struct inspected *find_host(const struct inspection *in, const char
     return NULL;
 }
 
-static const char *network_of(const struct inspected *host, const char *address)
+static const char *network_of_host_address(const struct inspected *host, const char *address)
 {
-    struct json_object *list = out_get(judge_facts(host, "network"), "addresses");
+    struct json_object *list = out_get(judge_get_host_topic_facts(host, "network"), "addresses");
 
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *a = json_object_array_get_idx(list, i);
 
-        if (strcmp(judge_text(a, "address"), address) == 0) {
-            return judge_text(a, "network");
+        if (strcmp(judge_get_text_or_dash(a, "address"), address) == 0) {
+            return judge_get_text_or_dash(a, "network");
         }
     }
     return address;
@@ -43,14 +43,15 @@ void net_paths_init(struct net_paths *w, const struct inspection *in)
 
         for (size_t k = 0; k < out_length(peers); k++) {
             struct json_object *p = json_object_array_get_idx(peers, k);
-            const struct inspected *to = find_host(in, judge_text(p, "name"));
+            const struct inspected *to = find_host(in, judge_get_text_or_dash(p, "name"));
 
             if (to != NULL) {
-                w->path[w->n++] = (struct net_path){.from = &in->host[i],
-                                                    .to = to,
-                                                    .tried = p,
-                                                    .address = judge_text(p, "address"),
-                                                    .network = network_of(to, judge_text(p, "address"))};
+                w->path[w->n++] = (struct net_path){
+                    .from = &in->host[i],
+                    .to = to,
+                    .tried = p,
+                    .address = judge_get_text_or_dash(p, "address"),
+                    .network = network_of_host_address(to, judge_get_text_or_dash(p, "address"))};
             }
         }
     }
@@ -78,15 +79,15 @@ bool net_path_responds(const struct net_path *w)
 }
 
 /* Returns the address of the node's first corosync link, or NULL if the host is not a node yet. */
-static const char *cluster_address_of(const struct inspected *host)
+static const char *first_corosync_address(const struct inspected *host)
 {
-    struct json_object *links = out_get(judge_facts(host, "network"), "links");
+    struct json_object *links = out_get(judge_get_host_topic_facts(host, "network"), "links");
 
     for (size_t i = 0; i < out_length(links); i++) {
         struct json_object *l = json_object_array_get_idx(links, i);
 
         if (out_bool(l, "here")) {
-            return judge_text(l, "address");
+            return judge_get_text_or_dash(l, "address");
         }
     }
     return NULL;
@@ -95,7 +96,7 @@ static const char *cluster_address_of(const struct inspected *host)
 bool net_paths_port_is_open(const struct net_paths *w, const struct inspected *from,
                             const struct inspected *to, const char *port)
 {
-    const char *used = cluster_address_of(to);
+    const char *used = first_corosync_address(to);
     bool tried = false;
 
     for (size_t i = 0; i < w->n; i++) {
@@ -103,7 +104,7 @@ bool net_paths_port_is_open(const struct net_paths *w, const struct inspected *f
 
         if (one->from == from && one->to == to && net_path_responds(one) &&
             (used == NULL || strcmp(used, one->address) == 0)) {
-            const char *state = judge_text(out_get(one->tried, "ports"), port);
+            const char *state = judge_get_text_or_dash(out_get(one->tried, "ports"), port);
 
             if (strcmp(state, "open") == 0) {
                 return true;

@@ -31,6 +31,6 @@ bool net_paths_port_is_open(const struct net_paths *w, const struct inspected *f
                             const struct inspected *to, const char *port);
 
 /* Checks that each host's cluster ports are reachable, as part of the topic `network`. */
-void judge_ports(const struct inspection *in, const struct net_paths *w, struct findings *f);
+void judge_port_reachability(const struct inspection *in, const struct net_paths *w, struct findings *f);
 
 #endif

@@ -8,17 +8,17 @@
 
 static struct json_object *host_addresses(const struct inspected *host)
 {
-    return out_get(judge_facts(host, "network"), "addresses");
+    return out_get(judge_get_host_topic_facts(host, "network"), "addresses");
 }
 
-static bool has_address_with(const struct inspected *host, const char *key, const char *text)
+static bool host_has_address_matching(const struct inspected *host, const char *key, const char *text)
 {
     struct json_object *list = host_addresses(host);
 
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *a = json_object_array_get_idx(list, i);
 
-        if (!out_bool(a, "inner") && strcmp(judge_text(a, key), text) == 0) {
+        if (!out_bool(a, "inner") && strcmp(judge_get_text_or_dash(a, key), text) == 0) {
             return true;
         }
     }
@@ -32,7 +32,8 @@ static bool is_unique_address(const struct inspection *in, struct json_object *a
     unsigned have = 0;
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        have += has_address_with(&in->host[i], "address", judge_text(address, "address"));
+        have +=
+            host_has_address_matching(&in->host[i], "address", judge_get_text_or_dash(address, "address"));
     }
     return have == 1 && !out_bool(address, "inner");
 }
@@ -48,7 +49,8 @@ static struct json_object *addresses_to_probe(const struct inspection *in, const
         struct json_object *a = json_object_array_get_idx(all, i);
 
         if (is_unique_address(in, a) &&
-            (from == NULL || has_address_with(from, "network", judge_text(a, "network")))) {
+            (from == NULL ||
+             host_has_address_matching(from, "network", judge_get_text_or_dash(a, "network")))) {
             append_json(chosen, json_object_get(out_get(a, "address")));
         }
     }
@@ -59,8 +61,10 @@ static struct json_object *describe_probe_host(const struct inspection *in, cons
                                                const struct inspected *from)
 {
     struct json_object *o = json_object_new_object(), *names = json_object_new_array();
-    struct json_object *chosen = addresses_to_probe(in, host, from), *known = judge_facts(host, "names");
-    const char *name = judge_text(known, "name"), *libvirt = judge_text(known, "libvirt");
+    struct json_object *chosen = addresses_to_probe(in, host, from),
+                       *known = judge_get_host_topic_facts(host, "names");
+    const char *name = judge_get_text_or_dash(known, "name"),
+               *libvirt = judge_get_text_or_dash(known, "libvirt");
 
     if (out_length(chosen) == 0 && from != NULL) {
         json_object_put(chosen);
@@ -75,11 +79,12 @@ static struct json_object *describe_probe_host(const struct inspection *in, cons
     put_text(o, "name", host->host);
     put_json(o, "names", names);
     put_json(o, "addresses", chosen);
-    put_bool(o, "corosync", out_bool(judge_facts(host, "network"), "corosync"));
+    put_bool(o, "corosync", out_bool(judge_get_host_topic_facts(host, "network"), "corosync"));
     return o;
 }
 
-struct json_object *reach_request(const struct inspection *in, const struct inspected *self, int64_t id)
+struct json_object *reach_build_probe_request(const struct inspection *in, const struct inspected *self,
+                                              int64_t id)
 {
     struct json_object *o = json_object_new_object(), *peers = json_object_new_array();
 

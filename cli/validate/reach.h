@@ -14,6 +14,7 @@
  * the networks that both share, or all addresses if they share none. `id` must be the same for all hosts,
  * and unique to this validation.
  */
-struct json_object *reach_request(const struct inspection *in, const struct inspected *self, int64_t id);
+struct json_object *reach_build_probe_request(const struct inspection *in, const struct inspected *self,
+                                              int64_t id);
 
 #endif

@@ -10,10 +10,10 @@
 #include "request/client.h"
 #include "output/output.h"
 
-struct json_object *report_document(const struct validation *v)
+struct json_object *report_build_json(const struct validation *v)
 {
     const struct findings *f = &v->findings;
-    struct json_object *o = client_args("verdict", verdict_word(findings_verdict(f)), NULL),
+    struct json_object *o = client_args("verdict", verdict_word(findings_overall_verdict(f)), NULL),
                        *hosts = json_object_new_array();
     time_t now = time(NULL);
     struct tm tm;
@@ -21,7 +21,7 @@ struct json_object *report_document(const struct validation *v)
 
     (void)strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S.000Z", gmtime_r(&now, &tm));
     for (unsigned i = 0; i < v->in.hosts; i++) {
-        append_json(hosts, findings_text(v->in.host[i].host));
+        append_json(hosts, findings_sanitized_json_string(v->in.host[i].host));
     }
     put_int(o, "passed", f->count[PASSED]);
     put_int(o, "warnings", f->count[WARNING]);
@@ -36,7 +36,7 @@ struct json_object *report_document(const struct validation *v)
 
 /* ---- text ---- */
 
-static bool same_member(struct json_object *a, struct json_object *b, const char *key)
+static bool members_have_same_text(struct json_object *a, struct json_object *b, const char *key)
 {
     return strcmp(out_text(a, key), out_text(b, key)) == 0;
 }
@@ -44,13 +44,14 @@ static bool same_member(struct json_object *a, struct json_object *b, const char
 /* Whether two per-host results are identical apart from the host, so that they can be merged. */
 static bool is_same_result(struct json_object *a, struct json_object *b)
 {
-    return !out_is_null(a, "host") && !out_is_null(b, "host") && same_member(a, b, "result") &&
-           same_member(a, b, "test") && same_member(a, b, "seen") && same_member(a, b, "remedy");
+    return !out_is_null(a, "host") && !out_is_null(b, "host") && members_have_same_text(a, b, "result") &&
+           members_have_same_text(a, b, "test") && members_have_same_text(a, b, "seen") &&
+           members_have_same_text(a, b, "remedy");
 }
 
 /* Prints the prefix for test i and all later identical results, such as " ! node1, node2: ". Returns false
  * if an earlier line already covered the test. */
-static bool print_hosts(struct json_object *tests, size_t i, enum colour mark)
+static bool print_hosts_with_same_result(struct json_object *tests, size_t i, enum colour mark)
 {
     struct json_object *t = json_object_array_get_idx(tests, i);
 
@@ -71,12 +72,12 @@ static bool print_hosts(struct json_object *tests, size_t i, enum colour mark)
     return true;
 }
 
-static void print_topic(struct json_object *tests, const char *result, enum colour mark)
+static void print_topic_tests_with_result(struct json_object *tests, const char *result, enum colour mark)
 {
     for (size_t i = 0; i < out_length(tests); i++) {
         struct json_object *t = json_object_array_get_idx(tests, i);
 
-        if (strcmp(out_text(t, "result"), result) == 0 && print_hosts(tests, i, mark)) {
+        if (strcmp(out_text(t, "result"), result) == 0 && print_hosts_with_same_result(tests, i, mark)) {
             printf("%s: %s\n", out_text(t, "title"), out_text(t, "seen"));
             if (!out_is_null(t, "remedy")) {
                 printf("      hint: %s\n", out_text(t, "remedy"));
@@ -85,14 +86,14 @@ static void print_topic(struct json_object *tests, const char *result, enum colo
     }
 }
 
-static void print_tests(const char *title, struct json_object *topics, const char *result, enum colour mark,
-                        int64_t n)
+static void print_tests_with_result(const char *title, struct json_object *topics, const char *result,
+                                    enum colour mark, int64_t n)
 {
     if (n > 0) {
         printf("\n%s%s%s\n", colour(COLOUR_BOLD), title, colour(COLOUR_NONE));
     }
     for (size_t i = 0; n > 0 && i < out_length(topics); i++) {
-        print_topic(out_get(json_object_array_get_idx(topics, i), "tests"), result, mark);
+        print_topic_tests_with_result(out_get(json_object_array_get_idx(topics, i), "tests"), result, mark);
     }
 }
 
@@ -123,7 +124,7 @@ void report_print(struct json_object *document, bool all)
     struct json_object *topics = out_get(document, "topics");
 
     print_verdict(document);
-    print_tests("failed", topics, "failed", COLOUR_RED, out_int(document, "failures"));
-    print_tests("warnings", topics, "warning", COLOUR_YELLOW, out_int(document, "warnings"));
-    print_tests("passed", topics, "passed", COLOUR_GREEN, all ? out_int(document, "passed") : 0);
+    print_tests_with_result("failed", topics, "failed", COLOUR_RED, out_int(document, "failures"));
+    print_tests_with_result("warnings", topics, "warning", COLOUR_YELLOW, out_int(document, "warnings"));
+    print_tests_with_result("passed", topics, "passed", COLOUR_GREEN, all ? out_int(document, "passed") : 0);
 }

@@ -8,7 +8,7 @@
  * Returns {"verdict": "warning", "passed": 12, "warnings": 1, "failures": 0, "cluster": "prod"|null,
  * "time": "…Z", "version": "1.0", "hosts": ["node1"…], "topics": as in findings.h}, owned by the caller.
  */
-struct json_object *report_document(const struct validation *v);
+struct json_object *report_build_json(const struct validation *v);
 /* Prints the failures, then the warnings. With `all`, also prints the passed tests. */
 void report_print(struct json_object *document, bool all);
 /* Writes a self-contained HTML page. Returns 0, or the code of the printed error. */

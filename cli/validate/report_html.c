@@ -20,7 +20,7 @@
 extern char **environ;
 
 /* Writes the document to `fd` as XML, and rewinds the file. */
-static bool put_xml(struct json_object *document, int fd)
+static bool write_document_as_xml(struct json_object *document, int fd)
 {
     xmlDoc *doc = output_tree(document, "validation");
     xmlChar *text = NULL;
@@ -35,7 +35,7 @@ static bool put_xml(struct json_object *document, int fd)
 }
 
 /* Runs the program to completion; the program limits itself to one minute. Returns true on success. */
-static bool run_page_program(int in, int out)
+static bool run_html_generator(int in, int out)
 {
     char *const argv[] = {(char *)(uintptr_t)CLUSTERD_PAGE_PROGRAM, NULL};
     posix_spawn_file_actions_t a;
@@ -55,7 +55,7 @@ static bool run_page_program(int in, int out)
 static char *render_html(struct json_object *document, size_t *size)
 {
     int in = memfd_create("validation", MFD_CLOEXEC), out = memfd_create("page", MFD_CLOEXEC);
-    bool good = in >= 0 && out >= 0 && put_xml(document, in) && run_page_program(in, out) &&
+    bool good = in >= 0 && out >= 0 && write_document_as_xml(document, in) && run_html_generator(in, out) &&
                 lseek(out, 0, SEEK_SET) == 0;
     char *text = good ? read_all(out, PAGE_MAX, size) : NULL;
 

@@ -19,7 +19,8 @@ static unsigned clamped_member(struct json_object *o, const char *key, int64_t m
 }
 
 /* Loss is counted per host, because an average over 64 hosts would hide one bad cable. */
-static void measure_host(const struct inspected *host, struct json_object *addresses, struct totem_network *n)
+static void add_host_link_measurements(const struct inspected *host, struct json_object *addresses,
+                                       struct totem_network *n)
 {
     struct json_object *peers = out_get(host->probed, "peers");
     uint64_t sent = 0, lost = 0;
@@ -31,7 +32,7 @@ static void measure_host(const struct inspected *host, struct json_object *addre
         unsigned round_trip = clamped_member(p, "median_us", ROUND_TRIP_MAX_US),
                  mtu = clamped_member(p, "mtu", MTU_MAX);
 
-        if (replies == 0 || !out_has(addresses, judge_text(p, "address"))) {
+        if (replies == 0 || !out_has(addresses, judge_get_text_or_dash(p, "address"))) {
             continue; /* a firewall that drops all pings says nothing about the link's quality */
         }
         sent += pings;
@@ -45,12 +46,13 @@ static void measure_host(const struct inspected *host, struct json_object *addre
     }
 }
 
-struct totem_network ring_measure(const struct inspection *in, struct json_object *addresses)
+struct totem_network ring_summarize_link_measurements(const struct inspection *in,
+                                                      struct json_object *addresses)
 {
     struct totem_network n = {0};
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        measure_host(&in->host[i], addresses, &n);
+        add_host_link_measurements(&in->host[i], addresses, &n);
     }
     return n;
 }
@@ -60,7 +62,7 @@ static unsigned corosync_round_trip_us(const struct inspection *in)
     unsigned slowest = 0;
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *links = out_get(judge_facts(&in->host[i], "network"), "links");
+        struct json_object *links = out_get(judge_get_host_topic_facts(&in->host[i], "network"), "links");
 
         for (size_t k = 0; k < out_length(links); k++) {
             struct json_object *link = json_object_array_get_idx(links, k);
@@ -77,7 +79,8 @@ static unsigned corosync_round_trip_us(const struct inspection *in)
 static struct json_object *configured_nodes(const struct inspection *in)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *conf = out_get(judge_facts(&in->host[i], "membership"), "corosync");
+        struct json_object *conf =
+            out_get(judge_get_host_topic_facts(&in->host[i], "membership"), "corosync");
 
         if (conf != NULL && !out_bool(conf, "free")) {
             return out_get(conf, "nodes");
@@ -101,11 +104,11 @@ void ring_init(struct ring *r, const struct inspection *in)
             append_text(addresses, text_at(own, k));
         }
     }
-    r->network = ring_measure(in, addresses);
+    r->network = ring_summarize_link_measurements(in, addresses);
     if (r->network.round_trip_us == 0) {
         r->network.round_trip_us = corosync_round_trip_us(in);
     }
-    r->proposed = totem_derive(r->nodes, (unsigned)links, &r->network);
+    r->proposed = totem_derive_settings(r->nodes, (unsigned)links, &r->network);
     (void)snprintf(r->remedy, sizeof r->remedy,
                    "on all hosts, set token: %u and token_coefficient: %u in the totem section of "
                    "corosync.conf, then run: corosync-cfgtool -R",

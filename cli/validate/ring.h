@@ -9,7 +9,8 @@
 #include "totem.h"
 
 /* Summarizes the probes that were sent to `addresses`, an array of strings. */
-struct totem_network ring_measure(const struct inspection *in, struct json_object *addresses);
+struct totem_network ring_summarize_link_measurements(const struct inspection *in,
+                                                      struct json_object *addresses);
 
 struct ring {
     unsigned nodes; /* 0 if no host belongs to a cluster */

@@ -25,9 +25,9 @@
 
 /* ---- rows ---- */
 
-static struct time_row *add_row(struct times *t, int64_t ms, const char *set, const char *name, ...)
+static struct time_row *add_timeout_row(struct times *t, int64_t ms, const char *set, const char *name, ...)
     __attribute__((format(printf, 4, 5)));
-static struct time_row *add_row(struct times *t, int64_t ms, const char *set, const char *name, ...)
+static struct time_row *add_timeout_row(struct times *t, int64_t ms, const char *set, const char *name, ...)
 {
     struct time_row *r = &t->row[t->n < TIMES_MAX ? t->n++ : TIMES_MAX - 1];
     va_list ap;
@@ -43,9 +43,9 @@ static struct time_row *add_row(struct times *t, int64_t ms, const char *set, co
 }
 
 /* Sets the title of a row that is not named after a setting. */
-static struct time_row *set_title(struct time_row *r, const char *title, ...)
+static struct time_row *set_row_title(struct time_row *r, const char *title, ...)
     __attribute__((format(printf, 2, 3)));
-static struct time_row *set_title(struct time_row *r, const char *title, ...)
+static struct time_row *set_row_title(struct time_row *r, const char *title, ...)
 {
     va_list ap;
 
@@ -56,10 +56,10 @@ static struct time_row *set_title(struct time_row *r, const char *title, ...)
 }
 
 /* Records a row's bound and its reason. If `holds` is false, the row becomes a warning with `remedy`. */
-static void require_bound(struct time_row *r, bool holds, const char *remedy, const char *why,
-                          const char *bound, ...) __attribute__((format(printf, 5, 6)));
-static void require_bound(struct time_row *r, bool holds, const char *remedy, const char *why,
-                          const char *bound, ...)
+static void record_timeout_bound(struct time_row *r, bool holds, const char *remedy, const char *why,
+                                 const char *bound, ...) __attribute__((format(printf, 5, 6)));
+static void record_timeout_bound(struct time_row *r, bool holds, const char *remedy, const char *why,
+                                 const char *bound, ...)
 {
     va_list ap;
 
@@ -74,9 +74,10 @@ static void require_bound(struct time_row *r, bool holds, const char *remedy, co
 }
 
 /* Adds a row for a bound that clusterd also enforces when an option is set (core/timing.h). */
-static void add_enforced_bound(struct times *t, const char *set, const struct timing_constraint *o)
+static void add_enforced_timeout_row(struct times *t, const char *set, const struct timing_constraint *o)
 {
-    require_bound(add_row(t, o->ms, set, "%s", o->name), o->holds, o->remedy, o->why, "%s", o->bound);
+    record_timeout_bound(add_timeout_row(t, o->ms, set, "%s", o->name), o->holds, o->remedy, o->why, "%s",
+                         o->bound);
 }
 
 /* ---- reading the values ---- */
@@ -90,12 +91,12 @@ static int64_t member_as_int(struct json_object *o, const char *key)
 
 /* Returns the largest value of all hosts, using `dflt` for a host that has not set it. Returns 0 if no
  * host reported. */
-static int64_t max_over_hosts(const struct inspection *in, const char *key, int64_t dflt)
+static int64_t max_timeout_across_hosts(const struct inspection *in, const char *key, int64_t dflt)
 {
     int64_t most = 0;
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *facts = judge_facts(&in->host[i], "timing");
+        struct json_object *facts = judge_get_host_topic_facts(&in->host[i], "timing");
         int64_t ms = member_as_int(facts, key);
 
         ms = ms == 0 && facts != NULL ? dflt : ms;
@@ -104,12 +105,12 @@ static int64_t max_over_hosts(const struct inspection *in, const char *key, int6
     return most;
 }
 
-int64_t timing_option(struct json_object *options, const char *key)
+int64_t timing_get_option_value(struct json_object *options, const char *key)
 {
     for (size_t i = 0; i < out_length(options); i++) {
         struct json_object *o = json_object_array_get_idx(options, i);
 
-        if (strcmp(judge_text(o, "key"), key) == 0) {
+        if (strcmp(judge_get_text_or_dash(o, "key"), key) == 0) {
             return member_as_int(o, "value");
         }
     }
@@ -120,23 +121,25 @@ int64_t timing_option(struct json_object *options, const char *key)
 
 /* Checks the token and consensus timeouts. Returns the time that corosync needs to detect a failed host,
  * or 0 if unknown. */
-static int64_t check_token(const struct inspection *in, struct times *t)
+static int64_t check_token_and_consensus_timeouts(const struct inspection *in, struct times *t)
 {
-    int64_t token = max_over_hosts(in, "token_ms", 0), consensus = max_over_hosts(in, "consensus_ms", 0);
+    int64_t token = max_timeout_across_hosts(in, "token_ms", 0),
+            consensus = max_timeout_across_hosts(in, "consensus_ms", 0);
 
     if (token == 0 || consensus == 0) {
         return 0;
     }
-    require_bound(
-        add_row(t, token, COROSYNC, "token"), 6 * token <= 5 * consensus,
+    record_timeout_bound(
+        add_timeout_row(t, token, COROSYNC, "token"), 6 * token <= 5 * consensus,
         "remove the consensus setting from corosync.conf",
         "the token timeout must expire well before the consensus timeout, or corosync may not agree on a "
         "new membership",
         "at most 5/6 of consensus (%s)", duration_text(consensus).text);
     /* released wording: the name is the test's id */
-    require_bound(
-        set_title(add_row(t, token + consensus, "token + consensus", "a dead host is out of the ring"),
-                  "failure detection"),
+    record_timeout_bound(
+        set_row_title(
+            add_timeout_row(t, token + consensus, "token + consensus", "a dead host is out of the ring"),
+            "failure detection"),
         true, NULL,
         "corosync needs this long to remove a failed host from the membership; the cluster makes no "
         "decisions until then",
@@ -147,7 +150,8 @@ static int64_t check_token(const struct inspection *in, struct times *t)
 /* corosync sends on a dead link until it has declared that link dead. The token must outlast that. */
 static void check_link_timeout(const struct inspection *in, struct times *t)
 {
-    int64_t token = max_over_hosts(in, "token_ms", 0), timeout = max_over_hosts(in, "link_timeout_ms", 0);
+    int64_t token = max_timeout_across_hosts(in, "token_ms", 0),
+            timeout = max_timeout_across_hosts(in, "link_timeout_ms", 0);
     char remedy[200];
 
     if (token == 0 || timeout == 0) {
@@ -158,56 +162,58 @@ static void check_link_timeout(const struct inspection *in, struct times *t)
         "on every node, in each 'interface' section of corosync.conf, set knet_ping_timeout: %" PRId64
         " and knet_ping_interval: %" PRId64 "; then run: corosync-cfgtool -R",
         token * 2 / 5, token / 5);
-    require_bound(
-        add_row(t, timeout, COROSYNC, "knet_ping_timeout"), 2 * timeout <= token, remedy,
+    record_timeout_bound(
+        add_timeout_row(t, timeout, COROSYNC, "knet_ping_timeout"), 2 * timeout <= token, remedy,
         "if knet_ping_timeout is too long, the failure of one network can get a healthy node fenced even "
         "though another network still works",
         "at most half of token (%s)", duration_text(token).text);
 }
 
 /* The token passes through every node, so its timeout must suit the node count and the network. */
-static void check_token_rotation(const struct inspection *in, const struct ring *r, struct times *t)
+static void check_token_timeout_fits_network(const struct inspection *in, const struct ring *r,
+                                             struct times *t)
 {
-    int64_t token = max_over_hosts(in, "token_ms", 0);
+    int64_t token = max_timeout_across_hosts(in, "token_ms", 0);
 
     if (token != 0 && r->nodes > 1) {
-        require_bound(add_row(t, token, COROSYNC, "token for this network"), token >= r->proposed.least_ms,
-                      r->remedy,
-                      "if the token timeout is too short, corosync drops healthy nodes, and they are fenced",
-                      "at least %s (%u nodes, round trip %.2f ms, packet loss %u %%)",
-                      duration_text(r->proposed.least_ms).text, r->nodes, r->network.round_trip_us / 1e3,
-                      r->network.loss_percent);
+        record_timeout_bound(
+            add_timeout_row(t, token, COROSYNC, "token for this network"), token >= r->proposed.least_ms,
+            r->remedy, "if the token timeout is too short, corosync drops healthy nodes, and they are fenced",
+            "at least %s (%u nodes, round trip %.2f ms, packet loss %u %%)",
+            duration_text(r->proposed.least_ms).text, r->nodes, r->network.round_trip_us / 1e3,
+            r->network.loss_percent);
     }
 }
 
 /* Unlike the token timeout, send_join does not grow when nodes are added. */
-static void check_send_join(const struct inspection *in, const struct ring *r, struct times *t)
+static void check_send_join_setting(const struct inspection *in, const struct ring *r, struct times *t)
 {
-    int64_t send_join = max_over_hosts(in, "send_join_ms", 0);
+    int64_t send_join = max_timeout_across_hosts(in, "send_join_ms", 0);
     char remedy[200];
 
-    if (r->proposed.send_join == 0 || max_over_hosts(in, "join_ms", 0) == 0) {
+    if (r->proposed.send_join == 0 || max_timeout_across_hosts(in, "join_ms", 0) == 0) {
         return; /* not needed, or not reported by an older node */
     }
     (void)snprintf(remedy, sizeof remedy,
                    "on all hosts, set join: %u and send_join: %u in the totem section of corosync.conf, then "
                    "run: corosync-cfgtool -R",
                    r->proposed.join, r->proposed.send_join);
-    require_bound(
-        add_row(t, send_join, COROSYNC, "send_join"), send_join > 0, remedy,
+    record_timeout_bound(
+        add_timeout_row(t, send_join, COROSYNC, "send_join"), send_join > 0, remedy,
         "if all nodes of a large cluster send their join messages simultaneously, some are lost and the "
         "membership forms slowly",
         "more than 0 with %u nodes", r->nodes);
 }
 
-static void check_election(const struct inspection *in, struct times *t)
+static void check_election_timeout(const struct inspection *in, struct times *t)
 {
-    int64_t election = max_over_hosts(in, "election_ms", ELECTION_MS),
-            commit = max_over_hosts(in, "commit_ms", election > ELECTION_MS ? 5 * election : COMMIT_MS);
+    int64_t election = max_timeout_across_hosts(in, "election_ms", ELECTION_MS),
+            commit =
+                max_timeout_across_hosts(in, "commit_ms", election > ELECTION_MS ? 5 * election : COMMIT_MS);
 
     if (election > 0) {
-        require_bound(
-            add_row(t, election, CLUSTERD, "election_ms"), election < commit,
+        record_timeout_bound(
+            add_timeout_row(t, election, CLUSTERD, "election_ms"), election < commit,
             "remove election_ms and commit_ms from clusterd.conf",
             "the wait before the nodes replace an unresponsive coordinator (election_ms) must be shorter "
             "than the time that a coordinator has to store a change (commit_ms)",
@@ -219,12 +225,12 @@ static void check_election(const struct inspection *in, struct times *t)
 
 static void check_no_quorum_timeout(const struct inspection *in, struct times *t, int64_t ring)
 {
-    int64_t all = timing_option(in->options, "no_quorum_timeout_ms");
+    int64_t all = timing_get_option_value(in->options, "no_quorum_timeout_ms");
     struct timing_constraint o;
 
     if (all != 0 && ring != 0) {
-        timing_check_quorum(&o, all, ring);
-        add_enforced_bound(t, "cluster option", &o);
+        timing_check_no_quorum_timeout(&o, all, ring);
+        add_enforced_timeout_row(t, "cluster option", &o);
     }
 }
 
@@ -233,7 +239,7 @@ static void check_no_quorum_timeout(const struct inspection *in, struct times *t
 static void check_stop_timeouts(const struct inspection *in, struct times *t)
 {
     int64_t share = FORCE_PERCENT - BEGIN_PERCENT,
-            room = timing_option(in->options, "no_quorum_timeout_ms") * share / 100;
+            room = timing_get_option_value(in->options, "no_quorum_timeout_ms") * share / 100;
     struct vm_settings dflt;
     char remedy[120];
 
@@ -245,8 +251,9 @@ static void check_stop_timeouts(const struct inspection *in, struct times *t)
         if (room != 0 && ms > dflt.stop_timeout_ms) {
             (void)snprintf(remedy, sizeof remedy, "clusterctl option set no_quorum_timeout_ms=%" PRId64,
                            ms * 100 / share);
-            require_bound(
-                add_row(t, ms, "VM setting", "stop_timeout_ms of %.60s", json_object_iter_peek_name(&it)),
+            record_timeout_bound(
+                add_timeout_row(t, ms, "VM setting", "stop_timeout_ms of %.60s",
+                                json_object_iter_peek_name(&it)),
                 ms <= room, remedy,
                 "a node that loses quorum kills its VMs when this percentage of no_quorum_timeout_ms has "
                 "passed, even if a guest is still shutting down",
@@ -260,8 +267,8 @@ static void check_restart_grace(const struct inspection *in, struct times *t)
     struct timing_constraint o;
 
     if (out_length(in->options) > 0) {
-        timing_check_grace(&o, timing_option(in->options, "restart_grace_ms"));
-        add_enforced_bound(t, "cluster option", &o);
+        timing_check_restart_grace(&o, timing_get_option_value(in->options, "restart_grace_ms"));
+        add_enforced_timeout_row(t, "cluster option", &o);
     }
 }
 
@@ -269,12 +276,12 @@ static void check_restart_grace(const struct inspection *in, struct times *t)
 
 /* Returns the watchdog device that clusterd.conf names. /dev/watchdog, or a link to it, means the first
  * device. */
-static struct json_object *watchdog_at(struct json_object *devices, const char *path)
+static struct json_object *find_watchdog_device(struct json_object *devices, const char *path)
 {
     const char *slash = strrchr(path, '/');
 
     for (size_t i = 0; slash != NULL && i < out_length(devices); i++) {
-        if (strcmp(judge_text(json_object_array_get_idx(devices, i), "device"), slash + 1) == 0) {
+        if (strcmp(judge_get_text_or_dash(json_object_array_get_idx(devices, i), "device"), slash + 1) == 0) {
             return json_object_array_get_idx(devices, i);
         }
     }
@@ -283,16 +290,18 @@ static struct json_object *watchdog_at(struct json_object *devices, const char *
 
 /* Returns how long the node's watchdog can take to reset it, in ms, or 0 if clusterd uses no watchdog
  * there. */
-static int64_t watchdog_ms(const struct inspection *in, const char *node)
+static int64_t node_watchdog_reset_ms(const struct inspection *in, const char *node)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *timing = judge_facts(&in->host[i], "timing");
+        struct json_object *timing = judge_get_host_topic_facts(&in->host[i], "timing");
 
         if (strcmp(in->host[i].host, node) == 0 && out_get(timing, "watchdog") != NULL) {
-            struct json_object *d = watchdog_at(out_get(judge_facts(&in->host[i], "watchdog"), "devices"),
-                                                judge_text(timing, "watchdog"));
+            struct json_object *d =
+                find_watchdog_device(out_get(judge_get_host_topic_facts(&in->host[i], "watchdog"), "devices"),
+                                     judge_get_text_or_dash(timing, "watchdog"));
 
-            return 1000 * member_as_int(d, "timeout") * watchdog_expiries(judge_text(d, "identity"));
+            return 1000 * member_as_int(d, "timeout") *
+                   watchdog_expiries(judge_get_text_or_dash(d, "identity"));
         }
     }
     return 0;
@@ -304,14 +313,15 @@ static void check_watchdogs(const struct inspection *in, struct times *t)
 
     for (size_t i = 0; i < out_length(nodes); i++) {
         struct json_object *n = json_object_array_get_idx(nodes, i);
-        const char *name = judge_text(n, "name");
-        int64_t takeover = member_as_int(n, "takeover_ms"), dog = watchdog_ms(in, name),
-                least = timing_option(in->options, "no_quorum_timeout_ms") + dog;
+        const char *name = judge_get_text_or_dash(n, "name");
+        int64_t takeover = member_as_int(n, "takeover_ms"), dog = node_watchdog_reset_ms(in, name),
+                least = timing_get_option_value(in->options, "no_quorum_timeout_ms") + dog;
 
         if (takeover > 0) {
-            require_bound(
-                set_title(add_row(t, takeover, "computed", "takeover from %s without a fence", name),
-                          "self-fencing of %s", name),
+            record_timeout_bound(
+                set_row_title(
+                    add_timeout_row(t, takeover, "computed", "takeover from %s without a fence", name),
+                    "self-fencing of %s", name),
                 takeover > least,
                 "restart clusterd on that node, so that it reports its current watchdog timeout to the "
                 "cluster",
@@ -323,20 +333,21 @@ static void check_watchdogs(const struct inspection *in, struct times *t)
 }
 
 /* Returns the duration of one status query. The device's test made one query for each of its nodes. */
-static int64_t status_query_ms(struct json_object *fence)
+static int64_t fence_status_query_duration_ms(struct json_object *fence)
 {
     struct json_object *test = out_get(fence, "test");
     int64_t nodes = (int64_t)out_length(out_get(fence, "nodes"));
 
-    return out_is_null(test, "ended") || nodes == 0
-               ? 0
-               : (out_time_ms(judge_text(test, "ended")) - out_time_ms(judge_text(test, "started"))) / nodes;
+    return out_is_null(test, "ended") || nodes == 0 ? 0
+                                                    : (out_time_ms(judge_get_text_or_dash(test, "ended")) -
+                                                       out_time_ms(judge_get_text_or_dash(test, "started"))) /
+                                                          nodes;
 }
 
-int64_t timing_fence_ms(struct json_object *fence)
+int64_t timing_estimate_fencing_ms(struct json_object *fence)
 {
     struct json_object *parameters = out_get(fence, "parameters");
-    int64_t look = status_query_ms(fence),
+    int64_t look = fence_status_query_duration_ms(fence),
             waits_s = member_as_int(parameters, "power_wait") + member_as_int(parameters, "delay");
 
     return look > 0 ? FENCE_REQUESTS * look + 1000 * waits_s : 0;
@@ -345,20 +356,21 @@ int64_t timing_fence_ms(struct json_object *fence)
 /* Checks that each fence device can power a host off well within fence_timeout_ms. */
 static void check_fence_times(const struct inspection *in, struct times *t)
 {
-    int64_t all = timing_option(in->options, "fence_timeout_ms");
+    int64_t all = timing_get_option_value(in->options, "fence_timeout_ms");
     char remedy[120];
 
     for (size_t i = 0; i < out_length(in->fences); i++) {
         struct json_object *fence = json_object_array_get_idx(in->fences, i);
-        int64_t needs = timing_fence_ms(fence);
+        int64_t needs = timing_estimate_fencing_ms(fence);
 
         if (needs > 0 && all != 0) {
             (void)snprintf(remedy, sizeof remedy, "clusterctl option set fence_timeout_ms=%" PRId64,
                            2 * needs);
             /* released wording: the name is the test's id */
-            require_bound(
-                set_title(add_row(t, needs, "measured", "'%.60s' switches off", judge_text(fence, "name")),
-                          "fencing with '%.60s'", judge_text(fence, "name")),
+            record_timeout_bound(
+                set_row_title(add_timeout_row(t, needs, "measured", "'%.60s' switches off",
+                                              judge_get_text_or_dash(fence, "name")),
+                              "fencing with '%.60s'", judge_get_text_or_dash(fence, "name")),
                 2 * needs <= all, remedy,
                 "a fence agent that exceeds fence_timeout_ms is killed, which delays the recovery of a lost "
                 "node's VMs",
@@ -369,7 +381,7 @@ static void check_fence_times(const struct inspection *in, struct times *t)
 
 /* ---- NFS leases ---- */
 
-static bool is_new_row(const struct times *t, const char *name)
+static bool row_name_is_unused(const struct times *t, const char *name)
 {
     for (unsigned i = 0; i < t->n; i++) {
         if (strcmp(t->row[i].name, name) == 0) {
@@ -386,10 +398,11 @@ static void check_nfs_leases(struct json_object *mounts, struct times *t)
         int64_t lease = 1000 * out_int(m, "lease_s");
         char name[80];
 
-        (void)snprintf(name, sizeof name, "lease of %s", judge_text(m, "path"));
-        if (lease > 0 && is_new_row(t, name)) {
-            require_bound(
-                set_title(add_row(t, lease, "the NFS server", "%s", name), "NFS %s", name), lease < LOCKS_MS,
+        (void)snprintf(name, sizeof name, "lease of %s", judge_get_text_or_dash(m, "path"));
+        if (lease > 0 && row_name_is_unused(t, name)) {
+            record_timeout_bound(
+                set_row_title(add_timeout_row(t, lease, "the NFS server", "%s", name), "NFS %s", name),
+                lease < LOCKS_MS,
                 "on the NFS server, set lease-time=10 and grace-time=10 in the [nfsd] section of "
                 "/etc/nfs.conf, then restart the NFS service",
                 "the NFS server keeps a failed host's disk locks until the lease expires; with a lease this "
@@ -399,29 +412,29 @@ static void check_nfs_leases(struct json_object *mounts, struct times *t)
     }
 }
 
-void timing_collect(const struct inspection *in, struct times *t)
+void timing_collect_timeouts(const struct inspection *in, struct times *t)
 {
     struct ring measured;
     int64_t ring;
 
     t->n = 0;
     ring_init(&measured, in);
-    ring = check_token(in, t);
-    check_token_rotation(in, &measured, t);
-    check_send_join(in, &measured, t);
+    ring = check_token_and_consensus_timeouts(in, t);
+    check_token_timeout_fits_network(in, &measured, t);
+    check_send_join_setting(in, &measured, t);
     check_link_timeout(in, t);
-    check_election(in, t);
+    check_election_timeout(in, t);
     check_no_quorum_timeout(in, t, ring);
     check_stop_timeouts(in, t);
     check_restart_grace(in, t);
     check_watchdogs(in, t);
     check_fence_times(in, t);
     for (unsigned i = 0; i < in->hosts; i++) {
-        check_nfs_leases(out_get(judge_facts(&in->host[i], "volumes"), "mounts"), t);
+        check_nfs_leases(out_get(judge_get_host_topic_facts(&in->host[i], "volumes"), "mounts"), t);
     }
 }
 
-void timing_print(const struct times *t)
+void timing_print_timeout_table(const struct times *t)
 {
     static const char *const titles[] = {"SETTING", "VALUE", "SET IN", "MUST BE", "REASON"};
     struct table *table = table_new(5);

@@ -1,7 +1,7 @@
 /*
  * timing.h - lists the timeouts involved in a failover, each with the bound that it must satisfy.
  *
- * The values come from the hosts' facts and from clusterd. Only timing_print() does I/O.
+ * The values come from the hosts' facts and from clusterd. Only timing_print_timeout_table() does I/O.
  */
 #ifndef CLI_TIMING_H
 #define CLI_TIMING_H
@@ -24,13 +24,13 @@ struct times {
     unsigned n;
 };
 
-void timing_collect(const struct inspection *in, struct times *t);
+void timing_collect_timeouts(const struct inspection *in, struct times *t);
 /* Returns a cluster option's value from the reply to `option list`, or 0 if it is missing. */
-int64_t timing_option(struct json_object *options, const char *key);
+int64_t timing_get_option_value(struct json_object *options, const char *key);
 /* Estimates how long the device needs to power a host off, from its status query. Returns 0 if it was not
  * queried. */
-int64_t timing_fence_ms(struct json_object *fence);
+int64_t timing_estimate_fencing_ms(struct json_object *fence);
 /* Prints the rows as a table. */
-void timing_print(const struct times *t);
+void timing_print_timeout_table(const struct times *t);
 
 #endif

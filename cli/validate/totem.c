@@ -36,7 +36,7 @@ static unsigned link_timeout_ms(const struct totem_network *network)
  * corosync adds token_coefficient for each node after the second, so the timeout grows with the node list.
  * The consensus timeout is not set, because only its default (1.2 times the token timeout) grows as well.
  */
-static void derive_token(struct totem *t, unsigned nodes, const struct totem_network *network)
+static void derive_token_timeouts(struct totem *t, unsigned nodes, const struct totem_network *network)
 {
     unsigned hop_ms = MAX(1, howmany(network->round_trip_us / 2, 1000)) + NODE_MS;
 
@@ -54,7 +54,7 @@ static void derive_token(struct totem *t, unsigned nodes, const struct totem_net
 }
 
 /* While a membership forms, every node sends a join message to all others once per `join`. */
-static void derive_join(struct totem *t, unsigned nodes, const struct totem_network *network)
+static void derive_join_timeouts(struct totem *t, unsigned nodes, const struct totem_network *network)
 {
     unsigned join;
 
@@ -68,7 +68,7 @@ static void derive_join(struct totem *t, unsigned nodes, const struct totem_netw
  * so a message has at most as many packets as on Ethernet, and only one on a lossy link. These settings
  * ignore the node count, because netmtu cannot be changed while corosync runs.
  */
-static void derive_sizes(struct totem *t, const struct totem_network *network)
+static void derive_mtu_and_window_sizes(struct totem *t, const struct totem_network *network)
 {
     unsigned mtu = network->mtu == 0 ? ETHERNET_MTU : MAX(network->mtu, SMALLEST_MTU);
     bool lossy = network->loss_percent > 0;
@@ -82,20 +82,20 @@ static void derive_sizes(struct totem *t, const struct totem_network *network)
     }
 }
 
-struct totem totem_derive(unsigned nodes, unsigned links, const struct totem_network *network)
+struct totem totem_derive_settings(unsigned nodes, unsigned links, const struct totem_network *network)
 {
     struct totem t = {.knet_ping_interval = PING_MS, .knet_ping_timeout = link_timeout_ms(network)};
 
     if (links < 2) { /* there is no other link to change to */
         t.knet_ping_timeout = MAX(ONLY_LINK_MS, 2 * t.knet_ping_timeout);
     }
-    derive_token(&t, nodes, network);
-    derive_join(&t, nodes, network);
-    derive_sizes(&t, network);
+    derive_token_timeouts(&t, nodes, network);
+    derive_join_timeouts(&t, nodes, network);
+    derive_mtu_and_window_sizes(&t, network);
     return t;
 }
 
-static void put_setting(struct buf *out, const char *key, unsigned value)
+static void write_setting_if_nonzero(struct buf *out, const char *key, unsigned value)
 {
     char line[80];
 
@@ -105,18 +105,19 @@ static void put_setting(struct buf *out, const char *key, unsigned value)
     }
 }
 
-void totem_write(const struct totem *t, unsigned links, struct buf *out)
+void totem_write_settings(const struct totem *t, unsigned links, struct buf *out)
 {
     char section[160];
 
-    put_setting(out, "token", t->token);
-    put_setting(out, "token_coefficient", t->token_coefficient);
-    put_setting(out, "token_retransmits_before_loss_const", t->token_retransmits_before_loss_const);
-    put_setting(out, "join", t->join);
-    put_setting(out, "send_join", t->send_join);
-    put_setting(out, "netmtu", t->netmtu);
-    put_setting(out, "window_size", t->window_size);
-    put_setting(out, "max_messages", t->max_messages);
+    write_setting_if_nonzero(out, "token", t->token);
+    write_setting_if_nonzero(out, "token_coefficient", t->token_coefficient);
+    write_setting_if_nonzero(out, "token_retransmits_before_loss_const",
+                             t->token_retransmits_before_loss_const);
+    write_setting_if_nonzero(out, "join", t->join);
+    write_setting_if_nonzero(out, "send_join", t->send_join);
+    write_setting_if_nonzero(out, "netmtu", t->netmtu);
+    write_setting_if_nonzero(out, "window_size", t->window_size);
+    write_setting_if_nonzero(out, "max_messages", t->max_messages);
     for (unsigned i = 0; i < links; i++) {
         (void)snprintf(section, sizeof section,
                        "  interface {\n    linknumber: %u\n    knet_ping_interval: %u\n"

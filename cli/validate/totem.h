@@ -29,9 +29,9 @@ struct totem {
     unsigned least_ms, most_ms;
 };
 
-struct totem totem_derive(unsigned nodes, unsigned links, const struct totem_network *network);
+struct totem totem_derive_settings(unsigned nodes, unsigned links, const struct totem_network *network);
 
 /* Appends the settings as lines of corosync.conf's totem section. */
-void totem_write(const struct totem *t, unsigned links, struct buf *out);
+void totem_write_settings(const struct totem *t, unsigned links, struct buf *out);
 
 #endif

@@ -27,7 +27,7 @@ static const char *node_name(struct json_object *nodes, size_t i)
     return get_text(json_object_array_get_idx(nodes, i), "name");
 }
 
-static bool is_node(const struct inspection *in, const char *host)
+static bool host_is_cluster_node(const struct inspection *in, const char *host)
 {
     return out_find(out_get(in->status, "nodes"), "name", host) != NULL;
 }
@@ -36,7 +36,7 @@ static bool is_node(const struct inspection *in, const char *host)
 static void drop_unrelated_status(struct inspection *in)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
-        if (is_node(in, in->host[i].host)) {
+        if (host_is_cluster_node(in, in->host[i].host)) {
             return;
         }
     }
@@ -58,7 +58,7 @@ static void choose_hosts(struct validation *v, char *const *host, unsigned hosts
     v->in.hosts = 0;
     for (unsigned i = 0; i < n; i++) {
         const char *name = hosts > 0 ? host[i] : nodes != NULL ? node_name(nodes, i) : v->here;
-        bool skip = hosts == 0 && nodes != NULL && judge_is_asleep(json_object_array_get_idx(nodes, i));
+        bool skip = hosts == 0 && nodes != NULL && judge_node_is_asleep(json_object_array_get_idx(nodes, i));
 
         for (unsigned k = 0; k < v->in.hosts; k++) {
             skip |= strcmp(v->in.host[k].host, name) == 0;
@@ -78,12 +78,14 @@ static enum ask_way transport_for_host(const struct inspection *in, const char *
 {
     bool joins = in->joining != NULL && strcmp(host, in->joining) == 0;
 
-    return ask_is_local_host(host) ? ASK_HERE : is_node(in, host) && !joins ? ASK_CLUSTER : ASK_SSH;
+    return ask_is_local_host(host)                    ? ASK_HERE
+           : host_is_cluster_node(in, host) && !joins ? ASK_CLUSTER
+                                                      : ASK_SSH;
 }
 
 /* Returns one query per host, owned by the caller. With `answered`, skips the hosts that did not reply to
  * `inspect`. */
-static struct asked *prepare_queries(const struct inspection *in, unsigned *n, bool answered)
+static struct asked *allocate_host_queries(const struct inspection *in, unsigned *n, bool answered)
 {
     struct asked *asked = calloc(in->hosts, sizeof *asked);
 
@@ -101,7 +103,7 @@ static struct asked *prepare_queries(const struct inspection *in, unsigned *n, b
     return asked;
 }
 
-static const char *null_member(struct json_object *o)
+static const char *find_null_member_key(struct json_object *o)
 {
     JSON_EACH(o, it)
     {
@@ -114,41 +116,41 @@ static const char *null_member(struct json_object *o)
 
 /* Recursively removes null values from a reply, and returns the reply. A host may run any version, so the
  * judges accept any type, but they do not expect nulls. */
-static struct json_object *without_nulls(struct json_object *o)
+static struct json_object *remove_nulls_recursively(struct json_object *o)
 {
     const char *key;
 
-    while ((key = null_member(o)) != NULL) {
+    while ((key = find_null_member_key(o)) != NULL) {
         json_object_object_del(o, key);
     }
     JSON_EACH(o, it)
     {
-        (void)without_nulls(json_object_iter_peek_value(&it));
+        (void)remove_nulls_recursively(json_object_iter_peek_value(&it));
     }
     for (size_t i = out_length(o); i-- > 0;) {
         if (json_object_array_get_idx(o, i) == NULL) {
             (void)json_object_array_del_idx(o, i, 1);
         } else {
-            (void)without_nulls(json_object_array_get_idx(o, i));
+            (void)remove_nulls_recursively(json_object_array_get_idx(o, i));
         }
     }
     return o;
 }
 
 /* clusterd mounts the volumes only on nodes, so any other host is asked about their sources. */
-static struct json_object *sources_request(struct json_object *volumes)
+static struct json_object *build_volume_sources_request(struct json_object *volumes)
 {
     struct json_object *request = json_object_new_object(), *sources = json_object_new_array();
 
     for (size_t i = 0; i < out_length(volumes); i++) {
         struct json_object *v = json_object_array_get_idx(volumes, i), *o;
 
-        if (strcmp(judge_text(v, "type"), "network") != 0) {
+        if (strcmp(judge_get_text_or_dash(v, "type"), "network") != 0) {
             o = json_object_new_object();
-            put_text(o, "name", judge_text(v, "name"));
-            put_text(o, "path", judge_text(v, "path"));
-            put_text(o, "source", judge_text(v, "source"));
-            put_bool(o, "directory", strcmp(judge_text(v, "type"), "directory") == 0);
+            put_text(o, "name", judge_get_text_or_dash(v, "name"));
+            put_text(o, "path", judge_get_text_or_dash(v, "path"));
+            put_text(o, "source", judge_get_text_or_dash(v, "source"));
+            put_bool(o, "directory", strcmp(judge_get_text_or_dash(v, "type"), "directory") == 0);
             append_json(sources, o);
         }
     }
@@ -163,46 +165,46 @@ static void inspect_hosts(struct cli *c, struct validation *v, char *const *host
     struct asked *asked;
     unsigned n;
 
-    *v = (struct validation){.in = {.status = cluster_status(c), .joining = joining}};
+    *v = (struct validation){.in = {.status = cluster_fetch_status(c), .joining = joining}};
     findings_init(&v->findings);
     choose_hosts(v, host, hosts);
     v->in.volumes = json_object_get(out_get(v->in.status, "volumes"));
     v->in.networks = json_object_get(out_get(v->in.status, "networks"));
-    for_new_host = sources_request(v->in.volumes);
-    asked = prepare_queries(&v->in, &n, false);
+    for_new_host = build_volume_sources_request(v->in.volumes);
+    asked = allocate_host_queries(&v->in, &n, false);
     for (unsigned i = 0; i < n; i++) {
         asked[i].request = asked[i].way == ASK_SSH ? for_new_host : request;
     }
     note_progress(c, "inspecting the hosts…");
-    ask_hosts("inspect", asked, n, INSPECT_MS);
+    ask_hosts_in_parallel("inspect", asked, n, INSPECT_MS);
     for (unsigned i = 0; i < n; i++) {
-        v->in.host[i].facts = without_nulls(asked[i].result);
+        v->in.host[i].facts = remove_nulls_recursively(asked[i].result);
         v->in.host[i].err = asked[i].err;
     }
     free(asked);
 }
 
-void validate_inspect(struct cli *c, struct validation *v, char *const *host, unsigned hosts)
+void validate_inspect_hosts(struct cli *c, struct validation *v, char *const *host, unsigned hosts)
 {
     inspect_hosts(c, v, host, hosts, NULL);
 }
 
-void validate_inspect_join(struct cli *c, struct validation *v, char *const host[2])
+void validate_inspect_hosts_for_join(struct cli *c, struct validation *v, char *const host[2])
 {
     inspect_hosts(c, v, host, 2, host[1]);
 }
 
-void validate_retry_over_ssh(struct validation *v)
+void validate_retry_inspection_over_ssh(struct validation *v)
 {
-    AUTO_JSON struct json_object *request = sources_request(v->in.volumes);
+    AUTO_JSON struct json_object *request = build_volume_sources_request(v->in.volumes);
 
     for (unsigned i = 0; i < v->in.hosts; i++) {
         struct inspected *host = &v->in.host[i];
         struct asked asked = {.host = host->host, .way = ASK_SSH, .request = request};
 
         if (host->facts == NULL && transport_for_host(&v->in, host->host) == ASK_CLUSTER) {
-            ask_hosts("inspect", &asked, 1, INSPECT_MS);
-            host->facts = without_nulls(asked.result);
+            ask_hosts_in_parallel("inspect", &asked, 1, INSPECT_MS);
+            host->facts = remove_nulls_recursively(asked.result);
             host->err = asked.err;
         }
     }
@@ -214,25 +216,25 @@ static void probe_hosts(struct cli *c, struct inspection *in)
 {
     int64_t id = 0;
     unsigned n, next = 0;
-    struct asked *asked = prepare_queries(in, &n, true);
+    struct asked *asked = allocate_host_queries(in, &n, true);
 
     if (getrandom(&id, sizeof id, 0) != (ssize_t)sizeof id) {
         id = getpid(); /* it only has to differ from other validations' IDs */
     }
     for (unsigned i = 0; i < in->hosts; i++) {
         if (in->host[i].facts != NULL) {
-            asked[next++].request = reach_request(in, &in->host[i], id & INT64_MAX);
+            asked[next++].request = reach_build_probe_request(in, &in->host[i], id & INT64_MAX);
         }
     }
     if (n > 1) {
         note_progress(c, "testing the connections between the hosts…");
-        ask_hosts("probe", asked, n, PROBE_MS);
+        ask_hosts_in_parallel("probe", asked, n, PROBE_MS);
     }
     next = 0;
     for (unsigned i = 0; i < in->hosts; i++) {
         if (in->host[i].facts != NULL) {
             in->host[i].err = asked[next].err;
-            in->host[i].probed = without_nulls(asked[next++].result);
+            in->host[i].probed = remove_nulls_recursively(asked[next++].result);
         }
     }
     for (unsigned i = 0; i < n; i++) {
@@ -241,21 +243,21 @@ static void probe_hosts(struct cli *c, struct inspection *in)
     free(asked);
 }
 
-void validate_probe(struct cli *c, struct validation *v)
+void validate_probe_hosts_and_cluster(struct cli *c, struct validation *v)
 {
     probe_hosts(c, &v->in);
-    validate_cluster(c, v);
+    validate_collect_cluster_data(c, v);
 }
 
-void validate_cluster(struct cli *c, struct validation *v)
+void validate_collect_cluster_data(struct cli *c, struct validation *v)
 {
     if (v->in.status != NULL) {
         note_progress(c, "testing the fence devices and checking where each VM can run…");
-        cluster_inspect(c, &v->in);
+        cluster_collect_validation_data(c, &v->in);
     }
 }
 
-void validate_judge(struct validation *v)
+void validate_evaluate_collected_data(struct validation *v)
 {
     judge_all_topics(&v->in, &v->findings);
 }

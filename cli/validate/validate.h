@@ -2,9 +2,9 @@
  * validate.h - collects the data for a validation from the hosts, and evaluates it.
  *
  * `validate` runs these steps in one go; `cluster setup` and `cluster join` make decisions between them:
- *   validate_inspect()   each host reports its own facts
- *   validate_probe()     the hosts test their connections to each other
- *   validate_judge()     fills v->findings
+ *   validate_inspect_hosts()   each host reports its own facts
+ *   validate_probe_hosts_and_cluster()     the hosts test their connections to each other
+ *   validate_evaluate_collected_data()     fills v->findings
  */
 #ifndef CLI_VALIDATE_H
 #define CLI_VALIDATE_H
@@ -20,16 +20,16 @@ struct validation {
 
 /* Inspects the named hosts, which may include this one. The names are borrowed until validate_fini().
  * Without names, inspects the nodes of this host's cluster, or else only this host. */
-void validate_inspect(struct cli *c, struct validation *v, char *const *host, unsigned hosts);
-/* Like validate_inspect(), for this node and a host that joins its cluster. */
-void validate_inspect_join(struct cli *c, struct validation *v, char *const host[2]);
+void validate_inspect_hosts(struct cli *c, struct validation *v, char *const *host, unsigned hosts);
+/* Like validate_inspect_hosts(), for this node and a host that joins its cluster. */
+void validate_inspect_hosts_for_join(struct cli *c, struct validation *v, char *const host[2]);
 /* Inspects over SSH the nodes that did not reply through clusterd. Used by `cluster setup`, which starts
  * clusterd. */
-void validate_retry_over_ssh(struct validation *v);
-void validate_probe(struct cli *c, struct validation *v);
-/* The part of validate_probe() that queries clusterd and tests the fence devices. */
-void validate_cluster(struct cli *c, struct validation *v);
-void validate_judge(struct validation *v);
+void validate_retry_inspection_over_ssh(struct validation *v);
+void validate_probe_hosts_and_cluster(struct cli *c, struct validation *v);
+/* The part of validate_probe_hosts_and_cluster() that queries clusterd and tests the fence devices. */
+void validate_collect_cluster_data(struct cli *c, struct validation *v);
+void validate_evaluate_collected_data(struct validation *v);
 void validate_fini(struct validation *v);
 
 #endif

@@ -145,7 +145,9 @@ void list_operations(struct json_object *document)
             table_cell(t, "%s%s%s", out_text(o, "activity"), out_is_null(o, "waits") ? "" : ": ",
                        out_is_null(o, "waits") ? "" : out_text(o, "waits"));
         } else {
-            table_cell(t, "%s", out_is_null(o, "error") ? progress_copied(o, copied) : out_text(o, "error"));
+            table_cell(t, "%s",
+                       out_is_null(o, "error") ? progress_format_copied_bytes(o, copied)
+                                               : out_text(o, "error"));
         }
     }
     table_print(t, 0);

@@ -4,7 +4,7 @@
 #include "output/output.h"
 
 /* Escapes line breaks and backslashes, and also double quotes if `quoted`. */
-static void write_text(FILE *out, const char *text, bool quoted)
+static void write_escaped_text(FILE *out, const char *text, bool quoted)
 {
     for (const char *p = text; *p != '\0'; p++) {
         if (*p == '\n') {
@@ -27,7 +27,7 @@ static void write_labels(FILE *out, struct json_object *labels)
     JSON_EACH(labels, it)
     {
         (void)fprintf(out, "%c%s=\"", before, json_object_iter_peek_name(&it));
-        write_text(out, json_object_get_string(json_object_iter_peek_value(&it)), true);
+        write_escaped_text(out, json_object_get_string(json_object_iter_peek_value(&it)), true);
         (void)fputc('"', out);
         before = ',';
     }
@@ -41,7 +41,7 @@ void metrics_write(FILE *out, struct json_object *families)
         const char *name = out_text(f, "name");
 
         (void)fprintf(out, "# HELP %s ", name);
-        write_text(out, out_text(f, "help"), false);
+        write_escaped_text(out, out_text(f, "help"), false);
         (void)fprintf(out, "\n# TYPE %s %s\n", name, out_text(f, "type"));
         for (size_t k = 0; k < out_length(samples); k++) {
             struct json_object *s = json_object_array_get_idx(samples, k);

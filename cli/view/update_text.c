@@ -8,7 +8,7 @@
 #include "common/units.h"
 #include "output/output.h"
 
-static void print_hosts(struct json_object *plan, struct json_object *by_host)
+static void print_host_update_table(struct json_object *plan, struct json_object *by_host)
 {
     static const char *const titles[] = {"ORDER", "NODE", "PACKAGES", "MIGRATIONS", "DURATION", ""};
     struct json_object *hosts = out_get(plan, "hosts");
@@ -39,7 +39,7 @@ static void print_hosts(struct json_object *plan, struct json_object *by_host)
 }
 
 /* Prints one row per package change, with the hosts that get it. */
-static void print_packages(struct json_object *by_host)
+static void print_package_changes(struct json_object *by_host)
 {
     AUTO_JSON struct json_object *changes = json_object_new_object();
     struct table *t;
@@ -80,7 +80,7 @@ static void print_packages(struct json_object *by_host)
     table_print(t, 0);
 }
 
-static void print_moves(struct json_object *moves)
+static void print_planned_vm_moves(struct json_object *moves)
 {
     static const char *const titles[] = {"VM", "FROM", "TO", "METHOD", "DOWNTIME", ""};
     struct table *t = table_new(6);
@@ -107,7 +107,7 @@ static void print_moves(struct json_object *moves)
     table_print(t, 0);
 }
 
-static void print_replay(struct json_object *replay)
+static void print_journal_replay_result(struct json_object *replay)
 {
     struct json_object *list = out_get(replay, "differences");
 
@@ -129,7 +129,7 @@ static void print_replay(struct json_object *replay)
     }
 }
 
-static void print_notes(struct json_object *by_host)
+static void print_update_plan_notes(struct json_object *by_host)
 {
     int64_t dry_run_ms = 0, newer = 0;
 
@@ -140,7 +140,7 @@ static void print_notes(struct json_object *by_host)
         dry_run_ms = out_int(found, "dry_run_ms") > dry_run_ms ? out_int(found, "dry_run_ms") : dry_run_ms;
         newer = out_int(found, "newer") > newer ? out_int(found, "newer") : newer;
         if (!out_is_null(found, "replay")) {
-            print_replay(out_get(found, "replay"));
+            print_journal_replay_result(out_get(found, "replay"));
         }
     }
     if (dry_run_ms != 0) {
@@ -160,15 +160,15 @@ void update_print_plan(struct json_object *plan, struct json_object *by_host)
 
     if (out_length(hosts) == 0) {
         printf("nothing to install, and no reboot is needed\n");
-        print_notes(by_host);
+        print_update_plan_notes(by_host);
         return;
     }
-    print_hosts(plan, by_host);
-    print_packages(by_host);
+    print_host_update_table(plan, by_host);
+    print_package_changes(by_host);
     if (out_length(out_get(plan, "moves")) > 0) {
-        print_moves(out_get(plan, "moves"));
+        print_planned_vm_moves(out_get(plan, "moves"));
     }
-    print_notes(by_host);
+    print_update_plan_notes(by_host);
     printf("\nestimated duration %s%s; %" PRId64 " migrations\n",
            duration_text(out_int(plan, "duration_ms")).text,
            out_bool(json_object_array_get_idx(hosts, 0), "guess") ? " (no update has been timed yet)" : "",

@@ -30,7 +30,7 @@ static bool has_snapshots(const char *path)
     return whole && memcmp(header, "QFI\xfb", 4) == 0 && memcmp(header + 60, "\0\0\0\0", 4) != 0;
 }
 
-static void examine_file(struct json_object *file, struct finding *out)
+static void predict_file_copy_method(struct json_object *file, struct finding *out)
 {
     const char *path = out_text(file, "path");
     char volume[PATH_MAX];
@@ -41,7 +41,7 @@ static void examine_file(struct json_object *file, struct finding *out)
         return;
     }
     (void)snprintf(volume, sizeof volume, VOLUME_DIR "/%s", out_text(file, "to"));
-    if (!origin_find(path, volume, &kept)) {
+    if (!origin_find_kept_file(path, volume, &kept)) {
         if (has_snapshots(path)) {
             (void)snprintf(out->method, sizeof out->method,
                            "exact copy of the file, because '%.1000s' has internal snapshots", path);
@@ -61,7 +61,7 @@ static void examine_file(struct json_object *file, struct finding *out)
     }
 }
 
-static void apply_finding(struct json_object *file, const struct finding *f)
+static void put_predicted_copy_method(struct json_object *file, const struct finding *f)
 {
     if (f->method[0] != '\0') {
         put_text(file, "method", f->method);
@@ -75,7 +75,7 @@ static void apply_finding(struct json_object *file, const struct finding *f)
 }
 
 /* Examines the files in a child process, because the storage may hang. */
-void copy_method_add(struct json_object *row)
+void copy_method_predict_for_plan_row(struct json_object *row)
 {
     struct json_object *files = out_get(row, "files");
     size_t n = out_length(files), i = 0;
@@ -89,14 +89,14 @@ void copy_method_add(struct json_object *row)
     child = fork();
     if (child == 0) {
         do {
-            examine_file(json_object_array_get_idx(files, i), &f);
+            predict_file_copy_method(json_object_array_get_idx(files, i), &f);
         } while (write(ends[1], &f, sizeof f) == (ssize_t)sizeof f && ++i < n);
         _exit(0);
     }
     (void)close(ends[1]);
     while (child > 0 && i < n && poll(&(struct pollfd){.fd = ends[0], .events = POLLIN}, 1, ANSWER_MS) == 1 &&
            read(ends[0], &f, sizeof f) == (ssize_t)sizeof f) {
-        apply_finding(json_object_array_get_idx(files, i++), &f);
+        put_predicted_copy_method(json_object_array_get_idx(files, i++), &f);
     }
     (void)close(ends[0]);
     if (child > 0) {

@@ -12,6 +12,6 @@ struct json_object;
  * on the target volume. The latter case also sets "kept_file", and "kept_bytes" if that file can be
  * reused.
  */
-void copy_method_add(struct json_object *row);
+void copy_method_predict_for_plan_row(struct json_object *row);
 
 #endif

@@ -33,7 +33,7 @@ static void rewrite_to_volume_paths(struct domain *d, struct json_object *all)
         volume[i] = (struct domain_volume){out_text(v, "name"), out_text(v, "source"),
                                            strcmp(type, "device") == 0 || strcmp(type, "network") == 0};
     }
-    adapt_paths(d, VOLUME_DIR, volume, n, &said);
+    adapt_disk_paths_to_volumes(d, VOLUME_DIR, volume, n, &said);
     buf_fini(&said);
     free(volume);
 }
@@ -67,8 +67,8 @@ static bool is_already_reported(struct json_object *reasons, const char *a, cons
     return false;
 }
 
-static void compare_disk(const struct domain_disk *is, const struct domain_disk *was,
-                         struct json_object *reasons)
+static void report_changed_disk_source(const struct domain_disk *is, const struct domain_disk *was,
+                                       struct json_object *reasons)
 {
     struct stat a, b;
     bool both = stat(is->source, &a) == 0 && stat(was->source, &b) == 0;
@@ -88,7 +88,8 @@ static void compare_disk(const struct domain_disk *is, const struct domain_disk 
     add_reason(reasons, text);
 }
 
-static void compare_disks(const struct domain *is, const char *last_xml, struct json_object *reasons)
+static void report_changed_disk_sources(const struct domain *is, const char *last_xml,
+                                        struct json_object *reasons)
 {
     struct domain was;
 
@@ -100,13 +101,13 @@ static void compare_disks(const struct domain *is, const char *last_xml, struct 
 
         if (disk->below == 0 && disk->writable && disk->source[0] != '\0' && before != NULL &&
             before->writable && before->source[0] != '\0') {
-            compare_disk(disk, before, reasons);
+            report_changed_disk_source(disk, before, reasons);
         }
     }
     domain_fini(&was);
 }
 
-static void read_lines(char *output, struct json_object *args, struct json_object *reasons)
+static void parse_image_check_output(char *output, struct json_object *args, struct json_object *reasons)
 {
     char known[KNOWN_MAX] = "", *rest = NULL;
     size_t len = 0;
@@ -123,7 +124,7 @@ static void read_lines(char *output, struct json_object *args, struct json_objec
     }
 }
 
-struct json_object *images_objections(struct cli *c, struct json_object *args)
+struct json_object *images_collect_staleness_warnings(struct cli *c, struct json_object *args)
 {
     struct json_object *reasons = json_object_new_array(), *last = NULL;
     const char *xml = get_text(args, "xml");
@@ -139,10 +140,10 @@ struct json_object *images_objections(struct cli *c, struct json_object *args)
         images_use_volume_paths(c, &d) == 0 && domain_renew(&d) == 0) {
         output = libvirt_check_images(c, "add", d.xml, get_text(last, "images"), out_bool(last, "sealed"));
         if (output != NULL) {
-            read_lines(output, args, reasons);
+            parse_image_check_output(output, args, reasons);
         }
         free(output);
-        compare_disks(&d, get_text(last, "xml"), reasons);
+        report_changed_disk_sources(&d, get_text(last, "xml"), reasons);
     }
     json_object_put(last);
     domain_fini(&d);
@@ -157,7 +158,7 @@ struct screening {
     struct json_object *others; /* the disks of the cluster's VMs; NULL until the first new VM */
 };
 
-static struct json_object *images_request(const struct screening *s, const char *uuid)
+static struct json_object *build_vm_images_request(const struct screening *s, const char *uuid)
 {
     struct json_object *args = client_args("uuid", uuid, NULL);
 
@@ -167,8 +168,8 @@ static struct json_object *images_request(const struct screening *s, const char 
 
 /* Appends the VM's disks to the list, under its number. Returns false if the VM needs its own check, for
  * example because it has run in this cluster before. */
-static bool list_disks(struct cli *c, struct screening *s, struct json_object *args, size_t number,
-                       struct buf *list)
+static bool append_vm_disks_for_bulk_check(struct cli *c, struct screening *s, struct json_object *args,
+                                           size_t number, struct buf *list)
 {
     AUTO_JSON struct json_object *last = NULL;
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
@@ -176,7 +177,7 @@ static bool list_disks(struct cli *c, struct screening *s, struct json_object *a
     struct err err = ERR_INIT;
 
     if (domain_load(xml, strlen(xml), "the definition", &d, NULL) != 0 ||
-        client_call(c, "vm images", images_request(s, d.uuid), &last, &err) != 0 ||
+        client_call(c, "vm images", build_vm_images_request(s, d.uuid), &last, &err) != 0 ||
         !out_is_null(last, "xml")) {
         return false;
     }
@@ -194,7 +195,7 @@ static bool list_disks(struct cli *c, struct screening *s, struct json_object *a
     return true;
 }
 
-void images_screen(struct cli *c, struct json_object *adds, bool *harmless)
+void images_bulk_check_for_staleness(struct cli *c, struct json_object *adds, bool *harmless)
 {
     AUTO_JSON struct json_object *volumes = NULL;
     CLEANUP(buf_fini) struct buf list = BUF_INIT;
@@ -208,7 +209,7 @@ void images_screen(struct cli *c, struct json_object *adds, bool *harmless)
         s.volumes = out_get(volumes, "volumes");
     }
     for (size_t i = 0; i < n && s.volumes != NULL; i++) {
-        harmless[i] = list_disks(c, &s, json_object_array_get_idx(adds, i), i, &list);
+        harmless[i] = append_vm_disks_for_bulk_check(c, &s, json_object_array_get_idx(adds, i), i, &list);
         if (client_now_ms() >= said_ms + PROGRESS_MS) {
             cli_note(c, "checking the disks of new VMs: %zu of %zu", i + 1, n);
             said_ms = client_now_ms();
@@ -232,7 +233,7 @@ void images_screen(struct cli *c, struct json_object *adds, bool *harmless)
     free(output);
 }
 
-int images_confirm(struct cli *c, const char *vm, struct json_object *reasons)
+int images_confirm_stale_disk_use(struct cli *c, const char *vm, struct json_object *reasons)
 {
     struct buf b = BUF_INIT;
     int rc = 0;

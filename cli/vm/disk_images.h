@@ -14,12 +14,13 @@ int images_use_volume_paths(struct cli *c, struct domain *d);
  * so that the operator is not asked about them again. Images that this host cannot read are checked when
  * the VM starts.
  */
-struct json_object *images_objections(struct cli *c, struct json_object *args);
-/* `adds` is an array of `vm add` requests. Sets harmless[i] if images_objections() would find nothing for
- * that VM. For many VMs this is much faster, because it reads each directory and each image once. */
-void images_screen(struct cli *c, struct json_object *adds, bool *harmless);
+struct json_object *images_collect_staleness_warnings(struct cli *c, struct json_object *args);
+/* `adds` is an array of `vm add` requests. Sets harmless[i] if images_collect_staleness_warnings() would find
+ * nothing for that VM. For many VMs this is much faster, because it reads each directory and each image once.
+ */
+void images_bulk_check_for_staleness(struct cli *c, struct json_object *adds, bool *harmless);
 /* Asks for confirmation if there are any reasons; with --yes, only prints them. Returns 0, or RC_REFUSED
  * after printing the error. */
-int images_confirm(struct cli *c, const char *vm, struct json_object *reasons);
+int images_confirm_stale_disk_use(struct cli *c, const char *vm, struct json_object *reasons);
 
 #endif

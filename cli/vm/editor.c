@@ -60,7 +60,7 @@ static int wait_for_editor(pid_t pid)
     return status;
 }
 
-int draft_edit(const struct draft *d, struct cli *c)
+int draft_open_in_editor(const struct draft *d, struct cli *c)
 {
     const char *argv[] = {"sh", "-c", command, "sh", d->path, NULL};
     pid_t pid;

@@ -11,7 +11,7 @@ struct draft {
 /* Writes the text to a new file whose name includes `name`. Returns 0, or the code of the printed error. */
 int draft_init(struct draft *d, struct cli *c, const char *name, const char *text);
 /* Opens the file in $VISUAL, $EDITOR or the system's editor. Returns 0, or the code of the printed error. */
-int draft_edit(const struct draft *d, struct cli *c);
+int draft_open_in_editor(const struct draft *d, struct cli *c);
 /* Removes the file. It is never removed automatically, because it may be the only copy of the user's
  * edits. */
 void draft_remove(const struct draft *d);

@@ -10,7 +10,7 @@
 #include "output/output.h"
 #include "request/query.h"
 
-void external_put_networks(const struct cli *c, struct json_object *params)
+void external_put_network_mapping(const struct cli *c, struct json_object *params)
 {
     char *map = strdup(cli_flag(c, "network") ? cli_value(c, "network") : "");
 
@@ -26,12 +26,12 @@ void external_put_networks(const struct cli *c, struct json_object *params)
 
 /* ---- prompting for networks ---- */
 
-static bool can_ask(const struct cli *c)
+static bool can_prompt_user(const struct cli *c)
 {
     return !c->yes && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
-static void set_mapping(struct cli *c, const char *old, const char *new)
+static void set_network_mapping(struct cli *c, const char *old, const char *new)
 {
     char **value = &c->value[command_arg_index(c->command, cli_option(c, "network"))];
     AUTO_JSON struct json_object *pairs = *value != NULL ? query_split(*value) : NULL;
@@ -75,12 +75,12 @@ static const char *prompt_for_network(const char *vm, const char *old, struct js
     }
 }
 
-bool external_ask_networks(struct cli *c, const char *vm, struct json_object *choices)
+bool external_prompt_network_mapping(struct cli *c, const char *vm, struct json_object *choices)
 {
     struct json_object *available = out_get(choices, "available"), *missing = out_get(choices, "missing");
     bool complete = true;
 
-    if (!can_ask(c) || out_length(available) == 0) {
+    if (!can_prompt_user(c) || out_length(available) == 0) {
         return false;
     }
     JSON_EACH(missing, it)
@@ -94,7 +94,7 @@ bool external_ask_networks(struct cli *c, const char *vm, struct json_object *ch
         }
         new = prompt_for_network(vm, old, available);
         if (new != NULL) {
-            set_mapping(c, old, new);
+            set_network_mapping(c, old, new);
         }
         complete = complete && new != NULL;
     }
@@ -121,8 +121,8 @@ static struct json_object *try_request(struct cli *c, const char *command, struc
 
 /* Runs the agent's action `survey`, and takes ownership of `params`. Without "hypervisor" in `params`, the
  * VM's destination is this node. */
-static struct json_object *run_survey(struct cli *c, const char *vm, const char *xml,
-                                      struct json_object *params)
+static struct json_object *survey_migration_destination(struct cli *c, const char *vm, const char *xml,
+                                                        struct json_object *params)
 {
     AUTO_JSON struct json_object *how = try_request(c, "node libvirt", client_args("node", NULL, NULL));
     const struct libvirt_run run = {
@@ -131,32 +131,32 @@ static struct json_object *run_survey(struct cli *c, const char *vm, const char 
     struct err err = ERR_INIT;
 
     if (how != NULL && xml != NULL) {
-        external_put_networks(c, params);
+        external_put_network_mapping(c, params);
         if (out_is_null(params, "hypervisor")) {
             put_text(params, "hypervisor", get_text(how, "uri"));
         }
-        report = libvirt_report(&run, &err);
+        report = libvirt_run_agent_for_report(&run, &err);
     }
-    (void)external_ask_networks(c, vm, out_get(report, "networks"));
+    (void)external_prompt_network_mapping(c, vm, out_get(report, "networks"));
     json_object_put(params);
     return report;
 }
 
-void external_prepare_leaving(struct cli *c)
+void external_prepare_outgoing_migration(struct cli *c)
 {
-    for (unsigned i = 0; i < c->args && cli_flag(c, "to-host") && !cli_flag(c, "to-site") && can_ask(c);
-         i++) {
+    for (unsigned i = 0;
+         i < c->args && cli_flag(c, "to-host") && !cli_flag(c, "to-site") && can_prompt_user(c); i++) {
         struct json_object *args = client_args("vm", c->arg[i], NULL);
         AUTO_JSON struct json_object *vm = NULL;
 
         put_bool(args, "xml", true);
         vm = try_request(c, "vm show", args);
-        json_object_put(run_survey(c, c->arg[i], get_text(vm, "xml"),
-                                   client_args("hypervisor", cli_value(c, "to-host"), NULL)));
+        json_object_put(survey_migration_destination(
+            c, c->arg[i], get_text(vm, "xml"), client_args("hypervisor", cli_value(c, "to-host"), NULL)));
     }
 }
 
-struct json_object *external_prepare_arrival(struct cli *c, const char *xml)
+struct json_object *external_prepare_incoming_migration(struct cli *c, const char *xml)
 {
     AUTO_JSON struct json_object *list = try_request(c, "volume list", NULL);
     struct json_object *volumes = out_get(list, "volumes");
@@ -171,11 +171,11 @@ struct json_object *external_prepare_arrival(struct cli *c, const char *xml)
             memcpy(sources + used, pair.text, strlen(pair.text) + 1);
         }
     }
-    return run_survey(c, c->arg[0], xml,
-                      client_args("remote_uri", cli_value(c, "from"), "sources", sources, NULL));
+    return survey_migration_destination(
+        c, c->arg[0], xml, client_args("remote_uri", cli_value(c, "from"), "sources", sources, NULL));
 }
 
-int external_check_survey(struct cli *c, struct json_object *survey)
+int external_refuse_on_survey_errors(struct cli *c, struct json_object *survey)
 {
     struct json_object *errors = out_get(survey, "errors"), *first;
 

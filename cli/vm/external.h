@@ -5,25 +5,25 @@
 #include "cli.h"
 
 /* Adds --network to the agent's parameters. */
-void external_put_networks(const struct cli *c, struct json_object *params);
+void external_put_network_mapping(const struct cli *c, struct json_object *params);
 /*
  * On a terminal, asks for a replacement for each missing network, and adds the answers to --network.
  * `choices` is "networks" from the agent's report, or NULL. Returns true if every missing network now has
  * a replacement.
  */
-bool external_ask_networks(struct cli *c, const char *vm, struct json_object *choices);
+bool external_prompt_network_mapping(struct cli *c, const char *vm, struct json_object *choices);
 
 /* The next two functions print no errors. If a host cannot be queried from here, the cluster's own checks
  * still apply. */
 
 /* Asks about networks that the target of `vm migrate --to-host` lacks. */
-void external_prepare_leaving(struct cli *c);
+void external_prepare_outgoing_migration(struct cli *c);
 /* Surveys the source host for `vm add --from URI`. Returns the report of the agent's action `survey`
  * (owned by the caller), or NULL. */
-struct json_object *external_prepare_arrival(struct cli *c, const char *xml);
+struct json_object *external_prepare_incoming_migration(struct cli *c, const char *xml);
 
 /* Refuses the import if the survey could not determine whether a disk is shared (D1). Returns 0, or the
  * code of the printed error. */
-int external_check_survey(struct cli *c, struct json_object *survey);
+int external_refuse_on_survey_errors(struct cli *c, struct json_object *survey);
 
 #endif

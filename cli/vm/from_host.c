@@ -13,7 +13,7 @@
 #include "request/progress.h"
 #include "request/query.h"
 
-static int check_options(struct cli *c)
+static int check_from_host_options(struct cli *c)
 {
     static const char *const for_clusters[] = {"to", "storage", "disk", "to-site", "method"};
     AUTO_JSON struct json_object *pairs = json_object_new_object();
@@ -71,7 +71,7 @@ static void show_progress(void *arg, const char *line)
     }
 }
 
-static struct json_object *agent_params(struct cli *c)
+static struct json_object *build_migration_agent_params(struct cli *c)
 {
     AUTO_JSON struct json_object *managed = NULL;
     struct err err = ERR_INIT;
@@ -86,12 +86,12 @@ static struct json_object *agent_params(struct cli *c)
         cli_flag(c, "quick") ? "1" : "0", "check", cli_flag(c, "dry-run") ? "1" : "0", NULL);
 }
 
-static struct json_object *run_transfer(struct cli *c, int64_t *took_ms, struct err *err)
+static struct json_object *run_vm_migration(struct cli *c, int64_t *took_ms, struct err *err)
 {
     const char *root = getenv("OCF_ROOT");
     struct cli_text agent =
         cli_format("%s/resource.d/clusterd/VirtualMachine", root != NULL ? root : CLUSTERD_OCF_ROOT);
-    AUTO_JSON struct json_object *params = agent_params(c),
+    AUTO_JSON struct json_object *params = build_migration_agent_params(c),
                                  *op = client_args("vm", c->arg[0], "kind", "migrate", NULL);
     struct display display = {.op = op};
     const struct libvirt_run run = {
@@ -100,11 +100,11 @@ static struct json_object *run_transfer(struct cli *c, int64_t *took_ms, struct 
     struct json_object *report;
 
     *err = (struct err)ERR_INIT;
-    external_put_networks(c, params);
+    external_put_network_mapping(c, params);
     client_rest(c);
     progress_init(&display.progress, c->json || c->xml);
-    report = libvirt_report(&run, err);
-    progress_wipe(&display.progress);
+    report = libvirt_run_agent_for_report(&run, err);
+    progress_erase_bar(&display.progress);
     progress_fini(&display.progress);
     *took_ms = client_now_ms() - began;
     return report;
@@ -112,7 +112,7 @@ static struct json_object *run_transfer(struct cli *c, int64_t *took_ms, struct 
 
 /* ---- the result ---- */
 
-static void print_disk(struct json_object *disk, bool planned)
+static void print_disk_migration(struct json_object *disk, bool planned)
 {
     const char *action = out_text(disk, "action");
 
@@ -128,7 +128,7 @@ static void print_disk(struct json_object *disk, bool planned)
     printf(", because %s\n", out_text(disk, "reason"));
 }
 
-static void print_result(struct json_object *m, bool planned)
+static void print_migration_result(struct json_object *m, bool planned)
 {
     struct json_object *disks = out_get(m, "disks");
 
@@ -148,7 +148,7 @@ static void print_result(struct json_object *m, bool planned)
         printf(": done after %s\n", duration_text(out_int(m, "took_ms")).text);
     }
     for (size_t i = 0; i < out_length(disks); i++) {
-        print_disk(json_object_array_get_idx(disks, i), planned);
+        print_disk_migration(json_object_array_get_idx(disks, i), planned);
     }
 }
 
@@ -187,21 +187,21 @@ static int report_failure(struct cli *c, struct json_object *report, struct err 
     return rc;
 }
 
-int from_host_move(struct cli *c)
+int from_host_migrate_unmanaged_vm(struct cli *c)
 {
     AUTO_JSON struct json_object *report = NULL, *document = json_object_new_object();
     struct json_object *migration;
     struct err err = ERR_INIT;
     int64_t took_ms = 0;
-    int rc = check_options(c);
+    int rc = check_from_host_options(c);
 
     if (rc != 0) {
         return rc;
     }
-    report = run_transfer(c, &took_ms, &err);
-    if (external_ask_networks(c, c->arg[0], out_get(report, "networks"))) {
+    report = run_vm_migration(c, &took_ms, &err);
+    if (external_prompt_network_mapping(c, c->arg[0], out_get(report, "networks"))) {
         json_object_put(report);
-        report = run_transfer(c, &took_ms, &err);
+        report = run_vm_migration(c, &took_ms, &err);
     }
     if (err.rc != RC_OK) {
         return report_failure(c, report, &err);
@@ -212,7 +212,7 @@ int from_host_move(struct cli *c)
     }
     put_json(document, "migration", json_object_get(migration));
     if (!output_document(c, document, NULL)) {
-        print_result(migration, cli_flag(c, "dry-run"));
+        print_migration_result(migration, cli_flag(c, "dry-run"));
         print_notes(c, out_get(migration, "notes"));
     }
     return 0;

@@ -7,6 +7,6 @@
 #include "cli.h"
 
 /* Runs the migration. Returns 0, or the code of the printed error. */
-int from_host_move(struct cli *c);
+int from_host_migrate_unmanaged_vm(struct cli *c);
 
 #endif

@@ -13,7 +13,7 @@
 
 #define CHECKED_BYTES (1u << 20) /* a partition table or file system begins within this range */
 
-static uint64_t big_endian(const unsigned char *p, unsigned bytes)
+static uint64_t decode_big_endian_integer(const unsigned char *p, unsigned bytes)
 {
     uint64_t v = 0;
 
@@ -23,7 +23,7 @@ static uint64_t big_endian(const unsigned char *p, unsigned bytes)
     return v;
 }
 
-static bool is_zero(int fd, uint64_t from, size_t len)
+static bool file_range_is_all_zeros(int fd, uint64_t from, size_t len)
 {
     unsigned char *data = calloc(1, len);
     ssize_t n = data != NULL ? pread(fd, data, len, (off_t)from) : -1;
@@ -46,12 +46,12 @@ static bool is_empty_image(const char *path)
 
     if (fd >= 0 && pread(fd, head, sizeof head, 0) >= 0) {
         if (memcmp(head, "QFI\xfb", 4) == 0) {
-            uint64_t entries = big_endian(head + 36, 4);
+            uint64_t entries = decode_big_endian_integer(head + 36, 4);
 
-            empty = big_endian(head + 8, 8) == 0 && entries < CHECKED_BYTES / 8 &&
-                    is_zero(fd, big_endian(head + 40, 8), (size_t)entries * 8);
+            empty = decode_big_endian_integer(head + 8, 8) == 0 && entries < CHECKED_BYTES / 8 &&
+                    file_range_is_all_zeros(fd, decode_big_endian_integer(head + 40, 8), (size_t)entries * 8);
         } else {
-            empty = is_zero(fd, 0, CHECKED_BYTES);
+            empty = file_range_is_all_zeros(fd, 0, CHECKED_BYTES);
         }
     }
     if (fd >= 0) {
@@ -115,7 +115,7 @@ static bool needs_installation(const struct domain *first, char *why, size_t siz
     return false;
 }
 
-bool install_is_due(const char *xml, size_t len, char *why, size_t size)
+bool install_is_needed(const char *xml, size_t len, char *why, size_t size)
 {
     struct document part[ADAPT_DOCUMENTS_MAX];
     struct err err = ERR_INIT;

@@ -14,6 +14,6 @@
 /* Whether the VM's first start should use the first document: its disk is empty or it has a cloud-init
  * drive, and all installation files exist. Otherwise `why` has the reason, which is empty if there is only
  * one document. */
-bool install_is_due(const char *xml, size_t len, char *why, size_t size);
+bool install_is_needed(const char *xml, size_t len, char *why, size_t size);
 
 #endif

@@ -26,14 +26,14 @@ struct plan {
     struct json_object *paths;   /* old and new path of each disk that moves; owned */
 };
 
-static bool is_from_node(const struct cli *c)
+static bool from_option_names_node(const struct cli *c)
 {
     return cli_flag(c, "from") && !libvirt_is_uri(cli_value(c, "from"));
 }
 
-bool local_disks_wanted(const struct cli *c)
+bool local_disks_move_is_requested(const struct cli *c)
 {
-    return is_from_node(c) && cli_flag(c, "storage");
+    return from_option_names_node(c) && cli_flag(c, "storage");
 }
 
 static void plan_fini(struct plan *p)
@@ -45,7 +45,7 @@ static void plan_fini(struct plan *p)
     domain_fini(&p->after);
 }
 
-static int check_target(struct cli *c)
+static int check_target_volume(struct cli *c)
 {
     const char *name = cli_value(c, "storage"), *node = cli_value(c, "from");
     AUTO_JSON struct json_object *v = NULL;
@@ -66,7 +66,7 @@ static int check_target(struct cli *c)
     return 0;
 }
 
-static int read_volumes(struct cli *c, struct plan *p)
+static int fetch_cluster_volumes(struct cli *c, struct plan *p)
 {
     int rc = query_get(c, "volume list", NULL, &p->volumes, "list the volumes");
     struct json_object *all = out_get(p->volumes, "volumes");
@@ -91,24 +91,24 @@ static int read_volumes(struct cli *c, struct plan *p)
     return rc;
 }
 
-static bool is_local(const struct plan *p, const struct domain_disk *k)
+static bool disk_is_host_local(const struct plan *p, const struct domain_disk *k)
 {
     return k->below == 0 && k->writable && !k->shareable && (k->file[0] == '/' || k->dev[0] == '/') &&
            strncmp(k->source, VOLUME_DIR "/", strlen(VOLUME_DIR "/")) != 0 &&
-           adapt_volume_of_device(k->source, p->in.volume, p->in.volumes) == NULL;
+           adapt_find_volume_of_device(k->source, p->in.volume, p->in.volumes) == NULL;
 }
 
-static const char *name_of(const struct plan *p)
+static const char *planned_vm_name(const struct plan *p)
 {
     return p->in.name != NULL ? p->in.name : p->before.name;
 }
 
 /* Chooses a disk's new path. The timestamp in the name avoids the leftovers of an interrupted attempt. */
-static void plan_disk(const struct cli *c, struct plan *p, const struct domain_disk *k)
+static void choose_new_disk_path(const struct cli *c, struct plan *p, const struct domain_disk *k)
 {
     struct cli_text to =
-        cli_format(VOLUME_DIR "/%s/%s/%s-%08" PRIx32 ".%s", cli_value(c, "storage"), name_of(p), k->target,
-                   (uint32_t)time(NULL), strcmp(k->format, "qcow2") == 0 ? "qcow2" : "raw");
+        cli_format(VOLUME_DIR "/%s/%s/%s-%08" PRIx32 ".%s", cli_value(c, "storage"), planned_vm_name(p),
+                   k->target, (uint32_t)time(NULL), strcmp(k->format, "qcow2") == 0 ? "qcow2" : "raw");
 
     append_text(p->paths, domain_disk(&p->before, k->target)->source);
     append_text(p->paths, to.text);
@@ -124,17 +124,17 @@ static void plan_disk(const struct cli *c, struct plan *p, const struct domain_d
     }
 }
 
-static void use_volume_paths(struct plan *p)
+static void rewrite_to_volume_paths(struct plan *p)
 {
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
 
-    adapt_paths(&p->after, VOLUME_DIR, p->in.volume, p->in.volumes, &said);
+    adapt_disk_paths_to_volumes(&p->after, VOLUME_DIR, p->in.volume, p->in.volumes, &said);
     if (domain_renew(&p->after) != 0) {
         abort();
     }
 }
 
-static int plan_disks(struct cli *c, struct plan *p, const char *xml, size_t len)
+static int plan_local_disk_moves(struct cli *c, struct plan *p, const char *xml, size_t len)
 {
     struct err err = ERR_INIT;
 
@@ -142,10 +142,10 @@ static int plan_disks(struct cli *c, struct plan *p, const char *xml, size_t len
         domain_parse(xml, len, "the domain XML", &p->after, &err) != 0) {
         return cli_fail(c, &err, "cannot add VM '%s'", c->arg[0]);
     }
-    use_volume_paths(p);
+    rewrite_to_volume_paths(p);
     for (size_t i = 0; i < p->after.n_disks; i++) {
-        if (is_local(p, &p->after.disks[i])) {
-            plan_disk(c, p, &p->after.disks[i]);
+        if (disk_is_host_local(p, &p->after.disks[i])) {
+            choose_new_disk_path(c, p, &p->after.disks[i]);
         }
     }
     if (domain_renew(&p->after) != 0) {
@@ -156,7 +156,7 @@ static int plan_disks(struct cli *c, struct plan *p, const char *xml, size_t len
 
 /* Refuses a VM whose UUID or name is already in the cluster. Compares all UUIDs, because a leftover
  * libvirt definition of a cluster VM may have another name. */
-static int check_not_in_cluster(struct cli *c, const struct plan *p)
+static int check_vm_not_in_cluster(struct cli *c, const struct plan *p)
 {
     AUTO_JSON struct json_object *list = NULL;
     int rc = query_get(c, "vm list", NULL, &list, "list the VMs");
@@ -174,7 +174,7 @@ static int check_not_in_cluster(struct cli *c, const struct plan *p)
                                        cli_value(c, "storage"))
                                 .text,
                             "cannot add VM '%s': it is already in the cluster as VM '%s'", c->arg[0], name);
-        } else if (rc == 0 && strcmp(name, name_of(p)) == 0) {
+        } else if (rc == 0 && strcmp(name, planned_vm_name(p)) == 0) {
             rc = cli_refuse(c, RC_REFUSED, "choose a different name with --name",
                             "cannot add VM '%s': the cluster has another VM named '%s'", c->arg[0], name);
         }
@@ -183,7 +183,7 @@ static int check_not_in_cluster(struct cli *c, const struct plan *p)
 }
 
 /* Checks for the usual reasons to refuse the VM before starting the copy, which may take hours. */
-static int check_definition(struct cli *c, const struct plan *p)
+static int check_vm_definition(struct cli *c, const struct plan *p)
 {
     struct domain_vm *d = calloc(1, sizeof *d);
     struct errs all = {.n = 0};
@@ -200,7 +200,7 @@ static int check_definition(struct cli *c, const struct plan *p)
     return all.n > 0 ? cli_fail_errs(c, &all, "cannot add VM '%s'", c->arg[0]) : 0;
 }
 
-static int check_host(struct cli *c)
+static int check_is_root_on_source_node(struct cli *c)
 {
     const char *node = cli_value(c, "from");
 
@@ -222,7 +222,7 @@ static int copy_disks(struct cli *c, const struct plan *p, const char *xml)
         cli_note(c, "%s: copying '%s' to '%s'", c->arg[0], out_clean(text_at(p->paths, i)),
                  out_clean(text_at(p->paths, i + 1)));
     }
-    rc = libvirt_relocate(c, xml, p->paths, out_int(options, "limit"));
+    rc = libvirt_move_local_vm_disks(c, xml, p->paths, out_int(options, "limit"));
     for (size_t i = 0; i < out_length(p->paths) && rc == 0; i += 2) {
         cli_note(c, "%s: the VM now uses the copy of '%s'; the original is outdated, and you can delete it",
                  c->arg[0], out_clean(text_at(p->paths, i)));
@@ -230,26 +230,26 @@ static int copy_disks(struct cli *c, const struct plan *p, const char *xml)
     return rc;
 }
 
-int local_disks_move(struct cli *c, char **xml, size_t *len)
+int local_disks_move_to_volume(struct cli *c, char **xml, size_t *len)
 {
     CLEANUP(plan_fini) struct plan p = {.paths = json_object_new_array()};
-    int rc = check_target(c);
+    int rc = check_target_volume(c);
 
-    rc = rc != 0 ? rc : read_volumes(c, &p);
-    rc = rc != 0 ? rc : plan_disks(c, &p, *xml, *len);
-    rc = rc != 0 ? rc : check_not_in_cluster(c, &p);
-    rc = rc != 0 ? rc : check_definition(c, &p);
+    rc = rc != 0 ? rc : fetch_cluster_volumes(c, &p);
+    rc = rc != 0 ? rc : plan_local_disk_moves(c, &p, *xml, *len);
+    rc = rc != 0 ? rc : check_vm_not_in_cluster(c, &p);
+    rc = rc != 0 ? rc : check_vm_definition(c, &p);
     if (rc != 0 || out_length(p.paths) == 0) {
         return rc;
     }
-    rc = check_host(c);
+    rc = check_is_root_on_source_node(c);
     rc = rc != 0 ? rc : copy_disks(c, &p, *xml);
     if (rc != 0) {
         return rc;
     }
     free(*xml);
     *xml = NULL;
-    return libvirt_dump(c, cli_value(c, "from"), p.before.uuid, ADMIT_XML_MAX, xml, len);
+    return libvirt_dump_domain_xml(c, cli_value(c, "from"), p.before.uuid, ADMIT_XML_MAX, xml, len);
 }
 
 static bool has_local_disks(struct plan *p, const char *xml, size_t len)
@@ -257,21 +257,21 @@ static bool has_local_disks(struct plan *p, const char *xml, size_t len)
     bool found = false;
 
     if (domain_parse(xml, len, "the domain XML", &p->after, NULL) == 0) {
-        use_volume_paths(p);
+        rewrite_to_volume_paths(p);
     }
     for (size_t i = 0; i < p->after.n_disks; i++) {
-        found = found || is_local(p, &p->after.disks[i]);
+        found = found || disk_is_host_local(p, &p->after.disks[i]);
     }
     return found;
 }
 
-void local_disks_advise(struct cli *c, const char *xml, size_t len)
+void local_disks_print_move_hint(struct cli *c, const char *xml, size_t len)
 {
     struct plan p = {.paths = NULL};
     const char *node = cli_value(c, "from");
 
-    if (is_from_node(c) && !cli_flag(c, "storage") && !c->json && !c->xml && read_volumes(c, &p) == 0 &&
-        has_local_disks(&p, xml, len)) {
+    if (from_option_names_node(c) && !cli_flag(c, "storage") && !c->json && !c->xml &&
+        fetch_cluster_volumes(c, &p) == 0 && has_local_disks(&p, xml, len)) {
         cli_note(
             c,
             "hint: to move the VM's local disks too, run on %s: clusterctl vm add --from %s %s --storage %s",

@@ -8,14 +8,14 @@
 #include "cli.h"
 
 /* Whether the command line asks to move local disks. */
-bool local_disks_wanted(const struct cli *c);
+bool local_disks_move_is_requested(const struct cli *c);
 /*
  * *xml is the VM's domain XML, owned by the caller; it is replaced if disks have moved. Returns 0, or the
  * code of the printed error. In both cases the VM still belongs to libvirt, whose definition names its
  * current disks.
  */
-int local_disks_move(struct cli *c, char **xml, size_t *len);
+int local_disks_move_to_volume(struct cli *c, char **xml, size_t *len);
 /* After `vm add --from NODE` was refused: if the VM has local disks, prints the command that moves them. */
-void local_disks_advise(struct cli *c, const char *xml, size_t len);
+void local_disks_print_move_hint(struct cli *c, const char *xml, size_t len);
 
 #endif

@@ -39,9 +39,9 @@ static int64_t file_data_bytes(int fd, const struct stat *st)
     return allocated;
 }
 
-static int64_t measure_entry(int folder, const char *name, unsigned depth);
+static int64_t directory_entry_data_bytes(int folder, const char *name, unsigned depth);
 
-static int64_t measure_directory(int fd, unsigned depth)
+static int64_t directory_data_bytes(int fd, unsigned depth)
 {
     DIR *dir = fdopendir(fd);
     const struct dirent *e;
@@ -52,7 +52,7 @@ static int64_t measure_directory(int fd, unsigned depth)
         return MEASURE_UNKNOWN;
     }
     while (depth < DEPTH_MAX && (e = readdir(dir)) != NULL) {
-        int64_t n = e->d_name[0] != '.' ? measure_entry(dirfd(dir), e->d_name, depth + 1) : 0;
+        int64_t n = e->d_name[0] != '.' ? directory_entry_data_bytes(dirfd(dir), e->d_name, depth + 1) : 0;
 
         sum += n > 0 ? n : 0;
     }
@@ -60,7 +60,7 @@ static int64_t measure_directory(int fd, unsigned depth)
     return sum;
 }
 
-static int64_t measure_entry(int folder, const char *name, unsigned depth)
+static int64_t directory_entry_data_bytes(int folder, const char *name, unsigned depth)
 {
     int fd = openat(folder, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     struct stat st = {0};
@@ -70,7 +70,7 @@ static int64_t measure_entry(int folder, const char *name, unsigned depth)
         return errno == ENOENT ? MEASURE_ABSENT : MEASURE_UNKNOWN;
     }
     if (fstat(fd, &st) == 0 && S_ISDIR(st.st_mode)) {
-        return measure_directory(fd, depth);
+        return directory_data_bytes(fd, depth);
     }
     if (S_ISREG(st.st_mode)) {
         n = file_data_bytes(fd, &st);
@@ -83,7 +83,7 @@ static int64_t measure_entry(int folder, const char *name, unsigned depth)
 
 static int64_t path_data_bytes(const char *path)
 {
-    int64_t bytes = measure_entry(AT_FDCWD, path, 0);
+    int64_t bytes = directory_entry_data_bytes(AT_FDCWD, path, 0);
 
     /* A missing block device may be active on another host, and a network disk is on a server. */
     return bytes == MEASURE_ABSENT && disk_is_device_or_network(path) ? MEASURE_UNKNOWN : bytes;
@@ -146,7 +146,7 @@ static void measure_in_child(int64_t (*fn)(const char *path), const char *const 
     }
 }
 
-void measure_files(const char *const *path, size_t n, int64_t *bytes)
+void measure_file_data_sizes(const char *const *path, size_t n, int64_t *bytes)
 {
     measure_in_child(path_data_bytes, path, n, bytes);
 }

@@ -13,7 +13,7 @@
 
 /* Measures the bytes that a copy of each of the n files must read and write, which excludes the holes of
  * sparse files. A directory counts as the sum of its files, and a block device with its full size. */
-void measure_files(const char *const *path, size_t n, int64_t *bytes);
+void measure_file_data_sizes(const char *const *path, size_t n, int64_t *bytes);
 /* Returns a volume's free bytes, or MEASURE_UNKNOWN if it is not mounted on this host. */
 int64_t measure_free_space(const char *mount_point);
 

@@ -21,7 +21,7 @@
 
 /* Removes files that do not exist, such as the firmware directory of a VM without UEFI or TPM. If all
  * files are missing, their volume is not mounted on this host, so all are kept. */
-static void drop_absent(struct json_object *files, const int64_t *bytes)
+static void drop_absent_files_from_list(struct json_object *files, const int64_t *bytes)
 {
     size_t n = out_length(files);
     bool mounted = false;
@@ -37,7 +37,7 @@ static void drop_absent(struct json_object *files, const int64_t *bytes)
 }
 
 /* Sets "data_bytes" for each file of each row, or null if this host cannot measure it. */
-static void add_data_sizes(struct json_object *plan)
+static void add_file_sizes_to_plan(struct json_object *plan)
 {
     for (size_t i = 0; i < out_length(plan); i++) {
         struct json_object *files = out_get(json_object_array_get_idx(plan, i), "files");
@@ -48,21 +48,21 @@ static void add_data_sizes(struct json_object *plan)
         for (size_t k = 0; k < n; k++) {
             path[k] = get_text(json_object_array_get_idx(files, k), "path");
         }
-        measure_files(path, n, bytes);
+        measure_file_data_sizes(path, n, bytes);
         for (size_t k = 0; k < n; k++) {
             put_json(json_object_array_get_idx(files, k), "data_bytes",
                      bytes[k] >= 0 ? json_object_new_int64(bytes[k]) : NULL);
         }
         if (n == out_length(files)) {
-            drop_absent(files, bytes);
+            drop_absent_files_from_list(files, bytes);
         }
     }
 }
 
-static void add_methods(struct json_object *plan)
+static void add_copy_methods_to_plan(struct json_object *plan)
 {
     for (size_t i = 0; i < out_length(plan); i++) {
-        copy_method_add(json_object_array_get_idx(plan, i));
+        copy_method_predict_for_plan_row(json_object_array_get_idx(plan, i));
     }
 }
 
@@ -73,7 +73,8 @@ static int64_t min_nonzero(int64_t a, int64_t b)
 
 /* Adds to *sum the data that a row copies to one volume, and to *space the additional space needed there.
  * Returns false if a file's size is unknown. */
-static bool sum_for_volume(struct json_object *row, const char *volume, int64_t *sum, int64_t *space)
+static bool sum_bytes_copied_to_volume(struct json_object *row, const char *volume, int64_t *sum,
+                                       int64_t *space)
 {
     struct json_object *files = out_get(row, "files");
     bool known = true;
@@ -93,7 +94,7 @@ static bool sum_for_volume(struct json_object *row, const char *volume, int64_t 
 }
 
 /* Sets each target volume's required space, and the expected copy time at the last measured speed. */
-static void add_space_and_time(struct json_object *plan, struct json_object *room)
+static void estimate_space_and_copy_time(struct json_object *plan, struct json_object *room)
 {
     for (size_t i = 0; i < out_length(room); i++) {
         struct json_object *v = json_object_array_get_idx(room, i);
@@ -105,7 +106,7 @@ static void add_space_and_time(struct json_object *plan, struct json_object *roo
             struct json_object *row = json_object_array_get_idx(plan, k);
             int64_t part = 0;
 
-            known = sum_for_volume(row, out_text(v, "volume"), &part, &sum) && known;
+            known = sum_bytes_copied_to_volume(row, out_text(v, "volume"), &part, &sum) && known;
             rate = min_nonzero(out_int(v, "copy_rate"), out_int(row, "limit"));
             timed = timed && (rate != 0 || part == 0);
             seconds += rate != 0 ? (double)part / (double)rate : 0;
@@ -117,7 +118,7 @@ static void add_space_and_time(struct json_object *plan, struct json_object *roo
 
 /* Measures the free space now, because the cluster's value is from a periodic check. Returns false if this
  * host cannot measure it. */
-static bool refresh_free(struct json_object *volume)
+static bool refresh_volume_free_space(struct json_object *volume)
 {
     char path[sizeof VOLUME_DIR + 64];
     int64_t bytes;
@@ -137,7 +138,7 @@ static bool lacks_space(struct json_object *volume)
 
 /* ---- printing the plan ---- */
 
-static void print_files(struct json_object *plan)
+static void print_planned_file_moves(struct json_object *plan)
 {
     struct table *t = table_new(5);
 
@@ -188,7 +189,7 @@ static void print_volume_space(struct json_object *v)
 }
 
 /* Consecutive files with the same method, such as a disk and its backing files, get one line. */
-static void print_methods(struct json_object *row)
+static void print_copy_methods(struct json_object *row)
 {
     struct json_object *files = out_get(row, "files");
     const char *last = "";
@@ -211,7 +212,7 @@ static void print_plan(struct json_object *plan, struct json_object *room)
         has_files = has_files || out_length(out_get(json_object_array_get_idx(plan, i), "files")) > 0;
     }
     if (has_files) {
-        print_files(plan);
+        print_planned_file_moves(plan);
     }
     for (size_t i = 0; i < out_length(room); i++) {
         print_volume_space(json_object_array_get_idx(room, i));
@@ -222,14 +223,14 @@ static void print_plan(struct json_object *plan, struct json_object *room)
 
         printf("%s: %s%s\n", vm, out_bool(row, "refused") ? "cannot be migrated: " : "",
                out_text(row, "why"));
-        print_methods(row);
+        print_copy_methods(row);
         if (!out_is_null(row, "to")) {
             printf("%s: the VM then migrates to node %s\n", vm, out_text(row, "to"));
         }
     }
 }
 
-int storage_plan(struct cli *c, struct json_object *options)
+int storage_print_migration_plan(struct cli *c, struct json_object *options)
 {
     struct json_object *result, *plan, *room;
     int rc;
@@ -241,11 +242,11 @@ int storage_plan(struct cli *c, struct json_object *options)
     }
     plan = out_get(result, "plan");
     room = out_get(result, "room");
-    add_data_sizes(plan);
-    add_methods(plan);
-    add_space_and_time(plan, room);
+    add_file_sizes_to_plan(plan);
+    add_copy_methods_to_plan(plan);
+    estimate_space_and_copy_time(plan, room);
     for (size_t i = 0; i < out_length(room); i++) {
-        (void)refresh_free(json_object_array_get_idx(room, i));
+        (void)refresh_volume_free_space(json_object_array_get_idx(room, i));
         rc = lacks_space(json_object_array_get_idx(room, i)) ? RC_REFUSED : rc;
     }
     for (size_t i = 0; i < out_length(plan); i++) {
@@ -260,7 +261,7 @@ int storage_plan(struct cli *c, struct json_object *options)
 
 /* ---- the move ---- */
 
-static struct json_object *with_options(struct json_object *args, struct json_object *options)
+static struct json_object *merge_options_into_args(struct json_object *args, struct json_object *options)
 {
     JSON_EACH(options, it)
     {
@@ -289,7 +290,7 @@ static void collect_file_notes(struct json_object *plan, struct json_object *not
 }
 
 /* Reports whether a kept file was reused. If so, it has been renamed, so its old path is gone. */
-static void print_reuse(struct json_object *file)
+static void print_kept_file_reuse(struct json_object *file)
 {
     const char *name = out_text(file, "vm"), *kept = get_text(file, "kept_file");
     int64_t bytes;
@@ -298,7 +299,7 @@ static void print_reuse(struct json_object *file)
         printf("%s: %s\n", name, out_text(file, "method"));
         return;
     }
-    measure_files(&kept, 1, &bytes);
+    measure_file_data_sizes(&kept, 1, &bytes);
     if (bytes == MEASURE_ABSENT) {
         printf(
             "%s: only the changes were written; the kept file '%s' is now the VM's image, under a new name\n",
@@ -311,13 +312,13 @@ static void print_reuse(struct json_object *file)
     }
 }
 
-static void print_notes(const struct cli *c, struct json_object *notes)
+static void print_file_notes(const struct cli *c, struct json_object *notes)
 {
     for (size_t i = 0; i < out_length(notes) && !c->json && !c->xml && !c->no_wait; i++) {
         struct json_object *o = json_object_array_get_idx(notes, i);
 
         if (out_is_null(o, "stays")) {
-            print_reuse(o);
+            print_kept_file_reuse(o);
             continue;
         }
         printf("%s: the old disk '%s' was not deleted; remove it when it is no longer needed: %s\n",
@@ -325,7 +326,7 @@ static void print_notes(const struct cli *c, struct json_object *notes)
     }
 }
 
-void storage_print_leftovers(struct json_object *vm, const char *becomes)
+void storage_print_leftover_files(struct json_object *vm, const char *becomes)
 {
     struct json_object *moving = out_get(vm, "moving_files"), *files = json_object_new_array();
     struct json_object *row = json_object_new_object(), *rows = json_object_new_array();
@@ -339,7 +340,7 @@ void storage_print_leftovers(struct json_object *vm, const char *becomes)
     }
     put_json(row, "files", files);
     append_json(rows, row);
-    add_data_sizes(rows);
+    add_file_sizes_to_plan(rows);
     for (size_t i = 0; i < out_length(files); i++) {
         printf("%s: '%s' %s\n", out_text(vm, "name"),
                out_clean(out_text(json_object_array_get_idx(files, i), "path")), becomes);
@@ -361,14 +362,14 @@ static void print_deferred_files(struct json_object *vm)
     }
 }
 
-static void print_leftovers(struct cli *c)
+static void print_leftover_files_of_vms(struct cli *c)
 {
     for (unsigned i = 0; i < c->args && !c->json && !c->xml && !c->no_wait; i++) {
         AUTO_JSON struct json_object *vm = NULL;
         struct err err = ERR_INIT;
 
         if (client_call(c, "vm show", client_args("vm", c->arg[i], NULL), &vm, &err) == 0) {
-            storage_print_leftovers(vm, "could not be deleted yet; clusterd will retry");
+            storage_print_leftover_files(vm, "could not be deleted yet; clusterd will retry");
             print_deferred_files(vm);
         }
     }
@@ -376,10 +377,10 @@ static void print_leftovers(struct cli *c)
 
 /* Returns {VOLUME: "BYTES"} for the volumes that this host finds too small for the VM, so that the cluster
  * refuses the move. If planning fails, the move is refused for the same reason. */
-static struct json_object *space_shortages(struct cli *c, const char *vm, struct json_object *options,
-                                           struct json_object *notes)
+static struct json_object *find_volumes_lacking_space(struct cli *c, const char *vm,
+                                                      struct json_object *options, struct json_object *notes)
 {
-    struct json_object *args = with_options(json_object_new_object(), options);
+    struct json_object *args = merge_options_into_args(json_object_new_object(), options);
     struct json_object *needs = json_object_new_object(), *result = NULL, *room;
     struct err err = ERR_INIT;
 
@@ -389,16 +390,16 @@ static struct json_object *space_shortages(struct cli *c, const char *vm, struct
         return needs;
     }
     room = out_get(result, "room");
-    add_data_sizes(out_get(result, "plan"));
-    add_methods(out_get(result, "plan"));
+    add_file_sizes_to_plan(out_get(result, "plan"));
+    add_copy_methods_to_plan(out_get(result, "plan"));
     collect_file_notes(out_get(result, "plan"), notes);
-    add_space_and_time(out_get(result, "plan"), room);
+    estimate_space_and_copy_time(out_get(result, "plan"), room);
     for (size_t i = 0; i < out_length(room); i++) {
         struct json_object *v = json_object_array_get_idx(room, i);
 
         /* Report only a shortage just measured here, because the cluster compares with its older value.
          * The agent checks the space again in any case. */
-        if (refresh_free(v) && lacks_space(v)) {
+        if (refresh_volume_free_space(v) && lacks_space(v)) {
             put_text(needs, out_text(v, "volume"), out_text(v, "needed_bytes"));
         }
     }
@@ -406,7 +407,7 @@ static struct json_object *space_shortages(struct cli *c, const char *vm, struct
     return needs;
 }
 
-int storage_move(struct cli *c, struct json_object *options)
+int storage_migrate_vm_disks(struct cli *c, struct json_object *options)
 {
     AUTO_JSON struct json_object *notes = json_object_new_array();
     struct batch b;
@@ -414,15 +415,15 @@ int storage_move(struct cli *c, struct json_object *options)
 
     batch_init(&b, c, "move the disks of VM");
     for (unsigned i = 0; i < c->args && !b.cut; i++) {
-        struct json_object *args = with_options(client_args("vm", c->arg[i], NULL), options);
+        struct json_object *args = merge_options_into_args(client_args("vm", c->arg[i], NULL), options);
 
-        put_json(args, "bytes", space_shortages(c, c->arg[i], options, notes));
+        put_json(args, "bytes", find_volumes_lacking_space(c, c->arg[i], options, notes));
         (void)batch_send(&b, "vm migrate", c->arg[i], args);
     }
     rc = batch_finish(&b, c->args != 1, NULL);
     if (rc == 0) {
-        print_notes(c, notes);
-        print_leftovers(c);
+        print_file_notes(c, notes);
+        print_leftover_files_of_vms(c);
     }
     batch_fini(&b);
     json_object_put(options);

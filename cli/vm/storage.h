@@ -9,11 +9,11 @@
 
 /* Prints which files would move where, the space that they need, and the estimated time. Returns
  * RC_REFUSED if a VM cannot move or space is short, otherwise 0 or the code of the printed error. */
-int storage_plan(struct cli *c, struct json_object *options);
+int storage_print_migration_plan(struct cli *c, struct json_object *options);
 /* Moves the disks, and waits until that has finished. */
-int storage_move(struct cli *c, struct json_object *options);
+int storage_migrate_vm_disks(struct cli *c, struct json_object *options);
 /* Prints a line for each old file that should have been deleted after a move, but still exists as far as
  * this host can see. `vm` is from `vm show`. `becomes` is the text printed after the file's name. */
-void storage_print_leftovers(struct json_object *vm, const char *becomes);
+void storage_print_leftover_files(struct json_object *vm, const char *becomes);
 
 #endif

@@ -332,7 +332,7 @@ int conf_load(struct conf *c, const char *path, int missing_ok, struct err *err)
     }
     /* A dangling symbolic link is not a missing file: its settings would be lost silently. */
     if (!missing_ok || lstat(path, &st) == 0 || errno != ENOENT) {
-        rc = conf_text_read(path, set_key, &reader, err);
+        rc = conf_text_parse_file(path, set_key, &reader, err);
     }
     rc = rc ? rc : check_timings(c, path, err);
     if (rc == 0 && !c->memory_mib) {

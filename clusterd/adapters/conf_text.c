@@ -38,7 +38,7 @@ static bool is_blank(gunichar c)
 
 /* Returns the ASCII equivalent of a quote character, or 0 for other characters. Editors may mix
  * typographic and ASCII quotes in one pair. */
-static char quote_kind(gunichar c)
+static char ascii_quote_equivalent(gunichar c)
 {
     if (c == '"' || (c >= 0x201c && c <= 0x201f) || c == 0xab || c == 0xbb) {
         return '"';
@@ -46,7 +46,7 @@ static char quote_kind(gunichar c)
     return c == '\'' || c == '`' || (c >= 0x2018 && c <= 0x201b) ? '\'' : '\0';
 }
 
-static char *trim(char *text)
+static char *trim_whitespace(char *text)
 {
     char *start = NULL, *end = text;
 
@@ -63,7 +63,7 @@ static char *trim(char *text)
 }
 
 /* An operator cannot see these characters, so the error names them. */
-static int check_visible(char *text, bool quoted, struct err *err)
+static int reject_invisible_characters(char *text, bool quoted, struct err *err)
 {
     for (char *at = text; *at != '\0';) {
         char *here = at;
@@ -80,30 +80,30 @@ static int check_visible(char *text, bool quoted, struct err *err)
 
 /* ---- one line ---- */
 
-static int read_quoted(char *text, struct conf_line *line, struct err *err)
+static int parse_quoted_value(char *text, struct conf_line *line, struct err *err)
 {
-    char kind = quote_kind(next_char(&text)), *at = text, *end;
+    char kind = ascii_quote_equivalent(next_char(&text)), *at = text, *end;
 
     do {
         end = at;
         if (*at == '\0') {
             return err_set(err, RC_BAD_INPUT, "the value of '%.100s' has no closing quote", line->key);
         }
-    } while (quote_kind(next_char(&at)) != kind);
+    } while (ascii_quote_equivalent(next_char(&at)) != kind);
     *end = '\0';
-    at = trim(at);
+    at = trim_whitespace(at);
     if (*at != '\0' && *at != '#' && *at != ';') {
         return err_set(err, RC_BAD_INPUT,
                        "unexpected text after the closing quote of '%.100s'; begin a comment with '#'",
                        line->key);
     }
     line->value = text;
-    return check_visible(text, true, err);
+    return reject_invisible_characters(text, true, err);
 }
 
 /* Detects syntax from other file formats, which would otherwise become part of a path or URI. Returns a
  * description of the problem, or NULL. */
-static const char *foreign_syntax(char *value)
+static const char *describe_unsupported_syntax(char *value)
 {
     gunichar last = 0;
     bool words = false;
@@ -121,26 +121,26 @@ static const char *foreign_syntax(char *value)
         }
         last = next_char(&at);
     }
-    if (quote_kind(last) != '\0') {
+    if (ascii_quote_equivalent(last) != '\0') {
         return "has a closing quote, but no opening quote";
     }
     return last == ';' || last == ',' || last == '\\' ? "has a trailing ';', ',' or '\\'" : NULL;
 }
 
-static int read_plain(char *text, struct conf_line *line, struct err *err)
+static int parse_unquoted_value(char *text, struct conf_line *line, struct err *err)
 {
     char *hash = text + strcspn(text, "#"), *value;
     bool word_follows = *hash != '\0' && hash[1] != '\0' && !is_blank(peek_char(hash + 1));
     const char *why;
 
     *hash = '\0';
-    value = trim(text);
+    value = trim_whitespace(text);
     line->value = value;
     line->cut = word_follows && *value != '\0' && value + strlen(value) == hash;
-    if (check_visible(value, false, err) != 0) {
+    if (reject_invisible_characters(value, false, err) != 0) {
         return err->rc;
     }
-    why = foreign_syntax(value);
+    why = describe_unsupported_syntax(value);
     if (why != NULL) {
         (void)err_set(err, RC_BAD_INPUT, "the value '%.100s' of '%.100s' %s", value, line->key, why);
         err_hint(err, "correct the line; if the value is intended, put it in quotes");
@@ -149,20 +149,20 @@ static int read_plain(char *text, struct conf_line *line, struct err *err)
 }
 
 /* Leaves line->key NULL if the line has no setting. */
-static int read_line(char *text, struct conf_line *line, struct err *err)
+static int parse_setting_line(char *text, struct conf_line *line, struct err *err)
 {
     char *key, *value;
     bool has_value;
 
-    text = trim(text);
+    text = trim_whitespace(text);
     if (*text == '\0' || *text == '#' || *text == ';') {
         return 0;
     }
     value = text + strcspn(text, "=#");
     has_value = *value == '=';
     *value = '\0';
-    key = trim(text);
-    if (check_visible(key, false, err) != 0) {
+    key = trim_whitespace(text);
+    if (reject_invisible_characters(key, false, err) != 0) {
         return err->rc;
     }
     if (*key == '[') {
@@ -179,15 +179,15 @@ static int read_line(char *text, struct conf_line *line, struct err *err)
         *at = *at == '-' ? '_' : g_ascii_tolower(*at);
     }
     line->key = key;
-    value = trim(value + 1);
-    return quote_kind(peek_char(value)) != '\0' ? read_quoted(value, line, err)
-                                                : read_plain(value, line, err);
+    value = trim_whitespace(value + 1);
+    return ascii_quote_equivalent(peek_char(value)) != '\0' ? parse_quoted_value(value, line, err)
+                                                            : parse_unquoted_value(value, line, err);
 }
 
 /* ---- the file ---- */
 
 /* The length of the line ending at this position; 0 if there is none. */
-static size_t line_ending(const char *at)
+static size_t line_ending_length(const char *at)
 {
     static const char *const endings[] = {"\r\r\n",   "\r\n",         "\n",          "\r",
                                           "\xc2\x85", "\xe2\x80\xa8", "\xe2\x80\xa9"};
@@ -202,7 +202,7 @@ static size_t line_ending(const char *at)
 
 /* Detects UTF-16 or UTF-32 from the byte order mark, or from the zero bytes of an initial ASCII character.
  * Returns NULL for any other encoding. */
-static const char *wide_encoding(const GString *text)
+static const char *detect_utf16_or_utf32(const GString *text)
 {
     const unsigned char *b = (const unsigned char *)text->str;
     bool little, big;
@@ -223,9 +223,9 @@ static const char *wide_encoding(const GString *text)
 
 /* Converts UTF-16 or UTF-32 text to UTF-8 in place, up to the first invalid character. Returns the name of
  * the encoding if part of the text was invalid, otherwise NULL. */
-static const char *convert_wide(GString *text)
+static const char *convert_utf16_or_utf32_to_utf8(GString *text)
 {
-    const char *from = wide_encoding(text);
+    const char *from = detect_utf16_or_utf32(text);
     gsize used = 0, len = 0, all = text->len;
     g_autofree char *utf8 = NULL;
 
@@ -247,7 +247,7 @@ static bool has_appended_ascii(const GString *text)
 {
     const char *end = text->str + text->len, *zero = memrchr(text->str, '\0', text->len);
 
-    return wide_encoding(text) != NULL && zero != NULL && end - zero > 4 && end[-1] == '\n';
+    return detect_utf16_or_utf32(text) != NULL && zero != NULL && end - zero > 4 && end[-1] == '\n';
 }
 
 static int read_file(const char *path, GString *text, struct err *err)
@@ -272,7 +272,7 @@ static int read_file(const char *path, GString *text, struct err *err)
     return rc;
 }
 
-int conf_text_read(const char *path, conf_line_fn *take, void *ctx, struct err *err)
+int conf_text_parse_file(const char *path, conf_line_fn *take, void *ctx, struct err *err)
 {
     g_autoptr(GString) text = g_string_new("");
     int rc = read_file(path, text, err);
@@ -280,26 +280,26 @@ int conf_text_read(const char *path, conf_line_fn *take, void *ctx, struct err *
     char *at;
 
     appended = rc == 0 && has_appended_ascii(text);
-    appended = (rc == 0 && convert_wide(text) != NULL) || appended;
+    appended = (rc == 0 && convert_utf16_or_utf32_to_utf8(text) != NULL) || appended;
     at = text->str;
     for (unsigned number = 1; !last; number++) {
         struct conf_line line = {.number = number};
         struct err one = ERR_INIT;
         char *start = at, *end;
 
-        while (at < text->str + text->len && line_ending(at) == 0) {
+        while (at < text->str + text->len && line_ending_length(at) == 0) {
             at++;
         }
         end = at;
-        last = line_ending(at) == 0;
-        at += line_ending(at);
+        last = line_ending_length(at) == 0;
+        at += line_ending_length(at);
         *end = '\0';
         if (start + strlen(start) != end || (last && appended)) {
             (void)err_set(&one, RC_BAD_INPUT,
                           "the line contains %s, so the file is damaged or mixes encodings",
                           last && appended ? "invalid UTF-16 or UTF-32" : "a NUL byte");
             err_hint(&one, "open the file in an editor, check its settings, and save it as UTF-8");
-        } else if (read_line(start, &line, &one) == 0 && line.key != NULL) {
+        } else if (parse_setting_line(start, &line, &one) == 0 && line.key != NULL) {
             (void)take(ctx, &line, &one);
         }
         if (rc == 0 && one.rc != 0) {

@@ -12,25 +12,25 @@ struct ticker {
     void *ctx;
 };
 
-static gint ms_left(const struct ticker *t)
+static gint ms_until_next_tick(const struct ticker *t)
 {
     uint64_t now = t->clock->now_ms(t->clock->ctx), next = t->next_ms(t->ctx);
 
     return next <= now ? 0 : next - now > WAIT_MAX_MS ? WAIT_MAX_MS : (gint)(next - now);
 }
 
-static gboolean ticker_prepare(GSource *source, gint *timeout)
+static gboolean prepare_ticker_poll_timeout(GSource *source, gint *timeout)
 {
-    *timeout = ms_left((struct ticker *)source);
+    *timeout = ms_until_next_tick((struct ticker *)source);
     return *timeout == 0;
 }
 
-static gboolean ticker_check(GSource *source)
+static gboolean ticker_is_due(GSource *source)
 {
-    return ms_left((struct ticker *)source) == 0;
+    return ms_until_next_tick((struct ticker *)source) == 0;
 }
 
-static gboolean ticker_dispatch(GSource *source, GSourceFunc callback, gpointer data)
+static gboolean dispatch_tick_callback(GSource *source, GSourceFunc callback, gpointer data)
 {
     struct ticker *t = (struct ticker *)source;
 
@@ -44,7 +44,7 @@ struct ticker *ticker_new(const struct clock_port *clock, uint64_t (*next_ms)(vo
                           void (*tick)(void *ctx), void *ctx)
 {
     static GSourceFuncs funcs = {
-        .prepare = ticker_prepare, .check = ticker_check, .dispatch = ticker_dispatch};
+        .prepare = prepare_ticker_poll_timeout, .check = ticker_is_due, .dispatch = dispatch_tick_callback};
     struct ticker *t = (struct ticker *)g_source_new(&funcs, sizeof *t);
 
     t->clock = clock;

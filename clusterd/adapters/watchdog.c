@@ -32,7 +32,7 @@ struct watchdog_device {
     struct clock_port clock;
     struct watchdog_info info; /* for a FIFO, describes its simulated behavior */
     bool fifo, trusted, retired;
-    uint32_t timeout_ms; /* the device's timeout; the node announces reset_ms() */
+    uint32_t timeout_ms; /* the device's timeout; the node announces max_host_reset_delay_ms() */
     uint32_t wait_ms;    /* the device's current setting (watchdog_wait_ms()) */
     bool coarse;         /* supports few timeouts, so stays at half of timeout_ms */
     uint64_t held_ms, span_ms;
@@ -53,7 +53,7 @@ static bool is_ipmi(const struct watchdog_device *w)
 }
 
 /* Returns the longest time between the lease's expiry and the host's reset (W2). */
-static uint32_t reset_ms(const struct watchdog_device *w)
+static uint32_t max_host_reset_delay_ms(const struct watchdog_device *w)
 {
     return w->timeout_ms * watchdog_expiries(device_identity(w));
 }
@@ -66,7 +66,7 @@ struct record {
     uint32_t timeout_ms;
 };
 
-static bool record_read(int fd, const char *boot, struct record *r)
+static bool read_lease_record(int fd, const char *boot, struct record *r)
 {
     char text[512];
     ssize_t n = pread(fd, text, sizeof text - 1, 0);
@@ -79,7 +79,7 @@ static bool record_read(int fd, const char *boot, struct record *r)
 
 /* Stores the lease; until_ms 0 means that the watchdog is disarmed. The line has a fixed length and is
  * written in one call, so that a reader never sees a partial record. */
-static void record_write(const struct watchdog_device *w, uint64_t until_ms, uint64_t span_ms)
+static void write_lease_record(const struct watchdog_device *w, uint64_t until_ms, uint64_t span_ms)
 {
     char text[512];
     int n = snprintf(text, sizeof text, "%-39s %020" PRIu64 " %020" PRIu64 " %010" PRIu32 " %s\n", w->boot,
@@ -128,7 +128,7 @@ static void feed_device(struct watchdog_device *w, uint64_t left_ms)
     atomic_store(&w->error, write(w->fd, w->wait_ms == w->timeout_ms ? "." : ",", 1) == 1 ? 0 : errno);
 }
 
-static void *feeder_thread(void *ctx)
+static void *run_feeder_thread(void *ctx)
 {
     struct watchdog_device *w = ctx;
 
@@ -148,7 +148,7 @@ static void *feeder_thread(void *ctx)
 static int start_feeder(struct watchdog_device *w)
 {
     atomic_store(&w->ends, false);
-    return pthread_create(&w->thread, NULL, feeder_thread, w);
+    return pthread_create(&w->thread, NULL, run_feeder_thread, w);
 }
 
 static void stop_feeder(struct watchdog_device *w)
@@ -169,7 +169,7 @@ static void extend_lease(void *ctx, uint64_t until_ms, uint64_t span_ms)
     atomic_store(&w->until_ms, until_ms);
     w->held_ms = until_ms;
     w->span_ms = span_ms;
-    record_write(w, until_ms, span_ms);
+    write_lease_record(w, until_ms, span_ms);
 }
 
 /* Uses the ioctl, which takes effect immediately. 'V' takes effect only on close, and the daemon may keep
@@ -191,10 +191,10 @@ static void release_watchdog(void *ctx)
         (void)start_feeder(w);
         log_error("alarm: cannot disarm the watchdog '%s'; it will reset this host %.1f s after clusterd "
                   "exits, unless clusterd restarts in time",
-                  w->path, reset_ms(w) / 1e3);
+                  w->path, max_host_reset_delay_ms(w) / 1e3);
         return;
     }
-    record_write(w, 0, 0);
+    write_lease_record(w, 0, 0);
     log_notice("disarmed the watchdog '%s'", w->path);
 }
 
@@ -251,7 +251,7 @@ static int negotiate_timeout(struct watchdog_device *w, struct err *err)
 }
 
 /* Returns the first line of a sysfs file without its newline, or "" if the file cannot be read. */
-static const char *read_setting(const char *file, char *out, int size)
+static const char *read_sysfs_line(const char *file, char *out, int size)
 {
     FILE *f = fopen(file, "re");
 
@@ -266,13 +266,13 @@ static const char *read_setting(const char *file, char *out, int size)
 }
 
 /* Returns true if the driver cannot be disarmed. /dev/watchdog is an alias of watchdog0. */
-static bool is_nowayout(const struct watchdog_device *w)
+static bool driver_cannot_be_disarmed(const struct watchdog_device *w)
 {
     char path[PATH_MAX], file[PATH_MAX + sizeof CLASS + 16], value[8];
     const char *name = realpath(w->path, path) != NULL ? strrchr(path, '/') + 1 : "";
 
     (void)snprintf(file, sizeof file, CLASS "%s%s/nowayout", name, strcmp(name, "watchdog") == 0 ? "0" : "");
-    (void)read_setting(is_ipmi(w) ? WATCHDOG_IPMI_PARAMETERS "nowayout" : file, value, sizeof value);
+    (void)read_sysfs_line(is_ipmi(w) ? WATCHDOG_IPMI_PARAMETERS "nowayout" : file, value, sizeof value);
     return value[0] == '1' || value[0] == 'Y';
 }
 
@@ -282,7 +282,7 @@ static const char *ipmi_action_warning(void)
 {
     char action[32];
 
-    (void)read_setting(WATCHDOG_IPMI_PARAMETERS "action", action, sizeof action);
+    (void)read_sysfs_line(WATCHDOG_IPMI_PARAMETERS "action", action, sizeof action);
     return strcmp(action, "reset") == 0 || strcmp(action, "power_cycle") == 0 ||
                    strcmp(action, "power_off") == 0
                ? ""
@@ -306,7 +306,7 @@ static bool host_is_virtual(void)
     return found;
 }
 
-static void assess_and_log_trust(struct watchdog_device *w, bool trusted_anyway)
+static void decide_and_log_watchdog_trust(struct watchdog_device *w, bool trusted_anyway)
 {
     const char *why =
         w->retired ? "; the watchdog is no longer set in clusterd.conf and will be disarmed once the other "
@@ -323,11 +323,11 @@ static void assess_and_log_trust(struct watchdog_device *w, bool trusted_anyway)
 
     w->trusted = !w->retired && (*why == '\0' || trusted_anyway);
     log_notice("watchdog '%s' (%.32s) resets this host if it is not fed for %.1f s%s%s", w->path,
-               device_identity(w), reset_ms(w) / 1e3, why,
+               device_identity(w), max_host_reset_delay_ms(w) / 1e3, why,
                w->trusted || w->retired ? ""
                                         : "; the other nodes do not rely on this watchdog and need a fence "
                                           "device to recover this host's VMs");
-    if (is_nowayout(w)) {
+    if (driver_cannot_be_disarmed(w)) {
         log_warning("the watchdog '%s' cannot be disarmed (nowayout), so it resets this host if clusterd "
                     "stays stopped; drain this node before you stop clusterd",
                     w->path);
@@ -343,7 +343,7 @@ static int activate_watchdog(struct watchdog_device *w, const struct conf *conf,
         rc = err_set(err, RC_FAILED, "cannot start the watchdog thread");
     }
     if (rc == 0) {
-        assess_and_log_trust(w, conf->watchdog_trusted != 0);
+        decide_and_log_watchdog_trust(w, conf->watchdog_trusted != 0);
     } else if (w->fd >= 0 && w->held_ms == 0 && !disarm_device(w)) {
         log_error("cannot disarm the watchdog '%s'; it will reset this host", w->path);
     }
@@ -366,7 +366,7 @@ struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot,
     host_clock_port(&w->clock);
     w->fd = -1;
     w->record = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    held = record_read(w->record, boot, &old) && old.until_ms != 0;
+    held = read_lease_record(w->record, boot, &old) && old.until_ms != 0;
     w->retired = held && strcmp(old.path, conf->watchdog) != 0;
     w->timeout_ms = held                        ? old.timeout_ms /* keep the announced timeout (W3) */
                     : conf->watchdog_timeout_ms ? conf->watchdog_timeout_ms
@@ -392,7 +392,7 @@ struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot,
     return NULL;
 }
 
-void watchdog_port(struct watchdog_device *w, struct watchdog_port *out)
+void watchdog_init_port_callbacks(struct watchdog_device *w, struct watchdog_port *out)
 {
     if (w != NULL) {
         *out = (struct watchdog_port){.ctx = w,
@@ -400,7 +400,7 @@ void watchdog_port(struct watchdog_device *w, struct watchdog_port *out)
                                       .release = release_watchdog,
                                       .held_ms = w->held_ms,
                                       .span_ms = w->span_ms,
-                                      .timeout_ms = reset_ms(w),
+                                      .timeout_ms = max_host_reset_delay_ms(w),
                                       .trusted = w->trusted,
                                       .retired = w->retired};
     }

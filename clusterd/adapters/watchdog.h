@@ -29,7 +29,7 @@ static inline uint32_t watchdog_wait_ms(uint32_t timeout_ms, uint64_t left_ms)
  * is this host's boot ID. */
 struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot, struct err *err);
 /* Fills in the port. Leaves the port unchanged if w is NULL. */
-void watchdog_port(struct watchdog_device *w, struct watchdog_port *out);
+void watchdog_init_port_callbacks(struct watchdog_device *w, struct watchdog_port *out);
 /* Stops feeding the watchdog. Unless it was released, it resets the host if no new daemon starts in time. */
 void watchdog_close(struct watchdog_device *w);
 

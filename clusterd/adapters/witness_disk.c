@@ -34,7 +34,7 @@ static gboolean on_helper_exit(gint pidfd, GIOCondition cond, gpointer pid)
 }
 
 /* Returns 0 or an errno value. */
-static int start_helper(const char *program, const char *path, bool device, int talk, int memory)
+static int start_disk_io_helper(const char *program, const char *path, bool device, int talk, int memory)
 {
     const char *const argv[] = {program, WITNESS_PROTOCOL, device ? "device" : "file", path, NULL};
     const char *const env[] = {NULL};
@@ -67,7 +67,7 @@ static void disk_close(void *ctx)
     d->open = false;
 }
 
-static gboolean on_reply(gint fd, GIOCondition cond, gpointer ctx)
+static gboolean on_io_helper_reply(gint fd, GIOCondition cond, gpointer ctx)
 {
     struct witness_disk *d = ctx;
     struct witness_reply r;
@@ -108,7 +108,8 @@ static int disk_open(void *ctx, const char *path, bool device, struct err *err)
     }
     if (rc == 0) {
         d->data = mmap(NULL, WITNESS_PIECE, PROT_READ | PROT_WRITE, MAP_SHARED, memory, 0);
-        rc = d->data == MAP_FAILED ? errno : start_helper(d->cfg.program, path, device, talk[1], memory);
+        rc = d->data == MAP_FAILED ? errno
+                                   : start_disk_io_helper(d->cfg.program, path, device, talk[1], memory);
         d->data = d->data == MAP_FAILED ? NULL : d->data;
     }
     d->talk = talk[0];
@@ -122,7 +123,7 @@ static int disk_open(void *ctx, const char *path, bool device, struct err *err)
         disk_close(d);
         return err_set(err, RC_FAILED, "cannot run '%s': %s", d->cfg.program, strerror(rc));
     }
-    d->source = g_unix_fd_add(d->talk, G_IO_IN | G_IO_HUP | G_IO_ERR, on_reply, d);
+    d->source = g_unix_fd_add(d->talk, G_IO_IN | G_IO_HUP | G_IO_ERR, on_io_helper_reply, d);
     return 0;
 }
 
@@ -168,7 +169,7 @@ void witness_disk_free(struct witness_disk *d)
     }
 }
 
-void witness_disk_port(struct witness_disk *d, struct witness_port *port)
+void witness_disk_init_port_callbacks(struct witness_disk *d, struct witness_port *port)
 {
     *port = (struct witness_port){
         .ctx = d, .open = disk_open, .read = disk_read, .write = disk_write, .close = disk_close};

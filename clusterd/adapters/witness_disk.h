@@ -24,7 +24,7 @@ struct witness_disk_config {
 
 struct witness_disk *witness_disk_new(const struct witness_disk_config *c);
 void witness_disk_free(struct witness_disk *d);
-void witness_disk_port(struct witness_disk *d, struct witness_port *port);
+void witness_disk_init_port_callbacks(struct witness_disk *d, struct witness_port *port);
 
 /*
  * The helper's protocol. Its arguments are WITNESS_PROTOCOL, "device" or "file", and the path. Its standard

@@ -5,7 +5,7 @@
 
 #include "core/objects/field.h"
 
-static const struct command *find_in(const struct command *list, const char *name)
+static const struct command *find_command_in_list(const struct command *list, const char *name)
 {
     for (; list->name != NULL; list++) {
         if (strcmp(list->name, name) == 0) {
@@ -17,10 +17,10 @@ static const struct command *find_in(const struct command *list, const char *nam
 
 const struct command *command_find(const char *name)
 {
-    const struct command *found = find_in(command_requests, name);
+    const struct command *found = find_command_in_list(command_requests, name);
 
     for (const struct command_group *g = command_groups; g->commands != NULL && found == NULL; g++) {
-        found = find_in(g->commands, name);
+        found = find_command_in_list(g->commands, name);
     }
     return found;
 }
@@ -97,7 +97,7 @@ const struct command_arg *command_word(const struct command *command, unsigned i
     return NULL;
 }
 
-static bool is_choice(const char *choices, const char *word, size_t len)
+static bool word_is_in_choices(const char *choices, const char *word, size_t len)
 {
     for (const char *p = choices; p != NULL; p = strchr(p, '|')) {
         p += *p == '|';
@@ -111,9 +111,9 @@ static bool is_choice(const char *choices, const char *word, size_t len)
 bool command_choice(const struct command_arg *a, const char *value)
 {
     for (; a->many && strchr(value, ',') != NULL; value += strcspn(value, ",") + 1) {
-        if (!is_choice(a->choices, value, strcspn(value, ","))) {
+        if (!word_is_in_choices(a->choices, value, strcspn(value, ","))) {
             return false;
         }
     }
-    return is_choice(a->choices, value, strlen(value));
+    return word_is_in_choices(a->choices, value, strlen(value));
 }

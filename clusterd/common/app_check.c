@@ -12,7 +12,7 @@ static bool skip_prefix(const char **at, const char *prefix)
 }
 
 /* Reads "ADDRESS:" or "[ADDRESS]:", if the text begins with one. */
-static bool read_address(const char **at, char out[SUBNET_ADDRESS])
+static bool parse_optional_ip_address(const char **at, char out[SUBNET_ADDRESS])
 {
     bool six = skip_prefix(at, "[");
     size_t len = strcspn(*at, six ? "]" : ":/");
@@ -29,7 +29,7 @@ static bool read_address(const char **at, char out[SUBNET_ADDRESS])
     return skip_prefix(at, six ? "]:" : ":") && inet_pton(six ? AF_INET6 : AF_INET, out, &bytes) == 1;
 }
 
-static bool read_port(const char **at, uint16_t *out)
+static bool parse_port_number(const char **at, uint16_t *out)
 {
     size_t digits = strspn(*at, "0123456789");
     unsigned port = 0;
@@ -52,7 +52,7 @@ static bool is_printable(const char *text)
     return true;
 }
 
-bool app_check_parse(const char *text, struct app_check *out)
+bool app_check_parse_setting(const char *text, struct app_check *out)
 {
     *out = (struct app_check){.kind = APP_CHECK_TCP};
     if (strlen(text) >= APP_CHECK_SIZE || !is_printable(text)) {
@@ -68,7 +68,7 @@ bool app_check_parse(const char *text, struct app_check *out)
     } else if (!skip_prefix(&text, "tcp:")) {
         return false;
     }
-    if (!read_address(&text, out->address) || !read_port(&text, &out->port)) {
+    if (!parse_optional_ip_address(&text, out->address) || !parse_port_number(&text, &out->port)) {
         return false;
     }
     if (out->kind == APP_CHECK_TCP) {

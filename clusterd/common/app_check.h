@@ -22,6 +22,6 @@ struct app_check {
 };
 
 /* Returns false if the text matches none of APP_CHECK_FORMS. An IPv6 address must be in brackets. */
-bool app_check_parse(const char *text, struct app_check *out);
+bool app_check_parse_setting(const char *text, struct app_check *out);
 
 #endif

@@ -53,7 +53,7 @@ void call_disconnect(struct client *client)
     }
 }
 
-void call_free(struct client *client)
+void call_free_client(struct client *client)
 {
     if (client != NULL) {
         call_disconnect(client);
@@ -102,7 +102,7 @@ static int try_connect(struct client *client)
 
 /* When users other than root hold too many connections, clusterd closes a new one without an answer. If it
  * has exited instead, the next attempt is refused. */
-static bool is_busy(int error)
+static bool error_means_daemon_busy(int error)
 {
     return error == EAGAIN || error == ENOTCONN || error == ECONNRESET || error == EPIPE;
 }
@@ -112,14 +112,14 @@ static int client_connect(struct client *client, struct err *err)
 {
     int error = try_connect(client);
 
-    for (int ms = 0; is_busy(error) && ms < BUSY_TIMEOUT_MS; ms += BUSY_STEP_MS) {
+    for (int ms = 0; error_means_daemon_busy(error) && ms < BUSY_TIMEOUT_MS; ms += BUSY_STEP_MS) {
         (void)poll(NULL, 0, BUSY_STEP_MS);
         error = try_connect(client);
     }
-    return error == 0 ? 0 : report_unreachable(err, is_busy(error) ? EAGAIN : error);
+    return error == 0 ? 0 : report_unreachable(err, error_means_daemon_busy(error) ? EAGAIN : error);
 }
 
-static int make_client(struct client **client, struct err *err)
+static int allocate_client_if_missing(struct client **client, struct err *err)
 {
     if (*client == NULL) {
         *client = calloc(1, sizeof **client);
@@ -149,7 +149,7 @@ static int report_no_answer(struct client *client, ssize_t n, struct err *err)
     return RC_TIMED_OUT;
 }
 
-static int report_not_sent(struct client *client, ssize_t n, struct err *err)
+static int report_request_not_sent(struct client *client, ssize_t n, struct err *err)
 {
     call_disconnect(client);
     if (n == -EMSGSIZE) {
@@ -161,7 +161,7 @@ static int report_not_sent(struct client *client, ssize_t n, struct err *err)
 }
 
 /* Waits in short steps, because libqb notices a dead daemon only when a wait times out. */
-static ssize_t receive_piece(struct client *client)
+static ssize_t receive_reply_fragment(struct client *client)
 {
     ssize_t n = -ETIMEDOUT;
 
@@ -171,7 +171,7 @@ static ssize_t receive_piece(struct client *client)
     return n;
 }
 
-static int send_text(struct client *client, const char *text, size_t len, struct err *err)
+static int send_request_text(struct client *client, const char *text, size_t len, struct err *err)
 {
     struct qb_ipc_request_header head = {.id = IPC_REQUEST_ID, .size = (int32_t)(sizeof head + len)};
     const struct iovec iov[2] = {{&head, sizeof head}, {(void *)(uintptr_t)text, len}};
@@ -183,16 +183,16 @@ static int send_text(struct client *client, const char *text, size_t len, struct
     }
     buf_reset(&client->answer);
     n = qb_ipcc_sendv(client->connection, iov, 2);
-    return n < 0 ? report_not_sent(client, n, err) : 0;
+    return n < 0 ? report_request_not_sent(client, n, err) : 0;
 }
 
 /* Receives all pieces of the reply and joins them in client->answer. */
-static int receive_text(struct client *client, struct err *err)
+static int receive_complete_reply(struct client *client, struct err *err)
 {
     const struct qb_ipc_response_header *piece = (struct qb_ipc_response_header *)(void *)client->piece;
 
     for (;;) {
-        ssize_t n = receive_piece(client);
+        ssize_t n = receive_reply_fragment(client);
 
         if (n < (ssize_t)sizeof *piece || piece->size < (int32_t)sizeof *piece || piece->size > n ||
             client->answer.len > IPC_ANSWER_MAX) {
@@ -212,7 +212,7 @@ static const char *member_text(struct json_object *o, const char *key)
     return json_object_object_get_ex(o, key, &value) && value != NULL ? json_object_get_string(value) : "";
 }
 
-static int read_answer(const char *text, size_t len, struct json_object **result, struct err *err)
+static int parse_daemon_reply(const char *text, size_t len, struct json_object **result, struct err *err)
 {
     struct json_tokener *tok = json_tokener_new();
     struct json_object *answer = tok ? json_tokener_parse_ex(tok, text, (int)len) : NULL;
@@ -238,10 +238,10 @@ static int read_answer(const char *text, size_t len, struct json_object **result
     return code;
 }
 
-int call_send(struct client **client, const char *command, struct json_object *args, struct err *err)
+int call_send_request(struct client **client, const char *command, struct json_object *args, struct err *err)
 {
     struct json_object *request = json_object_new_object();
-    int rc = make_client(client, err);
+    int rc = allocate_client_if_missing(client, err);
     const char *text;
     size_t len = 0;
 
@@ -253,24 +253,25 @@ int call_send(struct client **client, const char *command, struct json_object *a
         return rc;
     }
     text = json_object_to_json_string_length(request, JSON_C_TO_STRING_PLAIN, &len);
-    rc = send_text(*client, text, len, err);
+    rc = send_request_text(*client, text, len, err);
     json_object_put(request);
     return rc;
 }
 
-int call_receive(struct client *client, struct json_object **result, struct err *err)
+int call_receive_reply(struct client *client, struct json_object **result, struct err *err)
 {
-    int rc = receive_text(client, err);
+    int rc = receive_complete_reply(client, err);
 
     *result = NULL;
-    return rc != 0 ? rc : read_answer((const char *)client->answer.data, client->answer.len, result, err);
+    return rc != 0 ? rc
+                   : parse_daemon_reply((const char *)client->answer.data, client->answer.len, result, err);
 }
 
 int call_clusterd(struct client **client, const char *command, struct json_object *args,
                   struct json_object **result, struct err *err)
 {
-    int rc = call_send(client, command, args, err);
+    int rc = call_send_request(client, command, args, err);
 
     *result = NULL;
-    return rc != 0 ? rc : call_receive(*client, result, err);
+    return rc != 0 ? rc : call_receive_reply(*client, result, err);
 }

@@ -19,10 +19,10 @@ struct client;
 int call_clusterd(struct client **client, const char *command, struct json_object *args,
                   struct json_object **result, struct err *err);
 /* The two halves of call_clusterd(), for a caller with several connections. */
-int call_send(struct client **client, const char *command, struct json_object *args, struct err *err);
-int call_receive(struct client *client, struct json_object **result, struct err *err);
+int call_send_request(struct client **client, const char *command, struct json_object *args, struct err *err);
+int call_receive_reply(struct client *client, struct json_object **result, struct err *err);
 /* Disconnects until the next call, because clusterd accepts only a limited number of clients. */
 void call_disconnect(struct client *client);
-void call_free(struct client *client);
+void call_free_client(struct client *client);
 
 #endif

@@ -6,7 +6,7 @@
 
 #include "common/rc.h"
 
-static bool is_reserved(const char *address)
+static bool address_is_in_reserved_range(const char *address)
 {
     static const char *const ranges[] = {"0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3",
                                          "::/8",      "fe80::/10",   "ff00::/8"};
@@ -38,7 +38,7 @@ int cluster_address_parse(const char *text, char out[SUBNET_ADDRESS], struct err
         return err_set(err, RC_USAGE,
                        "invalid cluster address '%.64s': expected one IPv4 or IPv6 address, or none", text);
     }
-    if (is_reserved(text)) {
+    if (address_is_in_reserved_range(text)) {
         return err_set(err, RC_USAGE,
                        "invalid cluster address '%s': it is a loopback, link-local, multicast or reserved "
                        "address",
@@ -91,7 +91,7 @@ const struct host_address *cluster_address_find_subnet(const char *address, cons
     if (best == NULL) {
         (void)err_set(err, RC_REFUSED, "%s is not in any subnet of host '%s'", address, host);
     } else if (is_network_or_broadcast(address, &best_net)) {
-        subnet_text(&best_net, text);
+        subnet_format(&best_net, text);
         (void)err_set(err, RC_REFUSED, "%s is the network or broadcast address of subnet %s", address, text);
         best = NULL;
     }

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool is_address(const char *text, bool *six)
+static bool is_valid_ip_address(const char *text, bool *six)
 {
     unsigned char any[16];
 
@@ -14,14 +14,14 @@ static bool is_address(const char *text, bool *six)
 }
 
 /* Whether the text is a valid prefix length for the address family, such as "24". */
-static bool is_prefix(const char *text, bool six)
+static bool is_valid_prefix_length(const char *text, bool six)
 {
     size_t digits = strspn(text, "0123456789");
 
     return digits > 0 && digits <= 3 && text[digits] == '\0' && strtol(text, NULL, 10) <= (six ? 128 : 32);
 }
 
-bool guest_address_next(const char **at, struct guest_address *out)
+bool guest_address_parse_next_item(const char **at, struct guest_address *out)
 {
     static const char *const words[] = {
         [GUEST_ADDRESS] = "", [GUEST_GATEWAY] = "gateway=", [GUEST_DNS] = "dns="};
@@ -49,14 +49,15 @@ bool guest_address_next(const char **at, struct guest_address *out)
     if (slash != NULL) {
         *slash++ = '\0';
     }
-    if (!is_address(address, &out->six) || (slash != NULL && !is_prefix(slash, out->six))) {
+    if (!is_valid_ip_address(address, &out->six) ||
+        (slash != NULL && !is_valid_prefix_length(slash, out->six))) {
         return false;
     }
     *at = value + len + (value[len] == ',');
     return true;
 }
 
-bool guest_address_valid(const char *text)
+bool guest_address_list_is_valid(const char *text)
 {
     struct guest_address one;
     bool own = false;
@@ -64,7 +65,7 @@ bool guest_address_valid(const char *text)
     if (strlen(text) >= GUEST_ADDRESS_SIZE) {
         return false;
     }
-    while (guest_address_next(&text, &one)) {
+    while (guest_address_parse_next_item(&text, &one)) {
         own = own || one.kind == GUEST_ADDRESS;
     }
     return own && *text == '\0';

@@ -8,13 +8,13 @@ static const char *const kinds[IMAGE_KINDS] = {
     [IMAGE_DISK] = "disk",   [IMAGE_BACKING] = "backing", [IMAGE_LOST] = "lost", [IMAGE_OVERLAY] = "overlay",
     [IMAGE_KNOWN] = "known", [IMAGE_OTHER] = "other",     [IMAGE_SKIP] = "skip", [IMAGE_VM] = "vm"};
 
-static int hex_digit(char c)
+static int hex_digit_value(char c)
 {
     return c >= '0' && c <= '9' ? c - '0' : c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
 /* Reads up to the next separator, which stays unread. */
-static bool read_text(const char **at, char *out, size_t size)
+static bool read_percent_encoded_text(const char **at, char *out, size_t size)
 {
     size_t n = 0;
 
@@ -22,10 +22,10 @@ static bool read_text(const char **at, char *out, size_t size)
         int c = (unsigned char)**at;
 
         if (c == '%') {
-            if (hex_digit((*at)[1]) < 0 || hex_digit((*at)[2]) < 0) {
+            if (hex_digit_value((*at)[1]) < 0 || hex_digit_value((*at)[2]) < 0) {
                 return false;
             }
-            c = hex_digit((*at)[1]) * 16 + hex_digit((*at)[2]);
+            c = hex_digit_value((*at)[1]) * 16 + hex_digit_value((*at)[2]);
             *at += 2;
         }
         if (c == 0 || n + 1 >= size) {
@@ -37,17 +37,17 @@ static bool read_text(const char **at, char *out, size_t size)
     return true;
 }
 
-static bool read_field(const char **at, char *out, size_t size)
+static bool read_comma_terminated_field(const char **at, char *out, size_t size)
 {
-    return read_text(at, out, size) && **at == ',' && *(*at)++ == ',';
+    return read_percent_encoded_text(at, out, size) && **at == ',' && *(*at)++ == ',';
 }
 
-static bool read_number(const char **at, uint64_t *out)
+static bool read_number_field(const char **at, uint64_t *out)
 {
     char text[24];
 
     *out = 0;
-    if (!read_field(at, text, sizeof text)) {
+    if (!read_comma_terminated_field(at, text, sizeof text)) {
         return false;
     }
     for (const char *c = text; *c != '\0'; c++) {
@@ -59,19 +59,20 @@ static bool read_number(const char **at, uint64_t *out)
     return true;
 }
 
-bool image_list_next(const char **at, struct image_entry *out)
+bool image_list_parse_next_entry(const char **at, struct image_entry *out)
 {
     const char *p = *at;
     unsigned kind = 0;
     char word[16];
 
-    if (p == NULL || !read_field(&p, word, sizeof word) || !read_field(&p, out->target, sizeof out->target)) {
+    if (p == NULL || !read_comma_terminated_field(&p, word, sizeof word) ||
+        !read_comma_terminated_field(&p, out->target, sizeof out->target)) {
         return false;
     }
-    if (!read_number(&p, &out->inode) || !read_number(&p, &out->mtime_ns)) {
+    if (!read_number_field(&p, &out->inode) || !read_number_field(&p, &out->mtime_ns)) {
         return false;
     }
-    if (!read_text(&p, out->path, sizeof out->path) || *p == ',' || out->path[0] == '\0') {
+    if (!read_percent_encoded_text(&p, out->path, sizeof out->path) || *p == ',' || out->path[0] == '\0') {
         return false;
     }
     while (kind < IMAGE_KINDS && strcmp(word, kinds[kind]) != 0) {
@@ -89,12 +90,12 @@ bool image_list_is_valid(const char *text)
 {
     struct image_entry entry;
 
-    while (image_list_next(&text, &entry)) {
+    while (image_list_parse_next_entry(&text, &entry)) {
     }
     return text == NULL || *text == '\0';
 }
 
-static void add_text(struct buf *b, const char *text)
+static void append_percent_encoded_text(struct buf *b, const char *text)
 {
     while (*text != '\0') {
         size_t plain = 0;
@@ -115,13 +116,13 @@ void image_list_add(struct buf *b, const struct image_entry *entry)
 {
     char numbers[48];
 
-    add_text(b, kinds[entry->kind]);
+    append_percent_encoded_text(b, kinds[entry->kind]);
     buf_u8(b, ',');
-    add_text(b, entry->target);
+    append_percent_encoded_text(b, entry->target);
     buf_raw(b, numbers,
             (size_t)snprintf(numbers, sizeof numbers, ",%" PRIu64 ",%" PRIu64 ",", entry->inode,
                              entry->mtime_ns));
-    add_text(b, entry->path);
+    append_percent_encoded_text(b, entry->path);
     buf_raw(b, ";", 2);
     b->len -= b->failed ? 0 : 1;
 }
@@ -139,7 +140,7 @@ const char *image_list_text(const struct buf *b)
     return b->len > 0 && !b->failed ? (const char *)b->data : "";
 }
 
-bool image_needs_confirmation(const char *reason)
+bool image_error_needs_confirmation(const char *reason)
 {
     size_t len = strlen(reason), rule = strlen(IMAGE_RULE);
 

@@ -48,7 +48,7 @@ struct image_entry {
 
 /* Reads the entry at *at and advances *at. Returns false at the end of the list, if *at is NULL, or if the
  * entry is malformed. *at then still points to the malformed entry. */
-bool image_list_next(const char **at, struct image_entry *out);
+bool image_list_parse_next_entry(const char **at, struct image_entry *out);
 /* Whether the whole text consists of entries. */
 bool image_list_is_valid(const char *text);
 /* Appends an entry with its ';'. The buffer stays NUL-terminated; len does not count the NUL. */
@@ -63,6 +63,6 @@ static inline bool image_is_own(const struct image_entry *entry)
     return entry->kind <= IMAGE_LOST;
 }
 /* Whether the reason of a failed start ends with IMAGE_RULE. */
-bool image_needs_confirmation(const char *reason);
+bool image_error_needs_confirmation(const char *reason);
 
 #endif

@@ -32,8 +32,8 @@ static void ascii_lowercase(char *s)
     }
 }
 
-bool net_disk_format(const char *protocol, const char *host, const char *port, const char *name,
-                     char out[NET_DISK_SIZE])
+bool net_disk_format_name(const char *protocol, const char *host, const char *port, const char *name,
+                          char out[NET_DISK_SIZE])
 {
     const struct protocol *p = find_protocol(protocol);
     bool six = strchr(host, ':') != NULL, rbd = p != NULL && p->port[0] == '\0';
@@ -49,7 +49,7 @@ bool net_disk_format(const char *protocol, const char *host, const char *port, c
 }
 
 /* Parses "HOST[:PORT]" or "[HOST][:PORT]" from the first n bytes of the text. */
-static bool read_server(const char *text, size_t n, struct net_disk *out)
+static bool parse_host_and_port(const char *text, size_t n, struct net_disk *out)
 {
     const char *end = text + n, *close = *text == '[' ? memchr(text, ']', n) : NULL;
     const char *colon =
@@ -71,7 +71,7 @@ static bool read_server(const char *text, size_t n, struct net_disk *out)
     return true;
 }
 
-bool net_disk_parse(const char *text, struct net_disk *out)
+bool net_disk_parse_name(const char *text, struct net_disk *out)
 {
     const char *colon = strchr(text, ':'), *slash;
     const struct protocol *p;
@@ -88,19 +88,19 @@ bool net_disk_parse(const char *text, struct net_disk *out)
     }
     (void)snprintf(out->port, sizeof out->port, "%s", p->port);
     slash = out->name + strcspn(out->name, "/");
-    if (!read_server(out->name, (size_t)(slash - out->name), out)) {
+    if (!parse_host_and_port(out->name, (size_t)(slash - out->name), out)) {
         return false;
     }
     out->name = slash + (*slash == '/');
     return true;
 }
 
-bool net_disk_source(const char *disk, char out[NET_DISK_SIZE])
+bool net_disk_derive_volume_source(const char *disk, char out[NET_DISK_SIZE])
 {
     struct net_disk d;
     const char *end;
 
-    if (!net_disk_parse(disk, &d)) {
+    if (!net_disk_parse_name(disk, &d)) {
         return false;
     }
     end = d.name;
@@ -112,17 +112,17 @@ bool net_disk_source(const char *disk, char out[NET_DISK_SIZE])
     return snprintf(out, NET_DISK_SIZE, "%.*s", (int)(end - disk), disk) < NET_DISK_SIZE;
 }
 
-bool net_disk_url(const char *disk, char out[NET_DISK_SIZE + 8])
+bool net_disk_format_url(const char *disk, char out[NET_DISK_SIZE + 8])
 {
     struct net_disk d;
 
-    return net_disk_parse(disk, &d) &&
+    return net_disk_parse_name(disk, &d) &&
            snprintf(out, NET_DISK_SIZE + 8, "%s:%s%s", d.protocol, d.host[0] != '\0' ? "//" : "",
                     disk + strlen(d.protocol) + 1) < NET_DISK_SIZE + 8;
 }
 
 /* Counts the slash-separated components of a path. */
-static unsigned count_names(const char *text)
+static unsigned count_path_components(const char *text)
 {
     unsigned n = text[0] != '\0';
 
@@ -138,12 +138,12 @@ const char *net_source_normalize(const char *text, char out[NET_DISK_SIZE])
     struct net_disk d;
     unsigned names;
 
-    if (!net_disk_parse(text, &d)) {
+    if (!net_disk_parse_name(text, &d)) {
         return "it must begin with a supported protocol, followed by a valid server if the protocol needs "
                "one";
     }
     p = find_protocol(d.protocol);
-    names = count_names(d.name);
+    names = count_path_components(d.name);
     if (text[strlen(text) - 1] == '/' || strstr(text, "//") != NULL ||
         strpbrk(text, " \t\r\n\\\"'<>&,;") != NULL) {
         return "it contains an empty name or an invalid character";
@@ -157,7 +157,7 @@ const char *net_source_normalize(const char *text, char out[NET_DISK_SIZE])
     if (net_host_is_local(d.host)) {
         return "an address such as localhost refers to a different server on each host";
     }
-    if (!net_disk_format(d.protocol, d.host, d.port, d.name, out)) {
+    if (!net_disk_format_name(d.protocol, d.host, d.port, d.name, out)) {
         return "it is too long";
     }
     if (names == 0) {
@@ -179,7 +179,7 @@ bool disk_name_is_generated(const char *disk)
            tag[2 + strspn(tag + 2, "0123456789-")] == '\0';
 }
 
-bool disk_is_named_target(const char *disk)
+bool disk_is_user_named_device_or_network(const char *disk)
 {
     return disk[0] != '\0' && disk_is_device_or_network(disk) && !disk_name_is_generated(disk);
 }

@@ -26,14 +26,14 @@ struct net_disk {
 
 /* Builds a disk's name from the attributes in libvirt's XML, each of which may be "". Returns false if the
  * name is too long. */
-bool net_disk_format(const char *protocol, const char *host, const char *port, const char *name,
-                     char out[NET_DISK_SIZE]);
+bool net_disk_format_name(const char *protocol, const char *host, const char *port, const char *name,
+                          char out[NET_DISK_SIZE]);
 /* Parses a disk's name. Returns false if the protocol is unknown, or the server is missing or invalid. */
-bool net_disk_parse(const char *text, struct net_disk *out);
+bool net_disk_parse_name(const char *text, struct net_disk *out);
 /* Extracts the source from a disk's name. Returns false if the name is invalid. */
-bool net_disk_source(const char *disk, char out[NET_DISK_SIZE]);
+bool net_disk_derive_volume_source(const char *disk, char out[NET_DISK_SIZE]);
 /* Converts a disk's name to the URL that QEMU's tools accept. Returns false if the name is invalid. */
-bool net_disk_url(const char *disk, char out[NET_DISK_SIZE + 8]);
+bool net_disk_format_url(const char *disk, char out[NET_DISK_SIZE + 8]);
 
 /* Converts a source given by an operator to its canonical form. Returns NULL, or why the source is
  * invalid. */
@@ -46,7 +46,7 @@ bool disk_is_device_or_network(const char *disk);
  * vm-NAME.mTERM-INDEX (D3). */
 bool disk_name_is_generated(const char *disk);
 /* Whether this target of a copy is an existing block device or network disk that an operator named (D12). */
-bool disk_is_named_target(const char *disk);
+bool disk_is_user_named_device_or_network(const char *disk);
 
 /* Whether the name, such as localhost, refers to a different server on each host (D1). */
 bool net_host_is_local(const char *host);

@@ -110,7 +110,7 @@ static struct request make_request(uint16_t type, uint16_t flags)
                                      .nlmsg_flags = NLM_F_REQUEST | flags}};
 }
 
-int netlink_addresses(struct host_address **list, unsigned *n)
+int netlink_list_host_addresses(struct host_address **list, unsigned *n)
 {
     struct request r = make_request(RTM_GETADDR, NLM_F_DUMP);
     struct dump all = {.interrupted = true};
@@ -126,7 +126,7 @@ int netlink_addresses(struct host_address **list, unsigned *n)
     return rc;
 }
 
-static int change_address(struct request *r, const char *address, unsigned interface)
+static int send_address_change_request(struct request *r, const char *address, unsigned interface)
 {
     bool six = strchr(address, ':') != NULL;
     unsigned char bytes[SUBNET_BYTES_MAX];
@@ -141,7 +141,7 @@ static int change_address(struct request *r, const char *address, unsigned inter
     return send_request(r, NULL);
 }
 
-int netlink_add_floating(const char *address, unsigned interface, bool renew)
+int netlink_add_floating_address(const char *address, unsigned interface, bool renew)
 {
     struct request r =
         make_request(RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | (renew ? NLM_F_REPLACE : NLM_F_EXCL));
@@ -151,17 +151,17 @@ int netlink_add_floating(const char *address, unsigned interface, bool renew)
 
     put_attribute(&r, IFA_CACHEINFO, &times, sizeof times);
     put_attribute(&r, IFA_FLAGS, &flags, sizeof flags);
-    return change_address(&r, address, interface);
+    return send_address_change_request(&r, address, interface);
 }
 
-int netlink_remove_floating(const char *address, unsigned interface)
+int netlink_remove_floating_address(const char *address, unsigned interface)
 {
     struct request r = make_request(RTM_DELADDR, NLM_F_ACK);
 
-    return change_address(&r, address, interface);
+    return send_address_change_request(&r, address, interface);
 }
 
-static bool has_full_mask(const struct ifaddrs *entry, bool six)
+static bool has_single_host_netmask(const struct ifaddrs *entry, bool six)
 {
     const void *mask = entry->ifa_netmask;
 
@@ -169,7 +169,7 @@ static bool has_full_mask(const struct ifaddrs *entry, bool six)
                : ((const struct sockaddr_in *)mask)->sin_addr.s_addr == UINT32_MAX;
 }
 
-bool netlink_is_floating(const struct ifaddrs *entry)
+bool netlink_is_floating_address(const struct ifaddrs *entry)
 {
     int family = entry->ifa_addr != NULL && entry->ifa_netmask != NULL ? entry->ifa_addr->sa_family : 0;
     struct host_address *list = NULL;
@@ -177,14 +177,14 @@ bool netlink_is_floating(const struct ifaddrs *entry)
     unsigned n = 0;
     bool floating;
 
-    if ((family != AF_INET && family != AF_INET6) || !has_full_mask(entry, family == AF_INET6) ||
+    if ((family != AF_INET && family != AF_INET6) || !has_single_host_netmask(entry, family == AF_INET6) ||
         getnameinfo(entry->ifa_addr,
                     family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6), text,
                     sizeof text, NULL, 0, NI_NUMERICHOST) != 0) {
         return false;
     }
     /* An address that has disappeared since getifaddrs() is not the host's own either. */
-    floating = netlink_addresses(&list, &n) == 0;
+    floating = netlink_list_host_addresses(&list, &n) == 0;
     for (unsigned i = 0; i < n; i++) {
         floating = floating && (list[i].floating || strcmp(list[i].address, text) != 0);
     }

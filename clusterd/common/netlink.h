@@ -14,13 +14,13 @@
 /* These return 0 or an errno value. */
 
 /* The caller frees *list, also after a failure. */
-int netlink_addresses(struct host_address **list, unsigned *n);
+int netlink_list_host_addresses(struct host_address **list, unsigned *n);
 /* Adds the floating address. If it already exists, the call restarts its lifetime if `renew` is set, and
  * fails otherwise. */
-int netlink_add_floating(const char *address, unsigned interface, bool renew);
-int netlink_remove_floating(const char *address, unsigned interface);
+int netlink_add_floating_address(const char *address, unsigned interface, bool renew);
+int netlink_remove_floating_address(const char *address, unsigned interface);
 
 /* Whether an entry from getifaddrs(), which does not report lifetimes, is the floating address. */
-bool netlink_is_floating(const struct ifaddrs *entry);
+bool netlink_is_floating_address(const struct ifaddrs *entry);
 
 #endif

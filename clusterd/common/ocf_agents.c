@@ -7,7 +7,7 @@
 
 #define KEY_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 
-bool ocf_agents_next(const char **at, char *line, unsigned size)
+bool ocf_agents_read_next_line(const char **at, char *line, unsigned size)
 {
     size_t len = strcspn(*at, "\n"), kept = len < size ? len : size - 1;
 
@@ -20,15 +20,15 @@ bool ocf_agents_next(const char **at, char *line, unsigned size)
     return true;
 }
 
-bool ocf_agents_is_name(const char *line)
+bool ocf_agents_line_is_agent_name(const char *line)
 {
     return strncmp(line, "ocf:", 4) == 0;
 }
 
 /* Validates "ocf:PROVIDER:TYPE" strictly, because the provider and the type become parts of a path. */
-static int check_name(const char *line, struct err *e)
+static int check_agent_name(const char *line, struct err *e)
 {
-    const char *type = ocf_agents_is_name(line) ? strchr(line + 4, ':') : NULL;
+    const char *type = ocf_agents_line_is_agent_name(line) ? strchr(line + 4, ':') : NULL;
     char provider[NAME_SIZE] = "";
 
     if (type != NULL && (size_t)(type - line - 4) < sizeof provider) {
@@ -42,7 +42,7 @@ static int check_name(const char *line, struct err *e)
     return 0;
 }
 
-static bool is_secret(const char *line, size_t key)
+static bool parameter_name_suggests_secret(const char *line, size_t key)
 {
     static const char *const words[] = {"passw", "secret", "token"};
     const char *at;
@@ -65,7 +65,7 @@ static int check_parameter(const char *line, struct err *e)
         err_hint(e, "put each parameter after its agent, as KEY=VALUE");
         return RC_USAGE;
     }
-    if (is_secret(line, key)) {
+    if (parameter_name_suggests_secret(line, key)) {
         (void)err_set(e, RC_USAGE,
                       "parameter '%.*s' holds a secret, but volume parameters are not kept secret", (int)key,
                       line);
@@ -82,7 +82,7 @@ static int check_parameter(const char *line, struct err *e)
     return 0;
 }
 
-int ocf_agents_check(const char *text, struct err *e)
+int ocf_agents_validate_list(const char *text, struct err *e)
 {
     char line[OCF_AGENTS_SIZE];
     unsigned names = 0;
@@ -93,11 +93,11 @@ int ocf_agents_check(const char *text, struct err *e)
                        "the volume's list of OCF agents and parameters is longer than the limit of %d bytes",
                        OCF_AGENTS_SIZE - 1);
     }
-    while (rc == 0 && ocf_agents_next(&text, line, sizeof line)) {
-        bool name = ocf_agents_is_name(line);
+    while (rc == 0 && ocf_agents_read_next_line(&text, line, sizeof line)) {
+        bool name = ocf_agents_line_is_agent_name(line);
 
         names += name;
-        rc = name || names == 0 ? check_name(line, e) : check_parameter(line, e);
+        rc = name || names == 0 ? check_agent_name(line, e) : check_parameter(line, e);
     }
     if (rc == 0 && (names == 0 || names > OCF_AGENTS_MAX)) {
         (void)err_set(e, RC_USAGE, "%s",

@@ -15,10 +15,10 @@
 #define OCF_AGENTS_MAX  8
 
 /* Copies the line at *at, truncated to `size`, and advances *at. Returns false at the end of the text. */
-bool ocf_agents_next(const char **at, char *line, unsigned size);
+bool ocf_agents_read_next_line(const char **at, char *line, unsigned size);
 /* Whether the line names an agent, rather than a parameter. */
-bool ocf_agents_is_name(const char *line);
+bool ocf_agents_line_is_agent_name(const char *line);
 /* Validates the text. Returns 0, or RC_USAGE with a message and a hint in e. */
-int ocf_agents_check(const char *text, struct err *e);
+int ocf_agents_validate_list(const char *text, struct err *e);
 
 #endif

@@ -5,14 +5,14 @@
 
 #include "common/cleanup.h"
 
-void origin_format(const char *path, const struct stat *st, char out[ORIGIN_SIZE])
+void origin_format_record(const char *path, const struct stat *st, char out[ORIGIN_SIZE])
 {
     (void)snprintf(out, ORIGIN_SIZE, "%.4095s\ninode=%llu size=%lld mtime=%lld.%09ld\n", path,
                    (unsigned long long)st->st_ino, (long long)st->st_size, (long long)st->st_mtim.tv_sec,
                    st->st_mtim.tv_nsec);
 }
 
-static bool read_record(const char *image, char out[ORIGIN_SIZE])
+static bool read_origin_record(const char *image, char out[ORIGIN_SIZE])
 {
     char path[PATH_MAX];
     AUTO_CLOSE int fd = snprintf(path, sizeof path, "%s" ORIGIN_SUFFIX, image) < (int)sizeof path
@@ -25,7 +25,7 @@ static bool read_record(const char *image, char out[ORIGIN_SIZE])
 }
 
 /* Opens the file, because that makes NFS refresh its attributes. */
-static const char *find_obstacle(struct origin *o, const char *record)
+static const char *why_kept_file_unusable(struct origin *o, const char *record)
 {
     AUTO_CLOSE int fd = open(o->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
     char now[ORIGIN_SIZE];
@@ -33,23 +33,23 @@ static const char *find_obstacle(struct origin *o, const char *record)
     if (fd < 0 || fstat(fd, &o->st) < 0) {
         return errno == ENOENT ? "no longer exists" : "cannot be read";
     }
-    origin_format(o->path, &o->st, now);
+    origin_format_record(o->path, &o->st, now);
     if (!S_ISREG(o->st.st_mode) || strcmp(now, record) != 0) {
         return "has been modified or replaced";
     }
     return o->st.st_nlink > 1 ? "has another hard link" : NULL;
 }
 
-bool origin_find(const char *image, const char *volume, struct origin *out)
+bool origin_find_kept_file(const char *image, const char *volume, struct origin *out)
 {
     char record[ORIGIN_SIZE];
     size_t len = strlen(volume);
 
-    if (!read_record(image, record) || strncmp(record, volume, len) != 0 || record[len] != '/' ||
+    if (!read_origin_record(image, record) || strncmp(record, volume, len) != 0 || record[len] != '/' ||
         strstr(record, "/../") != NULL) {
         return false;
     }
     (void)snprintf(out->path, sizeof out->path, "%.*s", (int)strcspn(record, "\n"), record);
-    out->obstacle = find_obstacle(out, record);
+    out->obstacle = why_kept_file_unusable(out, record);
     return true;
 }

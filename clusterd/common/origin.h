@@ -22,9 +22,9 @@ struct origin {
 };
 
 /* Formats the record for a kept file. */
-void origin_format(const char *path, const struct stat *st, char out[ORIGIN_SIZE]);
+void origin_format_record(const char *path, const struct stat *st, char out[ORIGIN_SIZE]);
 /* Looks for the kept file of `image` on the volume mounted at `volume`. Returns false if there is none.
  * Blocks if the storage hangs. */
-bool origin_find(const char *image, const char *volume, struct origin *out);
+bool origin_find_kept_file(const char *image, const char *volume, struct origin *out);
 
 #endif

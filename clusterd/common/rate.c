@@ -17,7 +17,7 @@ static bool skip_prefix(const char **text, const char *word)
 }
 
 /* Returns the size of the unit in bits, or 0 if the text is not a unit. */
-static uint64_t read_unit(const char *text)
+static uint64_t parse_unit_bits(const char *text)
 {
     static const char letters[] = "kKmMgGtT";
     const char *letter = *text != '\0' ? strchr(letters, *text) : NULL;
@@ -57,7 +57,7 @@ bool rate_parse(const char *text, uint64_t *out)
         return false;
     }
     text += *text == ' ';
-    unit = read_unit(text);
+    unit = parse_unit_bits(text);
     if (unit == 0 || n / 8000 > RATE_MAX / unit) {
         return false;
     }

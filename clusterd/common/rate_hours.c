@@ -13,7 +13,7 @@ struct hours {
     const char *rate;  /* the text after the '=' */
 };
 
-static bool read_minute(const char *text, char end, unsigned *out)
+static bool parse_minute_of_day(const char *text, char end, unsigned *out)
 {
     static const char digits[] = "0123456789";
     unsigned d[4];
@@ -31,9 +31,10 @@ static bool read_minute(const char *text, char end, unsigned *out)
 }
 
 /* Parses the time range at the start of "22:00-06:00=RATE". */
-static bool read_hours(const char *text, struct hours *h)
+static bool parse_time_range(const char *text, struct hours *h)
 {
-    if (!read_minute(text, '-', &h->from) || !read_minute(text + 6, '=', &h->to) || h->from == h->to) {
+    if (!parse_minute_of_day(text, '-', &h->from) || !parse_minute_of_day(text + 6, '=', &h->to) ||
+        h->from == h->to) {
         return false;
     }
     h->rate = text + 12;
@@ -57,7 +58,7 @@ bool rate_hours_parse(const char *text, uint64_t *rate, char hours[RATE_HOURS_SI
         if (at == text && rate_parse(part, &general)) {
             continue;
         }
-        if (!read_hours(part, &h) || !rate_parse(h.rate, &one)) {
+        if (!parse_time_range(part, &h) || !rate_parse(h.rate, &one)) {
             return false;
         }
         len +=
@@ -73,7 +74,7 @@ bool rate_hours_parse(const char *text, uint64_t *rate, char hours[RATE_HOURS_SI
 
 bool day_hours_parse(const char *text, unsigned *from, unsigned *to)
 {
-    return read_minute(text, '-', from) && read_minute(text + 6, '\0', to) && *from != *to;
+    return parse_minute_of_day(text, '-', from) && parse_minute_of_day(text + 6, '\0', to) && *from != *to;
 }
 
 bool day_hours_contain(unsigned from, unsigned to, unsigned minute)
@@ -81,12 +82,12 @@ bool day_hours_contain(unsigned from, unsigned to, unsigned minute)
     return from < to ? minute >= from && minute < to : minute >= from || minute < to;
 }
 
-uint64_t rate_at(uint64_t rate, const char *hours, unsigned minute)
+uint64_t rate_at_minute_of_day(uint64_t rate, const char *hours, unsigned minute)
 {
     struct hours h;
     uint64_t one;
 
-    for (const char *at = hours; at != NULL && read_hours(at, &h);) {
+    for (const char *at = hours; at != NULL && parse_time_range(at, &h);) {
         if (day_hours_contain(h.from, h.to, minute) && sscanf(h.rate, "%" SCNu64, &one) == 1) {
             return one;
         }
@@ -96,14 +97,15 @@ uint64_t rate_at(uint64_t rate, const char *hours, unsigned minute)
     return rate;
 }
 
-void rate_hours_text(uint64_t rate, const char *hours, char *out, size_t size)
+void rate_hours_format(uint64_t rate, const char *hours, char *out, size_t size)
 {
     struct hours h;
     char one[32];
     uint64_t n;
 
     rate_text(rate, out, size);
-    for (const char *at = hours; at != NULL && read_hours(at, &h) && sscanf(h.rate, "%" SCNu64, &n) == 1;) {
+    for (const char *at = hours;
+         at != NULL && parse_time_range(at, &h) && sscanf(h.rate, "%" SCNu64, &n) == 1;) {
         size_t len = strlen(out);
 
         rate_text(n, one, sizeof one);

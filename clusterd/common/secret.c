@@ -31,7 +31,7 @@ static const char *const allowed[] = {
 
 /* ---- the allow-list ---- */
 
-static bool is_allowed(enum secret_owner owner, const char *key, size_t len)
+static bool is_public_param_name(enum secret_owner owner, const char *key, size_t len)
 {
     char word[72];
 
@@ -48,32 +48,33 @@ static bool has_credentials(const char *value)
 }
 
 /* A fence device's per-node parameter, such as "plug.node1", is treated like "plug". */
-static bool is_harmless(enum secret_owner owner, const char *key, size_t len, const char *value)
+static bool param_may_be_shown(enum secret_owner owner, const char *key, size_t len, const char *value)
 {
     const char *dot = owner == SECRET_FENCE ? memchr(key, '.', len) : NULL;
 
-    return (is_allowed(owner, key, len) || (dot != NULL && is_allowed(owner, key, (size_t)(dot - key)))) &&
+    return (is_public_param_name(owner, key, len) ||
+            (dot != NULL && is_public_param_name(owner, key, (size_t)(dot - key)))) &&
            !has_credentials(value);
 }
 
 const char *secret_value_or_mask(enum secret_owner owner, const char *key, const char *value)
 {
-    return is_harmless(owner, key, strlen(key), value) ? value : SECRET_MASK;
+    return param_may_be_shown(owner, key, strlen(key), value) ? value : SECRET_MASK;
 }
 
 /* Returns the value in a line of a volume's agents if that value is a secret, otherwise NULL. */
-static char *agent_secret(char *line)
+static char *find_secret_in_agent_line(char *line)
 {
     char *equals = strchr(line, '=');
 
-    return equals == NULL || is_harmless(SECRET_VOLUME, line, (size_t)(equals - line), equals + 1)
+    return equals == NULL || param_may_be_shown(SECRET_VOLUME, line, (size_t)(equals - line), equals + 1)
                ? NULL
                : equals + 1;
 }
 
 void secret_mask_agent_line(char *line, size_t size)
 {
-    char *value = agent_secret(line);
+    char *value = find_secret_in_agent_line(line);
 
     if (value != NULL) {
         (void)snprintf(value, size - (size_t)(value - line), "%s", SECRET_MASK);
@@ -84,7 +85,7 @@ void secret_mask_agent_line(char *line, size_t size)
 
 /* Replaces each run of marked bytes with one mask. A result that is too long is truncated at a UTF-8
  * character boundary. */
-static void mask_marked(char *text, size_t size, const bool marked[TEXT_MAX])
+static void mask_marked_bytes(char *text, size_t size, const bool marked[TEXT_MAX])
 {
     char out[TEXT_MAX + sizeof SECRET_MASK];
     size_t len = 0;
@@ -120,7 +121,7 @@ static bool starts_with(const char *text, const char *prefix)
 }
 
 /* Whether the word may be shown: an agent's name, a harmless parameter, or a key that follows the secrets. */
-static bool is_plain_word(const char *at, size_t len, bool volume)
+static bool word_may_be_shown(const char *at, size_t len, bool volume)
 {
     char word[TEXT_MAX];
 
@@ -128,8 +129,9 @@ static bool is_plain_word(const char *at, size_t len, bool volume)
     if (!volume) {
         return starts_with(word, "kind=");
     }
-    return ocf_agents_is_name(word) || starts_with(word, "agents=ocf:") || starts_with(word, "path=/") ||
-           (strchr(word, '=') != NULL && agent_secret(word) == NULL);
+    return ocf_agents_line_is_agent_name(word) || starts_with(word, "agents=ocf:") ||
+           starts_with(word, "path=/") ||
+           (strchr(word, '=') != NULL && find_secret_in_agent_line(word) == NULL);
 }
 
 void secret_mask_command(char *text, size_t size)
@@ -147,7 +149,7 @@ void secret_mask_command(char *text, size_t size)
         const char *word = at + 1;
         size_t len = strcspn(word, " \n"), key = strcspn(word, "= \n");
 
-        if (is_plain_word(word, len, volume)) {
+        if (word_may_be_shown(word, len, volume)) {
             hiding = false;
         } else if (hiding) {
             mark_range(marked, (size_t)(at - text), len + 1);
@@ -157,7 +159,7 @@ void secret_mask_command(char *text, size_t size)
         }
         at = word + len;
     }
-    mask_marked(text, size, marked);
+    mask_marked_bytes(text, size, marked);
 }
 
 /* ---- the output of programs ---- */
@@ -172,7 +174,7 @@ static void add_secret(struct buf *list, const char *value, size_t len)
 
 /* A program that prints a command line escapes quotes and backslashes, so the parts of the value between
  * these characters are listed too. */
-static void add_value(struct buf *list, const char *value)
+static void add_secret_and_its_parts(struct buf *list, const char *value)
 {
     static const char escaped[] = "'\"\\";
 
@@ -188,27 +190,27 @@ static void add_value(struct buf *list, const char *value)
     }
 }
 
-void secret_collect(struct buf *list, enum secret_owner owner, const char *key, const char *value)
+void secret_collect_from_param(struct buf *list, enum secret_owner owner, const char *key, const char *value)
 {
-    if (!is_harmless(owner, key, strlen(key), value)) {
-        add_value(list, value);
+    if (!param_may_be_shown(owner, key, strlen(key), value)) {
+        add_secret_and_its_parts(list, value);
     }
 }
 
-void secret_collect_agents(struct buf *list, const char *agents)
+void secret_collect_from_agents(struct buf *list, const char *agents)
 {
     char line[OCF_AGENTS_SIZE];
 
-    while (ocf_agents_next(&agents, line, sizeof line)) {
-        const char *value = agent_secret(line);
+    while (ocf_agents_read_next_line(&agents, line, sizeof line)) {
+        const char *value = find_secret_in_agent_line(line);
 
         if (value != NULL) {
-            add_value(list, value);
+            add_secret_and_its_parts(list, value);
         }
     }
 }
 
-static void mark_value(const char *text, const char *value, bool marked[TEXT_MAX])
+static void mark_secret_occurrences(const char *text, const char *value, bool marked[TEXT_MAX])
 {
     size_t len = strlen(value), total = strlen(text);
 
@@ -223,7 +225,7 @@ static void mark_value(const char *text, const char *value, bool marked[TEXT_MAX
 }
 
 /* All values are marked before any is replaced, because one may be a part of another. */
-void secret_scrub(const struct buf *list, char *text, size_t size)
+void secret_mask_listed_values(const struct buf *list, char *text, size_t size)
 {
     bool marked[TEXT_MAX] = {false};
 
@@ -231,7 +233,7 @@ void secret_scrub(const struct buf *list, char *text, size_t size)
         mark_range(marked, 0, TEXT_MAX);
     }
     for (size_t at = 0; !list->failed && at < list->len; at += strlen((const char *)list->data + at) + 1) {
-        mark_value(text, (const char *)list->data + at, marked);
+        mark_secret_occurrences(text, (const char *)list->data + at, marked);
     }
-    mask_marked(text, size, marked);
+    mask_marked_bytes(text, size, marked);
 }

@@ -37,7 +37,7 @@ bool subnet_parse(const char *text, struct subnet *out)
     return true;
 }
 
-void subnet_text(const struct subnet *s, char out[SUBNET_SIZE])
+void subnet_format(const struct subnet *s, char out[SUBNET_SIZE])
 {
     char address[SUBNET_ADDRESS] = "";
 

@@ -18,7 +18,7 @@ struct subnet {
 /* Ignores host bits, so "10.9.0.7/24" gives 10.9.0.0/24. Returns false if the text is not a subnet. */
 bool subnet_parse(const char *text, struct subnet *out);
 /* Writes the canonical form, so that two subnets can be compared as strings. */
-void subnet_text(const struct subnet *s, char out[SUBNET_SIZE]);
+void subnet_format(const struct subnet *s, char out[SUBNET_SIZE]);
 /* Whether the subnet contains the binary address, which has 4 bytes, or 16 if `six` is set. */
 bool subnet_contains(const struct subnet *s, bool six, const void *address);
 /* Whether the subnet contains the address, which is given as text. */

@@ -12,7 +12,7 @@
 #define DURATION_MAX (INT64_C(1) << 50)
 
 /* Formats tenths as a decimal number with a unit, omitting a trailing ".0". */
-static struct unit_text tenths_text(uint64_t tenths, const char *unit)
+static struct unit_text format_tenths(uint64_t tenths, const char *unit)
 {
     struct unit_text t;
 
@@ -25,11 +25,11 @@ static struct unit_text tenths_text(uint64_t tenths, const char *unit)
     return t;
 }
 
-static struct unit_text two_unit_text(int64_t ms, int64_t large, const char *large_unit, int64_t small,
-                                      const char *small_unit)
+static struct unit_text format_duration_in_two_units(int64_t ms, int64_t large, const char *large_unit,
+                                                     int64_t small, const char *small_unit)
 {
     unsigned rest = (unsigned)(ms % large / small) % 60;
-    struct unit_text t = tenths_text((uint64_t)(ms / large) * 10, large_unit);
+    struct unit_text t = format_tenths((uint64_t)(ms / large) * 10, large_unit);
 
     if (rest != 0) {
         (void)snprintf(t.text, sizeof t.text, "%" PRId64 " %.3s %u %.3s", ms / large, large_unit, rest,
@@ -43,16 +43,16 @@ struct unit_text duration_text(int64_t ms)
     struct unit_text t;
 
     if (ms >= 2 * DAY_MS) {
-        return two_unit_text(ms, DAY_MS, "d", HOUR, "h");
+        return format_duration_in_two_units(ms, DAY_MS, "d", HOUR, "h");
     }
     if (ms >= HOUR) {
-        return two_unit_text(ms, HOUR, "h", MINUTE, "min");
+        return format_duration_in_two_units(ms, HOUR, "h", MINUTE, "min");
     }
     if (ms >= 2 * MINUTE || ms == MINUTE) {
-        return two_unit_text(ms, MINUTE, "min", SECOND, "s");
+        return format_duration_in_two_units(ms, MINUTE, "min", SECOND, "s");
     }
     if (ms >= SECOND || ms == 0) {
-        return tenths_text((uint64_t)(ms + 50) / 100, "s");
+        return format_tenths((uint64_t)(ms + 50) / 100, "s");
     }
     (void)snprintf(t.text, sizeof t.text, "%" PRId64 " ms", ms);
     return t;
@@ -60,7 +60,7 @@ struct unit_text duration_text(int64_t ms)
 
 /* `unit` is the index of the value's unit in units[]. Avoids floating point, because every node must print
  * the same text. */
-static struct unit_text binary_text(uint64_t value, unsigned unit)
+static struct unit_text format_binary_size(uint64_t value, unsigned unit)
 {
     static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
     uint64_t rest = 0;
@@ -70,17 +70,17 @@ static struct unit_text binary_text(uint64_t value, unsigned unit)
         value /= 1024;
         unit++;
     }
-    return tenths_text(value * 10 + (rest * 10 + 512) / 1024, units[unit]);
+    return format_tenths(value * 10 + (rest * 10 + 512) / 1024, units[unit]);
 }
 
 struct unit_text size_text(uint64_t bytes)
 {
-    return binary_text(bytes, 0);
+    return format_binary_size(bytes, 0);
 }
 
 struct unit_text mib_text(uint64_t mib)
 {
-    return binary_text(mib, 2);
+    return format_binary_size(mib, 2);
 }
 
 /* ---- parsing ---- */
@@ -140,7 +140,7 @@ static bool scale_by_unit(uint64_t thousandths, uint64_t unit, uint64_t max, uin
     return *out <= max;
 }
 
-static uint64_t duration_unit(const char *word)
+static uint64_t duration_unit_ms(const char *word)
 {
     static const struct {
         const char *name[5];
@@ -172,7 +172,7 @@ bool duration_parse(const char *text, int64_t *ms)
     do {
         text = read_quantity(text, &n, &unit);
         if (text == NULL || text[-1] == 'M' || /* systemd reads "M" as months */
-            !scale_by_unit(n, duration_unit(unit.text), DURATION_MAX - sum, &part)) {
+            !scale_by_unit(n, duration_unit_ms(unit.text), DURATION_MAX - sum, &part)) {
             return false;
         }
         sum += part;

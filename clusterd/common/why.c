@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-const char *why_without_rule(const char *why)
+const char *why_strip_rule_prefix(const char *why)
 {
     size_t len = strcspn(why, ": ");
 

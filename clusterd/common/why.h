@@ -4,6 +4,6 @@
 
 /* Skips a leading rule number, as in "N2: node …", which is useful only to developers. Returns a pointer
  * into `why`. */
-const char *why_without_rule(const char *why);
+const char *why_strip_rule_prefix(const char *why);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-static const char *check_vm(const struct state *s, const struct vm *vm)
+static const char *check_vm_invariants(const struct state *s, const struct vm *vm)
 {
     unsigned running = 0;
     const struct job *j = vm->job ? state_job(s, vm->job) : NULL;
@@ -49,7 +49,7 @@ static const char *check_vm(const struct state *s, const struct vm *vm)
     return NULL;
 }
 
-static const char *check_node(const struct state *s, const struct node *n)
+static const char *check_node_invariants(const struct state *s, const struct node *n)
 {
     bool lost = n->state == NODE_GRACE || n->state == NODE_UNCLEAN;
 
@@ -69,7 +69,7 @@ static const char *check_node(const struct state *s, const struct node *n)
     return NULL;
 }
 
-static const char *check_job(const struct state *s, const struct job *j)
+static const char *check_job_invariants(const struct state *s, const struct job *j)
 {
     const struct node *n = state_node(s, j->node);
 
@@ -83,17 +83,17 @@ static const char *check_job(const struct state *s, const struct job *j)
     return NULL;
 }
 
-static const char *check_cluster(const struct state *s)
+static const char *check_cluster_invariants(const struct state *s)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        const char *wrong = s->node[id].id != 0 ? check_node(s, &s->node[id]) : NULL;
+        const char *wrong = s->node[id].id != 0 ? check_node_invariants(s, &s->node[id]) : NULL;
 
         if (wrong != NULL) {
             return wrong;
         }
     }
     for (unsigned i = 0; i < s->jobs; i++) {
-        const char *wrong = check_job(s, &s->job[i]);
+        const char *wrong = check_job_invariants(s, &s->job[i]);
 
         if (wrong != NULL) {
             return wrong;
@@ -109,25 +109,25 @@ const char *core_check_touched(const struct state *s)
     }
     for (unsigned i = 0; i < s->touches; i++) {
         const struct job *j = s->touched[i]->job ? state_job(s, s->touched[i]->job) : NULL;
-        const char *wrong = check_vm(s, s->touched[i]);
+        const char *wrong = check_vm_invariants(s, s->touched[i]);
 
-        wrong = wrong == NULL && j != NULL ? check_job(s, j) : wrong;
+        wrong = wrong == NULL && j != NULL ? check_job_invariants(s, j) : wrong;
         if (wrong != NULL) {
             return wrong;
         }
     }
-    return s->touched_cluster ? check_cluster(s) : NULL;
+    return s->touched_cluster ? check_cluster_invariants(s) : NULL;
 }
 
 const char *core_check(const struct state *s)
 {
-    const char *cluster = check_cluster(s);
+    const char *cluster = check_cluster_invariants(s);
 
     if (cluster != NULL) {
         return cluster;
     }
     for (unsigned i = 0; i < s->vms; i++) {
-        const char *wrong = check_vm(s, s->vm[i]);
+        const char *wrong = check_vm_invariants(s, s->vm[i]);
 
         if (wrong != NULL) {
             return wrong;

@@ -25,7 +25,7 @@ static void claim_drop(struct vm *vm, uint32_t node)
  * Records that `source` can no longer migrate the VM anywhere: it has reported the VM's state with no job
  * running, or its QEMU is gone. Earlier reports from the migration's target are now outdated (C1, C5).
  */
-static void migration_source_resolved(struct apply *a, struct vm *vm, uint32_t source, bool runs)
+static void record_migration_source_resolved(struct apply *a, struct vm *vm, uint32_t source, bool runs)
 {
     for (unsigned i = vm->claims; i-- > 0;) {
         struct claim *c = &vm->claim[i];
@@ -112,7 +112,7 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
         c->halted = false;
         c->stale_resumes = c->failed_resumes = 0;
     }
-    processor_claim_seen(a->s, vm, c);
+    processor_record_vm_host_cpu(a->s, vm, c);
     if (obs != OBS_UNKNOWN) {
         c->arrived = 0;
     }
@@ -125,7 +125,7 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
         vm->ended = vm->claims == 0 && vm->wanted == WANT_RUNNING;
     }
     if (obs != OBS_UNKNOWN) {
-        migration_source_resolved(a, vm, node, obs == OBS_RUNNING);
+        record_migration_source_resolved(a, vm, node, obs == OBS_RUNNING);
     }
     if (vm->op == 0 && vm->wanted == WANT_RUNNING && vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING) {
         vm->owner = vm->claim[0].node; /* otherwise a drain of the old owner would wait forever (L2) */

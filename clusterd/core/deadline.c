@@ -139,8 +139,8 @@ static void vm_deadlines(const struct state *s, void (*cb)(void *ctx, const stru
             cb(ctx, &(struct deadline){DL_COPY, name_hash(vm->name), vm->copy->tries,
                                        backoff_ms(2000, vm->copy->tries, COPY_PAUSE_MS)});
         }
-        turn_deadlines(vm, cb, ctx);
-        if (vm->op != 0 && order_waits_for(s, NULL, vm) != NULL) {
+        turn_list_deadlines(vm, cb, ctx);
+        if (vm->op != 0 && order_find_awaited_dependency(s, NULL, vm) != NULL) {
             cb(ctx, &(struct deadline){DL_ORDER, vm->op, 0, s->opt.start_after_timeout_ms});
         }
     }
@@ -167,19 +167,19 @@ void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct de
             cb(ctx,
                &(struct deadline){DL_FENCE, id, n->fence_tries, backoff_ms(1000, n->fence_tries, 30000)});
         }
-        losses_deadlines(s, n, cb, ctx);
-        libvirt_deadlines(s, n, cb, ctx);
-        sleep_deadlines(s, n, cb, ctx);
+        losses_list_deadlines(s, n, cb, ctx);
+        libvirt_list_hang_deadlines(s, n, cb, ctx);
+        sleep_list_wake_deadlines(s, n, cb, ctx);
     }
     disk_fence_deadlines(s, cb, ctx);
     vm_deadlines(s, cb, ctx);
-    schedule_deadlines(s, cb, ctx);
-    rolling_deadlines(s, cb, ctx);
+    schedule_list_deadlines(s, cb, ctx);
+    rolling_list_deadlines(s, cb, ctx);
     for (unsigned i = 0; i < s->volumes; i++) {
-        uint32_t ms = order_volume_wait_ms(s, s->volume[i]);
+        uint32_t ms = order_volume_start_delay_ms(s, s->volume[i]);
 
         volume_deadlines(s, s->volume[i], cb, ctx);
-        loss_deadlines(s, s->volume[i], cb, ctx);
+        loss_for_each_deadline(s, s->volume[i], cb, ctx);
         if (ms != 0) {
             cb(ctx,
                &(struct deadline){DL_BOOT, name_hash(s->volume[i]->name), s->volume[i]->starts_since, ms});
@@ -280,7 +280,7 @@ int apply_deadline(struct apply *a)
                           "is running again");
         }
         node_become(a, n, NODE_UNCLEAN); /* N2 */
-        losses_record(a, n);
+        losses_record_node_loss(a, n);
         return 0;
     case DL_FENCE:
         if (n == NULL || !n->fence_wait || n->fence_tries != a->e->index) {
@@ -321,33 +321,33 @@ int apply_deadline(struct apply *a)
     case DL_COPY:
         return deadline_copy(a);
     case DL_ALERT:
-        return deadline_alert(a);
+        return apply_alert_retry_timeout(a);
     case DL_OUTAGE:
-        return deadline_outage(a, n);
+        return apply_outage_grace_timeout(a, n);
     case DL_STEADY:
-        return deadline_steady(a, n);
+        return apply_node_stable_timeout(a, n);
     case DL_ORDER:
-        return deadline_order(a);
+        return deadline_expire_start_after_wait(a);
     case DL_BOOT:
-        return deadline_boot(a);
+        return deadline_renew_volume_start_window(a);
     case DL_SELF_FENCE:
         return deadline_self_fence(a);
     case DL_ENDED:
-        return deadline_vms_stopped(a);
+        return apply_vms_stopped_timeout(a);
     case DL_KEY:
-        return deadline_key_retry(a);
+        return apply_key_retry_timeout(a);
     case DL_LOSS:
-        return deadline_loss(a);
+        return deadline_mark_storage_loss_long(a);
     case DL_LIBVIRT:
-        return deadline_libvirt(a, n);
+        return apply_libvirt_hang_timeout(a, n);
     case DL_WAKE:
-        return deadline_wake(a);
+        return apply_wake_retry_timeout(a);
     case DL_SCHEDULE:
-        return deadline_schedule(a);
+        return apply_scheduled_op_timeout(a);
     case DL_ROLLING:
-        return deadline_rolling(a);
+        return apply_rolling_step_timeout(a);
     case DL_TURN:
-        return deadline_turn(a);
+        return apply_member_turn_timeout(a);
     default:
         return reject(a, RC_BAD_INPUT, "unknown kind of timer");
     }

@@ -233,7 +233,7 @@ static int check_set(const struct option_row *row, void *base, const char *value
 
     _Static_assert(APP_CHECK_SIZE <= OPTION_TEXT_SIZE, "APP_CHECK_SIZE");
     value = strcmp(value, "none") == 0 ? "" : value;
-    if (*value != '\0' && !app_check_parse(value, &parsed)) {
+    if (*value != '\0' && !app_check_parse_setting(value, &parsed)) {
         (void)err_set(err, RC_USAGE, "invalid value '%.200s' for %s: expected " APP_CHECK_FORMS, value,
                       row->key);
         err_hint(

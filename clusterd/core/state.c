@@ -134,7 +134,7 @@ void state_free(struct state *s)
         free(s->network[i]);
     }
     processors_free(s);
-    images_free_removed(s);
+    images_free_removed_vm_records(s);
     free(s->alert);
     free(s->notice);
     free(s->site);

@@ -233,7 +233,7 @@ static void account_cluster(struct state *s)
     s->all_touched = s->index;
     s->look_all = true;
     s->room++;
-    processors_account(s);
+    processors_update_compatibility(s);
 }
 
 static bool is_node_op(const struct op *o)

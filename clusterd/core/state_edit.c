@@ -186,7 +186,7 @@ int state_add_volume(struct state *s, struct volume *v)
 
 void state_remove_volume(struct state *s, struct volume *v)
 {
-    default_volume_unset_all(s, v->name);
+    default_volume_clear_references(s, v->name);
     list_drop((void **)s->volume, s->volumes--, v);
     free(v);
 }
@@ -261,7 +261,7 @@ int state_add_notice(struct state *s, struct notice *n)
 }
 
 /* Drops the oldest finished operations beyond OPS_KEPT. They are at or near the front of the array. */
-static void ops_trim(struct state *s)
+static void drop_oldest_finished_ops(struct state *s)
 {
     unsigned excess = s->ended > OPS_KEPT ? s->ended - OPS_KEPT : 0, dropped = 0, end = 0, to;
 
@@ -312,7 +312,7 @@ struct op *state_append_op(struct state *s, uint64_t id, enum op_kind kind)
 
 struct op *state_add_op(struct state *s, uint64_t id, enum op_kind kind)
 {
-    ops_trim(s);
+    drop_oldest_finished_ops(s);
     return state_append_op(s, id, kind);
 }
 

@@ -183,17 +183,17 @@ const struct volume *vm_volume(const struct state *s, const char *disk)
 
 bool volume_has_files(const struct volume *v)
 {
-    return storage_can(v, STORAGE_FILES);
+    return storage_has_capabilities(v, STORAGE_FILES);
 }
 
 const char *volume_has(const struct volume *v)
 {
-    return storage_driver(v)->holds;
+    return storage_driver_for_volume(v)->holds;
 }
 
 bool volume_is_exclusive(const struct volume *v)
 {
-    return storage_can(v, STORAGE_HAND_OVER);
+    return storage_has_capabilities(v, STORAGE_HAND_OVER);
 }
 
 const char *vm_device(const struct state *s, const struct vm *vm)
@@ -283,7 +283,7 @@ bool vm_savable(const struct state *s, const struct vm *vm)
 
 bool vm_moves_saved(const struct state *s, const struct vm *vm)
 {
-    return vm_savable(s, vm) && (s->level < 2 || vm->unseen == 0) && !member_must_run(vm);
+    return vm_savable(s, vm) && (s->level < 2 || vm->unseen == 0) && !member_must_not_pause(vm);
 }
 
 bool vm_uses_page_cache(const struct vm *vm)

@@ -10,7 +10,7 @@ const uint32_t tally_bounds[TALLY_BOUND_COUNT] = {
 #undef X
 };
 
-void tally_add(struct tally *sum, const struct tally *more, const struct tally *less)
+void tally_add_difference(struct tally *sum, const struct tally *more, const struct tally *less)
 {
     uint64_t *s = (uint64_t *)sum;
     const uint64_t *m = (const uint64_t *)more, *l = (const uint64_t *)less;
@@ -21,7 +21,7 @@ void tally_add(struct tally *sum, const struct tally *more, const struct tally *
 }
 
 /* A VM that was still starting on the node keeps its earlier down_ms. */
-void tally_node_lost(struct apply *a, const struct node *n)
+void tally_record_node_loss(struct apply *a, const struct node *n)
 {
     a->s->tally.losses++;
     for (unsigned i = 0; i < a->s->vms; i++) {
@@ -35,7 +35,7 @@ void tally_node_lost(struct apply *a, const struct node *n)
     }
 }
 
-void tally_vm_ended(struct apply *a, struct vm *vm)
+void tally_record_vm_outage_start(struct apply *a, struct vm *vm)
 {
     vm->down_ms = a->e->time_ms;
     vm->down_by = TALLY_VM;
@@ -55,7 +55,7 @@ static void record_recovery(struct tally_times *t, int64_t ms)
 
 /* Counts the operation. A successful start also finishes the VM's outage, and records a recovery's
  * duration. */
-void tally_op_ended(struct apply *a, const struct op *o)
+void tally_count_finished_op(struct apply *a, const struct op *o)
 {
     struct vm *vm = state_vm(a->s, o->subject);
 

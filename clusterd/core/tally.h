@@ -25,7 +25,7 @@ enum tally_cause { TALLY_NODE, TALLY_VM, TALLY_CAUSES };
 
 #define TALLY_OP_STATES 6 /* equals OPS_STATES */
 
-/* Must contain only uint64_t values, because tally_add() treats it as an array. */
+/* Must contain only uint64_t values, because tally_add_difference() treats it as an array. */
 struct tally {
     uint64_t ended[OP_KINDS][TALLY_OP_STATES]; /* finished operations, by kind and final state */
     uint64_t losses;                           /* node losses */
@@ -38,14 +38,14 @@ struct tally {
 };
 
 /* sum += more - less */
-void tally_add(struct tally *sum, const struct tally *more, const struct tally *less);
+void tally_add_difference(struct tally *sum, const struct tally *more, const struct tally *less);
 
 struct apply;
 struct node;
 struct op;
 struct vm;
-void tally_node_lost(struct apply *a, const struct node *n);
-void tally_vm_ended(struct apply *a, struct vm *vm);
-void tally_op_ended(struct apply *a, const struct op *o);
+void tally_record_node_loss(struct apply *a, const struct node *n);
+void tally_record_vm_outage_start(struct apply *a, struct vm *vm);
+void tally_count_finished_op(struct apply *a, const struct op *o);
 
 #endif

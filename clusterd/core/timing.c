@@ -9,7 +9,7 @@
 #define NEW_RING_MS 2000 /* for a new membership to report quorum and exchange first messages */
 #define RESTART_MS  5000 /* for clusterd to restart during an upgrade */
 
-void timing_check_quorum(struct timing_constraint *o, int64_t ms, int64_t ring)
+void timing_check_no_quorum_timeout(struct timing_constraint *o, int64_t ms, int64_t ring)
 {
     int64_t least = 100 * (ring + NEW_RING_MS) / BEGIN_PERCENT;
     /* A cluster that detects failures slowly may need as long again to report the new ring's quorum. */
@@ -26,7 +26,7 @@ void timing_check_quorum(struct timing_constraint *o, int64_t ms, int64_t ring)
                    advised);
 }
 
-void timing_check_grace(struct timing_constraint *o, int64_t ms)
+void timing_check_restart_grace(struct timing_constraint *o, int64_t ms)
 {
     *o = (struct timing_constraint){
         .ms = ms,
@@ -37,7 +37,7 @@ void timing_check_grace(struct timing_constraint *o, int64_t ms)
     (void)snprintf(o->remedy, sizeof o->remedy, "clusterctl option set restart_grace_ms=15000");
 }
 
-void timing_err(const struct timing_constraint *o, struct err *err)
+void timing_set_violation_error(const struct timing_constraint *o, struct err *err)
 {
     (void)err_set(err, RC_REFUSED, "%s would be %s but must be %s: %s", o->name, duration_text(o->ms).text,
                   o->bound, o->why);

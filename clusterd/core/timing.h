@@ -26,11 +26,11 @@ struct timing_constraint {
 
 /* Checks no_quorum_timeout_ms. `ring` is how long corosync needs to remove a dead host from its
  * membership. */
-void timing_check_quorum(struct timing_constraint *o, int64_t ms, int64_t ring);
+void timing_check_no_quorum_timeout(struct timing_constraint *o, int64_t ms, int64_t ring);
 /* Checks restart_grace_ms. */
-void timing_check_grace(struct timing_constraint *o, int64_t ms);
+void timing_check_restart_grace(struct timing_constraint *o, int64_t ms);
 
 /* Sets err to describe a violated constraint and its remedy. */
-void timing_err(const struct timing_constraint *o, struct err *err);
+void timing_set_violation_error(const struct timing_constraint *o, struct err *err);
 
 #endif

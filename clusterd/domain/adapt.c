@@ -111,7 +111,7 @@ void adapt_cache_mode(struct domain *d, struct buf *said)
 
 /* Normalises '//' and '/./' in a path. Returns false if the path is relative, too long, ends in '/' or
  * contains '..'. */
-static bool clean_path(const char *path, char out[PATH_SIZE])
+static bool normalize_absolute_path(const char *path, char out[PATH_SIZE])
 {
     size_t len = 0, n;
 
@@ -136,28 +136,29 @@ static bool clean_path(const char *path, char out[PATH_SIZE])
 
 /* Returns the rest of path after the directory, starting with a slash, or NULL if path is not inside the
  * directory. */
-static const char *path_inside(const char *path, const char *folder)
+static const char *path_suffix_below_dir(const char *path, const char *folder)
 {
     size_t len = strcmp(folder, "/") == 0 ? 0 : strlen(folder);
 
     return strncmp(path, folder, len) == 0 && path[len] == '/' && path[len + 1] != '\0' ? path + len : NULL;
 }
 
-const struct domain_volume *adapt_volume_of_device(const char *path, const struct domain_volume *volume,
-                                                   unsigned volumes)
+const struct domain_volume *adapt_find_volume_of_device(const char *path, const struct domain_volume *volume,
+                                                        unsigned volumes)
 {
     char clean[PATH_SIZE];
 
-    for (unsigned i = 0; i < volumes && clean_path(path, clean) && strcmp(path, clean) == 0; i++) {
-        if (volume[i].devices && path_inside(path, volume[i].source) != NULL) {
+    for (unsigned i = 0; i < volumes && normalize_absolute_path(path, clean) && strcmp(path, clean) == 0;
+         i++) {
+        if (volume[i].devices && path_suffix_below_dir(path, volume[i].source) != NULL) {
             return &volume[i];
         }
     }
     return NULL;
 }
 
-const struct domain_volume *adapt_volume_of_net_disk(const char *disk, const struct domain_volume *volume,
-                                                     unsigned volumes)
+const struct domain_volume *
+adapt_find_volume_of_net_disk(const char *disk, const struct domain_volume *volume, unsigned volumes)
 {
     /* Reject non-canonical GlusterFS paths, which would give one image many names. */
     bool winds = strncmp(disk, "gluster:", 8) == 0 &&
@@ -173,22 +174,22 @@ const struct domain_volume *adapt_volume_of_net_disk(const char *disk, const str
     return NULL;
 }
 
-bool adapt_path_on_volume(const char *path, const char *volume_dir, const struct domain_volume *volume,
-                          unsigned volumes, char out[PATH_SIZE])
+bool adapt_map_path_to_volume(const char *path, const char *volume_dir, const struct domain_volume *volume,
+                              unsigned volumes, char out[PATH_SIZE])
 {
     const struct domain_volume *nearest = NULL;
     char clean[PATH_SIZE];
     const char *rest = NULL, *shorter;
 
-    if (!clean_path(path, clean)) {
+    if (!normalize_absolute_path(path, clean)) {
         return false;
     }
-    if (path_inside(clean, volume_dir) != NULL) {
+    if (path_suffix_below_dir(clean, volume_dir) != NULL) {
         memcpy(out, clean, sizeof clean);
         return strcmp(path, clean) != 0;
     }
     for (unsigned i = 0; i < volumes; i++) {
-        shorter = volume[i].devices ? NULL : path_inside(clean, volume[i].source);
+        shorter = volume[i].devices ? NULL : path_suffix_below_dir(clean, volume[i].source);
         if (shorter != NULL && (rest == NULL || shorter > rest)) {
             rest = shorter;
             nearest = &volume[i];
@@ -200,7 +201,7 @@ bool adapt_path_on_volume(const char *path, const char *volume_dir, const struct
 
 /* Changes a block device's type from 'file' to 'block', because QEMU needs another driver for it and
  * libvirt checks it differently. */
-static void adapt_type_to_block(const struct domain_disk *k, struct buf *said)
+static void change_disk_type_to_block(const struct domain_disk *k, struct buf *said)
 {
     char name[PATH_SIZE], path[PATH_SIZE];
 
@@ -212,8 +213,8 @@ static void adapt_type_to_block(const struct domain_disk *k, struct buf *said)
     adapt_report_change(said, "%s now has type='block' because '%s' is a block device", name, path);
 }
 
-void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
-                 unsigned volumes, struct buf *said)
+void adapt_disk_paths_to_volumes(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
+                                 unsigned volumes, struct buf *said)
 {
     char to[PATH_SIZE], name[PATH_SIZE];
 
@@ -222,13 +223,13 @@ void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_v
         bool is_text = k == &d->nvram && k->file[0] == '\0'; /* <nvram>PATH</nvram> */
         const char *path = is_text ? d->nvram_text : k->file[0] != '\0' ? k->file : k->dev;
 
-        if (adapt_volume_of_device(path, volume, volumes) != NULL) {
+        if (adapt_find_volume_of_device(path, volume, volumes) != NULL) {
             if (i < d->n_disks && k->below == 0 && k->file[0] != '\0') {
-                adapt_type_to_block(k, said);
+                change_disk_type_to_block(k, said);
             }
             continue;
         }
-        if (!adapt_path_on_volume(path, volume_dir, volume, volumes, to)) {
+        if (!adapt_map_path_to_volume(path, volume_dir, volume, volumes, to)) {
             continue;
         }
         describe_disk(k, name);
@@ -248,7 +249,7 @@ void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_v
 
 /* ---- reboot action and MAC addresses ---- */
 
-void adapt_on_reboot(struct domain *d, struct buf *said)
+void adapt_set_reboot_action_to_restart(struct domain *d, struct buf *said)
 {
     xmlNode *n = xml_child(xmlDocGetRootElement(d->tree), "on_reboot", true);
     xmlChar *text = n ? xmlNodeGetContent(n) : NULL;
@@ -280,7 +281,7 @@ static bool mac_is_in_use(const char *mac, const struct domain *d, const char *c
     return false;
 }
 
-static void put_mac(struct domain *d, xmlNode *nic, const char *address)
+static void set_interface_mac(struct domain *d, xmlNode *nic, const char *address)
 {
     xmlNode *mac = xml_child(nic, "mac", true);
 
@@ -292,8 +293,8 @@ static void put_mac(struct domain *d, xmlNode *nic, const char *address)
 
 /* Otherwise libvirt would generate a new address at each start, and the guest and DHCP would see a
  * different interface. */
-void adapt_macs(struct domain *d, const char *const *other, unsigned n, const uint32_t *chance,
-                struct buf *said)
+void adapt_assign_missing_macs(struct domain *d, const char *const *other, unsigned n, const uint32_t *chance,
+                               struct buf *said)
 {
     uint32_t next = chance ? *chance : 0;
     unsigned card = 0;
@@ -319,7 +320,7 @@ void adapt_macs(struct domain *d, const char *const *other, unsigned n, const ui
                            next >> 8 & 0xff, next & 0xff);
             next++;
         } while (mac_is_in_use(address, d, other, n));
-        put_mac(d, nic, address);
+        set_interface_mac(d, nic, address);
         adapt_report_change(said,
                             "network card %u had no MAC address and was assigned the permanent address %s",
                             card, address);
@@ -329,7 +330,7 @@ void adapt_macs(struct domain *d, const char *const *other, unsigned n, const ui
 /* ---- the XML of a running domain ---- */
 
 /* Removes a device alias that libvirt generated. User-defined aliases begin with "ua-". */
-static void drop_alias(xmlNode *device)
+static void drop_generated_device_alias(xmlNode *device)
 {
     xmlNode *alias = xml_child(device, "alias", true);
     xmlChar *name = alias ? xmlGetNoNsProp(alias, X("name")) : NULL;
@@ -348,7 +349,7 @@ static bool is_generated_label(const xmlNode *n)
            attribute_equals(n, "type", "dynamic") && xml_child(n, "baselabel", true) == NULL;
 }
 
-static unsigned drop_labels(xmlNode *root)
+static unsigned drop_generated_security_labels(xmlNode *root)
 {
     unsigned dropped = 0;
 
@@ -391,7 +392,7 @@ static unsigned drop_backing_chain(xmlNode *disk)
 }
 
 /* Removes an interface's network port ID, and the name of its tap device on the host. */
-static unsigned drop_port(xmlNode *nic)
+static unsigned drop_interface_port_and_tap(xmlNode *nic)
 {
     xmlNode *source = xml_child(nic, "source", true), *target = xml_child(nic, "target", true);
     xmlChar *dev = target ? xmlGetNoNsProp(target, X("dev")) : NULL;
@@ -411,11 +412,11 @@ static unsigned drop_port(xmlNode *nic)
 
 static unsigned drop_device_runtime_data(xmlNode *device)
 {
-    drop_alias(device);
+    drop_generated_device_alias(device);
     if (xmlStrEqual(device->name, X("disk"))) {
         return drop_backing_chain(device);
     }
-    return xmlStrEqual(device->name, X("interface")) ? drop_port(device) : 0;
+    return xmlStrEqual(device->name, X("interface")) ? drop_interface_port_and_tap(device) : 0;
 }
 
 void adapt_strip_runtime_data(struct domain *d, struct buf *said)
@@ -428,7 +429,7 @@ void adapt_strip_runtime_data(struct domain *d, struct buf *said)
         return;
     }
     (void)xmlUnsetProp(root, X("id"));
-    dropped = drop_labels(root) + drop_firmware_criteria(xml_child(root, "os", true));
+    dropped = drop_generated_security_labels(root) + drop_firmware_criteria(xml_child(root, "os", true));
     if (attribute_equals(cpu, "check", "full")) { /* set by libvirt at run time: demands that exact CPU */
         (void)xmlUnsetProp(cpu, X("check"));
         dropped++;
@@ -456,7 +457,7 @@ static bool has_writable_disk(const struct domain *d)
     return false;
 }
 
-void adapt_local_media(struct domain *d, const char *volume_dir, struct buf *said)
+void adapt_make_local_media_optional(struct domain *d, const char *volume_dir, struct buf *said)
 {
     size_t dir = strlen(volume_dir);
 

@@ -55,40 +55,42 @@ void adapt_report_change(struct buf *said, const char *fmt, ...) __attribute__((
 void adapt_trim_whitespace(struct domain *d, struct buf *said);
 /* Converts a path to the form VOLUME_DIR/NAME/…. Returns false if the file is on no volume, or already has
  * that path. */
-bool adapt_path_on_volume(const char *path, const char *volume_dir, const struct domain_volume *volume,
-                          unsigned volumes, char out[256]);
-/* Like adapt_paths(), for files other than disks: firmware, kernels, ROMs and shared directories. */
-void adapt_other_paths(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
-                       unsigned volumes, struct buf *said);
+bool adapt_map_path_to_volume(const char *path, const char *volume_dir, const struct domain_volume *volume,
+                              unsigned volumes, char out[256]);
+/* Like adapt_disk_paths_to_volumes(), for files other than disks: firmware, kernels, ROMs and shared
+ * directories. */
+void adapt_non_disk_paths_to_volumes(struct domain *d, const char *volume_dir,
+                                     const struct domain_volume *volume, unsigned volumes, struct buf *said);
 /* Sets cache='none' on each writable disk that has no cache mode (C4). */
 void adapt_cache_mode(struct domain *d, struct buf *said);
 /* Returns the volume of block devices that contains this path, or NULL. */
-const struct domain_volume *adapt_volume_of_device(const char *path, const struct domain_volume *volume,
-                                                   unsigned volumes);
+const struct domain_volume *adapt_find_volume_of_device(const char *path, const struct domain_volume *volume,
+                                                        unsigned volumes);
 /* Returns the volume that contains a network disk, given in the format of net_disk.h, or NULL. Pass only
  * network disks, because a file's name could look the same. */
-const struct domain_volume *adapt_volume_of_net_disk(const char *disk, const struct domain_volume *volume,
-                                                     unsigned volumes);
+const struct domain_volume *
+adapt_find_volume_of_net_disk(const char *disk, const struct domain_volume *volume, unsigned volumes);
 /* Rewrites the path of each image under a volume's source directory to its path on that volume. With
  * nested sources, the innermost volume wins. A path with '..' is left alone, because a symbolic link could
  * change its meaning. A block device that was declared as a file gets type='block'. */
-void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
-                 unsigned volumes, struct buf *said);
+void adapt_disk_paths_to_volumes(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
+                                 unsigned volumes, struct buf *said);
 /* Gives each writable disk of an arriving VM a path on the target volume, and maps its networks to the
  * cluster's. */
-void adapt_arrival(struct domain *d, const char *name, const struct domain_arrival *in, struct buf *said);
-/* True if adapt_arrival() has left this disk in place. */
-bool adapt_is_shared(const struct domain *d, const char *target);
+void adapt_imported_vm_definition(struct domain *d, const char *name, const struct domain_arrival *in,
+                                  struct buf *said);
+/* True if adapt_imported_vm_definition() has left this disk in place. */
+bool adapt_import_disk_is_shared(const struct domain *d, const char *target);
 /* Marks host-local removable media as optional, so that the VM can start on other hosts with an empty
  * drive. Does nothing if the VM has no writable disk. */
-void adapt_local_media(struct domain *d, const char *volume_dir, struct buf *said);
+void adapt_make_local_media_optional(struct domain *d, const char *volume_dir, struct buf *said);
 /* Changes on_reboot from 'destroy', which only an installation needs, to 'restart'. */
-void adapt_on_reboot(struct domain *d, struct buf *said);
+void adapt_set_reboot_action_to_restart(struct domain *d, struct buf *said);
 /* Assigns a MAC address to each network interface that has none, avoiding the addresses in the n other
  * domain XMLs. *chance is the random start of the search. If chance is NULL, only reports that addresses
  * will be assigned. */
-void adapt_macs(struct domain *d, const char *const *other, unsigned n, const uint32_t *chance,
-                struct buf *said);
+void adapt_assign_missing_macs(struct domain *d, const char *const *other, unsigned n, const uint32_t *chance,
+                               struct buf *said);
 /* If the XML is from a running domain (it has an id), removes the runtime data that would tie the next
  * start to that host and run. Data that libvirt ignores anyway may be removed without a report. */
 void adapt_strip_runtime_data(struct domain *d, struct buf *said);

@@ -23,7 +23,7 @@ static xmlNode *next_element(xmlNode *n)
 }
 
 /* Returns true if name is in `names`, a list with a space before and after each name. */
-static bool is_listed(const xmlChar *name, const char *names)
+static bool name_is_in_word_list(const xmlChar *name, const char *names)
 {
     char padded[32];
 
@@ -33,7 +33,7 @@ static bool is_listed(const xmlChar *name, const char *names)
 
 /* Returns a copy of an attribute's value, or of the element's text if attribute is NULL. Returns NULL if
  * there is no such value. */
-static xmlChar *get_value(xmlNode *n, const xmlChar *attribute)
+static xmlChar *copy_attribute_or_text(xmlNode *n, const xmlChar *attribute)
 {
     if (n->ns != NULL) {
         return NULL;
@@ -44,7 +44,7 @@ static xmlChar *get_value(xmlNode *n, const xmlChar *attribute)
     return xmlFirstElementChild(n) == NULL ? xmlNodeGetContent(n) : NULL;
 }
 
-static void set_value(xmlNode *n, const xmlChar *attribute, const char *value)
+static void set_attribute_or_text(xmlNode *n, const xmlChar *attribute, const char *value)
 {
     if (attribute != NULL) {
         (void)xmlSetProp(n, attribute, (const xmlChar *)value);
@@ -56,7 +56,7 @@ static void set_value(xmlNode *n, const xmlChar *attribute, const char *value)
 
 static void trim_value(xmlNode *n, const xmlChar *attribute, struct buf *said)
 {
-    AUTO_XML_TEXT xmlChar *value = get_value(n, attribute);
+    AUTO_XML_TEXT xmlChar *value = copy_attribute_or_text(n, attribute);
     char *text = value != NULL ? (char *)value + strspn((char *)value, BLANKS) : NULL;
     size_t len = text != NULL ? strlen(text) : 0;
 
@@ -65,7 +65,7 @@ static void trim_value(xmlNode *n, const xmlChar *attribute, struct buf *said)
     }
     if (len > 0 && len < strlen((char *)value)) {
         text[len] = '\0';
-        set_value(n, attribute, text);
+        set_attribute_or_text(n, attribute, text);
         adapt_report_change(said,
                             "removed the white space around '%.255s' in <%s>, because libvirt would keep it",
                             text, (const char *)n->name);
@@ -83,19 +83,19 @@ void adapt_trim_whitespace(struct domain *d, struct buf *said)
                                      "address arch machine ";
 
     for (xmlNode *n = xmlDocGetRootElement(d->tree); n != NULL; n = next_element(n)) {
-        if (is_listed(n->name, elements)) {
+        if (name_is_in_word_list(n->name, elements)) {
             trim_value(n, NULL, said);
         }
         for (const xmlAttr *a = n->properties; a != NULL; a = a->next) {
-            if (is_listed(a->name, attributes)) {
+            if (name_is_in_word_list(a->name, attributes)) {
                 trim_value(n, a->name, said);
             }
         }
     }
 }
 
-void adapt_other_paths(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
-                       unsigned volumes, struct buf *said)
+void adapt_non_disk_paths_to_volumes(struct domain *d, const char *volume_dir,
+                                     const struct domain_volume *volume, unsigned volumes, struct buf *said)
 {
     static const struct {
         const char *parent, *element, *attribute, *what;
@@ -117,11 +117,12 @@ void adapt_other_paths(struct domain *d, const char *volume_dir, const struct do
             const xmlChar *attribute = (const xmlChar *)places[i].attribute;
             bool here = xmlStrEqual(n->name, (const xmlChar *)places[i].element) &&
                         xmlStrEqual(n->parent->name, (const xmlChar *)places[i].parent);
-            AUTO_XML_TEXT xmlChar *path = here ? get_value(n, attribute) : NULL;
+            AUTO_XML_TEXT xmlChar *path = here ? copy_attribute_or_text(n, attribute) : NULL;
             char to[ADMIT_PATH_SIZE];
 
-            if (path != NULL && adapt_path_on_volume((const char *)path, volume_dir, volume, volumes, to)) {
-                set_value(n, attribute, to);
+            if (path != NULL &&
+                adapt_map_path_to_volume((const char *)path, volume_dir, volume, volumes, to)) {
+                set_attribute_or_text(n, attribute, to);
                 adapt_report_change(said, ADAPT_NEW_PATH, places[i].what, to, (const char *)path);
             }
         }

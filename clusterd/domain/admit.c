@@ -49,7 +49,7 @@ static int set_root_child_text(struct domain *d, const char *name, const char *t
 }
 
 /* Validates and stores the VM's name. Unless `name` is NULL, it overrides the name in the XML. */
-static int admit_name(struct domain_vm *vm, const char *name, struct err *err)
+static int validate_and_store_vm_name(struct domain_vm *vm, const char *name, struct err *err)
 {
     if (name == NULL && vm->domain.name[0] == '\0') {
         (void)err_set(err, RC_BAD_INPUT, "the domain XML has no <name>");
@@ -67,7 +67,7 @@ static int admit_name(struct domain_vm *vm, const char *name, struct err *err)
     return 0;
 }
 
-static int uuid_random(char out[40], struct err *err)
+static int generate_random_uuid(char out[40], struct err *err)
 {
     unsigned char b[16];
     char hex[33];
@@ -84,12 +84,12 @@ static int uuid_random(char out[40], struct err *err)
     return 0;
 }
 
-static int admit_uuid(struct domain_vm *vm, bool draft, struct err *err)
+static int validate_or_generate_uuid(struct domain_vm *vm, bool draft, struct err *err)
 {
     const struct domain_text *given = &vm->domain.uuid_text;
 
     if (given->text[0] == '\0') {
-        return draft ? 0 : uuid_random(vm->uuid, err);
+        return draft ? 0 : generate_random_uuid(vm->uuid, err);
     }
     if (strlen(given->text) >= UUID_TEXT_SIZE || vm->domain.uuid[0] == '\0') {
         (void)admit_refuse(err, RC_BAD_INPUT, given->node, "<uuid> is not a valid UUID");
@@ -102,10 +102,10 @@ static int admit_uuid(struct domain_vm *vm, bool draft, struct err *err)
 
 /* ---- memory and vCPUs ---- */
 
-static int admit_memory(struct domain_vm *vm, struct err *err)
+static int validate_and_store_memory_size(struct domain_vm *vm, struct err *err)
 {
     const struct domain_text *memory = &vm->domain.memory;
-    uint64_t v, scale = size_unit_scale(vm->domain.memory_unit);
+    uint64_t v, scale = size_bytes_per_unit(vm->domain.memory_unit);
 
     if (memory->node == NULL) {
         (void)err_set(err, RC_BAD_INPUT, "the domain XML does not specify the VM's memory size");
@@ -125,7 +125,7 @@ static int admit_memory(struct domain_vm *vm, struct err *err)
     return 0;
 }
 
-static int admit_cpus(struct domain_vm *vm, struct err *err)
+static int validate_and_store_vcpus(struct domain_vm *vm, struct err *err)
 {
     const struct domain_text *vcpu = &vm->domain.vcpu;
     uint64_t v = 1;
@@ -141,7 +141,7 @@ static int admit_cpus(struct domain_vm *vm, struct err *err)
 
 /* ---- networks ---- */
 
-static int admit_network(struct domain_vm *vm, const struct domain_device *nic, struct err *err)
+static int validate_and_store_network(struct domain_vm *vm, const struct domain_device *nic, struct err *err)
 {
     char full[NAME_SIZE];
     int n = snprintf(full, sizeof full, "%s:%s", nic->type, nic->source);
@@ -165,14 +165,14 @@ static int admit_network(struct domain_vm *vm, const struct domain_device *nic, 
 
 /* Collects the VM's networks and bridges. Other interfaces either need nothing from the host, or use a
  * host device, which domain_check_devices() checks. */
-static void admit_networks(struct domain_vm *vm, struct errs *all)
+static void validate_and_store_networks(struct domain_vm *vm, struct errs *all)
 {
     for (size_t i = 0; i < vm->domain.n_devices; i++) {
         const struct domain_device *dev = &vm->domain.devices[i];
 
         if (strcmp(dev->kind, "interface") == 0 &&
             (strcmp(dev->type, "network") == 0 || strcmp(dev->type, "bridge") == 0)) {
-            (void)errs_keep(all, admit_network(vm, dev, errs_next(all)));
+            (void)errs_keep(all, validate_and_store_network(vm, dev, errs_next(all)));
         }
     }
 }
@@ -229,7 +229,7 @@ static int set_stored_xml(struct domain_vm *vm, const char *xml, size_t len, str
     return 0;
 }
 
-static int read_tree(struct domain *d, const char *xml, size_t len, struct err *err)
+static int parse_xml_into_domain(struct domain *d, const char *xml, size_t len, struct err *err)
 {
     xmlDoc *tree = xml_read(xml, len, "domain XML", err);
 
@@ -253,12 +253,12 @@ static int parse_document(struct domain *d, const char *xml, size_t begin, size_
     for (size_t i = 0; i < end; i++) {
         text[i] = i >= begin || xml[i] == '\n' ? xml[i] : ' ';
     }
-    rc = read_tree(d, text, end, err);
+    rc = parse_xml_into_domain(d, text, end, err);
     free(text);
     return rc;
 }
 
-static bool is_of_other_vm(const struct domain *a, const struct domain *b)
+static bool domain_names_differ(const struct domain *a, const struct domain *b)
 {
     return a->name != NULL && b->name != NULL && strcmp(a->name, b->name) != 0;
 }
@@ -276,14 +276,14 @@ static int parse_selected_document(struct domain_vm *vm, const char *xml, size_t
 
     *at = (struct document){0, len};
     if (n == 1) {
-        return read_tree(&vm->domain, xml, len, err);
+        return parse_xml_into_domain(&vm->domain, xml, len, err);
     }
     for (unsigned i = 0; i < n && n <= ADAPT_DOCUMENTS_MAX && rc == 0; i++) {
         struct domain before = vm->domain;
 
         vm->domain = (struct domain){.tree = NULL};
         rc = parse_document(&vm->domain, xml, part[i].begin, part[i].end, err);
-        if (rc == 0 && i > 0 && is_of_other_vm(&vm->domain, &before)) {
+        if (rc == 0 && i > 0 && domain_names_differ(&vm->domain, &before)) {
             n = ADAPT_DOCUMENTS_MAX + 1;
         }
         domain_fini(&before);
@@ -332,7 +332,7 @@ static int reread_if_changed(struct domain_vm *vm, size_t *seen)
 }
 
 /* libvirt accepts <p:domain>, but a path such as /domain/os would find nothing in it. */
-static void drop_root_prefix(struct domain *d, struct buf *said)
+static void drop_root_namespace_prefix(struct domain *d, struct buf *said)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree);
 
@@ -352,17 +352,17 @@ static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct
     int rc = 0;
 
     if (!in->as_level_6) { /* d's values are already trimmed */
-        drop_root_prefix(d, &vm->adapted);
+        drop_root_namespace_prefix(d, &vm->adapted);
         adapt_trim_whitespace(d, &vm->adapted);
-        mac_adapt(d, &vm->adapted);
+        mac_normalize_notation(d, &vm->adapted);
     }
     if (in->arrival != NULL) { /* all its paths belong to the source host */
-        adapt_arrival(d, in->name != NULL ? in->name : d->name, in->arrival, &vm->adapted);
+        adapt_imported_vm_definition(d, in->name != NULL ? in->name : d->name, in->arrival, &vm->adapted);
         rc = domain_renew(d);
     } else {
-        adapt_paths(d, in->volume_dir, in->volume, in->volumes, &vm->adapted);
+        adapt_disk_paths_to_volumes(d, in->volume_dir, in->volume, in->volumes, &vm->adapted);
         if (!in->as_level_6) {
-            adapt_other_paths(d, in->volume_dir, in->volume, in->volumes, &vm->adapted);
+            adapt_non_disk_paths_to_volumes(d, in->volume_dir, in->volume, in->volumes, &vm->adapted);
             rc = reread_if_changed(vm, &seen);
         }
     }
@@ -371,10 +371,10 @@ static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct
     }
     adapt_cache_mode(d, &vm->adapted);
     if (!in->first && !in->has_old_nodes) {
-        adapt_local_media(d, in->volume_dir, &vm->adapted);
+        adapt_make_local_media_optional(d, in->volume_dir, &vm->adapted);
     }
     if (!in->first) { /* an installation needs its medium, and must stop at the reboot */
-        adapt_on_reboot(d, &vm->adapted);
+        adapt_set_reboot_action_to_restart(d, &vm->adapted);
     }
     rc = ran ? domain_renew(d) : reread_if_changed(vm, &seen);
     return rc == 0 ? 0 : err_set(err, RC_NO_MEMORY, "out of memory");
@@ -386,8 +386,8 @@ static bool has_non_file_disks(const struct admission *in, const struct domain *
         const struct domain_disk *k = &d->disks[i];
 
         if (strcmp(k->type, "network") == 0
-                ? adapt_volume_of_net_disk(k->source, in->volume, in->volumes) != NULL
-                : adapt_volume_of_device(k->dev, in->volume, in->volumes) != NULL) {
+                ? adapt_find_volume_of_net_disk(k->source, in->volume, in->volumes) != NULL
+                : adapt_find_volume_of_device(k->dev, in->volume, in->volumes) != NULL) {
             return true;
         }
     }
@@ -396,8 +396,8 @@ static bool has_non_file_disks(const struct admission *in, const struct domain *
 
 /* Chooses the firmware directory for a VM with block devices or network disks: on the first volume that
  * holds files. Returns false if there is none. */
-static bool fallback_firmware_dir(const struct admission *in, const struct domain_vm *vm,
-                                  char out[FIRMWARE_PATH_SIZE])
+static bool choose_fallback_firmware_dir(const struct admission *in, const struct domain_vm *vm,
+                                         char out[FIRMWARE_PATH_SIZE])
 {
     char volume[FIRMWARE_PATH_SIZE];
 
@@ -412,7 +412,7 @@ static bool fallback_firmware_dir(const struct admission *in, const struct domai
 }
 
 /* Assigns the location of the UEFI variables and TPM state. Needs the VM's name and UUID. */
-static int place_firmware(struct domain_vm *vm, const struct admission *in, struct err *err)
+static int assign_firmware_state_paths(struct domain_vm *vm, const struct admission *in, struct err *err)
 {
     size_t before = vm->adapted.len;
     char folder[FIRMWARE_PATH_SIZE];
@@ -421,8 +421,8 @@ static int place_firmware(struct domain_vm *vm, const struct admission *in, stru
         return 0;
     }
     if (firmware_choose_dir(&vm->domain, vm->name, vm->uuid, in->volume_dir, folder) ||
-        fallback_firmware_dir(in, vm, folder)) {
-        firmware_assign_paths_in(&vm->domain, vm->name, folder, in->volume_dir, true, &vm->adapted);
+        choose_fallback_firmware_dir(in, vm, folder)) {
+        firmware_assign_paths_in_dir(&vm->domain, vm->name, folder, in->volume_dir, true, &vm->adapted);
     }
     return vm->adapted.len == before || domain_renew(&vm->domain) == 0
                ? 0
@@ -431,7 +431,8 @@ static int place_firmware(struct domain_vm *vm, const struct admission *in, stru
 
 /* Removes runtime data and assigns MAC addresses. Runs only after all checks have passed, because they
  * need the backing chains. */
-static int finish_admission(struct domain_vm *vm, const struct admission *in, struct errs *all)
+static int strip_runtime_data_and_assign_macs(struct domain_vm *vm, const struct admission *in,
+                                              struct errs *all)
 {
     size_t before = vm->adapted.len;
     uint32_t chance = 0;
@@ -447,7 +448,7 @@ static int finish_admission(struct domain_vm *vm, const struct admission *in, st
     if (!in->draft && getrandom(&chance, sizeof chance, 0) != sizeof chance) {
         return err_set(errs_next(all), RC_IO, "cannot get random numbers to generate a MAC address");
     }
-    adapt_macs(&vm->domain, in->other, in->others, in->draft ? NULL : &chance, &vm->adapted);
+    adapt_assign_missing_macs(&vm->domain, in->other, in->others, in->draft ? NULL : &chance, &vm->adapted);
     return 0;
 }
 
@@ -463,16 +464,16 @@ int domain_admit(struct domain_vm *vm, const char *xml, size_t len, const struct
         errs_keep(all, adapt_domain(vm, in, errs_next(all))) != 0) {
         return all->v[0].rc;
     }
-    (void)errs_keep(all, admit_name(vm, in->name, errs_next(all)));
-    (void)errs_keep(all, admit_uuid(vm, in->draft, errs_next(all)));
-    (void)errs_keep(all, admit_memory(vm, errs_next(all)));
-    (void)errs_keep(all, admit_cpus(vm, errs_next(all)));
-    if (vm->name[0] != '\0' && errs_keep(all, place_firmware(vm, in, errs_next(all))) != 0) {
+    (void)errs_keep(all, validate_and_store_vm_name(vm, in->name, errs_next(all)));
+    (void)errs_keep(all, validate_or_generate_uuid(vm, in->draft, errs_next(all)));
+    (void)errs_keep(all, validate_and_store_memory_size(vm, errs_next(all)));
+    (void)errs_keep(all, validate_and_store_vcpus(vm, errs_next(all)));
+    if (vm->name[0] != '\0' && errs_keep(all, assign_firmware_state_paths(vm, in, errs_next(all))) != 0) {
         return all->v[0].rc;
     }
     admit_disks(vm, in, all);
-    admit_networks(vm, all);
-    if (all->n == 0 && errs_keep(all, finish_admission(vm, in, all)) == 0) {
+    validate_and_store_networks(vm, all);
+    if (all->n == 0 && errs_keep(all, strip_runtime_data_and_assign_macs(vm, in, all)) == 0) {
         (void)errs_keep(all, set_stored_xml(vm, xml + at.begin, at.end - at.begin, errs_next(all)));
     }
     return all->n > 0 ? all->v[0].rc : 0;

@@ -10,7 +10,7 @@
 /* Checks that the TPM state survives, because guests seal their disk keys in it. libvirt deletes an
  * emulated TPM's state whenever a transient domain stops, unless the state is on a volume or marked as
  * persistent. */
-static int check_tpm(const struct domain_device *tpm, bool refused, struct err *err)
+static int check_tpm_state_is_persistent(const struct domain_device *tpm, bool refused, struct err *err)
 {
     if (strcmp(tpm->type, "emulator") != 0) {
         (void)admit_refuse(err, RC_REFUSED, tpm->node,
@@ -117,10 +117,11 @@ int domain_check_devices(const struct domain *d, struct errs *all)
 
     for (size_t i = 0; i < d->n_devices; i++) {
         const struct domain_device *dev = &d->devices[i];
-        int rc = errs_keep(all, strcmp(dev->kind, "tpm") == 0 ? check_tpm(dev, refused, errs_next(all))
-                                                              : check_not_managed_pci(dev, errs_next(all)));
+        int rc = errs_keep(all, strcmp(dev->kind, "tpm") == 0
+                                    ? check_tpm_state_is_persistent(dev, refused, errs_next(all))
+                                    : check_not_managed_pci(dev, errs_next(all)));
 
-        rc = rc != 0 ? rc : errs_keep(all, mac_check(dev, errs_next(all)));
+        rc = rc != 0 ? rc : errs_keep(all, mac_check_is_valid_unicast(dev, errs_next(all)));
         first = first != 0 ? first : rc;
     }
     return first;

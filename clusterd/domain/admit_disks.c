@@ -10,7 +10,7 @@
 #include "domain/xml_read.h"
 
 /* Gets the volume's name from a canonical path under volume_dir/NAME/. Returns false for any other path. */
-static bool volume_of(const char *path, const char *volume_dir, char name[NAME_SIZE])
+static bool parse_volume_name_from_path(const char *path, const char *volume_dir, char name[NAME_SIZE])
 {
     size_t dir = strlen(volume_dir), len;
 
@@ -36,9 +36,9 @@ static bool volume_of(const char *path, const char *volume_dir, char name[NAME_S
     return name_valid(name);
 }
 
-static bool is_device(const struct admission *in, const char *path)
+static bool path_is_on_device_volume(const struct admission *in, const char *path)
 {
-    return adapt_volume_of_device(path, in->volume, in->volumes) != NULL;
+    return adapt_find_volume_of_device(path, in->volume, in->volumes) != NULL;
 }
 
 /* Adds the path to the VM's list of disks. */
@@ -65,7 +65,7 @@ static int record_disk_path(struct domain_vm *vm, const xmlNode *where, const ch
 
 /* Returns the length of the directory to suggest as a volume's source, or 0 if there is none. A directory
  * that is named after the VM is skipped, because the volume should also hold other VMs. */
-static int suggested_source_length(const char *path, const char *vm, const char *volume_dir)
+static int suggested_volume_source_dir_length(const char *path, const char *vm, const char *volume_dir)
 {
     const char *end = strrchr(path, '/');
     size_t name = strlen(vm), len = end != NULL ? (size_t)(end - path) : 0;
@@ -82,8 +82,9 @@ static int suggested_source_length(const char *path, const char *vm, const char 
 
 /* Checks that the path is on a volume, and adds it. `what` describes the file in an error, for example
  * "disk". */
-static int add_path(struct domain_vm *vm, const struct admission *in, const xmlNode *where, const char *what,
-                    const char *path, bool writable, struct err *err)
+static int check_and_record_volume_path(struct domain_vm *vm, const struct admission *in,
+                                        const xmlNode *where, const char *what, const char *path,
+                                        bool writable, struct err *err)
 {
     char volume[NAME_SIZE], shown[ADMIT_PATH_SIZE];
 
@@ -92,8 +93,8 @@ static int add_path(struct domain_vm *vm, const struct admission *in, const xmlN
     }
     memcpy(shown, path, strlen(path) + 1);
     xml_printable(shown);
-    if (!volume_of(path, in->volume_dir, volume) && !is_device(in, path)) {
-        int source = suggested_source_length(shown, vm->name, in->volume_dir);
+    if (!parse_volume_name_from_path(path, in->volume_dir, volume) && !path_is_on_device_volume(in, path)) {
+        int source = suggested_volume_source_dir_length(shown, vm->name, in->volume_dir);
 
         (void)err_set(err, RC_REFUSED, "line %ld of the domain XML: %s '%s' is not on a shared volume",
                       xmlGetLineNo(where), what, shown);
@@ -114,7 +115,7 @@ static int add_path(struct domain_vm *vm, const struct admission *in, const xmlN
 }
 
 /* Returns true if the disk names a server, such as localhost, that is a different one on each host (D1). */
-static bool has_local_server(const struct domain_disk *k)
+static bool disk_server_is_host_local(const struct domain_disk *k)
 {
     bool local = false;
 
@@ -136,9 +137,9 @@ static int add_network_disk(struct domain_vm *vm, const struct admission *in, co
                             struct err *err)
 {
     char source[NET_DISK_SIZE], right[NET_DISK_SIZE], url[NET_DISK_SIZE + 8], shown[NET_DISK_SIZE];
-    bool local = has_local_server(k);
+    bool local = disk_server_is_host_local(k);
 
-    if (!local && adapt_volume_of_net_disk(k->source, in->volume, in->volumes) != NULL) {
+    if (!local && adapt_find_volume_of_net_disk(k->source, in->volume, in->volumes) != NULL) {
         return record_disk_path(vm, k->node, k->source, k->writable, err);
     }
     (void)snprintf(shown, sizeof shown, "%s", k->source);
@@ -151,8 +152,8 @@ static int add_network_disk(struct domain_vm *vm, const struct admission *in, co
     if (local) {
         err_hint(err, "use a server name or address that all hosts can reach, both in the domain XML and in "
                       "the volume's source");
-    } else if (!net_disk_source(shown, source) || net_source_normalize(source, right) != NULL ||
-               !net_disk_url(shown, url)) {
+    } else if (!net_disk_derive_volume_source(shown, source) || net_source_normalize(source, right) != NULL ||
+               !net_disk_format_url(shown, url)) {
         err_hint(err, "a volume of type network supports these sources: " NET_DISK_HELP);
     } else {
         err_hint(err,
@@ -166,7 +167,7 @@ static int add_network_disk(struct domain_vm *vm, const struct admission *in, co
 
 /* Checks a <shareable/> disk. Without QEMU's image lock, only an image without metadata or caches stays
  * intact (S8). */
-static int check_shareable(const struct domain_disk *k, const char *path, struct err *err)
+static int check_shareable_disk_is_safe(const struct domain_disk *k, const char *path, struct err *err)
 {
     if (!k->shareable || domain_can_share(k)) {
         return 0;
@@ -187,7 +188,8 @@ static int check_shareable(const struct domain_disk *k, const char *path, struct
  * writes are lost in a host crash, and a live migration leaves a stale cache. The owner may accept these
  * risks, except with mode 'unsafe', which ignores the guest's flushes.
  */
-static int check_cache(const struct domain_disk *k, bool accepted, const char *path, struct err *err)
+static int check_disk_cache_mode(const struct domain_disk *k, bool accepted, const char *path,
+                                 struct err *err)
 {
     bool unsafe = strcmp(k->cache, "unsafe") == 0;
     char cache[32];
@@ -225,7 +227,7 @@ static bool is_read_only_host_file(const struct admission *in, const struct doma
 {
     size_t n = strlen(in->volume_dir);
 
-    return !in->has_old_nodes && !k->writable && path[0] == '/' && !is_device(in, path) &&
+    return !in->has_old_nodes && !k->writable && path[0] == '/' && !path_is_on_device_volume(in, path) &&
            (strncmp(path, in->volume_dir, n) != 0 || path[n] != '/');
 }
 
@@ -273,8 +275,8 @@ static int check_disk_type(const struct domain_disk *k, const char *path, struct
     return 0;
 }
 
-static void admit_disk(struct domain_vm *vm, const struct admission *in, const struct domain_disk *k,
-                       struct errs *all)
+static void validate_and_record_disk(struct domain_vm *vm, const struct admission *in,
+                                     const struct domain_disk *k, struct errs *all)
 {
     bool served = strcmp(k->type, "network") == 0;
     const char *path = served ? k->source : strcmp(k->type, "block") == 0 ? k->dev : k->file;
@@ -285,12 +287,13 @@ static void admit_disk(struct domain_vm *vm, const struct admission *in, const s
         is_read_only_host_file(in, k, path)) {
         return;
     }
-    if (k->writable && strncmp(path, "/dev/", 5) == 0 && !is_device(in, path)) {
+    if (k->writable && strncmp(path, "/dev/", 5) == 0 && !path_is_on_device_volume(in, path)) {
         (void)errs_keep(all, refuse_block_device(k, in->volume_dir, path, errs_next(all)));
         return;
     }
     (void)errs_keep(all, served ? add_network_disk(vm, in, k, errs_next(all))
-                                : add_path(vm, in, k->node, "disk", path, k->writable, errs_next(all)));
+                                : check_and_record_volume_path(vm, in, k->node, "disk", path, k->writable,
+                                                               errs_next(all)));
     if (k->writable && k->shareable && vm->disks > at) {
         vm->disk[at].shared = true;
         vm->disk[at].reserved = k->reservations;
@@ -298,15 +301,15 @@ static void admit_disk(struct domain_vm *vm, const struct admission *in, const s
     if (k->writable) {
         (void)snprintf(shown, sizeof shown, "%s", path);
         xml_printable(shown);
-        if (errs_keep(all, check_shareable(k, shown, errs_next(all))) == 0) {
-            (void)errs_keep(all, check_cache(k, vm->host_cache, shown, errs_next(all)));
+        if (errs_keep(all, check_shareable_disk_is_safe(k, shown, errs_next(all))) == 0) {
+            (void)errs_keep(all, check_disk_cache_mode(k, vm->host_cache, shown, errs_next(all)));
         }
     }
 }
 
 /* Checks and adds a backing file that the XML names explicitly. */
-static int admit_backing_file(struct domain_vm *vm, const struct admission *in, const struct domain_disk *k,
-                              struct err *err)
+static int validate_and_record_backing_file(struct domain_vm *vm, const struct admission *in,
+                                            const struct domain_disk *k, struct err *err)
 {
     const char *path = k->file[0] != '\0' ? k->file : k->dev;
 
@@ -317,18 +320,19 @@ static int admit_backing_file(struct domain_vm *vm, const struct admission *in, 
         return admit_refuse(err, RC_REFUSED, k->node,
                             "the disk's backing image must be a file, a block device or a network disk");
     }
-    return is_read_only_host_file(in, k, path) ? 0
-                                               : add_path(vm, in, k->node, "backing file", path, false, err);
+    return is_read_only_host_file(in, k, path)
+               ? 0
+               : check_and_record_volume_path(vm, in, k->node, "backing file", path, false, err);
 }
 
 /* Checks that the UEFI variables file is on a volume. The guest writes to that file, so it must follow the
  * VM. */
-static int admit_nvram(struct domain_vm *vm, const struct admission *in, struct err *err)
+static int validate_and_record_nvram(struct domain_vm *vm, const struct admission *in, struct err *err)
 {
     const struct domain *d = &vm->domain;
     const char *path = firmware_variables_path(d);
 
-    if (!firmware_has_variables(d)) {
+    if (!firmware_has_uefi_variables(d)) {
         return 0;
     }
     if (path[0] == '\0') {
@@ -340,19 +344,19 @@ static int admit_nvram(struct domain_vm *vm, const struct admission *in, struct 
                  in->volume_dir);
         return RC_REFUSED;
     }
-    return add_path(vm, in, d->nvram.node, "UEFI variables file", path, true, err);
+    return check_and_record_volume_path(vm, in, d->nvram.node, "UEFI variables file", path, true, err);
 }
 
 void admit_disks(struct domain_vm *vm, const struct admission *in, struct errs *all)
 {
-    const struct domain_device *tpm = firmware_tpm(&vm->domain);
+    const struct domain_device *tpm = firmware_find_emulated_tpm(&vm->domain);
     struct err firmware[2] = {ERR_INIT, ERR_INIT};
     unsigned causes = all->n;
     bool empty = false; /* the current disk is an empty drive */
 
-    (void)admit_nvram(vm, in, &firmware[0]);
+    (void)validate_and_record_nvram(vm, in, &firmware[0]);
     if (tpm != NULL && tpm->source[0] != '\0') {
-        (void)add_path(vm, in, tpm->node, "TPM state", tpm->source, true, &firmware[1]);
+        (void)check_and_record_volume_path(vm, in, tpm->node, "TPM state", tpm->source, true, &firmware[1]);
     }
     for (size_t i = 0; i < vm->domain.n_disks; i++) {
         const struct domain_disk *k = &vm->domain.disks[i];
@@ -361,9 +365,9 @@ void admit_disks(struct domain_vm *vm, const struct admission *in, struct errs *
             empty = is_empty_drive(k);
         }
         if (!empty && k->below == 0) {
-            admit_disk(vm, in, k, all);
+            validate_and_record_disk(vm, in, k, all);
         } else if (!empty) {
-            (void)errs_keep(all, admit_backing_file(vm, in, k, errs_next(all)));
+            (void)errs_keep(all, validate_and_record_backing_file(vm, in, k, errs_next(all)));
         }
     }
     /* The firmware's files follow the first disk to its volume, so fixing a refused disk also fixes them. */
@@ -374,14 +378,15 @@ void admit_disks(struct domain_vm *vm, const struct admission *in, struct errs *
     }
 }
 
-static int check_volume(const char *path, const struct admission *in, struct err *err)
+static int check_path_volume_exists(const char *path, const struct admission *in, struct err *err)
 {
     char name[NAME_SIZE] = "";
 
-    if (is_device(in, path) || adapt_volume_of_net_disk(path, in->volume, in->volumes) != NULL) {
+    if (path_is_on_device_volume(in, path) ||
+        adapt_find_volume_of_net_disk(path, in->volume, in->volumes) != NULL) {
         return 0;
     }
-    (void)volume_of(path, in->volume_dir, name);
+    (void)parse_volume_name_from_path(path, in->volume_dir, name);
     for (unsigned i = 0; i < in->volumes; i++) {
         if (strcmp(in->volume[i].name, name) == 0) {
             return 0;
@@ -400,7 +405,7 @@ int domain_check_volumes(const struct domain_vm *vm, const struct admission *in,
     int first = 0;
 
     for (unsigned i = 0; i < vm->disks; i++) {
-        int rc = errs_keep(all, check_volume(vm->disk[i].path, in, errs_next(all)));
+        int rc = errs_keep(all, check_path_volume_exists(vm->disk[i].path, in, errs_next(all)));
 
         first = first != 0 ? first : rc;
     }

@@ -13,7 +13,8 @@
 #define PATH_SIZE 256
 #define NOTE_URI  "https://clusterd.invalid/xml/import/1" /* an XML namespace, never fetched */
 
-static void report_mapping(struct buf *said, const char *what, const char *from, const char *to)
+static void report_source_to_cluster_mapping(struct buf *said, const char *what, const char *from,
+                                             const char *to)
 {
     char line[3 * PATH_SIZE];
 
@@ -26,7 +27,8 @@ static void report_mapping(struct buf *said, const char *what, const char *from,
 
 /* Sets the disk's format and, unless keep_cache is set, a cache mode that bypasses the page cache. In the
  * cluster, writes must survive the loss of a node (C4). */
-static void set_driver(struct domain *d, const struct domain_disk *k, const char *format, bool keep_cache)
+static void set_disk_format_and_cache(struct domain *d, const struct domain_disk *k, const char *format,
+                                      bool keep_cache)
 {
     xmlNode *driver = xml_child(k->node, "driver", true);
 
@@ -53,14 +55,14 @@ static void assign_disk_path(struct domain *d, const struct domain_disk *k, cons
         (int)sizeof path) {
         return; /* the old path stays and is refused later */
     }
-    report_mapping(said, "the VM's disk", k->source, path);
+    report_source_to_cluster_mapping(said, "the VM's disk", k->source, path);
     source = xmlNewDocNode(d->tree, NULL, X("source"), NULL);
     if (source == NULL) {
         return;
     }
     (void)xmlSetProp(source, X("file"), X(path));
     (void)xmlSetProp(k->node, X("type"), X("file"));
-    set_driver(d, k, format, in->host_cache);
+    set_disk_format_and_cache(d, k, format, in->host_cache);
     xml_drop_child(k->node, "backingStore"); /* the copy includes the backing files */
     xml_drop_child(k->node, "mirror");
     xmlFreeNode(xmlReplaceNode(k->source_node, source));
@@ -98,7 +100,7 @@ static bool record_shared_disk(struct domain *d, const char *target)
     return xmlNewTextChild(note, NULL, X("shared"), X(target)) != NULL;
 }
 
-bool adapt_is_shared(const struct domain *d, const char *target)
+bool adapt_import_disk_is_shared(const struct domain *d, const char *target)
 {
     const xmlNode *note = find_import_metadata(d);
 
@@ -114,8 +116,8 @@ bool adapt_is_shared(const struct domain *d, const char *target)
 
 /* Points a disk at its shared files on a cluster volume. Returns false if the disk or one of its backing
  * files is not shared, so that the disk must be copied. */
-static bool use_shared_disk(struct domain *d, const struct domain_disk *top, const struct domain_arrival *in,
-                            struct buf *said)
+static bool point_disk_at_shared_files(struct domain *d, const struct domain_disk *top,
+                                       const struct domain_arrival *in, struct buf *said)
 {
     const struct domain_disk *end = top + 1;
 
@@ -133,7 +135,7 @@ static bool use_shared_disk(struct domain *d, const struct domain_disk *top, con
     for (const struct domain_disk *k = top; k < end; k++) {
         (void)xmlSetProp(k->source_node, X("file"), X(in->shared(in->context, k)));
     }
-    set_driver(d, top, top->format[0] != '\0' ? top->format : "raw", in->host_cache);
+    set_disk_format_and_cache(d, top, top->format[0] != '\0' ? top->format : "raw", in->host_cache);
     adapt_report_change(
         said, "the VM's disk '%.250s' is not copied, because it is the same file as '%.250s' in this cluster",
         top->source, in->shared(in->context, top));
@@ -158,12 +160,13 @@ static void map_interface_network(const struct domain_device *card, const struct
     xmlNode *source = xml_child(card->node, "source", true);
 
     if (to != NULL && source != NULL) {
-        report_mapping(said, "the VM's network", card->source, to);
+        report_source_to_cluster_mapping(said, "the VM's network", card->source, to);
         (void)xmlSetProp(source, X(strcmp(card->type, "bridge") == 0 ? "bridge" : "network"), X(to));
     }
 }
 
-void adapt_arrival(struct domain *d, const char *name, const struct domain_arrival *in, struct buf *said)
+void adapt_imported_vm_definition(struct domain *d, const char *name, const struct domain_arrival *in,
+                                  struct buf *said)
 {
     xmlNode *earlier = find_import_metadata(d);
 
@@ -173,7 +176,8 @@ void adapt_arrival(struct domain *d, const char *name, const struct domain_arriv
     for (size_t i = d->n_disks; i-- > 0;) { /* backwards, because a disk's backing entries may be freed */
         const struct domain_disk *k = &d->disks[i];
 
-        if (k->below == 0 && k->writable && k->source_node != NULL && !use_shared_disk(d, k, in, said)) {
+        if (k->below == 0 && k->writable && k->source_node != NULL &&
+            !point_disk_at_shared_files(d, k, in, said)) {
             assign_disk_path(d, k, name, in, said);
         }
     }

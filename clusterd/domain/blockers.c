@@ -44,7 +44,7 @@ static bool domain_matches_xpath(const struct domain *d, const char *path)
     return found != NULL && xmlXPathCastToBoolean(found);
 }
 
-const char *domain_blocker(const struct domain *d)
+const char *domain_find_migration_blocker(const struct domain *d)
 {
     for (size_t i = 0; i < sizeof blockers / sizeof *blockers; i++) {
         if (domain_matches_xpath(d, blockers[i].path)) {
@@ -54,7 +54,7 @@ const char *domain_blocker(const struct domain *d)
     return NULL;
 }
 
-bool domain_may_have_qemu_blocker(const struct domain *d)
+bool domain_qemu_may_block_migration(const struct domain *d)
 {
     return domain_matches_xpath(
         d, "/domain/*[local-name()='commandline']/*/@value[contains(" DEVICE_OPTIONS ", "

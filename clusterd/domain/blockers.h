@@ -10,9 +10,9 @@
 
 /* Returns the first such setting and its remedy, or NULL if there is none. The text is static, and can
  * follow the word "because" in a message. */
-const char *domain_blocker(const struct domain *d);
+const char *domain_find_migration_blocker(const struct domain *d);
 
 /* Whether the domain has a device or a QEMU argument for which QEMU may block migration. */
-bool domain_may_have_qemu_blocker(const struct domain *d);
+bool domain_qemu_may_block_migration(const struct domain *d);
 
 #endif

@@ -32,7 +32,7 @@ static xmlNode *skip_to_element(xmlNode *n)
     return n;
 }
 
-static bool same_text(const xmlNode *a, const xmlNode *b)
+static bool elements_have_same_text(const xmlNode *a, const xmlNode *b)
 {
     xmlChar *x = xmlNodeGetContent(a), *y = xmlNodeGetContent(b);
     const char *p = x ? (const char *)x : "", *q = y ? (const char *)y : "";
@@ -52,7 +52,7 @@ static bool same_text(const xmlNode *a, const xmlNode *b)
 }
 
 /* Returns true if b has every attribute of a, with the same value. */
-static bool has_attributes(const xmlNode *a, const xmlNode *b)
+static bool attributes_are_subset(const xmlNode *a, const xmlNode *b)
 {
     bool same = true;
 
@@ -76,7 +76,7 @@ static bool is_filled_in_by_libvirt(const xmlNode *n)
 
 /* Advances *a and *b to the next pair of elements to compare, skipping filled-in elements that only one
  * side has. Returns false when both sides are exhausted. */
-static bool next_pair(xmlNode **a, xmlNode **b)
+static bool advance_to_next_element_pair(xmlNode **a, xmlNode **b)
 {
     *a = skip_to_element(*a);
     *b = skip_to_element(*b);
@@ -93,20 +93,20 @@ static bool next_pair(xmlNode **a, xmlNode **b)
 
 #define DEPTH_MAX 64
 
-static bool same_element(const xmlNode *a, const xmlNode *b, unsigned depth)
+static bool elements_are_equivalent(const xmlNode *a, const xmlNode *b, unsigned depth)
 {
     xmlNode *x = a->children, *y = b->children;
     bool leaf = skip_to_element(x) == NULL && skip_to_element(y) == NULL;
 
-    if (!xmlStrEqual(a->name, b->name) || !has_attributes(a, b) || !has_attributes(b, a) ||
+    if (!xmlStrEqual(a->name, b->name) || !attributes_are_subset(a, b) || !attributes_are_subset(b, a) ||
         depth >= DEPTH_MAX) {
         return false;
     }
     if (leaf) {
-        return same_text(a, b);
+        return elements_have_same_text(a, b);
     }
-    for (; next_pair(&x, &y); x = x->next, y = y->next) {
-        if (x == NULL || y == NULL || !same_element(x, y, depth + 1)) {
+    for (; advance_to_next_element_pair(&x, &y); x = x->next, y = y->next) {
+        if (x == NULL || y == NULL || !elements_are_equivalent(x, y, depth + 1)) {
             return false;
         }
     }
@@ -128,7 +128,7 @@ static void get_child_attribute(const xmlNode *n, const char *child, const char 
 
 /* Gets the key that identifies a device: a disk's target, or an interface's MAC address. With the key "",
  * elements are matched only by position. */
-static void key_of(const xmlNode *n, char key[KEY_SIZE])
+static void get_device_identity_key(const xmlNode *n, char key[KEY_SIZE])
 {
     key[0] = '\0';
     if (is_named(n, "disk") || is_named(n, "filesystem")) {
@@ -146,7 +146,7 @@ static unsigned index_among_same_key(const xmlNode *n, const char *key)
 
     for (const xmlNode *p = n->prev; p != NULL; p = p->prev) {
         if (p->type == XML_ELEMENT_NODE && xmlStrEqual(p->name, n->name)) {
-            key_of(p, other);
+            get_device_identity_key(p, other);
             place += strcasecmp(other, key) == 0;
         }
     }
@@ -159,12 +159,12 @@ static xmlNode *find_matching_element(const xmlNode *n, const xmlNode *parent)
     char key[KEY_SIZE], other[KEY_SIZE];
     unsigned place;
 
-    key_of(n, key);
+    get_device_identity_key(n, key);
     place = index_among_same_key(n, key);
     for (xmlNode *p = parent ? skip_to_element(parent->children) : NULL; p != NULL;
          p = skip_to_element(p->next)) {
         if (xmlStrEqual(p->name, n->name)) {
-            key_of(p, other);
+            get_device_identity_key(p, other);
             if (strcasecmp(key, other) == 0 && place-- == 0) {
                 return p;
             }
@@ -195,8 +195,8 @@ static void add_change(struct domain_changes *all, enum change_part part, xmlNod
     all->n++;
 }
 
-static void compare_size(const struct domain_size *was, const struct domain_size *is,
-                         struct domain_changes *all)
+static void compare_memory_and_vcpus(const struct domain_size *was, const struct domain_size *is,
+                                     struct domain_changes *all)
 {
     if (was->memory_mib != is->memory_mib) {
         add_change(all, CHANGE_MEMORY_MAX, NULL, NULL, "%smemory %" PRIu64 " -> %" PRIu64 " MiB",
@@ -216,7 +216,7 @@ static void compare_size(const struct domain_size *was, const struct domain_size
     }
 }
 
-static bool is_drive(const xmlNode *disk)
+static bool is_cdrom_or_floppy(const xmlNode *disk)
 {
     xmlChar *device = xmlGetNoNsProp(disk, X("device"));
     bool drive = device != NULL &&
@@ -233,7 +233,7 @@ static void add_element_change(struct domain_changes *all, xmlNode *was, xmlNode
     const char *what = was == NULL ? "added" : is == NULL ? "removed" : "changed";
     char key[KEY_SIZE];
 
-    key_of(n, key);
+    get_device_identity_key(n, key);
     if (is_named(n, "os") && was != NULL && is != NULL) {
         char from[OFFER_SIZE], to[OFFER_SIZE];
 
@@ -244,7 +244,8 @@ static void add_element_change(struct domain_changes *all, xmlNode *was, xmlNode
             return;
         }
     }
-    if (is_named(n, "disk") && was != NULL && is != NULL && is_drive(was) && is_drive(is)) {
+    if (is_named(n, "disk") && was != NULL && is != NULL && is_cdrom_or_floppy(was) &&
+        is_cdrom_or_floppy(is)) {
         add_change(all, CHANGE_MEDIUM, was, is, "medium in %s changed", key);
     } else if (is_named(n, "disk")) {
         add_change(all, CHANGE_DISK, was, is, "disk %s %s", key, what);
@@ -277,7 +278,8 @@ static void compare_children(xmlNode *was, xmlNode *is, bool root, bool resized,
     for (xmlNode *n = was ? skip_to_element(was->children) : NULL; n != NULL; n = skip_to_element(n->next)) {
         xmlNode *now = find_matching_element(n, is);
 
-        if (!(root && is_compared_separately(n, resized)) && (now == NULL || !same_element(n, now, 0))) {
+        if (!(root && is_compared_separately(n, resized)) &&
+            (now == NULL || !elements_are_equivalent(n, now, 0))) {
             add_element_change(all, n, now);
         }
     }
@@ -291,10 +293,10 @@ static void compare_children(xmlNode *was, xmlNode *is, bool root, bool resized,
 void domain_compare(const struct domain *was, const struct domain *is, struct domain_changes *all)
 {
     xmlNode *a = xmlDocGetRootElement(was->tree), *b = xmlDocGetRootElement(is->tree);
-    struct domain_size x = domain_size(was), y = domain_size(is);
+    struct domain_size x = domain_get_memory_and_vcpus(was), y = domain_get_memory_and_vcpus(is);
 
     all->n = all->more = 0;
-    compare_size(&x, &y, all);
+    compare_memory_and_vcpus(&x, &y, all);
     compare_children(xml_child(a, "devices", true), xml_child(b, "devices", true), false, false, all);
     /* After a resize, ignore <cpu>, because its topology and NUMA cells change with the sizes. */
     compare_children(a, b, true, x.cpus != y.cpus || x.memory_mib != y.memory_mib, all);
@@ -308,7 +310,7 @@ bool domain_has_device(const struct domain *d, const xmlNode *device, bool sourc
 
     /* libvirt adds attributes, such as an index, to a running VM's <source>, so compare in one direction
      * only. */
-    return n != NULL && (!source || (a == NULL ? b == NULL : b != NULL && has_attributes(a, b)));
+    return n != NULL && (!source || (a == NULL ? b == NULL : b != NULL && attributes_are_subset(a, b)));
 }
 
 /* ---- change lists as text ---- */
@@ -330,7 +332,7 @@ void change_list_add(struct change_list *list, const char *text, const char *why
     }
 }
 
-void change_list_end(struct change_list *list, unsigned more)
+void change_list_append_omitted_count(struct change_list *list, unsigned more)
 {
     size_t len = strlen(list->text);
 

@@ -49,7 +49,7 @@ bool domain_has_device(const struct domain *d, const struct _xmlNode *device, bo
 /* Appends a change, with the remark `why`, which may be empty. A zeroed struct is an empty list. */
 void change_list_add(struct change_list *list, const char *text, const char *why);
 /* Finishes the list by appending the number of omitted changes, including `more` others. */
-void change_list_end(struct change_list *list, unsigned more);
+void change_list_append_omitted_count(struct change_list *list, unsigned more);
 /* Returns true if `list`, the text of a change list or NULL, contains the change `text`. Copies that
  * change's remark to `why`. */
 bool change_is_listed(const char *list, const char *text, char why[CHANGE_LIST_SIZE]);

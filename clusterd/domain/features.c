@@ -20,7 +20,7 @@ DEFINE_CLEANUP(cleanup_xpath_object, xmlXPathObject *, xmlXPathFreeObject)
 
 /* ---- a host's offers ---- */
 
-bool offers_next(const char **at, const char *key, char value[OFFER_SIZE])
+bool offers_next_value_for_key(const char **at, const char *key, char value[OFFER_SIZE])
 {
     size_t key_len = strlen(key);
 
@@ -39,11 +39,11 @@ bool offers_next(const char **at, const char *key, char value[OFFER_SIZE])
     return false;
 }
 
-bool offers_have(const char *offers, const char *key, const char *value)
+bool offers_contain_key_value(const char *offers, const char *key, const char *value)
 {
     char offered[OFFER_SIZE];
 
-    while (offers_next(&offers, key, offered)) {
+    while (offers_next_value_for_key(&offers, key, offered)) {
         if (value == NULL || strcmp(offered, value) == 0) {
             return true;
         }
@@ -75,11 +75,11 @@ static bool has_packaged_emulator(const struct domain *d)
     return d->emulator[0] == '\0' || is_emulator_link(d->emulator);
 }
 
-bool offers_list_machines_of(const char *offers, const struct domain *d)
+bool offers_cover_domain_machine_types(const char *offers, const struct domain *d)
 {
-    return has_packaged_emulator(d) && offers_have(offers, "machine", NULL) &&
+    return has_packaged_emulator(d) && offers_contain_key_value(offers, "machine", NULL) &&
            (d->arch[0] == '\0' ||
-            offers_have(offers, "arch", strcmp(d->arch, "i686") == 0 ? "x86_64" : d->arch));
+            offers_contain_key_value(offers, "arch", strcmp(d->arch, "i686") == 0 ? "x86_64" : d->arch));
 }
 
 /* ---- sets of numbers, such as "0-7,^3,12" ---- */
@@ -101,7 +101,7 @@ static bool read_number(const char **at, unsigned long *n)
     return *n < SET_MAX;
 }
 
-static bool read_set(const char *text, struct set *set)
+static bool parse_number_set(const char *text, struct set *set)
 {
     memset(set, 0, sizeof *set);
     do {
@@ -128,13 +128,14 @@ static bool read_set(const char *text, struct set *set)
 
 /* Returns true if the host's set lacks any of the wanted numbers or, with `all`, all of them. A malformed
  * set is left for libvirt to report. */
-static bool set_lacks(const char *offers, const char *key, const char *wanted, bool all)
+static bool host_set_lacks_wanted_numbers(const char *offers, const char *key, const char *wanted, bool all)
 {
     struct set want, have;
     char offered[OFFER_SIZE];
     unsigned present = 0, absent = 0;
 
-    if (!offers_next(&offers, key, offered) || !read_set(offered, &have) || !read_set(wanted, &want)) {
+    if (!offers_next_value_for_key(&offers, key, offered) || !parse_number_set(offered, &have) ||
+        !parse_number_set(wanted, &want)) {
         return false;
     }
     for (unsigned i = 0; i < SET_MAX; i++) {
@@ -159,51 +160,53 @@ static bool host_runs_guest_type(const struct request *r, const char *type)
     const char *at = r->offers;
     char arch[OFFER_SIZE] = "", guest[OFFER_SIZE + 8];
 
-    (void)offers_next(&at, "arch", arch);
+    (void)offers_next_value_for_key(&at, "arch", arch);
     (void)snprintf(guest, sizeof guest, "%.200s/%.8s", r->d->arch[0] != '\0' ? r->d->arch : arch, type);
-    return offers_have(r->offers, "guest", guest);
+    return offers_contain_key_value(r->offers, "guest", guest);
 }
 
-static bool lacks_arch(struct request *r)
+static bool host_lacks_architecture(struct request *r)
 {
-    return has_packaged_emulator(r->d) && offers_have(r->offers, "guest", NULL) &&
+    return has_packaged_emulator(r->d) && offers_contain_key_value(r->offers, "guest", NULL) &&
            !host_runs_guest_type(r, "qemu") && !host_runs_guest_type(r, "kvm");
 }
 
-static bool lacks_kvm(struct request *r)
+static bool host_lacks_kvm(struct request *r)
 {
     return host_runs_guest_type(r, "qemu") && !host_runs_guest_type(r, "kvm");
 }
 
-static bool lacks_emulator(struct request *r)
+static bool host_lacks_emulator(struct request *r)
 {
-    return is_emulator_link(r->value) && offers_have(r->offers, "guest", NULL) &&
-           !offers_have(r->offers, "emulator", r->value);
+    return is_emulator_link(r->value) && offers_contain_key_value(r->offers, "guest", NULL) &&
+           !offers_contain_key_value(r->offers, "emulator", r->value);
 }
 
-static bool lacks_machine(struct request *r)
+static bool host_lacks_machine_type(struct request *r)
 {
-    return offers_list_machines_of(r->offers, r->d) && !offers_have(r->offers, "machine", r->value);
+    return offers_cover_domain_machine_types(r->offers, r->d) &&
+           !offers_contain_key_value(r->offers, "machine", r->value);
 }
 
 /* CPU affinity needs at least one online CPU. A cgroup also refuses any CPU number that the host can never
  * have. */
-static bool lacks_cpus(struct request *r)
+static bool host_lacks_pinned_cpus(struct request *r)
 {
-    return set_lacks(r->offers, "cpus", r->value, true) || set_lacks(r->offers, "cpuset", r->value, false);
+    return host_set_lacks_wanted_numbers(r->offers, "cpus", r->value, true) ||
+           host_set_lacks_wanted_numbers(r->offers, "cpuset", r->value, false);
 }
 
-static bool lacks_numa(struct request *r)
+static bool host_lacks_numa_nodes(struct request *r)
 {
-    return set_lacks(r->offers, "numa", r->value, false);
+    return host_set_lacks_wanted_numbers(r->offers, "numa", r->value, false);
 }
 
 /* Returns the size of a <page> element in KiB, or 0 if it has no valid size. */
-static uint64_t page_kib(const xmlNode *page)
+static uint64_t page_element_size_kib(const xmlNode *page)
 {
     AUTO_XML_TEXT xmlChar *size = xmlGetNoNsProp(page, X("size"));
     AUTO_XML_TEXT xmlChar *unit = xmlGetNoNsProp(page, X("unit"));
-    uint64_t scale = size_unit_scale(unit != NULL ? (const char *)unit : ""), n;
+    uint64_t scale = size_bytes_per_unit(unit != NULL ? (const char *)unit : ""), n;
 
     return size != NULL && scale != 0 && size_parse_number((const char *)size, UINT64_MAX / scale, &n)
                ? n * scale / 1024
@@ -212,7 +215,7 @@ static uint64_t page_kib(const xmlNode *page)
 
 /* Returns true if this element covers all of the VM's memory. That is not so with a memory device, which
  * can have its own page size; virtio-mem also takes pages only on demand. */
-static bool backs_all_memory(const struct request *r)
+static bool hugepages_back_all_memory(const struct request *r)
 {
     const xmlNode *devices = xml_child(xmlDocGetRootElement(r->d->tree), "devices", true);
 
@@ -222,16 +225,17 @@ static bool backs_all_memory(const struct request *r)
 }
 
 /* Compares with the pool's total size, because the number of free pages changes with every start and stop. */
-static bool lacks_hugepages(struct request *r)
+static bool host_lacks_hugepages(struct request *r)
 {
-    uint64_t kib = page_kib(r->node), mib = domain_size(r->d).memory_mib, pool_kib = 0;
-    bool all_memory = backs_all_memory(r);
+    uint64_t kib = page_element_size_kib(r->node), mib = domain_get_memory_and_vcpus(r->d).memory_mib,
+             pool_kib = 0;
+    bool all_memory = hugepages_back_all_memory(r);
     char offered[OFFER_SIZE], amount[32] = "", of_size[32] = "";
 
     if (kib != 0 && kib <= BASE_PAGE_KIB_MAX) { /* libvirt treats the base page size as no huge pages */
         return false;
     }
-    for (const char *at = r->offers; offers_next(&at, "hugepages", offered);) {
+    for (const char *at = r->offers; offers_next_value_for_key(&at, "hugepages", offered);) {
         char *slash;
         uint64_t size = strtoull(offered, &slash, 10);
 
@@ -244,31 +248,32 @@ static bool lacks_hugepages(struct request *r)
         (void)snprintf(of_size, sizeof of_size, " of %" PRIu64 " KiB", kib);
     }
     (void)snprintf(r->value, sizeof r->value, "a pool of %shuge pages%s", amount, of_size);
-    return offers_have(r->offers, "hugepages", NULL) && pool_kib < (all_memory ? mib * 1024 : 1);
+    return offers_contain_key_value(r->offers, "hugepages", NULL) && pool_kib < (all_memory ? mib * 1024 : 1);
 }
 
 /* False if the host has not reported the key, or if either value is not a number. */
-static bool read_numbers(const struct request *r, const char *key, uint64_t *wanted, uint64_t *offered)
+static bool parse_wanted_and_offered_numbers(const struct request *r, const char *key, uint64_t *wanted,
+                                             uint64_t *offered)
 {
     const char *at = r->offers;
     char text[OFFER_SIZE];
 
-    return offers_next(&at, key, text) && size_parse_number(text, UINT64_MAX, offered) &&
+    return offers_next_value_for_key(&at, key, text) && size_parse_number(text, UINT64_MAX, offered) &&
            size_parse_number(r->value, UINT64_MAX, wanted);
 }
 
-static bool lacks_phys_bits(struct request *r)
+static bool host_lacks_physical_address_bits(struct request *r)
 {
     uint64_t wanted, offered;
 
-    return read_numbers(r, "phys-bits", &wanted, &offered) && wanted > offered;
+    return parse_wanted_and_offered_numbers(r, "phys-bits", &wanted, &offered) && wanted > offered;
 }
 
-static bool lacks_tsc_frequency(struct request *r)
+static bool host_lacks_tsc_frequency(struct request *r)
 {
     uint64_t wanted, offered;
 
-    if (!read_numbers(r, "fixed-tsc", &wanted, &offered) || wanted == 0) {
+    if (!parse_wanted_and_offered_numbers(r, "fixed-tsc", &wanted, &offered) || wanted == 0) {
         return false;
     }
     return (wanted > offered ? wanted - offered : offered - wanted) > offered / TSC_TOLERANCE;
@@ -282,28 +287,30 @@ static const struct row {
     const char *setting; /* argument for `vm set`; NULL: the remedy is `vm edit` */
 } rows[FEATURES] = {
     [FEATURE_ARCH] =
-        {"/domain/os/type/@arch", lacks_arch, "architecture",
+        {"/domain/os/type/@arch", host_lacks_architecture, "architecture",
          "install QEMU for this architecture (Debian: apt install qemu-system), or correct <type arch=...>",
          NULL},
-    [FEATURE_KVM] = {"/domain/@type[.='kvm']", lacks_kvm, "domain type",
+    [FEATURE_KVM] = {"/domain/@type[.='kvm']", host_lacks_kvm, "domain type",
                      "enable virtualization in the host's firmware, or use the slower type 'qemu'", NULL},
-    [FEATURE_EMULATOR] = {"/domain/devices/emulator", lacks_emulator, "emulator",
+    [FEATURE_EMULATOR] = {"/domain/devices/emulator", host_lacks_emulator, "emulator",
                           "remove <emulator> to use each host's own QEMU", NULL},
-    [FEATURE_MACHINE] = {"/domain/os/type/@machine", lacks_machine, "machine type",
+    [FEATURE_MACHINE] = {"/domain/os/type/@machine", host_lacks_machine_type, "machine type",
                          "choose the newest type that all nodes have", " machine=cluster"},
-    [FEATURE_CPUS] = {"/domain/vcpu[not(@placement='auto')]/@cpuset | /domain/cputune/*/@cpuset", lacks_cpus,
-                      "host CPU set", "correct or remove the cpuset in <vcpu> or <cputune>", NULL},
+    [FEATURE_CPUS] = {"/domain/vcpu[not(@placement='auto')]/@cpuset | /domain/cputune/*/@cpuset",
+                      host_lacks_pinned_cpus, "host CPU set",
+                      "correct or remove the cpuset in <vcpu> or <cputune>", NULL},
     [FEATURE_NUMA] = {"/domain/numatune/*[not(@placement='auto')]/@nodeset | "
                       "/domain/devices/memory/source/nodemask",
-                      lacks_numa, "host NUMA node set", "correct or remove <numatune> or <nodemask>", NULL},
+                      host_lacks_numa_nodes, "host NUMA node set",
+                      "correct or remove <numatune> or <nodemask>", NULL},
     [FEATURE_HUGEPAGES] = {"/domain/memoryBacking/hugepages[not(page)] | "
                            "/domain/memoryBacking/hugepages/page",
-                           lacks_hugepages, NULL,
+                           host_lacks_hugepages, NULL,
                            "reserve them on the host (see /sys/kernel/mm/hugepages), or remove <hugepages>",
                            NULL},
-    [FEATURE_PHYS_BITS] = {"/domain/cpu/maxphysaddr[@mode='emulate']/@bits", lacks_phys_bits,
+    [FEATURE_PHYS_BITS] = {"/domain/cpu/maxphysaddr[@mode='emulate']/@bits", host_lacks_physical_address_bits,
                            "physical address width", "lower the bits in <maxphysaddr>", NULL},
-    [FEATURE_TSC] = {"/domain[@type='kvm']/clock/timer[@name='tsc']/@frequency", lacks_tsc_frequency,
+    [FEATURE_TSC] = {"/domain[@type='kvm']/clock/timer[@name='tsc']/@frequency", host_lacks_tsc_frequency,
                      "TSC frequency",
                      "the host's CPU cannot scale its TSC, so use the host's frequency (see 'virsh "
                      "capabilities') or remove the frequency",
@@ -348,7 +355,7 @@ bool feature_is_missing(const struct domain *d, enum feature f, const char *offe
     return false;
 }
 
-bool features_missing(const struct domain *d, const char *offers, char *why, size_t size)
+bool features_describe_first_missing(const struct domain *d, const char *offers, char *why, size_t size)
 {
     struct missing_feature m;
 

@@ -48,13 +48,13 @@ struct missing_feature {
 bool feature_is_missing(const struct domain *d, enum feature f, const char *offers,
                         struct missing_feature *out);
 /* Writes the first missing feature and its remedy to why. Returns false if nothing is missing. */
-bool features_missing(const struct domain *d, const char *offers, char *why, size_t size);
+bool features_describe_first_missing(const struct domain *d, const char *offers, char *why, size_t size);
 
 /* Returns true if the host's list of machine types applies to the QEMU that would run the domain. */
-bool offers_list_machines_of(const char *offers, const struct domain *d);
+bool offers_cover_domain_machine_types(const char *offers, const struct domain *d);
 /* Returns true if the offers contain key=value. A NULL value matches any value. */
-bool offers_have(const char *offers, const char *key, const char *value);
+bool offers_contain_key_value(const char *offers, const char *key, const char *value);
 /* Copies the key's next value, and advances *at. Returns false if there are no more values. */
-bool offers_next(const char **at, const char *key, char value[OFFER_SIZE]);
+bool offers_next_value_for_key(const char **at, const char *key, char value[OFFER_SIZE]);
 
 #endif

@@ -17,7 +17,7 @@
 
 /* ---- reading a definition ---- */
 
-bool firmware_has_variables(const struct domain *d)
+bool firmware_has_uefi_variables(const struct domain *d)
 {
     return d->nvram.node != NULL ||
            ((strcmp(d->firmware, "efi") == 0 || strcmp(d->loader_type, "pflash") == 0) &&
@@ -29,7 +29,7 @@ const char *firmware_variables_path(const struct domain *d)
     return d->nvram.source_node != NULL ? d->nvram.file : d->nvram_text;
 }
 
-const struct domain_device *firmware_tpm(const struct domain *d)
+const struct domain_device *firmware_find_emulated_tpm(const struct domain *d)
 {
     for (size_t i = 0; i < d->n_devices; i++) {
         if (strcmp(d->devices[i].kind, "tpm") == 0 && strcmp(d->devices[i].type, "emulator") == 0) {
@@ -138,7 +138,7 @@ bool firmware_tpm_state_path(const struct domain *running, char out[FIRMWARE_PAT
 {
     const xmlNode *note = find_firmware_metadata(xmlDocGetRootElement(running->tree));
     const xmlNode *source = xml_child(xml_child(note, "backend", false), "source", false);
-    const struct domain_device *tpm = firmware_tpm(running);
+    const struct domain_device *tpm = firmware_find_emulated_tpm(running);
     xmlChar *path = source != NULL ? xmlGetNoNsProp(source, X("path")) : NULL;
     bool has = tpm != NULL || path != NULL;
 
@@ -174,7 +174,7 @@ bool firmware_dir_on_volume(const char *volume, const char *name, const char *uu
 bool firmware_choose_dir(const struct domain *d, const char *name, const char *uuid, const char *volume_dir,
                          char out[FIRMWARE_PATH_SIZE])
 {
-    const struct domain_device *tpm = firmware_tpm(d);
+    const struct domain_device *tpm = firmware_find_emulated_tpm(d);
     char volume[FIRMWARE_PATH_SIZE];
 
     for (size_t i = 0; i < d->n_disks; i++) {
@@ -253,16 +253,16 @@ void firmware_assign_paths(struct domain *d, const char *name, const char *uuid,
     char folder[FIRMWARE_PATH_SIZE];
 
     if (firmware_choose_dir(d, name, uuid, volume_dir, folder)) {
-        firmware_assign_paths_in(d, name, folder, volume_dir, all, said);
+        firmware_assign_paths_in_dir(d, name, folder, volume_dir, all, said);
     }
 }
 
-void firmware_assign_paths_in(struct domain *d, const char *name, const char *folder, const char *volume_dir,
-                              bool all, struct buf *said)
+void firmware_assign_paths_in_dir(struct domain *d, const char *name, const char *folder,
+                                  const char *volume_dir, bool all, struct buf *said)
 {
-    const struct domain_device *tpm = firmware_tpm(d);
+    const struct domain_device *tpm = firmware_find_emulated_tpm(d);
 
-    if (d->os != NULL && firmware_has_variables(d) &&
+    if (d->os != NULL && firmware_has_uefi_variables(d) &&
         !is_inside_dir(firmware_variables_path(d), volume_dir) &&
         (d->nvram.type[0] == '\0' || strcmp(d->nvram.type, "file") == 0)) {
         assign_nvram_path(d, name, folder, said);
@@ -276,7 +276,7 @@ void firmware_assign_paths_in(struct domain *d, const char *name, const char *fo
 
 int firmware_use_external_tpm(struct domain *d, const char *socket)
 {
-    const struct domain_device *tpm = firmware_tpm(d);
+    const struct domain_device *tpm = firmware_find_emulated_tpm(d);
     xmlNode *old = xml_child(tpm->node, "backend", true), *note = make_firmware_metadata(d->tree), *backend,
             *source;
 
@@ -318,7 +318,8 @@ bool firmware_undo_external_tpm(struct domain *d)
 
 /* ---- changing the directory ---- */
 
-static bool move_path(const char *path, const char *from, const char *to, char out[FIRMWARE_PATH_SIZE])
+static bool replace_path_dir_prefix(const char *path, const char *from, const char *to,
+                                    char out[FIRMWARE_PATH_SIZE])
 {
     return is_inside_dir(path, from) &&
            snprintf(out, FIRMWARE_PATH_SIZE, "%s%s", to, path + strlen(from)) < FIRMWARE_PATH_SIZE;
@@ -329,7 +330,7 @@ static bool move_tpm_state_path(xmlNode *backend, const char *from, const char *
     xmlNode *source = xml_child(backend, "source", false);
     xmlChar *path = source != NULL ? xmlGetNoNsProp(source, X("path")) : NULL;
     char now[FIRMWARE_PATH_SIZE];
-    bool moves = path != NULL && move_path((const char *)path, from, to, now);
+    bool moves = path != NULL && replace_path_dir_prefix((const char *)path, from, to, now);
 
     if (moves) {
         (void)xmlSetProp(source, X("path"), X(now));
@@ -340,10 +341,10 @@ static bool move_tpm_state_path(xmlNode *backend, const char *from, const char *
 
 bool firmware_change_dir(struct domain *d, const char *from, const char *to)
 {
-    const struct domain_device *tpm = firmware_tpm(d);
+    const struct domain_device *tpm = firmware_find_emulated_tpm(d);
     const xmlNode *note = find_firmware_metadata(xmlDocGetRootElement(d->tree));
     char now[FIRMWARE_PATH_SIZE];
-    bool variables = move_path(firmware_variables_path(d), from, to, now);
+    bool variables = replace_path_dir_prefix(firmware_variables_path(d), from, to, now);
 
     if (variables && d->nvram.source_node != NULL) {
         (void)xmlSetProp(d->nvram.source_node, X("file"), X(now));
@@ -359,7 +360,7 @@ bool firmware_change_dir(struct domain *d, const char *from, const char *to)
 
 /* ---- comparing ---- */
 
-static void strip_tpm(xmlNode *tpm)
+static void remove_assigned_tpm_state_path(xmlNode *tpm)
 {
     xmlNode *source = xml_child(xml_child(tpm, "backend", true), "source", true);
     xmlChar *path = source != NULL ? xmlGetNoNsProp(source, X("path")) : NULL;
@@ -388,7 +389,7 @@ void firmware_strip_paths(struct _xmlDoc *tree)
     xmlFree(path);
     for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE && xmlStrEqual(n->name, X("tpm"))) {
-            strip_tpm(n);
+            remove_assigned_tpm_state_path(n);
         }
     }
     drop_firmware_metadata(root);

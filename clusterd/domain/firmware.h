@@ -30,14 +30,14 @@
 void firmware_assign_paths(struct domain *d, const char *name, const char *uuid, const char *volume_dir,
                            bool all, struct buf *said);
 /* Like firmware_assign_paths(), but uses the given directory. */
-void firmware_assign_paths_in(struct domain *d, const char *name, const char *folder, const char *volume_dir,
-                              bool all, struct buf *said);
+void firmware_assign_paths_in_dir(struct domain *d, const char *name, const char *folder,
+                                  const char *volume_dir, bool all, struct buf *said);
 /* Returns true if the VM uses UEFI with persistent variables. */
-bool firmware_has_variables(const struct domain *d);
+bool firmware_has_uefi_variables(const struct domain *d);
 /* Returns the path of the UEFI variables file, or "" if none is set. */
 const char *firmware_variables_path(const struct domain *d);
 /* Returns the VM's emulated TPM, or NULL. */
-const struct domain_device *firmware_tpm(const struct domain *d);
+const struct domain_device *firmware_find_emulated_tpm(const struct domain *d);
 /* Returns true if the emulated TPM has version 2.0. */
 bool firmware_is_tpm2(const struct domain_device *tpm);
 /* Gets the directory for the VM's firmware files and snapshot metadata, on the volume of its first

@@ -60,7 +60,7 @@ static void strip_runtime_data(xmlNode *n)
     }
 }
 
-xmlNode *follow_copy_element(const xmlNode *of)
+xmlNode *follow_copy_without_runtime_data(const xmlNode *of)
 {
     xmlNode *copy = xmlDocCopyNode((xmlNode *)(uintptr_t)of, of->doc, 1);
 
@@ -74,7 +74,7 @@ void follow_replace_child(struct follow_context *c, const xmlNode *device, const
                           const char *name)
 {
     const xmlNode *old = xml_child(device, name, false), *from = xml_child(now, name, false);
-    xmlNode *copy = from ? follow_copy_element(from) : NULL;
+    xmlNode *copy = from ? follow_copy_without_runtime_data(from) : NULL;
 
     c->edit.failed |= from != NULL && copy == NULL;
     if (old != NULL && copy != NULL) {
@@ -97,7 +97,7 @@ void follow_append_device(struct follow_context *c, const xmlNode *device)
     }
 }
 
-void follow_report_host_local(struct follow_context *c, const char *what, const char *which)
+void follow_report_host_local_device(struct follow_context *c, const char *what, const char *which)
 {
     struct buf *b = &c->f->apart;
 
@@ -127,12 +127,12 @@ static int apply_live_changes(const struct domain *into, const struct domain *wa
 
     *text = NULL;
     xml_edit_init(&c.edit, into->xml, strlen(into->xml));
-    follow_disks(&c);
-    follow_firmware(&c);
+    follow_live_disk_changes(&c);
+    follow_live_firmware_path_changes(&c);
     if (f->whole) {
-        follow_cards(&c);
-        follow_devices(&c);
-        follow_size(&c);
+        follow_live_interface_changes(&c);
+        follow_live_device_changes(&c);
+        follow_live_memory_and_vcpu_changes(&c);
     }
     if (c.edit.changes > 0) {
         *text = xml_edit_apply(&c.edit);

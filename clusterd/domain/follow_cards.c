@@ -13,12 +13,12 @@
 #define X(text)  ((const xmlChar *)(text))
 #define NET_SIZE 200
 
-static bool is_card(const struct domain_device *dev)
+static bool is_network_interface(const struct domain_device *dev)
 {
     return strcmp(dev->kind, "interface") == 0;
 }
 
-static bool same_card(const struct domain_device *a, const struct domain_device *b)
+static bool interfaces_have_same_mac(const struct domain_device *a, const struct domain_device *b)
 {
     xmlChar *x = follow_get_attribute(xml_child(a->node, "mac", false), "address");
     xmlChar *y = follow_get_attribute(xml_child(b->node, "mac", false), "address");
@@ -33,7 +33,7 @@ static const struct domain_device *find_matching_card(const struct domain *d,
                                                       const struct domain_device *card)
 {
     for (size_t i = 0; i < d->n_devices; i++) {
-        if (is_card(&d->devices[i]) && same_card(&d->devices[i], card)) {
+        if (is_network_interface(&d->devices[i]) && interfaces_have_same_mac(&d->devices[i], card)) {
             return &d->devices[i];
         }
     }
@@ -45,7 +45,8 @@ static const struct domain_device *find_matching_card(const struct domain *d,
 static bool has_card_without_mac(const struct domain *d)
 {
     for (size_t i = 0; i < d->n_devices; i++) {
-        if (is_card(&d->devices[i]) && !same_card(&d->devices[i], &d->devices[i])) {
+        if (is_network_interface(&d->devices[i]) &&
+            !interfaces_have_same_mac(&d->devices[i], &d->devices[i])) {
             return true;
         }
     }
@@ -66,7 +67,7 @@ static void describe_network(const struct domain_device *card, char out[NET_SIZE
     xmlFree(network);
 }
 
-static bool is_down(const struct domain_device *card)
+static bool interface_link_is_down(const struct domain_device *card)
 {
     xmlChar *state = follow_get_attribute(xml_child(card->node, "link", false), "state");
     bool down = state != NULL && xmlStrEqual(state, X("down"));
@@ -75,7 +76,7 @@ static bool is_down(const struct domain_device *card)
     return down;
 }
 
-static const char *mac_of(const struct domain_device *card, char out[24])
+static const char *get_interface_mac(const struct domain_device *card, char out[24])
 {
     xmlChar *mac = follow_get_attribute(xml_child(card->node, "mac", false), "address");
 
@@ -86,10 +87,11 @@ static const char *mac_of(const struct domain_device *card, char out[24])
 
 /* Copies a live interface without libvirt's runtime data: the port ID, the network's bridge and the host's
  * tap device. */
-static xmlNode *copy_card(const struct domain_device *now)
+static xmlNode *copy_interface_without_runtime_data(const struct domain_device *now)
 {
     static const char *const noted[] = {"bridge", "dev", "mode"};
-    xmlNode *copy = follow_copy_element(now->node), *source = copy ? xml_child(copy, "source", false) : NULL;
+    xmlNode *copy = follow_copy_without_runtime_data(now->node),
+            *source = copy ? xml_child(copy, "source", false) : NULL;
     xmlNode *target = copy ? xml_child(copy, "target", false) : NULL;
     xmlChar *dev = follow_get_attribute(target, "dev");
 
@@ -108,20 +110,20 @@ static xmlNode *copy_card(const struct domain_device *now)
 }
 
 /* Updates the interface's source and link state, the only parts that can change while it is attached. */
-static void change_card(struct follow_context *c, const struct domain_device *card,
-                        const struct domain_device *now, bool moved)
+static void update_interface_source_and_link(struct follow_context *c, const struct domain_device *card,
+                                             const struct domain_device *now, bool moved)
 {
-    xmlNode *copy = copy_card(now);
+    xmlNode *copy = copy_interface_without_runtime_data(now);
     xmlChar *type = follow_get_attribute(copy, "type");
 
     c->edit.failed |= copy == NULL;
     if (copy != NULL && moved) {
         if (type != NULL && strcmp(card->type, (const char *)type) != 0) {
-            xml_edit_attribute(&c->edit, card->node, "type", (const char *)type);
+            xml_edit_set_attribute(&c->edit, card->node, "type", (const char *)type);
         }
         follow_replace_child(c, card->node, copy, "source");
     }
-    if (copy != NULL && is_down(card) != is_down(now)) {
+    if (copy != NULL && interface_link_is_down(card) != interface_link_is_down(now)) {
         follow_replace_child(c, card->node, copy, "link");
     }
     xmlFree(type);
@@ -136,39 +138,40 @@ static void update_card_from_live(struct follow_context *c, const struct domain_
 
     describe_network(card, was);
     if (now == NULL) {
-        follow_report_change(c, "network card %s detached: %s", mac_of(card, mac), was);
+        follow_report_change(c, "network card %s detached: %s", get_interface_mac(card, mac), was);
         xml_edit_remove(&c->edit, into->node);
         return;
     }
     describe_network(now, is);
     if (strcmp(was, is) != 0) {
-        follow_report_change(c, "network card %s: %s -> %s", mac_of(card, mac), was, is);
+        follow_report_change(c, "network card %s: %s -> %s", get_interface_mac(card, mac), was, is);
     }
-    if (is_down(card) != is_down(now)) {
-        follow_report_change(c, "network card %s: link is %s", mac_of(card, mac),
-                             is_down(now) ? "down" : "up");
+    if (interface_link_is_down(card) != interface_link_is_down(now)) {
+        follow_report_change(c, "network card %s: link is %s", get_interface_mac(card, mac),
+                             interface_link_is_down(now) ? "down" : "up");
     }
-    if (strcmp(was, is) != 0 || is_down(card) != is_down(now)) {
-        change_card(c, into, now, strcmp(was, is) != 0);
+    if (strcmp(was, is) != 0 || interface_link_is_down(card) != interface_link_is_down(now)) {
+        update_interface_source_and_link(c, into, now, strcmp(was, is) != 0);
     }
 }
 
-static void attach_card(struct follow_context *c, const struct domain_device *now)
+static void add_interface_to_definition(struct follow_context *c, const struct domain_device *now)
 {
     char net[NET_SIZE], mac[24];
-    xmlNode *copy = copy_card(now);
+    xmlNode *copy = copy_interface_without_runtime_data(now);
 
     describe_network(now, net);
-    follow_report_change(c, "network card %s attached: %s", mac_of(now, mac), net);
+    follow_report_change(c, "network card %s attached: %s", get_interface_mac(now, mac), net);
     follow_append_device(c, copy);
     xmlFreeNode(copy);
 }
 
-void follow_cards(struct follow_context *c)
+void follow_live_interface_changes(struct follow_context *c)
 {
     for (size_t i = 0; i < c->was->n_devices; i++) {
         const struct domain_device *card = &c->was->devices[i];
-        const struct domain_device *into = is_card(card) ? find_matching_card(c->into, card) : NULL;
+        const struct domain_device *into =
+            is_network_interface(card) ? find_matching_card(c->into, card) : NULL;
 
         if (into != NULL && strcmp(into->source, card->source) == 0) {
             update_card_from_live(c, card, into);
@@ -179,13 +182,13 @@ void follow_cards(struct follow_context *c)
 
         char mac[24];
 
-        if (!is_card(now) || find_matching_card(c->was, now) != NULL) {
+        if (!is_network_interface(now) || find_matching_card(c->was, now) != NULL) {
             continue;
         }
         if (strcmp(now->type, "hostdev") == 0) {
-            follow_report_host_local(c, "passthrough network card", mac_of(now, mac));
+            follow_report_host_local_device(c, "passthrough network card", get_interface_mac(now, mac));
         } else if (find_matching_card(c->into, now) == NULL) {
-            attach_card(c, now);
+            add_interface_to_definition(c, now);
         }
     }
 }

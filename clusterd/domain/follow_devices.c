@@ -37,7 +37,7 @@ static const struct kind {
       "source/address@device"}},
 };
 
-static bool is_kind(const xmlNode *n, const struct kind *kind)
+static bool element_is_device_of_kind(const xmlNode *n, const struct kind *kind)
 {
     xmlChar *which;
     bool is;
@@ -64,12 +64,12 @@ static unsigned count_devices(const struct domain *d, const struct kind *kind)
     unsigned count = 0;
 
     for (const xmlNode *n = first_device_node(d); n != NULL; n = n->next) {
-        count += is_kind(n, kind);
+        count += element_is_device_of_kind(n, kind);
     }
     return count;
 }
 
-static xmlChar *value_at(const xmlNode *n, const char *path)
+static xmlChar *xml_value_at_path(const xmlNode *n, const char *path)
 {
     char name[32];
 
@@ -83,19 +83,19 @@ static xmlChar *value_at(const xmlNode *n, const char *path)
     return n == NULL ? NULL : *path == '@' ? follow_get_attribute(n, path + 1) : xmlNodeGetContent(n);
 }
 
-static void key_of(const xmlNode *n, const struct kind *kind, char key[KEY_SIZE])
+static void build_device_identity_key(const xmlNode *n, const struct kind *kind, char key[KEY_SIZE])
 {
     size_t len = 0;
 
     key[0] = '\0';
     for (size_t i = 0; i < sizeof kind->key / sizeof *kind->key && kind->key[i] != NULL; i++) {
         bool size = strcmp(kind->key[i], "target/size") == 0;
-        xmlChar *value = size ? NULL : value_at(n, kind->key[i]);
+        xmlChar *value = size ? NULL : xml_value_at_path(n, kind->key[i]);
         char text[80];
 
         (void)snprintf(text, sizeof text, "%s", value ? (const char *)value : "");
         if (size) {
-            (void)snprintf(text, sizeof text, "%" PRIu64 " MiB", follow_module_mib(n));
+            (void)snprintf(text, sizeof text, "%" PRIu64 " MiB", follow_memory_module_size_mib(n));
         }
         len += (size_t)snprintf(key + len, KEY_SIZE - len, "%s%s", len > 0 && *text ? " " : "", text);
         xmlFree(value);
@@ -110,8 +110,8 @@ static const xmlNode *find_nth_device(const struct domain *d, const struct kind 
     char other[KEY_SIZE];
 
     for (const xmlNode *n = first_device_node(d); n != NULL; n = n->next) {
-        if (is_kind(n, kind)) {
-            key_of(n, kind, other);
+        if (element_is_device_of_kind(n, kind)) {
+            build_device_identity_key(n, kind, other);
             if (strcmp(key, other) == 0 && nth-- == 0) {
                 return n;
             }
@@ -127,10 +127,10 @@ static const xmlNode *find_matching_device(const struct domain *d, const xmlNode
     char other[KEY_SIZE];
     unsigned before = 0;
 
-    key_of(n, kind, key);
+    build_device_identity_key(n, kind, key);
     for (const xmlNode *p = n->prev; p != NULL; p = p->prev) {
-        if (is_kind(p, kind)) {
-            key_of(p, kind, other);
+        if (element_is_device_of_kind(p, kind)) {
+            build_device_identity_key(p, kind, other);
             before += strcmp(key, other) == 0;
         }
     }
@@ -141,10 +141,11 @@ static const xmlNode *find_matching_device(const struct domain *d, const xmlNode
 
 /* Adds a device to the definition. A memory module's address is dropped, because libvirt assigns it at
  * each start. */
-static void attach_device(struct follow_context *c, const xmlNode *now, const struct kind *kind,
-                          const char *key)
+static void add_device_to_definition(struct follow_context *c, const xmlNode *now, const struct kind *kind,
+                                     const char *key)
 {
-    xmlNode *copy = follow_copy_element(now), *address = copy ? xml_child(copy, "address", false) : NULL;
+    xmlNode *copy = follow_copy_without_runtime_data(now),
+            *address = copy ? xml_child(copy, "address", false) : NULL;
 
     if (address != NULL && strcmp(kind->element, "memory") == 0) {
         xml_remove_element(address);
@@ -155,7 +156,7 @@ static void attach_device(struct follow_context *c, const xmlNode *now, const st
 }
 
 /* Adds up to `more` live devices of this kind that the definition lacks, starting with the last. */
-static void attach_new_devices(struct follow_context *c, const struct kind *kind, unsigned more)
+static void add_new_devices_to_definition(struct follow_context *c, const struct kind *kind, unsigned more)
 {
     const xmlNode *n = first_device_node(c->now);
     char key[KEY_SIZE];
@@ -164,19 +165,19 @@ static void attach_new_devices(struct follow_context *c, const struct kind *kind
         n = n->next;
     }
     for (; n != NULL && more > 0; n = n->prev) {
-        if (!is_kind(n, kind) || find_matching_device(c->was, n, kind, key) != NULL) {
+        if (!element_is_device_of_kind(n, kind) || find_matching_device(c->was, n, kind, key) != NULL) {
             continue;
         }
         more--;
         if (strcmp(kind->element, "hostdev") == 0) {
-            follow_report_host_local(c, kind->for_people, key);
+            follow_report_host_local_device(c, kind->for_people, key);
         } else if (find_matching_device(c->into, n, kind, key) == NULL) {
-            attach_device(c, n, kind, key);
+            add_device_to_definition(c, n, kind, key);
         }
     }
 }
 
-static void detach_removed_devices(struct follow_context *c, const struct kind *kind, unsigned less)
+static void remove_detached_devices(struct follow_context *c, const struct kind *kind, unsigned less)
 {
     char key[KEY_SIZE];
 
@@ -184,7 +185,7 @@ static void detach_removed_devices(struct follow_context *c, const struct kind *
         const xmlNode *into;
 
         /* Skip devices with a startupPolicy: libvirt omits them at the start if this host lacks them. */
-        if (!is_kind(n, kind) || find_matching_device(c->now, n, kind, key) != NULL ||
+        if (!element_is_device_of_kind(n, kind) || find_matching_device(c->now, n, kind, key) != NULL ||
             xmlHasProp(xml_child(n, "source", false), X("startupPolicy")) != NULL) {
             continue;
         }
@@ -197,15 +198,15 @@ static void detach_removed_devices(struct follow_context *c, const struct kind *
     }
 }
 
-void follow_devices(struct follow_context *c)
+void follow_live_device_changes(struct follow_context *c)
 {
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         unsigned was = count_devices(c->was, &kinds[i]), now = count_devices(c->now, &kinds[i]);
 
         if (now > was) {
-            attach_new_devices(c, &kinds[i], now - was);
+            add_new_devices_to_definition(c, &kinds[i], now - was);
         } else if (was > now) {
-            detach_removed_devices(c, &kinds[i], was - now);
+            remove_detached_devices(c, &kinds[i], was - now);
         }
     }
 }

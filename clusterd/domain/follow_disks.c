@@ -11,7 +11,7 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-static bool is_drive(const struct domain_disk *k)
+static bool is_cdrom_or_floppy(const struct domain_disk *k)
 {
     return strcmp(k->device, "cdrom") == 0 || strcmp(k->device, "floppy") == 0;
 }
@@ -32,21 +32,21 @@ static const char *image_at_depth(const struct domain *d, const struct domain_di
     return NULL;
 }
 
-static bool same_image(const struct follow_context *c, const char *was, const char *is)
+static bool paths_name_same_image(const struct follow_context *c, const char *was, const char *is)
 {
     return strcmp(was, is) == 0 || (c->f->same && *was && *is && c->f->same(was, is));
 }
 
 /* Returns true if the disk's chain has changed, as far down as the definition names it. A different path
  * to the same file is not a change. */
-static bool chain_has_changed(const struct follow_context *c, const struct domain_disk *disk,
-                              const struct domain_disk *now)
+static bool backing_chain_has_changed(const struct follow_context *c, const struct domain_disk *disk,
+                                      const struct domain_disk *now)
 {
     const char *was, *is;
 
     for (unsigned below = 0; (was = image_at_depth(c->was, disk, below)) != NULL; below++) {
         is = image_at_depth(c->now, now, below);
-        if (!same_image(c, was, is ? is : "")) {
+        if (!paths_name_same_image(c, was, is ? is : "")) {
             return true;
         }
     }
@@ -61,7 +61,7 @@ static void update_disk_source(struct follow_context *c, const struct domain_dis
     const xmlNode *driver = xml_child(disk->node, "driver", false);
 
     if (strcmp(disk->type, now->type) != 0) {
-        xml_edit_attribute(&c->edit, disk->node, "type", now->type);
+        xml_edit_set_attribute(&c->edit, disk->node, "type", now->type);
     }
     follow_replace_child(c, disk->node, now->node, "source");
     follow_replace_child(c, disk->node, now->node, "auth"); /* the older location of the source's <auth> */
@@ -71,7 +71,7 @@ static void update_disk_source(struct follow_context *c, const struct domain_dis
     if (driver == NULL) {
         follow_replace_child(c, disk->node, now->node, "driver");
     } else if (strcmp(disk->format, now->format) != 0) {
-        xml_edit_attribute(&c->edit, driver, "type", *now->format ? now->format : NULL);
+        xml_edit_set_attribute(&c->edit, driver, "type", *now->format ? now->format : NULL);
     }
 }
 
@@ -103,10 +103,10 @@ static void change_medium(struct follow_context *c, const struct domain_disk *dr
         follow_replace_child(c, drive->node, NULL, "source");
         follow_replace_child(c, drive->node, NULL, "backingStore");
         if (strcmp(drive->type, "file") != 0) {
-            xml_edit_attribute(&c->edit, drive->node, "type", "file");
+            xml_edit_set_attribute(&c->edit, drive->node, "type", "file");
         }
         if (driver != NULL && strcmp(drive->format, "raw") != 0 && *drive->format) {
-            xml_edit_attribute(&c->edit, driver, "type", "raw");
+            xml_edit_set_attribute(&c->edit, driver, "type", "raw");
         }
     }
 }
@@ -117,7 +117,7 @@ static void change_medium(struct follow_context *c, const struct domain_disk *dr
  * only images are compared. */
 static bool disk_is_ignored(const struct follow_context *c, const struct domain_disk *disk)
 {
-    return disk->transient || (is_drive(disk) && !c->f->whole);
+    return disk->transient || (is_cdrom_or_floppy(disk) && !c->f->whole);
 }
 
 static void update_disk_from_live(struct follow_context *c, const struct domain_disk *disk,
@@ -133,11 +133,11 @@ static void update_disk_from_live(struct follow_context *c, const struct domain_
     if (now == NULL) {
         follow_report_change(c, "disk %s detached: %s", disk->target, image);
         xml_edit_remove(&c->edit, into->node);
-    } else if (chain_has_changed(c, disk, now) && is_drive(disk)) {
+    } else if (backing_chain_has_changed(c, disk, now) && is_cdrom_or_floppy(disk)) {
         follow_report_change(c, *now->source ? "%s: %s -> %s" : "%s: %s ejected", disk->target, image,
                              now->source);
         change_medium(c, into, now);
-    } else if (chain_has_changed(c, disk, now)) {
+    } else if (backing_chain_has_changed(c, disk, now)) {
         bool other = strcmp(disk->source, now->source) != 0;
 
         follow_report_change(c, other ? "%s: %s -> %s" : "%s: %s for %s", disk->target,
@@ -166,7 +166,8 @@ static void apply_disk_safety_rules(const struct follow_context *c, xmlNode *dis
     }
 }
 
-static bool is_scsi(const xmlNode *n, const char *element, const char *attribute, const xmlChar *number)
+static bool element_is_scsi_with_index(const xmlNode *n, const char *element, const char *attribute,
+                                       const xmlChar *number)
 {
     xmlChar *type = xmlStrEqual(n->name, X(element)) ? follow_get_attribute(n, attribute) : NULL;
     xmlChar *own = follow_get_attribute(n, "index");
@@ -183,7 +184,7 @@ static const xmlNode *find_scsi_controller(const struct domain *d, const xmlChar
     const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", false);
 
     for (const xmlNode *n = devices ? devices->children : NULL; n != NULL; n = n->next) {
-        if (n->type == XML_ELEMENT_NODE && is_scsi(n, "controller", "type", number)) {
+        if (n->type == XML_ELEMENT_NODE && element_is_scsi_with_index(n, "controller", "type", number)) {
             return n;
         }
     }
@@ -195,7 +196,7 @@ static bool has_scsi_disks(const struct domain *d)
     for (size_t i = 0; i < d->n_disks; i++) {
         const xmlNode *target = xml_child(d->disks[i].node, "target", false);
 
-        if (target != NULL && is_scsi(target, "target", "bus", NULL)) {
+        if (target != NULL && element_is_scsi_with_index(target, "target", "bus", NULL)) {
             return true;
         }
     }
@@ -204,16 +205,16 @@ static bool has_scsi_disks(const struct domain *d)
 
 /* Also adds the controller that was attached with a SCSI disk, because libvirt's default controller is a
  * different model. */
-static void attach_controller(struct follow_context *c, const xmlNode *disk)
+static void add_scsi_controller_to_definition(struct follow_context *c, const xmlNode *disk)
 {
     const xmlNode *target = xml_child(disk, "target", false), *now;
     xmlChar *number = follow_get_attribute(xml_child(disk, "address", false), "controller");
 
-    now = target != NULL && number != NULL && is_scsi(target, "target", "bus", NULL)
+    now = target != NULL && number != NULL && element_is_scsi_with_index(target, "target", "bus", NULL)
               ? find_scsi_controller(c->now, number)
               : NULL;
     if (now != NULL && find_scsi_controller(c->into, number) == NULL && !has_scsi_disks(c->into)) {
-        xmlNode *copy = follow_copy_element(now);
+        xmlNode *copy = follow_copy_without_runtime_data(now);
 
         follow_append_device(c, copy);
         xmlFreeNode(copy);
@@ -221,9 +222,9 @@ static void attach_controller(struct follow_context *c, const xmlNode *disk)
     xmlFree(number);
 }
 
-static void attach_disk(struct follow_context *c, const struct domain_disk *now)
+static void add_disk_to_definition(struct follow_context *c, const struct domain_disk *now)
 {
-    xmlNode *copy = follow_copy_element(now->node),
+    xmlNode *copy = follow_copy_without_runtime_data(now->node),
             *chain = copy ? xml_child(copy, "backingStore", false) : NULL;
 
     if (chain != NULL) { /* libvirt reads the chain from the image */
@@ -231,14 +232,14 @@ static void attach_disk(struct follow_context *c, const struct domain_disk *now)
     }
     if (copy != NULL) {
         apply_disk_safety_rules(c, copy, now);
-        attach_controller(c, copy);
+        add_scsi_controller_to_definition(c, copy);
     }
     follow_report_change(c, "disk %s attached: %s", now->target, *now->source ? now->source : "empty");
     follow_append_device(c, copy);
     xmlFreeNode(copy);
 }
 
-void follow_disks(struct follow_context *c)
+void follow_live_disk_changes(struct follow_context *c)
 {
     for (size_t i = 0; i < c->was->n_disks; i++) {
         const struct domain_disk *disk = &c->was->disks[i];
@@ -255,14 +256,14 @@ void follow_disks(struct follow_context *c)
 
         if (now->below == 0 && domain_disk(c->was, now->target) == NULL &&
             domain_disk(c->into, now->target) == NULL) {
-            attach_disk(c, now);
+            add_disk_to_definition(c, now);
         }
     }
 }
 
 /* ---- listing the VM's images ---- */
 
-static void add_image(struct buf *images, const char *key, const char *path)
+static void append_image_path_line(struct buf *images, const char *key, const char *path)
 {
     if (*path) {
         buf_raw(images, key, strlen(key));
@@ -275,27 +276,29 @@ static void add_image(struct buf *images, const char *key, const char *path)
  * `whole`, read-only disks are listed like backing files, because each host may have its own copy. */
 void follow_list_images(const struct domain *d, const struct domain *now, bool whole, struct buf *images)
 {
-    const struct domain_device *tpm = firmware_tpm(d);
+    const struct domain_device *tpm = firmware_find_emulated_tpm(d);
 
-    add_image(images, "image: ", firmware_variables_path(d));
-    add_image(images, "image: ", tpm != NULL ? tpm->source : "");
+    append_image_path_line(images, "image: ", firmware_variables_path(d));
+    append_image_path_line(images, "image: ", tpm != NULL ? tpm->source : "");
     for (size_t i = 0; i < d->n_disks; i++) {
         if (d->disks[i].below == 0) {
-            add_image(images, whole && !d->disks[i].writable ? "below: " : "image: ", d->disks[i].source);
+            append_image_path_line(
+                images, whole && !d->disks[i].writable ? "below: " : "image: ", d->disks[i].source);
         }
         if (d->disks[i].below == 0 && d->disks[i].writable && d->disks[i].shareable) {
-            add_image(images, "shared: ", d->disks[i].source);
-            add_image(images, "reserved: ", d->disks[i].reservations ? d->disks[i].source : "");
+            append_image_path_line(images, "shared: ", d->disks[i].source);
+            append_image_path_line(images, "reserved: ", d->disks[i].reservations ? d->disks[i].source : "");
         }
     }
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *disk = &d->disks[i], *end = now->disks + now->n_disks;
-        const struct domain_disk *k = disk->below == 0 && *disk->target && !is_drive(disk) && !disk->transient
-                                          ? domain_disk(now, disk->target)
-                                          : NULL;
+        const struct domain_disk *k =
+            disk->below == 0 && *disk->target && !is_cdrom_or_floppy(disk) && !disk->transient
+                ? domain_disk(now, disk->target)
+                : NULL;
 
         for (k = k ? k + 1 : end; k < end && k->below > 0; k++) {
-            add_image(images, "below: ", k->source);
+            append_image_path_line(images, "below: ", k->source);
         }
     }
 }

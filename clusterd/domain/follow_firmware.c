@@ -25,15 +25,16 @@ static void update_nvram_path(struct follow_context *c)
     }
     follow_report_change(c, "UEFI variables: %s -> %s", was, now);
     if (c->into->nvram.source_node != NULL) {
-        xml_edit_attribute(&c->edit, c->into->nvram.source_node, "file", now);
+        xml_edit_set_attribute(&c->edit, c->into->nvram.source_node, "file", now);
     } else {
-        xml_edit_content(&c->edit, c->into->nvram.node, now);
+        xml_edit_set_content(&c->edit, c->into->nvram.node, now);
     }
 }
 
 static void update_tpm_path(struct follow_context *c)
 {
-    const struct domain_device *was = firmware_tpm(c->was), *into = firmware_tpm(c->into);
+    const struct domain_device *was = firmware_find_emulated_tpm(c->was),
+                               *into = firmware_find_emulated_tpm(c->into);
     char now[FIRMWARE_PATH_SIZE];
 
     if (was == NULL || into == NULL || !firmware_tpm_state_path(c->now, now) ||
@@ -41,11 +42,11 @@ static void update_tpm_path(struct follow_context *c)
         return;
     }
     follow_report_change(c, "TPM: %s -> %s", was->source, now);
-    xml_edit_attribute(&c->edit, xml_child(xml_child(into->node, "backend", false), "source", false), "path",
-                       now);
+    xml_edit_set_attribute(&c->edit, xml_child(xml_child(into->node, "backend", false), "source", false),
+                           "path", now);
 }
 
-void follow_firmware(struct follow_context *c)
+void follow_live_firmware_path_changes(struct follow_context *c)
 {
     update_nvram_path(c);
     update_tpm_path(c);

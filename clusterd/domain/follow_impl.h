@@ -22,7 +22,7 @@ void follow_report_change(struct follow_context *c, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 /* Copies an element of the running VM without libvirt's runtime data, such as aliases. The caller frees
  * the copy with xmlFreeNode(). Returns NULL if out of memory. */
-xmlNode *follow_copy_element(const xmlNode *of);
+xmlNode *follow_copy_without_runtime_data(const xmlNode *of);
 /* Returns the attribute's value, which the caller frees with xmlFree(), or NULL. */
 xmlChar *follow_get_attribute(const xmlNode *n, const char *attribute);
 /* Replaces the device's child element `name` with the one in `now`. Removes the child if `now` is NULL or
@@ -33,16 +33,16 @@ void follow_replace_child(struct follow_context *c, const xmlNode *device, const
 void follow_append_device(struct follow_context *c, const xmlNode *device);
 
 /* Records a host-local device of the running VM, which is not added to the definition. */
-void follow_report_host_local(struct follow_context *c, const char *what, const char *which);
+void follow_report_host_local_device(struct follow_context *c, const char *what, const char *which);
 /* Returns the size of a memory module, a <memory> element under <devices>. */
-uint64_t follow_module_mib(const xmlNode *module);
+uint64_t follow_memory_module_size_mib(const xmlNode *module);
 
 /* Each of these functions compares one part of the domain. */
-void follow_disks(struct follow_context *c);
-void follow_cards(struct follow_context *c);
-void follow_devices(struct follow_context *c);
-void follow_firmware(struct follow_context *c);
-void follow_size(struct follow_context *c);
+void follow_live_disk_changes(struct follow_context *c);
+void follow_live_interface_changes(struct follow_context *c);
+void follow_live_device_changes(struct follow_context *c);
+void follow_live_firmware_path_changes(struct follow_context *c);
+void follow_live_memory_and_vcpu_changes(struct follow_context *c);
 /* Appends d's images to `images`, in the format of struct follow. The backing files are taken from `now`. */
 void follow_list_images(const struct domain *d, const struct domain *now, bool whole, struct buf *images);
 

@@ -16,40 +16,41 @@
 
 /* ---- memory ---- */
 
-uint64_t follow_module_mib(const xmlNode *module)
+uint64_t follow_memory_module_size_mib(const xmlNode *module)
 {
     const xmlNode *size = xml_child(xml_child(module, "target", false), "size", false);
     xmlChar *unit = follow_get_attribute(size, "unit"), *text = size ? xmlNodeGetContent(size) : NULL;
     uint64_t bytes =
-        text ? strtoull((const char *)text, NULL, 10) * size_unit_scale(unit ? (const char *)unit : "") : 0;
+        text ? strtoull((const char *)text, NULL, 10) * size_bytes_per_unit(unit ? (const char *)unit : "")
+             : 0;
 
     xmlFree(unit);
     xmlFree(text);
     return bytes / MIB;
 }
 
-static uint64_t modules_mib(const struct domain *d)
+static uint64_t total_memory_modules_mib(const struct domain *d)
 {
     const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", false);
     uint64_t sum = 0;
 
     for (const xmlNode *n = xml_child(devices, "memory", false); n != NULL; n = n->next) {
-        sum += xmlStrEqual(n->name, X("memory")) ? follow_module_mib(n) : 0;
+        sum += xmlStrEqual(n->name, X("memory")) ? follow_memory_module_size_mib(n) : 0;
     }
     return sum;
 }
 
-static void put_mib(struct follow_context *c, const xmlNode *element, uint64_t mib)
+static void set_element_size_mib(struct follow_context *c, const xmlNode *element, uint64_t mib)
 {
     char text[NUMBER_SIZE];
 
     (void)snprintf(text, sizeof text, "%" PRIu64, mib);
-    xml_edit_attribute(&c->edit, element, "unit", "MiB");
-    xml_edit_content(&c->edit, element, text);
+    xml_edit_set_attribute(&c->edit, element, "unit", "MiB");
+    xml_edit_set_content(&c->edit, element, text);
 }
 
 /* Returns the balloon's size if it differs from the definition's, and otherwise 0. */
-static uint64_t balloon_mib(const struct follow_context *c, uint64_t was, uint64_t now)
+static uint64_t changed_balloon_size_mib(const struct follow_context *c, uint64_t was, uint64_t now)
 {
     uint64_t kib = now != was && c->f->balloon_kib != NULL ? c->f->balloon_kib() : 0;
     uint64_t mib = (kib + KIB_OF_MIB - 1) / KIB_OF_MIB;
@@ -64,7 +65,7 @@ static void set_current_memory(struct follow_context *c, const xmlNode *memory, 
     xmlNode *made;
 
     if (current != NULL) {
-        put_mib(c, current, mib);
+        set_element_size_mib(c, current, mib);
         return;
     }
     (void)snprintf(text, sizeof text, "%" PRIu64, mib);
@@ -75,31 +76,33 @@ static void set_current_memory(struct follow_context *c, const xmlNode *memory, 
 }
 
 /* Updates <memory>, which includes the memory modules, and <currentMemory>, which is the balloon's size. */
-static void follow_memory(struct follow_context *c, const struct domain_size *was,
-                          const struct domain_size *now, const struct domain_size *into)
+static void update_memory_from_live(struct follow_context *c, const struct domain_size *was,
+                                    const struct domain_size *now, const struct domain_size *into)
 {
     const xmlNode *root = xmlDocGetRootElement(c->into->tree), *memory = xml_child(root, "memory", false);
     const xmlNode *current = xml_child(root, "currentMemory", false);
-    uint64_t more = modules_mib(c->now) - modules_mib(c->was); /* wraps around if modules were removed */
+    uint64_t more = total_memory_modules_mib(c->now) -
+                    total_memory_modules_mib(c->was); /* wraps around if modules were removed */
     uint64_t had = was->current_mib + more;
-    uint64_t has = into->current_mib == was->current_mib ? balloon_mib(c, had, now->current_mib) : 0;
+    uint64_t has =
+        into->current_mib == was->current_mib ? changed_balloon_size_mib(c, had, now->current_mib) : 0;
 
     if (memory != NULL && more != 0) {
-        put_mib(c, memory, into->memory_mib + more);
+        set_element_size_mib(c, memory, into->memory_mib + more);
     }
     if (memory != NULL && has != 0) {
         follow_report_change(c, "memory %" PRIu64 " -> %" PRIu64 " MiB", had, has);
         set_current_memory(c, memory, current, has);
     } else if (current != NULL && more != 0) {
-        put_mib(c, current, into->current_mib + more);
+        set_element_size_mib(c, current, into->current_mib + more);
     }
 }
 
 /* ---- vCPUs ---- */
 
 /* Updates only the current vCPU count, because the maximum cannot change while the VM runs. */
-static void follow_cpus(struct follow_context *c, const struct domain_size *was,
-                        const struct domain_size *now, const struct domain_size *into)
+static void update_vcpu_count_from_live(struct follow_context *c, const struct domain_size *was,
+                                        const struct domain_size *now, const struct domain_size *into)
 {
     const xmlNode *root = xmlDocGetRootElement(c->into->tree), *vcpu = xml_child(root, "vcpu", false);
     char text[NUMBER_SIZE];
@@ -109,16 +112,17 @@ static void follow_cpus(struct follow_context *c, const struct domain_size *was,
     }
     follow_report_change(c, "cpus %u -> %u", was->current_cpus, now->current_cpus);
     (void)snprintf(text, sizeof text, "%u", now->current_cpus);
-    xml_edit_attribute(&c->edit, vcpu, "current", now->current_cpus < into->cpus ? text : NULL);
+    xml_edit_set_attribute(&c->edit, vcpu, "current", now->current_cpus < into->cpus ? text : NULL);
     if (xml_child(root, "vcpus", false) != NULL) {
         follow_replace_child(c, root, xmlDocGetRootElement(c->now->tree), "vcpus");
     }
 }
 
-void follow_size(struct follow_context *c)
+void follow_live_memory_and_vcpu_changes(struct follow_context *c)
 {
-    struct domain_size was = domain_size(c->was), now = domain_size(c->now), into = domain_size(c->into);
+    struct domain_size was = domain_get_memory_and_vcpus(c->was), now = domain_get_memory_and_vcpus(c->now),
+                       into = domain_get_memory_and_vcpus(c->into);
 
-    follow_memory(c, &was, &now, &into);
-    follow_cpus(c, &was, &now, &into);
+    update_memory_from_live(c, &was, &now, &into);
+    update_vcpu_count_from_live(c, &was, &now, &into);
 }

@@ -11,7 +11,7 @@
 
 #define DIGITS "0123456789abcdefABCDEF"
 
-static xmlChar *address_text(const struct domain_device *card)
+static xmlChar *copy_mac_address_attribute(const struct domain_device *card)
 {
     return xmlGetNoNsProp(xml_child(card->node, "mac", true), (const xmlChar *)"address");
 }
@@ -36,7 +36,7 @@ static const char *parse_mac(const char *at, char out[MAC_SIZE])
 
 bool mac_of_card(const struct domain_device *card, char out[MAC_SIZE])
 {
-    AUTO_XML_TEXT xmlChar *text = address_text(card);
+    AUTO_XML_TEXT xmlChar *text = copy_mac_address_attribute(card);
     const char *end = text != NULL ? parse_mac((const char *)text, out) : NULL;
 
     return end != NULL && *end == '\0';
@@ -56,7 +56,7 @@ static const char *next_mac_in_text(const char *at, bool *in_tag, char found[MAC
     return NULL;
 }
 
-bool mac_in_text(const char *xml, const char *mac)
+bool mac_occurs_in_xml_text(const char *xml, const char *mac)
 {
     char found[MAC_SIZE];
     bool in_tag = false;
@@ -69,7 +69,7 @@ bool mac_in_text(const char *xml, const char *mac)
     return false;
 }
 
-uint64_t mac_summary(const char *xml)
+uint64_t mac_build_bloom_filter(const char *xml)
 {
     char found[MAC_SIZE];
     uint64_t summary = 0;
@@ -83,13 +83,13 @@ uint64_t mac_summary(const char *xml)
     return summary;
 }
 
-bool mac_summaries_overlap(uint64_t a, uint64_t b)
+bool mac_bloom_filters_overlap(uint64_t a, uint64_t b)
 {
     return (uint32_t)(a & b) != 0 && (a & b) >> 32 != 0;
 }
 
 /* Parses other notations: 52-54-00-AA-BB-01, 5254.00aa.bb01 or 525400aabb01. */
-static bool parse_other_notation(const char *at, char out[MAC_SIZE])
+static bool parse_nonstandard_mac(const char *at, char out[MAC_SIZE])
 {
     for (size_t i = 0; i < 6; i++) {
         if (strspn(at, DIGITS) < 2) {
@@ -103,14 +103,14 @@ static bool parse_other_notation(const char *at, char out[MAC_SIZE])
     return *at == '\0';
 }
 
-void mac_adapt(struct domain *d, struct buf *said)
+void mac_normalize_notation(struct domain *d, struct buf *said)
 {
     for (size_t i = 0; i < d->n_devices; i++) {
         const struct domain_device *card = &d->devices[i];
-        AUTO_XML_TEXT xmlChar *text = address_text(card);
+        AUTO_XML_TEXT xmlChar *text = copy_mac_address_attribute(card);
         char mac[MAC_SIZE];
 
-        if (text != NULL && !mac_of_card(card, mac) && parse_other_notation((const char *)text, mac)) {
+        if (text != NULL && !mac_of_card(card, mac) && parse_nonstandard_mac((const char *)text, mac)) {
             (void)xmlSetProp(xml_child(card->node, "mac", true), (const xmlChar *)"address",
                              (const xmlChar *)mac);
             adapt_report_change(said, "MAC address '%s' is now written as %s, the form that libvirt accepts",
@@ -119,9 +119,9 @@ void mac_adapt(struct domain *d, struct buf *said)
     }
 }
 
-int mac_check(const struct domain_device *card, struct err *err)
+int mac_check_is_valid_unicast(const struct domain_device *card, struct err *err)
 {
-    AUTO_XML_TEXT xmlChar *text = address_text(card);
+    AUTO_XML_TEXT xmlChar *text = copy_mac_address_attribute(card);
     char mac[MAC_SIZE];
     bool readable = mac_of_card(card, mac);
 

@@ -15,7 +15,7 @@ static const struct family {
     {"virt", "virt-"},  {"pseries", "pseries-"}, {"s390-ccw-virtio", "s390-ccw-virtio-"},
 };
 
-static const struct family *family_of(const char *type)
+static const struct family *find_machine_type_family(const char *type)
 {
     for (size_t i = 0; i < sizeof families / sizeof *families; i++) {
         if (strcmp(type, families[i].alias) == 0 ||
@@ -28,7 +28,7 @@ static const struct family *family_of(const char *type)
 
 const char *machine_alias(const char *type)
 {
-    const struct family *f = family_of(type);
+    const struct family *f = find_machine_type_family(type);
 
     return f != NULL ? f->alias : NULL;
 }
@@ -40,14 +40,14 @@ bool machine_is_alias(const char *type)
     return alias != NULL && strcmp(alias, type) == 0;
 }
 
-static xmlNode *type_element(const xmlDoc *domain)
+static xmlNode *find_os_type_element(const xmlDoc *domain)
 {
     return xml_child(xml_child(xmlDocGetRootElement(domain), "os", true), "type", true);
 }
 
 void machine_type_of(const xmlDoc *domain, char type[OFFER_SIZE])
 {
-    const xmlNode *n = type_element(domain);
+    const xmlNode *n = find_os_type_element(domain);
     AUTO_XML_TEXT xmlChar *machine = n != NULL ? xmlGetNoNsProp(n, X("machine")) : NULL;
     AUTO_XML_TEXT xmlChar *arch = n != NULL ? xmlGetNoNsProp(n, X("arch")) : NULL;
     bool x86 = n != NULL && (arch == NULL || xmlStrEqual(arch, X("x86_64")) || xmlStrEqual(arch, X("i686")));
@@ -55,9 +55,9 @@ void machine_type_of(const xmlDoc *domain, char type[OFFER_SIZE])
     (void)snprintf(type, OFFER_SIZE, "%s", machine != NULL ? (const char *)machine : x86 ? "pc" : "");
 }
 
-bool machine_set(xmlDoc *domain, const char *type)
+bool machine_set_domain_type(xmlDoc *domain, const char *type)
 {
-    xmlNode *n = type_element(domain);
+    xmlNode *n = find_os_type_element(domain);
 
     return n != NULL && xmlSetProp(n, X("machine"), X(type)) != NULL;
 }
@@ -69,15 +69,15 @@ void machine_resolve_alias(xmlDoc *given, const xmlDoc *stored)
     machine_type_of(given, alias);
     machine_type_of(stored, type);
     if (machine_alias(type) != NULL && !machine_is_alias(type) && strcmp(machine_alias(type), alias) == 0) {
-        (void)machine_set(given, type);
+        (void)machine_set_domain_type(given, type);
     }
 }
 
 /* Returns true for a plain version such as "pc-q35-7.2" or "pc-q35-rhel9.4.0", but not for a variant such
  * as "pc-q35-jammy" or "pseries-2.12-sxxm". */
-static bool is_version_of(const char *type, const char *alias)
+static bool is_versioned_type_of_alias(const char *type, const char *alias)
 {
-    const struct family *f = family_of(type);
+    const struct family *f = find_machine_type_family(type);
     const char *version;
 
     if (f == NULL || strcmp(f->alias, alias) != 0 || strcmp(type, alias) == 0) {
@@ -89,30 +89,32 @@ static bool is_version_of(const char *type, const char *alias)
            version[strspn(version, "0123456789.")] == '\0';
 }
 
-static bool all_hosts_offer(const struct domain *d, const char *type, const char *const *offers,
-                            unsigned hosts)
+static bool all_hosts_offer_machine_type(const struct domain *d, const char *type, const char *const *offers,
+                                         unsigned hosts)
 {
     for (unsigned i = 0; i < hosts; i++) {
-        if (offers_list_machines_of(offers[i], d) && !offers_have(offers[i], "machine", type)) {
+        if (offers_cover_domain_machine_types(offers[i], d) &&
+            !offers_contain_key_value(offers[i], "machine", type)) {
             return false;
         }
     }
     return true;
 }
 
-bool machine_newest(const struct domain *d, const char *alias, const char *const *offers, unsigned hosts,
-                    char type[OFFER_SIZE])
+bool machine_find_newest_common_type(const struct domain *d, const char *alias, const char *const *offers,
+                                     unsigned hosts, char type[OFFER_SIZE])
 {
     char candidate[OFFER_SIZE];
     unsigned first = 0;
 
-    while (first < hosts && !offers_list_machines_of(offers[first], d)) {
+    while (first < hosts && !offers_cover_domain_machine_types(offers[first], d)) {
         first++;
     }
     type[0] = '\0';
-    for (const char *at = first < hosts ? offers[first] : ""; offers_next(&at, "machine", candidate);) {
-        if (is_version_of(candidate, alias) && strverscmp(candidate, type) > 0 &&
-            all_hosts_offer(d, candidate, offers, hosts)) {
+    for (const char *at = first < hosts ? offers[first] : "";
+         offers_next_value_for_key(&at, "machine", candidate);) {
+        if (is_versioned_type_of_alias(candidate, alias) && strverscmp(candidate, type) > 0 &&
+            all_hosts_offer_machine_type(d, candidate, offers, hosts)) {
             memcpy(type, candidate, strlen(candidate) + 1);
         }
     }

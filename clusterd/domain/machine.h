@@ -16,11 +16,11 @@ const char *machine_alias(const char *type);
 bool machine_is_alias(const char *type);
 /* Finds the newest type of the alias's family that all these hosts offer. Skips hosts whose machine types
  * do not apply to the domain. Returns false if there is no such type. */
-bool machine_newest(const struct domain *d, const char *alias, const char *const *offers, unsigned hosts,
-                    char type[OFFER_SIZE]);
+bool machine_find_newest_common_type(const struct domain *d, const char *alias, const char *const *offers,
+                                     unsigned hosts, char type[OFFER_SIZE]);
 /* Sets the machine type in the XML tree only. Returns false if there is no <os><type>, or if out of
  * memory. */
-bool machine_set(struct _xmlDoc *domain, const char *type);
+bool machine_set_domain_type(struct _xmlDoc *domain, const char *type);
 /* If `given` uses an alias, replaces it with the type of that family in `stored`, so that the two can be
  * compared. */
 void machine_resolve_alias(struct _xmlDoc *given, const struct _xmlDoc *stored);

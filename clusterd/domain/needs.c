@@ -145,7 +145,7 @@ static void add_os_needs(struct needs_collector *t)
 }
 
 /* Older nodes report no checksum of these files, so comparing contents would rule those nodes out. */
-static void add_data_file(struct needs_collector *t, xmlNode *n, const char *what, const char *path)
+static void add_data_file_need(struct needs_collector *t, xmlNode *n, const char *what, const char *path)
 {
     struct domain_need *need = path[0] == '/' ? add_need(t, n, NEED_FILE, what, path) : NULL;
 
@@ -195,7 +195,7 @@ static void add_qemu_file_needs(struct needs_collector *t, xmlNode *commandline)
         }
         for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
             if (strcmp(option, options[i].option) == 0) {
-                add_data_file(t, n, options[i].what, file_option_value(t, argument));
+                add_data_file_need(t, n, options[i].what, file_option_value(t, argument));
             }
         }
         option = argument + (strncmp(argument, "--", 2) == 0);
@@ -213,7 +213,7 @@ static void add_data_file_needs(struct needs_collector *t)
         } else if (xmlStrEqual(n->name, X("sysinfo"))) {
             for (xmlNode *entry = xmlFirstElementChild(n); entry != NULL;
                  entry = xmlNextElementSibling(entry)) {
-                add_data_file(t, entry, "the VM's fw_cfg file", value_at_path(t, entry, "@file"));
+                add_data_file_need(t, entry, "the VM's fw_cfg file", value_at_path(t, entry, "@file"));
             }
         }
     }
@@ -398,8 +398,8 @@ int domain_needs(const struct domain *d, struct domain_needs *out)
     const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", d->tidy);
 
     *out = (struct domain_needs){.n = 0};
-    out->blocker = domain_blocker(d);
-    out->fixed = domain_format_blocks_migration(d);
+    out->blocker = domain_find_migration_blocker(d);
+    out->fixed = domain_disk_format_blocker_reason(d);
     for (size_t i = 0; i < d->n_disks && out->fixed == NULL; i++) { /* G2 */
         out->fixed = d->disks[i].reservations ? FIXED_RESERVATIONS : NULL;
     }
@@ -423,7 +423,7 @@ void domain_needs_fini(struct domain_needs *n)
 
 /* ---- messages for the operator ---- */
 
-bool need_is_packaged(const char *path)
+bool need_path_is_in_package_dir(const char *path)
 {
     static const char *const folders[] = {"/usr/",     "/dev/random", "/dev/urandom",
                                           "/dev/null", "/lib/",       "/bin/"};
@@ -456,7 +456,7 @@ static const char *remedy_for_need(const struct domain_need *need)
                                       : "provide this resource on every host that should run the VM";
 }
 
-static void report_unmovable(const char *why, struct buf *said)
+static void report_vm_cannot_migrate(const char *why, struct buf *said)
 {
     adapt_report_change(
         said,
@@ -470,8 +470,8 @@ static bool is_on_cluster_volume(const struct domain_need *need, const struct ad
     char adapted[1024];
 
     return is_inside_dir(need->name, in->volume_dir) ||
-           adapt_path_on_volume(need->name, in->volume_dir, in->volume, in->volumes, adapted) ||
-           adapt_volume_of_device(need->name, in->volume, in->volumes) != NULL;
+           adapt_map_path_to_volume(need->name, in->volume_dir, in->volume, in->volumes, adapted) ||
+           adapt_find_volume_of_device(need->name, in->volume, in->volumes) != NULL;
 }
 
 static bool is_reported_as_local(const struct domain_need *need)
@@ -483,13 +483,15 @@ static bool is_reported_as_local(const struct domain_need *need)
     return need->kind != NEED_IMAGE || !need->optional;
 }
 
-void domain_report_needs(const struct domain_needs *n, const struct admission *in, struct buf *said)
+void domain_report_host_dependencies(const struct domain_needs *n, const struct admission *in,
+                                     struct buf *said)
 {
     for (size_t i = 0; i < n->n; i++) {
         const struct domain_need *need = &n->v[i];
         char line[1024];
 
-        if (is_on_cluster_volume(need, in) || need_is_packaged(need->name) || !is_reported_as_local(need)) {
+        if (is_on_cluster_volume(need, in) || need_path_is_in_package_dir(need->name) ||
+            !is_reported_as_local(need)) {
             continue;
         }
         (void)snprintf(
@@ -504,9 +506,9 @@ void domain_report_needs(const struct domain_needs *n, const struct admission *i
         buf_raw(said, "\n", 1);
     }
     if (n->fixed != NULL) {
-        report_unmovable(n->fixed, said);
+        report_vm_cannot_migrate(n->fixed, said);
     }
     if (n->blocker != NULL) {
-        report_unmovable(n->blocker, said);
+        report_vm_cannot_migrate(n->blocker, said);
     }
 }

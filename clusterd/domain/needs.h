@@ -45,7 +45,7 @@ struct domain_needs {
     struct domain_need *v; /* owned */
     size_t n;
     const char *fixed;   /* why the VM cannot be live-migrated or saved, or NULL */
-    const char *blocker; /* a second reason like `fixed`, found by domain_blocker(), or NULL */
+    const char *blocker; /* a second reason like `fixed`, found by domain_find_migration_blocker(), or NULL */
 };
 
 /* Initialises out and lists the domain's dependencies. Returns RC_OK or RC_NO_MEMORY; call
@@ -55,10 +55,11 @@ void domain_needs_fini(struct domain_needs *n);
 
 /* Returns true for a path that the distribution provides on every host, such as QEMU's ROMs or OVMF
  * firmware. */
-bool need_is_packaged(const char *path);
+bool need_path_is_in_package_dir(const char *path);
 
 /* Appends a line, with a remedy, for each dependency that restricts the VM to certain hosts. Files on
  * volumes do not. */
-void domain_report_needs(const struct domain_needs *n, const struct admission *in, struct buf *said);
+void domain_report_host_dependencies(const struct domain_needs *n, const struct admission *in,
+                                     struct buf *said);
 
 #endif

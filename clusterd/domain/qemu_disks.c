@@ -47,8 +47,8 @@ static void apply_disk_property(struct qemu_disk *k, const struct property *p, b
 
 /* Copies text up to one of the `stop` characters, and returns where it stopped. Inside the text, `escape`
  * followed by one of the `escaped` characters stands for that character. */
-static const char *copy_word(const char *at, const char *stop, char escape, const char *escaped, char *out,
-                             size_t size)
+static const char *copy_unescaped_until_delimiter(const char *at, const char *stop, char escape,
+                                                  const char *escaped, char *out, size_t size)
 {
     size_t n = 0;
 
@@ -67,15 +67,15 @@ static const char *copy_word(const char *at, const char *stop, char escape, cons
 }
 
 /* Parses KEY=VALUE,... where ",," stands for a comma in a value. A key without a value means "on". */
-static void read_pairs(struct qemu_disk *k, const char *at, bool drive)
+static void parse_disk_key_value_options(struct qemu_disk *k, const char *at, bool drive)
 {
     while (*at != '\0') {
         struct property p = {.value = "on"};
         const char *dot;
 
-        at = copy_word(at, "=,", '\0', "", p.key, sizeof p.key);
+        at = copy_unescaped_until_delimiter(at, "=,", '\0', "", p.key, sizeof p.key);
         if (*at == '=') {
-            at = copy_word(at + 1, ",", ',', ",", p.value, sizeof p.value);
+            at = copy_unescaped_until_delimiter(at + 1, ",", ',', ",", p.value, sizeof p.value);
         }
         at += *at != '\0';
         dot = strrchr(p.key, '.');
@@ -88,18 +88,18 @@ static void read_pairs(struct qemu_disk *k, const char *at, bool drive)
 }
 
 /* Copies a JSON string or bare value. QEMU's JSON allows single quotes, which JSON libraries reject. */
-static const char *copy_scalar(const char *at, char *out, size_t size)
+static const char *copy_json_scalar(const char *at, char *out, size_t size)
 {
     const char quote[] = {*at, '\0'};
 
     if (*at != '"' && *at != '\'') {
-        return copy_word(at, ",{}[]" BLANKS, '\0', "", out, size);
+        return copy_unescaped_until_delimiter(at, ",{}[]" BLANKS, '\0', "", out, size);
     }
-    at = copy_word(at + 1, quote, '\\', "\\/\"'", out, size);
+    at = copy_unescaped_until_delimiter(at + 1, quote, '\\', "\\/\"'", out, size);
     return at + (*at != '\0');
 }
 
-static void read_json(struct qemu_disk *k, const char *at)
+static void parse_disk_json_options(struct qemu_disk *k, const char *at)
 {
     int depth = 0;
 
@@ -111,10 +111,10 @@ static void read_json(struct qemu_disk *k, const char *at)
             at++;
             continue;
         }
-        at = copy_scalar(at, p.key, sizeof p.key);
+        at = copy_json_scalar(at, p.key, sizeof p.key);
         at += strspn(at, BLANKS);
         if (*at == ':') {
-            at = copy_scalar(at + 1 + strspn(at + 1, BLANKS), p.value, sizeof p.value);
+            at = copy_json_scalar(at + 1 + strspn(at + 1, BLANKS), p.value, sizeof p.value);
             p.nested = depth > 1;
             apply_disk_property(k, &p, false);
         }
@@ -124,16 +124,16 @@ static void read_json(struct qemu_disk *k, const char *at)
 /* ---- arguments ---- */
 
 /* Returns false if the option adds no disk. QEMU accepts one or two dashes. */
-static bool read_option(struct qemu_disk *k, const char *option, const char *value)
+static bool parse_qemu_disk_option(struct qemu_disk *k, const char *option, const char *value)
 {
     option += strncmp(option, "--", 2) == 0;
     *k = (struct qemu_disk){.writable = strcmp(option, "-cdrom") != 0};
     if (is_one_of(option, " -hda -hdb -hdc -hdd -fda -fdb -cdrom -sd -mtdblock -pflash ")) {
         (void)snprintf(k->path, sizeof k->path, "%s", value);
     } else if (strcmp(option, "-blockdev") == 0 && value[0] == '{') {
-        read_json(k, value);
+        parse_disk_json_options(k, value);
     } else if (is_one_of(option, " -drive -blockdev ")) {
-        read_pairs(k, value, strcmp(option, "-drive") == 0);
+        parse_disk_key_value_options(k, value, strcmp(option, "-drive") == 0);
     }
     if (strcmp(k->path, "/dev/null") == 0 || strncmp(k->path, "null-", 5) == 0) {
         return false;
@@ -141,7 +141,7 @@ static bool read_option(struct qemu_disk *k, const char *option, const char *val
     return k->path[0] != '\0' || k->format[0] != '\0';
 }
 
-static xmlNode *first_argument(xmlNode *n)
+static xmlNode *skip_to_arg_element(xmlNode *n)
 {
     while (n != NULL && (n->type != XML_ELEMENT_NODE || !xmlStrEqual(n->name, (const xmlChar *)"arg"))) {
         n = n->next;
@@ -152,13 +152,17 @@ static xmlNode *first_argument(xmlNode *n)
 bool qemu_disk_next(const struct domain *d, struct qemu_disk *k)
 {
     const xmlNode *all = xml_child(xmlDocGetRootElement(d->tree), "commandline", false);
-    xmlNode *n = first_argument(k->node != NULL ? k->node->next : all != NULL ? all->children : NULL), *next;
+    xmlNode *n = skip_to_arg_element(k->node != NULL ? k->node->next
+                                     : all != NULL   ? all->children
+                                                     : NULL),
+            *next;
 
-    for (; n != NULL && (next = first_argument(n->next)) != NULL; n = next) {
+    for (; n != NULL && (next = skip_to_arg_element(n->next)) != NULL; n = next) {
         AUTO_XML_TEXT xmlChar *option = xmlGetNoNsProp(n, (const xmlChar *)"value");
         AUTO_XML_TEXT xmlChar *value = xmlGetNoNsProp(next, (const xmlChar *)"value");
 
-        if (option != NULL && value != NULL && read_option(k, (const char *)option, (const char *)value)) {
+        if (option != NULL && value != NULL &&
+            parse_qemu_disk_option(k, (const char *)option, (const char *)value)) {
             k->node = next;
             xml_printable(k->path);
             return true;
@@ -167,7 +171,7 @@ bool qemu_disk_next(const struct domain *d, struct qemu_disk *k)
     return false;
 }
 
-static bool writes_to(const struct domain *d, const char *path)
+static bool has_writable_qemu_disk_at_path(const struct domain *d, const char *path)
 {
     for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(d, &k);) {
         if (k.writable && strcmp(k.path, path) == 0) {
@@ -177,14 +181,15 @@ static bool writes_to(const struct domain *d, const char *path)
     return false;
 }
 
-int qemu_disks_check(const struct domain *d, const struct domain *old, struct errs *all)
+int qemu_disks_refuse_new_writable(const struct domain *d, const struct domain *old, struct errs *all)
 {
     int rc = 0;
 
     for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(d, &k);) {
         struct err *e = errs_next(all);
 
-        if (!k.writable || k.path[0] == '\0' || (old != NULL && writes_to(old, k.path))) {
+        if (!k.writable || k.path[0] == '\0' ||
+            (old != NULL && has_writable_qemu_disk_at_path(old, k.path))) {
             continue;
         }
         rc = err_set(e, RC_REFUSED,

@@ -27,6 +27,6 @@ bool qemu_disk_next(const struct domain *d, struct qemu_disk *k);
  * Returns 0 or RC_REFUSED. The daemon does not call this, because configuration documents and replicas of
  * existing VMs must still be accepted.
  */
-int qemu_disks_check(const struct domain *d, const struct domain *old, struct errs *all);
+int qemu_disks_refuse_new_writable(const struct domain *d, const struct domain *old, struct errs *all);
 
 #endif

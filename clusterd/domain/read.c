@@ -63,7 +63,7 @@ static struct domain_text read_text_element(struct reader *r, const xmlNode *par
 }
 
 /* Returns the element and its contents as XML text. */
-static const char *as_xml(struct reader *r, const xmlNode *n)
+static const char *serialize_element(struct reader *r, const xmlNode *n)
 {
     xmlBuffer *b = n ? xmlBufferCreate() : NULL;
     const char *text = "";
@@ -88,7 +88,7 @@ static void *grow_array(struct reader *r, void *items, size_t n, size_t size)
 
 /* ---- disks ---- */
 
-static const char *source_of(struct reader *r, const xmlNode *source)
+static const char *read_source_location(struct reader *r, const xmlNode *source)
 {
     static const char *const names[] = {"file", "dev", "volume", "name", "dir"};
 
@@ -110,14 +110,15 @@ static const char *network_disk_name(struct reader *r, const xmlNode *source)
     char whole[NET_DISK_SIZE], text[NET_DISK_SIZE];
 
     if (snprintf(whole, sizeof whole, "%s%s", name, lun ? "" : "/0") >= (int)sizeof whole ||
-        !net_disk_format(protocol, read_attribute(r, host, "name"), read_attribute(r, host, "port"), whole,
-                         text)) {
+        !net_disk_format_name(protocol, read_attribute(r, host, "name"), read_attribute(r, host, "port"),
+                              whole, text)) {
         return "";
     }
     return intern_string(r, xmlStrdup(X(text)));
 }
 
-static struct domain_disk read_image(struct reader *r, xmlNode *n, const char *target, unsigned below)
+static struct domain_disk read_disk_image_element(struct reader *r, xmlNode *n, const char *target,
+                                                  unsigned below)
 {
     const xmlNode *driver = find_child(r, n, "driver");
     struct domain_disk k = {
@@ -127,8 +128,8 @@ static struct domain_disk read_image(struct reader *r, xmlNode *n, const char *t
     k.type = read_attribute(r, n, "type");
     k.file = read_attribute(r, k.source_node, "file");
     k.dev = read_attribute(r, k.source_node, "dev");
-    k.source =
-        strcmp(k.type, "network") == 0 ? network_disk_name(r, k.source_node) : source_of(r, k.source_node);
+    k.source = strcmp(k.type, "network") == 0 ? network_disk_name(r, k.source_node)
+                                              : read_source_location(r, k.source_node);
     k.format = read_attribute(r, driver, "type");
     k.cache = read_attribute(r, driver, "cache");
     k.writable = below == 0 && find_child(r, n, "readonly") == NULL && strcmp(k.device, "cdrom") != 0;
@@ -154,14 +155,14 @@ static void read_disk(struct reader *r, xmlNode *disk)
         if (all == NULL) {
             return;
         }
-        all[r->d->n_disks++] = read_image(r, n, target, below);
+        all[r->d->n_disks++] = read_disk_image_element(r, n, target, below);
         r->d->disks = all;
     }
 }
 
 /* ---- other devices ---- */
 
-static const char *network_of(struct reader *r, const xmlNode *interface, const char *type)
+static const char *read_interface_network_name(struct reader *r, const xmlNode *interface, const char *type)
 {
     return read_attribute(r, find_child(r, interface, "source"), strcmp(type, "direct") == 0 ? "dev" : type);
 }
@@ -180,7 +181,7 @@ static void read_device(struct reader *r, xmlNode *n)
     dev = &all[r->d->n_devices++];
     *dev = (struct domain_device){.node = n, .kind = (const char *)n->name};
     dev->type = read_attribute(r, backend, "type");
-    dev->source = strcmp(dev->kind, "interface") == 0 ? network_of(r, n, dev->type)
+    dev->source = strcmp(dev->kind, "interface") == 0 ? read_interface_network_name(r, n, dev->type)
                   : tpm ? read_attribute(r, find_child(r, backend, "source"), "path")
                         : "";
     dev->managed = read_attribute(r, n, "managed");
@@ -237,7 +238,7 @@ static void read_os(struct reader *r, xmlNode *os)
     r->d->loader_type = read_attribute(r, loader, "type");
     r->d->stateless = read_attribute(r, loader, "stateless");
     r->d->nvram_text = nvram.text;
-    r->d->nvram = read_image(r, nvram.node, "", 0);
+    r->d->nvram = read_disk_image_element(r, nvram.node, "", 0);
 }
 
 int domain_read(struct domain *d, struct _xmlDoc *tree, bool tidy)
@@ -260,7 +261,7 @@ int domain_read(struct domain *d, struct _xmlDoc *tree, bool tidy)
     d->vcpu = read_text_element(&r, root, "vcpu");
     cpu = find_child(&r, root, "cpu");
     d->cpu = read_content(&r, find_child(&r, cpu, "model"));
-    d->cpu_xml = as_xml(&r, cpu);
+    d->cpu_xml = serialize_element(&r, cpu);
     d->unlocked = disables_image_locks(&r, root);
     read_os(&r, find_child(&r, root, "os"));
     read_devices(&r, find_child(&r, root, "devices"));

@@ -9,7 +9,8 @@
 
 #define NAME_MAX_SIZE 4096
 
-const char *rename_path(const char *path, const char *const *names, size_t n, char *out, size_t size)
+const char *rename_map_path_to_new_name(const char *path, const char *const *names, size_t n, char *out,
+                                        size_t size)
 {
     for (size_t i = 0; i + 1 < n; i += 2) {
         size_t len = strlen(names[i]);
@@ -22,30 +23,32 @@ const char *rename_path(const char *path, const char *const *names, size_t n, ch
     return path;
 }
 
-static void rename_attributes(struct xml_edit *edit, const xmlNode *element, const char *const *names,
-                              size_t n)
+static void rename_paths_in_attributes(struct xml_edit *edit, const xmlNode *element,
+                                       const char *const *names, size_t n)
 {
     char to[NAME_MAX_SIZE];
 
     for (const xmlAttr *a = element->properties; a != NULL; a = a->next) {
         xmlChar *value = a->ns == NULL ? xmlNodeListGetString(element->doc, a->children, 1) : NULL;
 
-        if (value != NULL && rename_path((const char *)value, names, n, to, sizeof to) == to) {
-            xml_edit_attribute(edit, element, (const char *)a->name, to);
+        if (value != NULL &&
+            rename_map_path_to_new_name((const char *)value, names, n, to, sizeof to) == to) {
+            xml_edit_set_attribute(edit, element, (const char *)a->name, to);
         }
         xmlFree(value);
     }
 }
 
-static void rename_text(struct xml_edit *edit, const xmlNode *element, const char *const *names, size_t n)
+static void rename_path_in_element_text(struct xml_edit *edit, const xmlNode *element,
+                                        const char *const *names, size_t n)
 {
     xmlChar *text = element->children != NULL && xmlFirstElementChild((xmlNode *)(uintptr_t)element) == NULL
                         ? xmlNodeGetContent(element)
                         : NULL;
     char to[NAME_MAX_SIZE];
 
-    if (text != NULL && rename_path((const char *)text, names, n, to, sizeof to) == to) {
-        xml_edit_content(edit, element, to);
+    if (text != NULL && rename_map_path_to_new_name((const char *)text, names, n, to, sizeof to) == to) {
+        xml_edit_set_content(edit, element, to);
     }
     xmlFree(text);
 }
@@ -62,7 +65,7 @@ static const xmlNode *next_element(const xmlNode *n)
     return child;
 }
 
-char *rename_in_xml(const char *text, const char *const *names, size_t n, struct err *e)
+char *rename_paths_in_xml(const char *text, const char *const *names, size_t n, struct err *e)
 {
     xmlDoc *tree = xml_read(text, strlen(text), "XML that lists the VM's files", e);
     struct xml_edit edit;
@@ -73,8 +76,8 @@ char *rename_in_xml(const char *text, const char *const *names, size_t n, struct
     }
     xml_edit_init(&edit, text, strlen(text));
     for (const xmlNode *at = xmlDocGetRootElement(tree); at != NULL; at = next_element(at)) {
-        rename_attributes(&edit, at, names, n);
-        rename_text(&edit, at, names, n);
+        rename_paths_in_attributes(&edit, at, names, n);
+        rename_path_in_element_text(&edit, at, names, n);
     }
     out = xml_edit_apply(&edit);
     if (out == NULL) {

@@ -15,8 +15,8 @@
 
 /* Returns the <disk> element for the disk's raw copy, or NULL if the disk was only renamed or has not
  * moved. */
-static const xmlNode *find_copy(const struct domain_disk *k, const char *const *names, size_t n,
-                                xmlNode *const *described)
+static const xmlNode *find_raw_copy_disk_element(const struct domain_disk *k, const char *const *names,
+                                                 size_t n, xmlNode *const *described)
 {
     for (size_t i = 0; i + 1 < n; i += 2) {
         if (described[i / 2] != NULL &&
@@ -38,10 +38,10 @@ static void point_disk_at_raw_copy(struct xml_edit *edit, const struct domain_di
     if (edit->failed) {
         return;
     }
-    xml_edit_attribute(edit, k->node, "type", (const char *)type);
+    xml_edit_set_attribute(edit, k->node, "type", (const char *)type);
     xml_edit_replace(edit, k->source_node, xml_child(copy, "source", false));
     if (driver != NULL) {
-        xml_edit_attribute(edit, driver, "type", "raw");
+        xml_edit_set_attribute(edit, driver, "type", "raw");
     }
     if (below != NULL) {
         xml_edit_remove(edit, below);
@@ -51,10 +51,10 @@ static void point_disk_at_raw_copy(struct xml_edit *edit, const struct domain_di
     }
 }
 
-char *rename_disks(const char *text, const char *const *names, size_t n, xmlNode *const *described,
-                   struct err *e)
+char *rename_moved_disks_in_xml(const char *text, const char *const *names, size_t n,
+                                xmlNode *const *described, struct err *e)
 {
-    char *renamed = rename_in_xml(text, names, n, e), *out = NULL;
+    char *renamed = rename_paths_in_xml(text, names, n, e), *out = NULL;
     struct domain d = {.n_disks = 0};
     struct xml_edit edit;
 
@@ -66,7 +66,7 @@ char *rename_disks(const char *text, const char *const *names, size_t n, xmlNode
     xml_edit_init(&edit, d.xml, strlen(d.xml));
     for (size_t i = 0; i < d.n_disks; i++) {
         const struct domain_disk *k = &d.disks[i];
-        const xmlNode *copy = find_copy(k, names, n, described);
+        const xmlNode *copy = find_raw_copy_disk_element(k, names, n, described);
 
         if (k->below == 0 && k->source_node != NULL && copy != NULL) {
             point_disk_at_raw_copy(&edit, k, copy);

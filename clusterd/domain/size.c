@@ -56,7 +56,7 @@ bool size_parse_number(const char *text, uint64_t max, uint64_t *out)
     return v > 0;
 }
 
-uint64_t size_unit_scale(const char *unit)
+uint64_t size_bytes_per_unit(const char *unit)
 {
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
         if (strcasecmp(units[i].unit, unit) == 0) {
@@ -79,7 +79,7 @@ bool size_parse_memory(const char *text, uint64_t *mib)
 
 /* ---- reading the sizes ---- */
 
-static uint64_t number_of(const xmlNode *n, const char *attribute)
+static uint64_t read_element_number(const xmlNode *n, const char *attribute)
 {
     xmlChar *text = n == NULL ? NULL : attribute ? xmlGetNoNsProp(n, X(attribute)) : xmlNodeGetContent(n);
     uint64_t v = text ? strtoull((const char *)text, NULL, 10) : 0;
@@ -88,28 +88,28 @@ static uint64_t number_of(const xmlNode *n, const char *attribute)
     return v;
 }
 
-static uint64_t mib_of(const xmlNode *n)
+static uint64_t read_element_size_mib(const xmlNode *n)
 {
     xmlChar *unit = n ? xmlGetNoNsProp(n, X("unit")) : NULL;
-    uint64_t scale = size_unit_scale(unit ? (const char *)unit : "");
+    uint64_t scale = size_bytes_per_unit(unit ? (const char *)unit : "");
 
     xmlFree(unit);
-    return (number_of(n, NULL) * scale + MIB - 1) / MIB;
+    return (read_element_number(n, NULL) * scale + MIB - 1) / MIB;
 }
 
-struct domain_size domain_size(const struct domain *d)
+struct domain_size domain_get_memory_and_vcpus(const struct domain *d)
 {
     const xmlNode *root = xmlDocGetRootElement(d->tree), *vcpu = xml_child(root, "vcpu", true);
     struct domain_size s;
 
-    s.current_mib = mib_of(xml_child(root, "currentMemory", true));
-    s.memory_mib = mib_of(xml_child(root, "memory", true));
+    s.current_mib = read_element_size_mib(xml_child(root, "currentMemory", true));
+    s.memory_mib = read_element_size_mib(xml_child(root, "memory", true));
     s.memory_mib = s.memory_mib == 0 ? s.current_mib : s.memory_mib;
     if (s.current_mib == 0 || s.current_mib > s.memory_mib) {
         s.current_mib = s.memory_mib;
     }
-    s.cpus = vcpu ? (uint32_t)number_of(vcpu, NULL) : 1;
-    s.current_cpus = (uint32_t)number_of(vcpu, "current");
+    s.cpus = vcpu ? (uint32_t)read_element_number(vcpu, NULL) : 1;
+    s.current_cpus = (uint32_t)read_element_number(vcpu, "current");
     if (s.current_cpus == 0 || s.current_cpus > s.cpus) {
         s.current_cpus = s.cpus;
     }
@@ -118,7 +118,7 @@ struct domain_size domain_size(const struct domain *d)
 
 /* ---- memory ---- */
 
-static void put_number(xmlNode *n, const char *attribute, uint64_t v)
+static void set_element_number(xmlNode *n, const char *attribute, uint64_t v)
 {
     char text[NUMBER_SIZE];
 
@@ -130,11 +130,11 @@ static void put_number(xmlNode *n, const char *attribute, uint64_t v)
     }
 }
 
-static void put_mib(xmlNode *n, uint64_t mib)
+static void set_element_size_mib(xmlNode *n, uint64_t mib)
 {
     if (n != NULL) {
         (void)xmlSetProp(n, X("unit"), X("MiB"));
-        put_number(n, NULL, mib);
+        set_element_number(n, NULL, mib);
     }
 }
 
@@ -171,7 +171,7 @@ static int get_single_numa_cell(const struct domain *d, xmlNode **cell, struct e
 int domain_set_memory(struct domain *d, uint64_t mib, struct err *err)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *memory, *most = xml_child(root, "maxMemory", true), *cell;
-    struct domain_size has = domain_size(d);
+    struct domain_size has = domain_get_memory_and_vcpus(d);
     int rc = get_single_numa_cell(d, &cell, err);
 
     if (rc != 0) {
@@ -187,16 +187,16 @@ int domain_set_memory(struct domain *d, uint64_t mib, struct err *err)
     }
     memory = get_or_create_child(d, "memory", xml_child(root, "uuid", true));
     if (mib > has.memory_mib || has.current_mib == has.memory_mib) {
-        put_mib(memory, mib);
+        set_element_size_mib(memory, mib);
         if (cell != NULL) {
             (void)xmlSetProp(cell, X("unit"), X("MiB"));
-            put_number(cell, "memory", mib);
+            set_element_number(cell, "memory", mib);
         }
-        if (most != NULL && mib_of(most) < mib) {
-            put_mib(most, mib);
+        if (most != NULL && read_element_size_mib(most) < mib) {
+            set_element_size_mib(most, mib);
         }
     }
-    put_mib(get_or_create_child(d, "currentMemory", memory), mib);
+    set_element_size_mib(get_or_create_child(d, "currentMemory", memory), mib);
     return 0;
 }
 
@@ -204,25 +204,25 @@ int domain_set_memory(struct domain *d, uint64_t mib, struct err *err)
 
 /* Adjusts the number of cores, because operating systems are licensed per socket. If the vCPUs do not
  * divide evenly, all become cores of one socket. */
-static void fit_topology(xmlNode *topology, uint32_t cpus)
+static void fit_topology_to_vcpu_count(xmlNode *topology, uint32_t cpus)
 {
     static const char *const others[] = {"sockets", "dies", "threads"};
     uint64_t rest = 1;
 
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
-        uint64_t v = number_of(topology, others[i]);
+        uint64_t v = read_element_number(topology, others[i]);
 
         rest *= v > 0 ? v : 1;
     }
     if (cpus % rest != 0) {
         for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
             if (xmlHasProp(topology, X(others[i])) != NULL) {
-                put_number(topology, others[i], 1);
+                set_element_number(topology, others[i], 1);
             }
         }
         rest = 1;
     }
-    put_number(topology, "cores", cpus / rest);
+    set_element_number(topology, "cores", cpus / rest);
 }
 
 static void update_cpu_layout(struct domain *d, uint32_t cpus, xmlNode *cell)
@@ -232,7 +232,7 @@ static void update_cpu_layout(struct domain *d, uint32_t cpus, xmlNode *cell)
     char range[NUMBER_SIZE];
 
     if (topology != NULL) {
-        fit_topology(topology, cpus);
+        fit_topology_to_vcpu_count(topology, cpus);
     }
     if (cell != NULL) {
         (void)snprintf(range, sizeof range, cpus > 1 ? "0-%u" : "%u", cpus - 1);
@@ -247,7 +247,7 @@ static void update_cpu_layout(struct domain *d, uint32_t cpus, xmlNode *cell)
 int domain_set_cpus(struct domain *d, uint32_t cpus, struct err *err)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *vcpu, *before, *cell;
-    struct domain_size has = domain_size(d);
+    struct domain_size has = domain_get_memory_and_vcpus(d);
     int rc = get_single_numa_cell(d, &cell, err);
 
     if (rc != 0) {
@@ -256,10 +256,10 @@ int domain_set_cpus(struct domain *d, uint32_t cpus, struct err *err)
     before = xml_child(root, "currentMemory", true);
     vcpu = get_or_create_child(d, "vcpu", before ? before : xml_child(root, "memory", true));
     if (cpus <= has.cpus && has.current_cpus < has.cpus) {
-        put_number(vcpu, "current", cpus);
+        set_element_number(vcpu, "current", cpus);
     } else {
         (void)xmlUnsetProp(vcpu, X("current"));
-        put_number(vcpu, NULL, cpus);
+        set_element_number(vcpu, NULL, cpus);
         update_cpu_layout(d, cpus, cell);
     }
     return 0;

@@ -18,13 +18,13 @@ struct domain_size {
 /* Parses an integer from 1 to max. Returns false for any other text. */
 bool size_parse_number(const char *text, uint64_t max, uint64_t *out);
 /* Returns the number of bytes in a libvirt memory unit ("" means KiB), or 0 for an unknown unit. */
-uint64_t size_unit_scale(const char *unit);
+uint64_t size_bytes_per_unit(const char *unit);
 /* Parses a memory size as users write it: "4G", "4GiB", "4096M", or MiB without a unit. Returns false if
  * it is invalid. */
 bool size_parse_memory(const char *text, uint64_t *mib);
 
 /* Returns the sizes of a domain that has passed domain_admit(). */
-struct domain_size domain_size(const struct domain *d);
+struct domain_size domain_get_memory_and_vcpus(const struct domain *d);
 /*
  * Set the domain's memory size or vCPU count. The maximum changes only if it is too small, or if it equals
  * the current amount. Related elements are kept consistent: <currentMemory>, <maxMemory>, the NUMA cell

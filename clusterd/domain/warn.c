@@ -8,7 +8,7 @@
 
 /* ---- image formats ---- */
 
-const char *format_blocks_migration(const char *format)
+const char *format_migration_blocker_reason(const char *format)
 {
     /* QEMU's drivers for these formats block migration, even if the image is read-only. */
     static const char *const formats[][2] = {
@@ -28,30 +28,30 @@ const char *format_blocks_migration(const char *format)
     return NULL;
 }
 
-static const char *image_blocks_migration(const struct domain_disk *k)
+static const char *image_migration_blocker_reason(const struct domain_disk *k)
 {
     AUTO_XML_TEXT xmlChar *backing =
         xmlGetNoNsProp(xml_child(k->node, "format", true), (const xmlChar *)"type");
 
     return k->source[0] == '\0'
                ? NULL
-               : format_blocks_migration(backing != NULL ? (const char *)backing : k->format);
+               : format_migration_blocker_reason(backing != NULL ? (const char *)backing : k->format);
 }
 
-const char *domain_format_blocks_migration(const struct domain *d)
+const char *domain_disk_format_blocker_reason(const struct domain *d)
 {
     const char *why = NULL;
 
     for (size_t i = 0; i < d->n_disks && why == NULL; i++) {
-        why = image_blocks_migration(&d->disks[i]);
+        why = image_migration_blocker_reason(&d->disks[i]);
     }
     for (struct qemu_disk k = {.node = NULL}; why == NULL && qemu_disk_next(d, &k);) {
-        why = format_blocks_migration(k.format);
+        why = format_migration_blocker_reason(k.format);
     }
     return why;
 }
 
-static void warn_formats(struct domain_vm *vm)
+static void warn_of_unmigratable_formats(struct domain_vm *vm)
 {
     const struct domain_disk *top = vm->domain.disks;
 
@@ -59,7 +59,7 @@ static void warn_formats(struct domain_vm *vm)
         const struct domain_disk *k = &vm->domain.disks[i];
 
         top = k->below == 0 ? k : top;
-        if (image_blocks_migration(k) != NULL) {
+        if (image_migration_blocker_reason(k) != NULL) {
             adapt_report_change(
                 &vm->adapted,
                 "warning: QEMU cannot migrate or save a VM with the image format of disk '%s'. Stop the "
@@ -74,7 +74,7 @@ static void warn_formats(struct domain_vm *vm)
 
 /* Parses another VM's definition. Returns false if that fails, or if it is this VM's own stored
  * definition. */
-static bool load_other(const struct domain_vm *vm, const char *xml, struct domain *other)
+static bool parse_other_vm_definition(const struct domain_vm *vm, const char *xml, struct domain *other)
 {
     return domain_load(xml, strlen(xml), "the domain XML", other, NULL) == 0 &&
            strcmp(other->name, vm->name) != 0;
@@ -93,7 +93,7 @@ static bool has_mac(const struct domain *d, size_t n, const char *mac)
     return false;
 }
 
-void domain_warn_mac(const char *vm, const char *mac, const char *other, struct buf *said)
+void domain_warn_duplicate_mac(const char *vm, const char *mac, const char *other, struct buf *said)
 {
     adapt_report_change(
         said,
@@ -102,20 +102,20 @@ void domain_warn_mac(const char *vm, const char *mac, const char *other, struct 
         other, mac, vm);
 }
 
-static void warn_mac(struct domain_vm *vm, const struct admission *in, const char *mac)
+static void warn_if_other_vm_has_mac(struct domain_vm *vm, const struct admission *in, const char *mac)
 {
     for (unsigned i = 0; i < in->others; i++) {
         CLEANUP(domain_fini) struct domain other = {.tree = NULL};
 
-        if (mac_in_text(in->other[i], mac) && load_other(vm, in->other[i], &other) &&
-            has_mac(&other, other.n_devices, mac)) {
-            domain_warn_mac(vm->name, mac, other.name, &vm->adapted);
+        if (mac_occurs_in_xml_text(in->other[i], mac) &&
+            parse_other_vm_definition(vm, in->other[i], &other) && has_mac(&other, other.n_devices, mac)) {
+            domain_warn_duplicate_mac(vm->name, mac, other.name, &vm->adapted);
             return;
         }
     }
 }
 
-static void warn_macs(struct domain_vm *vm, const struct admission *in)
+static void warn_of_duplicate_macs(struct domain_vm *vm, const struct admission *in)
 {
     char mac[MAC_SIZE];
 
@@ -130,19 +130,20 @@ static void warn_macs(struct domain_vm *vm, const struct admission *in)
                 "remove one <mac> element: clusterctl vm edit %s",
                 mac, vm->name);
         } else {
-            warn_mac(vm, in, mac);
+            warn_if_other_vm_has_mac(vm, in, mac);
         }
     }
 }
 
 /* The cluster state does not list the disks that other VMs have in <qemu:commandline>. */
-static void warn_shared_disks(struct domain_vm *vm, const struct admission *in, const struct domain *other)
+static void warn_of_disks_shared_with_vm(struct domain_vm *vm, const struct admission *in,
+                                         const struct domain *other)
 {
     for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(other, &k);) {
         char on_volume[ADMIT_PATH_SIZE];
-        const char *path = adapt_path_on_volume(k.path, in->volume_dir, in->volume, in->volumes, on_volume)
-                               ? on_volume
-                               : k.path;
+        const char *path =
+            adapt_map_path_to_volume(k.path, in->volume_dir, in->volume, in->volumes, on_volume) ? on_volume
+                                                                                                 : k.path;
 
         for (unsigned i = 0; i < vm->disks; i++) {
             if ((k.writable || vm->disk[i].writable) && strcmp(vm->disk[i].path, path) == 0) {
@@ -171,7 +172,7 @@ static bool may_share_disk(const struct domain_vm *vm, const char *other)
     return false;
 }
 
-static void warn_qemu_disks(struct domain_vm *vm, const struct admission *in)
+static void warn_of_qemu_commandline_conflicts(struct domain_vm *vm, const struct admission *in)
 {
     for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(&vm->domain, &k);) {
         if (k.writable && k.path[0] != '\0') {
@@ -186,15 +187,15 @@ static void warn_qemu_disks(struct domain_vm *vm, const struct admission *in)
     for (unsigned i = 0; i < in->others; i++) {
         CLEANUP(domain_fini) struct domain other = {.tree = NULL};
 
-        if (may_share_disk(vm, in->other[i]) && load_other(vm, in->other[i], &other)) {
-            warn_shared_disks(vm, in, &other);
+        if (may_share_disk(vm, in->other[i]) && parse_other_vm_definition(vm, in->other[i], &other)) {
+            warn_of_disks_shared_with_vm(vm, in, &other);
         }
     }
 }
 
-void domain_warn(struct domain_vm *vm, const struct admission *in)
+void domain_collect_warnings(struct domain_vm *vm, const struct admission *in)
 {
-    warn_formats(vm);
-    warn_qemu_disks(vm, in);
-    warn_macs(vm, in);
+    warn_of_unmigratable_formats(vm);
+    warn_of_qemu_commandline_conflicts(vm, in);
+    warn_of_duplicate_macs(vm, in);
 }

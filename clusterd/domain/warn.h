@@ -9,14 +9,14 @@
 #include "domain/admit.h"
 
 /* Returns why QEMU can neither migrate nor save a VM with an image in this format, or NULL if it can. */
-const char *format_blocks_migration(const char *format);
-/* Returns format_blocks_migration()'s reason for the first such image in the domain XML, or NULL. */
-const char *domain_format_blocks_migration(const struct domain *d);
+const char *format_migration_blocker_reason(const char *format);
+/* Returns format_migration_blocker_reason()'s reason for the first such image in the domain XML, or NULL. */
+const char *domain_disk_format_blocker_reason(const struct domain *d);
 
 /* Warns about image formats, disks in <qemu:commandline>, and MAC addresses or disks that the VM shares with
  * one of in->other. */
-void domain_warn(struct domain_vm *vm, const struct admission *in);
+void domain_collect_warnings(struct domain_vm *vm, const struct admission *in);
 /* Appends the warning about a MAC address that the VM named `other` also has. */
-void domain_warn_mac(const char *vm, const char *mac, const char *other, struct buf *said);
+void domain_warn_duplicate_mac(const char *vm, const char *mac, const char *other, struct buf *said);
 
 #endif

@@ -74,7 +74,7 @@ static void *grow_array(struct xml_edit *e, void *items, size_t n, size_t size)
     return more;
 }
 
-static void add_place(struct xml_edit *e, size_t begin, size_t inner)
+static void record_start_tag_position(struct xml_edit *e, size_t begin, size_t inner)
 {
     struct xml_place *all = grow_array(e, e->place, e->places, sizeof *all);
 
@@ -85,7 +85,7 @@ static void add_place(struct xml_edit *e, size_t begin, size_t inner)
 }
 
 /* Records the end tag at [close, end) for the innermost open element. */
-static void end_place(struct xml_edit *e, size_t close, size_t end)
+static void record_end_tag_position(struct xml_edit *e, size_t close, size_t end)
 {
     for (size_t i = e->places; i-- > 0;) {
         if (e->place[i].end == 0) {
@@ -111,11 +111,11 @@ void xml_edit_init(struct xml_edit *e, const char *text, size_t len)
             return;
         }
         if (starts_with_markup(p, end, "</")) {
-            end_place(e, (size_t)(p - text), (size_t)(next - text));
+            record_end_tag_position(e, (size_t)(p - text), (size_t)(next - text));
         } else if (p[1] != '!' && p[1] != '?') {
-            add_place(e, (size_t)(p - text), (size_t)(next - text));
+            record_start_tag_position(e, (size_t)(p - text), (size_t)(next - text));
             if (depth == was && !e->failed) {
-                end_place(e, (size_t)(next - text), (size_t)(next - text));
+                record_end_tag_position(e, (size_t)(next - text), (size_t)(next - text));
             }
         }
     }
@@ -146,7 +146,7 @@ static const xmlNode *next_element(const xmlNode *n)
 
 /* Returns the element's position in the text. If the tree does not match the text, returns NULL and sets
  * e->failed. */
-static const struct xml_place *place_of(struct xml_edit *e, const xmlNode *element)
+static const struct xml_place *find_element_text_position(struct xml_edit *e, const xmlNode *element)
 {
     size_t i = 0;
 
@@ -168,7 +168,7 @@ static void append_string(struct buf *b, const char *text)
 
 /* Writes escaped text. Non-ASCII characters become numeric references, so that the document's encoding
  * does not matter. */
-static void put_escaped(struct buf *b, const char *text)
+static void append_escaped_text(struct buf *b, const char *text)
 {
     while (*text != '\0') {
         int len = 4, c = xmlGetUTF8Char(X(text), &len);
@@ -192,7 +192,7 @@ static void put_attribute(struct buf *b, const char *name, const char *value)
     append_string(b, " ");
     append_string(b, name);
     append_string(b, "='");
-    put_escaped(b, value);
+    append_escaped_text(b, value);
     append_string(b, "'");
 }
 
@@ -215,7 +215,7 @@ static void put_element(struct buf *b, const xmlNode *n, unsigned depth)
         if (c->type == XML_ELEMENT_NODE) {
             put_element(b, c, depth - 1);
         } else if (c->type == XML_TEXT_NODE || c->type == XML_CDATA_SECTION_NODE) {
-            put_escaped(b, c->content ? (const char *)c->content : "");
+            append_escaped_text(b, c->content ? (const char *)c->content : "");
         }
     }
     append_string(b, "</");
@@ -248,7 +248,7 @@ static struct buf *queue_replacement(struct xml_edit *e, size_t from, size_t to)
 
 void xml_edit_replace(struct xml_edit *e, const xmlNode *element, const xmlNode *with)
 {
-    const struct xml_place *at = place_of(e, element);
+    const struct xml_place *at = find_element_text_position(e, element);
     struct buf *b = at ? queue_replacement(e, at->begin, at->end) : NULL;
 
     if (b != NULL) {
@@ -267,7 +267,7 @@ static size_t whitespace_start(const struct xml_edit *e, size_t at)
 
 void xml_edit_remove(struct xml_edit *e, const xmlNode *element)
 {
-    const struct xml_place *at = place_of(e, element);
+    const struct xml_place *at = find_element_text_position(e, element);
 
     if (at != NULL) {
         (void)queue_replacement(e, whitespace_start(e, at->begin), at->end);
@@ -276,7 +276,7 @@ void xml_edit_remove(struct xml_edit *e, const xmlNode *element)
 
 void xml_edit_append(struct xml_edit *e, const xmlNode *parent, const xmlNode *child)
 {
-    const struct xml_place *at = place_of(e, parent), *first;
+    const struct xml_place *at = find_element_text_position(e, parent), *first;
     bool open = at != NULL && at->close != at->end; /* the parent has an end tag */
     size_t from = at == NULL ? 0 : open ? whitespace_start(e, at->close) : at->end - 2, blanks;
     struct buf *b = at ? queue_replacement(e, from, open ? from : at->end) : NULL;
@@ -300,7 +300,7 @@ void xml_edit_append(struct xml_edit *e, const xmlNode *parent, const xmlNode *c
 
 void xml_edit_insert_after(struct xml_edit *e, const xmlNode *element, const xmlNode *with)
 {
-    const struct xml_place *at = place_of(e, element);
+    const struct xml_place *at = find_element_text_position(e, element);
     size_t blanks = at ? whitespace_start(e, at->begin) : 0;
     struct buf *b = at ? queue_replacement(e, at->end, at->end) : NULL;
 
@@ -333,9 +333,9 @@ static bool find_attribute(const char *text, size_t *from, size_t *to, const cha
     return false;
 }
 
-void xml_edit_attribute(struct xml_edit *e, const xmlNode *element, const char *name, const char *value)
+void xml_edit_set_attribute(struct xml_edit *e, const xmlNode *element, const char *name, const char *value)
 {
-    const struct xml_place *at = place_of(e, element);
+    const struct xml_place *at = find_element_text_position(e, element);
     size_t from, to;
     struct buf *b;
     bool found;
@@ -355,13 +355,13 @@ void xml_edit_attribute(struct xml_edit *e, const xmlNode *element, const char *
     }
 }
 
-void xml_edit_content(struct xml_edit *e, const xmlNode *element, const char *text)
+void xml_edit_set_content(struct xml_edit *e, const xmlNode *element, const char *text)
 {
-    const struct xml_place *at = place_of(e, element);
+    const struct xml_place *at = find_element_text_position(e, element);
     struct buf *b = at && at->close != at->end ? queue_replacement(e, at->inner, at->close) : NULL;
 
     if (b != NULL) {
-        put_escaped(b, text);
+        append_escaped_text(b, text);
     }
 }
 

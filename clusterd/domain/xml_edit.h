@@ -45,9 +45,9 @@ void xml_edit_append(struct xml_edit *e, const xmlNode *parent, const xmlNode *c
 /* Inserts a copy of `with` after the element. */
 void xml_edit_insert_after(struct xml_edit *e, const xmlNode *element, const xmlNode *with);
 /* Sets an attribute, adding it if necessary. A NULL value removes the attribute. */
-void xml_edit_attribute(struct xml_edit *e, const xmlNode *element, const char *name, const char *value);
+void xml_edit_set_attribute(struct xml_edit *e, const xmlNode *element, const char *name, const char *value);
 /* Sets the text of an element that has no child elements. */
-void xml_edit_content(struct xml_edit *e, const xmlNode *element, const char *text);
+void xml_edit_set_content(struct xml_edit *e, const xmlNode *element, const char *text);
 
 /* Applies the edits and returns the new text, which the caller frees. Returns NULL if an edit failed or
  * memory ran out. */

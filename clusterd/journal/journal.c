@@ -579,10 +579,10 @@ static int on_event(struct journal *j, const struct journal_event *event)
     case JOURNAL_EV_PERSISTED:
         return on_persisted(j, event);
     case JOURNAL_EV_WITNESS:
-        jwitness_opened(j, event);
+        jwitness_handle_disk_opened(j, event);
         return RC_OK;
     case JOURNAL_EV_WITNESS_DONE:
-        return jwitness_done(j, event);
+        return jwitness_handle_io_completion(j, event);
     case JOURNAL_EV_PROPOSE:
         return on_propose(j, event);
     case JOURNAL_EV_MEMBER_ADD:
@@ -642,14 +642,14 @@ static void flush(struct journal *j, bool more)
     jsnap_flush(j);
     if (!more) {
         jstore_flush(j);
-        jwitness_flush(j);
+        jwitness_start_due_io(j);
     }
 }
 
 static void actions_finish(struct journal *j, struct journal_actions *out)
 {
     size_t end = j->sends.len;
-    uint64_t a = jelect_deadline(j), b = jrepl_deadline(j), c = jwitness_deadline(j);
+    uint64_t a = jelect_deadline(j), b = jrepl_deadline(j), c = jwitness_next_deadline_ms(j);
 
     for (size_t i = j->n_actions; i > 0; i--) {
         struct journal_action *action = &j->actions[i - 1];

@@ -405,7 +405,7 @@ void jrepl_timers(struct journal *j)
     } else if (j->now_ms - jrepl_answered_ms(j) > allowed) {
         jrepl_resign(j, true, "timed out waiting for replies from a majority of the voters");
     } else if (!j->quorate && j->now_ms > j->quorate_ms + jtime_allow_disk_ms(j, j->config.commit_ms) &&
-               jwitness_is_needed(j)) {
+               jwitness_is_needed_for_majority(j)) {
         jrepl_resign(
             j, true,
             "this node has no corosync quorum, and another node could gain quorum with the witness's vote");

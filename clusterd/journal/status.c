@@ -221,7 +221,7 @@ static void status_why(const struct journal *j, struct journal_status *s)
                        "until missing nodes return; to list those, run on that node: clusterctl quorum",
                        (unsigned)waits_with(j, recent_ms));
         return;
-    } else if (!j->quorate && jwitness_is_needed(j)) { /* its disk is reached from both sides */
+    } else if (!j->quorate && jwitness_is_needed_for_majority(j)) { /* its disk is reached from both sides */
         why = "corosync has no quorum because the witness has not voted for this partition";
     } else if (!j->quorate) {
         why = "corosync has no quorum";

@@ -22,7 +22,7 @@ void jstore_cut(struct journal *j, uint64_t from)
 {
     struct jstore *s = &j->store;
 
-    jwitness_truncate(j, from);
+    jwitness_truncate_journal_copy(j, from);
     if (from > s->stored) {
         return; /* it was never handed over */
     }

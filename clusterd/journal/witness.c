@@ -1,5 +1,5 @@
 /*
- * witness.c - schedules the I/O to the disk witness (A12). jwitness_flush() starts each I/O when it is
+ * witness.c - schedules the I/O to the disk witness (A12). jwitness_start_due_io() starts each I/O when it is
  * due, one at a time. witness.h explains the design.
  */
 #include "journal/internal.h"
@@ -15,7 +15,7 @@ static const struct journal_member *witness_member(const struct journal *j)
     return jvoters_find(&j->members, JOURNAL_WITNESS_ID);
 }
 
-bool wit_usable(const struct journal *j)
+bool wit_disk_is_usable(const struct journal *j)
 {
     const struct journal_member *m = witness_member(j);
 
@@ -32,7 +32,7 @@ static bool may_use_witness(const struct journal *j)
            self->incarnation == j->incarnation;
 }
 
-uint32_t wit_last_node(const struct journal *j)
+uint32_t wit_highest_node_id(const struct journal *j)
 {
     uint32_t last = j->config.node;
 
@@ -72,7 +72,7 @@ struct journal_action *wit_begin_io(struct journal *j, enum wit_io_kind doing, e
     return a;
 }
 
-void wit_write(struct journal *j, enum wit_io_kind doing, uint64_t offset)
+void wit_begin_buffer_write(struct journal *j, enum wit_io_kind doing, uint64_t offset)
 {
     struct jwitness *w = &j->wit;
     struct journal_action *a = wit_begin_io(j, doing, JOURNAL_WITNESS_WRITE, offset, w->out.len);
@@ -85,12 +85,12 @@ void wit_write(struct journal *j, enum wit_io_kind doing, uint64_t offset)
 
 /* ---- heartbeats, polls and initialization ---- */
 
-static uint32_t beat_every_ms(const struct journal *j)
+static uint32_t witness_heartbeat_interval_ms(const struct journal *j)
 {
     return j->config.election_ms * 5 / 16;
 }
 
-void wit_write_head(struct journal *j)
+void wit_write_own_header(struct journal *j)
 {
     struct jwitness *w = &j->wit;
     bool asks = j->role == JOURNAL_LEADER || (j->role == JOURNAL_CANDIDATE && jstore_promised(j));
@@ -105,12 +105,12 @@ void wit_write_head(struct journal *j)
     if (asks && j->promise.term > h.promise) {
         h.promise = j->promise.term;
     }
-    if (w->copy.gen != 0 && (wit_is_published(w) || w->copy.last == jlog_last(&j->log))) {
+    if (w->copy.gen != 0 && (wit_own_copy_is_published(w) || w->copy.last == jlog_last(&j->log))) {
         h.copy = w->copy;
     }
-    wit_put_head(&w->out, &h);
-    w->beat_ms = j->now_ms + beat_every_ms(j);
-    wit_write(j, WIT_HEAD, (1 + 2 * (uint64_t)(h.node - 1) + (h.beat & 1)) * WIT_BLOCK);
+    wit_encode_header(&w->out, &h);
+    w->beat_ms = j->now_ms + witness_heartbeat_interval_ms(j);
+    wit_begin_buffer_write(j, WIT_HEAD, (1 + 2 * (uint64_t)(h.node - 1) + (h.beat & 1)) * WIT_BLOCK);
     w->written = h.beat;
     w->look_due = true;
 }
@@ -121,9 +121,9 @@ static void poll_headers(struct journal *j)
     bool searches = j->role == JOURNAL_SEARCH || j->role == JOURNAL_CANDIDATE;
 
     w->look_due = false;
-    w->look_ms = j->now_ms + (searches ? j->config.heartbeat_ms / 2 : beat_every_ms(j) + 1);
-    w->wrote = wit_is_published(w) ? w->copy.last : 0;
-    w->looked_at = wit_last_node(j);
+    w->look_ms = j->now_ms + (searches ? j->config.heartbeat_ms / 2 : witness_heartbeat_interval_ms(j) + 1);
+    w->wrote = wit_own_copy_is_published(w) ? w->copy.last : 0;
+    w->looked_at = wit_highest_node_id(j);
     (void)wit_begin_io(j, WIT_LOOK, JOURNAL_WITNESS_READ, 0, (1 + 2 * (uint64_t)w->looked_at) * WIT_BLOCK);
 }
 
@@ -136,7 +136,7 @@ static bool format_is_due(const struct journal *j)
     if (j->role != JOURNAL_LEADER || !j->opened) {
         return false;
     }
-    if (w->look_due || w->strange || w->answered_ms == 0 || wit_usable(j)) {
+    if (w->look_due || w->strange || w->answered_ms == 0 || wit_disk_is_usable(j)) {
         return false;
     }
     return w->formatted == 0 || w->label.incarnation != w->formatted;
@@ -147,14 +147,14 @@ static void format_witness(struct journal *j)
     struct jwitness *w = &j->wit;
     struct wit_label l = {.cluster = j->cluster, .slots = 8};
 
-    while (l.slots < wit_last_node(j)) {
+    while (l.slots < wit_highest_node_id(j)) {
         l.slots *= 2;
     }
     l.half = (w->size - WIT_AREAS) / l.slots / 2 / WIT_BLOCK * WIT_BLOCK;
     l.incarnation = j->config.session ^ (journal_random_ms(j, 1, UINT32_MAX) << 32) ^ ++w->gens;
     w->formatted = l.incarnation = l.incarnation != 0 ? l.incarnation : 1;
-    wit_put_label(&w->out, &l);
-    wit_write(j, WIT_FORMAT, 0);
+    wit_encode_label(&w->out, &l);
+    wit_begin_buffer_write(j, WIT_FORMAT, 0);
     w->look_due = true;
 }
 
@@ -187,7 +187,7 @@ static void handle_io_failure(struct journal *j)
     mark_witness_absent(j);
 }
 
-void jwitness_opened(struct journal *j, const struct journal_event *event)
+void jwitness_handle_disk_opened(struct journal *j, const struct journal_event *event)
 {
     struct jwitness *w = &j->wit;
     struct wit_peer *peer = w->peer;
@@ -224,7 +224,7 @@ void jwitness_fini(struct journal *j)
 
 /* ---- the I/O loop ---- */
 
-int jwitness_done(struct journal *j, const struct journal_event *event)
+int jwitness_handle_io_completion(struct journal *j, const struct journal_event *event)
 {
     struct jwitness *w = &j->wit;
 
@@ -243,12 +243,12 @@ int jwitness_done(struct journal *j, const struct journal_event *event)
         w->copy_first = j->now_ms >= w->beat_ms;
         wit_evaluate_poll(j, event->done.data);
     } else if (w->doing == WIT_SCAN && w->scan.node != 0) {
-        wit_scan_read_done(j, event->done.data, w->len);
+        wit_handle_scan_read_result(j, event->done.data, w->len);
     }
     return RC_OK;
 }
 
-static bool head_is_due(const struct journal *j)
+static bool header_write_is_due(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
     bool asks = j->role == JOURNAL_LEADER || (j->role == JOURNAL_CANDIDATE && jstore_promised(j));
@@ -268,9 +268,9 @@ static void start_next_io(struct journal *j)
         wit_continue_scan(j);
     } else if (format_is_due(j)) {
         format_witness(j);
-    } else if (wit_usable(j) && w->own.node != 0 && !w->look_due && head_is_due(j)) {
-        wit_write_head(j);
-    } else if (wit_usable(j) && w->own.node != 0 && !w->look_due && wit_copy_is_due(j)) {
+    } else if (wit_disk_is_usable(j) && w->own.node != 0 && !w->look_due && header_write_is_due(j)) {
+        wit_write_own_header(j);
+    } else if (wit_disk_is_usable(j) && w->own.node != 0 && !w->look_due && wit_copy_is_due(j)) {
         wit_continue_copy(j);
     }
     if (!w->busy && (w->look_due || j->now_ms >= w->look_ms)) {
@@ -278,7 +278,7 @@ static void start_next_io(struct journal *j)
     }
 }
 
-void jwitness_flush(struct journal *j)
+void jwitness_start_due_io(struct journal *j)
 {
     struct jwitness *w = &j->wit;
 
@@ -291,7 +291,7 @@ void jwitness_flush(struct journal *j)
     }
 }
 
-uint64_t jwitness_deadline(const struct journal *j)
+uint64_t jwitness_next_deadline_ms(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
     uint64_t at = w->look_ms;
@@ -299,11 +299,11 @@ uint64_t jwitness_deadline(const struct journal *j)
     if (w->busy || w->size == 0 || !may_use_witness(j)) {
         return w->here ? w->answered_ms + jtime_allow_disk_ms(j, j->config.commit_ms) + 1 : UINT64_MAX;
     }
-    if (wit_usable(j) && w->beat_ms < at) {
+    if (wit_disk_is_usable(j) && w->beat_ms < at) {
         at = w->beat_ms;
     }
-    if (wit_usable(j) && wit_may_copy(j) && !(wit_is_published(w) && w->copy.last == jlog_last(&j->log)) &&
-        w->follow_ms < at) {
+    if (wit_disk_is_usable(j) && wit_may_write_journal_copy(j) &&
+        !(wit_own_copy_is_published(w) && w->copy.last == jlog_last(&j->log)) && w->follow_ms < at) {
         at = w->follow_ms;
     }
     at = at > w->pause_ms ? at : w->pause_ms;

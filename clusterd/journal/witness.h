@@ -76,23 +76,25 @@ struct wit_batch {
 };
 
 /* ---- witness_disk.c: the on-disk format ---- */
-uint64_t wit_padded(uint64_t bytes);
+uint64_t wit_round_up_to_block_size(uint64_t bytes);
 /* These encode and decode one block. */
-void wit_put_label(struct buf *b, const struct wit_label *l);
-bool wit_get_label(const uint8_t *block, struct wit_label *l);
+void wit_encode_label(struct buf *b, const struct wit_label *l);
+bool wit_decode_label(const uint8_t *block, struct wit_label *l);
 /* Whether the first block holds foreign data or a newer version's label, so that it must not be
  * overwritten. */
-bool wit_is_foreign(const uint8_t *block);
-void wit_put_head(struct buf *b, const struct wit_head *h);
+bool wit_block_has_foreign_data(const uint8_t *block);
+void wit_encode_header(struct buf *b, const struct wit_head *h);
 /* Decodes the newer of the node's two header blocks that is intact and has this incarnation. Returns false
  * if neither is. */
-bool wit_get_head(const uint8_t *blocks, uint64_t incarnation, uint32_t node, struct wit_head *h);
+bool wit_decode_newest_header(const uint8_t *blocks, uint64_t incarnation, uint32_t node, struct wit_head *h);
 /* Encodes the log entries after the copy's last one as a batch of about WIT_PIECE bytes at most. Returns
  * the index of the batch's last entry. */
-uint64_t wit_put_batch(struct buf *b, const struct wit_copy *c, const struct jlog *log);
-/* The result of wit_get_batch(): no batch of this copy, a batch that needs more data, or a complete batch. */
+uint64_t wit_encode_entry_batch(struct buf *b, const struct wit_copy *c, const struct jlog *log);
+/* The result of wit_decode_entry_batch(): no batch of this copy, a batch that needs more data, or a complete
+ * batch. */
 enum wit_batch_status { WIT_NOTHING, WIT_MORE, WIT_BATCH };
-enum wit_batch_status wit_get_batch(const uint8_t *data, size_t len, uint64_t gen, struct wit_batch *out);
+enum wit_batch_status wit_decode_entry_batch(const uint8_t *data, size_t len, uint64_t gen,
+                                             struct wit_batch *out);
 
 /* ---- this node's state ---- */
 
@@ -172,51 +174,51 @@ struct jwitness {
 /* ---- witness.c: scheduling the I/O ---- */
 struct journal;
 void jwitness_fini(struct journal *j);
-void jwitness_opened(struct journal *j, const struct journal_event *event);
-int jwitness_done(struct journal *j, const struct journal_event *event);
+void jwitness_handle_disk_opened(struct journal *j, const struct journal_event *event);
+int jwitness_handle_io_completion(struct journal *j, const struct journal_event *event);
 /* Starts the next I/O, if one is due. */
-void jwitness_flush(struct journal *j);
-uint64_t jwitness_deadline(const struct journal *j);
+void jwitness_start_due_io(struct journal *j);
+uint64_t jwitness_next_deadline_ms(const struct journal *j);
 /* Whether the disk's label has the incarnation that is a member of the journal. */
-bool wit_usable(const struct journal *j);
+bool wit_disk_is_usable(const struct journal *j);
 /* Returns the highest node ID among the members. */
-uint32_t wit_last_node(const struct journal *j);
+uint32_t wit_highest_node_id(const struct journal *j);
 /* Returns the disk offset of position `at` in one half of a node's area. */
 uint64_t wit_area_offset(const struct jwitness *w, uint32_t node, uint8_t half, uint64_t at);
-/* These start an I/O. wit_write() writes the buffer `out`. */
+/* These start an I/O. wit_begin_buffer_write() writes the buffer `out`. */
 struct journal_action *wit_begin_io(struct journal *j, enum wit_io_kind doing, enum journal_witness_op op,
                                     uint64_t offset, uint64_t len);
-void wit_write(struct journal *j, enum wit_io_kind doing, uint64_t offset);
-void wit_write_head(struct journal *j);
+void wit_begin_buffer_write(struct journal *j, enum wit_io_kind doing, uint64_t offset);
+void wit_write_own_header(struct journal *j);
 
 /* ---- witness_judge.c: evaluating a poll of the label and headers ---- */
 /* Whether the nodes in the current view need the witness's vote for a majority. */
-bool jwitness_is_needed(const struct journal *j);
+bool jwitness_is_needed_for_majority(const struct journal *j);
 /* Evaluates a poll. `data` holds the label and all headers. */
 void wit_evaluate_poll(struct journal *j, const uint8_t *data);
 void wit_evaluate_vote(struct journal *j);
 bool wit_may_load_copy(const struct journal *j);
 
 /* ---- witness_copy.c: this node's copy of its journal ---- */
-/* jwitness_truncate() handles the truncation of this node's log at entry `from`. jwitness_discard_copy()
- * abandons the copy, so that a new one is written. */
-void jwitness_truncate(struct journal *j, uint64_t from);
+/* jwitness_truncate_journal_copy() handles the truncation of this node's log at entry `from`.
+ * jwitness_discard_copy() abandons the copy, so that a new one is written. */
+void jwitness_truncate_journal_copy(struct journal *j, uint64_t from);
 void jwitness_discard_copy(struct journal *j);
 /* Whether this node's header on the disk refers to the copy that is being written. */
-bool wit_is_published(const struct jwitness *w);
+bool wit_own_copy_is_published(const struct jwitness *w);
 /* Whether this node's log may replace its old copy. */
-bool wit_may_copy(const struct journal *j);
+bool wit_may_write_journal_copy(const struct journal *j);
 bool wit_copy_is_due(const struct journal *j);
 void wit_continue_copy(struct journal *j);
 
 /* ---- witness_take.c: reading the copies and loading missing entries ---- */
 /* Begins to read a node's copy. If `take` is set, reads the whole copy in order to load it. Otherwise only
  * finds its last entry. */
-void wit_scan(struct journal *j, uint32_t node, bool take);
+void wit_begin_copy_scan(struct journal *j, uint32_t node, bool take);
 void wit_continue_scan(struct journal *j);
-void wit_scan_read_done(struct journal *j, const uint8_t *data, uint64_t len);
+void wit_handle_scan_read_result(struct journal *j, const uint8_t *data, uint64_t len);
 /* Returns the node with the most up-to-date copy if that copy is newer than this node's log, otherwise 0. */
-uint32_t wit_newest_copy(const struct journal *j);
+uint32_t wit_node_with_newest_copy(const struct journal *j);
 /* Whether loading the copy needs its snapshot, because this node's log does not contain the snapshot's
  * last entry. */
 bool wit_needs_snapshot(const struct journal *j, const struct wit_copy *c);

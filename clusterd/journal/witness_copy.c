@@ -11,7 +11,7 @@
 
 #define FOLLOW_MS 1000 /* how far a follower's copy may lag */
 
-bool wit_is_published(const struct jwitness *w)
+bool wit_own_copy_is_published(const struct jwitness *w)
 {
     return w->copy.gen != 0 && w->own.copy.gen == w->copy.gen;
 }
@@ -20,12 +20,12 @@ bool wit_is_published(const struct jwitness *w)
  * The old copy may hold entries that were committed with the witness's vote and that this node's log
  * lacks. The log of the coordinator, or of a follower in an opened term, has all such entries (A5, A6).
  */
-bool wit_may_copy(const struct journal *j)
+bool wit_may_write_journal_copy(const struct journal *j)
 {
     return j->role == JOURNAL_LEADER || (j->role == JOURNAL_FOLLOWER && j->opened);
 }
 
-static void new_copy(struct journal *j)
+static void begin_new_journal_copy(struct journal *j)
 {
     struct jwitness *w = &j->wit;
     const struct journal_snapshot *s = &j->snapshot;
@@ -40,7 +40,7 @@ static void new_copy(struct journal *j)
     w->copy.gen = j->config.session + ++w->gens;
     w->copy.half = w->own.copy.gen != 0 && w->own.copy.half == 0;
     w->copy.snapshot = *s;
-    w->copy.end = wit_padded(s->size);
+    w->copy.end = wit_round_up_to_block_size(s->size);
     w->copy.last = s->index;
     w->copy.last_term = s->term;
     w->copy.last_chain = s->chain;
@@ -64,15 +64,15 @@ static void write_entries(struct journal *j)
     struct jwitness *w = &j->wit;
 
     w->grown = w->copy;
-    w->grown.last = wit_put_batch(&w->out, &w->copy, &j->log);
+    w->grown.last = wit_encode_entry_batch(&w->out, &w->copy, &j->log);
     w->grown.end += w->out.len;
     (void)jlog_describe(&j->log, w->grown.last, &w->grown.last_term, &w->grown.last_chain);
     if (w->grown.end > w->label.half) {
         jwitness_discard_copy(j); /* the half is full: begin a new copy from a newer snapshot */
         return;
     }
-    wit_write(j, WIT_ENTRIES, wit_area_offset(w, j->config.node, w->copy.half, w->copy.end));
-    w->look_due = wit_is_published(w);
+    wit_begin_buffer_write(j, WIT_ENTRIES, wit_area_offset(w, j->config.node, w->copy.half, w->copy.end));
+    w->look_due = wit_own_copy_is_published(w);
 }
 
 /* Whether the responding nodes lack a majority without the witness, so that commits wait for the copy. */
@@ -95,10 +95,11 @@ bool wit_copy_is_due(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
 
-    if (!wit_may_copy(j) || (w->copy.last == jlog_last(&j->log) && wit_is_published(w))) {
+    if (!wit_may_write_journal_copy(j) ||
+        (w->copy.last == jlog_last(&j->log) && wit_own_copy_is_published(w))) {
         return false;
     }
-    if (w->copy.gen != 0 && !wit_is_published(w)) {
+    if (w->copy.gen != 0 && !wit_own_copy_is_published(w)) {
         return true;
     }
     return (j->role == JOURNAL_LEADER && w->copy.gen != 0 &&
@@ -119,13 +120,13 @@ void wit_continue_copy(struct journal *j)
         w->copy.gen = 0; /* the copy no longer connects to this node's log */
     }
     if (w->copy.gen == 0) {
-        new_copy(j);
+        begin_new_journal_copy(j);
     }
     if (!w->busy && w->copy.gen != 0 && w->copy.last < jlog_last(&j->log)) {
         write_entries(j);
     }
-    if (!w->busy && w->copy.gen != 0 && !wit_is_published(w)) {
-        wit_write_head(j); /* the copy is complete, so publish it */
+    if (!w->busy && w->copy.gen != 0 && !wit_own_copy_is_published(w)) {
+        wit_write_own_header(j); /* the copy is complete, so publish it */
     }
 }
 
@@ -136,7 +137,7 @@ static void truncate_copy(const struct journal *j, struct wit_copy *c, uint64_t 
     }
 }
 
-void jwitness_truncate(struct journal *j, uint64_t from)
+void jwitness_truncate_journal_copy(struct journal *j, uint64_t from)
 {
     truncate_copy(j, &j->wit.copy, from);
     truncate_copy(j, &j->wit.grown, from);

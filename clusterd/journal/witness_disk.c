@@ -9,7 +9,7 @@
 #define HASH_SIZE   16
 #define BATCH_HEAD  64
 
-uint64_t wit_padded(uint64_t bytes)
+uint64_t wit_round_up_to_block_size(uint64_t bytes)
 {
     return (bytes + WIT_BLOCK - 1) / WIT_BLOCK * WIT_BLOCK;
 }
@@ -24,7 +24,7 @@ static void pad_with_zeros(struct buf *b, size_t to)
 }
 
 /* Pads the block, and appends the hash of its contents. */
-static void close_block(struct buf *b)
+static void pad_block_and_append_hash(struct buf *b)
 {
     static const struct hash zero;
 
@@ -34,7 +34,7 @@ static void close_block(struct buf *b)
     }
 }
 
-static bool open_block(struct rd *r, const uint8_t *block, uint64_t magic)
+static bool verify_block_and_init_reader(struct rd *r, const uint8_t *block, uint64_t magic)
 {
     static const struct hash zero;
     struct rd end;
@@ -45,7 +45,7 @@ static bool open_block(struct rd *r, const uint8_t *block, uint64_t magic)
            rd_u8(r) == JOURNAL_FORMAT;
 }
 
-void wit_put_label(struct buf *b, const struct wit_label *l)
+void wit_encode_label(struct buf *b, const struct wit_label *l)
 {
     buf_reset(b);
     buf_u64(b, LABEL_MAGIC);
@@ -55,15 +55,15 @@ void wit_put_label(struct buf *b, const struct wit_label *l)
     buf_u64(b, l->incarnation);
     buf_u32(b, l->slots);
     buf_u64(b, l->half);
-    close_block(b);
+    pad_block_and_append_hash(b);
 }
 
-bool wit_get_label(const uint8_t *block, struct wit_label *l)
+bool wit_decode_label(const uint8_t *block, struct wit_label *l)
 {
     struct rd r;
 
     memset(l, 0, sizeof *l);
-    if (!open_block(&r, block, LABEL_MAGIC)) {
+    if (!verify_block_and_init_reader(&r, block, LABEL_MAGIC)) {
         return false;
     }
     l->cluster.lo = rd_u64(&r);
@@ -75,7 +75,7 @@ bool wit_get_label(const uint8_t *block, struct wit_label *l)
            l->half % WIT_BLOCK == 0 && l->half < UINT64_C(1) << 50;
 }
 
-bool wit_is_foreign(const uint8_t *block)
+bool wit_block_has_foreign_data(const uint8_t *block)
 {
     struct rd r;
 
@@ -91,7 +91,7 @@ bool wit_is_foreign(const uint8_t *block)
     return false;
 }
 
-static void put_copy(struct buf *b, const struct wit_copy *c)
+static void encode_copy_descriptor(struct buf *b, const struct wit_copy *c)
 {
     buf_u64(b, c->gen);
     buf_u8(b, c->half);
@@ -106,7 +106,7 @@ static void put_copy(struct buf *b, const struct wit_copy *c)
     buf_hash(b, c->snapshot.digest);
 }
 
-void wit_put_head(struct buf *b, const struct wit_head *h)
+void wit_encode_header(struct buf *b, const struct wit_head *h)
 {
     struct buf members = BUF_INIT;
 
@@ -119,17 +119,17 @@ void wit_put_head(struct buf *b, const struct wit_head *h)
     buf_u64(b, h->beat);
     buf_u64(b, h->promise);
     buf_u8(b, h->leads);
-    put_copy(b, &h->copy);
+    encode_copy_descriptor(b, &h->copy);
     if (h->copy.gen != 0) {
         jvoters_encode(&members, &h->copy.snapshot.members);
     }
     b->failed = b->failed || members.failed;
     buf_blob(b, members.data, members.len);
     buf_fini(&members);
-    close_block(b);
+    pad_block_and_append_hash(b);
 }
 
-static bool get_copy(struct rd *r, struct wit_copy *c)
+static bool decode_copy_descriptor(struct rd *r, struct wit_copy *c)
 {
     c->gen = rd_u64(r);
     c->half = rd_u8(r);
@@ -149,17 +149,17 @@ static bool get_copy(struct rd *r, struct wit_copy *c)
         c->snapshot.size > JOURNAL_SNAPSHOT_MAX) {
         return false;
     }
-    return c->end % WIT_BLOCK == 0 && c->end >= wit_padded(c->snapshot.size);
+    return c->end % WIT_BLOCK == 0 && c->end >= wit_round_up_to_block_size(c->snapshot.size);
 }
 
-static bool get_head(const uint8_t *block, struct wit_head *h)
+static bool decode_header_block(const uint8_t *block, struct wit_head *h)
 {
     const uint8_t *members;
     struct rd r;
     size_t len;
 
     memset(h, 0, sizeof *h);
-    if (!open_block(&r, block, HEAD_MAGIC)) {
+    if (!verify_block_and_init_reader(&r, block, HEAD_MAGIC)) {
         return false;
     }
     h->incarnation = rd_u64(&r);
@@ -168,20 +168,20 @@ static bool get_head(const uint8_t *block, struct wit_head *h)
     h->beat = rd_u64(&r);
     h->promise = rd_u64(&r);
     h->leads = rd_u8(&r) != 0;
-    if (!get_copy(&r, &h->copy) || h->promise >= JOURNAL_TERM_MAX) {
+    if (!decode_copy_descriptor(&r, &h->copy) || h->promise >= JOURNAL_TERM_MAX) {
         return false;
     }
     members = rd_blob(&r, &len);
     return !r.bad && (h->copy.gen == 0 || journal_members_decode(&h->copy.snapshot.members, members, len));
 }
 
-bool wit_get_head(const uint8_t *blocks, uint64_t incarnation, uint32_t node, struct wit_head *h)
+bool wit_decode_newest_header(const uint8_t *blocks, uint64_t incarnation, uint32_t node, struct wit_head *h)
 {
     struct wit_head other;
-    bool first = get_head(blocks, h) && h->incarnation == incarnation && h->node == node;
+    bool first = decode_header_block(blocks, h) && h->incarnation == incarnation && h->node == node;
 
-    if (get_head(blocks + WIT_BLOCK, &other) && other.incarnation == incarnation && other.node == node &&
-        (!first || other.beat > h->beat)) {
+    if (decode_header_block(blocks + WIT_BLOCK, &other) && other.incarnation == incarnation &&
+        other.node == node && (!first || other.beat > h->beat)) {
         *h = other;
         return true;
     }
@@ -199,7 +199,7 @@ static struct hash batch_hash(const uint8_t *data, size_t bytes)
     return hash_bytes(hash_bytes(zero, data, BATCH_HEAD - HASH_SIZE), data + BATCH_HEAD, bytes);
 }
 
-uint64_t wit_put_batch(struct buf *b, const struct wit_copy *c, const struct jlog *log)
+uint64_t wit_encode_entry_batch(struct buf *b, const struct wit_copy *c, const struct jlog *log)
 {
     static const struct hash zero;
     struct hash h;
@@ -226,11 +226,12 @@ uint64_t wit_put_batch(struct buf *b, const struct wit_copy *c, const struct jlo
         b->data[48 + i] = (uint8_t)(h.lo >> (8 * i));
         b->data[56 + i] = (uint8_t)(h.hi >> (8 * i));
     }
-    pad_with_zeros(b, (size_t)wit_padded(b->len));
+    pad_with_zeros(b, (size_t)wit_round_up_to_block_size(b->len));
     return last;
 }
 
-enum wit_batch_status wit_get_batch(const uint8_t *data, size_t len, uint64_t gen, struct wit_batch *out)
+enum wit_batch_status wit_decode_entry_batch(const uint8_t *data, size_t len, uint64_t gen,
+                                             struct wit_batch *out)
 {
     struct hash wanted;
     uint32_t bytes;
@@ -251,7 +252,7 @@ enum wit_batch_status wit_get_batch(const uint8_t *data, size_t len, uint64_t ge
     if (bytes > 2 * WIT_PIECE || out->n > bytes) {
         return WIT_NOTHING;
     }
-    out->size = (size_t)wit_padded(BATCH_HEAD + (uint64_t)bytes);
+    out->size = (size_t)wit_round_up_to_block_size(BATCH_HEAD + (uint64_t)bytes);
     if (len < out->size) {
         return WIT_MORE;
     }

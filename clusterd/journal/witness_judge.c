@@ -58,9 +58,9 @@ static bool read_label(struct journal *j, const uint8_t *data)
 {
     struct jwitness *w = &j->wit;
     struct wit_label l;
-    bool ours = wit_get_label(data, &l);
+    bool ours = wit_decode_label(data, &l);
 
-    w->strange = ours ? !journal_uuid_eq(l.cluster, j->cluster) : wit_is_foreign(data);
+    w->strange = ours ? !journal_uuid_eq(l.cluster, j->cluster) : wit_block_has_foreign_data(data);
     w->why[0] = '\0';
     if (w->strange) {
         (void)snprintf(w->why, sizeof w->why, "%s",
@@ -71,7 +71,7 @@ static bool read_label(struct journal *j, const uint8_t *data)
         (void)snprintf(w->why, sizeof w->why, "the witness disk has shrunk since it was initialized");
         ours = false;
     }
-    if (w->strange || !ours || l.slots < wit_last_node(j) || l.incarnation == w->forgetful) {
+    if (w->strange || !ours || l.slots < wit_highest_node_id(j) || l.incarnation == w->forgetful) {
         memset(&l, 0, sizeof l);
     }
     if (l.incarnation != w->label.incarnation) { /* a new incarnation: discard all cached data */
@@ -88,7 +88,7 @@ static bool read_label(struct journal *j, const uint8_t *data)
  * Checks that this node's own header is as recent as its last write. Otherwise the disk was rolled back,
  * for example to a storage snapshot, and has lost its promises. It must then join as a new witness.
  */
-static bool check_own_header(struct journal *j, const struct wit_head *h)
+static bool check_own_header_not_rolled_back(struct journal *j, const struct wit_head *h)
 {
     struct jwitness *w = &j->wit;
 
@@ -112,8 +112,9 @@ static bool read_headers(struct journal *j, const uint8_t *data)
         struct wit_peer *p = &w->peer[id];
         struct wit_head h;
 
-        (void)wit_get_head(data + (1 + 2 * (size_t)(id - 1)) * WIT_BLOCK, w->label.incarnation, id, &h);
-        if (id == j->config.node && !check_own_header(j, &h)) {
+        (void)wit_decode_newest_header(data + (1 + 2 * (size_t)(id - 1)) * WIT_BLOCK, w->label.incarnation,
+                                       id, &h);
+        if (id == j->config.node && !check_own_header_not_rolled_back(j, &h)) {
             return false;
         }
         if (h.beat != p->head.beat) {
@@ -125,7 +126,7 @@ static bool read_headers(struct journal *j, const uint8_t *data)
             h.copy = p->head.copy;
         }
         p->head = h;
-        p->scanned = h.copy.gen == 0 || (id == j->config.node && wit_is_published(w));
+        p->scanned = h.copy.gen == 0 || (id == j->config.node && wit_own_copy_is_published(w));
     }
     return true;
 }
@@ -134,7 +135,7 @@ static bool read_headers(struct journal *j, const uint8_t *data)
 static void update_witness_peer(struct journal *j)
 {
     struct jpeer *p = journal_peer(j, JOURNAL_WITNESS_ID);
-    uint32_t best = wit_newest_copy(j);
+    uint32_t best = wit_node_with_newest_copy(j);
 
     if (p == NULL) {
         return;
@@ -142,7 +143,7 @@ static void update_witness_peer(struct journal *j)
     p->present = true;
     p->heard_ms = p->hello_ms = j->now_ms;
     p->incarnation = j->wit.label.incarnation;
-    p->empty = !wit_usable(j);
+    p->empty = !wit_disk_is_usable(j);
     p->searching = !other_node_leads(j, false);
     p->willing = false; /* the witness is never a candidate */
     p->last_term = best != 0 ? j->wit.peer[best].head.copy.last_term : 0;
@@ -153,7 +154,7 @@ static void update_witness_peer(struct journal *j)
 
 /* Whether the witness has a vote. If not, a majority of the nodes has all committed entries, and elects a
  * coordinator faster than the disk could be read. */
-static bool has_vote(const struct journal *j)
+static bool witness_has_vote(const struct journal *j)
 {
     const struct journal_member *m = jvoters_find(&j->members, JOURNAL_WITNESS_ID);
 
@@ -175,18 +176,18 @@ void wit_evaluate_vote(struct journal *j)
     struct jwitness *w = &j->wit;
     struct jprogress *p = jrepl_progress(j, JOURNAL_WITNESS_ID, w->label.incarnation);
 
-    if (!has_vote(j) || j->role != JOURNAL_CANDIDATE || p == NULL || p->granted ||
+    if (!witness_has_vote(j) || j->role != JOURNAL_CANDIDATE || p == NULL || p->granted ||
         w->own.promise != j->promise.term || w->own.session != j->config.session ||
         highest_other_term(j) >= j->promise.term) {
         return;
     }
     for (uint32_t id = 1; id <= WIT_NODES; id++) {
         if (!w->peer[id].scanned && w->peer[id].head.copy.gen != 0) {
-            wit_scan(j, id, false);
+            wit_begin_copy_scan(j, id, false);
             return;
         }
     }
-    if (wit_newest_copy(j) == 0) {
+    if (wit_node_with_newest_copy(j) == 0) {
         jelect_granted(j, p);
     } else {
         jelect_search(j, "the witness has recorded newer cluster changes than this node has");
@@ -195,11 +196,11 @@ void wit_evaluate_vote(struct journal *j)
 
 /* Begins to load a copy that is newer than this node's log. If this node has voted for another candidate,
  * it first waits for that election, and then moves to the next term. */
-static void consider_loading_copy(struct journal *j)
+static void start_loading_newer_copy_if_allowed(struct journal *j)
 {
     struct jwitness *w = &j->wit;
-    bool may_lack = j->role == JOURNAL_SEARCH && has_vote(j) && !other_node_leads(j, false);
-    uint32_t best = may_lack ? wit_newest_copy(j) : 0;
+    bool may_lack = j->role == JOURNAL_SEARCH && witness_has_vote(j) && !other_node_leads(j, false);
+    uint32_t best = may_lack ? wit_node_with_newest_copy(j) : 0;
 
     if (best != 0 && !wit_may_load_copy(j)) {
         w->kept_ms = w->kept_ms != 0 ? w->kept_ms : j->now_ms;
@@ -211,7 +212,7 @@ static void consider_loading_copy(struct journal *j)
     }
     w->kept_ms = 0;
     if (best != 0) {
-        wit_scan(j, best, true);
+        wit_begin_copy_scan(j, best, true);
     }
 }
 
@@ -238,17 +239,17 @@ void wit_evaluate_poll(struct journal *j, const uint8_t *data)
 
     w->answered_ms = j->now_ms;
     w->took_ms = j->now_ms - w->asked_ms;
-    if (!read_label(j, data) || (wit_usable(j) && !read_headers(j, data))) {
+    if (!read_label(j, data) || (wit_disk_is_usable(j) && !read_headers(j, data))) {
         w->here = false;
         return;
     }
     w->here = true;
     update_witness_peer(j);
-    if (!wit_usable(j)) {
+    if (!wit_disk_is_usable(j)) {
         j->members_due = true;
         return;
     }
-    if (highest_other_term(j) > j->promise.term && !has_vote(j)) {
+    if (highest_other_term(j) > j->promise.term && !witness_has_vote(j)) {
         ; /* without a vote, a higher term only prevents the acknowledgement */
     } else if ((j->role == JOURNAL_LEADER || j->role == JOURNAL_CANDIDATE) &&
                highest_other_term(j) > j->promise.term) {
@@ -257,13 +258,13 @@ void wit_evaluate_poll(struct journal *j, const uint8_t *data)
         acknowledge_copied_entries(j);
     }
     wit_evaluate_vote(j);
-    consider_loading_copy(j);
+    start_loading_newer_copy_if_allowed(j);
     jelect_consider(j);
 }
 
 /* ---- queries ---- */
 
-bool jwitness_is_needed(const struct journal *j)
+bool jwitness_is_needed_for_majority(const struct journal *j)
 {
     unsigned votes = 0;
 
@@ -279,7 +280,7 @@ bool jwitness_is_needed(const struct journal *j)
 
 bool journal_witness_favours(const struct journal *j)
 {
-    return j->wit.here && wit_usable(j) && !other_node_leads(j, true);
+    return j->wit.here && wit_disk_is_usable(j) && !other_node_leads(j, true);
 }
 
 static uint64_t slow_ms(const struct journal *j)
@@ -295,7 +296,7 @@ static uint64_t slow_ms(const struct journal *j)
 void journal_witness_status(const struct journal *j, struct journal_witness_status *s)
 {
     memset(s, 0, sizeof *s);
-    s->here = j->wit.here && wit_usable(j);
+    s->here = j->wit.here && wit_disk_is_usable(j);
     s->slow_ms = s->here ? slow_ms(j) : 0;
     memcpy(s->why, j->wit.why, sizeof s->why);
     for (uint32_t id = 1; id <= WIT_NODES && j->wit.peer != NULL; id++) {

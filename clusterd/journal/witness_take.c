@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-uint32_t wit_newest_copy(const struct journal *j)
+uint32_t wit_node_with_newest_copy(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
     uint32_t best = 0;
@@ -40,7 +40,7 @@ bool wit_needs_snapshot(const struct journal *j, const struct wit_copy *c)
     return c->snapshot.index > j->commit;
 }
 
-static bool reserve_scratch(struct journal *j, size_t n)
+static bool reserve_scratch_entries(struct journal *j, size_t n)
 {
     struct journal_entry *v;
 
@@ -65,7 +65,7 @@ static size_t decode_entries(struct journal *j, const struct wit_copy *c)
     struct wit_batch b;
     size_t n = 0;
 
-    for (size_t at = 0; wit_get_batch(data->data + at, data->len - at, c->gen, &b) == WIT_BATCH;
+    for (size_t at = 0; wit_decode_entry_batch(data->data + at, data->len - at, c->gen, &b) == WIT_BATCH;
          at += b.size) {
         struct hash chain = c->snapshot.chain;
 
@@ -74,7 +74,7 @@ static size_t decode_entries(struct journal *j, const struct wit_copy *c)
         }
         n = (size_t)(b.prev - c->snapshot.index);
         chain = n > 0 ? j->scratch[n - 1].chain : chain;
-        if (!hash_eq(chain, b.prev_chain) || !reserve_scratch(j, n + b.n)) {
+        if (!hash_eq(chain, b.prev_chain) || !reserve_scratch_entries(j, n + b.n)) {
             return SIZE_MAX;
         }
         for (unsigned i = 0; i < b.n; i++) {
@@ -144,7 +144,7 @@ bool wit_load_copy(struct journal *j, const struct wit_copy *c)
 
 /* ---- reading a copy ---- */
 
-void wit_scan(struct journal *j, uint32_t node, bool take)
+void wit_begin_copy_scan(struct journal *j, uint32_t node, bool take)
 {
     struct jwitness *w = &j->wit;
     const struct wit_copy *c = &w->peer[node].head.copy;
@@ -152,7 +152,7 @@ void wit_scan(struct journal *j, uint32_t node, bool take)
     w->scan.node = node;
     w->scan.take = take;
     w->scan.blob = take && wit_needs_snapshot(j, c) && c->snapshot.size > 0;
-    w->scan.at = w->scan.blob ? 0 : take ? wit_padded(c->snapshot.size) : c->end;
+    w->scan.at = w->scan.blob ? 0 : take ? wit_round_up_to_block_size(c->snapshot.size) : c->end;
     w->scan.parsed = 0;
     buf_reset(&w->scan.data);
     buf_reset(&w->scan.snapshot);
@@ -162,7 +162,7 @@ void wit_continue_scan(struct journal *j)
 {
     struct jwitness *w = &j->wit;
     const struct wit_copy *c = &w->peer[w->scan.node].head.copy;
-    uint64_t end = w->scan.blob ? wit_padded(c->snapshot.size) : w->label.half;
+    uint64_t end = w->scan.blob ? wit_round_up_to_block_size(c->snapshot.size) : w->label.half;
     uint64_t len = end > w->scan.at ? end - w->scan.at : 0;
     uint64_t most = w->scan.take ? 4 * WIT_PIECE : WIT_PIECE / 4;
 
@@ -177,8 +177,8 @@ static bool parse_batches(struct jwitness *w, struct wit_copy *c)
     struct wit_batch b;
     enum wit_batch_status found;
 
-    while ((found = wit_get_batch(data->data + w->scan.parsed, data->len - w->scan.parsed, c->gen, &b)) ==
-           WIT_BATCH) {
+    while ((found = wit_decode_entry_batch(data->data + w->scan.parsed, data->len - w->scan.parsed, c->gen,
+                                           &b)) == WIT_BATCH) {
         w->scan.parsed += b.size;
         c->end = c->end > w->scan.start + w->scan.parsed ? c->end : w->scan.start + w->scan.parsed;
         c->last = b.prev + b.n;
@@ -205,7 +205,7 @@ static void load_scanned_copy(struct journal *j, struct wit_peer *p)
     }
 }
 
-void wit_scan_read_done(struct journal *j, const uint8_t *data, uint64_t len)
+void wit_handle_scan_read_result(struct journal *j, const uint8_t *data, uint64_t len)
 {
     struct jwitness *w = &j->wit;
     struct wit_peer *p = &w->peer[w->scan.node];

@@ -28,13 +28,13 @@ struct cert_and_key {
     gnutls_x509_crt_t cert;
 };
 
-static int creation_error(struct err *err, const char *what, int tls)
+static int set_creation_error(struct err *err, const char *what, int tls)
 {
     return err_set(err, tls == GNUTLS_E_MEMORY_ERROR ? RC_NO_MEMORY : RC_FAILED, "cannot create %s: %s", what,
                    gnutls_strerror(tls));
 }
 
-static int set_name(gnutls_x509_crt_t cert, const char *oid, const char *text)
+static int set_subject_name_field(gnutls_x509_crt_t cert, const char *oid, const char *text)
 {
     return gnutls_x509_crt_set_dn_by_oid(cert, oid, 0, text, (unsigned)strlen(text));
 }
@@ -59,8 +59,8 @@ static int begin_certificate(struct cert_and_key *m, const char *org, const char
     /* Backdated, so that hosts with slow clocks accept the certificate immediately. */
     rc = rc == 0 ? gnutls_x509_crt_set_activation_time(m->cert, now - DAY) : rc;
     rc = rc == 0 ? gnutls_x509_crt_set_expiration_time(m->cert, now + days * DAY) : rc;
-    rc = rc == 0 ? set_name(m->cert, GNUTLS_OID_X520_ORGANIZATION_NAME, org) : rc;
-    return rc == 0 ? set_name(m->cert, GNUTLS_OID_X520_COMMON_NAME, name) : rc;
+    rc = rc == 0 ? set_subject_name_field(m->cert, GNUTLS_OID_X520_ORGANIZATION_NAME, org) : rc;
+    return rc == 0 ? set_subject_name_field(m->cert, GNUTLS_OID_X520_COMMON_NAME, name) : rc;
 }
 
 /* Sets the key identifiers, which are needed to build a chain when two CAs have the same name. */
@@ -145,15 +145,16 @@ int pki_make_ca(const char *cluster, struct pki_pair *ca, struct err *err)
     if (rc != 0) {
         pki_fini(ca);
     }
-    return rc == 0 ? RC_OK : creation_error(err, "the cluster's certificate authority (CA)", rc);
+    return rc == 0 ? RC_OK : set_creation_error(err, "the cluster's certificate authority (CA)", rc);
 }
 
 /* ---- host certificates ---- */
 
 /* Loads one part of a certificate, and of its key unless `key` is NULL. */
-static int read_part(const char *cert, const char *key, enum pki_part part, struct cert_and_key *m)
+static int load_cert_and_key_part(const char *cert, const char *key, enum pki_part part,
+                                  struct cert_and_key *m)
 {
-    char *c = pki_part(cert, part), *k = key != NULL ? pki_part(key, part) : NULL;
+    char *c = pki_extract_pem_part(cert, part), *k = key != NULL ? pki_extract_pem_part(key, part) : NULL;
     gnutls_datum_t cd = {(unsigned char *)c, c != NULL ? (unsigned)strlen(c) : 0};
     gnutls_datum_t kd = {(unsigned char *)k, k != NULL ? (unsigned)strlen(k) : 0};
     int rc = gnutls_x509_privkey_init(&m->key);
@@ -168,7 +169,7 @@ static int read_part(const char *cert, const char *key, enum pki_part part, stru
 
 /* Adds a subject alternative name of the right type, because libvirt matches IP addresses and DNS names
  * separately. */
-static int add_name(gnutls_x509_crt_t cert, const char *name)
+static int add_subject_alt_name(gnutls_x509_crt_t cert, const char *name)
 {
     unsigned char a[sizeof(struct in6_addr)];
     unsigned size = 0;
@@ -212,8 +213,8 @@ static int read_cluster_name(gnutls_x509_crt_t ca, char *out, size_t size)
     return rc;
 }
 
-static int issue_part(const struct cert_and_key *by, const char *name, const char *const *also, unsigned n,
-                      struct pki_pair *host)
+static int issue_host_certificate_part(const struct cert_and_key *by, const char *name,
+                                       const char *const *also, unsigned n, struct pki_pair *host)
 {
     struct cert_and_key m = {NULL, NULL};
     char org[256] = "";
@@ -221,9 +222,9 @@ static int issue_part(const struct cert_and_key *by, const char *name, const cha
 
     rc = rc == 0 ? begin_certificate(&m, org, name, HOST_DAYS) : rc;
     rc = rc == 0 ? set_key_usage(m.cert) : rc;
-    rc = rc == 0 ? add_name(m.cert, name) : rc;
+    rc = rc == 0 ? add_subject_alt_name(m.cert, name) : rc;
     for (unsigned i = 0; i < n && rc == 0; i++) {
-        rc = strcmp(also[i], name) != 0 ? add_name(m.cert, also[i]) : 0;
+        rc = strcmp(also[i], name) != 0 ? add_subject_alt_name(m.cert, also[i]) : 0;
     }
     rc = rc == 0 ? set_key_identifiers(m.cert, by->cert) : rc;
     rc = rc == 0 ? gnutls_x509_crt_sign2(m.cert, by->cert, by->key, GNUTLS_DIG_SHA256, 0) : rc;
@@ -232,8 +233,8 @@ static int issue_part(const struct cert_and_key *by, const char *name, const cha
     return rc;
 }
 
-int pki_issue(const struct pki_pair *ca, const char *name, const char *const *also, unsigned n,
-              struct pki_pair *host, struct err *err)
+int pki_issue_host_certificate(const struct pki_pair *ca, const char *name, const char *const *also,
+                               unsigned n, struct pki_pair *host, struct err *err)
 {
     int rc = 0;
 
@@ -241,14 +242,14 @@ int pki_issue(const struct pki_pair *ca, const char *name, const char *const *al
     for (enum pki_part part = 0; part < PKI_PARTS && rc == 0; part++) {
         struct cert_and_key by = {NULL, NULL};
 
-        rc = read_part(ca->cert, ca->key, part, &by);
-        rc = rc == 0 ? issue_part(&by, name, also, n, host) : rc;
+        rc = load_cert_and_key_part(ca->cert, ca->key, part, &by);
+        rc = rc == 0 ? issue_host_certificate_part(&by, name, also, n, host) : rc;
         cert_and_key_fini(&by);
     }
     if (rc != 0) {
         pki_fini(host);
     }
-    return rc == 0 ? RC_OK : creation_error(err, "a host certificate", rc);
+    return rc == 0 ? RC_OK : set_creation_error(err, "a host certificate", rc);
 }
 
 void pki_fini(struct pki_pair *pair)
@@ -279,7 +280,7 @@ char *pki_dh_params(void)
 
 /* ---- reading certificates ---- */
 
-char *pki_part(const char *pem, enum pki_part part)
+char *pki_extract_pem_part(const char *pem, enum pki_part part)
 {
     for (;; part--) {
         const char *last = strstr(pem, END), *next = last != NULL ? strstr(last, END_OF_END) : NULL;
@@ -315,15 +316,15 @@ static const char *invalid_cert_reason(const struct cert_and_key *ca, const stru
                                               : NULL;
 }
 
-int pki_check(const char *ca, const struct pki_pair *host, struct err *err)
+int pki_verify_host_certificate(const char *ca, const struct pki_pair *host, struct err *err)
 {
     const char *why = NULL;
 
     for (enum pki_part part = 0; part < PKI_PARTS && why == NULL; part++) {
         struct cert_and_key by = {NULL, NULL}, m = {NULL, NULL};
-        int rc = read_part(ca, NULL, part, &by);
+        int rc = load_cert_and_key_part(ca, NULL, part, &by);
 
-        rc = rc == 0 ? read_part(host->cert, host->key, part, &m) : rc;
+        rc = rc == 0 ? load_cert_and_key_part(host->cert, host->key, part, &m) : rc;
         why = rc != 0 ? gnutls_strerror(rc) : invalid_cert_reason(&by, &m);
         cert_and_key_fini(&m);
         cert_and_key_fini(&by);
@@ -336,7 +337,7 @@ bool pki_subject_alt_name(const char *cert, unsigned i, char out[256])
     struct cert_and_key m = {NULL, NULL};
     char san[256];
     size_t size = sizeof san;
-    int type = read_part(cert, NULL, 0, &m);
+    int type = load_cert_and_key_part(cert, NULL, 0, &m);
 
     out[0] = '\0';
     type = type == 0 ? gnutls_x509_crt_get_subject_alt_name(m.cert, i, san, &size, NULL) : type;
@@ -355,7 +356,7 @@ int pki_validity_left_percent(const char *cert)
     time_t now = time(NULL), from, to;
     int percent = 0;
 
-    if (read_part(cert, NULL, 0, &m) == 0) {
+    if (load_cert_and_key_part(cert, NULL, 0, &m) == 0) {
         from = gnutls_x509_crt_get_activation_time(m.cert);
         to = gnutls_x509_crt_get_expiration_time(m.cert);
         percent = now < to && from < to ? (int)((to - now) * 100 / (to - from)) : 0;
@@ -369,7 +370,7 @@ bool pki_fingerprint(const char *pem, char out[PKI_FINGERPRINT])
     struct cert_and_key m = {NULL, NULL};
     unsigned char sum[32];
     size_t size = sizeof sum;
-    bool is = read_part(pem, NULL, 0, &m) == 0 &&
+    bool is = load_cert_and_key_part(pem, NULL, 0, &m) == 0 &&
               gnutls_x509_crt_get_fingerprint(m.cert, GNUTLS_DIG_SHA256, sum, &size) == 0;
 
     out[0] = '\0';
@@ -387,7 +388,7 @@ bool pki_issued_by_clusterd(const char *pem)
     size_t size = sizeof by;
     bool is = false;
 
-    if (read_part(pem, NULL, 0, &m) == 0 &&
+    if (load_cert_and_key_part(pem, NULL, 0, &m) == 0 &&
         gnutls_x509_crt_get_issuer_dn_by_oid(m.cert, GNUTLS_OID_X520_COMMON_NAME, 0, 0, by, &size) == 0) {
         for (unsigned i = 0; i < PKI_PARTS; i++) {
             is = is || strcmp(by, authority[i]) == 0;

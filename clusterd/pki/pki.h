@@ -31,8 +31,8 @@ int pki_make_ca(const char *cluster, struct pki_pair *ca, struct err *err);
  * Issues the certificates for the host `name` (its `uname -n`). `also` lists n further names and IP
  * addresses of the host. The cluster's name is taken from the CAs.
  */
-int pki_issue(const struct pki_pair *ca, const char *name, const char *const *also, unsigned n,
-              struct pki_pair *host, struct err *err);
+int pki_issue_host_certificate(const struct pki_pair *ca, const char *name, const char *const *also,
+                               unsigned n, struct pki_pair *host, struct err *err);
 /* Frees the pair, and overwrites the keys first. */
 void pki_fini(struct pki_pair *pair);
 
@@ -42,10 +42,10 @@ void pki_fini(struct pki_pair *pair);
 char *pki_dh_params(void);
 
 /* Returns a copy of one part of a PEM text, or NULL if the part is missing. The caller frees it. */
-char *pki_part(const char *pem, enum pki_part part);
+char *pki_extract_pem_part(const char *pem, enum pki_part part);
 /* Checks that both of a host's certificates were issued by the CAs in `ca`, are valid by this host's
  * clock, and match their private keys. Returns RC_BAD_INPUT with the reason otherwise. */
-int pki_check(const char *ca, const struct pki_pair *host, struct err *err);
+int pki_verify_host_certificate(const char *ca, const struct pki_pair *host, struct err *err);
 /* Copies the certificate's i-th subject alternative name or IP address. Returns false, with `out` empty,
  * if there is none. */
 bool pki_subject_alt_name(const char *cert, unsigned i, char out[256]);

@@ -14,7 +14,7 @@
 
 static int read_cert(const char *pem, enum pki_part part, gnutls_x509_crt_t *cert)
 {
-    char *text = pki_part(pem, part);
+    char *text = pki_extract_pem_part(pem, part);
     gnutls_datum_t d = {(unsigned char *)text, text != NULL ? (unsigned)strlen(text) : 0};
     int rc = gnutls_x509_crt_init(cert);
 
@@ -23,7 +23,7 @@ static int read_cert(const char *pem, enum pki_part part, gnutls_x509_crt_t *cer
     return rc;
 }
 
-bool pki_serials(const char *cert, char out[PKI_SERIALS_SIZE])
+bool pki_format_certificate_serials(const char *cert, char out[PKI_SERIALS_SIZE])
 {
     size_t at = 0;
     bool is = true;
@@ -75,7 +75,7 @@ bool pki_is_revoked(const char *cert, const char *list)
     char own[PKI_SERIALS_SIZE];
     const char *at = own;
 
-    if (!pki_serials(cert, own)) {
+    if (!pki_format_certificate_serials(cert, own)) {
         return false;
     }
     for (size_t n; *at != '\0'; at += n + (at[n] == ' ')) {
@@ -111,7 +111,7 @@ static int fill_crl(gnutls_x509_crl_t crl, gnutls_x509_crt_t ca, const char *lis
 static int create_crl_part(const struct pki_pair *ca, enum pki_part part, const char *list,
                            gnutls_datum_t *pem)
 {
-    char *secret = pki_part(ca->key, part);
+    char *secret = pki_extract_pem_part(ca->key, part);
     gnutls_datum_t d = {(unsigned char *)secret, secret != NULL ? (unsigned)strlen(secret) : 0};
     gnutls_x509_privkey_t key = NULL;
     gnutls_x509_crt_t cert = NULL;
@@ -134,7 +134,7 @@ static int create_crl_part(const struct pki_pair *ca, enum pki_part part, const 
     return rc;
 }
 
-int pki_revoke(const struct pki_pair *ca, const char *list, char **crl, struct err *err)
+int pki_create_revocation_list(const struct pki_pair *ca, const char *list, char **crl, struct err *err)
 {
     gnutls_datum_t pem[PKI_PARTS] = {{NULL, 0}};
     int rc = 0;

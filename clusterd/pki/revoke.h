@@ -9,13 +9,13 @@
 
 /* Writes the serial numbers of a host's two certificates, separated by a space. Returns false, with `out`
  * empty, if either certificate is missing. */
-bool pki_serials(const char *cert, char out[PKI_SERIALS_SIZE]);
+bool pki_format_certificate_serials(const char *cert, char out[PKI_SERIALS_SIZE]);
 /* Returns true if either of the host's serial numbers is in the space-separated list. */
 bool pki_is_revoked(const char *cert, const char *list);
 /*
  * Creates the certificate revocation lists (CRLs) for libvirt and QEMU, concatenated in that order. Skips
  * words in `list` that are not serial numbers. The caller frees *crl.
  */
-int pki_revoke(const struct pki_pair *ca, const char *list, char **crl, struct err *err);
+int pki_create_revocation_list(const struct pki_pair *ca, const char *list, char **crl, struct err *err);
 
 #endif

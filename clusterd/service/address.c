@@ -25,16 +25,16 @@ int address_check_request(struct call *c)
 
 void view_put_address(const struct view *v, struct json_object *cluster)
 {
-    const struct address_report *r = v->quorate ? address_report(v->s) : NULL;
+    const struct address_report *r = v->quorate ? address_current_report(v->s) : NULL;
 
     view_put_text(cluster, "address", v->s->opt.address);
     view_put(cluster, "address_node",
              r != NULL && r->error[0] == '\0' ? view_node_name(v, v->s->coordinator) : NULL);
 }
 
-void view_address_problem(const struct view *v, struct json_object *list)
+void view_add_cluster_address_problem(const struct view *v, struct json_object *list)
 {
-    const struct address_report *r = v->quorate ? address_report(v->s) : NULL;
+    const struct address_report *r = v->quorate ? address_current_report(v->s) : NULL;
     const struct node *n = state_node(v->s, v->s->coordinator);
 
     if (r != NULL && r->error[0] != '\0' && n != NULL) {

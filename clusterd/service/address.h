@@ -10,6 +10,6 @@
 int address_check_request(struct call *c);
 /* Adds "address" and "address_node". */
 void view_put_address(const struct view *v, struct json_object *cluster);
-void view_address_problem(const struct view *v, struct json_object *list);
+void view_add_cluster_address_problem(const struct view *v, struct json_object *list);
 
 #endif

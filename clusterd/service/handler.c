@@ -115,7 +115,7 @@ int fill_pairs(struct call *c, const char *arg, const char *prefix)
 }
 
 /* Adds a node list argument to the event, as comma-separated node IDs. */
-static int fill_nodes(struct call *c, const char *arg)
+static int add_node_ids_arg_to_event(struct call *c, const char *arg)
 {
     struct json_object *nodes = arg_get(c, arg);
     char ids[NODES_MAX * 4] = "";
@@ -130,7 +130,7 @@ static int fill_nodes(struct call *c, const char *arg)
     return event_put(&c->event, arg, ids);
 }
 
-static int check_field(struct call *c, const struct field *f)
+static int check_field_level_and_range(struct call *c, const struct field *f)
 {
     const char *key = f->arg.key;
     bool text = f->storage == STORED_TEXT;
@@ -146,21 +146,21 @@ static int check_field(struct call *c, const struct field *f)
     return 0;
 }
 
-static int fill_field(struct call *c, const struct field *f)
+static int add_field_arg_to_event(struct call *c, const struct field *f)
 {
     const struct command_arg *a = &f->arg;
 
     if (a->type == ARG_FLAG && !arg_flag(c, a->key)) {
         return 0;
     }
-    if (check_field(c, f) != 0) {
+    if (check_field_level_and_range(c, f) != 0) {
         return c->err->rc;
     }
     if (a->type == ARG_FLAG) {
         return event_put(&c->event, a->key, "1");
     }
     if (a->type == ARG_NODES) {
-        return fill_nodes(c, a->key);
+        return add_node_ids_arg_to_event(c, a->key);
     }
     return field_is_number(f) ? fill_number(c, a->key) : fill_word(c, a->key);
 }
@@ -173,7 +173,7 @@ int fill_fields(struct call *c, const struct object_type *type)
     {
         if (rc == 0 && (f->use & IN_EVENT) != 0 && field_is_argument(type, f, c->command->name) &&
             arg_get(c, f->arg.key) != NULL) {
-            rc = fill_field(c, f);
+            rc = add_field_arg_to_event(c, f);
         }
     }
     return rc;

@@ -56,7 +56,7 @@ struct poll_fd {
     void *data;
 };
 
-static gboolean on_poll(gint fd, GIOCondition cond, gpointer data)
+static gboolean dispatch_ready_fd(gint fd, GIOCondition cond, gpointer data)
 {
     struct poll_fd *p = data;
 
@@ -65,7 +65,7 @@ static gboolean on_poll(gint fd, GIOCondition cond, gpointer data)
 }
 
 /* Returns the peer's credentials; pid is 0 if the socket has no peer. */
-static struct ucred peer_of(int fd)
+static struct ucred get_peer_credentials(int fd)
 {
     struct ucred peer = {.pid = 0};
     socklen_t len = sizeof peer;
@@ -76,14 +76,14 @@ static struct ucred peer_of(int fd)
 
 static bool is_non_root_peer(int fd)
 {
-    const struct ucred peer = peer_of(fd);
+    const struct ucred peer = get_peer_credentials(fd);
 
     return peer.pid > 0 && peer.uid != 0;
 }
 
 /* Limits the sockets of non-root users. libqb waits indefinitely for a client's handshake before it calls
- * on_accept(). Unauthorized users could otherwise exhaust the daemon's descriptors, so that no agent could
- * start. */
+ * on_connection_accept(). Unauthorized users could otherwise exhaust the daemon's descriptors, so that no
+ * agent could start. */
 static bool exceeds_non_root_limit(int fd)
 {
     unsigned strangers = 0;
@@ -99,8 +99,8 @@ static bool exceeds_non_root_limit(int fd)
     return strangers >= IPC_NON_ROOT_MAX;
 }
 
-static int32_t poll_add(enum qb_loop_priority priority, int32_t fd, int32_t events, void *data,
-                        qb_ipcs_dispatch_fn_t fn)
+static int32_t add_fd_watch(enum qb_loop_priority priority, int32_t fd, int32_t events, void *data,
+                            qb_ipcs_dispatch_fn_t fn)
 {
     struct poll_fd *p;
 
@@ -112,13 +112,14 @@ static int32_t poll_add(enum qb_loop_priority priority, int32_t fd, int32_t even
     p->fn = fn;
     p->data = data;
     /* The source owns p, because the table entry may be removed while the callback runs. */
-    p->source = g_unix_fd_add_full(G_PRIORITY_DEFAULT, fd, (GIOCondition)events, on_poll, p, g_free);
+    p->source =
+        g_unix_fd_add_full(G_PRIORITY_DEFAULT, fd, (GIOCondition)events, dispatch_ready_fd, p, g_free);
     (void)g_hash_table_insert(the_ipc->polls, GINT_TO_POINTER(fd), GUINT_TO_POINTER(p->source));
     the_ipc->polled = fd;
     return 0;
 }
 
-static int32_t poll_del(int32_t fd)
+static int32_t remove_fd_watch(int32_t fd)
 {
     guint source = GPOINTER_TO_UINT(g_hash_table_lookup(the_ipc->polls, GINT_TO_POINTER(fd)));
     GSource *s = source ? g_main_context_find_source_by_id(NULL, source) : NULL;
@@ -130,11 +131,11 @@ static int32_t poll_del(int32_t fd)
     return 0;
 }
 
-static int32_t poll_mod(enum qb_loop_priority priority, int32_t fd, int32_t events, void *data,
-                        qb_ipcs_dispatch_fn_t fn)
+static int32_t modify_fd_watch(enum qb_loop_priority priority, int32_t fd, int32_t events, void *data,
+                               qb_ipcs_dispatch_fn_t fn)
 {
-    (void)poll_del(fd);
-    return poll_add(priority, fd, events, data, fn);
+    (void)remove_fd_watch(fd);
+    return add_fd_watch(priority, fd, events, data, fn);
 }
 
 struct job {
@@ -142,7 +143,7 @@ struct job {
     void *data;
 };
 
-static gboolean on_job(gpointer data)
+static gboolean run_queued_libqb_job(gpointer data)
 {
     struct job *j = data;
 
@@ -150,14 +151,14 @@ static gboolean on_job(gpointer data)
     return G_SOURCE_REMOVE;
 }
 
-static int32_t poll_job(enum qb_loop_priority priority, void *data, qb_loop_job_dispatch_fn fn)
+static int32_t queue_libqb_idle_job(enum qb_loop_priority priority, void *data, qb_loop_job_dispatch_fn fn)
 {
     struct job *j = g_new0(struct job, 1);
 
     (void)priority;
     j->fn = fn;
     j->data = data;
-    (void)g_idle_add_full(G_PRIORITY_DEFAULT, on_job, j, g_free);
+    (void)g_idle_add_full(G_PRIORITY_DEFAULT, run_queued_libqb_job, j, g_free);
     return 0;
 }
 
@@ -183,7 +184,7 @@ static bool peer_is_in_group(int fd, gid_t gid, gid_t group)
 }
 
 /* libqb calls this after the client's handshake on its first socket. */
-static int32_t on_accept(qb_ipcs_connection_t *c, uid_t uid, gid_t gid)
+static int32_t on_connection_accept(qb_ipcs_connection_t *c, uid_t uid, gid_t gid)
 {
     (void)c;
     the_ipc->looks = uid != 0;
@@ -194,34 +195,34 @@ static int32_t on_accept(qb_ipcs_connection_t *c, uid_t uid, gid_t gid)
     return the_ipc->clients < IPC_CLIENTS_MAX ? 0 : -EAGAIN;
 }
 
-static void on_created(qb_ipcs_connection_t *c)
+static void on_connection_created(qb_ipcs_connection_t *c)
 {
     struct client *cl = g_new0(struct client, 1);
 
     cl->ipc = the_ipc;
     cl->c = c;
     cl->setup = the_ipc->polled; /* libqb 2 adds this socket last */
-    cl->looks = the_ipc->looks;  /* set by the preceding on_accept() */
+    cl->looks = the_ipc->looks;  /* set by the preceding on_connection_accept() */
     if (!cl->looks) {
-        login_name(peer_of(cl->setup).pid, cl->user);
+        login_get_process_user_name(get_peer_credentials(cl->setup).pid, cl->user);
     }
     g_queue_init(&cl->out);
     cl->ipc->clients++;
     qb_ipcs_context_set(c, cl);
 }
 
-static gboolean belongs_to(gpointer key, gpointer value, gpointer cl)
+static gboolean request_belongs_to_client(gpointer key, gpointer value, gpointer cl)
 {
     (void)key;
     return value == cl;
 }
 
-static int32_t on_closed(qb_ipcs_connection_t *c)
+static int32_t on_connection_closed(qb_ipcs_connection_t *c)
 {
     struct client *cl = qb_ipcs_context_get(c);
 
     if (cl) {
-        (void)g_hash_table_foreach_remove(cl->ipc->pending, belongs_to, cl);
+        (void)g_hash_table_foreach_remove(cl->ipc->pending, request_belongs_to_client, cl);
         if (cl->retry) {
             (void)g_source_remove(cl->retry);
         }
@@ -236,12 +237,12 @@ static int32_t on_closed(qb_ipcs_connection_t *c)
     return 0;
 }
 
-static void on_destroyed(qb_ipcs_connection_t *c)
+static void on_connection_destroyed(qb_ipcs_connection_t *c)
 {
     (void)c;
 }
 
-static gboolean on_drop(gpointer data)
+static gboolean disconnect_client_when_idle(gpointer data)
 {
     struct client *cl = data;
 
@@ -255,7 +256,7 @@ static gboolean on_drop(gpointer data)
 static void schedule_disconnect(struct client *cl)
 {
     if (!cl->drop) {
-        cl->drop = g_idle_add_full(G_PRIORITY_DEFAULT, on_drop, cl, NULL);
+        cl->drop = g_idle_add_full(G_PRIORITY_DEFAULT, disconnect_client_when_idle, cl, NULL);
     }
 }
 
@@ -303,13 +304,13 @@ static bool flush_responses(struct client *cl)
     return true;
 }
 
-static gboolean on_retry(gpointer data)
+static gboolean retry_sending_responses(gpointer data)
 {
     struct client *cl = data;
 
     cl->retry = 0;
     if (flush_responses(cl) && !g_queue_is_empty(&cl->out)) {
-        cl->retry = g_timeout_add(IPC_RETRY_MS, on_retry, cl);
+        cl->retry = g_timeout_add(IPC_RETRY_MS, retry_sending_responses, cl);
     }
     return G_SOURCE_REMOVE;
 }
@@ -339,7 +340,7 @@ static void queue_answer(struct client *cl, const char *text)
         left -= n;
     }
     if (!cl->retry && !cl->drop && flush_responses(cl) && !g_queue_is_empty(&cl->out)) {
-        cl->retry = g_timeout_add(IPC_RETRY_MS, on_retry, cl);
+        cl->retry = g_timeout_add(IPC_RETRY_MS, retry_sending_responses, cl);
     }
 }
 
@@ -363,7 +364,7 @@ const char *ipc_user(const struct ipc *ipc, uint64_t request)
     return cl != NULL ? cl->user : "";
 }
 
-static int32_t on_message(qb_ipcs_connection_t *c, void *data, size_t size)
+static int32_t on_client_request(qb_ipcs_connection_t *c, void *data, size_t size)
 {
     struct client *cl = qb_ipcs_context_get(c);
     const struct qb_ipc_request_header *head = data;
@@ -389,13 +390,15 @@ static int32_t on_message(qb_ipcs_connection_t *c, void *data, size_t size)
 
 /* ---- the server ---- */
 
-static struct qb_ipcs_service_handlers handlers = {.connection_accept = on_accept,
-                                                   .connection_created = on_created,
-                                                   .msg_process = on_message,
-                                                   .connection_closed = on_closed,
-                                                   .connection_destroyed = on_destroyed};
-static struct qb_ipcs_poll_handlers polls = {
-    .job_add = poll_job, .dispatch_add = poll_add, .dispatch_mod = poll_mod, .dispatch_del = poll_del};
+static struct qb_ipcs_service_handlers handlers = {.connection_accept = on_connection_accept,
+                                                   .connection_created = on_connection_created,
+                                                   .msg_process = on_client_request,
+                                                   .connection_closed = on_connection_closed,
+                                                   .connection_destroyed = on_connection_destroyed};
+static struct qb_ipcs_poll_handlers polls = {.job_add = queue_libqb_idle_job,
+                                             .dispatch_add = add_fd_watch,
+                                             .dispatch_mod = modify_fd_watch,
+                                             .dispatch_del = remove_fd_watch};
 
 struct ipc *ipc_new(const struct ipc_config *c, struct err *err)
 {

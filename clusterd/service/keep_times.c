@@ -9,11 +9,11 @@
 #include "service/handler.h"
 
 /* Records an error if a constraint holds now (`was`) but would not hold after the change (`is`). */
-static void check_order_kept(struct call *c, const struct timing_constraint *was,
-                             const struct timing_constraint *is)
+static void check_timing_constraint_still_holds(struct call *c, const struct timing_constraint *was,
+                                                const struct timing_constraint *is)
 {
     if (was->holds && !is->holds) {
-        timing_err(is, errs_next(c->all));
+        timing_set_violation_error(is, errs_next(c->all));
         (void)errs_keep(c->all, RC_REFUSED);
     }
 }
@@ -31,13 +31,13 @@ int keep_times_of_cluster(struct call *c)
             return 0; /* the core rejects the invalid option */
         }
     }
-    timing_check_quorum(&a, was->no_quorum_timeout_ms, ring);
-    timing_check_quorum(&b, is.no_quorum_timeout_ms, ring);
+    timing_check_no_quorum_timeout(&a, was->no_quorum_timeout_ms, ring);
+    timing_check_no_quorum_timeout(&b, is.no_quorum_timeout_ms, ring);
     if (ring != 0) {
-        check_order_kept(c, &a, &b);
+        check_timing_constraint_still_holds(c, &a, &b);
     }
-    timing_check_grace(&a, was->restart_grace_ms);
-    timing_check_grace(&b, is.restart_grace_ms);
-    check_order_kept(c, &a, &b);
+    timing_check_restart_grace(&a, was->restart_grace_ms);
+    timing_check_restart_grace(&b, is.restart_grace_ms);
+    check_timing_constraint_still_holds(c, &a, &b);
     return c->all->n > 0 ? RC_REFUSED : 0;
 }

@@ -42,7 +42,7 @@ static void find_local_user(unsigned long uid, char name[LOGIN_SIZE])
     (void)fclose(f);
 }
 
-void login_name(pid_t pid, char name[LOGIN_SIZE])
+void login_get_process_user_name(pid_t pid, char name[LOGIN_SIZE])
 {
     unsigned long uid = login_uid(pid);
 

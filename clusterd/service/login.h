@@ -9,6 +9,6 @@
 /* Gets the user whose login session started this root process; sudo and su do not change that user. The
  * name is "root" for a process without a login, such as a service, and "uid-N" for a user who is not in
  * /etc/passwd. */
-void login_name(pid_t pid, char name[LOGIN_SIZE]);
+void login_get_process_user_name(pid_t pid, char name[LOGIN_SIZE]);
 
 #endif

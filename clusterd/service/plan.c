@@ -60,7 +60,7 @@ void plan_mount_volumes(struct plan *p)
     }
 }
 
-static struct json_object *name_or_null(const struct state *s, uint32_t id)
+static struct json_object *node_name_json_or_null(const struct state *s, uint32_t id)
 {
     const struct node *n = state_node(s, id);
 
@@ -68,7 +68,7 @@ static struct json_object *name_or_null(const struct state *s, uint32_t id)
 }
 
 /* Adds the forecast for the VM's migration. The values are null unless the migration is part of a drain. */
-static void put_forecast(const struct plan *p, const char *name, struct json_object *row)
+static void add_migration_forecast_to_row(const struct plan *p, const char *name, struct json_object *row)
 {
     const struct vm *vm = state_vm(p->s, name);
     const struct op *o = vm != NULL ? state_op(p->s, vm->op) : NULL,
@@ -82,29 +82,29 @@ static void put_forecast(const struct plan *p, const char *name, struct json_obj
 }
 
 /* `hint` says how to let a blocked VM move, and may be NULL. */
-static void add_hinted_row(struct plan *p, const char *vm, uint32_t from, uint32_t to, const char *how,
-                           const char *why, const char *hint)
+static void add_vm_row_with_hint(struct plan *p, const char *vm, uint32_t from, uint32_t to, const char *how,
+                                 const char *why, const char *hint)
 {
     struct json_object *row = json_object_new_object();
 
     put_text(row, "vm", vm);
-    put_json(row, "from", name_or_null(p->s, from));
-    put_json(row, "to", name_or_null(p->s, to));
+    put_json(row, "from", node_name_json_or_null(p->s, from));
+    put_json(row, "to", node_name_json_or_null(p->s, to));
     put_json(row, "how", how ? json_object_new_string(how) : NULL);
     put_text(row, "why", why);
     put_bool(row, "refused", how == NULL);
     put_json(row, "hint", hint != NULL ? json_object_new_string(hint) : NULL);
-    put_forecast(p, vm, row);
+    add_migration_forecast_to_row(p, vm, row);
     append_json(p->rows, row);
 }
 
-static void add_row(struct plan *p, const char *vm, uint32_t from, uint32_t to, const char *how,
-                    const char *why)
+static void add_vm_row(struct plan *p, const char *vm, uint32_t from, uint32_t to, const char *how,
+                       const char *why)
 {
-    add_hinted_row(p, vm, from, to, how, why, NULL);
+    add_vm_row_with_hint(p, vm, from, to, how, why, NULL);
 }
 
-static bool has_row(const struct plan *p, const char *vm)
+static bool plan_has_row_for_vm(const struct plan *p, const char *vm)
 {
     for (size_t i = 0; i < json_object_array_length(p->rows); i++) {
         struct json_object *name = NULL;
@@ -117,7 +117,7 @@ static bool has_row(const struct plan *p, const char *vm)
     return false;
 }
 
-static int apply_to_copy(struct plan *p, struct event *e, struct applied *out)
+static int apply_event_to_state_copy(struct plan *p, struct event *e, struct applied *out)
 {
     const struct node *self = state_node(p->s, p->world.self);
 
@@ -143,7 +143,7 @@ int plan_command(struct plan *p, struct event *e, struct err *err)
             return err_set(err, RC_NO_MEMORY, "out of memory");
         }
     }
-    if (apply_to_copy(p, e, &out) != 0) {
+    if (apply_event_to_state_copy(p, e, &out) != 0) {
         *err = out.err;
     }
     return out.rc;
@@ -151,7 +151,7 @@ int plan_command(struct plan *p, struct event *e, struct err *err)
 
 void plan_refused(struct plan *p, const char *vm, const char *why)
 {
-    add_row(p, vm, 0, 0, NULL, why);
+    add_vm_row(p, vm, 0, 0, NULL, why);
 }
 
 /* Adds a row for a migration's first job. The job's reason explains the choice of target, and only in a
@@ -159,16 +159,16 @@ void plan_refused(struct plan *p, const char *vm, const char *why)
 static void add_migration_row(struct plan *p, const struct vm *vm, const struct event *e, enum op_kind kind)
 {
     const struct op *o = state_op(p->s, vm->op);
-    struct migrate_method m = migrate_method(p->s, vm, p->mode, e->to);
+    struct migrate_method m = migrate_choose_method(p->s, vm, p->mode, e->to);
     bool explains = p->migrates && o != NULL && o->id >= p->first_index && m.kind == kind;
-    const char *fallback = explains ? fallback_cause(p->s, vm, o, false) : NULL;
+    const char *fallback = explains ? fallback_enabling_setting(p->s, vm, o, false) : NULL;
     char why[3 * TEXT_SIZE], otherwise[TEXT_SIZE] = "";
 
     if (fallback != NULL) {
         text_format(otherwise, sizeof otherwise, "; if it fails, quick migration is used (%s)", fallback);
     }
     text_format(why, sizeof why, "%s%s%s; %s", m.reason, m.detail, otherwise, e->why);
-    add_row(p, vm->name, e->node, e->to, op_row(kind)->word, explains ? why : e->why);
+    add_vm_row(p, vm->name, e->node, e->to, op_row(kind)->word, explains ? why : e->why);
 }
 
 /* Adds a row if the decision moves or stops a VM, or ends its migration unsuccessfully. */
@@ -178,7 +178,7 @@ static void add_decision_row(struct plan *p, const struct event *e)
     const struct vm *vm =
         state_vm(p->s, ended != NULL && op_row(ended->kind)->moves ? ended->subject : e->subject);
 
-    if (vm == NULL || has_row(p, vm->name)) {
+    if (vm == NULL || plan_has_row_for_vm(p, vm->name)) {
         return;
     }
     if (e->kind == EV_JOB && e->num == JOB_MIGRATE) {
@@ -188,11 +188,11 @@ static void add_decision_row(struct plan *p, const struct event *e)
     } else if (e->kind == EV_JOB && e->num == JOB_STOP && e->to != 0) {
         add_migration_row(p, vm, e, OP_RESTART);
     } else if (e->kind == EV_JOB && e->num == JOB_STOP && e->node == vm->owner) {
-        add_row(p, vm->name, e->node, 0, "stop", e->why);
+        add_vm_row(p, vm->name, e->node, 0, "stop", e->why);
     } else if (e->kind == EV_ASSIGN) {
-        add_row(p, vm->name, vm->owner, e->to, "move", e->why);
+        add_vm_row(p, vm->name, vm->owner, e->to, "move", e->why);
     } else if (ended != NULL && e->num != OPS_DONE) {
-        add_row(p, ended->subject, ended->from, 0, NULL, e->text ? e->text : e->why);
+        add_vm_row(p, ended->subject, ended->from, 0, NULL, e->text ? e->text : e->why);
     }
 }
 
@@ -204,11 +204,11 @@ static void add_blocked_rows(struct plan *p, node_set drained)
     for (unsigned i = 0; i < p->s->vms; i++) {
         const struct vm *vm = p->s->vm[i];
 
-        if (vm->owner != 0 && (drained & NODE_BIT(vm->owner)) != 0 && !has_row(p, vm->name)) {
+        if (vm->owner != 0 && (drained & NODE_BIT(vm->owner)) != 0 && !plan_has_row_for_vm(p, vm->name)) {
             const char *why = core_waits_of(waits, vm), *hint = core_remedy_of(waits, vm);
 
-            add_hinted_row(p, vm->name, vm->owner, 0, NULL, why[0] ? why : "the VM cannot leave the node",
-                           hint[0] ? hint : NULL);
+            add_vm_row_with_hint(p, vm->name, vm->owner, 0, NULL,
+                                 why[0] ? why : "the VM cannot leave the node", hint[0] ? hint : NULL);
         }
     }
     core_waits_free(waits);
@@ -242,7 +242,7 @@ struct json_object *plan_finish(struct plan *p, node_set drained)
             struct applied out;
 
             add_decision_row(p, &d.e[i]);
-            (void)apply_to_copy(p, &d.e[i], &out);
+            (void)apply_event_to_state_copy(p, &d.e[i], &out);
         }
         decisions_fini(&d);
         if (n == 0) {

@@ -38,8 +38,8 @@ static const char *manual_removal_hint(const struct vm *vm, const struct volume 
     if (from == NULL || volume_has_files(from) || vm->copy->keep) {
         return NULL;
     }
-    if (!storage_can(from, STORAGE_ACTIVATE)) {
-        return storage_can(from, STORAGE_CREATE) && disk_name_is_generated(path) &&
+    if (!storage_has_capabilities(from, STORAGE_ACTIVATE)) {
+        return storage_has_capabilities(from, STORAGE_CREATE) && disk_name_is_generated(path) &&
                        strstr(path, vm->uuid) != NULL
                    ? NULL
                    : "use your storage system's management tools";
@@ -49,13 +49,13 @@ static const char *manual_removal_hint(const struct vm *vm, const struct volume 
 }
 
 /* Describes how the target disk is created, and why. Returns NULL for a plain file-to-file copy. */
-static const char *describe_target_method(const struct vm_copied *f, const struct volume *to,
-                                          char out[TEXT_SIZE + PATH_SIZE])
+static const char *describe_target_disk_creation(const struct vm_copied *f, const struct volume *to,
+                                                 char out[TEXT_SIZE + PATH_SIZE])
 {
     if (to == NULL || (!disk_is_device_or_network(f->from) && !disk_is_device_or_network(f->to))) {
         return NULL;
     }
-    if (disk_is_named_target(f->to)) {
+    if (disk_is_user_named_device_or_network(f->to)) {
         (void)snprintf(
             out, TEXT_SIZE + PATH_SIZE,
             "raw copy into the existing disk '%s', because the command names it; the migration first "
@@ -63,18 +63,20 @@ static const char *describe_target_method(const struct vm_copied *f, const struc
             "its size",
             f->to);
     } else {
-        (void)snprintf(out, TEXT_SIZE + PATH_SIZE, "%s, because volume '%s' (%s) %s",
-                       storage_can(to, STORAGE_FILES) ? "copy into a new file" : "raw copy into a new disk",
-                       to->name, storage_driver(to)->name,
-                       storage_can(to, STORAGE_FILES) ? "stores files" : "can create disks, but not files");
+        (void)snprintf(
+            out, TEXT_SIZE + PATH_SIZE, "%s, because volume '%s' (%s) %s",
+            storage_has_capabilities(to, STORAGE_FILES) ? "copy into a new file" : "raw copy into a new disk",
+            to->name, storage_driver_for_volume(to)->name,
+            storage_has_capabilities(to, STORAGE_FILES) ? "stores files" : "can create disks, but not files");
     }
     return out;
 }
 
 /* Describes how a running VM's firmware directory moves, since QEMU cannot reopen its files (D4). Returns
  * NULL if `f` is not such a directory. */
-static const char *firmware_method(const struct plan *p, const struct vm *vm, const struct op *o,
-                                   const struct vm_copied *f, char out[TEXT_SIZE])
+static const char *describe_firmware_move_method(const struct plan *p, const struct vm *vm,
+                                                 const struct op *o, const struct vm_copied *f,
+                                                 char out[TEXT_SIZE])
 {
     char inside[PATH_SIZE + 1];
     struct decide d;
@@ -86,7 +88,7 @@ static const char *firmware_method(const struct plan *p, const struct vm *vm, co
     }
     if (p->s->level >= STORAGE_FIRMWARE_LEVEL && (o->to == 0 || o->to == vm->claim[0].node)) {
         decide_init(&d, p->s, &p->world, NULL);
-        storage_firmware_explain(&d, vm, out);
+        storage_firmware_explain_method(&d, vm, out);
         decide_fini(&d);
         return out;
     }
@@ -107,14 +109,14 @@ static struct json_object *list_copied_files(const struct plan *p, const struct 
         const struct volume *from = vm_volume(s, c->file[i].from), *to = vm_volume(s, c->file[i].to);
         struct json_object *o = json_object_new_object();
         char how_to[PATH_SIZE + 16], text[TEXT_SIZE + PATH_SIZE];
-        const char *firmware = firmware_method(p, vm, op, &c->file[i], text);
+        const char *firmware = describe_firmware_move_method(p, vm, op, &c->file[i], text);
 
         view_put_text(o, "path", c->file[i].from);
         view_put_text(o, "from", from != NULL ? from->name : NULL);
         view_put_text(o, "to", to != NULL ? to->name : NULL);
         view_put_text(o, "stays", manual_removal_hint(vm, from, c->file[i].from, how_to));
         view_put_text(o, "method",
-                      firmware != NULL ? firmware : describe_target_method(&c->file[i], to, text));
+                      firmware != NULL ? firmware : describe_target_disk_creation(&c->file[i], to, text));
         append_json(list, o);
     }
     return list;
@@ -139,7 +141,7 @@ void plan_storage(struct plan *p, const char *name)
     view_put_text(row, "why", describe_copy_mode(vm));
     view_put_bool(row, "refused", false);
     view_put_text(row, "hint", NULL);
-    view_put_int(row, "limit", copy_limit(p->s, vm->copy));
+    view_put_int(row, "limit", copy_bandwidth_limit(p->s, vm->copy));
     view_put(row, "files", list_copied_files(p, vm, o));
     append_json(p->rows, row);
 }
@@ -160,7 +162,7 @@ struct json_object *plan_room(const struct plan *p)
 
             for (unsigned f = 0; c != NULL && f < c->files; f++) {
                 target = target || (path_is_below(c->file[f].to, v->path) && v->path[0] == '/' &&
-                                    !disk_is_named_target(c->file[f].to));
+                                    !disk_is_user_named_device_or_network(c->file[f].to));
             }
         }
         if (target) {

@@ -65,7 +65,7 @@ struct json_object *request_errors(const struct errs *all)
 
 /* ---- notes on adapted input, kept from a request until its response ---- */
 
-static void keep_adapted(struct request_ctx *ctx, uint64_t request_id, struct json_object *adapted)
+static void store_adaptation_notes(struct request_ctx *ctx, uint64_t request_id, struct json_object *adapted)
 {
     char id[24];
 
@@ -77,7 +77,7 @@ static void keep_adapted(struct request_ctx *ctx, uint64_t request_id, struct js
 }
 
 /* Removes and returns the request's notes, or NULL if there are none. The caller owns them. */
-static struct json_object *take_adapted(struct request_ctx *ctx, uint64_t request_id)
+static struct json_object *take_adaptation_notes(struct request_ctx *ctx, uint64_t request_id)
 {
     struct json_object *adapted = NULL;
     char id[24];
@@ -105,7 +105,7 @@ static struct json_object *success_response(struct json_object *result)
 struct json_object *request_answer(struct request_ctx *ctx, uint64_t request_id, int rc,
                                    const struct err *err, uint64_t op)
 {
-    struct json_object *adapted = take_adapted(ctx, request_id), *result;
+    struct json_object *adapted = take_adaptation_notes(ctx, request_id), *result;
     struct view view;
     const struct op *o;
 
@@ -184,7 +184,7 @@ static int send_event(struct call *c, uint64_t request_id)
     if (check_event_size(c) != 0) {
         return c->err->rc;
     }
-    keep_adapted(c->ctx, request_id, c->adapted);
+    store_adaptation_notes(c->ctx, request_id, c->adapted);
     shell_command(c->ctx->shell, request_id, &c->event);
     event_init(&c->event, EV_NONE);
     return 0;

@@ -18,9 +18,9 @@ static const char *arg_label(const struct command_arg *a)
     return a->option != NULL ? a->option : a->key;
 }
 
-static int bad_value(struct call *c, const char *arg, const char *fmt, ...)
+static int set_bad_value_error(struct call *c, const char *arg, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-static int bad_value(struct call *c, const char *arg, const char *fmt, ...)
+static int set_bad_value_error(struct call *c, const char *arg, const char *fmt, ...)
 {
     char msg[400];
     va_list ap;
@@ -60,17 +60,18 @@ bool arg_is_value(struct json_object *o)
     return true;
 }
 
-static bool is_quotable(struct json_object *o)
+static bool value_can_be_quoted_in_error(struct json_object *o)
 {
     return arg_is_value(o) && json_object_get_string_len(o) <= QUOTED_MAX;
 }
 
-static int value_must_be(struct call *c, const struct command_arg *a, struct json_object *o, const char *what,
-                         const char *detail)
+static int set_expected_value_error(struct call *c, const struct command_arg *a, struct json_object *o,
+                                    const char *what, const char *detail)
 {
-    return is_quotable(o)
-               ? bad_value(c, arg_label(a), "must be %s%s, not '%s'", what, detail, json_object_get_string(o))
-               : bad_value(c, arg_label(a), "must be %s%s", what, detail);
+    return value_can_be_quoted_in_error(o)
+               ? set_bad_value_error(c, arg_label(a), "must be %s%s, not '%s'", what, detail,
+                                     json_object_get_string(o))
+               : set_bad_value_error(c, arg_label(a), "must be %s%s", what, detail);
 }
 
 static int check_name(struct call *c, const struct command_arg *a, struct json_object *o)
@@ -78,10 +79,10 @@ static int check_name(struct call *c, const struct command_arg *a, struct json_o
     if (arg_is_value(o) && name_valid(json_object_get_string(o))) {
         return 0;
     }
-    if (is_quotable(o)) {
+    if (value_can_be_quoted_in_error(o)) {
         (void)err_set(c->err, RC_USAGE, "'%s' is not a valid name", json_object_get_string(o));
     } else {
-        (void)bad_value(c, arg_label(a), "is not a valid name");
+        (void)set_bad_value_error(c, arg_label(a), "is not a valid name");
     }
     err_hint(c->err,
              "a name has 1 to 63 letters, digits, '.', '_' or '-', and begins with a letter or digit");
@@ -94,7 +95,7 @@ static int check_names(struct call *c, const struct command_arg *a, struct json_
     int rc = 0;
 
     if (n == 0) {
-        return bad_value(c, arg_label(a), "must be a list of names");
+        return set_bad_value_error(c, arg_label(a), "must be a list of names");
     }
     for (size_t i = 0; i < n && rc == 0; i++) {
         rc = check_name(c, a, json_object_array_get_idx(o, i));
@@ -107,7 +108,7 @@ static int check_node(struct call *c, const struct command_arg *a, struct json_o
     const char *text;
 
     if (!arg_is_value(o)) {
-        return bad_value(c, arg_label(a), "must be a node name");
+        return set_bad_value_error(c, arg_label(a), "must be a node name");
     }
     text = json_object_get_string(o);
     if (a->type == ARG_MEMBERS ? arg_member_id(c, text) == 0 : state_node_by_name(c->view.s, text) == NULL) {
@@ -122,7 +123,7 @@ static int check_nodes(struct call *c, const struct command_arg *a, struct json_
     int rc = 0;
 
     if (n == 0 || n > NODES_MAX) {
-        return bad_value(c, arg_label(a), "must be a list of 1 to %d nodes", NODES_MAX);
+        return set_bad_value_error(c, arg_label(a), "must be a list of 1 to %d nodes", NODES_MAX);
     }
     for (size_t i = 0; i < n && rc == 0; i++) {
         rc = check_node(c, a, json_object_array_get_idx(o, i));
@@ -130,12 +131,12 @@ static int check_nodes(struct call *c, const struct command_arg *a, struct json_
     return rc;
 }
 
-static int check_word(struct call *c, const struct command_arg *a, struct json_object *o)
+static int check_arg_is_allowed_choice(struct call *c, const struct command_arg *a, struct json_object *o)
 {
     if (arg_is_value(o) && command_choice(a, json_object_get_string(o))) {
         return 0;
     }
-    return value_must_be(c, a, o, "one of ", a->choices);
+    return set_expected_value_error(c, a, o, "one of ", a->choices);
 }
 
 /* Accepts a JSON number or a string of digits, because operation IDs are strings in JSON. */
@@ -156,25 +157,26 @@ static int check_number(struct call *c, const struct command_arg *a, struct json
             err_hint(c->err, "list the IDs: clusterctl %s list", a->type == ARG_OP ? "ops" : "rule");
             return RC_USAGE;
         }
-        return value_must_be(c, a, o, "a whole number", " from 0 to 2^53");
+        return set_expected_value_error(c, a, o, "a whole number", " from 0 to 2^53");
     }
     return 0;
 }
 
 /* The error does not quote the value, because it may be a password. */
-static int check_value(struct call *c, const char *arg, struct json_object *o)
+static int check_short_printable_text(struct call *c, const char *arg, struct json_object *o)
 {
-    return arg_is_value(o) ? 0
-                           : bad_value(c, arg, "must be text of at most %d bytes without control characters",
-                                       EVENT_VALUE_MAX);
+    return arg_is_value(o)
+               ? 0
+               : set_bad_value_error(c, arg, "must be text of at most %d bytes without control characters",
+                                     EVENT_VALUE_MAX);
 }
 
-static int check_pairs(struct call *c, const char *arg, struct json_object *o)
+static int check_key_value_pairs_arg(struct call *c, const char *arg, struct json_object *o)
 {
     int n = json_object_is_type(o, json_type_object) ? json_object_object_length(o) : -1;
 
     if (n < 0 || n > PAIRS_MAX) {
-        return bad_value(c, arg, "must be an object with at most %d key-value pairs", PAIRS_MAX);
+        return set_bad_value_error(c, arg, "must be an object with at most %d key-value pairs", PAIRS_MAX);
     }
     JSON_EACH(o, it)
     {
@@ -186,19 +188,19 @@ static int check_pairs(struct call *c, const char *arg, struct json_object *o)
 
             return err_set(c->err, RC_USAGE,
                            "invalid key '%s': a key has 1 to 57 letters, digits, '.', '_' or '-'",
-                           is_quotable(text) ? key : "…");
+                           value_can_be_quoted_in_error(text) ? key : "…");
         }
-        if (check_value(c, key, value) != 0) {
+        if (check_short_printable_text(c, key, value) != 0) {
             return RC_USAGE;
         }
     }
     return 0;
 }
 
-static int check_text(struct call *c, const char *arg, struct json_object *o)
+static int check_domain_xml_arg(struct call *c, const char *arg, struct json_object *o)
 {
     if (!json_object_is_type(o, json_type_string)) {
-        return bad_value(c, arg, "must be a string");
+        return set_bad_value_error(c, arg, "must be a string");
     }
     if (json_object_get_string_len(o) > EVENT_TEXT_MAX) {
         return err_set(c->err, RC_BAD_INPUT, "the domain XML has %d bytes, but the limit is %d",
@@ -207,16 +209,16 @@ static int check_text(struct call *c, const char *arg, struct json_object *o)
     return 0;
 }
 
-static int check_texts(struct call *c, const char *arg, struct json_object *o)
+static int check_string_list_arg(struct call *c, const char *arg, struct json_object *o)
 {
     size_t n = json_object_is_type(o, json_type_array) ? json_object_array_length(o) : 0;
     int rc = 0;
 
     if (n == 0 || n > PAIRS_MAX) {
-        return bad_value(c, arg, "must be a list of 1 to %d strings", PAIRS_MAX);
+        return set_bad_value_error(c, arg, "must be a list of 1 to %d strings", PAIRS_MAX);
     }
     for (size_t i = 0; i < n && rc == 0; i++) {
-        rc = check_value(c, arg, json_object_array_get_idx(o, i));
+        rc = check_short_printable_text(c, arg, json_object_array_get_idx(o, i));
     }
     return rc;
 }
@@ -227,9 +229,9 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
     case ARG_FLAG:
         return json_object_is_type(o, json_type_boolean)
                    ? 0
-                   : bad_value(c, arg_label(a), "must be true or false");
+                   : set_bad_value_error(c, arg_label(a), "must be true or false");
     case ARG_WORD:
-        return check_word(c, a, o);
+        return check_arg_is_allowed_choice(c, a, o);
     case ARG_NUMBER:
     case ARG_DURATION:
     case ARG_RATE:
@@ -243,11 +245,11 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
     case ARG_TEXT:
     case ARG_PATH:
     case ARG_ANY_NODE:
-        return check_value(c, arg_label(a), o);
+        return check_short_printable_text(c, arg_label(a), o);
     case ARG_TEXTS:
-        return check_texts(c, arg_label(a), o);
+        return check_string_list_arg(c, arg_label(a), o);
     case ARG_FILE:
-        return check_text(c, arg_label(a), o);
+        return check_domain_xml_arg(c, arg_label(a), o);
     case ARG_NAME:
     case ARG_VM:
     case ARG_VOLUME:
@@ -266,9 +268,9 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
     case ARG_PAIRS:
     case ARG_OPTIONS:
     case ARG_SETTINGS:
-        return check_pairs(c, arg_label(a), o);
+        return check_key_value_pairs_arg(c, arg_label(a), o);
     }
-    return bad_value(c, arg_label(a), "has an unknown type");
+    return set_bad_value_error(c, arg_label(a), "has an unknown type");
 }
 
 int request_check(struct call *c)

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-static int q_alert_list(struct call *c, struct json_object **result)
+static int handle_alert_list(struct call *c, struct json_object **result)
 {
     struct json_object *list = json_object_new_array();
 
@@ -15,7 +15,7 @@ static int q_alert_list(struct call *c, struct json_object **result)
 }
 
 /* Adds one "kind" pair to the event for each item of a list such as "node,vm-ended". */
-static int fill_kinds(struct call *c)
+static int add_alert_kinds_to_event(struct call *c)
 {
     const char *at = arg_text(c, "kinds");
     int rc = 0;
@@ -34,7 +34,7 @@ static int fill_kinds(struct call *c)
     return rc;
 }
 
-static int c_alert_add(struct call *c, struct json_object **result)
+static int handle_alert_add(struct call *c, struct json_object **result)
 {
     int rc = fill_fields(c, &alert_type);
 
@@ -44,13 +44,13 @@ static int c_alert_add(struct call *c, struct json_object **result)
     }
     rc = rc != 0 ? rc : fill_word(c, "mail");
     rc = rc != 0 ? rc : fill_word(c, "recipient");
-    rc = rc != 0 ? rc : fill_kinds(c);
+    rc = rc != 0 ? rc : add_alert_kinds_to_event(c);
     return rc != 0 ? rc : fill_pairs(c, "set", "param.");
 }
 
 const struct handler alert_handlers[] = {
-    {"alert list", EV_NONE, q_alert_list},
-    {"alert add", EV_CMD_ALERT_ADD, c_alert_add},
+    {"alert list", EV_NONE, handle_alert_list},
+    {"alert add", EV_CMD_ALERT_ADD, handle_alert_add},
     {"alert remove", EV_CMD_ALERT_REMOVE, fill_subject},
     {"alert test", EV_CMD_ALERT_TEST, fill_subject},
     {.name = NULL},

@@ -17,7 +17,7 @@
 #define SHARED_LEVEL 7 /* older agents cannot import a disk in place */
 
 /* Extracts HOST from a URI such as "qemu+ssh://user@HOST:22/system". */
-static void uri_host(const char *uri, char out[NAME_SIZE])
+static void extract_host_from_uri(const char *uri, char out[NAME_SIZE])
 {
     const char *at = strstr(uri, "://"), *user;
     size_t n;
@@ -34,7 +34,7 @@ static int check_host_is_external(struct call *c, const char *uri)
 {
     char host[NAME_SIZE];
 
-    uri_host(uri, host);
+    extract_host_from_uri(uri, host);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(c->view.s, id);
 
@@ -53,7 +53,7 @@ static int check_host_is_external(struct call *c, const char *uri)
     return 0;
 }
 
-static int read_networks(struct arriving *from, struct call *c)
+static int read_network_mappings(struct arriving *from, struct call *c)
 {
     struct json_object *pairs = arg_get(c, "networks");
     struct domain_network *list;
@@ -78,7 +78,7 @@ static int read_networks(struct arriving *from, struct call *c)
 
 /* The request lists shared images as {"vda.0": PATH, "vda.1": PATH of its backing file}. The node that
  * imports the VM verifies them. */
-static const char *shared_image(void *call, const struct domain_disk *image)
+static const char *find_shared_image_path(void *call, const struct domain_disk *image)
 {
     struct call *c = call;
     const struct volume *v;
@@ -88,7 +88,7 @@ static const char *shared_image(void *call, const struct domain_disk *image)
     (void)snprintf(key, sizeof key, "%.40s.%u", image->target, image->below);
     path = get_text(arg_get(c, "shared"), key);
     v = path != NULL ? vm_volume(c->view.s, path) : NULL;
-    return v != NULL && storage_can(v, STORAGE_FILES | STORAGE_TWO_HOSTS) && !v->removing &&
+    return v != NULL && storage_has_capabilities(v, STORAGE_FILES | STORAGE_TWO_HOSTS) && !v->removing &&
                    v->drains_to[0] == '\0'
                ? path
                : NULL;
@@ -113,7 +113,7 @@ int arriving_init(struct arriving *from, struct call *c, struct admission *in)
     if (state_volume(c->view.s, volume) == NULL) {
         return refuse_unknown(c, "volume", volume);
     }
-    if (volume_takes_files(state_volume(c->view.s, volume), c->err) != RC_OK) {
+    if (volume_check_can_store_files(state_volume(c->view.s, volume), c->err) != RC_OK) {
         return c->err->rc;
     }
     (void)snprintf(from->folder, sizeof from->folder, "%s", state_volume(c->view.s, volume)->path);
@@ -126,11 +126,11 @@ int arriving_init(struct arriving *from, struct call *c, struct admission *in)
             "cannot generate unique file names for the VM's disks: the kernel returned no random numbers");
     }
     if (arg_get(c, "shared") != NULL && c->view.s->level >= SHARED_LEVEL) {
-        from->arrival.shared = shared_image;
+        from->arrival.shared = find_shared_image_path;
         from->arrival.context = c;
     }
     in->arrival = &from->arrival;
-    return check_host_is_external(c, uri) != 0 ? c->err->rc : read_networks(from, c);
+    return check_host_is_external(c, uri) != 0 ? c->err->rc : read_network_mappings(from, c);
 }
 
 void arriving_fini(struct arriving *from)

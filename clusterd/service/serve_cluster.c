@@ -4,26 +4,26 @@
 
 #include <string.h>
 
-static int q_status(struct call *c, struct json_object **result)
+static int handle_status(struct call *c, struct json_object **result)
 {
     *result = view_status(&c->view);
     return 0;
 }
 
-static int q_status_changes(struct call *c, struct json_object **result)
+static int handle_status_changes(struct call *c, struct json_object **result)
 {
     *result = view_news(&c->view, arg_text(c, "after"));
     return 0;
 }
 
-static int q_quorum(struct call *c, struct json_object **result)
+static int handle_quorum(struct call *c, struct json_object **result)
 {
     *result = view_quorum(&c->view);
     return 0;
 }
 
 /* Calls the shell directly instead of proposing an event, because the cluster has no quorum yet. */
-static int do_cluster_create(struct call *c, struct json_object **result)
+static int handle_cluster_create(struct call *c, struct json_object **result)
 {
     int rc = shell_create(c->ctx->shell, c->err);
 
@@ -34,7 +34,7 @@ static int do_cluster_create(struct call *c, struct json_object **result)
     return rc;
 }
 
-static node_set arg_members(struct call *c, const char *key)
+static node_set parse_member_set_arg(struct call *c, const char *key)
 {
     struct json_object *names = arg_get(c, key);
     node_set set = 0;
@@ -46,9 +46,10 @@ static node_set arg_members(struct call *c, const char *key)
 }
 
 /* Starts forcing quorum (A16). The client polls `quorum` for the result. */
-static int do_quorum_force(struct call *c, struct json_object **result)
+static int handle_quorum_force(struct call *c, struct json_object **result)
 {
-    int rc = shell_force(c->ctx->shell, arg_members(c, "nodes"), arg_members(c, "alive"), c->ctx->by, c->err);
+    int rc = shell_force(c->ctx->shell, parse_member_set_arg(c, "nodes"), parse_member_set_arg(c, "alive"),
+                         c->ctx->by, c->err);
 
     if (rc == 0) {
         view_init(&c->view, c->ctx->shell);
@@ -75,8 +76,8 @@ static bool has_no_reachable_claim(const struct view *v, const struct vm *vm, bo
 }
 
 /* Adds the images on the volume that only absent nodes can have open, as paths relative to the volume. */
-static void add_images(const struct view *v, const struct volume *vol, bool claimed, size_t *left,
-                       struct json_object *images)
+static void add_images_of_unreachable_vms(const struct view *v, const struct volume *vol, bool claimed,
+                                          size_t *left, struct json_object *images)
 {
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
@@ -93,7 +94,7 @@ static void add_images(const struct view *v, const struct volume *vol, bool clai
 }
 
 /* Builds the request for `host life` (agents/host/host.h). The caller owns it. */
-static struct json_object *life_request(const struct view *v)
+static struct json_object *build_signs_of_life_request(const struct view *v)
 {
     struct json_object *request = json_object_new_object(), *nodes = json_object_new_array();
     struct json_object *volumes = json_object_new_array();
@@ -113,8 +114,8 @@ static struct json_object *life_request(const struct view *v)
         }
         o = json_object_new_object();
         images = json_object_new_array();
-        add_images(v, vol, true, &left, images);
-        add_images(v, vol, false, &left, images);
+        add_images_of_unreachable_vms(v, vol, true, &left, images);
+        add_images_of_unreachable_vms(v, vol, false, &left, images);
         put_text(o, "name", vol->name);
         put_text(o, "source", vol->source);
         put_json(o, "images", images);
@@ -125,9 +126,9 @@ static struct json_object *life_request(const struct view *v)
     return request;
 }
 
-static int q_signs_of_life(struct call *c, struct json_object **result)
+static int handle_signs_of_life(struct call *c, struct json_object **result)
 {
-    AUTO_JSON struct json_object *request = life_request(&c->view);
+    AUTO_JSON struct json_object *request = build_signs_of_life_request(&c->view);
 
     (void)result;
     shell_ask(
@@ -139,13 +140,13 @@ static int q_signs_of_life(struct call *c, struct json_object **result)
 
 /* ---- options, arm and disarm ---- */
 
-static int q_option_list(struct call *c, struct json_object **result)
+static int handle_option_list(struct call *c, struct json_object **result)
 {
     *result = answer_wrap("options", view_options(&c->view));
     return 0;
 }
 
-static int c_option_set(struct call *c, struct json_object **result)
+static int handle_option_set(struct call *c, struct json_object **result)
 {
     int rc = fill_pairs(c, "set", "");
 
@@ -157,7 +158,7 @@ static int c_option_set(struct call *c, struct json_object **result)
     return rc != 0 ? rc : keep_times_of_cluster(c);
 }
 
-static int c_disarm(struct call *c, struct json_object **result)
+static int handle_disarm(struct call *c, struct json_object **result)
 {
     uint64_t ms = arg_number(c, "for_ms", 0);
 
@@ -165,22 +166,22 @@ static int c_disarm(struct call *c, struct json_object **result)
     return ms == 0 ? 0 : event_putf(&c->event, "for_ms", "%llu", (unsigned long long)ms);
 }
 
-static int c_arm(struct call *c, struct json_object **result)
+static int handle_arm(struct call *c, struct json_object **result)
 {
     (void)c, (void)result;
     return 0;
 }
 
 const struct handler cluster_handlers[] = {
-    {"status", EV_NONE, q_status},
-    {"status news", EV_NONE, q_status_changes},
-    {"quorum", EV_NONE, q_quorum},
-    {"cluster create", EV_NONE, do_cluster_create},
-    {"quorum force", EV_NONE, do_quorum_force},
-    {"quorum life", EV_NONE, q_signs_of_life},
-    {"option list", EV_NONE, q_option_list},
-    {"option set", EV_CMD_OPTION_SET, c_option_set},
-    {"disarm", EV_CMD_DISARM, c_disarm},
-    {"arm", EV_CMD_ARM, c_arm},
+    {"status", EV_NONE, handle_status},
+    {"status news", EV_NONE, handle_status_changes},
+    {"quorum", EV_NONE, handle_quorum},
+    {"cluster create", EV_NONE, handle_cluster_create},
+    {"quorum force", EV_NONE, handle_quorum_force},
+    {"quorum life", EV_NONE, handle_signs_of_life},
+    {"option list", EV_NONE, handle_option_list},
+    {"option set", EV_CMD_OPTION_SET, handle_option_set},
+    {"disarm", EV_CMD_DISARM, handle_disarm},
+    {"arm", EV_CMD_ARM, handle_arm},
     {.name = NULL},
 };

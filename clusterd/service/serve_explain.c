@@ -23,7 +23,7 @@ static struct json_object *first_line(const char *text)
     return text[0] != '\0' ? view_text(text, strcspn(text, "\n")) : NULL;
 }
 
-static void on_blocker(void *ctx, const char *reason, const char *hint)
+static void append_blocker_to_answer(void *ctx, const char *reason, const char *hint)
 {
     struct answer *a = ctx;
     struct json_object *o = json_object_new_object();
@@ -33,8 +33,8 @@ static void on_blocker(void *ctx, const char *reason, const char *hint)
     append_json(a->blockers, o);
 }
 
-static void on_verdict(void *ctx, const struct node *n, enum node_verdict verdict,
-                       const struct verdict_reasons *reasons)
+static void append_node_verdict_to_answer(void *ctx, const struct node *n, enum node_verdict verdict,
+                                          const struct verdict_reasons *reasons)
 {
     struct answer *a = ctx;
     struct json_object *o = json_object_new_object(), *list = json_object_new_array();
@@ -48,7 +48,7 @@ static void on_verdict(void *ctx, const struct node *n, enum node_verdict verdic
     append_json(a->list, o);
 }
 
-static void on_vm(void *ctx, const struct vm *vm, const char *waits)
+static void append_vm_state_to_answer(void *ctx, const struct vm *vm, const char *waits)
 {
     struct answer *a = ctx;
     struct json_object *o = json_object_new_object();
@@ -61,9 +61,10 @@ static void on_vm(void *ctx, const struct vm *vm, const char *waits)
 }
 
 /* Without quorum, the explanation begins with a warning that it may be out of date. */
-static struct explanation answer_begin(struct answer *a, const struct view *v)
+static struct explanation begin_explanation_answer(struct answer *a, const struct view *v)
 {
-    static const struct explain_listener listener = {on_blocker, on_verdict, on_vm};
+    static const struct explain_listener listener = {append_blocker_to_answer, append_node_verdict_to_answer,
+                                                     append_vm_state_to_answer};
     const struct explanation e = {&a->text, &listener, a};
     char reason[600], names[400];
 
@@ -78,8 +79,8 @@ static struct explanation answer_begin(struct answer *a, const struct view *v)
 }
 
 /* Moves the collected parts into `o`, and returns `o` in *result. Frees `o` on failure. */
-static int answer_end(struct call *c, struct answer *a, struct json_object *o, const char *list_key,
-                      struct json_object **result)
+static int finish_explanation_answer(struct call *c, struct answer *a, struct json_object *o,
+                                     const char *list_key, struct json_object **result)
 {
     int rc = 0;
 
@@ -129,7 +130,7 @@ static void explain_guest_state(const struct vm *vm, const struct explanation *e
     }
 }
 
-static int q_explain_vm(struct call *c, struct json_object **result)
+static int handle_explain_vm(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
     const struct vm *vm = state_vm(v->s, arg_text(c, "vm"));
@@ -140,7 +141,7 @@ static int q_explain_vm(struct call *c, struct json_object **result)
     if (vm == NULL) {
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
-    e = answer_begin(&a, v);
+    e = begin_explanation_answer(&a, v);
     explain_stop_request(vm, &e);
     explain_unexpected_stop(v, vm, &e);
     explain_vm(v->s, &v->world, vm, &e);
@@ -152,27 +153,27 @@ static int q_explain_vm(struct call *c, struct json_object **result)
     view_put_text(o, "wanted", vm_wanted_key(vm->wanted));
     view_put_text(o, "stopped_by", vm->stop.by);
     view_put_time(o, "stopped_at", vm->stop.time_ms);
-    return answer_end(c, &a, o, "nodes", result);
+    return finish_explanation_answer(c, &a, o, "nodes", result);
 }
 
-static int q_explain_node(struct call *c, struct json_object **result)
+static int handle_explain_node(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
     const struct node *n = arg_node(c, "node");
     struct json_object *o = json_object_new_object();
     struct answer a;
-    const struct explanation e = answer_begin(&a, v);
+    const struct explanation e = begin_explanation_answer(&a, v);
 
     explain_node(v->s, &v->world, n, &e);
     view_explain_awaited(v, NODE_BIT(n->id), &e);
     view_put_text(o, "node", n->name);
     view_put_text(o, "state", node_state_key(v->s, n));
     view_put_text(o, "mode", node_mode_key(n->mode));
-    return answer_end(c, &a, o, "vms", result);
+    return finish_explanation_answer(c, &a, o, "vms", result);
 }
 
 const struct handler explain_handlers[] = {
-    {"explain vm", EV_NONE, q_explain_vm},
-    {"explain node", EV_NONE, q_explain_node},
+    {"explain vm", EV_NONE, handle_explain_vm},
+    {"explain node", EV_NONE, handle_explain_node},
     {.name = NULL},
 };

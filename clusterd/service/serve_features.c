@@ -19,7 +19,7 @@ static struct reports collect_feature_reports(const struct state *s)
     struct reports r = {.nodes = 0};
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        r.offers[id - 1] = node_offers(s, id);
+        r.offers[id - 1] = node_reported_host_features(s, id);
         r.nodes |= state_node(s, id) != NULL ? NODE_BIT(id) : 0;
         r.reported |= r.offers[id - 1][0] != '\0' ? NODE_BIT(id) : 0;
     }
@@ -28,18 +28,19 @@ static struct reports collect_feature_reports(const struct state *s)
 
 /* ---- machine types ---- */
 
-static int replace_machine(struct call *c, struct domain_vm *d, const char *type)
+static int replace_machine_type(struct call *c, struct domain_vm *d, const char *type)
 {
-    return machine_set(d->domain.tree, type) && domain_renew(&d->domain) == 0
+    return machine_set_domain_type(d->domain.tree, type) && domain_renew(&d->domain) == 0
                ? 0
                : err_set(c->err, RC_NO_MEMORY, "out of memory");
 }
 
-static int resolve_alias(struct call *c, struct domain_vm *d, const struct reports *r, const char *alias)
+static int resolve_machine_type_alias(struct call *c, struct domain_vm *d, const struct reports *r,
+                                      const char *alias)
 {
     char type[OFFER_SIZE], names[400];
 
-    if (!machine_newest(&d->domain, alias, r->offers, NODES_MAX, type)) {
+    if (!machine_find_newest_common_type(&d->domain, alias, r->offers, NODES_MAX, type)) {
         return 0;
     }
     if (r->reported != r->nodes) { /* the type might be too new for the other nodes */
@@ -52,21 +53,22 @@ static int resolve_alias(struct call *c, struct domain_vm *d, const struct repor
     }
     adapt_report_change(&d->adapted, "machine type '%s' is now '%s', the newest that all nodes have", alias,
                         type);
-    return replace_machine(c, d, type);
+    return replace_machine_type(c, d, type);
 }
 
 /* Replaces a machine type that no node supports, so that a replica or backup can start at a site with a
  * different QEMU version. */
-static int replace_missing(struct call *c, struct domain_vm *d, const struct reports *r, const char *had)
+static int replace_unsupported_machine_type(struct call *c, struct domain_vm *d, const struct reports *r,
+                                            const char *had)
 {
     char type[OFFER_SIZE];
 
     for (unsigned i = 0; i < NODES_MAX; i++) {
-        if (offers_have(r->offers[i], "machine", had)) {
+        if (offers_contain_key_value(r->offers[i], "machine", had)) {
             return 0;
         }
     }
-    if (!machine_newest(&d->domain, machine_alias(had), r->offers, NODES_MAX, type)) {
+    if (!machine_find_newest_common_type(&d->domain, machine_alias(had), r->offers, NODES_MAX, type)) {
         return 0;
     }
     adapt_report_change(
@@ -74,10 +76,10 @@ static int replace_missing(struct call *c, struct domain_vm *d, const struct rep
         "machine type '%s' is not available on any node, so the VM now has '%s'; the guest may detect "
         "new hardware",
         had, type);
-    return replace_machine(c, d, type);
+    return replace_machine_type(c, d, type);
 }
 
-int features_resolve_machine(struct call *c, struct domain_vm *d)
+int features_resolve_machine_type(struct call *c, struct domain_vm *d)
 {
     const struct reports r = collect_feature_reports(c->view.s);
     bool has_memory = d->runs || arg_get(c, "from_uri") != NULL || arg_number(c, "saved", 0) != 0;
@@ -88,12 +90,12 @@ int features_resolve_machine(struct call *c, struct domain_vm *d)
         return 0;
     }
     if (arg_get(c, "saved") != NULL) { /* a replica or backup keeps its alias, as it may return to its site */
-        return machine_is_alias(type) ? 0 : replace_missing(c, d, &r, type);
+        return machine_is_alias(type) ? 0 : replace_unsupported_machine_type(c, d, &r, type);
     }
-    return machine_is_alias(type) ? resolve_alias(c, d, &r, type) : 0;
+    return machine_is_alias(type) ? resolve_machine_type_alias(c, d, &r, type) : 0;
 }
 
-int features_set_machine(struct call *c, struct domain *d, const char *value)
+int features_set_machine_type(struct call *c, struct domain *d, const char *value)
 {
     const struct reports r = collect_feature_reports(c->view.s);
     bool cluster = strcmp(value, "cluster") == 0;
@@ -123,7 +125,7 @@ int features_set_machine(struct call *c, struct domain *d, const char *value)
     }
     if (!cluster && !machine_is_alias(value)) {
         (void)snprintf(type, sizeof type, "%s", value);
-    } else if (!machine_newest(d, alias, r.offers, NODES_MAX, type)) {
+    } else if (!machine_find_newest_common_type(d, alias, r.offers, NODES_MAX, type)) {
         (void)err_set(c->err, RC_REFUSED,
                       r.reported == 0 ? "no node has reported its versions of machine type '%s' yet"
                                       : "no version of machine type '%s' is known to work on all nodes",
@@ -133,7 +135,7 @@ int features_set_machine(struct call *c, struct domain *d, const char *value)
                  d->name);
         return RC_REFUSED;
     }
-    return machine_set(d->tree, type) ? 0 : err_set(c->err, RC_NO_MEMORY, "out of memory");
+    return machine_set_domain_type(d->tree, type) ? 0 : err_set(c->err, RC_NO_MEMORY, "out of memory");
 }
 
 /* ---- missing features ---- */
@@ -162,13 +164,13 @@ void features_warn_missing(struct call *c, struct domain_vm *d)
     }
 }
 
-int features_fill(struct call *c, const struct domain *d)
+int features_add_missing_to_event(struct call *c, const struct domain *d)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        const char *offers = node_offers(c->view.s, id);
+        const char *offers = node_reported_host_features(c->view.s, id);
         char why[TEXT_SIZE];
 
-        if (offers[0] != '\0' && features_missing(d, offers, why, sizeof why) &&
+        if (offers[0] != '\0' && features_describe_first_missing(d, offers, why, sizeof why) &&
             event_putf(&c->event, "lacks", "%u %s", id, why) != 0) {
             return err_set(c->err, RC_NO_MEMORY, "out of memory");
         }

@@ -5,7 +5,7 @@
 
 #include "common/name.h"
 
-static int q_fence_list(struct call *c, struct json_object **result)
+static int handle_fence_list(struct call *c, struct json_object **result)
 {
     struct json_object *list = json_object_new_array();
 
@@ -18,7 +18,7 @@ static int q_fence_list(struct call *c, struct json_object **result)
 
 /* Requires --level for a node's second fence device, because only the operator knows whether both devices
  * are needed. Treating two required devices as alternatives would leave the node running (S3). */
-static int check_level(struct call *c)
+static int require_level_for_second_device(struct call *c)
 {
     const struct state *s = c->view.s;
     struct json_object *nodes = arg_get(c, "nodes");
@@ -43,7 +43,7 @@ static int check_level(struct call *c)
     return 0;
 }
 
-static int c_fence_add(struct call *c, struct json_object **result)
+static int handle_fence_add(struct call *c, struct json_object **result)
 {
     const char *agent = arg_text(c, "agent");
     int rc = 0;
@@ -64,14 +64,14 @@ static int c_fence_add(struct call *c, struct json_object **result)
         c->event.flags |= EVF_FORCE;
         rc = c->view.s->level < 2 ? refuse_level(c->err, "replace", 2, c->view.s->level) : 0;
     }
-    rc = rc != 0 ? rc : check_level(c);
+    rc = rc != 0 ? rc : require_level_for_second_device(c);
     rc = rc != 0 ? rc : fill_fields(c, &fence_type);
     return rc != 0 ? rc : fill_pairs(c, "set", "param.");
 }
 
 const struct handler fence_handlers[] = {
-    {"fence list", EV_NONE, q_fence_list},
-    {"fence add", EV_CMD_FENCE_ADD, c_fence_add},
+    {"fence list", EV_NONE, handle_fence_list},
+    {"fence add", EV_CMD_FENCE_ADD, handle_fence_add},
     {"fence remove", EV_CMD_FENCE_REMOVE, fill_subject},
     {"fence test", EV_CMD_FENCE_TEST, fill_subject},
     {.name = NULL},

@@ -8,16 +8,17 @@
 
 /* ---- load ---- */
 
-static struct json_object *load_row(const char *name, const struct load_series *series, bool of_node)
+static struct json_object *build_load_json_row(const char *name, const struct load_series *series,
+                                               bool of_node)
 {
     struct json_object *o = json_object_new_object();
 
     view_put_text(o, "name", name);
-    view_put_figures(o, &series->window, of_node);
+    view_put_load_figures(o, &series->window, of_node);
     return o;
 }
 
-static struct json_object *all_loads(const struct view *v)
+static struct json_object *list_node_and_vm_loads(const struct view *v)
 {
     struct json_object *o = json_object_new_object(), *nodes = json_object_new_array(),
                        *vms = json_object_new_array(), *row;
@@ -26,8 +27,8 @@ static struct json_object *all_loads(const struct view *v)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(v->s, id);
 
-        if (n != NULL && (series = view_node_series(v, n)) != NULL) {
-            row = load_row(n->name, series, true);
+        if (n != NULL && (series = view_node_load_series(v, n)) != NULL) {
+            row = build_load_json_row(n->name, series, true);
             view_put_int(row, "cpus", n->cpus);
             append_json(nodes, row);
         }
@@ -35,8 +36,8 @@ static struct json_object *all_loads(const struct view *v)
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
 
-        if ((series = view_vm_series(v, vm)) != NULL) {
-            row = load_row(vm->name, series, false);
+        if ((series = view_vm_load_series(v, vm)) != NULL) {
+            row = build_load_json_row(vm->name, series, false);
             view_put_int(row, "cpus", vm->cpus);
             view_put(row, "node", view_node_name(v, vm_where(v->s, vm)));
             append_json(vms, row);
@@ -49,25 +50,26 @@ static struct json_object *all_loads(const struct view *v)
 }
 
 /* Lists the half-hour averages that have samples, oldest first. */
-static struct json_object *load_history(const struct loads *l, const struct load_series *series, bool of_node)
+static struct json_object *build_load_history_json(const struct loads *l, const struct load_series *series,
+                                                   bool of_node)
 {
     struct json_object *list = json_object_new_array();
 
     for (unsigned ago = LOAD_DAY_STEPS; series != NULL && ago-- > 0;) {
-        const struct load *mean = load_steps_ago(l, series, ago);
+        const struct load *mean = load_mean_at_past_step(l, series, ago);
         struct json_object *o = mean != NULL ? json_object_new_object() : NULL;
 
         if (o != NULL) {
             view_put_time(o, "time",
                           l->wall_ms - (int64_t)(l->now_ms % LOAD_STEP_MS) - (int64_t)ago * LOAD_STEP_MS);
-            view_put_figures(o, mean, of_node);
+            view_put_load_figures(o, mean, of_node);
             append_json(list, o);
         }
     }
     return answer_wrap("history", list);
 }
 
-static int q_load(struct call *c, struct json_object **result)
+static int handle_load_query(struct call *c, struct json_object **result)
 {
     const struct loads *l = c->view.world.loads;
     const struct node *n = arg_node(c, "node");
@@ -77,9 +79,9 @@ static int q_load(struct call *c, struct json_object **result)
     if (name != NULL && vm == NULL) {
         return refuse_unknown(c, "VM", name);
     }
-    *result = vm != NULL  ? load_history(l, load_of_vm(l, vm), false)
-              : n != NULL ? load_history(l, l != NULL ? &l->node[n->id].series : NULL, true)
-                          : all_loads(&c->view);
+    *result = vm != NULL  ? build_load_history_json(l, load_of_vm(l, vm), false)
+              : n != NULL ? build_load_history_json(l, l != NULL ? &l->node[n->id].series : NULL, true)
+                          : list_node_and_vm_loads(&c->view);
     return 0;
 }
 
@@ -87,7 +89,7 @@ static int q_load(struct call *c, struct json_object **result)
 
 #define NO_CONTENTION_TEXT "no VM waits for CPU or memory"
 
-static int q_balance_plan(struct call *c, struct json_object **result)
+static int handle_balance_plan(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
     struct json_object *o = json_object_new_object();
@@ -97,7 +99,7 @@ static int q_balance_plan(struct call *c, struct json_object **result)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         measured = measured || load_of_node(v->world.loads, &v->s->opt, id) != NULL;
     }
-    balance_advise(v->s, &v->world, true, &advice);
+    balance_recommend_migration(v->s, &v->world, true, &advice);
     moves = advice.kind == ADVICE_MIGRATE;
     view_put_text(o, "vm", moves ? advice.vm->name : NULL);
     view_put(o, "from", view_node_name(v, moves ? advice.node : 0));
@@ -110,19 +112,19 @@ static int q_balance_plan(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int c_balance(struct call *c, struct json_object **result)
+static int handle_balance(struct call *c, struct json_object **result)
 {
     struct advice advice;
 
     (void)result;
-    balance_advise(c->view.s, &c->view.world, true, &advice);
+    balance_recommend_migration(c->view.s, &c->view.world, true, &advice);
     if (advice.kind != ADVICE_MIGRATE) {
         return err_set(c->err, RC_REFUSED, "%s", advice.why[0] != '\0' ? advice.why : NO_CONTENTION_TEXT);
     }
-    return balance_fill_event(&advice, &c->event);
+    return balance_fill_migration_event(&advice, &c->event);
 }
 
-static int c_node_sleep(struct call *c, struct json_object **result)
+static int handle_node_sleep(struct call *c, struct json_object **result)
 {
     const struct node *n = arg_node(c, "node");
     const struct state *s = c->view.s;
@@ -142,7 +144,7 @@ static int c_node_sleep(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int c_node_wake(struct call *c, struct json_object **result)
+static int handle_node_wake(struct call *c, struct json_object **result)
 {
     (void)result;
     c->event.node = arg_node(c, "node")->id;
@@ -156,7 +158,7 @@ static struct json_object *int_or_null(bool known, int64_t value)
     return known ? json_object_new_int64(value) : NULL;
 }
 
-static int q_explain_where(struct call *c, struct json_object **result)
+static int handle_explain_vm_placement(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
     const struct vm *vm = state_vm(v->s, arg_text(c, "vm"));
@@ -191,7 +193,7 @@ struct failovers {
     bool automatic;
 };
 
-static void on_failover(void *ctx, const struct vm_failover *f)
+static void append_predicted_failover(void *ctx, const struct vm_failover *f)
 {
     struct failovers *all = ctx;
     struct json_object *o = json_object_new_object();
@@ -204,11 +206,11 @@ static void on_failover(void *ctx, const struct vm_failover *f)
     append_json(all->list, o);
 }
 
-static int q_explain_if_lost(struct call *c, struct json_object **result)
+static int handle_explain_node_loss(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
     const struct node *n = arg_node(c, "node");
-    uint32_t detection_ms = shell_ring_ms(v->shell), fence_ms = outlook_fence_ms(v->s, n);
+    uint32_t detection_ms = shell_ring_ms(v->shell), fence_ms = outlook_estimate_fence_ms(v->s, n);
     struct failovers all = {v, NULL, fence_ms != FENCE_NEVER};
     struct json_object *cluster;
     struct plan p;
@@ -218,8 +220,8 @@ static int q_explain_if_lost(struct call *c, struct json_object **result)
         return rc;
     }
     all.list = json_object_new_array();
-    rc =
-        outlook_if_lost(p.s, &p.world, n->id, all.automatic ? detection_ms + fence_ms : 0, on_failover, &all);
+    rc = outlook_predict_node_failover(p.s, &p.world, n->id, all.automatic ? detection_ms + fence_ms : 0,
+                                       append_predicted_failover, &all);
     plan_fini(&p);
     if (rc != 0) {
         json_object_put(all.list);
@@ -237,12 +239,12 @@ static int q_explain_if_lost(struct call *c, struct json_object **result)
 }
 
 const struct handler load_handlers[] = {
-    {"load", EV_NONE, q_load},
-    {"balance plan", EV_NONE, q_balance_plan},
-    {"balance", EV_CMD_VM_MIGRATE, c_balance},
-    {"node sleep", EV_CMD_NODE_DRAIN, c_node_sleep},
-    {"node wake", EV_CMD_NODE_WAKE, c_node_wake},
-    {"explain where", EV_NONE, q_explain_where},
-    {"explain loss", EV_NONE, q_explain_if_lost},
+    {"load", EV_NONE, handle_load_query},
+    {"balance plan", EV_NONE, handle_balance_plan},
+    {"balance", EV_CMD_VM_MIGRATE, handle_balance},
+    {"node sleep", EV_CMD_NODE_DRAIN, handle_node_sleep},
+    {"node wake", EV_CMD_NODE_WAKE, handle_node_wake},
+    {"explain where", EV_NONE, handle_explain_vm_placement},
+    {"explain loss", EV_NONE, handle_explain_node_loss},
     {.name = NULL},
 };

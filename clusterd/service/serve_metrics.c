@@ -43,7 +43,8 @@ static void begin_family(struct families *f, const char *name, const char *type,
 
 /* Adds a sample and returns its labels. Every sample has a cluster label, because one Prometheus server
  * may monitor several clusters. */
-static struct json_object *add_sample_part(struct families *f, const char *part, struct json_object *value)
+static struct json_object *add_sample_with_name_suffix(struct families *f, const char *part,
+                                                       struct json_object *value)
 {
     struct json_object *o = json_object_new_object(), *labels = json_object_new_object();
 
@@ -58,7 +59,7 @@ static struct json_object *add_sample_part(struct families *f, const char *part,
 /* Adds a sample. The variable arguments are pairs of label name and value, followed by NULL. */
 static __attribute__((sentinel)) void add_sample(struct families *f, uint64_t value, ...)
 {
-    struct json_object *labels = add_sample_part(f, NULL, json_object_new_int64((int64_t)value));
+    struct json_object *labels = add_sample_with_name_suffix(f, NULL, json_object_new_int64((int64_t)value));
     const char *label;
     va_list ap;
 
@@ -122,16 +123,17 @@ static void add_recovery_histogram(struct families *f, const char *cause, const 
 
     for (unsigned i = 0; i < TALLY_BOUND_COUNT; i++) {
         n += t->within[i];
-        labels = add_sample_part(f, "_bucket", json_object_new_int64((int64_t)n));
+        labels = add_sample_with_name_suffix(f, "_bucket", json_object_new_int64((int64_t)n));
         (void)snprintf(le, sizeof le, "%u", tally_bounds[i] / 1000);
         view_put_text(labels, "cause", cause);
         view_put_text(labels, "le", le);
     }
-    labels = add_sample_part(f, "_bucket", json_object_new_int64((int64_t)t->n));
+    labels = add_sample_with_name_suffix(f, "_bucket", json_object_new_int64((int64_t)t->n));
     view_put_text(labels, "cause", cause);
     view_put_text(labels, "le", "+Inf");
-    view_put_text(add_sample_part(f, "_sum", json_seconds(t->ms)), "cause", cause);
-    view_put_text(add_sample_part(f, "_count", json_object_new_int64((int64_t)t->n)), "cause", cause);
+    view_put_text(add_sample_with_name_suffix(f, "_sum", json_seconds(t->ms)), "cause", cause);
+    view_put_text(add_sample_with_name_suffix(f, "_count", json_object_new_int64((int64_t)t->n)), "cause",
+                  cause);
 }
 
 /* Includes counters that are 0, because Prometheus detects an increase only in an existing series. */
@@ -225,7 +227,7 @@ static uint64_t metric_node_cpus_used(const struct state *s, const struct node *
     return s->used.cpus[n->id];
 }
 
-static uint64_t metric_node_vms(const struct state *s, const struct node *n)
+static uint64_t metric_node_vm_count(const struct state *s, const struct node *n)
 {
     return view_vms_on(s, n->id);
 }
@@ -236,7 +238,7 @@ static uint64_t metric_node_asleep(const struct state *s, const struct node *n)
     return n->sleep.state == SLEEP_OFF || n->sleep.state == SLEEP_WAKING;
 }
 
-static void add_nodes(struct families *f)
+static void add_node_metrics(struct families *f)
 {
     static const char *const states[] = {"online",         "joining",     "awaited",
                                          "daemon-stopped", "daemon-lost", "unclean",
@@ -263,7 +265,7 @@ static void add_nodes(struct families *f)
     add_node_gauge(f, "clusterd_node_asleep",
                    "1 if the node is powered off to save power, or is being woken.", metric_node_asleep);
     add_node_gauge(f, "clusterd_node_vms", "Number of VMs that are running, or may be running, on the node.",
-                   metric_node_vms);
+                   metric_node_vm_count);
 }
 
 /* ---- VMs ---- */
@@ -285,7 +287,7 @@ static node_set nodes_with_host_up(const struct state *s)
     return set;
 }
 
-static bool vm_runs(const struct vm *vm, node_set there)
+static bool vm_runs_on_any_of_nodes(const struct vm *vm, node_set there)
 {
     for (unsigned i = 0; i < vm->claims; i++) {
         const struct claim *c = &vm->claim[i];
@@ -298,7 +300,7 @@ static bool vm_runs(const struct vm *vm, node_set there)
     return false;
 }
 
-static void add_vms(struct families *f)
+static void add_vm_metrics(struct families *f)
 {
     static const char *const states[] = {"running", "starting", "restoring", "migrating",
                                          "saving",  "stopping", "paused",    "saved",
@@ -320,7 +322,7 @@ static void add_vms(struct families *f)
             vms[k] += strcmp(states[k], state) == 0;
         }
         if (vm->wanted == WANT_RUNNING && !vm->suspended) {
-            add_sample(f, vm_runs(vm, there), "vm", vm->name, NULL);
+            add_sample(f, vm_runs_on_any_of_nodes(vm, there), "vm", vm->name, NULL);
         }
     }
     begin_family(f, "clusterd_vms", "gauge", "Number of VMs in each state.");
@@ -351,8 +353,8 @@ static const struct {
 };
 
 /* Adds a load sample. The first sample creates the family and sets *name to NULL. */
-static void add_load(struct families *f, const char **name, enum load_figure figure,
-                     const struct load_series *series, const char *label, const char *subject)
+static void add_load_sample(struct families *f, const char **name, enum load_figure figure,
+                            const struct load_series *series, const char *label, const char *subject)
 {
     uint64_t bytes = load_families[figure].bytes;
 
@@ -363,10 +365,10 @@ static void add_load(struct families *f, const char **name, enum load_figure fig
         begin_family(f, *name, "gauge", load_families[figure].help);
         *name = NULL;
     }
-    view_put_text(add_sample_part(
+    view_put_text(add_sample_with_name_suffix(
                       f, NULL,
                       bytes != 0 ? json_object_new_int64((int64_t)series->window.of[figure] * (int64_t)bytes)
-                                 : view_figure(&series->window, figure)),
+                                 : view_load_figure_json(&series->window, figure)),
                   label, subject);
 }
 
@@ -379,7 +381,8 @@ static void add_node_loads(struct families *f)
             const struct node *n = state_node(f->v->s, id);
 
             if (n != NULL) {
-                add_load(f, &name, (enum load_figure)figure, view_node_series(f->v, n), "node", n->name);
+                add_load_sample(f, &name, (enum load_figure)figure, view_node_load_series(f->v, n), "node",
+                                n->name);
             }
         }
     }
@@ -397,8 +400,8 @@ static void add_vm_loads(struct families *f)
 
         for (unsigned i = 0; i < n && load_families[figure].of_vm != NULL; i++) {
             if (vm_where(f->v->s, here[i]) == f->v->world.self) {
-                add_load(f, &name, (enum load_figure)figure, view_vm_series(f->v, here[i]), "vm",
-                         here[i]->name);
+                add_load_sample(f, &name, (enum load_figure)figure, view_vm_load_series(f->v, here[i]), "vm",
+                                here[i]->name);
             }
         }
     }
@@ -431,38 +434,40 @@ static uint64_t metric_volume_free(const struct volume *vol, node_set online)
     return vol->free_bytes;
 }
 
-static uint64_t metric_volume_low(const struct volume *vol, node_set online)
+static uint64_t metric_volume_low_space_threshold(const struct volume *vol, node_set online)
 {
     (void)online;
     return volume_has_files(vol) ? volume_low_bytes(vol->size_bytes) : 0; /* devices are allocated whole */
 }
 
-static uint64_t metric_volume_nodes(const struct volume *vol, node_set online)
+static uint64_t metric_volume_verified_node_count(const struct volume *vol, node_set online)
 {
-    return (uint64_t)__builtin_popcountll(online & volume_verified(vol));
+    return (uint64_t)__builtin_popcountll(online & volume_verified_nodes(vol));
 }
 
-static uint64_t metric_volume_missing(const struct volume *vol, node_set online)
+static uint64_t metric_volume_missing_node_count(const struct volume *vol, node_set online)
 {
-    return volume_is_exclusive(vol) ? volume_verified(vol) == 0
-                                    : (uint64_t)__builtin_popcountll(online & ~volume_verified(vol));
+    return volume_is_exclusive(vol) ? volume_verified_nodes(vol) == 0
+                                    : (uint64_t)__builtin_popcountll(online & ~volume_verified_nodes(vol));
 }
 
-static void add_volumes(struct families *f)
+static void add_volume_metrics(struct families *f)
 {
     add_volume_gauge(f, "clusterd_volume_size_bytes", "Size of the volume's file system.",
                      metric_volume_size);
     add_volume_gauge(f, "clusterd_volume_free_bytes", "Free space in the volume's file system.",
                      metric_volume_free);
     add_volume_gauge(f, "clusterd_volume_low_bytes",
-                     "Free space below which the volume is reported as nearly full.", metric_volume_low);
+                     "Free space below which the volume is reported as nearly full.",
+                     metric_volume_low_space_threshold);
     add_volume_gauge(f, "clusterd_volume_nodes", "Number of online nodes on which the volume is available.",
-                     metric_volume_nodes);
+                     metric_volume_verified_node_count);
     add_volume_gauge(f, "clusterd_volume_missing_nodes",
-                     "Number of online nodes on which the volume is not available.", metric_volume_missing);
+                     "Number of online nodes on which the volume is not available.",
+                     metric_volume_missing_node_count);
 }
 
-static void add_fences(struct families *f)
+static void add_fence_device_metrics(struct families *f)
 {
     begin_family(f, "clusterd_fence_device_up", "gauge",
                  "1 if the fence device works, 0 if it does not or is untested. It works if its last action "
@@ -470,12 +475,12 @@ static void add_fences(struct families *f)
     for (unsigned i = 0; i < f->v->s->fences; i++) {
         const struct fence_device *d = f->v->s->fence[i];
 
-        add_sample(f, d->tested && d->error[0] == '\0' && fence_unverified(f->v->s, d) == 0, "device",
+        add_sample(f, d->tested && d->error[0] == '\0' && fence_unverified_nodes(f->v->s, d) == 0, "device",
                    d->name, NULL);
     }
 }
 
-static void add_operations(struct families *f)
+static void add_operation_metrics(struct families *f)
 {
     unsigned ops[OP_KINDS] = {0};
 
@@ -488,7 +493,7 @@ static void add_operations(struct families *f)
     }
 }
 
-static void add_cluster(struct families *f)
+static void add_cluster_wide_metrics(struct families *f)
 {
     AUTO_JSON struct json_object *problems = view_problems(f->v);
     struct spare sp;
@@ -504,15 +509,15 @@ static void add_cluster(struct families *f)
                   sp.nodes);
     }
     add_gauge(f, "clusterd_spare_nodes_wanted", "Value of the spare_nodes option.", f->v->s->opt.spare_nodes);
-    add_nodes(f);
+    add_node_metrics(f);
     add_node_loads(f);
-    add_vms(f);
-    add_volumes(f);
-    add_fences(f);
-    add_operations(f);
+    add_vm_metrics(f);
+    add_volume_metrics(f);
+    add_fence_device_metrics(f);
+    add_operation_metrics(f);
 }
 
-static int q_metrics(struct call *c, struct json_object **result)
+static int handle_metrics(struct call *c, struct json_object **result)
 {
     struct families f = {&c->view, json_object_new_array(), NULL};
     bool coordinator = f.v->quorate && f.v->s->coordinator == f.v->world.self;
@@ -521,13 +526,13 @@ static int q_metrics(struct call *c, struct json_object **result)
     add_counters(&f);
     add_vm_loads(&f);
     if (coordinator) {
-        add_cluster(&f);
+        add_cluster_wide_metrics(&f);
     }
     *result = answer_wrap("metrics", f.list);
     return 0;
 }
 
 const struct handler metrics_handlers[] = {
-    {"metrics", EV_NONE, q_metrics},
+    {"metrics", EV_NONE, handle_metrics},
     {.name = NULL},
 };

@@ -9,19 +9,19 @@
 #define URI_SIZE 512
 #define HOST_MS  24000 /* slightly shorter than clusterctl's own timeout */
 
-static int q_node_list(struct call *c, struct json_object **result)
+static int handle_node_list(struct call *c, struct json_object **result)
 {
     *result = answer_wrap("nodes", view_nodes(&c->view));
     return 0;
 }
 
-static int q_node_show(struct call *c, struct json_object **result)
+static int handle_node_show(struct call *c, struct json_object **result)
 {
     *result = view_node(&c->view, arg_node(c, "node"), true);
     return 0;
 }
 
-static int c_node_set(struct call *c, struct json_object **result)
+static int handle_node_set(struct call *c, struct json_object **result)
 {
     (void)result;
     c->event.node = arg_node(c, "node")->id;
@@ -35,7 +35,7 @@ int fill_by(struct call *c)
     return ms == 0 ? 0 : event_putf(&c->event, "by_ms", "%llu", (unsigned long long)ms);
 }
 
-static int c_node_action(struct call *c, struct json_object **result)
+static int handle_node_action(struct call *c, struct json_object **result)
 {
     int rc;
 
@@ -70,7 +70,7 @@ static uint32_t choose_new_node_id(const struct call *c)
 
 /* Checks that corosync will accept the addresses. Every node writes them to its corosync.conf, so invalid
  * addresses would keep corosync from starting on all nodes. */
-static int check_addresses(struct call *c)
+static int check_corosync_addresses(struct call *c)
 {
     const char *addresses = arg_text(c, "address"), *wrong = nodelist_refuses(addresses, "");
 
@@ -140,7 +140,7 @@ static int check_all_can_update_conf(struct call *c)
     return 0;
 }
 
-static int c_node_add(struct call *c, struct json_object **result)
+static int handle_node_add(struct call *c, struct json_object **result)
 {
     int rc;
 
@@ -149,12 +149,12 @@ static int c_node_add(struct call *c, struct json_object **result)
     if (c->event.node < 1 || c->event.node > NODES_MAX) {
         return err_set(c->err, RC_USAGE, "the node ID must be from 1 to %d", NODES_MAX);
     }
-    rc = check_addresses(c);
+    rc = check_corosync_addresses(c);
     rc = rc != 0 ? rc : check_all_can_update_conf(c);
     return rc != 0 ? rc : fill_word(c, "address");
 }
 
-static int c_node_remove(struct call *c, struct json_object **result)
+static int handle_node_remove(struct call *c, struct json_object **result)
 {
     const char *text = arg_text(c, "node");
 
@@ -181,7 +181,7 @@ static bool expand_uri_template(const char *template, const char *node, char uri
 
 /* Returns the URI of a node's libvirt, as seen from this host, and the agent that connects to it. Given
  * `addresses`, the agent's `reach` action may find a better URI. */
-static int q_node_libvirt(struct call *c, struct json_object **result)
+static int handle_node_libvirt_uri_query(struct call *c, struct json_object **result)
 {
     const struct node *n = arg_node(c, "node");
     const struct request_ctx *ctx = c->ctx;
@@ -206,7 +206,7 @@ static int q_node_libvirt(struct call *c, struct json_object **result)
 }
 
 /* Runs the `host` program on a node, for `clusterctl validate`. */
-static int q_node_host(struct call *c, struct json_object **result)
+static int handle_run_host_agent_on_node(struct call *c, struct json_object **result)
 {
     (void)result;
     shell_ask(c->ctx->shell, c->request, arg_node(c, "node")->id, arg_text(c, "action"),
@@ -215,16 +215,16 @@ static int q_node_host(struct call *c, struct json_object **result)
 }
 
 const struct handler node_handlers[] = {
-    {"node host", EV_NONE, q_node_host},
-    {"node libvirt", EV_NONE, q_node_libvirt},
-    {"node list", EV_NONE, q_node_list},
-    {"node show", EV_NONE, q_node_show},
-    {"node drain", EV_CMD_NODE_DRAIN, c_node_action},
-    {"node resume", EV_CMD_NODE_RESUME, c_node_action},
-    {"node set", EV_CMD_NODE_SET, c_node_set},
-    {"node add", EV_CMD_NODE_ADD, c_node_add},
-    {"node remove", EV_CMD_NODE_REMOVE, c_node_remove},
-    {"node fence", EV_CMD_NODE_FENCE, c_node_action},
-    {"node confirm-down", EV_CMD_NODE_CONFIRM_DOWN, c_node_action},
+    {"node host", EV_NONE, handle_run_host_agent_on_node},
+    {"node libvirt", EV_NONE, handle_node_libvirt_uri_query},
+    {"node list", EV_NONE, handle_node_list},
+    {"node show", EV_NONE, handle_node_show},
+    {"node drain", EV_CMD_NODE_DRAIN, handle_node_action},
+    {"node resume", EV_CMD_NODE_RESUME, handle_node_action},
+    {"node set", EV_CMD_NODE_SET, handle_node_set},
+    {"node add", EV_CMD_NODE_ADD, handle_node_add},
+    {"node remove", EV_CMD_NODE_REMOVE, handle_node_remove},
+    {"node fence", EV_CMD_NODE_FENCE, handle_node_action},
+    {"node confirm-down", EV_CMD_NODE_CONFIRM_DOWN, handle_node_action},
     {.name = NULL},
 };

@@ -5,7 +5,7 @@
 
 #define EVENTS_LIMIT 500 /* maximum rows per response */
 
-static int q_ops_list(struct call *c, struct json_object **result)
+static int handle_ops_list(struct call *c, struct json_object **result)
 {
     struct json_object *list = json_object_new_array();
     const struct state *s = c->view.s;
@@ -19,7 +19,7 @@ static int q_ops_list(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int q_ops_show(struct call *c, struct json_object **result)
+static int handle_ops_show(struct call *c, struct json_object **result)
 {
     uint64_t id = arg_number(c, "op", 0);
     const struct op *op = state_op(c->view.s, id);
@@ -34,19 +34,19 @@ static int q_ops_show(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int c_operation(struct call *c, struct json_object **result)
+static int handle_command_on_operation_id(struct call *c, struct json_object **result)
 {
     (void)result;
     c->event.id = arg_number(c, "op", 0);
     return 0;
 }
 
-static void add_row(void *list, const struct history_row *row)
+static void append_history_event_json(void *list, const struct history_row *row)
 {
     append_json(list, view_event(row));
 }
 
-static int q_events(struct call *c, struct json_object **result)
+static int handle_event_history_query(struct call *c, struct json_object **result)
 {
     struct json_object *list = json_object_new_array();
     uint64_t more = 0;
@@ -65,7 +65,7 @@ static int q_events(struct call *c, struct json_object **result)
     if (f.limit == 0 || f.limit > EVENTS_LIMIT) {
         f.limit = EVENTS_LIMIT;
     }
-    rc = c->ctx->store->history_read(c->ctx->store->ctx, &f, add_row, list);
+    rc = c->ctx->store->history_read(c->ctx->store->ctx, &f, append_history_event_json, list);
     if (rc != 0) {
         json_object_put(list);
         return err_set(c->err, rc, "the event history cannot be read on this node");
@@ -82,11 +82,11 @@ static int q_events(struct call *c, struct json_object **result)
 }
 
 const struct handler ops_handlers[] = {
-    {"ops list", EV_NONE, q_ops_list},
-    {"ops show", EV_NONE, q_ops_show},
-    {"ops cancel", EV_CMD_OP_CANCEL, c_operation},
-    {"ops pause", EV_CMD_OP_PAUSE, c_operation},
-    {"ops resume", EV_CMD_OP_RESUME, c_operation},
-    {"events", EV_NONE, q_events},
+    {"ops list", EV_NONE, handle_ops_list},
+    {"ops show", EV_NONE, handle_ops_show},
+    {"ops cancel", EV_CMD_OP_CANCEL, handle_command_on_operation_id},
+    {"ops pause", EV_CMD_OP_PAUSE, handle_command_on_operation_id},
+    {"ops resume", EV_CMD_OP_RESUME, handle_command_on_operation_id},
+    {"events", EV_NONE, handle_event_history_query},
     {.name = NULL},
 };

@@ -9,7 +9,7 @@
 
 #define STATE_COPY_MAX (IPC_ANSWER_MAX / 2 - 1024) /* bytes; leaves room for the rest of the response */
 
-static int plan_filled_command(struct call *c, struct plan *p)
+static int add_move_args_and_plan_command(struct call *c, struct plan *p)
 {
     int rc = fill_by(c);
 
@@ -21,7 +21,7 @@ static int plan_filled_command(struct call *c, struct plan *p)
     return rc;
 }
 
-static int plan_disks(struct call *c, struct plan *p, const char *vm)
+static int plan_vm_storage_migration(struct call *c, struct plan *p, const char *vm)
 {
     int rc;
 
@@ -33,7 +33,7 @@ static int plan_disks(struct call *c, struct plan *p, const char *vm)
 }
 
 /* Needs no decisions, because the command alone determines where each disk goes. */
-static int q_plan_storage(struct call *c, struct json_object **result)
+static int handle_storage_migration_dry_run(struct call *c, struct json_object **result)
 {
     struct json_object *vms = arg_get(c, "vms");
     struct plan p;
@@ -42,7 +42,7 @@ static int q_plan_storage(struct call *c, struct json_object **result)
     for (size_t i = 0; rc == 0 && i < json_object_array_length(vms); i++) {
         const char *name = text_at(vms, i);
 
-        if (plan_disks(c, &p, name) != 0) {
+        if (plan_vm_storage_migration(c, &p, name) != 0) {
             plan_refused(&p, name, c->err->msg);
         } else {
             plan_storage(&p, name);
@@ -56,7 +56,7 @@ static int q_plan_storage(struct call *c, struct json_object **result)
     return rc;
 }
 
-static int q_plan_migrate(struct call *c, struct json_object **result)
+static int handle_vm_migrate_dry_run(struct call *c, struct json_object **result)
 {
     const struct node *to = arg_node(c, "to");
     struct json_object *vms = arg_get(c, "vms");
@@ -64,7 +64,7 @@ static int q_plan_migrate(struct call *c, struct json_object **result)
     int rc;
 
     if (arg_get(c, "storage") != NULL || arg_get(c, "disks") != NULL) {
-        return q_plan_storage(c, result);
+        return handle_storage_migration_dry_run(c, result);
     }
     rc = plan_init(&p, &c->view, c->err);
     for (size_t i = 0; rc == 0 && i < json_object_array_length(vms); i++) {
@@ -73,7 +73,7 @@ static int q_plan_migrate(struct call *c, struct json_object **result)
         event_init(&c->event, EV_CMD_VM_MIGRATE);
         (void)snprintf(c->event.subject, sizeof c->event.subject, "%s", name);
         c->event.to = to ? to->id : 0;
-        if (plan_filled_command(c, &p) != 0) {
+        if (add_move_args_and_plan_command(c, &p) != 0) {
             plan_refused(&p, name, c->err->msg);
         }
     }
@@ -84,7 +84,7 @@ static int q_plan_migrate(struct call *c, struct json_object **result)
     return rc;
 }
 
-static int q_plan_drain(struct call *c, struct json_object **result)
+static int handle_node_drain_dry_run(struct call *c, struct json_object **result)
 {
     struct json_object *nodes;
     node_set drained = 0;
@@ -99,7 +99,7 @@ static int q_plan_drain(struct call *c, struct json_object **result)
         event_init(&c->event, EV_CMD_NODE_DRAIN);
         c->event.node = id;
         drained |= NODE_BIT(id);
-        rc = plan_filled_command(c, &p);
+        rc = add_move_args_and_plan_command(c, &p);
     }
     if (rc == 0) {
         *result = answer_wrap("plan", plan_finish(&p, drained));
@@ -110,7 +110,7 @@ static int q_plan_drain(struct call *c, struct json_object **result)
 }
 
 /* Returns the encoded state in hexadecimal, for trial.h. It contains secrets, so only root may request it. */
-static int q_state_copy(struct call *c, struct json_object **result)
+static int handle_state_copy_query(struct call *c, struct json_object **result)
 {
     CLEANUP(buf_fini) struct buf state = BUF_INIT;
     char *hex;
@@ -130,8 +130,8 @@ static int q_state_copy(struct call *c, struct json_object **result)
 }
 
 const struct handler plan_handlers[] = {
-    {"state copy", EV_NONE, q_state_copy},
-    {"node drain plan", EV_NONE, q_plan_drain},
-    {"vm migrate plan", EV_NONE, q_plan_migrate},
+    {"state copy", EV_NONE, handle_state_copy_query},
+    {"node drain plan", EV_NONE, handle_node_drain_dry_run},
+    {"vm migrate plan", EV_NONE, handle_vm_migrate_dry_run},
     {.name = NULL},
 };

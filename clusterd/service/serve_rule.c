@@ -1,7 +1,7 @@
 /* serve_rule.c - handles the `rule` requests, which manage placement rules. */
 #include "service/handler.h"
 
-static int q_rule_list(struct call *c, struct json_object **result)
+static int handle_rule_list(struct call *c, struct json_object **result)
 {
     struct json_object *list = json_object_new_array();
 
@@ -12,7 +12,7 @@ static int q_rule_list(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int c_rule_add(struct call *c, struct json_object **result)
+static int handle_rule_add(struct call *c, struct json_object **result)
 {
     struct json_object *vms = arg_get(c, "vms");
     int rc = fill_word(c, "kind");
@@ -26,7 +26,7 @@ static int c_rule_add(struct call *c, struct json_object **result)
                                       : err_set(c->err, rc, "a rule can have at most %d VMs", RULE_VMS_MAX);
 }
 
-static int c_rule_remove(struct call *c, struct json_object **result)
+static int handle_rule_remove(struct call *c, struct json_object **result)
 {
     (void)result;
     c->event.id = arg_number(c, "rule", 0);
@@ -34,8 +34,8 @@ static int c_rule_remove(struct call *c, struct json_object **result)
 }
 
 const struct handler rule_handlers[] = {
-    {"rule list", EV_NONE, q_rule_list},
-    {"rule add", EV_CMD_RULE_ADD, c_rule_add},
-    {"rule remove", EV_CMD_RULE_REMOVE, c_rule_remove},
+    {"rule list", EV_NONE, handle_rule_list},
+    {"rule add", EV_CMD_RULE_ADD, handle_rule_add},
+    {"rule remove", EV_CMD_RULE_REMOVE, handle_rule_remove},
     {.name = NULL},
 };

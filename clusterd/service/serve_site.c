@@ -14,7 +14,7 @@
 /* ---- sites ---- */
 
 /* Adds the addresses at which another site reaches this cluster: each node's first corosync address. */
-static void put_addresses(const struct view *v, struct json_object *o)
+static void add_node_addresses_to_json(const struct view *v, struct json_object *o)
 {
     struct json_object *list = json_object_new_array();
 
@@ -28,26 +28,26 @@ static void put_addresses(const struct view *v, struct json_object *o)
     view_put(o, "addresses", list);
 }
 
-static int q_site_list(struct call *c, struct json_object **result)
+static int handle_site_list(struct call *c, struct json_object **result)
 {
     struct json_object *here = json_object_new_object();
 
     *result = answer_wrap("sites", view_sites(&c->view));
     view_put_text(here, "name", c->view.cluster);
     view_put_int(here, "port", c->ctx->replica_port);
-    put_addresses(&c->view, here);
+    add_node_addresses_to_json(&c->view, here);
     view_put(*result, "here", here);
     return 0;
 }
 
 /* Adds an argument under the key `as`, whose "param." prefix keeps the value out of the log. */
-static int fill_secret(struct call *c, const char *arg, const char *as)
+static int add_secret_arg_to_event(struct call *c, const char *arg, const char *as)
 {
     return arg_text(c, arg) == NULL ? 0 : event_put(&c->event, as, arg_text(c, arg));
 }
 
 /* Chooses the volume for a site's replicas: the site's current volume, or else the default volume. */
-static int fill_replica_volume(struct call *c)
+static int add_default_replica_volume_to_event(struct call *c)
 {
     const struct site *site = state_site(c->view.s, c->event.subject);
     const char *name = site != NULL && site->volume[0] != '\0' ? site->volume : default_volume(c->view.s, 0);
@@ -60,28 +60,28 @@ static int fill_replica_volume(struct call *c)
     return event_put(&c->event, "volume", name) != 0 ? err_set(c->err, RC_NO_MEMORY, "out of memory") : 0;
 }
 
-static int c_site_accept(struct call *c, struct json_object **result)
+static int handle_site_accept(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
 
     rc = rc != 0 ? rc : fill_fields(c, &site_type);
-    rc = rc != 0 || arg_text(c, "volume") != NULL ? rc : fill_replica_volume(c);
+    rc = rc != 0 || arg_text(c, "volume") != NULL ? rc : add_default_replica_volume_to_event(c);
     rc = rc != 0 ? rc : fill_word(c, "peer");
-    return rc != 0 ? rc : fill_secret(c, "hash", "param.hash");
+    return rc != 0 ? rc : add_secret_arg_to_event(c, "hash", "param.hash");
 }
 
-static int c_site_add(struct call *c, struct json_object **result)
+static int handle_site_add(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
 
     rc = rc != 0 ? rc : fill_fields(c, &site_type);
     rc = rc != 0 ? rc : fill_word(c, "peer");
-    return rc != 0 ? rc : fill_secret(c, "secret", "param.secret");
+    return rc != 0 ? rc : add_secret_arg_to_event(c, "secret", "param.secret");
 }
 
 /* ---- replicas ---- */
 
-static int q_replica_list(struct call *c, struct json_object **result)
+static int handle_replica_list(struct call *c, struct json_object **result)
 {
     struct json_object *list = json_object_new_array();
 
@@ -94,7 +94,7 @@ static int q_replica_list(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int q_replica_show(struct call *c, struct json_object **result)
+static int handle_replica_show(struct call *c, struct json_object **result)
 {
     const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
 
@@ -110,7 +110,7 @@ static int q_replica_show(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int fill_replica_settings(struct call *c)
+static int add_replica_settings_to_event(struct call *c)
 {
     static const char *const numbers[] = {"every_ms", "points", "limit", "begin_ms"};
     static const char *const texts[] = {"hours", "address"}; /* "" clears the setting */
@@ -125,7 +125,7 @@ static int fill_replica_settings(struct call *c)
     return rc;
 }
 
-static int c_replica_add(struct call *c, struct json_object **result)
+static int handle_replica_add(struct call *c, struct json_object **result)
 {
     char disks[TARGETS_SIZE] = "";
     int rc = fill_subject(c, result);
@@ -138,29 +138,29 @@ static int c_replica_add(struct call *c, struct json_object **result)
         }
         rc = event_put(&c->event, "disks", disks);
     }
-    return rc != 0 ? rc : fill_replica_settings(c);
+    return rc != 0 ? rc : add_replica_settings_to_event(c);
 }
 
-static int c_replica_set(struct call *c, struct json_object **result)
+static int handle_replica_set(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
 
-    return rc != 0 ? rc : fill_replica_settings(c);
+    return rc != 0 ? rc : add_replica_settings_to_event(c);
 }
 
-static int c_replica_sync(struct call *c, struct json_object **result)
+static int handle_replica_sync(struct call *c, struct json_object **result)
 {
     (void)fill_subject(c, result);
     return event_put(&c->event, "sync", "1");
 }
 
-static int c_replica_pause(struct call *c, struct json_object **result)
+static int handle_replica_pause_or_resume(struct call *c, struct json_object **result)
 {
     (void)fill_subject(c, result);
     return event_put(&c->event, "paused", strcmp(c->command->name, "replica pause") == 0 ? "1" : "0");
 }
 
-static int c_replica_remove(struct call *c, struct json_object **result)
+static int handle_replica_remove(struct call *c, struct json_object **result)
 {
     c->event.flags = arg_flag(c, "force") ? EVF_FORCE : 0;
     return fill_subject(c, result);
@@ -208,16 +208,17 @@ static bool capacity_is_uncontended(const struct state *s)
  * volume does, so that tests run one at a time. */
 static bool should_test_replicas(const struct view *v, const struct site *site, const struct volume *vol)
 {
-    node_set earlier = volume_verified(vol) & view_nodes_online(v->s) & (NODE_BIT(v->world.self) - 1);
+    node_set earlier = volume_verified_nodes(vol) & view_nodes_online(v->s) & (NODE_BIT(v->world.self) - 1);
 
     return site->prove && v->quorate && earlier == 0 && capacity_is_uncontended(v->s);
 }
 
-static void put_work_site(const struct view *v, const struct site *site, struct json_object *list)
+static void add_site_to_replication_work_list(const struct view *v, const struct site *site,
+                                              struct json_object *list)
 {
     struct json_object *o = json_object_new_object();
     const struct volume *vol = state_volume(v->s, site->volume);
-    bool here = vol != NULL && !vol->removing && (volume_verified(vol) & NODE_BIT(v->world.self)) != 0;
+    bool here = vol != NULL && !vol->removing && (volume_verified_nodes(vol) & NODE_BIT(v->world.self)) != 0;
 
     view_put(o, "name", json_object_new_string(site->name));
     view_put(o, "addresses", json_object_new_string(site->addresses));
@@ -255,7 +256,8 @@ static bool is_off_and_idle(const struct vm *vm)
  * service close the disks (D5). */
 static bool disks_are_accessible(const struct view *v, const struct vm *vm)
 {
-    return vm_exclusive(v->s, vm) == NULL || (vm_volumes_online(v->s, vm) & NODE_BIT(v->world.self)) != 0;
+    return vm_exclusive(v->s, vm) == NULL ||
+           (vm_nodes_with_volumes_online(v->s, vm) & NODE_BIT(v->world.self)) != 0;
 }
 
 /* Returns true while this node's agent saves the VM and waits for the last changes to reach the other site
@@ -267,7 +269,8 @@ static bool is_saving_for_site(const struct view *v, const struct vm *vm)
     return vm_is_failing_over(vm) && j != NULL && j->kind == JOB_SAVE && j->node == v->world.self;
 }
 
-static void put_work_vm(const struct view *v, const struct vm *vm, struct json_object *list)
+static void add_vm_to_replication_work_list(const struct view *v, const struct vm *vm,
+                                            struct json_object *list)
 {
     const struct vm_replica *r = vm->replica;
     const struct claim *claim = vm_claim(vm, v->world.self);
@@ -309,18 +312,18 @@ static void put_work_vm(const struct view *v, const struct vm *vm, struct json_o
     append_json(list, o);
 }
 
-static int q_replica_work(struct call *c, struct json_object **result)
+static int handle_replication_work_query(struct call *c, struct json_object **result)
 {
     const struct state *s = c->view.s;
     struct json_object *sites = json_object_new_array(), *vms = json_object_new_array();
 
     for (unsigned i = 0; i < s->sites; i++) {
-        put_work_site(&c->view, s->site[i], sites);
+        add_site_to_replication_work_list(&c->view, s->site[i], sites);
     }
     /* Without quorum no VMs are listed, because another node may be running them. */
     for (unsigned i = 0; i < s->vms && c->view.quorate; i++) {
         if (s->vm[i]->replica != NULL && vm_replicating_node(s, s->vm[i]) == c->view.world.self) {
-            put_work_vm(&c->view, s->vm[i], vms);
+            add_vm_to_replication_work_list(&c->view, s->vm[i], vms);
         }
     }
     *result = answer_wrap("sites", sites);
@@ -331,7 +334,7 @@ static int q_replica_work(struct call *c, struct json_object **result)
 }
 
 /* Returns the scratch directory for `vm backup`, which runs on this node. */
-static int q_replica_scratch(struct call *c, struct json_object **result)
+static int handle_scratch_dir_query(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
     const struct vm *vm = state_vm(v->s, arg_text(c, "vm"));
@@ -340,7 +343,7 @@ static int q_replica_scratch(struct call *c, struct json_object **result)
     if (vm == NULL) {
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
-    able = vm_volumes_online(v->s, vm) & view_nodes_online(v->s);
+    able = vm_nodes_with_volumes_online(v->s, vm) & view_nodes_online(v->s);
     if (vm->claims == 0 && able != 0 && !disks_are_accessible(v, vm)) {
         (void)err_set(c->err, RC_REFUSED, "not all volumes of VM '%s' are available on this node", vm->name);
         err_hint(c->err, "run the command on node '%s'", v->s->node[__builtin_ctzll(able) + 1].name);
@@ -353,13 +356,13 @@ static int q_replica_scratch(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int c_replica_pair(struct call *c, struct json_object **result)
+static int handle_replica_pair(struct call *c, struct json_object **result)
 {
     (void)fill_subject(c, result);
     return fill_word(c, "peer");
 }
 
-static int c_replica_report(struct call *c, struct json_object **result)
+static int handle_replica_report(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
 
@@ -382,7 +385,7 @@ static int c_replica_report(struct call *c, struct json_object **result)
 
 /* Checks that the VM can migrate live to another site. If vm is NULL, checks only the cluster's feature
  * level. */
-static int check_live_to_site(struct call *c, const struct vm *vm)
+static int check_live_migration_to_site(struct call *c, const struct vm *vm)
 {
     const struct state *s = c->view.s;
 
@@ -407,16 +410,17 @@ static int check_live_to_site(struct call *c, const struct vm *vm)
     return RC_REFUSED;
 }
 
-static int q_replica_live(struct call *c, struct json_object **result)
+static int handle_live_site_migration_check(struct call *c, struct json_object **result)
 {
-    int rc = check_live_to_site(c, arg_text(c, "vm") != NULL ? state_vm(c->view.s, arg_text(c, "vm")) : NULL);
+    int rc = check_live_migration_to_site(
+        c, arg_text(c, "vm") != NULL ? state_vm(c->view.s, arg_text(c, "vm")) : NULL);
 
     *result = rc == 0 ? json_object_new_object() : NULL;
     return rc;
 }
 
 /* The other site identifies the VM by its UUID (H1). */
-static int c_replica_give(struct call *c, struct json_object **result)
+static int handle_planned_failover_request(struct call *c, struct json_object **result)
 {
     const struct vm *vm = state_vm_by_uuid(c->view.s, arg_text(c, "uuid"));
 
@@ -431,14 +435,14 @@ static int c_replica_give(struct call *c, struct json_object **result)
     c->event.flags = arg_flag(c, "memory") ? EVF_SAVE : 0;
     if (arg_flag(c, "memory") && arg_flag(c, "precopy")) {
         c->event.flags |= EVF_WARM;
-        if (check_live_to_site(c, vm) != 0) {
+        if (check_live_migration_to_site(c, vm) != 0) {
             return RC_REFUSED;
         }
     }
     return fill_word(c, "site");
 }
 
-static int c_site_report(struct call *c, struct json_object **result)
+static int handle_site_report(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
 
@@ -449,24 +453,24 @@ static int c_site_report(struct call *c, struct json_object **result)
 }
 
 const struct handler site_handlers[] = {
-    {"site list", EV_NONE, q_site_list},
-    {"site accept", EV_CMD_SITE_ACCEPT, c_site_accept},
-    {"site add", EV_CMD_SITE_ADD, c_site_add},
+    {"site list", EV_NONE, handle_site_list},
+    {"site accept", EV_CMD_SITE_ACCEPT, handle_site_accept},
+    {"site add", EV_CMD_SITE_ADD, handle_site_add},
     {"site remove", EV_CMD_SITE_REMOVE, fill_subject},
-    {"replica list", EV_NONE, q_replica_list},
-    {"replica show", EV_NONE, q_replica_show},
-    {"replica add", EV_CMD_REPLICA_ADD, c_replica_add},
-    {"replica set", EV_CMD_REPLICA_SET, c_replica_set},
-    {"replica sync", EV_CMD_REPLICA_SET, c_replica_sync},
-    {"replica pause", EV_CMD_REPLICA_SET, c_replica_pause},
-    {"replica resume", EV_CMD_REPLICA_SET, c_replica_pause},
-    {"replica remove", EV_CMD_REPLICA_REMOVE, c_replica_remove},
-    {"replica work", EV_NONE, q_replica_work},
-    {"replica scratch", EV_NONE, q_replica_scratch},
-    {"replica live", EV_NONE, q_replica_live},
-    {"replica pair", EV_CMD_SITE_PAIR, c_replica_pair},
-    {"replica report", EV_CMD_REPLICA_REPORT, c_replica_report},
-    {"replica give", EV_CMD_REPLICA_GIVE, c_replica_give},
-    {"site report", EV_CMD_SITE_REPORT, c_site_report},
+    {"replica list", EV_NONE, handle_replica_list},
+    {"replica show", EV_NONE, handle_replica_show},
+    {"replica add", EV_CMD_REPLICA_ADD, handle_replica_add},
+    {"replica set", EV_CMD_REPLICA_SET, handle_replica_set},
+    {"replica sync", EV_CMD_REPLICA_SET, handle_replica_sync},
+    {"replica pause", EV_CMD_REPLICA_SET, handle_replica_pause_or_resume},
+    {"replica resume", EV_CMD_REPLICA_SET, handle_replica_pause_or_resume},
+    {"replica remove", EV_CMD_REPLICA_REMOVE, handle_replica_remove},
+    {"replica work", EV_NONE, handle_replication_work_query},
+    {"replica scratch", EV_NONE, handle_scratch_dir_query},
+    {"replica live", EV_NONE, handle_live_site_migration_check},
+    {"replica pair", EV_CMD_SITE_PAIR, handle_replica_pair},
+    {"replica report", EV_CMD_REPLICA_REPORT, handle_replica_report},
+    {"replica give", EV_CMD_REPLICA_GIVE, handle_planned_failover_request},
+    {"site report", EV_CMD_SITE_REPORT, handle_site_report},
     {.name = NULL},
 };

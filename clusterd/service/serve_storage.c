@@ -28,7 +28,8 @@ static void list_disk_names(const struct vm *vm, const struct domain *d, char *o
 
 /* Adds the disk's image and its backing files to the event. A backing file that other VMs also use, such
  * as a template, is not moved. */
-static int fill_disk(struct call *c, const struct vm *vm, const struct domain *d, const char *target)
+static int add_disk_files_to_event(struct call *c, const struct vm *vm, const struct domain *d,
+                                   const char *target)
 {
     char known[160];
     bool found = false;
@@ -38,7 +39,7 @@ static int fill_disk(struct call *c, const struct vm *vm, const struct domain *d
         const struct domain_disk *k = &d->disks[i];
 
         if (strcmp(k->target, target) == 0 && disks_have(vm->disk, vm->disks, k->source) &&
-            (k->below == 0 || copy_shared_with(c->view.s, vm, k->source) == NULL)) {
+            (k->below == 0 || copy_find_other_vm_using_disk(c->view.s, vm, k->source) == NULL)) {
             rc = event_put(&c->event, "disk", k->source);
             found = found || k->below == 0;
         }
@@ -55,7 +56,7 @@ static int fill_disk(struct call *c, const struct vm *vm, const struct domain *d
 }
 
 /* Adds a target volume to the event, with the space needed there if the client measured it. */
-static int fill_volume(struct call *c, const char *name)
+static int add_target_volume_to_event(struct call *c, const char *name)
 {
     struct json_object *bytes;
     int rc = event_put(&c->event, "volume", name);
@@ -65,13 +66,13 @@ static int fill_volume(struct call *c, const char *name)
                : rc;
 }
 
-static int check_volume(struct call *c, const char *name)
+static int check_volume_exists(struct call *c, const char *name)
 {
     return state_volume(c->view.s, name) != NULL ? 0 : refuse_unknown(c, "volume", name);
 }
 
 /* Parses "VOLUME", or "VOLUME:DEVICE" for an existing disk. DEVICE may include the volume's source. */
-static int fill_target(struct call *c, const char *text)
+static int parse_disk_target_into_event(struct call *c, const char *text)
 {
     const char *device = strchr(text, ':');
     const struct volume *v;
@@ -79,9 +80,9 @@ static int fill_target(struct call *c, const char *text)
     int rc;
 
     (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(text, ":"), text);
-    rc = check_volume(c, name);
+    rc = check_volume_exists(c, name);
     if (rc != 0 || device == NULL) {
-        return rc != 0 ? rc : fill_volume(c, name);
+        return rc != 0 ? rc : add_target_volume_to_event(c, name);
     }
     if (c->view.s->level < TARGETS_LEVEL) {
         return refuse_level(c->err, "--disk DISK=VOLUME:DEVICE", TARGETS_LEVEL, c->view.s->level);
@@ -98,7 +99,7 @@ static int fill_target(struct call *c, const char *text)
 }
 
 /* For each pair such as "vda=fast", adds the target volume followed by the disk's files. */
-static int fill_disks(struct call *c, const struct vm *vm, struct json_object *disks)
+static int add_disk_moves_to_event(struct call *c, const struct vm *vm, struct json_object *disks)
 {
     struct domain d;
     int rc = domain_load(vm->xml, strlen(vm->xml), "the VM's domain XML", &d, c->err);
@@ -110,8 +111,8 @@ static int fill_disks(struct call *c, const struct vm *vm, struct json_object *d
     {
         const char *to = json_object_get_string(json_object_iter_peek_value(&it));
 
-        rc = rc != 0 ? rc : fill_target(c, to);
-        rc = rc != 0 ? rc : fill_disk(c, vm, &d, json_object_iter_peek_name(&it));
+        rc = rc != 0 ? rc : parse_disk_target_into_event(c, to);
+        rc = rc != 0 ? rc : add_disk_files_to_event(c, vm, &d, json_object_iter_peek_name(&it));
     }
     domain_fini(&d);
     return rc;
@@ -119,7 +120,7 @@ static int fill_disks(struct call *c, const struct vm *vm, struct json_object *d
 
 /* A limit of 0 (unlimited) is stored as an unreachably high rate, because without a limit the volume's or
  * cluster's limit would apply. */
-static int fill_limit(struct call *c)
+static int add_rate_limit_to_event(struct call *c)
 {
     uint64_t limit = arg_number(c, "limit", 0);
 
@@ -145,35 +146,35 @@ int fill_storage(struct call *c, const char *name)
     c->event.to = to != NULL ? to->id : 0;
     (void)snprintf(c->event.subject, sizeof c->event.subject, "%s", name);
     if (all != NULL) {
-        rc = check_volume(c, all);
-        rc = rc != 0 ? rc : fill_volume(c, all);
+        rc = check_volume_exists(c, all);
+        rc = rc != 0 ? rc : add_target_volume_to_event(c, all);
     } else {
-        rc = fill_disks(c, vm, disks);
+        rc = add_disk_moves_to_event(c, vm, disks);
     }
     rc = rc != 0 ? rc : fill_word(c, "mode");
     if (rc == 0 && arg_flag(c, "keep")) {
         rc = event_put(&c->event, "keep", "yes");
     }
-    return rc != 0 ? rc : fill_limit(c);
+    return rc != 0 ? rc : add_rate_limit_to_event(c);
 }
 
 /* ---- volumes ---- */
 
-static int c_volume_drain(struct call *c, struct json_object **result)
+static int handle_volume_drain(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
 
-    rc = rc != 0 ? rc : check_volume(c, c->event.subject);
-    rc = rc != 0 ? rc : check_volume(c, arg_text(c, "to"));
+    rc = rc != 0 ? rc : check_volume_exists(c, c->event.subject);
+    rc = rc != 0 ? rc : check_volume_exists(c, arg_text(c, "to"));
     rc = rc != 0 ? rc : fill_word(c, "to");
-    return rc != 0 ? rc : fill_limit(c);
+    return rc != 0 ? rc : add_rate_limit_to_event(c);
 }
 
-static int c_volume_set(struct call *c, struct json_object **result)
+static int handle_volume_set(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
 
-    rc = rc != 0 ? rc : check_volume(c, c->event.subject);
+    rc = rc != 0 ? rc : check_volume_exists(c, c->event.subject);
     JSON_EACH(arg_get(c, "set"), it)
     {
         const char *key = json_object_iter_peek_name(&it);
@@ -194,7 +195,7 @@ static int c_volume_set(struct call *c, struct json_object **result)
 }
 
 const struct handler storage_handlers[] = {
-    {"volume drain", EV_CMD_VOLUME_DRAIN, c_volume_drain},
-    {"volume set", EV_CMD_VOLUME_SET, c_volume_set},
+    {"volume drain", EV_CMD_VOLUME_DRAIN, handle_volume_drain},
+    {"volume set", EV_CMD_VOLUME_SET, handle_volume_set},
     {.name = NULL},
 };

@@ -12,7 +12,7 @@
 
 #define BOOT_MIN_MS 1000
 
-static node_set arg_nodes(const struct call *c, const char *name)
+static node_set get_node_set_argument(const struct call *c, const char *name)
 {
     struct json_object *list = arg_get(c, name);
     node_set set = 0;
@@ -23,7 +23,7 @@ static node_set arg_nodes(const struct call *c, const char *name)
     return set;
 }
 
-static int fill_nodes(struct call *c, node_set nodes)
+static int add_node_ids_to_event(struct call *c, node_set nodes)
 {
     char ids[4 * NODES_MAX] = "";
     size_t len = 0;
@@ -49,7 +49,7 @@ int fill_start_time(struct call *c)
     return fill_number(c, "at_ms");
 }
 
-static int c_update(struct call *c, struct json_object **result)
+static int handle_rolling_update(struct call *c, struct json_object **result)
 {
     static const char *const words[] = {"program", "reboot", "blocked"};
     static const char *const numbers[] = {"settle_ms",  "boot_ms",       "until_ms",        "list",
@@ -65,7 +65,7 @@ static int c_update(struct call *c, struct json_object **result)
     if (arg_number(c, "boot_ms", BOOT_MIN_MS) < BOOT_MIN_MS) {
         return err_set(c->err, RC_USAGE, "--boot-timeout must be at least one second");
     }
-    rc = fill_nodes(c, arg_nodes(c, "nodes"));
+    rc = add_node_ids_to_event(c, get_node_set_argument(c, "nodes"));
     rc = rc != 0 ? rc : fill_start_time(c);
     for (size_t i = 0; i < sizeof words / sizeof *words && rc == 0; i++) {
         rc = fill_word(c, words[i]);
@@ -100,7 +100,7 @@ static void mark_blocked_vm(void *ctx, const struct rolling_move *m)
     }
 }
 
-static void add_move(void *ctx, const struct rolling_move *m)
+static void add_vm_move_to_plan(void *ctx, const struct rolling_move *m)
 {
     struct planning *p = ctx;
     struct json_object *o = json_object_new_object();
@@ -123,7 +123,7 @@ static void add_move(void *ctx, const struct rolling_move *m)
 }
 
 /* Moves the VMs in the rows from `first` onwards to their target nodes, in the copy of the state. */
-static void move_vms(struct planning *p, size_t first)
+static void simulate_planned_vm_moves(struct planning *p, size_t first)
 {
     for (size_t i = first; i < list_length(p->moves); i++) {
         struct json_object *o = json_object_array_get_idx(p->moves, i);
@@ -145,7 +145,7 @@ static void move_vms(struct planning *p, size_t first)
     state_account(p->s);
 }
 
-static int plan_host(struct planning *p, const struct world *w, struct json_object *hosts)
+static int plan_host_update(struct planning *p, const struct world *w, struct json_object *hosts)
 {
     struct json_object *o = json_object_new_object();
     struct node *n = &p->s->node[p->node];
@@ -155,13 +155,13 @@ static int plan_host(struct planning *p, const struct world *w, struct json_obje
 
     p->drain_ms = p->count = 0;
     rc = rolling_predict_drain(p->s, w, p->node, mark_blocked_vm, p);
-    rc = rc != 0 ? rc : rolling_predict_drain(p->s, w, p->node, add_move, p);
-    move_vms(p, first);
+    rc = rc != 0 ? rc : rolling_predict_drain(p->s, w, p->node, add_vm_move_to_plan, p);
+    simulate_planned_vm_moves(p, first);
     view_put_text(o, "node", n->name);
     view_put_bool(o, "asleep", n->sleep.state != SLEEP_AWAKE);
     view_put_int(o, "migrations", p->count);
     view_put_int(o, "duration_ms",
-                 (uint64_t)p->drain_ms + rolling_host_ms(p->view->s, p->node, &guess) -
+                 (uint64_t)p->drain_ms + rolling_estimate_host_update_ms(p->view->s, p->node, &guess) -
                      p->view->s->rolling.settle_ms + p->s->rolling.settle_ms);
     view_put_bool(o, "guess", guess);
     append_json(hosts, o);
@@ -196,7 +196,7 @@ static struct json_object *list_update_risks(const struct view *v, node_set host
 
 static node_set hosts_to_update(const struct call *c)
 {
-    node_set asked = arg_nodes(c, "nodes"), idle = arg_nodes(c, "idle"), hosts = 0;
+    node_set asked = get_node_set_argument(c, "nodes"), idle = get_node_set_argument(c, "idle"), hosts = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(c->view.s, id);
@@ -209,21 +209,21 @@ static node_set hosts_to_update(const struct call *c)
     return hosts;
 }
 
-static int plan_hosts(struct call *c, node_set hosts, struct json_object *result)
+static int plan_all_host_updates(struct call *c, node_set hosts, struct json_object *result)
 {
     struct planning p = {.view = &c->view, .moves = get_json(result, "moves")};
     struct plan plan;
     int rc = plan_init(&plan, &c->view, c->err);
 
     event_init(&c->event, EV_CMD_ROLLING_UPDATE);
-    rc = rc != 0 ? rc : fill_nodes(c, hosts);
+    rc = rc != 0 ? rc : add_node_ids_to_event(c, hosts);
     rc = rc != 0 ? rc : fill_word(c, "blocked");
     rc = rc != 0 ? rc : fill_number(c, "settle_ms");
     rc = rc != 0 ? rc : plan_command(&plan, &c->event, c->err);
     event_fini(&c->event);
-    for (p.s = plan.s; rc == 0 && rolling_pending(p.s) != 0;) {
-        p.node = rolling_next_host(p.s, rolling_pending(p.s));
-        if (plan_host(&p, &plan.world, get_json(result, "hosts")) != 0) {
+    for (p.s = plan.s; rc == 0 && rolling_pending_nodes(p.s) != 0;) {
+        p.node = rolling_next_host(p.s, rolling_pending_nodes(p.s));
+        if (plan_host_update(&p, &plan.world, get_json(result, "hosts")) != 0) {
             rc = err_set(c->err, RC_NO_MEMORY, "out of memory");
         }
     }
@@ -231,7 +231,7 @@ static int plan_hosts(struct call *c, node_set hosts, struct json_object *result
     return rc;
 }
 
-static int q_update_plan(struct call *c, struct json_object **result)
+static int handle_update_plan(struct call *c, struct json_object **result)
 {
     AUTO_JSON struct json_object *o = json_object_new_object();
     node_set hosts = hosts_to_update(c);
@@ -244,7 +244,7 @@ static int q_update_plan(struct call *c, struct json_object **result)
     decide_fini(&d);
     put_json(o, "hosts", json_object_new_array());
     put_json(o, "moves", json_object_new_array());
-    rc = hosts != 0 ? plan_hosts(c, hosts, o) : 0;
+    rc = hosts != 0 ? plan_all_host_updates(c, hosts, o) : 0;
     if (rc == 0) {
         put_json(o, "risks", hosts != 0 ? list_update_risks(&c->view, hosts) : json_object_new_array());
         *result = STEAL(o);
@@ -253,7 +253,7 @@ static int q_update_plan(struct call *c, struct json_object **result)
 }
 
 const struct handler update_handlers[] = {
-    {"update", EV_CMD_ROLLING_UPDATE, c_update},
-    {"update plan", EV_NONE, q_update_plan},
+    {"update", EV_CMD_ROLLING_UPDATE, handle_rolling_update},
+    {"update plan", EV_NONE, handle_update_plan},
     {.name = NULL},
 };

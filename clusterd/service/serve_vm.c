@@ -18,13 +18,13 @@
 #include "service/serve_features.h"
 #include "service/view_impl.h"
 
-static int q_vm_list(struct call *c, struct json_object **result)
+static int handle_vm_list(struct call *c, struct json_object **result)
 {
     *result = answer_wrap("vms", view_vms(&c->view));
     return 0;
 }
 
-static struct json_object *explanation_of(const struct view *v, const struct vm *vm)
+static struct json_object *vm_state_explanation_json(const struct view *v, const struct vm *vm)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
@@ -33,7 +33,7 @@ static struct json_object *explanation_of(const struct view *v, const struct vm 
                : NULL;
 }
 
-static int q_vm_show(struct call *c, struct json_object **result)
+static int handle_vm_show(struct call *c, struct json_object **result)
 {
     const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
 
@@ -41,7 +41,7 @@ static int q_vm_show(struct call *c, struct json_object **result)
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
     *result = view_vm(&c->view, vm, true);
-    put_json(*result, "why", arg_flag(c, "brief") ? NULL : explanation_of(&c->view, vm));
+    put_json(*result, "why", arg_flag(c, "brief") ? NULL : vm_state_explanation_json(&c->view, vm));
     if (arg_flag(c, "xml")) {
         put_text(*result, "xml", vm->xml);
         if (vm_next_counts(vm)) {
@@ -53,11 +53,12 @@ static int q_vm_show(struct call *c, struct json_object **result)
 
 /* Returns the image records that a client needs to check a VM's disks before adding it. The VM may have
  * been in the cluster before (D10). */
-static int q_vm_images(struct call *c, struct json_object **result)
+static int handle_vm_images(struct call *c, struct json_object **result)
 {
     const struct state *s = c->view.s;
     const struct vm *vm = state_vm_by_uuid(s, arg_text(c, "uuid"));
-    const struct removed_vm *removed = vm == NULL ? images_of_removed(s, arg_text(c, "uuid")) : NULL;
+    const struct removed_vm *removed =
+        vm == NULL ? images_find_removed_vm_record(s, arg_text(c, "uuid")) : NULL;
     const char *xml = vm != NULL ? vm->xml : removed != NULL ? removed->xml : NULL;
     const char *at = vm != NULL ? vm->images.record : removed != NULL ? removed->record : NULL;
     bool sealed =
@@ -66,11 +67,11 @@ static int q_vm_images(struct call *c, struct json_object **result)
     struct buf list = BUF_INIT;
     int rc;
 
-    while (image_list_next(&at, &entry)) {
+    while (image_list_parse_next_entry(&at, &entry)) {
         image_list_add(&list, &entry);
     }
     if (!arg_flag(c, "own")) {
-        images_list_others(s, vm, c->view.world.self, true, &list);
+        images_list_disks_of_other_vms(s, vm, c->view.world.self, true, &list);
     }
     rc = list.failed ? err_set(c->err, RC_NO_MEMORY, "out of memory") : 0;
     if (rc == 0) {
@@ -87,7 +88,8 @@ _Static_assert(ADMIT_XML_MAX <= EVENT_TEXT_MAX && ADMIT_PATH_SIZE <= PATH_SIZE &
                "what is admitted fits into the state");
 
 /* Adds the shareable disks to the event, under the keys that core/guest/shared_disk.c reads (S8). */
-static int fill_shared(struct event *e, const struct domain_vm *d, const char *shared, const char *reserved)
+static int add_shared_disks_to_event(struct event *e, const struct domain_vm *d, const char *shared,
+                                     const char *reserved)
 {
     int rc = 0;
 
@@ -99,7 +101,7 @@ static int fill_shared(struct event *e, const struct domain_vm *d, const char *s
 }
 
 /* Adds the domain XML to the event, and the parts that the core needs as key-value pairs. */
-static int fill_domain(struct call *c, const struct domain_vm *d)
+static int add_domain_to_event(struct call *c, const struct domain_vm *d)
 {
     struct event *e = &c->event;
     int rc = event_set_text(e, d->domain.xml);
@@ -114,18 +116,18 @@ static int fill_domain(struct call *c, const struct domain_vm *d)
     for (unsigned i = 0; i < d->networks && rc == 0; i++) {
         rc = event_put(e, "network", d->network[i]);
     }
-    rc = rc != 0 ? rc : fill_shared(e, d, "shared", "reserved");
+    rc = rc != 0 ? rc : add_shared_disks_to_event(e, d, "shared", "reserved");
     if (rc == 0 && arg_flag(c, "start")) {
         rc = event_put(e, "start", "1");
     }
-    rc = rc != 0 || e->kind != EV_CMD_VM_ADD ? rc : features_fill(c, &d->domain);
+    rc = rc != 0 || e->kind != EV_CMD_VM_ADD ? rc : features_add_missing_to_event(c, &d->domain);
     return rc != 0 ? err_set(c->err, rc, "the domain XML of VM '%s' is too large", d->name)
                    : fill_pairs(c, "set", "");
 }
 
 /* Checks that `set` holds only valid VM settings, so that it cannot override the event's keys for the
  * domain. */
-static int check_settings(struct call *c, struct err *err)
+static int validate_vm_settings(struct call *c, struct err *err)
 {
     struct vm_settings scratch;
     struct json_object *pairs;
@@ -148,7 +150,8 @@ static int check_settings(struct call *c, struct err *err)
 
 /* Refuses a disk that another VM writes to (S8). Otherwise QEMU's image locks would reject the second VM
  * only when it starts. */
-static int check_disk(const struct call *c, const char *name, const struct domain_path *disk, struct err *err)
+static int refuse_disk_used_by_other_vm(const struct call *c, const char *name,
+                                        const struct domain_path *disk, struct err *err)
 {
     const struct state *s = c->view.s;
     const char *path = disk->path;
@@ -165,11 +168,12 @@ static int check_disk(const struct call *c, const char *name, const struct domai
         bool has = disks_have(vm->disk, vm->disks, path) || /* now, or after its next start */
                    (vm->next != NULL && disks_have(vm->next->disk, vm->next->disks, path));
 
-        if (strcmp(vm->name, name) != 0 && has && !(disk->shared && vm_will_share(vm, path))) {
+        if (strcmp(vm->name, name) != 0 && has && !(disk->shared && vm_shares_or_will_share_disk(vm, path))) {
             (void)err_set(err, RC_REFUSED, "disk '%s' already belongs to VM '%s'", path, vm->name);
             err_hint(err, "two VMs must not write to the same disk image; give this VM its own copy%s",
-                     disk->shared || vm_will_share(vm, path) ? ", or mark the disk <shareable/> in both VMs"
-                                                             : "");
+                     disk->shared || vm_shares_or_will_share_disk(vm, path)
+                         ? ", or mark the disk <shareable/> in both VMs"
+                         : "");
             return RC_REFUSED;
         }
     }
@@ -244,7 +248,7 @@ static uint64_t cached_mac_summary(const char *xml, struct hash xml_hash)
     if (cache[at].key != key) {
         cache[at].key = key;
         /* A disk in <qemu:commandline> may be shared with any VM. */
-        cache[at].summary = strstr(xml, "commandline") != NULL ? UINT64_MAX : mac_summary(xml);
+        cache[at].summary = strstr(xml, "commandline") != NULL ? UINT64_MAX : mac_build_bloom_filter(xml);
     }
     return cache[at].summary;
 }
@@ -254,7 +258,7 @@ static uint64_t cached_mac_summary(const char *xml, struct hash xml_hash)
 static void add_domain_warnings(const struct call *c, struct domain_vm *d, const struct admission *in)
 {
     const struct state *s = c->view.s;
-    const uint64_t own = mac_summary(d->domain.xml);
+    const uint64_t own = mac_build_bloom_filter(d->domain.xml);
     const char **other = in->others > 0 ? calloc(in->others, sizeof *other) : NULL;
     struct admission similar = *in;
 
@@ -266,20 +270,20 @@ static void add_domain_warnings(const struct call *c, struct domain_vm *d, const
         const struct vm *vm = s->vm[i];
         uint64_t summary = cached_mac_summary(vm->xml, vm->xml_hash);
 
-        if (summary == UINT64_MAX || mac_summaries_overlap(own, summary)) {
+        if (summary == UINT64_MAX || mac_bloom_filters_overlap(own, summary)) {
             other[similar.others++] = vm->xml;
         }
         if (vm->next != NULL) {
             other[similar.others++] = vm->next->xml;
         }
     }
-    domain_warn(d, &similar);
+    domain_collect_warnings(d, &similar);
     free((void *)other);
 }
 
 /* Checks an edited definition. The name must not change. Unsupported devices are refused only if the edit
  * adds more of them. */
-static void check_edited(struct call *c, const struct domain_vm *d, const struct vm *of)
+static void validate_edited_definition(struct call *c, const struct domain_vm *d, const struct vm *of)
 {
     struct errs was = {.n = 0}, is = {.n = 0};
     struct domain old;
@@ -302,29 +306,29 @@ static void check_edited(struct call *c, const struct domain_vm *d, const struct
 
 /* Validates a domain XML, and collects all errors in c->all. `of` is the VM being edited, or NULL for a
  * new VM. */
-static int admit_definition(struct call *c, struct domain_vm *d, const struct admission *in,
-                            const struct vm *of, const char *xml, size_t len)
+static int validate_vm_definition(struct call *c, struct domain_vm *d, const struct admission *in,
+                                  const struct vm *of, const char *xml, size_t len)
 {
     int rc = domain_admit(d, xml, len, in, c->all);
 
     if (d->domain.tree != NULL && strcmp(d->domain.root, "domain") == 0) {
         if (of != NULL) {
-            check_edited(c, d, of);
+            validate_edited_definition(c, d, of);
         } else {
             (void)domain_check_devices(&d->domain, c->all);
         }
-        (void)errs_keep(c->all, check_settings(c, errs_next(c->all)));
+        (void)errs_keep(c->all, validate_vm_settings(c, errs_next(c->all)));
         (void)domain_check_volumes(d, in, c->all);
         for (unsigned i = 0; i < d->disks; i++) {
             if (d->disk[i].writable) {
-                (void)errs_keep(
-                    c->all, check_disk(c, of != NULL ? of->name : d->name, &d->disk[i], errs_next(c->all)));
+                (void)errs_keep(c->all, refuse_disk_used_by_other_vm(c, of != NULL ? of->name : d->name,
+                                                                     &d->disk[i], errs_next(c->all)));
             }
         }
         rc = c->all->n > 0 ? c->all->v[0].rc : 0;
     }
     if (rc == 0 && of == NULL) {
-        rc = features_resolve_machine(c, d);
+        rc = features_resolve_machine_type(c, d);
     }
     if (rc == 0) {
         add_domain_warnings(c, d, in);
@@ -339,14 +343,14 @@ static int note_host_dependencies(struct call *c, const struct admission *in, st
     struct domain_needs needs;
     int rc = domain_needs(&d->domain, &needs);
 
-    domain_report_needs(&needs, in, &d->adapted);
+    domain_report_host_dependencies(&needs, in, &d->adapted);
     domain_needs_fini(&needs);
     return rc != 0 ? err_set(c->err, rc, "out of memory") : 0;
 }
 
 /* Adds the definition for later starts to the event, under "next." keys. Long XML is split over several
  * pairs. */
-static int fill_next_definition(struct event *e, const struct domain_vm *d)
+static int add_next_definition_to_event(struct event *e, const struct domain_vm *d)
 {
     char part[EVENT_VALUE_MAX + 1];
     int rc = event_putf(e, "next.memory_mib", "%" PRIu64, d->memory_mib);
@@ -358,7 +362,7 @@ static int fill_next_definition(struct event *e, const struct domain_vm *d)
     for (unsigned i = 0; i < d->networks && rc == 0; i++) {
         rc = event_put(e, "next.network", d->network[i]);
     }
-    rc = rc != 0 ? rc : fill_shared(e, d, "next.shared", "next.reserved");
+    rc = rc != 0 ? rc : add_shared_disks_to_event(e, d, "next.shared", "next.reserved");
     for (const char *at = d->domain.xml; *at != '\0' && rc == 0; at += strlen(part)) {
         (void)snprintf(part, sizeof part, "%s", at);
         rc = event_put(e, "next.xml", part);
@@ -368,8 +372,8 @@ static int fill_next_definition(struct event *e, const struct domain_vm *d)
 
 /* Handles virt-install's two documents. The first installs the VM; the second, `d`, is used for all later
  * starts. */
-static int fill_install(struct call *c, const struct domain_vm *d, struct admission in, const char *xml,
-                        size_t len)
+static int add_install_definitions_to_event(struct call *c, const struct domain_vm *d, struct admission in,
+                                            const char *xml, size_t len)
 {
     struct domain_vm *first = calloc(1, sizeof *first);
     int rc;
@@ -379,14 +383,14 @@ static int fill_install(struct call *c, const struct domain_vm *d, struct admiss
     }
     in.first = in.draft = true;
     in.name = d->name;
-    rc = admit_definition(c, first, &in, NULL, xml, len);
+    rc = validate_vm_definition(c, first, &in, NULL, xml, len);
     if (rc == 0 && strcmp(first->uuid, d->uuid) != 0) {
         rc = err_set(c->err, RC_BAD_INPUT,
                      "the file contains two domain XML documents (as printed by virt-install), but their "
                      "<uuid> values differ");
     }
-    rc = rc != 0 ? rc : fill_domain(c, first);
-    rc = rc != 0 ? rc : fill_next_definition(&c->event, d);
+    rc = rc != 0 ? rc : add_domain_to_event(c, first);
+    rc = rc != 0 ? rc : add_next_definition_to_event(&c->event, d);
     rc = rc != 0 ? rc : note_host_dependencies(c, &in, first);
     if (rc == 0 && first->adapted.len > 0) {
         c->adapted = json_lines(&first->adapted);
@@ -410,9 +414,11 @@ int fill_definition(struct call *c, const struct vm *of, const char *xml, size_t
     in.installs = of == NULL && arg_flag(c, "install") && c->view.s->level >= 3;
     rc = rc != 0 || of != NULL ? rc : arriving_init(&from, c, &in);
     in.host_cache = in.host_cache || (of != NULL && of->set.host_cache != 0);
-    rc = rc != 0 ? rc : admit_definition(c, d, &in, of, xml, len);
+    rc = rc != 0 ? rc : validate_vm_definition(c, d, &in, of, xml, len);
     rc = rc != 0 || of != NULL || in.installs ? rc : note_host_dependencies(c, &in, d);
-    rc = rc != 0 ? rc : in.installs ? fill_install(c, d, in, xml, len) : fill_domain(c, d);
+    rc = rc != 0       ? rc
+         : in.installs ? add_install_definitions_to_event(c, d, in, xml, len)
+                       : add_domain_to_event(c, d);
     rc = rc != 0 || in.arrival == NULL ? rc : fill_arrival(c, d);
     if (rc == 0 && !in.installs && d->adapted.len > 0) {
         c->adapted = json_lines(&d->adapted);
@@ -424,7 +430,7 @@ int fill_definition(struct call *c, const struct vm *of, const char *xml, size_t
     return rc;
 }
 
-static int c_vm_add(struct call *c, struct json_object **result)
+static int handle_vm_add(struct call *c, struct json_object **result)
 {
     struct json_object *xml = arg_get(c, "xml");
     int rc = fill_definition(c, NULL, json_object_get_string(xml), (size_t)json_object_get_string_len(xml));
@@ -437,7 +443,7 @@ static int c_vm_add(struct call *c, struct json_object **result)
 /* Returns true if starting the VM would use capacity reserved by the option spare_nodes. If that reserve
  * is already gone, for example after a node loss, the start is allowed and the status reports the
  * shortage. */
-static bool start_uses_spare(const struct call *c, const struct state *s)
+static bool start_uses_spare_capacity(const struct call *c, const struct state *s)
 {
     const struct vm *vm = state_vm(s, c->event.subject);
     struct spare before, after;
@@ -455,21 +461,21 @@ static bool start_uses_spare(const struct call *c, const struct state *s)
     return core_spare(s, &c->view.world, vm, c->event.to, &after) == 0 && after.nodes < wanted;
 }
 
-static int check_spare(struct call *c)
+static int refuse_start_on_spare_capacity(struct call *c)
 {
     const char *name = c->event.subject;
     uint32_t wanted = c->view.s->opt.spare_nodes;
     struct plan p;
     bool takes;
 
-    if (arg_flag(c, "use_spare") || !start_uses_spare(c, c->view.s)) {
+    if (arg_flag(c, "use_spare") || !start_uses_spare_capacity(c, c->view.s)) {
         return 0;
     }
     if (plan_init(&p, &c->view, c->err) != 0) {
         return c->err->rc;
     }
     plan_mount_volumes(&p); /* a node that is still mounting a volume does not lack capacity */
-    takes = start_uses_spare(c, p.s);
+    takes = start_uses_spare_capacity(c, p.s);
     plan_fini(&p);
     if (!takes) {
         return 0;
@@ -483,14 +489,14 @@ static int check_spare(struct call *c)
     return RC_REFUSED;
 }
 
-static int c_vm_start_or_migrate(struct call *c, struct json_object **result)
+static int handle_vm_start_or_migrate(struct call *c, struct json_object **result)
 {
     const struct node *to = arg_node(c, c->event.kind == EV_CMD_VM_START ? "node" : "to");
 
     (void)fill_subject(c, result);
     c->event.to = to ? to->id : 0;
     c->event.flags = arg_flag(c, "force") ? EVF_FORCE : 0; /* overrides the replica site check (H2) */
-    if (c->event.kind == EV_CMD_VM_START && check_spare(c) != 0) {
+    if (c->event.kind == EV_CMD_VM_START && refuse_start_on_spare_capacity(c) != 0) {
         return c->err->rc;
     }
     if (arg_flag(c, "confirm_images") && event_put(&c->event, "confirm_images", "yes") != 0) {
@@ -505,7 +511,7 @@ static int c_vm_start_or_migrate(struct call *c, struct json_object **result)
 }
 
 /* Handles a migration to an external host. */
-static int c_vm_migrate_to_host(struct call *c, struct json_object **result)
+static int handle_vm_migrate_to_host(struct call *c, struct json_object **result)
 {
     int rc;
 
@@ -524,10 +530,10 @@ static int c_vm_migrate_to_host(struct call *c, struct json_object **result)
     return rc != 0 ? rc : fill_pairs(c, "networks", "network.");
 }
 
-static int c_vm_migrate(struct call *c, struct json_object **result)
+static int handle_vm_migrate(struct call *c, struct json_object **result)
 {
     if (arg_get(c, "to_host") != NULL) {
-        return c_vm_migrate_to_host(c, result);
+        return handle_vm_migrate_to_host(c, result);
     }
     if (arg_get(c, "networks") != NULL || arg_get(c, "pool") != NULL || arg_flag(c, "check")) {
         return err_set(c->err, RC_USAGE, "--network and --pool can only be used with --to-host");
@@ -546,10 +552,10 @@ static int c_vm_migrate(struct call *c, struct json_object **result)
     if (arg_flag(c, "restart") && event_put(&c->event, "restart", "yes") != 0) {
         return err_set(c->err, RC_NO_MEMORY, "out of memory");
     }
-    return c_vm_start_or_migrate(c, result);
+    return handle_vm_start_or_migrate(c, result);
 }
 
-static int c_vm_stop(struct call *c, struct json_object **result)
+static int handle_vm_stop(struct call *c, struct json_object **result)
 {
     if (arg_flag(c, "force") && arg_flag(c, "save")) {
         return err_set(c->err, RC_USAGE, "--force and --save cannot be used together");
@@ -559,15 +565,15 @@ static int c_vm_stop(struct call *c, struct json_object **result)
 }
 
 const struct handler vm_handlers[] = {
-    {"vm list", EV_NONE, q_vm_list},
-    {"vm show", EV_NONE, q_vm_show},
-    {"vm images", EV_NONE, q_vm_images},
-    {"vm add", EV_CMD_VM_ADD, c_vm_add},
+    {"vm list", EV_NONE, handle_vm_list},
+    {"vm show", EV_NONE, handle_vm_show},
+    {"vm images", EV_NONE, handle_vm_images},
+    {"vm add", EV_CMD_VM_ADD, handle_vm_add},
     {"vm remove", EV_CMD_VM_REMOVE, fill_subject},
-    {"vm start", EV_CMD_VM_START, c_vm_start_or_migrate},
-    {"vm stop", EV_CMD_VM_STOP, c_vm_stop},
+    {"vm start", EV_CMD_VM_START, handle_vm_start_or_migrate},
+    {"vm stop", EV_CMD_VM_STOP, handle_vm_stop},
     {"vm reset", EV_CMD_VM_RESET, fill_subject},
-    {"vm migrate", EV_CMD_VM_MIGRATE, c_vm_migrate},
+    {"vm migrate", EV_CMD_VM_MIGRATE, handle_vm_migrate},
     {"vm reclaim", EV_CMD_VM_RECLAIM, fill_subject},
     {.name = NULL},
 };

@@ -12,7 +12,7 @@
 /* ---- editing the definition ---- */
 
 /* Lists the differences between the old and the new domain XML, as readable text. */
-static void list_changes(const char *was, const char *is, struct change_list *list)
+static void list_domain_xml_changes(const char *was, const char *is, struct change_list *list)
 {
     struct domain_changes *all = calloc(1, sizeof *all);
     struct domain a = {.n_disks = 0}, b = {.n_disks = 0};
@@ -23,7 +23,7 @@ static void list_changes(const char *was, const char *is, struct change_list *li
         for (unsigned i = 0; i < all->n; i++) {
             change_list_add(list, all->v[i].text, "");
         }
-        change_list_end(list, all->more);
+        change_list_append_omitted_count(list, all->more);
     }
     domain_fini(&a);
     domain_fini(&b);
@@ -31,7 +31,8 @@ static void list_changes(const char *was, const char *is, struct change_list *li
 }
 
 /* `was` is the hash of the definition that `xml` was derived from. */
-static int fill_edit(struct call *c, const struct vm *vm, const char *xml, size_t len, const char *was)
+static int add_edited_definition_to_event(struct call *c, const struct vm *vm, const char *xml, size_t len,
+                                          const char *was)
 {
     struct change_list list = {.more = 0};
     int rc = fill_definition(c, vm, xml, len);
@@ -39,13 +40,13 @@ static int fill_edit(struct call *c, const struct vm *vm, const char *xml, size_
     if (rc != 0) {
         return rc;
     }
-    list_changes(vm->xml, c->event.text, &list);
+    list_domain_xml_changes(vm->xml, c->event.text, &list);
     rc = event_put(&c->event, "was", was);
     rc = rc != 0 ? rc : event_put(&c->event, "left", list.text);
     return rc != 0 ? err_set(c->err, rc, "the domain XML of VM '%s' is too large", vm->name) : 0;
 }
 
-static int c_vm_edit(struct call *c, struct json_object **result)
+static int handle_vm_edit(struct call *c, struct json_object **result)
 {
     const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
     struct json_object *xml = arg_get(c, "xml");
@@ -54,20 +55,20 @@ static int c_vm_edit(struct call *c, struct json_object **result)
     if (vm == NULL) {
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
-    return fill_edit(c, vm, json_object_get_string(xml), (size_t)json_object_get_string_len(xml),
-                     arg_text(c, "was"));
+    return add_edited_definition_to_event(c, vm, json_object_get_string(xml),
+                                          (size_t)json_object_get_string_len(xml), arg_text(c, "was"));
 }
 
 /* ---- settings ---- */
 
 /* Applies a setting that is stored in the domain XML: memory, cpus or machine. */
-static int set_in_domain(struct call *c, struct domain *d, const char *key, const char *value)
+static int apply_setting_to_domain_xml(struct call *c, struct domain *d, const char *key, const char *value)
 {
     bool memory = strcmp(key, "memory") == 0;
     uint64_t n;
 
     if (strcmp(key, "machine") == 0) {
-        return features_set_machine(c, d, value);
+        return features_set_machine_type(c, d, value);
     }
     if (memory && !size_parse_memory(value, &n)) {
         return err_set(
@@ -84,7 +85,7 @@ static int set_in_domain(struct call *c, struct domain *d, const char *key, cons
 
 /* Removes the keys that belong to the domain XML from `set`, and applies them as an edit. The remaining
  * keys are the VM's cluster settings. */
-static int set_definition(struct call *c, const struct vm *vm, struct json_object *set)
+static int convert_settings_to_xml_edit(struct call *c, const struct vm *vm, struct json_object *set)
 {
     static const char *const keys[] = {"memory", "cpus", "machine"};
     const char *xml = vm->next != NULL ? vm->next->xml : vm->xml;
@@ -99,7 +100,7 @@ static int set_definition(struct call *c, const struct vm *vm, struct json_objec
         struct json_object *value;
 
         if (json_object_object_get_ex(set, keys[i], &value)) {
-            rc = set_in_domain(c, &d, keys[i], json_object_get_string(value));
+            rc = apply_setting_to_domain_xml(c, &d, keys[i], json_object_get_string(value));
             json_object_object_del(set, keys[i]);
         }
     }
@@ -107,12 +108,12 @@ static int set_definition(struct call *c, const struct vm *vm, struct json_objec
         rc = err_set(c->err, RC_NO_MEMORY, "out of memory");
     }
     hash_hex(vm->next != NULL ? vm->next->xml_hash : vm->xml_hash, was);
-    rc = rc != 0 ? rc : fill_edit(c, vm, d.xml, strlen(d.xml), was);
+    rc = rc != 0 ? rc : add_edited_definition_to_event(c, vm, d.xml, strlen(d.xml), was);
     domain_fini(&d);
     return rc;
 }
 
-static int c_vm_set(struct call *c, struct json_object **result)
+static int handle_vm_set(struct call *c, struct json_object **result)
 {
     const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
     struct json_object *set = arg_get(c, "set");
@@ -121,14 +122,14 @@ static int c_vm_set(struct call *c, struct json_object **result)
         (json_object_object_get_ex(set, "memory", NULL) || json_object_object_get_ex(set, "cpus", NULL) ||
          json_object_object_get_ex(set, "machine", NULL))) {
         c->event.kind = EV_CMD_VM_EDIT;
-        return set_definition(c, vm, set);
+        return convert_settings_to_xml_edit(c, vm, set);
     }
     (void)fill_subject(c, result);
     return fill_pairs(c, "set", "");
 }
 
 const struct handler vm_edit_handlers[] = {
-    {"vm edit", EV_CMD_VM_EDIT, c_vm_edit},
-    {"vm set", EV_CMD_VM_SET, c_vm_set},
+    {"vm edit", EV_CMD_VM_EDIT, handle_vm_edit},
+    {"vm set", EV_CMD_VM_SET, handle_vm_set},
     {.name = NULL},
 };

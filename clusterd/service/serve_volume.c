@@ -6,13 +6,13 @@
 #include "common/ocf_agents.h"
 #include "domain/domain.h"
 
-static int q_volume_list(struct call *c, struct json_object **result)
+static int handle_volume_list(struct call *c, struct json_object **result)
 {
     *result = answer_wrap("volumes", view_volumes(&c->view));
     return 0;
 }
 
-static int q_volume_show(struct call *c, struct json_object **result)
+static int handle_volume_show(struct call *c, struct json_object **result)
 {
     const struct volume *vol = state_volume(c->view.s, arg_text(c, "volume"));
 
@@ -42,7 +42,7 @@ static bool path_is_normalized(const char *path)
 }
 
 /* Adds the secret's UUID to the event, in libvirt's canonical form. */
-static int fill_secret(struct call *c)
+static int add_secret_uuid_to_event(struct call *c)
 {
     const char *given = arg_text(c, "secret");
     char uuid[40];
@@ -56,7 +56,7 @@ static int fill_secret(struct call *c)
 }
 
 /* Adds the names and parameters of an exclusive volume's agents, one per line (D5; common/ocf_agents.h). */
-static int fill_agents(struct call *c)
+static int add_volume_agents_to_event(struct call *c)
 {
     struct json_object *words = arg_get(c, "agents");
     struct buf b = BUF_INIT;
@@ -71,13 +71,13 @@ static int fill_agents(struct call *c)
     buf_u8(&b, 0);
     rc = b.failed        ? err_set(c->err, RC_NO_MEMORY, "out of memory")
          : words == NULL ? 0
-                         : ocf_agents_check((const char *)b.data, c->err);
+                         : ocf_agents_validate_list((const char *)b.data, c->err);
     rc = rc != 0 || words == NULL ? rc : event_put(&c->event, "agents", (const char *)b.data);
     buf_fini(&b);
     return rc;
 }
 
-static int c_volume_add(struct call *c, struct json_object **result)
+static int handle_volume_add(struct call *c, struct json_object **result)
 {
     const char *source = arg_text(c, "source");
     int rc;
@@ -94,12 +94,12 @@ static int c_volume_add(struct call *c, struct json_object **result)
     }
     c->event.flags |= arg_flag(c, "force") ? EVF_FORCE : 0;
     rc = fill_fields(c, &volume_type);
-    rc = rc != 0 ? rc : fill_secret(c);
-    rc = rc != 0 ? rc : fill_agents(c);
+    rc = rc != 0 ? rc : add_secret_uuid_to_event(c);
+    rc = rc != 0 ? rc : add_volume_agents_to_event(c);
     return rc != 0 ? rc : event_putf(&c->event, "path", "%s/%s", c->ctx->volume_dir, c->event.subject);
 }
 
-static int c_volume_accept(struct call *c, struct json_object **result)
+static int handle_volume_accept(struct call *c, struct json_object **result)
 {
     const struct node *n = arg_node(c, "node");
 
@@ -108,10 +108,10 @@ static int c_volume_accept(struct call *c, struct json_object **result)
 }
 
 const struct handler volume_handlers[] = {
-    {"volume list", EV_NONE, q_volume_list},
-    {"volume show", EV_NONE, q_volume_show},
-    {"volume add", EV_CMD_VOLUME_ADD, c_volume_add},
-    {"volume accept", EV_CMD_VOLUME_ACCEPT, c_volume_accept},
+    {"volume list", EV_NONE, handle_volume_list},
+    {"volume show", EV_NONE, handle_volume_show},
+    {"volume add", EV_CMD_VOLUME_ADD, handle_volume_add},
+    {"volume accept", EV_CMD_VOLUME_ACCEPT, handle_volume_accept},
     {"volume remove", EV_CMD_VOLUME_REMOVE, fill_subject},
     {.name = NULL},
 };

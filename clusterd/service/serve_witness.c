@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-static int c_witness_add(struct call *c, struct json_object **result)
+static int handle_witness_add(struct call *c, struct json_object **result)
 {
     (void)result;
     if ((arg_text(c, "volume") != NULL) == (arg_text(c, "path") != NULL)) {
@@ -47,7 +47,7 @@ static bool witness_vote_is_needed(const struct view *v)
     return needed;
 }
 
-static int c_witness_remove(struct call *c, struct json_object **result)
+static int handle_witness_remove(struct call *c, struct json_object **result)
 {
     (void)result;
     if (c->view.s->witness.index != 0 && witness_vote_is_needed(&c->view)) {
@@ -59,7 +59,7 @@ static int c_witness_remove(struct call *c, struct json_object **result)
 }
 
 const struct handler witness_handlers[] = {
-    {"quorum witness add", EV_CMD_WITNESS_ADD, c_witness_add},
-    {"quorum witness remove", EV_CMD_WITNESS_REMOVE, c_witness_remove},
+    {"quorum witness add", EV_CMD_WITNESS_ADD, handle_witness_add},
+    {"quorum witness remove", EV_CMD_WITNESS_REMOVE, handle_witness_remove},
     {.name = NULL},
 };

@@ -13,7 +13,7 @@ struct trial {
     struct json_object *disks; /* see struct call; without it, each 'vm add' would search all VMs */
 };
 
-static void note_disks(struct trial *t, const struct vm *vm)
+static void record_vm_disk_paths(struct trial *t, const struct vm *vm)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
         put_bool(t->disks, vm->disk[i], true);
@@ -35,7 +35,7 @@ static struct trial *trial_new(struct state *s, const char *volume_dir)
             t->ctx.volume_dir = volume_dir;
             t->disks = json_object_new_object();
             for (unsigned i = 0; i < s->vms; i++) {
-                note_disks(t, s->vm[i]);
+                record_vm_disk_paths(t, s->vm[i]);
             }
             return t;
         }
@@ -45,12 +45,12 @@ static struct trial *trial_new(struct state *s, const char *volume_dir)
     return NULL;
 }
 
-static unsigned hex_digit(char c)
+static unsigned hex_digit_value(char c)
 {
     return (unsigned)(c <= '9' ? c - '0' : c - 'a' + 10) & 0xf;
 }
 
-struct trial *trial_from_copy(struct json_object *copy, const char *volume_dir)
+struct trial *trial_new_from_state_copy(struct json_object *copy, const char *volume_dir)
 {
     const char *hex = get_text(copy, "state");
     size_t len = hex != NULL ? strlen(hex) / 2 : 0;
@@ -61,14 +61,14 @@ struct trial *trial_from_copy(struct json_object *copy, const char *volume_dir)
         return NULL;
     }
     for (size_t i = 0; i < len; i++) {
-        data[i] = (uint8_t)(hex_digit(hex[2 * i]) << 4 | hex_digit(hex[2 * i + 1]));
+        data[i] = (uint8_t)(hex_digit_value(hex[2 * i]) << 4 | hex_digit_value(hex[2 * i + 1]));
     }
     s = state_decode(data, len, NULL);
     free(data);
     return trial_new(s, volume_dir);
 }
 
-struct trial *trial_from_nodes(struct json_object *names, unsigned level, const char *volume_dir)
+struct trial *trial_new_from_node_names(struct json_object *names, unsigned level, const char *volume_dir)
 {
     struct state *s = state_new();
     size_t n = json_object_array_length(names);
@@ -96,7 +96,7 @@ void trial_free(struct trial *t)
 }
 
 /* Completes a pending witness removal, as the real cluster would, unless a node is offline. */
-static void settle_witness(struct state *s)
+static void complete_witness_removal(struct state *s)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (state_node(s, id) != NULL && s->node[id].state != NODE_ONLINE) {
@@ -108,7 +108,7 @@ static void settle_witness(struct state *s)
     }
 }
 
-int trial_run(struct trial *t, const char *command, struct json_object *args, struct errs *all)
+int trial_run_command(struct trial *t, const char *command, struct json_object *args, struct errs *all)
 {
     const struct handler *handler = handler_find(command);
     struct json_object *result = NULL;
@@ -129,10 +129,10 @@ int trial_run(struct trial *t, const char *command, struct json_object *args, st
     rc = rc != 0 ? rc : check_event_size(&c);
     rc = rc != 0 ? rc : plan_command(&t->plan, &c.event, &err);
     if (rc == 0 && c.event.kind == EV_CMD_VM_ADD) {
-        note_disks(t, state_vm(t->plan.s, c.event.subject));
+        record_vm_disk_paths(t, state_vm(t->plan.s, c.event.subject));
     }
     if (rc == 0 && c.event.kind == EV_CMD_WITNESS_REMOVE) {
-        settle_witness(t->plan.s);
+        complete_witness_removal(t->plan.s);
     }
     if (rc != 0 && all->n == 0) {
         *errs_next(all) = err;

@@ -42,7 +42,7 @@ void view_init(struct view *v, const struct shell *sh)
 
 /* Adds who paused high availability, since when and until when (N4). The values are null while the cluster
  * is armed. */
-static void put_disarmed(struct json_object *o, const struct disarm *p)
+static void put_disarm_status(struct json_object *o, const struct disarm *p)
 {
     bool paused = p->index != 0;
 
@@ -93,13 +93,13 @@ struct json_object *view_cluster(const struct view *v)
     view_put_address(v, o);
     view_put_int(o, "term", v->s->term);
     view_put_int(o, "index", v->s->index);
-    put_disarmed(o, &v->s->disarm);
+    put_disarm_status(o, &v->s->disarm);
     view_put_int(o, "votes", j ? j->present_votes : 0);
     view_put_int(o, "expected_votes", j ? j->votes : 0);
     view_put_int(o, "quorum", j ? j->quorum : 0);
     put_quorum_outlook(o, v, j ? j->present_votes : 0, j && j->votes > 0 ? j->quorum : 0);
     view_put_spare(v, j, o);
-    view_put_advice(v, o);
+    view_put_optimization_advice(v, o);
     view_put_int(o, "feature_level", v->s->level);
     view_put_text(o, "problem", v->quorate ? NULL : v->problem);
     view_put_text(o, "stopped", j ? j->stopped : NULL);

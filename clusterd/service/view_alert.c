@@ -6,7 +6,7 @@
 #include "common/secret.h"
 #include "core/alert/alert.h"
 
-static unsigned count_waiting(const struct state *s, const struct alert *al)
+static unsigned count_undelivered_notices(const struct state *s, const struct alert *al)
 {
     struct alert at = *al;
     const struct notice *n;
@@ -24,9 +24,10 @@ struct json_object *view_alert(const struct view *v, const struct alert *al, boo
     struct json_object *o = json_object_new_object(), *kinds = json_object_new_array();
     struct json_object *params = json_object_new_object();
     bool mail = al->program[0] == '\0';
-    unsigned waiting = count_waiting(v->s, al);
+    unsigned waiting = count_undelivered_notices(v->s, al);
 
-    for (const char *k = alert_kind_next(al, ""); k != NULL; k = alert_kind_next(al, k)) {
+    for (const char *k = alert_next_subscribed_kind(al, ""); k != NULL;
+         k = alert_next_subscribed_kind(al, k)) {
         append_text(kinds, k);
     }
     for (unsigned i = 0; i < al->params; i++) {

@@ -3,7 +3,7 @@
 
 /* Returns true if locks work between the two nodes on some volume. The lock files are stored on directory
  * volumes, and some of those (such as OCFS2 with o2cb) lock only within one host. */
-static bool share_locks(const struct state *s, uint32_t a, uint32_t b)
+static bool locks_work_between_nodes(const struct state *s, uint32_t a, uint32_t b)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
         const struct volume *vol = s->volume[i];
@@ -19,7 +19,8 @@ bool view_disk_locks_proven(const struct state *s, node_set nodes)
 {
     for (uint32_t a = 1; a <= NODES_MAX; a++) {
         for (uint32_t b = a + 1; b <= NODES_MAX; b++) {
-            if ((nodes & NODE_BIT(a)) != 0 && (nodes & NODE_BIT(b)) != 0 && !share_locks(s, a, b)) {
+            if ((nodes & NODE_BIT(a)) != 0 && (nodes & NODE_BIT(b)) != 0 &&
+                !locks_work_between_nodes(s, a, b)) {
                 return false;
             }
         }

@@ -7,14 +7,14 @@
 #include "service/view_impl.h"
 
 /* Below FENCE_VERIFY_LEVEL both lists may be empty, because verification is not recorded. */
-void view_put_verified(const struct view *v, const struct fence_device *f, struct json_object *o)
+void view_put_fence_verification(const struct view *v, const struct fence_device *f, struct json_object *o)
 {
     view_put(o, "verified", view_node_names(v, f->verified));
-    view_put(o, "unverified", view_node_names(v, fence_unverified(v->s, f)));
+    view_put(o, "unverified", view_node_names(v, fence_unverified_nodes(v->s, f)));
 }
 
-static void unverified_problem(const struct view *v, const struct fence_device *f, node_set nodes,
-                               bool refuted, struct json_object *list)
+static void report_unverified_fence_device(const struct view *v, const struct fence_device *f, node_set nodes,
+                                           bool refuted, struct json_object *list)
 {
     bool failed = !refuted && !fence_is_message(f->agent) && f->error[0] != '\0';
     char names[150], why[TEXT_SIZE], unused[200] = "", hint[400];
@@ -36,13 +36,13 @@ static void unverified_problem(const struct view *v, const struct fence_device *
             f->name, f->agent);
     } else {
         (void)snprintf(hint, sizeof hint, "%sclusterctl fence test %s",
-                       (nodes & fence_nodes_up(v->s)) == 0 ? "when the node is up: "
-                       : failed                            ? "fix the device, then: "
-                                                           : "",
+                       (nodes & fence_nodes_known_running(v->s)) == 0 ? "when the node is up: "
+                       : failed                                       ? "fix the device, then: "
+                                                                      : "",
                        f->name);
     }
     if (fence_is_message(f->agent) ||
-        fence_level_unverified(v->s, (uint32_t)__builtin_ctzll(nodes) + 1, f->level) != NULL) {
+        fence_find_unverified_in_level(v->s, (uint32_t)__builtin_ctzll(nodes) + 1, f->level) != NULL) {
         (void)snprintf(unused, sizeof unused, "; fencing level %u is not used for %s", f->level, names);
     }
     view_put_problem(list, PROBLEM_FENCE_DEVICE_UNVERIFIED, f->name, hint, "%s%s%s%s (N5)",
@@ -51,7 +51,7 @@ static void unverified_problem(const struct view *v, const struct fence_device *
 }
 
 /* Reports unusable fence devices early, before a host is lost. */
-void view_fence_problems(const struct view *v, struct json_object *list)
+void view_report_fence_problems(const struct view *v, struct json_object *list)
 {
     const char *first = NULL;
     char names[400], hint[160];
@@ -59,12 +59,12 @@ void view_fence_problems(const struct view *v, struct json_object *list)
 
     for (unsigned i = 0; i < v->s->fences; i++) {
         const struct fence_device *f = v->s->fence[i];
-        node_set unverified = fence_unverified(v->s, f);
+        node_set unverified = fence_unverified_nodes(v->s, f);
 
         (void)snprintf(hint, sizeof hint, "fix the device, then: clusterctl fence test %s", f->name);
         if (unverified != 0) {
-            unverified_problem(v, f, unverified & f->refuted, true, list);
-            unverified_problem(v, f, unverified & ~f->refuted, false, list);
+            report_unverified_fence_device(v, f, unverified & f->refuted, true, list);
+            report_unverified_fence_device(v, f, unverified & ~f->refuted, false, list);
         } else if (f->error[0] != '\0') {
             view_put_problem(list, PROBLEM_FENCE_DEVICE_FAILED, f->name, hint,
                              "fence device '%s' failed its last test: %s", f->name, f->error);

@@ -10,7 +10,7 @@ struct json_object *view_app_check(const struct view *v, const struct vm *vm)
     bool failed = vm->check.state == CHECK_FAILED;
 
     view_put_text(o, "probe", vm->set.check);
-    view_put_text(o, "state", app_check_key(vm));
+    view_put_text(o, "state", app_check_state_key(vm));
     view_put_time(o, "since", vm->check.since_ms);
     view_put_text(o, "answer", vm->check.answer);
     view_put_text(o, "no_action", failed ? app_check_why_no_action(v->s, vm) : NULL);
@@ -44,12 +44,13 @@ void view_uplink_problems(const struct view *v, struct json_object *list)
         }
         on = state_on(v->s, id, &count);
         for (unsigned i = 0; i < count; i++) {
-            bool lost = vm_claim(on[i], id) != NULL && vm_lost_network(v->s, on[i], id) != NULL;
+            bool lost =
+                vm_claim(on[i], id) != NULL && vm_find_network_without_uplink(v->s, on[i], id) != NULL;
 
             cut += lost;
             stay += lost && !vm_moves_on_network_loss(v->s, on[i]);
         }
-        uplinks_text(n->uplinks.lost, names);
+        uplinks_format_list(n->uplinks.lost, names);
         view_put_problem(list, PROBLEM_UPLINK_LOST, n->name,
                          stay > 0
                              ? "check the cable and the bridge's ports (bridge link); to migrate such VMs "

@@ -15,7 +15,7 @@ static const struct {
 #undef X
 };
 
-struct json_object *view_figure(const struct load *l, enum load_figure figure)
+struct json_object *view_load_figure_json(const struct load *l, enum load_figure figure)
 {
     double value = (double)l->of[figure] / figures[figure].units;
     char text[64];
@@ -24,51 +24,51 @@ struct json_object *view_figure(const struct load *l, enum load_figure figure)
     return json_object_new_double_s(value, text);
 }
 
-void view_put_figures(struct json_object *o, const struct load *l, bool of_node)
+void view_put_load_figures(struct json_object *o, const struct load *l, bool of_node)
 {
     for (unsigned f = 0; f < LOAD_FIGURES; f++) {
         if (of_node || f != LOAD_STALL) {
-            view_put(o, figures[f].key, view_figure(l, (enum load_figure)f));
+            view_put(o, figures[f].key, view_load_figure_json(l, (enum load_figure)f));
         }
     }
 }
 
-const struct load_series *view_node_series(const struct view *v, const struct node *n)
+const struct load_series *view_node_load_series(const struct view *v, const struct node *n)
 {
     const struct node_load *load = load_of_node(v->world.loads, &v->s->opt, n->id);
 
     return load != NULL ? &load->series : NULL;
 }
 
-const struct load_series *view_vm_series(const struct view *v, const struct vm *vm)
+const struct load_series *view_vm_load_series(const struct view *v, const struct vm *vm)
 {
     return vm->claims != 0 ? load_of_vm(v->world.loads, vm) : NULL;
 }
 
-static struct json_object *figures_object(const struct load *l, bool of_node)
+static struct json_object *load_figures_to_json(const struct load *l, bool of_node)
 {
     struct json_object *o = json_object_new_object();
 
-    view_put_figures(o, l, of_node);
+    view_put_load_figures(o, l, of_node);
     return o;
 }
 
 void view_put_load(struct json_object *o, const struct load_series *series, bool of_node)
 {
-    view_put(o, "load", series != NULL ? figures_object(&series->window, of_node) : NULL);
-    view_put(o, "load_long_term", series != NULL ? figures_object(&series->long_term, of_node) : NULL);
+    view_put(o, "load", series != NULL ? load_figures_to_json(&series->window, of_node) : NULL);
+    view_put(o, "load_long_term", series != NULL ? load_figures_to_json(&series->long_term, of_node) : NULL);
 }
 
-void view_put_advice(const struct view *v, struct json_object *o)
+void view_put_optimization_advice(const struct view *v, struct json_object *o)
 {
     struct advice advice = {.kind = ADVICE_NONE};
     char hint[TEXT_SIZE] = "";
 
     if (v->quorate && v->s->opt.balance != OPTIMIZE_OFF) {
-        balance_advise(v->s, &v->world, false, &advice);
+        balance_recommend_migration(v->s, &v->world, false, &advice);
     }
     if (v->quorate && advice.why[0] == '\0' && v->s->opt.power_saving == OPTIMIZE_ASK) {
-        power_advise(v->s, &v->world, &advice);
+        power_recommend_sleep_or_wake(v->s, &v->world, &advice);
     }
     if (advice.kind == ADVICE_MIGRATE && v->s->opt.balance == OPTIMIZE_ASK) {
         text_format(hint, sizeof hint, "to migrate the VM: clusterctl balance");
@@ -80,7 +80,7 @@ void view_put_advice(const struct view *v, struct json_object *o)
     view_put_text(o, "advice_hint", hint);
 }
 
-uint64_t view_advice_stamp(const struct view *v)
+uint64_t view_advice_change_stamp(const struct view *v)
 {
     bool possible = v->s->opt.power_saving == OPTIMIZE_ASK;
 
@@ -93,7 +93,7 @@ uint64_t view_advice_stamp(const struct view *v)
     return possible && v->world.loads != NULL ? v->world.loads->now_ms / ADVICE_REFRESH_MS + 1 : 0;
 }
 
-const char *view_power_key(const struct node *n)
+const char *view_node_power_state_name(const struct node *n)
 {
     static const char *const keys[SLEEP_STATES] = {"awake", "emptying", "asleep", "waking", "failed"};
 

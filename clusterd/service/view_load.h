@@ -6,19 +6,19 @@
 #include "service/view.h"
 
 /* Returns one load figure, in the unit of its JSON key. */
-struct json_object *view_figure(const struct load *l, enum load_figure figure);
+struct json_object *view_load_figure_json(const struct load *l, enum load_figure figure);
 /* Adds a member for each figure. Only nodes have LOAD_STALL. */
-void view_put_figures(struct json_object *o, const struct load *l, bool of_node);
+void view_put_load_figures(struct json_object *o, const struct load *l, bool of_node);
 /* These return NULL if the node or VM is not running or has not been measured yet. */
-const struct load_series *view_node_series(const struct view *v, const struct node *n);
-const struct load_series *view_vm_series(const struct view *v, const struct vm *vm);
+const struct load_series *view_node_load_series(const struct view *v, const struct node *n);
+const struct load_series *view_vm_load_series(const struct view *v, const struct vm *vm);
 /* Adds "load" and "load_long_term", the two averages. series may be NULL. */
 void view_put_load(struct json_object *o, const struct load_series *series, bool of_node);
 /* Adds "advice" and "advice_hint" to the cluster's document. */
-void view_put_advice(const struct view *v, struct json_object *o);
+void view_put_optimization_advice(const struct view *v, struct json_object *o);
 /* Returns a value that changes whenever the advice may have changed. */
-uint64_t view_advice_stamp(const struct view *v);
+uint64_t view_advice_change_stamp(const struct view *v);
 /* Returns "awake", "emptying", "asleep", "waking" or "failed". */
-const char *view_power_key(const struct node *n);
+const char *view_node_power_state_name(const struct node *n);
 
 #endif

@@ -16,7 +16,7 @@ static const char *node_network_state(const struct network *n, uint32_t id)
                                          : "down";
 }
 
-static struct json_object *view_network(const struct view *v, const struct network *n)
+static struct json_object *network_to_json(const struct view *v, const struct network *n)
 {
     struct json_object *o = json_object_new_object(), *nodes = json_object_new_array();
 
@@ -43,13 +43,13 @@ struct json_object *view_networks(const struct view *v)
     struct json_object *list = json_object_new_array();
 
     for (unsigned i = 0; i < v->s->networks; i++) {
-        append_json(list, view_network(v, v->s->network[i]));
+        append_json(list, network_to_json(v, v->s->network[i]));
     }
     return list;
 }
 
 /* Returns the online nodes that have the given state in the network. */
-static node_set nodes_in_state(const struct view *v, const struct network *n, const char *state)
+static node_set nodes_with_network_state(const struct view *v, const struct network *n, const char *state)
 {
     node_set online = view_nodes_online(v->s), set = 0;
 
@@ -84,15 +84,16 @@ static void describe_network_risks(uint32_t roles, char out[TEXT_SIZE])
     }
 }
 
-void view_network_problems(const struct view *v, struct json_object *list)
+void view_report_network_problems(const struct view *v, struct json_object *list)
 {
     char names[512], text[TEXT_SIZE], hint[SUBNET_SIZE + 120];
 
     for (unsigned i = 0; i < v->s->networks; i++) {
         const struct network *n = v->s->network[i];
-        node_set down = nodes_in_state(v, n, "down"), missing = nodes_in_state(v, n, "missing");
+        node_set down = nodes_with_network_state(v, n, "down"),
+                 missing = nodes_with_network_state(v, n, "missing");
 
-        choices_text(NETWORK_ROLES, n->roles, text);
+        choices_format(NETWORK_ROLES, n->roles, text);
         if (down != 0) {
             char risks[TEXT_SIZE];
 

@@ -18,7 +18,7 @@
 
 #define STAMP_SIZE 80
 
-static void stamp_add(struct hash *h, const void *data, size_t len)
+static void stamp_add_bytes(struct hash *h, const void *data, size_t len)
 {
     *h = hash_bytes(*h, data, len);
 }
@@ -26,12 +26,12 @@ static void stamp_add(struct hash *h, const void *data, size_t len)
 /* Hashes the terminating NUL too, so that adjacent strings stay distinct. NULL adds nothing. */
 static void stamp_add_text(struct hash *h, const char *text)
 {
-    stamp_add(h, text ? text : "", text ? strlen(text) + 1 : 0);
+    stamp_add_bytes(h, text ? text : "", text ? strlen(text) + 1 : 0);
 }
 
 static void stamp_add_number(struct hash *h, uint64_t n)
 {
-    stamp_add(h, &n, sizeof n);
+    stamp_add_bytes(h, &n, sizeof n);
 }
 
 static void stamp_add_votes(struct hash *h, const struct journal *journal)
@@ -62,7 +62,7 @@ static void stamp_add_progress(struct hash *h, const struct shell *sh, const str
 }
 
 /* Hashes the data for problems and operations that does not come from the journal. */
-static void stamp_add_shell(struct hash *h, const struct shell *sh, const struct state *s)
+static void stamp_add_unjournaled_status(struct hash *h, const struct shell *sh, const struct state *s)
 {
     stamp_add_text(h, shell_alarm(sh));
     stamp_add_text(h, shell_trail_error(sh));
@@ -82,15 +82,15 @@ static void stamp_add_shell(struct hash *h, const struct shell *sh, const struct
     }
 }
 
-static void make_stamp(const struct view *v, char out[STAMP_SIZE])
+static void compute_status_change_stamp(const struct view *v, char out[STAMP_SIZE])
 {
     struct hash h = {0, 0};
     char hex[33];
 
-    stamp_add(&h, &v->world, sizeof v->world);
+    stamp_add_bytes(&h, &v->world, sizeof v->world);
     stamp_add_text(&h, v->quorate ? "quorate" : v->problem);
     stamp_add_number(&h, view_stalls(v));
-    stamp_add_number(&h, view_advice_stamp(v));
+    stamp_add_number(&h, view_advice_change_stamp(v));
     if (v->journal != NULL) {
         stamp_add_votes(&h, v->journal);
         for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -98,7 +98,7 @@ static void make_stamp(const struct view *v, char out[STAMP_SIZE])
         }
     }
     if (v->shell != NULL) {
-        stamp_add_shell(&h, v->shell, v->s);
+        stamp_add_unjournaled_status(&h, v->shell, v->s);
     }
     hash_hex(h, hex);
     (void)snprintf(out, STAMP_SIZE, "%" PRIu64 ".%" PRIu64 ".%s", v->s->term, v->s->index, hex);
@@ -106,7 +106,7 @@ static void make_stamp(const struct view *v, char out[STAMP_SIZE])
 
 /* Extracts the journal index from a client's stamp. Returns false if there is no valid stamp, or if it is
  * from another term, whose entries may differ. */
-static bool read_stamp(const struct view *v, const char *stamp, uint64_t *index)
+static bool parse_stamp_journal_index(const struct view *v, const char *stamp, uint64_t *index)
 {
     char *end = NULL;
     uint64_t term = stamp ? strtoull(stamp, &end, 10) : 0;
@@ -135,9 +135,9 @@ struct json_object *view_news(const struct view *v, const char *after)
     struct json_object *o = json_object_new_object();
     char stamp[STAMP_SIZE];
     uint64_t index;
-    bool some = read_stamp(v, after, &index) && !state_all_touched_since(v->s, index);
+    bool some = parse_stamp_journal_index(v, after, &index) && !state_all_touched_since(v->s, index);
 
-    make_stamp(v, stamp);
+    compute_status_change_stamp(v, stamp);
     view_put_text(o, "stamp", stamp);
     if (after == NULL || strcmp(after, stamp) != 0) {
         view_put_bool(o, "some_vms", some);

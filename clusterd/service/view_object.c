@@ -33,7 +33,7 @@ static void put_node_details(const struct view *v, const struct node *n, struct 
     view_put_int(o, "fence_tries", n->fence_tries);
     view_put_bool(o, "unsteady", n->unsteady);
     view_put_text(o, "migration", n->no_live ? "off" : "auto");
-    view_put_load(o, view_node_series(v, n), true);
+    view_put_load(o, view_node_load_series(v, n), true);
     if (core_explain_node(v->s, &v->world, n->name, &b) == 0 && !b.failed && b.len > 0) {
         view_put(o, "why", view_text((const char *)b.data, b.len));
     } else {
@@ -50,7 +50,7 @@ struct json_object *view_node(const struct view *v, const struct node *n, bool f
     view_put_int(o, "id", n->id);
     view_put_text(o, "state", node_state_key(v->s, n));
     view_put_text(o, "mode", node_mode_key(n->mode));
-    view_put_text(o, "power", view_power_key(n));
+    view_put_text(o, "power", view_node_power_state_name(n));
     view_put_int(o, "memory_mib", n->memory_mib);
     view_put_int(o, "memory_used_mib", node_memory_used_mib(v->s, n->id));
     view_put_int(o, "cpus", n->cpus);
@@ -78,7 +78,7 @@ struct json_object *view_nodes(const struct view *v)
 
 /* ---- VMs ---- */
 
-static struct json_object *settings_object(const struct option_row *rows, unsigned n, const void *base)
+static struct json_object *settings_to_json(const struct option_row *rows, unsigned n, const void *base)
 {
     struct json_object *o = json_object_new_object();
     char text[OPTION_TEXT_SIZE];
@@ -90,7 +90,7 @@ static struct json_object *settings_object(const struct option_row *rows, unsign
     return o;
 }
 
-static struct json_object *claims_array(const struct view *v, const struct vm *vm)
+static struct json_object *vm_claims_to_json(const struct view *v, const struct vm *vm)
 {
     struct json_object *list = json_object_new_array();
 
@@ -104,7 +104,7 @@ static struct json_object *claims_array(const struct view *v, const struct vm *v
     return list;
 }
 
-static struct json_object *string_array(const char *first, size_t stride, unsigned n)
+static struct json_object *strings_to_json_array(const char *first, size_t stride, unsigned n)
 {
     struct json_object *list = json_object_new_array();
 
@@ -114,7 +114,7 @@ static struct json_object *string_array(const char *first, size_t stride, unsign
     return list;
 }
 
-static struct json_object *unexpected_stop_object(const struct view *v, const struct vm_end *end)
+static struct json_object *unexpected_stop_to_json(const struct view *v, const struct vm_end *end)
 {
     struct json_object *o = json_object_new_object();
 
@@ -135,7 +135,7 @@ static void put_vm_notices(const struct view *v, const struct vm *vm, struct jso
 
     view_put_text(o, "start_after", vm->set.start_after);
     view_put_text(o, "restart_needed", vm->restart);
-    view_put_text(o, "restart_gives", vm_processor_differs(v->s, vm, gives) ? gives : NULL);
+    view_put_text(o, "restart_gives", vm_cpu_model_changes_on_restart(v->s, vm, gives) ? gives : NULL);
     view_put_bool(o, "taking_over", vm->found);
     view_put_bool(o, "suspended", vm->suspended);
     view_put_text(o, "guest", guest_key(vm));
@@ -143,7 +143,7 @@ static void put_vm_notices(const struct view *v, const struct vm *vm, struct jso
     if (vm->set.check[0] != '\0') {
         view_put(o, "check", view_app_check(v, vm));
     }
-    view_put(o, "ended", vm->end.time_ms != 0 ? unexpected_stop_object(v, &vm->end) : NULL);
+    view_put(o, "ended", vm->end.time_ms != 0 ? unexpected_stop_to_json(v, &vm->end) : NULL);
     view_put_text(o, "next", vm->next != NULL ? vm->next->left : NULL);
     view_put(o, "tied_to", tied ? view_node_names(v, to) : NULL);
     view_put_text(o, "tied_why", tied ? why : NULL);
@@ -151,7 +151,7 @@ static void put_vm_notices(const struct view *v, const struct vm *vm, struct jso
 
 /* Lists the VM's files that are being moved or await deletion after a move. Returns NULL if there are
  * none. */
-static struct json_object *moving_files_array(const struct vm_copy *c)
+static struct json_object *moving_files_to_json(const struct vm_copy *c)
 {
     static const char *const keys[] = {
         [COPIED_NOT] = "copying", [COPIED] = "copied", [COPIED_LATER] = "later", [COPIED_WASTE] = "copied"};
@@ -174,19 +174,19 @@ static void put_vm_details(const struct view *v, const struct vm *vm, struct jso
     unsigned n;
 
     view_put_text(o, "uuid", vm->uuid);
-    view_put(o, "disks", string_array(vm->disk ? vm->disk[0] : NULL, sizeof vm->disk[0], vm->disks));
+    view_put(o, "disks", strings_to_json_array(vm->disk ? vm->disk[0] : NULL, sizeof vm->disk[0], vm->disks));
     view_put(o, "networks",
-             string_array(vm->network ? vm->network[0] : NULL, sizeof vm->network[0], vm->networks));
+             strings_to_json_array(vm->network ? vm->network[0] : NULL, sizeof vm->network[0], vm->networks));
     rows = vm_setting_rows(&n);
-    view_put(o, "settings", settings_object(rows, n, &vm->set));
+    view_put(o, "settings", settings_to_json(rows, n, &vm->set));
     view_put(o, "home", view_node_name(v, vm->home));
-    view_put(o, "claims", claims_array(v, vm));
+    view_put(o, "claims", vm_claims_to_json(v, vm));
     view_put_text(o, "saved_state", vm->saved.tag ? vm->saved.path : NULL);
-    view_put(o, "moving_files", moving_files_array(vm->copy));
+    view_put(o, "moving_files", moving_files_to_json(vm->copy));
     view_put_text(o, "abroad", vm->abroad != ABROAD_NO ? vm->abroad_uri : NULL);
     view_put_text(o, "abroad_why", vm->abroad_text);
     view_put(o, "replica", view_replica(v, vm));
-    view_put_load(o, view_vm_series(v, vm), false);
+    view_put_load(o, view_vm_load_series(v, vm), false);
     view_put_fields(v, o, &vm_type, vm);
 }
 
@@ -223,9 +223,9 @@ struct json_object *view_vms(const struct view *v)
 
 /* ---- volumes ---- */
 
-static const char *volume_state(const struct state *s, const struct volume *vol)
+static const char *volume_state_name(const struct state *s, const struct volume *vol)
 {
-    node_set all = view_nodes_online(s), online = volume_verified(vol);
+    node_set all = view_nodes_online(s), online = volume_verified_nodes(vol);
 
     if (vol->removing) {
         return "removing";
@@ -238,7 +238,7 @@ static const char *volume_state(const struct state *s, const struct volume *vol)
 
 node_set volume_missing(const struct state *s, const struct volume *vol)
 {
-    return volume_is_exclusive(vol) ? 0 : view_nodes_online(s) & ~volume_verified(vol);
+    return volume_is_exclusive(vol) ? 0 : view_nodes_online(s) & ~volume_verified_nodes(vol);
 }
 
 /* Returns true if the volume's image locks were verified in both directions between all pairs of online
@@ -258,13 +258,13 @@ static bool volume_locks_verified(const struct volume *vol, node_set online)
 }
 
 /* Lists the agents that mount an exclusive volume, with one string per name or parameter (D5). */
-static struct json_object *volume_agents_array(const struct view *v, const struct volume *vol)
+static struct json_object *volume_agents_to_json(const struct view *v, const struct volume *vol)
 {
     struct json_object *list = json_object_new_array();
     const char *at = vol->agents;
     char line[OCF_AGENTS_SIZE];
 
-    while (ocf_agents_next(&at, line, sizeof line)) {
+    while (ocf_agents_read_next_line(&at, line, sizeof line)) {
         if (v->read_only) {
             secret_mask_agent_line(line, sizeof line);
         }
@@ -276,12 +276,12 @@ static struct json_object *volume_agents_array(const struct view *v, const struc
 struct json_object *view_volume(const struct view *v, const struct volume *vol, bool full)
 {
     struct json_object *o = json_object_new_object();
-    node_set online = volume_verified(vol) & view_nodes_online(v->s);
+    node_set online = volume_verified_nodes(vol) & view_nodes_online(v->s);
 
     view_put_text(o, "name", vol->name);
     view_put_text(o, "type", vol->type);
     view_put_text(o, "path", vol->path);
-    view_put_text(o, "state", volume_state(v->s, vol));
+    view_put_text(o, "state", volume_state_name(v->s, vol));
     view_put(o, "owner", view_node_name(v, node_set_first(online)));
     view_put_int(o, "size_bytes", vol->size_bytes);
     view_put_int(o, "free_bytes", vol->free_bytes);
@@ -293,7 +293,7 @@ struct json_object *view_volume(const struct view *v, const struct volume *vol, 
     view_put_text(o, "error", vol->error);
     view_put_fields(v, o, &volume_type, vol);
     if (volume_is_exclusive(vol)) {
-        view_put(o, "agents", volume_agents_array(v, vol));
+        view_put(o, "agents", volume_agents_to_json(v, vol));
         view_put(o, "may_be_mounted_on", view_node_names(v, vol->held));
     }
     if (default_volume(v->s, v->world.self) != NULL &&
@@ -340,7 +340,7 @@ struct json_object *view_fence(const struct view *v, const struct fence_device *
     struct json_object *o = json_object_new_object(), *params = json_object_new_object();
 
     view_put_fields(v, o, &fence_type, f);
-    view_put_verified(v, f, o);
+    view_put_fence_verification(v, f, o);
     for (unsigned i = 0; i < f->params; i++) {
         const char *value = f->param[i].value;
 

@@ -50,7 +50,7 @@ static struct json_object *operation_progress(const struct view *v, const struct
 }
 
 /* Adds the bytes copied, the rate and the expected end. The values are null until an agent reports them. */
-static void put_bytes(const struct view *v, const struct op *op, struct json_object *o)
+static void put_copy_progress(const struct view *v, const struct op *op, struct json_object *o)
 {
     uint64_t remaining = 0, total = 0, rate = 0;
     bool known = op->state == OPS_RUNNING && op->kind != OP_ROLLING && v->shell != NULL &&
@@ -83,7 +83,7 @@ static void put_migration_details(const struct view *v, const struct op *op, str
     view_put(o, "steps", steps);
 }
 
-static void put_results(const struct op *op, struct json_object *o)
+static void put_operation_results(const struct op *op, struct json_object *o)
 {
 #define X(key, job, ops, since, size)                                                                        \
     if ((OP_BIT(op->kind) & (ops)) != 0) {                                                                   \
@@ -94,13 +94,13 @@ static void put_results(const struct op *op, struct json_object *o)
 }
 
 /* Returns the name of the operation's subject if it is of the given kind, otherwise NULL. */
-static const char *subject_name(const struct op *op, enum subject subject)
+static const char *subject_name_if_kind_matches(const struct op *op, enum subject subject)
 {
     return op_row(op->kind)->subject == subject ? op->subject : NULL;
 }
 
 /* Lists the child operations of a drain or resume. */
-static struct json_object *child_operations(const struct view *v, const struct op *op)
+static struct json_object *list_child_operations(const struct view *v, const struct op *op)
 {
     struct json_object *list = json_object_new_array();
 
@@ -133,7 +133,7 @@ struct json_object *view_guess(const struct state *s, node_set drained)
 }
 
 /* Returns the forecast duration. For a drain, that is the time until its last VM has left. */
-static uint32_t forecast_ms(const struct state *s, const struct op *op)
+static uint32_t forecast_duration_ms(const struct state *s, const struct op *op)
 {
     uint32_t ms = op->ends_ms;
 
@@ -144,9 +144,9 @@ static uint32_t forecast_ms(const struct state *s, const struct op *op)
 }
 
 /* Adds the forecast and the measured duration and downtime. Unknown values are null. */
-static void put_times(const struct view *v, const struct op *op, struct json_object *o)
+static void put_duration_and_downtime(const struct view *v, const struct op *op, struct json_object *o)
 {
-    uint32_t ends_ms = forecast_ms(v->s, op);
+    uint32_t ends_ms = forecast_duration_ms(v->s, op);
     bool foreseen = op->ends_ms != 0, ended = op->ended_ms != 0;
 
     view_put(o, "ends_ms", ends_ms != 0 ? json_object_new_int64(ends_ms) : NULL);
@@ -161,7 +161,8 @@ static void put_times(const struct view *v, const struct op *op, struct json_obj
 }
 
 /* Lists the VMs that block a drain, with the reasons. */
-static struct json_object *drain_blockers(const struct view *v, const struct op *op, struct waits *waits)
+static struct json_object *list_vms_blocking_drain(const struct view *v, const struct op *op,
+                                                   struct waits *waits)
 {
     struct json_object *list = json_object_new_array();
 
@@ -185,7 +186,8 @@ static struct json_object *drain_blockers(const struct view *v, const struct op 
 }
 
 /* Lists hints on how to unblock the VMs that a drain cannot move. */
-static struct json_object *drain_remedies(const struct view *v, const struct op *op, struct waits *waits)
+static struct json_object *list_drain_unblocking_hints(const struct view *v, const struct op *op,
+                                                       struct waits *waits)
 {
     struct json_object *list = json_object_new_array();
 
@@ -239,7 +241,7 @@ static void explain_unmoved_vm(const struct state *s, const struct vm *vm, const
 }
 
 /* Lists the VMs that a volume drain has left behind, with the reasons. */
-static struct json_object *volume_drain_blockers(const struct view *v, const struct op *op)
+static struct json_object *list_vms_blocking_volume_drain(const struct view *v, const struct op *op)
 {
     struct json_object *list = json_object_new_array();
 
@@ -259,17 +261,17 @@ static struct json_object *volume_drain_blockers(const struct view *v, const str
     return list;
 }
 
-static void put_drain(const struct view *v, const struct op *op, struct json_object *o)
+static void put_drain_blockers_and_hints(const struct view *v, const struct op *op, struct json_object *o)
 {
     struct waits *waits = op->state != OPS_DONE ? core_waits_new(v->s, &v->world) : NULL;
 
-    view_put(o, "blocked", drain_blockers(v, op, waits));
-    view_put(o, "remedies", drain_remedies(v, op, waits));
+    view_put(o, "blocked", list_vms_blocking_drain(v, op, waits));
+    view_put(o, "remedies", list_drain_unblocking_hints(v, op, waits));
     core_waits_free(waits);
 }
 
 /* Adds what a VM's operation is waiting for, or null while a job is running. */
-static void put_op_waits(const struct view *v, const struct op *op, struct json_object *o)
+static void put_operation_wait_reason(const struct view *v, const struct op *op, struct json_object *o)
 {
     const struct vm *vm = state_vm(v->s, op->subject);
     struct waits *waits;
@@ -289,7 +291,7 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
 
     view_put_id(o, "id", op->id);
     view_put_text(o, "kind", op_row(op->kind)->word);
-    view_put_text(o, "vm", subject_name(op, OF_VM));
+    view_put_text(o, "vm", subject_name_if_kind_matches(op, OF_VM));
     view_put(o, "from", view_node_name(v, op->from));
     view_put(o, "to", view_node_name(v, op->to));
     view_put_text(o, "state", op_state_key(op->state));
@@ -298,28 +300,28 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
     view_put_time(o, "ended", op->ended_ms);
     view_put_text(o, "error", op->error);
     view_put(o, "node", view_node_name(v, op->node));
-    view_put_text(o, "volume", subject_name(op, OF_VOLUME));
-    view_put_text(o, "fence", subject_name(op, OF_FENCE));
+    view_put_text(o, "volume", subject_name_if_kind_matches(op, OF_VOLUME));
+    view_put_text(o, "fence", subject_name_if_kind_matches(op, OF_FENCE));
     view_put_id(o, "parent", op->parent);
     view_put_text(o, "by", op->by);
     view_put_text(o, "why", op->why);
-    put_bytes(v, op, o);
-    put_times(v, op, o);
+    put_copy_progress(v, op, o);
+    put_duration_and_downtime(v, op, o);
     view_put_cancelling(v, op, o);
     if (op->kind == OP_LIVE || op->kind == OP_QUICK ||
         (op->kind == OP_STORAGE && (op->phase & FIRMWARE_NOTED) != 0)) {
         put_migration_details(v, op, o);
     }
-    put_results(op, o);
-    if (full && subject_name(op, OF_VM) != NULL && op->state < OPS_DONE) {
-        put_op_waits(v, op, o);
-    } else if (full && subject_name(op, OF_VOLUME) != NULL && op->state < OPS_DONE) {
+    put_operation_results(op, o);
+    if (full && subject_name_if_kind_matches(op, OF_VM) != NULL && op->state < OPS_DONE) {
+        put_operation_wait_reason(v, op, o);
+    } else if (full && subject_name_if_kind_matches(op, OF_VOLUME) != NULL && op->state < OPS_DONE) {
         const struct volume *vol = state_volume(v->s, op->subject);
 
         view_put_text(o, "waits", vol != NULL && vol->error[0] != '\0' ? vol->error : NULL);
     }
     if (full && (op->kind == OP_DRAIN || op->kind == OP_RESUME || op->kind == OP_VOLUME_DRAIN)) {
-        view_put(o, "operations", child_operations(v, op));
+        view_put(o, "operations", list_child_operations(v, op));
     }
     if (op->at_ms != 0) {
         view_put_time(o, "scheduled", op->at_ms);
@@ -329,9 +331,9 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
     } else if (op->kind == OP_TOGETHER) {
         view_together(v, op, o, full);
     } else if (full && op->kind == OP_DRAIN) {
-        put_drain(v, op, o);
+        put_drain_blockers_and_hints(v, op, o);
     } else if (full && op->kind == OP_VOLUME_DRAIN) {
-        view_put(o, "blocked", volume_drain_blockers(v, op));
+        view_put(o, "blocked", list_vms_blocking_volume_drain(v, op));
     } else if (full && op->kind == OP_RESUME) {
         view_put(o, "blocked", json_object_new_array());
     }

@@ -14,7 +14,7 @@
 #include "core/state_edit.h"
 
 /* A full disk affects the event history first, because the journal has reserved space. */
-static void history_problem(const struct view *v, struct json_object *list)
+static void report_unwritable_history(const struct view *v, struct json_object *list)
 {
     const char *why = v->shell != NULL ? shell_trail_error(v->shell) : NULL;
 
@@ -27,7 +27,7 @@ static void history_problem(const struct view *v, struct json_object *list)
 }
 
 /* Reports this node's own access to the witness, because each node accesses it separately (A12). */
-static void witness_problem(const struct view *v, struct json_object *list)
+static void report_own_witness_problem(const struct view *v, struct json_object *list)
 {
     struct journal_witness_status status;
     struct err err;
@@ -53,7 +53,7 @@ static void witness_problem(const struct view *v, struct json_object *list)
 }
 
 /* Reports other nodes that are not writing to the witness (A12). */
-static void peer_witness_problem(const struct view *v, struct json_object *list)
+static void report_peers_without_witness(const struct view *v, struct json_object *list)
 {
     node_set far = view_far_from_witness(v);
     char names[400];
@@ -68,7 +68,7 @@ static void peer_witness_problem(const struct view *v, struct json_object *list)
 }
 
 /* Warns about a two-node cluster without a witness, before one of the hosts fails. */
-static void no_witness_problem(const struct view *v, struct json_object *list)
+static void report_missing_witness(const struct view *v, struct json_object *list)
 {
     char text[200], hint[NAME_SIZE + 64];
 
@@ -79,7 +79,7 @@ static void no_witness_problem(const struct view *v, struct json_object *list)
 }
 
 /* Reports slow failure detection. corosync's default timeouts grow with the number of nodes (S2, L1). */
-static void slow_detection_problem(const struct view *v, struct json_object *list)
+static void report_slow_failure_detection(const struct view *v, struct json_object *list)
 {
     uint32_t ms = v->shell != NULL ? shell_slow_ring_ms(v->shell) : 0;
 
@@ -94,7 +94,7 @@ static void slow_detection_problem(const struct view *v, struct json_object *lis
 }
 
 /* Reports that this node is stopping or pausing its VMs for lack of quorum (S2, W5). */
-static void self_fencing_problem(const struct view *v, struct json_object *list)
+static void report_self_fencing(const struct view *v, struct json_object *list)
 {
     const char *what = v->shell != NULL && !v->quorate ? shell_vms_end(v->shell) : NULL;
 
@@ -107,7 +107,7 @@ static void self_fencing_problem(const struct view *v, struct json_object *list)
 }
 
 /* Reports nodes that cannot honor no_quorum=reset, because they have no trusted watchdog (W5). */
-static void no_watchdog_problem(const struct view *v, struct json_object *list)
+static void report_nodes_without_watchdog(const struct view *v, struct json_object *list)
 {
     node_set without = 0;
     char names[400];
@@ -129,7 +129,7 @@ static void no_watchdog_problem(const struct view *v, struct json_object *list)
 
 /* Reports an unsafe corosync quorum setting. An existing cluster keeps working, because it counts its own
  * votes (A10). */
-static void unsafe_quorum_problem(const struct view *v, struct json_object *list)
+static void report_unsafe_quorum_setting(const struct view *v, struct json_object *list)
 {
     const struct err *odd = v->shell != NULL ? shell_odd_quorum(v->shell) : NULL;
 
@@ -143,7 +143,7 @@ static void unsafe_quorum_problem(const struct view *v, struct json_object *list
 }
 
 /* Reports that high availability is paused (N4). */
-static void disarmed_problem(const struct view *v, struct json_object *list)
+static void report_disarmed_cluster(const struct view *v, struct json_object *list)
 {
     const struct disarm *p = &v->s->disarm;
     char until[32] = "", since[32] = "?";
@@ -162,7 +162,7 @@ static void disarmed_problem(const struct view *v, struct json_object *list)
 }
 
 /* Reports nodes whose older version keeps the feature level from rising (A13). */
-static void mixed_versions_problem(const struct view *v, struct json_object *list)
+static void report_mixed_versions(const struct view *v, struct json_object *list)
 {
     node_set old = 0;
     unsigned newest = v->s->level;
@@ -215,8 +215,8 @@ static bool vm_is_stuck(const struct view *v, const struct vm *vm)
 }
 
 /* A VM without a waiting reason or an error is about to be handled automatically, so it is not reported. */
-static void stuck_vm_problem(const struct view *v, struct waits *waits, const struct vm *vm,
-                             struct json_object *list)
+static void report_stuck_vm(const struct view *v, struct waits *waits, const struct vm *vm,
+                            struct json_object *list)
 {
     const char *why = core_waits_of(waits, vm);
     bool leaving = owner_is_draining(v, vm);
@@ -241,7 +241,7 @@ static bool vm_is_immobile(const struct view *v, const struct vm *vm)
     return vm->fixed[0] != '\0' || (vm_is_tied(v->s, vm, &to, NULL) && !view_image_is_deleted(vm));
 }
 
-static void host_dependency_hint(const struct view *v, const struct vm *vm, char hint[TEXT_SIZE])
+static void format_host_dependency_hint(const struct view *v, const struct vm *vm, char hint[TEXT_SIZE])
 {
     const char *local = vm_missing_disk(v->s, vm, 0);
 
@@ -284,14 +284,14 @@ static bool vm_fits_no_node(const struct view *v, const struct vm *vm)
     return vm->claims == 0 && vm->wanted == WANT_RUNNING && vm_is_tied(v->s, vm, &to, NULL) && to == 0;
 }
 
-static void immobile_vm_problem(const struct view *v, const struct vm *vm, struct json_object *list)
+static void report_immobile_vm(const struct view *v, const struct vm *vm, struct json_object *list)
 {
     const struct node *owner = state_node(v->s, vm->owner);
     char why[TEXT_SIZE], hint[TEXT_SIZE], names[400];
     node_set to;
     bool tied = vm_is_tied(v->s, vm, &to, why);
 
-    host_dependency_hint(v, vm, hint);
+    format_host_dependency_hint(v, vm, hint);
     if (vm_fits_no_node(v, vm)) {
         view_put_problem(list, PROBLEM_VM_NOT_RUNNING, vm->name, hint,
                          "VM '%s' should be running but is not, and cannot run on any node: %s", vm->name,
@@ -311,7 +311,7 @@ static void immobile_vm_problem(const struct view *v, const struct vm *vm, struc
     }
 }
 
-static void restart_problem(const struct vm *vm, struct json_object *list)
+static void report_vm_needing_restart(const struct vm *vm, struct json_object *list)
 {
     char hint[TEXT_SIZE];
 
@@ -323,7 +323,7 @@ static void restart_problem(const struct vm *vm, struct json_object *list)
                      vm->stuck_live ? "; live migration is not possible until then" : "");
 }
 
-static void hung_guest_problem(const struct vm *vm, struct json_object *list)
+static void report_hung_guest(const struct vm *vm, struct json_object *list)
 {
     char hint[TEXT_SIZE], since[32] = "?";
 
@@ -336,7 +336,7 @@ static void hung_guest_problem(const struct vm *vm, struct json_object *list)
                      "the guest OS of VM '%s' has not responded since %s", vm->name, since);
 }
 
-static void vm_problems(const struct view *v, struct json_object *list)
+static void report_vm_problems(const struct view *v, struct json_object *list)
 {
     size_t most = json_object_array_length(list) + VM_PROBLEMS_MAX;
     struct waits *waits = core_waits_new(v->s, &v->world);
@@ -352,16 +352,16 @@ static void vm_problems(const struct view *v, struct json_object *list)
             continue;
         }
         if (amiss && !vm_fits_no_node(v, vm)) {
-            stuck_vm_problem(v, waits, vm, list);
+            report_stuck_vm(v, waits, vm, list);
         }
         if (bound) {
-            immobile_vm_problem(v, vm, list);
+            report_immobile_vm(v, vm, list);
         }
         if (restart) {
-            restart_problem(vm, list);
+            report_vm_needing_restart(vm, list);
         }
         if (hangs) {
-            hung_guest_problem(vm, list);
+            report_hung_guest(vm, list);
         }
         if (fails) {
             view_app_check_problem(v, vm, list);
@@ -388,7 +388,7 @@ static bool any_node_not_online(const struct state *s)
 
 /* Reports daemons that are reachable but cannot join. The state may show such a node as offline, or not at
  * all. */
-static void cannot_join_problems(const struct view *v, struct json_object *list)
+static void report_nodes_unable_to_join(const struct view *v, struct json_object *list)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(v->s, id);
@@ -443,7 +443,7 @@ struct json_object *view_problems(const struct view *v)
             "no quorum: %s; changes are refused, and this status may be out of date (reachable nodes: %s)",
             v->problem, view_who_answers(v, names));
     } else if (v->s->startup && v->s->level < 2 &&
-               any_node_not_online(v->s)) { /* from level 2 on, see absent_problem() */
+               any_node_not_online(v->s)) { /* from level 2 on, see report_node_absent_since_start() */
         view_put_problem(list, PROBLEM_CLUSTER_STARTING, v->cluster,
                          "to see which nodes are missing: clusterctl node list",
                          "the cluster has just started and is waiting for the remaining nodes to join");
@@ -453,29 +453,29 @@ struct json_object *view_problems(const struct view *v)
                          "on the node whose state differs, run: systemctl restart clusterd", "%s",
                          shell_alarm(v->shell));
     }
-    history_problem(v, list);
-    witness_problem(v, list);
-    peer_witness_problem(v, list);
-    no_witness_problem(v, list);
-    slow_detection_problem(v, list);
-    unsafe_quorum_problem(v, list);
-    self_fencing_problem(v, list);
-    no_watchdog_problem(v, list);
-    disarmed_problem(v, list);
+    report_unwritable_history(v, list);
+    report_own_witness_problem(v, list);
+    report_peers_without_witness(v, list);
+    report_missing_witness(v, list);
+    report_slow_failure_detection(v, list);
+    report_unsafe_quorum_setting(v, list);
+    report_self_fencing(v, list);
+    report_nodes_without_watchdog(v, list);
+    report_disarmed_cluster(v, list);
     view_spare_problem(v, list);
-    mixed_versions_problem(v, list);
-    cannot_join_problems(v, list);
+    report_mixed_versions(v, list);
+    report_nodes_unable_to_join(v, list);
     view_node_problems(v, list);
-    view_fence_problems(v, list);
+    view_report_fence_problems(v, list);
     view_alert_problems(v, list);
     view_replica_problems(v, list);
-    view_network_problems(v, list);
-    view_address_problem(v, list);
+    view_report_network_problems(v, list);
+    view_add_cluster_address_problem(v, list);
     view_volume_problems(v, list);
     view_update_problem(v, list);
     view_stall_problems(v, list);
     view_image_problems(v, list);
     view_uplink_problems(v, list);
-    vm_problems(v, list);
+    report_vm_problems(v, list);
     return list;
 }

@@ -13,11 +13,11 @@ bool view_start_is_refused(const struct vm *vm)
 }
 
 /* Finds an image that was deleted while the VM ran, and that a node has since reported as missing. */
-static bool find_deleted(const struct vm *vm, struct image_entry *entry)
+static bool find_deleted_image(const struct vm *vm, struct image_entry *entry)
 {
     const char *at = vm->lacks != 0 ? vm->images.record : NULL;
 
-    while (image_list_next(&at, entry)) {
+    while (image_list_parse_next_entry(&at, entry)) {
         if (entry->kind == IMAGE_LOST && strstr(vm->lacks_what, entry->path) != NULL) {
             return true;
         }
@@ -29,15 +29,15 @@ bool view_image_is_deleted(const struct vm *vm)
 {
     struct image_entry entry;
 
-    return find_deleted(vm, &entry);
+    return find_deleted_image(vm, &entry);
 }
 
-static void deleted_problem(const struct vm *vm, struct json_object *list)
+static void report_deleted_image(const struct vm *vm, struct json_object *list)
 {
     char hint[NAME_SIZE + 160];
     struct image_entry entry;
 
-    if (vm->claims == 0 && find_deleted(vm, &entry)) {
+    if (vm->claims == 0 && find_deleted_image(vm, &entry)) {
         (void)snprintf(hint, sizeof hint,
                        "put the file back, or replace the VM with a backup: clusterctl vm remove %s; then: "
                        "clusterctl vm restore DIR",
@@ -48,13 +48,15 @@ static void deleted_problem(const struct vm *vm, struct json_object *list)
     }
 }
 
-static void last_copy_problem(const struct view *v, const struct vm *vm, struct json_object *list)
+static void report_vm_holding_last_disk_copy(const struct view *v, const struct vm *vm,
+                                             struct json_object *list)
 {
     char why[TEXT_SIZE], backup[TEXT_SIZE], hint[4 * TEXT_SIZE];
     const struct volume *volume;
     struct image_entry lost;
 
-    if (!vm_holds_last_copy(v->s, vm, &lost) || !last_copy_describe(v->s, vm, why, backup)) {
+    if (!vm_holds_last_copy_of_image(v->s, vm, &lost) ||
+        !last_copy_describe_data_loss_risk(v->s, vm, why, backup)) {
         return;
     }
     volume = vm_volume(v->s, lost.path);
@@ -79,13 +81,13 @@ static const struct vm *vm_using_disk(const struct state *s, const char *path)
 
 /* Reports an invalid overlay only while the VM runs, because only then would its node notice that the
  * overlay was deleted. */
-static void overlay_problem(const struct view *v, const struct vm *vm, struct json_object *list)
+static void report_invalid_overlay(const struct view *v, const struct vm *vm, struct json_object *list)
 {
     const char *at = vm->claims != 0 ? vm->images.record : NULL;
     char hint[IMAGE_PATH_SIZE + 2 * NAME_SIZE + 100];
     struct image_entry entry;
 
-    while (image_list_next(&at, &entry)) {
+    while (image_list_parse_next_entry(&at, &entry)) {
         const struct vm *clone = entry.kind == IMAGE_OVERLAY ? vm_using_disk(v->s, entry.path) : NULL;
 
         if (clone != NULL && clone != vm) {
@@ -117,8 +119,8 @@ void view_image_problems(const struct view *v, struct json_object *list)
     char hint[2 * NAME_SIZE + 192];
 
     for (unsigned i = 0; i < v->s->vms; i++) {
-        last_copy_problem(v, v->s->vm[i], list);
-        deleted_problem(v->s->vm[i], list);
+        report_vm_holding_last_disk_copy(v, v->s->vm[i], list);
+        report_deleted_image(v->s->vm[i], list);
     }
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
@@ -132,7 +134,7 @@ void view_image_problems(const struct view *v, struct json_object *list)
             view_put_problem(list, PROBLEM_VM_IMAGE_OUTDATED, vm->name, hint,
                              "VM '%s' is not started automatically: %s", vm->name, vm->images.refusal);
         } else if (json_object_array_length(list) < most) {
-            overlay_problem(v, vm, list);
+            report_invalid_overlay(v, vm, list);
         }
     }
 }

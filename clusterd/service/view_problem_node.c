@@ -25,7 +25,7 @@ static const char *waiting_vms_text(unsigned n, char out[32])
 }
 
 /* Reports a lost node: the state of its fencing, and how many VMs are waiting for it (S3). */
-static void lost_node_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void report_lost_node(const struct view *v, const struct node *n, struct json_object *list)
 {
     bool fencing = strcmp(node_state_key(v->s, n), "fencing") == 0;
     bool failed = n->fence_tries > 0 && n->error[0] != '\0'; /* shown during a slow retry too */
@@ -77,7 +77,7 @@ static void lost_node_problem(const struct view *v, const struct node *n, struct
 }
 
 /* Reports a node that was lost repeatedly, in addition to any problem with its current state. */
-static void unstable_node_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void report_unstable_node(const struct view *v, const struct node *n, struct json_object *list)
 {
     char hint[300];
 
@@ -92,12 +92,12 @@ static void unstable_node_problem(const struct view *v, const struct node *n, st
 }
 
 /* Reports an unresponsive libvirtd, with the node's own diagnosis (N6). */
-static void libvirt_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void report_unresponsive_libvirt(const struct view *v, const struct node *n, struct json_object *list)
 {
     char outlook[TEXT_SIZE] = "the node is not fenced", hint[300];
 
     if (n->libvirt.health == LIBVIRT_HUNG) {
-        libvirt_outlook(v->s, &v->world, n, outlook);
+        libvirt_describe_fencing_plan(v->s, &v->world, n, outlook);
     }
     (void)snprintf(
         hint, sizeof hint,
@@ -110,7 +110,7 @@ static void libvirt_problem(const struct view *v, const struct node *n, struct j
 }
 
 /* Reports a node that is reachable but unhealthy. */
-static void unhealthy_node_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void report_unhealthy_node(const struct view *v, const struct node *n, struct json_object *list)
 {
     node_set bit = NODE_BIT(n->id);
     enum problem problem = PROBLEM_NODE_UNRESPONSIVE;
@@ -131,7 +131,7 @@ static void unhealthy_node_problem(const struct view *v, const struct node *n, s
                "other nodes meanwhile: if the host's file system is read-only, its corosync exits when a "
                "node leaves or joins";
     } else if ((v->world.blind & bit) != 0 && n->libvirt.health != LIBVIRT_OK) {
-        libvirt_problem(v, n, list);
+        report_unresponsive_libvirt(v, n, list);
         return;
     } else if ((v->world.blind & bit) != 0) {
         problem = PROBLEM_LIBVIRT_UNRESPONSIVE;
@@ -143,7 +143,7 @@ static void unhealthy_node_problem(const struct view *v, const struct node *n, s
 }
 
 /* Reports a node whose clusterd was stopped deliberately, and whose corosync has stopped since (N2). */
-static void shut_down_node_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void report_shut_down_node(const struct view *v, const struct node *n, struct json_object *list)
 {
     int64_t gone = v->shell != NULL ? shell_gone_ms(v->shell, n->id) : 0;
     unsigned vms = view_vms_on(v->s, n->id);
@@ -162,7 +162,7 @@ static void shut_down_node_problem(const struct view *v, const struct node *n, s
 }
 
 /* Reports an evicted node that has returned without rebooting (A16). */
-static void evicted_problem(const struct node *n, struct json_object *list)
+static void report_evicted_node(const struct node *n, struct json_object *list)
 {
     view_put_problem(
         list, PROBLEM_NODE_EVICTED, n->name,
@@ -173,7 +173,7 @@ static void evicted_problem(const struct node *n, struct json_object *list)
 }
 
 /* Reports an incomplete drain. Stopped VMs count too, if the drain could not assign them to another node. */
-static void incomplete_drain_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void report_incomplete_drain(const struct view *v, const struct node *n, struct json_object *list)
 {
     unsigned left = 0;
     char hint[300];
@@ -194,7 +194,7 @@ static void incomplete_drain_problem(const struct view *v, const struct node *n,
 
 /* Reports a node that cannot finish joining, because node `by` may still be running a fence agent against
  * it (N1). */
-static void join_blocked_problem(const struct node *n, const struct node *by, struct json_object *list)
+static void report_blocked_node_join(const struct node *n, const struct node *by, struct json_object *list)
 {
     bool lost = by->state == NODE_UNCLEAN;
     char hint[300];
@@ -215,7 +215,8 @@ static void join_blocked_problem(const struct node *n, const struct node *by, st
 
 /* Formats the deadline and the hint for a node that is absent after a cold start. The host may still be
  * booting, which only an operator can tell. */
-static void format_awaited_node(const struct view *v, const struct node *n, char until[64], char hint[200])
+static void format_join_deadline_and_hint(const struct view *v, const struct node *n, char until[64],
+                                          char hint[200])
 {
     bool fenced = fence_is_possible(v->s, n->id);
     char when[32];
@@ -231,11 +232,12 @@ static void format_awaited_node(const struct view *v, const struct node *n, char
                    n->name);
 }
 
-static void absent_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void report_node_absent_since_start(const struct view *v, const struct node *n,
+                                           struct json_object *list)
 {
     char until[64], hint[200], vms[32];
 
-    format_awaited_node(v, n, until, hint);
+    format_join_deadline_and_hint(v, n, until, hint);
     view_put_problem(list, PROBLEM_NODE_AWAITED, n->name, hint,
                      "node '%s' has not joined since the cluster started and will be treated as failed "
                      "(declared lost) %s; %s",
@@ -250,7 +252,7 @@ void view_explain_awaited(const struct view *v, node_set nodes, const struct exp
         const struct node *n = state_node(v->s, (uint32_t)__builtin_ctzll(nodes) + 1);
 
         if (n != NULL && node_may_come(v->s, n)) {
-            format_awaited_node(v, n, until, hint);
+            format_join_deadline_and_hint(v, n, until, hint);
             (void)snprintf(text, sizeof text,
                            "node '%s' has not joined since the cluster started and will be declared lost %s",
                            n->name, until);
@@ -268,7 +270,8 @@ static bool is_absent_since_quorum_loss(const struct view *v, const struct node 
 }
 
 /* Reports a node whose outdated corosync.conf delays the addition of a new node (A9). */
-static void node_add_blocked_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void report_node_blocking_node_add(const struct view *v, const struct node *n,
+                                          struct json_object *list)
 {
     char hint[300];
 
@@ -304,7 +307,7 @@ static const struct volume *find_unfenced_volume(const struct state *s, uint32_t
 
 /* Reports nodes that are fenced from their disks, and nodes whose disk fencing does not cover all volumes
  * (D7). */
-static void disk_fencing_problems(const struct view *v, struct json_object *list)
+static void report_disk_fencing_problems(const struct view *v, struct json_object *list)
 {
     const struct volume *open = NULL;
     node_set nodes = 0;
@@ -341,7 +344,7 @@ static void disk_fencing_problems(const struct view *v, struct json_object *list
 }
 
 /* Certificates are renewed years before they expire, so the operator has time to fix a renewal problem. */
-static void certificate_problem(const struct node *n, struct json_object *list)
+static void report_certificate_problem(const struct node *n, struct json_object *list)
 {
     view_put_problem(
         list, PROBLEM_BAD_CERTIFICATE, n->name,
@@ -351,7 +354,7 @@ static void certificate_problem(const struct node *n, struct json_object *list)
         n->name, n->certificate);
 }
 
-static void fenced_problem(const struct node *n, struct json_object *list)
+static void report_fenced_node(const struct node *n, struct json_object *list)
 {
     char hint[200];
 
@@ -362,40 +365,41 @@ static void fenced_problem(const struct node *n, struct json_object *list)
 }
 
 /* Problems that are reported in addition to the node's state. */
-static void additional_problems(const struct view *v, const struct node *n, struct json_object *list)
+static void report_secondary_node_problems(const struct view *v, const struct node *n,
+                                           struct json_object *list)
 {
     node_set bit = NODE_BIT(n->id);
 
     if (n->unlisted && (n->state != NODE_ONLINE || (v->world.unstored & bit) != 0)) {
-        node_add_blocked_problem(v, n, list);
+        report_node_blocking_node_add(v, n, list);
     }
     if (n->outcast && n->state == NODE_UNCLEAN && (v->world.present & bit) != 0) {
-        evicted_problem(n, list);
+        report_evicted_node(n, list);
     }
     if (n->unsteady) {
-        unstable_node_problem(v, n, list);
+        report_unstable_node(v, n, list);
     }
     if (n->certificate[0] != '\0') {
-        certificate_problem(n, list);
+        report_certificate_problem(n, list);
     }
 }
 
 /* Reports the most serious reason, if any, why the node is not fully in service. */
-static void state_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void report_node_state_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     node_set bit = NODE_BIT(n->id);
     char vms[32];
 
     if (node_may_come(v->s, n) && (v->world.present & bit) == 0) {
-        absent_problem(v, n, list);
+        report_node_absent_since_start(v, n, list);
     } else if (n->state == NODE_UNCLEAN) {
-        lost_node_problem(v, n, list);
+        report_lost_node(v, n, list);
     } else if (node_barred_by(v->s, n) != NULL) {
-        join_blocked_problem(n, node_barred_by(v->s, n), list);
+        report_blocked_node_join(n, node_barred_by(v->s, n), list);
     } else if ((v->world.stopped & ~v->world.ring & bit) != 0) {
-        shut_down_node_problem(v, n, list);
+        report_shut_down_node(v, n, list);
     } else if (core_ailment(&v->world, n->id) != NULL) {
-        unhealthy_node_problem(v, n, list);
+        report_unhealthy_node(v, n, list);
     } else if (is_absent_since_quorum_loss(v, n)) {
         view_put_problem(
             list, PROBLEM_NODE_AWAITED, n->name,
@@ -411,9 +415,9 @@ static void state_problem(const struct view *v, const struct node *n, struct jso
                          "will be fenced unless clusterd returns within %s",
                          n->name, duration_text(v->s->opt.restart_grace_ms).text);
     } else if (n->state == NODE_ONLINE && n->mode == MODE_DRAINING && n->op == 0) {
-        incomplete_drain_problem(v, n, list);
+        report_incomplete_drain(v, n, list);
     } else if (n->state == NODE_OFFLINE && n->fenced) {
-        fenced_problem(n, list);
+        report_fenced_node(n, list);
     } else if (n->sleep.state == SLEEP_FAILED) {
         view_put_problem(list, PROBLEM_NODE_NOT_WOKEN, n->name,
                          "power the host on by hand; it then accepts VMs again",
@@ -426,7 +430,7 @@ static void state_problem(const struct view *v, const struct node *n, struct jso
 }
 
 /* Reports problems that several nodes may share as one problem, with the names of those nodes. */
-static void shared_problems(const struct view *v, struct json_object *list)
+static void report_multi_node_problems(const struct view *v, struct json_object *list)
 {
     node_set unfenced = 0, full = 0;
     char names[400];
@@ -463,10 +467,10 @@ void view_node_problems(const struct view *v, struct json_object *list)
         const struct node *n = state_node(v->s, id);
 
         if (n != NULL) {
-            additional_problems(v, n, list);
-            state_problem(v, n, list);
+            report_secondary_node_problems(v, n, list);
+            report_node_state_problem(v, n, list);
         }
     }
-    disk_fencing_problems(v, list);
-    shared_problems(v, list);
+    report_disk_fencing_problems(v, list);
+    report_multi_node_problems(v, list);
 }

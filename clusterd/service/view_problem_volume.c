@@ -11,7 +11,8 @@
 #define VMS_NAMED 3 /* further VMs are only counted */
 
 /* Warns about a nearly full volume before its VMs pause. A volume without VMs is not reported. */
-static void nearly_full_problem(const struct view *v, const struct volume *vol, struct json_object *list)
+static void report_nearly_full_volume(const struct view *v, const struct volume *vol,
+                                      struct json_object *list)
 {
     char names[VMS_NAMED * (NAME_SIZE + 2) + 32] = "";
     unsigned vms = 0;
@@ -37,7 +38,8 @@ static void nearly_full_problem(const struct view *v, const struct volume *vol, 
 }
 
 /* Reports an exclusive volume that is mounted on several nodes, or on none (D5). */
-static void exclusive_mount_problem(const struct view *v, const struct volume *vol, struct json_object *list)
+static void report_exclusive_mount_problem(const struct view *v, const struct volume *vol,
+                                           struct json_object *list)
 {
     node_set held = vol->held & ~vol->online;
     char names[400], hint[TEXT_SIZE];
@@ -72,8 +74,8 @@ static void exclusive_mount_problem(const struct view *v, const struct volume *v
 
 /* Describes the effect of a node's lost access to a volume. Suggests manual fencing only if it is possible
  * and the other nodes would keep quorum. */
-static void describe_loss(const struct view *v, const struct volume *vol, const struct node *n,
-                          char what[TEXT_SIZE], char hint[TEXT_SIZE])
+static void describe_volume_access_loss(const struct view *v, const struct volume *vol, const struct node *n,
+                                        char what[TEXT_SIZE], char hint[TEXT_SIZE])
 {
     char why[TEXT_SIZE];
     bool blocked = (vol->lost_long & NODE_BIT(n->id)) != 0 && loss_fence_is_blocked(v->s, &v->world, n, why);
@@ -83,17 +85,18 @@ static void describe_loss(const struct view *v, const struct volume *vol, const 
                     "its VMs on that volume are stalled, and the node is not fenced automatically: %.300s",
                     why);
     } else {
-        loss_describe(v->s, vol, n->id, what);
+        loss_describe_affected_vms(v->s, vol, n->id, what);
     }
     text_format(hint, TEXT_SIZE, "restore the node's connection to the storage; %s %s",
-                blocked && node_is_dispensable(v->s, n, why)
+                blocked && node_can_be_safely_fenced(v->s, n, why)
                     ? "to power the host off, which also stops its other VMs: clusterctl node fence"
                     : "to see what happens next: clusterctl explain node",
                 n->name);
 }
 
 /* Reports each node that has lost access to the volume (D8). */
-static void lost_access_problems(const struct view *v, const struct volume *vol, struct json_object *list)
+static void report_lost_volume_access(const struct view *v, const struct volume *vol,
+                                      struct json_object *list)
 {
     for (node_set left = vol->lost; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
@@ -103,11 +106,12 @@ static void lost_access_problems(const struct view *v, const struct volume *vol,
         if (n->state != NODE_ONLINE && n->state != NODE_JOINING) {
             continue; /* the node's own, more serious problem is reported */
         }
-        if ((vol->id.different & NODE_BIT(id)) != 0 && exclusive_user(v->s, vol, id) == NULL) {
-            continue; /* wrong_storage_problem() reports the cause and the remedy */
+        if ((vol->id.different & NODE_BIT(id)) != 0 &&
+            exclusive_find_vm_using_volume(v->s, vol, id) == NULL) {
+            continue; /* report_wrong_volume_storage() reports the cause and the remedy */
         }
         (void)view_local_time(vol->lost_ms[id], since);
-        describe_loss(v, vol, n, what, hint);
+        describe_volume_access_loss(v, vol, n, what, hint);
         view_put_problem(list, PROBLEM_VOLUME_LOST, vol->name, hint,
                          "node '%s' lost access to volume '%s' at %s; %s%s%s", n->name, vol->name, since,
                          what, vol->error[0] ? ". " : "", vol->error);
@@ -115,7 +119,8 @@ static void lost_access_problems(const struct view *v, const struct volume *vol,
 }
 
 /* Reports a volume whose storage differs between nodes, or is not the expected storage (D9). */
-static void wrong_storage_problem(const struct view *v, const struct volume *vol, struct json_object *list)
+static void report_wrong_volume_storage(const struct view *v, const struct volume *vol,
+                                        struct json_object *list)
 {
     node_set different = vol->id.different;
     char names[400], others[400], hint[TEXT_SIZE];
@@ -139,11 +144,11 @@ static void wrong_storage_problem(const struct view *v, const struct volume *vol
                          "volume '%s' is offline: the nodes see different storage at '%s', and the cluster "
                          "cannot determine which is the right one; no VM starts from this volume",
                          vol->name, vol->source);
-    } else if (volume_verified(vol) != 0) {
+    } else if (volume_verified_nodes(vol) != 0) {
         text_format(hint, sizeof hint,
                     "mount the same storage as on %s (compare /etc/fstab and the storage array's LUN "
                     "mappings); the volume then comes online automatically",
-                    view_names_text(v, volume_verified(vol), others, sizeof others));
+                    view_names_text(v, volume_verified_nodes(vol), others, sizeof others));
         view_put_problem(list, PROBLEM_VOLUME_WRONG_STORAGE, vol->name, hint,
                          "volume '%s' is offline on %s, which %s different storage at '%s' (a snapshot, an "
                          "old mirror or an empty mount point); no VM starts on or migrates to such a node",
@@ -160,12 +165,13 @@ static void wrong_storage_problem(const struct view *v, const struct volume *vol
     }
 }
 
-static void identity_problems(const struct view *v, const struct volume *vol, struct json_object *list)
+static void report_volume_identity_problems(const struct view *v, const struct volume *vol,
+                                            struct json_object *list)
 {
     char names[400];
 
     if (vol->id.different != 0 || vol->id.disputed) {
-        wrong_storage_problem(v, vol, list);
+        report_wrong_volume_storage(v, vol, list);
     }
     for (unsigned i = 0; i < v->s->vms && vol->id.different != 0; i++) {
         const struct vm *vm = v->s->vm[i];
@@ -195,9 +201,9 @@ void view_volume_problems(const struct view *v, struct json_object *list)
         const struct volume *vol = v->s->volume[i];
         node_set missing = volume_missing(v->s, vol) & ~vol->lost & ~vol->id.different & ~vol->online;
 
-        identity_problems(v, vol, list);
-        exclusive_mount_problem(v, vol, list);
-        lost_access_problems(v, vol, list);
+        report_volume_identity_problems(v, vol, list);
+        report_exclusive_mount_problem(v, vol, list);
+        report_lost_volume_access(v, vol, list);
         if (missing != 0 && !vol->removing) {
             char names[400], hint[TEXT_SIZE];
 
@@ -218,7 +224,7 @@ void view_volume_problems(const struct view *v, struct json_object *list)
         }
         if (vol->online != 0 && volume_has_files(vol) &&
             vol->free_bytes < volume_low_bytes(vol->size_bytes)) {
-            nearly_full_problem(v, vol, list);
+            report_nearly_full_volume(v, vol, list);
         }
     }
 }

@@ -35,23 +35,24 @@ void view_put(struct json_object *o, const char *key, struct json_object *value)
 }
 
 /* Adds a member without copying its key, because a status has thousands of keys. */
-static void put_constant(struct json_object *o, const char *key, struct json_object *value)
+static void put_member_with_constant_key(struct json_object *o, const char *key, struct json_object *value)
 {
     (void)json_object_object_add_ex(o, key, value, JSON_C_OBJECT_KEY_IS_CONSTANT);
 }
 
 void view_put_int(struct json_object *o, const char *key, uint64_t value)
 {
-    put_constant(o, key, json_object_new_int64(value > INT64_MAX ? INT64_MAX : (int64_t)value));
+    put_member_with_constant_key(o, key,
+                                 json_object_new_int64(value > INT64_MAX ? INT64_MAX : (int64_t)value));
 }
 
 void view_put_bool(struct json_object *o, const char *key, bool value)
 {
-    put_constant(o, key, json_object_new_boolean(value));
+    put_member_with_constant_key(o, key, json_object_new_boolean(value));
 }
 
 /* Returns the length of the UTF-8 character at p, or 0 if it is invalid. */
-static size_t utf8_length(const unsigned char *p)
+static size_t utf8_character_length(const unsigned char *p)
 {
     size_t n;
 
@@ -97,7 +98,7 @@ struct json_object *view_text(const char *text, size_t len)
     memcpy(copy, text, len);
     memset(copy + len, 0, 4);
     for (size_t i = 0, n; i < len; i += n) {
-        n = utf8_length(copy + i);
+        n = utf8_character_length(copy + i);
         if (n == 0 || i + n > len || (copy[i] < 0x20 && copy[i] != '\n' && copy[i] != '\t') ||
             copy[i] == 0x7f) {
             n = 1;
@@ -112,7 +113,7 @@ struct json_object *view_text(const char *text, size_t len)
 /* An empty string becomes null. */
 void view_put_text(struct json_object *o, const char *key, const char *value)
 {
-    put_constant(o, key, value && *value ? view_text(value, strlen(value)) : NULL);
+    put_member_with_constant_key(o, key, value && *value ? view_text(value, strlen(value)) : NULL);
 }
 
 /* 0 becomes null. IDs are JSON strings, because clients treat them as opaque names. */
@@ -157,12 +158,12 @@ struct json_object *view_node_names(const struct view *v, node_set set)
     return names;
 }
 
-static void put_choices(struct json_object *o, const struct field *f, uint32_t value)
+static void put_choice_field_as_text(struct json_object *o, const struct field *f, uint32_t value)
 {
     char text[TEXT_SIZE], word[NAME_SIZE];
     struct json_object *list;
 
-    choices_text(f->arg.choices, f->arg.many ? value : UINT32_C(1) << value, text);
+    choices_format(f->arg.choices, f->arg.many ? value : UINT32_C(1) << value, text);
     if (!f->arg.many) {
         view_put_text(o, field_name(f), text);
         return;
@@ -171,22 +172,22 @@ static void put_choices(struct json_object *o, const struct field *f, uint32_t v
     for (const char *at = text; list_next(&at, word);) {
         append_text(list, word);
     }
-    put_constant(o, field_name(f), list);
+    put_member_with_constant_key(o, field_name(f), list);
 }
 
 static void put_field(const struct view *v, struct json_object *o, const struct field *f, const void *object)
 {
     const char *key = field_name(f);
-    uint64_t value = f->storage != STORED_TEXT ? field_number(f, object) : 0;
+    uint64_t value = f->storage != STORED_TEXT ? field_get_number(f, object) : 0;
 
     if (f->storage == STORED_TEXT) {
         view_put_text(o, key, (const char *)object + f->offset);
     } else if (f->storage == STORED_BOOL) {
         view_put_bool(o, key, value != 0);
     } else if (f->arg.type == ARG_WORD) {
-        put_choices(o, f, (uint32_t)value);
+        put_choice_field_as_text(o, f, (uint32_t)value);
     } else if (f->arg.type == ARG_NODES) {
-        put_constant(o, key, view_node_names(v, value));
+        put_member_with_constant_key(o, key, view_node_names(v, value));
     } else if (f->arg.type == ARG_TIME) {
         view_put_time(o, key, (int64_t)value);
     } else if (f->arg.type == ARG_OP || f->arg.type == ARG_RULE) {

@@ -24,12 +24,12 @@ static unsigned count_voting_nodes(const struct journal_status *j)
     return n;
 }
 
-static node_set witness_writers(const struct view *v)
+static node_set nodes_writing_to_witness(const struct view *v)
 {
     return v->shell != NULL ? shell_witness_writers(v->shell) : 0;
 }
 
-static struct json_object *member_object(const struct view *v, const struct journal_peer_status *p)
+static struct json_object *quorum_member_to_json(const struct view *v, const struct journal_peer_status *p)
 {
     struct json_object *o = json_object_new_object();
 
@@ -63,7 +63,7 @@ static const char *witness_state(const struct journal_status *j, bool here)
     return here ? "joining" : "missing";
 }
 
-static struct json_object *witness_object(const struct view *v, const struct journal_status *j)
+static struct json_object *witness_status_to_json(const struct view *v, const struct journal_status *j)
 {
     const struct witness *w = &v->s->witness;
     struct journal_witness_status s = {0};
@@ -87,7 +87,7 @@ static struct json_object *witness_object(const struct view *v, const struct jou
     view_put_time(o, "since", w->since_ms);
     view_put_text(o, "state", w->removing ? "removing" : witness_state(j, s.here));
     view_put_text(o, "problem", err.msg[0] != '\0' ? err.msg : slow);
-    view_put(o, "heartbeats", view_node_names(v, witness_writers(v)));
+    view_put(o, "heartbeats", view_node_names(v, nodes_writing_to_witness(v)));
     return o;
 }
 
@@ -125,8 +125,8 @@ static node_set nodes_without_witness(const struct view *v, const struct journal
 {
     for (size_t i = 0; i < j->n_peers && v->quorate; i++) {
         if (is_witness(&j->peers[i]) && j->peers[i].member.votes > 0 && j->peers[i].present &&
-            (witness_writers(v) & NODE_BIT(j->node)) != 0) { /* this node has begun writing to it */
-            return view_nodes_online(v->s) & v->world.present & ~witness_writers(v);
+            (nodes_writing_to_witness(v) & NODE_BIT(j->node)) != 0) { /* this node has begun writing to it */
+            return view_nodes_online(v->s) & v->world.present & ~nodes_writing_to_witness(v);
         }
     }
     return 0;
@@ -221,12 +221,12 @@ struct json_object *view_quorum(const struct view *v)
     if (j != NULL && v->journal != NULL) {
         journal_status(v->journal, j);
         for (size_t i = 0; i < j->n_peers; i++) {
-            append_json(list, member_object(v, &j->peers[i]));
+            append_json(list, quorum_member_to_json(v, &j->peers[i]));
         }
         view_put_text(o, "role", journal_role_name(j->role));
     }
     view_put_time(o, "time", v->s->time_ms);
-    view_put(o, "witness", j != NULL ? witness_object(v, j) : NULL);
+    view_put(o, "witness", j != NULL ? witness_status_to_json(v, j) : NULL);
     view_put(o, "members", list);
     if (j != NULL) {
         put_failure_tolerance(o, v, j);

@@ -11,25 +11,26 @@ static void collect_secrets(const struct state *s, struct buf *list)
 {
     for (unsigned i = 0; i < s->fences; i++) {
         for (unsigned k = 0; k < s->fence[i]->params; k++) {
-            secret_collect(list, SECRET_FENCE, s->fence[i]->param[k].key, s->fence[i]->param[k].value);
+            secret_collect_from_param(list, SECRET_FENCE, s->fence[i]->param[k].key,
+                                      s->fence[i]->param[k].value);
         }
     }
     for (unsigned i = 0; i < s->alerts; i++) {
         const struct alert *al = s->alert[i];
 
         for (unsigned k = 0; k < al->params; k++) {
-            secret_collect(list, SECRET_ALERT, al->param[k].key, al->param[k].value);
+            secret_collect_from_param(list, SECRET_ALERT, al->param[k].key, al->param[k].value);
         }
         if (al->program[0] != '\0') {
-            secret_collect(list, SECRET_ALERT, "recipient", al->recipient);
+            secret_collect_from_param(list, SECRET_ALERT, "recipient", al->recipient);
         }
     }
     for (unsigned i = 0; i < s->volumes; i++) {
-        secret_collect_agents(list, s->volume[i]->agents);
+        secret_collect_from_agents(list, s->volume[i]->agents);
     }
 }
 
-static const char *member_text(struct json_object *o, const char *key)
+static const char *json_member_text_or_empty(struct json_object *o, const char *key)
 {
     const char *text = get_text(o, key);
 
@@ -38,29 +39,29 @@ static const char *member_text(struct json_object *o, const char *key)
 
 /* Masks only agent output, which is a whole "error" value or the part of a message after the first colon.
  * The rest is clusterd's known wording, where a mask would reveal the secret. */
-static void mask_message(struct json_object *o, const char *key, const struct buf *list,
-                         char text[MESSAGE_SIZE])
+static void mask_secrets_in_message(struct json_object *o, const char *key, const struct buf *list,
+                                    char text[MESSAGE_SIZE])
 {
     char *output;
 
     secret_mask_command(text, MESSAGE_SIZE);
     output = strcmp(key, "error") == 0 ? text : strstr(text, ": ");
-    if (output != NULL && member_text(o, "vm")[0] == '\0') {
-        secret_scrub(list, output, MESSAGE_SIZE - (size_t)(output - text));
+    if (output != NULL && json_member_text_or_empty(o, "vm")[0] == '\0') {
+        secret_mask_listed_values(list, output, MESSAGE_SIZE - (size_t)(output - text));
     }
 }
 
 /* Masks a long text, such as that of `explain`, one line at a time. Each line is a message. */
-static void mask_lines(struct json_object *o, const char *key, const struct buf *list)
+static void mask_secrets_in_each_line(struct json_object *o, const char *key, const struct buf *list)
 {
     struct buf masked = BUF_INIT;
 
-    for (const char *line = member_text(o, key); *line != '\0';) {
+    for (const char *line = json_member_text_or_empty(o, key); *line != '\0';) {
         size_t len = strcspn(line, "\n"), newline = line[len] == '\n';
         char text[MESSAGE_SIZE];
 
         (void)snprintf(text, sizeof text, "%.*s", (int)len, line);
-        mask_message(o, key, list, text);
+        mask_secrets_in_message(o, key, list, text);
         buf_raw(&masked, text, strlen(text));
         buf_raw(&masked, "\n", newline);
         line += len + newline;
@@ -71,16 +72,16 @@ static void mask_lines(struct json_object *o, const char *key, const struct buf 
 }
 
 /* Returns true if the member may have changed. */
-static bool mask_member(struct json_object *o, const char *key, const struct buf *list)
+static bool mask_secrets_in_json_member(struct json_object *o, const char *key, const struct buf *list)
 {
     char text[MESSAGE_SIZE];
 
-    if ((size_t)snprintf(text, sizeof text, "%s", member_text(o, key)) >= sizeof text) {
-        mask_lines(o, key, list);
+    if ((size_t)snprintf(text, sizeof text, "%s", json_member_text_or_empty(o, key)) >= sizeof text) {
+        mask_secrets_in_each_line(o, key, list);
         return true;
     }
-    mask_message(o, key, list, text);
-    if (strcmp(text, member_text(o, key)) == 0) {
+    mask_secrets_in_message(o, key, list, text);
+    if (strcmp(text, json_member_text_or_empty(o, key)) == 0) {
         return false;
     }
     put_text(o, key, text);
@@ -93,19 +94,19 @@ static bool event_matches_search(struct json_object *o, const char *search)
     bool found = false;
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        found = found || strcasestr(member_text(o, keys[i]), search) != NULL;
+        found = found || strcasestr(json_member_text_or_empty(o, keys[i]), search) != NULL;
     }
     return found;
 }
 
-static bool mask_messages(struct json_object *o, const struct buf *list)
+static bool mask_secrets_in_message_members(struct json_object *o, const struct buf *list)
 {
     static const char *const keys[] = {"text", "why", "error", "waits", "reason"};
     bool changed = false;
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         if (json_object_is_type(json_object_object_get(o, keys[i]), json_type_string)) {
-            changed = mask_member(o, keys[i], list) || changed;
+            changed = mask_secrets_in_json_member(o, keys[i], list) || changed;
         }
     }
     return changed;
@@ -113,18 +114,19 @@ static bool mask_messages(struct json_object *o, const struct buf *list)
 
 /* Returns true for parts of the response that describe VMs. They are skipped, because they are large and
  * VM agents get no secrets. */
-static bool describes_vms(struct json_object *o, const char *key)
+static bool json_member_describes_vms(struct json_object *o, const char *key)
 {
-    return strcmp(key, "vms") == 0 || (strcmp(key, "blockers") == 0 && member_text(o, "vm")[0] != '\0');
+    return strcmp(key, "vms") == 0 ||
+           (strcmp(key, "blockers") == 0 && json_member_text_or_empty(o, "vm")[0] != '\0');
 }
 
 /* Masks a JSON value recursively. Returns false if the value must be removed from its array. */
 /* NOLINTNEXTLINE(misc-no-recursion): as deep as our own answers */
-static bool mask_all(struct json_object *value, const struct buf *list, const char *search)
+static bool mask_and_filter_json_tree(struct json_object *value, const struct buf *list, const char *search)
 {
     if (json_object_is_type(value, json_type_array)) {
         for (size_t i = json_object_array_length(value); i-- > 0;) {
-            if (!mask_all(json_object_array_get_idx(value, i), list, search)) {
+            if (!mask_and_filter_json_tree(json_object_array_get_idx(value, i), list, search)) {
                 (void)json_object_array_del_idx(value, i, 1);
             }
         }
@@ -134,11 +136,12 @@ static bool mask_all(struct json_object *value, const struct buf *list, const ch
     }
     JSON_EACH(value, it)
     {
-        if (!describes_vms(value, json_object_iter_peek_name(&it))) {
-            (void)mask_all(json_object_iter_peek_value(&it), list, search);
+        if (!json_member_describes_vms(value, json_object_iter_peek_name(&it))) {
+            (void)mask_and_filter_json_tree(json_object_iter_peek_value(&it), list, search);
         }
     }
-    return !mask_messages(value, list) || search == NULL || event_matches_search(value, search);
+    return !mask_secrets_in_message_members(value, list) || search == NULL ||
+           event_matches_search(value, search);
 }
 
 void view_mask_secrets(const struct view *v, struct json_object *answer, const char *search)
@@ -146,6 +149,6 @@ void view_mask_secrets(const struct view *v, struct json_object *answer, const c
     struct buf list = BUF_INIT;
 
     collect_secrets(v->s, &list);
-    (void)mask_all(answer, &list, search);
+    (void)mask_and_filter_json_tree(answer, &list, search);
     buf_fini(&list);
 }

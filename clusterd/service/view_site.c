@@ -7,7 +7,7 @@
 #include "core/site/site.h"
 
 /* Adds the number of VMs replicated to the site, and the oldest time of their last successful boot tests. */
-static void put_sent_replicas(const struct view *v, const struct site *site, struct json_object *o)
+static void put_outgoing_replica_summary(const struct view *v, const struct site *site, struct json_object *o)
 {
     int64_t proven_ms = INT64_MAX;
     unsigned n = 0;
@@ -37,7 +37,7 @@ struct json_object *view_site(const struct view *v, const struct site *site)
     view_put_int(o, "share", site->share);
     view_put_bool(o, "paired", site->peer[0] != '\0' && site->secret[0] == '\0');
     view_put_fields(v, o, &site_type, site);
-    put_sent_replicas(v, site, o);
+    put_outgoing_replica_summary(v, site, o);
     view_put_int(o, "received", site->received);
     view_put_time(o, "received_proven", site->proven_ms);
     return o;
@@ -53,7 +53,7 @@ struct json_object *view_sites(const struct view *v)
     return list;
 }
 
-static const char *replica_state_key(const struct vm_replica *r)
+static const char *replica_state_name(const struct vm_replica *r)
 {
     return r->taken_over  ? "taken-over"
            : r->wish != 0 ? "leaving"
@@ -73,7 +73,7 @@ struct json_object *view_replica(const struct view *v, const struct vm *vm)
     view_put_text(o, "vm", vm->name);
     view_put_text(o, "uuid", vm->uuid);
     view_put_text(o, "site", r->site);
-    view_put_text(o, "state", replica_state_key(r));
+    view_put_text(o, "state", replica_state_name(r));
     view_put_text(o, "text", r->taken_over ? NULL : r->text); /* no cycles run after a failover */
     view_put_time(o, "since", r->since_ms);
     view_put_fields(v, o, &replica_type, r);
@@ -85,7 +85,7 @@ struct json_object *view_replica(const struct view *v, const struct vm *vm)
 }
 
 /* Reports a VM that runs here although it has failed over to the other site (H2). */
-static void both_sites_problem(const struct vm *vm, struct json_object *list)
+static void report_vm_running_at_both_sites(const struct vm *vm, struct json_object *list)
 {
     char hint[4 * NAME_SIZE + 160];
 
@@ -98,7 +98,7 @@ static void both_sites_problem(const struct vm *vm, struct json_object *list)
                      vm->replica->site);
 }
 
-static void replica_problem(const struct vm *vm, struct json_object *list)
+static void report_replica_problem(const struct vm *vm, struct json_object *list)
 {
     const struct vm_replica *r = vm->replica;
     bool unproven = r->health == REPLICA_UNPROVEN;
@@ -111,7 +111,7 @@ static void replica_problem(const struct vm *vm, struct json_object *list)
                      vm->name, r->site, r->text);
 }
 
-static void site_problems(const struct view *v, struct json_object *list)
+static void report_site_problems(const struct view *v, struct json_object *list)
 {
     for (unsigned i = 0; i < v->s->sites; i++) {
         const struct site *site = v->s->site[i];
@@ -130,7 +130,7 @@ void view_replica_problems(const struct view *v, struct json_object *list)
 {
     char hint[NAME_SIZE + 40];
 
-    site_problems(v, list);
+    report_site_problems(v, list);
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
         const struct vm_replica *r = vm->replica;
@@ -139,14 +139,14 @@ void view_replica_problems(const struct view *v, struct json_object *list)
             continue;
         }
         if (r->taken_over && vm->claims != 0) {
-            both_sites_problem(vm, list);
+            report_vm_running_at_both_sites(vm, list);
         } else if (vm_is_failing_over(vm) && r->health == REPLICA_FAILED) {
             (void)snprintf(hint, sizeof hint, "clusterctl explain vm %s", vm->name);
             view_put_problem(list, PROBLEM_SITE_FAILOVER_STUCK, vm->name, hint,
                              "the failover of VM '%s' to site '%s' has not completed: %s (H1)", vm->name,
                              r->site, r->text);
         } else if (!r->taken_over && !r->paused && r->health >= REPLICA_BEHIND) {
-            replica_problem(vm, list);
+            report_replica_problem(vm, list);
         }
     }
 }

@@ -39,7 +39,7 @@ static const char *job_node_name(const struct state *s, const struct job *j)
     return n != NULL ? n->name : "?";
 }
 
-static void find_deadline(void *ctx, const struct deadline *d)
+static void copy_deadline_if_matching(void *ctx, const struct deadline *d)
 {
     struct deadline *wanted = ctx;
 
@@ -55,7 +55,7 @@ static void format_job_deadline(const struct state *s, const struct op *op, cons
     struct deadline d = {.kind = DL_JOB, .id = j->id, .ms = j->timeout_ms};
     char at[32];
 
-    core_deadlines(s, find_deadline, &d);
+    core_deadlines(s, copy_deadline_if_matching, &d);
     if (op->job_ms != 0 && view_local_time(op->job_ms + d.ms, at)) {
         (void)snprintf(out, 48, "by %s", at);
     } else {
@@ -76,12 +76,12 @@ static const char *why_not_interruptible(const struct view *v, const struct op *
     bool post_copy = j->kind == JOB_MIGRATE && v->shell != NULL &&
                      progress_is_post_copy(shell_progress_live(v->shell, op->id));
 
-    return why[post_copy ? CANCEL_AWAITS_POST_COPY : cancel_effect_on(v->s, j)];
+    return why[post_copy ? CANCEL_AWAITS_POST_COPY : cancel_effect_on_job(v->s, j)];
 }
 
 /* ---- cancelled operations ---- */
 
-static unsigned count_open_children(const struct state *s, const struct op *op, int64_t *last_end_ms)
+static unsigned count_unfinished_child_ops(const struct state *s, const struct op *op, int64_t *last_end_ms)
 {
     unsigned n = 0;
 
@@ -99,7 +99,7 @@ void view_put_cancelling(const struct view *v, const struct op *op, struct json_
     const struct job *j = op->cancel ? job_of_operation(v->s, op) : NULL;
     const char *why = j != NULL ? why_not_interruptible(v, op, j) : NULL;
     int64_t unused = 0;
-    unsigned parts = op->cancel ? count_open_children(v->s, op, &unused) : 0;
+    unsigned parts = op->cancel ? count_unfinished_child_ops(v->s, op, &unused) : 0;
     char text[TEXT_SIZE], end[48];
 
     if (why != NULL) {
@@ -130,7 +130,7 @@ struct scan {
     int64_t turn_ms; /* the last time that other work could have delayed a queued operation */
 };
 
-static struct scan scan_begin(const struct state *s)
+static struct scan begin_stall_scan(const struct state *s)
 {
     struct scan scan = {0, 0};
     struct timespec now;
@@ -175,7 +175,7 @@ static int64_t stalled_since(const struct view *v, const struct scan *scan, cons
     if (op->kind == OP_DRAIN || op->kind == OP_FENCE || op->kind == OP_NODE_ADD || op->kind == OP_ROLLING) {
         return 0;
     }
-    if (count_open_children(v->s, op, &since) != 0) {
+    if (count_unfinished_child_ops(v->s, op, &since) != 0) {
         return 0;
     }
     j = op->state == OPS_RUNNING ? job_of_operation(v->s, op) : NULL;
@@ -192,7 +192,7 @@ static int64_t stalled_since(const struct view *v, const struct scan *scan, cons
 
 unsigned view_stalls(const struct view *v)
 {
-    struct scan scan = scan_begin(v->s);
+    struct scan scan = begin_stall_scan(v->s);
     unsigned n = 0;
 
     for (unsigned i = 0; i < v->s->ops && v->quorate; i++) {
@@ -225,8 +225,8 @@ static void describe_stall(const struct view *v, const struct op *op, const stru
     }
 }
 
-static void stall_problem(const struct view *v, const struct op *op, int64_t since_ms,
-                          struct json_object *list)
+static void report_stalled_operation(const struct view *v, const struct op *op, int64_t since_ms,
+                                     struct json_object *list)
 {
     const struct job *j = job_of_operation(v->s, op);
     const struct node *n = state_node(v->s, op->node);
@@ -255,14 +255,14 @@ static void stall_problem(const struct view *v, const struct op *op, int64_t sin
  * reported separately. */
 void view_stall_problems(const struct view *v, struct json_object *list)
 {
-    struct scan scan = scan_begin(v->s);
+    struct scan scan = begin_stall_scan(v->s);
     unsigned n = 0;
 
     for (unsigned i = 0; i < v->s->ops && v->quorate; i++) {
         int64_t since = stalled_since(v, &scan, &v->s->op[i]);
 
         if (since != 0 && n++ < STALLS_MAX) {
-            stall_problem(v, &v->s->op[i], since, list);
+            report_stalled_operation(v, &v->s->op[i], since, list);
         }
     }
     if (n > STALLS_MAX) {

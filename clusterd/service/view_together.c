@@ -48,7 +48,7 @@ void view_together(const struct view *v, const struct op *op, struct json_object
 {
     struct json_object *names = json_object_new_array(), *parts;
     struct vm *group[RULE_VMS_MAX];
-    unsigned n = together_vms(v->s, op, group);
+    unsigned n = together_list_vms(v->s, op, group);
 
     for (unsigned i = 0; i < n; i++) {
         append_text(names, group[i]->name);

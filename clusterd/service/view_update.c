@@ -12,7 +12,7 @@
 #define HINT_SIZE  (NAMES_SIZE + PATH_SIZE + 512)
 #define SHOWN_S    86400 /* how long a failure is shown if no host is left in maintenance */
 
-static node_set held_nodes(const struct state *s)
+static node_set nodes_held_by_update(const struct state *s)
 {
     node_set set = 0;
 
@@ -28,7 +28,7 @@ static void format_update_remedy(const struct view *v, char out[HINT_SIZE])
 {
     static const char *const reboot[] = {"", " --reboot always", " --reboot never"};
     const struct rolling *u = &v->s->rolling;
-    node_set held = held_nodes(v->s);
+    node_set held = nodes_held_by_update(v->s);
     size_t len = (size_t)snprintf(out, HINT_SIZE, "fix the cause, then continue: clusterctl update");
 
     for (node_set left = (u->hosts & ~u->done) | held; left != 0; left &= left - 1) {
@@ -49,10 +49,10 @@ static void format_update_remedy(const struct view *v, char out[HINT_SIZE])
 void view_update_problem(const struct view *v, struct json_object *list)
 {
     const struct rolling *u = &v->s->rolling;
-    node_set held = held_nodes(v->s), untouched = u->hosts & ~u->done & ~held;
+    node_set held = nodes_held_by_update(v->s), untouched = u->hosts & ~u->done & ~held;
     char done[NAMES_SIZE], kept[NAMES_SIZE], rest[NAMES_SIZE], hint[HINT_SIZE];
 
-    if (rolling_op(v->s) != NULL || u->error[0] == '\0' ||
+    if (rolling_unfinished_op(v->s) != NULL || u->error[0] == '\0' ||
         (held == 0 && time(NULL) - u->failed_ms / 1000 > SHOWN_S)) {
         return;
     }
@@ -66,7 +66,7 @@ void view_update_problem(const struct view *v, struct json_object *list)
 }
 
 /* Lists the VM operations of the update's drains. */
-static struct json_object *update_vm_operations(const struct view *v, const struct op *op)
+static struct json_object *list_vm_operations_of_update(const struct view *v, const struct op *op)
 {
     struct json_object *list = json_object_new_array();
 
@@ -80,7 +80,7 @@ static struct json_object *update_vm_operations(const struct view *v, const stru
     return list;
 }
 
-static struct json_object *update_results(const struct view *v)
+static struct json_object *update_results_to_json(const struct view *v)
 {
     const struct rolling *u = &v->s->rolling;
     struct json_object *o = json_object_new_object();
@@ -108,19 +108,19 @@ void view_update(const struct view *v, const struct op *op, struct json_object *
     if (op->id != u->op) { /* the state describes only the last update */
         return;
     }
-    view_put(o, "update", update_results(v));
+    view_put(o, "update", update_results_to_json(v));
     if (op->state == OPS_RUNNING) {
         (void)snprintf(text, sizeof text, "%s%s", u->paused ? "paused after " : "",
                        rolling_table[u->step].activity);
         view_put_text(o, "activity", text);
-        rolling_waits(v->s, &v->world, text);
+        rolling_describe_wait_reason(v->s, &v->world, text);
         view_put_text(o, "waits", text);
-    } else if (op->state > OPS_DONE && (op->state == OPS_FAILED || held_nodes(v->s) != 0)) {
+    } else if (op->state > OPS_DONE && (op->state == OPS_FAILED || nodes_held_by_update(v->s) != 0)) {
         format_update_remedy(v, text);
         view_put_text(o, "remedy", text);
     }
     if (full) {
-        view_put(o, "operations", update_vm_operations(v, op));
+        view_put(o, "operations", list_vm_operations_of_update(v, op));
         view_put(o, "blocked", json_object_new_array());
     }
 }

@@ -29,16 +29,16 @@ static const struct probe_row {
     {NULL, 0, AFTER_INVENTORY},
 };
 
-static void probes_consider(struct shell *sh, enum probe_stage stage)
+static void run_probes_of_stage(struct shell *sh, enum probe_stage stage)
 {
     for (const struct probe_row *row = probes; row->probe != NULL; row++) {
         if (row->stage == stage) {
-            probe_consider(row->probe, &sh->runs, (char *)sh + row->offset);
+            probe_run_if_allowed(row->probe, &sh->runs, (char *)sh + row->offset);
         }
     }
 }
 
-static uint64_t probes_next_ms(const struct shell *sh)
+static uint64_t probes_next_wakeup_ms(const struct shell *sh)
 {
     uint64_t next = NEVER;
 
@@ -52,7 +52,7 @@ static uint64_t probes_next_ms(const struct shell *sh)
     return next;
 }
 
-static void probes_applied(struct shell *sh, const struct event *e)
+static void notify_probes_of_applied_event(struct shell *sh, const struct event *e)
 {
     for (const struct probe_row *row = probes; row->probe != NULL; row++) {
         if (row->probe->applied != NULL) {
@@ -61,7 +61,7 @@ static void probes_applied(struct shell *sh, const struct event *e)
     }
 }
 
-void shell_probe_done(struct shell *sh, struct run *r, const struct run_result *res)
+void shell_dispatch_probe_result(struct shell *sh, struct run *r, const struct run_result *res)
 {
     const struct probe_row *row = probes;
 
@@ -83,23 +83,23 @@ static void probes_fini(struct shell *sh)
 
 /* ---- passing journal changes to the modules ---- */
 
-static void on_applied(void *ctx, const struct event *e, const struct applied *a)
+static void on_event_applied(void *ctx, const struct event *e, const struct applied *a)
 {
     struct shell *sh = ctx;
 
-    counts_consider(&sh->counts);
+    counts_track_coordinator_role(&sh->counts);
     local_state_count_vm_adds(&sh->replica, e);
-    presence_applied(&sh->presence, e, a);
-    inventory_applied(&sh->inventory, e, a);
-    volume_checks_applied(&sh->volume_checks, e, a);
-    volumes_applied(&sh->volumes, e, a);
-    probes_applied(sh, e);
-    intake_applied(&sh->intake, e, a);
-    decider_applied(&sh->decider, e, a);
-    proposals_applied(&sh->proposals, e, a);
+    presence_on_event_applied(&sh->presence, e, a);
+    inventory_on_event_applied(&sh->inventory, e, a);
+    volume_checks_on_event_applied(&sh->volume_checks, e, a);
+    volumes_on_event_applied(&sh->volumes, e, a);
+    notify_probes_of_applied_event(sh, e);
+    intake_on_event_applied(&sh->intake, e, a);
+    decider_on_event_applied(&sh->decider, e, a);
+    proposals_on_event_applied(&sh->proposals, e, a);
     digest_applied(&sh->digest, e);
     if (e->kind == EV_VM_STEP && a->rc == 0) {
-        progress_note_step(&sh->progress, e->id, e->text != NULL ? e->text : "");
+        progress_record_migration_step(&sh->progress, e->id, e->text != NULL ? e->text : "");
     }
 }
 
@@ -112,14 +112,14 @@ static void on_state_replaced(void *ctx)
     digest_on_state_replaced(&sh->digest);
     decider_wake(&sh->decider);
     sh->members.seen = 0;
-    proposals_caught_up(&sh->proposals);
+    proposals_on_state_replaced(&sh->proposals);
 }
 
 static void on_leadership_changed(void *ctx, bool new_term)
 {
     struct shell *sh = ctx;
 
-    counts_consider(&sh->counts);
+    counts_track_coordinator_role(&sh->counts);
     if (new_term) {
         intake_begin_term(&sh->intake);
         sh->decider.decided = 0;
@@ -135,7 +135,7 @@ static void init_journal_modules(struct shell *sh)
 {
     outbox_init(&sh->outbox, &sh->base);
     sh->replica = (struct local_state){
-        .base = &sh->base, .listener = {sh, on_applied, on_state_replaced, on_leadership_changed}};
+        .base = &sh->base, .listener = {sh, on_event_applied, on_state_replaced, on_leadership_changed}};
     sh->progress = (struct progress){.base = &sh->base, .outbox = &sh->outbox};
     sh->presence = (struct presence){
         .base = &sh->base, .local = &sh->replica, .outbox = &sh->outbox, .alone_ms = sh->base.now};
@@ -341,7 +341,7 @@ struct shell *shell_new(const struct shell_config *c, const struct ports *p, str
         err_set(err, RC_NO_MEMORY, "out of memory");
     }
     if (sh->replica.st == NULL || driver_init(&sh->driver, err) != 0 ||
-        persist_start(&sh->persist, load, err) != 0) {
+        persist_load_journal_at_startup(&sh->persist, load, err) != 0) {
         shell_free(sh);
         sh = NULL;
     }
@@ -375,7 +375,7 @@ void shell_free(struct shell *sh)
 
 /* ---- the loop ---- */
 
-bool shell_enter(struct shell *sh)
+bool shell_begin_entry_point(struct shell *sh)
 {
     assert(!sh->busy);
     if (sh->base.failed) {
@@ -386,46 +386,46 @@ bool shell_enter(struct shell *sh)
     return true;
 }
 
-void shell_settle(struct shell *sh)
+void shell_run_pending_work(struct shell *sh)
 {
     bool more = true;
 
     load_update_time(&sh->load);
     for (unsigned turn = 0; turn < TURNS_MAX && more && !sh->base.failed; turn++) {
-        persist_reload(&sh->persist);
-        witness_consider(&sh->witness);
-        driver_tick(&sh->driver);
-        driver_drain(&sh->driver);
-        if (presence_consider(&sh->presence, sh->inventory.failed, sh->persist.error[0] != '\0')) {
+        persist_reload_journal_if_due(&sh->persist);
+        witness_open_or_close_as_needed(&sh->witness);
+        driver_run_journal_timers(&sh->driver);
+        driver_deliver_io_results(&sh->driver);
+        if (presence_refresh_if_due(&sh->presence, sh->inventory.failed, sh->persist.error[0] != '\0')) {
             decider_wake(&sh->decider);
         }
-        fence_prestart_consider(&sh->doubt);
-        digest_consider(&sh->digest);
-        pulse_consider(&sh->pulse);
-        watchdog_consider(&sh->watchdog);       /* arm the watchdog before any VM is started (C2) */
-        fence_probe_consider(&sh->fence_probe); /* cancels its queries before a fence job starts */
+        fence_prestart_for_suspect_nodes(&sh->doubt);
+        digest_resolve_mismatch(&sh->digest);
+        pulse_send_heartbeat_if_due(&sh->pulse);
+        watchdog_update_feed_deadline(&sh->watchdog);    /* arm the watchdog before any VM is started (C2) */
+        fence_probe_query_due_devices(&sh->fence_probe); /* cancels its queries before a fence job starts */
         jobs_start(&sh->jobs);
         jobs_cancel(&sh->jobs);
         jobs_update_bandwidth(&sh->jobs);
-        probes_consider(sh, BEFORE_INVENTORY);
-        inventory_consider(&sh->inventory);
-        probes_consider(sh, AFTER_INVENTORY);
-        volumes_consider(&sh->volumes);
-        volume_checks_consider(&sh->volume_checks);
-        remote_consider(&sh->remote);
-        self_stop_consider(&sh->self_stop);
-        departure_consider(&sh->departure);
+        run_probes_of_stage(sh, BEFORE_INVENTORY);
+        inventory_start_if_due(&sh->inventory);
+        run_probes_of_stage(sh, AFTER_INVENTORY);
+        volumes_check_if_due(&sh->volumes);
+        volume_checks_run_if_due(&sh->volume_checks);
+        remote_expire_requests(&sh->remote);
+        self_stop_enforce_lease(&sh->self_stop);
+        departure_advance_shutdown(&sh->departure);
         status_log_no_quorum(&sh->status);
-        members_consider(&sh->members);
-        arbiter_consider(&sh->arbiter);
-        address_consider(&sh->address);
+        members_sync_with_state(&sh->members);
+        arbiter_advance_tie_break(&sh->arbiter);
+        address_hold_or_release(&sh->address);
         more = proposals_flush(&sh->proposals);
-        more = decider_consider(&sh->decider) || more;
-        more = deadlines_consider(&sh->deadlines) || more;
+        more = decider_make_due_decisions(&sh->decider) || more;
+        more = deadlines_propose_expired(&sh->deadlines) || more;
         more = driver_is_busy(&sh->driver) || more;
     }
     outbox_flush(&sh->outbox);
-    trail_trim(&sh->trail);
+    trail_trim_history(&sh->trail);
     sh->busy = false;
 }
 
@@ -434,29 +434,29 @@ uint64_t shell_next_ms(const struct shell *sh)
     const uint64_t due[] = {
         sh->driver.journal_ms,
         sh->persist.reload_ms,
-        witness_next_ms(&sh->witness),
+        witness_next_wakeup_ms(&sh->witness),
         sh->outbox.retry_ms,
         sh->trail.trim_ms,
-        proposals_next_ms(&sh->proposals),
-        decider_next_ms(&sh->decider),
-        deadlines_next_ms(&sh->deadlines),
-        inventory_next_ms(&sh->inventory),
-        probes_next_ms(sh),
-        fence_probe_next_ms(&sh->fence_probe),
-        volumes_next_ms(&sh->volumes),
-        volume_checks_next_ms(&sh->volume_checks),
-        remote_next_ms(&sh->remote),
-        pulse_next_ms(&sh->pulse),
-        self_stop_next_ms(&sh->self_stop),
-        watchdog_next_ms(&sh->watchdog),
-        digest_next_ms(&sh->digest),
-        status_next_ms(&sh->status),
-        members_next_ms(&sh->members),
-        arbiter_next_ms(&sh->arbiter),
-        address_next_ms(&sh->address),
-        presence_next_ms(&sh->presence),
-        fence_prestart_next_ms(&sh->doubt),
-        departure_next_ms(&sh->departure),
+        proposals_next_wakeup_ms(&sh->proposals),
+        decider_next_wakeup_ms(&sh->decider),
+        deadlines_next_wakeup_ms(&sh->deadlines),
+        inventory_next_wakeup_ms(&sh->inventory),
+        probes_next_wakeup_ms(sh),
+        fence_probe_next_wakeup_ms(&sh->fence_probe),
+        volumes_next_wakeup_ms(&sh->volumes),
+        volume_checks_next_wakeup_ms(&sh->volume_checks),
+        remote_next_wakeup_ms(&sh->remote),
+        pulse_next_wakeup_ms(&sh->pulse),
+        self_stop_next_wakeup_ms(&sh->self_stop),
+        watchdog_next_wakeup_ms(&sh->watchdog),
+        digest_next_wakeup_ms(&sh->digest),
+        status_next_wakeup_ms(&sh->status),
+        members_next_wakeup_ms(&sh->members),
+        arbiter_next_wakeup_ms(&sh->arbiter),
+        address_next_wakeup_ms(&sh->address),
+        presence_next_wakeup_ms(&sh->presence),
+        fence_prestart_next_wakeup_ms(&sh->doubt),
+        departure_next_wakeup_ms(&sh->departure),
     };
     uint64_t next = NEVER;
 

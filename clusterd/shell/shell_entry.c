@@ -18,7 +18,7 @@ void shell_view(struct shell *sh, node_set present, node_set ring, bool quorate,
     struct journal_event ev = {.type = JOURNAL_EV_VIEW};
     uint32_t nodes[NODES_MAX];
 
-    if (!shell_enter(sh)) {
+    if (!shell_begin_entry_point(sh)) {
         return;
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -36,7 +36,7 @@ void shell_view(struct shell *sh, node_set present, node_set ring, bool quorate,
     sh->members.seen = 0;
     decider_wake(&sh->decider);
     driver_feed(&sh->driver, &ev, NULL);
-    shell_settle(sh);
+    shell_run_pending_work(sh);
 }
 
 /* Dispatches a shell message by type. Returns false if it is malformed. */
@@ -53,7 +53,7 @@ static bool dispatch_shell_message(struct shell *sh, uint32_t from, uint8_t type
         n = rd_u32(r); /* the coordinator that it is addressed to */
         event = rd_blob(r, &len);
         if (rd_done(r) && n == sh->base.cfg.self) {
-            intake_accept(&sh->intake, from, event, len);
+            intake_accept_proposal(&sh->intake, from, event, len);
         }
         return rd_done(r);
     case SHELL_PROGRESS:
@@ -62,7 +62,7 @@ static bool dispatch_shell_message(struct shell *sh, uint32_t from, uint8_t type
         if (!rd_done(r) || n > 1000000) {
             return false;
         }
-        progress_note(&sh->progress, op, n / 1e6, false);
+        progress_record_fraction(&sh->progress, op, n / 1e6, false);
         return true;
     case SHELL_BYTES:
         op = rd_u64(r);
@@ -72,7 +72,7 @@ static bool dispatch_shell_message(struct shell *sh, uint32_t from, uint8_t type
             return false;
         }
         if (from != sh->base.cfg.self) { /* the sender already has it from its agent */
-            progress_note_bytes(&sh->progress, op, remaining, total, false);
+            progress_record_bytes(&sh->progress, op, remaining, total, false);
         }
         return true;
     case SHELL_PASS:
@@ -83,7 +83,7 @@ static bool dispatch_shell_message(struct shell *sh, uint32_t from, uint8_t type
             return false;
         }
         if (from != sh->base.cfg.self) {
-            progress_note_pass(&sh->progress, op, total, n, false);
+            progress_record_migration_pass(&sh->progress, op, total, n, false);
         }
         return true;
     case SHELL_OBSERVE:
@@ -96,7 +96,7 @@ static bool dispatch_shell_message(struct shell *sh, uint32_t from, uint8_t type
     case SHELL_STORAGE:
         rd_str(r, volume, sizeof volume);
         if (rd_done(r)) {
-            deadlines_storage_is_back(&sh->deadlines, from, volume);
+            deadlines_retry_volume_now(&sh->deadlines, from, volume);
         }
         return rd_done(r);
     case SHELL_PULSE:
@@ -109,7 +109,7 @@ static bool dispatch_shell_message(struct shell *sh, uint32_t from, uint8_t type
         sh->decider.dirty = true; /* a migration that waits for a slot may now prefer another target */
         return load_on_message(&sh->load, from, r);
     case SHELL_DIGEST:
-        return digest_message(&sh->digest, from, r);
+        return digest_on_message(&sh->digest, from, r);
     default:
         return false;
     }
@@ -164,7 +164,7 @@ uint64_t shell_observer_answer(uint32_t self, uint64_t session, const void *data
 
     rd_init(&r, data, len);
     return rd_u8(&r) == SHELL_PULSE && rd_u8(&r) == SHELL_MESSAGE_FORMAT
-               ? pulse_coordinator_answer(&r, self, session)
+               ? pulse_parse_coordinator_answer(&r, self, session)
                : 0;
 }
 
@@ -172,7 +172,7 @@ void shell_message(struct shell *sh, uint32_t from, const void *data, size_t len
 {
     struct journal_event ev = {.type = JOURNAL_EV_MESSAGE, .more = true};
 
-    if (!shell_enter(sh)) {
+    if (!shell_begin_entry_point(sh)) {
         return;
     }
     presence_note_message(&sh->presence, from);
@@ -188,9 +188,9 @@ void shell_message(struct shell *sh, uint32_t from, const void *data, size_t len
         handle_shell_message(sh, from, data, len);
     }
     /* Update the lease after every message, because the next one may end the term (S2). */
-    self_stop_consider(&sh->self_stop);
+    self_stop_enforce_lease(&sh->self_stop);
     if (sh->persist.answers > 0) { /* pending disk results must be handled before the next message */
-        shell_settle(sh);
+        shell_run_pending_work(sh);
     } else {
         sh->driver.unsettled = true;
         sh->busy = false;
@@ -204,18 +204,18 @@ void shell_message(struct shell *sh, uint32_t from, const void *data, size_t len
 static void handle_inventory_result(struct shell *sh, const struct run_result *res)
 {
     struct listing found = {0};
-    int rc = inventory_done(&sh->inventory, res, &found);
+    int rc = inventory_parse_agent_result(&sh->inventory, res, &found);
 
     self_stop_on_inventory(&sh->self_stop, rc == 0 ? &found : NULL);
-    inventory_report(&sh->inventory, &found);
+    inventory_report_to_cluster(&sh->inventory, &found);
     listing_fini(&found);
 }
 
-static void run_done(struct shell *sh, struct run *r, const struct run_result *res)
+static void dispatch_agent_result(struct shell *sh, struct run *r, const struct run_result *res)
 {
     if (r->uuid[0] != '\0' && res->started) {
         /* Report definition changes before the job's result, which may allow the VM to start again. */
-        r->told = follow_report_changes(&sh->follow, r, res->output) == 0 || r->told;
+        r->told = follow_report_definition_changes(&sh->follow, r, res->output) == 0 || r->told;
     }
     images_on_agent_done(&sh->images, r, res);
     switch (r->purpose) {
@@ -225,48 +225,49 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
     case RUN_LOOK:
     case RUN_STATUS:
     case RUN_LAST_SYNC:
-        jobs_done(&sh->jobs, r, res);
+        jobs_on_agent_done(&sh->jobs, r, res);
         break;
     case RUN_FENCE_PROBE:
-        fence_probe_done(&sh->fence_probe, r, res);
+        fence_probe_on_agent_done(&sh->fence_probe, r, res);
         break;
     case RUN_ARBITER:
-        arbiter_done(&sh->arbiter, r, res);
+        arbiter_on_fence_agent_done(&sh->arbiter, r, res);
         break;
     case RUN_INVENTORY:
         run_free(&sh->runs, r);
         handle_inventory_result(sh, res);
         break;
     case RUN_RECEIVE:
-        jobs_preload_done(&sh->jobs, r, res);
+        jobs_on_preload_done(&sh->jobs, r, res);
         break;
     case RUN_ADOPT:
-        inventory_adopted(&sh->inventory, r, res);
+        inventory_on_vm_adoption_done(&sh->inventory, r, res);
         break;
     case RUN_FOLLOW:
-        follow_done(&sh->follow, r, res);
+        follow_on_comparison_done(&sh->follow, r, res);
         break;
     case RUN_FIRMWARE:
-        firmware_done(&sh->firmware, r, res);
-        inventory_request(&sh->inventory, true); /* the VM's first start may be waiting for this inventory */
+        firmware_on_copy_done(&sh->firmware, r, res);
+        inventory_request_refresh(&sh->inventory,
+                                  true); /* the VM's first start may be waiting for this inventory */
         break;
     case RUN_SYNC:
-        if (writes_synced(&sh->writes, r, res)) {
-            inventory_request(&sh->inventory, true);
+        if (writes_handle_flush_result(&sh->writes, r, res)) {
+            inventory_request_refresh(&sh->inventory, true);
         }
         run_free(&sh->runs, r);
         break;
     case RUN_VOLUME:
         if (res->started && !res->timed_out && res->code == 0) {
-            app_checks_volume_works(&sh->app_checks, r->job.subject);
+            app_checks_mark_volume_healthy(&sh->app_checks, r->job.subject);
         }
-        volumes_done(&sh->volumes, r, res);
+        volumes_on_monitor_done(&sh->volumes, r, res);
         break;
     case RUN_VERIFY:
-        volume_checks_done(&sh->volume_checks, r, res);
+        volume_checks_on_agent_done(&sh->volume_checks, r, res);
         break;
     case RUN_SEEK:
-        volumes_poll_done(&sh->volumes, r, res);
+        volumes_on_storage_poll_done(&sh->volumes, r, res);
         break;
     case RUN_PLACES:
     case RUN_IMAGES:
@@ -276,13 +277,13 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
     case RUN_LIBVIRT:
     case RUN_PROCESSORS:
     case RUN_LOAD:
-        shell_probe_done(sh, r, res);
+        shell_dispatch_probe_result(sh, r, res);
         break;
     case RUN_HOST:
-        remote_done(&sh->remote, r, res);
+        remote_on_program_done(&sh->remote, r, res);
         break;
     case RUN_SELF_STOP:
-        self_stop_done(&sh->self_stop, r, res);
+        self_stop_on_agent_done(&sh->self_stop, r, res);
         break;
     }
 }
@@ -291,14 +292,14 @@ void shell_run_done(struct shell *sh, uint64_t id, const struct run_result *res)
 {
     struct run *r;
 
-    if (!shell_enter(sh)) {
+    if (!shell_begin_entry_point(sh)) {
         return;
     }
     r = run_find(&sh->runs, id);
     if (r != NULL) {
-        run_done(sh, r, res);
+        dispatch_agent_result(sh, r, res);
     }
-    shell_settle(sh);
+    shell_run_pending_work(sh);
 }
 
 /* Reports to all nodes a step that the agent took to make a live migration converge. */
@@ -309,14 +310,14 @@ static void report_migration_step(struct shell *sh, const struct run *r, const c
     if (sh->replica.st->level < event_level(EV_VM_STEP)) {
         return;
     }
-    if (propose_about(&sh->proposals, r->job.subject, &e, text) != 0) {
+    if (propose_event_about_subject(&sh->proposals, r->job.subject, &e, text) != 0) {
         base_log(&sh->base, LOG_L_WARNING, "VM '%s': %s", r->job.subject, text);
     }
 }
 
 /* Parses a progress line: "0.42 remaining=BYTES total=BYTES dirty=BYTES pass=N", where the fields after
  * the fraction are optional, or "step: TEXT" for a live migration. */
-static void run_progress(struct shell *sh, const struct run *r, const char *text)
+static void handle_agent_progress_line(struct shell *sh, const struct run *r, const char *text)
 {
     static const char step[] = "step: ";
     uint64_t op = r->job.op, remaining, total, dirty;
@@ -332,38 +333,38 @@ static void run_progress(struct shell *sh, const struct run *r, const char *text
     if (end == text || !(fraction >= 0 && fraction <= 1)) {
         return;
     }
-    progress_note(&sh->progress, op, fraction, true);
+    progress_record_fraction(&sh->progress, op, fraction, true);
     n = sscanf(end, " remaining=%" SCNu64 " total=%" SCNu64 " dirty=%" SCNu64 " pass=%" SCNu32, &remaining,
                &total, &dirty, &pass);
     if (n >= 2 && total != 0 && remaining <= total) {
-        progress_note_bytes(&sh->progress, op, remaining, total, true);
+        progress_record_bytes(&sh->progress, op, remaining, total, true);
     }
     if (n == 4) {
-        progress_note_pass(&sh->progress, op, dirty, pass, true);
+        progress_record_migration_pass(&sh->progress, op, dirty, pass, true);
     }
 }
 
 void shell_run_line(struct shell *sh, uint64_t id, const char *line)
 {
     size_t len = strlen(line);
-    const char *progress = line_value(line, &len, RESULT_progress);
+    const char *progress = line_value_for_key(line, &len, RESULT_progress);
     struct run *r;
 
-    if (progress == NULL || !shell_enter(sh)) {
+    if (progress == NULL || !shell_begin_entry_point(sh)) {
         return;
     }
     r = run_find(&sh->runs, id);
     if (r != NULL && r->job.op != 0) {
-        run_progress(sh, r, progress);
+        handle_agent_progress_line(sh, r, progress);
     }
-    shell_settle(sh);
+    shell_run_pending_work(sh);
 }
 
 void shell_look(struct shell *sh)
 {
-    if (shell_enter(sh)) {
-        inventory_request(&sh->inventory, false);
-        shell_settle(sh);
+    if (shell_begin_entry_point(sh)) {
+        inventory_request_refresh(&sh->inventory, false);
+        shell_run_pending_work(sh);
     }
 }
 
@@ -371,17 +372,17 @@ void shell_look(struct shell *sh)
 
 void shell_witness_opened(struct shell *sh, uint64_t size, const struct err *err)
 {
-    if (shell_enter(sh)) {
-        witness_opened(&sh->witness, size, err);
-        shell_settle(sh);
+    if (shell_begin_entry_point(sh)) {
+        witness_on_open_result(&sh->witness, size, err);
+        shell_run_pending_work(sh);
     }
 }
 
 void shell_witness_done(struct shell *sh, const uint8_t *data, const struct err *err)
 {
-    if (shell_enter(sh)) {
-        witness_done(&sh->witness, data, err);
-        shell_settle(sh);
+    if (shell_begin_entry_point(sh)) {
+        witness_on_io_done(&sh->witness, data, err);
+        shell_run_pending_work(sh);
     }
 }
 
@@ -389,8 +390,8 @@ void shell_witness_done(struct shell *sh, const uint8_t *data, const struct err 
 
 void shell_tick(struct shell *sh)
 {
-    if (shell_enter(sh)) {
-        shell_settle(sh);
+    if (shell_begin_entry_point(sh)) {
+        shell_run_pending_work(sh);
     }
 }
 
@@ -431,7 +432,7 @@ static int submit_command(struct shell *sh, uint64_t request, struct event *e, s
         return err_set(err, RC_BUSY, "this node is busy: %u requests are already queued",
                        sh->proposals.queued);
     }
-    rc = propose(&sh->proposals, e, request);
+    rc = propose_event(&sh->proposals, e, request);
     if (rc != 0) {
         return err_set(err, rc, "%s", rc == RC_BAD_INPUT ? "the command is too long" : "out of memory");
     }
@@ -443,7 +444,7 @@ void shell_command(struct shell *sh, uint64_t request, struct event *e)
     struct err err = ERR_INIT;
     int rc;
 
-    if (!shell_enter(sh)) {
+    if (!shell_begin_entry_point(sh)) {
         err_set(&err, RC_FAILED,
                 "clusterd on this node stopped after a fatal error; see its log (journalctl -u clusterd)");
         rc = RC_FAILED;
@@ -455,7 +456,7 @@ void shell_command(struct shell *sh, uint64_t request, struct event *e)
         sh->base.p.client.answer(sh->base.p.client.ctx, request, rc, &err, 0);
     }
     if (!sh->base.failed) {
-        shell_settle(sh);
+        shell_run_pending_work(sh);
     }
 }
 
@@ -463,13 +464,13 @@ int shell_create(struct shell *sh, struct err *err)
 {
     int rc;
 
-    if (!shell_enter(sh)) {
+    if (!shell_begin_entry_point(sh)) {
         return err_set(
             err, RC_FAILED,
             "clusterd on this node stopped after a fatal error; see its log (journalctl -u clusterd)");
     }
     rc = members_create_cluster(&sh->members, err);
-    shell_settle(sh);
+    shell_run_pending_work(sh);
     return rc;
 }
 
@@ -477,29 +478,29 @@ int shell_force(struct shell *sh, node_set down, node_set alive, const char *by,
 {
     int rc;
 
-    if (!shell_enter(sh)) {
+    if (!shell_begin_entry_point(sh)) {
         return err_set(
             err, RC_FAILED,
             "clusterd on this node stopped after a fatal error; see its log (journalctl -u clusterd)");
     }
     rc = members_force_quorum(&sh->members, down, alive, by, false, err);
-    shell_settle(sh);
+    shell_run_pending_work(sh);
     return rc;
 }
 
 void shell_ask(struct shell *sh, uint64_t request, uint32_t node, const char *action, const char *text,
                uint32_t timeout_ms)
 {
-    if (shell_enter(sh)) {
+    if (shell_begin_entry_point(sh)) {
         remote_send_request(&sh->remote, request, node, action, text, timeout_ms);
-        shell_settle(sh);
+        shell_run_pending_work(sh);
     }
 }
 
 void shell_leave(struct shell *sh)
 {
-    if (shell_enter(sh)) {
+    if (shell_begin_entry_point(sh)) {
         departure_begin(&sh->departure);
-        shell_settle(sh);
+        shell_run_pending_work(sh);
     }
 }

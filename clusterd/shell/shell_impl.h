@@ -93,11 +93,11 @@ struct shell {
     bool newer_said;  /* the alarm about a newer message format was logged (A13) */
 };
 
-/* Each entry point begins with shell_enter(), which returns false if the shell has failed. It ends with
- * shell_settle(), which lets every module do its pending work. */
-bool shell_enter(struct shell *sh);
-void shell_settle(struct shell *sh);
+/* Each entry point begins with shell_begin_entry_point(), which returns false if the shell has failed. It
+ * ends with shell_run_pending_work(), which lets every module do its pending work. */
+bool shell_begin_entry_point(struct shell *sh);
+void shell_run_pending_work(struct shell *sh);
 /* Passes a program's result to the probe that started it. */
-void shell_probe_done(struct shell *sh, struct run *r, const struct run_result *res);
+void shell_dispatch_probe_result(struct shell *sh, struct run *r, const struct run_result *res);
 
 #endif

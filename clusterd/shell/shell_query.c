@@ -36,12 +36,12 @@ const struct journal *shell_journal(const struct shell *sh)
 
 void shell_world(const struct shell *sh, struct world *w)
 {
-    presence_world(&sh->presence, w);
+    presence_get_cluster_health(&sh->presence, w);
 }
 
 bool shell_quorate(const struct shell *sh, char *why, size_t size)
 {
-    return status_quorate(&sh->status, why, size);
+    return status_has_quorum(&sh->status, why, size);
 }
 
 const char *shell_alarm(const struct shell *sh)
@@ -56,7 +56,7 @@ const struct err *shell_odd_quorum(const struct shell *sh)
 
 const char *shell_trail_error(const struct shell *sh)
 {
-    return trail_error(&sh->trail);
+    return trail_history_write_error(&sh->trail);
 }
 
 const struct err *shell_refusal(const struct shell *sh, uint32_t node)
@@ -66,7 +66,7 @@ const struct err *shell_refusal(const struct shell *sh, uint32_t node)
 
 uint32_t shell_slow_ring_ms(const struct shell *sh)
 {
-    return lease_slow_ring_ms(&sh->lease);
+    return lease_ring_timeout_if_too_slow(&sh->lease);
 }
 
 const char *shell_vms_end(const struct shell *sh)
@@ -86,7 +86,7 @@ bool shell_has_arbiter(const struct shell *sh)
 
 bool shell_is_removed(const struct shell *sh)
 {
-    return local_state_is_removed(&sh->replica);
+    return local_state_self_is_removed(&sh->replica);
 }
 
 int64_t shell_gone_ms(const struct shell *sh, uint32_t node)
@@ -101,13 +101,13 @@ node_set shell_witness_writers(const struct shell *sh)
 
 double shell_progress(const struct shell *sh, uint64_t op)
 {
-    return progress_of(&sh->progress, op);
+    return progress_get_fraction(&sh->progress, op);
 }
 
 bool shell_progress_bytes(const struct shell *sh, uint64_t op, uint64_t *remaining, uint64_t *total,
                           uint64_t *rate)
 {
-    struct progress_bytes b = progress_bytes_of(&sh->progress, op);
+    struct progress_bytes b = progress_get_bytes(&sh->progress, op);
 
     *remaining = b.remaining;
     *total = b.total;
@@ -117,12 +117,12 @@ bool shell_progress_bytes(const struct shell *sh, uint64_t op, uint64_t *remaini
 
 int64_t shell_progress_time(const struct shell *sh, uint64_t op)
 {
-    return progress_time_of(&sh->progress, op);
+    return progress_last_advance_ms(&sh->progress, op);
 }
 
 const struct progress_live *shell_progress_live(const struct shell *sh, uint64_t op)
 {
-    return progress_live_of(&sh->progress, op);
+    return progress_get_live_migration(&sh->progress, op);
 }
 
 bool shell_witness(const struct shell *sh, struct journal_witness_status *status, struct err *err)
@@ -137,5 +137,5 @@ bool shell_witness(const struct shell *sh, struct journal_witness_status *status
 
 void shell_tally(const struct shell *sh, struct tally *out)
 {
-    counts_get(&sh->counts, out);
+    counts_get_event_totals(&sh->counts, out);
 }

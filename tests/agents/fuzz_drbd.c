@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(show != NULL);
     memcpy(show, data, size);
     show[size] = '\0';
-    if (drbd_find(show, 0, id, &fenced)) {
+    if (drbd_find_resource_by_minor(show, 0, id, &fenced)) {
         assert(strlen(id) < sizeof id && strncmp(id, "DRBD ", 5) == 0);
     } else {
         assert(!fenced);

@@ -25,7 +25,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     uint8_t block[GROWING_BLOCK] = {0};
     size_t text = size < GROWING_BLOCK - 33 ? size : GROWING_BLOCK - 33;
 
-    assert(growing_header_size(data, size) < (size_t)65 << 20);
+    assert(growing_save_file_header_size(data, size) < (size_t)65 << 20);
     memcpy(block, data, text);
     parse(block);
     hash_hex(hash_bytes(none, block, text), (char *)block + text); /* or nothing behind it is ever read */

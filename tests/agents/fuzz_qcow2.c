@@ -22,8 +22,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     ssize_t written = write(w.fd, data, size);
 
     assert(written == (ssize_t)size);
-    if (qcow2_walk(&w, NULL, 0, NULL) == RC_OK) {
-        (void)qcow2_walk(&w, &(struct range){0, 1 << 20}, 1, NULL);
+    if (qcow2_walk_changed_ranges(&w, NULL, 0, NULL) == RC_OK) {
+        (void)qcow2_walk_changed_ranges(&w, &(struct range){0, 1 << 20}, 1, NULL);
     }
     qcow2_walk_fini(&w);
     (void)close(w.fd);

@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(text != NULL);
     memcpy(text, data, size);
     text[size] = '\0';
-    (void)rbd_lock_holders(text, &clients);
+    (void)rbd_parse_lock_holders(text, &clients);
     for (size_t at = 0; at < clients.len; at += strlen((const char *)clients.data + at) + 1) {
         assert(clients.data[at] != '\0');
     }

@@ -21,10 +21,10 @@ static size_t overlays(const char *disk, const char *other, const char *times)
 
     (void)snprintf(file[0].entry.path, IMAGE_PATH_SIZE, "%s/%s", dir, disk);
     (void)snprintf(file[1].entry.path, IMAGE_PATH_SIZE, "%s/%s", dir, other);
-    assert_int_equal(image_probe(&file[0]), 0);
+    assert_int_equal(image_read_inode_and_mtime(&file[0]), 0);
     backing_cache_open(&cache, dir, times);
-    assert_int_equal(image_set_overlays(&(struct image_set){file, 1}, &(struct image_set){file + 1, 1}, false,
-                                        &cache, &found, NULL),
+    assert_int_equal(image_set_find_overlays(&(struct image_set){file, 1}, &(struct image_set){file + 1, 1},
+                                             false, &cache, &found, NULL),
                      RC_OK);
     return found.n;
 }

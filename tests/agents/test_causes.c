@@ -67,10 +67,10 @@ static void an_internal_error_quotes_kvm(void **unused)
     struct cause c;
 
     (void)unused;
-    cause_of_internal_error(UP FAULT LIBVIRT DOWN "destroyed\n", &c);
+    cause_describe_kvm_internal_error(UP FAULT LIBVIRT DOWN "destroyed\n", &c);
     assert_string_equal(c.text, "the guest crashed with a KVM internal error; QEMU's log says: "
                                 "KVM internal error. Suberror: 1");
-    cause_of_internal_error(UP FAULT DOWN "destroyed\n" UP DOWN "destroyed\n", &c);
+    cause_describe_kvm_internal_error(UP FAULT DOWN "destroyed\n" UP DOWN "destroyed\n", &c);
     assert_string_equal(c.text, "the guest crashed with a KVM internal error");
 }
 
@@ -81,12 +81,14 @@ static void libvirt_guests_notes_whom_it_shuts_down(void **unused)
     static const char uuid[] = "ad4f5cd2-5bc1-4902-ac4d-14ce5dca8248";
 
     (void)unused;
-    assert_true(cause_is_libvirt_guests(list, 1000, uuid, 500,
-                                        1420)); /* as long as that it took, after another one */
-    assert_false(cause_is_libvirt_guests(list, 1000, "1cae6135-e0e7-4b4e-8c79-f93c3bec823b", 500, 1420));
-    assert_false(cause_is_libvirt_guests(list, 1000, uuid, 1100, 1420)); /* the list is of an earlier life */
+    assert_true(cause_matches_libvirt_guests_stop(list, 1000, uuid, 500,
+                                                  1420)); /* as long as that it took, after another one */
     assert_false(
-        cause_is_libvirt_guests(list, 1000, uuid, 500, 90000)); /* it had not heard, and ran on for a day */
+        cause_matches_libvirt_guests_stop(list, 1000, "1cae6135-e0e7-4b4e-8c79-f93c3bec823b", 500, 1420));
+    assert_false(
+        cause_matches_libvirt_guests_stop(list, 1000, uuid, 1100, 1420)); /* the list is of an earlier life */
+    assert_false(cause_matches_libvirt_guests_stop(list, 1000, uuid, 500,
+                                                   90000)); /* it had not heard, and ran on for a day */
 }
 
 static void the_kernel_names_whom_it_kills(void **unused)
@@ -106,27 +108,30 @@ static void the_kernel_names_whom_it_kills(void **unused)
     char line[200] = "";
 
     (void)unused;
+    assert_int_equal(kernlog_find_qemu_crash(KILL("CONSTRAINT_NONE", SCOPE("web\\x2d1")), "web-1", at, slack,
+                                             line, sizeof line),
+                     KERNLOG_MEMORY);
+    assert_int_equal(kernlog_find_qemu_crash(KILL("CONSTRAINT_MEMCG", SCOPE("web1")), "web_1", at, slack,
+                                             line, sizeof line),
+                     KERNLOG_LIMIT);
     assert_int_equal(
-        kernlog_find(KILL("CONSTRAINT_NONE", SCOPE("web\\x2d1")), "web-1", at, slack, line, sizeof line),
+        kernlog_find_qemu_crash(KILL("CONSTRAINT_NONE", SCOPE("web1")), "web", at, slack, line, sizeof line),
+        KERNLOG_NOTHING);
+    assert_int_equal(
+        kernlog_find_qemu_crash(KILL("CONSTRAINT_NONE", SCOPE("web")), "web1", at, slack, line, sizeof line),
+        KERNLOG_NOTHING);
+    assert_int_equal(
+        kernlog_find_qemu_crash(KILL("CONSTRAINT_NONE", "/"), "web1", at, slack, line, sizeof line),
         KERNLOG_MEMORY);
     assert_int_equal(
-        kernlog_find(KILL("CONSTRAINT_MEMCG", SCOPE("web1")), "web_1", at, slack, line, sizeof line),
-        KERNLOG_LIMIT);
-    assert_int_equal(
-        kernlog_find(KILL("CONSTRAINT_NONE", SCOPE("web1")), "web", at, slack, line, sizeof line),
+        kernlog_find_qemu_crash(KILL("CONSTRAINT_NONE", "/"), "web1", at + 9000000, slack, line, sizeof line),
         KERNLOG_NOTHING);
-    assert_int_equal(
-        kernlog_find(KILL("CONSTRAINT_NONE", SCOPE("web")), "web1", at, slack, line, sizeof line),
-        KERNLOG_NOTHING);
-    assert_int_equal(kernlog_find(KILL("CONSTRAINT_NONE", "/"), "web1", at, slack, line, sizeof line),
-                     KERNLOG_MEMORY);
-    assert_int_equal(
-        kernlog_find(KILL("CONSTRAINT_NONE", "/"), "web1", at + 9000000, slack, line, sizeof line),
-        KERNLOG_NOTHING);
-    assert_int_equal(kernlog_find(fault, "web1", at + 4000000, slack, line, sizeof line), KERNLOG_FAULT);
+    assert_int_equal(kernlog_find_qemu_crash(fault, "web1", at + 4000000, slack, line, sizeof line),
+                     KERNLOG_FAULT);
     assert_non_null(strstr(line, "segfault at 8"));
-    assert_int_equal(kernlog_find("", "web1", at, slack, line, sizeof line), KERNLOG_NOTHING);
-    assert_int_equal(kernlog_find("6,1,2,-\n;\n6;x", "web1", at, slack, line, sizeof line), KERNLOG_NOTHING);
+    assert_int_equal(kernlog_find_qemu_crash("", "web1", at, slack, line, sizeof line), KERNLOG_NOTHING);
+    assert_int_equal(kernlog_find_qemu_crash("6,1,2,-\n;\n6;x", "web1", at, slack, line, sizeof line),
+                     KERNLOG_NOTHING);
 }
 
 int main(void)

@@ -22,7 +22,8 @@ static void assert_route(enum channel c, bool certificate, bool addresses, const
     struct err e = ERR_INIT;
     bool by_tls, by_uri;
 
-    assert_int_equal(channel_routes(c, certificate, addresses, uri, &by_tls, &by_uri, &e), RC_OK);
+    assert_int_equal(channel_get_allowed_route_kinds(c, certificate, addresses, uri, &by_tls, &by_uri, &e),
+                     RC_OK);
     assert_int_equal(by_tls, tls);
     assert_int_equal(by_uri, other);
 }
@@ -33,7 +34,8 @@ static void does_not_go(enum channel c, bool certificate, bool addresses, const 
     struct err e = ERR_INIT;
     bool by_tls, by_uri;
 
-    assert_int_equal(channel_routes(c, certificate, addresses, uri, &by_tls, &by_uri, &e), RC_REFUSED);
+    assert_int_equal(channel_get_allowed_route_kinds(c, certificate, addresses, uri, &by_tls, &by_uri, &e),
+                     RC_REFUSED);
     assert_non_null(strstr(e.msg, why));
     assert_non_null(strstr(e.hint, remedy));
 }
@@ -61,7 +63,7 @@ static void what_a_host_cannot_do_is_refused_with_the_remedy(void **unused)
 static const char *channel_used(enum channel c, struct route route, bool rdma)
 {
     channel_apply_to_route(c, &route);
-    return channel_used_name(&route, rdma);
+    return channel_name_for_route(&route, rdma);
 }
 
 static void memory_goes_as_the_channel_says(void **unused)
@@ -82,12 +84,12 @@ static void not_every_method_is_encrypted(void **unused)
     struct err e = ERR_INIT;
 
     (void)unused;
-    assert_int_equal(channel_check(CHANNEL_AUTO, true, false, &e), RC_OK);
-    assert_int_equal(channel_check(CHANNEL_PLAIN, true, false, &e), RC_OK);
-    assert_int_equal(channel_check(CHANNEL_TLS, false, true, &e), RC_OK);
-    assert_int_equal(channel_check(CHANNEL_TLS, true, false, &e), RC_REFUSED);
-    assert_int_equal(channel_check(CHANNEL_SSH, true, false, &e), RC_REFUSED);
-    assert_int_equal(channel_check(CHANNEL_SSH, false, true, &e), RC_REFUSED);
+    assert_int_equal(channel_check_supports_method(CHANNEL_AUTO, true, false, &e), RC_OK);
+    assert_int_equal(channel_check_supports_method(CHANNEL_PLAIN, true, false, &e), RC_OK);
+    assert_int_equal(channel_check_supports_method(CHANNEL_TLS, false, true, &e), RC_OK);
+    assert_int_equal(channel_check_supports_method(CHANNEL_TLS, true, false, &e), RC_REFUSED);
+    assert_int_equal(channel_check_supports_method(CHANNEL_SSH, true, false, &e), RC_REFUSED);
+    assert_int_equal(channel_check_supports_method(CHANNEL_SSH, false, true, &e), RC_REFUSED);
 }
 
 static void words_are_those_of_the_option(void **unused)
@@ -119,11 +121,11 @@ static void a_slow_link_gets_the_best_compression_on_offer(void **unused)
     assert_int_equal(method_for_slow_link(&qemu7), METHOD_MT);
     assert_int_equal(method_for_slow_link(&qemu10), METHOD_ZSTD);
     assert_int_equal(method_for_slow_link(&tunnelled10), METHOD_XBZRLE);
-    assert_int_equal(method_next(METHOD_MT, &qemu7), METHOD_ZSTD);
-    assert_int_equal(method_next(METHOD_MT, &tunnelled), METHOD_XBZRLE);
-    assert_int_equal(method_next(METHOD_ZSTD, &qemu10), METHOD_XBZRLE);
-    assert_int_equal(method_next(METHOD_XBZRLE, &qemu10), METHOD_SINGLE);
-    assert_int_equal(method_next(METHOD_PARALLEL, &qemu10), METHOD_SINGLE);
+    assert_int_equal(method_fallback_after(METHOD_MT, &qemu7), METHOD_ZSTD);
+    assert_int_equal(method_fallback_after(METHOD_MT, &tunnelled), METHOD_XBZRLE);
+    assert_int_equal(method_fallback_after(METHOD_ZSTD, &qemu10), METHOD_XBZRLE);
+    assert_int_equal(method_fallback_after(METHOD_XBZRLE, &qemu10), METHOD_SINGLE);
+    assert_int_equal(method_fallback_after(METHOD_PARALLEL, &qemu10), METHOD_SINGLE);
 }
 
 static void only_a_refusal_changes_the_method(void **unused)

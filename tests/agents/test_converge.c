@@ -23,7 +23,7 @@ static const struct converge_facts busy = {.pass = 2,
 
 static void step_is(const struct converge_facts *f, enum converge_step step, uint32_t value)
 {
-    struct converge_next next = converge_decide(f);
+    struct converge_next next = converge_decide_next_step(f);
 
     assert_int_equal(next.step, step);
     assert_int_equal(next.value, value);

@@ -62,8 +62,8 @@ static int copy(const char *from, const char *to, struct copy_pace *pace)
     int rc;
 
     assert_true(in_fd >= 0 && out_fd >= 0);
-    pace->total = copy_data_size(&st);
-    rc = copy_data(pace, in_fd, from, out_fd, to, &e);
+    pace->total = copy_allocated_bytes_of_file(&st);
+    rc = copy_file_contents(pace, in_fd, from, out_fd, to, &e);
     if (rc != RC_OK) {
         print_message("%s\n", e.msg);
     }
@@ -120,7 +120,7 @@ static void assert_backing_file(const char *image, const char *wants)
 {
     struct image_backing b;
 
-    assert_int_equal(image_read_backing(image, "qcow2", &b), RC_OK);
+    assert_int_equal(image_read_backing_info(image, "qcow2", &b), RC_OK);
     assert_string_equal(b.backing, wants);
 }
 
@@ -156,13 +156,13 @@ static void all_that_names_a_file_follows(void **unused)
     static const char *const wants = "<?xml version='1.0'?>\n<x a='/w/a &amp; b' b='/v/ab'><!-- /v/a -->\n"
                                      "  <y>/w/folder/z</y><y> /v/a</y><z file='/w/folder' /></x>\n";
     struct err e = ERR_INIT;
-    char *new = rename_in_xml(text, names, 4, &e);
+    char *new = rename_paths_in_xml(text, names, 4, &e);
 
     (void)unused;
     assert_non_null(new);
     assert_string_equal(new, wants);
     free(new);
-    assert_null(rename_in_xml("<x>", names, 4, &e));
+    assert_null(rename_paths_in_xml("<x>", names, 4, &e));
     assert_int_equal(e.rc, RC_BAD_INPUT);
 }
 
@@ -195,7 +195,7 @@ static void a_disk_becomes_another_thing(void **unused)
     AUTO_XML_DOC xmlDoc *doc = xml_read(copies, strlen(copies), "copies", &e);
     xmlNode *first = xmlDocGetRootElement(doc)->children;
     xmlNode *const described[] = {first, first->next, first->next->next, NULL};
-    char *new = rename_disks(text, names, 8, described, &e);
+    char *new = rename_moved_disks_in_xml(text, names, 8, described, &e);
 
     (void)unused;
     assert_non_null(new);
@@ -260,7 +260,7 @@ static void what_carries_an_image_is_known(void **unused)
     v[0] = base_image("c0");
     v[1] = base_image("c1");
     v[2] = base_image("c3");
-    assert_int_equal(image_scan_volumes(v, 3, "/dev", &e), RC_OK);
+    assert_int_equal(image_scan_volumes_for_overlays(v, 3, "/dev", &e), RC_OK);
     assert_int_equal(v[0].on, 2);
     assert_string_equal(v[0].above, "");
     assert_string_equal(v[1].above, path_in(vol, "deep/c2"));

@@ -76,7 +76,7 @@ char *virConnectBaselineHypervisorCPU(virConnectPtr conn, const char *emulator, 
     FILE *out = open_memstream(&xml, &size);
 
     (void)conn, (void)emulator, (void)arch, (void)machine, (void)virttype, (void)ncpus, (void)flags;
-    cpu_find_text(xmlCPUs[0], "/cpu/model", model, sizeof model);
+    cpu_get_xpath_text(xmlCPUs[0], "/cpu/model", model, sizeof model);
     for (size_t i = 0; i < sizeof models / sizeof *models; i++) {
         const char *at = strcmp(models[i][0], model) == 0 ? models[i][1] : "";
 
@@ -84,8 +84,8 @@ char *virConnectBaselineHypervisorCPU(virConnectPtr conn, const char *emulator, 
             cpu_words_add(word, &all);
         }
     }
-    cpu_find(xmlCPUs[0], "/cpu/feature/@name", cpu_words_add, &all);
-    cpu_find(xmlCPUs[0], "/cpu/feature[@policy='disable']/@name", cpu_words_add, &disabled);
+    cpu_for_each_xpath_match(xmlCPUs[0], "/cpu/feature/@name", cpu_words_add, &all);
+    cpu_for_each_xpath_match(xmlCPUs[0], "/cpu/feature[@policy='disable']/@name", cpu_words_add, &disabled);
     (void)fputs("<cpu>", out);
     for (size_t i = 0; i < all.count; i++) {
         (void)fprintf(out, cpu_words_have(&disabled, all.word[i]) ? DISABLE("%s") : REQUIRE("%s"),
@@ -146,8 +146,8 @@ static void running_guests_move_only_to_hosts_with_their_features(void **unused)
         load(&live, moves[i].live_cpu);
         assert_true(cpu_read_host(moves[i].from, NULL, &source) && cpu_read_host(moves[i].to, NULL, &target));
         assert_true(cpu_read_guest(moves[i].from, &live, &source, &guest));
-        assert_false(cpu_list_missing(&guest, &source, missing, sizeof missing));
-        (void)cpu_list_missing(&guest, &target, missing, sizeof missing);
+        assert_false(cpu_list_missing_features(&guest, &source, missing, sizeof missing));
+        (void)cpu_list_missing_features(&guest, &target, missing, sizeof missing);
         if (strcmp(missing, moves[i].missing) != 0 || guest.from_host != moves[i].from_host) {
             fail_msg("move %zu: '%s' is missing, from_host is %d", i, missing, guest.from_host);
         }
@@ -157,10 +157,11 @@ static void running_guests_move_only_to_hosts_with_their_features(void **unused)
 static void a_reported_cpu_is_checked_on_its_new_host(void **unused)
 {
     (void)unused;
-    assert_int_equal(cpu_check_reported(&rome, "avx2 clwb phys-bits=48", NULL), RC_OK);
-    assert_int_equal(cpu_check_reported(&naples, "avx2 clwb phys-bits=48", NULL), RC_REFUSED);
-    assert_int_equal(cpu_check_reported(&rome_encrypted, "avx2 clwb phys-bits=48", NULL), RC_REFUSED);
-    assert_int_equal(cpu_check_reported(&naples, "", NULL), RC_OK);
+    assert_int_equal(cpu_check_host_has_features(&rome, "avx2 clwb phys-bits=48", NULL), RC_OK);
+    assert_int_equal(cpu_check_host_has_features(&naples, "avx2 clwb phys-bits=48", NULL), RC_REFUSED);
+    assert_int_equal(cpu_check_host_has_features(&rome_encrypted, "avx2 clwb phys-bits=48", NULL),
+                     RC_REFUSED);
+    assert_int_equal(cpu_check_host_has_features(&naples, "", NULL), RC_OK);
 }
 
 static void a_start_is_refused_only_if_a_feature_is_missing(void **unused)
@@ -217,7 +218,7 @@ static void the_cluster_model_keeps_what_the_vm_needs(void **unused)
         assert_int_equal(cpu_use_cluster_model(&icelake, &d, "Icelake-Server", "md-clear phys-bits=43 ssbd"),
                          0);
         (void)snprintf(path, sizeof path, "/domain/cpu[@mode='custom']%s/model", cases[i].must_select);
-        cpu_find_text(d.xml, path, text, sizeof text);
+        cpu_get_xpath_text(d.xml, path, text, sizeof text);
         if (strcmp(text, "Icelake-Server") != 0) {
             fail_msg("case %zu: %s", i, d.xml);
         }

@@ -64,18 +64,18 @@ static int clean(void **unused)
 static void disks_are_known_by_their_own_names(void **unused)
 {
     (void)unused;
-    assert_true(disk_id(sys, makedev(8, 0), id));
+    assert_true(disk_id_of_block_device(sys, makedev(8, 0), id));
     assert_string_equal(id, "naa.600b");
-    assert_true(disk_id(sys, makedev(253, 0), other)); /* another host has it by multipath */
+    assert_true(disk_id_of_block_device(sys, makedev(253, 0), other)); /* another host has it by multipath */
     assert_string_equal(other, id);
-    assert_true(disk_id(sys, makedev(8, 1), id));
+    assert_true(disk_id_of_block_device(sys, makedev(8, 1), id));
     assert_string_equal(id, "naa.600b part 1");
-    assert_true(disk_id(sys, makedev(253, 1), other));
+    assert_true(disk_id_of_block_device(sys, makedev(253, 1), other));
     assert_string_equal(other, id);
-    assert_false(disk_id(sys, makedev(8, 32), id));  /* nobody has given it a name */
-    assert_false(disk_id(sys, makedev(9, 0), id));   /* a mirror that this host has made */
-    assert_false(disk_id(sys, makedev(253, 2), id)); /* LVM's: lvm_disk_id() */
-    assert_false(disk_id(sys, makedev(7, 9), id));
+    assert_false(disk_id_of_block_device(sys, makedev(8, 32), id));  /* nobody has given it a name */
+    assert_false(disk_id_of_block_device(sys, makedev(9, 0), id));   /* a mirror that this host has made */
+    assert_false(disk_id_of_block_device(sys, makedev(253, 2), id)); /* LVM's: lvm_disk_id() */
+    assert_false(disk_id_of_block_device(sys, makedev(7, 9), id));
 }
 
 static void write_file(const char *name, const char *text)
@@ -193,19 +193,19 @@ static void a_drbd_disk_is_known_by_its_ends(void **unused)
     bool fenced = false;
 
     (void)unused;
-    assert_true(drbd_find(drbd8, 0, id, &fenced));
+    assert_true(drbd_find_resource_by_minor(drbd8, 0, id, &fenced));
     assert_string_equal(id, "DRBD r0/0 10.77.0.1:7789 10.77.0.2:7789");
     assert_true(fenced);
-    assert_true(drbd_find(drbd9, 3, other, &fenced));
+    assert_true(drbd_find_resource_by_minor(drbd9, 3, other, &fenced));
     assert_string_equal(other, id);
     assert_true(fenced);
-    assert_true(drbd_find(drbd8, 1, id, &fenced));
+    assert_true(drbd_find_resource_by_minor(drbd8, 1, id, &fenced));
     assert_string_equal(id, "DRBD r0/1 10.77.0.1:7789 10.77.0.2:7789");
-    assert_false(fenced);                           /* nobody would know that its peer is old */
-    assert_false(drbd_find(drbd8, 7, id, &fenced)); /* it has no peer */
-    assert_false(drbd_find(drbd8, 2, id, &fenced));
-    assert_false(drbd_find("resource r0 {", 0, id, &fenced));
-    assert_false(drbd_find("", 0, id, &fenced));
+    assert_false(fenced); /* nobody would know that its peer is old */
+    assert_false(drbd_find_resource_by_minor(drbd8, 7, id, &fenced)); /* it has no peer */
+    assert_false(drbd_find_resource_by_minor(drbd8, 2, id, &fenced));
+    assert_false(drbd_find_resource_by_minor("resource r0 {", 0, id, &fenced));
+    assert_false(drbd_find_resource_by_minor("", 0, id, &fenced));
 }
 
 /* D6: a VM on the copy that is behind would lose what was written last. */
@@ -280,11 +280,11 @@ static void a_shared_group_is_activated_in_shared_mode(void **unused)
 {
     (void)unused;
     stand_in("vgs", "vg_san", "  sanlock ");
-    assert_string_equal(lvm_group_activation("vg_san"), "sy");
+    assert_string_equal(lvm_group_activation_mode("vg_san"), "sy");
     make("cd $D && rm said && CLUSTERD_RUN=$D/run sh $HOOK web1 prepare begin - <xml && "
          "printf '%s\\n' '--activate sy vg_san/data-2' '--activate sy vg_san/web1' | diff said -");
     stand_in("vgs", "vg_san", "  ");
-    assert_string_equal(lvm_group_activation("vg_san"), "y");
+    assert_string_equal(lvm_group_activation_mode("vg_san"), "y");
 }
 
 /* C7: the agent may be missing, forbidden or fail: that is no reason to refuse anybody's VM. */

@@ -378,13 +378,13 @@ static void the_disks_below_a_file_system_are_named(void **unused)
     (void)snprintf(command, sizeof command, make, dir);
     assert_int_equal(system(command), 0);
     (void)snprintf(sys, sizeof sys, "%s/sys", dir);
-    assert_true(luns_below(sys, makedev(8, 1), luns, sizeof luns));
+    assert_true(luns_list_under_device(sys, makedev(8, 1), luns, sizeof luns));
     assert_string_equal(luns, "600b");
-    assert_true(luns_below(sys, makedev(253, 0), luns, sizeof luns));
+    assert_true(luns_list_under_device(sys, makedev(253, 0), luns, sizeof luns));
     assert_string_equal(luns, "600a 600b");
-    assert_false(luns_below(sys, makedev(8, 48), luns, sizeof luns)); /* it has no name */
-    assert_false(luns_below(sys, makedev(0, 40), luns, sizeof luns)); /* NFS */
-    assert_false(luns_below(sys, makedev(253, 0), luns, 8));
+    assert_false(luns_list_under_device(sys, makedev(8, 48), luns, sizeof luns)); /* it has no name */
+    assert_false(luns_list_under_device(sys, makedev(0, 40), luns, sizeof luns)); /* NFS */
+    assert_false(luns_list_under_device(sys, makedev(253, 0), luns, 8));
     assert_string_equal(luns, "");
 }
 

@@ -45,8 +45,8 @@ static void a_copy_keeps_the_options(void **unused)
         struct err e = ERR_INIT;
         struct qcow2 is;
 
-        assert_int_equal(qcow2_make(path, &all[i], NULL, NULL, &e), RC_OK);
-        assert_int_equal(qcow2_read(path, &is, &e), RC_OK);
+        assert_int_equal(qcow2_create_image(path, &all[i], NULL, NULL, &e), RC_OK);
+        assert_int_equal(qcow2_read_header(path, &is, &e), RC_OK);
         assert_int_equal(is.size, all[i].size);
         assert_int_equal(is.version, all[i].version);
         assert_int_equal(is.cluster_bits, all[i].cluster_bits);
@@ -66,8 +66,8 @@ static void what_is_no_qcow2_is_refused(void **unused)
 
     (void)unused;
     fill("QFI\xfb", 4);
-    assert_int_equal(qcow2_read(path, &is, &e), RC_BAD_INPUT);
-    assert_int_equal(qcow2_read("/nonexistent", &is, &e), RC_IO);
+    assert_int_equal(qcow2_read_header(path, &is, &e), RC_BAD_INPUT);
+    assert_int_equal(qcow2_read_header("/nonexistent", &is, &e), RC_IO);
 }
 
 static void a_program_says_why_it_has_failed(void **unused)
@@ -88,15 +88,15 @@ static void a_program_that_takes_too_long_has_timed_out(void **unused)
     struct err e = ERR_INIT;
 
     (void)unused;
-    assert_int_equal(program_run_within((const char *const[]){"sleep", "60", NULL}, 1, &e), RC_FAILED);
+    assert_int_equal(program_run_with_timeout((const char *const[]){"sleep", "60", NULL}, 1, &e), RC_FAILED);
     assert_string_equal(e.msg, "'sleep 60' timed out after 1 s");
-    assert_int_equal(program_run_within((const char *const[]){"false", "a", "b", "c", NULL}, 60, &e),
+    assert_int_equal(program_run_with_timeout((const char *const[]){"false", "a", "b", "c", NULL}, 60, &e),
                      RC_FAILED);
     assert_string_equal(e.msg, "'false a b' failed: no error message");
-    assert_int_equal(program_run_within((const char *const[]){"no-such-program", NULL}, 60, &e),
+    assert_int_equal(program_run_with_timeout((const char *const[]){"no-such-program", NULL}, 60, &e),
                      RC_NOT_FOUND);
     assert_string_equal(e.msg, "program 'no-such-program' is not installed on this host");
-    assert_int_equal(program_run_within((const char *const[]){"true", NULL}, 60, NULL), RC_OK);
+    assert_int_equal(program_run_with_timeout((const char *const[]){"true", NULL}, 60, NULL), RC_OK);
 }
 
 /* ---- the exact copy of a qcow2 image that is being written: $F to $F.copy ---- */
@@ -112,7 +112,7 @@ static struct {
 static int copy_part(void *ctx, struct range part, struct err *e)
 {
     (void)ctx;
-    return copy_changes(&exact.pace, &exact.files, part.at, part.end, e);
+    return copy_changed_blocks_in_range(&exact.pace, &exact.files, part.at, part.end, e);
 }
 
 static void begin_exact(const char *options)
@@ -128,8 +128,8 @@ static void begin_exact(const char *options)
     memset(&exact, 0, sizeof exact);
     exact.files = (struct copy_pair){open(path, O_RDONLY), open(copy, O_RDWR), "original", "copy"};
     exact.walk = (struct qcow2_walk){.fd = exact.files.from, .path = path, .visit = copy_part};
-    assert_int_equal(qcow2_walk(&exact.walk, NULL, 0, NULL), RC_OK);
-    assert_int_equal(copy_all_changes(&exact.pace, &exact.files, NULL), RC_OK);
+    assert_int_equal(qcow2_walk_changed_ranges(&exact.walk, NULL, 0, NULL), RC_OK);
+    assert_int_equal(copy_all_changed_blocks(&exact.pace, &exact.files, NULL), RC_OK);
     make("cmp $F $F.copy");
 }
 
@@ -155,8 +155,8 @@ static void an_exact_copy_catches_up(void **unused)
              "-c 'write -P 4 1M 4k' -c 'discard 4M 1M' -c 'write -P 5 1500M 2M' -c 'write -c -P 6 1G 128k' "
              "$F");
         exact.pace.unchanged = 0;
-        assert_int_equal(qcow2_walk(&exact.walk, &written, 1, NULL), RC_OK);
-        assert_int_equal(copy_finish(&exact.files, NULL), RC_OK);
+        assert_int_equal(qcow2_walk_changed_ranges(&exact.walk, &written, 1, NULL), RC_OK);
+        assert_int_equal(copy_resize_and_sync_target(&exact.files, NULL), RC_OK);
         assert_true(exact.pace.unchanged < 6 * MIB);
         make("qemu-img check -q $F.copy; qemu-img compare -q $F $F.copy;"
              "[ $OPTIONS = compat=0.10 ] || qemu-img bitmap --remove $F.copy b; qemu-img snapshot -a a "
@@ -171,7 +171,7 @@ static void an_exact_copy_notices_a_replaced_snapshot(void **unused)
     (void)unused;
     begin_exact("cluster_size=64k");
     make("qemu-img snapshot -d a $F; qemu-img snapshot -c a $F");
-    assert_int_equal(qcow2_walk(&exact.walk, NULL, 0, NULL), RC_REFUSED);
+    assert_int_equal(qcow2_walk_changed_ranges(&exact.walk, NULL, 0, NULL), RC_REFUSED);
     end_exact();
 }
 
@@ -184,12 +184,12 @@ static void only_the_first_walk_limits_the_metadata(void **unused)
     begin_exact("cluster_size=64k");
     exact.walk.most_l2_bytes = limited.most_l2_bytes;
     limited.fd = exact.files.from;
-    assert_int_equal(qcow2_walk(&limited, NULL, 0, NULL), RC_OK);
+    assert_int_equal(qcow2_walk_changed_ranges(&limited, NULL, 0, NULL), RC_OK);
     qcow2_walk_fini(&limited);
     make("qemu-io -c 'write 1G 4k' $F");
-    assert_int_equal(qcow2_walk(&exact.walk, NULL, 0, NULL), RC_OK);
+    assert_int_equal(qcow2_walk_changed_ranges(&exact.walk, NULL, 0, NULL), RC_OK);
     limited.begun = false;
-    assert_int_equal(qcow2_walk(&limited, NULL, 0, NULL), RC_REFUSED);
+    assert_int_equal(qcow2_walk_changed_ranges(&limited, NULL, 0, NULL), RC_REFUSED);
     end_exact();
 }
 

@@ -199,14 +199,15 @@ static void a_volume_has_many_names(void **unused)
 
     (void)unused;
     assert_int_equal(mount_table_parse(&s, mounts, "/v"), RC_OK);
-    assert_true(mount_table_on_volume(&s, "/v/images/a", place));
-    assert_true(mount_table_on_volume(&s, "/srv/nfs vol1/images/a/b", place)); /* by the volume's source */
-    assert_false(mount_table_on_volume(&s, "/srv/nfs vol1/other/a", NULL));
-    assert_false(mount_table_on_volume(&s, "/srv/nfs vol1/images2/a", NULL));
-    assert_false(
-        mount_table_on_volume(&s, "/v/images/cache/a", NULL)); /* a host's own disk lies over that folder */
-    assert_false(mount_table_on_volume(&s, "/v/other/a", NULL));
-    assert_false(mount_table_on_volume(&s, "/etc/passwd", NULL));
+    assert_true(mount_table_map_path_to_volume(&s, "/v/images/a", place));
+    assert_true(
+        mount_table_map_path_to_volume(&s, "/srv/nfs vol1/images/a/b", place)); /* by the volume's source */
+    assert_false(mount_table_map_path_to_volume(&s, "/srv/nfs vol1/other/a", NULL));
+    assert_false(mount_table_map_path_to_volume(&s, "/srv/nfs vol1/images2/a", NULL));
+    assert_false(mount_table_map_path_to_volume(&s, "/v/images/cache/a",
+                                                NULL)); /* a host's own disk lies over that folder */
+    assert_false(mount_table_map_path_to_volume(&s, "/v/other/a", NULL));
+    assert_false(mount_table_map_path_to_volume(&s, "/etc/passwd", NULL));
     mount_table_fini(&s);
 }
 
@@ -256,7 +257,7 @@ static void a_host_lists_its_offers(void **unused)
          "echo 0-2,4 >cpu/online && echo 0-7 >cpu/possible && echo 0-1 >node/online");
     make("cd $H/sys/kernel/mm/hugepages/* && echo 12 >nr_hugepages && echo 2 >surplus_hugepages && "
          "echo 5 >nr_overcommit_hugepages");
-    offers_collect(capabilities, host, &words);
+    offers_collect_host_features(capabilities, host, &words);
     buf_u8(&words, 0);
     assert_string_equal(
         (const char *)words.data,
@@ -270,7 +271,7 @@ static bool offers_contain(const char *capabilities, const char *text)
     struct buf words = BUF_INIT;
     bool has;
 
-    offers_collect(capabilities, host, &words);
+    offers_collect_host_features(capabilities, host, &words);
     buf_u8(&words, 0);
     has = strstr((const char *)words.data, text) != NULL;
     buf_fini(&words);

@@ -56,13 +56,13 @@ static void a_host_knows_its_ceph_cluster(void **unused)
         ">$D/ceph.conf");
     assert_true(ceph_cluster_id(conf, text, sizeof text));
     assert_string_equal(text, "0d3c-1");
-    assert_true(ceph_monitors(conf, text, sizeof text));
+    assert_true(ceph_read_monitor_list(conf, text, sizeof text));
     for (size_t i = 0; i < sizeof monitors / sizeof *monitors; i++) {
-        assert_true(ceph_monitor_next(&at, host, port));
+        assert_true(ceph_parse_next_monitor(&at, host, port));
         assert_string_equal(host, monitors[i][0]);
         assert_string_equal(port, monitors[i][1]);
     }
-    assert_false(ceph_monitor_next(&at, host, port));
+    assert_false(ceph_parse_next_monitor(&at, host, port));
     make("printf 'mon_host=10.0.0.2\\n' >$D/ceph.conf");
     assert_true(ceph_cluster_id(conf, text, sizeof text));
     assert_string_equal(text, "10.0.0.2");

@@ -162,12 +162,12 @@ static void send_sample(uint32_t node, double served)
 
         if (g->host == node) {
             sample.vm[sample.vms++] =
-                (struct vm_sample){load_key(on[i]),
+                (struct vm_sample){load_table_key_for_vm(on[i]),
                                    {[LOAD_CPU] = (uint32_t)(g->demand * served * ONE_CPU),
                                     [LOAD_READY] = (uint32_t)(g->demand * (1 - served) * ONE_CPU)}};
         }
     }
-    loads_add(&loads, s, node, &sample);
+    loads_add_node_sample(&loads, s, node, &sample);
 }
 
 static void play_step(enum shape shape)
@@ -216,7 +216,7 @@ static void let_core_decide(void)
         struct decisions d = {NULL, 0, 0};
         double before = now_s();
 
-        if (core_optimize(s, &w, &d) != 0) {
+        if (core_decide_optimizations(s, &w, &d) != 0) {
             exit(2);
         }
         total.slowest_s = fmax(total.slowest_s, since_s(before));

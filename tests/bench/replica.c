@@ -38,7 +38,7 @@ static struct replica_state there;
 static uint64_t stored;
 static struct block_sum sums[2 * GIB / DELTA_BLOCK];
 
-int send_state(struct sender *s, struct replica_state *out, struct err *e)
+int send_replica_state_request(struct sender *s, struct replica_state *out, struct err *e)
 {
     (void)s;
     (void)e;
@@ -59,8 +59,8 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     return RC_OK;
 }
 
-int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
-              struct err *e)
+int send_block_checksums_request(struct sender *s, const char *disk, uint64_t first, size_t n,
+                                 struct block_sum *out, struct err *e)
 {
     (void)s;
     (void)e;
@@ -156,7 +156,7 @@ static struct cost cycle(const struct machine *m, struct replica_state *state)
     c->large = CYCLE_LARGE;
     assert_int_equal(spool_open(&c->spool, m->folder, "a-vm", NULL), RC_OK);
     machine_source(m, &source, &monitor, c->spool.folder);
-    if (cycle_run_opened(c, &e) != RC_OK) {
+    if (cycle_run_on_opened_vm(c, &e) != RC_OK) {
         fail_msg("%s", e.msg);
     }
     (void)close(monitor.fd);
@@ -286,7 +286,7 @@ static void remember(const struct machine *m)
     (void)snprintf(path, sizeof path, "%s/vda.raw", m->folder);
     fd = open(path, O_RDONLY | O_CLOEXEC);
     for (size_t i = 0; read(fd, block, sizeof block) == sizeof block; i++) {
-        sums[i] = block_sum(block, sizeof block);
+        sums[i] = compute_block_checksum(block, sizeof block);
     }
     (void)close(fd);
 }

@@ -21,7 +21,7 @@ static struct json_object *merge(const char *const *storage, unsigned n, const c
                 ? json_tokener_parse(cli_format("{'available': {'storage': [%s]}}", storage[i]).text)
                 : NULL;
     }
-    all = available_merge(nodes, n, taken);
+    all = available_merge_node_storage(nodes, n, taken);
     for (unsigned i = 0; i < n; i++) {
         json_object_put(nodes[i].result);
     }

@@ -26,7 +26,7 @@ static int end(void **unused)
 static void expect(const char *status, bool some_vms, const char *wanted)
 {
     struct json_object *document = json_tokener_parse(status);
-    struct json_object *changes = changes_since_last(known, document, some_vms);
+    struct json_object *changes = changes_since_last_status(known, document, some_vms);
 
     assert_non_null(document);
     json_object_put(document); /* nothing of it is borrowed */
@@ -38,7 +38,7 @@ static void expect(const char *status, bool some_vms, const char *wanted)
 static void only_what_differs_is_said(void **unused)
 {
     (void)unused;
-    (void)changes_since_last(known, NULL, false); /* no document, no change */
+    (void)changes_since_last_status(known, NULL, false); /* no document, no change */
     expect("{\"cluster\":{\"index\":1},\"problems\":[],\"vms\":[{\"name\":\"a\",\"node\":\"n1\"},{\"name\":"
            "\"b\"}]}",
            false,

@@ -303,7 +303,8 @@ static void only_new_vms_get_the_newest_machine_type(void **unused)
         double_state()->level = FEATURE_LEVEL;
         for (uint32_t id = 1; id <= 3; id++) {
             double_state()->node[id].offers =
-                processor_keep(double_state(), "machine=q35 machine=pc-q35-7.1 machine=pc-q35-7.2", "")->id;
+                processor_find_or_add(double_state(), "machine=q35 machine=pc-q35-7.1 machine=pc-q35-7.2", "")
+                    ->id;
         }
         (void)snprintf(args, sizeof args,
                        "\"xml\":\"<domain type='kvm' %s><name>web9</name><memory>65536</memory>"

@@ -24,7 +24,7 @@ static const char metadata[] =
 
 static void reads_what_an_agent_says(void **state)
 {
-    struct json_object *agent = fence_agent_parse(metadata), *list = out_get(agent, "parameters");
+    struct json_object *agent = fence_agent_parse_metadata(metadata), *list = out_get(agent, "parameters");
 
     (void)state;
     assert_string_equal(out_text(agent, "summary"), "Fence agent for HP iLO");
@@ -33,8 +33,8 @@ static void reads_what_an_agent_says(void **state)
     assert_string_equal(out_text(json_object_array_get_idx(list, 1), "replaces"), "ipaddr");
     assert_string_equal(out_join(out_get(json_object_array_get_idx(list, 6), "choices")), "onoff, cycle");
     json_object_put(agent);
-    assert_null(fence_agent_parse("no document"));
-    assert_null(fence_agent_parse("<resource-agent/>"));
+    assert_null(fence_agent_parse_metadata("no document"));
+    assert_null(fence_agent_parse_metadata("<resource-agent/>"));
 }
 
 static bool is_wrong; /* and not only odd */
@@ -44,13 +44,13 @@ static const char *check_parameter(const char *key, const char *value, unsigned 
 {
     static struct errs wrong, odd;
     const struct errs *all;
-    struct json_object *agent = fence_agent_parse(metadata), *pairs = client_args(key, value, NULL);
+    struct json_object *agent = fence_agent_parse_metadata(metadata), *pairs = client_args(key, value, NULL);
 
     wrong = odd = (struct errs){0};
     if (n == 1) {
         (void)json_object_object_add(pairs, "ip", json_object_new_string("10.0.0.1"));
     }
-    fence_agent_check(agent, pairs, &wrong, &odd);
+    fence_agent_check_parameters(agent, pairs, &wrong, &odd);
     all = wrong.n > 0 ? &wrong : &odd;
     is_wrong = wrong.n > 0;
     json_object_put(pairs);

@@ -36,7 +36,7 @@ static void test_hosts_of_one_kind_pass(void **state)
                                                                           "'kernel': '6.1.0', 'qemu': "
                                                                           "'7.2.22', 'machine_id': 'b'") "}",
         NULL, judge_system);
-    assert_int_equal(findings_verdict(&j.f), PASSED);
+    assert_int_equal(findings_overall_verdict(&j.f), PASSED);
     assert_string_equal(judged_seen(&j, PASSED, NULL, "qemu"), "7.2.22");
     judged_fini(&j);
 }

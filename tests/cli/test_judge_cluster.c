@@ -22,7 +22,7 @@ static void test_hosts_that_are_no_cluster_yet(void **state)
 
     (void)state;
     judged_init(&j, "{'node1': {}}", NULL, judge_cluster);
-    assert_int_equal(findings_verdict(&j.f), PASSED);
+    assert_int_equal(findings_overall_verdict(&j.f), PASSED);
     judged_fini(&j);
     judged_init(&j, "{'node1': {}, 'node2': {}}", NULL, judge_cluster);
     assert_non_null(strstr(judged_seen(&j, WARNING, NULL, "size"), "if one fails, the other"));
@@ -51,7 +51,7 @@ static void test_a_good_cluster(void **state)
                                                  "'fences': [{'name': 'bmc', 'nodes': ['node1', 'node2'], "
                                                  "'test': {'state': 'done'}}], 'problems': []}",
                 judge_cluster);
-    assert_int_equal(findings_verdict(&j.f), PASSED);
+    assert_int_equal(findings_overall_verdict(&j.f), PASSED);
     assert_string_equal(judged_seen(&j, PASSED, NULL, "fence device"),
                         "'bmc' reports the power state of node1, node2");
     judged_fini(&j);
@@ -146,7 +146,7 @@ static void test_processors_that_vms_want(void **state)
     judged_fini(&j);
     judged_init(&j, "{'node1': " GUESTS("'Nehalem': 1, 'EPYC': 2", "'avx'") ", 'node2': {}}", status,
                 judge_vms);
-    assert_int_equal(findings_verdict(&j.f), PASSED);
+    assert_int_equal(findings_overall_verdict(&j.f), PASSED);
     judged_fini(&j);
 }
 

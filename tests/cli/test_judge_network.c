@@ -89,7 +89,7 @@ static void test_an_unknown_name_matters_to_a_node_without_certificate(void **st
 
     (void)state;
     judged_init(&j, KNOWS_NOBODY, NULL, judge_names);
-    assert_int_equal(findings_verdict(&j.f), PASSED);
+    assert_int_equal(findings_overall_verdict(&j.f), PASSED);
     judged_fini(&j);
     judged_init(&j, KNOWS_NOBODY, "{'nodes': []}", judge_names);
     assert_string_equal(judged_seen(&j, FAILED, "node2", "known"),
@@ -128,7 +128,7 @@ static void test_a_network_that_is_good(void **state)
 
     (void)state;
     judge_two(&j, "", "", 40, OPEN);
-    assert_int_equal(findings_verdict(&j.f), PASSED);
+    assert_int_equal(findings_overall_verdict(&j.f), PASSED);
     assert_string_equal(
         judged_seen(&j, PASSED, NULL, "10.0.0.0/24"),
         "2 hosts reach each other with a latency of 0.2 ms (at worst 0.9 ms), and can exchange packets of "
@@ -224,7 +224,7 @@ static void test_networks_that_are_used_for_their_roles(void **state)
                 "              {'subnet': '10.1.0.0/24', 'roles': ['heartbeat']},"
                 "              {'subnet': '10.2.0.0/24', 'roles': ['migration', 'storage']},"
                 "              {'subnet': '10.3.0.0/24', 'roles': ['clients']}]}",
-                judge_roles);
+                judge_network_roles);
     assert_int_equal(j.f.count[WARNING], 0);
     assert_non_null(judged_seen(&j, PASSED, NULL, "roles"));
     judged_fini(&j);
@@ -251,7 +251,7 @@ static void test_each_misused_role_is_named(void **state)
         (void)snprintf(status, sizeof status,
                        "{'cluster': {'address': '10.0.0.10'}, 'networks': [{'subnet': '%s', 'roles': [%s]}]}",
                        cases[i].subnet, cases[i].roles);
-        judged_init(&j, role_hosts, status, judge_roles);
+        judged_init(&j, role_hosts, status, judge_network_roles);
         assert_int_equal(j.f.count[WARNING], 1);
         assert_non_null(strstr(judged_seen(&j, WARNING, cases[i].host, "roles"), cases[i].seen));
         judged_fini(&j);

@@ -27,7 +27,7 @@ static void test_times_in_order(void **state)
     judged_init(&j, "{'node1': {'timing': {'token_ms': 1000, 'consensus_ms': 1200}}, 'node2': {}}",
                 "{" OPTIONS("30000", "15000", "60000") ", " FENCE ", 'stops': {'web1': 90000}}",
                 judge_timing);
-    assert_int_equal(findings_verdict(&j.f), PASSED);
+    assert_int_equal(findings_overall_verdict(&j.f), PASSED);
     assert_string_equal(judged_seen(&j, PASSED, NULL, "a dead host is out of the ring"),
                         "2.2 s (token + consensus): corosync needs this long to remove a failed host from "
                         "the membership; the cluster makes no decisions until then");
@@ -151,7 +151,7 @@ static void test_a_token_timeout_that_does_not_suit_the_ring(void **state)
 
     (void)state;
     judge_ring(&j, 16, 200, "'token_ms': 1000, 'join_ms': 50", judge_timing);
-    assert_int_equal(findings_verdict(&j.f), PASSED);
+    assert_int_equal(findings_overall_verdict(&j.f), PASSED);
     judged_fini(&j);
     judge_ring(&j, 16, 50000, "'token_ms': 1000", judge_timing);
     assert_non_null(strstr(judged_remedy(&j, WARNING, NULL, "token for this network"),
@@ -176,7 +176,7 @@ static void test_a_cluster_that_has_grown_needs_send_join(void **state)
     assert_non_null(strstr(judged_remedy(&j, WARNING, NULL, "send_join"), "join: 130 and send_join: 40 "));
     judged_fini(&j);
     judge_ring(&j, 64, 200, "'token_ms': 2240, 'join_ms': 130, 'send_join_ms': 40", judge_timing);
-    assert_int_equal(findings_verdict(&j.f), PASSED);
+    assert_int_equal(findings_overall_verdict(&j.f), PASSED);
     judged_fini(&j);
 }
 

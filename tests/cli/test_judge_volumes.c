@@ -31,7 +31,7 @@ static void test_good_storage_is_one_line(void **state)
         "{'volumes': [{'name': 'vol1', 'path': '" VOL1
         "', 'nodes': ['node1', 'node2'], 'locks_proven': true}]}",
         judge_volumes);
-    assert_int_equal(findings_verdict(&j.f), PASSED);
+    assert_int_equal(findings_overall_verdict(&j.f), PASSED);
     assert_int_equal(j.f.count[PASSED], 1);
     assert_string_equal(
         judged_seen(&j, PASSED, NULL, "vol1"),
@@ -116,7 +116,7 @@ static void test_hosts_without_a_cluster_need_shared_storage(void **state)
     assert_non_null(judged_seen(&j, WARNING, NULL, "shared storage"));
     judged_fini(&j);
     judged_init(&j, "{'node1': " HOST("") "}", NULL, judge_volumes);
-    assert_int_equal(findings_verdict(&j.f), PASSED);
+    assert_int_equal(findings_overall_verdict(&j.f), PASSED);
     judged_fini(&j);
     judged_init(&j, "{'node1': " HOST("") ", 'node2': " HOST(MOUNT("/mnt/vms", GOOD)) "}", NULL,
                 judge_volumes);
@@ -201,7 +201,7 @@ static void test_a_new_host_needs_only_the_source_of_a_volume(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         judged_init(&j, cases[i].hosts, NULL, judge_volumes);
-        assert_int_equal(findings_verdict(&j.f), cases[i].verdict);
+        assert_int_equal(findings_overall_verdict(&j.f), cases[i].verdict);
         if (cases[i].seen != NULL) {
             assert_non_null(strstr(judged_seen(&j, cases[i].verdict, "new", "vol1"), cases[i].seen));
             assert_non_null(strstr(judged_remedy(&j, cases[i].verdict, "new", "vol1"), cases[i].remedy));
@@ -217,7 +217,7 @@ static void test_an_exclusive_volume_is_mounted_on_one_host(void **state)
     (void)state;
     judged_init(&j, "{" NODE1 ", 'node2': " HOST("") "}",
                 "{'volumes': [{'name': 'vol1', 'type': 'exclusive', 'path': '" VOL1 "'}]}", judge_volumes);
-    assert_int_equal(findings_verdict(&j.f), PASSED);
+    assert_int_equal(findings_overall_verdict(&j.f), PASSED);
     judged_fini(&j);
 }
 

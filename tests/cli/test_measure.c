@@ -53,7 +53,7 @@ static void holes_do_not_count(void **unused)
     make(in_dir("folder/a"), 3 * MIB, 0);
     make(in_dir("folder/b"), MIB, 0);
     assert_int_equal(mkfifo(path[3], 0600), 0); /* whoever waits for its data waits for ever */
-    measure_files(path, 4, bytes);
+    measure_file_data_sizes(path, 4, bytes);
     assert_in_range(bytes[0], MIB, MIB + 65536);
     assert_int_equal(bytes[1], MEASURE_ABSENT);
     assert_in_range(bytes[2], 2 * MIB, 2 * MIB + 131072);

@@ -82,7 +82,7 @@ static void make_bad(struct validation *v)
 /* The page, owned by the caller. */
 static char *page_of(const struct validation *v, const char *name)
 {
-    struct json_object *document = report_document(v);
+    struct json_object *document = report_build_json(v);
     char path[256], *text = calloc(1, PAGE_MAX);
     struct cli c = {.json = false};
     FILE *f;
@@ -159,7 +159,7 @@ static void test_the_page_shows_titles_and_the_document_keeps_ids(void **state)
     findings_begin_topic(&v.findings, "volumes", "Storage");
     findings_add(&v.findings, PASSED, NULL, "hook", NULL, "a volume with the name of a libvirt test");
     findings_add(&v.findings, PASSED, NULL, "some id", NULL, "seen");
-    findings_title(&v.findings, "some title");
+    findings_set_last_test_title(&v.findings, "some title");
     test = json_object_array_get_idx(v.findings.tests, 1);
     assert_string_equal(get_text(test, "test"), "some id");
     assert_string_equal(get_text(test, "title"), "some title");
@@ -180,7 +180,7 @@ static void test_a_page_without_a_place_is_an_error(void **state)
 
     (void)state;
     make_good(&v);
-    document = report_document(&v);
+    document = report_build_json(&v);
     assert_int_equal(report_write_html(&c, document, "/nowhere/report.html"), RC_IO);
     json_object_put(document);
     validate_fini(&v);

@@ -43,7 +43,7 @@ static int decide(unsigned hosts, const char *networks)
     const struct inspection in = {.host = host, .hosts = hosts};
 
     all = (struct errs){.n = 0};
-    return setup_decide("prod", networks, &in, 0, &plan, &all);
+    return setup_plan_cluster("prod", networks, &in, 0, &plan, &all);
 }
 
 static int free_fixture(void **unused)
@@ -67,7 +67,7 @@ static void bare_hosts_become_a_cluster(void **unused)
     assert_false(plan.exists || plan.has_ca || plan.node[1].member);
     assert_int_equal(plan.links, 1);
     assert_string_equal(plan.node[1].address[0], "10.0.0.12");
-    setup_corosync_conf(&plan, &b);
+    setup_generate_corosync_conf(&plan, &b);
     buf_u8(&b, '\0');
     assert_non_null(strstr((char *)b.data, "cluster_name: prod\n"));
     assert_non_null(strstr((char *)b.data, "    name: node2\n    nodeid: 2\n    ring0_addr: 10.0.0.12\n"));
@@ -76,7 +76,7 @@ static void bare_hosts_become_a_cluster(void **unused)
 
     plan.links = 2; /* a dead link is given up before the token is lost */
     buf_reset(&b);
-    setup_corosync_conf(&plan, &b);
+    setup_generate_corosync_conf(&plan, &b);
     buf_u8(&b, '\0');
     assert_non_null(strstr((char *)b.data, "knet_ping_timeout: 400\n"));
     assert_null(strstr((char *)b.data, "knet_ping_timeout: 2000\n"));
@@ -123,11 +123,11 @@ static void settings_follow_the_network_and_the_node_count(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        struct totem t = totem_derive(rows[i].nodes, rows[i].links, &rows[i].network);
+        struct totem t = totem_derive_settings(rows[i].nodes, rows[i].links, &rows[i].network);
         struct buf b = BUF_INIT;
         char text[512] = "";
 
-        totem_write(&t, 1, &b);
+        totem_write_settings(&t, 1, &b);
         buf_u8(&b, '\0');
         for (char *word = strtok((char *)b.data, " \n"); word != NULL; word = strtok(NULL, " \n")) {
             (void)snprintf(text + strlen(text), sizeof text - strlen(text), " %s", word);
@@ -145,10 +145,10 @@ static void the_token_timeout_stays_right_as_the_cluster_grows(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < sizeof networks / sizeof *networks; i++) {
-        struct totem first = totem_derive(3, 2, &networks[i]);
+        struct totem first = totem_derive_settings(3, 2, &networks[i]);
 
         for (unsigned nodes = 2; nodes <= SETUP_NODES; nodes++) {
-            struct totem grown = totem_derive(nodes, 2, &networks[i]);
+            struct totem grown = totem_derive_settings(nodes, 2, &networks[i]);
 
             assert_in_range(first.token + (nodes - 2) * first.token_coefficient, grown.least_ms,
                             grown.most_ms);
@@ -216,11 +216,11 @@ static void an_authority_is_renewed_where_all_have_the_same(void **unused)
     add_host(1, OF_CA("bb"));
     assert_int_equal(decide(2, NULL), 0);
     assert_false(plan.two);
-    assert_true(setup_renew_ca(&plan));
+    assert_true(setup_plan_ca_renewal(&plan));
     assert_false(plan.has_ca || plan.node[0].certified || plan.node[1].certified);
     add_host(0, OF_CA("cc") ", \"other_ca\": true");
     assert_int_equal(decide(2, NULL), 0);
-    assert_false(setup_renew_ca(&plan));
+    assert_false(setup_plan_ca_renewal(&plan));
     assert_true(plan.two && plan.has_ca && plan.node[0].certified && !plan.node[1].certified);
 }
 
@@ -322,7 +322,7 @@ static int join(const char *address)
     const struct inspection in = {.host = host, .hosts = 2};
 
     all = (struct errs){.n = 0};
-    return setup_decide_join(address, &in, &plan, &all);
+    return setup_plan_host_join(address, &in, &plan, &all);
 }
 
 static void one_more_host_joins(void **unused)

@@ -223,10 +223,10 @@ static void a_field_is_applied_from_its_level_on(void **unused)
 
     (void)unused;
     assert_string_equal(request(2, "{'speed': 10, 'mtu': '9000', 'duplex': 'half', 'label': 'a'}", &e), "");
-    fields_apply(&link_type, "link add", &e, 1, &link);
+    fields_set_from_event(&link_type, "link add", &e, 1, &link);
     assert_int_equal(link.speed, 10);
     assert_int_equal(link.mtu, 0);
-    fields_apply(&link_type, "link add", &e, 2, &link);
+    fields_set_from_event(&link_type, "link add", &e, 2, &link);
     view_put_fields(NULL, o, &link_type, &link);
     assert_string_equal(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN),
                         "{\"speed\":10,\"mtu\":9000,\"duplex\":\"half\",\"label\":\"a\"}");

@@ -18,12 +18,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (text == NULL) {
         return 0;
     }
-    if (app_check_parse(text, &check)) {
+    if (app_check_parse_setting(text, &check)) {
         assert(check.kind == APP_CHECK_AGENT ? check.target[0] != '\0' : check.port != 0);
         assert(strpbrk(check.target, check.kind == APP_CHECK_HTTP ? " \r\n" : "\r\n") == NULL);
     }
-    assert(app_http_status(text) >= 0 && app_http_status(text) <= 999);
-    n = app_guest_addresses(text, "<mac address='52:54:00:12:34:56'/>", address);
+    assert(app_parse_http_status(text) >= 0 && app_parse_http_status(text) <= 999);
+    n = app_parse_guest_addresses(text, "<mac address='52:54:00:12:34:56'/>", address);
     assert(n <= APP_ADDRESSES_MAX);
     for (unsigned i = 0; i < n; i++) {
         assert(strncmp(address[i], "127.", 4) != 0 && strncmp(address[i], "169.254.", 8) != 0 &&

@@ -11,7 +11,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = strndup((const char *)data, size);
-    AUTO_JSON struct json_object *list = text != NULL ? apt_read_list(text) : NULL;
+    AUTO_JSON struct json_object *list = text != NULL ? apt_parse_package_list(text) : NULL;
 
     for (size_t i = 0; i < list_length(list); i++) {
         struct json_object *package = json_object_array_get_idx(list, i);
@@ -19,7 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
         assert(name[0] != '\0' && name[0] != '-' && strpbrk(name, " =/\n") == NULL);
         assert(to[0] != '\0' && strpbrk(to, " =/\n") == NULL);
-        assert(apt_list_has(list, package));
+        assert(apt_list_has_package(list, package));
     }
     free(text);
     return 0;

@@ -77,7 +77,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         begun = true;
     }
     if (json_object_is_type(facts, json_type_object)) {
-        import_facts(facts, root, &model, &remarks, name);
+        import_model_from_parsed_cib(facts, root, &model, &remarks, name);
         text = config_to_xml(model, name);
         fd = fuzz_file((const uint8_t *)text, strlen(text), path);
         again = config_from_file(&c, path);

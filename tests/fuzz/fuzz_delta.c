@@ -36,7 +36,7 @@ static void put_head(struct buf *file, struct rd *r)
         head.disk[i].name[1] = (char)('a' + i % 26);
         head.disk[i].size = rd_u32(r);
     }
-    delta_put_head(file, &head);
+    delta_encode_header(file, &head);
 }
 
 static void put_records(struct buf *file, struct rd *r)
@@ -52,11 +52,11 @@ static void put_records(struct buf *file, struct rd *r)
         x.offset = rd_u32(r);
         some = rd_left(r) < x.stored ? rd_left(r) : x.stored;
         rd_raw(r, data, some < 64 ? some : 64);
-        chain = delta_chain_checksum(chain, delta_put_record(file, &x, data));
+        chain = delta_extend_running_checksum(chain, delta_encode_record(file, &x, data));
         records++;
     }
-    (void)delta_put_record(file, &(struct delta_record){.kind = DELTA_END, .offset = records}, NULL);
-    buf_u64(file, delta_chain_checksum(chain, records));
+    (void)delta_encode_record(file, &(struct delta_record){.kind = DELTA_END, .offset = records}, NULL);
+    buf_u64(file, delta_extend_running_checksum(chain, records));
 }
 
 static void read_file(int fd)
@@ -68,10 +68,10 @@ static void read_file(int fd)
     uint64_t end = 0;
     unsigned disk = 0;
 
-    if (delta_open(&reader, fd, &head, NULL) != 0) {
+    if (delta_open_reader(&reader, fd, &head, NULL) != 0) {
         return;
     }
-    while (delta_next(reader, &x, NULL) == 1) {
+    while (delta_read_next_extent(reader, &x, NULL) == 1) {
         must(x.disk < head.disks && x.len > 0 && x.offset + x.len <= head.disk[x.disk].size);
         must(x.disk > disk || (x.disk == disk && x.offset >= end));
         must(x.zero == (x.data == NULL) && (x.zero || x.len <= DELTA_BLOCK));
@@ -80,7 +80,7 @@ static void read_file(int fd)
         end = x.offset + x.len;
     }
     (void)touched;
-    delta_close(reader);
+    delta_close_reader(reader);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

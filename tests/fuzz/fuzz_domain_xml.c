@@ -54,7 +54,7 @@ static void check(const struct domain_vm *d, struct admission *in)
     }
     (void)domain_check_volumes(d, in, &all);
     (void)domain_check_devices(&d->domain, &all);
-    (void)qemu_disks_check(&d->domain, NULL, &all);
+    (void)qemu_disks_refuse_new_writable(&d->domain, NULL, &all);
     assert(strlen(d->domain.xml) <= ADMIT_XML_MAX);
     in->name = NULL;
     rc = domain_admit(&again, d->domain.xml, strlen(d->domain.xml), in, &all);
@@ -66,7 +66,7 @@ static void check(const struct domain_vm *d, struct admission *in)
     in->other = (const char *const *)&d->domain.xml;
     in->others = 1;
     again.name[0] = '?'; /* so that it shares everything with another VM */
-    domain_warn(&again, in);
+    domain_collect_warnings(&again, in);
     in->other = NULL;
     in->others = 0;
     domain_vm_fini(&again);
@@ -167,7 +167,7 @@ static void compare_with_hosts(const struct domain *d)
         (void)feature_is_missing(d, f, offers[1], &missing);
         assert(!feature_is_missing(d, f, "", &missing));
     }
-    (void)machine_newest(d, "pc", offers, 2, type);
+    (void)machine_find_newest_common_type(d, "pc", offers, 2, type);
     (void)domain_needs(d, &needs);
     domain_needs_fini(&needs);
 }

@@ -16,14 +16,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(text != NULL);
     memcpy(text, data, size);
     text[size] = '\0';
-    while (image_list_next(&at, &entry)) {
+    while (image_list_parse_next_entry(&at, &entry)) {
         struct buf b = BUF_INIT;
         const char *written;
         bool read;
 
         image_list_add(&b, &entry);
         written = image_list_text(&b);
-        read = image_list_next(&written, &again);
+        read = image_list_parse_next_entry(&written, &again);
         assert(read && *written == '\0' && again.kind == entry.kind && again.inode == entry.inode);
         assert(again.mtime_ns == entry.mtime_ns && strcmp(again.path, entry.path) == 0);
         assert(strcmp(again.target, entry.target) == 0);

@@ -18,10 +18,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     /* Two readings, separated by an empty line. */
     if (text != NULL && s != NULL && load_counters_parse(text, &before) && strstr(text, "\n\n") != NULL &&
         load_counters_parse(strstr(text, "\n\n"), &now) &&
-        load_counters_rates(&before, &now, s, 1, &sample)) {
+        load_counters_compute_rates(&before, &now, s, 1, &sample)) {
         assert(now.vms <= LOAD_VMS_MAX && sample.vms == 0); /* the state knows none of the VMs */
         loads.now_ms = 1;
-        loads_add(&loads, s, 1, &sample);
+        loads_add_node_sample(&loads, s, 1, &sample);
         assert(load_of_node(&loads, &s->opt, 1)->series.window.of[LOAD_CPU] >= 0);
         loads_fini(&loads);
     }

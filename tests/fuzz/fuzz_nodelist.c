@@ -19,8 +19,8 @@ static char *edit(const char *text, unsigned n, bool device)
     struct buf b = BUF_INIT;
     char *edited = NULL;
 
-    if ((device ? device_section_edit(text, n != 0, &b, &err) : nodelist_edit(text, members, n, &b, &err)) ==
-        0) {
+    if ((device ? device_section_set_disk_witness(text, n != 0, &b, &err)
+                : nodelist_edit(text, members, n, &b, &err)) == 0) {
         buf_u8(&b, 0);
         edited = strdup((const char *)b.data);
         assert(edited != NULL && strlen(edited) + 1 == b.len);

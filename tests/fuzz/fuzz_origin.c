@@ -50,7 +50,7 @@ static bool check(const void *data, size_t len)
     struct origin o;
 
     write_file(record, data, len);
-    if (!origin_find(image, volume, &o)) {
+    if (!origin_find_kept_file(image, volume, &o)) {
         return false;
     }
     assert(strncmp(o.path, volume, strlen(volume)) == 0 && o.path[strlen(volume)] == '/');
@@ -76,7 +76,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     buf_u8(&b, 0);
     path = (char *)b.data;
     path[strcspn(path, "\n")] = '\0';
-    origin_format(path, &kept_stat, valid);
+    origin_format_record(path, &kept_stat, valid);
     reusable = check(valid, strlen(valid));
     assert(reusable || strcmp(path, kept) != 0);
     buf_fini(&b);

@@ -21,19 +21,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct request r;
     size_t len = 0, bytes = 0;
 
-    if (size < MESSAGE_HEAD || message_length(data, &len, &e) != 0) {
+    if (size < MESSAGE_HEAD || message_decode_length(data, &len, &e) != 0) {
         return 0;
     }
     len = len < size - MESSAGE_HEAD ? len : size - MESSAGE_HEAD;
-    if (message_read(data + MESSAGE_HEAD, len, &m, &bytes, &e) != 0) {
+    if (message_parse(data + MESSAGE_HEAD, len, &m, &bytes, &e) != 0) {
         assert(m == NULL && e.rc != 0 && e.msg[0] != '\0');
         return 0;
     }
     assert(bytes <= MESSAGE_DATA_MAX);
-    if (request_read(m, &r, &e) == 0) {
+    if (request_parse_message(m, &r, &e) == 0) {
         check_request(&r);
     }
-    (void)message_error(m, &e);
+    (void)message_extract_error(m, &e);
     json_object_put(m);
     return 0;
 }

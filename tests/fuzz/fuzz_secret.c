@@ -21,9 +21,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     (void)snprintf(text, sizeof text, "%.399s", rest);
     secret_mask_command(text, sizeof text);
-    secret_collect(&list, SECRET_FENCE, "password", value);
-    secret_collect_agents(&list, rest);
-    secret_scrub(&list, text, sizeof text);
+    secret_collect_from_param(&list, SECRET_FENCE, "password", value);
+    secret_collect_from_agents(&list, rest);
+    secret_mask_listed_values(&list, text, sizeof text);
     assert(strlen(value) < 3 || strchr(value, '*') != NULL || strstr(text, value) == NULL);
     buf_fini(&list);
     return 0;

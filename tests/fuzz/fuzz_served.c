@@ -17,7 +17,7 @@ static void read_source(const char *text)
         return;
     }
     assert(net_source_normalize(kept, again) == NULL && strcmp(kept, again) == 0);
-    assert(net_disk_source(kept, of) && net_disk_url(kept, url));
+    assert(net_disk_derive_volume_source(kept, of) && net_disk_format_url(kept, url));
 }
 
 static void read_conf(const uint8_t *data, size_t size)
@@ -27,7 +27,8 @@ static void read_conf(const uint8_t *data, size_t size)
     int fd = fuzz_file(data, size, path);
 
     (void)ceph_cluster_id(path, text, sizeof text);
-    while (ceph_monitors(path, text, sizeof text) && at != before && ceph_monitor_next(&at, host, port)) {
+    while (ceph_read_monitor_list(path, text, sizeof text) && at != before &&
+           ceph_parse_next_monitor(&at, host, port)) {
         assert(at >= text && at <= text + strlen(text) && host[0] != '\0');
         before = at;
     }

@@ -29,7 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         assert(bytes <= RATE_MAX);
     }
     if (subnet_parse(text, &subnet)) {
-        subnet_text(&subnet, canonical);
+        subnet_format(&subnet, canonical);
         assert(subnet_parse(canonical, &again) && again.prefix == subnet.prefix);
     }
     return 0;

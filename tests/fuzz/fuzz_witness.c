@@ -64,7 +64,7 @@ static void make_disk(void)
     struct buf b = BUF_INIT;
 
     memset(copy, 0, sizeof copy);
-    wit_put_label(&b, &l);
+    wit_encode_label(&b, &l);
     memcpy(label, b.data, WIT_BLOCK);
     members(&h.copy.snapshot.members);
     must(jsnap_base_chain(&h.copy.snapshot.chain, cluster, &h.copy.snapshot.members));
@@ -80,14 +80,14 @@ static void make_disk(void)
         e.chain = jlog_chain(jlog_last_chain(&log), &e);
         must(jlog_append(&log, &e));
     }
-    (void)wit_put_batch(&b, &h.copy, &log);
+    (void)wit_encode_entry_batch(&b, &h.copy, &log);
     must(b.len <= sizeof copy);
     memcpy(copy, b.data, b.len);
     h.copy.end = b.len;
     h.copy.last = jlog_last(&log);
     h.copy.last_term = jlog_last_term(&log);
     h.copy.last_chain = jlog_last_chain(&log);
-    wit_put_head(&b, &h);
+    wit_encode_header(&b, &h);
     memcpy(head, b.data, WIT_BLOCK);
     jlog_fini(&log);
     buf_fini(&b);

@@ -139,7 +139,7 @@ inline claim_ends(n)
     vm_changed()
 }
 
-/* claim_seen() and migration_source_resolved() of core/claim.c */
+/* claim_seen() and record_migration_source_resolved() of core/claim.c */
 inline claim_seen(n, o, own)
 {
     obs[n] = o;

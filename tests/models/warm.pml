@@ -14,12 +14,12 @@
  *   decisions()         core/vm/mobility.c, core/op/quick.c, core/op/launch.c
  *   seen(), claim_ends() core/claim.c; MAY_HAVE: claim_may_be_received()
  *   result()            core/apply/result.c
- *   agent = WRITES      agents/move/warm.c: warm_save(); `file` is PART while libvirt writes it, WHOLE when QEMU has ended
- *   NAMES, TOLD         agents/move/save.c: publish_saved_state(); NAMED: it is synced, and has its checksum. Only then `told`: warm_write_status()
- *   BACK, GOES          agents/move/save.c: restore_after_failure()
+ *   agent = WRITES      agents/move/warm.c: warm_save_running_vm_memory(); `file` is PART while libvirt writes it, WHOLE when QEMU has ended
+ *   NAMES, TOLD         agents/move/save.c: publish_saved_state(); NAMED: it is synced, and has its checksum. Only then `told`: warm_write_save_status()
+ *   BACK, GOES          agents/move/save.c: restore_vm_after_failed_save()
  *   again, AGAIN        shell/job/job_result.c: take_over_killed_save(); agents/move/save.c: recover_interrupted_save()
- *   INCOMING, told      agents/move/restore.c: read_announced_data(), finish_receive()
- *   restore()           agents/move/restore.c: check_absent_or_received(), lock_and_restore()
+ *   INCOMING, told      agents/move/restore.c: feed_available_memory_to_libvirt(), finish_receiving_memory()
+ *   restore()           agents/move/restore.c: check_vm_absent_or_preloaded(), lock_and_restore_vm()
  *
  * Budgets: OFFS power-offs, KILLS of an agent, RESTARTS of a daemon, LOSSES of a node that lives.
  *

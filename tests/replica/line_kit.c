@@ -32,7 +32,7 @@ void make_host(char *folder, const struct pki_pair *ca, const char *shown)
     struct pki_pair host;
 
     assert_non_null(mkdtemp(folder));
-    assert_int_equal(pki_issue(ca, "node1", NULL, 0, &host, &e), RC_OK);
+    assert_int_equal(pki_issue_host_certificate(ca, "node1", NULL, 0, &host, &e), RC_OK);
     write_file(folder, "ca.pem", shown);
     write_file(folder, "host.pem", host.cert);
     write_file(folder, "host.key", host.key);

@@ -187,7 +187,8 @@ void machine_io(struct machine *m, const char *disk, const char *command)
     (void)snprintf(line, sizeof line, "qemu-io -d /machine/peripheral/%s/virtio-backend \"%s\"", disk,
                    command);
     assert_int_equal(
-        qmp_call(&m->qmp, "human-monitor-command", qmp_object("command-line:s", line), &said, NULL), RC_OK);
+        qmp_call(&m->qmp, "human-monitor-command", qmp_build_object("command-line:s", line), &said, NULL),
+        RC_OK);
     if (strstr(json_object_get_string(said), "rror") != NULL) {
         fail_msg("%s: %s", line, json_object_get_string(said));
     }

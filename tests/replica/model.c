@@ -129,7 +129,7 @@ static bool differs(const struct model_disk *before, const struct model_disk *d,
 
 static bool sum_differs(const struct block_sum *sums, const struct model_disk *d, uint64_t at, uint32_t len)
 {
-    struct block_sum sum = block_sum(d->data + at, len);
+    struct block_sum sum = compute_block_checksum(d->data + at, len);
 
     return memcmp(&sum, &sums[at / DELTA_BLOCK], sizeof sum) != 0;
 }
@@ -151,7 +151,7 @@ static void write_delta(const struct model *m, const char *path, uint64_t base, 
         h.disk[i].size = to->disk[i].size;
     }
     assert_true(fd >= 0);
-    assert_int_equal(delta_begin(&w, fd, &h, NULL), RC_OK);
+    assert_int_equal(delta_open_writer(&w, fd, &h, NULL), RC_OK);
     for (unsigned i = 0; i < to->disks; i++) {
         const struct model_disk *d = &to->disk[i];
 
@@ -160,11 +160,11 @@ static void write_delta(const struct model *m, const char *path, uint64_t base, 
 
             if ((sums != NULL ? sum_differs(sums, d, at, len) : differs(find(from, d->name), d, at, len)) &&
                 n++ % parts == part) {
-                assert_int_equal(delta_put(w, i, at, d->data + at, len, NULL), RC_OK);
+                assert_int_equal(delta_write_block(w, i, at, d->data + at, len, NULL), RC_OK);
             }
         }
     }
-    assert_int_equal(delta_end(w, part + 1 == parts, NULL), RC_OK);
+    assert_int_equal(delta_finish_writer(w, part + 1 == parts, NULL), RC_OK);
     assert_int_equal(close(fd), 0);
 }
 
@@ -205,7 +205,7 @@ static int send_file(const struct model *m, struct store *s, const char *spool, 
     int rc;
 
     bytes = size_of(spool);
-    rc = store_offer(s, m->point, base, part, bytes, path, &at, e);
+    rc = store_prepare_delta_upload(s, m->point, base, part, bytes, path, &at, e);
     if (rc != RC_OK) {
         return rc;
     }
@@ -275,7 +275,7 @@ void model_check(const struct model *m, struct store *s, uint64_t newest)
     }
     assert_int_equal(s->newest, newest);
     for (unsigned i = 0; i < s->points; i++) {
-        const struct layer *l = store_layer(s, s->point[i].point);
+        const struct layer *l = store_find_layer_for_point(s, s->point[i].point);
 
         assert_non_null(l);
         assert_int_equal(l->at.time_ms, m->at[l->at.point].time_ms);

@@ -21,7 +21,7 @@ static const char definition[] =
 static char *adapt(struct json_object *networks, bool test, const char *network)
 {
     struct err e = ERR_INIT;
-    char *xml = adapt_definition(definition, networks, test, network, &e);
+    char *xml = adapt_definition_to_site(definition, networks, test, network, &e);
 
     if (xml == NULL) {
         fail_msg("%s", e.msg);
@@ -78,14 +78,14 @@ static void what_is_no_definition_is_refused(void **unused)
     struct err e = ERR_INIT;
 
     (void)unused;
-    assert_null(adapt_definition("<domain>", NULL, false, "", &e));
+    assert_null(adapt_definition_to_site("<domain>", NULL, false, "", &e));
     assert_int_equal(e.rc, RC_BAD_INPUT);
 }
 
 static void a_copy_that_only_has_to_come_up_reaches_nobody(void **unused)
 {
     struct err e = ERR_INIT;
-    char *xml = adapt_for_boot_test(
+    char *xml = adapt_definition_for_boot_test(
         "<domain><uuid>978a9d22-d0af-484a-8521-4dcc3eb70087</uuid><devices>"
         "<interface type='bridge'><mac address='52:54:00:77:00:01'/><source bridge='br0'/>"
         "<vlan><tag id='7'/></vlan></interface><serial type='pty'/><console type='pty'/>"

@@ -131,14 +131,14 @@ static void files_of_any_length_are_whole(void **state)
         char text[600] = "";
 
         memset(text, 'a', size);
-        assert_int_equal(fat_make(image, "A", (struct fat_file[]){{"a", text}, {"long.txt", long_text}}, 2),
-                         0);
+        assert_int_equal(
+            fat_build_image(image, "A", (struct fat_file[]){{"a", text}, {"long.txt", long_text}}, 2), 0);
         read_file("a", out, sizeof out);
         assert_string_equal(out, text);
         read_file("long.txt", out, sizeof out);
         assert_string_equal(out, long_text);
     }
-    assert_int_equal(fat_make(image, "TOO LONG A LABEL", NULL, 0), -1);
+    assert_int_equal(fat_build_image(image, "TOO LONG A LABEL", NULL, 0), -1);
 }
 
 int main(void)

@@ -134,10 +134,10 @@ static int backup(uint32_t keep, struct err *e)
     for (unsigned i = 0; i < source.disks.disks; i++) {
         source.disks.disk[i].backup = true;
     }
-    rc = send_state(&to, &c->there, e);
-    rc = rc == RC_OK ? cycle_run_opened(c, e) : rc;
-    if (rc == RC_OK && (rc = backup_open(&to, false, &s, e)) == RC_OK) {
-        rc = store_apply(&s, e);
+    rc = send_replica_state_request(&to, &c->there, e);
+    rc = rc == RC_OK ? cycle_run_on_opened_vm(c, e) : rc;
+    if (rc == RC_OK && (rc = backup_open_store(&to, false, &s, e)) == RC_OK) {
+        rc = store_apply_deltas_and_prune(&s, e);
         store_close(&s);
     }
     spool_close(&c->spool);
@@ -193,8 +193,9 @@ static void point_images(int n, struct placed_disk image[DELTA_DISKS_MAX])
     struct store s;
 
     assert_int_equal(backup_open_for_reading(&s, folder, NULL), RC_OK);
-    assert_int_equal(
-        store_images(&s, s.point[n < 0 ? (int)s.points + n : n].point, image, &images, &xml, NULL), RC_OK);
+    assert_int_equal(store_get_recovery_point_images(&s, s.point[n < 0 ? (int)s.points + n : n].point, image,
+                                                     &images, &xml, NULL),
+                     RC_OK);
     assert_int_equal(images, MACHINE_DISKS + 1); /* and UEFI's variables */
     for (int i = 0; i < MACHINE_DISKS; i++) {
         assert_string_equal(image[i].name, vm.disk[i]);
@@ -275,19 +276,20 @@ static void a_replica_goes_on(void **state)
 
     (void)state;
     machine_source(&vm, &source, &monitor, vm.folder);
-    assert_int_equal(marks_query(&source.qmp, &source.disks, NULL), RC_OK);
-    marks_add_create_actions(&source.disks, 0, 5, steps);
-    assert_int_equal(qmp_call(&source.qmp, "transaction", qmp_object("actions:o", steps), NULL, NULL), RC_OK);
+    assert_int_equal(marks_query_dirty_bitmaps(&source.qmp, &source.disks, NULL), RC_OK);
+    marks_add_bitmap_create_actions(&source.disks, 0, 5, steps);
+    assert_int_equal(qmp_call(&source.qmp, "transaction", qmp_build_object("actions:o", steps), NULL, NULL),
+                     RC_OK);
     (void)close(monitor.fd);
     free(source.xml);
     backup_ok(3);
     guest_writes(0, 7, 64, 64);
     backup_ok(3);
     machine_source(&vm, &source, &monitor, vm.folder);
-    assert_int_equal(marks_query(&source.qmp, &source.disks, NULL), RC_OK);
-    assert_int_equal(marks_newest(&source.disks), 5);
+    assert_int_equal(marks_query_dirty_bitmaps(&source.qmp, &source.disks, NULL), RC_OK);
+    assert_int_equal(marks_newest_bitmap_number(&source.disks), 5);
     assert_int_equal(marks_dirty_bytes(&source.disks, 5), DELTA_BLOCK);
-    assert_true(marks_are_merged(&source.disks, 5));
+    assert_true(marks_bitmaps_are_merged(&source.disks, 5));
     (void)close(monitor.fd);
     free(source.xml);
 }

@@ -84,7 +84,7 @@ static void query_marks(void)
 {
     struct err e = ERR_INIT;
 
-    ok(marks_query(&vm.qmp, &disks, &e), &e);
+    ok(marks_query_dirty_bitmaps(&vm.qmp, &disks, &e), &e);
 }
 
 static void begin(uint64_t since, uint64_t point, bool moment)
@@ -97,7 +97,7 @@ static void begin(uint64_t since, uint64_t point, bool moment)
     capture.moment = moment;
     capture.disk = 0;
     capture.offset = 0;
-    ok(capture_begin(&capture, &e), &e);
+    ok(capture_begin_disk_export(&capture, &e), &e);
 }
 
 static void finish(void)
@@ -105,8 +105,8 @@ static void finish(void)
     struct err e = ERR_INIT;
 
     taken = 0;
-    ok(capture_read(&capture, put, NULL, &e), &e);
-    ok(capture_end(&capture, &e), &e);
+    ok(capture_read_disks(&capture, put, NULL, &e), &e);
+    ok(capture_end_disk_export(&capture, &e), &e);
 }
 
 static void merge_marks(uint64_t keep)
@@ -114,7 +114,7 @@ static void merge_marks(uint64_t keep)
     struct err e = ERR_INIT;
 
     query_marks();
-    ok(marks_merge(&vm.qmp, &disks, keep, &e), &e);
+    ok(marks_merge_dirty_bitmaps(&vm.qmp, &disks, keep, &e), &e);
 }
 
 /* What the copy has at an offset: the byte that the guest wrote there, all over the piece. */
@@ -169,9 +169,9 @@ static void test_marks_that_are_not_settled(void **state)
     query_marks();
     capture.since = 1;
     capture.point = 3;
-    assert_int_equal(capture_begin(&capture, &e), RC_FAILED);
+    assert_int_equal(capture_begin_disk_export(&capture, &e), RC_FAILED);
     merge_marks(1);
-    assert_int_equal(capture_begin(&capture, &e), RC_OK);
+    assert_int_equal(capture_begin_disk_export(&capture, &e), RC_OK);
     finish();
 }
 
@@ -211,13 +211,13 @@ static void test_a_dead_capture(void **state)
     begin(1, 2, true);
     capture.serving = false;
     capture.since = 0;
-    assert_int_equal(capture_begin(&capture, &e), RC_BUSY);
+    assert_int_equal(capture_begin_disk_export(&capture, &e), RC_BUSY);
     machine_io(&vm, "vda", "write -P 2 2M 64k");
-    ok(capture_clear(&capture, &e), &e);
+    ok(capture_clean_up_leftovers(&capture, &e), &e);
     ok(qmp_call(&vm.qmp, "query-block-jobs", NULL, &jobs, &e), &e);
     assert_int_equal(json_object_array_length(jobs), 0);
     (void)json_object_put(jobs);
-    ok(capture_clear(&capture, &e), &e); /* nothing is left to do */
+    ok(capture_clean_up_leftovers(&capture, &e), &e); /* nothing is left to do */
     merge_marks(1);
     begin(1, 3, true);
     finish();
@@ -239,7 +239,7 @@ static void test_other_lives(void **state)
     query_marks();
     assert_int_equal(disks.disk[0].marks, 0);
     assert_int_equal(disks.disk[1].marks, 1);
-    assert_int_equal(marks_merge(&vm.qmp, &disks, 1, &e), RC_NOT_FOUND);
+    assert_int_equal(marks_merge_dirty_bitmaps(&vm.qmp, &disks, 1, &e), RC_NOT_FOUND);
     assert_non_null(strstr(e.msg, "vda"));
     disks.disk[0] = disks.disk[1]; /* the qcow2 image alone */
     disks.disks = 1;
@@ -249,7 +249,7 @@ static void test_other_lives(void **state)
     machine_stop(&vm, true);
     machine_start(&vm);
     query_marks();
-    assert_int_equal(marks_merge(&vm.qmp, &disks, 1, &e), RC_NOT_FOUND);
+    assert_int_equal(marks_merge_dirty_bitmaps(&vm.qmp, &disks, 1, &e), RC_NOT_FOUND);
     merge_marks(0);
     assert_int_equal(disks.disk[0].marks, 0);
 }
@@ -266,17 +266,18 @@ static void test_a_snapshot_in_between(void **state)
     machine_io(&vm, "vdb", "write -P 1 1M 64k");
     (void)snprintf(path, sizeof path, "%s/above.qcow2", vm.folder);
     ok(qmp_call(&vm.qmp, "blockdev-snapshot-sync",
-                qmp_object("node-name:s snapshot-file:s snapshot-node-name:s format:s", "vdb-node", path,
-                           "above", "qcow2"),
+                qmp_build_object("node-name:s snapshot-file:s snapshot-node-name:s format:s", "vdb-node",
+                                 path, "above", "qcow2"),
                 NULL, &e),
        &e);
     query_marks();
-    assert_int_equal(marks_merge(&vm.qmp, &disks, 1, &e), RC_NOT_FOUND); /* nobody has counted above */
+    assert_int_equal(marks_merge_dirty_bitmaps(&vm.qmp, &disks, 1, &e),
+                     RC_NOT_FOUND);                /* nobody has counted above */
     ok(qmp_call(&vm.qmp, "block-dirty-bitmap-add", /* as libvirt does, before the guest goes on */
-                qmp_object("node:s name:s persistent:b", "above", "clusterd-1-vdb", true), NULL, &e),
+                qmp_build_object("node:s name:s persistent:b", "above", "clusterd-1-vdb", true), NULL, &e),
        &e);
     ok(qmp_call(&vm.qmp, "human-monitor-command",
-                qmp_object("command-line:s", "qemu-io above \"write -P 2 2M 64k\""), NULL, &e),
+                qmp_build_object("command-line:s", "qemu-io above \"write -P 2 2M 64k\""), NULL, &e),
        &e);
     merge_marks(1);
     begin(1, 2, true);

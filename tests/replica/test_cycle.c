@@ -55,7 +55,7 @@ static struct contents *uppermost(void)
     return next->coming > site->at[site->now].newest ? next : &site->at[site->now];
 }
 
-int send_state(struct sender *s, struct replica_state *out, struct err *e)
+int send_replica_state_request(struct sender *s, struct replica_state *out, struct err *e)
 {
     const struct contents *now = &site->at[site->now], *next = uppermost();
 
@@ -78,8 +78,8 @@ static void apply(struct contents *to, int fd)
     struct delta_extent x;
     int rc;
 
-    assert_int_equal(delta_open(&r, fd, &head, NULL), RC_OK);
-    while ((rc = delta_next(r, &x, NULL)) == 1) {
+    assert_int_equal(delta_open_reader(&r, fd, &head, NULL), RC_OK);
+    while ((rc = delta_read_next_extent(r, &x, NULL)) == 1) {
         if (x.zero) {
             memset(to->disk[x.disk] + x.offset, 0, x.len);
         } else {
@@ -87,7 +87,7 @@ static void apply(struct contents *to, int fd)
         }
     }
     assert_int_equal(rc, 0);
-    delta_close(r);
+    delta_close_reader(r);
 }
 
 int send_delta(struct sender *s, int fd, const struct delta_head *head,
@@ -126,8 +126,8 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     return RC_OK;
 }
 
-int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
-              struct err *e)
+int send_block_checksums_request(struct sender *s, const char *disk, uint64_t first, size_t n,
+                                 struct block_sum *out, struct err *e)
 {
     const uint8_t *data = uppermost()->disk[strcmp(disk, "vda") != 0];
 
@@ -135,7 +135,7 @@ int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, stru
     (void)e;
     assert_true((first + n) * DELTA_BLOCK <= DISK_SIZE);
     for (size_t i = 0; i < n; i++) {
-        out[i] = block_sum(data + (first + i) * DELTA_BLOCK, DELTA_BLOCK);
+        out[i] = compute_block_checksum(data + (first + i) * DELTA_BLOCK, DELTA_BLOCK);
     }
     site->asked += n;
     return RC_OK;
@@ -218,9 +218,9 @@ static int cycle(struct err *e)
     struct monitor monitor;
     struct source source;
     struct cycle *c = open_cycle(&source, &monitor);
-    int rc = send_state(NULL, &c->there, e);
+    int rc = send_replica_state_request(NULL, &c->there, e);
 
-    rc = rc == RC_OK ? cycle_run_opened(c, e) : rc;
+    rc = rc == RC_OK ? cycle_run_on_opened_vm(c, e) : rc;
     spool_close(&c->spool);
     free(source.xml);
     free(c);
@@ -319,7 +319,7 @@ static void test_the_stopped_vm_was_started(void **state)
     (void)state;
     guest_writes();
     c->to = &to;
-    assert_int_equal(cycle_run_opened(c, &e), RC_BUSY);
+    assert_int_equal(cycle_run_on_opened_vm(c, &e), RC_BUSY);
     assert_int_equal(site->at[site->now].newest, 0);
     free(source.xml);
     free(c);

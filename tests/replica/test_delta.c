@@ -60,7 +60,7 @@ static struct delta_writer *begin(int fd)
     struct delta_writer *w;
     struct err e = ERR_INIT;
 
-    if (delta_begin(&w, fd, &head, &e) != RC_OK) {
+    if (delta_open_writer(&w, fd, &head, &e) != RC_OK) {
         fail_msg("%s", e.msg);
     }
     return w;
@@ -76,11 +76,11 @@ static int sample(void)
     for (size_t i = 0; i < sizeof text; i++) {
         text[i] = "the same again and again. "[i % 26];
     }
-    assert_int_equal(delta_put(w, 0, 0, noise(1), DELTA_BLOCK, NULL), RC_OK);
-    assert_int_equal(delta_put(w, 0, 5 * DELTA_BLOCK, text, DELTA_BLOCK, NULL), RC_OK);
-    assert_int_equal(delta_put_zeros(w, 0, GIB, 3 * GIB, NULL), RC_OK);
-    assert_int_equal(delta_put(w, 1, DELTA_BLOCK, noise(2), 100000 - DELTA_BLOCK, NULL), RC_OK);
-    assert_int_equal(delta_end(w, true, NULL), RC_OK);
+    assert_int_equal(delta_write_block(w, 0, 0, noise(1), DELTA_BLOCK, NULL), RC_OK);
+    assert_int_equal(delta_write_block(w, 0, 5 * DELTA_BLOCK, text, DELTA_BLOCK, NULL), RC_OK);
+    assert_int_equal(delta_write_zero_range(w, 0, GIB, 3 * GIB, NULL), RC_OK);
+    assert_int_equal(delta_write_block(w, 1, DELTA_BLOCK, noise(2), 100000 - DELTA_BLOCK, NULL), RC_OK);
+    assert_int_equal(delta_finish_writer(w, true, NULL), RC_OK);
     return fd;
 }
 
@@ -94,24 +94,24 @@ static void test_comes_out_as_it_went_in(void **state)
     uint64_t zeros = 0;
 
     (void)state;
-    assert_int_equal(delta_open(&r, fd, &got, &e), RC_OK);
+    assert_int_equal(delta_open_reader(&r, fd, &got, &e), RC_OK);
     head.last = true;
     assert_memory_equal(&got, &head, sizeof head);
-    assert_int_equal(delta_next(r, &x, &e), 1);
+    assert_int_equal(delta_read_next_extent(r, &x, &e), 1);
     assert_true(x.disk == 0 && x.offset == 0 && x.len == DELTA_BLOCK && !x.zero);
     assert_memory_equal(x.data, noise(1), DELTA_BLOCK);
-    assert_int_equal(delta_next(r, &x, &e), 1);
+    assert_int_equal(delta_read_next_extent(r, &x, &e), 1);
     assert_true(x.disk == 0 && x.offset == 5 * DELTA_BLOCK && x.len == DELTA_BLOCK);
     assert_memory_equal(x.data, "the same again and again. the same", 34);
-    while (delta_next(r, &x, &e) == 1 && x.zero) {
+    while (delta_read_next_extent(r, &x, &e) == 1 && x.zero) {
         assert_int_equal(x.offset, GIB + zeros);
         zeros += x.len;
     }
     assert_int_equal(zeros, 3 * GIB);
     assert_true(x.disk == 1 && x.offset == DELTA_BLOCK && x.len == 100000 - DELTA_BLOCK);
     assert_memory_equal(x.data, noise(2), x.len);
-    assert_int_equal(delta_next(r, &x, &e), 0);
-    delta_close(r);
+    assert_int_equal(delta_read_next_extent(r, &x, &e), 0);
+    delta_close_reader(r);
     (void)close(fd);
 }
 
@@ -124,16 +124,17 @@ static void test_adds_little(void **state)
 
     (void)state;
     for (unsigned i = 0; i < 1000; i++) {
-        assert_int_equal(delta_put(w, 0, (uint64_t)i * DELTA_BLOCK, noise(i), DELTA_BLOCK, NULL), RC_OK);
+        assert_int_equal(delta_write_block(w, 0, (uint64_t)i * DELTA_BLOCK, noise(i), DELTA_BLOCK, NULL),
+                         RC_OK);
     }
     memset(block, 0, sizeof block);
     for (unsigned i = 1000; i < 2000; i++) {
-        assert_int_equal(delta_put(w, 0, (uint64_t)i * DELTA_BLOCK, block, DELTA_BLOCK, NULL), RC_OK);
+        assert_int_equal(delta_write_block(w, 0, (uint64_t)i * DELTA_BLOCK, block, DELTA_BLOCK, NULL), RC_OK);
     }
-    delta_size(w, &stored, &changed);
+    delta_get_written_sizes(w, &stored, &changed);
     assert_int_equal(changed, 1000 * DELTA_BLOCK);
     assert_true(stored < changed + changed / 500); /* the goal is 1.05 */
-    assert_int_equal(delta_end(w, false, NULL), RC_OK);
+    assert_int_equal(delta_finish_writer(w, false, NULL), RC_OK);
     assert_int_equal(fstat(fd, &st), 0);
     assert_true((uint64_t)st.st_size < changed + changed / 500);
     (void)close(fd);
@@ -145,12 +146,12 @@ static void test_order_and_bounds(void **state)
     struct delta_writer *w = begin(fd);
 
     (void)state;
-    assert_int_equal(delta_put(w, 0, DELTA_BLOCK, noise(1), DELTA_BLOCK, NULL), RC_OK);
-    assert_int_equal(delta_put(w, 0, DELTA_BLOCK, noise(1), DELTA_BLOCK, NULL), RC_BAD_INPUT);
-    assert_int_equal(delta_put(w, 1, DELTA_BLOCK, noise(1), DELTA_BLOCK, NULL), RC_BAD_INPUT);
-    assert_int_equal(delta_put(w, 2, 0, noise(1), DELTA_BLOCK, NULL), RC_BAD_INPUT);
-    assert_int_equal(delta_put_zeros(w, 0, 4 * GIB - 1, 2, NULL), RC_BAD_INPUT);
-    delta_abandon(w);
+    assert_int_equal(delta_write_block(w, 0, DELTA_BLOCK, noise(1), DELTA_BLOCK, NULL), RC_OK);
+    assert_int_equal(delta_write_block(w, 0, DELTA_BLOCK, noise(1), DELTA_BLOCK, NULL), RC_BAD_INPUT);
+    assert_int_equal(delta_write_block(w, 1, DELTA_BLOCK, noise(1), DELTA_BLOCK, NULL), RC_BAD_INPUT);
+    assert_int_equal(delta_write_block(w, 2, 0, noise(1), DELTA_BLOCK, NULL), RC_BAD_INPUT);
+    assert_int_equal(delta_write_zero_range(w, 0, 4 * GIB - 1, 2, NULL), RC_BAD_INPUT);
+    delta_discard_writer(w);
     (void)close(fd);
 }
 
@@ -163,10 +164,11 @@ static void test_half_a_file(void **state)
 
     (void)state;
     for (unsigned i = 0; i < 100; i++) {
-        assert_int_equal(delta_put(w, 0, (uint64_t)i * DELTA_BLOCK, noise(i), DELTA_BLOCK, NULL), RC_OK);
+        assert_int_equal(delta_write_block(w, 0, (uint64_t)i * DELTA_BLOCK, noise(i), DELTA_BLOCK, NULL),
+                         RC_OK);
     }
-    delta_abandon(w);
-    assert_int_equal(delta_check(fd, &head, &e), RC_BAD_INPUT);
+    delta_discard_writer(w);
+    assert_int_equal(delta_verify_file(fd, &head, &e), RC_BAD_INPUT);
     assert_non_null(strstr(e.msg, "is incomplete or has an unknown format"));
     (void)close(fd);
 }
@@ -180,22 +182,22 @@ static void test_no_damage_passes(void **state)
     uint8_t byte;
 
     (void)state;
-    assert_int_equal(delta_check(fd, &got, NULL), RC_OK);
+    assert_int_equal(delta_verify_file(fd, &got, NULL), RC_OK);
     assert_int_equal(fstat(fd, &st), 0);
     for (off_t at = 0; at < st.st_size; at += at < 400 || at > st.st_size - 100 ? 1 : 997) {
         assert_int_equal(pread(fd, &byte, 1, at), 1);
         byte ^= 0x10;
         assert_int_equal(pwrite(fd, &byte, 1, at), 1);
-        assert_int_not_equal(delta_check(fd, &got, NULL), RC_OK);
+        assert_int_not_equal(delta_verify_file(fd, &got, NULL), RC_OK);
         byte ^= 0x10;
         assert_int_equal(pwrite(fd, &byte, 1, at), 1);
     }
-    assert_int_equal(delta_check(fd, &got, NULL), RC_OK);
+    assert_int_equal(delta_verify_file(fd, &got, NULL), RC_OK);
     assert_int_equal(pwrite(fd, "x", 1, st.st_size), 1);
-    assert_int_equal(delta_check(fd, &got, NULL), RC_BAD_INPUT);
+    assert_int_equal(delta_verify_file(fd, &got, NULL), RC_BAD_INPUT);
     for (off_t len = st.st_size - 1; len > 0; len -= len > st.st_size - 100 || len < 400 ? 1 : 997) {
         assert_int_equal(ftruncate(fd, len), 0);
-        assert_int_equal(delta_check(fd, &got, NULL), RC_BAD_INPUT);
+        assert_int_equal(delta_verify_file(fd, &got, NULL), RC_BAD_INPUT);
     }
     (void)close(fd);
 }
@@ -213,8 +215,8 @@ static void test_names_that_are_no_names(void **state)
         (void)snprintf(head.disk[1].name, sizeof head.disk[1].name, "%s",
                        names[i]); /* the last one is the first disk's */
         w = begin(fd);
-        assert_int_equal(delta_end(w, true, NULL), RC_OK);
-        assert_int_equal(delta_check(fd, &got, NULL), RC_BAD_INPUT);
+        assert_int_equal(delta_finish_writer(w, true, NULL), RC_OK);
+        assert_int_equal(delta_verify_file(fd, &got, NULL), RC_BAD_INPUT);
         (void)close(fd);
     }
 }

@@ -121,8 +121,8 @@ static int call(void *ctx, const char *command, struct json_object *args, struct
     (void)ctx;
     (void)e;
     if (strcmp(command, "replica pair") == 0) {
-        assert_string_equal(message_text(args, "site"), site.name);
-        (void)snprintf(site.peer, sizeof site.peer, "%s", message_text(args, "peer"));
+        assert_string_equal(message_get_text(args, "site"), site.name);
+        (void)snprintf(site.peer, sizeof site.peer, "%s", message_get_text(args, "peer"));
         site.hash[0] = '\0';
         site.pairs++;
         *result = json_object_new_object();
@@ -170,7 +170,7 @@ static void *serve(void *arg)
     for (unsigned i = 0; i < s->lines; i++) {
         s->e = (struct err)ERR_INIT;
         s->line = accept(s->listener, NULL, NULL);
-        s->rc = receive_serve(s->line, &daemon, berlin, &s->e);
+        s->rc = receive_serve_site_connection(s->line, &daemon, berlin, &s->e);
     }
     return NULL;
 }
@@ -204,7 +204,7 @@ static void begin_source(struct source *s, int port, const char *secret)
     (void)snprintf(s->work.site[0].peer, WIRE_FINGERPRINT, "%s", berlin_ca);
     (void)snprintf(s->work.site[0].secret, WORK_SECRET, "%s", secret);
     s->vm = (struct work_vm){.name = "web1", .uuid = UUID, .site = "berlin", .points = 3};
-    send_begin(&s->to, &s->work, &s->vm, paris);
+    send_init_sender(&s->to, &s->work, &s->vm, paris);
 }
 
 /* A delta with nearly SIZE bytes that nothing makes smaller. */
@@ -220,11 +220,11 @@ static FILE *make_delta(struct delta_head *head, uint64_t base, uint64_t point)
     head->disk[0] = (struct delta_disk){"vda", SIZE};
     (void)snprintf(head->xml, sizeof head->xml, "%s", XML);
     assert_int_equal(gnutls_rnd(GNUTLS_RND_NONCE, data, sizeof data), 0);
-    assert_int_equal(delta_begin(&w, fileno(f), head, &e), RC_OK);
+    assert_int_equal(delta_open_writer(&w, fileno(f), head, &e), RC_OK);
     for (uint32_t at = 0; at < SIZE; at += DELTA_BLOCK) {
-        assert_int_equal(delta_put(w, 0, at, data + at, DELTA_BLOCK, &e), RC_OK);
+        assert_int_equal(delta_write_block(w, 0, at, data + at, DELTA_BLOCK, &e), RC_OK);
     }
-    assert_int_equal(delta_end(w, true, &e), RC_OK);
+    assert_int_equal(delta_finish_writer(w, true, &e), RC_OK);
     return f;
 }
 
@@ -248,28 +248,28 @@ static void a_key_lets_a_site_in_once(void **state)
     (void)state;
     begin_server(&s);
     begin_source(&paris_host, s.port, "");
-    assert_int_equal(send_state(&paris_host.to, &there, &e), RC_DENIED);
+    assert_int_equal(send_replica_state_request(&paris_host.to, &there, &e), RC_DENIED);
     assert_non_null(strstr(e.msg, "has not authorized this cluster"));
-    send_end(&paris_host.to);
+    send_close_connection(&paris_host.to);
 
     begin_source(&paris_host, s.port, SECRET);
-    assert_int_equal(send_state(&paris_host.to, &there, &e), RC_OK);
+    assert_int_equal(send_replica_state_request(&paris_host.to, &there, &e), RC_OK);
     assert_false(there.there);
     assert_true(paris_host.to.paired);
     assert_string_equal(site.peer, paris_ca);
     assert_int_equal(site.pairs, 1);
-    send_end(&paris_host.to);
+    send_close_connection(&paris_host.to);
 
     /* From now on its certificate is enough, … */
     begin_source(&paris_host, s.port, "");
-    assert_int_equal(send_state(&paris_host.to, &there, &e), RC_OK);
-    send_end(&paris_host.to);
+    assert_int_equal(send_replica_state_request(&paris_host.to, &there, &e), RC_OK);
+    send_close_connection(&paris_host.to);
 
     /* … and who finds the key has nothing of it. */
     (void)snprintf(site.peer, sizeof site.peer, "%s", berlin_ca);
     begin_source(&paris_host, s.port, SECRET);
-    assert_int_equal(send_state(&paris_host.to, &there, &e), RC_DENIED);
-    send_end(&paris_host.to);
+    assert_int_equal(send_replica_state_request(&paris_host.to, &there, &e), RC_DENIED);
+    send_close_connection(&paris_host.to);
     end_server(&s);
     assert_int_equal(site.pairs, 1);
 }
@@ -290,11 +290,11 @@ static void a_delta_arrives(void **state)
     assert_int_equal(send_delta(&p.to, fileno(f), &head, NULL, NULL, &e), RC_OK);
     assert_int_equal(send_delta(&p.to, fileno(f), &head, NULL, NULL, &e),
                      RC_OK); /* its "done" may get lost */
-    assert_int_equal(send_state(&p.to, &there, &e), RC_OK);
+    assert_int_equal(send_replica_state_request(&p.to, &there, &e), RC_OK);
     assert_true(there.there);
     assert_false(there.taken_over);
     assert_int_equal(there.newest, 1);
-    assert_int_equal(send_sums(&p.to, "vda", 0, SIZE / DELTA_BLOCK + 1, sum, &e), RC_OK);
+    assert_int_equal(send_block_checksums_request(&p.to, "vda", 0, SIZE / DELTA_BLOCK + 1, sum, &e), RC_OK);
     assert_true(sum[0].lo != 0 && sum[SIZE / DELTA_BLOCK - 1].lo != 0);
     assert_true(sum[SIZE / DELTA_BLOCK].lo == 0 && sum[SIZE / DELTA_BLOCK].hi == 0);
     (void)fclose(f);
@@ -302,9 +302,9 @@ static void a_delta_arrives(void **state)
     /* What does not fit is refused, and the line goes on. */
     f = make_delta(&head, 7, 8);
     assert_int_equal(send_delta(&p.to, fileno(f), &head, NULL, NULL, &e), RC_REFUSED);
-    assert_int_equal(send_state(&p.to, &there, &e), RC_OK);
+    assert_int_equal(send_replica_state_request(&p.to, &there, &e), RC_OK);
     (void)fclose(f);
-    send_end(&p.to);
+    send_close_connection(&p.to);
     end_server(&s);
     assert_int_equal(s.rc, RC_OK);
 }
@@ -330,19 +330,19 @@ static void each_side_tells_what_the_other_should_know(void **state)
     assert_int_equal(send_delta(&p.to, fileno(f), &head, NULL, NULL, &e), RC_OK);
     boot_test_result_write(&proof, folder);
     p.to.pending = 4096;
-    assert_int_equal(send_state(&p.to, &there, &e), RC_OK);
+    assert_int_equal(send_replica_state_request(&p.to, &there, &e), RC_OK);
     assert_int_equal(there.proven_ms, 7000);
     assert_string_equal(there.unproven, "it does not start");
 
     p.to.pending = -1; /* it has not counted again */
-    assert_int_equal(send_state(&p.to, &there, &e), RC_OK);
+    assert_int_equal(send_replica_state_request(&p.to, &there, &e), RC_OK);
     source_report_read(&word, folder);
     assert_int_equal(word.pending_bytes, 4096);
     assert_int_equal(word.since_ms, head.time_ms);
     assert_true(word.heard_ms > 0);
     assert_string_equal(word.address, "10.2.0.15/24");
     (void)fclose(f);
-    send_end(&p.to);
+    send_close_connection(&p.to);
     end_server(&s);
 }
 
@@ -370,15 +370,15 @@ static void what_has_arrived_is_not_sent_again(void **state)
     begin_relay(&r, s.port);
     begin_source(&p, r.port, SECRET);
     assert_int_equal(send_delta(&p.to, fileno(f), &head, NULL, NULL, &e), RC_UNREACHABLE);
-    send_end(&p.to);
+    send_close_connection(&p.to);
     end_relay(&r);
 
     begin_source(&p, s.port, "");
     assert_int_equal(send_delta(&p.to, fileno(f), &head, note_first, &first, &e), RC_OK);
     assert_true(first > 300000); /* after its first piece */
-    assert_int_equal(send_state(&p.to, &there, &e), RC_OK);
+    assert_int_equal(send_replica_state_request(&p.to, &there, &e), RC_OK);
     assert_int_equal(there.newest, 1);
-    send_end(&p.to);
+    send_close_connection(&p.to);
     end_server(&s);
     (void)fclose(f);
 }
@@ -399,7 +399,7 @@ static void a_limit_is_kept(void **state)
     begun = now_ms();
     assert_int_equal(send_delta(&p.to, fileno(f), &head, NULL, NULL, &e), RC_OK);
     assert_true(now_ms() - begun >= 950);
-    send_end(&p.to);
+    send_close_connection(&p.to);
     end_server(&s);
     (void)fclose(f);
 }
@@ -414,11 +414,11 @@ static void a_site_that_was_removed_is_denied(void **state)
     (void)state;
     begin_server(&s);
     begin_source(&p, s.port, SECRET);
-    assert_int_equal(send_state(&p.to, &there, &e), RC_OK);
-    send_end(&p.to);
+    assert_int_equal(send_replica_state_request(&p.to, &there, &e), RC_OK);
+    send_close_connection(&p.to);
     site.accepted = false;
-    assert_int_equal(send_state(&p.to, &there, &e), RC_DENIED);
-    send_end(&p.to);
+    assert_int_equal(send_replica_state_request(&p.to, &there, &e), RC_DENIED);
+    send_close_connection(&p.to);
     end_server(&s);
 }
 
@@ -438,14 +438,14 @@ static void one_good_host_is_enough(void **state)
     for (unsigned first = 0; first < 2; first++) {
         (void)snprintf(p.work.site[0].addresses, 100, "127.0.0.1:%d,127.0.0.1:%d", first ? port : s.port,
                        first ? s.port : port);
-        assert_int_equal(send_state(&p.to, &there, &e), RC_OK);
-        send_end(&p.to);
+        assert_int_equal(send_replica_state_request(&p.to, &there, &e), RC_OK);
+        send_close_connection(&p.to);
     }
     end_server(&s);
-    assert_int_equal(send_state(&p.to, &there, &e), RC_UNREACHABLE);
+    assert_int_equal(send_replica_state_request(&p.to, &there, &e), RC_UNREACHABLE);
     assert_non_null(strstr(e.msg, "Connection refused; 127.0.0.1:"));
     (void)snprintf(p.work.site[0].addresses, 100, "[::1]x");
-    assert_int_equal(send_state(&p.to, &there, &e), RC_UNREACHABLE);
+    assert_int_equal(send_replica_state_request(&p.to, &there, &e), RC_UNREACHABLE);
     assert_non_null(strstr(e.msg, "invalid address"));
 }
 
@@ -465,7 +465,7 @@ static int greet(int port, const char *type, unsigned oldest, struct err *e)
     assert_int_equal(wire_send(w, m, NULL, e), RC_OK);
     m = NULL;
     assert_int_equal(wire_receive(w, &m, NULL, NULL, 5000, e), RC_OK);
-    rc = message_error(m, e);
+    rc = message_extract_error(m, e);
     json_object_put(m);
     wire_close(w);
     return rc;
@@ -516,7 +516,7 @@ static void *wait_for_it(void *arg)
     struct command *c = arg;
 
     while (c->waits) {
-        (void)failover_request_refresh(c->site, &c->wish, NULL);
+        (void)failover_request_write_heartbeat(c->site, &c->wish, NULL);
         (void)usleep(100000 / HASTE);
     }
     return NULL;
@@ -560,7 +560,7 @@ static void take_it(const char *folder)
     struct store s;
 
     assert_int_equal(store_open(&s, folder, false, &e), RC_OK);
-    assert_int_equal(store_take_over(&s, 0, &xml, &e), RC_OK);
+    assert_int_equal(store_fail_over_to_point(&s, 0, &xml, &e), RC_OK);
     store_close(&s);
     free(xml);
 }
@@ -576,9 +576,9 @@ static int own_clusterd(void *ctx, const char *command, struct json_object *args
 {
     (void)ctx;
     assert_string_equal(command, "replica give");
-    assert_string_equal(message_text(args, "uuid"), UUID);
-    assert_string_equal(message_text(args, "site"), "berlin");
-    assert_true(message_number(args, "wish") != 0);
+    assert_string_equal(message_get_text(args, "uuid"), UUID);
+    assert_string_equal(message_get_text(args, "site"), "berlin");
+    assert_true(message_get_number(args, "wish") != 0);
     json_object_put(args);
     own.asked++;
     *result = NULL;
@@ -608,17 +608,17 @@ static void a_vm_is_handed_over_by_one_command(void **state)
     p.vm.wish = wish[0].number;
     p.vm.asked = 7;
     p.vm.busy = true;
-    assert_int_equal(switchover_report(&p.to, false, &said, &e), RC_OK);
+    assert_int_equal(switchover_report_progress(&p.to, false, &said, &e), RC_OK);
     assert_int_equal(said, OUTCOME_OPEN);
     p.vm.busy = false;
     p.vm.off = true;
-    assert_int_equal(switchover_report(&p.to, true, &said, &e), RC_OK);
+    assert_int_equal(switchover_report_progress(&p.to, true, &said, &e), RC_OK);
     assert_int_equal(said, OUTCOME_OPEN);
     take_it(c.folder);
     end_command(&c);
-    assert_int_equal(switchover_report(&p.to, true, &said, &e), RC_OK);
+    assert_int_equal(switchover_report_progress(&p.to, true, &said, &e), RC_OK);
     assert_int_equal(said, OUTCOME_TAKEN_OVER);
-    send_end(&p.to);
+    send_close_connection(&p.to);
     end_server(&s);
 }
 
@@ -638,12 +638,12 @@ static void a_wish_ends_with_its_command(void **state)
     begin_command(&c);
     p.vm.wish = c.wish.number;
     p.vm.off = true;
-    assert_int_equal(switchover_report(&p.to, true, &said, &e), RC_OK);
+    assert_int_equal(switchover_report_progress(&p.to, true, &said, &e), RC_OK);
     assert_int_equal(said, OUTCOME_OPEN);
     end_command(&c);
-    assert_int_equal(switchover_report(&p.to, true, &said, &e), RC_OK);
+    assert_int_equal(switchover_report_progress(&p.to, true, &said, &e), RC_OK);
     assert_int_equal(said, OUTCOME_CANCELLED);
-    send_end(&p.to);
+    send_close_connection(&p.to);
     end_server(&s);
 }
 
@@ -654,7 +654,7 @@ static void *end_line(void *arg)
 
     while (strstr(said, "is busy") == NULL) {
         (void)usleep(50000);
-        (void)failover_request_status(c->site, UUID, said);
+        (void)failover_request_read_status(c->site, UUID, said);
     }
     (void)shutdown(c->server->listener, SHUT_RDWR); /* Berlin is gone: that ends the listening, too */
     (void)shutdown(c->server->line, SHUT_RDWR);
@@ -680,9 +680,9 @@ static void the_operator_hears_why_a_vm_stays(void **state)
     begin_command(&c);
     c.server = &s;
     assert_int_equal(pthread_create(&thread, NULL, end_line, &c), 0);
-    assert_int_equal(switchover_listen(&p.to, &daemon, &e), RC_UNREACHABLE);
+    assert_int_equal(switchover_poll_failover_requests(&p.to, &daemon, &e), RC_UNREACHABLE);
     (void)pthread_join(thread, NULL);
-    send_end(&p.to);
+    send_close_connection(&p.to);
     end_server(&s); /* it has called the wish off by then */
     end_command(&c);
     assert_int_equal(own.asked, 1);
@@ -711,16 +711,16 @@ static void a_vm_that_comes_home_is_compared_with_its_old_disks(void **state)
     site.disk = disk;
     begin_server(&s);
     begin_source(&p, s.port, SECRET);
-    while (send_state(&p.to, &there, &e) == RC_BUSY) { /* the disks are being copied */
+    while (send_replica_state_request(&p.to, &there, &e) == RC_BUSY) { /* the disks are being copied */
         (void)usleep(100000);
     }
     assert_true(there.there && !there.taken_over && there.newest == 0 && there.coming != 0);
-    first = block_sum(data, DELTA_BLOCK);
-    assert_int_equal(send_sums(&p.to, "vda", 0, 1, &sum, &e), RC_OK);
+    first = compute_block_checksum(data, DELTA_BLOCK);
+    assert_int_equal(send_block_checksums_request(&p.to, "vda", 0, 1, &sum, &e), RC_OK);
     assert_true(sum.lo == first.lo && sum.hi == first.hi);
     assert_int_equal(site.removed, 0);
     (void)unlink(disk);
-    send_end(&p.to);
+    send_close_connection(&p.to);
     end_server(&s);
 
     /* Where it ran from the replica's own images, these are received again. */
@@ -732,13 +732,13 @@ static void a_vm_that_comes_home_is_compared_with_its_old_disks(void **state)
     send_first(&p);
     (void)snprintf(folder, sizeof folder, VOLUME "/replicas/%s/web1-" UUID, site.name);
     take_it(folder);
-    assert_int_equal(send_state(&p.to, &there, &e), RC_OK);
+    assert_int_equal(send_replica_state_request(&p.to, &there, &e), RC_OK);
     assert_true(there.taken_over);
     site.disk = disk;
-    assert_int_equal(send_state(&p.to, &there, &e), RC_OK);
+    assert_int_equal(send_replica_state_request(&p.to, &there, &e), RC_OK);
     assert_true(there.there && !there.taken_over && there.coming != 0);
     assert_int_equal(site.removed, 1);
-    send_end(&p.to);
+    send_close_connection(&p.to);
     end_server(&s);
 }
 

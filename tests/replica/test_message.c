@@ -17,9 +17,9 @@ static int understand(const char *text, struct request *r, struct err *e)
 {
     struct json_object *m = NULL;
     size_t data = 0;
-    int rc = message_read(text, strlen(text), &m, &data, e);
+    int rc = message_parse(text, strlen(text), &m, &data, e);
 
-    rc = rc == RC_OK ? request_read(m, r, e) : rc;
+    rc = rc == RC_OK ? request_parse_message(m, r, e) : rc;
     json_object_put(m);
     return rc;
 }
@@ -103,8 +103,8 @@ static void errors_cross_the_line(void **state)
     (void)state;
     (void)err_set(&e, RC_REFUSED, "the replica is \"taken over\"");
     err_hint(&e, "replicate the other way");
-    m = message_of_error(&e);
-    assert_int_equal(message_error(m, &back), RC_REFUSED);
+    m = message_from_error(&e);
+    assert_int_equal(message_extract_error(m, &back), RC_REFUSED);
     assert_string_equal(back.msg, e.msg);
     assert_string_equal(back.hint, e.hint);
     json_object_put(m);
@@ -112,10 +112,10 @@ static void errors_cross_the_line(void **state)
     /* A code of a newer version, and no error at all. */
     m = message_new("error");
     put_text(m, "code", "tired");
-    assert_int_equal(message_error(m, &back), RC_FAILED);
+    assert_int_equal(message_extract_error(m, &back), RC_FAILED);
     json_object_put(m);
     m = message_new("done");
-    assert_int_equal(message_error(m, &back), RC_OK);
+    assert_int_equal(message_extract_error(m, &back), RC_OK);
     json_object_put(m);
 }
 
@@ -127,11 +127,11 @@ static void lengths_have_bounds(void **state)
     size_t len;
 
     (void)state;
-    assert_int_equal(message_length(zero, &len, NULL), RC_BAD_INPUT);
-    assert_int_equal(message_length(most, &len, NULL), RC_OK);
+    assert_int_equal(message_decode_length(zero, &len, NULL), RC_BAD_INPUT);
+    assert_int_equal(message_decode_length(most, &len, NULL), RC_OK);
     assert_int_equal(len, MESSAGE_MAX);
-    assert_int_equal(message_length(more, &len, NULL), RC_BAD_INPUT);
-    assert_int_equal(message_length(http, &len, NULL), RC_BAD_INPUT);
+    assert_int_equal(message_decode_length(more, &len, NULL), RC_BAD_INPUT);
+    assert_int_equal(message_decode_length(http, &len, NULL), RC_BAD_INPUT);
 }
 
 int main(void)

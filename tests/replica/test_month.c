@@ -144,7 +144,7 @@ static void end(unsigned node, const struct work *w)
 {
     for (unsigned i = 0; i < VMS; i++) {
         struct running *r = &running[node][i];
-        struct schedule_entry *t = schedule_find(&schedule[node], guest[i].is.uuid);
+        struct schedule_entry *t = schedule_find_entry(&schedule[node], guest[i].is.uuid);
         struct err e = ERR_INIT;
         int rc;
 
@@ -153,8 +153,8 @@ static void end(unsigned node, const struct work *w)
             r->runs = false;
             rc = result(&guest[i], node, r, &e);
             *(rc == RC_OK ? &done : &lost) += 1;
-            schedule_cycle_done(t, schedule_find_work_vm(w, t->uuid), rc, &e,
-                                rc == RC_OK ? now - guest[i].there : -1, r->begin, now);
+            schedule_record_cycle_result(t, schedule_find_work_vm(w, t->uuid), rc, &e,
+                                         rc == RC_OK ? now - guest[i].there : -1, r->begin, now);
         }
     }
 }
@@ -185,9 +185,9 @@ static void refresh_schedule(unsigned node)
             here[w.vms++] = guest[i].is;
         }
     }
-    assert_int_equal(schedule_update(&schedule[node], &w, now), RC_OK);
+    assert_int_equal(schedule_sync_with_work_list(&schedule[node], &w, now), RC_OK);
     end(node, &w);
-    while ((t = schedule_next(&schedule[node], &w, now)) != NULL) {
+    while ((t = schedule_pick_next_due_vm(&schedule[node], &w, now)) != NULL) {
         begin(node, t);
     }
     report_health(node, &w);

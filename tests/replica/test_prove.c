@@ -91,8 +91,8 @@ static int change(const char *command, struct json_object *args)
             return err_set(&e, RC_REFUSED, "there is a VM of that name");
         }
         vm.there = true;
-        assert_string_equal(message_text(args, "name"), "web1-proof");
-        (void)snprintf(vm.added, sizeof vm.added, "%s", message_text(args, "xml"));
+        assert_string_equal(message_get_text(args, "name"), "web1-proof");
+        (void)snprintf(vm.added, sizeof vm.added, "%s", message_get_text(args, "xml"));
         (void)snprintf(vm.disk, sizeof vm.disk, "%s/vda.qcow2", copy);
         assert_int_equal(access(vm.disk, F_OK), 0);
     } else if (strcmp(command, "vm start") == 0) {
@@ -110,11 +110,11 @@ static int change(const char *command, struct json_object *args)
         vm.there = false;
     } else {
         assert_string_equal(command, "site report");
-        assert_string_equal(message_text(args, "site"), "paris");
-        assert_int_equal(message_number(args, "replicas"), 1);
+        assert_string_equal(message_get_text(args, "site"), "paris");
+        assert_int_equal(message_get_number(args, "replicas"), 1);
         vm.reports++;
-        vm.unproven = (unsigned)message_number(args, "unproven");
-        (void)snprintf(vm.text, sizeof vm.text, "%s", message_text(args, "text"));
+        vm.unproven = (unsigned)message_get_number(args, "unproven");
+        (void)snprintf(vm.text, sizeof vm.text, "%s", message_get_text(args, "text"));
     }
     return RC_OK;
 }
@@ -211,7 +211,7 @@ static void nothing_is_left(void)
 
 static void prove(struct boot_test_result *p)
 {
-    int rc = boot_test_next(&boot_tester, &site, &e);
+    int rc = boot_test_run_next_due(&boot_tester, &site, &e);
 
     if (rc != 1) {
         fail_msg("%d: %s", rc, e.msg);
@@ -233,7 +233,7 @@ static void a_guest_that_answers_proves_it(void **state)
     assert_null(strstr(vm.added, "<uuid>"));
     assert_int_equal(vm.reports, 1);
     assert_int_equal(vm.unproven, 0);
-    assert_int_equal(boot_test_next(&boot_tester, &site, &e), 0); /* until tomorrow */
+    assert_int_equal(boot_test_run_next_due(&boot_tester, &site, &e), 0); /* until tomorrow */
     assert_int_equal(vm.starts, 1);
 }
 
@@ -258,7 +258,7 @@ static void a_guest_that_does_not_come_up_is_a_problem(void **state)
     assert_non_null(strstr(p.error, "Kernel panic - not syncing: VFS"));
     assert_int_equal(vm.unproven, 1);
     assert_non_null(strstr(vm.text, "VM 'web1': "));
-    assert_int_equal(boot_test_next(&boot_tester, &site, &e), 0); /* for a while */
+    assert_int_equal(boot_test_run_next_due(&boot_tester, &site, &e), 0); /* for a while */
 
     p.tried_ms -= BOOT_TEST_RETRY_MS; /* mended */
     boot_test_result_write(&p, replica);
@@ -316,7 +316,7 @@ static void what_was_left_is_ended(void **state)
     say_on_console();
     p.tried_ms = 4000000000000; /* none is due */
     boot_test_result_write(&p, replica);
-    assert_int_equal(boot_test_next(&boot_tester, &site, &e), 0);
+    assert_int_equal(boot_test_run_next_due(&boot_tester, &site, &e), 0);
     nothing_is_left();
 }
 
@@ -329,7 +329,7 @@ static void a_vm_of_somebody_else_is_left_alone(void **state)
     make_folder(copy);
     vm.there = vm.running = true;
     (void)snprintf(vm.disk, sizeof vm.disk, "/srv/web1-proof.qcow2");
-    assert_int_equal(boot_test_next(&boot_tester, &site, &e), 1);
+    assert_int_equal(boot_test_run_next_due(&boot_tester, &site, &e), 1);
     assert_true(vm.there && vm.running);
     boot_test_result_read(&p, replica);
     assert_string_equal(p.error, "there is a VM of that name");

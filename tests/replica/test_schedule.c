@@ -26,7 +26,7 @@ static int begin(void **state)
         vm[i].every_ms = 5 * MINUTE;
     }
     work.vms = 1;
-    return schedule_update(&schedule, &work, 0);
+    return schedule_sync_with_work_list(&schedule, &work, 0);
 }
 
 static int end(void **state)
@@ -44,47 +44,47 @@ static void finish(struct schedule_entry *t, int rc, const char *why, int64_t ag
     if (rc != RC_OK) {
         (void)err_set(&e, rc, "%s", why);
     }
-    schedule_cycle_done(t, schedule_find_work_vm(&work, t->uuid), rc, &e, age_ms, from, now);
+    schedule_record_cycle_result(t, schedule_find_work_vm(&work, t->uuid), rc, &e, age_ms, from, now);
 }
 
 static void a_cycle_begins_when_it_is_due(void **state)
 {
-    struct schedule_entry *t = schedule_next(&schedule, &work, 0);
+    struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
     (void)state;
     assert_non_null(t);
     t->runs = true;
-    assert_null(schedule_next(&schedule, &work, 10 * MINUTE)); /* never two of one VM */
+    assert_null(schedule_pick_next_due_vm(&schedule, &work, 10 * MINUTE)); /* never two of one VM */
     finish(t, RC_OK, "", 1000, 0, MINUTE);
-    assert_null(schedule_next(&schedule, &work, 5 * MINUTE - 1));
-    assert_ptr_equal(schedule_next(&schedule, &work, 5 * MINUTE), t);
+    assert_null(schedule_pick_next_due_vm(&schedule, &work, 5 * MINUTE - 1));
+    assert_ptr_equal(schedule_pick_next_due_vm(&schedule, &work, 5 * MINUTE), t);
 
     vm[0].paused = true;
-    assert_null(schedule_next(&schedule, &work, 5 * MINUTE));
+    assert_null(schedule_pick_next_due_vm(&schedule, &work, 5 * MINUTE));
     vm[0].paused = false;
     vm[0].asked = 7; /* H2 */
-    assert_null(schedule_next(&schedule, &work, 5 * MINUTE));
+    assert_null(schedule_pick_next_due_vm(&schedule, &work, 5 * MINUTE));
     vm[0].asked = 0;
     vm[0].running = false;
-    assert_null(schedule_next(&schedule, &work, 5 * MINUTE));
+    assert_null(schedule_pick_next_due_vm(&schedule, &work, 5 * MINUTE));
 }
 
 static void an_operator_has_it_at_once(void **state)
 {
-    struct schedule_entry *t = schedule_next(&schedule, &work, 0);
+    struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
     (void)state;
     finish(t, RC_OK, "", 0, 0, 1000);
-    assert_null(schedule_next(&schedule, &work, 2000));
+    assert_null(schedule_pick_next_due_vm(&schedule, &work, 2000));
     vm[0].sync = 3;
-    assert_ptr_equal(schedule_next(&schedule, &work, 2000), t);
+    assert_ptr_equal(schedule_pick_next_due_vm(&schedule, &work, 2000), t);
 }
 
 /* Soon at first, then less and less often, and never less often than a cycle. */
 static void failures_are_tried_again(void **state)
 {
     static const int64_t wait[] = {5000, 10000, 20000, 40000, 80000, 160000, 300000, 300000};
-    struct schedule_entry *t = schedule_next(&schedule, &work, 0);
+    struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
     (void)state;
     for (unsigned i = 0; i < sizeof wait / sizeof wait[0]; i++) {
@@ -103,9 +103,9 @@ static unsigned begin_all(bool copies)
     struct schedule_entry *t;
     unsigned n = 0;
 
-    for (; (t = schedule_next(&schedule, &work, 0)) != NULL; n++) {
+    for (; (t = schedule_pick_next_due_vm(&schedule, &work, 0)) != NULL; n++) {
         t->runs = true;
-        t->copies = copies && schedule_may_copy(&schedule);
+        t->copies = copies && schedule_may_start_full_copy(&schedule);
     }
     return n;
 }
@@ -115,9 +115,9 @@ static void copies_hold_up_nothing(void **state)
 {
     (void)state;
     work.vms = 20;
-    assert_int_equal(schedule_update(&schedule, &work, 0), RC_OK);
+    assert_int_equal(schedule_sync_with_work_list(&schedule, &work, 0), RC_OK);
     assert_int_equal(begin_all(true), 2 * SCHEDULE_PARALLEL);
-    assert_false(schedule_may_copy(&schedule));
+    assert_false(schedule_may_start_full_copy(&schedule));
     for (unsigned i = 0; i < schedule.turns; i++) {
         if (schedule.turn[i].runs && !schedule.turn[i].copies) {
             finish(&schedule.turn[i], RC_OK, "", 0, 0, 1000);
@@ -129,15 +129,15 @@ static void copies_hold_up_nothing(void **state)
 /* Its cycle still runs, here, when the VM has moved away. */
 static void a_vm_that_has_gone_is_kept_until_its_cycle_ends(void **state)
 {
-    struct schedule_entry *t = schedule_next(&schedule, &work, 0);
+    struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
     (void)state;
     t->runs = true;
     work.vms = 0;
-    assert_int_equal(schedule_update(&schedule, &work, 1000), RC_OK);
+    assert_int_equal(schedule_sync_with_work_list(&schedule, &work, 1000), RC_OK);
     assert_int_equal(schedule.turns, 1);
     finish(&schedule.turn[0], RC_NOT_FOUND, "it does not run here", -1, 0, 1000);
-    assert_int_equal(schedule_update(&schedule, &work, 2000), RC_OK);
+    assert_int_equal(schedule_sync_with_work_list(&schedule, &work, 2000), RC_OK);
     assert_int_equal(schedule.turns, 0);
 }
 
@@ -153,7 +153,7 @@ static void expect(struct schedule_entry *t, int64_t now, const char *state, con
 
 static void operators_hear_what_changes(void **state)
 {
-    struct schedule_entry *t = schedule_next(&schedule, &work, 0);
+    struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
     (void)state;
     assert_false(schedule_update_health(t, vm, 0)); /* nothing is known yet */
@@ -176,7 +176,7 @@ static void operators_hear_what_changes(void **state)
 
 static void operators_hear_of_a_copy_that_does_not_come_up(void **state)
 {
-    struct schedule_entry *t = schedule_next(&schedule, &work, 0);
+    struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
     (void)state;
     finish(t, RC_OK, "", 2000, 0, MINUTE);
@@ -194,10 +194,10 @@ static void a_pause_makes_no_replica_late(void **state)
 {
     (void)state;
     vm[0].paused = true;
-    assert_int_equal(schedule_update(&schedule, &work, 600 * MINUTE), RC_OK);
+    assert_int_equal(schedule_sync_with_work_list(&schedule, &work, 600 * MINUTE), RC_OK);
     vm[0].paused = false;
-    assert_int_equal(schedule_update(&schedule, &work, 601 * MINUTE), RC_OK);
-    assert_non_null(schedule_next(&schedule, &work, 601 * MINUTE));
+    assert_int_equal(schedule_sync_with_work_list(&schedule, &work, 601 * MINUTE), RC_OK);
+    assert_non_null(schedule_pick_next_due_vm(&schedule, &work, 601 * MINUTE));
     assert_false(schedule_update_health(&schedule.turn[0], vm, 601 * MINUTE));
 }
 
@@ -208,12 +208,12 @@ static void a_site_that_does_not_answer_keeps_a_vm_down(void **state)
     (void)state;
     vm[0].running = false;
     vm[0].asked = 7;
-    assert_null(schedule_next(&schedule, &work, 0));
+    assert_null(schedule_pick_next_due_vm(&schedule, &work, 0));
     assert_false(schedule_update_health(t, vm, 1000)); /* it has been asked a moment ago */
-    schedule_query_done(t, vm, RC_UNREACHABLE, &(struct err){.rc = RC_UNREACHABLE, .msg = "no route to host"},
-                        1000);
+    schedule_record_takeover_query(t, vm, RC_UNREACHABLE,
+                                   &(struct err){.rc = RC_UNREACHABLE, .msg = "no route to host"}, 1000);
     expect(t, 2000, "failed", "no route to host");
-    schedule_query_done(t, vm, RC_OK, NULL, 3000);
+    schedule_record_takeover_query(t, vm, RC_OK, NULL, 3000);
     assert_false(schedule_update_health(t, vm, 3000));
 }
 
@@ -224,37 +224,37 @@ static void a_vm_that_starts_is_no_failure_of_its_last_cycle(void **state)
     (void)state;
     vm[0].running = false;
     vm[0].off = true;
-    t = schedule_next(&schedule, &work, 0);
+    t = schedule_pick_next_due_vm(&schedule, &work, 0);
     assert_non_null(t);
     t->runs = true;
     vm[0].off = false;
     vm[0].running = true;
     finish(t, RC_FAILED, "its process was killed", -1, 0, 1000);
     assert_false(schedule_update_health(t, vm, 1000));
-    assert_ptr_equal(schedule_next(&schedule, &work, 1000), t);
+    assert_ptr_equal(schedule_pick_next_due_vm(&schedule, &work, 1000), t);
 }
 
 static void what_a_vm_wrote_before_its_end_is_sent_once(void **state)
 {
-    struct schedule_entry *t = schedule_next(&schedule, &work, 0);
+    struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
     (void)state;
     t->runs = true;
     vm[0].running = false;
     vm[0].off = true;
     finish(t, RC_OK, "", 1000, 0, MINUTE); /* it began while the VM ran, so it has not all */
-    assert_int_equal(schedule_update(&schedule, &work, MINUTE), RC_OK);
-    t = schedule_next(&schedule, &work, MINUTE); /* at once: somebody may wait for it */
+    assert_int_equal(schedule_sync_with_work_list(&schedule, &work, MINUTE), RC_OK);
+    t = schedule_pick_next_due_vm(&schedule, &work, MINUTE); /* at once: somebody may wait for it */
     assert_non_null(t);
     t->runs = true;
     finish(t, RC_OK, "", 1000, MINUTE, 2 * MINUTE);
     assert_true(schedule_update_health(t, &vm[0], 2 * MINUTE));
     assert_string_equal(t->text, "the VM is stopped, and the replica has all its writes");
-    assert_null(schedule_next(&schedule, &work, 60 * MINUTE));
+    assert_null(schedule_pick_next_due_vm(&schedule, &work, 60 * MINUTE));
     vm[0].running = true;
     vm[0].off = false;
-    assert_int_equal(schedule_update(&schedule, &work, 60 * MINUTE), RC_OK);
-    assert_non_null(schedule_next(&schedule, &work, 60 * MINUTE));
+    assert_int_equal(schedule_sync_with_work_list(&schedule, &work, 60 * MINUTE), RC_OK);
+    assert_non_null(schedule_pick_next_due_vm(&schedule, &work, 60 * MINUTE));
 }
 
 /* H1: another site wants it. */
@@ -265,28 +265,28 @@ static void a_vm_that_goes_sends_the_rest_and_then_says_so(void **state)
     (void)state;
     vm[0].asked = 7;
     vm[0].wish = 3;
-    assert_null(schedule_next(&schedule, &work, 0)); /* it is being shut down */
-    assert_true(schedule_is_query_due(t, vm, 0));
+    assert_null(schedule_pick_next_due_vm(&schedule, &work, 0)); /* it is being shut down */
+    assert_true(schedule_is_takeover_query_due(t, vm, 0));
     vm[0].running = false;
     vm[0].off = true;
-    assert_int_equal(schedule_update(&schedule, &work, 1000), RC_OK);
+    assert_int_equal(schedule_sync_with_work_list(&schedule, &work, 1000), RC_OK);
     t = &schedule.turn[0];
-    assert_null(schedule_next(&schedule, &work, 1000)); /* that may have been called off */
-    assert_true(schedule_is_query_due(t, vm, 1000));
-    schedule_query_done(t, vm, RC_OK, NULL, 1000);
+    assert_null(schedule_pick_next_due_vm(&schedule, &work, 1000)); /* that may have been called off */
+    assert_true(schedule_is_takeover_query_due(t, vm, 1000));
+    schedule_record_takeover_query(t, vm, RC_OK, NULL, 1000);
     t->wanted = true;
-    assert_false(schedule_is_query_due(t, vm, 1000));
-    assert_ptr_equal(schedule_next(&schedule, &work, 1000), t);
+    assert_false(schedule_is_takeover_query_due(t, vm, 1000));
+    assert_ptr_equal(schedule_pick_next_due_vm(&schedule, &work, 1000), t);
     t->runs = true;
     finish(t, RC_UNREACHABLE, "the line is dead", -1, 1000, 2000);
     assert_false(t->whole);
-    assert_true(schedule_is_query_due(t, vm, t->due)); /* before each try */
+    assert_true(schedule_is_takeover_query_due(t, vm, t->due)); /* before each try */
     t->wanted = true;
-    assert_ptr_equal(schedule_next(&schedule, &work, t->due), t);
+    assert_ptr_equal(schedule_pick_next_due_vm(&schedule, &work, t->due), t);
     finish(t, RC_OK, "", 1000, 8000, 9000);
     assert_true(t->whole);
-    assert_true(schedule_is_query_due(t, vm, 9000)); /* at once */
-    assert_null(schedule_next(&schedule, &work, 9000));
+    assert_true(schedule_is_takeover_query_due(t, vm, 9000)); /* at once */
+    assert_null(schedule_pick_next_due_vm(&schedule, &work, 9000));
 }
 
 /* It was started and stopped again between two looks. */
@@ -297,11 +297,11 @@ static void what_has_run_since_is_not_whole(void **state)
     (void)state;
     vm[0].running = false;
     vm[0].off = true;
-    t = schedule_next(&schedule, &work, 0);
+    t = schedule_pick_next_due_vm(&schedule, &work, 0);
     finish(t, RC_OK, "", 1000, 0, 1000);
     assert_true(t->whole);
     vm[0].changed = 9;
-    assert_int_equal(schedule_update(&schedule, &work, 2000), RC_OK);
+    assert_int_equal(schedule_sync_with_work_list(&schedule, &work, 2000), RC_OK);
     assert_false(schedule.turn[0].whole);
 }
 
@@ -315,16 +315,16 @@ static void a_vm_that_leaves_is_sent_without_a_pause(void **state)
     vm[0].leaving = true;
     vm[0].asked = 7;
     vm[0].wish = 3;
-    assert_int_equal(schedule_update(&schedule, &work, 1000), RC_OK);
-    t = schedule_find(&schedule, vm[0].uuid);
-    assert_null(schedule_next(&schedule, &work, 1000));
-    assert_true(schedule_is_query_due(t, &vm[0], 1000));
-    schedule_query_done(t, &vm[0], RC_OK, NULL, 1100);
-    assert_false(schedule_is_query_due(t, &vm[0], 1100));
-    assert_ptr_equal(schedule_next(&schedule, &work, 1100), t);
+    assert_int_equal(schedule_sync_with_work_list(&schedule, &work, 1000), RC_OK);
+    t = schedule_find_entry(&schedule, vm[0].uuid);
+    assert_null(schedule_pick_next_due_vm(&schedule, &work, 1000));
+    assert_true(schedule_is_takeover_query_due(t, &vm[0], 1000));
+    schedule_record_takeover_query(t, &vm[0], RC_OK, NULL, 1100);
+    assert_false(schedule_is_takeover_query_due(t, &vm[0], 1100));
+    assert_ptr_equal(schedule_pick_next_due_vm(&schedule, &work, 1100), t);
     t->runs = true;
     finish(t, RC_OK, "", 100, 1100, 1500);
-    assert_ptr_equal(schedule_next(&schedule, &work, 1500), t);
+    assert_ptr_equal(schedule_pick_next_due_vm(&schedule, &work, 1500), t);
 }
 
 int main(void)

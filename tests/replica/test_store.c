@@ -108,12 +108,12 @@ static void a_cut_line_goes_on_where_it_was(void **unused)
     ok(model_send_part(&m, &s, 0, 0, 1, true, &e));
     reopen_store();
     assert_int_equal(s.newest, 0);
-    ok(store_offer(&s, 1, 0, 0, MIB, path, &at, &e));
+    ok(store_prepare_delta_upload(&s, 1, 0, 0, MIB, path, &at, &e));
     assert_true(stat(path, &st) == 0 && st.st_size > 0 && at == (uint64_t)st.st_size);
     ok(model_send_part(&m, &s, 0, 0, 1, false, &e));
     model_check(&m, &s, 1);
     /* Its "done" was lost. */
-    ok(store_offer(&s, 1, 0, 0, MIB, path, &at, &e));
+    ok(store_prepare_delta_upload(&s, 1, 0, 0, MIB, path, &at, &e));
     assert_int_equal(at, MIB);
     ok(store_commit_delta(&s, 1, 0, &e));
 }
@@ -125,7 +125,7 @@ static void a_point_counts_with_its_last_part(void **unused)
     for (uint32_t part = 0; part < 3; part++) {
         assert_int_equal(s.newest, 0);
         ok(model_send_part(&m, &s, 0, part, 3, false, &e));
-        ok(part == 1 ? store_apply(&s, &e) : RC_OK);
+        ok(part == 1 ? store_apply_deltas_and_prune(&s, &e) : RC_OK);
         reopen_store();
     }
     model_check(&m, &s, 1);
@@ -133,11 +133,11 @@ static void a_point_counts_with_its_last_part(void **unused)
     model_step(&m, 40, 0);
     ok(model_send_part(&m, &s, 1, 0, 2, false, &e));
     assert_int_equal(s.coming, 2);
-    ok(store_apply(&s, &e));
+    ok(store_apply_deltas_and_prune(&s, &e));
     model_check(&m, &s, 1);
     step(10, 1);
     model_check(&m, &s, 3);
-    ok(store_apply(&s, &e));
+    ok(store_apply_deltas_and_prune(&s, &e));
     model_check(&m, &s, 3);
 }
 
@@ -148,12 +148,12 @@ static void recovery_points_are_hourly(void **unused)
     for (unsigned i = 1; i <= 40; i++) {
         step(6, 15);
         if (i % 7 == 0) {
-            ok(store_apply(&s, &e));
+            ok(store_apply_deltas_and_prune(&s, &e));
             model_check(&m, &s, i);
             reopen_store();
         }
     }
-    ok(store_apply(&s, &e));
+    ok(store_apply_deltas_and_prune(&s, &e));
     model_check(&m, &s, 40);
     assert_int_equal(s.points, 3); /* of the 8th, 9th and 10th hour */
     assert_int_equal(s.point[0].point, 32);
@@ -161,7 +161,7 @@ static void recovery_points_are_hourly(void **unused)
     assert_int_equal(s.point[2].point, 40);
     assert_int_equal(files("qcow2"), 3);
     s.keep = 0;
-    ok(store_apply(&s, &e));
+    ok(store_apply_deltas_and_prune(&s, &e));
     model_check(&m, &s, 40);
     assert_int_equal(s.points, 1);
     assert_int_equal(files("qcow2"), 1);
@@ -178,18 +178,18 @@ static void disks_come_and_go(void **unused)
     step(30, 60);
     model_resize_disk(&m, "vda", 3 * MIB + 512);
     step(10, 10);
-    ok(store_apply(&s, &e));
+    ok(store_apply_deltas_and_prune(&s, &e));
     model_check(&m, &s, 4);
     model_resize_disk(&m, "vda", 5 * MIB);
     model_remove_disk(&m, "vdb");
     step(10, 60);
     model_add_disk(&m, "vdb", MIB);
     step(10, 60);
-    ok(store_apply(&s, &e));
+    ok(store_apply_deltas_and_prune(&s, &e));
     model_check(&m, &s, 6);
     step(10, 60);
     step(10, 60);
-    ok(store_apply(&s, &e));
+    ok(store_apply_deltas_and_prune(&s, &e));
     model_check(&m, &s, 8);
     assert_int_equal(s.points, 2);
     assert_int_equal(files("qcow2"), 4);
@@ -212,13 +212,13 @@ static void a_test_copy_keeps_what_lies_below_it(void **unused)
     reopen_store();
     for (unsigned i = 0; i < 4; i++) {
         step(10, 60);
-        ok(store_apply(&s, &e));
+        ok(store_apply_deltas_and_prune(&s, &e));
     }
     (void)snprintf(path, sizeof path, "%s/vda.qcow2", test);
     model_compare(&m, 2, "vda", path);
     model_check(&m, &s, 6);
     ok(store_delete_test_copy(&s, test, &e));
-    ok(store_apply(&s, &e));
+    ok(store_apply_deltas_and_prune(&s, &e));
     model_check(&m, &s, 6);
     assert_int_equal(files("qcow2"), 1);
     assert_int_equal(access(test, F_OK), -1);
@@ -234,11 +234,11 @@ static void once_taken_over_nothing_is_received(void **unused)
     for (unsigned i = 0; i < 6; i++) {
         step(10, 30);
     }
-    refused(store_take_over(&s, 3, &xml, &e), RC_NOT_FOUND, "has no recovery point 3");
+    refused(store_fail_over_to_point(&s, 3, &xml, &e), RC_NOT_FOUND, "has no recovery point 3");
     model_step(&m, 10, 10);
     ok(model_send_part(&m, &s, 6, 0, 2, false, &e));
-    ok(store_apply(&s, &e));
-    ok(store_take_over(&s, 4, &xml, &e));
+    ok(store_apply_deltas_and_prune(&s, &e));
+    ok(store_fail_over_to_point(&s, 4, &xml, &e));
     assert_non_null(strstr(xml, "vda."));
     free(xml);
     assert_int_equal(files("qcow2"), 4); /* of the points 2, 4 and 6, and the VM's own */
@@ -247,10 +247,10 @@ static void once_taken_over_nothing_is_received(void **unused)
     base = s.newest;
     model_step(&m, 10, 10);
     refused(model_send(&m, &s, base, &e), RC_REFUSED, "was failed over to the replica site");
-    refused(store_apply(&s, &e), RC_REFUSED, "was failed over to the replica site");
-    ok(store_take_over(&s, 0, &xml, &e));
+    refused(store_apply_deltas_and_prune(&s, &e), RC_REFUSED, "was failed over to the replica site");
+    ok(store_fail_over_to_point(&s, 0, &xml, &e));
     free(xml);
-    refused(store_take_over(&s, 2, &xml, &e), RC_REFUSED, "failed over to recovery point 4");
+    refused(store_fail_over_to_point(&s, 2, &xml, &e), RC_REFUSED, "failed over to recovery point 4");
     {
         char path[STORE_PATH];
 
@@ -269,19 +269,19 @@ static void a_vm_that_went_home_is_received_again(void **unused)
     for (unsigned i = 0; i < 5; i++) {
         step(10, 30);
     }
-    ok(store_take_over(&s, 2, &xml, &e));
+    ok(store_fail_over_to_point(&s, 2, &xml, &e));
     free(xml);
-    ok(store_receive_again(&s, &e));
+    ok(store_revert_to_replica(&s, &e));
     reopen_store();
     assert_int_equal(s.state, STORE_RECEIVING);
     assert_int_equal(s.newest, 2);
     assert_int_equal(s.coming, 6);
-    ok(store_sums(&s, "vda", 0, 64, sums, &e));
+    ok(store_compute_block_checksums(&s, "vda", 0, 64, sums, &e));
     m.point = s.coming;
     model_step(&m, 10, 60);
     ok(model_send_compared(&m, &s, sums, &e));
     model_check(&m, &s, 7);
-    ok(store_apply(&s, &e));
+    ok(store_apply_deltas_and_prune(&s, &e));
     model_check(&m, &s, 7);
 }
 
@@ -292,13 +292,13 @@ static void a_vm_whose_disks_were_moved_is_received_again(void **unused)
 
     (void)unused;
     step(10, 30);
-    ok(store_take_over(&s, 0, &xml, &e));
+    ok(store_fail_over_to_point(&s, 0, &xml, &e));
     free(xml);
     store_image_path(&s, &s.has->own->disk[0], path);
     assert_int_equal(unlink(path), 0);
-    ok(store_receive_again(&s, &e));
+    ok(store_revert_to_replica(&s, &e));
     reopen_store();
-    ok(store_sums(&s, "vda", 0, 64, sums, &e));
+    ok(store_compute_block_checksums(&s, "vda", 0, 64, sums, &e));
     m.point = s.coming;
     model_step(&m, 10, 60);
     ok(model_send_compared(&m, &s, sums, &e));
@@ -314,15 +314,15 @@ static void a_replica_goes_to_another_volume(void **unused)
     step(30, 0);
     step(5, 70);
     (void)snprintf(home, sizeof home, "%s", m.folder);
-    refused(store_move(&s, home, home, &e), RC_REFUSED, "no directory volume is mounted at");
-    ok(store_move(&s, volume, home, &e));
+    refused(store_move_to_volume(&s, home, home, &e), RC_REFUSED, "no directory volume is mounted at");
+    ok(store_move_to_volume(&s, volume, home, &e));
     reopen_store(); /* by the folder that it had */
     (void)snprintf(other, sizeof other, "%s/replicas/%s%s", volume, s.site, strrchr(home, '/'));
     assert_string_equal(s.folder, other);
     assert_int_equal(files("qcow2"), 0);
     step(5, 1);
     model_check(&m, &s, 3);
-    refused(store_move(&s, volume, home, &e), RC_REFUSED, "is already on the target volume");
+    refused(store_move_to_volume(&s, volume, home, &e), RC_REFUSED, "is already on the target volume");
     (void)snprintf(remove, sizeof remove, "rm -r %s/replicas", volume);
     assert_int_equal(system(remove), 0); /* NOLINT(cert-env33-c): a fixed command of the test */
 }
@@ -338,7 +338,7 @@ static void who_works_there_is_named(void **unused)
     assert_int_equal(other.newest, 1);
     assert_string_equal(other.name, "web1");
     assert_string_equal(other.site, "paris");
-    refused(store_apply(&other, &e), RC_REFUSED, "opened read-only");
+    refused(store_apply_deltas_and_prune(&other, &e), RC_REFUSED, "opened read-only");
     store_close(&other);
 }
 
@@ -355,30 +355,30 @@ static void a_vm_is_given_for_the_wish_that_stands(void **unused)
     first = s.wish;
     ok(store_request_failover(&s, &e)); /* another command goes on with it */
     assert_int_equal(s.wish, first);
-    refused(store_check_released(&s, first, &e), RC_REFUSED, "the primary site must first confirm");
+    refused(store_check_vm_handed_over(&s, first, &e), RC_REFUSED, "the primary site must first confirm");
     ok(store_cancel_failover(&s, &e));
-    refused(store_record_release(&s, first, &(struct store_release){.ran = true}, &e), RC_REFUSED,
+    refused(store_record_vm_handover(&s, first, &(struct store_release){.ran = true}, &e), RC_REFUSED,
             "was cancelled");
 
     ok(store_request_failover(&s, &e));
     assert_true(s.wish > first);
-    refused(store_record_release(&s, first, &(struct store_release){.ran = true}, &e), RC_REFUSED,
+    refused(store_record_vm_handover(&s, first, &(struct store_release){.ran = true}, &e), RC_REFUSED,
             "was cancelled"); /* heard late */
     step(10, 1);
-    ok(store_record_release(&s, s.wish, &(struct store_release){.ran = true}, &e));
+    ok(store_record_vm_handover(&s, s.wish, &(struct store_release){.ran = true}, &e));
     reopen_store();
     assert_true(s.wanted == WANTED_GIVEN && s.ran);
-    ok(store_check_released(&s, s.wish, &e));
-    refused(store_check_released(&s, first, &e), RC_REFUSED, "was cancelled");
+    ok(store_check_vm_handed_over(&s, s.wish, &e));
+    refused(store_check_vm_handed_over(&s, first, &e), RC_REFUSED, "was cancelled");
 
     /* Its own site sends more: somebody there has started it by his word. */
     step(10, 1);
-    refused(store_check_released(&s, s.wish, &e), RC_REFUSED, "was cancelled");
+    refused(store_check_vm_handed_over(&s, s.wish, &e), RC_REFUSED, "was cancelled");
     ok(store_request_failover(&s, &e));
-    ok(store_record_release(&s, s.wish, &(struct store_release){.ran = false}, &e));
-    ok(store_take_over(&s, 0, &xml, &e));
+    ok(store_record_vm_handover(&s, s.wish, &(struct store_release){.ran = false}, &e));
+    ok(store_fail_over_to_point(&s, 0, &xml, &e));
     free(xml);
-    ok(store_check_released(&s, s.wish, &e)); /* repeated */
+    ok(store_check_vm_handed_over(&s, s.wish, &e)); /* repeated */
     refused(store_cancel_failover(&s, &e), RC_REFUSED, "was failed over to the replica site");
 }
 
@@ -395,23 +395,23 @@ static void memory_comes_by_the_wish_that_stands(void **unused)
     step(10, 5);
     ok(store_request_failover(&s, &e));
     first = s.wish;
-    refused(store_record_release(&s, first, &gift, &e), RC_REFUSED, "has not arrived");
-    ok(store_memory_offer(&s, first, 4, path, &at, &e));
+    refused(store_record_vm_handover(&s, first, &gift, &e), RC_REFUSED, "has not arrived");
+    ok(store_prepare_memory_upload(&s, first, 4, path, &at, &e));
     assert_int_equal(at, 0);
     f = fopen(path, "w");
     assert_true(f != NULL && fputs("life", f) >= 0 && fclose(f) == 0);
-    ok(store_memory_commit(&s, first, sum, &e));
-    ok(store_memory_offer(&s, first, 4, path, &at, &e)); /* its "done" was lost */
+    ok(store_commit_received_memory(&s, first, sum, &e));
+    ok(store_prepare_memory_upload(&s, first, 4, path, &at, &e)); /* its "done" was lost */
     assert_int_equal(at, 4);
-    ok(store_record_release(&s, first, &gift, &e));
+    ok(store_record_vm_handover(&s, first, &gift, &e));
     reopen_store();
     assert_string_equal(s.memory, sum);
 
     ok(store_cancel_failover(&s, &e)); /* it goes on where it was, and writes to its disks */
     assert_int_equal(access(path, F_OK), -1);
-    refused(store_memory_offer(&s, first, 4, path, &at, &e), RC_REFUSED, "was cancelled");
+    refused(store_prepare_memory_upload(&s, first, 4, path, &at, &e), RC_REFUSED, "was cancelled");
     ok(store_request_failover(&s, &e));
-    refused(store_record_release(&s, s.wish, &gift, &e), RC_REFUSED, "has not arrived");
+    refused(store_record_vm_handover(&s, s.wish, &gift, &e), RC_REFUSED, "has not arrived");
 }
 
 /* ---- what is not taken ---- */
@@ -430,7 +430,7 @@ static int send_bad(void (*spoil)(char *bytes, size_t len))
     len = fread(bytes, 1, sizeof bytes, f);
     assert_int_equal(fclose(f), 0);
     spoil(bytes, len);
-    ok(store_offer(&s, m.point, 0, 0, len, path, &at, &e));
+    ok(store_prepare_delta_upload(&s, m.point, 0, 0, len, path, &at, &e));
     assert_int_equal(at, 0);
     f = fopen(path, "we");
     assert_int_equal(fwrite(bytes, 1, len, f), len);
@@ -514,18 +514,18 @@ static void checksums_are_of_all_that_came(void **unused)
 
     (void)unused;
     memset(sums, 1, sizeof sums);
-    ok(store_sums(&s, "vda", 0, 200, sums, &e));
+    ok(store_compute_block_checksums(&s, "vda", 0, 200, sums, &e));
     assert_true(sums[0].lo == 0 && sums[199].hi == 0);
     model_resize_disk(&m, "vda", 8 * MIB + 512);
     model_step(&m, 20, 0);
     ok(model_send_part(&m, &s, 0, 0, 2, false, &e));
     ok(model_send_part(&m, &s, 0, 1, 2, false, &e));
-    ok(store_sums(&s, "vda", 0, 100, sums, &e));
-    ok(store_sums(&s, "vda", 100, 100, sums + 100, &e));
+    ok(store_compute_block_checksums(&s, "vda", 0, 100, sums, &e));
+    ok(store_compute_block_checksums(&s, "vda", 100, 100, sums + 100, &e));
     d = &m.at[1].disk[0];
     for (size_t i = 0; i < 200; i++) {
         size_t at = i * DELTA_BLOCK, left = at < d->size ? d->size - at : 0;
-        struct block_sum sum = block_sum(d->data + at, left < DELTA_BLOCK ? left : DELTA_BLOCK);
+        struct block_sum sum = compute_block_checksum(d->data + at, left < DELTA_BLOCK ? left : DELTA_BLOCK);
 
         assert_memory_equal(&sum, &sums[i], sizeof sum);
         zeros += sum.lo == 0 && sum.hi == 0;
@@ -541,7 +541,7 @@ static void a_comparison_goes_on_with_what_came(void **unused)
     (void)unused;
     model_step(&m, 40, 0);
     ok(model_send_part(&m, &s, 0, 0, 2, false, &e));
-    ok(store_sums(&s, "vda", 0, 64, sums, &e));
+    ok(store_compute_block_checksums(&s, "vda", 0, 64, sums, &e));
     reopen_store();
     assert_int_equal(s.coming, 1);
     model_step(&m, 10, 10);
@@ -563,19 +563,20 @@ static void a_disk_that_was_carried_here_is_compared(void **unused)
     f = fopen(file, "we");
     assert_int_equal(fwrite(m.at[1].disk[0].data, 1, 4 * MIB, f), 4 * MIB);
     assert_int_equal(fclose(f), 0);
-    refused(store_seed(&s, "../a", file, &e), RC_BAD_INPUT, "not a valid disk name");
-    ok(store_seed(&s, "vda", file, &e));
+    refused(store_seed_disk_from_file(&s, "../a", file, &e), RC_BAD_INPUT, "not a valid disk name");
+    ok(store_seed_disk_from_file(&s, "vda", file, &e));
     reopen_store();
     assert_int_equal(s.newest, 0);
-    refused(store_offer(&s, 1, 0, 1, MIB, path, &at, &e), RC_REFUSED, "out of order");
-    refused(store_offer(&s, s.coming + 1, 0, 0, MIB, path, &at, &e), RC_REFUSED, "out of order");
-    ok(store_sums(&s, "vda", 0, 64, sums, &e));
+    refused(store_prepare_delta_upload(&s, 1, 0, 1, MIB, path, &at, &e), RC_REFUSED, "out of order");
+    refused(store_prepare_delta_upload(&s, s.coming + 1, 0, 0, MIB, path, &at, &e), RC_REFUSED,
+            "out of order");
+    ok(store_compute_block_checksums(&s, "vda", 0, 64, sums, &e));
     m.point = s.coming; /* numbers go on from there */
     model_step(&m, 3, 10);
     ok(model_send_compared(&m, &s, sums, &e));
     assert_true(s.has->waiting[0].bytes < 20 * DELTA_BLOCK);
     model_check(&m, &s, 3);
-    refused(store_seed(&s, "vda", file, &e), RC_REFUSED, "is already complete");
+    refused(store_seed_disk_from_file(&s, "vda", file, &e), RC_REFUSED, "is already complete");
 }
 
 /* H3 */
@@ -588,7 +589,7 @@ static void an_image_that_needs_other_files_is_not_taken(void **unused)
     (void)snprintf(command, sizeof command, "qemu-img create -q -f qcow2 -u -b /etc/hostname -F raw %s 1M",
                    file);
     assert_int_equal(system(command), 0);
-    refused(store_seed(&s, "vda", file, &e), RC_REFUSED, "depends on a backing file");
+    refused(store_seed_disk_from_file(&s, "vda", file, &e), RC_REFUSED, "depends on a backing file");
 }
 
 int main(void)

@@ -130,7 +130,7 @@ static int work(void)
     if (rc == RC_OK && s.newest < m.point) {
         rc = model_send(&m, &s, s.newest, &e);
     }
-    rc = rc == RC_OK ? store_apply(&s, &e) : rc;
+    rc = rc == RC_OK ? store_apply_deltas_and_prune(&s, &e) : rc;
     store_close(&s);
     return rc;
 }
@@ -148,7 +148,7 @@ static void prepare(void)
 
         model_step(&m, 10, 30);
         ok(model_send(&m, &s, base, &e));
-        ok(i < 4 ? store_apply(&s, &e) : RC_OK);
+        ok(i < 4 ? store_apply_deltas_and_prune(&s, &e) : RC_OK);
     }
     store_close(&s);
     model_resize_disk(&m, "vda", 3 * MIB);

@@ -17,7 +17,7 @@ static int begin(void **state)
     static struct tasks t;
 
     *state = &t;
-    return tasks_begin(&t, NULL);
+    return tasks_init_table(&t, NULL);
 }
 
 static struct task *wait_for_one(struct tasks *t)
@@ -45,12 +45,12 @@ static void ends_are_heard(void **state)
     int codes[50];
 
     for (int i = 0; i < 50; i++) {
-        struct task *one = tasks_new(t, TASK_CYCLE);
+        struct task *one = tasks_allocate_slot(t, TASK_CYCLE);
 
         codes[i] = -1 - i;
         assert_non_null(one);
         one->begin = i;
-        assert_int_equal(tasks_run(one, answer, &codes[i], NULL), RC_OK);
+        assert_int_equal(tasks_run_in_child(one, answer, &codes[i], NULL), RC_OK);
     }
     for (int i = 0; i < 50; i++) {
         struct task *one = wait_for_one(t);
@@ -66,7 +66,7 @@ static int hang(struct task *t, void *ctx)
 {
     (void)t;
     (void)ctx;
-    (void)alarm(1); /* as task_alive() does, but sooner */
+    (void)alarm(1); /* as task_reset_hang_timer() does, but sooner */
     (void)pause();
     return RC_OK;
 }
@@ -82,13 +82,13 @@ static int crash(struct task *t, void *ctx)
 static void what_hangs_or_dies_has_failed(void **state)
 {
     struct tasks *t = *state;
-    struct task *one = tasks_new(t, TASK_CYCLE);
+    struct task *one = tasks_allocate_slot(t, TASK_CYCLE);
 
-    assert_int_equal(tasks_run(one, hang, NULL, NULL), RC_OK);
+    assert_int_equal(tasks_run_in_child(one, hang, NULL, NULL), RC_OK);
     assert_ptr_equal(wait_for_one(t), one);
     assert_int_equal(one->rc, RC_TIMED_OUT);
     assert_non_null(strstr(one->news.err.msg, "made no progress"));
-    assert_int_equal(tasks_run(one, crash, NULL, NULL), RC_OK);
+    assert_int_equal(tasks_run_in_child(one, crash, NULL, NULL), RC_OK);
     assert_ptr_equal(wait_for_one(t), one);
     assert_int_equal(one->rc, RC_FAILED);
     one->kind = TASK_NONE;
@@ -99,10 +99,10 @@ static void connections_have_a_bound(void **state)
     struct tasks *t = *state;
 
     for (unsigned i = 0; i < TASKS_CONNECTIONS; i++) {
-        assert_non_null(tasks_new(t, TASK_CONNECTION));
+        assert_non_null(tasks_allocate_slot(t, TASK_CONNECTION));
     }
-    assert_null(tasks_new(t, TASK_CONNECTION));
-    assert_non_null(tasks_new(t, TASK_CYCLE)); /* this node's own VMs are not held up by them */
+    assert_null(tasks_allocate_slot(t, TASK_CONNECTION));
+    assert_non_null(tasks_allocate_slot(t, TASK_CYCLE)); /* this node's own VMs are not held up by them */
 }
 
 int main(void)

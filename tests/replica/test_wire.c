@@ -85,10 +85,10 @@ static int answer(struct site *s, struct wire *w, uint8_t *data, uint8_t *wanted
     if (rc != RC_OK) {
         return rc;
     }
-    fill(wanted, len, (unsigned)message_number(m, "seed"));
+    fill(wanted, len, (unsigned)message_get_number(m, "seed"));
     *(memcmp(data, wanted, len) == 0 ? &s->good : &s->bad) += 1;
     back = message_new("done");
-    message_put_number(back, "seed", message_number(m, "seed"));
+    message_put_number(back, "seed", message_get_number(m, "seed"));
     json_object_put(m);
     if (s->busy_ms > 0) {
         assert_int_equal(wire_start_keepalive(w, NULL), RC_OK);
@@ -153,8 +153,8 @@ static int ask(struct wire *w, unsigned seed, size_t len, long ms, struct err *e
     m = NULL;
     rc = rc == RC_OK ? wire_receive(w, &m, NULL, NULL, ms, e) : rc;
     if (rc == RC_OK) {
-        assert_true(message_is(m, "done"));
-        assert_int_equal(message_number(m, "seed"), seed);
+        assert_true(message_has_type(m, "done"));
+        assert_int_equal(message_get_number(m, "seed"), seed);
     }
     json_object_put(m);
     return rc;
@@ -214,7 +214,7 @@ static void a_borrowed_authority_is_refused(void **state)
     begin_site(&t);
     assert_int_equal(open_line(&w, liar, t.port, berlin_ca, &e), RC_OK);
     assert_int_equal(wire_receive(w, &m, NULL, NULL, DEADLINE_MS, &e), RC_OK);
-    assert_int_equal(message_error(m, &e), RC_DENIED);
+    assert_int_equal(message_extract_error(m, &e), RC_DENIED);
     assert_non_null(strstr(e.msg, "not signed by the certificate authority"));
     json_object_put(m);
     wire_close(w);

@@ -188,7 +188,9 @@ static enum obs_state good_end(const struct job *j, const struct vm *vm)
 static uint64_t good_code(const struct rig *r, const struct job *j)
 {
     if (j->kind == JOB_VOLUME_LOOK) {
-        return exclusive_user(r->s, state_volume(r->s, j->subject), j->node) != NULL ? 0 : VOLUME_ABSENT;
+        return exclusive_find_vm_using_volume(r->s, state_volume(r->s, j->subject), j->node) != NULL
+                   ? 0
+                   : VOLUME_ABSENT;
     }
     return j->kind == JOB_FENCE_STATUS ? 2 : 0;
 }

@@ -37,13 +37,13 @@ static void send_sample(struct rig *r, const struct node *node, char **w, unsign
         if (vm_claim(r->s->vm[i], node->id) != NULL) {
             figures_of(r->s->vm[i]->name, w, n, of);
             sample.cpu += (uint32_t)(of[0] * ONE_CPU);
-            sample.vm[sample.vms++] = (struct vm_sample){load_key(r->s->vm[i]),
+            sample.vm[sample.vms++] = (struct vm_sample){load_table_key_for_vm(r->s->vm[i]),
                                                          {[LOAD_CPU] = (uint32_t)(of[0] * ONE_CPU),
                                                           [LOAD_READY] = (uint32_t)(of[1] * ONE_CPU),
                                                           [LOAD_SWAP] = (uint32_t)of[2]}};
         }
     }
-    loads_add(&r->loads, r->s, node->id, &sample);
+    loads_add_node_sample(&r->loads, r->s, node->id, &sample);
 }
 
 /* Returns whether the core has begun an operation. */
@@ -52,7 +52,7 @@ static bool optimize(struct rig *r)
     struct decisions d = {NULL, 0, 0};
     bool begun = false;
 
-    if (core_optimize(r->s, &r->w, &d) != 0) {
+    if (core_decide_optimizations(r->s, &r->w, &d) != 0) {
         die("out of memory", "");
     }
     for (unsigned i = 0; i < d.n; i++) {
@@ -65,7 +65,7 @@ static bool optimize(struct rig *r)
 
 void play_load(struct rig *r, char **w, unsigned n)
 {
-    uint32_t interval_ms = load_interval_ms(&r->s->opt);
+    uint32_t interval_ms = load_sample_interval_ms(&r->s->opt);
 
     r->w.loads = &r->loads;
     for (uint64_t ms = interval_ms; ms <= number(w[0]) * 60000; ms += interval_ms) {
@@ -92,9 +92,9 @@ void play_advice(struct rig *r, char **w, unsigned n)
                                : advice.why);
         return;
     }
-    balance_advise(r->s, &r->w, true, &advice);
+    balance_recommend_migration(r->s, &r->w, true, &advice);
     if (advice.why[0] == '\0') {
-        power_advise(r->s, &r->w, &advice);
+        power_recommend_sleep_or_wake(r->s, &r->w, &advice);
     }
     printf("    %s\n", advice.why[0] != '\0' ? advice.why : "no advice");
 }
@@ -130,7 +130,8 @@ void play_if_lost(struct rig *r, char **w, unsigned n)
     (void)n;
     state_encode(r->s, &b);
     copy = state_decode(b.data, b.len, &err);
-    if (copy == NULL || outlook_if_lost(copy, &r->w, node_id(w[0]), 10000, print_failover, NULL) != 0) {
+    if (copy == NULL ||
+        outlook_predict_node_failover(copy, &r->w, node_id(w[0]), 10000, print_failover, NULL) != 0) {
         die("out of memory", "");
     }
     state_free(copy);

@@ -39,7 +39,7 @@ void rows_before(struct state *s, const struct event *e)
 {
     local.st = s;
     if (file != NULL) {
-        trail_begin(&trail, e, &row);
+        trail_begin_history_row(&trail, e, &row);
     }
 }
 
@@ -48,7 +48,7 @@ void rows_after(const struct event *e, uint64_t term, uint64_t index, const stru
     const struct journal_entry entry = {.term = term, .index = index};
 
     if (file != NULL && !a->duplicate) {
-        trail_end(&trail, e, &entry, a, &row);
+        trail_write_history_row(&trail, e, &entry, a, &row);
     }
 }
 

@@ -79,7 +79,7 @@ static void play_command(struct rig *r, char **words, unsigned n)
     /* N5: the daemons query a new device at once. Unless the story is about that, it reports ON. */
     f = strcmp(words[0], "fence-add") == 0 && !unverified ? state_fence(r->s, words[1]) : NULL;
     if (f != NULL && f->added == r->index && !fence_has_keys(r->s, f)) {
-        f->verified |= f->nodes & fence_nodes_up(r->s);
+        f->verified |= f->nodes & fence_nodes_known_running(r->s);
     }
 }
 

@@ -94,7 +94,7 @@ static void complete_io(struct wio *io, bool torn)
     } else {
         memcpy(io->data, disk.bytes + io->offset, (size_t)io->len);
     }
-    if (io->write && io->offset == 0 && wit_get_label(disk.bytes, &l)) {
+    if (io->write && io->offset == 0 && wit_decode_label(disk.bytes, &l)) {
         disk.node.disk.now.cluster = l.cluster;
         disk.node.disk.now.incarnation = l.incarnation;
     }

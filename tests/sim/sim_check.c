@@ -557,7 +557,8 @@ static void check_disputed(struct host *h)
 static void check_copies_yield(const struct host *h)
 {
     for (const struct run *r = h->sh->runs.first; r != NULL && !h->sh->driver.unsettled; r = r->next) {
-        if (r->purpose == RUN_JOB && !r->cancelled && copy_delays_mount(h->sh->replica.st, &r->job) != NULL) {
+        if (r->purpose == RUN_JOB && !r->cancelled &&
+            copy_find_unmounted_job_volume(h->sh->replica.st, &r->job) != NULL) {
             fail("D9: %s continues to copy %s although the volume has failed", h->name, r->job.subject);
         }
     }

@@ -290,7 +290,7 @@ void copy_delete(struct agent *a)
             agent_failed(a, "its volume is not there");
             continue;
         }
-        if (disk_is_named_target(f->path)) {
+        if (disk_is_user_named_device_or_network(f->path)) {
             fail("D3: %s deletes %s, which the cluster has not created", sim.hosts[a->host].name, f->path);
         }
         copy_destroy(a, w, number);

@@ -166,7 +166,7 @@ static void propose_foolishly(struct host *h, struct event *e)
     e->origin = h->sh->base.cfg.self;
     e->session = 0; /* none of those whose outcome the shell waits for */
     trace("%s: a foolish decision: %s %s", h->name, event_key(e->kind), e->subject);
-    sim.stats.follies += driver_propose(&h->sh->driver, e, &index) == 0;
+    sim.stats.follies += driver_propose_event(&h->sh->driver, e, &index) == 0;
     event_fini(e);
 }
 
@@ -222,11 +222,11 @@ void fool_decides(struct host *h)
         if (h->sh == NULL || h->inside || !local_state_is_coordinator(&h->sh->replica) || !daemon_enter(h)) {
             continue;
         }
-        if (shell_enter(h->sh)) {
+        if (shell_begin_entry_point(h->sh)) {
             for (uint64_t n = between(1, 12); n > 0; n--) {
                 decide_foolishly(h);
             }
-            shell_settle(h->sh);
+            shell_run_pending_work(h->sh);
         }
         daemon_left(h);
     }

@@ -222,7 +222,7 @@ bool images_tidy(const struct vm_world *w, char *why, size_t size)
         const struct image *f = &w->files[i];
 
         if (!f->gone && !f->left && w->defined.of[f->disk] != i && (f->copy || f->moved) &&
-            !disk_is_named_target(f->path)) {
+            !disk_is_user_named_device_or_network(f->path)) {
             snprintf(why, size, "D3: %s is left over of %s", f->path, w->name);
             return false;
         }

@@ -162,12 +162,12 @@ static bool asks_to_balance(struct event *e, const struct host *h)
     struct world w;
 
     shell_world(h->sh, &w);
-    balance_advise(shell_state(h->sh), &w, true, &advice);
+    balance_recommend_migration(shell_state(h->sh), &w, true, &advice);
     if (advice.kind != ADVICE_MIGRATE) {
         return false;
     }
     e->kind = EV_CMD_VM_MIGRATE;
-    return balance_fill_event(&advice, e) == 0;
+    return balance_fill_migration_event(&advice, e) == 0;
 }
 
 bool load_wish(struct event *e, const struct host *h)

@@ -154,7 +154,7 @@ void loss_ended(int vm, int host)
     bool hangs;
 
     if (vm_is_lost(&sim.vm[vm], host, &hangs) && hangs && known != NULL &&
-        vm_lost_volume(shell_state(sh), known, (uint32_t)host + 1) != NULL) {
+        vm_find_volume_lost_on_node(shell_state(sh), known, (uint32_t)host + 1) != NULL) {
         sim.vm[vm].in_kernel |= NODE_BIT(host + 1);
     }
 }
@@ -240,7 +240,7 @@ static bool uses(const struct vm_world *w, int host, unsigned volume)
 static bool is_free(const struct state *st, const struct vm *vm)
 {
     return vm->rules == 0 && vm->fixed[0] == '\0' && vm->set.migration != MIG_NONE && !vm->suspended &&
-           vm_comes_back(vm) && vm_moves_on_loss(st, vm);
+           vm_comes_back(vm) && vm_moves_on_storage_loss(st, vm);
 }
 
 /* Another node alone has room for all that is on this one. */
@@ -361,7 +361,7 @@ void loss_fences(const struct state *st, uint32_t node)
         const struct vm *vm = st->vm[i];
 
         if (vm_claim(vm, node) != NULL &&
-            (vm_lost_volume(st, vm, node) == NULL || !vm_moves_on_loss(st, vm))) {
+            (vm_find_volume_lost_on_node(st, vm, node) == NULL || !vm_moves_on_storage_loss(st, vm))) {
             fail("D8: %s is fenced for a lost volume, and %s is there, which needs no fence",
                  sim.hosts[node - 1].name, vm->name);
         }

@@ -62,7 +62,8 @@ static bool vm_is_well(const struct state *st, const struct vm_world *w, char *w
                  vm != NULL ? vm->error : "");
     } else if (w->lied) {
         snprintf(why, size, "%s was exempted from the checks", w->name);
-    } else if (copy_is_mirrored(w) || (vm != NULL && vm->copy != NULL && !copy_has_postponed(vm->copy))) {
+    } else if (copy_is_mirrored(w) ||
+               (vm != NULL && vm->copy != NULL && !copy_has_postponed_files(vm->copy))) {
         snprintf(why, size, "D3: a disk copy of %s is not cleaned up", w->name);
     } else if (vm != NULL && vm->saved.tag != 0 && !w->at_site) {
         snprintf(why, size, "S7: a saved state of %s is left", w->name);

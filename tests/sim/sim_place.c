@@ -215,11 +215,11 @@ static bool skips_limit(const struct state *st, const struct job *j)
     if (j->kind == JOB_MIGRATE) {
         return (j->flags & EVF_VOLUME) != 0;
     }
-    volume_group_of(st, vm_exclusive(st, state_vm(st, j->subject)), &g);
+    volume_group_collect(st, vm_exclusive(st, state_vm(st, j->subject)), &g);
     for (unsigned i = 0; i < st->vms; i++) {
         const struct claim *c = vm_claim(st->vm[i], j->to);
 
-        if (c != NULL && c->placeholders != PLACEHOLDERS_NONE && volume_group_has(&g, st->vm[i])) {
+        if (c != NULL && c->placeholders != PLACEHOLDERS_NONE && volume_group_is_used_by_vm(&g, st->vm[i])) {
             return true;
         }
     }

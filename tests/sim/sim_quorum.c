@@ -45,7 +45,8 @@ void check_heard(struct host *h)
  * postpones the end of its lease to listen; with a watchdog it needs an answered heartbeat first (W1). */
 void check_called_off(struct host *h)
 {
-    bool back = journal_is_open(h->sh->replica.j) && h->sh->base.now < lease_stop_due_ms(&h->sh->lease);
+    bool back =
+        journal_is_open(h->sh->replica.j) && h->sh->base.now < lease_self_fencing_due_ms(&h->sh->lease);
 
     if (journal_is_open(h->sh->replica.j)) {
         h->word_at = (journal_heard_ms(h->sh->replica.j) - h->clock_base) * MS;

@@ -34,9 +34,10 @@ static bool discard(struct host *h, const struct state *st)
 static bool needs_confirmation(const struct host *h, const struct state *st, const struct node *n)
 {
     bool fails = n->error[0] != '\0' && sim.now > sim.healed_at + 60 * SECOND;
-    bool alone = h->blind && fence_nodes_up(st) == NODE_BIT(h->id + 1);
+    bool alone = h->blind && fence_nodes_known_running(st) == NODE_BIT(h->id + 1);
 
-    return !fence_is_possible(st, n->id) || (fails && (alone || fence_first_unverified(st, n->id) != NULL));
+    return !fence_is_possible(st, n->id) ||
+           (fails && (alone || fence_first_unverified_device(st, n->id) != NULL));
 }
 
 /* N5: a lost host has no verified device. The operator powers it off, and confirms that. */
@@ -111,7 +112,7 @@ void repair_next(struct host *h)
             continue;
         }
         if (n->mode != MODE_ACTIVE && !node_is_leaving(st, n) && n->sleep.state == SLEEP_AWAKE &&
-            (rolling_pending(st) & NODE_BIT(n->id)) == 0) {
+            (rolling_pending_nodes(st) & NODE_BIT(n->id)) == 0) {
             e.kind = EV_CMD_NODE_RESUME;
             e.node = n->id;
             event_put(&e, "failback", "no");

@@ -94,7 +94,7 @@ static bool make_empty(struct agent *a, const char *path)
 void served_prepare(struct agent *a)
 {
     for (unsigned i = 1; i < a->paths && a->code == 0; i += 2) {
-        if (!disk_is_named_target(a->path[i])) {
+        if (!disk_is_user_named_device_or_network(a->path[i])) {
             continue;
         }
         if (make_empty(a, a->path[i])) {

@@ -164,7 +164,7 @@ static bool awaits_volume_of_the_sick(const struct state *st, const struct vm *v
     for (int k = 0; v != NULL && k < sim.n; k++) {
         if (sim.hosts[k].sick != SICK_NOT && (v->held & NODE_BIT(k + 1)) != 0 &&
             (sim.hosts[k].sick == SICK_DISK || st->node[k + 1].state == NODE_JOINING ||
-             exclusive_user(st, v, (uint32_t)k + 1) != NULL)) {
+             exclusive_find_vm_using_volume(st, v, (uint32_t)k + 1) != NULL)) {
             return true;
         }
     }

@@ -125,7 +125,7 @@ static void avoid_limit(struct host *h, const struct agent *a)
 
     (void)snprintf(name, sizeof name, "vol%u", a->volume);
     v = h->sh != NULL ? state_volume(shell_state(h->sh), name) : NULL;
-    if (has_copy(h, a->volume) && v != NULL && volume_verified(v) == 0 &&
+    if (has_copy(h, a->volume) && v != NULL && volume_verified_nodes(v) == 0 &&
         h->stale[a->volume].nonce >= a->nonce) {
         h->stale[a->volume].mounted = false;
     }

@@ -47,7 +47,7 @@ static void begins_update(struct event *e, const struct state *st)
 bool update_wish(struct event *e, const struct host *h)
 {
     const struct state *st = shell_state(h->sh);
-    const struct op *o = rolling_op(st);
+    const struct op *o = rolling_unfinished_op(st);
 
     if (!update_is_played() || st->level < ROLLING_LEVEL) {
         return false;
@@ -70,7 +70,7 @@ bool update_wish(struct event *e, const struct host *h)
 
 bool update_repair(struct event *e, const struct state *st)
 {
-    const struct op *o = rolling_running(st);
+    const struct op *o = rolling_running_op(st);
     bool waits_long = st->rolling.step == ROLLING_BLOCKED;
 
     for (int i = 0; i < sim.n; i++) {
@@ -147,7 +147,7 @@ bool update_has_begun(const struct host *h)
 {
     const struct state *st = h->sh != NULL ? h->sh->replica.st : NULL;
 
-    return st != NULL && rolling_running(st) != NULL && st->rolling.node == (uint32_t)h->id + 1 &&
+    return st != NULL && rolling_running_op(st) != NULL && st->rolling.node == (uint32_t)h->id + 1 &&
            st->rolling.step >= ROLLING_INSTALL;
 }
 
@@ -171,7 +171,7 @@ void update_look(void)
         const struct state *st =
             h->sh != NULL && local_state_is_current(&h->sh->replica) ? h->sh->replica.st : NULL;
 
-        if (st != NULL && rolling_running(st) != NULL && st->rolling.node == (uint32_t)i + 1) {
+        if (st != NULL && rolling_running_op(st) != NULL && st->rolling.node == (uint32_t)i + 1) {
             check_stops(st);
             if (st->rolling.step >= ROLLING_INSTALL && st->node[i + 1].update.changed) {
                 check_empty(h);

@@ -282,7 +282,7 @@ static void a_missing_mac_address_is_drawn_and_kept(void **unused)
     /* Those that others have are left out, and its own. */
     (void)snprintf(xml, sizeof xml, HEAD "<devices>%s%s%s</devices></domain>", card, card, card);
     assert_int_equal(admit_xml(xml, (struct admission){.draft = true}), 0);
-    adapt_macs(&d.domain, other, 2, &chance, &lines);
+    adapt_assign_missing_macs(&d.domain, other, 2, &chance, &lines);
     assert_int_equal(domain_renew(&d.domain), 0);
     for (int i = 0; i < 3; i++) {
         (void)snprintf(first, sizeof first, "52:54:00:00:00:%02x", "\x07\x09\x0b"[i]);
@@ -475,9 +475,9 @@ static void disks_in_qemu_arguments_are_found(void **unused)
                            k.path);
         }
         assert_string_equal(found, cases[i].found);
-        assert_int_equal(qemu_disks_check(&d.domain, NULL, &all),
+        assert_int_equal(qemu_disks_refuse_new_writable(&d.domain, NULL, &all),
                          strstr(found, "w ") != NULL ? RC_REFUSED : 0);
-        assert_int_equal(qemu_disks_check(&d.domain, &d.domain, &all), 0);
+        assert_int_equal(qemu_disks_refuse_new_writable(&d.domain, &d.domain, &all), 0);
         domain_vm_fini(&d);
     }
 }
@@ -550,9 +550,9 @@ static void a_shared_mac_address_is_found_in_any_spelling(void **unused)
 
     (void)unused;
     assert_int_equal(admit_xml(other[0], (struct admission){.name = NULL}), 0);
-    domain_warn(&d, &(struct admission){.other = other, .others = 2});
+    domain_collect_warnings(&d, &(struct admission){.other = other, .others = 2});
     assert_int_equal(d.adapted.len, 0);
-    domain_warn(&d, &(struct admission){.other = other, .others = 3});
+    domain_collect_warnings(&d, &(struct admission){.other = other, .others = 3});
     buf_u8(&d.adapted, 0);
     assert_non_null(
         strstr((const char *)d.adapted.data, "VM 'db1' also has the MAC address 52:54:00:0a:bb:01"));

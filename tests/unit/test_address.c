@@ -110,7 +110,7 @@ static void pass_seconds(struct kit *k, unsigned seconds)
 
 static const char *reported(const struct kit *k)
 {
-    const struct address_report *r = address_report(shell_state(k->sh));
+    const struct address_report *r = address_current_report(shell_state(k->sh));
 
     return r != NULL ? r->error : "nothing";
 }
@@ -192,9 +192,9 @@ static void a_report_is_stored_and_holds_for_one_term(void **unused)
     state_encode(shell_state(k.sh), &b);
     copy = state_decode(b.data, b.len, NULL);
     assert_string_equal(copy->opt.address, "10.0.0.100");
-    assert_non_null(address_report(copy));
+    assert_non_null(address_current_report(copy));
     copy->term++;
-    assert_null(address_report(copy));
+    assert_null(address_current_report(copy));
     state_free(copy);
     buf_fini(&b);
     kit_close(&k);

@@ -196,7 +196,7 @@ static void a_list_of_changes_is_read_again(void **unused)
         (void)snprintf(text, sizeof text, "disk vd%u removed", i);
         change_list_add(&list, text, "");
     }
-    change_list_end(&list, 2);
+    change_list_append_omitted_count(&list, 2);
     assert_non_null(strstr(list.text, " more"));
 }
 

@@ -198,7 +198,7 @@ static void only_ocf_agents_mount_a_volume(void **unused)
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct err e = ERR_INIT;
-        int rc = ocf_agents_check(cases[i].text, &e);
+        int rc = ocf_agents_validate_list(cases[i].text, &e);
 
         assert_int_equal(rc, cases[i].wrong != NULL ? RC_USAGE : 0);
         assert_true(cases[i].wrong == NULL || strstr(e.msg, cases[i].wrong) != NULL);

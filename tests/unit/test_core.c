@@ -648,14 +648,14 @@ static void copies_have_new_names(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        copy_tag(3, 7, cases[i].again, tag);
-        assert_true(copy_name(cases[i].from, "/v/1", "/v/2", tag, to));
+        copy_format_migration_tag(3, 7, cases[i].again, tag);
+        assert_true(copy_build_target_path(cases[i].from, "/v/1", "/v/2", tag, to));
         assert_string_equal(to, cases[i].to);
     }
     memset(longest, 'x', sizeof longest);
     memcpy(longest, "/v/1/", 5);
     longest[PATH_SIZE - 1] = '\0';
-    assert_false(copy_name(longest, "/v/1", "/v/2", "3-7", to));
+    assert_false(copy_build_target_path(longest, "/v/1", "/v/2", "3-7", to));
 }
 
 /* A13: what announces less than the cluster has is no member of it. N4: no pause over a lost node. */

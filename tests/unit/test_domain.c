@@ -160,18 +160,18 @@ static void a_tpm_connects_to_the_agents_emulator(void **unused)
     (void)unused;
     (void)snprintf(text, sizeof text, xml, "<source type='dir' path='" FOLDER "/tpm'/>");
     assert_int_equal(parse(text, &d, &e), RC_OK);
-    assert_true(firmware_is_tpm2(firmware_tpm(&d)));
-    assert_true(firmware_dir_from_path(firmware_tpm(&d)->source, folder));
+    assert_true(firmware_is_tpm2(firmware_find_emulated_tpm(&d)));
+    assert_true(firmware_dir_from_path(firmware_find_emulated_tpm(&d)->source, folder));
     assert_string_equal(folder, FOLDER);
     assert_int_equal(firmware_use_external_tpm(&d, "/run/x.sock"), RC_OK);
-    assert_null(firmware_tpm(&d));
+    assert_null(firmware_find_emulated_tpm(&d));
     assert_non_null(strstr(d.xml, "<backend type=\"external\"><source type=\"unix\" mode=\"connect\" "
                                   "path=\"/run/x.sock\"/></backend>"));
     assert_true(firmware_tpm_state_path(&d, state));
     assert_string_equal(state, FOLDER "/tpm");
     assert_true(firmware_undo_external_tpm(&d));
     assert_int_equal(domain_renew(&d), RC_OK);
-    assert_string_equal(firmware_tpm(&d)->source, FOLDER "/tpm");
+    assert_string_equal(firmware_find_emulated_tpm(&d)->source, FOLDER "/tpm");
     assert_null(strstr(d.xml, "metadata"));
     assert_false(firmware_undo_external_tpm(&d));
     domain_fini(&d);

@@ -37,11 +37,11 @@ static void check(const char *type, const char *inside, const char *offers, cons
     struct domain d;
 
     load(&d, type, inside);
-    if (features_missing(&d, offers, why, sizeof why) != (missing != NULL) ||
+    if (features_describe_first_missing(&d, offers, why, sizeof why) != (missing != NULL) ||
         (missing != NULL && strstr(why, missing) == NULL)) {
         fail_msg("%s: expected '%s', got '%s'", inside, missing != NULL ? missing : "", why);
     }
-    assert_false(features_missing(&d, "", why, sizeof why)); /* no report rules nothing out */
+    assert_false(features_describe_first_missing(&d, "", why, sizeof why)); /* no report rules nothing out */
     domain_fini(&d);
 }
 
@@ -131,7 +131,8 @@ static void the_newest_common_type_is_chosen(void **unused)
     (void)unused;
     load(&d, "qemu", OS(""));
     for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
-        assert_int_equal(machine_newest(&d, table[i][0], &table[i][1], 2, type), table[i][3][0] != '\0');
+        assert_int_equal(machine_find_newest_common_type(&d, table[i][0], &table[i][1], 2, type),
+                         table[i][3][0] != '\0');
         assert_string_equal(type, table[i][3]);
     }
     domain_fini(&d);

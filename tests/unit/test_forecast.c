@@ -94,13 +94,13 @@ static void only_as_many_stand_still_as_need_be(void **unused)
     struct exit_capacity l = LINE;
 
     (void)unused;
-    assert_int_equal(forecast_meet_deadline(v, 3, &l, 31000), 0);
+    assert_int_equal(forecast_fit_methods_to_deadline(v, 3, &l, 31000), 0);
     assert_true(v[0].way == WAY_LIVE && v[1].way == WAY_LIVE && v[2].way == WAY_LIVE);
-    assert_int_equal(forecast_meet_deadline(v, 3, &l, 25000), 0);
+    assert_int_equal(forecast_fit_methods_to_deadline(v, 3, &l, 25000), 0);
     assert_true(v[0].way == WAY_LIVE && v[1].way == WAY_LIVE && v[2].way == WAY_QUICK);
     v[1].dirty_kib_s = 60 * MIB; /* of this one most time is won */
     v[2].way = WAY_LIVE;
-    assert_int_equal(forecast_meet_deadline(v, 3, &l, 25000), 0);
+    assert_int_equal(forecast_fit_methods_to_deadline(v, 3, &l, 25000), 0);
     assert_true(v[0].way == WAY_LIVE && v[1].way == WAY_QUICK && v[2].way == WAY_LIVE);
 }
 
@@ -111,11 +111,11 @@ static void who_cannot_is_late(void **unused)
     struct exit_capacity l = LINE;
 
     (void)unused;
-    assert_int_equal(forecast_meet_deadline(v, 3, &l, 15000), 2);
+    assert_int_equal(forecast_fit_methods_to_deadline(v, 3, &l, 15000), 2);
     assert_int_equal(v[1].end_ms, FORECAST_NEVER);
     about(v[2].end_ms, 20000);
     v[1].may = v[2].may = WAY_BIT(WAY_STOP);
-    assert_int_equal(forecast_meet_deadline(v, 3, &l, 15000), 0);
+    assert_int_equal(forecast_fit_methods_to_deadline(v, 3, &l, 15000), 0);
     assert_true(v[0].way == WAY_LIVE && v[1].way == WAY_STOP && v[2].way == WAY_STOP);
 }
 
@@ -125,7 +125,7 @@ static void nobody_stands_still_in_vain(void **unused)
     struct exit_capacity l = LINE;
 
     (void)unused;
-    assert_int_equal(forecast_meet_deadline(v, 2, &l, 5000), 2);
+    assert_int_equal(forecast_fit_methods_to_deadline(v, 2, &l, 5000), 2);
     assert_int_equal(v[1].way, WAY_LIVE); /* it would be late all the same */
 }
 
@@ -209,12 +209,13 @@ static void a_line_changes(void **unused)
     pace_record_migration(&n, &v, "bytes=524288000 rate_mib_s=100", 5500, 0, 7);
     pace_record_migration(&n, &v, "bytes=524288000 rate_mib_s=70", 7500, 0, 7);
     assert_int_equal(n.line_kib_s, 90 * MIB);
-    pace_record_aborted(&n, "bytes=104857600 dirty_mib_s=5.0 rate_mib_s=10.0 line_mib_s=12.0 packed=0", 1, 7);
+    pace_record_aborted_migration(
+        &n, "bytes=104857600 dirty_mib_s=5.0 rate_mib_s=10.0 line_mib_s=12.0 packed=0", 1, 7);
     assert_int_equal(n.line_kib_s, 20 * MIB);
     assert_int_equal(n.one_kib_s, 90 * MIB); /* it was not alone */
-    pace_record_aborted(&n, "bytes=104857600 rate_mib_s=2.0 packed=1", 0, 7);
-    pace_record_aborted(&n, "bytes=1048576 rate_mib_s=2.0", 0, 7); /* too little to tell */
-    pace_record_aborted(&n, NULL, 0, 7);                           /* a job of another kind has failed */
+    pace_record_aborted_migration(&n, "bytes=104857600 rate_mib_s=2.0 packed=1", 0, 7);
+    pace_record_aborted_migration(&n, "bytes=1048576 rate_mib_s=2.0", 0, 7); /* too little to tell */
+    pace_record_aborted_migration(&n, NULL, 0, 7); /* a job of another kind has failed */
     assert_int_equal(n.unseen, 1);
     assert_int_equal(n.line_kib_s, 20 * MIB);
     pace_record_migration(&n, &v, "bytes=524288000 rate_mib_s=1000", 500, 0, 7);

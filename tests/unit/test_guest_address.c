@@ -17,19 +17,19 @@ static void addresses_are_read_in_their_order(void **state)
     struct guest_address one;
 
     (void)state;
-    assert_true(guest_address_valid(at));
-    assert_true(guest_address_next(&at, &one));
+    assert_true(guest_address_list_is_valid(at));
+    assert_true(guest_address_parse_next_item(&at, &one));
     assert_string_equal(one.text, "10.2.0.15/24");
     assert_int_equal(one.kind, GUEST_ADDRESS);
     assert_false(one.six);
-    assert_true(guest_address_next(&at, &one));
+    assert_true(guest_address_parse_next_item(&at, &one));
     assert_string_equal(one.text, "10.2.0.1");
     assert_int_equal(one.kind, GUEST_GATEWAY);
-    assert_true(guest_address_next(&at, &one));
+    assert_true(guest_address_parse_next_item(&at, &one));
     assert_true(one.six);
-    assert_true(guest_address_next(&at, &one));
+    assert_true(guest_address_parse_next_item(&at, &one));
     assert_int_equal(one.kind, GUEST_DNS);
-    assert_false(guest_address_next(&at, &one));
+    assert_false(guest_address_parse_next_item(&at, &one));
     assert_string_equal(at, "");
 }
 
@@ -49,7 +49,7 @@ static void what_is_no_address_is_refused(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
-        if (guest_address_valid(wrong[i])) {
+        if (guest_address_list_is_valid(wrong[i])) {
             fail_msg("'%s' is taken for an address", wrong[i]);
         }
     }
@@ -64,18 +64,18 @@ static void a_rate_changes_with_the_hour(void **state)
     assert_true(rate_hours_parse("10M,22:00-06:00=100M,12:00-13:30=none", &rate, hours));
     assert_int_equal(rate, 10 * MIB);
     assert_string_equal(hours, "22:00-06:00=104857600,12:00-13:30=0");
-    assert_int_equal(rate_at(rate, hours, 21 * 60 + 59), 10 * MIB);
-    assert_int_equal(rate_at(rate, hours, 22 * 60), 100 * MIB);
-    assert_int_equal(rate_at(rate, hours, 0), 100 * MIB);
-    assert_int_equal(rate_at(rate, hours, 6 * 60), 10 * MIB);
-    assert_int_equal(rate_at(rate, hours, 13 * 60 + 29), 0);
-    assert_int_equal(rate_at(rate, hours, 13 * 60 + 30), 10 * MIB);
-    rate_hours_text(rate, hours, text, sizeof text);
+    assert_int_equal(rate_at_minute_of_day(rate, hours, 21 * 60 + 59), 10 * MIB);
+    assert_int_equal(rate_at_minute_of_day(rate, hours, 22 * 60), 100 * MIB);
+    assert_int_equal(rate_at_minute_of_day(rate, hours, 0), 100 * MIB);
+    assert_int_equal(rate_at_minute_of_day(rate, hours, 6 * 60), 10 * MIB);
+    assert_int_equal(rate_at_minute_of_day(rate, hours, 13 * 60 + 29), 0);
+    assert_int_equal(rate_at_minute_of_day(rate, hours, 13 * 60 + 30), 10 * MIB);
+    rate_hours_format(rate, hours, text, sizeof text);
     assert_string_equal(text, "10 MiB/s, 22:00-06:00 100 MiB/s, 12:00-13:30 none");
 
     assert_true(rate_hours_parse("22:00-24:00=1M", &rate, hours)); /* any at other times */
-    assert_int_equal(rate_at(rate, hours, 1439), MIB);
-    assert_int_equal(rate_at(rate, hours, 0), 0);
+    assert_int_equal(rate_at_minute_of_day(rate, hours, 1439), MIB);
+    assert_int_equal(rate_at_minute_of_day(rate, hours, 0), 0);
     assert_true(rate_hours_parse("5M", &rate, hours));
     assert_string_equal(hours, "");
 }

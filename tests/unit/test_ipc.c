@@ -335,7 +335,7 @@ static int strangers_keep_silent(void)
     return refused >= 20 && refused < 40 ? 0 : 3;
 }
 
-/* In a network namespace of its own, because call_send() uses the daemon's socket name. */
+/* In a network namespace of its own, because call_send_request() uses the daemon's socket name. */
 static int times_out_while_connecting(void)
 {
     struct sockaddr_un sa = {.sun_family = AF_UNIX, .sun_path = "\0" IPC_NAME};
@@ -347,11 +347,11 @@ static int times_out_while_connecting(void)
     if (fd < 0 || bind(fd, (struct sockaddr *)&sa, sizeof sa) < 0 || listen(fd, 1) < 0) {
         return 1;
     }
-    if (call_send(&client, "status", NULL, &err) != RC_UNREACHABLE ||
+    if (call_send_request(&client, "status", NULL, &err) != RC_UNREACHABLE ||
         strstr(err.msg, strerror(ETIMEDOUT)) == NULL) {
         return 2;
     }
-    call_free(client);
+    call_free_client(client);
     peer.fd = accept(fd, NULL, NULL);
     return poll(&peer, 1, 0) == 1 ? 0 : 3;
 }

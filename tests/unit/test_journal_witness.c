@@ -16,8 +16,8 @@ static void read_head(struct bench *b)
 {
     struct wit_label l;
 
-    if (wit_get_label(b->disk, &l)) {
-        (void)wit_get_head(b->disk + WIT_BLOCK, l.incarnation, 1, &b->head);
+    if (wit_decode_label(b->disk, &l)) {
+        (void)wit_decode_newest_header(b->disk + WIT_BLOCK, l.incarnation, 1, &b->head);
     }
 }
 

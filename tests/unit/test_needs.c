@@ -202,7 +202,7 @@ static void check(const char *elements, const char *device, const char *outcome)
     (void)domain_admit(&d, xml, strlen(xml), &in, &all);
     (void)domain_check_devices(&d.domain, &all);
     assert_int_equal(domain_needs(&d.domain, &needs), RC_OK);
-    domain_report_needs(&needs, &in, &said);
+    domain_report_host_dependencies(&needs, &in, &said);
     buf_u8(&said, 0);
     buf_u8(&d.adapted, 0);
     adapted = (const char *)d.adapted.data;
@@ -256,7 +256,7 @@ static void qemu_is_queried_only_for_unusual_domains(void **unused)
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_int_equal(domain_load(cases[i].xml, strlen(cases[i].xml), "the XML", &d, NULL), RC_OK);
-        assert_int_equal(domain_may_have_qemu_blocker(&d), cases[i].queried);
+        assert_int_equal(domain_qemu_may_block_migration(&d), cases[i].queried);
         domain_fini(&d);
     }
 }

@@ -29,11 +29,12 @@ static void a_disk_has_one_text(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < sizeof disks / sizeof *disks; i++) {
-        assert_true(net_disk_format(disks[i].protocol, disks[i].host, disks[i].port, disks[i].name, out));
+        assert_true(
+            net_disk_format_name(disks[i].protocol, disks[i].host, disks[i].port, disks[i].name, out));
         assert_string_equal(out, disks[i].text);
-        assert_true(net_disk_url(disks[i].text, url));
+        assert_true(net_disk_format_url(disks[i].text, url));
         assert_string_equal(url, disks[i].url);
-        assert_true(net_disk_source(disks[i].text, out));
+        assert_true(net_disk_derive_volume_source(disks[i].text, out));
         assert_string_equal(out, disks[i].source);
         assert_null(
             net_source_normalize(disks[i].source, out)); /* what is proposed to an operator is taken */

@@ -35,7 +35,7 @@ static int make(void **unused)
     (void)unused;
     assert_int_equal(pki_make_ca("Büro, Köln", &ca, &e), RC_OK);
     assert_int_equal(pki_make_ca("Büro, Köln", &other, &e), RC_OK);
-    assert_int_equal(pki_issue(&ca, "node1", also, 3, &host, &e), RC_OK);
+    assert_int_equal(pki_issue_host_certificate(&ca, "node1", also, 3, &host, &e), RC_OK);
     return 0;
 }
 
@@ -130,7 +130,7 @@ static void no_authority_issues_nothing(void **unused)
     struct err e = ERR_INIT;
 
     (void)unused;
-    assert_int_equal(pki_issue(&none, "node1", NULL, 0, &made, &e), RC_FAILED);
+    assert_int_equal(pki_issue_host_certificate(&none, "node1", NULL, 0, &made, &e), RC_FAILED);
     assert_null(made.cert);
     assert_non_null(strstr(e.msg, "cannot create a host certificate: "));
 }
@@ -154,7 +154,7 @@ static void what_qemu_reads_opens_no_libvirt(void **unused)
     struct pki_pair whole = host;
 
     (void)unused;
-    host.cert = pki_part(whole.cert, PKI_QEMU);
+    host.cert = pki_extract_pem_part(whole.cert, PKI_QEMU);
     assert_true(verify(&ca, "node1", GNUTLS_KP_TLS_WWW_CLIENT) & GNUTLS_CERT_INVALID);
     free(host.cert);
     host = whole;
@@ -166,12 +166,12 @@ static void a_host_takes_only_what_is_good(void **unused)
     struct err e = ERR_INIT;
 
     (void)unused;
-    assert_int_equal(pki_check(ca.cert, &host, &e), RC_OK);
-    assert_int_equal(pki_check(other.cert, &host, &e), RC_BAD_INPUT);
+    assert_int_equal(pki_verify_host_certificate(ca.cert, &host, &e), RC_OK);
+    assert_int_equal(pki_verify_host_certificate(other.cert, &host, &e), RC_BAD_INPUT);
     assert_non_null(strstr(e.msg, "a different certificate authority"));
-    assert_int_equal(pki_issue(&ca, "node1", NULL, 0, &second, &e), RC_OK);
+    assert_int_equal(pki_issue_host_certificate(&ca, "node1", NULL, 0, &second, &e), RC_OK);
     mixed = (struct pki_pair){host.cert, second.key};
-    assert_int_equal(pki_check(ca.cert, &mixed, &e), RC_BAD_INPUT);
+    assert_int_equal(pki_verify_host_certificate(ca.cert, &mixed, &e), RC_BAD_INPUT);
     assert_non_null(strstr(e.msg, "private key does not match"));
     pki_fini(&second);
 }
@@ -228,22 +228,22 @@ static void one_that_is_revoked_is_refused_alone(void **unused)
     struct err e = ERR_INIT;
 
     (void)unused;
-    assert_int_equal(pki_issue(&ca, "node2", NULL, 0, &gone, &e), RC_OK);
-    assert_true(pki_serials(gone.cert, serials));
+    assert_int_equal(pki_issue_host_certificate(&ca, "node2", NULL, 0, &gone, &e), RC_OK);
+    assert_true(pki_format_certificate_serials(gone.cert, serials));
     assert_int_equal(strlen(serials), 65);
     (void)snprintf(list, sizeof list, "0badc0de nonsense %s", serials);
     assert_true(pki_is_revoked(gone.cert, list));
     assert_false(pki_is_revoked(host.cert, list));
     assert_false(pki_is_revoked(gone.cert, ""));
-    assert_int_equal(pki_revoke(&ca, list, &crl, &e), RC_OK);
+    assert_int_equal(pki_create_revocation_list(&ca, list, &crl, &e), RC_OK);
     assert_true(verify_by(crl, gone.cert) & GNUTLS_CERT_REVOKED);
     assert_int_equal(verify_by(crl, host.cert), 0);
     free(crl);
-    assert_int_equal(pki_revoke(&ca, "", &crl, &e), RC_OK);
+    assert_int_equal(pki_create_revocation_list(&ca, "", &crl, &e), RC_OK);
     assert_int_equal(verify_by(crl, gone.cert), 0);
     free(crl);
     pki_fini(&gone);
-    assert_false(pki_serials("no certificate", serials));
+    assert_false(pki_format_certificate_serials("no certificate", serials));
 }
 
 int main(void)

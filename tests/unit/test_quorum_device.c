@@ -29,7 +29,7 @@ static int edit(const char *before, bool wanted, char *after, size_t size)
 {
     struct buf b = BUF_INIT;
     struct err err = ERR_INIT;
-    int rc = device_section_edit(before, wanted, &b, &err);
+    int rc = device_section_set_disk_witness(before, wanted, &b, &err);
 
     (void)snprintf(after, size, "%.*s", (int)b.len, (const char *)b.data);
     assert_true(rc == 0 || err.msg[0] != '\0');

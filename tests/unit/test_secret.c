@@ -81,24 +81,24 @@ static void output_is_scrubbed(void **state)
     char text[200], small[12] = "abc \xc3\xa4\xc3\xa4";
 
     (void)state;
-    secret_collect(&list, SECRET_FENCE, "ip", "bmc1");
-    secret_collect(&list, SECRET_FENCE, "password", "abc");
-    secret_collect(&list, SECRET_FENCE, "hexadecimal_kg", "abcdefgh");
-    secret_collect(&list, SECRET_FENCE, "passwd", "left'right");
-    secret_collect(&list, SECRET_ALERT, "tries", "2");
-    secret_collect_agents(&list, "ocf:a:B\ndevice=/dev/a\noptions=pass=xyz\n");
+    secret_collect_from_param(&list, SECRET_FENCE, "ip", "bmc1");
+    secret_collect_from_param(&list, SECRET_FENCE, "password", "abc");
+    secret_collect_from_param(&list, SECRET_FENCE, "hexadecimal_kg", "abcdefgh");
+    secret_collect_from_param(&list, SECRET_FENCE, "passwd", "left'right");
+    secret_collect_from_param(&list, SECRET_ALERT, "tries", "2");
+    secret_collect_from_agents(&list, "ocf:a:B\ndevice=/dev/a\noptions=pass=xyz\n");
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         (void)snprintf(text, sizeof text, "%s", rows[i][0]);
-        secret_scrub(&list, text, sizeof text);
+        secret_mask_listed_values(&list, text, sizeof text);
         assert_string_equal(text, rows[i][1]);
     }
-    secret_scrub(&list, small, sizeof small);
+    secret_mask_listed_values(&list, small, sizeof small);
     assert_string_equal(small, "******** \xc3\xa4");
     (void)snprintf(small, sizeof small, "abc x\xc3\xa4\xc3\xa4");
-    secret_scrub(&list, small, sizeof small);
+    secret_mask_listed_values(&list, small, sizeof small);
     assert_string_equal(small, "******** x"); /* not half of a character */
     list.failed = true;
-    secret_scrub(&list, text, sizeof text);
+    secret_mask_listed_values(&list, text, sizeof text);
     assert_string_equal(text, SECRET_MASK);
     buf_fini(&list);
 }

@@ -176,7 +176,7 @@ static void without_a_journal_its_vms_end_as_well(void **state)
     assert_int_equal(k.set_asides, 1);
     empty = state_new(); /* as when it is taken in again by a coordinator that it then loses */
     assert_non_null(empty);
-    local_state_keep_if_newer(&k.sh->replica, k.sh->replica.st, empty);
+    local_state_keep_old_if_newer(&k.sh->replica, k.sh->replica.st, empty);
     k.sh->replica.st = empty;
     for (unsigned i = 0; i < 48 && kit_find(&k, "inventory") != NULL; i++) {
         kit_end(&k, kit_find(&k, "inventory"), 0, RUNS);
@@ -201,7 +201,7 @@ static void a_state_that_has_caught_up_says_when_vms_end(void **state)
     shell_view(k.sh, 1, 1, false, 2);
     fresh = state_new();
     assert_non_null(fresh);
-    local_state_keep_if_newer(&k.sh->replica, k.sh->replica.st, fresh);
+    local_state_keep_old_if_newer(&k.sh->replica, k.sh->replica.st, fresh);
     k.sh->replica.st = fresh;
     kit_pass(&k, 100);
     assert_ptr_not_equal(local_state_last_known(&k.sh->replica), fresh);
@@ -563,7 +563,7 @@ static void an_older_build_stops_at_a_newer_entry(void **state)
     event_init(&e, EV_LEVEL);
     e.origin = 1;
     e.num = 2;
-    assert_int_equal(driver_propose(&k.sh->driver, &e, &index), 0);
+    assert_int_equal(driver_propose_event(&k.sh->driver, &e, &index), 0);
     kit_pass(&k, 100);
     assert_true(shell_may_exit(k.sh));
     assert_true(shell_outdated(k.sh));

@@ -106,7 +106,7 @@ static void a_stop_that_finds_a_lost_image_fails(void **state)
     stop(&k);
     kit_end(&k, kit_find(&k, "stop"), 1, "record: " LOST "\nrecorded: running\n");
     kit_end(&k, kit_find(&k, "inventory"), 0, RUNS);
-    assert_true(vm_holds_last_copy(k.sh->replica.st, web(&k), NULL));
+    assert_true(vm_holds_last_copy_of_image(k.sh->replica.st, web(&k), NULL));
     assert_null(kit_find(&k, "stop"));
     assert_int_equal(web(&k)->wanted, WANT_RUNNING);
     kit_close(&k);
@@ -118,12 +118,12 @@ static void an_accepted_volume_needs_no_second_confirmation(void **state)
 
     (void)state;
     stopped(&k);
-    images_accept_volume(k.sh->replica.st, state_volume(k.sh->replica.st, "v"));
+    images_clear_records_on_volume(k.sh->replica.st, state_volume(k.sh->replica.st, "v"));
     assert_string_equal(web(&k)->images.record, "");
     kit_close(&k);
 
     stop(&k); /* it still runs, and its record shows whether its image is lost */
-    images_accept_volume(k.sh->replica.st, state_volume(k.sh->replica.st, "v"));
+    images_clear_records_on_volume(k.sh->replica.st, state_volume(k.sh->replica.st, "v"));
     assert_string_equal(web(&k)->images.record, DISK);
     kit_close(&k);
 }

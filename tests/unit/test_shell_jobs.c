@@ -178,8 +178,8 @@ static void the_table_selects_results_for_the_journal(void **state)
     expect_pairs(&e, "behind=a behind=b begun=no ");
     assert_int_equal(output_copy(output, TO_HOST, 6, &e), 0);
     expect_pairs(&e, "files=7 own=/x ");
-    assert_int_equal(line_copy("image: /a", 9, TO_DEFINITION, &e), 0);
-    assert_int_equal(line_copy("begun: no", 9, TO_DEFINITION, &e), 0);
+    assert_int_equal(line_copy_result_to_event("image: /a", 9, TO_DEFINITION, &e), 0);
+    assert_int_equal(line_copy_result_to_event("begun: no", 9, TO_DEFINITION, &e), 0);
     expect_pairs(&e, "disk=/a ");
 }
 
@@ -364,7 +364,7 @@ static void how_a_vm_that_moved_ended_is_asked(void **state)
     k.sh->replica.job_mark = 9999; /* once: its number is ahead of the journal */
     kit_end(&k, kit_find(&k, "migrate_to"), 1, "switched: no\n");
     /* C5: the core is told. */
-    assert_string_equal(event_get(&run_of_vm(&k.sh->runs, UUID)->result, "switched"), "no");
+    assert_string_equal(event_get(&run_find_by_vm_uuid(&k.sh->runs, UUID)->result, "switched"), "no");
     r = kit_find(&k, "inventory");
     assert_string_equal(event_get(&r->param, "ended"), UUID " web");
     kit_end(&k, r, 0, "libvirt: ok\nvm " UUID " shutdown web pid=0 lock=free\nend 1\n");
@@ -952,7 +952,7 @@ static void a_cancel_awaits_what_cannot_be_undone(void **state)
     run_web(&k);
     kit_add_node(&k);
     r = begin_migration(&k);
-    progress_note_step(&k.sh->progress, 9998, "the rest follows (post-copy): it is busy");
+    progress_record_migration_step(&k.sh->progress, 9998, "the rest follows (post-copy): it is busy");
     state_op(k.sh->replica.st, 9998)->cancel = true;
     jobs_cancel(&k.sh->jobs);
     assert_false(r->cancelled);

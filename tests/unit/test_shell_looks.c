@@ -61,7 +61,7 @@ static struct kit_run *fail_inventories(struct kit *k)
         if (check != NULL || restart != NULL) {
             return check != NULL ? check : restart;
         }
-        inventory_request(&k->sh->inventory, true);
+        inventory_request_refresh(&k->sh->inventory, true);
         kit_pass(k, 1000);
         if (kit_find(k, "inventory") != NULL) {
             kit_end(k, kit_find(k, "inventory"), 1, "libvirt: unreachable\nend 0\n");
@@ -438,7 +438,7 @@ static void the_first_that_has_a_volume_tells_its_room(void **state)
         r = run_new(&k.sh->runs, RUN_VOLUME);
         assert_non_null(r);
         snprintf(r->job.subject, sizeof r->job.subject, "v");
-        volumes_done(&k.sh->volumes, r, &less);
+        volumes_on_monitor_done(&k.sh->volumes, r, &less);
         assert_int_equal(proposal_waits(&k.sh->proposals, EV_VOLUME_SEEN), first);
         kit_close(&k);
     }
@@ -556,7 +556,7 @@ static void a_repaired_host_is_soon_reported(void **state)
     kit_open(&k);
     k.processors = "offers: cpus=0-3\noffers: hugepages=2048/0\nend: yes\n";
     kit_pass(&k, 10000);
-    assert_string_equal(node_offers(k.sh->replica.st, 1), "cpus=0-3 hugepages=2048/0");
+    assert_string_equal(node_reported_host_features(k.sh->replica.st, 1), "cpus=0-3 hugepages=2048/0");
     k.needs = "feature: yes\nlacks: huge pages\nneeds: 1\n";
     assert_int_equal(
         kit_command(&k, EV_CMD_VM_ADD, "web", "<domain/>", "uuid", UUID, "memory_mib", "64", NULL), 0);
@@ -567,7 +567,7 @@ static void a_repaired_host_is_soon_reported(void **state)
     assert_int_equal(web(&k)->lacks_feature, NODE_BIT(1));
     k.processors = "offers: cpus=0-3 hugepages=2048/64\nend: yes\n";
     kit_pass(&k, 61000);
-    assert_string_equal(node_offers(k.sh->replica.st, 1), "cpus=0-3 hugepages=2048/64");
+    assert_string_equal(node_reported_host_features(k.sh->replica.st, 1), "cpus=0-3 hugepages=2048/64");
     kit_pass(&k, 1000);
     assert_int_equal(web(&k)->lacks | web(&k)->lacks_feature, 0);
     kit_close(&k);

@@ -322,7 +322,7 @@ static void each_speaks_for_itself(void **state)
         e.seq = origin->seq + 1;
         e.node = row[i].node;
         event_encode(&e, &b);
-        assert_int_equal(intake_accept(&k.sh->intake, 2, b.data, b.len), row[i].taken);
+        assert_int_equal(intake_accept_proposal(&k.sh->intake, 2, b.data, b.len), row[i].taken);
         event_fini(&e);
         buf_fini(&b);
     }
@@ -971,7 +971,7 @@ static void an_announcement_passes_a_full_window(void **state)
     assert_null(local_state_self(&k.sh->replica));
     for (unsigned i = 0; i < 100; i++) {
         event_init(&e, EV_CMD_ARM);
-        assert_int_equal(propose(&k.sh->proposals, &e, 0), 0);
+        assert_int_equal(propose_event(&k.sh->proposals, &e, 0), 0);
         event_fini(&e);
     }
     kit_pass(&k, 2000);
@@ -1116,7 +1116,7 @@ static void the_last_words_of_who_is_removed_are_read(void **state)
     ask_as(&k, 2, EV_INVENTORY, 3); /* it is in the log, and not applied yet */
     assert_non_null(journal_entry_at(k.sh->replica.j, k.sh->replica.applied + 1));
     k.sh->members.change_ms = 0;
-    members_consider(&k.sh->members);
+    members_sync_with_state(&k.sh->members);
     assert_true(local_state_has_member(&k.sh->replica, 2));
     kit_pass(&k, 1000);
     assert_false(local_state_has_member(&k.sh->replica, 2));
@@ -1242,7 +1242,7 @@ static void in_a_dispute_no_vote_rests(void **state)
     for (int disputed = 1; disputed >= 0; disputed--) {
         k.sh->digest.disputed = disputed;
         k.sh->members.change_ms = 0;
-        members_consider(&k.sh->members);
+        members_sync_with_state(&k.sh->members);
         assert_int_equal(journal_peer(k.sh->replica.j, 2)->leaves_ms == 0, disputed);
     }
     kit_close(&k);

@@ -965,7 +965,7 @@ static void a_last_word_does_not_wait_for_a_vote(void **state)
         e.seq = 1;
         e.flags = late ? EVF_FORCE : 0;
         event_encode(&e, &b);
-        assert_int_equal(intake_accept(&k.sh->intake, 2, b.data, b.len), late);
+        assert_int_equal(intake_accept_proposal(&k.sh->intake, 2, b.data, b.len), late);
         buf_fini(&b);
     }
     kit_close(&k);

@@ -110,10 +110,10 @@ static void a_coordinator_that_counts_as_lost_does_not_answer_itself(void **stat
     has_watchdog(&k, &d, true);
     k.sh->pulse.held_ms = 1;
     k.sh->replica.st->node[1].state = NODE_UNCLEAN;
-    pulse_consider(&k.sh->pulse);
+    pulse_send_heartbeat_if_due(&k.sh->pulse);
     assert_int_equal(k.sh->pulse.held_ms, 1);
     k.sh->replica.st->node[1].state = NODE_ONLINE;
-    pulse_consider(&k.sh->pulse);
+    pulse_send_heartbeat_if_due(&k.sh->pulse);
     assert_true(k.sh->pulse.held_ms > 1);
     kit_close(&k);
 }

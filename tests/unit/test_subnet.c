@@ -18,7 +18,7 @@ static void an_address_with_its_prefix_names_its_subnet(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
         assert_true(subnet_parse(pairs[i][0], &s));
-        subnet_text(&s, text);
+        subnet_format(&s, text);
         assert_string_equal(text, pairs[i][1]);
     }
 }

@@ -51,7 +51,7 @@ static struct watchdog_device *begin(struct watchdog_port *p, struct err *err)
     *err = (struct err)ERR_INIT;
     *p = (struct watchdog_port){0};
     w = watchdog_open(&conf, "boot-1", err);
-    watchdog_port(w, p);
+    watchdog_init_port_callbacks(w, p);
     return w;
 }
 

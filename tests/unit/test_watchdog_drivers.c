@@ -59,7 +59,7 @@ static struct watchdog_device *begin(struct watchdog_port *port)
     struct watchdog_device *w = watchdog_open(&conf, "boot-1", &err);
 
     assert_non_null(w);
-    watchdog_port(w, port);
+    watchdog_init_port_callbacks(w, port);
     return w;
 }
 

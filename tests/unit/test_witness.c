@@ -109,8 +109,8 @@ static void has_witness(struct disk *d, const char *volume, const char *path)
 static void opened(struct disk *d)
 {
     has_witness(d, "", "/dev/small");
-    witness_consider(&d->w);
-    witness_opened(&d->w, JOURNAL_WITNESS_MIN, &well);
+    witness_open_or_close_as_needed(&d->w);
+    witness_on_open_result(&d->w, JOURNAL_WITNESS_MIN, &well);
     assert_int_equal(d->w.news.type, JOURNAL_EV_WITNESS);
     assert_int_equal(d->w.news.witness.size, JOURNAL_WITNESS_MIN);
     d->w.news.type = 0;
@@ -126,12 +126,12 @@ static void on_a_volume_it_is_where_the_host_has_the_storage(void **state)
     v = state_volume(d->k.sh->replica.st, "vol1");
     assert_non_null(v);
     has_witness(d, "vol1", "/var/lib/clusterd/volumes/vol1/clusterd-witness");
-    witness_consider(&d->w);
+    witness_open_or_close_as_needed(&d->w);
     assert_string_equal(d->path, "/srv/vol1/clusterd-witness");
     assert_false(d->device);
-    assert_false(witness_waits_for(&d->w, v));
-    witness_opened(&d->w, 0, &(struct err){.rc = RC_NOT_FOUND, .msg = "no"});
-    assert_true(witness_waits_for(&d->w, v)); /* somebody should mount it */
+    assert_false(witness_waits_for_volume(&d->w, v));
+    witness_on_open_result(&d->w, 0, &(struct err){.rc = RC_NOT_FOUND, .msg = "no"});
+    assert_true(witness_waits_for_volume(&d->w, v)); /* somebody should mount it */
 }
 
 static void it_is_tried_again_less_and_less_often(void **state)
@@ -142,14 +142,14 @@ static void it_is_tried_again_less_and_less_often(void **state)
 
     has_witness(d, "", "/dev/small");
     for (unsigned i = 1; i <= 10; i++) {
-        witness_consider(&d->w);
+        witness_open_or_close_as_needed(&d->w);
         assert_int_equal(d->opens, i);
         assert_string_equal(d->path, "/dev/small");
-        witness_opened(&d->w, 0, &gone);
+        witness_on_open_result(&d->w, 0, &gone);
         assert_int_equal(d->w.news.type, 0); /* the journal has never had it */
-        assert_true(witness_next_ms(&d->w) - d->k.sh->base.now >= pause);
-        pause = witness_next_ms(&d->w) - d->k.sh->base.now;
-        witness_consider(&d->w);
+        assert_true(witness_next_wakeup_ms(&d->w) - d->k.sh->base.now >= pause);
+        pause = witness_next_wakeup_ms(&d->w) - d->k.sh->base.now;
+        witness_open_or_close_as_needed(&d->w);
         assert_int_equal(d->opens, i);
         d->k.sh->base.now += pause;
     }
@@ -169,12 +169,12 @@ static void what_is_read_comes_in_one_piece(void **state)
     witness_io(&d->w, &a);
     assert_int_equal(d->len, WITNESS_PIECE);
     data[0] = 1;
-    witness_done(&d->w, data, &well);
+    witness_on_io_done(&d->w, data, &well);
     assert_int_equal(d->w.news.type, 0);
     assert_int_equal(d->offset, 4096 + WITNESS_PIECE);
     assert_int_equal(d->len, 8192);
     data[0] = 2;
-    witness_done(&d->w, data, &well);
+    witness_on_io_done(&d->w, data, &well);
     assert_int_equal(d->w.news.type, JOURNAL_EV_WITNESS_DONE);
     assert_int_equal(d->w.news.done.seq, 9);
     assert_true(d->w.news.done.ok);
@@ -192,12 +192,12 @@ static void a_copy_ends_with_zeros(void **state)
     opened(d);
     witness_io(&d->w, &a);
     assert_int_equal(d->len, WITNESS_PIECE);
-    witness_done(&d->w, NULL, &well);
+    witness_on_io_done(&d->w, NULL, &well);
     assert_int_equal(d->len, 8192);
     assert_int_equal(d->data[4999], 3);
     assert_int_equal(d->data[5000], 0);
     assert_int_equal(d->data[8191], 0);
-    witness_done(&d->w, NULL, &well);
+    witness_on_io_done(&d->w, NULL, &well);
     assert_true(d->w.news.type == JOURNAL_EV_WITNESS_DONE && d->w.news.done.ok);
     d->w.news.type = 0;
 
@@ -217,14 +217,14 @@ static void a_failure_closes_it(void **state)
 
     opened(d);
     witness_io(&d->w, &a);
-    witness_done(&d->w, NULL, &(struct err){.rc = RC_IO, .msg = "Input/output error"});
+    witness_on_io_done(&d->w, NULL, &(struct err){.rc = RC_IO, .msg = "Input/output error"});
     assert_int_equal(d->closes, 1);
     assert_int_equal(d->w.news.type, JOURNAL_EV_WITNESS);
     assert_int_equal(d->w.news.witness.size, 0);
     witness_io(&d->w, &a); /* ordered before the journal has heard of it */
     assert_int_equal(d->writes, 1);
-    d->k.sh->base.now = witness_next_ms(&d->w);
-    witness_consider(&d->w);
+    d->k.sh->base.now = witness_next_wakeup_ms(&d->w);
+    witness_open_or_close_as_needed(&d->w);
     assert_int_equal(d->opens, 2);
 }
 
@@ -243,22 +243,22 @@ static void what_fails_after_each_opening_is_tried_less_and_less_often(void **st
     opened(d);
     for (unsigned i = 0; i < 6; i++) {
         witness_io(&d->w, &look);
-        witness_done(&d->w, block, &well);
+        witness_on_io_done(&d->w, block, &well);
         d->w.news.type = 0;
         assert_int_equal(d->w.error.rc, i == 0 ? 0 : RC_IO);
         witness_io(&d->w, &write);
-        witness_done(&d->w, NULL, &(struct err){.rc = RC_IO, .msg = "No space left on device"});
-        assert_true(witness_next_ms(&d->w) - d->k.sh->base.now > pause || pause == 5000);
-        pause = witness_next_ms(&d->w) - d->k.sh->base.now;
+        witness_on_io_done(&d->w, NULL, &(struct err){.rc = RC_IO, .msg = "No space left on device"});
+        assert_true(witness_next_wakeup_ms(&d->w) - d->k.sh->base.now > pause || pause == 5000);
+        pause = witness_next_wakeup_ms(&d->w) - d->k.sh->base.now;
         d->k.sh->base.now += pause;
-        witness_consider(&d->w);
-        witness_opened(&d->w, JOURNAL_WITNESS_MIN, &well);
+        witness_open_or_close_as_needed(&d->w);
+        witness_on_open_result(&d->w, JOURNAL_WITNESS_MIN, &well);
         d->w.news.type = 0;
     }
     assert_int_equal(d->k.alarms, 1); /* said once */
     d->k.sh->base.now += pause;
     witness_io(&d->w, &look);
-    witness_done(&d->w, block, &well);
+    witness_on_io_done(&d->w, block, &well);
     assert_int_equal(d->w.error.rc, 0);
 }
 
@@ -277,7 +277,7 @@ static void the_journal_that_forgot_hears_of_it_when_nothing_is_under_way(void *
     witness_io(&d->w, &a);
     witness_on_journal_reload(&d->w);
     assert_int_equal(d->w.news.type, 0);
-    witness_done(&d->w, NULL, &well);
+    witness_on_io_done(&d->w, NULL, &well);
     assert_int_equal(d->w.news.type, JOURNAL_EV_WITNESS);
     assert_int_equal(d->w.news.witness.size, JOURNAL_WITNESS_MIN);
 }
@@ -288,13 +288,13 @@ static void it_is_closed_when_it_is_no_member_any_more(void **state)
 
     opened(d);
     has_witness(d, "", "/dev/other");
-    witness_consider(&d->w);
+    witness_open_or_close_as_needed(&d->w);
     assert_int_equal(d->closes, 1);
     assert_string_equal(d->path, "/dev/other");
     memset(&d->k.sh->replica.st->witness, 0, sizeof(struct witness));
-    witness_consider(&d->w);
+    witness_open_or_close_as_needed(&d->w);
     assert_int_equal(d->closes, 2);
-    assert_int_equal(witness_next_ms(&d->w), NEVER);
+    assert_int_equal(witness_next_wakeup_ms(&d->w), NEVER);
 }
 
 int main(void)

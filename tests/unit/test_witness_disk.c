@@ -86,7 +86,7 @@ static int set_up(void **state)
     g_free(folder);
     (void)g_snprintf(t->path, sizeof t->path, "%s/clusterd-witness", t->dir);
     t->disk = witness_disk_new(&c);
-    witness_disk_port(t->disk, &t->port);
+    witness_disk_init_port_callbacks(t->disk, &t->port);
     *state = t;
     return 0;
 }
@@ -225,7 +225,7 @@ static void a_disk_is_open_once_on_a_host(void **state)
         .program = CLUSTERD_WITNESS_PROGRAM, .opened = on_opened, .done = on_done, .ctx = &other};
 
     other.disk = witness_disk_new(&c);
-    witness_disk_port(other.disk, &other.port);
+    witness_disk_init_port_callbacks(other.disk, &other.port);
     assert_int_equal(open_path(t, t->path, false), 0);
     assert_int_equal(open_path(&other, t->path, false), RC_BUSY);
     t->port.close(t->port.ctx);
@@ -241,7 +241,7 @@ static void a_program_that_is_missing_is_named(void **state)
 
     witness_disk_free(t->disk);
     t->disk = witness_disk_new(&c);
-    witness_disk_port(t->disk, &t->port);
+    witness_disk_init_port_callbacks(t->disk, &t->port);
     assert_int_equal(t->port.open(t->port.ctx, t->path, false, &t->err), RC_FAILED);
     assert_non_null(strstr(t->err.msg, "/nowhere/witness"));
 }

@@ -25,7 +25,7 @@ static struct hash header_checksum(const void *data, size_t len)
     return (struct hash){h.low64, h.high64};
 }
 
-void delta_put_head(struct buf *b, const struct delta_head *h)
+void delta_encode_header(struct buf *b, const struct delta_head *h)
 {
     size_t begin = b->len, at = begin + DELTA_PREFIX;
     struct hash sum = {0, 0};
@@ -55,7 +55,7 @@ void delta_put_head(struct buf *b, const struct delta_head *h)
 
 /* Returns the header's total length and sets *version. Returns 0 if the prefix is not that of a delta
  * file. */
-static size_t delta_head_length(const uint8_t prefix[DELTA_PREFIX], uint32_t *version)
+static size_t delta_header_length(const uint8_t prefix[DELTA_PREFIX], uint32_t *version)
 {
     struct rd r;
     char magic[8];
@@ -80,7 +80,7 @@ static bool is_valid_disk_name(const char *s)
     return *s == '\0';
 }
 
-static bool get_disk(struct rd *r, struct delta_head *h, unsigned i)
+static bool decode_header_disk_entry(struct rd *r, struct delta_head *h, unsigned i)
 {
     struct delta_disk *d = &h->disk[i];
 
@@ -94,7 +94,7 @@ static bool get_disk(struct rd *r, struct delta_head *h, unsigned i)
     return is_valid_disk_name(d->name) && d->size <= SIZE_MAX_DISK;
 }
 
-static bool get_flag(struct rd *r, bool *out)
+static bool decode_bool(struct rd *r, bool *out)
 {
     uint8_t v = rd_u8(r);
 
@@ -103,7 +103,7 @@ static bool get_flag(struct rd *r, bool *out)
 }
 
 /* Decodes the header. Returns false if it is damaged or has invalid values. */
-static bool delta_get_head(const void *data, size_t len, struct delta_head *h)
+static bool delta_decode_header(const void *data, size_t len, struct delta_head *h)
 {
     struct hash is = header_checksum(data, len - DELTA_SUM), sum;
     struct rd r;
@@ -121,12 +121,12 @@ static bool delta_get_head(const void *data, size_t len, struct delta_head *h)
     h->base = rd_u64(&r);
     h->time_ms = (int64_t)rd_u64(&r);
     h->part = rd_u32(&r);
-    ok = get_flag(&r, &h->last);
-    ok = get_flag(&r, &h->quiesced) && ok;
+    ok = decode_bool(&r, &h->last);
+    ok = decode_bool(&r, &h->quiesced) && ok;
     h->disks = rd_u16(&r);
     ok = ok && h->disks <= DELTA_DISKS_MAX && h->point > h->base;
     for (unsigned i = 0; ok && i < h->disks; i++) {
-        ok = get_disk(&r, h, i);
+        ok = decode_header_disk_entry(&r, h, i);
     }
     rd_str(&r, h->xml, sizeof h->xml);
     return ok && rd_done(&r);
@@ -134,14 +134,14 @@ static bool delta_get_head(const void *data, size_t len, struct delta_head *h)
 
 /* ---- records ---- */
 
-static uint64_t record_checksum(const uint8_t *fields, const void *data, size_t stored)
+static uint64_t compute_record_checksum(const uint8_t *fields, const void *data, size_t stored)
 {
     uint64_t seed = XXH3_64bits(fields, DELTA_RECORD - 8);
 
     return stored > 0 ? XXH3_64bits_withSeed(data, stored, seed) : seed;
 }
 
-uint64_t delta_put_record(struct buf *b, const struct delta_record *r, const void *data)
+uint64_t delta_encode_record(struct buf *b, const struct delta_record *r, const void *data)
 {
     size_t at = b->len;
     uint64_t sum;
@@ -152,13 +152,13 @@ uint64_t delta_put_record(struct buf *b, const struct delta_record *r, const voi
     buf_u32(b, r->len);
     buf_u32(b, r->stored);
     buf_u64(b, r->offset);
-    sum = b->failed ? 0 : record_checksum(b->data + at, data, r->stored);
+    sum = b->failed ? 0 : compute_record_checksum(b->data + at, data, r->stored);
     buf_u64(b, sum);
     buf_raw(b, data, r->stored);
     return sum;
 }
 
-static void delta_get_record(const uint8_t bytes[DELTA_RECORD], struct delta_record *out)
+static void delta_decode_record(const uint8_t bytes[DELTA_RECORD], struct delta_record *out)
 {
     struct rd r;
 
@@ -177,11 +177,11 @@ static bool is_record_checksum_ok(const uint8_t bytes[DELTA_RECORD], const void 
 {
     struct delta_record r;
 
-    delta_get_record(bytes, &r);
-    return r.sum == record_checksum(bytes, data, r.stored);
+    delta_decode_record(bytes, &r);
+    return r.sum == compute_record_checksum(bytes, data, r.stored);
 }
 
-uint64_t delta_chain_checksum(uint64_t chain, uint64_t sum)
+uint64_t delta_extend_running_checksum(uint64_t chain, uint64_t sum)
 {
     uint64_t le = htole64(sum);
 
@@ -205,7 +205,7 @@ struct delta_writer {
     uint64_t offset;
 };
 
-void delta_abandon(struct delta_writer *w)
+void delta_discard_writer(struct delta_writer *w)
 {
     if (w != NULL) {
         (void)ZSTD_freeCCtx(w->zstd);
@@ -245,7 +245,7 @@ static int flush_writer(struct delta_writer *w, struct err *e)
     return rc;
 }
 
-int delta_begin(struct delta_writer **out, int fd, const struct delta_head *head, struct err *e)
+int delta_open_writer(struct delta_writer **out, int fd, const struct delta_head *head, struct err *e)
 {
     struct delta_writer *w = calloc(1, sizeof *w);
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -258,15 +258,15 @@ int delta_begin(struct delta_writer **out, int fd, const struct delta_head *head
         w->zstd = ZSTD_createCCtx();
         w->packed_size = ZSTD_compressBound(DELTA_BLOCK);
         w->packed = malloc(w->packed_size);
-        delta_put_head(&b, head);
+        delta_encode_header(&b, head);
         w->at = w->head_at + (off_t)b.len;
     }
     if (w == NULL || w->zstd == NULL || w->packed == NULL || b.failed) {
-        delta_abandon(w);
+        delta_discard_writer(w);
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     if (w->head_at < 0) {
-        delta_abandon(w);
+        delta_discard_writer(w);
         return err_set(e, RC_IO, "cannot write the file of changed disk blocks: %s", strerror(errno));
     }
     *out = w;
@@ -287,11 +287,12 @@ static int append_record(struct delta_writer *w, struct delta_record *r, const v
     w->disk = r->disk;
     w->offset = end;
     w->records++;
-    w->chain = delta_chain_checksum(w->chain, delta_put_record(&w->out, r, data));
+    w->chain = delta_extend_running_checksum(w->chain, delta_encode_record(&w->out, r, data));
     return w->out.len >= CHUNK || w->out.failed ? flush_writer(w, e) : RC_OK;
 }
 
-int delta_put_zeros(struct delta_writer *w, unsigned disk, uint64_t offset, uint64_t len, struct err *e)
+int delta_write_zero_range(struct delta_writer *w, unsigned disk, uint64_t offset, uint64_t len,
+                           struct err *e)
 {
     int rc = RC_OK;
 
@@ -306,20 +307,20 @@ int delta_put_zeros(struct delta_writer *w, unsigned disk, uint64_t offset, uint
     return rc;
 }
 
-static bool is_zero(const char *p, size_t len)
+static bool is_all_zeros(const char *p, size_t len)
 {
     return len > 0 && p[0] == 0 && memcmp(p, p + 1, len - 1) == 0;
 }
 
-int delta_put(struct delta_writer *w, unsigned disk, uint64_t offset, const void *data, uint32_t len,
-              struct err *e)
+int delta_write_block(struct delta_writer *w, unsigned disk, uint64_t offset, const void *data, uint32_t len,
+                      struct err *e)
 {
     struct delta_record r = {
         .kind = DELTA_PLAIN, .disk = (uint8_t)disk, .len = len, .stored = len, .offset = offset};
     size_t n;
 
-    if (is_zero(data, len)) {
-        return delta_put_zeros(w, disk, offset, len, e);
+    if (is_all_zeros(data, len)) {
+        return delta_write_zero_range(w, disk, offset, len, e);
     }
     if (len > DELTA_BLOCK) {
         return err_set(e, RC_BAD_INPUT,
@@ -336,28 +337,28 @@ int delta_put(struct delta_writer *w, unsigned disk, uint64_t offset, const void
     return append_record(w, &r, data, e);
 }
 
-void delta_size(const struct delta_writer *w, uint64_t *stored, uint64_t *changed)
+void delta_get_written_sizes(const struct delta_writer *w, uint64_t *stored, uint64_t *changed)
 {
     *stored = (uint64_t)(w->at - w->head_at) + w->out.len;
     *changed = w->changed;
 }
 
-int delta_end(struct delta_writer *w, bool last, struct err *e)
+int delta_finish_writer(struct delta_writer *w, bool last, struct err *e)
 {
     struct delta_record end = {.kind = DELTA_END, .offset = w->records};
     CLEANUP(buf_fini) struct buf head = BUF_INIT;
     int rc;
 
     w->head.last = last;
-    (void)delta_put_record(&w->out, &end, NULL);
-    buf_u64(&w->out, delta_chain_checksum(w->chain, w->records));
+    (void)delta_encode_record(&w->out, &end, NULL);
+    buf_u64(&w->out, delta_extend_running_checksum(w->chain, w->records));
     rc = flush_writer(w, e);
-    delta_put_head(&head, &w->head);
+    delta_encode_header(&head, &w->head);
     if (rc == RC_OK) {
         rc = head.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
                          : write_at(w->fd, head.data, head.len, w->head_at, e);
     }
-    delta_abandon(w);
+    delta_discard_writer(w);
     return rc;
 }
 
@@ -409,7 +410,7 @@ static int fill_buffer(struct delta_reader *r, size_t want, size_t *have, struct
     return RC_OK;
 }
 
-static int require_bytes(struct delta_reader *r, size_t want, struct err *e)
+static int fill_buffer_or_fail(struct delta_reader *r, size_t want, struct err *e)
 {
     size_t have = 0;
     int rc = fill_buffer(r, want, &have, e);
@@ -417,16 +418,16 @@ static int require_bytes(struct delta_reader *r, size_t want, struct err *e)
     return rc == RC_OK && have < want ? fail_damaged(r, "unexpected end of file", e) : rc;
 }
 
-static int read_head(struct delta_reader *r, struct delta_head *head, struct err *e)
+static int read_delta_header(struct delta_reader *r, struct delta_head *head, struct err *e)
 {
     uint32_t version;
     size_t len;
-    int rc = require_bytes(r, DELTA_PREFIX, e);
+    int rc = fill_buffer_or_fail(r, DELTA_PREFIX, e);
 
     if (rc != RC_OK) {
         return rc;
     }
-    len = delta_head_length(r->in, &version);
+    len = delta_header_length(r->in, &version);
     if (len > 0 && version > DELTA_VERSION) {
         return err_set(e, RC_REFUSED,
                        "the file of changed disk blocks has format version %u, but clusterd on this host "
@@ -437,8 +438,8 @@ static int read_head(struct delta_reader *r, struct delta_head *head, struct err
         return err_set(e, RC_BAD_INPUT,
                        "the file of changed disk blocks is incomplete or has an unknown format");
     }
-    rc = require_bytes(r, len, e);
-    if (rc == RC_OK && !delta_get_head(r->in, len, &r->head)) {
+    rc = fill_buffer_or_fail(r, len, e);
+    if (rc == RC_OK && !delta_decode_header(r->in, len, &r->head)) {
         rc = err_set(e, RC_BAD_INPUT, "the file of changed disk blocks has a damaged header");
     }
     r->from = len;
@@ -446,7 +447,7 @@ static int read_head(struct delta_reader *r, struct delta_head *head, struct err
     return rc;
 }
 
-int delta_open(struct delta_reader **out, int fd, struct delta_head *head, struct err *e)
+int delta_open_reader(struct delta_reader **out, int fd, struct delta_head *head, struct err *e)
 {
     struct delta_reader *r = calloc(1, sizeof *r);
     int rc;
@@ -460,9 +461,9 @@ int delta_open(struct delta_reader **out, int fd, struct delta_head *head, struc
     }
     rc = r == NULL || r->in == NULL || r->block == NULL || r->zstd == NULL
              ? err_set(e, RC_NO_MEMORY, "out of memory")
-             : read_head(r, head, e);
+             : read_delta_header(r, head, e);
     if (rc != RC_OK) {
-        delta_close(r);
+        delta_close_reader(r);
         return rc;
     }
     *out = r;
@@ -498,7 +499,7 @@ static int check_trailer(struct delta_reader *r, struct err *e)
     struct rd sum;
 
     rd_init(&sum, r->in + r->from, have < 8 ? have : 8);
-    if (rc == RC_OK && (have != 8 || rd_u64(&sum) != delta_chain_checksum(r->chain, r->records))) {
+    if (rc == RC_OK && (have != 8 || rd_u64(&sum) != delta_extend_running_checksum(r->chain, r->records))) {
         rc = fail_damaged(r, "invalid trailer", e);
     }
     return rc;
@@ -522,20 +523,20 @@ static int unpack_record(struct delta_reader *r, const struct delta_record *x, s
     return 1;
 }
 
-int delta_next(struct delta_reader *r, struct delta_extent *out, struct err *e)
+int delta_read_next_extent(struct delta_reader *r, struct delta_extent *out, struct err *e)
 {
     struct delta_record x;
     const uint8_t *bytes;
-    int rc = require_bytes(r, DELTA_RECORD, e);
+    int rc = fill_buffer_or_fail(r, DELTA_RECORD, e);
 
     if (rc != RC_OK) {
         return rc;
     }
-    delta_get_record(r->in + r->from, &x);
+    delta_decode_record(r->in + r->from, &x);
     if (!is_valid_record(r, &x)) {
         return fail_damaged(r, "invalid record", e);
     }
-    rc = require_bytes(r, DELTA_RECORD + x.stored, e);
+    rc = fill_buffer_or_fail(r, DELTA_RECORD + x.stored, e);
     if (rc != RC_OK) {
         return rc;
     }
@@ -550,11 +551,11 @@ int delta_next(struct delta_reader *r, struct delta_extent *out, struct err *e)
     r->disk = x.disk;
     r->offset = x.offset + x.len;
     r->records++;
-    r->chain = delta_chain_checksum(r->chain, x.sum);
+    r->chain = delta_extend_running_checksum(r->chain, x.sum);
     return unpack_record(r, &x, out, e);
 }
 
-void delta_close(struct delta_reader *r)
+void delta_close_reader(struct delta_reader *r)
 {
     if (r != NULL) {
         (void)ZSTD_freeDCtx(r->zstd);
@@ -564,18 +565,18 @@ void delta_close(struct delta_reader *r)
     }
 }
 
-int delta_check(int fd, struct delta_head *head, struct err *e)
+int delta_verify_file(int fd, struct delta_head *head, struct err *e)
 {
     struct delta_reader *r;
     struct delta_extent x;
-    int rc = delta_open(&r, fd, head, e);
+    int rc = delta_open_reader(&r, fd, head, e);
 
     while (rc >= RC_OK && r != NULL) {
-        rc = delta_next(r, &x, e);
+        rc = delta_read_next_extent(r, &x, e);
         if (rc <= 0) {
             break;
         }
     }
-    delta_close(r);
+    delta_close_reader(r);
     return rc;
 }

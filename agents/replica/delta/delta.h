@@ -48,36 +48,37 @@ struct delta_extent {
     uint64_t offset;
     uint32_t len; /* at most DELTA_BLOCK, unless `zero` is set */
     bool zero;
-    const void *data; /* valid until the next delta_next(); NULL if `zero` is set */
+    const void *data; /* valid until the next delta_read_next_extent(); NULL if `zero` is set */
 };
 
 struct delta_writer;
 struct delta_reader;
 
 /* Starts a delta at the end of the file `fd`. The caller must sync the file afterwards. */
-int delta_begin(struct delta_writer **out, int fd, const struct delta_head *head, struct err *e);
+int delta_open_writer(struct delta_writer **out, int fd, const struct delta_head *head, struct err *e);
 /*
  * Writes one extent of at most DELTA_BLOCK bytes. Zeros are detected and stored without data; other data
  * is compressed if that saves space. Extents must be sorted by disk and then by offset, and must not
  * overlap.
  */
-int delta_put(struct delta_writer *w, unsigned disk, uint64_t offset, const void *data, uint32_t len,
-              struct err *e);
-int delta_put_zeros(struct delta_writer *w, unsigned disk, uint64_t offset, uint64_t len, struct err *e);
+int delta_write_block(struct delta_writer *w, unsigned disk, uint64_t offset, const void *data, uint32_t len,
+                      struct err *e);
+int delta_write_zero_range(struct delta_writer *w, unsigned disk, uint64_t offset, uint64_t len,
+                           struct err *e);
 /* Gets the file size so far (*stored), and the non-zero disk data that it represents (*changed). */
-void delta_size(const struct delta_writer *w, uint64_t *stored, uint64_t *changed);
+void delta_get_written_sizes(const struct delta_writer *w, uint64_t *stored, uint64_t *changed);
 /* Writes the trailer and the header. `last` marks the last part. Frees w, even after an error. */
-int delta_end(struct delta_writer *w, bool last, struct err *e);
-void delta_abandon(struct delta_writer *w);
+int delta_finish_writer(struct delta_writer *w, bool last, struct err *e);
+void delta_discard_writer(struct delta_writer *w);
 
 /* Opens a delta and validates its header. The input is untrusted: anything malformed gives RC_BAD_INPUT. */
-int delta_open(struct delta_reader **out, int fd, struct delta_head *head, struct err *e);
+int delta_open_reader(struct delta_reader **out, int fd, struct delta_head *head, struct err *e);
 /* Returns 1 and the next extent in *x, 0 after a valid trailer, or a negative error code. */
-int delta_next(struct delta_reader *r, struct delta_extent *x, struct err *e);
-void delta_close(struct delta_reader *r);
-DEFINE_CLEANUP(cleanup_delta, struct delta_reader *, delta_close)
+int delta_read_next_extent(struct delta_reader *r, struct delta_extent *x, struct err *e);
+void delta_close_reader(struct delta_reader *r);
+DEFINE_CLEANUP(cleanup_delta, struct delta_reader *, delta_close_reader)
 #define AUTO_DELTA CLEANUP(cleanup_delta)
 /* Reads the whole delta to check that it is complete and undamaged. */
-int delta_check(int fd, struct delta_head *head, struct err *e);
+int delta_verify_file(int fd, struct delta_head *head, struct err *e);
 
 #endif

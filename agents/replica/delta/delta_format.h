@@ -38,11 +38,11 @@ struct delta_record {
 };
 
 /* Encodes the header. Its length depends only on the strings in it. */
-void delta_put_head(struct buf *b, const struct delta_head *head);
+void delta_encode_header(struct buf *b, const struct delta_head *head);
 
 /* Encodes a record and its r->stored bytes of data. Computes and returns the checksum; r->sum is ignored. */
-uint64_t delta_put_record(struct buf *b, const struct delta_record *r, const void *data);
+uint64_t delta_encode_record(struct buf *b, const struct delta_record *r, const void *data);
 /* Adds a record's checksum to the running checksum of all records. */
-uint64_t delta_chain_checksum(uint64_t chain, uint64_t sum);
+uint64_t delta_extend_running_checksum(uint64_t chain, uint64_t sum);
 
 #endif

@@ -107,7 +107,7 @@ int disk_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, 
     return nbd_pwrite(d->nbd, data, len, offset, 0) == 0 ? RC_OK : fail_nbd(d, "write", e);
 }
 
-int disk_zero(struct disk *d, uint64_t offset, uint64_t len, struct err *e)
+int disk_write_zeros(struct disk *d, uint64_t offset, uint64_t len, struct err *e)
 {
     while (len > 0) {
         uint64_t n = len < ZERO_MAX ? len : ZERO_MAX;
@@ -147,7 +147,7 @@ static int on_block_status(void *arg, const char *context, uint64_t offset, uint
     return 0;
 }
 
-int disk_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *zero, struct err *e)
+int disk_query_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *zero, struct err *e)
 {
     uint64_t ask = d->size - offset < ZERO_MAX ? d->size - offset : ZERO_MAX;
 
@@ -211,7 +211,7 @@ int image_create(const char *path, uint64_t size, const char *below, struct err 
         return err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
     }
     (void)close(fd);
-    rc = qcow2_make(path, &like, below, "qcow2", e);
+    rc = qcow2_create_image(path, &like, below, "qcow2", e);
     return rc == RC_OK ? image_sync(path, e) : rc;
 }
 
@@ -226,7 +226,7 @@ int image_resize(const char *path, uint64_t size, struct err *e)
     return rc == RC_OK ? image_sync(path, e) : rc;
 }
 
-int image_commit(const char *path, struct err *e)
+int image_commit_to_backing_file(const char *path, struct err *e)
 {
     return program_run((const char *const[]){"qemu-img", "commit", "-q", "-d", "-f", "qcow2", path, NULL}, e);
 }

@@ -15,11 +15,11 @@ struct disk;
 
 int disk_open(struct disk **out, const char *path, bool write, struct err *e);
 int disk_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, struct err *e);
-int disk_zero(struct disk *d, uint64_t offset, uint64_t len, struct err *e);
+int disk_write_zeros(struct disk *d, uint64_t offset, uint64_t len, struct err *e);
 int disk_read(struct disk *d, uint64_t offset, void *data, uint32_t len, struct err *e);
 uint64_t disk_size(const struct disk *d);
 /* Gets the length of the extent at `offset`. *zero is true if the extent reads as zeros. */
-int disk_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *zero, struct err *e);
+int disk_query_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *zero, struct err *e);
 /* Syncs the image and frees d, even after an error. Accepts NULL. */
 int disk_close(struct disk *d, struct err *e);
 
@@ -31,7 +31,7 @@ int image_create(const char *path, uint64_t size, const char *below, struct err 
 int image_resize(const char *path, uint64_t size, struct err *e);
 /* Commits the image's data into its backing file. An interruption is harmless, because the image still
  * hides those blocks. */
-int image_commit(const char *path, struct err *e);
+int image_commit_to_backing_file(const char *path, struct err *e);
 /* Changes the image's backing file to `below`, which must have the same contents as the old one. */
 int image_rebase(const char *path, const char *below, struct err *e);
 

@@ -47,7 +47,7 @@ static void append_netplan_list(struct text *t, const char *address, enum guest_
     struct guest_address one;
     bool any = false;
 
-    while (guest_address_next(&address, &one)) {
+    while (guest_address_parse_next_item(&address, &one)) {
         if (one.kind == kind) {
             append_format(t, "%s%s- '%s'\n", any ? "" : head, indent, one.text);
             any = true;
@@ -64,7 +64,7 @@ static void write_network_config(struct text *t, const char *mac, const char *ad
 
     append_format(t, "version: 2\nethernets:\n  card0:\n    match: {macaddress: '%s'}\n", mac);
     append_netplan_list(t, address, GUEST_ADDRESS, "    addresses:\n", "    ");
-    while (guest_address_next(&at, &one)) {
+    while (guest_address_parse_next_item(&at, &one)) {
         if (one.kind == GUEST_GATEWAY) {
             append_format(t, "%s    - {to: '%s', via: '%s'}\n", any ? "" : "    routes:\n",
                           one.six ? "::/0" : "0.0.0.0/0", one.text);
@@ -86,10 +86,11 @@ static int make_cloud_init_image(const char *path, const char *mac, const char *
     write_network_config(&network, mac, address);
     append_format(&meta, "instance-id: clusterd-%lld\n",
                   (long long)time(NULL)); /* a new ID makes cloud-init apply the config */
-    rc = fat_make(image, "CIDATA",
-                  (const struct fat_file[]){
-                      {"meta-data", meta.data}, {"user-data", user_data}, {"network-config", network.data}},
-                  3);
+    rc = fat_build_image(image, "CIDATA",
+                         (const struct fat_file[]){{"meta-data", meta.data},
+                                                   {"user-data", user_data},
+                                                   {"network-config", network.data}},
+                         3);
     rc = rc == 0 ? files_replace(path, image, FAT_BYTES, 0644, err)
                  : err_set(err, RC_BAD_INPUT, "the guest's network configuration is too long");
     free(image);
@@ -118,7 +119,7 @@ static void get_attribute(const xmlNode *n, const char *name, char out[64])
 
 /* Adds the cloud-init disk after all other disks. It uses the first disk's bus, for which the guest has a
  * driver. */
-static void add_disk(xmlNode *devices, const char *path)
+static void add_cloud_init_disk_element(xmlNode *devices, const char *path)
 {
     xmlNode *disk = first_child_named(devices, "disk"), *n, *part;
     char bus[64];
@@ -156,8 +157,8 @@ char *address_add_cloud_init_disk(const char *xml, const char *address, const ch
                       "cannot assign address %s: the VM has no network interface with a MAC address",
                       address);
     } else if (make_cloud_init_image(path, mac, address, err) == RC_OK) {
-        add_disk(devices, path);
-        out = adapt_serialize(doc, err);
+        add_cloud_init_disk_element(devices, path);
+        out = serialize_domain_xml(doc, err);
     }
     xmlFreeDoc(doc);
     return out;
@@ -189,7 +190,7 @@ static void put_little_endian(uint8_t *at, unsigned bytes, uint32_t value)
 }
 
 /* Writes a name padded with spaces. */
-static void put_name(uint8_t *at, unsigned width, const char *name)
+static void put_space_padded_name(uint8_t *at, unsigned width, const char *name)
 {
     for (unsigned i = 0; i < width; i++) {
         at[i] = (uint8_t)(*name != '\0' ? *name++ : ' ');
@@ -199,7 +200,7 @@ static void put_name(uint8_t *at, unsigned width, const char *name)
 static void put_boot_sector(uint8_t *s, const char *label)
 {
     put_little_endian(s, 3, 0x903ceb); /* a jump instruction, which some drivers check */
-    put_name(s + 3, 8, "MSDOS5.0");
+    put_space_padded_name(s + 3, 8, "MSDOS5.0");
     put_little_endian(s + 11, 2, FAT_SECTOR);
     s[13] = 1; /* sectors per cluster */
     put_little_endian(s + 14, 2, 1);
@@ -212,13 +213,13 @@ static void put_boot_sector(uint8_t *s, const char *label)
     put_little_endian(s + 26, 2, 2);
     s[38] = 0x29;
     put_little_endian(s + 39, 4, 0x636c7573); /* arbitrary volume serial number */
-    put_name(s + 43, 11, label);
-    put_name(s + 54, 8, "FAT12");
+    put_space_padded_name(s + 43, 11, label);
+    put_space_padded_name(s + 54, 8, "FAT12");
     put_little_endian(s + 510, 2, 0xaa55);
 }
 
 /* Sets a cluster's 12-bit entry in both FATs. */
-static void link_cluster(const struct fat *f, unsigned cluster, unsigned next)
+static void set_next_fat_cluster(const struct fat *f, unsigned cluster, unsigned next)
 {
     for (unsigned table = 0; table < 2; table++) {
         uint8_t *at = f->out + (1 + table * TABLE_SECTORS) * FAT_SECTOR + cluster * 3 / 2;
@@ -233,13 +234,13 @@ static void link_cluster(const struct fat *f, unsigned cluster, unsigned next)
     }
 }
 
-static uint8_t *add_entry(struct fat *f)
+static uint8_t *add_fat_directory_entry(struct fat *f)
 {
     return f->out + ROOT * FAT_SECTOR + ENTRY * f->entries++;
 }
 
 /* Writes the long name entries, which precede the file's own entry in reverse order. */
-static void put_long_name(struct fat *f, const char *name, const uint8_t alias[11])
+static void put_fat_long_name(struct fat *f, const char *name, const uint8_t alias[11])
 {
     static const uint8_t places[PER_PART] = {1, 3, 5, 7, 9, 14, 16, 18, 20, 22, 24, 28, 30};
     size_t len = strlen(name);
@@ -250,7 +251,7 @@ static void put_long_name(struct fat *f, const char *name, const uint8_t alias[1
         sum = (uint8_t)((sum >> 1 | sum << 7) + alias[i]);
     }
     for (unsigned part = parts; part > 0; part--) {
-        uint8_t *e = add_entry(f);
+        uint8_t *e = add_fat_directory_entry(f);
 
         e[0] = (uint8_t)(part | (part == parts ? 0x40 : 0));
         e[11] = 0x0f;
@@ -263,7 +264,7 @@ static void put_long_name(struct fat *f, const char *name, const uint8_t alias[1
     }
 }
 
-static void add_file(struct fat *f, const struct fat_file *file, unsigned number)
+static void add_file_to_fat_image(struct fat *f, const struct fat_file *file, unsigned number)
 {
     size_t size = strlen(file->text);
     unsigned clusters = (unsigned)((size + FAT_SECTOR - 1) / FAT_SECTOR), first = f->cluster;
@@ -271,8 +272,8 @@ static void add_file(struct fat *f, const struct fat_file *file, unsigned number
     uint8_t *e;
 
     (void)snprintf(alias, sizeof alias, "FILE%u      ", number % 10); /* the unused 8.3 short name */
-    put_long_name(f, file->name, (const uint8_t *)alias);
-    e = add_entry(f);
+    put_fat_long_name(f, file->name, (const uint8_t *)alias);
+    e = add_fat_directory_entry(f);
     memcpy(e, alias, 11);
     e[11] = 0x20;
     put_little_endian(e + 24, 2, 0x21); /* 1980-01-01 */
@@ -280,12 +281,12 @@ static void add_file(struct fat *f, const struct fat_file *file, unsigned number
     put_little_endian(e + 28, 4, (uint32_t)size);
     memcpy(f->out + (size_t)(DATA + first - 2) * FAT_SECTOR, file->text, size);
     for (unsigned i = 1; i <= clusters; i++) {
-        link_cluster(f, first + i - 1, i < clusters ? first + i : LAST);
+        set_next_fat_cluster(f, first + i - 1, i < clusters ? first + i : LAST);
     }
     f->cluster += clusters;
 }
 
-int fat_make(uint8_t out[FAT_BYTES], const char *label, const struct fat_file *file, unsigned files)
+int fat_build_image(uint8_t out[FAT_BYTES], const char *label, const struct fat_file *file, unsigned files)
 {
     struct fat f = {.out = out, .cluster = 2};
     size_t sectors = DATA;
@@ -300,13 +301,13 @@ int fat_make(uint8_t out[FAT_BYTES], const char *label, const struct fat_file *f
     }
     memset(out, 0, FAT_BYTES);
     put_boot_sector(out, label);
-    link_cluster(&f, 0, 0xff0);
-    link_cluster(&f, 1, LAST);
-    e = add_entry(&f);
-    put_name(e, 11, label);
+    set_next_fat_cluster(&f, 0, 0xff0);
+    set_next_fat_cluster(&f, 1, LAST);
+    e = add_fat_directory_entry(&f);
+    put_space_padded_name(e, 11, label);
     e[11] = 0x08;
     for (unsigned i = 0; i < files; i++) {
-        add_file(&f, &file[i], i);
+        add_file_to_fat_image(&f, &file[i], i);
     }
     return 0;
 }

@@ -61,7 +61,7 @@ static bool is_testable_replica(const char *folder)
     return store_open_readonly(&s, folder, NULL) == RC_OK && s.state == STORE_RECEIVING && s.points > 0;
 }
 
-static int64_t due_ms(const struct boot_test_result *p)
+static int64_t next_test_due_ms(const struct boot_test_result *p)
 {
     return p->tried_ms == 0 ? 0
                             : p->tried_ms + (p->error[0] != '\0' || p->waits[0] != '\0' ? BOOT_TEST_RETRY_MS
@@ -89,8 +89,8 @@ static bool find_due_replica(const struct boot_tester *p, const struct work_site
     while (d != NULL && (f = readdir(d)) != NULL) {
         if (init_test_copy(&c, p, site, f->d_name)) {
             boot_test_result_read(&proof, c.replica);
-            if (due_ms(&proof) < first && is_testable_replica(c.replica)) {
-                first = due_ms(&proof);
+            if (next_test_due_ms(&proof) < first && is_testable_replica(c.replica)) {
+                first = next_test_due_ms(&proof);
                 *found = c;
                 any = true;
             }
@@ -101,8 +101,8 @@ static bool find_due_replica(const struct boot_tester *p, const struct work_site
 
 /* ---- the test VM in the cluster ---- */
 
-static int call_for_test_vm(const struct copy *c, const char *command, struct json_object *args,
-                            struct json_object **answer, struct err *e)
+static int run_command_on_test_vm(const struct copy *c, const char *command, struct json_object *args,
+                                  struct json_object **answer, struct err *e)
 {
     AUTO_JSON struct json_object *any = NULL;
 
@@ -112,13 +112,13 @@ static int call_for_test_vm(const struct copy *c, const char *command, struct js
 
 /* Returns the output of `vm show` for the test VM, owned by the caller. Returns NULL if no VM of that name
  * uses this test's images. */
-static struct json_object *show_test_vm(const struct copy *c)
+static struct json_object *fetch_test_vm_status(const struct copy *c)
 {
     AUTO_JSON struct json_object *vm = NULL;
     struct json_object *disks;
     const char *disk;
 
-    if (call_for_test_vm(c, "vm show", json_object_new_object(), &vm, NULL) != RC_OK) {
+    if (run_command_on_test_vm(c, "vm show", json_object_new_object(), &vm, NULL) != RC_OK) {
         return NULL;
     }
     disks = get_json(vm, "disks");
@@ -129,7 +129,7 @@ static struct json_object *show_test_vm(const struct copy *c)
     return STEAL(vm);
 }
 
-static bool is_busy(struct json_object *vm)
+static bool vm_has_active_operation(struct json_object *vm)
 {
     return get_json(vm, "operation") != NULL;
 }
@@ -142,12 +142,12 @@ static int add_test_vm(const struct copy *c, const char *xml, struct err *e)
     put_text(args, "xml", xml);
     put_text(set, "priority", "none");
     put_json(args, "set", set);
-    return daemon_command(c->p->daemon, "vm add", args, e);
+    return daemon_run_command(c->p->daemon, "vm add", args, e);
 }
 
 /* ---- cleanup ---- */
 
-static void remove_console(const struct copy *c)
+static void delete_console_logs(const struct copy *c)
 {
     AUTO_CLOSEDIR DIR *d = opendir(c->folder);
     const struct dirent *f;
@@ -163,26 +163,28 @@ static void remove_console(const struct copy *c)
 
 static int remove_test_vm(const struct copy *c, struct err *e)
 {
-    struct json_object *vm = show_test_vm(c);
+    struct json_object *vm = fetch_test_vm_status(c);
     AUTO_JSON struct json_object *args = json_object_new_object();
     AUTO_JSON struct json_object *disks = json_object_get(get_json(vm, "disks"));
     int rc = RC_OK;
 
     put_bool(args, "force", true);
     if (vm != NULL) { /* harmlessly refused if the VM is already stopped */
-        (void)call_for_test_vm(c, "vm stop", json_object_get(args), NULL, NULL);
+        (void)run_command_on_test_vm(c, "vm stop", json_object_get(args), NULL, NULL);
     }
     for (unsigned i = 0; vm != NULL && i < END_LOOKS; i++) {
-        rc = is_busy(vm) ? RC_BUSY : call_for_test_vm(c, "vm remove", json_object_new_object(), NULL, e);
+        rc = vm_has_active_operation(vm)
+                 ? RC_BUSY
+                 : run_command_on_test_vm(c, "vm remove", json_object_new_object(), NULL, e);
         if (rc == RC_OK) {
             break;
         }
         c->p->rest();
         json_object_put(vm);
-        vm = show_test_vm(c);
+        vm = fetch_test_vm_status(c);
     }
     if (vm == NULL || rc == RC_OK) {
-        copy_firmware_delete(disks);
+        delete_test_copy_firmware(disks);
     }
     json_object_put(vm);
     return vm == NULL || rc == RC_OK ? RC_OK : err_set(e, rc, "cannot stop and remove test VM '%s'", c->name);
@@ -195,7 +197,7 @@ static int delete_test_copy(const struct copy *c, struct err *e)
     int rc = remove_test_vm(c, e);
 
     for (unsigned i = 0; rc == RC_OK && i < END_LOOKS; i++) {
-        remove_console(c);
+        delete_console_logs(c);
         rc = store_open(&s, c->replica, false, e);
         if (rc == RC_OK) {
             rc = store_delete_test_copy(&s, c->folder, e);
@@ -241,7 +243,7 @@ static int create_test_copy(const struct copy *c, struct err *e)
     }
     (void)snprintf(console, sizeof console, "%s/" CONSOLE, c->folder);
     if (rc == RC_OK) {
-        adapted = adapt_for_boot_test(xml, console, e);
+        adapted = adapt_definition_for_boot_test(xml, console, e);
         rc = adapted != NULL ? add_test_vm(c, adapted, e) : RC_BAD_INPUT;
     }
     return rc;
@@ -249,7 +251,7 @@ static int create_test_copy(const struct copy *c, struct err *e)
 
 /* Returns true if the console shows a login prompt. `last` receives the last line, without control
  * characters. */
-static bool read_console(const struct copy *c, char last[200])
+static bool console_shows_login_prompt(const struct copy *c, char last[200])
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[PATH + 16];
@@ -275,29 +277,29 @@ static bool read_console(const struct copy *c, char last[200])
 
 /* True if clusterd has disallowed boot tests twice in a row. A brief wait by another VM does not abort the
  * test. */
-static bool must_yield_capacity(const struct copy *c, unsigned *times)
+static bool must_postpone_boot_test(const struct copy *c, unsigned *times)
 {
     CLEANUP(work_fini) struct work w = {.sites = 0};
     const struct work_site *site;
 
-    if (work_fetch(c->p->daemon, &w, NULL) == RC_OK) {
-        site = work_site(&w, c->site->name);
+    if (work_fetch_list_from_daemon(c->p->daemon, &w, NULL) == RC_OK) {
+        site = work_find_site_by_name(&w, c->site->name);
         *times = site != NULL && site->prove ? 0 : *times + 1;
     }
     return *times > 1;
 }
 
 /* Records the result for a test VM that has stopped or never started. */
-static void record_stopped_result(struct json_object *vm, bool ran, struct boot_test_result *proof)
+static void record_result_of_stopped_vm(struct json_object *vm, bool ran, struct boot_test_result *proof)
 {
-    const char *error = message_text(vm, "error");
+    const char *error = message_get_text(vm, "error");
     struct json_object *ended = get_json(vm, "ended");
 
     if (ran) {
-        (void)snprintf(proof->error, sizeof proof->error,
-                       "the test VM stopped before it finished booting%s%s",
-                       message_text(ended, "text")[0] != '\0' ? ": " : "", message_text(ended, "text"));
-    } else if (message_number(vm, "tries") > 0) {
+        (void)snprintf(
+            proof->error, sizeof proof->error, "the test VM stopped before it finished booting%s%s",
+            message_get_text(ended, "text")[0] != '\0' ? ": " : "", message_get_text(ended, "text"));
+    } else if (message_get_number(vm, "tries") > 0) {
         (void)snprintf(proof->error, sizeof proof->error, "the test VM failed to start: %s", error);
     } else {
         (void)snprintf(proof->waits, sizeof proof->waits, "%s", error);
@@ -308,24 +310,24 @@ static void record_stopped_result(struct json_object *vm, bool ran, struct boot_
 static bool check_boot_progress(const struct copy *c, struct json_object *vm, bool *ran,
                                 struct boot_test_result *proof)
 {
-    bool runs = strcmp(message_text(vm, "state"), "running") == 0;
+    bool runs = strcmp(message_get_text(vm, "state"), "running") == 0;
     char last[200];
 
     if (vm == NULL) {
         (void)snprintf(proof->waits, sizeof proof->waits, "the test VM was removed during the test");
         return true;
     }
-    if (runs && strcmp(message_text(vm, "guest"), "answers") == 0) {
+    if (runs && strcmp(message_get_text(vm, "guest"), "answers") == 0) {
         (void)snprintf(proof->by, sizeof proof->by, "its guest agent");
         return true;
     }
-    if (runs && read_console(c, last)) {
+    if (runs && console_shows_login_prompt(c, last)) {
         (void)snprintf(proof->by, sizeof proof->by, "its console");
         return true;
     }
     *ran = *ran || runs;
-    if (!runs && !is_busy(vm)) {
-        record_stopped_result(vm, *ran, proof);
+    if (!runs && !vm_has_active_operation(vm)) {
+        record_result_of_stopped_vm(vm, *ran, proof);
         return true;
     }
     return false;
@@ -335,7 +337,7 @@ static void record_boot_timeout(const struct copy *c, struct boot_test_result *p
 {
     char last[200];
 
-    (void)read_console(c, last);
+    (void)console_shows_login_prompt(c, last);
     (void)snprintf(proof->error, sizeof proof->error,
                    "neither the guest agent nor the serial console showed a completed boot within %d "
                    "minutes; last console output: %s",
@@ -351,13 +353,13 @@ static void watch_boot(const struct copy *c, struct boot_test_result *proof)
         AUTO_JSON struct json_object *vm = NULL;
 
         c->p->rest();
-        if (must_yield_capacity(c, &needed)) {
+        if (must_postpone_boot_test(c, &needed)) {
             (void)snprintf(proof->waits, sizeof proof->waits,
                            "the boot test was postponed because the cluster is busy (a node is lost or "
                            "draining, or another VM is waiting to start)");
             return;
         }
-        vm = show_test_vm(c);
+        vm = fetch_test_vm_status(c);
         known = check_boot_progress(c, vm, &ran, proof);
     }
     if (!known) {
@@ -373,7 +375,7 @@ static void run_boot_test(const struct copy *c, struct boot_test_result *proof)
 
     proof->by[0] = proof->waits[0] = '\0';
     if (rc == RC_OK) {
-        rc = call_for_test_vm(c, "vm start", json_object_new_object(), NULL, &e);
+        rc = run_command_on_test_vm(c, "vm start", json_object_new_object(), NULL, &e);
         if (rc != RC_OK) { /* the cluster has no spare capacity */
             (void)snprintf(proof->waits, sizeof proof->waits, "%s", e.msg);
         } else {
@@ -426,11 +428,11 @@ static void report_test_results(const struct boot_tester *p, const struct work_s
     message_put_number(args, "unproven", unproven);
     message_put_number(args, "proven", (uint64_t)proven_ms);
     put_text(args, "text", text);
-    (void)daemon_command(p->daemon, "site report", args,
-                         NULL); /* if this fails, the next test reports again */
+    (void)daemon_run_command(p->daemon, "site report", args,
+                             NULL); /* if this fails, the next test reports again */
 }
 
-int boot_test_next(const struct boot_tester *p, const struct work_site *site, struct err *e)
+int boot_test_run_next_due(const struct boot_tester *p, const struct work_site *site, struct err *e)
 {
     struct boot_test_result proof;
     struct copy c;

@@ -26,6 +26,6 @@ struct boot_tester {
  * reports the result to clusterd. Returns 1 if a replica was tested, 0 if none is due, or an error code
  * with e set.
  */
-int boot_test_next(const struct boot_tester *p, const struct work_site *site, struct err *e);
+int boot_test_run_next_due(const struct boot_tester *p, const struct work_site *site, struct err *e);
 
 #endif

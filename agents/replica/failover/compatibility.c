@@ -26,7 +26,7 @@ static size_t count_devices(const struct domain *d)
 
 /* True if a custom QEMU option could change the virtual hardware. Only monitoring and logging options
  * cannot. */
-static bool changes_machine(const xmlNode *argument)
+static bool qemu_arg_may_change_hardware(const xmlNode *argument)
 {
     static const char *const watch[] = {"-qmp", "-monitor", "-D", "-d", "-trace", "-msg"};
     xmlChar *value = xmlGetNoNsProp(argument, (const xmlChar *)"value");
@@ -47,7 +47,7 @@ static bool has_custom_qemu_args(const struct domain *d)
     for (const xmlNode *n = root->children; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, "commandline") == 0) {
             for (const xmlNode *a = n->children; a != NULL; a = a->next) {
-                has = has || (a->type == XML_ELEMENT_NODE && changes_machine(a));
+                has = has || (a->type == XML_ELEMENT_NODE && qemu_arg_may_change_hardware(a));
             }
         }
     }
@@ -56,7 +56,7 @@ static bool has_custom_qemu_args(const struct domain *d)
 
 /* Adds an error if a device or custom argument is not replicated, because QEMU could then not load the
  * saved memory. */
-static void check_lost_devices(const struct domain *was, const struct domain *is, struct errs *all)
+static void check_all_devices_replicated(const struct domain *was, const struct domain *is, struct errs *all)
 {
     const char *lost = has_custom_qemu_args(was) ? "custom QEMU arguments" : "";
 
@@ -70,7 +70,7 @@ static void check_lost_devices(const struct domain *was, const struct domain *is
     }
 }
 
-static int check_against_host(const char *raw, const char *xml, uint64_t *memory_mib, struct errs *all)
+static int check_host_can_resume_vm(const char *raw, const char *xml, uint64_t *memory_mib, struct errs *all)
 {
     CLEANUP(domain_fini) struct domain was = {.tree = NULL};
     CLEANUP(domain_fini) struct domain is = {.tree = NULL};
@@ -80,15 +80,15 @@ static int check_against_host(const char *raw, const char *xml, uint64_t *memory
 
     rc = rc == RC_OK ? domain_load(xml, strlen(xml), "the VM's definition", &is, e) : rc;
     if (rc == RC_OK) {
-        *memory_mib = domain_size(&is).current_mib;
-        check_lost_devices(&was, &is, all);
-        rc = remote_open(&here, "qemu:///system", OPEN_MS, errs_next(all));
+        *memory_mib = domain_get_memory_and_vcpus(&is).current_mib;
+        check_all_devices_replicated(&was, &is, all);
+        rc = remote_connect(&here, "qemu:///system", OPEN_MS, errs_next(all));
         (void)errs_keep(all, rc);
         if (rc == RC_OK) {
-            (void)remote_check_hardware(NULL, &here, &was, all);
+            (void)remote_check_hardware_compatible(NULL, &here, &was, all);
             (void)remote_map_networks(&is, &here, "", all);
         }
-        remote_close(&here);
+        remote_disconnect(&here);
     }
     return rc;
 }
@@ -109,7 +109,8 @@ static int join_errors(const struct errs *all, struct err *e)
                          "the VM cannot be resumed from its saved memory at the replica site: %s", text);
 }
 
-int compatibility_check(struct store *s, struct json_object *networks, uint64_t *memory_mib, struct err *e)
+int compatibility_check_vm_can_resume(struct store *s, struct json_object *networks, uint64_t *memory_mib,
+                                      struct err *e)
 {
     struct placed_disk *image = calloc(DELTA_DISKS_MAX, sizeof *image);
     struct errs all = {.n = 0};
@@ -117,13 +118,13 @@ int compatibility_check(struct store *s, struct json_object *networks, uint64_t 
     AUTO_FREE char *xml = NULL;
     const char *raw = NULL;
     unsigned images = 0;
-    int rc = image != NULL ? store_images(s, 0, image, &images, &raw, e)
+    int rc = image != NULL ? store_get_recovery_point_images(s, 0, image, &images, &raw, e)
                            : err_set(e, RC_NO_MEMORY, "out of memory");
 
     rc = rc == RC_OK ? store_sanitize_definition(raw, image, images, &judged, e) : rc;
     if (rc == RC_OK && raw != NULL) {
-        xml = adapt_definition(judged, networks, false, "", e);
-        rc = xml != NULL ? check_against_host(raw, xml, memory_mib, &all) : e->rc;
+        xml = adapt_definition_to_site(judged, networks, false, "", e);
+        rc = xml != NULL ? check_host_can_resume_vm(raw, xml, memory_mib, &all) : e->rc;
         rc = all.n > 0 ? join_errors(&all, e) : rc;
     }
     free(image);

@@ -16,6 +16,7 @@
  * images, which the failover needs anyway. Sets *memory_mib to the VM's memory, so that the caller can
  * check the capacity. With RC_REFUSED, e lists all obstacles.
  */
-int compatibility_check(struct store *s, struct json_object *networks, uint64_t *memory_mib, struct err *e);
+int compatibility_check_vm_can_resume(struct store *s, struct json_object *networks, uint64_t *memory_mib,
+                                      struct err *e);
 
 #endif

@@ -46,8 +46,8 @@ static bool is_request_handled(const struct handled_requests *a, uint64_t wish)
 }
 
 /* Reports to the operator at the replica site why the failover request was refused. */
-static int send_refusal(struct sender *to, const struct failover_request *w, const struct err *why,
-                        struct err *e)
+static int send_failover_refusal(struct sender *to, const struct failover_request *w, const struct err *why,
+                                 struct err *e)
 {
     const struct work_vm *none = to->vm;
     struct work_vm vm = *none;
@@ -68,7 +68,7 @@ static int send_refusal(struct sender *to, const struct failover_request *w, con
 
 /* False for a temporary error, such as lost quorum. The request then stays unanswered, so that this or
  * another node can handle it later. */
-static bool is_final_result(int rc)
+static bool is_non_transient_result(int rc)
 {
     return rc != RC_NO_QUORUM && rc != RC_UNREACHABLE && rc != RC_TIMED_OUT && rc != RC_BUSY;
 }
@@ -88,15 +88,15 @@ static int handle_failover_request(struct sender *to, const struct daemon *daemo
     if (w->memory == FAILOVER_PRECOPY) {
         put_bool(args, "precopy", true);
     }
-    rc = daemon_command(daemon, "replica give", args, &why);
-    if (!is_final_result(rc)) {
+    rc = daemon_run_command(daemon, "replica give", args, &why);
+    if (!is_non_transient_result(rc)) {
         return RC_OK;
     }
     known->wish[known->next++ % FAILOVER_REQUESTS_MAX] = w->number;
-    return rc == RC_OK ? RC_OK : send_refusal(to, w, &why, e);
+    return rc == RC_OK ? RC_OK : send_failover_refusal(to, w, &why, e);
 }
 
-int switchover_listen(struct sender *to, const struct daemon *daemon, struct err *e)
+int switchover_poll_failover_requests(struct sender *to, const struct daemon *daemon, struct err *e)
 {
     struct handled_requests known = {.next = 0};
 
@@ -136,15 +136,15 @@ static int64_t paused_duration_ms(const struct work_vm *vm)
 }
 
 /* True if the VM's stop or save has failed, so that it stays at this site (H1). */
-static bool has_stop_failed(const struct work_vm *vm)
+static bool has_vm_stop_failed(const struct work_vm *vm)
 {
     return (vm->running || vm->suspended) && !vm->busy;
 }
 
 /* Returns a progress message for the operator at the replica site. */
-static const char *progress_message(const struct work_vm *vm, bool whole)
+static const char *failover_progress_message(const struct work_vm *vm, bool whole)
 {
-    if (has_stop_failed(vm)) {
+    if (has_vm_stop_failed(vm)) {
         return vm->error[0] != '\0'
                    ? vm->error
                    : "the VM is still running at the primary site, because its stop failed or was cancelled";
@@ -161,18 +161,18 @@ static const char *progress_message(const struct work_vm *vm, bool whole)
     return "all of the VM's changes have arrived at the replica site";
 }
 
-int switchover_report(struct sender *to, bool whole, enum failover_outcome *said, struct err *e)
+int switchover_report_progress(struct sender *to, bool whole, enum failover_outcome *said, struct err *e)
 {
     const struct work_vm *vm = to->vm;
     const struct failover_report g = {
         .still_ms = vm->memory[0] != '\0' ? paused_duration_ms(vm) : 0,
         .wish = vm->wish,
         .whole = whole && vm->off,
-        .refused = has_stop_failed(vm),
+        .refused = has_vm_stop_failed(vm),
         .ran = vm->ran,
         .memory = vm->memory[0] != '\0',
         .text = to->precopy ? "the VM keeps running at the primary site while its memory is sent"
-                            : progress_message(vm, whole),
+                            : failover_progress_message(vm, whole),
     };
 
     int rc = send_failover_report(to, &g, said, e);
@@ -182,7 +182,7 @@ int switchover_report(struct sender *to, bool whole, enum failover_outcome *said
 
 /* Checks that a cycle completed while the VM was paused for this save. Otherwise the replica site lacks
  * some writes. */
-static int check_paused_point_sent(const struct work_vm *vm, struct err *e)
+static int check_last_disk_writes_sent(const struct work_vm *vm, struct err *e)
 {
     struct replica_stats f;
 
@@ -200,7 +200,7 @@ int switchover_send_memory(struct sender *to, struct err *e)
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[4200], sum[33];
     CLEANUP(state_fini) struct state st = {0};
-    int rc = check_paused_point_sent(vm, e);
+    int rc = check_last_disk_writes_sent(vm, e);
     AUTO_CLOSE int fd = -1;
 
     (void)snprintf(path, sizeof path, "%.4096s.meta", vm->memory);
@@ -217,7 +217,7 @@ int switchover_send_memory(struct sender *to, struct err *e)
     return rc;
 }
 
-void switchover_drop_memory(const struct work_vm *vm)
+void switchover_delete_saved_memory(const struct work_vm *vm)
 {
     static const char *const ends[] = {"", ".meta", ".told"}, *const unfinished[] = {".tmp", ".told"};
     char path[4200];
@@ -247,7 +247,8 @@ static void await_save_end(const struct sender *to)
     const struct work_vm *vm = to->vm;
     struct err e = ERR_INIT;
 
-    while (vm != NULL && vm->leaving && monotonic_ms() < until && work_fetch(to->daemon, &now, &e) == RC_OK) {
+    while (vm != NULL && vm->leaving && monotonic_ms() < until &&
+           work_fetch_list_from_daemon(to->daemon, &now, &e) == RC_OK) {
         vm = schedule_find_work_vm(&now, to->vm->uuid);
         ocf_sleep_ms(5L * PRECOPY_POLL_MS);
     }
@@ -288,7 +289,7 @@ static int run_precopy(struct sender *to, struct precopy_progress *p, struct cyc
     AUTO_CLOSE int fd = p->written > 0 ? open(p->file, O_RDONLY | O_CLOEXEC) : -1;
     bool flushed = has_sent_all_writes(to, p);
     enum failover_outcome said = OUTCOME_OPEN;
-    int rc = fd >= 0 && !p->paused ? switchover_report(to, false, &said, e) : RC_OK;
+    int rc = fd >= 0 && !p->paused ? switchover_report_progress(to, false, &said, e) : RC_OK;
 
     if (rc == RC_OK && said != OUTCOME_OPEN) {
         p->cancelled = true;
@@ -302,14 +303,14 @@ static int run_precopy(struct sender *to, struct precopy_progress *p, struct cyc
     return rc;
 }
 
-int switchover_precopy(struct sender *to, struct cycle_status *news, struct err *e)
+int switchover_run_precopy_or_cycle(struct sender *to, struct cycle_status *news, struct err *e)
 {
-    struct precopy_progress *p = precopy_attach(to->vm->uuid);
+    struct precopy_progress *p = precopy_map_progress_file(to->vm->uuid);
     int rc;
 
     to->precopy = p != NULL;
     rc = p != NULL ? run_precopy(to, p, news, e) : cycle_run(to, news, e);
-    precopy_detach(p);
+    precopy_unmap_progress_file(p);
     return rc;
 }
 
@@ -318,7 +319,7 @@ int switchover_precopy(struct sender *to, struct cycle_status *news, struct err 
 static bool is_quiet;
 static struct json_object *transcript; /* all output of the replica site */
 
-static void show_output(const char *text)
+static void print_and_record_output(const char *text)
 {
     append_text(transcript, text);
     if (!is_quiet) {
@@ -326,21 +327,22 @@ static void show_output(const char *text)
     }
 }
 
-static int request_move(struct json_object *request, struct err *e)
+static int request_migration_to_site(struct json_object *request, struct err *e)
 {
     struct work_vm vm = {.name = ""};
     CLEANUP(work_fini) struct work work = {.port = 0};
     struct sender to;
-    int rc = work_read(&work, get_json(request, "work"), e);
+    int rc = work_parse_list(&work, get_json(request, "work"), e);
 
     if (rc == RC_OK) {
-        (void)snprintf(vm.name, sizeof vm.name, "%s", message_text(request, "vm"));
-        (void)snprintf(vm.uuid, sizeof vm.uuid, "%s", message_text(request, "uuid"));
-        (void)snprintf(vm.site, sizeof vm.site, "%s", message_text(request, "site"));
-        send_begin(&to, &work, &vm, PKI_DIR);
-        rc = send_migration_request(&to, message_text(request, "networks"), message_flag(request, "dry"),
-                                    message_flag(request, "live"), show_output, e);
-        send_end(&to);
+        (void)snprintf(vm.name, sizeof vm.name, "%s", message_get_text(request, "vm"));
+        (void)snprintf(vm.uuid, sizeof vm.uuid, "%s", message_get_text(request, "uuid"));
+        (void)snprintf(vm.site, sizeof vm.site, "%s", message_get_text(request, "site"));
+        send_init_sender(&to, &work, &vm, PKI_DIR);
+        rc = send_migration_request(&to, message_get_text(request, "networks"),
+                                    message_get_bool(request, "dry"), message_get_bool(request, "live"),
+                                    print_and_record_output, e);
+        send_close_connection(&to);
     }
     return rc;
 }
@@ -354,12 +356,12 @@ int switchover_move_main(void)
     int rc;
 
     (void)signal(SIGPIPE, SIG_IGN);
-    is_quiet = message_flag(request, "quiet");
+    is_quiet = message_get_bool(request, "quiet");
     transcript = json_object_new_array();
-    rc = request != NULL ? request_move(request, &e)
+    rc = request != NULL ? request_migration_to_site(request, &e)
                          : err_set(&e, RC_BAD_INPUT, "the request is not a JSON object");
     put_json(answer, "rc", json_object_new_int(rc));
-    result = rc == RC_OK ? json_object_new_object() : message_of_error(&e);
+    result = rc == RC_OK ? json_object_new_object() : message_from_error(&e);
     if (rc == RC_OK) {
         put_json(result, "said", json_object_get(transcript));
     }
@@ -383,7 +385,7 @@ struct command {
     char error[400]; /* the command's last error message */
 };
 
-static void exec_failover(const struct work_site *site, const struct request *q)
+static void exec_failover_command(const struct work_site *site, const struct request *q)
 {
     const char *args[16] = {"clusterctl", "replica", "failover", "--live", "--from", site->name, q->name};
     unsigned n = 7;
@@ -406,8 +408,8 @@ static void exec_failover(const struct work_site *site, const struct request *q)
     _exit(127);
 }
 
-static int start_command(struct command *c, const struct work_site *site, const struct request *q,
-                         struct err *e)
+static int start_failover_command(struct command *c, const struct work_site *site, const struct request *q,
+                                  struct err *e)
 {
     int fd[2], none = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
@@ -419,7 +421,7 @@ static int start_command(struct command *c, const struct work_site *site, const 
         (void)dup2(none, STDIN_FILENO);
         (void)dup2(fd[1], STDOUT_FILENO);
         (void)dup2(fd[1], STDERR_FILENO);
-        exec_failover(site, q);
+        exec_failover_command(site, q);
     }
     (void)close(none);
     (void)close(fd[1]);
@@ -428,7 +430,7 @@ static int start_command(struct command *c, const struct work_site *site, const 
                : err_set(e, RC_FAILED, "cannot start clusterctl at the replica site: %s", strerror(errno));
 }
 
-static int send_output(struct wire *wire, const char *text, bool came, struct err *e)
+static int send_command_output(struct wire *wire, const char *text, bool came, struct err *e)
 {
     struct json_object *m = message_new("said");
 
@@ -438,7 +440,7 @@ static int send_output(struct wire *wire, const char *text, bool came, struct er
 }
 
 /* Forwards each complete line of the command's output, and keeps error lines for the final reply. */
-static int forward_lines(struct command *c, struct wire *wire, struct err *e)
+static int forward_command_output_lines(struct command *c, struct wire *wire, struct err *e)
 {
     char *end;
     int rc = RC_OK;
@@ -449,7 +451,7 @@ static int forward_lines(struct command *c, struct wire *wire, struct err *e)
         if (strncmp(c->line, PROGRAM, strlen(PROGRAM)) == 0) {
             (void)snprintf(c->error, sizeof c->error, "%.399s", c->line + strlen(PROGRAM));
         } else {
-            rc = c->line[0] != '\0' ? send_output(wire, c->line, false, e) : RC_OK;
+            rc = c->line[0] != '\0' ? send_command_output(wire, c->line, false, e) : RC_OK;
         }
         c->len -= (size_t)(end + 1 - c->line);
         memmove(c->line, end + 1, c->len + 1);
@@ -460,21 +462,22 @@ static int forward_lines(struct command *c, struct wire *wire, struct err *e)
 
 /* Forwards output until the command exits. If the connection fails, terminates the command and still waits
  * for it. */
-static int forward_output(struct command *c, struct wire *wire, struct err *e)
+static int forward_output_until_exit(struct command *c, struct wire *wire, struct err *e)
 {
     struct pollfd p = {c->out, POLLIN, 0};
     int rc = RC_OK;
     ssize_t n = 1;
 
     while (n > 0) {
-        task_alive();
+        task_reset_hang_timer();
         n = poll(&p, 1, BEAT_MS) == 0 ? 1 : read(c->out, c->line + c->len, LINE_SIZE - 1 - c->len);
         if (rc != RC_OK) {
             c->len = 0;
             continue;
         }
         c->len += p.revents != 0 && n > 0 ? (size_t)n : 0;
-        rc = p.revents != 0 ? forward_lines(c, wire, e) : send_output(wire, "", false, e);
+        rc = p.revents != 0 ? forward_command_output_lines(c, wire, e)
+                            : send_command_output(wire, "", false, e);
         if (rc != RC_OK) {
             (void)kill(c->pid, SIGTERM);
         }
@@ -482,8 +485,8 @@ static int forward_output(struct command *c, struct wire *wire, struct err *e)
     return rc;
 }
 
-int switchover_serve_move(struct wire *wire, const struct work_site *site, const struct request *q,
-                          struct err *e)
+int switchover_serve_migration_request(struct wire *wire, const struct work_site *site,
+                                       const struct request *q, struct err *e)
 {
     struct command c = {.pid = -1};
     int rc, status = 0;
@@ -498,11 +501,11 @@ int switchover_serve_move(struct wire *wire, const struct work_site *site, const
             site->name, q->name);
         return RC_DENIED;
     }
-    rc = start_command(&c, site, q, e);
+    rc = start_failover_command(&c, site, q, e);
     if (rc != RC_OK) {
         return rc;
     }
-    rc = forward_output(&c, wire, e);
+    rc = forward_output_until_exit(&c, wire, e);
     (void)close(c.out);
     while (waitpid(c.pid, &status, 0) < 0 && errno == EINTR) {
     }
@@ -510,7 +513,7 @@ int switchover_serve_move(struct wire *wire, const struct work_site *site, const
         return rc;
     }
     return WIFEXITED(status) && WEXITSTATUS(status) == 0
-               ? send_output(wire, "", true, e)
+               ? send_command_output(wire, "", true, e)
                : err_set(e, RC_REFUSED, "%s",
                          c.error[0] != '\0' ? c.error : "the failover command at the replica site failed");
 }
@@ -520,18 +523,20 @@ int switchover_serve_move(struct wire *wire, const struct work_site *site, const
 #define COPIED "old-disks-copied"
 
 /* Returns RC_OK if the VM is stopped here and `site` has taken it over. */
-static int check_taken_over(struct json_object *vm, const char *uuid, const char *site, struct err *e)
+static int check_vm_taken_over_by_site(struct json_object *vm, const char *uuid, const char *site,
+                                       struct err *e)
 {
     struct json_object *replica = get_json(vm, "replica");
-    const char *state = message_text(replica, "state");
+    const char *state = message_get_text(replica, "state");
 
-    if (strcmp(message_text(vm, "uuid"), uuid) != 0 || strcmp(message_text(replica, "site"), site) != 0) {
+    if (strcmp(message_get_text(vm, "uuid"), uuid) != 0 ||
+        strcmp(message_get_text(replica, "site"), site) != 0) {
         return RC_NOT_FOUND;
     }
     if (strcmp(state, "leaving") == 0) {
         return err_set(e, RC_BUSY, "the former primary site has not yet been notified of the VM's failover");
     }
-    return strcmp(state, "taken-over") == 0 && strcmp(message_text(vm, "state"), "stopped") == 0
+    return strcmp(state, "taken-over") == 0 && strcmp(message_get_text(vm, "state"), "stopped") == 0
                ? RC_OK
                : RC_NOT_FOUND;
 }
@@ -539,28 +544,28 @@ static int check_taken_over(struct json_object *vm, const char *uuid, const char
 /* True after a planned failover, in which the other site received all writes made here (H1). */
 static bool was_planned_failover(struct json_object *vm)
 {
-    return message_flag(get_json(vm, "replica"), "planned");
+    return message_get_bool(get_json(vm, "replica"), "planned");
 }
 
 /* Turns the images back into a replica. First removes the VM from this cluster, so that nothing can start
  * it from images that are being written. */
-static int revert_to_replica(const struct daemon *d, struct store *s, const char *name,
-                             struct json_object *vm, struct err *e)
+static int turn_vm_back_into_replica(const struct daemon *d, struct store *s, const char *name,
+                                     struct json_object *vm, struct err *e)
 {
     struct json_object *args;
-    int rc = notes_save_settings(s->folder, get_json(vm, "settings"), e); /* for the next failover */
+    int rc = notes_save_vm_settings(s->folder, get_json(vm, "settings"), e); /* for the next failover */
 
     if (rc != RC_OK) {
         return rc;
     }
     args = json_object_new_object();
     put_text(args, "vm", name);
-    rc = daemon_command(d, "vm remove", args, e);
-    return rc == RC_OK ? store_receive_again(s, e) : rc;
+    rc = daemon_run_command(d, "vm remove", args, e);
+    return rc == RC_OK ? store_revert_to_replica(s, e) : rc;
 }
 
 /* Copies an old disk into the replica. Errors are ignored, because the disk is then sent in full. */
-static void seed_from_old_disk(struct store *s, const struct domain_disk *disk)
+static void seed_replica_from_old_disk(struct store *s, const struct domain_disk *disk)
 {
     const char *format = disk->format[0] != '\0' ? disk->format : "raw";
     char url[NET_DISK_SIZE + 8];
@@ -570,18 +575,18 @@ static void seed_from_old_disk(struct store *s, const struct domain_disk *disk)
         bool activated = access(disk->dev, F_OK) < 0 && lvm_is_volume_path(disk->dev) &&
                          lvm_volume_activate(disk->dev, true, &e) == RC_OK;
 
-        (void)store_seed_trusted(s, disk->target, disk->dev, format, &e);
+        (void)store_seed_disk_from_trusted_file(s, disk->target, disk->dev, format, &e);
         if (activated) {
             (void)lvm_volume_activate(disk->dev, false, &e);
         }
     } else if (disk->source[0] == '/') {
-        (void)store_seed(s, disk->target, disk->source, &e);
-    } else if (net_disk_url(disk->source, url)) {
-        (void)store_seed_trusted(s, disk->target, url, format, &e);
+        (void)store_seed_disk_from_file(s, disk->target, disk->source, &e);
+    } else if (net_disk_format_url(disk->source, url)) {
+        (void)store_seed_disk_from_trusted_file(s, disk->target, url, format, &e);
     }
 }
 
-static void seed_from_old_disks(struct store *s, const char *xml)
+static void seed_replica_from_old_disks(struct store *s, const char *xml)
 {
     CLEANUP(domain_fini) struct domain dom = {.tree = NULL};
     int rc = domain_load(xml, strlen(xml), "the VM's definition", &dom, NULL);
@@ -591,7 +596,7 @@ static void seed_from_old_disks(struct store *s, const char *xml)
 
         if (disk->below == 0 && disk->writable && strcmp(disk->device, "disk") == 0 &&
             !store_has_disk(s, disk->target)) {
-            seed_from_old_disk(s, disk);
+            seed_replica_from_old_disk(s, disk);
         }
     }
 }
@@ -600,7 +605,7 @@ static void seed_from_old_disks(struct store *s, const char *xml)
  * Starts copying the old disks. That can take hours, so it runs in a child process, which holds the
  * replica's lock; the other site retries meanwhile. A marker file records completion.
  */
-static int start_seeding(struct store *s, struct json_object *vm, struct err *e)
+static int start_seeding_replica(struct store *s, struct json_object *vm, struct err *e)
 {
     char done[4200];
     pid_t pid;
@@ -611,7 +616,7 @@ static int start_seeding(struct store *s, struct json_object *vm, struct err *e)
     }
     pid = fork();
     if (pid == 0) {
-        seed_from_old_disks(s, message_text(vm, "xml"));
+        seed_replica_from_old_disks(s, message_get_text(vm, "xml"));
         (void)files_replace(done, "", 0, 0600, NULL);
         _exit(0);
     }
@@ -627,15 +632,15 @@ int switchover_prepare_failback(const struct daemon *d, const struct work_site *
                                 const char *folder, struct err *e)
 {
     struct err ignored = ERR_INIT;
-    AUTO_JSON struct json_object *vm = daemon_show_vm(d, q->name, &ignored);
+    AUTO_JSON struct json_object *vm = daemon_fetch_vm_details(d, q->name, &ignored);
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = vm != NULL ? check_taken_over(vm, q->vm, site->name, e) : RC_NOT_FOUND;
+    int rc = vm != NULL ? check_vm_taken_over_by_site(vm, q->vm, site->name, e) : RC_NOT_FOUND;
 
     rc = rc == RC_OK ? store_open(&s, folder, true, e) : rc;
     if (rc == RC_OK) {
         s.limit = site->share;
-        rc = s.state == STORE_RECEIVING ? start_seeding(&s, vm, e)
-             : was_planned_failover(vm) ? revert_to_replica(d, &s, q->name, vm, e)
+        rc = s.state == STORE_RECEIVING ? start_seeding_replica(&s, vm, e)
+             : was_planned_failover(vm) ? turn_vm_back_into_replica(d, &s, q->name, vm, e)
                                         : RC_NOT_FOUND; /* the images may hold writes that exist only here */
     }
     return rc;

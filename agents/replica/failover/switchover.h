@@ -20,19 +20,19 @@
 
 /* Polls the replica site for failover requests and passes them to clusterd. Returns only when the
  * connection fails. */
-int switchover_listen(struct sender *to, const struct daemon *daemon, struct err *e);
+int switchover_poll_failover_requests(struct sender *to, const struct daemon *daemon, struct err *e);
 /*
  * Reports the progress of the failover of to->vm to the replica site. `whole` means that the VM is stopped
  * and all its writes have been sent. *said receives the state of the request at the replica site.
  */
-int switchover_report(struct sender *to, bool whole, enum failover_outcome *said, struct err *e);
+int switchover_report_progress(struct sender *to, bool whole, enum failover_outcome *said, struct err *e);
 
 /* Sends the VM's saved memory to the replica site, which must already have all of the VM's disk writes. */
 int switchover_send_memory(struct sender *to, struct err *e);
 /* Replaces cycle_run() for a VM that is being saved. In a live migration, first sends part of the memory. */
-int switchover_precopy(struct sender *to, struct cycle_status *news, struct err *e);
+int switchover_run_precopy_or_cycle(struct sender *to, struct cycle_status *news, struct err *e);
 /* Deletes the VM's saved memory, which is obsolete after the replica site has taken the VM over. */
-void switchover_drop_memory(const struct work_vm *vm);
+void switchover_delete_saved_memory(const struct work_vm *vm);
 
 /* ---- migration started at the primary site: the primary site ---- */
 
@@ -58,8 +58,8 @@ int switchover_move_main(void);
 
 /* Runs the failover command and forwards its output to the primary site. The last reply confirms the VM's
  * arrival. */
-int switchover_serve_move(struct wire *wire, const struct work_site *site, const struct request *q,
-                          struct err *e);
+int switchover_serve_migration_request(struct wire *wire, const struct work_site *site,
+                                       const struct request *q, struct err *e);
 
 /* ---- failback ---- */
 

@@ -34,7 +34,7 @@ static void request_file_path(const char *site, const char *uuid, const char *en
 
 /* ---- used by the failover command ---- */
 
-int failover_request_refresh(const char *site, const struct failover_request *w, struct err *e)
+int failover_request_write_heartbeat(const char *site, const struct failover_request *w, struct err *e)
 {
     char path[4096], text[TEXT];
     struct timespec now;
@@ -136,7 +136,7 @@ void failover_request_set_status(const char *site, const char *uuid, const char 
     }
 }
 
-int64_t failover_request_status(const char *site, const char *uuid, char text[FAILOVER_STATUS_SIZE])
+int64_t failover_request_read_status(const char *site, const char *uuid, char text[FAILOVER_STATUS_SIZE])
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int64_t when = 0;

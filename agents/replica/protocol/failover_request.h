@@ -39,7 +39,7 @@ struct failover_request {
 
 /* Rewrites the request's file, to show that the command is still waiting. `site` is the directory
  * …/replicas/SITE. */
-int failover_request_refresh(const char *site, const struct failover_request *w, struct err *e);
+int failover_request_write_heartbeat(const char *site, const struct failover_request *w, struct err *e);
 void failover_request_remove(const char *site, const char *uuid);
 /* Lists the requests whose command is still waiting. Watches the files for about a second. */
 unsigned failover_request_list(const char *site, struct failover_request out[FAILOVER_REQUESTS_MAX]);
@@ -50,6 +50,6 @@ bool failover_request_is_active(const char *site, const char *uuid, long ms);
  * connected. */
 void failover_request_set_status(const char *site, const char *uuid, const char *text);
 /* Gets the primary site's last progress report and returns its time, or 0 if there is none yet. */
-int64_t failover_request_status(const char *site, const char *uuid, char text[FAILOVER_STATUS_SIZE]);
+int64_t failover_request_read_status(const char *site, const char *uuid, char text[FAILOVER_STATUS_SIZE]);
 
 #endif

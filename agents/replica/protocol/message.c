@@ -24,7 +24,7 @@ void message_put_number(struct json_object *m, const char *key, uint64_t value)
     put_int(m, key, (int64_t)value);
 }
 
-struct json_object *message_of_error(const struct err *e)
+struct json_object *message_from_error(const struct err *e)
 {
     struct json_object *m = message_new("error");
 
@@ -34,29 +34,29 @@ struct json_object *message_of_error(const struct err *e)
     return m;
 }
 
-int message_error(struct json_object *m, struct err *e)
+int message_extract_error(struct json_object *m, struct err *e)
 {
     int rc;
 
-    if (!message_is(m, "error")) {
+    if (!message_has_type(m, "error")) {
         return RC_OK;
     }
-    rc = rc_from_key(message_text(m, "code"));
-    (void)err_set(e, rc != RC_OK ? rc : RC_FAILED, "%s", message_text(m, "message"));
-    err_hint(e, "%s", message_text(m, "hint"));
+    rc = rc_from_key(message_get_text(m, "code"));
+    (void)err_set(e, rc != RC_OK ? rc : RC_FAILED, "%s", message_get_text(m, "message"));
+    err_hint(e, "%s", message_get_text(m, "hint"));
     return rc != RC_OK ? rc : RC_FAILED;
 }
 
 /* ---- decoding ---- */
 
-const char *message_text(struct json_object *m, const char *key)
+const char *message_get_text(struct json_object *m, const char *key)
 {
     struct json_object *value = get_typed(m, key, json_type_string);
 
     return value != NULL ? json_object_get_string(value) : "";
 }
 
-uint64_t message_number(struct json_object *m, const char *key)
+uint64_t message_get_number(struct json_object *m, const char *key)
 {
     struct json_object *value = get_typed(m, key, json_type_int);
     int64_t n = value != NULL ? json_object_get_int64(value) : 0;
@@ -64,17 +64,17 @@ uint64_t message_number(struct json_object *m, const char *key)
     return n > 0 ? (uint64_t)n : 0;
 }
 
-bool message_flag(struct json_object *m, const char *key)
+bool message_get_bool(struct json_object *m, const char *key)
 {
     return json_object_get_boolean(get_typed(m, key, json_type_boolean));
 }
 
-bool message_is(struct json_object *m, const char *type)
+bool message_has_type(struct json_object *m, const char *type)
 {
-    return strcmp(message_text(m, "type"), type) == 0;
+    return strcmp(message_get_text(m, "type"), type) == 0;
 }
 
-int message_length(const uint8_t head[MESSAGE_HEAD], size_t *len, struct err *e)
+int message_decode_length(const uint8_t head[MESSAGE_HEAD], size_t *len, struct err *e)
 {
     *len = (size_t)head[0] << 24 | (size_t)head[1] << 16 | (size_t)head[2] << 8 | head[3];
     return *len > 0 && *len <= MESSAGE_MAX ? RC_OK
@@ -84,7 +84,7 @@ int message_length(const uint8_t head[MESSAGE_HEAD], size_t *len, struct err *e)
                                                      *len);
 }
 
-int message_read(const void *text, size_t len, struct json_object **m, size_t *data, struct err *e)
+int message_parse(const void *text, size_t len, struct json_object **m, size_t *data, struct err *e)
 {
     struct json_tokener *tok = json_tokener_new_ex(DEPTH_MAX);
     uint64_t bytes;
@@ -101,8 +101,8 @@ int message_read(const void *text, size_t len, struct json_object **m, size_t *d
         *m = NULL;
     }
     json_tokener_free(tok);
-    bytes = message_number(*m, "bytes");
-    if (*m == NULL || message_text(*m, "type")[0] == '\0' || bytes > MESSAGE_DATA_MAX) {
+    bytes = message_get_number(*m, "bytes");
+    if (*m == NULL || message_get_text(*m, "type")[0] == '\0' || bytes > MESSAGE_DATA_MAX) {
         json_object_put(*m);
         *m = NULL;
         return err_set(e, RC_BAD_INPUT, "cannot parse a message from the other site");
@@ -154,9 +154,9 @@ static bool is_valid_disk_name(const char *text)
            strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789") == len;
 }
 
-static uint32_t message_uint32(struct json_object *m, const char *key)
+static uint32_t message_get_uint32(struct json_object *m, const char *key)
 {
-    uint64_t n = message_number(m, key);
+    uint64_t n = message_get_number(m, key);
 
     return n <= UINT32_MAX ? (uint32_t)n : UINT32_MAX;
 }
@@ -164,24 +164,24 @@ static uint32_t message_uint32(struct json_object *m, const char *key)
 /* Truncation may split a UTF-8 character in r->text. That is harmless, because the text is only displayed. */
 static void read_failover_fields(struct json_object *m, struct request *r)
 {
-    (void)snprintf(r->priority, sizeof r->priority, "%s", message_text(m, "priority"));
-    r->every_ms = message_uint32(m, "every_ms");
-    r->limit = message_number(m, "limit");
-    r->wish = message_number(m, "wish");
-    r->whole = message_flag(m, "whole");
-    r->refused = message_flag(m, "refused");
-    r->ran = message_flag(m, "ran");
-    r->memory = message_flag(m, "memory");
-    r->still_ms = (int64_t)message_number(m, "still_ms");
-    r->dry = message_flag(m, "dry");
-    (void)snprintf(r->sum, sizeof r->sum, "%s", message_text(m, "sum"));
-    (void)snprintf(r->text, sizeof r->text, "%s", message_text(m, "text"));
-    (void)snprintf(r->networks, sizeof r->networks, "%s", message_text(m, "networks"));
+    (void)snprintf(r->priority, sizeof r->priority, "%s", message_get_text(m, "priority"));
+    r->every_ms = message_get_uint32(m, "every_ms");
+    r->limit = message_get_number(m, "limit");
+    r->wish = message_get_number(m, "wish");
+    r->whole = message_get_bool(m, "whole");
+    r->refused = message_get_bool(m, "refused");
+    r->ran = message_get_bool(m, "ran");
+    r->memory = message_get_bool(m, "memory");
+    r->still_ms = (int64_t)message_get_number(m, "still_ms");
+    r->dry = message_get_bool(m, "dry");
+    (void)snprintf(r->sum, sizeof r->sum, "%s", message_get_text(m, "sum"));
+    (void)snprintf(r->text, sizeof r->text, "%s", message_get_text(m, "text"));
+    (void)snprintf(r->networks, sizeof r->networks, "%s", message_get_text(m, "networks"));
 }
 
-int request_read(struct json_object *m, struct request *r, struct err *e)
+int request_parse_message(struct json_object *m, struct request *r, struct err *e)
 {
-    const char *type = message_text(m, "type");
+    const char *type = message_get_text(m, "type");
     unsigned k = 0;
 
     memset(r, 0, sizeof *r);
@@ -193,28 +193,29 @@ int request_read(struct json_object *m, struct request *r, struct err *e)
                        "the clusterd version at the replica site does not support request '%.40s'", type);
     }
     r->kind = (enum request_kind)k;
-    if (kinds[k].vm && (!is_uuid(message_text(m, "vm")) || !name_valid(message_text(m, "name")))) {
+    if (kinds[k].vm && (!is_uuid(message_get_text(m, "vm")) || !name_valid(message_get_text(m, "name")))) {
         return err_set(e, RC_BAD_INPUT,
                        "protocol error: request '%s' from the other site has no valid VM name or UUID", type);
     }
-    if (kinds[k].disk && !is_valid_disk_name(message_text(m, "disk"))) {
+    if (kinds[k].disk && !is_valid_disk_name(message_get_text(m, "disk"))) {
         return err_set(e, RC_BAD_INPUT,
                        "protocol error: request '%s' from the other site has no valid disk name", type);
     }
-    (void)snprintf(r->vm, sizeof r->vm, "%s", kinds[k].vm ? message_text(m, "vm") : "");
-    (void)snprintf(r->name, sizeof r->name, "%s", kinds[k].vm ? message_text(m, "name") : "");
-    (void)snprintf(r->disk, sizeof r->disk, "%s", kinds[k].disk ? message_text(m, "disk") : "");
-    r->point = message_number(m, "point");
-    r->base = message_number(m, "base");
-    r->size = message_number(m, "size");
-    r->first = message_number(m, "first");
-    r->part = message_uint32(m, "part");
-    r->points = message_uint32(m, "points");
-    r->count = message_uint32(m, "count");
+    (void)snprintf(r->vm, sizeof r->vm, "%s", kinds[k].vm ? message_get_text(m, "vm") : "");
+    (void)snprintf(r->name, sizeof r->name, "%s", kinds[k].vm ? message_get_text(m, "name") : "");
+    (void)snprintf(r->disk, sizeof r->disk, "%s", kinds[k].disk ? message_get_text(m, "disk") : "");
+    r->point = message_get_number(m, "point");
+    r->base = message_get_number(m, "base");
+    r->size = message_get_number(m, "size");
+    r->first = message_get_number(m, "first");
+    r->part = message_get_uint32(m, "part");
+    r->points = message_get_uint32(m, "points");
+    r->count = message_get_uint32(m, "count");
     read_failover_fields(m, r);
-    r->pending = get_typed(m, "pending", json_type_int) != NULL ? (int64_t)message_number(m, "pending") : -1;
-    if (guest_address_valid(message_text(m, "address"))) {
-        (void)snprintf(r->address, sizeof r->address, "%s", message_text(m, "address"));
+    r->pending =
+        get_typed(m, "pending", json_type_int) != NULL ? (int64_t)message_get_number(m, "pending") : -1;
+    if (guest_address_list_is_valid(message_get_text(m, "address"))) {
+        (void)snprintf(r->address, sizeof r->address, "%s", message_get_text(m, "address"));
     }
     return RC_OK;
 }

@@ -24,20 +24,21 @@
 /* Returns {"type": TYPE}, owned by the caller, or NULL if out of memory. */
 struct json_object *message_new(const char *type);
 void message_put_number(struct json_object *m, const char *key, uint64_t value);
-/* Convert an error to a message and back. message_error() returns RC_OK if `m` is not an error message. */
-struct json_object *message_of_error(const struct err *e);
-int message_error(struct json_object *m, struct err *e);
+/* Convert an error to a message and back. message_extract_error() returns RC_OK if `m` is not an error
+ * message. */
+struct json_object *message_from_error(const struct err *e);
+int message_extract_error(struct json_object *m, struct err *e);
 
 /* These return "", 0 or false if the member is missing or has another type. */
-const char *message_text(struct json_object *m, const char *key);
-uint64_t message_number(struct json_object *m, const char *key);
-bool message_flag(struct json_object *m, const char *key);
-bool message_is(struct json_object *m, const char *type);
+const char *message_get_text(struct json_object *m, const char *key);
+uint64_t message_get_number(struct json_object *m, const char *key);
+bool message_get_bool(struct json_object *m, const char *key);
+bool message_has_type(struct json_object *m, const char *type);
 
 /* Decodes a length prefix. Returns RC_BAD_INPUT if the length is invalid. */
-int message_length(const uint8_t head[MESSAGE_HEAD], size_t *len, struct err *e);
+int message_decode_length(const uint8_t head[MESSAGE_HEAD], size_t *len, struct err *e);
 /* Parses a message's JSON into *m, owned by the caller. *data is the number of data bytes that follow. */
-int message_read(const void *text, size_t len, struct json_object **m, size_t *data, struct err *e);
+int message_parse(const void *text, size_t len, struct json_object **m, size_t *data, struct err *e);
 
 /* The requests that the primary site sends to the replica site. */
 enum request_kind {
@@ -83,6 +84,6 @@ struct request {
 
 /* Validates a message and fills `r`. Returns RC_BAD_INPUT if it is malformed, or RC_USAGE for an unknown
  * request type, which may come from a newer version. */
-int request_read(struct json_object *m, struct request *r, struct err *e);
+int request_parse_message(struct json_object *m, struct request *r, struct err *e);
 
 #endif

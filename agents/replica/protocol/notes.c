@@ -19,7 +19,7 @@
 #define SOURCE_REPORT_FILE "source.json"
 
 /* Replaces a file atomically, without fsync. Takes ownership of `o`. */
-static void notes_replace(const char *folder, const char *name, struct json_object *o)
+static void replace_json_file(const char *folder, const char *name, struct json_object *o)
 {
     const char *text = json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN);
     char path[4200], new[4210];
@@ -37,7 +37,7 @@ static void notes_replace(const char *folder, const char *name, struct json_obje
     (void)json_object_put(o);
 }
 
-struct json_object *notes_read(const char *folder, const char *name)
+struct json_object *notes_read_json_file(const char *folder, const char *name)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[4200];
@@ -46,7 +46,7 @@ struct json_object *notes_read(const char *folder, const char *name)
     return files_read(path, FILE_MAX, &b, NULL) == RC_OK ? json_tokener_parse((const char *)b.data) : NULL;
 }
 
-int notes_save_settings(const char *folder, struct json_object *settings, struct err *e)
+int notes_save_vm_settings(const char *folder, struct json_object *settings, struct err *e)
 {
     const char *text = json_object_to_json_string(settings);
     char path[4200];
@@ -72,19 +72,19 @@ struct json_object *boot_test_result_json(const struct boot_test_result *p)
 
 void boot_test_result_read(struct boot_test_result *p, const char *folder)
 {
-    AUTO_JSON struct json_object *o = notes_read(folder, PROOF);
+    AUTO_JSON struct json_object *o = notes_read_json_file(folder, PROOF);
 
-    *p = (struct boot_test_result){.proven_ms = (int64_t)message_number(o, "proven_ms"),
-                                   .tried_ms = (int64_t)message_number(o, "tried_ms"),
-                                   .took_ms = (int64_t)message_number(o, "took_ms")};
-    (void)snprintf(p->by, sizeof p->by, "%s", message_text(o, "by"));
-    (void)snprintf(p->error, sizeof p->error, "%s", message_text(o, "error"));
-    (void)snprintf(p->waits, sizeof p->waits, "%s", message_text(o, "waits"));
+    *p = (struct boot_test_result){.proven_ms = (int64_t)message_get_number(o, "proven_ms"),
+                                   .tried_ms = (int64_t)message_get_number(o, "tried_ms"),
+                                   .took_ms = (int64_t)message_get_number(o, "took_ms")};
+    (void)snprintf(p->by, sizeof p->by, "%s", message_get_text(o, "by"));
+    (void)snprintf(p->error, sizeof p->error, "%s", message_get_text(o, "error"));
+    (void)snprintf(p->waits, sizeof p->waits, "%s", message_get_text(o, "waits"));
 }
 
 void boot_test_result_write(const struct boot_test_result *p, const char *folder)
 {
-    notes_replace(folder, PROOF, boot_test_result_json(p));
+    replace_json_file(folder, PROOF, boot_test_result_json(p));
 }
 
 void boot_test_result_delete(const char *folder)
@@ -112,19 +112,20 @@ struct json_object *source_report_json(const struct source_report *w)
 
 void source_report_read(struct source_report *w, const char *folder)
 {
-    AUTO_JSON struct json_object *o = notes_read(folder, SOURCE_REPORT_FILE);
+    AUTO_JSON struct json_object *o = notes_read_json_file(folder, SOURCE_REPORT_FILE);
     bool counted =
         json_object_is_type(o, json_type_object) && json_object_object_get_ex(o, "pending_bytes", NULL);
 
-    *w = (struct source_report){.heard_ms = (int64_t)message_number(o, "heard_ms"),
-                                .since_ms = (int64_t)message_number(o, "since_ms"),
-                                .pending_bytes = counted ? (int64_t)message_number(o, "pending_bytes") : -1};
-    (void)snprintf(w->address, sizeof w->address, "%s", message_text(o, "address"));
+    *w = (struct source_report){.heard_ms = (int64_t)message_get_number(o, "heard_ms"),
+                                .since_ms = (int64_t)message_get_number(o, "since_ms"),
+                                .pending_bytes =
+                                    counted ? (int64_t)message_get_number(o, "pending_bytes") : -1};
+    (void)snprintf(w->address, sizeof w->address, "%s", message_get_text(o, "address"));
 }
 
 void source_report_write(const struct source_report *w, const char *folder)
 {
-    notes_replace(folder, SOURCE_REPORT_FILE, source_report_json(w));
+    replace_json_file(folder, SOURCE_REPORT_FILE, source_report_json(w));
 }
 
 /* ---- statistics ---- */
@@ -156,7 +157,7 @@ static const char *stats_file_name(bool backup)
 
 void replica_stats_read(struct replica_stats *f, const char *folder, bool backup)
 {
-    AUTO_JSON struct json_object *o = notes_read(folder, stats_file_name(backup));
+    AUTO_JSON struct json_object *o = notes_read_json_file(folder, stats_file_name(backup));
 
     memset(f, 0, sizeof *f);
     for (size_t i = 0; i < MEMBERS; i++) {
@@ -171,7 +172,7 @@ void replica_stats_write(const struct replica_stats *f, const char *folder, bool
     for (size_t i = 0; i < MEMBERS; i++) {
         put_int(o, members[i].name, *(const int64_t *)((const char *)f + members[i].at));
     }
-    notes_replace(folder, stats_file_name(backup), o);
+    replace_json_file(folder, stats_file_name(backup), o);
 }
 
 static int64_t update_moving_average(int64_t mean, int64_t next, int64_t n)

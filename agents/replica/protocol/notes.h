@@ -15,9 +15,9 @@
 #define NOTES_SETTINGS "settings.json" /* the VM's cluster settings, as in `vm show` */
 
 /* Parses a small JSON file. The caller owns the result. Returns NULL if the file is missing or damaged. */
-struct json_object *notes_read(const char *folder, const char *name);
+struct json_object *notes_read_json_file(const char *folder, const char *name);
 /* Replaces NOTES_SETTINGS durably. */
-int notes_save_settings(const char *folder, struct json_object *settings, struct err *e);
+int notes_save_vm_settings(const char *folder, struct json_object *settings, struct err *e);
 
 struct boot_test_result { /* the last boot test; times are ms since 1970, or 0 for never */
     int64_t proven_ms, tried_ms;

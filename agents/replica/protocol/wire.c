@@ -118,7 +118,7 @@ static char *read_libvirt_pem(const char *pki, const char *name, struct err *e)
     (void)snprintf(path, sizeof path, "%s/%s", pki, name);
     if (gnutls_load_file(path, &all) == 0) {
         text = strndup((const char *)all.data, all.size);
-        part = text != NULL ? pki_part(text, PKI_LIBVIRT) : NULL;
+        part = text != NULL ? pki_extract_pem_part(text, PKI_LIBVIRT) : NULL;
         gnutls_memset(text, 0, text != NULL ? strlen(text) : 0);
         gnutls_memset(all.data, 0, all.size);
         gnutls_free(all.data);
@@ -132,7 +132,7 @@ static char *read_libvirt_pem(const char *pki, const char *name, struct err *e)
 }
 
 /* Installs the chain without verifying it, so that the peer can report a mismatch. */
-static int set_credentials(gnutls_certificate_credentials_t cred, const char *chain, const char *secret)
+static int set_tls_credentials(gnutls_certificate_credentials_t cred, const char *chain, const char *secret)
 {
     gnutls_datum_t c = {(unsigned char *)(uintptr_t)chain, (unsigned)strlen(chain)};
     gnutls_datum_t k = {(unsigned char *)(uintptr_t)secret, (unsigned)strlen(secret)};
@@ -157,7 +157,7 @@ static int set_credentials(gnutls_certificate_credentials_t cred, const char *ch
 }
 
 /* Returns the host's certificate followed by the CA's, owned by the caller. */
-static char *read_chain(const char *pki, struct err *e)
+static char *read_certificate_chain(const char *pki, struct err *e)
 {
     char *host = read_libvirt_pem(pki, "host.pem", e),
          *ca = host != NULL ? read_libvirt_pem(pki, "ca.pem", e) : NULL;
@@ -174,9 +174,9 @@ static char *read_chain(const char *pki, struct err *e)
 
 /* Loads this host's libvirt certificate, its key and the CA certificate from the directory `pki`. They are
  * read again for each connection, because hosts renew their certificates. */
-static int identity_load(gnutls_certificate_credentials_t *out, const char *pki, struct err *e)
+static int load_host_tls_credentials(gnutls_certificate_credentials_t *out, const char *pki, struct err *e)
 {
-    struct pki_pair host = {read_chain(pki, e), NULL};
+    struct pki_pair host = {read_certificate_chain(pki, e), NULL};
     int rc;
 
     *out = NULL;
@@ -186,7 +186,7 @@ static int identity_load(gnutls_certificate_credentials_t *out, const char *pki,
         return RC_NOT_FOUND;
     }
     rc = gnutls_certificate_allocate_credentials(out);
-    rc = rc >= 0 ? set_credentials(*out, host.cert, host.key) : rc;
+    rc = rc >= 0 ? set_tls_credentials(*out, host.cert, host.key) : rc;
     pki_fini(&host);
     if (rc < 0) {
         gnutls_certificate_free_credentials(*out);
@@ -227,7 +227,7 @@ static int verify_peer_cert(gnutls_x509_crt_t host, gnutls_x509_crt_t ca, struct
  * the peer presented no certificate, if it is not valid by this host's clock, or if that CA did not issue
  * it.
  */
-static int identity_verify_peer(gnutls_session_t tls, char authority[PKI_FINGERPRINT], struct err *e)
+static int verify_peer_and_get_ca(gnutls_session_t tls, char authority[PKI_FINGERPRINT], struct err *e)
 {
     unsigned n = 0;
     const gnutls_datum_t *chain = gnutls_certificate_get_peers(tls, &n);
@@ -327,7 +327,7 @@ static void init_keepalive_state(struct wire *w)
     (void)pthread_condattr_destroy(&attr);
 }
 
-static int create_wire(struct wire **out, const char *pki, int fd, unsigned end, struct err *e)
+static int create_tls_connection(struct wire **out, const char *pki, int fd, unsigned end, struct err *e)
 {
     struct wire *w = calloc(1, sizeof *w);
     int rc;
@@ -346,7 +346,7 @@ static int create_wire(struct wire **out, const char *pki, int fd, unsigned end,
     if (w->out == NULL || w->text == NULL) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    rc = identity_load(&w->cred, pki, e);
+    rc = load_host_tls_credentials(&w->cred, pki, e);
     if (rc != RC_OK) {
         return rc;
     }
@@ -373,7 +373,7 @@ static int tls_handshake(struct wire *w, int64_t until, struct err *e)
 }
 
 /* Enables TCP keepalive, so that the kernel detects a dead connection even while it is idle. */
-static void configure_socket(int fd)
+static void set_keepalive_and_nonblocking(int fd)
 {
     static const struct {
         int level, name, value;
@@ -395,11 +395,11 @@ static int client_handshake(struct wire **out, const char *pki, int fd, const ch
                             struct err *e)
 {
     char authority[WIRE_FINGERPRINT];
-    int rc = create_wire(out, pki, fd, GNUTLS_CLIENT, e);
+    int rc = create_tls_connection(out, pki, fd, GNUTLS_CLIENT, e);
 
-    configure_socket(fd);
+    set_keepalive_and_nonblocking(fd);
     rc = rc == RC_OK ? tls_handshake(*out, until, e) : rc;
-    rc = rc == RC_OK ? identity_verify_peer((*out)->tls, authority, e) : rc;
+    rc = rc == RC_OK ? verify_peer_and_get_ca((*out)->tls, authority, e) : rc;
     if (rc == RC_OK && strcmp(authority, peer) != 0) {
         rc = err_set(e, RC_DENIED,
                      "the cluster at this address is not the paired site: its certificate authority (CA) "
@@ -432,18 +432,18 @@ int wire_connect(struct wire **out, const char *pki, const char *address, const 
 int wire_accept(struct wire **out, const char *pki, int fd, char peer[WIRE_FINGERPRINT], long ms,
                 struct err *e)
 {
-    int rc = create_wire(out, pki, fd, GNUTLS_SERVER, e);
+    int rc = create_tls_connection(out, pki, fd, GNUTLS_SERVER, e);
 
     peer[0] = '\0';
-    configure_socket(fd);
+    set_keepalive_and_nonblocking(fd);
     if (rc == RC_OK) {
         gnutls_certificate_server_set_request((*out)->tls, GNUTLS_CERT_REQUEST);
         rc = tls_handshake(*out, monotonic_ms() + ms, e);
     }
     if (rc == RC_OK) {
-        rc = identity_verify_peer((*out)->tls, peer, e);
+        rc = verify_peer_and_get_ca((*out)->tls, peer, e);
         if (rc != RC_OK) {
-            (void)wire_send(*out, message_of_error(e), NULL, NULL); /* for the peer's operator */
+            (void)wire_send(*out, message_from_error(e), NULL, NULL); /* for the peer's operator */
         }
     }
     if (rc != RC_OK) {
@@ -515,7 +515,7 @@ static int send_all(struct wire *w, const uint8_t *data, size_t len, struct err 
 
 int wire_send(struct wire *w, struct json_object *message, const void *data, struct err *e)
 {
-    size_t len = 0, bytes = (size_t)message_number(message, "bytes");
+    size_t len = 0, bytes = (size_t)message_get_number(message, "bytes");
     const char *text = json_object_to_json_string_length(message, JSON_C_TO_STRING_PLAIN, &len);
 
     if (text == NULL || len > MESSAGE_MAX || bytes > MESSAGE_DATA_MAX) {
@@ -559,16 +559,16 @@ static int receive_all(struct wire *w, void *to, size_t len, int64_t first, stru
     return RC_OK;
 }
 
-static int get_message(struct wire *w, struct json_object **message, void *data, size_t *len, int64_t first,
-                       struct err *e)
+static int receive_one_message(struct wire *w, struct json_object **message, void *data, size_t *len,
+                               int64_t first, struct err *e)
 {
     uint8_t head[MESSAGE_HEAD];
     size_t text = 0;
     int rc = receive_all(w, head, sizeof head, first, e);
 
-    rc = rc == RC_OK ? message_length(head, &text, e) : rc;
+    rc = rc == RC_OK ? message_decode_length(head, &text, e) : rc;
     rc = rc == RC_OK ? receive_all(w, w->text, text, WIRE_SILENT_MS, e) : rc;
-    rc = rc == RC_OK ? message_read(w->text, text, message, len, e) : rc;
+    rc = rc == RC_OK ? message_parse(w->text, text, message, len, e) : rc;
     if (rc == RC_OK && *len > 0) {
         rc = data != NULL ? receive_all(w, data, *len, WIRE_SILENT_MS, e)
                           : err_set(e, RC_BAD_INPUT, "protocol error: the other site sent unexpected data");
@@ -588,9 +588,9 @@ int wire_receive(struct wire *w, struct json_object **message, void *data, size_
     *message = NULL;
     len = len != NULL ? len : &none;
     for (unsigned busy = 0; busy <= BUSY_MAX; busy++) {
-        int rc = get_message(w, message, data, len, ms, e);
+        int rc = receive_one_message(w, message, data, len, ms, e);
 
-        if (rc != RC_OK || !message_is(*message, "busy")) {
+        if (rc != RC_OK || !message_has_type(*message, "busy")) {
             return rc;
         }
         json_object_put(*message);

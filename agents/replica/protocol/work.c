@@ -14,7 +14,7 @@
  * something else. */
 static bool copy_string_member(struct json_object *o, const char *key, char *out, size_t size)
 {
-    const char *value = message_text(o, key);
+    const char *value = message_get_text(o, key);
 
     if (strlen(value) >= size) {
         return false;
@@ -23,13 +23,13 @@ static bool copy_string_member(struct json_object *o, const char *key, char *out
     return true;
 }
 
-static bool read_site(struct json_object *o, struct work_site *s)
+static bool parse_site_entry(struct json_object *o, struct work_site *s)
 {
     memset(s, 0, sizeof *s);
-    s->share = message_number(o, "share");
-    s->hears = message_flag(o, "hears");
-    s->prove = message_flag(o, "prove");
-    s->moves = message_flag(o, "moves");
+    s->share = message_get_number(o, "share");
+    s->hears = message_get_bool(o, "hears");
+    s->prove = message_get_bool(o, "prove");
+    s->moves = message_get_bool(o, "moves");
     return copy_string_member(o, "name", s->name, sizeof s->name) && name_valid(s->name) &&
            copy_string_member(o, "addresses", s->addresses, sizeof s->addresses) &&
            copy_string_member(o, "peer", s->peer, sizeof s->peer) &&
@@ -38,27 +38,27 @@ static bool read_site(struct json_object *o, struct work_site *s)
            copy_string_member(o, "folder", s->folder, sizeof s->folder);
 }
 
-static bool read_vm(struct json_object *o, struct work_vm *v)
+static bool parse_vm_entry(struct json_object *o, struct work_vm *v)
 {
     memset(v, 0, sizeof *v);
-    v->running = message_flag(o, "running");
-    v->suspended = message_flag(o, "suspended");
-    v->off = message_flag(o, "off");
-    v->paused = message_flag(o, "paused");
-    v->sync = message_number(o, "sync");
-    v->asked = message_number(o, "asked");
-    v->busy = message_flag(o, "busy");
-    v->ran = message_flag(o, "ran");
-    v->leaving = message_flag(o, "leaving");
-    v->memory_tag = message_number(o, "memory_tag");
-    (void)snprintf(v->error, sizeof v->error, "%s", message_text(o, "error"));
-    v->wish = message_number(o, "wish");
-    v->changed = message_number(o, "changed");
-    v->every_ms = (uint32_t)message_number(o, "every_ms");
-    v->points = (uint32_t)message_number(o, "points");
-    v->limit = message_number(o, "limit");
-    v->begin_ms = (int64_t)message_number(o, "begin_ms");
-    v->proven_ms = (int64_t)message_number(o, "proven_ms");
+    v->running = message_get_bool(o, "running");
+    v->suspended = message_get_bool(o, "suspended");
+    v->off = message_get_bool(o, "off");
+    v->paused = message_get_bool(o, "paused");
+    v->sync = message_get_number(o, "sync");
+    v->asked = message_get_number(o, "asked");
+    v->busy = message_get_bool(o, "busy");
+    v->ran = message_get_bool(o, "ran");
+    v->leaving = message_get_bool(o, "leaving");
+    v->memory_tag = message_get_number(o, "memory_tag");
+    (void)snprintf(v->error, sizeof v->error, "%s", message_get_text(o, "error"));
+    v->wish = message_get_number(o, "wish");
+    v->changed = message_get_number(o, "changed");
+    v->every_ms = (uint32_t)message_get_number(o, "every_ms");
+    v->points = (uint32_t)message_get_number(o, "points");
+    v->limit = message_get_number(o, "limit");
+    v->begin_ms = (int64_t)message_get_number(o, "begin_ms");
+    v->proven_ms = (int64_t)message_get_number(o, "proven_ms");
     if (!copy_string_member(o, "name", v->name, sizeof v->name) || !name_valid(v->name)) {
         return false;
     }
@@ -78,23 +78,23 @@ static bool read_vm(struct json_object *o, struct work_vm *v)
            copy_string_member(o, "folder", v->folder, sizeof v->folder);
 }
 
-int work_read(struct work *w, struct json_object *answer, struct err *e)
+int work_parse_list(struct work *w, struct json_object *answer, struct err *e)
 {
     struct json_object *sites = get_json(answer, "sites"), *vms = get_json(answer, "vms");
-    uint64_t port = message_number(answer, "port");
+    uint64_t port = message_get_number(answer, "port");
 
     memset(w, 0, sizeof *w);
     (void)copy_string_member(answer, "cluster", w->cluster, sizeof w->cluster);
     w->port = port > 0 && port <= UINT16_MAX ? (uint16_t)port : WIRE_PORT;
     for (size_t i = 0; i < list_length(sites) && w->sites < WORK_SITES_MAX; i++) {
-        w->sites += read_site(json_object_array_get_idx(sites, i), &w->site[w->sites]);
+        w->sites += parse_site_entry(json_object_array_get_idx(sites, i), &w->site[w->sites]);
     }
     w->vm = calloc(list_length(vms) + 1, sizeof *w->vm);
     if (w->vm == NULL) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     for (size_t i = 0; i < list_length(vms); i++) {
-        w->vms += read_vm(json_object_array_get_idx(vms, i), &w->vm[w->vms]);
+        w->vms += parse_vm_entry(json_object_array_get_idx(vms, i), &w->vm[w->vms]);
     }
     return RC_OK;
 }
@@ -105,7 +105,7 @@ void work_fini(struct work *w)
     memset(w, 0, sizeof *w);
 }
 
-const struct work_site *work_site(const struct work *w, const char *name)
+const struct work_site *work_find_site_by_name(const struct work *w, const char *name)
 {
     for (unsigned i = 0; i < w->sites; i++) {
         if (strcmp(w->site[i].name, name) == 0) {
@@ -115,7 +115,7 @@ const struct work_site *work_site(const struct work *w, const char *name)
     return NULL;
 }
 
-const struct work_site *work_site_by_peer(const struct work *w, const char *peer)
+const struct work_site *work_find_site_by_ca_fingerprint(const struct work *w, const char *peer)
 {
     for (unsigned i = 0; i < w->sites && peer[0] != '\0'; i++) {
         if (strcmp(w->site[i].peer, peer) == 0) {
@@ -144,14 +144,14 @@ const struct work_site *work_site_by_secret(const struct work *w, const char *se
     return NULL;
 }
 
-int daemon_command(const struct daemon *d, const char *command, struct json_object *args, struct err *e)
+int daemon_run_command(const struct daemon *d, const char *command, struct json_object *args, struct err *e)
 {
     AUTO_JSON struct json_object *answer = NULL;
 
     return d->call(d->ctx, command, args, &answer, e);
 }
 
-struct json_object *daemon_show_vm(const struct daemon *d, const char *name, struct err *e)
+struct json_object *daemon_fetch_vm_details(const struct daemon *d, const char *name, struct err *e)
 {
     struct json_object *args = json_object_new_object(), *vm = NULL;
 
@@ -160,14 +160,14 @@ struct json_object *daemon_show_vm(const struct daemon *d, const char *name, str
     return d->call(d->ctx, "vm show", args, &vm, e) == RC_OK ? vm : NULL;
 }
 
-int work_fetch(const struct daemon *d, struct work *w, struct err *e)
+int work_fetch_list_from_daemon(const struct daemon *d, struct work *w, struct err *e)
 {
     AUTO_JSON struct json_object *answer = NULL;
     struct work next;
     int rc = d->call(d->ctx, "replica work", NULL, &answer, e);
 
     if (rc == RC_OK) {
-        rc = work_read(&next, answer, e);
+        rc = work_parse_list(&next, answer, e);
         if (rc == RC_OK) {
             work_fini(w);
             *w = next;

@@ -111,19 +111,19 @@ struct daemon {
 };
 
 /* Runs a command and discards its answer. Takes ownership of `args`. */
-int daemon_command(const struct daemon *d, const char *command, struct json_object *args, struct err *e);
+int daemon_run_command(const struct daemon *d, const char *command, struct json_object *args, struct err *e);
 /* Returns the answer to `vm show` with the VM's definition, owned by the caller, or NULL with e set. */
-struct json_object *daemon_show_vm(const struct daemon *d, const char *name, struct err *e);
+struct json_object *daemon_fetch_vm_details(const struct daemon *d, const char *name, struct err *e);
 
 /* Fetches the work from clusterd. Keeps the old *w if that fails. */
-int work_fetch(const struct daemon *d, struct work *w, struct err *e);
+int work_fetch_list_from_daemon(const struct daemon *d, struct work *w, struct err *e);
 /* Parses the answer. Missing members count as empty. A site or VM with an overlong or invalid member is
  * skipped. Always call work_fini() afterwards. */
-int work_read(struct work *w, struct json_object *answer, struct err *e);
+int work_parse_list(struct work *w, struct json_object *answer, struct err *e);
 void work_fini(struct work *w);
-const struct work_site *work_site(const struct work *w, const char *name);
+const struct work_site *work_find_site_by_name(const struct work *w, const char *name);
 /* Returns the site with this CA fingerprint, or NULL. */
-const struct work_site *work_site_by_peer(const struct work *w, const char *peer);
+const struct work_site *work_find_site_by_ca_fingerprint(const struct work *w, const char *peer);
 /* Returns the unpaired site whose access key has this secret, or NULL. */
 const struct work_site *work_site_by_secret(const struct work *w, const char *secret);
 

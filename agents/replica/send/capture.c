@@ -85,7 +85,7 @@ static int write_empty_qcow2(int fd, uint64_t size)
  * Creates an empty qcow2 image of the disk's size, owned by QEMU's user. Running qemu-img would take
  * longer than the whole capture.
  */
-static int fleece_make(const char *path, uint64_t size, uid_t uid, gid_t gid, struct err *e)
+static int create_fleecing_image(const char *path, uint64_t size, uid_t uid, gid_t gid, struct err *e)
 {
     int rc = RC_OK;
     AUTO_CLOSE int fd = -1;
@@ -111,13 +111,13 @@ static void capture_job_name(char out[64], const struct mark_disk *d)
     (void)snprintf(out, 64, CAPTURE_PREFIX "%s", d->name);
 }
 
-static void fleece_path(const struct capture *c, const struct mark_disk *d, char out[4096])
+static void fleecing_image_path(const struct capture *c, const struct mark_disk *d, char out[4096])
 {
     (void)snprintf(out, 4096, "%s/%s.fleece", c->folder, d->name);
 }
 
 /* Turns a failure into RC_BUSY if QEMU's message shows a conflict with another job or backup. */
-static int map_busy_error(int rc, struct err *e)
+static int map_job_conflict_to_busy(int rc, struct err *e)
 {
     static const char *const words[] = {"busy", "in use", "already running"};
 
@@ -130,7 +130,7 @@ static int map_busy_error(int rc, struct err *e)
 }
 
 /* Returns RC_BUSY if the VM is being migrated or saved. Those operations must not wait for a capture. */
-static int capture_check_moves(const struct capture *c, struct err *e)
+static int check_vm_not_migrating(const struct capture *c, struct err *e)
 {
     static const char *const still[] = {"", "none", "completed", "failed", "cancelled"};
     AUTO_JSON struct json_object *m = NULL;
@@ -147,7 +147,7 @@ static int capture_check_moves(const struct capture *c, struct err *e)
     moves = rc == RC_OK;
 
     for (size_t i = 0; i < sizeof still / sizeof *still; i++) {
-        moves = moves && strcmp(qmp_text(m, "status"), still[i]) != 0;
+        moves = moves && strcmp(qmp_get_member_text(m, "status"), still[i]) != 0;
     }
     return moves ? err_set(e, RC_BUSY, "the VM is being migrated or saved") : rc;
 }
@@ -203,18 +203,18 @@ static bool has_capture_prefix(const char *name)
 }
 
 /* Returns the number of our block jobs, or a negative error code. */
-static int count_jobs(const struct capture *c, struct err *e)
+static int count_capture_block_jobs(const struct capture *c, struct err *e)
 {
     AUTO_JSON struct json_object *jobs = NULL;
     int rc = qmp_call(c->qmp, "query-block-jobs", NULL, &jobs, e), n = 0;
 
     for (size_t i = 0; rc == RC_OK && i < json_object_array_length(jobs); i++) {
-        n += has_capture_prefix(qmp_text(json_object_array_get_idx(jobs, i), "device"));
+        n += has_capture_prefix(qmp_get_member_text(json_object_array_get_idx(jobs, i), "device"));
     }
     return rc == RC_OK ? n : rc;
 }
 
-static int cancel_jobs(const struct capture *c, struct err *e)
+static int cancel_capture_block_jobs(const struct capture *c, struct err *e)
 {
     const struct timespec poll = {0, POLL_NS};
     char job[64];
@@ -222,29 +222,29 @@ static int cancel_jobs(const struct capture *c, struct err *e)
 
     for (unsigned i = 0; i < c->disks->disks; i++) {
         capture_job_name(job, &c->disks->disk[i]);
-        (void)qmp_call(c->qmp, "block-job-cancel", qmp_object("device:s", job), NULL, NULL);
+        (void)qmp_call(c->qmp, "block-job-cancel", qmp_build_object("device:s", job), NULL, NULL);
     }
-    left = count_jobs(c, e);
+    left = count_capture_block_jobs(c, e);
     for (long waited = 0; left > 0; waited += POLL_NS / 1000000) {
         if (waited > JOB_MS) {
             return err_set(e, RC_TIMED_OUT,
                            "timed out waiting for QEMU to stop its backup job; a disk may be hanging");
         }
         (void)nanosleep(&poll, NULL);
-        left = count_jobs(c, e);
+        left = count_capture_block_jobs(c, e);
     }
     return left;
 }
 
-static void drop_fleeces(const struct capture *c)
+static void delete_fleecing_images(const struct capture *c)
 {
     char path[4096], node[64];
 
     for (unsigned i = 0; i < c->disks->disks; i++) {
         capture_job_name(node, &c->disks->disk[i]);
-        fleece_path(c, &c->disks->disk[i], path);
+        fleecing_image_path(c, &c->disks->disk[i], path);
         if (access(path, F_OK) == 0) {
-            (void)qmp_call(c->qmp, "blockdev-del", qmp_object("node-name:s", node), NULL, NULL);
+            (void)qmp_call(c->qmp, "blockdev-del", qmp_build_object("node-name:s", node), NULL, NULL);
             (void)unlink(path);
         }
     }
@@ -260,43 +260,44 @@ static int tear_down_capture(struct capture *c, struct err *e)
         c->serving = false;
     }
     if (rc == RC_OK && c->moment) {
-        rc = cancel_jobs(c, e);
-        drop_fleeces(c);
+        rc = cancel_capture_block_jobs(c, e);
+        delete_fleecing_images(c);
     }
     return rc;
 }
 
 /* ---- starting a capture ---- */
 
-static int add_fleece(const struct capture *c, const struct mark_disk *d, struct err *e)
+static int add_fleecing_image(const struct capture *c, const struct mark_disk *d, struct err *e)
 {
     struct json_object *file, *cache;
     char path[4096], node[64];
     int rc;
 
     capture_job_name(node, d);
-    fleece_path(c, d, path);
-    rc = fleece_make(path, d->size, c->uid, c->gid, e);
+    fleecing_image_path(c, d, path);
+    rc = create_fleecing_image(path, d->size, c->uid, c->gid, e);
     if (rc != RC_OK) {
         return rc;
     }
-    file = qmp_object("driver:s filename:s", "file", path);
-    cache = qmp_object("direct:b no-flush:b", false, true); /* the data need not survive a crash */
-    return qmp_call(
-        c->qmp, "blockdev-add",
-        qmp_object("driver:s node-name:s file:o backing:s cache:o", "qcow2", node, file, d->node, cache),
-        NULL, e);
+    file = qmp_build_object("driver:s filename:s", "file", path);
+    cache = qmp_build_object("direct:b no-flush:b", false, true); /* the data need not survive a crash */
+    return qmp_call(c->qmp, "blockdev-add",
+                    qmp_build_object("driver:s node-name:s file:o backing:s cache:o", "qcow2", node, file,
+                                     d->node, cache),
+                    NULL, e);
 }
 
 static int start_nbd_server(const struct capture *c, struct err *e)
 {
-    struct json_object *addr = qmp_object("type:s data:o", "unix", qmp_object("path:s", c->socket));
+    struct json_object *addr =
+        qmp_build_object("type:s data:o", "unix", qmp_build_object("path:s", c->socket));
 
-    return qmp_call(c->qmp, "nbd-server-start", qmp_object("addr:o", addr), NULL, e);
+    return qmp_call(c->qmp, "nbd-server-start", qmp_build_object("addr:o", addr), NULL, e);
 }
 
 /* Creates the new mark and starts the fleecing jobs in one transaction. This defines the point in time. */
-static int make_mark(const struct capture *c, struct err *e)
+static int start_bitmaps_and_fleecing_jobs(const struct capture *c, struct err *e)
 {
     struct json_object *steps;
     char job[64];
@@ -306,49 +307,50 @@ static int make_mark(const struct capture *c, struct err *e)
         return RC_OK;
     }
     steps = json_object_new_array();
-    marks_add_create_actions(c->disks, c->since, c->point, steps);
+    marks_add_bitmap_create_actions(c->disks, c->since, c->point, steps);
     for (unsigned i = 0; c->moment && i < c->disks->disks; i++) {
         const struct mark_disk *d = &c->disks->disk[i];
 
         capture_job_name(job, d);
-        append_json(steps, qmp_action("blockdev-backup", qmp_object("job-id:s device:s target:s sync:s", job,
-                                                                    d->node, job, "none")));
+        append_json(steps, qmp_build_transaction_action("blockdev-backup",
+                                                        qmp_build_object("job-id:s device:s target:s sync:s",
+                                                                         job, d->node, job, "none")));
     }
     if (c->freeze != NULL) {
         c->freeze(c->ctx, true);
     }
-    rc = qmp_call(c->qmp, "transaction", qmp_object("actions:o", steps), NULL, e);
+    rc = qmp_call(c->qmp, "transaction", qmp_build_object("actions:o", steps), NULL, e);
     if (c->freeze != NULL) {
         c->freeze(c->ctx, false);
     }
     return rc;
 }
 
-static int export_disk(const struct capture *c, const struct mark_disk *d, struct err *e)
+static int export_disk_over_nbd(const struct capture *c, const struct mark_disk *d, struct err *e)
 {
     struct json_object *args;
     char name[64], mark[80];
 
     capture_job_name(name, d);
-    args = qmp_object("id:s type:s node-name:s name:s", name, "nbd", c->moment ? name : d->node, name);
+    args = qmp_build_object("id:s type:s node-name:s name:s", name, "nbd", c->moment ? name : d->node, name);
     if (c->since > 0) {
         struct json_object *list = json_object_new_array();
 
-        mark_name(mark, c->since, d);
-        append_json(list, qmp_object("node:s name:s", d->node, mark));
+        mark_format_bitmap_name(mark, c->since, d);
+        append_json(list, qmp_build_object("node:s name:s", d->node, mark));
         put_json(args, "bitmaps", list);
     }
     return qmp_call(c->qmp, "block-export-add", args, NULL, e);
 }
 
-int capture_begin(struct capture *c, struct err *e)
+int capture_begin_disk_export(struct capture *c, struct err *e)
 {
     struct err own = ERR_INIT;
     int rc;
 
     e = e != NULL ? e : &own;
     c->serving = false;
-    if (c->point != 0 && c->since != 0 && !marks_are_merged(c->disks, c->since)) {
+    if (c->point != 0 && c->since != 0 && !marks_bitmaps_are_merged(c->disks, c->since)) {
         return err_set(e, RC_FAILED,
                        "cannot read the VM's changed disk blocks, because the replication agent has not yet "
                        "merged QEMU's dirty bitmaps (which track the changes)");
@@ -357,7 +359,7 @@ int capture_begin(struct capture *c, struct err *e)
     if (rc != RC_OK) {
         return rc;
     }
-    rc = capture_check_moves(c, e);
+    rc = check_vm_not_migrating(c, e);
     if (rc != RC_OK) {
         unlock_capture(c);
         return rc;
@@ -366,26 +368,26 @@ int capture_begin(struct capture *c, struct err *e)
     rc = start_nbd_server(c, e);
     if (rc != RC_OK) { /* another program's NBD server is running; nothing to undo */
         unlock_and_restore_signals(c);
-        return map_busy_error(rc, e);
+        return map_job_conflict_to_busy(rc, e);
     }
     c->serving = true;
     for (unsigned i = 0; c->moment && i < c->disks->disks && rc == RC_OK; i++) {
-        rc = add_fleece(c, &c->disks->disk[i], e);
+        rc = add_fleecing_image(c, &c->disks->disk[i], e);
     }
-    rc = rc == RC_OK ? make_mark(c, e) : rc;
+    rc = rc == RC_OK ? start_bitmaps_and_fleecing_jobs(c, e) : rc;
     for (unsigned i = 0; i < c->disks->disks && rc == RC_OK; i++) {
-        rc = export_disk(c, &c->disks->disk[i], e);
+        rc = export_disk_over_nbd(c, &c->disks->disk[i], e);
     }
     if (rc != RC_OK) {
         (void)tear_down_capture(c, NULL);
         unlock_and_restore_signals(c);
     }
-    return map_busy_error(rc, e);
+    return map_job_conflict_to_busy(rc, e);
 }
 
 /* ---- ending a capture ---- */
 
-int capture_end(struct capture *c, struct err *e)
+int capture_end_disk_export(struct capture *c, struct err *e)
 {
     int rc = tear_down_capture(c, e);
 
@@ -410,13 +412,13 @@ static bool has_leftover_files(const struct capture *c)
     char path[4096];
 
     for (unsigned i = 0; i < c->disks->disks && !left; i++) {
-        fleece_path(c, &c->disks->disk[i], path);
+        fleecing_image_path(c, &c->disks->disk[i], path);
         left = access(path, F_OK) == 0;
     }
     return left;
 }
 
-int capture_clear(struct capture *c, struct err *e)
+int capture_clean_up_leftovers(struct capture *c, struct err *e)
 {
     int rc = lock_capture(c, e); /* else the files could belong to a live capture */
 
@@ -463,7 +465,7 @@ static int fail_nbd_read(const struct capture_reader *r, struct err *e)
     return err_set(e, RC_FAILED, "cannot read disk %s from QEMU: %s", r->disk, nbd_get_error());
 }
 
-static int connect_disk(struct capture_reader *r, const struct mark_disk *d, struct err *e)
+static int connect_to_disk_export(struct capture_reader *r, const struct mark_disk *d, struct err *e)
 {
     char name[64], mark[80], context[120] = LIBNBD_CONTEXT_BASE_ALLOCATION;
 
@@ -471,7 +473,7 @@ static int connect_disk(struct capture_reader *r, const struct mark_disk *d, str
     r->size = d->size;
     (void)snprintf(name, sizeof name, CAPTURE_PREFIX "%s", d->name);
     if (r->c->since > 0) {
-        mark_name(mark, r->c->since, d);
+        mark_format_bitmap_name(mark, r->c->since, d);
         (void)snprintf(context, sizeof context, "qemu:dirty-bitmap:%s", mark);
     }
     r->nbd = nbd_create();
@@ -500,7 +502,7 @@ static int on_block_status(void *arg, const char *context, uint64_t offset, uint
 }
 
 /* Aborts the capture if the volume is nearly full or the VM is being migrated, because both take priority. */
-static int check_must_yield(struct capture_reader *r, struct err *e)
+static int check_capture_may_continue(struct capture_reader *r, struct err *e)
 {
     int64_t ms = monotonic_ms();
     struct statvfs fs;
@@ -516,12 +518,12 @@ static int check_must_yield(struct capture_reader *r, struct err *e)
                  "free some space on that volume; replication then continues, and no disk changes are lost");
         return RC_IO;
     }
-    return capture_check_moves(r->c, e);
+    return check_vm_not_migrating(r->c, e);
 }
 
 /* Passes one piece to take(). If take() declines it, the capture's position stays at that piece. */
-static int deliver_piece(const struct capture_reader *r, unsigned disk, uint64_t at, const void *data,
-                         uint64_t len, struct err *e)
+static int pass_data_to_callback(const struct capture_reader *r, unsigned disk, uint64_t at, const void *data,
+                                 uint64_t len, struct err *e)
 {
     int rc;
 
@@ -532,7 +534,8 @@ static int deliver_piece(const struct capture_reader *r, unsigned disk, uint64_t
     return rc;
 }
 
-static int read_data(struct capture_reader *r, unsigned disk, uint64_t at, uint64_t end, struct err *e)
+static int read_disk_data_range(struct capture_reader *r, unsigned disk, uint64_t at, uint64_t end,
+                                struct err *e)
 {
     int rc = RC_OK;
 
@@ -543,16 +546,17 @@ static int read_data(struct capture_reader *r, unsigned disk, uint64_t at, uint6
             return fail_nbd_read(r, e);
         }
         for (size_t i = 0; i < n && rc == RC_OK; i += DELTA_BLOCK) {
-            rc = deliver_piece(r, disk, at + i, r->data + i, n - i < DELTA_BLOCK ? n - i : DELTA_BLOCK, e);
+            rc = pass_data_to_callback(r, disk, at + i, r->data + i,
+                                       n - i < DELTA_BLOCK ? n - i : DELTA_BLOCK, e);
         }
         at += n;
-        rc = rc == RC_OK ? check_must_yield(r, e) : rc;
+        rc = rc == RC_OK ? check_capture_may_continue(r, e) : rc;
     }
     return rc;
 }
 
-static int deliver_zeros(const struct capture_reader *r, unsigned disk, uint64_t at, uint64_t end,
-                         struct err *e)
+static int pass_zeros_to_callback(const struct capture_reader *r, unsigned disk, uint64_t at, uint64_t end,
+                                  struct err *e)
 {
     int rc = RC_OK;
 
@@ -560,14 +564,15 @@ static int deliver_zeros(const struct capture_reader *r, unsigned disk, uint64_t
         uint64_t next = (at / CAPTURE_ZEROS + 1) * CAPTURE_ZEROS;
 
         next = next < end ? next : end;
-        rc = deliver_piece(r, disk, at, NULL, next - at, e);
+        rc = pass_data_to_callback(r, disk, at, NULL, next - at, e);
         at = next;
     }
     return rc;
 }
 
 /* Reads [r->done, end), rounded to whole blocks. A block counts as zeros only if all of it is zero. */
-static int read_range(struct capture_reader *r, unsigned disk, uint64_t end, bool zeros, struct err *e)
+static int read_block_aligned_range(struct capture_reader *r, unsigned disk, uint64_t end, bool zeros,
+                                    struct err *e)
 {
     uint64_t from = r->done, over = end % DELTA_BLOCK;
 
@@ -579,7 +584,8 @@ static int read_range(struct capture_reader *r, unsigned disk, uint64_t end, boo
         return RC_OK;
     }
     r->done = end;
-    return zeros ? deliver_zeros(r, disk, from, end, e) : read_data(r, disk, from, end, e);
+    return zeros ? pass_zeros_to_callback(r, disk, from, end, e)
+                 : read_disk_data_range(r, disk, from, end, e);
 }
 
 static int read_extent(struct capture_reader *r, unsigned disk, const struct extent *x, struct err *e)
@@ -587,13 +593,13 @@ static int read_extent(struct capture_reader *r, unsigned disk, const struct ext
     uint64_t end = x->offset + x->len;
 
     if (r->c->since == 0) {
-        return read_range(r, disk, end, (x->flags & LIBNBD_STATE_ZERO) != 0, e);
+        return read_block_aligned_range(r, disk, end, (x->flags & LIBNBD_STATE_ZERO) != 0, e);
     }
     if ((x->flags & 1) == 0) { /* bit 0 is set for a dirty extent */
         r->done = end;
         return RC_OK;
     }
-    return read_range(r, disk, end, false, e);
+    return read_block_aligned_range(r, disk, end, false, e);
 }
 
 static int read_disk(struct capture_reader *r, unsigned disk, struct err *e)
@@ -617,7 +623,7 @@ static int read_disk(struct capture_reader *r, unsigned disk, struct err *e)
     return rc;
 }
 
-int capture_read(struct capture *c, capture_take *take, void *ctx, struct err *e)
+int capture_read_disks(struct capture *c, capture_take *take, void *ctx, struct err *e)
 {
     struct capture_reader *r = calloc(1, sizeof *r);
     int rc = RC_OK;
@@ -630,7 +636,7 @@ int capture_read(struct capture *c, capture_take *take, void *ctx, struct err *e
     r->take = take;
     r->ctx = ctx;
     for (unsigned i = c->disk; i < c->disks->disks && rc == RC_OK; i++) {
-        rc = connect_disk(r, &c->disks->disk[i], e);
+        rc = connect_to_disk_export(r, &c->disks->disk[i], e);
         rc = rc == RC_OK ? read_disk(r, i, e) : rc;
         if (r->nbd != NULL) {
             (void)nbd_shutdown(r->nbd, 0); /* else QEMU logs every disconnect */

@@ -20,7 +20,7 @@
 
 struct capture {
     const struct qmp *qmp;
-    /* The disks to read. They must have no marks, or be as marks_merge() left them. */
+    /* The disks to read. They must have no marks, or be as marks_merge_dirty_bitmaps() left them. */
     struct mark_disks *disks;
     /* The path of the NBD socket that QEMU creates. It must be short, and writable by QEMU's user. */
     const char *socket;
@@ -40,7 +40,7 @@ struct capture {
     /* Freezes (hold is true) or thaws the guest's file systems. May be NULL. */
     void (*freeze)(void *ctx, bool hold);
     void *ctx;
-    /* The caller sets `disk` and `offset` to where reading starts. capture_read() advances them as it
+    /* The caller sets `disk` and `offset` to where reading starts. capture_read_disks() advances them as it
      * reads. */
     unsigned disk;
     uint64_t offset;
@@ -53,33 +53,33 @@ struct capture {
 
 /*
  * Starts a capture. Returns RC_BUSY if another job or backup is using the VM; try again later. Waits for
- * another capture of ours, because those are short. After an error, do not call capture_end().
+ * another capture of ours, because those are short. After an error, do not call capture_end_disk_export().
  *
- * Until capture_end(), neither SIGTERM, Ctrl-C nor the parent's death terminates this process. QEMU would
- * otherwise keep saving overwritten blocks until the volume is full.
+ * Until capture_end_disk_export(), neither SIGTERM, Ctrl-C nor the parent's death terminates this process.
+ * QEMU would otherwise keep saving overwritten blocks until the volume is full.
  */
-int capture_begin(struct capture *c, struct err *e);
+int capture_begin_disk_export(struct capture *c, struct err *e);
 
 #define CAPTURE_ZEROS (1ull << 30)
 
 /*
  * Reads the changed blocks in order, disk by disk, and passes each piece of at most DELTA_BLOCK bytes to
  * take(). For zeros, `data` is NULL, and a run can extend to the next multiple of CAPTURE_ZEROS. If take()
- * fails, capture_read() returns its code, and another capture can continue with that piece. take() must
+ * fails, capture_read_disks() returns its code, and another capture can continue with that piece. take() must
  * wait for nothing but the volume, because a live migration cannot complete during a capture and would
  * fail.
  */
 typedef int capture_take(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len,
                          struct err *e);
-int capture_read(struct capture *c, capture_take *take, void *ctx, struct err *e);
+int capture_read_disks(struct capture *c, capture_take *take, void *ctx, struct err *e);
 
 /* Ends the capture and releases the VM. The marks remain. */
-int capture_end(struct capture *c, struct err *e);
+int capture_end_disk_export(struct capture *c, struct err *e);
 /*
  * Removes from QEMU what a killed process's capture has left. Returns RC_BUSY if another capture does not end
  * in time.
  */
-int capture_clear(struct capture *c, struct err *e);
+int capture_clean_up_leftovers(struct capture *c, struct err *e);
 
 /* Name prefix of the jobs, exports and nodes that a capture creates in QEMU. The disk's name follows it. */
 #define CAPTURE_PREFIX "clusterd-replica-"

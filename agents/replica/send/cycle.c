@@ -27,7 +27,7 @@
  * Returns a number that no point or mark has used. It is the current time, so that numbers increase across
  * all nodes, but always exceeds the previous number in case a clock has gone back.
  */
-static uint64_t next_point_number(struct cycle *c)
+static uint64_t allocate_recovery_point_number(struct cycle *c)
 {
     uint64_t now = (uint64_t)realtime_ms();
 
@@ -40,7 +40,7 @@ static bool is_backup(const struct cycle *c)
     return c->to != NULL && c->to->backup;
 }
 
-static void add_disk(struct delta_head *h, const char *name, uint64_t size)
+static void add_disk_to_delta_header(struct delta_head *h, const char *name, uint64_t size)
 {
     (void)snprintf(h->disk[h->disks].name, sizeof h->disk[h->disks].name, "%s", name);
     h->disk[h->disks++].size = size;
@@ -68,10 +68,10 @@ static int build_delta_head(struct cycle *c, uint64_t point, struct err *e)
     c->head.base = c->base;
     c->head.time_ms = realtime_ms();
     for (unsigned i = 0; i < d->disks; i++) {
-        add_disk(&c->head, d->disk[i].name, d->disk[i].size);
+        add_disk_to_delta_header(&c->head, d->disk[i].name, d->disk[i].size);
     }
     for (unsigned i = 0; i < c->firmware.disks; i++) {
-        add_disk(&c->head, c->firmware.disk[i].name, c->firmware.disk[i].data.len);
+        add_disk_to_delta_header(&c->head, c->firmware.disk[i].name, c->firmware.disk[i].data.len);
     }
     (void)snprintf(c->head.xml, sizeof c->head.xml, "%s", c->vm->xml);
     return RC_OK;
@@ -80,7 +80,7 @@ static int build_delta_head(struct cycle *c, uint64_t point, struct err *e)
 /* ---- sending ---- */
 
 /* Signals progress, so that the cycle is not killed as hung. */
-static void signal_progress(const struct cycle *c)
+static void signal_task_alive(const struct cycle *c)
 {
     if (c->to != NULL && c->to->alive != NULL) {
         c->to->alive();
@@ -94,13 +94,13 @@ static bool wait_for_reconnect(const struct cycle *c, int rc, int *waited)
     if (!wire_is_down(rc) || *waited >= PATIENT_S) {
         return false;
     }
-    signal_progress(c);
+    signal_task_alive(c);
     (void)sleep(AGAIN_S);
     *waited += AGAIN_S;
     return true;
 }
 
-static int send_file(struct cycle *c, int fd, bool patient, struct err *e)
+static int send_delta_with_retry(struct cycle *c, int fd, bool patient, struct err *e)
 {
     int rc, waited = 0;
 
@@ -131,16 +131,16 @@ static int send_spooled_files(struct cycle *c, bool patient, struct err *e)
 {
     int fd, rc;
 
-    while ((rc = spool_next(&c->spool, &c->head, &fd, e)) == RC_OK) {
+    while ((rc = spool_open_oldest_delta(&c->spool, &c->head, &fd, e)) == RC_OK) {
         off_t size = lseek(fd, 0, SEEK_END);
 
-        rc = send_file(c, fd, patient, e);
+        rc = send_delta_with_retry(c, fd, patient, e);
         (void)close(fd);
         if (rc != RC_OK) {
             return rc;
         }
         c->bytes += size > 0 ? (uint64_t)size : 0;
-        spool_remove_sent(&c->spool, &c->head);
+        spool_remove_sent_delta(&c->spool, &c->head);
         record_delta_sent(c);
     }
     return rc == RC_NOT_FOUND ? RC_OK : rc;
@@ -148,23 +148,24 @@ static int send_spooled_files(struct cycle *c, bool patient, struct err *e)
 
 /* ---- capturing a point ---- */
 
-static int spool_piece(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len,
-                       struct err *e)
+static int spool_disk_range(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len,
+                            struct err *e)
 {
     struct cycle *c = ctx;
 
-    signal_progress(c);
-    return spool_put(&c->spool, disk, offset, data, len, e);
+    signal_task_alive(c);
+    return spool_write_disk_range(&c->spool, disk, offset, data, len, e);
 }
 
 /* True if the guest should be frozen: it has an agent, and this point will be kept as a recovery point. */
 static bool should_freeze_guest(const struct cycle *c)
 {
-    return c->vm->agent && (is_backup(c) || store_is_first_of_hour(c->figures.point_ms, realtime_ms()));
+    return c->vm->agent &&
+           (is_backup(c) || store_times_in_different_hours(c->figures.point_ms, realtime_ms()));
 }
 
 /* The firmware state is small, so it is sent in full with each point. */
-static int put_firmware(struct cycle *c, struct err *e)
+static int spool_firmware_state(struct cycle *c, struct err *e)
 {
     int rc = RC_OK;
 
@@ -172,79 +173,80 @@ static int put_firmware(struct cycle *c, struct err *e)
         const struct buf *data = &c->firmware.disk[i].data;
 
         for (size_t at = 0; at < data->len && rc == RC_OK; at += DELTA_BLOCK) {
-            rc = spool_put(&c->spool, c->vm->disks.disks + i, at, data->data + at, DELTA_BLOCK, e);
+            rc = spool_write_disk_range(&c->spool, c->vm->disks.disks + i, at, data->data + at, DELTA_BLOCK,
+                                        e);
         }
     }
     return rc;
 }
 
-static int finish_point(struct cycle *c, struct err *e)
+static int finish_recovery_point(struct cycle *c, struct err *e)
 {
-    int rc = put_firmware(c, e);
+    int rc = spool_firmware_state(c, e);
 
     if (rc == RC_OK && c->to != NULL && c->to->stayed_off != NULL && !c->to->stayed_off(c->to)) {
         rc = err_set(e, RC_BUSY, "the VM may have been started while its disks were being read");
     }
-    return rc == RC_OK ? spool_finish(&c->spool, true, e) : rc;
+    return rc == RC_OK ? spool_finish_delta_part(&c->spool, true, e) : rc;
 }
 
 /* Spools all changes since c->since, up to one instant for all disks. */
-static int capture_point_in_time(struct cycle *c, struct err *e)
+static int capture_consistent_disk_changes(struct cycle *c, struct err *e)
 {
     struct freeze freeze = {.uuid = c->to != NULL ? c->to->vm->uuid : ""};
     struct capture *k = &c->vm->capture;
     int rc, ended;
 
     k->since = c->since;
-    k->point = next_point_number(c);
+    k->point = allocate_recovery_point_number(c);
     k->moment = true;
     k->disk = 0;
     k->offset = 0;
-    k->freeze = should_freeze_guest(c) ? freeze_guest : NULL;
+    k->freeze = should_freeze_guest(c) ? freeze_or_thaw_guest : NULL;
     k->ctx = &freeze;
-    rc = capture_begin(k, e);
+    rc = capture_begin_disk_export(k, e);
     if (rc != RC_OK) {
         return rc;
     }
     rc = build_delta_head(c, k->point, e);
     c->head.quiesced = freeze.held;
-    spool_begin(&c->spool, &c->head);
-    rc = rc == RC_OK ? capture_read(k, spool_piece, c, e) : rc;
-    ended = capture_end(k, rc == RC_OK ? e : NULL);
+    spool_begin_delta(&c->spool, &c->head);
+    rc = rc == RC_OK ? capture_read_disks(k, spool_disk_range, c, e) : rc;
+    ended = capture_end_disk_export(k, rc == RC_OK ? e : NULL);
     rc = rc == RC_OK ? ended : rc;
-    return rc == RC_OK ? finish_point(c, e) : rc;
+    return rc == RC_OK ? finish_recovery_point(c, e) : rc;
 }
 
 /*
  * Creates a point without fleecing, which is possible if nothing was written since the last point. Returns
  * 1 on success, 0 if the guest has written meanwhile, or a negative error code.
  */
-static int make_unchanged_point(struct cycle *c, struct err *e)
+static int try_make_empty_recovery_point(struct cycle *c, struct err *e)
 {
     struct capture *k = &c->vm->capture;
     struct json_object *steps = json_object_new_array();
-    uint64_t point = next_point_number(c);
+    uint64_t point = allocate_recovery_point_number(c);
     int rc;
 
-    marks_add_create_actions(k->disks, c->since, point, steps);
-    rc = qmp_call(k->qmp, "transaction", qmp_object("actions:o", steps), NULL, e);
-    rc = rc == RC_OK ? marks_query(k->qmp, k->disks, e) : rc;
+    marks_add_bitmap_create_actions(k->disks, c->since, point, steps);
+    rc = qmp_call(k->qmp, "transaction", qmp_build_object("actions:o", steps), NULL, e);
+    rc = rc == RC_OK ? marks_query_dirty_bitmaps(k->qmp, k->disks, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
     if (marks_dirty_bytes(k->disks, c->since) > marks_dirty_bytes(k->disks, point)) {
-        return marks_merge(k->qmp, k->disks, c->since, e);
+        return marks_merge_dirty_bitmaps(k->qmp, k->disks, c->since, e);
     }
     rc = build_delta_head(c, point, e);
-    spool_begin(&c->spool, &c->head);
+    spool_begin_delta(&c->spool, &c->head);
     return rc == RC_OK ? 1 : rc;
 }
 
-static int make_point(struct cycle *c, bool still, struct err *e)
+static int make_recovery_point(struct cycle *c, bool still, struct err *e)
 {
-    int rc = still ? make_unchanged_point(c, e) : 0;
+    int rc = still ? try_make_empty_recovery_point(c, e) : 0;
 
-    return rc == 0 ? capture_point_in_time(c, e) : rc == 1 ? finish_point(c, e) : rc;
+    return rc == 0 ? capture_consistent_disk_changes(c, e) : rc == 1 ? finish_recovery_point(c, e) : rc;
 }
 
 /* ---- large transfers ---- */
@@ -265,45 +267,45 @@ static uint64_t disk_block_count(const struct mark_disk *d)
     return (d->size + DELTA_BLOCK - 1) / DELTA_BLOCK;
 }
 
-static bool has_sums(const struct cycle *c, unsigned disk, uint64_t block)
+static bool has_replica_checksum_for_block(const struct cycle *c, unsigned disk, uint64_t block)
 {
     return c->sums > 0 && disk == c->sum_disk && block >= c->sum_first && block < c->sum_first + c->sums;
 }
 
 /* Fetches the replica's checksums for the GiB that is read next. */
-static int fetch_sums(struct cycle *c, struct err *e)
+static int fetch_replica_checksums(struct cycle *c, struct err *e)
 {
     const struct capture *k = &c->vm->capture;
     const struct mark_disk *d = &k->disks->disk[k->disk];
     uint64_t first = k->offset / CAPTURE_ZEROS * CYCLE_SUMS, left = disk_block_count(d) - first;
     int rc, waited = 0;
 
-    if (!c->compare || has_sums(c, k->disk, k->offset / DELTA_BLOCK)) {
+    if (!c->compare || has_replica_checksum_for_block(c, k->disk, k->offset / DELTA_BLOCK)) {
         return RC_OK;
     }
     c->sum_disk = k->disk;
     c->sum_first = first;
     c->sums = left < CYCLE_SUMS ? (size_t)left : CYCLE_SUMS;
     do {
-        rc = send_sums(c->to, d->name, first, c->sums, c->sum, e);
+        rc = send_block_checksums_request(c->to, d->name, first, c->sums, c->sum, e);
     } while (wait_for_reconnect(c, rc, &waited));
     return rc;
 }
 
-static bool sums_equal(const struct block_sum *a, const struct block_sum *b)
+static bool checksums_equal(const struct block_sum *a, const struct block_sum *b)
 {
     return a->lo == b->lo && a->hi == b->hi;
 }
 
 /* Spools a piece that the replica lacks, or only counts it during count_bytes_to_copy(). `data` is NULL for
  * zeros. */
-static int spool_missing_piece(struct cycle *c, unsigned disk, uint64_t offset, const void *data,
-                               uint64_t len, struct err *e)
+static int spool_or_count_missing_range(struct cycle *c, unsigned disk, uint64_t offset, const void *data,
+                                        uint64_t len, struct err *e)
 {
     const char *bytes = data;
 
     if (c->counted == NULL) {
-        return spool_put(&c->spool, disk, offset, data, len, e);
+        return spool_write_disk_range(&c->spool, disk, offset, data, len, e);
     }
     if (bytes != NULL && (bytes[0] != 0 || memcmp(bytes, bytes + 1, len - 1) != 0)) {
         *c->counted += len;
@@ -311,7 +313,8 @@ static int spool_missing_piece(struct cycle *c, unsigned disk, uint64_t offset, 
     return RC_OK;
 }
 
-static int compare_zeros(struct cycle *c, unsigned disk, uint64_t offset, uint64_t len, struct err *e)
+static int spool_zeros_replica_lacks(struct cycle *c, unsigned disk, uint64_t offset, uint64_t len,
+                                     struct err *e)
 {
     static const struct block_sum zeros;
     int rc = RC_OK;
@@ -319,8 +322,8 @@ static int compare_zeros(struct cycle *c, unsigned disk, uint64_t offset, uint64
     for (uint64_t at = offset; at < offset + len && rc == RC_OK; at += DELTA_BLOCK) {
         uint64_t left = offset + len - at;
 
-        if (!sums_equal(&c->sum[at / DELTA_BLOCK - c->sum_first], &zeros)) {
-            rc = spool_missing_piece(c, disk, at, NULL, left < DELTA_BLOCK ? left : DELTA_BLOCK, e);
+        if (!checksums_equal(&c->sum[at / DELTA_BLOCK - c->sum_first], &zeros)) {
+            rc = spool_or_count_missing_range(c, disk, at, NULL, left < DELTA_BLOCK ? left : DELTA_BLOCK, e);
         }
     }
     return rc;
@@ -328,47 +331,48 @@ static int compare_zeros(struct cycle *c, unsigned disk, uint64_t offset, uint64
 
 /* The capture_take callback of a large transfer. Returns 1 to pause reading, so that a full part can be
  * sent or more checksums fetched. */
-static int compare_and_spool(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len,
-                             struct err *e)
+static int spool_block_if_replica_differs(void *ctx, unsigned disk, uint64_t offset, const void *data,
+                                          uint64_t len, struct err *e)
 {
     struct cycle *c = ctx;
     uint64_t block = offset / DELTA_BLOCK;
     struct block_sum here;
 
-    if (spool_is_full(&c->spool) || (c->compare && !has_sums(c, disk, block))) {
+    if (spool_current_part_is_full(&c->spool) ||
+        (c->compare && !has_replica_checksum_for_block(c, disk, block))) {
         return 1;
     }
-    signal_progress(c);
+    signal_task_alive(c);
     c->news->bytes += len;
     if (!c->compare) { /* a new replica is all zeros */
-        return data != NULL ? spool_missing_piece(c, disk, offset, data, len, e) : RC_OK;
+        return data != NULL ? spool_or_count_missing_range(c, disk, offset, data, len, e) : RC_OK;
     }
     if (data == NULL) {
-        return compare_zeros(c, disk, offset, len, e);
+        return spool_zeros_replica_lacks(c, disk, offset, len, e);
     }
-    here = block_sum(data, len);
-    return sums_equal(&here, &c->sum[block - c->sum_first])
+    here = compute_block_checksum(data, len);
+    return checksums_equal(&here, &c->sum[block - c->sum_first])
                ? RC_OK
-               : spool_missing_piece(c, disk, offset, data, len, e);
+               : spool_or_count_missing_range(c, disk, offset, data, len, e);
 }
 
 /* Continues reading. Returns 1 if the network is needed, 0 at the end of the disks, or an error code. */
-static int read_part(struct cycle *c, struct err *e)
+static int spool_next_part_of_disks(struct cycle *c, struct err *e)
 {
     struct capture *k = &c->vm->capture;
-    int rc = capture_begin(k, e), ended;
+    int rc = capture_begin_disk_export(k, e), ended;
 
     if (rc != RC_OK) {
         return rc;
     }
     k->point = 0; /* the mark now exists */
-    rc = capture_read(k, compare_and_spool, c, e);
-    ended = capture_end(k, rc >= RC_OK ? e : NULL);
+    rc = capture_read_disks(k, spool_block_if_replica_differs, c, e);
+    ended = capture_end_disk_export(k, rc >= RC_OK ? e : NULL);
     return rc >= RC_OK && ended != RC_OK ? ended : rc;
 }
 
 /* Makes the next read start at the first disk and create this mark (0 for none). */
-static void rewind_disks(struct cycle *c, uint64_t mark)
+static void restart_reading_at_first_disk(struct cycle *c, uint64_t mark)
 {
     struct capture *k = &c->vm->capture;
 
@@ -381,7 +385,7 @@ static void rewind_disks(struct cycle *c, uint64_t mark)
     c->sums = 0;
 }
 
-/* Counts the bytes that run_large_transfer() would send. Reads all disks but writes nothing. c->since must be
+/* Counts the bytes that run_bulk_disk_copy() would send. Reads all disks but writes nothing. c->since must be
  * 0. */
 static int count_bytes_to_copy(struct cycle *c, uint64_t *bytes, struct err *e)
 {
@@ -390,32 +394,32 @@ static int count_bytes_to_copy(struct cycle *c, uint64_t *bytes, struct err *e)
     *bytes = 0;
     c->counted = bytes;
     c->compare = c->there.coming > 0 || c->there.newest > 0;
-    rewind_disks(c, 0);
+    restart_reading_at_first_disk(c, 0);
     do {
-        rc = fetch_sums(c, e);
-        rc = rc == RC_OK ? read_part(c, e) : rc;
+        rc = fetch_replica_checksums(c, e);
+        rc = rc == RC_OK ? spool_next_part_of_disks(c, e) : rc;
     } while (rc == 1);
     c->counted = NULL;
     return rc;
 }
 
-static int copy_round(struct cycle *c, struct err *e)
+static int run_bulk_copy_round(struct cycle *c, struct err *e)
 {
-    uint64_t mark = next_point_number(c);
+    uint64_t mark = allocate_recovery_point_number(c);
     int rc, sent = RC_OK;
 
-    rewind_disks(c, mark);
-    rc = build_delta_head(c, next_point_number(c),
+    restart_reading_at_first_disk(c, mark);
+    rc = build_delta_head(c, allocate_recovery_point_number(c),
                           e); /* not the mark's number; a later capture completes the point */
     if (rc != RC_OK) {
         return rc;
     }
-    spool_begin(&c->spool, &c->head);
+    spool_begin_delta(&c->spool, &c->head);
     do {
-        rc = fetch_sums(c, e);
-        rc = rc == RC_OK ? read_part(c, e) : rc;
-        if (c->spool.out != NULL && (rc == 0 || spool_is_full(&c->spool))) {
-            sent = spool_finish(&c->spool, false, e);
+        rc = fetch_replica_checksums(c, e);
+        rc = rc == RC_OK ? spool_next_part_of_disks(c, e) : rc;
+        if (c->spool.out != NULL && (rc == 0 || spool_current_part_is_full(&c->spool))) {
+            sent = spool_finish_delta_part(&c->spool, false, e);
             sent = sent == RC_OK ? send_spooled_files(c, true, e) : sent;
             c->figures.copied_bytes = (int64_t)c->news->bytes;
             c->figures.copy_bytes = (int64_t)c->news->of;
@@ -428,7 +432,7 @@ static int copy_round(struct cycle *c, struct err *e)
 
 /* Sends everything, or all changes since c->since, from the live disks. Repeats in rounds until few
  * changes remain for the final capture. */
-static int run_large_transfer(struct cycle *c, struct err *e)
+static int run_bulk_disk_copy(struct cycle *c, struct err *e)
 {
     struct mark_disks *d = &c->vm->disks;
     uint64_t left = UINT64_MAX, before;
@@ -446,8 +450,8 @@ static int run_large_transfer(struct cycle *c, struct err *e)
         c->news->bytes = 0;
         c->news->of = c->since == 0 ? marks_total_disk_size(d) : marks_dirty_bytes(d, c->since);
         before = left;
-        rc = copy_round(c, e);
-        rc = rc == RC_OK ? marks_query(&c->vm->qmp, d, e) : rc;
+        rc = run_bulk_copy_round(c, e);
+        rc = rc == RC_OK ? marks_query_dirty_bitmaps(&c->vm->qmp, d, e) : rc;
         c->compare = false; /* later rounds send only newly written blocks */
         left = marks_dirty_bytes(d, c->since);
         if (left > before / 2) {
@@ -466,14 +470,14 @@ static uint64_t min_u64(uint64_t a, uint64_t b)
 
 /* Returns the temporary space needed. Data waits in the spool, one part at a time, and then in the backup
  * until it is applied to the images. */
-static uint64_t temporary_bytes(const struct cycle *c, uint64_t data)
+static uint64_t temporary_space_needed(const struct cycle *c, uint64_t data)
 {
     return min_u64(data, c->spool.part) + min_u64(data, STORE_DUE_BYTES + c->spool.part);
 }
 
-static bool has_space(const struct cycle *c, uint64_t data, uint64_t free_bytes)
+static bool has_space_for_backup(const struct cycle *c, uint64_t data, uint64_t free_bytes)
 {
-    return data + temporary_bytes(c, data) + VOLUME_RESERVE <= free_bytes;
+    return data + temporary_space_needed(c, data) + VOLUME_RESERVE <= free_bytes;
 }
 
 /* Returns RC_REFUSED if a backup to the VM's own volume would use the space reserved for VMs. */
@@ -492,17 +496,17 @@ static int backup_check_space(struct cycle *c, struct err *e)
         return RC_OK; /* the spool and the store each keep the reserve of their own file system */
     }
     free_bytes = spool_free_bytes(&c->spool);
-    if (c->since == 0 && !has_space(c, data, free_bytes)) {
+    if (c->since == 0 && !has_space_for_backup(c, data, free_bytes)) {
         rc =
             count_bytes_to_copy(c, &data, e); /* zeros and blocks that the backup already has need no space */
     }
-    if (rc != RC_OK || has_space(c, data, free_bytes)) {
+    if (rc != RC_OK || has_space_for_backup(c, data, free_bytes)) {
         return rc;
     }
     (void)err_set(e, RC_REFUSED,
                   "not enough free space in '%.200s' (on the VM's own volume): the backup needs %s plus %s "
                   "of temporary files, but only %s are free, including %s reserved for running VMs",
-                  dir, size_text(data).text, size_text(temporary_bytes(c, data)).text,
+                  dir, size_text(data).text, size_text(temporary_space_needed(c, data)).text,
                   size_text(free_bytes).text, size_text(VOLUME_RESERVE).text);
     err_hint(e, "free some space, or use other storage: clusterctl vm backup %s --to DIRECTORY",
              c->to->vm->name);
@@ -513,19 +517,19 @@ static int backup_check_space(struct cycle *c, struct err *e)
 
 /* Resumes the deltas that an earlier cycle could not finish sending. Discards those that the replica site
  * rejects. */
-static int send_leftovers(struct cycle *c, struct err *e)
+static int send_leftover_deltas(struct cycle *c, struct err *e)
 {
     int rc = send_spooled_files(c, false, e);
 
     if (wire_is_down(rc) || rc == RC_BUSY || rc == RC_DENIED) {
         return rc;
     }
-    spool_drop(&c->spool);
+    spool_delete_all_deltas(&c->spool);
     return RC_OK;
 }
 
 /* A resize needs a full comparison, because the new area of a device may not be zeros and is in no bitmap. */
-static bool has_resized(const struct cycle *c)
+static bool was_any_disk_resized(const struct cycle *c)
 {
     return c->figures.disk_bytes != 0 &&
            c->figures.disk_bytes != (int64_t)marks_total_disk_size(&c->vm->disks);
@@ -536,80 +540,82 @@ static bool has_resized(const struct cycle *c)
  * large transfer is needed: that mark is missing, so all blocks must be compared, or the changes are
  * large.
  */
-static int find_changes(struct cycle *c, bool *copy, struct err *e)
+static int find_changes_since_replica_point(struct cycle *c, bool *copy, struct err *e)
 {
     struct capture *k = &c->vm->capture;
-    int rc = capture_clear(k, e);
+    int rc = capture_clean_up_leftovers(k, e);
 
-    rc = rc == RC_OK ? marks_query(k->qmp, k->disks, e) : rc;
+    rc = rc == RC_OK ? marks_query_dirty_bitmaps(k->qmp, k->disks, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
     c->number = c->there.newest > c->there.coming ? c->there.newest : c->there.coming;
-    c->number = marks_newest(k->disks) > c->number ? marks_newest(k->disks) : c->number;
+    c->number =
+        marks_newest_bitmap_number(k->disks) > c->number ? marks_newest_bitmap_number(k->disks) : c->number;
     c->base = c->since = c->there.newest;
-    rc = has_resized(c) ? RC_NOT_FOUND : marks_merge(k->qmp, k->disks, c->since, e);
+    rc = was_any_disk_resized(c) ? RC_NOT_FOUND : marks_merge_dirty_bitmaps(k->qmp, k->disks, c->since, e);
     *copy = c->since == 0 || rc == RC_NOT_FOUND;
     if (rc == RC_NOT_FOUND) {
         c->since = 0;
-        rc = marks_merge(k->qmp, k->disks, 0, e);
+        rc = marks_merge_dirty_bitmaps(k->qmp, k->disks, 0, e);
     }
     *copy = *copy || marks_dirty_bytes(k->disks, c->since) > c->large;
     return rc;
 }
 
-int cycle_run_opened(struct cycle *c, struct err *e)
+int cycle_run_on_opened_vm(struct cycle *c, struct err *e)
 {
     bool copy = false, still;
-    int rc = send_leftovers(c, e);
+    int rc = send_leftover_deltas(c, e);
 
-    rc = rc == RC_OK ? find_changes(c, &copy, e) : rc;
+    rc = rc == RC_OK ? find_changes_since_replica_point(c, &copy, e) : rc;
     rc = rc == RC_OK && is_backup(c) ? backup_check_space(c, e) : rc;
     if (rc == RC_OK && copy) {
-        rc = run_large_transfer(c, e);
+        rc = run_bulk_disk_copy(c, e);
     }
     still = !copy && !should_freeze_guest(c) && marks_dirty_bytes(&c->vm->disks, c->since) == 0;
-    rc = rc == RC_OK ? make_point(c, still, e) : rc;
+    rc = rc == RC_OK ? make_recovery_point(c, still, e) : rc;
     if (rc != RC_OK) {
         spool_close(&c->spool);
-        spool_drop(&c->spool);
+        spool_delete_all_deltas(&c->spool);
         return rc;
     }
     return send_spooled_files(c, false, e);
 }
 
 /* Records for the operator how much data is waiting after a failed cycle. */
-static void count_pending(struct cycle *c)
+static void record_unsent_bytes(struct cycle *c)
 {
     struct source *vm = c->vm;
 
     c->figures.pending_bytes = (int64_t)spool_pending_bytes(&c->spool);
-    if (vm->xml != NULL && marks_query(&vm->qmp, &vm->disks, NULL) == RC_OK) {
+    if (vm->xml != NULL && marks_query_dirty_bitmaps(&vm->qmp, &vm->disks, NULL) == RC_OK) {
         c->figures.pending_bytes += (int64_t)marks_dirty_bytes(&vm->disks, 0);
     }
 }
 
 /* Sets the amount of unsent data to report, so that the replica site can state the data loss if this site
  * fails. */
-static void set_pending_for_report(struct cycle *c)
+static void set_unsent_bytes_to_report(struct cycle *c)
 {
     struct source *vm = c->vm;
 
-    if (marks_query(&vm->qmp, &vm->disks, NULL) == RC_OK && marks_newest(&vm->disks) != 0) {
+    if (marks_query_dirty_bitmaps(&vm->qmp, &vm->disks, NULL) == RC_OK &&
+        marks_newest_bitmap_number(&vm->disks) != 0) {
         c->to->pending = (int64_t)marks_dirty_bytes(&vm->disks, 0);
     }
 }
 
 /* Reports that no data is pending, because a stopped VM writes nothing more. */
-static void report_nothing_pending(struct cycle *c)
+static void report_no_unsent_data(struct cycle *c)
 {
     c->to->pending = 0;
-    (void)send_state(c->to, &c->there, NULL);
+    (void)send_replica_state_request(c->to, &c->there, NULL);
 }
 
 /* Returns the ID of the save that has paused the VM and is waiting for this cycle, or 0 if there is none
  * (H1). */
-static int64_t waiting_save_tag(struct cycle *c)
+static int64_t id_of_save_awaiting_cycle(struct cycle *c)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[4200];
@@ -624,17 +630,18 @@ static int64_t waiting_save_tag(struct cycle *c)
     return tag;
 }
 
-static int open_source_and_run(struct cycle *c, struct err *e)
+static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
 {
     const struct work_vm *vm = c->to->vm;
     const char *definition = c->to->definition; /* NULL if the VM is running */
-    int rc = definition != NULL ? source_open_offline(c->vm, definition, vm->disks, c->spool.folder, e)
-                                : source_open(c->vm, vm->uuid, vm->disks, c->spool.folder, vm->leaving, e);
+    int rc = definition != NULL
+                 ? source_open_stopped_vm(c->vm, definition, vm->disks, c->spool.folder, e)
+                 : source_open_running_vm(c->vm, vm->uuid, vm->disks, c->spool.folder, vm->leaving, e);
     int64_t still;
     int told;
 
     if (rc == RC_OK) { /* a backup of the other disks is better than none */
-        rc = source_check_passthrough(c->vm, vm->disks, c->to->backup ? &c->news->omitted : e);
+        rc = source_check_no_shared_or_lun_disk(c->vm, vm->disks, c->to->backup ? &c->news->omitted : e);
         rc = c->to->backup ? RC_OK : rc;
     }
     if (rc != RC_OK) {
@@ -646,9 +653,9 @@ static int open_source_and_run(struct cycle *c, struct err *e)
     c->vm->capture.precopy = c->to->precopy;
     c->vm->agent = c->vm->agent && !c->to->precopy; /* QEMU may pause the guest while it is frozen */
     if (!c->to->backup) {
-        set_pending_for_report(c);
+        set_unsent_bytes_to_report(c);
     }
-    told = send_state(c->to, &c->there, e);
+    told = send_replica_state_request(c->to, &c->there, e);
     c->news->proven_ms = c->there.proven_ms;
     (void)snprintf(c->news->unproven, sizeof c->news->unproven, "%s", c->there.unproven);
     if (told == RC_OK && c->there.taken_over) {
@@ -657,16 +664,16 @@ static int open_source_and_run(struct cycle *c, struct err *e)
         err_hint(e, "decide which site's copy of the VM to keep, and remove the other copy");
         return RC_REFUSED;
     }
-    still = waiting_save_tag(c);
+    still = id_of_save_awaiting_cycle(c);
     if (still != 0 && still == c->figures.still) {
         return err_set(e, RC_BUSY,
                        "nothing to replicate: the VM is still paused so that its memory can be saved, and "
                        "the other site already has all of its disk writes");
     }
-    rc = told == RC_OK ? cycle_run_opened(c, e) : told;
+    rc = told == RC_OK ? cycle_run_on_opened_vm(c, e) : told;
     c->figures.still = rc == RC_OK && still != 0 ? still : c->figures.still;
     if (rc == RC_OK && definition != NULL) {
-        report_nothing_pending(c);
+        report_no_unsent_data(c);
     }
     return rc;
 }
@@ -692,12 +699,12 @@ int cycle_run(struct sender *to, struct cycle_status *news, struct err *e)
         c->spool.backup = to->backup;
         replica_stats_read(&c->figures, c->spool.folder, to->backup);
         news->point_ms = c->figures.point_ms;
-        rc = open_source_and_run(c, e);
+        rc = open_vm_and_run_cycle(c, e);
         if (rc == RC_OK) {
             replica_stats_add_success(&c->figures, begin, realtime_ms(), c->bytes);
         } else {
             replica_stats_add_failure(&c->figures, realtime_ms(), to->vm->every_ms);
-            count_pending(c);
+            record_unsent_bytes(c);
         }
         replica_stats_write(&c->figures, c->spool.folder, to->backup);
     }

@@ -3,7 +3,8 @@
  * newest point.
  *
  * Each cycle runs in its own process, which may die at any moment; the next cycle cleans up and continues.
- * The replica's state (send_state()) determines what is sent, so this site stores only statistics.
+ * The replica's state (send_replica_state_request()) determines what is sent, so this site stores only
+ * statistics.
  *
  * One rule ensures that no failure loses a change: QEMU keeps a point's dirty bitmaps until the replica
  * site has durably stored a later point (marks.h).

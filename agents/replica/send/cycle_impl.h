@@ -35,6 +35,6 @@ struct cycle {
 };
 
 /* Runs the cycle for a VM whose source is already open. */
-int cycle_run_opened(struct cycle *c, struct err *e);
+int cycle_run_on_opened_vm(struct cycle *c, struct err *e);
 
 #endif

@@ -10,7 +10,7 @@
 #define PREFIX "clusterd-"
 #define BACKUP "backup-"
 
-void mark_name(char out[80], uint64_t number, const struct mark_disk *disk)
+void mark_format_bitmap_name(char out[80], uint64_t number, const struct mark_disk *disk)
 {
     (void)snprintf(out, 80, PREFIX "%s%" PRIu64 "-%s", disk->backup ? BACKUP : "", number, disk->name);
 }
@@ -18,7 +18,7 @@ void mark_name(char out[80], uint64_t number, const struct mark_disk *disk)
 /* ---- querying the bitmaps ---- */
 
 /* `qdev` is a path such as "/machine/peripheral/virtio-disk0/virtio-backend", or just the device's name. */
-static bool is_device(const char *qdev, const char *device)
+static bool qdev_path_names_device(const char *qdev, const char *device)
 {
     size_t n = strlen(device);
 
@@ -30,18 +30,18 @@ static bool is_device(const char *qdev, const char *device)
     return false;
 }
 
-static int find_disk(struct json_object *blocks, struct mark_disk *d, struct err *e)
+static int find_disk_block_node(struct json_object *blocks, struct mark_disk *d, struct err *e)
 {
     for (size_t i = 0; i < json_object_array_length(blocks); i++) {
         struct json_object *b = json_object_array_get_idx(blocks, i);
-        struct json_object *in = qmp_member(b, "inserted");
+        struct json_object *in = qmp_get_member(b, "inserted");
 
-        if (in != NULL && is_device(qmp_text(b, "qdev"), d->device)) {
-            (void)snprintf(d->node, sizeof d->node, "%s", qmp_text(in, "node-name"));
-            d->size = (uint64_t)json_object_get_int64(qmp_member(in, "image.virtual-size"));
+        if (in != NULL && qdev_path_names_device(qmp_get_member_text(b, "qdev"), d->device)) {
+            (void)snprintf(d->node, sizeof d->node, "%s", qmp_get_member_text(in, "node-name"));
+            d->size = (uint64_t)json_object_get_int64(qmp_get_member(in, "image.virtual-size"));
             /* A version 2 qcow2 image cannot store bitmaps. */
-            d->keeps = !d->no_file && strcmp(qmp_text(in, "drv"), "qcow2") == 0 &&
-                       strcmp(qmp_text(in, "image.format-specific.data.compat"), "0.10") != 0;
+            d->keeps = !d->no_file && strcmp(qmp_get_member_text(in, "drv"), "qcow2") == 0 &&
+                       strcmp(qmp_get_member_text(in, "image.format-specific.data.compat"), "0.10") != 0;
             return RC_OK;
         }
     }
@@ -66,17 +66,17 @@ static struct mark_disk *disk_of_bitmap(struct mark_disks *d, const char *bitmap
     return NULL;
 }
 
-static int add_marks(struct mark_disks *d, struct json_object *node, struct err *e)
+static int collect_node_dirty_bitmaps(struct mark_disks *d, struct json_object *node, struct err *e)
 {
-    struct json_object *list = qmp_member(node, "dirty-bitmaps");
+    struct json_object *list = qmp_get_member(node, "dirty-bitmaps");
 
     for (size_t i = 0; list != NULL && i < json_object_array_length(list); i++) {
         struct json_object *b = json_object_array_get_idx(list, i);
         uint64_t number;
-        struct mark_disk *disk = disk_of_bitmap(d, qmp_text(b, "name"), &number);
+        struct mark_disk *disk = disk_of_bitmap(d, qmp_get_member_text(b, "name"), &number);
         struct mark *m;
 
-        if (disk == NULL || (disk->read_only && json_object_get_boolean(qmp_member(b, "persistent")))) {
+        if (disk == NULL || (disk->read_only && json_object_get_boolean(qmp_get_member(b, "persistent")))) {
             continue;
         }
         if (disk->marks == MARKS_MAX) {
@@ -87,36 +87,36 @@ static int add_marks(struct mark_disks *d, struct json_object *node, struct err 
         }
         m = &disk->mark[disk->marks++];
         m->number = number;
-        m->dirty = (uint64_t)json_object_get_int64(qmp_member(b, "count"));
-        m->sound = !json_object_get_boolean(qmp_member(b, "inconsistent"));
-        m->counts = json_object_get_boolean(qmp_member(b, "recording"));
-        (void)snprintf(m->node, sizeof m->node, "%s", qmp_text(node, "node-name"));
+        m->dirty = (uint64_t)json_object_get_int64(qmp_get_member(b, "count"));
+        m->sound = !json_object_get_boolean(qmp_get_member(b, "inconsistent"));
+        m->counts = json_object_get_boolean(qmp_get_member(b, "recording"));
+        (void)snprintf(m->node, sizeof m->node, "%s", qmp_get_member_text(node, "node-name"));
     }
     return RC_OK;
 }
 
-int marks_query(const struct qmp *q, struct mark_disks *d, struct err *e)
+int marks_query_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, struct err *e)
 {
     struct json_object *list;
     int rc = qmp_call(q, "query-block", NULL, &list, e);
 
     for (unsigned i = 0; i < d->disks && rc == RC_OK; i++) {
         d->disk[i].marks = 0;
-        rc = find_disk(list, &d->disk[i], e);
+        rc = find_disk_block_node(list, &d->disk[i], e);
     }
     (void)json_object_put(list);
     if (rc != RC_OK) {
         return rc;
     }
-    rc = qmp_call(q, "query-named-block-nodes", qmp_object("flat:b", true), &list, e);
+    rc = qmp_call(q, "query-named-block-nodes", qmp_build_object("flat:b", true), &list, e);
     for (size_t i = 0; rc == RC_OK && i < json_object_array_length(list); i++) {
-        rc = add_marks(d, json_object_array_get_idx(list, i), e);
+        rc = collect_node_dirty_bitmaps(d, json_object_array_get_idx(list, i), e);
     }
     (void)json_object_put(list);
     return rc;
 }
 
-uint64_t marks_newest(const struct mark_disks *d)
+uint64_t marks_newest_bitmap_number(const struct mark_disks *d)
 {
     uint64_t newest = 0;
 
@@ -156,18 +156,18 @@ static struct json_object *bitmap_reference(const char *node, uint64_t number, c
 {
     char name[80];
 
-    mark_name(name, number, disk);
-    return qmp_object("node:s name:s", node, name);
+    mark_format_bitmap_name(name, number, disk);
+    return qmp_build_object("node:s name:s", node, name);
 }
 
-static void append_action(struct json_object *steps, const char *type, struct json_object *data)
+static void append_transaction_action(struct json_object *steps, const char *type, struct json_object *data)
 {
-    append_json(steps, qmp_action(type, data));
+    append_json(steps, qmp_build_transaction_action(type, data));
 }
 
 /* Returns the disk's mark with this number. Returns NULL if it is missing, or if some later writes may be
  * unrecorded. */
-static const struct mark *find_valid_mark(const struct mark_disk *d, uint64_t number)
+static const struct mark *find_valid_dirty_bitmap(const struct mark_disk *d, uint64_t number)
 {
     const struct mark *found = NULL;
     bool counted = false;
@@ -187,7 +187,8 @@ static const struct mark *find_valid_mark(const struct mark_disk *d, uint64_t nu
 
 /* Appends an action that merges all later marks into `keep`. Includes the same mark's bitmaps in backing
  * files, because a snapshot starts a new top image with an empty bitmap. */
-static bool add_merge_action(const struct mark_disk *d, const struct mark *keep, struct json_object *steps)
+static bool add_bitmap_merge_action(const struct mark_disk *d, const struct mark *keep,
+                                    struct json_object *steps)
 {
     struct json_object *from = json_object_new_array();
     char name[80];
@@ -203,28 +204,30 @@ static bool add_merge_action(const struct mark_disk *d, const struct mark *keep,
         (void)json_object_put(from);
         return false;
     }
-    mark_name(name, keep->number, d);
-    append_action(steps, "block-dirty-bitmap-merge",
-                  qmp_object("node:s target:s bitmaps:o", d->node, name, from));
+    mark_format_bitmap_name(name, keep->number, d);
+    append_transaction_action(steps, "block-dirty-bitmap-merge",
+                              qmp_build_object("node:s target:s bitmaps:o", d->node, name, from));
     return true;
 }
 
 /* Removes the other bitmaps from the top image. Backing files are read-only, so they keep theirs. */
-static void add_remove_actions(const struct mark_disk *d, const struct mark *keep, struct json_object *steps)
+static void add_bitmap_remove_actions(const struct mark_disk *d, const struct mark *keep,
+                                      struct json_object *steps)
 {
     for (unsigned i = 0; i < d->marks; i++) {
         const struct mark *m = &d->mark[i];
 
         if (m != keep && strcmp(m->node, d->node) == 0) {
-            append_action(steps, "block-dirty-bitmap-remove", bitmap_reference(m->node, m->number, d));
+            append_transaction_action(steps, "block-dirty-bitmap-remove",
+                                      bitmap_reference(m->node, m->number, d));
         }
     }
 }
 
 /* Updates `d` without querying QEMU: only `keep` remains, and it is recording. */
-static void keep_only_mark(struct mark_disk *d, uint64_t keep)
+static void keep_only_one_cached_bitmap(struct mark_disk *d, uint64_t keep)
 {
-    const struct mark *m = keep > 0 ? find_valid_mark(d, keep) : NULL;
+    const struct mark *m = keep > 0 ? find_valid_dirty_bitmap(d, keep) : NULL;
 
     if (m != NULL) {
         d->mark[0] = *m;
@@ -233,7 +236,7 @@ static void keep_only_mark(struct mark_disk *d, uint64_t keep)
     d->marks = m != NULL;
 }
 
-int marks_merge(const struct qmp *q, struct mark_disks *d, uint64_t keep, struct err *e)
+int marks_merge_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, uint64_t keep, struct err *e)
 {
     struct json_object *steps = json_object_new_array();
     bool merged = false;
@@ -241,7 +244,7 @@ int marks_merge(const struct qmp *q, struct mark_disks *d, uint64_t keep, struct
 
     for (unsigned i = 0; i < d->disks && rc == RC_OK; i++) {
         const struct mark_disk *disk = &d->disk[i];
-        const struct mark *m = keep > 0 ? find_valid_mark(disk, keep) : NULL;
+        const struct mark *m = keep > 0 ? find_valid_dirty_bitmap(disk, keep) : NULL;
 
         if (keep > 0 && m == NULL) {
             rc = err_set(e, RC_NOT_FOUND,
@@ -249,29 +252,30 @@ int marks_merge(const struct qmp *q, struct mark_disks *d, uint64_t keep, struct
                          " are unknown, because the dirty bitmap is missing or incomplete",
                          disk->name, keep);
         } else if (m != NULL) {
-            merged = add_merge_action(disk, m, steps) || merged;
+            merged = add_bitmap_merge_action(disk, m, steps) || merged;
             if (!m->counts) {
-                append_action(steps, "block-dirty-bitmap-enable", bitmap_reference(disk->node, keep, disk));
+                append_transaction_action(steps, "block-dirty-bitmap-enable",
+                                          bitmap_reference(disk->node, keep, disk));
             }
         }
-        add_remove_actions(disk, m, steps);
+        add_bitmap_remove_actions(disk, m, steps);
     }
     if (rc != RC_OK || json_object_array_length(steps) == 0) {
         (void)json_object_put(steps);
         return rc;
     }
-    rc = qmp_call(q, "transaction", qmp_object("actions:o", steps), NULL, e);
+    rc = qmp_call(q, "transaction", qmp_build_object("actions:o", steps), NULL, e);
     for (unsigned i = 0; i < d->disks && rc == RC_OK && !merged; i++) {
-        keep_only_mark(&d->disk[i], keep);
+        keep_only_one_cached_bitmap(&d->disk[i], keep);
     }
-    return rc == RC_OK && merged ? marks_query(q, d, e) : rc;
+    return rc == RC_OK && merged ? marks_query_dirty_bitmaps(q, d, e) : rc;
 }
 
-bool marks_are_merged(const struct mark_disks *d, uint64_t keep)
+bool marks_bitmaps_are_merged(const struct mark_disks *d, uint64_t keep)
 {
     for (unsigned i = 0; i < d->disks; i++) {
         const struct mark_disk *disk = &d->disk[i];
-        const struct mark *m = find_valid_mark(disk, keep);
+        const struct mark *m = find_valid_dirty_bitmap(disk, keep);
 
         /* Bitmaps in backing files remain, but their contents have been merged. */
         for (unsigned k = 0; k < disk->marks; k++) {
@@ -286,8 +290,8 @@ bool marks_are_merged(const struct mark_disks *d, uint64_t keep)
     return true;
 }
 
-void marks_add_create_actions(const struct mark_disks *d, uint64_t since, uint64_t number,
-                              struct json_object *steps)
+void marks_add_bitmap_create_actions(const struct mark_disks *d, uint64_t since, uint64_t number,
+                                     struct json_object *steps)
 {
     for (unsigned i = 0; i < d->disks; i++) {
         const struct mark_disk *disk = &d->disk[i];
@@ -295,9 +299,10 @@ void marks_add_create_actions(const struct mark_disks *d, uint64_t since, uint64
 
         put_json(new, "granularity", json_object_new_int(DELTA_BLOCK));
         put_bool(new, "persistent", disk->keeps);
-        append_action(steps, "block-dirty-bitmap-add", new);
+        append_transaction_action(steps, "block-dirty-bitmap-add", new);
         if (since > 0) {
-            append_action(steps, "block-dirty-bitmap-disable", bitmap_reference(disk->node, since, disk));
+            append_transaction_action(steps, "block-dirty-bitmap-disable",
+                                      bitmap_reference(disk->node, since, disk));
         }
     }
 }

@@ -7,8 +7,8 @@
  * images are persistent, and follow the VM wherever it moves.
  *
  * One rule ensures that no change is lost: a point's bitmaps are kept until the replica site has durably
- * stored a later point. After any failure, marks_merge() merges all later bitmaps into them. Too many
- * blocks may then be sent, but never too few.
+ * stored a later point. After any failure, marks_merge_dirty_bitmaps() merges all later bitmaps into them.
+ * Too many blocks may then be sent, but never too few.
  */
 #ifndef CLUSTERD_REPLICA_MARKS_H
 #define CLUSTERD_REPLICA_MARKS_H
@@ -34,7 +34,7 @@ struct mark_disk {
     bool no_file;    /* a block device or network disk, which stores no bitmaps (STORAGE_TRACK) */
     /* The disk is read-only. Its stored bitmaps are ignored, because QEMU cannot change them. */
     bool read_only;
-    /* Set by marks_query(). */
+    /* Set by marks_query_dirty_bitmaps(). */
     char node[64]; /* QEMU's node name of the top image */
     uint64_t size;
     bool keeps; /* bitmaps are saved in the image when QEMU exits */
@@ -49,30 +49,30 @@ struct mark_disks {
 
 /* Queries QEMU for each disk's node, size and marks. Returns RC_NOT_FOUND if the VM lacks one of the
  * disks. */
-int marks_query(const struct qmp *q, struct mark_disks *d, struct err *e);
+int marks_query_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, struct err *e);
 /* Returns the number of the newest mark on any disk, or 0 if there is none. */
-uint64_t marks_newest(const struct mark_disks *d);
+uint64_t marks_newest_bitmap_number(const struct mark_disks *d);
 /* Returns the total size of the disks. */
 uint64_t marks_total_disk_size(const struct mark_disks *d);
-/* Returns the bytes written since a mark. Before marks_merge(), a block in several bitmaps counts once
- * for each. */
+/* Returns the bytes written since a mark. Before marks_merge_dirty_bitmaps(), a block in several bitmaps
+ * counts once for each. */
 uint64_t marks_dirty_bytes(const struct mark_disks *d, uint64_t since);
 /*
  * Merges all later marks into `keep`, lets it continue recording, and removes all others. With 0, removes
  * all marks. Returns RC_NOT_FOUND and changes nothing if a disk has no valid bitmap for `keep`; the caller
  * must then compare the blocks. After RC_OK, `d` is up to date, including the dirty bytes of `keep`.
  */
-int marks_merge(const struct qmp *q, struct mark_disks *d, uint64_t keep, struct err *e);
+int marks_merge_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, uint64_t keep, struct err *e);
 
 /* True if, according to `d`, `keep` is the newest mark and is recording, so that the next mark may be
  * created. */
-bool marks_are_merged(const struct mark_disks *d, uint64_t keep);
+bool marks_bitmaps_are_merged(const struct mark_disks *d, uint64_t keep);
 
 /* Builds the name of a mark's bitmap on one disk. */
-void mark_name(char out[80], uint64_t number, const struct mark_disk *disk);
+void mark_format_bitmap_name(char out[80], uint64_t number, const struct mark_disk *disk);
 /* Appends the transaction actions that create mark `number` and stop the recording of mark `since` (0 for
  * none). */
-void marks_add_create_actions(const struct mark_disks *d, uint64_t since, uint64_t number,
-                              struct json_object *steps);
+void marks_add_bitmap_create_actions(const struct mark_disks *d, uint64_t since, uint64_t number,
+                                     struct json_object *steps);
 
 #endif

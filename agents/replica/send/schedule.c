@@ -23,7 +23,7 @@ const struct work_vm *schedule_find_work_vm(const struct work *w, const char *uu
     return NULL;
 }
 
-struct schedule_entry *schedule_find(const struct schedule *s, const char *uuid)
+struct schedule_entry *schedule_find_entry(const struct schedule *s, const char *uuid)
 {
     for (unsigned i = 0; i < s->turns; i++) {
         if (strcmp(s->turn[i].uuid, uuid) == 0) {
@@ -33,7 +33,7 @@ struct schedule_entry *schedule_find(const struct schedule *s, const char *uuid)
     return NULL;
 }
 
-int schedule_update(struct schedule *s, const struct work *w, int64_t now)
+int schedule_sync_with_work_list(struct schedule *s, const struct work *w, int64_t now)
 {
     struct schedule_entry *next = calloc(w->vms + s->turns + 1, sizeof *next);
     unsigned n = 0;
@@ -42,7 +42,7 @@ int schedule_update(struct schedule *s, const struct work *w, int64_t now)
         return RC_NO_MEMORY;
     }
     for (unsigned i = 0; i < w->vms; i++) {
-        const struct schedule_entry *known = schedule_find(s, w->vm[i].uuid);
+        const struct schedule_entry *known = schedule_find_entry(s, w->vm[i].uuid);
 
         if (known != NULL) {
             next[n] = *known;
@@ -76,7 +76,7 @@ void schedule_fini(struct schedule *s)
     *s = (struct schedule){NULL, 0};
 }
 
-bool schedule_may_copy(const struct schedule *s)
+bool schedule_may_start_full_copy(const struct schedule *s)
 {
     unsigned n = 0;
 
@@ -88,7 +88,7 @@ bool schedule_may_copy(const struct schedule *s)
 
 /* During a failover, a stopped VM sends its last changes only while the replica site still requests it
  * (H1). */
-static bool may_send(const struct schedule_entry *t, const struct work_vm *vm)
+static bool vm_may_send_changes(const struct schedule_entry *t, const struct work_vm *vm)
 {
     if (vm->paused) {
         return false;
@@ -102,19 +102,19 @@ static bool may_send(const struct schedule_entry *t, const struct work_vm *vm)
     return vm->asked == 0 || (vm->wish != 0 && vm->off && t->wanted);
 }
 
-static bool is_due(const struct schedule_entry *t, const struct work *w, int64_t now)
+static bool is_cycle_due(const struct schedule_entry *t, const struct work *w, int64_t now)
 {
     const struct work_vm *vm = schedule_find_work_vm(w, t->uuid);
 
-    return !t->runs && vm != NULL && may_send(t, vm) && (t->due <= now || vm->sync != t->sync);
+    return !t->runs && vm != NULL && vm_may_send_changes(t, vm) && (t->due <= now || vm->sync != t->sync);
 }
 
-bool schedule_is_query_due(const struct schedule_entry *t, const struct work_vm *vm, int64_t now)
+bool schedule_is_takeover_query_due(const struct schedule_entry *t, const struct work_vm *vm, int64_t now)
 {
-    return !t->runs && t->due <= now && (t->whole || (vm->asked != 0 && !may_send(t, vm)));
+    return !t->runs && t->due <= now && (t->whole || (vm->asked != 0 && !vm_may_send_changes(t, vm)));
 }
 
-struct schedule_entry *schedule_next(const struct schedule *s, const struct work *w, int64_t now)
+struct schedule_entry *schedule_pick_next_due_vm(const struct schedule *s, const struct work *w, int64_t now)
 {
     struct schedule_entry *next = NULL;
     unsigned running = 0;
@@ -123,7 +123,7 @@ struct schedule_entry *schedule_next(const struct schedule *s, const struct work
         struct schedule_entry *t = &s->turn[i];
 
         running += t->runs && !t->copies;
-        if (is_due(t, w, now) && (next == NULL || t->due < next->due)) {
+        if (is_cycle_due(t, w, now) && (next == NULL || t->due < next->due)) {
             next = t;
         }
     }
@@ -133,7 +133,7 @@ struct schedule_entry *schedule_next(const struct schedule *s, const struct work
     return running < SCHEDULE_PARALLEL ? next : NULL;
 }
 
-static int64_t retry_ms(const struct schedule_entry *t, const struct work_vm *vm)
+static int64_t retry_delay_ms(const struct schedule_entry *t, const struct work_vm *vm)
 {
     int64_t ms = RETRY_MS;
 
@@ -144,8 +144,8 @@ static int64_t retry_ms(const struct schedule_entry *t, const struct work_vm *vm
     return ms < vm->every_ms ? ms : vm->every_ms;
 }
 
-void schedule_cycle_done(struct schedule_entry *t, const struct work_vm *vm, int rc, const struct err *e,
-                         int64_t age_ms, int64_t begin, int64_t now)
+void schedule_record_cycle_result(struct schedule_entry *t, const struct work_vm *vm, int rc,
+                                  const struct err *e, int64_t age_ms, int64_t begin, int64_t now)
 {
     t->runs = t->copies = t->wanted = false;
     t->safe = age_ms >= 0 ? now - age_ms : t->safe;
@@ -164,12 +164,12 @@ void schedule_cycle_done(struct schedule_entry *t, const struct work_vm *vm, int
     } else {
         t->err = *e;
         t->failures += rc != RC_BUSY;
-        t->due = now + (rc == RC_BUSY ? BUSY_MS : retry_ms(t, vm));
+        t->due = now + (rc == RC_BUSY ? BUSY_MS : retry_delay_ms(t, vm));
     }
 }
 
-void schedule_query_done(struct schedule_entry *t, const struct work_vm *vm, int rc, const struct err *e,
-                         int64_t now)
+void schedule_record_takeover_query(struct schedule_entry *t, const struct work_vm *vm, int rc,
+                                    const struct err *e, int64_t now)
 {
     t->runs = false;
     t->told = vm != NULL && vm->leaving;

@@ -41,25 +41,25 @@ struct schedule {
 };
 
 /* Adds and removes VMs to match the work. Returns RC_OK or RC_NO_MEMORY. */
-int schedule_update(struct schedule *s, const struct work *w, int64_t now);
+int schedule_sync_with_work_list(struct schedule *s, const struct work *w, int64_t now);
 void schedule_fini(struct schedule *s);
 /* Returns the most overdue VM whose cycle may start now, or NULL. The caller must set its `runs`. */
-struct schedule_entry *schedule_next(const struct schedule *s, const struct work *w, int64_t now);
+struct schedule_entry *schedule_pick_next_due_vm(const struct schedule *s, const struct work *w, int64_t now);
 /* True if the replica site should now be asked whether it has taken the VM over (H1, H2). */
-bool schedule_is_query_due(const struct schedule_entry *t, const struct work_vm *vm, int64_t now);
+bool schedule_is_takeover_query_due(const struct schedule_entry *t, const struct work_vm *vm, int64_t now);
 /* True if another full copy may start. */
-bool schedule_may_copy(const struct schedule *s);
-struct schedule_entry *schedule_find(const struct schedule *s, const char *uuid);
+bool schedule_may_start_full_copy(const struct schedule *s);
+struct schedule_entry *schedule_find_entry(const struct schedule *s, const char *uuid);
 /*
  * Records the result `rc` of the cycle that started at `begin`. age_ms is the age of the replica's newest
  * point, or -1 if unknown.
  */
-void schedule_cycle_done(struct schedule_entry *t, const struct work_vm *vm, int rc, const struct err *e,
-                         int64_t age_ms, int64_t begin, int64_t now);
+void schedule_record_cycle_result(struct schedule_entry *t, const struct work_vm *vm, int rc,
+                                  const struct err *e, int64_t age_ms, int64_t begin, int64_t now);
 /* Records the result of asking the replica site whether it has taken the VM over (H2). The site is asked
  * when clusterd needs the answer, and periodically while the VM is stopped and runs no cycles. */
-void schedule_query_done(struct schedule_entry *t, const struct work_vm *vm, int rc, const struct err *e,
-                         int64_t now);
+void schedule_record_takeover_query(struct schedule_entry *t, const struct work_vm *vm, int rc,
+                                    const struct err *e, int64_t now);
 /* Updates the replica's health in t->state and t->text. Returns true if it must be reported to clusterd. */
 bool schedule_update_health(struct schedule_entry *t, const struct work_vm *vm, int64_t now);
 

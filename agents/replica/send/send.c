@@ -18,19 +18,19 @@
 #define PIECES_A_S  4 /* pieces per second under a limit, so the peer does not time out */
 #define NS_A_SECOND 1000000000LL
 
-void send_begin(struct sender *s, const struct work *work, const struct work_vm *vm, const char *pki)
+void send_init_sender(struct sender *s, const struct work *work, const struct work_vm *vm, const char *pki)
 {
-    *s =
-        (struct sender){.work = work, .site = work_site(work, vm->site), .vm = vm, .pki = pki, .pending = -1};
+    *s = (struct sender){
+        .work = work, .site = work_find_site_by_name(work, vm->site), .vm = vm, .pki = pki, .pending = -1};
 }
 
-void send_end(struct sender *s)
+void send_close_connection(struct sender *s)
 {
     wire_close(s->wire);
     s->wire = NULL;
 }
 
-static void signal_progress(const struct sender *s)
+static void signal_task_alive(const struct sender *s)
 {
     if (s->alive != NULL) {
         s->alive();
@@ -47,14 +47,14 @@ static int receive_reply(struct sender *s, const char *wanted, struct json_objec
     int rc = wire_receive(s->wire, answer, data, len, WIRE_SILENT_MS, e);
 
     if (rc != RC_OK) {
-        send_end(s);
+        send_close_connection(s);
         return rc;
     }
-    signal_progress(s);
-    rc = message_error(*answer, e);
-    if (rc == RC_OK && !message_is(*answer, wanted)) {
+    signal_task_alive(s);
+    rc = message_extract_error(*answer, e);
+    if (rc == RC_OK && !message_has_type(*answer, wanted)) {
         rc = err_set(e, RC_FAILED, "protocol error: the other site replied '%.40s' instead of '%s'",
-                     message_text(*answer, "type"), wanted);
+                     message_get_text(*answer, "type"), wanted);
         err_hint(e, "compare the versions on both sites: clusterctl --version");
     }
     if (rc != RC_OK) {
@@ -95,13 +95,13 @@ static bool nth_site_address(const struct work_site *site, unsigned n, char out[
     return out[0] != '\0';
 }
 
-static int try_address(struct sender *s, const char *address, long ms, struct err *e)
+static int connect_to_site_address(struct sender *s, const char *address, long ms, struct err *e)
 {
     int rc = wire_connect(&s->wire, s->pki, address, s->site->peer, ms, e);
 
     rc = rc == RC_OK ? exchange_hello(s, e) : rc;
     if (rc != RC_OK) {
-        send_end(s);
+        send_close_connection(s);
     }
     return rc;
 }
@@ -134,7 +134,7 @@ static int connect_to_site(struct sender *s, struct err *e)
         int rc;
 
         (void)nth_site_address(s->site, (first + i) % n, address);
-        rc = try_address(s, address, CONNECT_MS / (long)n, &one);
+        rc = connect_to_site_address(s, address, CONNECT_MS / (long)n, &one);
         if (rc == RC_OK) {
             return RC_OK;
         }
@@ -148,7 +148,7 @@ static int connect_to_site(struct sender *s, struct err *e)
     return all.rc;
 }
 
-int send_hello(struct sender *s, struct err *e)
+int send_ensure_connected(struct sender *s, struct err *e)
 {
     return s->wire != NULL ? RC_OK : connect_to_site(s, e);
 }
@@ -178,14 +178,14 @@ static int send_request(struct sender *s, struct json_object *m, const char *wan
         if (rc != RC_UNREACHABLE || !old) {
             break;
         }
-        send_end(s);
+        send_close_connection(s);
         old = false;
     }
     json_object_put(m);
     return rc;
 }
 
-int send_state(struct sender *s, struct replica_state *out, struct err *e)
+int send_replica_state_request(struct sender *s, struct replica_state *out, struct err *e)
 {
     struct json_object *question = new_vm_request(s, "state");
     AUTO_JSON struct json_object *m = NULL;
@@ -197,13 +197,13 @@ int send_state(struct sender *s, struct replica_state *out, struct err *e)
     put_text(question, "address", s->vm->address);
     rc = send_request(s, question, "state", &m, NULL, NULL, e);
 
-    *out = (struct replica_state){.there = message_flag(m, "there"),
-                                  .taken_over = message_flag(m, "taken_over"),
-                                  .newest = message_number(m, "newest"),
-                                  .coming = message_number(m, "coming"),
-                                  .parts = (uint32_t)message_number(m, "parts"),
-                                  .proven_ms = (int64_t)message_number(m, "proven")};
-    (void)snprintf(out->unproven, sizeof out->unproven, "%s", message_text(m, "unproven"));
+    *out = (struct replica_state){.there = message_get_bool(m, "there"),
+                                  .taken_over = message_get_bool(m, "taken_over"),
+                                  .newest = message_get_number(m, "newest"),
+                                  .coming = message_get_number(m, "coming"),
+                                  .parts = (uint32_t)message_get_number(m, "parts"),
+                                  .proven_ms = (int64_t)message_get_number(m, "proven")};
+    (void)snprintf(out->unproven, sizeof out->unproven, "%s", message_get_text(m, "unproven"));
     s->taken_over = out->taken_over;
     return rc;
 }
@@ -215,7 +215,7 @@ int send_failover_poll(struct sender *s, struct failover_request out[FAILOVER_RE
 {
     AUTO_JSON struct json_object *m = NULL;
     int rc = send_request(s, message_new("wishes"), "wishes", &m, NULL, NULL, e), used = 0, memory = 0;
-    const char *list = message_text(m, "list");
+    const char *list = message_get_text(m, "list");
 
     *n = 0;
     while (rc == RC_OK && *n < FAILOVER_REQUESTS_MAX &&
@@ -242,9 +242,9 @@ int send_failover_report(struct sender *s, const struct failover_report *g, enum
     message_put_number(m, "still_ms", (uint64_t)g->still_ms);
     put_text(m, "text", g->text);
     rc = send_request(s, m, "given", &answer, NULL, NULL, e);
-    *said = message_flag(answer, "taken_over")   ? OUTCOME_TAKEN_OVER
-            : message_flag(answer, "called_off") ? OUTCOME_CANCELLED
-                                                 : OUTCOME_OPEN;
+    *said = message_get_bool(answer, "taken_over")   ? OUTCOME_TAKEN_OVER
+            : message_get_bool(answer, "called_off") ? OUTCOME_CANCELLED
+                                                     : OUTCOME_OPEN;
     return rc;
 }
 
@@ -260,8 +260,8 @@ static uint64_t read_u64(const uint8_t *p)
     return v;
 }
 
-static int request_sums(struct sender *s, const char *disk, uint64_t first, size_t n, uint8_t *data,
-                        struct block_sum *out, struct err *e)
+static int request_checksum_batch(struct sender *s, const char *disk, uint64_t first, size_t n, uint8_t *data,
+                                  struct block_sum *out, struct err *e)
 {
     struct json_object *m = new_vm_request(s, "sums");
     AUTO_JSON struct json_object *answer = NULL;
@@ -283,8 +283,8 @@ static int request_sums(struct sender *s, const char *disk, uint64_t first, size
     return rc;
 }
 
-int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
-              struct err *e)
+int send_block_checksums_request(struct sender *s, const char *disk, uint64_t first, size_t n,
+                                 struct block_sum *out, struct err *e)
 {
     uint8_t *data = malloc(MESSAGE_DATA_MAX);
     int rc = RC_OK;
@@ -295,7 +295,7 @@ int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, stru
     while (rc == RC_OK && n > 0) {
         size_t some = n < SUMS_MAX ? n : SUMS_MAX;
 
-        rc = request_sums(s, disk, first, some, data, out, e);
+        rc = request_checksum_batch(s, disk, first, some, data, out, e);
         first += some;
         out += some;
         n -= some;
@@ -324,7 +324,7 @@ static void update_rate_limit(struct stream *t, const struct work_vm *vm, bool f
     struct tm tm;
 
     if (vm->hours[0] != '\0' && localtime_r(&now, &tm) != NULL) {
-        limit = rate_at(vm->limit, vm->hours, (unsigned)(tm.tm_hour * 60 + tm.tm_min));
+        limit = rate_at_minute_of_day(vm->limit, vm->hours, (unsigned)(tm.tm_hour * 60 + tm.tm_min));
     }
     if (first || limit != t->limit) {
         t->limit = limit;
@@ -348,7 +348,7 @@ static void throttle_transfer(const struct stream *t)
     }
 }
 
-static size_t piece_size(const struct stream *t)
+static size_t next_chunk_size(const struct stream *t)
 {
     uint64_t piece = t->limit > 0 ? t->limit / PIECES_A_S : PIECE_MAX;
 
@@ -356,10 +356,10 @@ static size_t piece_size(const struct stream *t)
     return (size_t)(piece < t->size - t->at ? piece : t->size - t->at);
 }
 
-static int send_piece(struct sender *s, struct stream *t, uint8_t *data, struct err *e)
+static int send_file_chunk(struct sender *s, struct stream *t, uint8_t *data, struct err *e)
 {
     struct json_object *m;
-    ssize_t n = pread(t->fd, data, piece_size(t), (off_t)t->at);
+    ssize_t n = pread(t->fd, data, next_chunk_size(t), (off_t)t->at);
     int rc;
 
     if (n <= 0) {
@@ -387,9 +387,9 @@ static int stream_file(struct sender *s, struct stream *t, void (*progress)(void
     update_rate_limit(t, s->vm, true);
     while (rc == RC_OK && t->at < t->size && !wire_has_input(s->wire)) {
         update_rate_limit(t, s->vm, false);
-        rc = send_piece(s, t, data, e);
+        rc = send_file_chunk(s, t, data, e);
         throttle_transfer(t);
-        signal_progress(s);
+        signal_task_alive(s);
         if (progress != NULL) {
             progress(ctx, t->at);
         }
@@ -412,7 +412,7 @@ static int send_file(struct sender *s, struct json_object *m, int fd, off_t size
     if (rc != RC_OK) {
         return rc;
     }
-    t.at = message_number(answer, "at");
+    t.at = message_get_number(answer, "at");
     json_object_put(answer);
     if (t.at > t.size) {
         return err_set(
@@ -424,7 +424,7 @@ static int send_file(struct sender *s, struct json_object *m, int fd, off_t size
     if (rc == RC_OK) {
         json_object_put(answer);
     } else {
-        send_end(s); /* the protocol cannot recover in the middle of a file */
+        send_close_connection(s); /* the protocol cannot recover in the middle of a file */
     }
     return rc;
 }
@@ -474,9 +474,9 @@ int send_migration_request(struct sender *s, const char *networks, bool dry, boo
         rc = err_set(e, RC_REFUSED, "the clusterd version at site '%s' does not support --live", s->vm->site);
         err_hint(e, "upgrade that site, or omit --live");
     }
-    while (rc == RC_OK && !message_flag(answer, "came")) {
-        if (message_text(answer, "text")[0] != '\0') {
-            say(message_text(answer, "text"));
+    while (rc == RC_OK && !message_get_bool(answer, "came")) {
+        if (message_get_text(answer, "text")[0] != '\0') {
+            say(message_get_text(answer, "text"));
         }
         json_object_put(answer);
         answer = NULL;

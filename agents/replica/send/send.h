@@ -20,7 +20,7 @@ struct sender {
     const char *pki;
     const char *definition; /* the VM's definition if it is stopped (source.h), or NULL if it runs */
     bool backup;            /* the target is a backup directory (backup.c), not a site */
-    bool precopy;           /* QEMU is migrating the VM for switchover_precopy() */
+    bool precopy;           /* QEMU is migrating the VM for switchover_run_precopy_or_cycle() */
     struct wire *wire;      /* NULL if not connected */
     bool paired;            /* the other site has accepted our secret, which can now be dropped */
     bool taken_over;        /* the other site has reported a takeover (H2) */
@@ -41,8 +41,8 @@ struct replica_state { /* the replica's state; the fields are as in struct store
 };
 
 /* Initializes the sender without connecting. */
-void send_begin(struct sender *s, const struct work *work, const struct work_vm *vm, const char *pki);
-void send_end(struct sender *s);
+void send_init_sender(struct sender *s, const struct work *work, const struct work_vm *vm, const char *pki);
+void send_close_connection(struct sender *s);
 
 /* The primary site's report on a failover request (H1). */
 struct failover_report {
@@ -63,7 +63,7 @@ enum failover_outcome { OUTCOME_OPEN, OUTCOME_TAKEN_OVER, OUTCOME_CANCELLED };
  * - RC_DENIED: the other site does not accept this cluster;
  * - RC_REFUSED: the other site rejected the request, and e has the reason.
  */
-int send_state(struct sender *s, struct replica_state *out, struct err *e);
+int send_replica_state_request(struct sender *s, struct replica_state *out, struct err *e);
 /* Polls for failover requests. The other site replies immediately if there are any, and otherwise after a
  * delay. */
 int send_failover_poll(struct sender *s, struct failover_request out[FAILOVER_REQUESTS_MAX], unsigned *n,
@@ -72,7 +72,7 @@ int send_failover_poll(struct sender *s, struct failover_request out[FAILOVER_RE
 int send_failover_report(struct sender *s, const struct failover_report *g, enum failover_outcome *said,
                          struct err *e);
 /* Only opens the connection, which pairs the sites. */
-int send_hello(struct sender *s, struct err *e);
+int send_ensure_connected(struct sender *s, struct err *e);
 /*
  * Sends the delta in `fd`, and returns once the other site has stored it durably. Resumes an interrupted
  * transfer. `progress` (may be NULL) is called periodically with the bytes sent so far.
@@ -91,8 +91,8 @@ int send_memory_part(struct sender *s, int fd, uint64_t wish, uint64_t bytes, st
  */
 int send_migration_request(struct sender *s, const char *networks, bool dry, bool live,
                            void (*say)(const char *text), struct err *e);
-/* Runs store_sums() at the other site. `n` is not limited. */
-int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
-              struct err *e);
+/* Runs store_compute_block_checksums() at the other site. `n` is not limited. */
+int send_block_checksums_request(struct sender *s, const char *disk, uint64_t first, size_t n,
+                                 struct block_sum *out, struct err *e);
 
 #endif

@@ -46,18 +46,18 @@ static bool is_disk_selected(const char *only, const char *target)
     return *only == '\0';
 }
 
-static bool is_file(const struct domain_disk *disk)
+static bool is_file_backed_disk(const struct domain_disk *disk)
 {
     return strcmp(disk->type, "block") != 0 && strcmp(disk->type, "network") != 0;
 }
 
 /* True for a regular disk: not a CD-ROM, a passed-through LUN, a shared disk or a backing file. */
-static bool is_guest_disk(const struct domain_disk *disk)
+static bool is_regular_unshared_disk(const struct domain_disk *disk)
 {
     return disk->below == 0 && strcmp(disk->device, "disk") == 0 && !(disk->shareable && disk->writable);
 }
 
-int source_check_passthrough(const struct source *s, const char *only, struct err *e)
+int source_check_no_shared_or_lun_disk(const struct source *s, const char *only, struct err *e)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     int rc = domain_load(s->xml, strlen(s->xml), "the VM's definition", &d, e);
@@ -84,7 +84,7 @@ int source_check_passthrough(const struct source *s, const char *only, struct er
     return rc;
 }
 
-static int add_disk(struct source *s, const struct domain_disk *disk, struct err *e)
+static int add_disk_to_copy(struct source *s, const struct domain_disk *disk, struct err *e)
 {
     xmlNode *alias = xml_child(disk->node, "alias", true);
     xmlChar *name = alias != NULL ? xmlGetNoNsProp(alias, X("name")) : NULL;
@@ -100,7 +100,7 @@ static int add_disk(struct source *s, const struct domain_disk *disk, struct err
                        disk->target, DELTA_DISKS_MAX);
     }
     s->disks.disks++;
-    d->no_file = !is_file(disk);
+    d->no_file = !is_file_backed_disk(disk);
     d->read_only = !disk->writable;
     (void)snprintf(d->name, sizeof d->name, "%s", disk->target);
     (void)snprintf(d->device, sizeof d->device, "%s", (const char *)name);
@@ -108,7 +108,7 @@ static int add_disk(struct source *s, const struct domain_disk *disk, struct err
     return RC_OK;
 }
 
-static bool is_connected_agent(const xmlNode *channel)
+static bool is_connected_guest_agent(const xmlNode *channel)
 {
     const xmlNode *target = xml_child(channel, "target", true);
     xmlChar *name = target != NULL ? xmlGetNoNsProp(target, X("name")) : NULL;
@@ -120,12 +120,13 @@ static bool is_connected_agent(const xmlNode *channel)
     return is;
 }
 
-static bool has_agent(const struct domain *d)
+static bool has_connected_guest_agent(const struct domain *d)
 {
     const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", true);
 
     for (const xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
-        if (n->type == XML_ELEMENT_NODE && xmlStrcmp(n->name, X("channel")) == 0 && is_connected_agent(n)) {
+        if (n->type == XML_ELEMENT_NODE && xmlStrcmp(n->name, X("channel")) == 0 &&
+            is_connected_guest_agent(n)) {
             return true;
         }
     }
@@ -134,7 +135,7 @@ static bool has_agent(const struct domain *d)
 
 /* With `offline`, the domain is the helper from make_helper_domain_xml(), which opens some writable disks
  * read-only. */
-static int read_disks(struct source *s, const char *only, bool offline, struct err *e)
+static int collect_disks_to_copy(struct source *s, const char *only, bool offline, struct err *e)
 {
     AUTO_FREE char *live = virDomainGetXMLDesc(s->dom, 0);
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
@@ -144,8 +145,9 @@ static int read_disks(struct source *s, const char *only, bool offline, struct e
     for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
         const struct domain_disk *disk = &d.disks[i];
 
-        if (is_guest_disk(disk) && (disk->writable || offline) && is_disk_selected(only, disk->target)) {
-            rc = add_disk(s, disk, e);
+        if (is_regular_unshared_disk(disk) && (disk->writable || offline) &&
+            is_disk_selected(only, disk->target)) {
+            rc = add_disk_to_copy(s, disk, e);
         }
     }
     if (rc == RC_OK && s->disks.disks == 0) {
@@ -153,13 +155,13 @@ static int read_disks(struct source *s, const char *only, bool offline, struct e
                      "the VM has no writable disk to replicate (disks selected with --disks: %s)",
                      *only != '\0' ? only : "all");
     }
-    s->agent = rc == RC_OK && has_agent(&d);
+    s->agent = rc == RC_OK && has_connected_guest_agent(&d);
     return rc;
 }
 
 /* Reads a definition that the other site can start. The running VM's TPM connects to an emulator on this
  * host, so that is converted back. */
-static int read_definition(struct source *s, struct err *e)
+static int read_portable_vm_definition(struct source *s, struct err *e)
 {
     AUTO_FREE char *xml = virDomainGetXMLDesc(s->dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
@@ -234,18 +236,18 @@ static int open_domain(struct source *s, const char *uuid, const char *only, con
         return rc == 0 ? err_set(e, RC_NOT_FOUND, "the VM is not running on this host")
                        : err_set(e, RC_FAILED, "cannot get the VM's state from libvirt: %s", virt_why());
     }
-    qmp_of_domain(&s->qmp, s->dom);
+    qmp_init_for_domain(&s->qmp, s->dom);
     s->capture = (struct capture){.qmp = &s->qmp, .disks = &s->disks, .socket = s->socket, .folder = folder};
     s->capture.uuid = s->uuid;
     s->capture.leaving = leaving;
-    rc = read_disks(s, only, s->offline != NULL, e);
-    rc = rc == RC_OK ? read_definition(s, e) : rc;
+    rc = collect_disks_to_copy(s, only, s->offline != NULL, e);
+    rc = rc == RC_OK ? read_portable_vm_definition(s, e) : rc;
     rc = rc == RC_OK ? find_qemu_user(s, e) : rc;
     return rc == RC_OK ? make_socket_dir(s, uuid, e) : rc;
 }
 
-int source_open(struct source *s, const char *uuid, const char *only, const char *folder, bool leaving,
-                struct err *e)
+int source_open_running_vm(struct source *s, const char *uuid, const char *only, const char *folder,
+                           bool leaving, struct err *e)
 {
     memset(s, 0, sizeof *s);
     return open_domain(s, uuid, only, folder, leaving, e);
@@ -271,7 +273,7 @@ struct offline {
     } image[];
 };
 
-static struct offline *mark_images(const struct domain *d)
+static struct offline *record_image_mtimes(const struct domain *d)
 {
     struct offline *r = calloc(1, sizeof *r + d->n_disks * sizeof r->image[0]);
 
@@ -297,7 +299,7 @@ static struct offline *mark_images(const struct domain *d)
 }
 
 /* Stops the helper QEMU and restores the images' modification times. */
-static void close_offline(struct source *s)
+static void close_stopped_vm_disks(struct source *s)
 {
     struct offline *r = s->offline;
     virDomainPtr dom =
@@ -324,7 +326,7 @@ static void close_offline(struct source *s)
  * lock stops another host from starting the VM (S8). IDE and SATA disks cannot be read-only, so the disk
  * becomes a virtio disk, with a unique alias.
  */
-static void make_read_only(xmlNode *disk, const char *target)
+static void make_disk_read_only(xmlNode *disk, const char *target)
 {
     char alias[64];
 
@@ -351,8 +353,9 @@ static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
             xml_remove_element(n);
         }
     }
-    if (copy != NULL && !is_file(disk) && disk->format[0] != '\0' && strcmp(disk->format, "raw") != 0) {
-        make_read_only(copy, disk->target);
+    if (copy != NULL && !is_file_backed_disk(disk) && disk->format[0] != '\0' &&
+        strcmp(disk->format, "raw") != 0) {
+        make_disk_read_only(copy, disk->target);
     }
     if (copy != NULL) {
         (void)xmlAddChild(devices, copy);
@@ -382,7 +385,7 @@ static char *make_helper_domain_xml(const struct domain *d)
         }
         devices = xmlNewChild(root, NULL, X("devices"), NULL);
         for (size_t i = 0; i < d->n_disks; i++) {
-            if (is_guest_disk(&d->disks[i]) && d->disks[i].writable) {
+            if (is_regular_unshared_disk(&d->disks[i]) && d->disks[i].writable) {
                 copy_disk_element(devices, &d->disks[i]);
             }
         }
@@ -394,7 +397,8 @@ static char *make_helper_domain_xml(const struct domain *d)
 }
 
 /* With autodestroy, libvirt stops the helper when the connection closes, even if this process is killed. */
-static int start_paused(virConnectPtr conn, const char *xml, char uuid[VIR_UUID_STRING_BUFLEN], struct err *e)
+static int start_paused_helper_domain(virConnectPtr conn, const char *xml, char uuid[VIR_UUID_STRING_BUFLEN],
+                                      struct err *e)
 {
     AUTO_DOMAIN virDomainPtr dom =
         virDomainCreateXML(conn, xml, VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY);
@@ -404,7 +408,7 @@ static int start_paused(virConnectPtr conn, const char *xml, char uuid[VIR_UUID_
                : err_set(e, RC_BUSY, "cannot open the disks of the stopped VM: %s", virt_why());
 }
 
-bool source_may_start_while_open(const char *definition)
+bool source_vm_may_start_during_read(const char *definition)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
 
@@ -414,16 +418,16 @@ bool source_may_start_while_open(const char *definition)
     for (size_t i = 0; i < d.n_disks; i++) {
         const struct domain_disk *disk = &d.disks[i];
 
-        if (!is_guest_disk(disk) || !disk->writable) {
+        if (!is_regular_unshared_disk(disk) || !disk->writable) {
             continue;
         }
-        return !is_file(disk); /* the lock on the first image file prevents a start (C7) */
+        return !is_file_backed_disk(disk); /* the lock on the first image file prevents a start (C7) */
     }
     return false;
 }
 
-int source_open_offline(struct source *s, const char *definition, const char *only, const char *folder,
-                        struct err *e)
+int source_open_stopped_vm(struct source *s, const char *definition, const char *only, const char *folder,
+                           struct err *e)
 {
     struct offline *offline = NULL;
     char *xml = NULL;
@@ -432,11 +436,12 @@ int source_open_offline(struct source *s, const char *definition, const char *on
     int rc = domain_load(definition, strlen(definition), "the VM's definition", &d, e);
 
     memset(s, 0, sizeof *s);
-    if (rc == RC_OK && ((xml = make_helper_domain_xml(&d)) == NULL || (offline = mark_images(&d)) == NULL)) {
+    if (rc == RC_OK &&
+        ((xml = make_helper_domain_xml(&d)) == NULL || (offline = record_image_mtimes(&d)) == NULL)) {
         rc = err_set(e, RC_NO_MEMORY, "out of memory");
     }
     rc = rc == RC_OK ? virt_open("qemu:///system", false, &conn, e) : rc;
-    rc = rc == RC_OK ? start_paused(conn, xml, offline->uuid, e) : rc;
+    rc = rc == RC_OK ? start_paused_helper_domain(conn, xml, offline->uuid, e) : rc;
     s->keeper = conn;
     s->offline = offline;
     rc = rc == RC_OK ? open_domain(s, offline->uuid, only, folder, false, e) : rc;
@@ -458,7 +463,7 @@ void source_close(struct source *s)
     if (s->conn != NULL) {
         (void)virConnectClose(s->conn);
     }
-    close_offline(s);
+    close_stopped_vm_disks(s);
     if (s->keeper != NULL) {
         (void)virConnectClose(s->keeper);
     }
@@ -513,7 +518,7 @@ static bool thaw_guest(const char *uuid)
     return thawed;
 }
 
-static void thaw_until_thawed(const char *uuid)
+static void retry_thawing_guest(const char *uuid)
 {
     long until = ocf_now_ms() + THAW_MS, pause_ms = 500;
 
@@ -524,7 +529,7 @@ static void thaw_until_thawed(const char *uuid)
 }
 
 /* Runs in its own process. A per-VM lock keeps a late thaw from ending the next freeze. */
-static void freeze_and_thaw(const char *uuid, int said, int until)
+static void freeze_and_thaw_guest(const char *uuid, int said, int until)
 {
     struct pollfd end = {.fd = UNTIL_FD, .events = POLLIN};
     virConnectPtr conn;
@@ -547,12 +552,12 @@ static void freeze_and_thaw(const char *uuid, int said, int until)
      * run. */
     if (virDomainFSThaw(dom, NULL, 0, 0) < 0 &&
         !(refused && guest_agent_failure(virGetLastError()) == GUEST_AGENT_REFUSED)) {
-        thaw_until_thawed(uuid);
+        retry_thawing_guest(uuid);
     }
     _exit(0);
 }
 
-static void begin_freeze(struct freeze *f)
+static void start_guest_freeze_process(struct freeze *f)
 {
     int said[2], until[2];
     struct pollfd heard;
@@ -570,7 +575,7 @@ static void begin_freeze(struct freeze *f)
     if (f->pid == 0) {
         (void)close(said[0]);
         (void)close(until[1]);
-        freeze_and_thaw(f->uuid, said[1], until[0]);
+        freeze_and_thaw_guest(f->uuid, said[1], until[0]);
     }
     (void)close(said[1]);
     (void)close(until[0]);
@@ -580,14 +585,14 @@ static void begin_freeze(struct freeze *f)
     (void)close(said[0]);
 }
 
-void freeze_guest(void *ctx, bool hold)
+void freeze_or_thaw_guest(void *ctx, bool hold)
 {
     struct freeze *f = ctx;
 
     if (hold) {
         f->held = false;
         f->pid = -1;
-        begin_freeze(f);
+        start_guest_freeze_process(f);
     } else if (f->pid > 0) {
         (void)close(f->until);
         (void)waitpid(f->pid, NULL, WNOHANG); /* do not block: the guest agent may hang */

@@ -29,12 +29,12 @@ struct source {
  * Returns RC_OK; RC_NOT_FOUND if the VM is not running here; RC_BUSY if an agent has locked it; RC_REFUSED
  * if a disk cannot be replicated. Always call source_close() afterwards.
  */
-int source_open(struct source *s, const char *uuid, const char *only, const char *folder, bool leaving,
-                struct err *e);
+int source_open_running_vm(struct source *s, const char *uuid, const char *only, const char *folder,
+                           bool leaving, struct err *e);
 void source_close(struct source *s);
 /* Returns RC_REFUSED if a selected disk is missing from s->disks, because it is a passed-through LUN or is
  * shared. */
-int source_check_passthrough(const struct source *s, const char *only, struct err *e);
+int source_check_no_shared_or_lun_disk(const struct source *s, const char *only, struct err *e);
 
 /* ---- a stopped VM ---- */
 
@@ -48,11 +48,11 @@ int source_check_passthrough(const struct source *s, const char *only, struct er
  */
 
 /* True if no image lock is known to prevent the VM's start, so that the cycle needs sender.stayed_off. */
-bool source_may_start_while_open(const char *definition);
-/* Like source_open(), for a stopped VM with this definition. Always call source_close(), which stops the
- * helper QEMU. */
-int source_open_offline(struct source *s, const char *definition, const char *only, const char *folder,
-                        struct err *e);
+bool source_vm_may_start_during_read(const char *definition);
+/* Like source_open_running_vm(), for a stopped VM with this definition. Always call source_close(), which
+ * stops the helper QEMU. */
+int source_open_stopped_vm(struct source *s, const char *definition, const char *only, const char *folder,
+                           struct err *e);
 
 /* ---- freezing the guest ---- */
 
@@ -72,6 +72,6 @@ struct freeze {
 
 /* The freeze callback of struct capture; `ctx` is a struct freeze. With `hold`, freezes the guest and sets
  * `held` on success. Otherwise thaws it. */
-void freeze_guest(void *ctx, bool hold);
+void freeze_or_thaw_guest(void *ctx, bool hold);
 
 #endif

@@ -50,13 +50,13 @@ static void spool_file_path(const struct spool *s, uint64_t point, uint32_t part
                    part);
 }
 
-static int close_file(struct spool *s, bool last, struct err *e)
+static int finish_delta_file(struct spool *s, bool last, struct err *e)
 {
     uint64_t stored, changed;
     int rc;
 
-    delta_size(s->out, &stored, &changed);
-    rc = delta_end(s->out, last, e);
+    delta_get_written_sizes(s->out, &stored, &changed);
+    rc = delta_finish_writer(s->out, last, e);
     s->out = NULL;
     if (close(s->fd) < 0 && rc == RC_OK) {
         rc = err_set(e, RC_IO, "cannot write to '%s': %s", s->folder, strerror(errno));
@@ -71,7 +71,7 @@ static int close_file(struct spool *s, bool last, struct err *e)
 void spool_close(struct spool *s)
 {
     if (s->out != NULL) {
-        delta_abandon(s->out);
+        delta_discard_writer(s->out);
         (void)close(s->fd);
         s->out = NULL;
     }
@@ -86,7 +86,7 @@ uint64_t spool_free_bytes(const struct spool *s)
 
 /* Limits the size of the next part by the free space. The spool shares a volume with VMs, which pause when
  * it is full. */
-static int limit_part_size(struct spool *s, struct err *e)
+static int limit_part_size_to_free_space(struct spool *s, struct err *e)
 {
     uint64_t free_bytes = spool_free_bytes(s);
 
@@ -102,7 +102,7 @@ static int limit_part_size(struct spool *s, struct err *e)
     return RC_OK;
 }
 
-static int open_file(struct spool *s, struct err *e)
+static int create_delta_file(struct spool *s, struct err *e)
 {
     char path[4200];
     int rc;
@@ -112,56 +112,58 @@ static int open_file(struct spool *s, struct err *e)
     if (s->fd < 0) {
         return err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
     }
-    rc = delta_begin(&s->out, s->fd, &s->head, e);
+    rc = delta_open_writer(&s->out, s->fd, &s->head, e);
     if (rc != RC_OK) {
         (void)close(s->fd);
     }
     return rc;
 }
 
-void spool_begin(struct spool *s, const struct delta_head *head)
+void spool_begin_delta(struct spool *s, const struct delta_head *head)
 {
     s->head = *head;
     s->stored = s->changed = 0;
 }
 
-bool spool_is_full(const struct spool *s)
+bool spool_current_part_is_full(const struct spool *s)
 {
     uint64_t stored = 0, changed;
 
     if (s->out != NULL) {
-        delta_size(s->out, &stored, &changed);
+        delta_get_written_sizes(s->out, &stored, &changed);
     }
     return stored >= s->part || (s->out != NULL && stored >= s->fits);
 }
 
-int spool_put(struct spool *s, unsigned disk, uint64_t offset, const void *data, uint64_t len, struct err *e)
+int spool_write_disk_range(struct spool *s, unsigned disk, uint64_t offset, const void *data, uint64_t len,
+                           struct err *e)
 {
-    int rc = spool_is_full(s) ? close_file(s, false, e) : RC_OK;
+    int rc = spool_current_part_is_full(s) ? finish_delta_file(s, false, e) : RC_OK;
 
     if (rc == RC_OK && s->out == NULL) {
-        rc = limit_part_size(s, e);
-        rc = rc == RC_OK ? open_file(s, e) : rc;
+        rc = limit_part_size_to_free_space(s, e);
+        rc = rc == RC_OK ? create_delta_file(s, e) : rc;
     }
     if (rc != RC_OK) {
         return rc;
     }
-    return data != NULL ? delta_put(s->out, disk, offset, data, (uint32_t)len, e)
-                        : delta_put_zeros(s->out, disk, offset, len, e);
+    return data != NULL ? delta_write_block(s->out, disk, offset, data, (uint32_t)len, e)
+                        : delta_write_zero_range(s->out, disk, offset, len, e);
 }
 
-int spool_finish(struct spool *s, bool last, struct err *e)
+int spool_finish_delta_part(struct spool *s, bool last, struct err *e)
 {
-    int rc = s->out == NULL ? open_file(s, e) : RC_OK;
+    int rc = s->out == NULL ? create_delta_file(s, e) : RC_OK;
 
-    return rc == RC_OK ? close_file(s, last, e) : rc;
+    return rc == RC_OK ? finish_delta_file(s, last, e) : rc;
 }
 
 /* ---- the spooled files ---- */
 
 /* Calls see() for each spooled file, in no particular order. */
-static void each_file(const struct spool *s,
-                      void (*see)(void *ctx, const char *path, uint64_t point, uint32_t part), void *ctx)
+static void for_each_spooled_file(const struct spool *s,
+                                  void (*see)(void *ctx, const char *path, uint64_t point, uint32_t part),
+                                  void *ctx)
 {
     AUTO_CLOSEDIR DIR *dir = opendir(s->folder);
     const struct dirent *d;
@@ -199,14 +201,14 @@ static void track_oldest_file(void *ctx, const char *path, uint64_t point, uint3
     }
 }
 
-int spool_next(const struct spool *s, struct delta_head *head, int *fd, struct err *e)
+int spool_open_oldest_delta(const struct spool *s, struct delta_head *head, int *fd, struct err *e)
 {
     struct oldest_file f = {0, 0, false};
     struct delta_reader *r;
     char path[4200];
     int rc;
 
-    each_file(s, track_oldest_file, &f);
+    for_each_spooled_file(s, track_oldest_file, &f);
     if (!f.found) {
         return RC_NOT_FOUND;
     }
@@ -215,15 +217,15 @@ int spool_next(const struct spool *s, struct delta_head *head, int *fd, struct e
     if (*fd < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
     }
-    rc = delta_open(&r, *fd, head, e);
-    delta_close(r);
+    rc = delta_open_reader(&r, *fd, head, e);
+    delta_close_reader(r);
     if (rc != RC_OK) {
         (void)close(*fd);
     }
     return rc;
 }
 
-void spool_remove_sent(const struct spool *s, const struct delta_head *head)
+void spool_remove_sent_delta(const struct spool *s, const struct delta_head *head)
 {
     char path[4200];
 
@@ -239,12 +241,12 @@ static void drop_file(void *ctx, const char *path, uint64_t point, uint32_t part
     (void)unlink(path);
 }
 
-void spool_drop(const struct spool *s)
+void spool_delete_all_deltas(const struct spool *s)
 {
-    each_file(s, drop_file, NULL);
+    for_each_spooled_file(s, drop_file, NULL);
 }
 
-static void count_file(void *ctx, const char *path, uint64_t point, uint32_t part)
+static void add_file_size(void *ctx, const char *path, uint64_t point, uint32_t part)
 {
     struct stat st;
 
@@ -257,6 +259,6 @@ uint64_t spool_pending_bytes(const struct spool *s)
 {
     uint64_t bytes = 0;
 
-    each_file(s, count_file, &bytes);
+    for_each_spooled_file(s, add_file_size, &bytes);
     return bytes;
 }

@@ -21,7 +21,7 @@ struct spool {
     struct delta_head head;   /* the header of the point that is being written */
     struct delta_writer *out; /* NULL if no file is open */
     int fd;
-    /* The totals from delta_size() for all files that were closed since spool_begin(). */
+    /* The totals from delta_get_written_sizes() for all files that were closed since spool_begin_delta(). */
     uint64_t stored, changed;
 };
 
@@ -33,22 +33,23 @@ void spool_close(struct spool *s);
 uint64_t spool_free_bytes(const struct spool *s);
 
 /* Starts a new point, beginning with part head->part. */
-void spool_begin(struct spool *s, const struct delta_head *head);
+void spool_begin_delta(struct spool *s, const struct delta_head *head);
 /* Appends an extent; `data` is NULL for zeros. If the open file is full, first closes it and starts the
  * next part. */
-int spool_put(struct spool *s, unsigned disk, uint64_t offset, const void *data, uint64_t len, struct err *e);
+int spool_write_disk_range(struct spool *s, unsigned disk, uint64_t offset, const void *data, uint64_t len,
+                           struct err *e);
 /* True if the open file has reached its size limit. */
-bool spool_is_full(const struct spool *s);
+bool spool_current_part_is_full(const struct spool *s);
 /* Closes the open file, or writes an empty one if none is open. `last` marks the point's last part. */
-int spool_finish(struct spool *s, bool last, struct err *e);
+int spool_finish_delta_part(struct spool *s, bool last, struct err *e);
 
 /* Opens the next file to send and reads its header. The caller must close *fd. Returns RC_NOT_FOUND,
  * without setting e, if the spool is empty. */
-int spool_next(const struct spool *s, struct delta_head *head, int *fd, struct err *e);
+int spool_open_oldest_delta(const struct spool *s, struct delta_head *head, int *fd, struct err *e);
 /* Deletes a file that the other site has stored. */
-void spool_remove_sent(const struct spool *s, const struct delta_head *head);
+void spool_remove_sent_delta(const struct spool *s, const struct delta_head *head);
 /* Deletes all spooled files. */
-void spool_drop(const struct spool *s);
+void spool_delete_all_deltas(const struct spool *s);
 /* Returns the total size of the spooled files. */
 uint64_t spool_pending_bytes(const struct spool *s);
 

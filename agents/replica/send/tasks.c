@@ -10,7 +10,7 @@
 
 #include "common/rc.h"
 
-int tasks_begin(struct tasks *t, struct err *e)
+int tasks_init_table(struct tasks *t, struct err *e)
 {
     t->task =
         mmap(NULL, TASKS_MAX * sizeof *t->task, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -22,7 +22,7 @@ int tasks_begin(struct tasks *t, struct err *e)
     return RC_OK;
 }
 
-struct task *tasks_new(struct tasks *t, enum task_kind kind)
+struct task *tasks_allocate_slot(struct tasks *t, enum task_kind kind)
 {
     unsigned connections = 0;
     struct task *unused = NULL;
@@ -39,14 +39,14 @@ struct task *tasks_new(struct tasks *t, enum task_kind kind)
     return unused;
 }
 
-void task_alive(void)
+void task_reset_hang_timer(void)
 {
     (void)alarm(TASK_SILENT_S);
 }
 
 /* Makes the child die with its parent, and unblocks the signals that the replicator's loop reads from a
  * signalfd. */
-static void become_task(pid_t parent)
+static void init_task_child_process(pid_t parent)
 {
     sigset_t none;
 
@@ -56,17 +56,17 @@ static void become_task(pid_t parent)
     }
     (void)sigemptyset(&none);
     (void)sigprocmask(SIG_SETMASK, &none, NULL);
-    task_alive();
+    task_reset_hang_timer();
 }
 
-int tasks_run(struct task *t, int (*work)(struct task *t, void *ctx), void *ctx, struct err *e)
+int tasks_run_in_child(struct task *t, int (*work)(struct task *t, void *ctx), void *ctx, struct err *e)
 {
     pid_t parent = getpid(), pid;
 
     t->rc = RC_FAILED; /* in case the child dies without a result */
     pid = fork();
     if (pid == 0) {
-        become_task(parent);
+        init_task_child_process(parent);
         t->rc = work(t, ctx);
         _exit(0);
     }

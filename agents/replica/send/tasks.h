@@ -38,16 +38,16 @@ struct tasks {
     struct task *task; /* TASKS_MAX entries, in shared memory */
 };
 
-int tasks_begin(struct tasks *t, struct err *e);
+int tasks_init_table(struct tasks *t, struct err *e);
 /* Allocates a task of this kind. Returns NULL if the limit is reached. */
-struct task *tasks_new(struct tasks *t, enum task_kind kind);
+struct task *tasks_allocate_slot(struct tasks *t, enum task_kind kind);
 /* Runs `work` in a child process, which stores the result in t->rc. If that cannot be started, frees the
  * task. */
-int tasks_run(struct task *t, int (*work)(struct task *t, void *ctx), void *ctx, struct err *e);
+int tasks_run_in_child(struct task *t, int (*work)(struct task *t, void *ctx), void *ctx, struct err *e);
 /* Returns a task that has finished, or NULL. The caller frees it by setting kind to TASK_NONE. */
 struct task *tasks_next_finished(struct tasks *t);
 /* Signals progress from within a task (see struct sender). Without that, the task is killed after
  * TASK_SILENT_S. */
-void task_alive(void);
+void task_reset_hang_timer(void);
 
 #endif

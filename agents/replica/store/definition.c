@@ -11,7 +11,7 @@
 #define X(text) ((const xmlChar *)(text))
 
 /* Replaces the interface's network or bridge with its name at this site. */
-static void rename_network(xmlNode *card, struct json_object *networks)
+static void map_nic_network_to_local_name(xmlNode *card, struct json_object *networks)
 {
     static const char *const names[] = {"network", "bridge", "dev"};
     xmlNode *source = xml_child(card, "source", true);
@@ -44,20 +44,20 @@ static void isolate_nic(xmlNode *card, const char *network)
     (void)xmlSetProp(xmlNewChild(card, NULL, X("source"), NULL), X("network"), X(network));
 }
 
-static void adapt_nics(xmlNode *devices, struct json_object *networks, bool test, const char *network)
+static void adapt_nics_to_site(xmlNode *devices, struct json_object *networks, bool test, const char *network)
 {
     for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
         if (n->type != XML_ELEMENT_NODE || strcmp((const char *)n->name, "interface") != 0) {
             continue;
         }
-        rename_network(n, networks);
+        map_nic_network_to_local_name(n, networks);
         if (test) {
             isolate_nic(n, network);
         }
     }
 }
 
-char *adapt_serialize(xmlDoc *doc, struct err *err)
+char *serialize_domain_xml(xmlDoc *doc, struct err *err)
 {
     xmlBuffer *text = xmlBufferCreate();
     char *out = NULL;
@@ -109,8 +109,8 @@ static void detach_console_files(xmlNode *devices)
     }
 }
 
-char *adapt_definition(const char *xml, struct json_object *networks, bool test, const char *network,
-                       struct err *err)
+char *adapt_definition_to_site(const char *xml, struct json_object *networks, bool test, const char *network,
+                               struct err *err)
 {
     xmlDoc *doc = xml_read(xml, strlen(xml), "the VM's definition", err);
     xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL;
@@ -120,12 +120,12 @@ char *adapt_definition(const char *xml, struct json_object *networks, bool test,
         xmlFreeDoc(doc);
         return NULL;
     }
-    adapt_nics(xml_child(root, "devices", true), networks, test, network);
+    adapt_nics_to_site(xml_child(root, "devices", true), networks, test, network);
     if (test) {
         detach_console_files(xml_child(root, "devices", true));
         drop_uuid(root);
     }
-    out = adapt_serialize(doc, err);
+    out = serialize_domain_xml(doc, err);
     xmlFreeDoc(doc);
     return out;
 }
@@ -148,7 +148,7 @@ static void disconnect_nic(xmlNode *card)
     (void)xmlSetProp(xmlNewChild(card, NULL, X("link"), NULL), X("state"), X("down"));
 }
 
-char *adapt_for_boot_test(const char *xml, const char *console, struct err *err)
+char *adapt_definition_for_boot_test(const char *xml, const char *console, struct err *err)
 {
     xmlDoc *doc = xml_read(xml, strlen(xml), "the VM's definition", err);
     xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL,
@@ -173,7 +173,7 @@ char *adapt_for_boot_test(const char *xml, const char *console, struct err *err)
     (void)xmlSetProp(serial, X("type"), X("file"));
     (void)xmlSetProp(xmlNewChild(serial, NULL, X("source"), NULL), X("path"), X(console));
     drop_uuid(root);
-    out = adapt_serialize(doc, err);
+    out = serialize_domain_xml(doc, err);
     xmlFreeDoc(doc);
     return out;
 }
@@ -247,7 +247,7 @@ static bool attribute_is_one_of(const xmlNode *n, const char *name, word_list *l
 /* ---- firmware ---- */
 
 /* Files from packages are the same at each site, and are not secret. */
-static bool is_from_package(const char *path)
+static bool is_under_usr_share(const char *path)
 {
     return strncmp(path, "/usr/share/", strlen("/usr/share/")) == 0 && strstr(path, "..") == NULL;
 }
@@ -263,7 +263,7 @@ static void sanitize_os(xmlNode *os)
         xmlNode *n = xml_child(os, *f, true);
         xmlChar *path = n != NULL ? xmlNodeGetContent(n) : NULL;
 
-        if (path != NULL && path[0] != '\0' && !is_from_package((const char *)path)) {
+        if (path != NULL && path[0] != '\0' && !is_under_usr_share((const char *)path)) {
             xml_remove_element(n);
         }
         xmlFree(path);
@@ -272,7 +272,7 @@ static void sanitize_os(xmlNode *os)
     if (nvram != NULL) { /* the path refers to a file at the source site */
         xml_remove_element(nvram);
     }
-    if (is_from_package(template)) {
+    if (is_under_usr_share(template)) {
         (void)xmlSetProp(xmlNewChild(os, NULL, X("nvram"), NULL), X("template"), X(template));
     }
 }

@@ -12,17 +12,17 @@
  * copy (H3): it has no UUID, its serial ports write to no file, and its interfaces are disconnected, or
  * attached to `network` if that is not "". Returns the new XML, owned by the caller, or NULL with err set.
  */
-char *adapt_definition(const char *xml, struct json_object *networks, bool test, const char *network,
-                       struct err *err);
+char *adapt_definition_to_site(const char *xml, struct json_object *networks, bool test, const char *network,
+                               struct err *err);
 
 /*
- * Like adapt_definition(), for a boot test. The interfaces are disconnected and need none of this site's
- * networks. The first serial port writes to the file `console`.
+ * Like adapt_definition_to_site(), for a boot test. The interfaces are disconnected and need none of this
+ * site's networks. The first serial port writes to the file `console`.
  */
-char *adapt_for_boot_test(const char *xml, const char *console, struct err *err);
+char *adapt_definition_for_boot_test(const char *xml, const char *console, struct err *err);
 
 struct _xmlDoc;
 /* Serializes a modified definition. The caller owns the result. */
-char *adapt_serialize(struct _xmlDoc *doc, struct err *err);
+char *serialize_domain_xml(struct _xmlDoc *doc, struct err *err);
 
 #endif

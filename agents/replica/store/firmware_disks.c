@@ -28,7 +28,7 @@ static const struct {
     {"tpm1", "tpm/tpm-00.permall"},
 };
 
-const char *firmware_disk_file(const char *name)
+const char *firmware_disk_state_file_name(const char *name)
 {
     for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
         if (strcmp(known[i].name, name) == 0) {
@@ -57,15 +57,15 @@ static int add_firmware_file(struct firmware_disks *f, const char *name, const c
     return rc == RC_NOT_FOUND ? RC_OK : rc; /* the VM has not started yet, or needs no such file */
 }
 
-static int add_tpm(struct firmware_disks *f, const struct domain *d, struct err *e)
+static int add_tpm_state_file(struct firmware_disks *f, const struct domain *d, struct err *e)
 {
     char folder[FIRMWARE_PATH_SIZE], path[FIRMWARE_PATH_SIZE + 32];
     bool is2;
 
-    if (firmware_tpm(d) == NULL || !firmware_tpm_state_path(d, folder)) {
+    if (firmware_find_emulated_tpm(d) == NULL || !firmware_tpm_state_path(d, folder)) {
         return RC_OK;
     }
-    is2 = firmware_is_tpm2(firmware_tpm(d));
+    is2 = firmware_is_tpm2(firmware_find_emulated_tpm(d));
     (void)snprintf(path, sizeof path, "%s/%s", folder, is2 ? "tpm2-00.permall" : "tpm-00.permall");
     return add_firmware_file(f, is2 ? "tpm2" : "tpm1", path, e);
 }
@@ -79,7 +79,7 @@ int firmware_disks_read(struct firmware_disks *f, const char *definition, struct
     if (rc == RC_OK && firmware_variables_path(&d)[0] == '/') {
         rc = add_firmware_file(f, "uefi", firmware_variables_path(&d), e);
     }
-    return rc == RC_OK ? add_tpm(f, &d, e) : rc;
+    return rc == RC_OK ? add_tpm_state_file(f, &d, e) : rc;
 }
 
 void firmware_disks_fini(struct firmware_disks *f)
@@ -144,7 +144,7 @@ static int firmware_disk_unpack(const char *image, const char *path, struct err 
     "start.\n"
 
 /* Renames an outdated file to NAME.old, as the agents do. */
-static void rename_to_old(const char *folder, const char *name)
+static void rename_with_old_suffix(const char *folder, const char *name)
 {
     char path[PATH], old[PATH + 4];
 
@@ -166,14 +166,14 @@ int store_restore_firmware(const struct placed_disk *disk, unsigned disks, const
                            const char *volume_dir, struct err *e)
 {
     char folder[FIRMWARE_PATH_SIZE], path[PATH];
-    unsigned wanted = firmware_has_variables(d) + (firmware_tpm(d) != NULL), found = 0;
+    unsigned wanted = firmware_has_uefi_variables(d) + (firmware_find_emulated_tpm(d) != NULL), found = 0;
     int rc = RC_OK;
 
     if (wanted == 0 || !firmware_choose_dir(d, d->name, d->uuid, volume_dir, folder)) {
         return RC_OK;
     }
     for (unsigned i = 0; i < disks && rc == RC_OK; i++) {
-        const char *file = firmware_disk_file(disk[i].name);
+        const char *file = firmware_disk_state_file_name(disk[i].name);
 
         if (file == NULL) {
             continue;
@@ -181,13 +181,13 @@ int store_restore_firmware(const struct placed_disk *disk, unsigned disks, const
         (void)snprintf(path, sizeof path, "%s/tpm", folder);
         rc = files_mkdirs(folder, 0711, e);
         rc = rc == RC_OK && strncmp(file, "tpm/", 4) == 0 ? files_mkdirs(path, 0700, e) : rc;
-        rename_to_old(folder, file);
+        rename_with_old_suffix(folder, file);
         (void)snprintf(path, sizeof path, "%s/%s", folder, file);
         rc = rc == RC_OK ? firmware_disk_unpack(disk[i].path, path, e) : rc;
         found++;
     }
     if (rc == RC_OK && found > 0) {
-        rename_to_old(folder, "snapshots"); /* they belong to the VM's former disks */
+        rename_with_old_suffix(folder, "snapshots"); /* they belong to the VM's former disks */
         rc = found < wanted ? allow_new_firmware_files(folder, e) : files_sync_folder(folder, e);
     }
     return rc;
@@ -209,7 +209,7 @@ static void delete_directory(const char *folder)
     (void)rmdir(folder);
 }
 
-void copy_firmware_delete(struct json_object *disks)
+void delete_test_copy_firmware(struct json_object *disks)
 {
     size_t n = list_length(disks);
     char folder[FIRMWARE_PATH_SIZE], tpm[FIRMWARE_PATH_SIZE + sizeof FIRMWARE_TPM];

@@ -33,7 +33,7 @@ void firmware_disks_fini(struct firmware_disks *f);
 
 /* Returns the file that a firmware disk is restored to, relative to the VM's firmware directory. Returns
  * NULL for an ordinary disk. */
-const char *firmware_disk_file(const char *name);
+const char *firmware_disk_state_file_name(const char *name);
 
 /* ---- test copies ---- */
 
@@ -41,6 +41,6 @@ const char *firmware_disk_file(const char *name);
 
 /* Deletes a removed test VM's firmware state. `disks` is its disk list from `vm show`, or NULL. Errors are
  * ignored, because they leave only small files. */
-void copy_firmware_delete(struct json_object *disks);
+void delete_test_copy_firmware(struct json_object *disks);
 
 #endif

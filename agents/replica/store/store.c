@@ -34,9 +34,10 @@ void store_site_dir(const char *folder, char out[STORE_PATH])
     (void)snprintf(out, STORE_PATH, "%.*s", end != NULL ? (int)(end - folder) : 0, folder);
 }
 
-void store_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
+void store_format_file_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
 {
-    int n = snprintf(out, STORE_PATH, "%s/", s->folder); /* always fits: init_from_path() limits the length */
+    int n = snprintf(out, STORE_PATH, "%s/",
+                     s->folder); /* always fits: init_store_from_path() limits the length */
     va_list ap;
 
     va_start(ap, fmt);
@@ -46,10 +47,10 @@ void store_path(const struct store *s, char out[STORE_PATH], const char *fmt, ..
 
 void store_image_path(const struct store *s, const struct layer_disk *d, char out[STORE_PATH])
 {
-    store_path(s, out, "%s.%u.qcow2", d->name, d->image);
+    store_format_file_path(s, out, "%s.%u.qcow2", d->name, d->image);
 }
 
-bool store_is_first_of_hour(int64_t before_ms, int64_t time_ms)
+bool store_times_in_different_hours(int64_t before_ms, int64_t time_ms)
 {
     return before_ms / HOUR_MS != time_ms / HOUR_MS; /* != also works if the clock was set back */
 }
@@ -82,7 +83,7 @@ struct layer *store_unfinished_layer(const struct store *s)
     return top != NULL && top->at.point == 0 ? top : NULL;
 }
 
-struct layer *store_layer(const struct store *s, uint64_t point)
+struct layer *store_find_layer_for_point(const struct store *s, uint64_t point)
 {
     for (unsigned i = s->has->layers; i-- > 0;) {
         struct layer *l = s->has->layer[i];
@@ -94,7 +95,7 @@ struct layer *store_layer(const struct store *s, uint64_t point)
     return NULL;
 }
 
-const char *store_xml_at(const struct store *s, const struct layer *l)
+const char *store_domain_xml_for_layer(const struct store *s, const struct layer *l)
 {
     const char *xml = NULL;
 
@@ -107,7 +108,7 @@ const char *store_xml_at(const struct store *s, const struct layer *l)
     return xml;
 }
 
-static void add_point(struct store *s, const struct store_point *p)
+static void append_recovery_point(struct store *s, const struct store_point *p)
 {
     if (s->points == STORE_POINTS_MAX) {
         s->points--;
@@ -116,10 +117,10 @@ static void add_point(struct store *s, const struct store_point *p)
     s->point[s->points++] = *p;
 }
 
-void store_update_points(struct store *s)
+void store_rebuild_recovery_point_list(struct store *s)
 {
     const struct store_index *h = s->has;
-    const struct layer *newest = store_layer(s, 0), *unfinished = store_unfinished_layer(s);
+    const struct layer *newest = store_find_layer_for_point(s, 0), *unfinished = store_unfinished_layer(s);
     struct store_point last = newest != NULL ? newest->at : (struct store_point){.point = 0};
 
     s->points = 0;
@@ -127,14 +128,14 @@ void store_update_points(struct store *s)
     s->parts = unfinished != NULL ? unfinished->parts : 0;
     for (unsigned i = 0; i < h->layers; i++) {
         if (h->layer[i]->at.kept && h->layer[i] != newest) {
-            add_point(s, &h->layer[i]->at);
+            append_recovery_point(s, &h->layer[i]->at);
         }
     }
     for (unsigned i = 0; i < h->waitings; i++) {
         const struct pending_delta *w = &h->waiting[i];
 
         if (w->last && last.kept) {
-            add_point(s, &last);
+            append_recovery_point(s, &last);
         }
         last = w->last ? (struct store_point){w->point, w->time_ms, w->quiesced, false} : last;
         s->coming = w->last ? 0 : w->point;
@@ -146,22 +147,22 @@ void store_update_points(struct store *s)
         last = h->own->at;
     }
     if (last.point != 0) {
-        add_point(s, &last);
+        append_recovery_point(s, &last);
     }
 }
 
 /* ---- pending deltas ---- */
 
-static bool is_applied(const struct store *s, const struct pending_delta *w)
+static bool is_delta_applied(const struct store *s, const struct pending_delta *w)
 {
-    const struct layer *newest = store_layer(s, 0), *unfinished = store_unfinished_layer(s);
+    const struct layer *newest = store_find_layer_for_point(s, 0), *unfinished = store_unfinished_layer(s);
 
     return (newest != NULL && w->point <= newest->at.point) ||
            (unfinished != NULL && (w->point < unfinished->coming ||
                                    (w->point == unfinished->coming && w->part < unfinished->parts)));
 }
 
-static bool read_head(const struct store *s, const char *name, struct pending_delta *w)
+static bool read_pending_delta_header(const struct store *s, const char *name, struct pending_delta *w)
 {
     static struct delta_head head;
     AUTO_DELTA struct delta_reader *r = NULL;
@@ -169,9 +170,9 @@ static bool read_head(const struct store *s, const char *name, struct pending_de
     bool sound = false;
     AUTO_CLOSE int fd = -1;
 
-    store_path(s, path, "%s", name);
+    store_format_file_path(s, path, "%s", name);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    if (fd >= 0 && delta_open(&r, fd, &head, NULL) == RC_OK) {
+    if (fd >= 0 && delta_open_reader(&r, fd, &head, NULL) == RC_OK) {
         sound = head.point == w->point && head.part == w->part;
         w->base = head.base;
         w->last = head.last;
@@ -204,7 +205,8 @@ static int list_pending_deltas(struct store *s, struct err *e)
 
         if (sscanf(f->d_name, "%" SCNu64 ".%" SCNu32 ".%" SCNu64 ".delta%n", &w.point, &w.part, &w.bytes,
                    &end) == 3 &&
-            end > 0 && f->d_name[end] == '\0' && !is_applied(s, &w) && read_head(s, f->d_name, &w)) {
+            end > 0 && f->d_name[end] == '\0' && !is_delta_applied(s, &w) &&
+            read_pending_delta_header(s, f->d_name, &w)) {
             h->waiting[h->waitings++] = w;
         }
     }
@@ -214,9 +216,9 @@ static int list_pending_deltas(struct store *s, struct err *e)
 
 /* ---- deleting unused files ---- */
 
-static bool has_image(const struct layer *l, const char *disk, uint32_t image)
+static bool layer_has_disk_image(const struct layer *l, const char *disk, uint32_t image)
 {
-    const struct layer_disk *d = layer_find(l, disk);
+    const struct layer_disk *d = layer_find_disk(l, disk);
 
     return d != NULL && d->image == image;
 }
@@ -231,15 +233,15 @@ static bool is_file_needed(const struct store *s, const char *name)
 
     if (sscanf(name, "%31[^.].%" SCNu32 ".qcow2%n", disk, &image, &end) == 2 && end > 0 && !name[end]) {
         for (unsigned i = 0; i < h->layers; i++) {
-            if (has_image(h->layer[i], disk, image)) {
+            if (layer_has_disk_image(h->layer[i], disk, image)) {
                 return true;
             }
         }
-        return has_image(h->own, disk, image);
+        return layer_has_disk_image(h->own, disk, image);
     }
     end = 0;
     if (sscanf(name, "%" SCNu64 ".%" SCNu32 ".%*u.delta%n", &w.point, &w.part, &end) == 2 && end > 0) {
-        return !is_applied(s, &w);
+        return !is_delta_applied(s, &w);
     }
     end = 0;
     if (sscanf(name, "%" SCNu64 ".%" SCNu32 ".part%n", &w.point, &w.part, &end) == 2 && end > 0) {
@@ -251,7 +253,7 @@ static bool is_file_needed(const struct store *s, const char *name)
     return true;
 }
 
-void store_delete_unused(struct store *s)
+void store_delete_unused_files(struct store *s)
 {
     AUTO_CLOSEDIR DIR *d = opendir(s->folder);
     const struct dirent *f;
@@ -259,7 +261,7 @@ void store_delete_unused(struct store *s)
 
     while (d != NULL && (f = readdir(d)) != NULL) {
         if (!is_file_needed(s, f->d_name)) {
-            store_path(s, path, "%s", f->d_name);
+            store_format_file_path(s, path, "%s", f->d_name);
             (void)unlink(path); /* on failure, the next sweep retries */
         }
     }
@@ -277,7 +279,7 @@ void layer_free(struct layer *l)
     }
 }
 
-const struct layer_disk *layer_find(const struct layer *l, const char *disk)
+const struct layer_disk *layer_find_disk(const struct layer *l, const char *disk)
 {
     for (unsigned i = 0; l != NULL && i < l->disks; i++) {
         if (strcmp(l->disk[i].name, disk) == 0) {
@@ -314,7 +316,7 @@ static struct json_object *get_list_member(struct json_object *o, const char *na
     return v;
 }
 
-static bool read_disks(struct layer *l, struct json_object *o)
+static bool parse_layer_disks(struct layer *l, struct json_object *o)
 {
     size_t n;
     struct json_object *all = get_list_member(o, "disks", &n);
@@ -325,7 +327,7 @@ static bool read_disks(struct layer *l, struct json_object *o)
     for (size_t i = 0; i < n; i++) {
         struct json_object *d = json_object_array_get_idx(all, i);
         struct layer_disk *to = &l->disk[l->disks++];
-        const char *name = message_text(d, "name");
+        const char *name = message_get_text(d, "name");
 
         if (*name == '\0' || strchr(name, '/') != NULL || strlen(name) >= sizeof to->name) {
             return false;
@@ -338,10 +340,10 @@ static bool read_disks(struct layer *l, struct json_object *o)
     return true;
 }
 
-static struct layer *read_layer(struct json_object *o)
+static struct layer *parse_layer(struct json_object *o)
 {
     struct layer *l = calloc(1, sizeof *l);
-    const char *xml = message_text(o, "xml");
+    const char *xml = message_get_text(o, "xml");
 
     if (l == NULL) {
         return NULL;
@@ -353,21 +355,21 @@ static struct layer *read_layer(struct json_object *o)
     l->coming = get_uint_member(o, "coming");
     l->parts = (uint32_t)get_uint_member(o, "parts");
     l->xml = *xml ? strdup(xml) : NULL;
-    if (!read_disks(l, o) || (*xml && l->xml == NULL)) {
+    if (!parse_layer_disks(l, o) || (*xml && l->xml == NULL)) {
         layer_free(l);
         return NULL;
     }
     return l;
 }
 
-static bool read_tests(struct store_index *h, struct json_object *doc, unsigned *tests)
+static bool parse_test_copies(struct store_index *h, struct json_object *doc, unsigned *tests)
 {
     size_t n;
     struct json_object *all = get_list_member(doc, "tests", &n);
 
     for (size_t i = 0; i < n && n <= STORE_TESTS_MAX; i++) {
         struct json_object *t = json_object_array_get_idx(all, i);
-        const char *folder = message_text(t, "folder");
+        const char *folder = message_get_text(t, "folder");
 
         if (strlen(folder) >= STORE_PATH) {
             return false;
@@ -381,14 +383,14 @@ static bool read_tests(struct store_index *h, struct json_object *doc, unsigned 
 
 static void read_failover_state(struct store *s, struct json_object *doc)
 {
-    const char *wanted = message_text(doc, "wanted");
+    const char *wanted = message_get_text(doc, "wanted");
 
     s->wanted = strcmp(wanted, "given") == 0 ? WANTED_GIVEN : *wanted != '\0' ? WANTED : WANTED_NOT;
     s->wish = get_uint_member(doc, "wish");
     s->ran = get_bool(doc, "ran");
     s->still_ms = (int64_t)get_uint_member(doc, "still_ms");
-    (void)snprintf(s->memory, sizeof s->memory, "%s", message_text(doc, "memory"));
-    (void)snprintf(s->terms.priority, sizeof s->terms.priority, "%s", message_text(doc, "priority"));
+    (void)snprintf(s->memory, sizeof s->memory, "%s", message_get_text(doc, "memory"));
+    (void)snprintf(s->terms.priority, sizeof s->terms.priority, "%s", message_get_text(doc, "priority"));
     s->terms.every_ms = (uint32_t)get_uint_member(doc, "every_ms");
     s->terms.limit = get_uint_member(doc, "limit");
 }
@@ -403,30 +405,30 @@ static bool parse_index(struct store *s, struct json_object *doc)
     if (n > STORE_LAYERS_MAX || get_uint_member(doc, "version") == 0) {
         return false;
     }
-    s->state = strcmp(message_text(doc, "state"), "taken-over") == 0 ? STORE_TAKEN_OVER : STORE_RECEIVING;
+    s->state = strcmp(message_get_text(doc, "state"), "taken-over") == 0 ? STORE_TAKEN_OVER : STORE_RECEIVING;
     s->keep = (uint32_t)get_uint_member(doc, "keep");
     read_failover_state(s, doc);
     h->image = (uint32_t)get_uint_member(doc, "image");
     for (size_t i = 0; i < n; i++) {
-        h->layer[i] = read_layer(json_object_array_get_idx(layers, i));
+        h->layer[i] = parse_layer(json_object_array_get_idx(layers, i));
         if (h->layer[i] == NULL) {
             return false;
         }
         h->layers++;
     }
-    h->own = own != NULL ? read_layer(own) : NULL;
-    return (own == NULL) == (h->own == NULL) && read_tests(h, doc, &s->tests);
+    h->own = own != NULL ? parse_layer(own) : NULL;
+    return (own == NULL) == (h->own == NULL) && parse_test_copies(h, doc, &s->tests);
 }
 
 /* Returns RC_NOT_FOUND if replica.json does not exist. */
-static int store_load(struct store *s, struct err *e)
+static int load_replica_index(struct store *s, struct err *e)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     AUTO_JSON struct json_object *doc = NULL;
     char path[STORE_PATH];
     int rc;
 
-    store_path(s, path, "replica.json");
+    store_format_file_path(s, path, "replica.json");
     rc = files_read(path, DOC_MAX, &b, e);
     if (rc == RC_OK) {
         doc = json_tokener_parse((const char *)b.data);
@@ -443,7 +445,7 @@ static int store_load(struct store *s, struct err *e)
     return rc;
 }
 
-void store_reload(struct store *s)
+void store_reload_index(struct store *s)
 {
     struct store_index *h = s->has;
 
@@ -452,8 +454,8 @@ void store_reload(struct store *s)
     }
     layer_free(h->own);
     h->own = NULL;
-    h->lost = store_load(s, NULL) != RC_OK;
-    store_update_points(s);
+    h->lost = load_replica_index(s, NULL) != RC_OK;
+    store_rebuild_recovery_point_list(s);
 }
 
 /* ---- writing replica.json ---- */
@@ -470,7 +472,7 @@ static void put_if_true(struct json_object *o, const char *name, bool is)
     }
 }
 
-static struct json_object *write_layer(const struct layer *l)
+static struct json_object *serialize_layer(const struct layer *l)
 {
     struct json_object *o = json_object_new_object(), *disks = json_object_new_array();
 
@@ -526,11 +528,11 @@ static struct json_object *serialize_index(const struct store *s)
     write_failover_state(s, doc);
     put_number(doc, "image", h->image);
     for (unsigned i = 0; i < h->layers; i++) {
-        append_json(layers, write_layer(h->layer[i]));
+        append_json(layers, serialize_layer(h->layer[i]));
     }
     put_json(doc, "layers", layers);
     if (h->own != NULL) {
-        put_json(doc, "own", write_layer(h->own));
+        put_json(doc, "own", serialize_layer(h->own));
     }
     for (unsigned i = 0; i < s->tests; i++) {
         struct json_object *t = json_object_new_object();
@@ -543,13 +545,13 @@ static struct json_object *serialize_index(const struct store *s)
     return doc;
 }
 
-int store_save(struct store *s, struct err *e)
+int store_save_index(struct store *s, struct err *e)
 {
     AUTO_JSON struct json_object *doc = serialize_index(s);
     const char *text_of = json_object_to_json_string_ext(doc, JSON_C_TO_STRING_PRETTY);
     char path[STORE_PATH];
 
-    store_path(s, path, "replica.json");
+    store_format_file_path(s, path, "replica.json");
     return text_of != NULL ? files_replace(path, text_of, strlen(text_of), 0600, e)
                            : err_set(e, RC_NO_MEMORY, "out of memory");
 }
@@ -557,7 +559,7 @@ int store_save(struct store *s, struct err *e)
 /* ---- opening ---- */
 
 /* Initializes the store from its path, which must have the form …/SITE/NAME-UUID. */
-static int init_from_path(struct store *s, const char *folder, struct err *e)
+static int init_store_from_path(struct store *s, const char *folder, struct err *e)
 {
     const char *name = strrchr(folder, '/'), *site = name;
     size_t len = name != NULL ? strlen(name + 1) : 0;
@@ -587,11 +589,11 @@ static int init_from_path(struct store *s, const char *folder, struct err *e)
 
 static int load_store_dir(struct store *s, struct err *e)
 {
-    int rc = store_load(s, e);
+    int rc = load_replica_index(s, e);
 
     rc = rc == RC_OK ? list_pending_deltas(s, e) : rc;
     if (rc == RC_OK) {
-        store_update_points(s);
+        store_rebuild_recovery_point_list(s);
     }
     return rc;
 }
@@ -600,7 +602,7 @@ static int load_store_dir(struct store *s, struct err *e)
  * Child programs that work on the images inherit the lock. If this process is killed, the lock therefore
  * stays held until they have exited.
  */
-static int take_lock(struct store *s, struct err *e)
+static int take_store_lock(struct store *s, struct err *e)
 {
     int fd = lock_take(s->folder, "store", BUSY_MS, e);
 
@@ -615,7 +617,7 @@ static int take_lock(struct store *s, struct err *e)
 int store_open(struct store *s, const char *folder, bool make, struct err *e)
 {
     char there[STORE_PATH];
-    int rc = init_from_path(s, folder, e);
+    int rc = init_store_from_path(s, folder, e);
 
     if (rc == RC_OK && store_find_moved_dir(folder, there)) {
         store_close(s);
@@ -626,14 +628,14 @@ int store_open(struct store *s, const char *folder, bool make, struct err *e)
         rc = err_set(e, RC_NOT_FOUND, "no replica of VM '%s' from site '%s' was found", s->name, s->site);
     }
     rc = rc == RC_OK ? files_mkdirs(folder, STORE_FOLDER_MODE, e) : rc;
-    rc = rc == RC_OK ? take_lock(s, e) : rc;
+    rc = rc == RC_OK ? take_store_lock(s, e) : rc;
     if (rc == RC_OK && store_find_moved_dir(folder, there)) { /* moved while we waited for the lock */
         store_close(s);
         return store_open(s, there, make, e);
     }
     rc = rc == RC_OK ? load_store_dir(s, e) : rc;
     if (rc == RC_NOT_FOUND && make) {
-        rc = store_save(s, e);
+        rc = store_save_index(s, e);
         rc = rc == RC_OK ? files_sync_folder(folder, e) : rc;
     }
     if (rc != RC_OK) {
@@ -645,7 +647,7 @@ int store_open(struct store *s, const char *folder, bool make, struct err *e)
 int store_open_readonly(struct store *s, const char *folder, struct err *e)
 {
     char there[STORE_PATH];
-    int rc = init_from_path(s, store_find_moved_dir(folder, there) ? there : folder, e);
+    int rc = init_store_from_path(s, store_find_moved_dir(folder, there) ? there : folder, e);
 
     rc = rc == RC_OK ? load_store_dir(s, e) : rc;
     if (rc != RC_OK) {
@@ -674,7 +676,7 @@ void store_close(struct store *s)
 /* ---- finding a replica's directory ---- */
 
 /* Finds the directory entry whose name ends with the UUID. */
-static bool find_entry(const char *folder, const char *uuid, char out[256])
+static bool find_dir_entry_by_uuid(const char *folder, const char *uuid, char out[256])
 {
     AUTO_CLOSEDIR DIR *d = opendir(folder);
     const struct dirent *f;
@@ -691,22 +693,23 @@ static bool find_entry(const char *folder, const char *uuid, char out[256])
     return found;
 }
 
-int store_find_dir_in(const char *above, const char *name, const char *uuid, char out[4096], struct err *e)
+int store_find_vm_dir_in_parent(const char *above, const char *name, const char *uuid, char out[4096],
+                                struct err *e)
 {
     char last[256];
 
     if (strlen(above) > 3800) {
         return err_set(e, RC_BAD_INPUT, "directory path '%.200s…' is too long", above);
     }
-    if (!find_entry(above, uuid, last)) {
+    if (!find_dir_entry_by_uuid(above, uuid, last)) {
         (void)snprintf(last, sizeof last, "%s-%s", name, uuid);
     }
     (void)snprintf(out, 4096, "%s/%s", above, last);
     return RC_OK;
 }
 
-int store_find_dir(const char *volume, const char *site, const char *name, const char *uuid, char out[4096],
-                   struct err *e)
+int store_find_replica_dir(const char *volume, const char *site, const char *name, const char *uuid,
+                           char out[4096], struct err *e)
 {
     char folder[3800];
 
@@ -719,5 +722,5 @@ int store_find_dir(const char *volume, const char *site, const char *name, const
     if (snprintf(folder, sizeof folder, "%s/replicas/%s", volume, site) >= (int)sizeof folder) {
         return err_set(e, RC_BAD_INPUT, "volume path '%.200s…' is too long to hold replicas", volume);
     }
-    return store_find_dir_in(folder, name, uuid, out, e);
+    return store_find_vm_dir_in_parent(folder, name, uuid, out, e);
 }

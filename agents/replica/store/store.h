@@ -60,8 +60,8 @@ struct store {
     unsigned points;
     /*
      * The points that the next delta may build on, or 0. `newest` is the newest complete point. `coming`
-     * is an incomplete point, of which the first `parts` parts have arrived. If it exists, store_sums()
-     * describes it.
+     * is an incomplete point, of which the first `parts` parts have arrived. If it exists,
+     * store_compute_block_checksums() describes it.
      */
     uint64_t newest, coming;
     uint32_t parts;
@@ -96,48 +96,50 @@ void store_close(struct store *s);
  * `path`, and then calls store_commit_delta(). If *at equals `bytes`, nothing is missing. Returns RC_REFUSED
  * if the delta has the wrong base, space is short, or the VM has failed over.
  */
-int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, uint64_t bytes,
-                char path[4096], uint64_t *at, struct err *e);
+int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base, uint32_t part, uint64_t bytes,
+                               char path[4096], uint64_t *at, struct err *e);
 /* Validates a completely received delta, syncs it and gives it its final name. The last part creates the
  * point. After an error, the file is deleted. RC_BAD_INPUT means that it was damaged and may be offered
  * again. */
 int store_commit_delta(struct store *s, uint64_t point, uint32_t part, struct err *e);
 #define STORE_DUE_BYTES (64ull << 20)
-/* True if store_apply() should run, because enough deltas are pending or one of them is a recovery point. */
-bool store_is_apply_due(const struct store *s);
+/* True if store_apply_deltas_and_prune() should run, because enough deltas are pending or one of them is a
+ * recovery point. */
+bool store_should_apply_deltas(const struct store *s);
 /* Applies the pending deltas, and creates and expires recovery points. Safe to repeat after a crash. */
-int store_apply(struct store *s, struct err *e);
+int store_apply_deltas_and_prune(struct store *s, struct err *e);
 /* True if the point at time_ms is the first of its hour, and so becomes a recovery point. The source also
  * calls this, to decide when to freeze the guest. */
-bool store_is_first_of_hour(int64_t before_ms, int64_t time_ms);
+bool store_times_in_different_hours(int64_t before_ms, int64_t time_ms);
 
 /*
  * Seeds the replica from an offline copy of a disk: a raw file, a device or a qcow2 image. The copy may be
  * old or inconsistent, because the first replication compares it and sends the differences. Returns
  * RC_REFUSED if the replica is already complete.
  */
-int store_seed(struct store *s, const char *disk, const char *file, struct err *e);
+int store_seed_disk_from_file(struct store *s, const char *disk, const char *file, struct err *e);
 /*
- * Like store_seed(), for a block device or URL from one of this cluster's definitions, whose format can be
- * trusted (H3). Needs free space for the disk's full size. With a NULL format, behaves as store_seed().
+ * Like store_seed_disk_from_file(), for a block device or URL from one of this cluster's definitions, whose
+ * format can be trusted (H3). Needs free space for the disk's full size. With a NULL format, behaves as
+ * store_seed_disk_from_file().
  */
-int store_seed_trusted(struct store *s, const char *disk, const char *file, const char *format,
-                       struct err *e);
+int store_seed_disk_from_trusted_file(struct store *s, const char *disk, const char *file, const char *format,
+                                      struct err *e);
 /* True if the replica has an image for this disk, even an incomplete one. */
 bool store_has_disk(const struct store *s, const char *disk);
 
 /*
- * store_sums() computes the checksums of `n` blocks (DELTA_BLOCK bytes each) from block `first`, in the
- * state that the next delta builds on. A checksum is a 128-bit XXH3. It is zero for a block of zeros, for
- * a block beyond the disk's end, and for a disk that has not arrived yet. A site requests at most 65536 at
- * a time, in order.
+ * store_compute_block_checksums() computes the checksums of `n` blocks (DELTA_BLOCK bytes each) from block
+ * `first`, in the state that the next delta builds on. A checksum is a 128-bit XXH3. It is zero for a block
+ * of zeros, for a block beyond the disk's end, and for a disk that has not arrived yet. A site requests at
+ * most 65536 at a time, in order.
  */
 struct block_sum {
     uint64_t lo, hi;
 };
-int store_sums(struct store *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
-               struct err *e);
-struct block_sum block_sum(const void *data, size_t len);
+int store_compute_block_checksums(struct store *s, const char *disk, uint64_t first, size_t n,
+                                  struct block_sum *out, struct err *e);
+struct block_sum compute_block_checksum(const void *data, size_t len);
 
 /*
  * Creates a test copy of a point (0 for the newest) as overlays in `folder` (H3). *xml receives the VM's
@@ -150,7 +152,7 @@ int store_delete_test_copy(struct store *s, const char *folder, struct err *e);
  * for the newest); later points are kept but not used. *xml receives the VM's definition with its images
  * as disks, and is owned by the caller. Safe to repeat.
  */
-int store_take_over(struct store *s, uint64_t point, char **xml, struct err *e);
+int store_fail_over_to_point(struct store *s, uint64_t point, char **xml, struct err *e);
 /* Records a failover request, unless one is pending (H1). `s->wish` is its number. */
 int store_request_failover(struct store *s, struct err *e);
 struct store_release {
@@ -160,21 +162,21 @@ struct store_release {
 };
 /* Records that the primary site has released the VM for this failover request: it has sent all writes, and
  * will not start the VM again. Returns RC_REFUSED if the request was cancelled. */
-int store_record_release(struct store *s, uint64_t wish, const struct store_release *g, struct err *e);
-/* The VM's memory is offered and stored like a delta (see store_offer()). `sum` is the checksum of the
- * whole file (agents/disk/state.h). */
-int store_memory_offer(struct store *s, uint64_t wish, uint64_t bytes, char path[4096], uint64_t *at,
-                       struct err *e);
-int store_memory_commit(struct store *s, uint64_t wish, const char *sum, struct err *e);
+int store_record_vm_handover(struct store *s, uint64_t wish, const struct store_release *g, struct err *e);
+/* The VM's memory is offered and stored like a delta (see store_prepare_delta_upload()). `sum` is the
+ * checksum of the whole file (agents/disk/state.h). */
+int store_prepare_memory_upload(struct store *s, uint64_t wish, uint64_t bytes, char path[4096], uint64_t *at,
+                                struct err *e);
+int store_commit_received_memory(struct store *s, uint64_t wish, const char *sum, struct err *e);
 /* After a failover, moves the memory to where this site's agents restore it from, once. `xml` is the VM's
  * definition at this site. *tag identifies the saved state, or is 0 if there is none and the VM must boot. */
-int store_memory_place(struct store *s, const char *xml, uint64_t *tag, struct err *e);
+int store_install_received_memory(struct store *s, const char *xml, uint64_t *tag, struct err *e);
 /* Cancels the failover request, so that the primary site may start the VM again. Returns RC_REFUSED if the
  * VM has already failed over. */
 int store_cancel_failover(struct store *s, struct err *e);
 /* Checks before a takeover that the primary site has released the VM for this request. Otherwise returns
  * RC_REFUSED. */
-int store_check_released(const struct store *s, uint64_t wish, struct err *e);
+int store_check_vm_handed_over(const struct store *s, uint64_t wish, struct err *e);
 int store_update_settings(struct store *s, uint32_t keep, const struct store_settings *t, struct err *e);
 
 /*
@@ -182,13 +184,13 @@ int store_update_settings(struct store *s, uint32_t keep, const struct store_set
  * comparison, so only differences are sent. The caller must know that this cluster no longer has the VM.
  * Returns RC_BUSY if the VM is running.
  */
-int store_receive_again(struct store *s, struct err *e);
+int store_revert_to_replica(struct store *s, struct err *e);
 
 /*
  * Moves the replica to the volume at the path `volume`. `home` is the replica's directory on the site's
  * configured volume, which keeps a pointer to the new location. Close the store afterwards.
  */
-int store_move(struct store *s, const char *volume, const char *home, struct err *e);
+int store_move_to_volume(struct store *s, const char *volume, const char *home, struct err *e);
 
 /* ---- finding a replica's directory ---- */
 
@@ -197,10 +199,12 @@ int store_move(struct store *s, const char *volume, const char *home, struct err
  * after a rename. `volume` is the path of the site's replica volume. Returns RC_REFUSED if that is "", or
  * RC_IO if it is not mounted.
  */
-int store_find_dir(const char *volume, const char *site, const char *name, const char *uuid, char out[4096],
-                   struct err *e);
-/* Like store_find_dir(), for ABOVE/NAME-UUID in any directory. Returns RC_BAD_INPUT if the path is too long.
+int store_find_replica_dir(const char *volume, const char *site, const char *name, const char *uuid,
+                           char out[4096], struct err *e);
+/* Like store_find_replica_dir(), for ABOVE/NAME-UUID in any directory. Returns RC_BAD_INPUT if the path is
+ * too long.
  */
-int store_find_dir_in(const char *above, const char *name, const char *uuid, char out[4096], struct err *e);
+int store_find_vm_dir_in_parent(const char *above, const char *name, const char *uuid, char out[4096],
+                                struct err *e);
 
 #endif

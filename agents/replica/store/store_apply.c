@@ -40,7 +40,7 @@ static int close_disks(struct layer_writer *w, struct err *e)
 /* ---- choosing the layer for a delta ---- */
 
 /* True if the layer must not be written, because it is a recovery point or backs a test copy. */
-static bool is_layer_frozen(const struct store *s, const struct layer *l)
+static bool is_layer_immutable(const struct store *s, const struct layer *l)
 {
     for (unsigned i = 0; i < s->tests; i++) {
         if (s->has->test[i].point == l->at.point) {
@@ -70,7 +70,7 @@ static int add_layer(struct layer_writer *w, struct err *e)
 }
 
 /* Drops the layer of an abandoned, incomplete point. */
-static int drop_unfinished(struct layer_writer *w, struct err *e)
+static int drop_unfinished_layer(struct layer_writer *w, struct err *e)
 {
     int rc = close_disks(w, e);
 
@@ -81,7 +81,7 @@ static int drop_unfinished(struct layer_writer *w, struct err *e)
     return rc;
 }
 
-static int choose_layer(struct layer_writer *w, const struct delta_head *d, struct err *e)
+static int choose_layer_for_delta(struct layer_writer *w, const struct delta_head *d, struct err *e)
 {
     struct layer *unfinished = store_unfinished_layer(w->s), *newest;
     int rc;
@@ -90,9 +90,9 @@ static int choose_layer(struct layer_writer *w, const struct delta_head *d, stru
         w->on = unfinished;
         return RC_OK;
     }
-    rc = unfinished != NULL ? drop_unfinished(w, e) : RC_OK;
-    newest = store_layer(w->s, 0);
-    if (rc != RC_OK || (newest != NULL && d->base != 0 && d->last && !is_layer_frozen(w->s, newest))) {
+    rc = unfinished != NULL ? drop_unfinished_layer(w, e) : RC_OK;
+    newest = store_find_layer_for_point(w->s, 0);
+    if (rc != RC_OK || (newest != NULL && d->base != 0 && d->last && !is_layer_immutable(w->s, newest))) {
         w->on = newest;
         return rc;
     }
@@ -102,7 +102,7 @@ static int choose_layer(struct layer_writer *w, const struct delta_head *d, stru
 
 /* ---- matching the layer's disks to the delta ---- */
 
-static bool has_same_disks(const struct layer *l, const struct delta_head *d)
+static bool layer_has_same_disks_as_delta(const struct layer *l, const struct delta_head *d)
 {
     bool same = l->disks == d->disks;
 
@@ -117,7 +117,7 @@ static bool has_same_disks(const struct layer *l, const struct delta_head *d)
 static int prepare_disk_image(const struct store *s, const struct layer *l, const struct layer *below,
                               const struct delta_disk *d, struct layer_disk *to, struct err *e)
 {
-    const struct layer_disk *own = layer_find(l, d->name), *under = layer_find(below, d->name);
+    const struct layer_disk *own = layer_find_disk(l, d->name), *under = layer_find_disk(below, d->name);
     char path[STORE_PATH], base[64];
 
     if (own != NULL) {
@@ -143,7 +143,7 @@ static int prepare_disk_images(struct layer_writer *w, const struct delta_head *
     const struct layer *below = is_new ? h->layer[h->layers - 2] : NULL;
     int rc;
 
-    if (has_same_disks(w->on, d)) {
+    if (layer_has_same_disks_as_delta(w->on, d)) {
         return RC_OK;
     }
     rc = close_disks(w, e);
@@ -172,13 +172,14 @@ static int write_extent(struct layer_writer *w, const struct delta_extent *x, st
     if (rc != RC_OK) {
         return rc;
     }
-    return x->zero ? disk_zero(*d, x->offset, x->len, e) : disk_write(*d, x->offset, x->data, x->len, e);
+    return x->zero ? disk_write_zeros(*d, x->offset, x->len, e)
+                   : disk_write(*d, x->offset, x->data, x->len, e);
 }
 
 /* Records that the layer has reached the delta's point, or has received one more part of it. */
 static int record_applied_delta(struct store *s, struct layer *l, const struct delta_head *d, struct err *e)
 {
-    const char *xml = store_xml_at(s, l);
+    const char *xml = store_domain_xml_for_layer(s, l);
     const struct layer *before = NULL;
 
     for (unsigned i = 0; i < s->has->layers; i++) {
@@ -195,25 +196,25 @@ static int record_applied_delta(struct store *s, struct layer *l, const struct d
     l->parts = d->last ? 0 : d->part + 1;
     if (d->last) {
         l->at = (struct store_point){d->point, d->time_ms, d->quiesced, false};
-        l->at.kept = s->keep > 0 &&
-                     (before == NULL || s->each || store_is_first_of_hour(before->at.time_ms, d->time_ms));
+        l->at.kept = s->keep > 0 && (before == NULL || s->each ||
+                                     store_times_in_different_hours(before->at.time_ms, d->time_ms));
     }
     return RC_OK;
 }
 
-static int write_delta(struct layer_writer *w, int fd, struct err *e)
+static int apply_delta_file(struct layer_writer *w, int fd, struct err *e)
 {
     static struct delta_head head;
     AUTO_DELTA struct delta_reader *r = NULL;
     struct delta_extent x;
-    int rc = delta_open(&r, fd, &head, e);
+    int rc = delta_open_reader(&r, fd, &head, e);
 
     if (rc != RC_OK) {
         return rc;
     }
-    rc = choose_layer(w, &head, e);
+    rc = choose_layer_for_delta(w, &head, e);
     rc = rc == RC_OK ? prepare_disk_images(w, &head, e) : rc;
-    while (rc == RC_OK && (rc = delta_next(r, &x, e)) > 0) {
+    while (rc == RC_OK && (rc = delta_read_next_extent(r, &x, e)) > 0) {
         rc = write_extent(w, &x, e);
     }
     return rc == RC_OK ? record_applied_delta(w->s, w->on, &head, e) : rc;
@@ -223,10 +224,10 @@ static int write_delta(struct layer_writer *w, int fd, struct err *e)
 
 static void delta_path(const struct store *s, const struct pending_delta *w, char path[STORE_PATH])
 {
-    store_path(s, path, "%" PRIu64 ".%" PRIu32 ".%" PRIu64 ".delta", w->point, w->part, w->bytes);
+    store_format_file_path(s, path, "%" PRIu64 ".%" PRIu32 ".%" PRIu64 ".delta", w->point, w->part, w->bytes);
 }
 
-static int write_pending_delta(struct layer_writer *w, const struct pending_delta *one, struct err *e)
+static int apply_pending_delta(struct layer_writer *w, const struct pending_delta *one, struct err *e)
 {
     char path[STORE_PATH];
     int rc;
@@ -237,7 +238,7 @@ static int write_pending_delta(struct layer_writer *w, const struct pending_delt
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
     }
-    rc = write_delta(w, fd, e);
+    rc = apply_delta_file(w, fd, e);
     if (rc != RC_OK) {
         err_wrap(e, "cannot apply the disk changes in '%s' to the replica", path);
     }
@@ -259,18 +260,18 @@ int store_flush(struct store *s, struct err *e)
     }
     rc = store_check_volume_space(s, bytes, e); /* the quota was checked on arrival */
     for (unsigned i = 0; i < h->waitings && rc == RC_OK; i++) {
-        rc = write_pending_delta(&w, &h->waiting[i], e);
+        rc = apply_pending_delta(&w, &h->waiting[i], e);
     }
     closed = close_disks(&w, rc == RC_OK ? e : NULL);
     rc = rc == RC_OK ? closed : rc;
-    rc = rc == RC_OK ? store_save(s, e) : rc;
+    rc = rc == RC_OK ? store_save_index(s, e) : rc;
     if (rc != RC_OK) {
-        store_reload(s);
+        store_reload_index(s);
         return rc;
     }
     h->waitings = 0;
-    store_update_points(s);
-    store_delete_unused(s);
+    store_rebuild_recovery_point_list(s);
+    store_delete_unused_files(s);
     return RC_OK;
 }
 
@@ -293,7 +294,7 @@ static unsigned count_recovery_points(const struct store *s)
 }
 
 /* Returns the index of the lowest layer that is above all layers that back a test copy. */
-static unsigned first_layer_above_tests(const struct store *s)
+static unsigned first_layer_above_test_copies(const struct store *s)
 {
     for (unsigned i = s->has->layers; i > 0; i--) {
         for (unsigned k = 0; k < s->tests; k++) {
@@ -310,7 +311,7 @@ static unsigned next_layer_to_merge(const struct store *s)
 {
     const struct store_index *h = s->has;
 
-    for (unsigned i = first_layer_above_tests(s); i + 1 < h->layers; i++) {
+    for (unsigned i = first_layer_above_test_copies(s); i + 1 < h->layers; i++) {
         if (!h->layer[i]->at.kept && h->layer[i + 1]->at.point != 0) {
             return i;
         }
@@ -318,14 +319,15 @@ static unsigned next_layer_to_merge(const struct store *s)
     return h->layers;
 }
 
-static int merge_disk(const struct store *s, const struct layer_disk *upper, const struct layer_disk *lower,
-                      const struct layer_disk *above, struct err *e)
+static int merge_overlay_into_lower_image(const struct store *s, const struct layer_disk *upper,
+                                          const struct layer_disk *lower, const struct layer_disk *above,
+                                          struct err *e)
 {
     char path[STORE_PATH], name[64];
     int rc;
 
     store_image_path(s, upper, path);
-    rc = image_commit(path, e);
+    rc = image_commit_to_backing_file(path, e);
     store_image_path(s, lower, path);
     if (rc == RC_OK && upper->size < lower->size) { /* a commit grows the image, but never shrinks it */
         rc = image_resize(path, upper->size, e);
@@ -347,7 +349,9 @@ static int merge_layer(struct store *s, unsigned i, struct err *e)
     for (unsigned d = 0; d < upper->disks && rc == RC_OK; d++) {
         struct layer_disk *k = &upper->disk[d];
 
-        rc = k->below ? merge_disk(s, k, layer_find(lower, k->name), layer_find(above, k->name), e) : RC_OK;
+        rc = k->below ? merge_overlay_into_lower_image(s, k, layer_find_disk(lower, k->name),
+                                                       layer_find_disk(above, k->name), e)
+                      : RC_OK;
     }
     if (rc != RC_OK) {
         return rc;
@@ -356,8 +360,8 @@ static int merge_layer(struct store *s, unsigned i, struct err *e)
         struct layer_disk *k = &upper->disk[d];
 
         if (k->below) {
-            k->image = layer_find(lower, k->name)->image;
-            k->below = layer_find(lower, k->name)->below;
+            k->image = layer_find_disk(lower, k->name)->image;
+            k->below = layer_find_disk(lower, k->name)->below;
         }
     }
     if (upper->xml == NULL) {
@@ -365,7 +369,7 @@ static int merge_layer(struct store *s, unsigned i, struct err *e)
         lower->xml = NULL;
     }
     store_drop_layer(s, i);
-    return store_save(s, e);
+    return store_save_index(s, e);
 }
 
 /* Expires the oldest recovery points beyond `keep`. This is saved before their images change. */
@@ -380,7 +384,7 @@ static int expire_recovery_points(struct store *s, struct err *e)
         n -= s->has->layer[i]->at.kept;
         s->has->layer[i]->at.kept = false;
     }
-    return store_save(s, e);
+    return store_save_index(s, e);
 }
 
 /* Drops recovery points beyond `keep`, and layers that no test copy needs any more. */
@@ -392,11 +396,11 @@ static int prune_layers(struct store *s, struct err *e)
         rc = merge_layer(s, i, e);
     }
     if (rc != RC_OK) {
-        store_reload(s);
+        store_reload_index(s);
         return rc;
     }
-    store_update_points(s);
-    store_delete_unused(s);
+    store_rebuild_recovery_point_list(s);
+    store_delete_unused_files(s);
     return RC_OK;
 }
 
@@ -404,7 +408,7 @@ static int prune_layers(struct store *s, struct err *e)
 
 /* A source that has lost track of its changes compares these checksums to find the differing blocks. */
 
-struct block_sum block_sum(const void *data, size_t len)
+struct block_sum compute_block_checksum(const void *data, size_t len)
 {
     const char *p = data;
     XXH128_hash_t h;
@@ -416,23 +420,25 @@ struct block_sum block_sum(const void *data, size_t len)
     return (struct block_sum){h.low64, h.high64};
 }
 
-static int sum_block(struct disk *d, uint64_t offset, char *data, struct block_sum *sum, struct err *e)
+static int checksum_disk_block(struct disk *d, uint64_t offset, char *data, struct block_sum *sum,
+                               struct err *e)
 {
     uint64_t left = disk_size(d) - offset, zeros;
     uint32_t len = left < DELTA_BLOCK ? (uint32_t)left : DELTA_BLOCK;
     bool zero;
-    int rc = disk_extent(d, offset, &zeros, &zero, e);
+    int rc = disk_query_extent(d, offset, &zeros, &zero, e);
 
     *sum = (struct block_sum){0, 0};
     if (rc != RC_OK || (zero && zeros >= len)) {
         return rc;
     }
     rc = disk_read(d, offset, data, len, e);
-    *sum = rc == RC_OK ? block_sum(data, len) : *sum;
+    *sum = rc == RC_OK ? compute_block_checksum(data, len) : *sum;
     return rc;
 }
 
-static int sum_blocks(struct disk *d, uint64_t first, size_t n, struct block_sum *out, struct err *e)
+static int checksum_disk_blocks(struct disk *d, uint64_t first, size_t n, struct block_sum *out,
+                                struct err *e)
 {
     char *data = malloc(DELTA_BLOCK);
     int rc = RC_OK;
@@ -443,14 +449,14 @@ static int sum_blocks(struct disk *d, uint64_t first, size_t n, struct block_sum
     for (size_t i = 0; i < n && rc == RC_OK && first + i < disk_size(d) / DELTA_BLOCK + 1; i++) {
         uint64_t at = (first + i) * DELTA_BLOCK;
 
-        rc = at < disk_size(d) ? sum_block(d, at, data, &out[i], e) : RC_OK;
+        rc = at < disk_size(d) ? checksum_disk_block(d, at, data, &out[i], e) : RC_OK;
     }
     free(data);
     return rc;
 }
 
-int store_sums(struct store *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
-               struct err *e)
+int store_compute_block_checksums(struct store *s, const char *disk, uint64_t first, size_t n,
+                                  struct block_sum *out, struct err *e)
 {
     int rc = store_check_writable(s, e);
     const struct layer_disk *k;
@@ -459,14 +465,14 @@ int store_sums(struct store *s, const char *disk, uint64_t first, size_t n, stru
 
     memset(out, 0, n * sizeof *out);
     rc = rc == RC_OK ? store_flush(s, e) : rc;
-    k = s->has->layers > 0 ? layer_find(s->has->layer[s->has->layers - 1], disk) : NULL;
+    k = s->has->layers > 0 ? layer_find_disk(s->has->layer[s->has->layers - 1], disk) : NULL;
     if (rc != RC_OK || k == NULL) {
         return rc;
     }
     store_image_path(s, k, path);
     rc = disk_open(&d, path, false, e);
     if (rc == RC_OK) {
-        rc = sum_blocks(d, first, n, out, e);
+        rc = checksum_disk_blocks(d, first, n, out, e);
         (void)disk_close(d, NULL);
     }
     return rc;
@@ -474,7 +480,7 @@ int store_sums(struct store *s, const char *disk, uint64_t first, size_t n, stru
 
 /* ---- applying and expiring ---- */
 
-int store_apply(struct store *s, struct err *e)
+int store_apply_deltas_and_prune(struct store *s, struct err *e)
 {
     int rc = store_check_writable(s, e);
 

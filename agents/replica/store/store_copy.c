@@ -27,12 +27,12 @@
 /* Finds the layer of a point, on which a test (H3) or a failover (H2) creates overlays. The point itself
  * stays unchanged. */
 
-static int find_point(const struct store *s, uint64_t point, struct layer **l, struct err *e)
+static int find_recovery_point_layer(const struct store *s, uint64_t point, struct layer **l, struct err *e)
 {
     char have[300] = "";
     size_t n = 0;
 
-    *l = store_layer(s, point);
+    *l = store_find_layer_for_point(s, point);
     if (*l != NULL && (point == 0 || (*l)->at.kept || point == s->newest)) {
         return RC_OK;
     }
@@ -47,8 +47,8 @@ static int find_point(const struct store *s, uint64_t point, struct layer **l, s
     return RC_NOT_FOUND;
 }
 
-int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsigned *disks, const char **xml,
-                 struct err *e)
+int store_get_recovery_point_images(struct store *s, uint64_t point, struct placed_disk *to, unsigned *disks,
+                                    const char **xml, struct err *e)
 {
     struct layer *l = s->has->own;
     int rc = RC_OK;
@@ -60,7 +60,7 @@ int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsign
     }
     if (l == NULL) {
         rc = store_flush(s, e);
-        rc = rc == RC_OK ? find_point(s, point, &l, e) : rc;
+        rc = rc == RC_OK ? find_recovery_point_layer(s, point, &l, e) : rc;
     }
     if (rc != RC_OK) {
         return rc;
@@ -70,7 +70,7 @@ int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsign
         store_image_path(s, &l->disk[i], to[i].path);
     }
     *disks = l->disks;
-    *xml = l == s->has->own ? l->xml : store_xml_at(s, l);
+    *xml = l == s->has->own ? l->xml : store_domain_xml_for_layer(s, l);
     return *xml != NULL ? RC_OK : err_set(e, RC_NOT_FOUND, "the recovery point contains no VM definition");
 }
 
@@ -85,7 +85,7 @@ static int create_test_overlays(const struct store *s, const struct layer *l, co
                                 struct err *e)
 {
     struct placed_disk *to = calloc(DELTA_DISKS_MAX, sizeof *to);
-    const char *from = store_xml_at(s, l);
+    const char *from = store_domain_xml_for_layer(s, l);
     char below[STORE_PATH];
     int rc;
 
@@ -104,7 +104,7 @@ static int create_test_overlays(const struct store *s, const struct layer *l, co
     return rc;
 }
 
-static int find_test(const struct store *s, const char *folder)
+static int find_test_copy_index(const struct store *s, const char *folder)
 {
     for (unsigned i = 0; i < s->tests; i++) {
         if (strcmp(s->has->test[i].folder, folder) == 0) {
@@ -121,13 +121,13 @@ int store_create_test_copy(struct store *s, uint64_t point, const char *folder, 
     struct layer *l = NULL;
 
     rc = rc == RC_OK ? store_flush(s, e) : rc;
-    rc = rc == RC_OK ? find_point(s, point, &l, e) : rc;
+    rc = rc == RC_OK ? find_recovery_point_layer(s, point, &l, e) : rc;
     if (rc == RC_OK && (folder[0] != '/' || strlen(folder) >= STORE_PATH - 64)) {
         rc = err_set(e, RC_BAD_INPUT, "'%.200s' is not a valid directory for a test copy", folder);
     }
-    if (rc == RC_OK && (s->tests == STORE_TESTS_MAX || find_test(s, folder) >= 0)) {
+    if (rc == RC_OK && (s->tests == STORE_TESTS_MAX || find_test_copy_index(s, folder) >= 0)) {
         rc = err_set(e, RC_REFUSED,
-                     find_test(s, folder) >= 0
+                     find_test_copy_index(s, folder) >= 0
                          ? "a test of this replica is already running"
                          : "this replica already has the maximum number of test copies running");
         err_hint(e, "stop the running test first: clusterctl replica test --end %s", s->name);
@@ -139,7 +139,7 @@ int store_create_test_copy(struct store *s, uint64_t point, const char *folder, 
     t->point = l->at.point;
     memcpy(t->folder, folder, strlen(folder) + 1);
     s->tests++;
-    rc = store_save(s, e);
+    rc = store_save_index(s, e);
     rc = rc == RC_OK ? create_test_overlays(s, l, folder, xml, e) : rc;
     if (rc != RC_OK) {
         (void)store_delete_test_copy(s, folder, NULL);
@@ -171,9 +171,9 @@ static int remove_test_overlays(const struct layer *l, const char *folder, struc
 
 int store_delete_test_copy(struct store *s, const char *folder, struct err *e)
 {
-    int i = find_test(s, folder), rc;
+    int i = find_test_copy_index(s, folder), rc;
     struct test_copy *t = s->has->test + (i >= 0 ? i : 0);
-    const struct layer *l = i >= 0 ? store_layer(s, t->point) : NULL;
+    const struct layer *l = i >= 0 ? store_find_layer_for_point(s, t->point) : NULL;
 
     if (s->lock < 0) {
         return store_check_writable(s, e);
@@ -184,7 +184,7 @@ int store_delete_test_copy(struct store *s, const char *folder, struct err *e)
     }
     s->tests--;
     memmove(t, t + 1, (s->tests - (unsigned)i) * sizeof *t);
-    return store_save(s, e);
+    return store_save_index(s, e);
 }
 
 /* ---- failover ---- */
@@ -193,7 +193,7 @@ static int create_failover_layer(struct store *s, const struct layer *l, struct 
 {
     struct layer *own = calloc(1, sizeof *own);
     char path[STORE_PATH], below[64];
-    const char *xml = store_xml_at(s, l);
+    const char *xml = store_domain_xml_for_layer(s, l);
     int rc = RC_OK;
 
     if (own == NULL || (xml != NULL && (own->xml = strdup(xml)) == NULL)) {
@@ -220,10 +220,10 @@ static int create_failover_layer(struct store *s, const struct layer *l, struct 
     s->has->own = own;
     s->state = STORE_TAKEN_OVER;
     s->wanted = WANTED_NOT;
-    return store_save(s, e); /* from now on, nothing is received (H2) */
+    return store_save_index(s, e); /* from now on, nothing is received (H2) */
 }
 
-static int failover_definition(const struct store *s, char **xml, struct err *e)
+static int build_failover_definition(const struct store *s, char **xml, struct err *e)
 {
     const struct layer *own = s->has->own;
     struct placed_disk *to = calloc(DELTA_DISKS_MAX, sizeof *to);
@@ -241,7 +241,7 @@ static int failover_definition(const struct store *s, char **xml, struct err *e)
     return rc;
 }
 
-int store_take_over(struct store *s, uint64_t point, char **xml, struct err *e)
+int store_fail_over_to_point(struct store *s, uint64_t point, char **xml, struct err *e)
 {
     struct layer *l = NULL;
     int rc = s->lock >= 0 && !s->has->lost ? RC_OK : store_check_writable(s, e);
@@ -251,21 +251,21 @@ int store_take_over(struct store *s, uint64_t point, char **xml, struct err *e)
             return err_set(e, RC_REFUSED, "VM '%s' was already failed over to recovery point %" PRIu64,
                            s->name, s->has->own->at.point);
         }
-        return failover_definition(s, xml, e);
+        return build_failover_definition(s, xml, e);
     }
     rc = rc == RC_OK ? store_flush(s, e) : rc;
-    rc = rc == RC_OK ? find_point(s, point, &l, e) : rc;
+    rc = rc == RC_OK ? find_recovery_point_layer(s, point, &l, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
     rc = create_failover_layer(s, l, e);
     if (rc != RC_OK) {
-        store_reload(s);
+        store_reload_index(s);
         return rc;
     }
-    store_update_points(s);
-    store_delete_unused(s);
-    return failover_definition(s, xml, e);
+    store_rebuild_recovery_point_list(s);
+    store_delete_unused_files(s);
+    return build_failover_definition(s, xml, e);
 }
 
 static int check_images_unused(const struct store *s, const struct layer *own, struct err *e)
@@ -287,12 +287,12 @@ static int check_images_unused(const struct store *s, const struct layer *own, s
 /* Recreates overlays that a storage migration has deleted. Their backing recovery point is still here. */
 static int recreate_missing_overlays(const struct store *s, const struct layer *own, struct err *e)
 {
-    const struct layer *l = store_layer(s, own->at.point);
+    const struct layer *l = store_find_layer_for_point(s, own->at.point);
     char path[STORE_PATH], below[64];
     int rc = RC_OK;
 
     for (unsigned i = 0; i < own->disks && rc == RC_OK; i++) {
-        const struct layer_disk *base = layer_find(l, own->disk[i].name);
+        const struct layer_disk *base = layer_find_disk(l, own->disk[i].name);
 
         store_image_path(s, &own->disk[i], path);
         if (base != NULL && access(path, F_OK) < 0 && errno == ENOENT) {
@@ -305,7 +305,7 @@ static int recreate_missing_overlays(const struct store *s, const struct layer *
 
 /* The VM's overlays become the layer of an incomplete point. Points newer than the failover's point are
  * dropped. */
-int store_receive_again(struct store *s, struct err *e)
+int store_revert_to_replica(struct store *s, struct err *e)
 {
     struct store_index *h = s->has;
     struct layer *own = h->own;
@@ -330,13 +330,13 @@ int store_receive_again(struct store *s, struct err *e)
     h->layer[h->layers++] = own;
     h->own = NULL;
     s->state = STORE_RECEIVING;
-    rc = store_save(s, e);
+    rc = store_save_index(s, e);
     if (rc != RC_OK) {
-        store_reload(s);
+        store_reload_index(s);
         return rc;
     }
-    store_update_points(s);
-    store_delete_unused(s);
+    store_rebuild_recovery_point_list(s);
+    store_delete_unused_files(s);
     return RC_OK;
 }
 
@@ -346,13 +346,14 @@ int store_receive_again(struct store *s, struct err *e)
 
 /* Detects the format. Refuses a backing file or external data file, which could name any file on this host
  * (H3). */
-static int find_format(const char *file, const char **format, struct err *e)
+static int detect_standalone_image_format(const char *file, const char **format, struct err *e)
 {
     struct image_backing below;
     struct qcow2 q;
 
-    *format = qcow2_read(file, &q, NULL) == RC_OK ? "qcow2" : "raw";
-    if (strcmp(*format, "qcow2") == 0 && (image_read_backing(file, *format, &below) != 0 || !below.whole)) {
+    *format = qcow2_read_header(file, &q, NULL) == RC_OK ? "qcow2" : "raw";
+    if (strcmp(*format, "qcow2") == 0 &&
+        (image_read_backing_info(file, *format, &below) != 0 || !below.whole)) {
         (void)err_set(e, RC_REFUSED, "image '%s' depends on a backing file or an external data file", file);
         err_hint(e, "on the system that the image came from, merge the files with qemu-img convert -O qcow2");
         return RC_REFUSED;
@@ -360,10 +361,10 @@ static int find_format(const char *file, const char **format, struct err *e)
     return RC_OK;
 }
 
-static int examine_file(const char *file, const char **format, uint64_t *bytes, struct err *e)
+static int get_image_format_and_usage(const char *file, const char **format, uint64_t *bytes, struct err *e)
 {
     struct stat st;
-    int rc = find_format(file, format, e);
+    int rc = detect_standalone_image_format(file, format, e);
 
     if (rc == RC_OK && stat(file, &st) < 0) {
         rc = err_set(e, RC_NOT_FOUND, "'%s': %s", file, strerror(errno));
@@ -377,13 +378,13 @@ static int copy_image(const struct store *s, const char *file, const char *forma
 {
     uint64_t bytes = 0;
     bool known = true;
-    int rc = format == NULL ? examine_file(file, &format, &bytes, e)
+    int rc = format == NULL ? get_image_format_and_usage(file, &format, &bytes, e)
                             : image_virtual_size(file, format, &bytes, &known, e);
 
     if (rc == RC_OK && !known) {
         rc = err_set(e, RC_FAILED, "qemu-img did not report the size of disk '%s'", file);
     }
-    rc = rc == RC_OK ? store_check_space(s, bytes, e) : rc;
+    rc = rc == RC_OK ? store_check_quota_and_space(s, bytes, e) : rc;
     return rc != RC_OK ? rc
                        : program_run((const char *const[]){"qemu-img", "convert", "-q", "-f", format, "-O",
                                                            "qcow2", file, path, NULL},
@@ -421,20 +422,22 @@ static int add_seeded_disk(struct store *s, const char *name, uint32_t image, ui
     (void)snprintf(l->disk[i].name, sizeof l->disk[i].name, "%s", name);
     l->coming++; /* invalidates any transfer that began before the seed */
     l->parts = 1;
-    return store_save(s, e);
+    return store_save_index(s, e);
 }
 
 bool store_has_disk(const struct store *s, const char *disk)
 {
-    return layer_find(store_unfinished_layer(s), disk) != NULL || layer_find(store_layer(s, 0), disk) != NULL;
+    return layer_find_disk(store_unfinished_layer(s), disk) != NULL ||
+           layer_find_disk(store_find_layer_for_point(s, 0), disk) != NULL;
 }
 
-int store_seed(struct store *s, const char *disk, const char *file, struct err *e)
+int store_seed_disk_from_file(struct store *s, const char *disk, const char *file, struct err *e)
 {
-    return store_seed_trusted(s, disk, file, NULL, e);
+    return store_seed_disk_from_trusted_file(s, disk, file, NULL, e);
 }
 
-int store_seed_trusted(struct store *s, const char *disk, const char *file, const char *format, struct err *e)
+int store_seed_disk_from_trusted_file(struct store *s, const char *disk, const char *file, const char *format,
+                                      struct err *e)
 {
     struct layer_disk to = {.size = 0};
     char path[STORE_PATH];
@@ -458,13 +461,13 @@ int store_seed_trusted(struct store *s, const char *disk, const char *file, cons
     (void)snprintf(to.name, sizeof to.name, "%s", disk);
     store_image_path(s, &to, path);
     rc = copy_image(s, file, format, path, e);
-    rc = rc == RC_OK ? qcow2_read(path, &q, e) : rc;
+    rc = rc == RC_OK ? qcow2_read_header(path, &q, e) : rc;
     rc = rc == RC_OK ? add_seeded_disk(s, disk, to.image, q.size, e) : rc;
     if (rc != RC_OK) {
-        store_reload(s);
+        store_reload_index(s);
     }
-    store_update_points(s);
-    store_delete_unused(s);
+    store_rebuild_recovery_point_list(s);
+    store_delete_unused_files(s);
     return rc;
 }
 
@@ -492,7 +495,7 @@ bool store_find_moved_dir(const char *folder, char out[STORE_PATH])
     return moved;
 }
 
-static int write_moved_pointer(const char *from, const char *to, struct err *e)
+static int write_new_location_file(const char *from, const char *to, struct err *e)
 {
     char path[STORE_PATH + 16];
 
@@ -502,7 +505,7 @@ static int write_moved_pointer(const char *from, const char *to, struct err *e)
 
 /* Links the new volume's request directory to the one on the site's configured volume. The failover
  * command writes next to the replica, but the replicator polls only the configured volume. */
-static int link_requests_dir(const char *home, const char *to, struct err *e)
+static int link_failover_requests_dir(const char *home, const char *to, struct err *e)
 {
     char site[STORE_PATH], there[STORE_PATH + 16], here[STORE_PATH + 16];
     int rc;
@@ -523,7 +526,7 @@ static int link_requests_dir(const char *home, const char *to, struct err *e)
                : rc;
 }
 
-static int check_move(const struct store *s, const char *volume, const char *to, struct err *e)
+static int check_replica_can_move(const struct store *s, const char *volume, const char *to, struct err *e)
 {
     int rc = store_check_writable(s, e);
 
@@ -557,14 +560,14 @@ static int copy_directory(const struct store *s, const char *to, struct err *e)
 
     (void)snprintf(there.folder, sizeof there.folder, "%s", to);
     (void)snprintf(all, sizeof all, "%s/.", s->folder);
-    rc = rc == RC_OK ? write_moved_pointer(to, s->folder, e) : rc; /* until the copy is complete */
+    rc = rc == RC_OK ? write_new_location_file(to, s->folder, e) : rc; /* until the copy is complete */
     rc = rc == RC_OK ? store_check_volume_space(&there, store_dir_bytes(s->folder), e) : rc;
     rc =
         rc == RC_OK ? program_run((const char *const[]){"cp", "-a", "--reflink=auto", all, to, NULL}, e) : rc;
     return rc == RC_OK ? program_run((const char *const[]){"sync", "-f", to, NULL}, e) : rc;
 }
 
-static void clear_directory(const char *folder)
+static void delete_replica_data_files(const char *folder)
 {
     AUTO_CLOSEDIR DIR *d = opendir(folder);
     char path[STORE_PATH + 300];
@@ -578,7 +581,7 @@ static void clear_directory(const char *folder)
     }
 }
 
-static void drop_directory(const char *to)
+static void remove_emptied_replica_dir(const char *to)
 {
     static const char *const left[] = {LOCK, MOVED};
     char path[STORE_PATH + 16];
@@ -590,7 +593,7 @@ static void drop_directory(const char *to)
     (void)rmdir(to);
 }
 
-int store_move(struct store *s, const char *volume, const char *home, struct err *e)
+int store_move_to_volume(struct store *s, const char *volume, const char *home, struct err *e)
 {
     char to[STORE_PATH], path[STORE_PATH + 16];
     int rc;
@@ -599,16 +602,16 @@ int store_move(struct store *s, const char *volume, const char *home, struct err
         (int)sizeof s->folder - 256) {
         return err_set(e, RC_BAD_INPUT, "volume path '%.200s…' is too long to hold replicas", volume);
     }
-    rc = check_move(s, volume, to, e);
+    rc = check_replica_can_move(s, volume, to, e);
     if (rc != RC_OK) {
         return rc;
     }
     rc = copy_directory(s, to, e);
-    rc = rc == RC_OK ? link_requests_dir(home, to, e) : rc;
+    rc = rc == RC_OK ? link_failover_requests_dir(home, to, e) : rc;
     if (rc != RC_OK) {
-        clear_directory(to);
+        delete_replica_data_files(to);
         if (strcmp(to, home) != 0) { /* home must keep pointing to the replica */
-            drop_directory(to);
+            remove_emptied_replica_dir(to);
         }
         return rc;
     }
@@ -617,12 +620,12 @@ int store_move(struct store *s, const char *volume, const char *home, struct err
     if (unlink(path) < 0) {
         return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
     }
-    rc = write_moved_pointer(s->folder, to, e);
+    rc = write_new_location_file(s->folder, to, e);
     if (rc == RC_OK && strcmp(home, to) != 0) {
-        rc = write_moved_pointer(home, to, e);
+        rc = write_new_location_file(home, to, e);
     }
     if (rc == RC_OK) {
-        clear_directory(s->folder);
+        delete_replica_data_files(s->folder);
     }
     return rc;
 }

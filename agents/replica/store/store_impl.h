@@ -59,36 +59,36 @@ struct placed_disk {
 };
 
 /* ---- store.c ---- */
-int store_save(struct store *s, struct err *e);
+int store_save_index(struct store *s, struct err *e);
 /* Reloads replica.json after an error, which discards all unsaved changes. */
-void store_reload(struct store *s);
+void store_reload_index(struct store *s);
 void store_drop_layer(struct store *s, unsigned i); /* does not delete its images */
 void layer_free(struct layer *l);
-const struct layer_disk *layer_find(const struct layer *l, const char *disk);
+const struct layer_disk *layer_find_disk(const struct layer *l, const char *disk);
 /* Gets VOLUME/replicas/SITE from a replica's directory. */
 void store_site_dir(const char *folder, char out[STORE_PATH]);
-void store_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
+void store_format_file_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void store_image_path(const struct store *s, const struct layer_disk *d, char out[STORE_PATH]);
 /* Recomputes the list of points, `newest`, `coming` and `parts`. */
-void store_update_points(struct store *s);
+void store_rebuild_recovery_point_list(struct store *s);
 /* Returns RC_REFUSED if the VM has failed over or the store is open read-only. */
 int store_check_writable(const struct store *s, struct err *e);
 /* Returns the top layer if its point is incomplete, or NULL. */
 struct layer *store_unfinished_layer(const struct store *s);
 /* Returns the layer of a point (0 for the newest applied one), or NULL. */
-struct layer *store_layer(const struct store *s, uint64_t point);
+struct layer *store_find_layer_for_point(const struct store *s, uint64_t point);
 /* Returns the VM's definition at this layer, or NULL if none has been received. */
-const char *store_xml_at(const struct store *s, const struct layer *l);
+const char *store_domain_xml_for_layer(const struct store *s, const struct layer *l);
 /* Deletes the files that are no longer needed. */
-void store_delete_unused(struct store *s);
+void store_delete_unused_files(struct store *s);
 
 /* ---- store_take.c ---- */
 /* True if the name has only lowercase letters and digits, and so is safe in a file name. */
 bool store_is_valid_disk_name(const char *name);
 /* Checks that `bytes` more fit on the volume and within the site's quota. */
-int store_check_space(const struct store *s, uint64_t bytes, struct err *e);
-/* Like store_check_space(), without the quota. */
+int store_check_quota_and_space(const struct store *s, uint64_t bytes, struct err *e);
+/* Like store_check_quota_and_space(), without the quota. */
 int store_check_volume_space(const struct store *s, uint64_t bytes, struct err *e);
 
 /* Returns the disk space used by the files below a directory. */
@@ -97,8 +97,8 @@ uint64_t store_dir_bytes(const char *folder);
 /* ---- store_copy.c ---- */
 /* Lists the images of a point for reading or, after a failover, the VM's own overlays. `to` must hold
  * DELTA_DISKS_MAX entries. *xml is the unsanitized definition, owned by the store. */
-int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsigned *disks, const char **xml,
-                 struct err *e);
+int store_get_recovery_point_images(struct store *s, uint64_t point, struct placed_disk *to, unsigned *disks,
+                                    const char **xml, struct err *e);
 /* Gets the new location of a replica that has moved out of `folder`. Returns false if it has not moved. */
 bool store_find_moved_dir(const char *folder, char out[STORE_PATH]);
 

@@ -42,11 +42,11 @@ static int check_request_pending(const struct store *s, uint64_t wish, struct er
 
 static void memory_file_path(const struct store *s, const char *end, char path[STORE_PATH])
 {
-    store_path(s, path, "memory.%" PRIu64 "%s", s->wish, end);
+    store_format_file_path(s, path, "memory.%" PRIu64 "%s", s->wish, end);
 }
 
-int store_memory_offer(struct store *s, uint64_t wish, uint64_t bytes, char path[4096], uint64_t *at,
-                       struct err *e)
+int store_prepare_memory_upload(struct store *s, uint64_t wish, uint64_t bytes, char path[4096], uint64_t *at,
+                                struct err *e)
 {
     int rc = check_request_pending(s, wish, e);
     struct stat st;
@@ -66,10 +66,10 @@ int store_memory_offer(struct store *s, uint64_t wish, uint64_t bytes, char path
     } else if (unlink(path) < 0 && errno != ENOENT) {
         return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
     }
-    return store_check_space(s, bytes - *at, e);
+    return store_check_quota_and_space(s, bytes - *at, e);
 }
 
-int store_memory_commit(struct store *s, uint64_t wish, const char *sum, struct err *e)
+int store_commit_received_memory(struct store *s, uint64_t wish, const char *sum, struct err *e)
 {
     int rc = check_request_pending(s, wish, e);
     char part[STORE_PATH], path[STORE_PATH];
@@ -86,7 +86,7 @@ int store_memory_commit(struct store *s, uint64_t wish, const char *sum, struct 
         return err_set(e, RC_IO, "cannot store '%s': %s", path, strerror(errno));
     }
     (void)snprintf(s->memory, sizeof s->memory, "%s", sum);
-    return store_save(s, e);
+    return store_save_index(s, e);
 }
 
 /* Deletes the received memory. The caller must save the store. */
@@ -140,7 +140,7 @@ static int fill_saved_state_meta(const struct store *s, const char *path, const 
     return rc == RC_OK ? state_look_at_disks(&d, st, e) : rc;
 }
 
-static int write_meta(const struct state *st, const char *place, struct err *e)
+static int write_saved_state_metadata(const struct state *st, const char *place, struct err *e)
 {
     char path[STORE_PATH + 8];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -163,7 +163,7 @@ static bool is_saved_state_installed(const struct store *s, const char *place)
            strtoull(st.tag, NULL, 10) == s->wish;
 }
 
-int store_memory_place(struct store *s, const char *xml, uint64_t *tag, struct err *e)
+int store_install_received_memory(struct store *s, const char *xml, uint64_t *tag, struct err *e)
 {
     char path[STORE_PATH], place[STORE_PATH];
     CLEANUP(state_fini) struct state st = {0};
@@ -180,7 +180,7 @@ int store_memory_place(struct store *s, const char *xml, uint64_t *tag, struct e
         return rc;
     }
     rc = fill_saved_state_meta(s, path, xml, &st, e);
-    rc = rc == RC_OK ? write_meta(&st, place, e) : rc;
+    rc = rc == RC_OK ? write_saved_state_metadata(&st, place, e) : rc;
     if (rc == RC_OK && rename(path, place) < 0) {
         rc = err_set(e, RC_IO, "cannot move '%s' to '%s': %s", path, place, strerror(errno));
     }
@@ -195,9 +195,9 @@ static int set_failover_state(struct store *s, enum store_failover_state wanted,
     int rc;
 
     s->wanted = wanted;
-    rc = store_save(s, e);
+    rc = store_save_index(s, e);
     if (rc != RC_OK) {
-        store_reload(s);
+        store_reload_index(s);
     }
     return rc;
 }
@@ -219,7 +219,7 @@ int store_request_failover(struct store *s, struct err *e)
     return set_failover_state(s, WANTED, e);
 }
 
-int store_record_release(struct store *s, uint64_t wish, const struct store_release *g, struct err *e)
+int store_record_vm_handover(struct store *s, uint64_t wish, const struct store_release *g, struct err *e)
 {
     int rc = store_check_writable(s, e);
 
@@ -250,7 +250,7 @@ int store_cancel_failover(struct store *s, struct err *e)
     return set_failover_state(s, WANTED_NOT, e);
 }
 
-int store_check_released(const struct store *s, uint64_t wish, struct err *e)
+int store_check_vm_handed_over(const struct store *s, uint64_t wish, struct err *e)
 {
     int rc = s->state == STORE_TAKEN_OVER ? RC_OK : check_request_pending(s, wish, e);
 
@@ -270,5 +270,5 @@ int store_update_settings(struct store *s, uint32_t keep, const struct store_set
 
     s->keep = keep;
     s->terms = *t;
-    return same ? RC_OK : store_save(s, e);
+    return same ? RC_OK : store_save_index(s, e);
 }

@@ -57,7 +57,7 @@ uint64_t store_dir_bytes(const char *folder)
 }
 
 /* Returns the cached space used by all of the site's replicas, then adds `more` to the cache. */
-static uint64_t site_used_bytes(const struct store *s, uint64_t more)
+static uint64_t get_and_increase_site_usage(const struct store *s, uint64_t more)
 {
     static char counted[STORE_PATH];
     static uint64_t takes;
@@ -104,9 +104,9 @@ int store_check_volume_space(const struct store *s, uint64_t bytes, struct err *
     return RC_REFUSED;
 }
 
-int store_check_space(const struct store *s, uint64_t bytes, struct err *e)
+int store_check_quota_and_space(const struct store *s, uint64_t bytes, struct err *e)
 {
-    uint64_t takes = s->limit != 0 ? site_used_bytes(s, bytes) : 0;
+    uint64_t takes = s->limit != 0 ? get_and_increase_site_usage(s, bytes) : 0;
 
     if (s->limit != 0 && (bytes > s->limit || takes > s->limit - bytes)) {
         (void)err_set(e, RC_REFUSED,
@@ -122,12 +122,13 @@ int store_check_space(const struct store *s, uint64_t bytes, struct err *e)
 /* ---- the order of deltas ---- */
 
 /* True if this part has already been stored. Points and their parts always arrive in order. */
-static bool is_already_stored(const struct store *s, uint64_t point, uint32_t part)
+static bool is_delta_part_stored(const struct store *s, uint64_t point, uint32_t part)
 {
     return (point != 0 && point <= s->newest) || (point == s->coming && part < s->parts);
 }
 
-static int check_order(const struct store *s, uint64_t point, uint64_t base, uint32_t part, struct err *e)
+static int check_delta_order(const struct store *s, uint64_t point, uint64_t base, uint32_t part,
+                             struct err *e)
 {
     bool fits = part > 0 ? point == s->coming && part == s->parts
                          : point > s->coming && (base == 0 || base == s->newest || base == s->coming);
@@ -149,18 +150,18 @@ static int check_order(const struct store *s, uint64_t point, uint64_t base, uin
 
 static void part_file_path(const struct store *s, uint64_t point, uint32_t part, char path[STORE_PATH])
 {
-    store_path(s, path, "%" PRIu64 ".%" PRIu32 ".part", point, part);
+    store_format_file_path(s, path, "%" PRIu64 ".%" PRIu32 ".part", point, part);
 }
 
-int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, uint64_t bytes,
-                char path[4096], uint64_t *at, struct err *e)
+int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base, uint32_t part, uint64_t bytes,
+                               char path[4096], uint64_t *at, struct err *e)
 {
     int rc = store_check_writable(s, e);
     struct stat st;
 
     *at = 0;
     part_file_path(s, point, part, path);
-    if (rc == RC_OK && is_already_stored(s, point, part)) {
+    if (rc == RC_OK && is_delta_part_stored(s, point, part)) {
         *at = bytes; /* already stored; the "done" reply was lost */
         return RC_OK;
     }
@@ -174,7 +175,7 @@ int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, u
                      "must be between 1 byte and %s",
                      size_text(bytes).text, size_text(STORE_DELTA_MAX).text);
     }
-    rc = rc == RC_OK ? check_order(s, point, base, part, e) : rc;
+    rc = rc == RC_OK ? check_delta_order(s, point, base, part, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
@@ -189,7 +190,7 @@ int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, u
     } else if (unlink(path) < 0 && errno != ENOENT) {
         return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
     }
-    return store_check_space(s, bytes - *at, e);
+    return store_check_quota_and_space(s, bytes - *at, e);
 }
 
 /* ---- validating a delta ---- */
@@ -201,7 +202,7 @@ bool store_is_valid_disk_name(const char *name)
     return n > 0 && name[n] == '\0';
 }
 
-static int check_disks(const struct delta_head *h, struct err *e)
+static int validate_delta_disks(const struct delta_head *h, struct err *e)
 {
     for (unsigned i = 0; i < h->disks; i++) {
         const struct delta_disk *d = &h->disk[i];
@@ -237,7 +238,7 @@ static int validate_extents(struct delta_reader *r, const struct delta_head *h, 
     int rc;
 
     *bytes = 0;
-    while ((rc = delta_next(r, &x, e)) > 0) {
+    while ((rc = delta_read_next_extent(r, &x, e)) > 0) {
         if (x.disk >= h->disks || x.len > h->disk[x.disk].size || x.offset > h->disk[x.disk].size - x.len) {
             return err_set(
                 e, RC_BAD_INPUT,
@@ -253,7 +254,7 @@ static int validate_delta(const struct store *s, int fd, uint64_t point, uint32_
 {
     static struct delta_head h;
     AUTO_DELTA struct delta_reader *r = NULL;
-    int rc = delta_open(&r, fd, &h, e);
+    int rc = delta_open_reader(&r, fd, &h, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -265,16 +266,16 @@ static int validate_delta(const struct store *s, int fd, uint64_t point, uint32_
                      " of recovery point %" PRIu64,
                      h.part, h.point);
     }
-    rc = rc == RC_OK ? check_order(s, h.point, h.base, h.part, e) : rc;
-    rc = rc == RC_OK ? check_disks(&h, e) : rc;
+    rc = rc == RC_OK ? check_delta_order(s, h.point, h.base, h.part, e) : rc;
+    rc = rc == RC_OK ? validate_delta_disks(&h, e) : rc;
     rc = rc == RC_OK ? validate_extents(r, &h, &w->bytes, e) : rc;
-    return rc == RC_OK ? store_check_space(s, w->bytes, e) : rc;
+    return rc == RC_OK ? store_check_quota_and_space(s, w->bytes, e) : rc;
 }
 
 /* ---- storing a delta ---- */
 
 /* Deletes the parts of an abandoned point, if the next point starts over from another base. */
-static void drop_abandoned_parts(struct store *s, const struct pending_delta *next)
+static void drop_abandoned_delta_parts(struct store *s, const struct pending_delta *next)
 {
     struct store_index *h = s->has;
     char path[STORE_PATH];
@@ -283,7 +284,8 @@ static void drop_abandoned_parts(struct store *s, const struct pending_delta *ne
            h->waiting[h->waitings - 1].point == s->coming) {
         const struct pending_delta *w = &h->waiting[--h->waitings];
 
-        store_path(s, path, "%" PRIu64 ".%" PRIu32 ".%" PRIu64 ".delta", w->point, w->part, w->bytes);
+        store_format_file_path(s, path, "%" PRIu64 ".%" PRIu32 ".%" PRIu64 ".delta", w->point, w->part,
+                               w->bytes);
         (void)unlink(path);
     }
 }
@@ -293,7 +295,7 @@ static int commit_delta_file(struct store *s, int fd, const char *path, const st
 {
     char name[STORE_PATH];
 
-    store_path(s, name, "%" PRIu64 ".%" PRIu32 ".%" PRIu64 ".delta", w->point, w->part, w->bytes);
+    store_format_file_path(s, name, "%" PRIu64 ".%" PRIu32 ".%" PRIu64 ".delta", w->point, w->part, w->bytes);
     if (fsync(fd) < 0 || rename(path, name) < 0) {
         return err_set(e, RC_IO, "cannot store '%s': %s", name, strerror(errno));
     }
@@ -306,7 +308,7 @@ int store_commit_delta(struct store *s, uint64_t point, uint32_t part, struct er
     char path[STORE_PATH];
     struct pending_delta w;
 
-    if (rc != RC_OK || is_already_stored(s, point, part)) {
+    if (rc != RC_OK || is_delta_part_stored(s, point, part)) {
         return rc;
     }
     part_file_path(s, point, part, path);
@@ -322,15 +324,15 @@ int store_commit_delta(struct store *s, uint64_t point, uint32_t part, struct er
         (void)unlink(path);
         return rc;
     }
-    drop_abandoned_parts(s, &w);
+    drop_abandoned_delta_parts(s, &w);
     s->has->waiting[s->has->waitings++] = w;
-    store_update_points(s);
+    store_rebuild_recovery_point_list(s);
     return RC_OK;
 }
 
-bool store_is_apply_due(const struct store *s)
+bool store_should_apply_deltas(const struct store *s)
 {
-    const struct layer *newest = store_layer(s, 0);
+    const struct layer *newest = store_find_layer_for_point(s, 0);
     uint64_t bytes = 0;
 
     for (unsigned i = 0; i < s->has->waitings; i++) {
@@ -338,7 +340,7 @@ bool store_is_apply_due(const struct store *s)
 
         /* An hourly recovery point can be listed and chosen only once it is applied. */
         if (w->last && s->keep > 0 &&
-            (newest == NULL || store_is_first_of_hour(newest->at.time_ms, w->time_ms))) {
+            (newest == NULL || store_times_in_different_hours(newest->at.time_ms, w->time_ms))) {
             return true;
         }
         bytes += w->bytes;

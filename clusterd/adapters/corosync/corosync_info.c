@@ -28,7 +28,7 @@ static bool get_text(cmap_handle_t h, const char *key, char *out, size_t size)
     return ok;
 }
 
-static bool name_is_plain(const char *s)
+static bool name_has_only_safe_characters(const char *s)
 {
     return isalnum((unsigned char)s[0]) &&
            s[strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-")] == '\0';
@@ -63,7 +63,7 @@ static int read_qnetd_settings(cmap_handle_t h, struct corosync_info *out, struc
 }
 
 /* Rejects settings that give quorum without a majority, and unsupported quorum devices (A1, A11). */
-static int refuse_settings(cmap_handle_t h, struct corosync_info *out, struct err *err)
+static int refuse_unsafe_quorum_settings(cmap_handle_t h, struct corosync_info *out, struct err *err)
 {
     static const char *const keys[] = {"quorum.last_man_standing", "quorum.auto_tie_breaker",
                                        "quorum.allow_downscale", "quorum.two_node"};
@@ -188,7 +188,7 @@ static void check_expected_votes(cmap_handle_t h, struct corosync_info *out)
 }
 
 /* Joins the node's ring0_addr to ring7_addr, where set, with commas. Source: corosync.conf(5). */
-static void read_address(cmap_handle_t h, unsigned position, char out[ADDRESS_SIZE])
+static void read_node_link_addresses(cmap_handle_t h, unsigned position, char out[ADDRESS_SIZE])
 {
     char key[CMAP_KEYNAME_MAXLEN + 1], one[ADDRESS_SIZE];
     size_t at = 0;
@@ -201,7 +201,7 @@ static void read_address(cmap_handle_t h, unsigned position, char out[ADDRESS_SI
     }
 }
 
-static int read_self(cmap_handle_t h, struct corosync_info *out, struct err *err)
+static int read_local_node_config(cmap_handle_t h, struct corosync_info *out, struct err *err)
 {
     uint32_t position;
     char key[CMAP_KEYNAME_MAXLEN + 1];
@@ -213,13 +213,13 @@ static int read_self(cmap_handle_t h, struct corosync_info *out, struct err *err
     if (!get_u32(h, key, &out->self)) {
         return err_set(err, RC_REFUSED, "this host has no nodeid in corosync.conf");
     }
-    read_address(h, position, out->address);
+    read_node_link_addresses(h, position, out->address);
     (void)snprintf(key, sizeof key, "nodelist.node.%u.name", position);
     if (!get_text(h, key, out->name, sizeof out->name) && gethostname(out->name, sizeof out->name) < 0) {
         return err_set(err, RC_REFUSED, "this host's name is longer than %d bytes", NAME_SIZE - 1);
     }
     out->name[sizeof out->name - 1] = '\0';
-    if (!name_is_plain(out->name)) {
+    if (!name_has_only_safe_characters(out->name)) {
         return err_set(err, RC_REFUSED,
                        "invalid node name '%s': only letters, digits, '.', '_' and '-' are allowed",
                        out->name);
@@ -255,7 +255,7 @@ int corosync_read_info(struct corosync_info *out, struct err *err)
         err_hint(err, "systemctl start corosync");
         return RC_UNREACHABLE;
     }
-    rc = refuse_settings(h, out, err);
+    rc = refuse_unsafe_quorum_settings(h, out, err);
     if (rc == 0 && !get_text(h, "totem.cluster_name", out->cluster, sizeof out->cluster)) {
         (void)err_set(err, RC_REFUSED,
                       "corosync.conf must set totem.cluster_name to a name of at most %d bytes",
@@ -268,7 +268,7 @@ int corosync_read_info(struct corosync_info *out, struct err *err)
         check_expected_votes(h, out);
     }
     if (rc == 0) {
-        rc = read_self(h, out, err);
+        rc = read_local_node_config(h, out, err);
     }
     if (rc == 0) {
         rc = refuse_sample_config(out, err);
@@ -278,7 +278,7 @@ int corosync_read_info(struct corosync_info *out, struct err *err)
 }
 
 /* Compares two host names, ignoring their domains. */
-static bool same_host(const char *a, const char *b)
+static bool host_names_match(const char *a, const char *b)
 {
     size_t len = strcspn(a, ".");
 
@@ -290,5 +290,5 @@ bool corosync_finds_host(const struct corosync_info *info)
     char host[256] = "";
 
     return gethostname(host, sizeof host - 1) == 0 &&
-           (same_host(host, info->name) || same_host(host, info->address));
+           (host_names_match(host, info->name) || host_names_match(host, info->address));
 }

@@ -32,15 +32,15 @@ static void finish_device_section(struct edit *e)
     e->in_device = false;
 }
 
-static void edit_line(void *edit, const char *line, const char *end, unsigned depth)
+static void edit_line_for_quorum_device(void *edit, const char *line, const char *end, unsigned depth)
 {
     struct edit *e = edit;
-    bool closes = section_closes(line, end);
+    bool closes = section_is_closed_by_line(line, end);
     char model[64];
 
-    if (section_opens(line, end, "quorum") && depth == 0) {
+    if (section_is_opened_by_line(line, end, "quorum") && depth == 0) {
         e->in_quorum = e->found = true;
-    } else if (section_opens(line, end, "device") && e->in_quorum && depth == 1) {
+    } else if (section_is_opened_by_line(line, end, "device") && e->in_quorum && depth == 1) {
         e->in_device = true;
         e->ours = false;
     }
@@ -51,7 +51,7 @@ static void edit_line(void *edit, const char *line, const char *end, unsigned de
         }
         e->in_quorum = false;
     }
-    if (e->in_device && depth == 2 && section_value(line, end, "model", model, sizeof model)) {
+    if (e->in_device && depth == 2 && section_parse_key_value(line, end, "model", model, sizeof model)) {
         e->ours = strcmp(model, QUORUM_DEVICE) == 0;
     }
     buf_raw(e->in_device ? &e->block : e->out, line, (size_t)(end - line));
@@ -60,13 +60,13 @@ static void edit_line(void *edit, const char *line, const char *end, unsigned de
     }
 }
 
-int device_section_edit(const char *text, bool wanted, struct buf *out, struct err *err)
+int device_section_set_disk_witness(const char *text, bool wanted, struct buf *out, struct err *err)
 {
     struct edit e = {.out = out, .wanted = wanted};
     int rc;
 
     buf_init(&e.block);
-    rc = section_edit(text, edit_line, &e, out, err);
+    rc = section_edit_each_line(text, edit_line_for_quorum_device, &e, out, err);
     buf_fini(&e.block);
     if (rc != 0) {
         return rc;

@@ -18,6 +18,6 @@
  * of clusterd's is kept unchanged. Returns RC_BAD_INPUT if the braces are unbalanced or the `quorum`
  * section is missing, RC_REFUSED if another device is configured, or RC_NO_MEMORY.
  */
-int device_section_edit(const char *text, bool wanted, struct buf *out, struct err *err);
+int device_section_set_disk_witness(const char *text, bool wanted, struct buf *out, struct err *err);
 
 #endif

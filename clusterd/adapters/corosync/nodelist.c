@@ -36,7 +36,7 @@ static void look_for_id(struct edit *e, const char *line, const char *end)
 {
     char value[32];
 
-    if (!section_value(line, end, "nodeid", value, sizeof value)) {
+    if (!section_parse_key_value(line, end, "nodeid", value, sizeof value)) {
         return;
     }
     for (unsigned i = 0; i < e->nodes; i++) {
@@ -90,11 +90,11 @@ static void end_of_block(struct edit *e)
 static void edit_line(void *edit, const char *line, const char *end, unsigned depth)
 {
     struct edit *e = edit;
-    bool closes = section_closes(line, end);
+    bool closes = section_is_closed_by_line(line, end);
 
-    if (depth == 0 && section_opens(line, end, "nodelist")) {
+    if (depth == 0 && section_is_opened_by_line(line, end, "nodelist")) {
         e->in_list = e->found = true;
-    } else if (depth == 1 && e->in_list && section_opens(line, end, "node")) {
+    } else if (depth == 1 && e->in_list && section_is_opened_by_line(line, end, "node")) {
         e->in_block = true;
     }
     if (closes && e->in_list && depth == 1) {
@@ -120,7 +120,7 @@ int nodelist_edit(const char *text, const struct member_node *node, unsigned nod
         return err_set(err, RC_BAD_INPUT, "the nodelist cannot have more than 64 nodes");
     }
     buf_init(&e.block);
-    rc = section_edit(text, edit_line, &e, out, err);
+    rc = section_edit_each_line(text, edit_line, &e, out, err);
     buf_fini(&e.block);
     if (rc != 0) {
         return rc;
@@ -252,7 +252,7 @@ static int edit_all(const char *text, const struct member_node *node, unsigned n
         rc = err_set(err, RC_NO_MEMORY, "out of memory");
     }
     if (rc == 0) {
-        rc = device_section_edit((const char *)b.data, witness, out, err);
+        rc = device_section_set_disk_witness((const char *)b.data, witness, out, err);
     }
     buf_fini(&b);
     return rc;

@@ -57,7 +57,7 @@ static void disconnect_corosync(struct quorum_device *d)
 }
 
 /* Records corosync's result code. Returns true if the connection is still usable. */
-static bool record_result(struct quorum_device *d, cs_error_t code)
+static bool record_votequorum_result(struct quorum_device *d, cs_error_t code)
 {
     if (code == CS_ERR_TRY_AGAIN || code == CS_ERR_MESSAGE_ERROR) {
         return true; /* the ring has changed; a callback will follow */
@@ -75,11 +75,11 @@ static bool cast_vote(struct quorum_device *d, bool vote)
     cs_error_t code = votequorum_qdevice_poll(d->h, QUORUM_DEVICE, vote, d->ring);
 
     d->registered = d->registered && code != CS_ERR_NOT_EXIST;
-    return record_result(d, code);
+    return record_votequorum_result(d, code);
 }
 
-static void on_ring(votequorum_handle_t h, uint64_t context, votequorum_ring_id_t ring, uint32_t nodes,
-                    uint32_t node[])
+static void on_ring_membership_change(votequorum_handle_t h, uint64_t context, votequorum_ring_id_t ring,
+                                      uint32_t nodes, uint32_t node[])
 {
     struct quorum_device *d = NULL;
 
@@ -97,7 +97,7 @@ static void on_ring(votequorum_handle_t h, uint64_t context, votequorum_ring_id_
 
 static bool connect_to_corosync(struct quorum_device *d)
 {
-    votequorum_callbacks_t callbacks = {.votequorum_nodelist_notify_fn = on_ring};
+    votequorum_callbacks_t callbacks = {.votequorum_nodelist_notify_fn = on_ring_membership_change};
     cs_error_t code = votequorum_initialize(&d->h, &callbacks);
 
     d->connected = code == CS_OK;
@@ -127,7 +127,7 @@ static bool register_and_vote(struct quorum_device *d, bool vote)
     if (!d->registered) {
         code = votequorum_qdevice_register(d->h, QUORUM_DEVICE);
         d->registered = code == CS_OK;
-        if (!record_result(d, code)) {
+        if (!record_votequorum_result(d, code)) {
             return false;
         }
     }
@@ -157,7 +157,7 @@ static void wait_for_wakeup(struct quorum_device *d, bool there)
     }
 }
 
-static gpointer device_thread(gpointer ctx)
+static gpointer run_quorum_device_thread(gpointer ctx)
 {
     struct quorum_device *d = ctx;
 
@@ -190,7 +190,7 @@ struct quorum_device *quorum_device_new(void)
 }
 
 /* Called from the main loop, because only that thread may write the log. */
-static void log_refusal(struct quorum_device *d, cs_error_t refusal)
+static void log_registration_status_change(struct quorum_device *d, cs_error_t refusal)
 {
     if (refusal != d->logged && refusal != CS_OK) {
         log_notice("cannot register the witness as corosync's quorum device yet: %s", cs_strerror(refusal));
@@ -213,10 +213,11 @@ void quorum_device_set_vote(struct quorum_device *d, bool there, bool vote)
     refusal = d->refusal;
     g_mutex_unlock(&d->lock);
     if (there) {
-        log_refusal(d, refusal);
+        log_registration_status_change(d, refusal);
     }
     if (there && d->thread == NULL) {
-        d->thread = g_thread_try_new("quorum device", device_thread, d, NULL); /* retried if NULL */
+        d->thread =
+            g_thread_try_new("quorum device", run_quorum_device_thread, d, NULL); /* retried if NULL */
     } else if (news) {
         (void)eventfd_write(d->wake, 1);
     }

@@ -25,7 +25,7 @@ const char *section_line_end(const char *line)
     return newline != NULL ? newline + 1 : line + strlen(line);
 }
 
-bool section_opens(const char *line, const char *end, const char *word)
+bool section_is_opened_by_line(const char *line, const char *end, const char *word)
 {
     size_t len = word != NULL ? strlen(word) : 0;
 
@@ -40,13 +40,13 @@ bool section_opens(const char *line, const char *end, const char *word)
     return line < end && *line == '{';
 }
 
-bool section_closes(const char *line, const char *end)
+bool section_is_closed_by_line(const char *line, const char *end)
 {
     line = skip_blanks(line, end);
     return line < end && *line == '}';
 }
 
-bool section_value(const char *line, const char *end, const char *key, char *out, size_t size)
+bool section_parse_key_value(const char *line, const char *end, const char *key, char *out, size_t size)
 {
     size_t len = strlen(key);
 
@@ -62,20 +62,20 @@ bool section_value(const char *line, const char *end, const char *key, char *out
     return true;
 }
 
-int section_edit(const char *text, section_line_fn *edit_line, void *edit, const struct buf *out,
-                 struct err *err)
+int section_edit_each_line(const char *text, section_line_fn *edit_line, void *edit, const struct buf *out,
+                           struct err *err)
 {
     unsigned depth = 0;
     bool balanced = true;
 
     while (*text != '\0' && balanced) {
         const char *next = section_line_end(text);
-        bool closes = section_closes(text, next);
+        bool closes = section_is_closed_by_line(text, next);
 
         balanced = !closes || depth != 0;
         if (balanced) {
             edit_line(edit, text, next, depth);
-            depth = closes ? depth - 1 : depth + section_opens(text, next, NULL);
+            depth = closes ? depth - 1 : depth + section_is_opened_by_line(text, next, NULL);
         }
         text = next;
     }

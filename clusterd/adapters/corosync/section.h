@@ -14,15 +14,15 @@
 /* Returns a pointer just past the line's newline, or to the text's terminating NUL. */
 const char *section_line_end(const char *line);
 /* Returns true if the line opens the section `word`, or any section if `word` is NULL. */
-bool section_opens(const char *line, const char *end, const char *word);
-bool section_closes(const char *line, const char *end);
+bool section_is_opened_by_line(const char *line, const char *end, const char *word);
+bool section_is_closed_by_line(const char *line, const char *end);
 /* Copies the value of a "key: value" line, without surrounding blanks. Returns false for any other line. */
-bool section_value(const char *line, const char *end, const char *key, char *out, size_t size);
+bool section_parse_key_value(const char *line, const char *end, const char *key, char *out, size_t size);
 
 /* Handles one line, including its newline. `depth` is the number of open braces before the line. */
 typedef void section_line_fn(void *edit, const char *line, const char *end, unsigned depth);
 /* Passes each line of the text to `edit_line`, which writes to `out`. Fails if the braces are unbalanced. */
-int section_edit(const char *text, section_line_fn *edit_line, void *edit, const struct buf *out,
-                 struct err *err);
+int section_edit_each_line(const char *text, section_line_fn *edit_line, void *edit, const struct buf *out,
+                           struct err *err);
 
 #endif

@@ -15,7 +15,8 @@
 #define LIBVIRT_NETWORKS "/run/libvirt/network"
 
 /* Returns true if the address is in the subnet, and then formats it in `text`. */
-static bool address_in_subnet(const struct subnet *net, const struct sockaddr *sa, char text[SUBNET_ADDRESS])
+static bool format_address_if_in_subnet(const struct subnet *net, const struct sockaddr *sa,
+                                        char text[SUBNET_ADDRESS])
 {
     bool six = sa != NULL && sa->sa_family == AF_INET6;
     struct sockaddr_in6 in6;
@@ -50,7 +51,7 @@ static bool find_host_address(void *ctx, const char *subnet, char address[SUBNET
         bool runs = (i->ifa_flags & carries) == carries;
         int worth = 0;
 
-        if (address_in_subnet(&net, i->ifa_addr, one) && !netlink_is_floating(i)) {
+        if (format_address_if_in_subnet(&net, i->ifa_addr, one) && !netlink_is_floating_address(i)) {
             worth = 1 + 2 * runs + (strcmp(one, known) == 0);
         }
         if (worth > best) {
@@ -99,7 +100,7 @@ static bool find_bridge(const char *network, char bridge[IF_NAMESIZE])
 }
 
 /* The first character of a network device's attribute; EOF if it has none. */
-static int read_device_attribute(const char *device, const char *name)
+static int read_device_attribute_first_char(const char *device, const char *name)
 {
     char path[PATH_MAX];
     AUTO_FCLOSE FILE *f = NULL;
@@ -125,8 +126,8 @@ static enum uplink get_uplink_state(void *ctx, const char *name)
     ports = opendir(path);
     while (ports != NULL && best != UPLINK_UP && (port = readdir(ports)) != NULL) {
         if (port->d_name[0] != '.' && strncmp(port->d_name, "vnet", 4) != 0 &&
-            read_device_attribute(port->d_name, "tun_flags") == EOF) {
-            best = read_device_attribute(port->d_name, "carrier") == '1' ? UPLINK_UP : UPLINK_DOWN;
+            read_device_attribute_first_char(port->d_name, "tun_flags") == EOF) {
+            best = read_device_attribute_first_char(port->d_name, "carrier") == '1' ? UPLINK_UP : UPLINK_DOWN;
         }
     }
     if (ports != NULL) {
@@ -135,7 +136,7 @@ static enum uplink get_uplink_state(void *ctx, const char *name)
     return best;
 }
 
-void addresses_port(struct network_port *out)
+void addresses_init_network_port(struct network_port *out)
 {
     *out =
         (struct network_port){.find = find_host_address, .has = has_vm_network, .uplink = get_uplink_state};

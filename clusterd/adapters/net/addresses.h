@@ -7,6 +7,6 @@
 
 #include "ports/network.h"
 
-void addresses_port(struct network_port *out);
+void addresses_init_network_port(struct network_port *out);
 
 #endif

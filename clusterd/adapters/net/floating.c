@@ -29,7 +29,7 @@ struct floating {
     gint64 taken_s, announced_s;
 };
 
-static bool is_floating(const struct host_address *a, const char *address)
+static bool matches_floating_address(const struct host_address *a, const char *address)
 {
     return a->floating && strcmp(a->address, address) == 0;
 }
@@ -41,11 +41,11 @@ static void remove_held_address(struct floating *f)
     unsigned n = 0;
 
     if (f->held[0] != '\0') {
-        (void)netlink_addresses(&list, &n);
+        (void)netlink_list_host_addresses(&list, &n);
     }
     for (unsigned i = 0; i < n; i++) {
-        if (is_floating(&list[i], f->held)) {
-            (void)netlink_remove_floating(f->held, list[i].interface);
+        if (matches_floating_address(&list[i], f->held)) {
+            (void)netlink_remove_floating_address(f->held, list[i].interface);
         }
     }
     free(list);
@@ -59,7 +59,7 @@ static int find_address_interface(const struct floating *f, const char *address,
     const struct host_address *own = NULL;
     struct host_address *list = NULL;
     unsigned n = 0;
-    int error = netlink_addresses(&list, &n), rc;
+    int error = netlink_list_host_addresses(&list, &n), rc;
 
     if (error != 0) {
         rc =
@@ -71,13 +71,14 @@ static int find_address_interface(const struct floating *f, const char *address,
     *interface = own != NULL ? own->interface : 0;
     *assigned = false;
     for (unsigned i = 0; i < n; i++) {
-        *assigned = *assigned || (list[i].interface == *interface && is_floating(&list[i], address));
+        *assigned =
+            *assigned || (list[i].interface == *interface && matches_floating_address(&list[i], address));
     }
     free(list);
     return rc;
 }
 
-static bool is_wanted(struct floating *f, const char *address)
+static bool address_is_still_requested(struct floating *f, const char *address)
 {
     bool wanted;
 
@@ -96,19 +97,19 @@ static int assign_address(struct floating *f, const char *address, struct err *e
     int error;
 
     if (find_address_interface(f, address, &interface, &assigned, err) != 0 ||
-        neighbors_link(interface, &link, err) != 0) {
+        neighbors_query_interface(interface, &link, err) != 0) {
         return err->rc;
     }
     if (!assigned) {
         remove_held_address(f); /* the address may still be on another interface */
-        if (neighbors_probe(&link, address, err) != 0) {
+        if (neighbors_check_address_unused(&link, address, err) != 0) {
             return err->rc;
         }
     }
-    if (!is_wanted(f, address)) {
+    if (!address_is_still_requested(f, address)) {
         return err_set(err, RC_FAILED, "the request was cancelled");
     }
-    error = netlink_add_floating(address, interface, assigned);
+    error = netlink_add_floating_address(address, interface, assigned);
     if (error != 0) {
         return err_set(err, RC_FAILED, "cannot add it to interface %s: %s", link.name, g_strerror(error));
     }
@@ -118,14 +119,14 @@ static int assign_address(struct floating *f, const char *address, struct err *e
     }
     /* A failed announcement is repeated at the next renewal. */
     if ((now_s <= f->taken_s + ANNOUNCE_FIRST_S || now_s >= f->announced_s + ANNOUNCE_EVERY_S) &&
-        neighbors_announce(&link, address, NULL) == 0) {
+        neighbors_announce_address(&link, address, NULL) == 0) {
         f->announced_s = now_s;
     }
     return 0;
 }
 
 /* Waits for a request, and copies its address. Returns false if the daemon is stopping. */
-static bool next_request(struct floating *f, char address[SUBNET_ADDRESS])
+static bool wait_for_address_request(struct floating *f, char address[SUBNET_ADDRESS])
 {
     bool stopping;
 
@@ -140,12 +141,12 @@ static bool next_request(struct floating *f, char address[SUBNET_ADDRESS])
     return !stopping;
 }
 
-static gpointer address_thread(gpointer ctx)
+static gpointer run_floating_address_thread(gpointer ctx)
 {
     struct floating *f = ctx;
     char address[SUBNET_ADDRESS];
 
-    while (next_request(f, address)) {
+    while (wait_for_address_request(f, address)) {
         struct err err = ERR_INIT;
 
         if (strcmp(f->held, address) != 0) {
@@ -171,7 +172,7 @@ static enum address_state hold_address(void *ctx, const char *address, struct er
     enum address_state state;
 
     if (f->thread == NULL) {
-        f->thread = g_thread_try_new("address", address_thread, f, NULL);
+        f->thread = g_thread_try_new("address", run_floating_address_thread, f, NULL);
     }
     if (f->thread == NULL) {
         (void)err_set(err, RC_FAILED, "clusterd cannot start a thread");
@@ -197,7 +198,7 @@ static void release_address(void *ctx)
     (void)hold_address(ctx, "", &ignored);
 }
 
-static int check_address(void *ctx, const char *address, struct err *err)
+static int check_address_is_assignable(void *ctx, const char *address, struct err *err)
 {
     unsigned interface;
     bool assigned;
@@ -215,10 +216,10 @@ struct floating *floating_new(const char *host)
     return f;
 }
 
-void floating_port(struct floating *f, struct address_port *out)
+void floating_init_address_port(struct floating *f, struct address_port *out)
 {
     *out = (struct address_port){
-        .ctx = f, .hold = hold_address, .release = release_address, .check = check_address};
+        .ctx = f, .hold = hold_address, .release = release_address, .check = check_address_is_assignable};
 }
 
 void floating_free(struct floating *f)

@@ -13,7 +13,7 @@ struct floating;
 
 /* host: this node's name, for messages; borrowed. */
 struct floating *floating_new(const char *host);
-void floating_port(struct floating *f, struct address_port *out);
+void floating_init_address_port(struct floating *f, struct address_port *out);
 /* Removes the address. f may be NULL. */
 void floating_free(struct floating *f);
 

@@ -32,7 +32,7 @@ struct channel {
     int fd;
 };
 
-int neighbors_link(unsigned index, struct link *out, struct err *err)
+int neighbors_query_interface(unsigned index, struct link *out, struct err *err)
 {
     AUTO_CLOSE int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     struct ifreq r = {.ifr_ifindex = (int)index};
@@ -53,7 +53,7 @@ int neighbors_link(unsigned index, struct link *out, struct err *err)
     return running ? 0 : err_set(err, RC_FAILED, "interface %s is down", out->name);
 }
 
-static struct sockaddr_ll arp_broadcast(const struct link *link)
+static struct sockaddr_ll arp_broadcast_address(const struct link *link)
 {
     return (struct sockaddr_ll){.sll_family = AF_PACKET,
                                 .sll_protocol = htons(ETH_P_ARP),
@@ -62,9 +62,9 @@ static struct sockaddr_ll arp_broadcast(const struct link *link)
                                 .sll_addr = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
 }
 
-static bool channel_open(struct channel *c, const struct link *link, const char *address)
+static bool open_arp_or_ndp_socket(struct channel *c, const struct link *link, const char *address)
 {
-    const struct sockaddr_ll at = arp_broadcast(link);
+    const struct sockaddr_ll at = arp_broadcast_address(link);
     const int hops = 255, off = 0; /* receivers ignore any other hop limit */
 
     *c = (struct channel){.link = link, .six = strchr(address, ':') != NULL};
@@ -79,7 +79,7 @@ static bool channel_open(struct channel *c, const struct link *link, const char 
            setsockopt(c->fd, IPPROTO_IPV6, IPV6_MULTICAST_LOOP, &off, sizeof off) == 0;
 }
 
-static void channel_close(struct channel *c)
+static void close_arp_or_ndp_socket(struct channel *c)
 {
     if (c->fd >= 0) {
         (void)close(c->fd);
@@ -88,7 +88,7 @@ static void channel_close(struct channel *c)
 
 static bool send_arp(const struct channel *c, bool announce)
 {
-    const struct sockaddr_ll to = arp_broadcast(c->link);
+    const struct sockaddr_ll to = arp_broadcast_address(c->link);
     struct ether_arp p = {
         .ea_hdr = {htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, 4, htons(ARPOP_REQUEST)}};
 
@@ -100,7 +100,7 @@ static bool send_arp(const struct channel *c, bool announce)
     return sendto(c->fd, &p, sizeof p, 0, (const struct sockaddr *)&to, sizeof to) >= 0;
 }
 
-static bool send_discovery(const struct channel *c, bool announce)
+static bool send_ipv6_neighbor_discovery(const struct channel *c, bool announce)
 {
     struct sockaddr_in6 to = {.sin6_family = AF_INET6, .sin6_scope_id = c->link->index};
     struct discovery p = {.head.nd_na_target = c->address,
@@ -116,13 +116,13 @@ static bool send_discovery(const struct channel *c, bool announce)
     return sendto(c->fd, &p, sizeof p, 0, (const struct sockaddr *)&to, sizeof to) >= 0;
 }
 
-static bool channel_send(const struct channel *c, bool announce)
+static bool send_probe_or_announcement(const struct channel *c, bool announce)
 {
-    return c->six ? send_discovery(c, announce) : send_arp(c, announce);
+    return c->six ? send_ipv6_neighbor_discovery(c, announce) : send_arp(c, announce);
 }
 
 /* Reads one packet. Returns true if its sender uses the probed address. */
-static bool read_conflict(const struct channel *c, struct ether_addr *owner)
+static bool receive_address_conflict(const struct channel *c, struct ether_addr *owner)
 {
     union {
         struct ether_arp arp;
@@ -141,37 +141,37 @@ static bool read_conflict(const struct channel *c, struct ether_addr *owner)
     return len >= (ssize_t)sizeof p.arp && memcmp(p.arp.arp_spa, &c->address, sizeof p.arp.arp_spa) == 0;
 }
 
-static bool wait_for_conflict(const struct channel *c, struct ether_addr *owner)
+static bool wait_for_address_conflict(const struct channel *c, struct ether_addr *owner)
 {
     gint64 until = g_get_monotonic_time() / 1000 + PROBE_MS;
     struct pollfd p = {.fd = c->fd, .events = POLLIN};
 
     for (gint64 left = PROBE_MS; left > 0; left = until - g_get_monotonic_time() / 1000) {
-        if (poll(&p, 1, (int)left) > 0 && read_conflict(c, owner)) {
+        if (poll(&p, 1, (int)left) > 0 && receive_address_conflict(c, owner)) {
             return true;
         }
     }
     return false;
 }
 
-static int cannot_send(const struct channel *c, struct err *err)
+static int report_send_failure(const struct channel *c, struct err *err)
 {
     return err_set(err, RC_FAILED, "cannot send %s packets on interface %s: %s",
                    c->six ? "neighbor discovery" : "ARP", c->link->name, g_strerror(errno));
 }
 
-int neighbors_probe(const struct link *link, const char *address, struct err *err)
+int neighbors_check_address_unused(const struct link *link, const char *address, struct err *err)
 {
-    CLEANUP(channel_close) struct channel c = {.fd = -1};
-    bool open = channel_open(&c, link, address);
+    CLEANUP(close_arp_or_ndp_socket) struct channel c = {.fd = -1};
+    bool open = open_arp_or_ndp_socket(&c, link, address);
     struct ether_addr owner;
     const uint8_t *m = owner.ether_addr_octet;
 
     for (unsigned i = 0; i < PROBES; i++) {
-        if (!open || !channel_send(&c, false)) {
-            return cannot_send(&c, err);
+        if (!open || !send_probe_or_announcement(&c, false)) {
+            return report_send_failure(&c, err);
         }
-        if (wait_for_conflict(&c, &owner)) {
+        if (wait_for_address_conflict(&c, &owner)) {
             return err_set(err, RC_REFUSED,
                            "another machine uses it (MAC address %02x:%02x:%02x:%02x:%02x:%02x, seen on %s)",
                            m[0], m[1], m[2], m[3], m[4], m[5], link->name);
@@ -180,9 +180,11 @@ int neighbors_probe(const struct link *link, const char *address, struct err *er
     return 0;
 }
 
-int neighbors_announce(const struct link *link, const char *address, struct err *err)
+int neighbors_announce_address(const struct link *link, const char *address, struct err *err)
 {
-    CLEANUP(channel_close) struct channel c = {.fd = -1};
+    CLEANUP(close_arp_or_ndp_socket) struct channel c = {.fd = -1};
 
-    return channel_open(&c, link, address) && channel_send(&c, true) ? 0 : cannot_send(&c, err);
+    return open_arp_or_ndp_socket(&c, link, address) && send_probe_or_announcement(&c, true)
+               ? 0
+               : report_send_failure(&c, err);
 }

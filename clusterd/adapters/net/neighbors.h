@@ -19,10 +19,10 @@ struct link {
 /* Each function returns 0 on success, or an error code with details in err. */
 
 /* Fails unless the interface is Ethernet and has a carrier. */
-int neighbors_link(unsigned index, struct link *out, struct err *err);
+int neighbors_query_interface(unsigned index, struct link *out, struct err *err);
 /* Fails if another machine has the address. Blocks for up to 0.6 s. */
-int neighbors_probe(const struct link *link, const char *address, struct err *err);
+int neighbors_check_address_unused(const struct link *link, const char *address, struct err *err);
 /* Makes the other machines update their caches to this link's MAC address. */
-int neighbors_announce(const struct link *link, const char *address, struct err *err);
+int neighbors_announce_address(const struct link *link, const char *address, struct err *err);
 
 #endif

@@ -4,7 +4,7 @@
 
 #define PARAM_PREFIX "CLUSTERD_"
 
-void alert_input_env(const struct run_spec *spec, GPtrArray *env)
+void alert_input_append_env_vars(const struct run_spec *spec, GPtrArray *env)
 {
     for (unsigned i = 0; i < spec->params; i++) {
         g_ptr_array_add(env, g_strdup_printf("%s=%s", spec->param[i].key, spec->param[i].value));
@@ -29,7 +29,7 @@ static void append_json_string(GString *json, const char *value)
     g_free(text);
 }
 
-char *alert_input_json(const struct run_spec *spec)
+char *alert_input_format_json(const struct run_spec *spec)
 {
     GString *json = g_string_new("{");
 

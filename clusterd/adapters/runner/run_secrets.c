@@ -5,7 +5,7 @@
 
 /* Returns true for a parameter that clusterd adds to describe the event or job, which is not a secret. The
  * exception is an alert program's recipient, which may be a secret such as a webhook URL. */
-static bool is_added_by_clusterd(const struct run_spec *spec, const char *key)
+static bool is_public_clusterd_parameter(const struct run_spec *spec, const char *key)
 {
     if (strcmp(key, "CLUSTERD_RECIPIENT") == 0 && spec->program != NULL) {
         return spec->program[0] == '\0';
@@ -14,15 +14,15 @@ static bool is_added_by_clusterd(const struct run_spec *spec, const char *key)
            g_str_has_prefix(key, "CRM_meta_");
 }
 
-void run_secrets(const struct run_spec *spec, struct buf *list)
+void run_secrets_collect_from_params(const struct run_spec *spec, struct buf *list)
 {
     for (unsigned i = 0; i < spec->params; i++) {
         const char *key = spec->param[i].key, *value = spec->param[i].value;
 
-        if ((spec->fence || spec->program != NULL) && !is_added_by_clusterd(spec, key)) {
-            secret_collect(list, spec->fence ? SECRET_FENCE : SECRET_ALERT, key, value);
+        if ((spec->fence || spec->program != NULL) && !is_public_clusterd_parameter(spec, key)) {
+            secret_collect_from_param(list, spec->fence ? SECRET_FENCE : SECRET_ALERT, key, value);
         } else if (strcmp(key, "agents") == 0) {
-            secret_collect_agents(list, value);
+            secret_collect_from_agents(list, value);
         }
     }
 }

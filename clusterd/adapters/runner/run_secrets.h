@@ -8,7 +8,7 @@
 #include "common/secret.h"
 #include "ports/ports.h"
 
-/* Adds the secrets in `spec` to a list for secret_scrub(). */
-void run_secrets(const struct run_spec *spec, struct buf *list);
+/* Adds the secrets in `spec` to a list for secret_mask_listed_values(). */
+void run_secrets_collect_from_params(const struct run_spec *spec, struct buf *list);
 
 #endif

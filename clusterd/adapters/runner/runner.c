@@ -95,7 +95,7 @@ static void on_end(void *ctx, const struct run_result *res, bool gone)
     struct runner *r = run->r;
     struct run_result masked = *res;
 
-    secret_scrub(&run->secrets, masked.reason, sizeof masked.reason);
+    secret_mask_listed_values(&run->secrets, masked.reason, sizeof masked.reason);
     report(run, &masked);
     if (gone) {
         (void)g_queue_remove(&r->running, run);
@@ -259,8 +259,8 @@ static void build_host(struct run *run, const struct run_spec *spec)
 static void build_alert(struct run *run, const struct run_spec *spec)
 {
     run->spec.path = g_strdup(spec->program[0] != '\0' ? spec->program : run->r->c.mail_program);
-    run->spec.input = alert_input_json(spec);
-    alert_input_env(spec, run->spec.env);
+    run->spec.input = alert_input_format_json(spec);
+    alert_input_append_env_vars(spec, run->spec.env);
 }
 
 static struct run *run_new(struct runner *r, const struct run_spec *spec)
@@ -275,7 +275,7 @@ static struct run *run_new(struct runner *r, const struct run_spec *spec)
     run->timeout_ms = spec->timeout_ms;
     run->since_us = g_get_monotonic_time();
     program_spec_init(&run->spec);
-    run_secrets(spec, &run->secrets);
+    run_secrets_collect_from_params(spec, &run->secrets);
     if (!plain_name(spec->agent) || !plain_name(spec->action) ||
         (spec->fence && !g_str_has_prefix(spec->agent, "fence_"))) {
         run->refused = g_strdup_printf("invalid agent or action: '%.64s %.64s'", spec->agent, spec->action);
@@ -319,7 +319,8 @@ static void launch(struct run *run)
     struct err err = ERR_INIT;
 
     if (run->fence) {
-        run->p = standby_take(r->standby, run->spec.path, run->spec.input, on_line, on_end, run);
+        run->p =
+            standby_take_and_run_agent(r->standby, run->spec.path, run->spec.input, on_line, on_end, run);
     }
     if (!run->p) {
         run->p = program_start(&run->spec, on_line, on_end, run, &err);
@@ -542,10 +543,10 @@ static void runner_prepare(void *ctx, const char *agent, unsigned count)
     char *path;
 
     if (!agent) {
-        standby_dismiss(r->standby);
+        standby_stop_all_agents(r->standby);
     } else if (plain_name(agent) && g_str_has_prefix(agent, "fence_")) {
         path = g_strdup_printf("%s/%s", r->c.fence_dir, agent);
-        standby_prepare(r->standby, path, count);
+        standby_prestart_fence_agents(r->standby, path, count);
         g_free(path);
     }
 }

@@ -15,7 +15,7 @@ struct waiter {
     bool ending;
 };
 
-static void waiter_free(struct waiter *w)
+static void free_standby_agent(struct waiter *w)
 {
     if (w->deadline) {
         (void)g_source_remove(w->deadline);
@@ -25,24 +25,24 @@ static void waiter_free(struct waiter *w)
     g_free(w);
 }
 
-static void on_line(void *ctx, const char *line)
+static void ignore_agent_output_line(void *ctx, const char *line)
 {
     (void)ctx;
     (void)line;
 }
 
-static void on_end(void *ctx, const struct run_result *res, bool gone)
+static void on_standby_agent_exit(void *ctx, const struct run_result *res, bool gone)
 {
     struct waiter *w = ctx;
 
     (void)res;
     if (gone) {
         (void)g_queue_remove(&w->sb->waiting, w);
-        waiter_free(w);
+        free_standby_agent(w);
     }
 }
 
-static void dismiss_waiter(struct waiter *w)
+static void stop_standby_agent(struct waiter *w)
 {
     if (!w->ending) {
         w->ending = true;
@@ -50,16 +50,16 @@ static void dismiss_waiter(struct waiter *w)
     }
 }
 
-static gboolean on_deadline(gpointer ctx)
+static gboolean on_standby_agent_timeout(gpointer ctx)
 {
     struct waiter *w = ctx;
 
     w->deadline = 0;
-    dismiss_waiter(w);
+    stop_standby_agent(w);
     return G_SOURCE_REMOVE;
 }
 
-static struct waiter *find_waiter(const struct standby *sb, const char *path)
+static struct waiter *find_standby_agent(const struct standby *sb, const char *path)
 {
     for (const GList *l = sb->waiting.head; l; l = l->next) {
         struct waiter *w = l->data;
@@ -71,7 +71,7 @@ static struct waiter *find_waiter(const struct standby *sb, const char *path)
     return NULL;
 }
 
-static unsigned count_waiters(const struct standby *sb, const char *path)
+static unsigned count_standby_agents(const struct standby *sb, const char *path)
 {
     unsigned n = 0;
 
@@ -85,7 +85,7 @@ static unsigned count_waiters(const struct standby *sb, const char *path)
 
 /* Starts one waiting agent. A failure is not reported, because the fence job then starts the agent itself
  * and reports the error. */
-static bool start_waiter(struct standby *sb, const char *path)
+static bool start_standby_agent(struct standby *sb, const char *path)
 {
     struct waiter *w = g_new0(struct waiter, 1);
     struct program_spec spec;
@@ -97,49 +97,50 @@ static bool start_waiter(struct standby *sb, const char *path)
     spec.later = true;
     g_ptr_array_add(spec.env, g_strdup(STANDBY_ENV));
     *w = (struct waiter){.sb = sb, .path = g_strdup(path)};
-    w->p = program_start(&spec, on_line, on_end, w, NULL);
+    w->p = program_start(&spec, ignore_agent_output_line, on_standby_agent_exit, w, NULL);
     program_spec_fini(&spec);
     if (!w->p) {
-        waiter_free(w);
+        free_standby_agent(w);
         return false;
     }
-    w->deadline = g_timeout_add(STANDBY_MS, on_deadline, w);
+    w->deadline = g_timeout_add(STANDBY_MS, on_standby_agent_timeout, w);
     g_queue_push_tail(&sb->waiting, w);
     return true;
 }
 
-void standby_prepare(struct standby *sb, const char *path, unsigned count)
+void standby_prestart_fence_agents(struct standby *sb, const char *path, unsigned count)
 {
-    for (unsigned n = count_waiters(sb, path);
-         n < count && g_queue_get_length(&sb->waiting) < STANDBY_MAX && start_waiter(sb, path); n++) {
+    for (unsigned n = count_standby_agents(sb, path);
+         n < count && g_queue_get_length(&sb->waiting) < STANDBY_MAX && start_standby_agent(sb, path); n++) {
     }
 }
 
-void standby_dismiss(struct standby *sb)
+void standby_stop_all_agents(struct standby *sb)
 {
     for (GList *l = sb->waiting.head; l; l = l->next) {
-        dismiss_waiter(l->data);
+        stop_standby_agent(l->data);
     }
 }
 
-struct program *standby_take(struct standby *sb, const char *path, const char *input,
-                             void (*line)(void *ctx, const char *line),
-                             void (*end)(void *ctx, const struct run_result *res, bool gone), void *ctx)
+struct program *standby_take_and_run_agent(struct standby *sb, const char *path, const char *input,
+                                           void (*line)(void *ctx, const char *line),
+                                           void (*end)(void *ctx, const struct run_result *res, bool gone),
+                                           void *ctx)
 {
-    struct waiter *w = find_waiter(sb, path);
+    struct waiter *w = find_standby_agent(sb, path);
     struct program *p;
 
     if (!w) {
         return NULL;
     }
     if (!program_feed(w->p, input, line, end, ctx)) {
-        dismiss_waiter(w);
+        stop_standby_agent(w);
         return NULL;
     }
     p = w->p;
     w->p = NULL;
     (void)g_queue_remove(&sb->waiting, w);
-    waiter_free(w);
+    free_standby_agent(w);
     return p;
 }
 
@@ -155,7 +156,7 @@ struct standby *standby_new(const char *keeper, const char *lock_path)
 void standby_free(struct standby *sb)
 {
     if (sb) {
-        g_queue_clear_full(&sb->waiting, (GDestroyNotify)waiter_free);
+        g_queue_clear_full(&sb->waiting, (GDestroyNotify)free_standby_agent);
         g_free(sb);
     }
 }

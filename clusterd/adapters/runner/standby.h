@@ -24,13 +24,14 @@ struct standby;
 struct standby *standby_new(const char *keeper, const char *lock_path);
 void standby_free(struct standby *sb);
 /* Starts instances of the agent at `path` until `count` are waiting, or STANDBY_MAX agents in total. */
-void standby_prepare(struct standby *sb, const char *path, unsigned count);
+void standby_prestart_fence_agents(struct standby *sb, const char *path, unsigned count);
 /* Terminates all waiting agents. */
-void standby_dismiss(struct standby *sb);
+void standby_stop_all_agents(struct standby *sb);
 /* Sends `input` to a waiting agent and transfers ownership to the caller (program.h). Returns NULL if no
  * such agent is waiting. */
-struct program *standby_take(struct standby *sb, const char *path, const char *input,
-                             void (*line)(void *ctx, const char *line),
-                             void (*end)(void *ctx, const struct run_result *res, bool gone), void *ctx);
+struct program *standby_take_and_run_agent(struct standby *sb, const char *path, const char *input,
+                                           void (*line)(void *ctx, const char *line),
+                                           void (*end)(void *ctx, const struct run_result *res, bool gone),
+                                           void *ctx);
 
 #endif

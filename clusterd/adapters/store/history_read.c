@@ -50,7 +50,7 @@ static int index_older_recoveries(struct history *h, int64_t listed)
     return db_exec(&h->db, sql);
 }
 
-static void copy_text(sqlite3_stmt *stmt, int column, char *out, size_t size)
+static void copy_column_text(sqlite3_stmt *stmt, int column, char *out, size_t size)
 {
     const unsigned char *text = sqlite3_column_text(stmt, column);
 
@@ -64,17 +64,17 @@ static void read_row(sqlite3_stmt *stmt, struct history_row *row)
     row->term = (uint64_t)sqlite3_column_int64(stmt, 1);
     row->index = (uint64_t)sqlite3_column_int64(stmt, 2);
     row->op = (uint64_t)sqlite3_column_int64(stmt, 3);
-    copy_text(stmt, 4, row->kind, sizeof row->kind);
-    copy_text(stmt, 5, row->node, sizeof row->node);
-    copy_text(stmt, 6, row->vm, sizeof row->vm);
-    copy_text(stmt, 7, row->text, sizeof row->text);
-    copy_text(stmt, 8, row->why, sizeof row->why);
+    copy_column_text(stmt, 4, row->kind, sizeof row->kind);
+    copy_column_text(stmt, 5, row->node, sizeof row->node);
+    copy_column_text(stmt, 6, row->vm, sizeof row->vm);
+    copy_column_text(stmt, 7, row->text, sizeof row->text);
+    copy_column_text(stmt, 8, row->why, sizeof row->why);
 }
 
 /* Prepares a query that returns the newest rows first, or with `after_index` the rows after that entry,
  * oldest first. Only the requested conditions are added, so that SQLite can use an index and never scans
  * rows that it does not return. */
-static int prepare_read(struct history *h, const struct history_filter *f, sqlite3_stmt **stmt)
+static int prepare_history_query(struct history *h, const struct history_filter *f, sqlite3_stmt **stmt)
 {
     char sql[512];
     int code;
@@ -100,8 +100,8 @@ static int prepare_read(struct history *h, const struct history_filter *f, sqlit
 
 /* Prepares a query for the recovery rows indexed so far, newest first. The query covers the row IDs above
  * *from. */
-static int prepare_recovery_read(struct history *h, const struct history_filter *f, sqlite3_stmt **stmt,
-                                 int64_t *from)
+static int prepare_recovery_rows_query(struct history *h, const struct history_filter *f, sqlite3_stmt **stmt,
+                                       int64_t *from)
 {
     char sql[512] = "SELECT max(id) FROM history";
     int64_t newest = 0, listed = 0;
@@ -156,7 +156,7 @@ struct page {
     bool more;     /* more rows may follow */
 };
 
-static bool has_text(sqlite3_stmt *stmt, const char *text)
+static bool row_contains_text(sqlite3_stmt *stmt, const char *text)
 {
     for (int column = 4; column <= 8; column++) { /* kind, node, vm, text, why */
         const unsigned char *value = sqlite3_column_text(stmt, column);
@@ -170,7 +170,8 @@ static bool has_text(sqlite3_stmt *stmt, const char *text)
 
 /* Examines the next row, and adds it to the page if it matches. Returns SQLITE_DONE at the end of the
  * page. */
-static int read_next(sqlite3_stmt *stmt, const struct history_filter *f, struct page *p)
+static int add_next_row_to_page_if_matching(sqlite3_stmt *stmt, const struct history_filter *f,
+                                            struct page *p)
 {
     int code;
 
@@ -184,7 +185,7 @@ static int read_next(sqlite3_stmt *stmt, const struct history_filter *f, struct 
         return f->after_index || sqlite3_column_int64(stmt, 0) >= f->since_ms - HISTORY_SKEW_MS ? SQLITE_OK
                                                                                                 : SQLITE_DONE;
     }
-    if (f->search && !has_text(stmt, f->search)) {
+    if (f->search && !row_contains_text(stmt, f->search)) {
         p->looks++;
         return SQLITE_OK;
     }
@@ -213,9 +214,10 @@ int history_read(struct history *h, const struct history_filter *f,
     if (rc == RC_CORRUPT) { /* after other errors, such as a full disk, stored rows are still readable */
         return rc;
     }
-    code = f->recoveries ? prepare_recovery_read(h, f, &stmt, &from) : prepare_read(h, f, &stmt);
+    code =
+        f->recoveries ? prepare_recovery_rows_query(h, f, &stmt, &from) : prepare_history_query(h, f, &stmt);
     while (code == SQLITE_OK) {
-        code = read_next(stmt, f, &p);
+        code = add_next_row_to_page_if_matching(stmt, f, &p);
     }
     (void)sqlite3_finalize(stmt);
     for (size_t i = 0; i < p.n && code == SQLITE_DONE; i++) {

@@ -20,7 +20,7 @@ static bool wants_event(const struct alert *al, uint32_t kind)
     return kind < EV_COUNT && (al->events[kind / 64] & (UINT64_C(1) << kind % 64)) != 0;
 }
 
-const char *alert_kind_next(const struct alert *al, const char *after)
+const char *alert_next_subscribed_kind(const struct alert *al, const char *after)
 {
     bool behind = after[0] == '\0';
 
@@ -41,7 +41,7 @@ const char *alert_kind_next(const struct alert *al, const char *after)
     return NULL;
 }
 
-const char *notice_class(const struct notice *n)
+const char *notice_class_name(const struct notice *n)
 {
     for (size_t i = 1; i < CLASSES; i++) { /* skip "problem", which is a severity rather than a topic */
         if ((n->classes & classes[i].bit) != 0) {
@@ -67,7 +67,7 @@ const struct notice *alert_next_notice(const struct state *s, const struct alert
     return NULL;
 }
 
-const struct job *alert_job(const struct state *s, const struct alert *al)
+const struct job *alert_find_running_job(const struct state *s, const struct alert *al)
 {
     for (unsigned i = 0; i < s->jobs; i++) {
         if (s->job[i].kind == JOB_ALERT && strcmp(s->job[i].subject, al->name) == 0) {

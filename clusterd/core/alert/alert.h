@@ -49,13 +49,13 @@ uint32_t alert_kind(const char *word, uint32_t *class);
 bool alert_subscribes_to(const struct alert *al, const struct notice *n);
 /* Iterates over the names of the classes and event kinds that the alert subscribes to. Pass "" to get the
  * first name, and then the previous result. Returns NULL at the end. */
-const char *alert_kind_next(const struct alert *al, const char *after);
+const char *alert_next_subscribed_kind(const struct alert *al, const char *after);
 /* Returns the notice's main class for the alert program, such as "node", or "other" if it has no class. */
-const char *notice_class(const struct notice *n);
+const char *notice_class_name(const struct notice *n);
 /* Returns the next notice that the alert must send, or NULL. */
 const struct notice *alert_next_notice(const struct state *s, const struct alert *al);
 /* Returns the alert's running job, or NULL. */
-const struct job *alert_job(const struct state *s, const struct alert *al);
+const struct job *alert_find_running_job(const struct state *s, const struct alert *al);
 /* Whether the node may run an alert's program. The node need not have reported its VMs yet. */
 bool alert_may_run(const struct state *s, uint32_t node);
 
@@ -65,14 +65,15 @@ int cmd_alert_add(struct apply *a);
 int cmd_alert_remove(struct apply *a);
 int cmd_alert_test(struct apply *a);
 int apply_vm_down(struct apply *a);
-int apply_alert_job(struct apply *a);
+int apply_alert_job_start(struct apply *a);
 /* Records the result of a JOB_ALERT job. `error` is NULL on success. */
-void alert_result(struct apply *a, const struct job *j, const char *error);
-int deadline_alert(struct apply *a);
+void alert_apply_job_result(struct apply *a, const struct job *j, const char *error);
+int apply_alert_retry_timeout(struct apply *a);
 
 /* ---- notice.c ---- */
 
-/* Values saved before an entry is applied, so that notice_end() can find out what the entry changed. */
+/* Values saved before an entry is applied, so that notice_queue_for_changes() can find out what the entry
+ * changed. */
 struct notice_baseline {
     bool wanted; /* false if no alerts exist; the other members are then not set */
     struct job job;
@@ -86,9 +87,9 @@ struct notice_baseline {
     char subject[NAME_SIZE], node[NAME_SIZE];
     char text[TEXT_SIZE]; /* the entry's description from core_describe() */
 };
-void notice_begin(const struct apply *a, struct notice_baseline *b);
+void notice_capture_baseline(const struct apply *a, struct notice_baseline *b);
 /* Queues a notice for an entry that has just been applied. Returns 0, or rejects with RC_NO_MEMORY. */
-int notice_end(struct apply *a, const struct notice_baseline *b);
+int notice_queue_for_changes(struct apply *a, const struct notice_baseline *b);
 /* Queues a copy of the notice if any alert subscribes to it. Returns 0, or rejects with RC_NO_MEMORY. */
 int notice_add(struct apply *a, const struct notice *n);
 /* Removes the notices that no alert still has to send. */
@@ -96,7 +97,7 @@ void notices_tidy(struct state *s);
 
 /* ---- alert/decide.c ---- */
 
-void decide_alerts(struct decide *d);
+void decide_alert_jobs(struct decide *d);
 /* Reports to the alerts, once, that a VM which should be running is down and cannot be started. */
 void decide_vm_down_alert(struct decide *d, const struct vm *vm, const char *why);
 

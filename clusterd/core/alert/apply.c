@@ -140,7 +140,7 @@ static int read_alert_target(struct apply *a, struct alert *al)
     if (recipient != NULL && strlen(recipient) >= PATH_SIZE) {
         return reject(a, RC_USAGE, "the recipient of alert '%s' is too long", al->name);
     }
-    fields_apply(&alert_type, alert_type.command, a->e, a->s->level, al);
+    fields_set_from_event(&alert_type, alert_type.command, a->e, a->s->level, al);
     text_copy(al->recipient, sizeof al->recipient, mail != NULL ? mail : recipient);
     return 0;
 }
@@ -262,12 +262,12 @@ int apply_vm_down(struct apply *a)
 
 /* ---- jobs ---- */
 
-int apply_alert_job(struct apply *a)
+int apply_alert_job_start(struct apply *a)
 {
     const struct alert *al = state_alert(a->s, a->e->subject);
     const struct notice *n = al != NULL ? alert_next_notice(a->s, al) : NULL;
 
-    if (n == NULL || n->index != a->e->index || al->wait || alert_job(a->s, al) != NULL) {
+    if (n == NULL || n->index != a->e->index || al->wait || alert_find_running_job(a->s, al) != NULL) {
         return reject(a, RC_REFUSED,
                       "alert '%s' cannot send this notification now: the alert is busy, or the notification "
                       "is not next in its queue",
@@ -276,7 +276,7 @@ int apply_alert_job(struct apply *a)
     return state_add_job(a->s, a->index, JOB_ALERT) ? 0 : reject(a, RC_NO_MEMORY, "out of memory");
 }
 
-void alert_result(struct apply *a, const struct job *j, const char *error)
+void alert_apply_job_result(struct apply *a, const struct job *j, const char *error)
 {
     struct alert *al = state_alert(a->s, j->subject);
 
@@ -299,7 +299,7 @@ void alert_result(struct apply *a, const struct job *j, const char *error)
     notices_tidy(a->s);
 }
 
-int deadline_alert(struct apply *a)
+int apply_alert_retry_timeout(struct apply *a)
 {
     for (unsigned i = 0; i < a->s->alerts; i++) {
         struct alert *al = a->s->alert[i];

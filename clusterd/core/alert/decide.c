@@ -22,12 +22,13 @@ static uint32_t choose_alert_node(const struct decide *d, uint32_t tries)
     return n > 0 ? node[tries % n] : 0;
 }
 
-void decide_alerts(struct decide *d)
+void decide_alert_jobs(struct decide *d)
 {
     for (unsigned i = 0; i < d->s->alerts; i++) {
         const struct alert *al = d->s->alert[i];
         const struct notice *n = al->wait ? NULL : alert_next_notice(d->s, al);
-        uint32_t node = n != NULL && alert_job(d->s, al) == NULL ? choose_alert_node(d, al->tries) : 0;
+        uint32_t node =
+            n != NULL && alert_find_running_job(d->s, al) == NULL ? choose_alert_node(d, al->tries) : 0;
         struct event *e = node != 0 ? decide_emit(d, EV_JOB, "%s", n->text) : NULL;
 
         if (e != NULL) {

@@ -2,8 +2,8 @@
  * notice.c - turns an applied journal entry into a human-readable notice for the alerts.
  *
  * A notice depends on what changed in the state, not only on the entry's kind: for example, several kinds
- * of entry can report that a VM has stopped. notice_begin() therefore saves the relevant values before the
- * entry is applied, and notice_end() compares them afterwards.
+ * of entry can report that a VM has stopped. notice_capture_baseline() therefore saves the relevant values
+ * before the entry is applied, and notice_queue_for_changes() compares them afterwards.
  */
 #include "core/alert/alert.h"
 #include "core/fence/verify.h"
@@ -41,7 +41,7 @@ static void set_notice_node(const struct state *s, struct notice *n, uint32_t id
 
 /* ---- before the entry is applied ---- */
 
-void notice_begin(const struct apply *a, struct notice_baseline *b)
+void notice_capture_baseline(const struct apply *a, struct notice_baseline *b)
 {
     const struct event *e = a->e;
     const struct job *j = e->kind == EV_JOB_RESULT || (e->kind == EV_DEADLINE && e->num == DL_JOB)
@@ -81,7 +81,7 @@ void notice_begin(const struct apply *a, struct notice_baseline *b)
 /* ---- after the entry is applied ---- */
 
 /* Describes a lost node. If only clusterd is down, the notice is not urgent, because it may be restarting. */
-static void notice_for_lost_node(const struct apply *a, const struct node *node, struct notice *n)
+static void fill_lost_node_notice(const struct apply *a, const struct node *node, struct notice *n)
 {
     bool lost = node->state == NODE_UNCLEAN;
 
@@ -101,7 +101,7 @@ static void notice_for_lost_node(const struct apply *a, const struct node *node,
     }
 }
 
-static void notice_for_node(const struct apply *a, const struct notice_baseline *b, struct notice *n)
+static void fill_node_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     static const struct {
         enum event_kind kind;
@@ -122,7 +122,7 @@ static void notice_for_node(const struct apply *a, const struct notice_baseline 
     const struct op *o = a->e->kind == EV_OP_END ? state_op(a->s, a->e->id) : NULL;
 
     if (node != NULL && (over || a->e->kind == EV_NODE_LOST)) {
-        notice_for_lost_node(a, node, n);
+        fill_lost_node_notice(a, node, n);
     }
     if (node != NULL && a->e->kind == EV_NODE_UNSTEADY) {
         set_notice(n, ALERT_NODE | ALERT_PROBLEM, false, "node '%s' is unstable: it was lost repeatedly",
@@ -148,7 +148,7 @@ static void notice_for_node(const struct apply *a, const struct notice_baseline 
 }
 
 /* Reports on rolling updates and scheduled drains, because these may run unattended. */
-static void notice_for_planned_work(const struct apply *a, const struct notice_baseline *b, struct notice *n)
+static void fill_planned_work_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     const struct event *e = a->e;
     bool due = e->kind == EV_DEADLINE && e->num == DL_SCHEDULE;
@@ -170,7 +170,7 @@ static void notice_for_planned_work(const struct apply *a, const struct notice_b
 
 /* A failed fence attempt is retried, so it is urgent only once all of the node's fence devices have
  * failed. */
-static void notice_for_fence(const struct apply *a, const struct notice_baseline *b, struct notice *n)
+static void fill_fence_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     const struct node *node = state_node(a->s, b->job.to);
 
@@ -196,7 +196,7 @@ static void notice_for_fence(const struct apply *a, const struct notice_baseline
 }
 
 /* Describes the outcome of a VM's finished operation. */
-static void notice_for_vm_op(const struct apply *a, struct vm *vm, const struct op *o, struct notice *n)
+static void fill_vm_op_notice(const struct apply *a, struct vm *vm, const struct op *o, struct notice *n)
 {
     bool down = vm->claims == 0 && vm->wanted == WANT_RUNNING;
     bool failed = o->state == OPS_FAILED || o->state == OPS_TIMED_OUT;
@@ -222,7 +222,7 @@ static void notice_for_vm_op(const struct apply *a, struct vm *vm, const struct 
 
 /* Describes the outcome of a move-together operation in one notice, instead of one for each VM and
  * attempt. */
-static void notice_for_move_together(const struct apply *a, const struct op *o, struct notice *n)
+static void fill_group_migration_notice(const struct apply *a, const struct op *o, struct notice *n)
 {
     set_notice_node(a->s, n, o->state == OPS_DONE ? o->to : o->from);
     text_copy(n->why, sizeof n->why, o->why);
@@ -233,7 +233,7 @@ static void notice_for_move_together(const struct apply *a, const struct op *o, 
 }
 
 /* Describes a report of the replication service. No comparison is needed, because it reports only changes. */
-static void notice_for_replica(const struct event *e, const struct vm *vm, struct notice *n)
+static void fill_replica_notice(const struct event *e, const struct vm *vm, struct notice *n)
 {
     const struct vm_replica *r = vm->replica;
 
@@ -257,7 +257,7 @@ static void notice_for_replica(const struct event *e, const struct vm *vm, struc
     }
 }
 
-static void notice_for_vm(const struct apply *a, const struct notice_baseline *b, struct notice *n)
+static void fill_vm_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     struct vm *vm = state_vm(a->s, b->subject);
     const struct op *o = vm != NULL && b->op != 0 ? state_op(a->s, b->op) : NULL,
@@ -266,7 +266,7 @@ static void notice_for_vm(const struct apply *a, const struct notice_baseline *b
     char why[TEXT_SIZE];
 
     if (whole != NULL && whole->kind == OP_TOGETHER && whole->state >= OPS_DONE) {
-        notice_for_move_together(a, whole, n);
+        fill_group_migration_notice(a, whole, n);
         return;
     }
     if (vm == NULL) {
@@ -284,13 +284,13 @@ static void notice_for_vm(const struct apply *a, const struct notice_baseline *b
         set_notice_node(a->s, n, a->e->node);
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "the application check of VM '%s' has failed: %s",
                    vm->name, vm->check.answer);
-    } else if (a->e->kind == EV_VM_IMAGES && vm_holds_last_copy(a->s, vm, &lost) &&
-               last_copy_describe(a->s, vm, why, n->why)) {
+    } else if (a->e->kind == EV_VM_IMAGES && vm_holds_last_copy_of_image(a->s, vm, &lost) &&
+               last_copy_describe_data_loss_risk(a->s, vm, why, n->why)) {
         set_notice_node(a->s, n, a->e->node);
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false,
                    "VM '%s' will lose all data on disk %s when it stops: %s", vm->name, lost.target, why);
     } else if (a->e->kind == EV_CMD_REPLICA_REPORT) {
-        notice_for_replica(a->e, vm, n);
+        fill_replica_notice(a->e, vm, n);
     } else if (vm->end.time_ms != 0 && vm->end.time_ms != b->end_ms) {
         bool missed = vm->wanted == WANT_RUNNING;
 
@@ -299,14 +299,14 @@ static void notice_for_vm(const struct apply *a, const struct notice_baseline *b
                    "VM '%s' stopped on node '%s' without a request from the cluster%s%s%s", vm->name, n->node,
                    vm->end.text[0] ? ": " : "", vm->end.text,
                    missed && !vm_comes_back(vm) ? "; the VM will not be restarted automatically" : "");
-    } else if (o != NULL && o->state >= OPS_DONE && !op_is_together(a->s, o)) {
-        notice_for_vm_op(a, vm, o, n);
+    } else if (o != NULL && o->state >= OPS_DONE && !op_is_part_of_group_migration(a->s, o)) {
+        fill_vm_op_notice(a, vm, o, n);
     }
 }
 
 /* Describes a node that has lost or regained access to a volume (D8). */
-static void notice_for_storage_loss(const struct apply *a, const struct notice_baseline *b,
-                                    const struct volume *v, struct notice *n)
+static void fill_storage_loss_notice(const struct apply *a, const struct notice_baseline *b,
+                                     const struct volume *v, struct notice *n)
 {
     node_set changed = v->lost ^ b->lost;
     uint32_t node = (uint32_t)__builtin_ctzll(changed) + 1;
@@ -314,7 +314,7 @@ static void notice_for_storage_loss(const struct apply *a, const struct notice_b
 
     set_notice_node(a->s, n, node);
     if ((v->lost & changed) != 0) {
-        loss_describe(a->s, v, node, what);
+        loss_describe_affected_vms(a->s, v, node, what);
         set_notice(n, ALERT_VOLUME | ALERT_PROBLEM, false, "node '%s' has lost access to volume '%s'; %s%s%s",
                    n->node, v->name, what, v->error[0] ? "; " : "", v->error);
     } else {
@@ -323,12 +323,12 @@ static void notice_for_storage_loss(const struct apply *a, const struct notice_b
     }
 }
 
-static void notice_for_volume(const struct apply *a, const struct notice_baseline *b, struct notice *n)
+static void fill_volume_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     const struct volume *v = state_volume(a->s, b->subject);
 
     if (v != NULL && v->lost != b->lost) {
-        notice_for_storage_loss(a, b, v, n);
+        fill_storage_loss_notice(a, b, v, n);
     } else if (v != NULL && b->broken != (v->error[0] != '\0')) {
         set_notice_node(a->s, n, a->e->node);
         set_notice(n, ALERT_VOLUME | (b->broken ? 0 : ALERT_PROBLEM), b->broken, "volume '%s'%s%s", v->name,
@@ -337,7 +337,7 @@ static void notice_for_volume(const struct apply *a, const struct notice_baselin
 }
 
 /* Reports that more of a site's replicas fail their test boot than before, or that all pass again. */
-static void notice_for_site(const struct apply *a, const struct notice_baseline *b, struct notice *n)
+static void fill_site_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     const struct site *site = a->e->kind == EV_CMD_SITE_REPORT ? state_site(a->s, b->subject) : NULL;
 
@@ -351,7 +351,7 @@ static void notice_for_site(const struct apply *a, const struct notice_baseline 
     }
 }
 
-static void notice_for_quorum(const struct apply *a, const struct notice_baseline *b, struct notice *n)
+static void fill_quorum_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     if (a->e->kind == EV_QUORUM_FORCED) {
         set_notice(n, ALERT_QUORUM | ALERT_PROBLEM, false, "%s", b->text);
@@ -372,7 +372,7 @@ static bool is_about_alerts(const struct event *e, const struct notice_baseline 
     return job || deadline || command;
 }
 
-int notice_end(struct apply *a, const struct notice_baseline *b)
+int notice_queue_for_changes(struct apply *a, const struct notice_baseline *b)
 {
     struct notice n = {.index = a->index, .time_ms = a->e->time_ms, .event = a->e->kind};
 
@@ -383,12 +383,12 @@ int notice_end(struct apply *a, const struct notice_baseline *b)
     text_copy(n.node, sizeof n.node, b->node);
     text_copy(n.text, sizeof n.text, b->text);
     text_copy(n.why, sizeof n.why, a->e->why);
-    notice_for_node(a, b, &n);
-    notice_for_planned_work(a, b, &n);
-    notice_for_fence(a, b, &n);
-    notice_for_volume(a, b, &n);
-    notice_for_vm(a, b, &n);
-    notice_for_site(a, b, &n);
-    notice_for_quorum(a, b, &n);
+    fill_node_notice(a, b, &n);
+    fill_planned_work_notice(a, b, &n);
+    fill_fence_notice(a, b, &n);
+    fill_volume_notice(a, b, &n);
+    fill_vm_notice(a, b, &n);
+    fill_site_notice(a, b, &n);
+    fill_quorum_notice(a, b, &n);
     return notice_add(a, &n);
 }

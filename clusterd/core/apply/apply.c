@@ -56,9 +56,9 @@ void node_become(struct apply *a, struct node *n, enum node_state st)
 
     a->out->broken = wrong != NULL ? wrong : a->out->broken;
     if (st == NODE_UNCLEAN && n->state != st) {
-        tally_node_lost(a, n);
+        tally_record_node_loss(a, n);
         guests_lost(a, n->id);
-        rolling_abort(a->s, n, "was lost");
+        rolling_abort_update(a->s, n, "was lost");
         n->sleep.state = SLEEP_AWAKE; /* like any lost node, it is powered on only by an operator */
     }
     n->state = st;
@@ -156,13 +156,13 @@ int level_raise(struct apply *a, unsigned level)
         a->s->opt.startup_grace_ms = now.startup_grace_ms;
     }
     if (a->s->level < FENCE_VERIFY_LEVEL && level >= FENCE_VERIFY_LEVEL) {
-        fence_verify_init(a->s);
+        fence_init_verified_from_keys(a->s);
     }
     if (a->s->startup) { /* whoever has not come yet keeps its time */
         a->s->cold = (struct cold_start){a->s->term, a->index};
     }
     a->s->level = level;
-    processor_level_raised(a->s);
+    processor_record_all_vm_host_cpus(a->s);
     return 0;
 }
 
@@ -362,34 +362,34 @@ static int dispatch(struct apply *a)
         [EV_VM_DISKS] = apply_vm_disks,
         [EV_NODE_STOPPED] = apply_node_stopped,
         [EV_VOLUME_SEEN] = apply_volume_seen,
-        [EV_VOLUME_NONCE] = apply_volume_nonce,
+        [EV_VOLUME_NONCE] = apply_volume_nonce_report,
         [EV_VOLUME_UNVERIFIED] = apply_volume_unverified,
         [EV_NODE_LISTS] = apply_node_lists,
         [EV_NODE_FORGOTTEN] = apply_node_forgotten,
         [EV_VM_ENDED] = apply_vm_ended,
         [EV_VM_HOST] = apply_vm_host,
-        [EV_VM_IMAGES] = apply_vm_images,
+        [EV_VM_IMAGES] = apply_vm_images_report,
         [EV_VM_SNAPSHOTS] = apply_nothing,
         [EV_VM_STEP] = apply_nothing,
         [EV_VM_DOWN] = apply_vm_down,
         [EV_VM_GUEST] = apply_vm_guest,
-        [EV_VM_CHECK] = apply_vm_check,
+        [EV_VM_CHECK] = apply_app_check_result,
         [EV_NODE_UPLINKS] = apply_node_uplinks,
-        [EV_NODE_AWAITED] = apply_node_awaited,
+        [EV_NODE_AWAITED] = apply_outage_grace_start,
         [EV_NODE_UNSTEADY] = apply_node_unsteady,
         [EV_NODE_ARMED] = apply_node_armed,
-        [EV_FENCE_SEEN] = apply_fence_seen,
-        [EV_FENCE_REFUTED] = apply_fence_refuted,
+        [EV_FENCE_SEEN] = apply_fence_status_report,
+        [EV_FENCE_REFUTED] = apply_false_power_off_report,
         [EV_WITNESS_REMOVED] = apply_witness_removed,
-        [EV_NODE_PROCESSOR] = apply_node_processor,
-        [EV_VM_PROCESSOR] = apply_vm_processor,
-        [EV_NODE_OFFERS] = apply_node_offers,
-        [EV_VM_MACHINE] = apply_vm_machine,
-        [EV_VM_BLOCKER] = apply_vm_blocker,
+        [EV_NODE_PROCESSOR] = apply_node_cpu_report,
+        [EV_VM_PROCESSOR] = apply_vm_cpu_report,
+        [EV_NODE_OFFERS] = apply_node_host_features_report,
+        [EV_VM_MACHINE] = apply_vm_machine_type_report,
+        [EV_VM_BLOCKER] = apply_vm_migration_blocker_report,
         [EV_NODE_CERTIFICATE] = apply_node_certificate,
-        [EV_NODE_LIBVIRT] = apply_node_libvirt,
+        [EV_NODE_LIBVIRT] = apply_node_libvirt_health,
         [EV_NODE_NETWORKS] = apply_node_networks,
-        [EV_CLUSTER_ADDRESS] = apply_cluster_address,
+        [EV_CLUSTER_ADDRESS] = apply_cluster_address_report,
         [EV_BALANCE_RESULT] = apply_balance_result,
         [EV_ROLLING_STEP] = apply_rolling_step,
     };
@@ -419,8 +419,8 @@ void core_apply(struct state *s, const struct event *e, uint64_t term, uint64_t 
         out->rc = refuse_level(&out->err, event_key(e->kind), event_level(e->kind), s->level);
     } else {
         touch_subjects(&a);
-        notice_begin(&a, &before);
-        if (dispatch(&a) == 0 && notice_end(&a, &before) == 0) {
+        notice_capture_baseline(&a, &before);
+        if (dispatch(&a) == 0 && notice_queue_for_changes(&a, &before) == 0) {
             definitions_settle(&a);
             state_touch_end(s);
         } else {

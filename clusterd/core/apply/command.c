@@ -32,8 +32,8 @@ static int cmd_option_set(struct apply *a)
             return a->out->rc = rc;
         }
     }
-    if (default_volume_check(a, a->s->opt.default_volume, o.default_volume) != 0 ||
-        address_change(a, o.address) != 0) {
+    if (default_volume_check_new_value(a, a->s->opt.default_volume, o.default_volume) != 0 ||
+        address_prepare_cluster_ip_change(a, o.address) != 0) {
         return a->out->rc;
     }
     a->s->opt = o;

@@ -137,10 +137,10 @@ int cmd_fence_add(struct apply *a)
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     text_copy(f->name, sizeof f->name, a->e->subject);
-    fields_apply(&fence_type, fence_type.command, a->e, a->s->level, f);
+    fields_set_from_event(&fence_type, fence_type.command, a->e, a->s->level, f);
     f->level = (uint32_t)a->e->num;
     rc = fence_fill(f, a->e);
-    if (rc == 0 && check_params(a, f) == 0 && check_disk_fence(a, f, old) == 0) {
+    if (rc == 0 && check_params(a, f) == 0 && check_disk_fence_device_change(a, f, old) == 0) {
         fence_inherit_verification(a, f, old);
         rc = state_add_fence(a->s, f);
     }
@@ -170,7 +170,7 @@ int cmd_fence_remove(struct apply *a)
         advise(a, "try again in a few seconds, when the current fencing attempt has finished");
         return RC_REFUSED;
     }
-    if (check_disk_fence(a, NULL, f) != 0) {
+    if (check_disk_fence_device_change(a, NULL, f) != 0) {
         return a->out->rc;
     }
     state_remove_fence(a->s, f);

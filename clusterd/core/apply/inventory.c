@@ -35,13 +35,13 @@ void vm_count_restart(struct apply *a, struct vm *vm)
  * restart is not counted if this is the node's first inventory of the term, or has EVF_FORCE: the node may
  * have stopped its VMs because it lost quorum (S2).
  */
-static void vm_stopped_unexpectedly(struct apply *a, const struct node *n, struct vm *vm, const char *how)
+static void handle_unexpected_vm_stop(struct apply *a, const struct node *n, struct vm *vm, const char *how)
 {
     if (vm->wanted != WANT_RUNNING ||
         (strcmp(how, "shutdown") == 0 && vm_shut_down(vm, vm_move_waits(a->s, vm))) || vm->op != 0) {
         return;
     }
-    tally_vm_ended(a, vm);
+    tally_record_vm_outage_start(a, vm);
     if (a->s->level >= 2) { /* the VM did start, so reset the earlier failures */
         vm->tries = vm->conflicts = 0;
         vm->wait = false;
@@ -62,7 +62,7 @@ static void vm_stopped_unexpectedly(struct apply *a, const struct node *n, struc
  * cluster operation was acting on it. Any other paused VM may be a leftover of a migration (C5), or a
  * saved state that is being restored (S7).
  */
-static bool is_suspended(const struct apply *a, const struct vm *vm, const struct claim *c)
+static bool is_suspended_by_admin(const struct apply *a, const struct vm *vm, const struct claim *c)
 {
     if (a->s->level < 3 || vm->claims != 1) {
         return false;
@@ -99,7 +99,8 @@ static enum obs_state parse_reported_state(const char *how)
     return strcmp(how, "suspended") == 0 || is_paused_for_quorum(how) ? OBS_PAUSED : obs_from_key(how);
 }
 
-static void inventory_claim(struct apply *a, struct node *n, struct vm *vm, struct claim *c, const char *how)
+static void update_claim_from_inventory(struct apply *a, struct node *n, struct vm *vm, struct claim *c,
+                                        const char *how)
 {
     enum obs_state obs;
     bool ran = c->obs == OBS_RUNNING, outdated = a->s->level >= 6 && a->e->kind == EV_INVENTORY && c->ran;
@@ -112,7 +113,7 @@ static void inventory_claim(struct apply *a, struct node *n, struct vm *vm, stru
     }
     obs = strcmp(how, "shutdown") == 0 ? OBS_ABSENT : parse_reported_state(how);
     obs = loss_adjust_observation(a->s, vm, n->id, obs);
-    vm->suspended = vm->suspended || (strcmp(how, "suspended") == 0 && is_suspended(a, vm, c));
+    vm->suspended = vm->suspended || (strcmp(how, "suspended") == 0 && is_suspended_by_admin(a, vm, c));
     c->halted = obs == OBS_UNKNOWN ? c->halted : is_paused_for_quorum(how);
     claim_seen(a, vm, c, obs); /* valid evidence: the node's own report, and no job is running (C1) */
     if (obs == OBS_ABSENT) {
@@ -121,7 +122,7 @@ static void inventory_claim(struct apply *a, struct node *n, struct vm *vm, stru
             memset(&vm->end, 0, sizeof vm->end); /* the recorded cause belongs to an earlier stop */
         }
         if (ran) {
-            vm_stopped_unexpectedly(a, n, vm, how);
+            handle_unexpected_vm_stop(a, n, vm, how);
         } else if (a->s->level >= 2 && strcmp(how, "shutdown") == 0) {
             /* The guest shut down while its state was unknown. */
             (void)vm_shut_down(vm, vm_move_waits(a->s, vm));
@@ -137,7 +138,8 @@ static void inventory_claim(struct apply *a, struct node *n, struct vm *vm, stru
 
 /* Raises an alarm for a VM found on a node without a claim. This is expected if fencing blocked the node's
  * disk access, and the cluster then just stops that copy (D7). */
-static void alarm_unexpected_vm(struct apply *a, const struct node *n, const struct vm *vm, const char *how)
+static void raise_unexpected_vm_alarm(struct apply *a, const struct node *n, const struct vm *vm,
+                                      const char *how)
 {
     if (vm_is_disk_fenced(a->s, vm, n->id)) {
         return;
@@ -155,7 +157,7 @@ static void alarm_unexpected_vm(struct apply *a, const struct node *n, const str
 
 /* Handles a cluster VM found on a node that has no claim. Records a claim, so that the VM is not started
  * anywhere else. */
-static void inventory_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, const char *how)
+static void claim_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, const char *how)
 {
     enum obs_state obs = parse_reported_state(how);
     struct claim *c;
@@ -168,7 +170,7 @@ static void inventory_unexpected_vm(struct apply *a, struct node *n, struct vm *
                     vm->name, n->name);
         return;
     }
-    alarm_unexpected_vm(a, n, vm, how);
+    raise_unexpected_vm_alarm(a, n, vm, how);
     taken = vm->owner == 0 && (obs == OBS_RUNNING || (obs == OBS_PAUSED && a->s->level >= 2));
     if (taken) {
         vm->suspended = vm->claims == 0 && strcmp(how, "suspended") == 0;
@@ -215,7 +217,7 @@ static bool is_unchanged_running(const struct node *n, const struct vm *vm, cons
 }
 
 /* Applies an inventory's report on one VM. `how` is NULL if the inventory does not list the VM. */
-static void inventory_vm(struct apply *a, struct node *n, struct vm *vm, const char *how)
+static void update_vm_from_inventory(struct apply *a, struct node *n, struct vm *vm, const char *how)
 {
     const struct event *e = a->e;
     struct claim *c = vm_claim(vm, n->id);
@@ -231,9 +233,9 @@ static void inventory_vm(struct apply *a, struct node *n, struct vm *vm, const c
         vm->unseen &= ~NODE_BIT(n->id);
     }
     if (c != NULL) {
-        inventory_claim(a, n, vm, c, how);
+        update_claim_from_inventory(a, n, vm, c, how);
     } else if (how != NULL && parse_reported_state(how) > OBS_ABSENT) {
-        inventory_unexpected_vm(a, n, vm, how);
+        claim_unexpected_vm(a, n, vm, how);
     }
 }
 
@@ -284,7 +286,7 @@ int apply_vm_ended(struct apply *a)
     /* A deliberate stop: the guest was shut down, or an administrator saved it to a private file, which a
      * restart would invalidate. */
     wished = strcmp(cause, "shutdown") == 0 || strcmp(cause, "saved") == 0;
-    inventory_claim(a, n, vm, c, wished ? "shutdown" : "absent");
+    update_claim_from_inventory(a, n, vm, c, wished ? "shutdown" : "absent");
     vm_note_end(a, vm, cause, e->text);
     return 0;
 }
@@ -305,14 +307,14 @@ int apply_inventory(struct apply *a)
         struct vm *vm = state_vm_by_uuid(a->s, e->kv[i].key);
 
         if (vm != NULL && vm->inventoried != a->index) { /* if a VM is listed twice, the first entry counts */
-            inventory_vm(a, n, vm, e->kv[i].value);
+            update_vm_from_inventory(a, n, vm, e->kv[i].value);
         }
     }
     replicas_clear_unconfirmed(a, n);
     on = state_on(a->s, n->id, &count);
     for (unsigned i = 0; i < count; i++) {
         if (on[i]->inventoried != a->index) {
-            inventory_vm(a, n, on[i], NULL);
+            update_vm_from_inventory(a, n, on[i], NULL);
         }
     }
     if ((e->flags & EVF_COMPLETE) != 0 && e->num == a->s->term) {

@@ -82,7 +82,7 @@ static int check_executor(struct apply *a, uint32_t id)
 /* What is placed against a rule, or where there is no room, was decided before another fact was known. */
 static int check_place(struct apply *a, const struct vm *vm, uint32_t node)
 {
-    const struct fence_device *f = vm_lacks_key(a->s, vm, node);
+    const struct fence_device *f = vm_find_fence_lacking_node_key(a->s, vm, node);
     char why[TEXT_SIZE];
 
     if (f != NULL) {
@@ -93,7 +93,7 @@ static int check_place(struct apply *a, const struct vm *vm, uint32_t node)
     if (a->s->level >= 2 && a->s->node[node].mode == MODE_DRAINED) {
         return reject(a, RC_REFUSED, "node '%s' is drained", a->s->node[node].name);
     }
-    if (a->s->level >= 7 && together_waits(a->s, vm, state_op(a->s, vm->op))) {
+    if (a->s->level >= 7 && together_child_op_must_not_start(a->s, vm, state_op(a->s, vm->op))) {
         return reject(a, RC_REFUSED,
                       "cannot migrate VM '%s': another VM in its 'together' rule could not be migrated",
                       vm->name);
@@ -108,7 +108,7 @@ static int check_place(struct apply *a, const struct vm *vm, uint32_t node)
             "node '%s' has not yet reported which device (WWID or UUID) it sees as disk '%.200s' (D1)",
             a->s->node[node].name, vm_device(a->s, vm));
     }
-    if (check_mounted(a, vm, node) != 0 || check_volumes_verified(a, vm, node) != 0) {
+    if (check_vm_volumes_mounted(a, vm, node) != 0 || check_volumes_verified(a, vm, node) != 0) {
         return a->out->rc;
     }
     return check_has_disks(a, vm, node);
@@ -316,7 +316,7 @@ static bool binds_to_recovery(const struct event *e, const struct op *o)
 static int check_copy(struct apply *a, const struct vm *vm)
 {
     bool waste = a->e->num == JOB_DELETE;
-    const struct volume *v = copy_unverified_volume(a->s, vm, a->e->node);
+    const struct volume *v = copy_find_unverified_volume(a->s, vm, a->e->node);
 
     /* D9: the VM would go on from files that only a copy of the volume has. */
     if (a->s->level >= IDENTITY_LEVEL && a->e->num != JOB_SETTLE && v != NULL) {
@@ -324,7 +324,7 @@ static int check_copy(struct apply *a, const struct vm *vm)
                       "node '%s' has not confirmed that it sees the shared storage of volume '%s' (D9)",
                       a->s->node[a->e->node].name, v->name);
     }
-    if (!waste && !copy_devices_identified(a->s, vm, a->e->node)) {
+    if (!waste && !copy_devices_are_identified(a->s, vm, a->e->node)) {
         return reject(a, RC_REFUSED,
                       "disk '%.200s' on node '%s' may not be the same disk that VM '%s' uses (D1)",
                       vm_device(a->s, vm), a->s->node[a->e->node].name, vm->name);
@@ -361,7 +361,7 @@ static int check_abroad(struct apply *a, const struct vm *vm, const struct job_r
 
 static int check_arrival(struct apply *a, const struct vm *vm)
 {
-    if (check_take_over(a, vm) != 0) {
+    if (check_vm_import_job(a, vm) != 0) {
         return a->out->rc;
     }
     /* Where it may have come already it is asked for, whatever rule or VM has come since. */
@@ -411,8 +411,9 @@ static int check_vm_job(struct apply *a, enum job_kind kind, const struct vm *vm
     if (launch && check_claims(a, vm, row) != 0) { /* of several reasons this is the one to tell */
         return a->out->rc;
     }
-    if (check_abroad(a, vm, row) != 0 || check_settled(a, vm) != 0 || images_check_job(a, vm, kind) != 0 ||
-        placeholders_check_job(a, vm, kind) != 0 || (checks[kind] != NULL && checks[kind](a, vm) != 0)) {
+    if (check_abroad(a, vm, row) != 0 || check_settled(a, vm) != 0 ||
+        images_check_job_keeps_last_copy(a, vm, kind) != 0 || placeholders_check_job(a, vm, kind) != 0 ||
+        (checks[kind] != NULL && checks[kind](a, vm) != 0)) {
         return a->out->rc;
     }
     return launch ? 0 : check_claims(a, vm, row);
@@ -457,7 +458,7 @@ static void enter_claims(struct apply *a, struct vm *vm, enum claim_entry enters
         vm->check_avoids = 0;
         vm_host_starts(vm, e->node);
         if (e->num == JOB_START) {
-            processor_starts(a->s, vm);
+            processor_reset_for_vm_start(a->s, vm);
         }
     } else if ((e->flags & EVF_WARM) != 0 && e->num == JOB_SAVE) {
         claim_enter(a, vm, e->to); /* C1: its memory is read there into a QEMU that never runs on its own */
@@ -499,7 +500,7 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     enter_claims(a, vm, job_row(kind)->enters);
-    placeholders_job_begins(a, vm, kind);
+    placeholders_record_job_start(a, vm, kind);
     if (e->to != 0) { /* it migrates, in any way */
         member_take_turn(a, vm);
     }
@@ -510,8 +511,8 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
     vm->job = a->index;
     vm->changed = a->index;
     copy_begins(a, vm, kind);
-    images_job_begins(a, vm, kind);
-    external_job_begins(a, vm, kind);
+    images_count_vm_launch(a, vm, kind);
+    external_record_job_start(a, vm, kind);
     o = state_op(a->s, vm->op);
     if (o != NULL) {
         op_become(a, o, OPS_RUNNING);
@@ -520,7 +521,7 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
         if (o->kind == OP_STORAGE && (kind == JOB_MIRROR || kind == JOB_COPY)) {
             o->phase &= ~STORAGE_MADE; /* D3: another copy needs new names */
         }
-        if (o->kind == OP_STORAGE && storage_firmware_job_begins(a, vm, o, kind)) {
+        if (o->kind == OP_STORAGE && storage_firmware_record_job_start(a, vm, o, kind)) {
             return 0;
         }
         if (e->to != 0) {
@@ -556,14 +557,14 @@ static int apply_fence_job(struct apply *a, enum job_kind kind)
             return reject(a, RC_REFUSED, "node '%s' is already being fenced", n->name);
         }
     }
-    if (kind == JOB_KEY && check_key_job(a, f) != 0) {
+    if (kind == JOB_KEY && check_key_registration_job(a, f) != 0) {
         return a->out->rc;
     }
     if (state_add_job(a->s, a->index, kind) == NULL) {
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     if (kind == JOB_FENCE) {
-        disk_fence_begins(a->s, f, e->to);
+        disk_fence_mark_keys_unregistered(a->s, f, e->to);
     }
     return 0;
 }
@@ -590,7 +591,7 @@ static int apply_volume_job(struct apply *a)
                       "another node is already testing whether disk image locks work on the volume (C5)");
     }
     if (a->e->num == JOB_VOLUME_START && !volume_is_exclusive(v) &&
-        volume_being_opened(a->s, v, a->e->node) != NULL) {
+        volume_find_vm_opening_files(a->s, v, a->e->node) != NULL) {
         return reject(
             a, RC_BUSY,
             "volume '%s' cannot be activated while this node starts a VM on it or copies its disks (D9)",
@@ -605,7 +606,7 @@ static int apply_volume_job(struct apply *a)
     }
     v->busy |= NODE_BIT(a->e->node);
     if (volume_is_exclusive(v)) {
-        exclusive_job_begins(v, (enum job_kind)a->e->num, a->e->node);
+        exclusive_record_job_start(v, (enum job_kind)a->e->num, a->e->node);
     }
     if (a->e->num == JOB_LOCK_HOLD) {
         v->prover = a->e->node;
@@ -648,15 +649,15 @@ int apply_job(struct apply *a)
         return a->out->rc;
     }
     if (is_power_saving_job(kind)) {
-        rc = sleep_apply_job(a, kind);
+        rc = sleep_apply_job_start(a, kind);
     } else if (job_is_of_rolling(kind)) {
-        rc = rolling_apply_job(a, kind);
+        rc = rolling_apply_job_start(a, kind);
     } else if (row->subject == OF_FENCE) {
         rc = apply_fence_job(a, kind);
     } else if (row->subject == OF_VOLUME) {
         rc = apply_volume_job(a);
     } else if (row->subject == OF_ALERT) {
-        rc = apply_alert_job(a);
+        rc = apply_alert_job_start(a);
     } else {
         rc = apply_vm_job(a, kind);
     }
@@ -676,7 +677,7 @@ int apply_job(struct apply *a)
     text_copy(j->subject, sizeof j->subject, e->subject);
     if (event_get(e, "network") != NULL) {
         text_copy(j->network, sizeof j->network, event_get(e, "network"));
-        network_record_used(a->s, j->op, j->network);
+        network_record_on_op(a->s, j->op, j->network);
     }
     return 0;
 }

@@ -106,8 +106,8 @@ void node_down(struct apply *a, struct node *n, bool fenced)
     n->inventory_term = 0;
     n->error[0] = '\0';
     node_disarm(a, n);
-    exclusive_node_down(a->s, n->id);
-    loss_node_down(a->s, n->id);
+    exclusive_release_node_holds(a->s, n->id);
+    loss_clear_for_down_node(a->s, n->id);
     node_drop_jobs(a, n->id, false);
     if (node_drop_claims(a, n->id, loss)) {
         node_lose_again(a, n); /* a VM came there since the loss: another boot of it may have taken it */
@@ -313,7 +313,7 @@ int apply_node_up(struct apply *a)
     if (n->id != 0 && new_boot) {
         blame_launches(a, n);
     }
-    sleep_node_up(a, n, new_boot || is_soft_reboot(a, n));
+    sleep_handle_node_up(a, n, new_boot || is_soft_reboot(a, n));
     if ((new_boot || is_soft_reboot(a, n)) && n->until_boot) {
         op_end_of_node(a, n->id, OP_DRAIN, OPS_DONE, NULL); /* whatever it did not get to is over */
         n->mode = MODE_ACTIVE;
@@ -324,11 +324,11 @@ int apply_node_up(struct apply *a)
     }
     take_announcement(a, n, new_boot, level);
     node_become(a, n, NODE_JOINING);
-    disk_fence_node_up(a->s, n->id, new_boot);
+    disk_fence_reset_joined_node(a->s, n->id, new_boot);
     node_drop_jobs(a, n->id, true);
     if (new_boot) {
-        exclusive_node_down(a->s, n->id);
-        loss_node_down(a->s, n->id);
+        exclusive_release_node_holds(a->s, n->id);
+        loss_clear_for_down_node(a->s, n->id);
         node_disarm(a, n);
         (void)node_drop_claims(a, n->id, 0);     /* N1: a new boot id proves that its old VMs are gone */
         node_drop_orphans(a, n->id, n->session); /* and so are the fence agents that it ran */
@@ -338,7 +338,7 @@ int apply_node_up(struct apply *a)
     if (evicted) {
         await_inventory(a, n);
     }
-    exclusive_node_up(a->s, n->id);
+    exclusive_assume_held_by_node(a->s, n->id);
     return 0;
 }
 
@@ -371,7 +371,7 @@ int apply_node_lost(struct apply *a)
     }
     node_lose(a, n, daemon_only ? NODE_GRACE : NODE_UNCLEAN);
     if (!daemon_only) {
-        losses_record(a, n);
+        losses_record_node_loss(a, n);
     }
     return 0;
 }

@@ -61,14 +61,14 @@ void op_finish(struct apply *a, struct op *o, enum op_state st, const char *erro
     if (st != OPS_DONE) {
         text_copy(o->error, sizeof o->error, error);
     }
-    tally_op_ended(a, o);
-    rolling_op_ended(a, o);
+    tally_count_finished_op(a, o);
+    rolling_handle_child_op_end(a, o);
     if (vm != NULL && vm->op == o->id) {
         vm->op = 0;
         vm->changed = a->index;
-        volume_drain_part_ends(a->s, vm, o, st);
-        together_part_ends(a, o, st, error);
-        balance_op_ended(a, vm, o);
+        volume_drain_handle_child_op_end(a->s, vm, o, st);
+        together_handle_child_op_end(a, o, st, error);
+        balance_record_migration_end(a, vm, o);
         if (o->cancel && st == OPS_CANCELLED && driver->undone != NULL) {
             driver->undone(vm, true);
         }
@@ -144,7 +144,7 @@ int apply_op_begin(struct apply *a)
         return reject(a, RC_REFUSED, "the desired state of VM '%s' is no longer 'running'", vm->name);
     }
     if ((e->flags & EVF_CHECK) != 0 && a->s->level >= GUESTS_LEVEL
-            ? app_check_begins(a, vm) != 0
+            ? app_check_begin_recovery(a, vm) != 0
             : e->num == OP_RESET && a->s->level >= 6 && guest_reset(a, vm) != 0) {
         return a->out->rc;
     }
@@ -161,9 +161,9 @@ int apply_op_begin(struct apply *a)
     o->recovery = e->id == 0;
     o->ends_ms = (uint32_t)event_get_u64(e, "ends_ms", 0);
     o->still_ms = (uint32_t)event_get_u64(e, "still_ms", 0);
-    balance_begins(a, o);
-    if (op_is_together(a->s, o)) {
-        together_part_begins(state_op(a->s, o->parent), o);
+    balance_record_migration_start(a, o);
+    if (op_is_part_of_group_migration(a->s, o)) {
+        together_handle_child_op_start(state_op(a->s, o->parent), o);
     }
     vm->wait = false;
     vm->op = o->id;
@@ -265,7 +265,8 @@ int cmd_op_cancel(struct apply *a)
     const struct op_driver *driver;
     struct vm *vm;
 
-    if (a->e->id == a->s->rolling.op && a->s->rolling.failed_ms != 0 && !rolling_holds_level(a->s)) {
+    if (a->e->id == a->s->rolling.op && a->s->rolling.failed_ms != 0 &&
+        !rolling_blocks_feature_level_raise(a->s)) {
         a->s->rolling.failed_ms = 0; /* the status no longer shows its failure */
         return 0;
     }
@@ -283,7 +284,7 @@ int cmd_op_cancel(struct apply *a)
     a->out->op = o->id;
     o->cancel = true;
     vm = state_vm(a->s, o->subject);
-    if (o->kind == OP_TOGETHER || o == rolling_running(a->s)) {
+    if (o->kind == OP_TOGETHER || o == rolling_running_op(a->s)) {
         return 0; /* what has begun of it ends first */
     }
     if (vm == NULL || vm->op != o->id || vm->job == 0) {

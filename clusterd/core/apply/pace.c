@@ -44,7 +44,8 @@ void pace_learn(struct apply *a, struct vm *vm, const struct job *j)
     }
     if (a->e->num != 0) {
         if (!limited) {
-            pace_record_aborted(p, event_get(a->e, "tried"), count_parallel_migrations(a->s, j), a->s->level);
+            pace_record_aborted_migration(p, event_get(a->e, "tried"), count_parallel_migrations(a->s, j),
+                                          a->s->level);
         }
         return;
     }

@@ -49,7 +49,7 @@ static void result_migrate(struct apply *a, struct vm *vm, const struct job *j)
     const struct node *n = state_node(a->s, j->to);
 
     if (event_get(a->e, "network") != NULL) { /* another one than was decided on */
-        network_record_used(a->s, j->op, event_get(a->e, "network"));
+        network_record_on_op(a->s, j->op, event_get(a->e, "network"));
     }
     if (a->e->num == 0 && a->e->obs == OBS_ABSENT) {
         if (to != NULL && n != NULL && n->state != NODE_OFFLINE) {
@@ -57,7 +57,7 @@ static void result_migrate(struct apply *a, struct vm *vm, const struct job *j)
             to->from = 0;
             to->half = false;
             to->arrived = a->s->level >= 2 ? a->index : 0;
-            processor_claim_seen(a->s, vm, to);
+            processor_record_vm_host_cpu(a->s, vm, to);
         }
         vm->owner = j->to;
     } else if (a->e->num != 0 && says_no(a, "begun") && to != NULL && from != NULL && to->index == j->id) {
@@ -180,7 +180,7 @@ static void vm_job_failed(struct apply *a, struct vm *vm, const struct job *j, c
         text_format(text, sizeof text, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, why);
     }
-    if (j->kind == JOB_MIGRATE && fallback_to_quick(a, vm, j, text)) {
+    if (j->kind == JOB_MIGRATE && fallback_try_quick_migration(a, vm, j, text)) {
         return;
     }
     if (io_error && o != NULL &&
@@ -196,7 +196,7 @@ static void vm_job_failed(struct apply *a, struct vm *vm, const struct job *j, c
         op_failed_try(a->s, vm, state_op(a->s, vm->op), j, text);
     }
     if (io_error) {
-        loss_resume_failed(a, vm, j->node);
+        loss_record_failed_resume(a, vm, j->node);
     }
 }
 
@@ -261,12 +261,12 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     } else if (j->kind == JOB_RESTORE) {
         result_restore(a, vm, j);
     } else if (j->kind == JOB_TAKE_OVER) {
-        result_take_over(a, vm);
+        apply_vm_import_result(a, vm);
     } else if (j->kind == JOB_UPDATE && a->e->num == 0) {
         definition_left(vm, event_get(a->e, "left"));
     }
-    external_job_result(a, vm, j);
-    save_note_suspended(a, vm, late ? OBS_UNKNOWN : seen);
+    external_apply_job_result(a, vm, j);
+    save_record_operator_suspend(a, vm, late ? OBS_UNKNOWN : seen);
     c = vm_claim(vm, j->node); /* another one may have gone */
     if (c != NULL && j->kind == JOB_RESUME && a->e->num == 0 && seen == OBS_RUNNING) {
         c->placeholders = PLACEHOLDERS_NONE; /* D13: the agent has checked QEMU's images */
@@ -285,7 +285,8 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     if (a->e->obs == OBS_RUNNING && vm->claims == 1) {
         vm->owner = j->node;
     }
-    if (copy_result(a, vm, j) || images_job_ended(a, vm, j) || resume_found_crash(a, vm, j)) {
+    if (copy_result(a, vm, j) || images_handle_job_result(a, vm, j) ||
+        resume_handle_crashed_guest(a, vm, j)) {
         return;
     }
     why = vm_failure(a, vm, j);
@@ -306,7 +307,7 @@ static void result_fence(struct apply *a, const struct job *j)
 {
     struct node *n = state_node(a->s, j->to);
     char text[TEXT_SIZE];
-    const char *failure = fence_failure(a, j, text); /* N5 */
+    const char *failure = fence_job_failure_reason(a, j, text); /* N5 */
 
     a->s->tally.fences[failure == NULL]++;
     if (n == NULL) {
@@ -315,13 +316,13 @@ static void result_fence(struct apply *a, const struct job *j)
     if (failure == NULL) {
         fence_note(a, j->subject, "");
     } else if (event_get(a->e, "keys") != NULL) {
-        disk_fence_keys_lost(a, j->subject);
+        disk_fence_record_keys_lost(a, j->subject);
     }
     if (n->state != NODE_UNCLEAN || n->loss != j->loss) {
         node_try_online(a, n); /* N1: it came back while the agent ran; that loss is over */
         return;
     }
-    if (failure == NULL && disk_fence_result(a, n, j)) {
+    if (failure == NULL && disk_fence_apply_job_result(a, n, j)) {
         return;
     }
     if (failure == NULL) {
@@ -372,7 +373,7 @@ static bool late_success(struct apply *a)
         if (vm->claim[i].from == n->id && vm->claim[i].index == e->id) {
             vm->claim[i].half = false;
             /* D4: the VM has new firmware files there, and its definition may still name the old ones. */
-            if (a->s->level >= 7 && vm->copy != NULL && copy_has_postponed(vm->copy)) {
+            if (a->s->level >= 7 && vm->copy != NULL && copy_has_postponed_files(vm->copy)) {
                 vm->copy->unsettled = true;
             }
             return true;
@@ -407,15 +408,15 @@ int apply_job_result(struct apply *a)
                                           : POWER_UNKNOWN,
                             e->text ? e->text : NO_REASON(a->s));
     } else if (is_power_saving_job(done.kind)) {
-        sleep_job_ended(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
+        sleep_handle_job_end(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
     } else if (job_is_of_rolling(done.kind)) {
-        rolling_job_ended(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
+        rolling_handle_job_end(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
     } else if (done.kind == JOB_KEY) {
-        apply_key_result(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
+        apply_key_registration_result(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
     } else if (job_row(done.kind)->subject == OF_VOLUME) {
         volume_result(a, &done);
     } else if (done.kind == JOB_ALERT) {
-        alert_result(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
+        alert_apply_job_result(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
     } else if (vm != NULL && vm->job == done.id) {
         pace_learn(a, vm, &done);
         result_vm(a, vm, &done);
@@ -451,15 +452,15 @@ int apply_job_overdue(struct apply *a)
     if (gone.kind == JOB_FENCE_STATUS) {
         result_fence_status(a, &gone, POWER_UNKNOWN, JOB_SILENT(a->s));
     } else if (is_power_saving_job(gone.kind)) {
-        sleep_job_ended(a, &gone, JOB_SILENT(a->s));
+        sleep_handle_job_end(a, &gone, JOB_SILENT(a->s));
     } else if (job_is_of_rolling(gone.kind)) {
-        rolling_job_ended(a, &gone, JOB_SILENT(a->s));
+        rolling_handle_job_end(a, &gone, JOB_SILENT(a->s));
     } else if (gone.kind == JOB_KEY) {
-        apply_key_result(a, &gone, JOB_SILENT(a->s));
+        apply_key_registration_result(a, &gone, JOB_SILENT(a->s));
     } else if (job_row(gone.kind)->subject == OF_VOLUME) {
         volume_job_overdue(a, &gone);
     } else if (gone.kind == JOB_ALERT) {
-        alert_result(a, &gone, JOB_SILENT(a->s));
+        alert_apply_job_result(a, &gone, JOB_SILENT(a->s));
     } else if (vm != NULL && vm->job == gone.id) {
         struct claim *c = vm_claim(vm, gone.node);
 

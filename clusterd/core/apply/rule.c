@@ -302,7 +302,7 @@ static int rule_fill(struct apply *a, struct rule *r)
     if (r->vm == NULL) {
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
-    fields_apply(&rule_type, rule_type.command, a->e, a->s->level, r);
+    fields_set_from_event(&rule_type, rule_type.command, a->e, a->s->level, r);
     if (check_nodes(a, "possible", r->possible) != 0 || check_nodes(a, "preferred", r->preferred) != 0 ||
         rule_vms(a, r) != 0) {
         return a->out->rc;
@@ -354,7 +354,7 @@ int cmd_rule_remove(struct apply *a)
         advise(a, "list the rules: clusterctl rule list");
         return RC_NOT_FOUND;
     }
-    if (shared_check_rule_removal(a, r) != 0) {
+    if (shared_disk_check_rule_removal(a, r) != 0) {
         return a->out->rc;
     }
     state_remove_rule(a->s, r);

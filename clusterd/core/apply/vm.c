@@ -47,7 +47,8 @@ static struct vm *vm_read(struct apply *a)
     }
     vm_settings_init(&vm->set);
     if (d == NULL || settings_take(a, &vm->set) != 0 ||
-        order_check(a, a->e->subject, vm->set.start_after) != 0 || definition_check(a, d) != 0) {
+        order_check_start_after_list(a, a->e->subject, vm->set.start_after) != 0 ||
+        definition_check(a, d) != 0) {
         next_free(d);
         vm_free(vm);
         return NULL;
@@ -55,7 +56,7 @@ static struct vm *vm_read(struct apply *a)
     text_copy(vm->name, sizeof vm->name, a->e->subject);
     text_copy(vm->uuid, sizeof vm->uuid, event_get(a->e, "uuid"));
     definition_take(vm, d);
-    if (given_later(a, vm) != 0 || images_added(a, vm) != 0 || vm_host_added(a, vm) != 0) {
+    if (given_later(a, vm) != 0 || images_init_record_of_added_vm(a, vm) != 0 || vm_host_added(a, vm) != 0) {
         vm_free(vm);
         return NULL;
     }
@@ -101,7 +102,7 @@ int cmd_vm_add(struct apply *a)
     if (vm == NULL) {
         return a->out->rc;
     }
-    if (start != NULL && strcmp(start, "1") == 0 && shared_check_start(a, vm) != 0) {
+    if (start != NULL && strcmp(start, "1") == 0 && shared_disk_check_vm_start(a, vm) != 0) {
         vm_free(vm);
         return a->out->rc;
     }
@@ -125,7 +126,7 @@ int cmd_vm_add(struct apply *a)
         vm->wanted = WANT_SAVED;
     }
     if (start != NULL && strcmp(start, "1") == 0) {
-        return vm_start(a, vm, 0);
+        return vm_begin_start_op(a, vm, 0);
     }
     return 0;
 }
@@ -148,7 +149,7 @@ int cmd_vm_remove(struct apply *a)
         return 0;
     }
     if (vm != NULL) {
-        external_cede_vm(a, vm);
+        external_cancel_op_for_removed_vm(a, vm);
     }
     if (vm == NULL || check_vm_not_busy(a, vm) != 0) {
         return a->out->rc;
@@ -175,7 +176,7 @@ int cmd_vm_remove(struct apply *a)
         return RC_REFUSED;
     }
     clear_failures(a->s, vm);
-    images_removed(a->s, vm);
+    images_keep_record_of_removed_vm(a->s, vm);
     state_remove_vm(a->s, vm);
     return 0;
 }
@@ -204,7 +205,8 @@ int cmd_vm_set(struct apply *a)
         advise(a, "stop the VM before you set host_cache=refuse: clusterctl vm stop %s", vm->name);
         return RC_REFUSED;
     }
-    if (strcmp(set.start_after, vm->set.start_after) != 0 && order_check(a, vm->name, set.start_after) != 0) {
+    if (strcmp(set.start_after, vm->set.start_after) != 0 &&
+        order_check_start_after_list(a, vm->name, set.start_after) != 0) {
         return a->out->rc;
     }
     settings_put(vm, &set);

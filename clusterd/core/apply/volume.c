@@ -11,7 +11,7 @@
 
 int check_has_files(struct apply *a, const struct volume *v)
 {
-    a->out->rc = volume_takes_files(v, &a->out->err);
+    a->out->rc = volume_check_can_store_files(v, &a->out->err);
     return a->out->rc;
 }
 
@@ -90,7 +90,7 @@ static void note_luns(struct apply *a, struct volume *v, uint32_t node)
 static void note_latency(struct apply *a, struct volume *v)
 {
     uint64_t ms = event_get_u64(a->e, "latency_ms", UINT64_MAX);
-    uint32_t slow = ms <= UINT32_MAX ? order_next_throttle(a->s, v, ms) : v->slow;
+    uint32_t slow = ms <= UINT32_MAX ? order_next_start_throttle_level(a->s, v, ms) : v->slow;
 
     if (slow != v->slow) {
         v->slow = slow;
@@ -184,7 +184,7 @@ static void result_volume(struct apply *a, struct volume *v, const struct job *j
     node_set bit = NODE_BIT(j->node);
 
     if (volume_is_exclusive(v)) {
-        exclusive_result(a, v, j);
+        exclusive_apply_job_result(a, v, j);
         return;
     }
     if (a->e->num != 0 && j->kind == JOB_VOLUME_STOP && !v->removing) {
@@ -198,11 +198,11 @@ static void result_volume(struct apply *a, struct volume *v, const struct job *j
                     a->s->node[j->node].name, a->e->text ? a->e->text : "no reason given");
         if (event_get(a->e, "dead") != NULL && a->s->level >= 6) {
             volume_mark_stale_mount(a, v, j->node);
-        } else if (a->s->level < IDENTITY_LEVEL || !identity_is_other_storage(a->e)) {
+        } else if (a->s->level < IDENTITY_LEVEL || !identity_event_shows_other_storage(a->e)) {
             start_failed(a, v, j);
         }
         if (j->kind == JOB_VOLUME_STOP) {
-            volume_unmount_failed(a, v, j->node);
+            volume_record_unmount_failure(a, v, j->node);
         }
         return;
     }
@@ -233,7 +233,7 @@ void volume_result(struct apply *a, const struct job *j)
         v->size_bytes = event_get_u64(a->e, "size_bytes", v->size_bytes);
         v->free_bytes = event_get_u64(a->e, "free_bytes", v->free_bytes);
         result_volume(a, v, j);
-        identity_job_ended(a, v, j, first);
+        identity_record_volume_job_result(a, v, j, first);
     }
     volumes_finish_removals(a);
 }
@@ -244,7 +244,7 @@ void volume_job_overdue(struct apply *a, const struct job *j)
 
     if (v != NULL && volume_is_exclusive(v)) {
         v->busy &= ~NODE_BIT(j->node);
-        exclusive_result(a, v, j);
+        exclusive_apply_job_result(a, v, j);
     } else if (v != NULL) {
         v->busy &= ~NODE_BIT(j->node);
         v->wait |= NODE_BIT(j->node);
@@ -253,7 +253,7 @@ void volume_job_overdue(struct apply *a, const struct job *j)
                     a->s->node[j->node].name, JOB_SILENT(a->s));
         start_failed(a, v, j);
         if (j->kind == JOB_VOLUME_STOP) {
-            volume_unmount_failed(a, v, j->node);
+            volume_record_unmount_failure(a, v, j->node);
         }
         if (is_lock(j->kind)) {
             v->unproven |= NODE_BIT(j->node);

@@ -7,7 +7,7 @@
 #include "common/net_disk.h"
 #include "core/volume/volume_identity.h"
 
-static int check_path(struct apply *a, const char *source)
+static int check_source_is_absolute(struct apply *a, const char *source)
 {
     if (source[0] != '/' || strlen(source) >= PATH_SIZE) {
         return reject(a, RC_USAGE, "volume '%s' needs an absolute path as its source", a->e->subject);
@@ -15,10 +15,10 @@ static int check_path(struct apply *a, const char *source)
     return 0;
 }
 
-static int check_directory(struct apply *a, const char *source, char out[PATH_SIZE])
+static int check_directory_source(struct apply *a, const char *source, char out[PATH_SIZE])
 {
     text_copy(out, PATH_SIZE, source);
-    return check_path(a, source);
+    return check_source_is_absolute(a, source);
 }
 
 /* Rejects a source that is nested with another volume's, because a disk would then belong to both volumes. */
@@ -36,9 +36,9 @@ static int check_no_overlap(struct apply *a, const char *source)
     return 0;
 }
 
-static int check_devices(struct apply *a, const char *source, char out[PATH_SIZE])
+static int check_device_source(struct apply *a, const char *source, char out[PATH_SIZE])
 {
-    if (check_path(a, source) != 0) {
+    if (check_source_is_absolute(a, source) != 0) {
         return a->out->rc;
     }
     if (strncmp(source, "/dev/", 5) != 0) {
@@ -71,7 +71,7 @@ static int check_exclusive_source(struct apply *a, const char *source, char out[
 {
     const char *agents = event_get(a->e, "agents");
 
-    if (check_path(a, source) != 0) {
+    if (check_source_is_absolute(a, source) != 0) {
         return a->out->rc;
     }
     if (strncmp(source, "/dev/", 5) != 0) {
@@ -81,7 +81,7 @@ static int check_exclusive_source(struct apply *a, const char *source, char out[
         return RC_USAGE;
     }
     text_copy(out, PATH_SIZE, source);
-    a->out->rc = ocf_agents_check(agents != NULL ? agents : "", &a->out->err);
+    a->out->rc = ocf_agents_validate_list(agents != NULL ? agents : "", &a->out->err);
     return a->out->rc;
 }
 
@@ -92,13 +92,14 @@ static const struct type {
     const char *refuse;
     int (*check)(struct apply *a, const char *source, char out[PATH_SIZE]); /* out: the canonical source */
 } types[] = {
-    {"directory", 0, NULL, NULL, check_directory},
-    {"device", 6, NULL, NULL, check_devices},
+    {"directory", 0, NULL, NULL, check_directory_source},
+    {"device", 6, NULL, NULL, check_device_source},
     {"network", 6, "secret", "--secret applies only to volumes of type network", check_network_source},
     {"exclusive", 6, "agents", "--agent applies only to volumes of type exclusive", check_exclusive_source},
 };
 
-static int check_type(struct apply *a, const char *word, const char *source, char out[PATH_SIZE])
+static int check_volume_type_and_source(struct apply *a, const char *word, const char *source,
+                                        char out[PATH_SIZE])
 {
     const struct type *type = NULL;
 
@@ -154,7 +155,8 @@ int cmd_volume_add(struct apply *a)
         (given != NULL && strlen(given) >= PATH_SIZE)) {
         return reject(a, RC_USAGE, "volume '%s' needs an absolute path as its source", a->e->subject);
     }
-    if (check_type(a, type != NULL ? type : "", wanted, source) != 0 || check_not_duplicate(a, source) != 0) {
+    if (check_volume_type_and_source(a, type != NULL ? type : "", wanted, source) != 0 ||
+        check_not_duplicate(a, source) != 0) {
         return a->out->rc;
     }
     v = calloc(1, sizeof *v);
@@ -162,14 +164,14 @@ int cmd_volume_add(struct apply *a)
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     text_copy(v->name, sizeof v->name, a->e->subject);
-    fields_apply(&volume_type, volume_type.command, a->e, a->s->level, v);
+    fields_set_from_event(&volume_type, volume_type.command, a->e, a->s->level, v);
     text_copy(v->source, sizeof v->source, source); /* in its canonical form */
     text_copy(v->path, sizeof v->path, volume_has_files(v) ? path : source);
     if (strcmp(v->type, "network") == 0) {
         text_copy(v->secret, sizeof v->secret, event_get(a->e, "secret"));
     } else if (volume_is_exclusive(v)) {
         text_copy(v->agents, sizeof v->agents, event_get(a->e, "agents"));
-        exclusive_claim_all_nodes(a->s, v);
+        exclusive_assume_held_by_all_nodes(a->s, v);
     }
     if ((a->e->flags & EVF_FORCE) != 0 && a->s->level >= IDENTITY_LEVEL) {
         v->id.accepted = ~(node_set)0; /* accept the storage even if another cluster owns it (D9) */

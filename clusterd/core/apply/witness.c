@@ -8,7 +8,7 @@
 
 /* Returns why the device is local to a host, or NULL. A local device cannot be the witness, because it
  * fails with its host, and each host would see a different one. */
-static const char *why_host_local(const char *path)
+static const char *why_device_is_host_local(const char *path)
 {
     static const char *const kinds[][2] = {
         {"/dev/loop", "a loop device is backed by a file that is local to one host"},
@@ -34,11 +34,11 @@ static int read_witness_device(struct apply *a, struct witness *w)
         strlen(path) >= sizeof w->path) {
         return reject(a, RC_USAGE, "the witness must be a volume name or a device path under /dev");
     }
-    if (why_host_local(path) != NULL) {
+    if (why_device_is_host_local(path) != NULL) {
         (void)reject(a, RC_REFUSED,
                      "'%.200s' cannot be the witness, because it is not shared storage outside the cluster's "
                      "hosts: %s (A12)",
-                     path, why_host_local(path));
+                     path, why_device_is_host_local(path));
         advise(a, "use a shared volume, or a small LUN that all hosts can access");
         return RC_REFUSED;
     }

@@ -18,35 +18,36 @@ struct codec {
 };
 
 /* ---- codec/field.c ---- */
-void c_u64(struct codec *c, uint64_t *v);
-void c_i64(struct codec *c, int64_t *v);
-void c_u32(struct codec *c, uint32_t *v);
-void c_bool(struct codec *c, bool *v);
+void serialize_u64(struct codec *c, uint64_t *v);
+void serialize_i64(struct codec *c, int64_t *v);
+void serialize_u32(struct codec *c, uint32_t *v);
+void serialize_bool(struct codec *c, bool *v);
 /* Codes a number below `count` and returns it. Decoding a larger number marks the input as corrupt. */
-unsigned c_range(struct codec *c, unsigned v, unsigned count);
-void c_str(struct codec *c, char *s, size_t size);
+unsigned serialize_bounded_uint(struct codec *c, unsigned v, unsigned count);
+void serialize_string(struct codec *c, char *s, size_t size);
 /* Codes a string of up to `max` bytes. Decoding allocates the string. */
-void c_alloc_str(struct codec *c, char **s, size_t max);
-void c_node_id(struct codec *c, uint32_t *id);
+void serialize_heap_string(struct codec *c, char **s, size_t max);
+void serialize_node_id(struct codec *c, uint32_t *id);
 /* Codes an option that exists from feature level `level` on. Below that level, *v keeps its default. */
-void c_option(struct codec *c, uint32_t *v, unsigned level);
+void serialize_u32_since_level(struct codec *c, uint32_t *v, unsigned level);
 /* Allocates a zeroed array for decoding. If memory runs out, marks the input as bad and returns NULL. */
-void *c_alloc(struct codec *c, size_t n, size_t size);
+void *codec_alloc_array(struct codec *c, size_t n, size_t size);
 /* Codes those fields in the object's table that exist at the codec's feature level. */
 void c_fields(struct codec *c, const struct object_type *type, void *object);
 
-#define C_ENUM(c, field, type, count) ((field) = (type)c_range((c), (unsigned)(field), (count)))
-#define C_STR(c, array)               c_str((c), (array), sizeof(array))
+#define C_ENUM(c, field, type, count)                                                                        \
+    ((field) = (type)serialize_bounded_uint((c), (unsigned)(field), (count)))
+#define C_STR(c, array) serialize_string((c), (array), sizeof(array))
 
 /* ---- codec/images.c ---- */
-void c_removed_vms(struct codec *c, struct state *s);
+void serialize_removed_vms(struct codec *c, struct state *s);
 
 /* ---- codec/object.c ---- */
 /* Codes the cluster-wide values, such as the term, the witness and the options, and all nodes. */
-void c_head(struct codec *c, struct state *s);
-void c_op(struct codec *c, struct op *o);
-void c_job(struct codec *c, struct job *j);
-void c_notice(struct codec *c, struct notice *n);
-void c_processor(struct codec *c, struct processor *p);
+void serialize_cluster_wide_state(struct codec *c, struct state *s);
+void serialize_op(struct codec *c, struct op *o);
+void serialize_job(struct codec *c, struct job *j);
+void serialize_notice(struct codec *c, struct notice *n);
+void serialize_cpu_description(struct codec *c, struct processor *p);
 
 #endif

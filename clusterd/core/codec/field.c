@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-void c_u64(struct codec *c, uint64_t *v)
+void serialize_u64(struct codec *c, uint64_t *v)
 {
     if (c->w != NULL) {
         buf_u64(c->w, *v);
@@ -14,15 +14,15 @@ void c_u64(struct codec *c, uint64_t *v)
     }
 }
 
-void c_i64(struct codec *c, int64_t *v)
+void serialize_i64(struct codec *c, int64_t *v)
 {
     uint64_t u = (uint64_t)*v;
 
-    c_u64(c, &u);
+    serialize_u64(c, &u);
     *v = (int64_t)u;
 }
 
-void c_u32(struct codec *c, uint32_t *v)
+void serialize_u32(struct codec *c, uint32_t *v)
 {
     if (c->w != NULL) {
         buf_u32(c->w, *v);
@@ -31,7 +31,7 @@ void c_u32(struct codec *c, uint32_t *v)
     }
 }
 
-void c_bool(struct codec *c, bool *v)
+void serialize_bool(struct codec *c, bool *v)
 {
     if (c->w != NULL) {
         buf_u8(c->w, *v);
@@ -42,7 +42,7 @@ void c_bool(struct codec *c, bool *v)
     }
 }
 
-unsigned c_range(struct codec *c, unsigned v, unsigned count)
+unsigned serialize_bounded_uint(struct codec *c, unsigned v, unsigned count)
 {
     if (c->w != NULL) {
         buf_u32(c->w, v);
@@ -56,7 +56,7 @@ unsigned c_range(struct codec *c, unsigned v, unsigned count)
     return v;
 }
 
-void c_str(struct codec *c, char *s, size_t size)
+void serialize_string(struct codec *c, char *s, size_t size)
 {
     if (c->w != NULL) {
         buf_str(c->w, s);
@@ -66,7 +66,7 @@ void c_str(struct codec *c, char *s, size_t size)
     }
 }
 
-void c_alloc_str(struct codec *c, char **s, size_t max)
+void serialize_heap_string(struct codec *c, char **s, size_t max)
 {
     if (c->w != NULL) {
         buf_str(c->w, *s);
@@ -75,19 +75,19 @@ void c_alloc_str(struct codec *c, char **s, size_t max)
     }
 }
 
-void c_node_id(struct codec *c, uint32_t *id)
+void serialize_node_id(struct codec *c, uint32_t *id)
 {
-    *id = c_range(c, *id, NODES_MAX + 1);
+    *id = serialize_bounded_uint(c, *id, NODES_MAX + 1);
 }
 
-void c_option(struct codec *c, uint32_t *v, unsigned level)
+void serialize_u32_since_level(struct codec *c, uint32_t *v, unsigned level)
 {
     if (c->level >= level) {
-        c_u32(c, v);
+        serialize_u32(c, v);
     }
 }
 
-void *c_alloc(struct codec *c, size_t n, size_t size)
+void *codec_alloc_array(struct codec *c, size_t n, size_t size)
 {
     void *p = calloc(n ? n : 1, size);
 
@@ -97,7 +97,7 @@ void *c_alloc(struct codec *c, size_t n, size_t size)
     return p;
 }
 
-static void c_field(struct codec *c, const struct field *f, void *object)
+static void serialize_field(struct codec *c, const struct field *f, void *object)
 {
     void *at = (char *)object + f->offset;
 
@@ -108,25 +108,25 @@ static void c_field(struct codec *c, const struct field *f, void *object)
         }
         break;
     case STORED_BOOL:
-        c_bool(c, at);
+        serialize_bool(c, at);
         break;
     case STORED_32:
         if (f->range != 0) {
-            *(uint32_t *)at = c_range(c, *(uint32_t *)at, f->range);
+            *(uint32_t *)at = serialize_bounded_uint(c, *(uint32_t *)at, f->range);
         } else {
-            c_u32(c, at);
+            serialize_u32(c, at);
         }
         break;
     case STORED_64:
-        c_u64(c, at);
+        serialize_u64(c, at);
         break;
     case STORED_TEXT:
-        c_str(c, at, f->size);
+        serialize_string(c, at, f->size);
         break;
     }
 }
 
-/* Fast path of c_field() for a number, a flag or an empty string. Most fields are of these types, and
+/* Fast path of serialize_field() for a number, a flag or an empty string. Most fields are of these types, and
  * every digest encodes all fields. Returns false for any other field, or if the buffer has to grow. */
 static bool encode_field_fast(struct buf *b, const struct field *f, const void *object)
 {
@@ -162,7 +162,7 @@ void c_fields(struct codec *c, const struct object_type *type, void *object)
 
     for (const struct field *f = type->field; f < end; f++) {
         if (f->level <= level && (b == NULL || !encode_field_fast(b, f, object))) {
-            c_field(c, f, object);
+            serialize_field(c, f, object);
         }
     }
 }

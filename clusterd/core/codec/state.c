@@ -30,8 +30,8 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
     struct state head = *s; /* the codec's functions take what they may write to */
 
     buf_u32(b, s->level);
-    c_head(&c, &head);
-    c_removed_vms(&c, &head);
+    serialize_cluster_wide_state(&c, &head);
+    serialize_removed_vms(&c, &head);
     buf_u32(b, s->vms);
     for (unsigned i = 0; i < s->vms; i++) {
         c_fields(&c, &vm_type, s->vm[i]);
@@ -47,11 +47,11 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
     }
     buf_u32(b, s->ops);
     for (unsigned i = 0; i < s->ops; i++) {
-        c_op(&c, &s->op[i]);
+        serialize_op(&c, &s->op[i]);
     }
     buf_u32(b, s->jobs);
     for (unsigned i = 0; i < s->jobs; i++) {
-        c_job(&c, &s->job[i]);
+        serialize_job(&c, &s->job[i]);
     }
     if (c.level >= 2) {
         buf_u32(b, s->rules);
@@ -69,7 +69,7 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
         }
         buf_u32(b, s->notices);
         for (unsigned i = 0; i < s->notices; i++) {
-            c_notice(&c, s->notice[i]);
+            serialize_notice(&c, s->notice[i]);
         }
     }
     if (c.level >= 6) {
@@ -79,7 +79,7 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
         }
         buf_u32(b, s->processors);
         for (unsigned i = 0; i < s->processors; i++) {
-            c_processor(&c, &s->processor[i]);
+            serialize_cpu_description(&c, &s->processor[i]);
         }
         buf_u32(b, s->networks);
         for (unsigned i = 0; i < s->networks; i++) {
@@ -108,7 +108,7 @@ static unsigned read_count(struct rd *r)
 /* Owned by the caller. If there is no memory it is NULL, and the input counts as bad. */
 static void *read_object(struct codec *c, const struct object_type *type, size_t size)
 {
-    void *object = c_alloc(c, 1, size);
+    void *object = codec_alloc_array(c, 1, size);
 
     if (object != NULL) {
         c_fields(c, type, object);
@@ -172,7 +172,7 @@ static void read_ops_and_jobs(struct state *s, struct codec *c)
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
         struct op read = {0}, *o;
 
-        c_op(c, &read);
+        serialize_op(c, &read);
         c->r->bad = c->r->bad || ((read.kind == OP_DRAIN || read.kind == OP_RESUME) && read.node == 0);
         c->r->bad = c->r->bad || (read.at_ms != 0 && read.kind != OP_DRAIN && read.kind != OP_ROLLING);
         o = c->r->bad || (s->ops > 0 && s->op[s->ops - 1].id >= read.id)
@@ -188,7 +188,7 @@ static void read_ops_and_jobs(struct state *s, struct codec *c)
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
         struct job read = {0}, *j;
 
-        c_job(c, &read);
+        serialize_job(c, &read);
         j = c->r->bad || (s->jobs > 0 && s->job[s->jobs - 1].id >= read.id)
                 ? NULL
                 : state_add_job(s, read.id, read.kind);
@@ -252,7 +252,7 @@ static void read_alerts(struct state *s, struct codec *c)
             c->r->bad = true;
             return;
         }
-        c_notice(c, t);
+        serialize_notice(c, t);
         if (c->r->bad || (s->notices > 0 && s->notice[s->notices - 1]->index >= t->index) ||
             state_add_notice(s, t) != 0) {
             free(t);
@@ -297,9 +297,9 @@ static void read_processors(struct state *s, struct codec *c)
     for (unsigned i = 0; i < n && !c->r->bad; i++) {
         struct processor read = {0};
 
-        c_processor(c, &read);
+        serialize_cpu_description(c, &read);
         c->r->bad = c->r->bad || processor_find(s, read.id) != NULL ||
-                    processor_id(read.features, read.models) != read.id ||
+                    processor_hash_features_and_models(read.features, read.models) != read.id ||
                     processor_add(s, read.features, read.models) == NULL;
         free(read.features);
         free(read.models);
@@ -328,8 +328,8 @@ struct state *state_decode(const void *data, size_t len, struct err *err)
     }
     r.bad = r.bad || s->level == 0;
     if (!r.bad) {
-        c_head(&c, s);
-        c_removed_vms(&c, s);
+        serialize_cluster_wide_state(&c, s);
+        serialize_removed_vms(&c, s);
         read_vms(s, &c);
         read_volumes(s, &c);
         read_fences(s, &c);

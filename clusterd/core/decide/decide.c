@@ -31,7 +31,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
     d->out = out;
     d->used = s->used;
     d->live_closed = live_excluded_nodes(s);
-    d->to_update = rolling_pending(s);
+    d->to_update = rolling_pending_nodes(s);
     d->placed = malloc((s->vms + 1) * sizeof(struct vm *));
     if (d->placed == NULL) {
         d->rc = RC_NO_MEMORY;
@@ -50,7 +50,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
     for (unsigned i = 0; i < s->fences && !d->has_keys; i++) {
         d->has_keys = fence_has_keys(s, s->fence[i]);
     }
-    order_count_booting(s);
+    order_count_booting_vms_per_volume(s);
     for (unsigned i = 0; i < s->jobs; i++) {
         const struct job *j = &s->job[i];
         const struct op *o = j->kind == JOB_START ? NULL : state_op(s, j->op); /* that is no move */
@@ -282,7 +282,7 @@ static void decide_level(struct decide *d)
             level = known;
         }
     }
-    if (level > d->s->level && members != 0 && !rolling_holds_level(d->s)) {
+    if (level > d->s->level && members != 0 && !rolling_blocks_feature_level_raise(d->s)) {
         struct event *e =
             decide_emit(d, EV_LEVEL, "all %d nodes run a version that supports feature level %u (A13)",
                         __builtin_popcountll(members), level);
@@ -324,7 +324,7 @@ static bool is_settled(const struct decide *d, const struct vm *vm)
     }
     return vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING && vm->wanted == WANT_RUNNING &&
            !guest_is_reset(vm) && decide_ready(d, vm->claim[0].node) &&
-           vm_lost_volume(d->s, vm, vm->claim[0].node) == NULL;
+           vm_find_volume_lost_on_node(d->s, vm, vm->claim[0].node) == NULL;
 }
 
 /* Its queued start waits for a free slot on its node or on one of its volumes. */
@@ -395,7 +395,7 @@ static void look_at_nodes(struct decide *d)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (d->s->node[id].id != 0) {
             decide_node(d, &d->s->node[id]);
-            failback_decide(d, &d->s->node[id]);
+            failback_decide_deferred_start(d, &d->s->node[id]);
         }
     }
     for (unsigned i = 0; i < d->s->volumes; i++) {
@@ -463,7 +463,7 @@ int core_decide_all(const struct state *s, const struct world *w, struct decisio
     d.all = true;
     look_at_nodes(&d);
     look_at_vms(&d, s->vm, s->vms);
-    decide_alerts(&d);
+    decide_alert_jobs(&d);
     decide_fini(&d);
     return d.rc;
 }
@@ -516,7 +516,7 @@ int core_decide(struct state *s, const struct world *w, struct decisions *out)
     }
     look_at_vms(&d, s->look, s->looks);
     s->look_nodes = d.nodes_wait;
-    decide_alerts(&d);
+    decide_alert_jobs(&d);
     decide_fini(&d);
     s->look_all = s->look_all || d.rc != 0;
     return d.rc;

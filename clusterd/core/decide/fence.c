@@ -14,7 +14,8 @@
 
 /* Finds the node's lowest fence level, from `level` upwards, that still has work to do. Returns that
  * level's first device by name, or NULL. */
-static const struct fence_device *first_level_from(const struct state *s, uint32_t node, uint64_t level)
+static const struct fence_device *first_pending_level_device(const struct state *s, uint32_t node,
+                                                             uint64_t level)
 {
     const struct fence_device *best = NULL;
 
@@ -29,15 +30,15 @@ static const struct fence_device *first_level_from(const struct state *s, uint32
     return best;
 }
 
-/* Like first_level_from(), but skips levels with an unverified device, whose plug may belong to another host
- * (N5). */
-static const struct fence_device *first_verified_level_from(const struct state *s, uint32_t node,
-                                                            uint64_t level)
+/* Like first_pending_level_device(), but skips levels with an unverified device, whose plug may belong to
+ * another host (N5). */
+static const struct fence_device *first_verified_level_device(const struct state *s, uint32_t node,
+                                                              uint64_t level)
 {
-    const struct fence_device *f = first_level_from(s, node, level);
+    const struct fence_device *f = first_pending_level_device(s, node, level);
 
-    while (f != NULL && fence_level_unverified(s, node, f->level) != NULL) {
-        f = first_level_from(s, node, (uint64_t)f->level + 1);
+    while (f != NULL && fence_find_unverified_in_level(s, node, f->level) != NULL) {
+        f = first_pending_level_device(s, node, (uint64_t)f->level + 1);
     }
     return f;
 }
@@ -47,15 +48,15 @@ static const struct fence_device *first_verified_level_from(const struct state *
 static const struct fence_device *fence_pick_level(const struct state *s, uint32_t node, uint32_t try,
                                                    unsigned *levels)
 {
-    const struct fence_device *f = first_verified_level_from(s, node, 0);
+    const struct fence_device *f = first_verified_level_device(s, node, 0);
 
     *levels = 0;
     for (const struct fence_device *l = f; l != NULL;
-         l = first_verified_level_from(s, node, (uint64_t)l->level + 1)) {
+         l = first_verified_level_device(s, node, (uint64_t)l->level + 1)) {
         ++*levels;
     }
     for (try = *levels == 0 ? 0 : try % *levels; try > 0; try--) {
-        f = first_verified_level_from(s, node, (uint64_t)f->level + 1);
+        f = first_verified_level_device(s, node, (uint64_t)f->level + 1);
     }
     return f;
 }
@@ -82,7 +83,7 @@ static const char *format_level_devices(const struct state *s, uint32_t node, co
  */
 uint32_t fence_executor(const struct decide *d, const struct fence_device *f, uint32_t target, uint32_t round)
 {
-    node_set able = d->w->present & ~d->w->unstored & fence_capable_nodes(d->s, f, target);
+    node_set able = d->w->present & ~d->w->unstored & fence_capable_executor_nodes(d->s, f, target);
     uint32_t online[NODES_MAX], joining[NODES_MAX], n = 0, m = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -129,7 +130,7 @@ bool fence_is_spent(const struct state *s, const struct node *n)
 /* ---- fencing a lost node ---- */
 
 /* Explains that the node's watchdog will reset it, so no fence device is needed (W2). */
-static void note_watchdog(struct decide *d, const struct node *n)
+static void explain_watchdog_wait(struct decide *d, const struct node *n)
 {
     char parts[TEXT_SIZE / 2];
 
@@ -157,13 +158,13 @@ static bool has_rejoin_grace(struct decide *d, const struct node *n)
 }
 
 /* Explains what the node's VMs wait for when no fence device is left that can power the node off. */
-static void note_unfenced(struct decide *d, const struct node *n)
+static void explain_unfenceable_node(struct decide *d, const struct node *n)
 {
     char why[TEXT_SIZE];
 
     if (n->armed_ms != 0) {
-        note_watchdog(d, n);
-    } else if (fence_node_unverified(d->s, n->id, why) != NULL) {
+        explain_watchdog_wait(d, n);
+    } else if (fence_why_node_unverified(d->s, n->id, why) != NULL) {
         decide_note(d, "%.250s; power off the host, then run: clusterctl node confirm-down %s", why, n->name);
     } else if (node_is_disk_fenced(d->s, n->id)) {
         decide_note(d,
@@ -230,7 +231,7 @@ void decide_fence(struct decide *d, const struct node *n)
         return;
     }
     if (f == NULL) {
-        note_unfenced(d, n);
+        explain_unfenceable_node(d, n);
         return;
     }
     if (fence_must_wait(d, n)) {
@@ -265,7 +266,7 @@ const char *decide_unheard(const struct decide *d, uint32_t node)
         return "the node is lost, and its fence devices are not known to work for it";
     }
     if (node_is_disk_fenced(d->s, node) &&
-        (count_power_fences(d->s, node) == 0 || first_verified_level_from(d->s, node, 0) == NULL)) {
+        (count_power_fences(d->s, node) == 0 || first_verified_level_device(d->s, node, 0) == NULL)) {
         return n->ended ? "fencing has blocked the node's access to the shared disks, but the node may still "
                           "be running"
                         : NULL;
@@ -327,12 +328,12 @@ void fence_ask_status(struct decide *d, const struct op *o, const struct fence_d
 
 const struct fence_device *fence_device_after(const struct state *s, uint32_t node, uint32_t count)
 {
-    const struct fence_device *level = first_level_from(s, node, 0), *f = NULL;
+    const struct fence_device *level = first_pending_level_device(s, node, 0), *f = NULL;
 
     while (level != NULL) {
-        f = fence_power_next(s, node, level->level, f != NULL ? f->name : "");
+        f = fence_next_power_device(s, node, level->level, f != NULL ? f->name : "");
         if (f == NULL) {
-            level = first_level_from(s, node, (uint64_t)level->level + 1);
+            level = first_pending_level_device(s, node, (uint64_t)level->level + 1);
         } else if (count-- == 0) {
             return f;
         }

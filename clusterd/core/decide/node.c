@@ -195,12 +195,12 @@ void decide_node(struct decide *d, const struct node *n)
     note_barred(d, n);
     decide_lost(d, n);
     decide_given_up(d, n);
-    losses_decide_unstable(d, n);
+    losses_decide_node_unstable(d, n);
     decide_fence(d, n);
-    decide_loss_of_node(d, n);
-    decide_libvirt(d, n);
+    decide_node_drain_on_storage_loss(d, n);
+    decide_hung_libvirt_fencing(d, n);
     decide_key_registration(d, n);
     ask_the_power(d, n);
     decide_emptied(d, n);
-    sleep_decide(d, n);
+    sleep_decide_power_off(d, n);
 }

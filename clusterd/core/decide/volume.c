@@ -32,7 +32,7 @@ static bool depends_on_vms(const struct state *s, const struct volume *v)
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
 
-        if ((vm->claims > 1 || vm_is_on_placeholders(vm) || vm_migration(s, vm) != NULL) &&
+        if ((vm->claims > 1 || vm_is_on_placeholders(vm) || vm_current_migration_op(s, vm) != NULL) &&
             vm_uses_volume(vm, v)) {
             return true;
         }
@@ -52,7 +52,7 @@ void decide_volume(struct decide *d, const struct volume *v)
 
     decide_unverified(d, v);
     if (volume_is_exclusive(v)) {
-        decide_exclusive(d, v);
+        decide_exclusive_volume_jobs(d, v);
         d->nodes_wait = d->nodes_wait || depends_on_vms(d->s, v);
         return;
     }
@@ -62,10 +62,10 @@ void decide_volume(struct decide *d, const struct volume *v)
         struct event *e;
 
         if (!decide_ready(d, id) || ((v->busy | v->wait) & bit) != 0 || online != v->removing ||
-            (first && under_way) || (!v->removing && node_awaits_keys(d->s, id))) {
+            (first && under_way) || (!v->removing && node_awaits_key_registration(d->s, id))) {
             continue;
         }
-        if (!v->removing && volume_being_opened(d->s, v, id) != NULL) {
+        if (!v->removing && volume_find_vm_opening_files(d->s, v, id) != NULL) {
             d->nodes_wait = true;
             continue; /* D9: that job would open files on a mount that is not verified */
         }
@@ -88,7 +88,7 @@ node_set volume_provable(const struct decide *d, const struct volume *v)
 
     /* A device's locks end at its host, and what one node mounts has nothing to prove. */
     for (uint32_t id = 1; id <= NODES_MAX && volume_has_files(v) && !volume_is_exclusive(v); id++) {
-        if (decide_ready(d, id) && (volume_verified(v) & ~v->unproven & NODE_BIT(id)) != 0) {
+        if (decide_ready(d, id) && (volume_verified_nodes(v) & ~v->unproven & NODE_BIT(id)) != 0) {
             set |= NODE_BIT(id);
         }
     }

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-void exclusive_claim_all_nodes(const struct state *s, struct volume *v)
+void exclusive_assume_held_by_all_nodes(const struct state *s, struct volume *v)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         v->held |= s->node[id].id != 0 && s->node[id].state != NODE_OFFLINE ? NODE_BIT(id) : 0;
@@ -26,7 +26,7 @@ static bool may_use_disks_on_node(const struct state *s, const struct vm *vm, ui
     return (j != NULL && j->node == node) || (vm->copy != NULL && vm->copy->agent_on == node);
 }
 
-const struct vm *exclusive_user(const struct state *s, const struct volume *v, uint32_t node)
+const struct vm *exclusive_find_vm_using_volume(const struct state *s, const struct volume *v, uint32_t node)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
@@ -68,7 +68,7 @@ static int check_volume_start(struct apply *a, const struct volume *v)
 
 int check_exclusive_job(struct apply *a, const struct volume *v)
 {
-    const struct vm *user = exclusive_user(a->s, v, a->e->node);
+    const struct vm *user = exclusive_find_vm_using_volume(a->s, v, a->e->node);
 
     switch (a->e->num) {
     case JOB_VOLUME_START:
@@ -93,7 +93,7 @@ bool exclusive_may_retry_stop(const struct state *s, const struct volume *v, uin
     return s->level >= 7 && v != NULL && (v->unsure & NODE_BIT(node)) != 0;
 }
 
-void exclusive_job_begins(struct volume *v, enum job_kind kind, uint32_t node)
+void exclusive_record_job_start(struct volume *v, enum job_kind kind, uint32_t node)
 {
     node_set bit = NODE_BIT(node);
 
@@ -133,14 +133,14 @@ static void record_unmounted(struct volume *v, uint32_t node)
 
 /* Whether to repeat a status check that gave no result. This is pointless if the volume must leave the
  * node. */
-static bool should_repeat_check(const struct apply *a, const struct volume *v, const struct job *j)
+static bool should_repeat_mount_check(const struct apply *a, const struct volume *v, const struct job *j)
 {
     return a->s->level >= 7 && j->kind == JOB_VOLUME_LOOK && !v->removing &&
            a->s->node[j->node].mode == MODE_ACTIVE &&
            (a->e->kind == EV_DEADLINE || event_get(a->e, "unfinished") != NULL);
 }
 
-void exclusive_result(struct apply *a, struct volume *v, const struct job *j)
+void exclusive_apply_job_result(struct apply *a, struct volume *v, const struct job *j)
 {
     node_set bit = NODE_BIT(j->node);
     const char *why = a->e->kind == EV_DEADLINE ? JOB_SILENT(a->s)
@@ -156,19 +156,19 @@ void exclusive_result(struct apply *a, struct volume *v, const struct job *j)
     } else if (code == 0) {
         record_mounted(a, v, j->node);
     } else {
-        v->failed |= should_repeat_check(a, v, j) ? 0 : bit; /* a failed volume is unmounted next */
+        v->failed |= should_repeat_mount_check(a, v, j) ? 0 : bit; /* a failed volume is unmounted next */
         v->wait |= bit;
         text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, why);
         if (j->kind == JOB_VOLUME_STOP) {
-            volume_unmount_failed(a, v, j->node);
+            volume_record_unmount_failure(a, v, j->node);
         } else if (j->kind == JOB_VOLUME_START) {
-            exclusive_mount_failed(a, v, j->node);
+            exclusive_record_mount_failure(a, v, j->node);
         }
     }
 }
 
-int check_mounted(struct apply *a, const struct vm *vm, uint32_t node)
+int check_vm_volumes_mounted(struct apply *a, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < vm->disks && !exclusive_moves_with_vm(a, vm); i++) {
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
@@ -181,14 +181,14 @@ int check_mounted(struct apply *a, const struct vm *vm, uint32_t node)
     return 0;
 }
 
-void exclusive_node_up(struct state *s, uint32_t node)
+void exclusive_assume_held_by_node(struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
         s->volume[i]->held |= volume_is_exclusive(s->volume[i]) ? NODE_BIT(node) : 0;
     }
 }
 
-void exclusive_node_down(struct state *s, uint32_t node)
+void exclusive_release_node_holds(struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
         s->volume[i]->held &= ~NODE_BIT(node);

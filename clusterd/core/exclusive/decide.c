@@ -9,7 +9,7 @@
 
 /* ---- choosing a node for all of the volume's VMs ---- */
 
-static bool should_run_on_volume(const struct vm *vm, const struct volume *v)
+static bool vm_on_volume_should_run(const struct vm *vm, const struct volume *v)
 {
     return vm_uses_volume(vm, v) && vm->wanted == WANT_RUNNING;
 }
@@ -29,7 +29,7 @@ static unsigned count_fitting_vms(const struct decide *d, const struct volume *v
         bool has_place = (place_occupied(vm) & NODE_BIT(node)) != 0;
         uint64_t idle = node_idle_huge_mib(&d->s->node[node], huge_mib + vm->reserved_huge_mib);
 
-        if (!should_run_on_volume(vm, v)) {
+        if (!vm_on_volume_should_run(vm, v)) {
             continue;
         }
         (*all)++;
@@ -47,8 +47,8 @@ static unsigned count_fitting_vms(const struct decide *d, const struct volume *v
 
 /* Returns the node that fits the most of the volume's VMs, with free memory breaking ties, or 0 if `nodes`
  * is empty. Avoids unstable nodes and those where the volume failed. *most of *all VMs fit on that node. */
-static uint32_t best_node(const struct decide *d, const struct volume *v, node_set nodes, unsigned *most,
-                          unsigned *all)
+static uint32_t choose_best_node_for_volume(const struct decide *d, const struct volume *v, node_set nodes,
+                                            unsigned *most, unsigned *all)
 {
     uint32_t best = 0;
 
@@ -70,7 +70,7 @@ static uint32_t best_node(const struct decide *d, const struct volume *v, node_s
 /* ---- moving the volume and its VMs off a draining node ---- */
 
 /* Whether the VM does not block the drain: it is off or already leaving, or can be saved or shut down. */
-static bool can_leave(const struct state *s, const struct vm *vm, const struct op *drain)
+static bool vm_can_leave_drained_node(const struct state *s, const struct vm *vm, const struct op *drain)
 {
     const struct op *o = state_op(s, vm->op);
 
@@ -79,7 +79,7 @@ static bool can_leave(const struct state *s, const struct vm *vm, const struct o
     }
     return vm->tries < DRAIN_TRIES &&
            ((strcmp(drain->blocked, "shutdown") == 0 &&
-             (!rolling_owns_drain(s, drain) || rolling_may_stop(s, vm))) ||
+             (!rolling_owns_drain(s, drain) || rolling_may_stop_vm(s, vm))) ||
             (vm->fixed[0] == '\0' && vm->set.migration != MIG_NONE && vm_moves_saved(s, vm)));
 }
 
@@ -96,7 +96,7 @@ static uint32_t drain_source_node(const struct decide *d, const struct volume *v
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
 
-        if (vm_uses_volume(vm, v) && !can_leave(d->s, vm, drain)) {
+        if (vm_uses_volume(vm, v) && !vm_can_leave_drained_node(d->s, vm, drain)) {
             if (stays != NULL) {
                 *stays = vm;
             }
@@ -121,19 +121,20 @@ static uint32_t drain_target_node(const struct decide *d, const struct volume *v
             return (uint32_t)__builtin_ctzll(place) + 1;
         }
     }
-    to = best_node(d, v, d->open & ~NODE_BIT(from), &most, &all);
+    to = choose_best_node_for_volume(d, v, d->open & ~NODE_BIT(from), &most, &all);
     return most == all ? to : 0;
 }
 
 /* Returns a volume of v's group that has not yet reached the group's destination, or NULL. *to receives
  * the destination, or 0. */
-static const struct volume *volume_in_transit(const struct decide *d, const struct volume *v, uint32_t *to)
+static const struct volume *find_group_volume_in_transit(const struct decide *d, const struct volume *v,
+                                                         uint32_t *to)
 {
     struct volume_group g;
 
-    *to = exclusive_destination(d, v);
-    volume_group_of(d->s, *to != 0 ? v : NULL, &g);
-    return volume_group_missing(&g, *to);
+    *to = exclusive_destination_node(d, v);
+    volume_group_collect(d->s, *to != 0 ? v : NULL, &g);
+    return volume_group_find_unmounted(&g, *to);
 }
 
 node_set exclusive_usable_nodes(const struct decide *d, const struct vm *vm, const struct volume *v)
@@ -141,15 +142,15 @@ node_set exclusive_usable_nodes(const struct decide *d, const struct vm *vm, con
     uint32_t from =
         vm->claims == 1 && v->online == NODE_BIT(vm->claim[0].node) ? drain_source_node(d, v, NULL) : 0;
     uint32_t to = from != 0 ? drain_target_node(d, v, from) : 0;
-    const struct op *o = vm_migration(d->s, vm);
+    const struct op *o = vm_current_migration_op(d->s, vm);
 
     if (from != 0 && (o == NULL || o->parent == d->s->node[from].op)) {
         return to != 0 ? v->online | NODE_BIT(to) : v->online;
     }
     if (vm->claims == 0 && vm->wanted == WANT_RUNNING) { /* a start on the old node would block the move */
-        return volume_in_transit(d, v, &to) != NULL ? 0 : v->online;
+        return find_group_volume_in_transit(d, v, &to) != NULL ? 0 : v->online;
     }
-    return v->online | exclusive_targets(d, vm, v);
+    return v->online | exclusive_allowed_target_nodes(d, vm, v);
 }
 
 void exclusive_why_unusable(const struct decide *d, const struct volume *v, uint32_t node, bool *soon,
@@ -157,7 +158,7 @@ void exclusive_why_unusable(const struct decide *d, const struct volume *v, uint
 {
     node_set held = v->held & ~v->online;
     uint32_t to;
-    const struct volume *moving = volume_in_transit(d, v, &to);
+    const struct volume *moving = find_group_volume_in_transit(d, v, &to);
     uint32_t holder = node_set_first(moving != NULL ? moving->held : v->held);
     /* Do not wait for a node that may never report (L2). */
     bool answers = holder == 0 || decide_unheard(d, holder) == NULL;
@@ -219,7 +220,7 @@ static void resolve_uncertain_mount(struct decide *d, const struct volume *v, ui
     node_set bit = NODE_BIT(node);
     bool unsure = (v->unsure & bit) != 0, ready = decide_ready(d, node);
     bool failed = (v->failed & bit) != 0 && ready; /* a node that is not ready can only check the mount */
-    bool stop = (unsure || failed) && exclusive_user(d->s, v, node) == NULL;
+    bool stop = (unsure || failed) && exclusive_find_vm_using_volume(d->s, v, node) == NULL;
 
     if ((v->wait & bit) != 0 && (!stop || unsure)) {
         return;
@@ -238,7 +239,7 @@ static void resolve_uncertain_mount(struct decide *d, const struct volume *v, ui
 }
 
 /* Collects the nodes where a volume of the group failed to mount, and those that may have one mounted. */
-static void collect_group_nodes(const struct volume_group *g, node_set *failed, node_set *held)
+static void collect_failed_and_holding_nodes(const struct volume_group *g, node_set *failed, node_set *held)
 {
     *failed = *held = 0;
     for (unsigned i = 0; i < g->volumes; i++) {
@@ -249,15 +250,15 @@ static void collect_group_nodes(const struct volume_group *g, node_set *failed, 
 
 /* Returns why the volume must leave the node because of its VMs, or NULL. A group's volumes leave
  * together. */
-static const char *why_leave(const struct decide *d, const struct volume *v, uint32_t node)
+static const char *why_volume_must_leave_node(const struct decide *d, const struct volume *v, uint32_t node)
 {
-    uint32_t to = exclusive_destination(d, v);
+    uint32_t to = exclusive_destination_node(d, v);
     struct volume_group g;
     node_set failed, held;
 
-    volume_group_of(d->s, d->s->level >= EXCLUSIVE_MOVE_LEVEL ? v : NULL, &g);
+    volume_group_collect(d->s, d->s->level >= EXCLUSIVE_MOVE_LEVEL ? v : NULL, &g);
     for (unsigned i = 0; i < g.volumes; i++) {
-        if (exclusive_user(d->s, g.volume[i], node) != NULL) {
+        if (exclusive_find_vm_using_volume(d->s, g.volume[i], node) != NULL) {
             return NULL;
         }
     }
@@ -266,30 +267,30 @@ static const char *why_leave(const struct decide *d, const struct volume *v, uin
                    ? "the volume's VMs have left the node, so the volume follows them (D5)"
                    : NULL;
     }
-    collect_group_nodes(&g, &failed, &held);
+    collect_failed_and_holding_nodes(&g, &failed, &held);
     return (failed & NODE_BIT(node)) != 0 && (d->open & ~failed) != 0
                ? "a VM also needs another exclusive volume, which this node cannot mount"
                : NULL;
 }
 
 /* Returns why the volume must be unmounted on the node, or NULL if it stays. */
-static const char *why_unmount(const struct decide *d, const struct volume *v, uint32_t node)
+static const char *why_volume_must_unmount(const struct decide *d, const struct volume *v, uint32_t node)
 {
     const struct op *drain = decide_node_op(d, node, OP_DRAIN);
     bool goes_down = drain != NULL && drain->phase != DRAIN_HOST_STAYS;
 
-    if (exclusive_user(d->s, v, node) != NULL) {
+    if (exclusive_find_vm_using_volume(d->s, v, node) != NULL) {
         return NULL;
     }
     if (v->removing) {
         return "the volume is being removed";
     }
-    if (exclusive_destination(d, v) == node) {
+    if (exclusive_destination_node(d, v) == node) {
         return NULL; /* a VM on placeholders cannot leave before it has resumed (D13) */
     }
     return d->s->node[node].mode != MODE_ACTIVE && (drain == NULL || goes_down || d->open != 0)
                ? "the node is being drained, and no VM on it uses the volume any longer"
-               : why_leave(d, v, node);
+               : why_volume_must_leave_node(d, v, node);
 }
 
 /* Narrows `nodes`, where possible, to those that keep the volume together with the rest of its group. */
@@ -298,8 +299,8 @@ static node_set prefer_group_nodes(const struct decide *d, const struct volume *
     struct volume_group g;
     node_set failed, held;
 
-    volume_group_of(d->s, v, &g);
-    collect_group_nodes(&g, &failed, &held);
+    volume_group_collect(d->s, v, &g);
+    collect_failed_and_holding_nodes(&g, &failed, &held);
     nodes &= (nodes & ~failed) != 0 ? ~failed : nodes;
     return (nodes & held) != 0 ? nodes & held : nodes;
 }
@@ -309,19 +310,20 @@ static void decide_mount(struct decide *d, const struct volume *v)
     node_set nodes = d->open & ~v->wait;
     unsigned most, all;
     char why[TEXT_SIZE];
-    uint32_t to = exclusive_destination(d, v);
+    uint32_t to = exclusive_destination_node(d, v);
 
     if (to != 0) {
-        if (decide_ready(d, to) && (v->wait & NODE_BIT(to)) == 0 && !node_awaits_keys(d->s, to)) {
+        if (decide_ready(d, to) && (v->wait & NODE_BIT(to)) == 0 && !node_awaits_key_registration(d->s, to)) {
             emit_volume_job(d, v, JOB_VOLUME_START, to,
                             "no other node has the volume mounted, and its VMs need it on this node (D5)");
         }
         return;
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        nodes &= (nodes & NODE_BIT(id)) != 0 && node_awaits_keys(d->s, id) ? ~NODE_BIT(id) : ~(node_set)0;
+        nodes &= (nodes & NODE_BIT(id)) != 0 && node_awaits_key_registration(d->s, id) ? ~NODE_BIT(id)
+                                                                                       : ~(node_set)0;
     }
-    to = best_node(d, v, prefer_group_nodes(d, v, nodes), &most, &all);
+    to = choose_best_node_for_volume(d, v, prefer_group_nodes(d, v, nodes), &most, &all);
     if (to != 0) {
         text_format(why, sizeof why,
                     "the volume is not mounted on any node; node '%s' was chosen because it can run %u of "
@@ -331,7 +333,7 @@ static void decide_mount(struct decide *d, const struct volume *v)
     }
 }
 
-void decide_exclusive(struct decide *d, const struct volume *v)
+void decide_exclusive_volume_jobs(struct decide *d, const struct volume *v)
 {
     for (node_set left = v->held & ~v->busy; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
@@ -341,12 +343,12 @@ void decide_exclusive(struct decide *d, const struct volume *v)
         }
         if ((v->online & NODE_BIT(id)) == 0) {
             resolve_uncertain_mount(d, v, id);
-        } else if (decide_ready(d, id) && why_unmount(d, v, id) != NULL) {
-            emit_volume_job(d, v, JOB_VOLUME_STOP, id, why_unmount(d, v, id));
+        } else if (decide_ready(d, id) && why_volume_must_unmount(d, v, id) != NULL) {
+            emit_volume_job(d, v, JOB_VOLUME_STOP, id, why_volume_must_unmount(d, v, id));
         }
     }
     if (v->held == 0 && v->busy == 0 && !v->removing) {
         decide_mount(d, v);
     }
-    decide_followers(d, v);
+    decide_vms_following_volume(d, v);
 }

@@ -16,9 +16,9 @@
 
 /* Gives every node that is not offline a claim on a new volume, because any of them may already have it
  * mounted (C1, D5). */
-void exclusive_claim_all_nodes(const struct state *s, struct volume *v);
+void exclusive_assume_held_by_all_nodes(const struct state *s, struct volume *v);
 /* Returns a VM that may be using the volume on that node, directly or through an agent's job, or NULL. */
-const struct vm *exclusive_user(const struct state *s, const struct volume *v, uint32_t node);
+const struct vm *exclusive_find_vm_using_volume(const struct state *s, const struct volume *v, uint32_t node);
 /* Returns the first exclusive volume that holds a file of the VM, or NULL. */
 const struct volume *vm_exclusive(const struct state *s, const struct vm *vm);
 /* Rejects a volume job that could mount the volume twice, or unmount it while a VM uses it. */
@@ -27,21 +27,21 @@ int check_exclusive_job(struct apply *a, const struct volume *v);
  * claim, so the node need not have reported its VMs in this term (its libvirt may not be answering). */
 bool exclusive_may_retry_stop(const struct state *s, const struct volume *v, uint32_t node);
 /* Updates the volume's claims when one of its jobs begins. */
-void exclusive_job_begins(struct volume *v, enum job_kind kind, uint32_t node);
+void exclusive_record_job_start(struct volume *v, enum job_kind kind, uint32_t node);
 /* Applies the result, or the timeout, of a volume job. */
-void exclusive_result(struct apply *a, struct volume *v, const struct job *j);
+void exclusive_apply_job_result(struct apply *a, struct volume *v, const struct job *j);
 /* Rejects running the VM on a node that has not mounted all of the VM's exclusive volumes. */
-int check_mounted(struct apply *a, const struct vm *vm, uint32_t node);
+int check_vm_volumes_mounted(struct apply *a, const struct vm *vm, uint32_t node);
 /* Gives a joining node a claim on every exclusive volume, until it reports what it has mounted. */
-void exclusive_node_up(struct state *s, uint32_t node);
+void exclusive_assume_held_by_node(struct state *s, uint32_t node);
 /* Releases the volume claims of a node that was fenced, has rebooted or has left cleanly. */
-void exclusive_node_down(struct state *s, uint32_t node);
+void exclusive_release_node_holds(struct state *s, uint32_t node);
 
 /* ---- exclusive/decide.c ---- */
 
 /* Schedules the next job to get the volume mounted on exactly one node, or unmounted if it is being
  * removed. */
-void decide_exclusive(struct decide *d, const struct volume *v);
+void decide_exclusive_volume_jobs(struct decide *d, const struct volume *v);
 /* Returns the nodes where the VM can use the volume: the node that has mounted it, and those that the
  * volume can move to together with its VMs. */
 node_set exclusive_usable_nodes(const struct decide *d, const struct vm *vm, const struct volume *v);

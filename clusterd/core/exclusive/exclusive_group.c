@@ -11,35 +11,35 @@
 
 /* ---- groups ---- */
 
-static void add_volume(struct volume_group *g, const struct volume *v)
+static void add_volume_to_group(struct volume_group *g, const struct volume *v)
 {
     for (unsigned i = 0; i < g->volumes; i++) {
         if (g->volume[i] == v) {
             return;
         }
     }
-    if (v != NULL && storage_can(v, STORAGE_HAND_OVER) && g->volumes < VOLUME_GROUP_MAX) {
+    if (v != NULL && storage_has_capabilities(v, STORAGE_HAND_OVER) && g->volumes < VOLUME_GROUP_MAX) {
         g->volume[g->volumes++] = v;
     }
 }
 
-void volume_group_of(const struct state *s, const struct volume *v, struct volume_group *g)
+void volume_group_collect(const struct state *s, const struct volume *v, struct volume_group *g)
 {
     g->volumes = 0;
-    add_volume(g, v);
+    add_volume_to_group(g, v);
     for (unsigned at = 0; at < g->volumes; at++) {
         for (unsigned i = 0; i < s->vms; i++) {
             const struct vm *vm = s->vm[i];
             unsigned disks = vm->disks > 1 && vm_uses_volume(vm, g->volume[at]) ? vm->disks : 0;
 
             for (unsigned k = 0; k < disks; k++) {
-                add_volume(g, vm_volume(s, vm->disk[k]));
+                add_volume_to_group(g, vm_volume(s, vm->disk[k]));
             }
         }
     }
 }
 
-bool volume_group_has(const struct volume_group *g, const struct vm *vm)
+bool volume_group_is_used_by_vm(const struct volume_group *g, const struct vm *vm)
 {
     for (unsigned i = 0; i < g->volumes; i++) {
         if (vm_uses_volume(vm, g->volume[i])) {
@@ -49,7 +49,7 @@ bool volume_group_has(const struct volume_group *g, const struct vm *vm)
     return false;
 }
 
-const struct volume *volume_group_missing(const struct volume_group *g, uint32_t node)
+const struct volume *volume_group_find_unmounted(const struct volume_group *g, uint32_t node)
 {
     for (unsigned i = 0; i < g->volumes; i++) {
         if ((g->volume[i]->online & NODE_BIT(node)) == 0) {
@@ -59,7 +59,7 @@ const struct volume *volume_group_missing(const struct volume_group *g, uint32_t
     return NULL;
 }
 
-static unsigned add_vm(struct vm **list, unsigned n, struct vm *vm)
+static unsigned add_vm_if_absent(struct vm **list, unsigned n, struct vm *vm)
 {
     for (unsigned i = 0; i < n; i++) {
         if (list[i] == vm) {
@@ -72,22 +72,22 @@ static unsigned add_vm(struct vm **list, unsigned n, struct vm *vm)
     return n;
 }
 
-unsigned exclusive_companions(const struct state *s, struct vm *vm, struct vm *out[RULE_VMS_MAX])
+unsigned exclusive_list_vms_moving_with(const struct state *s, struct vm *vm, struct vm *out[RULE_VMS_MAX])
 {
     struct volume_group g = {.volumes = 0};
     struct vm *ruled[RULE_VMS_MAX];
-    unsigned n = add_vm(out, 0, vm);
+    unsigned n = add_vm_if_absent(out, 0, vm);
 
     for (unsigned at = 0; at < n; at++) {
         for (unsigned i = 1, count = place_group(out[at], ruled); i < count; i++) {
-            n = add_vm(out, n, ruled[i]);
+            n = add_vm_if_absent(out, n, ruled[i]);
         }
-        if (vm_exclusive(s, out[at]) == NULL || volume_group_has(&g, out[at])) {
+        if (vm_exclusive(s, out[at]) == NULL || volume_group_is_used_by_vm(&g, out[at])) {
             continue;
         }
-        volume_group_of(s, vm_exclusive(s, out[at]), &g);
+        volume_group_collect(s, vm_exclusive(s, out[at]), &g);
         for (unsigned i = 0; i < s->vms; i++) {
-            n = volume_group_has(&g, s->vm[i]) ? add_vm(out, n, s->vm[i]) : n;
+            n = volume_group_is_used_by_vm(&g, s->vm[i]) ? add_vm_if_absent(out, n, s->vm[i]) : n;
         }
     }
     return n;
@@ -95,7 +95,7 @@ unsigned exclusive_companions(const struct state *s, struct vm *vm, struct vm *o
 
 /* ---- the state of a move ---- */
 
-const struct op *vm_migration(const struct state *s, const struct vm *vm)
+const struct op *vm_current_migration_op(const struct state *s, const struct vm *vm)
 {
     const struct op *o = vm->op != 0 ? state_op(s, vm->op) : NULL;
 
@@ -106,21 +106,22 @@ const struct op *vm_migration(const struct state *s, const struct vm *vm)
 static bool has_files_left_on(const struct state *s, const struct volume_group *g, const struct vm *vm,
                               uint32_t node)
 {
-    for (unsigned i = 0; i < g->volumes && vm->copy != NULL && copy_has_postponed(vm->copy); i++) {
+    for (unsigned i = 0; i < g->volumes && vm->copy != NULL && copy_has_postponed_files(vm->copy); i++) {
         if (copy_has_files_open(s, vm, g->volume[i], node)) {
-            return !volume_group_has(g, vm);
+            return !volume_group_is_used_by_vm(g, vm);
         }
     }
     return false;
 }
 
-const struct vm *volume_group_staying_vm(const struct state *s, const struct volume_group *g, uint32_t node)
+const struct vm *volume_group_find_staying_vm(const struct state *s, const struct volume_group *g,
+                                              uint32_t node)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
-        const struct op *o = vm_migration(s, vm);
+        const struct op *o = vm_current_migration_op(s, vm);
 
-        if (vm_claim(vm, node) != NULL && volume_group_has(g, vm) &&
+        if (vm_claim(vm, node) != NULL && volume_group_is_used_by_vm(g, vm) &&
             (o == NULL || o->from != node || op_is_spent(o))) {
             return vm;
         }
@@ -140,24 +141,24 @@ bool exclusive_move_is_futile(const struct state *s, const struct vm *vm, uint32
 {
     struct volume_group g;
 
-    volume_group_of(s, vm_exclusive(s, vm), &g);
+    volume_group_collect(s, vm_exclusive(s, vm), &g);
     for (unsigned i = 0; i < s->vms; i++) {
-        if (vm_is_on_placeholders(s->vm[i]) && volume_group_has(&g, s->vm[i])) {
+        if (vm_is_on_placeholders(s->vm[i]) && volume_group_is_used_by_vm(&g, s->vm[i])) {
             return false;
         }
     }
-    return volume_group_staying_vm(s, &g, source) != NULL;
+    return volume_group_find_staying_vm(s, &g, source) != NULL;
 }
 
 /* ---- what rules out live migration ---- */
 
 /* QEMU writes UEFI variables as it arrives, and the TPM emulator locks its state before that. */
-static bool has_exclusive_firmware(const struct state *s, const struct vm *vm)
+static bool has_firmware_on_exclusive_volume(const struct state *s, const struct vm *vm)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
 
-        if (v != NULL && !storage_can(v, STORAGE_TWO_HOSTS) &&
+        if (v != NULL && !storage_has_capabilities(v, STORAGE_TWO_HOSTS) &&
             (path_is_firmware_state(vm->disk[i]) || strstr(vm->disk[i], "/firmware/") != NULL)) {
             return true;
         }
@@ -169,7 +170,7 @@ static bool has_exclusive_firmware(const struct state *s, const struct vm *vm)
 static const char *live_migration_obstacle(const struct state *s, const struct vm *vm,
                                            enum migration_mode mode)
 {
-    if (has_exclusive_firmware(s, vm)) {
+    if (has_firmware_on_exclusive_volume(s, vm)) {
         return "stores UEFI variables or TPM state on the volume, which both nodes would have to open";
     }
     if (vm->claim[0].obs == OBS_PAUSED) {
@@ -182,25 +183,27 @@ static const char *live_migration_obstacle(const struct state *s, const struct v
         return vm->stuck_live ? "cannot be live-migrated until it is restarted"
                               : "uses the host's page cache";
     }
-    if (vm_lost_volume(s, vm, vm->claim[0].node) != NULL) {
+    if (vm_find_volume_lost_on_node(s, vm, vm->claim[0].node) != NULL) {
         return "has lost access to another volume";
     }
-    if (vm->copy != NULL && copy_has_postponed(vm->copy)) {
+    if (vm->copy != NULL && copy_has_postponed_files(vm->copy)) {
         return "has firmware state that is still to be moved to another volume";
     }
     return vm->set.migration == MIG_QUICK && mode != MIG_LIVE ? "has the setting migration=quick" : NULL;
 }
 
-bool exclusive_prevents_live(const struct state *s, const struct vm *vm, enum migration_mode mode, char *why)
+bool exclusive_prevents_live_migration(const struct state *s, const struct vm *vm, enum migration_mode mode,
+                                       char *why)
 {
     struct volume_group g;
 
-    volume_group_of(s, vm_exclusive(s, vm), &g);
+    volume_group_collect(s, vm_exclusive(s, vm), &g);
     for (unsigned i = 0; i < s->vms && g.volumes > 0; i++) {
         const struct vm *one = s->vm[i];
-        const char *reason = one->claims != 0 && !vm_is_on_placeholders(one) && volume_group_has(&g, one)
-                                 ? live_migration_obstacle(s, one, mode)
-                                 : NULL;
+        const char *reason =
+            one->claims != 0 && !vm_is_on_placeholders(one) && volume_group_is_used_by_vm(&g, one)
+                ? live_migration_obstacle(s, one, mode)
+                : NULL;
 
         if (reason != NULL && why != NULL) {
             text_format(why, TEXT_SIZE, "VM '%s' %s", one->name, reason);

@@ -28,38 +28,40 @@ struct volume_group {
 
 /* Fills g with v and all exclusive volumes that share a VM with it, transitively. NULL gives an empty
  * group. */
-void volume_group_of(const struct state *s, const struct volume *v, struct volume_group *g);
-bool volume_group_has(const struct volume_group *g, const struct vm *vm);
+void volume_group_collect(const struct state *s, const struct volume *v, struct volume_group *g);
+bool volume_group_is_used_by_vm(const struct volume_group *g, const struct vm *vm);
 /* Returns a volume of the group that is not mounted on the node, or NULL. */
-const struct volume *volume_group_missing(const struct volume_group *g, uint32_t node);
+const struct volume *volume_group_find_unmounted(const struct volume_group *g, uint32_t node);
 /* Lists the VM, then all VMs that share an exclusive volume or a 'together' rule with it, transitively.
  * Returns their number. */
-unsigned exclusive_companions(const struct state *s, struct vm *vm, struct vm *out[RULE_VMS_MAX]);
+unsigned exclusive_list_vms_moving_with(const struct state *s, struct vm *vm, struct vm *out[RULE_VMS_MAX]);
 /* Returns the VM's unfinished migration, or NULL. */
-const struct op *vm_migration(const struct state *s, const struct vm *vm);
+const struct op *vm_current_migration_op(const struct state *s, const struct vm *vm);
 /* Returns a VM of the group that exists on the node and is not migrating away, or NULL. */
-const struct vm *volume_group_staying_vm(const struct state *s, const struct volume_group *g, uint32_t node);
+const struct vm *volume_group_find_staying_vm(const struct state *s, const struct volume_group *g,
+                                              uint32_t node);
 /* Whether the VM's only copy arrived by live migration and has not yet run on its real images (D13). */
 bool vm_is_on_placeholders(const struct vm *vm);
 /* Returns true, with the reason in `why`, if the VM's exclusive volume cannot move by live migration.
  * `why` may be NULL. */
-bool exclusive_prevents_live(const struct state *s, const struct vm *vm, enum migration_mode mode, char *why);
+bool exclusive_prevents_live_migration(const struct state *s, const struct vm *vm, enum migration_mode mode,
+                                       char *why);
 /* Whether to abort the VM's live migration, because another VM stays behind and no VM has arrived yet. */
 bool exclusive_move_is_futile(const struct state *s, const struct vm *vm, uint32_t source);
 
 /* ---- move_apply.c ---- */
 
 /* Rejects `vm migrate` for a running VM whose exclusive volume cannot move as requested. */
-int exclusive_check_command(struct apply *a, const struct vm *vm, enum migration_mode mode);
+int exclusive_check_migrate_command(struct apply *a, const struct vm *vm, enum migration_mode mode);
 /* Whether the event is a command or job that moves the VM's exclusive volumes along with the VM. */
 bool exclusive_moves_with_vm(const struct apply *a, const struct vm *vm);
 /* Rejects a job that would run a VM on placeholders, or leave it stuck on them (D13). */
 int placeholders_check_job(struct apply *a, const struct vm *vm, enum job_kind kind);
-void placeholders_job_begins(const struct apply *a, struct vm *vm, enum job_kind kind);
+void placeholders_record_job_start(const struct apply *a, struct vm *vm, enum job_kind kind);
 /* Rejects cancelling a live migration whose VM is on placeholders. Used as the op_driver's `cancel`. */
-int placeholders_refuse_cancel(struct apply *a, struct op *o);
+int placeholders_check_op_cancel(struct apply *a, struct op *o);
 /* Records a failed mount in the migrations that wait for it. */
-void exclusive_mount_failed(struct apply *a, const struct volume *v, uint32_t node);
+void exclusive_record_mount_failure(struct apply *a, const struct volume *v, uint32_t node);
 
 /* ---- move_decide.c: the volume's destination ---- */
 
@@ -67,15 +69,15 @@ void exclusive_mount_failed(struct apply *a, const struct volume *v, uint32_t no
 bool exclusive_may_be_moving(const struct state *s);
 /* Returns the node where VMs on placeholders wait for the group, or 0 if none wait or the group cannot
  * come. */
-uint32_t exclusive_awaited_on(const struct decide *d, const struct volume_group *g);
+uint32_t exclusive_node_awaiting_group(const struct decide *d, const struct volume_group *g);
 /* Returns the node that the volume is moving to, or 0. */
-uint32_t exclusive_destination(const struct decide *d, const struct volume *v);
+uint32_t exclusive_destination_node(const struct decide *d, const struct volume *v);
 /* Returns the nodes to which the VM's migration can move the volume. Drains are handled separately. */
-node_set exclusive_targets(const struct decide *d, const struct vm *vm, const struct volume *v);
+node_set exclusive_allowed_target_nodes(const struct decide *d, const struct vm *vm, const struct volume *v);
 /* Whether the VM must be saved, because it still uses a volume that a VM on placeholders waits for. */
-bool exclusive_must_follow(const struct decide *d, const struct vm *vm);
+bool exclusive_vm_must_follow_volume(const struct decide *d, const struct vm *vm);
 /* Begins a quick migration for each VM that must follow the volume. */
-void decide_followers(struct decide *d, const struct volume *v);
+void decide_vms_following_volume(struct decide *d, const struct volume *v);
 
 enum placeholder_step {
     PLACEHOLDERS_PROCEED, /* decide as for any VM */
@@ -84,18 +86,18 @@ enum placeholder_step {
 };
 /* Decides the next step of a VM that may be on placeholders. Its claims must be unambiguous. o may be
  * NULL. */
-enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm, const struct op *o,
-                                          char why[TEXT_SIZE]);
+enum placeholder_step decide_step_for_placeholder_vm(struct decide *d, const struct vm *vm,
+                                                     const struct op *o, char why[TEXT_SIZE]);
 
 /* ---- op/exclusive_start.c: starting the VMs' migrations ---- */
 
-/* move_target() for the live migration of a VM on an exclusive volume. */
-uint32_t exclusive_live_target(struct decide *d, const struct vm *vm, const struct op *o,
-                               char why[TEXT_SIZE]);
-/* move_target() for the quick migration of a VM on an exclusive volume. */
-uint32_t exclusive_quick_target(struct decide *d, const struct vm *vm, const struct op *o,
-                                char why[TEXT_SIZE]);
+/* choose_migration_target() for the live migration of a VM on an exclusive volume. */
+uint32_t exclusive_choose_live_target(struct decide *d, const struct vm *vm, const struct op *o,
+                                      char why[TEXT_SIZE]);
+/* choose_migration_target() for the quick migration of a VM on an exclusive volume. */
+uint32_t exclusive_choose_quick_target(struct decide *d, const struct vm *vm, const struct op *o,
+                                       char why[TEXT_SIZE]);
 /* Whether a drain migrates all running VMs of this VM's exclusive volume live (REQ-F5). */
-bool exclusive_drains_live(const struct decide *d, const struct vm *vm);
+bool exclusive_drain_can_migrate_live(const struct decide *d, const struct vm *vm);
 
 #endif

@@ -6,7 +6,7 @@
 
 /* ---- commands ---- */
 
-int exclusive_check_command(struct apply *a, const struct vm *vm, enum migration_mode mode)
+int exclusive_check_migrate_command(struct apply *a, const struct vm *vm, enum migration_mode mode)
 {
     const struct volume *v = vm->claims != 0 ? vm_exclusive(a->s, vm) : NULL;
     char why[TEXT_SIZE];
@@ -15,14 +15,14 @@ int exclusive_check_command(struct apply *a, const struct vm *vm, enum migration
         return 0;
     }
     if (a->s->level < EXCLUSIVE_MOVE_LEVEL) {
-        return refuse_exclusive_elsewhere(a, vm, v);
+        return refuse_vm_bound_to_exclusive_volume(a, vm, v);
     }
     if (vm_is_on_placeholders(vm)) {
         (void)reject(a, RC_REFUSED, "VM '%s' has not resumed since its last migration (D13)", vm->name);
         advise(a, "see what the VM is waiting for: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
-    if (mode == MIG_LIVE && exclusive_prevents_live(a->s, vm, mode, why)) {
+    if (mode == MIG_LIVE && exclusive_prevents_live_migration(a->s, vm, mode, why)) {
         (void)reject(a, RC_REFUSED, "exclusive volume '%s' cannot move by live migration, because %s",
                      v->name, why);
         advise(a, "repeat the command without --live to use quick migration (save and restore)");
@@ -40,7 +40,7 @@ bool exclusive_moves_with_vm(const struct apply *a, const struct vm *vm)
             (e->kind == EV_JOB && e->num == JOB_MIGRATE && (e->flags & EVF_VOLUME) != 0));
 }
 
-int placeholders_refuse_cancel(struct apply *a, struct op *o)
+int placeholders_check_op_cancel(struct apply *a, struct op *o)
 {
     const struct vm *vm = state_vm(a->s, o->subject);
 
@@ -56,13 +56,13 @@ int placeholders_refuse_cancel(struct apply *a, struct op *o)
 
 /* ---- jobs ---- */
 
-static int check_departure(struct apply *a, const struct vm *vm)
+static int check_migration_with_volume(struct apply *a, const struct vm *vm)
 {
     const struct event *e = a->e;
     struct volume_group g;
     char why[TEXT_SIZE];
 
-    volume_group_of(a->s, vm_exclusive(a->s, vm), &g);
+    volume_group_collect(a->s, vm_exclusive(a->s, vm), &g);
     if (g.volumes == 0 || (e->flags & EVF_PAUSED) == 0) {
         return reject(a, RC_REFUSED,
                       "only a VM that has an exclusive volume and arrives paused can use placeholders (D13)");
@@ -79,13 +79,13 @@ static int check_departure(struct apply *a, const struct vm *vm)
 
         for (unsigned k = 0; k < other->claims; k++) {
             if (other->claim[k].placeholders != PLACEHOLDERS_NONE && other->claim[k].node != e->to &&
-                other->claim[k].node != e->node && volume_group_has(&g, other)) {
+                other->claim[k].node != e->node && volume_group_is_used_by_vm(&g, other)) {
                 return reject(a, RC_REFUSED, "VM '%s' is taking the same exclusive volume to node '%s' (D13)",
                               other->name, a->s->node[other->claim[k].node].name);
             }
         }
     }
-    return exclusive_prevents_live(a->s, vm, MIG_LIVE, why)
+    return exclusive_prevents_live_migration(a->s, vm, MIG_LIVE, why)
                ? reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated, because %s (D13)", vm->name, why)
                : 0;
 }
@@ -95,10 +95,11 @@ int placeholders_check_job(struct apply *a, const struct vm *vm, enum job_kind k
     const struct claim *c = vm_claim(vm, a->e->node);
 
     if (c == NULL || c->placeholders == PLACEHOLDERS_NONE) {
-        return exclusive_moves_with_vm(a, vm) ? check_departure(a, vm) : 0;
+        return exclusive_moves_with_vm(a, vm) ? check_migration_with_volume(a, vm) : 0;
     }
     if (kind == JOB_RESUME) {
-        return check_mounted(a, vm, c->node) != 0 ? a->out->rc : check_volumes_verified(a, vm, c->node);
+        return check_vm_volumes_mounted(a, vm, c->node) != 0 ? a->out->rc
+                                                             : check_volumes_verified(a, vm, c->node);
     }
     /* QEMU aborts if it is saved or migrated before its first resume. */
     return kind == JOB_STOP || kind == JOB_PROBE || job_row(kind)->needs == NEEDS_ANY
@@ -107,7 +108,7 @@ int placeholders_check_job(struct apply *a, const struct vm *vm, enum job_kind k
                         vm->name, a->s->node[c->node].name);
 }
 
-void placeholders_job_begins(const struct apply *a, struct vm *vm, enum job_kind kind)
+void placeholders_record_job_start(const struct apply *a, struct vm *vm, enum job_kind kind)
 {
     struct claim *c = vm_claim(vm, a->e->node);
 
@@ -120,17 +121,17 @@ void placeholders_job_begins(const struct apply *a, struct vm *vm, enum job_kind
 
 /* ---- failed mounts ---- */
 
-void exclusive_mount_failed(struct apply *a, const struct volume *v, uint32_t node)
+void exclusive_record_mount_failure(struct apply *a, const struct volume *v, uint32_t node)
 {
     struct volume_group g;
 
-    volume_group_of(a->s, a->s->level >= EXCLUSIVE_MOVE_LEVEL ? v : NULL, &g);
+    volume_group_collect(a->s, a->s->level >= EXCLUSIVE_MOVE_LEVEL ? v : NULL, &g);
     for (unsigned i = 0; i < a->s->vms; i++) {
         struct vm *vm = a->s->vm[i];
         struct claim *c = vm_claim(vm, node);
         struct op *o = state_op(a->s, vm->op);
 
-        if (!volume_group_has(&g, vm)) {
+        if (!volume_group_is_used_by_vm(&g, vm)) {
             continue;
         }
         if (c != NULL && c->placeholders == PLACEHOLDERS_OPEN) {
@@ -139,7 +140,7 @@ void exclusive_mount_failed(struct apply *a, const struct volume *v, uint32_t no
         if (o != NULL && o->kind == OP_QUICK && vm->claims == 0 && o->to == node) {
             o->tried |= NODE_BIT(node);
             text_copy(o->error, sizeof o->error, v->error);
-            together_abort(a->s, o);
+            together_abort_group_migration(a->s, o);
         } else if (o != NULL && o->kind == OP_QUICK && vm->claims == 0 && o->from == node) {
             o->phase |= QUICK_NO_RETURN;
         }

@@ -15,7 +15,8 @@ bool exclusive_may_be_moving(const struct state *s)
     for (unsigned i = 0; i < s->vms && s->level >= EXCLUSIVE_MOVE_LEVEL; i++) {
         const struct vm *vm = s->vm[i];
 
-        if (vm_is_on_placeholders(vm) || (vm_migration(s, vm) != NULL && vm_exclusive(s, vm) != NULL)) {
+        if (vm_is_on_placeholders(vm) ||
+            (vm_current_migration_op(s, vm) != NULL && vm_exclusive(s, vm) != NULL)) {
             return true;
         }
     }
@@ -29,7 +30,7 @@ bool exclusive_may_be_moving(const struct state *s)
  * The attempts last longer than a multipath failover. The limit grows with the group, because a claim
  * counts the failures of all its volumes.
  */
-static unsigned mount_tries(const struct state *s, const struct volume_group *g)
+static unsigned max_mount_attempts(const struct state *s, const struct volume_group *g)
 {
     unsigned tries = 1 + 2 * s->opt.storage_loss_ms / MOUNT_PAUSE_MS;
 
@@ -37,7 +38,7 @@ static unsigned mount_tries(const struct state *s, const struct volume_group *g)
 }
 
 /* Whether the VM still uses a volume of the group on a node other than `node`. */
-static bool is_left_behind(const struct volume_group *g, const struct vm *vm, uint32_t node)
+static bool vm_uses_group_on_other_node(const struct volume_group *g, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < g->volumes; i++) {
         if ((vm_claim_set(vm) & g->volume[i]->held & ~NODE_BIT(node)) != 0 &&
@@ -60,11 +61,11 @@ static unsigned count_failed_saves(const struct state *s, const struct vm *vm, u
     return n;
 }
 
-static bool can_follow(const struct state *s, const struct vm *vm, uint64_t since)
+static bool vm_can_follow_volume(const struct state *s, const struct vm *vm, uint64_t since)
 {
     return vm->op != 0 || vm->wanted != WANT_RUNNING ||
            (vm->fixed[0] == '\0' && vm->set.migration != MIG_NONE && vm_moves_saved(s, vm) &&
-            count_failed_saves(s, vm, since) < DRAIN_TRIES && !vm_stays_unresolved(vm));
+            count_failed_saves(s, vm, since) < DRAIN_TRIES && !vm_state_stays_unresolved(vm));
 }
 
 /* Returns true, with the reason in `why`, if the group can no longer be mounted on the claim's node. */
@@ -79,7 +80,7 @@ static bool group_cannot_arrive(const struct decide *d, const struct volume_grou
     for (unsigned i = 0; i < g->volumes; i++) {
         const struct volume *v = g->volume[i];
 
-        if ((c->mounts_failed >= mount_tries(d->s, g) && (v->online & NODE_BIT(c->node)) == 0) ||
+        if ((c->mounts_failed >= max_mount_attempts(d->s, g) && (v->online & NODE_BIT(c->node)) == 0) ||
             (v->online & v->id.different & NODE_BIT(c->node)) != 0) {
             text_format(why, TEXT_SIZE, "node '%s' cannot mount exclusive volume '%s'%s%.170s", node, v->name,
                         v->error[0] ? ": " : "", v->error);
@@ -89,7 +90,7 @@ static bool group_cannot_arrive(const struct decide *d, const struct volume_grou
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
 
-        if (is_left_behind(g, vm, c->node) && !can_follow(d->s, vm, c->index)) {
+        if (vm_uses_group_on_other_node(g, vm, c->node) && !vm_can_follow_volume(d->s, vm, c->index)) {
             text_format(why, TEXT_SIZE,
                         "VM '%s' uses the same exclusive volume and cannot follow to node '%s'", vm->name,
                         node);
@@ -99,7 +100,7 @@ static bool group_cannot_arrive(const struct decide *d, const struct volume_grou
     return false;
 }
 
-uint32_t exclusive_awaited_on(const struct decide *d, const struct volume_group *g)
+uint32_t exclusive_node_awaiting_group(const struct decide *d, const struct volume_group *g)
 {
     char why[TEXT_SIZE];
 
@@ -107,7 +108,7 @@ uint32_t exclusive_awaited_on(const struct decide *d, const struct volume_group 
         const struct vm *vm = d->s->vm[i];
         const struct claim *c = &vm->claim[0];
 
-        if (vm_is_on_placeholders(vm) && volume_group_has(g, vm) &&
+        if (vm_is_on_placeholders(vm) && volume_group_is_used_by_vm(g, vm) &&
             d->s->node[c->node].state != NODE_UNCLEAN && decide_unheard(d, c->node) == NULL &&
             !group_cannot_arrive(d, g, c, why)) {
             return c->node;
@@ -122,7 +123,7 @@ static void describe_volume_wait(const struct decide *d, const struct volume *v,
                                  bool *stalled, char why[TEXT_SIZE])
 {
     uint32_t node = c->node, holder = node_set_first(v->held & ~NODE_BIT(node));
-    const struct vm *user = holder != 0 ? exclusive_user(d->s, v, holder) : NULL;
+    const struct vm *user = holder != 0 ? exclusive_find_vm_using_volume(d->s, v, holder) : NULL;
     const char *name = decide_node_name(d, holder);
 
     *stalled = holder != 0 && decide_unheard(d, holder) != NULL;
@@ -144,11 +145,12 @@ static void describe_volume_wait(const struct decide *d, const struct volume *v,
     } else if (c->mounts_failed > 0) {
         struct volume_group g;
 
-        volume_group_of(d->s, v, &g);
+        volume_group_collect(d->s, v, &g);
         text_format(why, TEXT_SIZE,
                     "the VM is paused until node '%s' has mounted volume '%s'; %u of %u attempts "
                     "(storage_loss_ms) have failed: %.240s",
-                    decide_node_name(d, node), v->name, c->mounts_failed, mount_tries(d->s, &g), v->error);
+                    decide_node_name(d, node), v->name, c->mounts_failed, max_mount_attempts(d->s, &g),
+                    v->error);
     } else {
         text_format(why, TEXT_SIZE, "the VM is paused until node '%s' has mounted volume '%s'%s%.200s",
                     decide_node_name(d, node), v->name, v->error[0] ? ": " : "", v->error);
@@ -157,24 +159,24 @@ static void describe_volume_wait(const struct decide *d, const struct volume *v,
 
 /* Returns a volume that the VM still needs on the node, or NULL. The first resume waits for the whole
  * group, because a running VM would prevent its part of the group from moving back. */
-static const struct volume *missing_volume(const struct state *s, const struct volume_group *g,
-                                           const struct vm *vm, uint32_t node)
+static const struct volume *find_volume_missing_on_node(const struct state *s, const struct volume_group *g,
+                                                        const struct vm *vm, uint32_t node)
 {
-    if (vm->claim[0].placeholders == PLACEHOLDERS_OPEN && volume_group_missing(g, node) != NULL) {
-        return volume_group_missing(g, node);
+    if (vm->claim[0].placeholders == PLACEHOLDERS_OPEN && volume_group_find_unmounted(g, node) != NULL) {
+        return volume_group_find_unmounted(g, node);
     }
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
 
-        if (v != NULL && (volume_usable(v) & NODE_BIT(node)) == 0) {
+        if (v != NULL && (volume_usable_nodes(v) & NODE_BIT(node)) == 0) {
             return v;
         }
     }
     return NULL;
 }
 
-enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm, const struct op *o,
-                                          char why[TEXT_SIZE])
+enum placeholder_step decide_step_for_placeholder_vm(struct decide *d, const struct vm *vm,
+                                                     const struct op *o, char why[TEXT_SIZE])
 {
     const struct claim *c = &vm->claim[0];
     const struct volume *missing;
@@ -189,7 +191,7 @@ enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm,
         decide_op_failed(d, o, "the VM has not resumed since its last migration (D13)");
         return PLACEHOLDERS_HANDLED;
     }
-    volume_group_of(d->s, vm_exclusive(d->s, vm), &g);
+    volume_group_collect(d->s, vm_exclusive(d->s, vm), &g);
     if (group_cannot_arrive(d, &g, c, reason)) {
         text_format(why, TEXT_SIZE, "the VM cannot resume and is restarted from its disks, because %.310s",
                     reason);
@@ -199,7 +201,7 @@ enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm,
         decide_op_end(d, o, OPS_FAILED, why);
         return PLACEHOLDERS_HANDLED;
     }
-    missing = missing_volume(d->s, &g, vm, c->node);
+    missing = find_volume_missing_on_node(d->s, &g, vm, c->node);
     if (missing != NULL && !volume_is_exclusive(missing)) {
         stalled = !volume_is_missing_briefly(missing, c->node, why);
     } else if (missing != NULL) {
@@ -208,7 +210,7 @@ enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm,
         return PLACEHOLDERS_PROCEED;
     } else {
         /* Resume first: a drain could not save the VM. */
-        if (!decide_resume_abandoned(d, vm) && !vm->wait && !decide_paused(d)) {
+        if (!decide_note_if_resume_abandoned(d, vm) && !vm->wait && !decide_paused(d)) {
             (void)decide_emit_begin(d, vm, OP_START, 0, c->node, c->node,
                                     "the VM's exclusive volume has arrived, so the VM can resume (D13)");
         }
@@ -224,8 +226,8 @@ enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm,
 /* ---- VMs that are left behind ---- */
 
 /* Returns `node` if the VM must and can follow its volume there now, otherwise 0. */
-static uint32_t follow_target(const struct decide *d, const struct volume_group *g, uint32_t node,
-                              const struct vm *vm)
+static uint32_t target_for_following_volume(const struct decide *d, const struct volume_group *g,
+                                            uint32_t node, const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
 
@@ -238,30 +240,30 @@ static uint32_t follow_target(const struct decide *d, const struct volume_group 
     if (vm->op != 0 || vm->job != 0 || vm->wanted != WANT_RUNNING) {
         return 0;
     }
-    return is_left_behind(g, vm, node) && decide_ready(d, c->node) ? node : 0;
+    return vm_uses_group_on_other_node(g, vm, node) && decide_ready(d, c->node) ? node : 0;
 }
 
-bool exclusive_must_follow(const struct decide *d, const struct vm *vm)
+bool exclusive_vm_must_follow_volume(const struct decide *d, const struct vm *vm)
 {
     struct volume_group g;
 
-    volume_group_of(d->s, vm_exclusive(d->s, vm), &g);
-    return g.volumes > 0 && follow_target(d, &g, exclusive_awaited_on(d, &g), vm) != 0;
+    volume_group_collect(d->s, vm_exclusive(d->s, vm), &g);
+    return g.volumes > 0 && target_for_following_volume(d, &g, exclusive_node_awaiting_group(d, &g), vm) != 0;
 }
 
-void decide_followers(struct decide *d, const struct volume *v)
+void decide_vms_following_volume(struct decide *d, const struct volume *v)
 {
     struct volume_group g;
     uint32_t node;
 
-    volume_group_of(d->s, v, &g);
-    node = exclusive_awaited_on(d, &g);
+    volume_group_collect(d->s, v, &g);
+    node = exclusive_node_awaiting_group(d, &g);
     for (unsigned i = 0; i < d->s->vms && node != 0; i++) {
         const struct vm *vm = d->s->vm[i];
         const struct volume *first = vm_exclusive(d->s, vm);
 
         if ((first == NULL || first == v) && (!vm->wait || vm->tries <= 1) &&
-            follow_target(d, &g, node, vm) != 0) {
+            target_for_following_volume(d, &g, node, vm) != 0) {
             (void)decide_emit_begin(d, vm, OP_QUICK, 0, vm->claim[0].node, node,
                                     "another VM is paused on the target node until this VM has left their "
                                     "exclusive volume (D13)");
@@ -272,7 +274,7 @@ void decide_followers(struct decide *d, const struct volume *v)
 /* ---- the volume's destination ---- */
 
 /* Whether the node accepts VMs now, or will shortly. */
-static bool can_receive(const struct decide *d, uint32_t node)
+static bool node_can_receive_vms(const struct decide *d, uint32_t node)
 {
     const struct node *n = state_node(d->s, node);
 
@@ -282,23 +284,23 @@ static bool can_receive(const struct decide *d, uint32_t node)
 
 /* Returns the node where the VM's migration needs the volume, or 0. A saved VM returns to its source if
  * the target has failed. */
-static uint32_t volume_needed_on(const struct decide *d, const struct vm *vm)
+static uint32_t node_needing_vm_volume(const struct decide *d, const struct vm *vm)
 {
-    const struct op *o = vm_migration(d->s, vm);
+    const struct op *o = vm_current_migration_op(d->s, vm);
 
     if (o == NULL || o->state != OPS_RUNNING) {
         return 0;
     }
-    if (o->to != o->from && can_receive(d, o->to) && (o->tried & NODE_BIT(o->to)) == 0) {
+    if (o->to != o->from && node_can_receive_vms(d, o->to) && (o->tried & NODE_BIT(o->to)) == 0) {
         return o->to;
     }
     return o->kind == OP_QUICK && vm->claims == 0 && (o->phase & QUICK_NO_RETURN) == 0 &&
-                   can_receive(d, o->from) && (o->tried & NODE_BIT(o->from)) == 0
+                   node_can_receive_vms(d, o->from) && (o->tried & NODE_BIT(o->from)) == 0
                ? o->from
                : 0;
 }
 
-uint32_t exclusive_destination(const struct decide *d, const struct volume *v)
+uint32_t exclusive_destination_node(const struct decide *d, const struct volume *v)
 {
     struct volume_group g;
     node_set held = 0;
@@ -307,22 +309,23 @@ uint32_t exclusive_destination(const struct decide *d, const struct volume *v)
     if (!exclusive_may_be_moving(d->s)) {
         return 0;
     }
-    volume_group_of(d->s, v, &g);
-    node = exclusive_awaited_on(d, &g);
+    volume_group_collect(d->s, v, &g);
+    node = exclusive_node_awaiting_group(d, &g);
     if (node != 0) {
         return node;
     }
     for (unsigned i = 0; i < d->s->vms && node == 0; i++) {
         const struct vm *vm = d->s->vm[i];
 
-        node = vm->op != 0 && !vm_is_on_placeholders(vm) && volume_group_has(&g, vm) ? volume_needed_on(d, vm)
-                                                                                     : 0;
+        node = vm->op != 0 && !vm_is_on_placeholders(vm) && volume_group_is_used_by_vm(&g, vm)
+                   ? node_needing_vm_volume(d, vm)
+                   : 0;
     }
     for (unsigned i = 0; i < g.volumes && node != 0; i++) {
         held |= g.volume[i]->held & ~NODE_BIT(node);
     }
     for (; held != 0; held &= held - 1) {
-        if (volume_group_staying_vm(d->s, &g, node_set_first(held)) != NULL) {
+        if (volume_group_find_staying_vm(d->s, &g, node_set_first(held)) != NULL) {
             return 0;
         }
     }
@@ -331,15 +334,16 @@ uint32_t exclusive_destination(const struct decide *d, const struct volume *v)
 
 static bool leaves_with_volume(const struct decide *d, const struct vm *vm)
 {
-    const struct op *o = vm_migration(d->s, vm);
+    const struct op *o = vm_current_migration_op(d->s, vm);
 
     if (o != NULL) {
         return vm->claims == 1 && vm->claim[0].node == o->from && (o->flags & EVF_LOSS) == 0;
     }
-    return vm->op == 0 && (vm->claims == 1 || vm->wanted != WANT_RUNNING) && together_takes_volume(d->s, vm);
+    return vm->op == 0 && (vm->claims == 1 || vm->wanted != WANT_RUNNING) &&
+           together_op_moves_volume(d->s, vm);
 }
 
-node_set exclusive_targets(const struct decide *d, const struct vm *vm, const struct volume *v)
+node_set exclusive_allowed_target_nodes(const struct decide *d, const struct vm *vm, const struct volume *v)
 {
     bool leaves = leaves_with_volume(d, vm);
     uint32_t node;
@@ -347,6 +351,6 @@ node_set exclusive_targets(const struct decide *d, const struct vm *vm, const st
     if (d->s->level < EXCLUSIVE_MOVE_LEVEL || !leaves || v->online == 0 || v->held != v->online) {
         return 0;
     }
-    node = exclusive_destination(d, v);
+    node = exclusive_destination_node(d, v);
     return node != 0 ? NODE_BIT(node) : ~(v->failed | v->id.different);
 }

@@ -55,7 +55,7 @@ static const char *node_name(const struct state *s, uint32_t id)
 
 /* Returns the verb phrase that precedes a job's subject. Starts, restores and fences keep the job's own
  * word, because cli/recoveries/recoveries.c parses their lines. */
-static const char *job_phrase(enum job_kind kind)
+static const char *job_verb_phrase(enum job_kind kind)
 {
     static const char *const phrases[JOB_KINDS] = {
         [JOB_PROBE] = "check the status of",
@@ -110,15 +110,15 @@ static void describe_job(const struct state *s, const struct event *e, char *out
                                            : "query the status of",
                     node_name(s, e->to), e->subject, node_name(s, e->node));
     } else if (kind == JOB_LOCK_TRY) {
-        text_format(out, size, "%s '%s' on node '%s' against node '%s'", job_phrase(kind), e->subject,
+        text_format(out, size, "%s '%s' on node '%s' against node '%s'", job_verb_phrase(kind), e->subject,
                     node_name(s, e->node), node_name(s, e->to));
     } else if (e->to != 0) {
-        text_format(out, size, "%s '%s' from node '%s' to node '%s'%s", job_phrase(kind), e->subject,
+        text_format(out, size, "%s '%s' from node '%s' to node '%s'%s", job_verb_phrase(kind), e->subject,
                     node_name(s, e->node), node_name(s, e->to),
                     (e->flags & EVF_PAUSED) != 0 ? ", leaving the VM paused on the target" : "");
     } else {
-        text_format(out, size, "%s '%s' on node '%s'%s", job_phrase(kind), e->subject, node_name(s, e->node),
-                    (e->flags & EVF_FORCE) != 0 ? " (forced)" : "");
+        text_format(out, size, "%s '%s' on node '%s'%s", job_verb_phrase(kind), e->subject,
+                    node_name(s, e->node), (e->flags & EVF_FORCE) != 0 ? " (forced)" : "");
     }
 }
 
@@ -170,7 +170,7 @@ static bool is_disk_fence_job(const struct state *s, const struct job *j)
 }
 
 /* Describes a job's result. If the job is no longer in the state, only its number is shown. */
-static void describe_result(const struct state *s, const struct event *e, char *out, size_t size)
+static void describe_job_result(const struct state *s, const struct event *e, char *out, size_t size)
 {
     const struct job *j = state_job(s, e->id);
     bool of_vm = j && job_row(j->kind)->subject == OF_VM;
@@ -181,7 +181,7 @@ static void describe_result(const struct state *s, const struct event *e, char *
     char what[NAME_SIZE + 80], end[64] = "done";
 
     if (j) {
-        text_format(what, sizeof what, "%s '%s'", job_phrase(j->kind), j->subject);
+        text_format(what, sizeof what, "%s '%s'", job_verb_phrase(j->kind), j->subject);
         if (power) {
             text_format(end, sizeof end,
                         is_disk_fence_job(s, j)
@@ -277,12 +277,13 @@ static const char *deadline_phrase(uint64_t kind)
 }
 
 /* Describes an event about an operation, a job or a timer. Returns false for any other event. */
-static bool describe_work(const struct state *s, const struct event *e, char *out, size_t size)
+static bool describe_op_job_or_timer_event(const struct state *s, const struct event *e, char *out,
+                                           size_t size)
 {
     if (e->kind == EV_JOB) {
         describe_job(s, e, out, size);
     } else if (e->kind == EV_JOB_RESULT) {
-        describe_result(s, e, out, size);
+        describe_job_result(s, e, out, size);
     } else if (e->kind == EV_OP_BEGIN) {
         if (e->num == OP_CONFIRM) {
             text_format(out, size, "checking whether node '%s' is powered off", node_name(s, e->node));
@@ -313,7 +314,7 @@ static bool describe_work(const struct state *s, const struct event *e, char *ou
 }
 
 /* Describes EV_VM_DISKS: the VM's definition was compared with the running VM, or updated to match it. */
-static void describe_disks(const struct state *s, const struct event *e, char *out, size_t size)
+static void describe_vm_definition_event(const struct state *s, const struct event *e, char *out, size_t size)
 {
     const char *restart = event_get(e, "restart");
 
@@ -332,12 +333,12 @@ static void describe_disks(const struct state *s, const struct event *e, char *o
     }
 }
 
-static bool describe_vm(const struct state *s, const struct event *e, char *out, size_t size)
+static bool describe_vm_event(const struct state *s, const struct event *e, char *out, size_t size)
 {
     const char *colon = e->text ? ": " : "", *text = e->text ? e->text : "";
 
     if (e->kind == EV_VM_DISKS) {
-        describe_disks(s, e, out, size);
+        describe_vm_definition_event(s, e, out, size);
     } else if (e->kind == EV_VM_ENDED) {
         text_format(out, size,
                     WORDING(s, "VM '%s' stopped on node '%s' although the cluster did not request it%s%s",
@@ -370,7 +371,7 @@ static bool describe_vm(const struct state *s, const struct event *e, char *out,
         text_format(out, size, "node '%s' %s host resources that VM '%s' needs%s%s", node_name(s, e->node),
                     e->num == 0 ? "has all" : "is missing", e->subject, colon, text);
     } else if (e->kind == EV_VM_IMAGES) {
-        images_describe(e, out, size);
+        images_describe_report_event(e, out, size);
     } else if (e->kind == EV_VM_PROCESSOR) {
         text_format(out, size, "node '%s' reported the CPU features that VM '%s' uses", node_name(s, e->node),
                     e->subject);
@@ -397,7 +398,7 @@ static bool describe_vm(const struct state *s, const struct event *e, char *out,
     return true;
 }
 
-static void describe_networks(const char *name, const struct event *e, char *out, size_t size)
+static void describe_node_networks_event(const char *name, const struct event *e, char *out, size_t size)
 {
     text_format(out, size, "node '%s' has", name);
     for (unsigned i = 0; i < e->kvs; i++) {
@@ -410,7 +411,7 @@ static void describe_networks(const char *name, const struct event *e, char *out
     }
 }
 
-static void describe_address(const char *name, const struct event *e, char *out, size_t size)
+static void describe_cluster_address_event(const char *name, const struct event *e, char *out, size_t size)
 {
     const char *address = event_get(e, "address") != NULL ? event_get(e, "address") : "?";
 
@@ -422,7 +423,7 @@ static void describe_address(const char *name, const struct event *e, char *out,
     }
 }
 
-static bool describe_node(const struct state *s, const struct event *e, char *out, size_t size)
+static bool describe_node_event(const struct state *s, const struct event *e, char *out, size_t size)
 {
     const char *name = node_name(s, e->node);
 
@@ -447,9 +448,9 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
                 name, duration_text((int64_t)e->num).text);
         }
     } else if (e->kind == EV_NODE_NETWORKS) {
-        describe_networks(name, e, out, size);
+        describe_node_networks_event(name, e, out, size);
     } else if (e->kind == EV_CLUSTER_ADDRESS) {
-        describe_address(name, e, out, size);
+        describe_cluster_address_event(name, e, out, size);
     } else if (e->kind == EV_NODE_PROCESSOR) {
         text_format(out, size, "node '%s' reported its CPU features", name);
     } else if (e->kind == EV_NODE_OFFERS) {
@@ -461,7 +462,7 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
     } else if (e->kind == EV_NODE_UPLINKS) {
         char lost[TEXT_SIZE];
 
-        uplinks_text(e->text != NULL ? e->text : "", lost);
+        uplinks_format_list(e->text != NULL ? e->text : "", lost);
         text_format(out, size, "node '%s' has %s%s", name,
                     e->text != NULL ? "no uplink for " : "an uplink for all networks again", lost);
     } else if (e->kind == EV_FENCE_SEEN) {
@@ -485,7 +486,7 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
 }
 
 /* Describes a change in a node's membership. Returns false for any other event. */
-static bool describe_member(const struct state *s, const struct event *e, char *out, size_t size)
+static bool describe_membership_event(const struct state *s, const struct event *e, char *out, size_t size)
 {
     static const char *const phrases[EV_COUNT] = {
         [EV_NODE_LOST] = "is lost",
@@ -508,7 +509,7 @@ static bool describe_member(const struct state *s, const struct event *e, char *
     return true;
 }
 
-static bool describe_cluster(const struct state *s, const struct event *e, char *out, size_t size)
+static bool describe_cluster_event(const struct state *s, const struct event *e, char *out, size_t size)
 {
     if (e->kind == EV_OPEN) {
         text_format(out, size, "term %llu started; the coordinator is node %u", (unsigned long long)e->num,
@@ -532,7 +533,7 @@ static bool describe_cluster(const struct state *s, const struct event *e, char 
                     e->num == 0 ? "is working" : "has failed", node_name(s, e->node), e->text ? ": " : "",
                     e->text ? e->text : "");
     } else if (e->kind == EV_VOLUME_NONCE) {
-        describe_nonce(e, node_name(s, e->node), out, size);
+        describe_nonce_event(e, node_name(s, e->node), out, size);
     } else if (e->kind == EV_VOLUME_UNVERIFIED) {
         text_format(out, size,
                     "volume '%s' cannot be used on node '%s' until the node confirms again that it sees the "
@@ -553,9 +554,9 @@ void core_describe(const struct state *s, const struct event *e, char *out, size
 {
     if (event_who(e->kind) == 'C') {
         describe_command(s, e, out, size);
-    } else if (!describe_work(s, e, out, size) && !describe_vm(s, e, out, size) &&
-               !describe_node(s, e, out, size) && !describe_member(s, e, out, size) &&
-               !describe_cluster(s, e, out, size)) {
+    } else if (!describe_op_job_or_timer_event(s, e, out, size) && !describe_vm_event(s, e, out, size) &&
+               !describe_node_event(s, e, out, size) && !describe_membership_event(s, e, out, size) &&
+               !describe_cluster_event(s, e, out, size)) {
         text_format(out, size, "%s%s%s%s%s", event_key(e->kind), e->subject[0] ? " " : "", e->subject,
                     e->node ? " node " : "", e->node ? node_name(s, e->node) : "");
     }

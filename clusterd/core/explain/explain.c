@@ -102,6 +102,6 @@ const char *core_remedy_of(struct waits *r, const struct vm *vm)
     if (r == NULL) {
         return "";
     }
-    drain_remedy(&r->round, vm, r->remedy);
+    drain_suggest_remedy(&r->round, vm, r->remedy);
     return r->remedy;
 }

@@ -37,7 +37,7 @@ static void explain_fencing(const struct explanation *e, const struct state *s, 
     for (unsigned i = 0; i < s->fences; i++) {
         const struct fence_device *f = s->fence[i];
 
-        if ((fence_unverified(s, f) & NODE_BIT(n->id)) != 0) {
+        if ((fence_unverified_nodes(s, f) & NODE_BIT(n->id)) != 0) {
             explain_line(e, "fencing: %s (N5)",
                          fence_why_unverified(f, (f->refuted & NODE_BIT(n->id)) != 0, n->name, text));
         }
@@ -56,13 +56,13 @@ static void explain_health(const struct explanation *e, const struct world *w, c
     }
 }
 
-static void explain_libvirt(const struct explanation *e, const struct state *s, const struct world *w,
-                            const struct node *n)
+static void explain_libvirt_health(const struct explanation *e, const struct state *s, const struct world *w,
+                                   const struct node *n)
 {
     char outlook[TEXT_SIZE];
 
     if (n->libvirt.health == LIBVIRT_HUNG && (n->state == NODE_ONLINE || n->state == NODE_JOINING)) {
-        libvirt_outlook(s, w, n, outlook);
+        libvirt_describe_fencing_plan(s, w, n, outlook);
         explain_line(e, "libvirt: %s; %s (N6)", n->libvirt.text, outlook);
     } else if (n->libvirt.health != LIBVIRT_OK) {
         explain_line(e, "libvirt%s: %s (N6)", n->state == NODE_OFFLINE ? ", before the node went down" : "",
@@ -70,7 +70,8 @@ static void explain_libvirt(const struct explanation *e, const struct state *s, 
     }
 }
 
-static void explain_migration(const struct explanation *e, const struct state *s, const struct node *n)
+static void explain_node_migration_settings(const struct explanation *e, const struct state *s,
+                                            const struct node *n)
 {
     if (n->no_live) {
         explain_line(e,
@@ -82,9 +83,10 @@ static void explain_migration(const struct explanation *e, const struct state *s
         explain_line(e, "certificates: %s", n->certificate);
     }
     if (s->opt.migrations_per_node == MOVES_AUTO) {
-        explain_line(
-            e, "simultaneous migrations: %u (migrations_per_node=auto, %s)", migration_limit(s, n->id),
-            n->pace.line_kib_s != 0 ? "based on the measured bandwidth" : "bandwidth not measured yet");
+        explain_line(e, "simultaneous migrations: %u (migrations_per_node=auto, %s)",
+                     max_parallel_migrations(s, n->id),
+                     n->pace.line_kib_s != 0 ? "based on the measured bandwidth"
+                                             : "bandwidth not measured yet");
     }
     if (n->home_later) {
         explain_line(e, "VMs that were moved off this node by a drain will fail back during quiet_hours");
@@ -93,11 +95,11 @@ static void explain_migration(const struct explanation *e, const struct state *s
         explain_line(e,
                      "unstable: the node was lost %u times within %s and gets VMs only as a last resort; to "
                      "clear this: clusterctl node resume %s",
-                     losses_in_window(s, n), duration_text(s->opt.unsteady_window_ms).text, n->name);
+                     losses_count_recent(s, n), duration_text(s->opt.unsteady_window_ms).text, n->name);
     }
 }
 
-static void explain_sleep(const struct explanation *e, const struct node *n)
+static void explain_power_saving_state(const struct explanation *e, const struct node *n)
 {
     if (n->sleep.state == SLEEP_EMPTYING || n->sleep.state == SLEEP_OFF) {
         explain_line(
@@ -107,9 +109,9 @@ static void explain_sleep(const struct explanation *e, const struct node *n)
     }
 }
 
-static void explain_update(const struct explanation *e, const struct state *s, const struct node *n)
+static void explain_rolling_update(const struct explanation *e, const struct state *s, const struct node *n)
 {
-    if ((rolling_pending(s) & NODE_BIT(n->id)) != 0) {
+    if ((rolling_pending_nodes(s) & NODE_BIT(n->id)) != 0) {
         explain_line(e, "rolling update (operation %llu): %s", (unsigned long long)s->rolling.op,
                      s->rolling.node == n->id ? rolling_table[s->rolling.step].activity
                                               : "the node is waiting for its turn");
@@ -155,10 +157,10 @@ void explain_node(const struct state *s, const struct world *w, const struct nod
     explain_capacity(e, s, n);
     explain_fencing(e, s, n);
     explain_health(e, w, n);
-    explain_libvirt(e, s, w, n);
-    explain_migration(e, s, n);
-    explain_sleep(e, n);
-    explain_update(e, s, n);
+    explain_libvirt_health(e, s, w, n);
+    explain_node_migration_settings(e, s, n);
+    explain_power_saving_state(e, n);
+    explain_rolling_update(e, s, n);
     place_plan(&d, s->vm, s->vms);
     decide_node(&d, n);
     if (d.note[0] != '\0') {

@@ -25,7 +25,7 @@ static void explain_claims(const struct explanation *e, const struct decide *d, 
     if (vm->claims == 0) {
         explain_line(e, "  the VM is not active on any node");
     }
-    if (vm_processor_differs(d->s, vm, gives)) {
+    if (vm_cpu_model_changes_on_restart(d->s, vm, gives)) {
         explain_line(e, "  %s", gives);
     }
     if (vm->saved.tag != 0) {
@@ -75,28 +75,28 @@ static void explain_rules(const struct explanation *e, const struct decide *d, c
     }
 }
 
-static void explain_guest(const struct explanation *e, const struct decide *d, const struct vm *vm)
+static void explain_guest_cluster(const struct explanation *e, const struct decide *d, const struct vm *vm)
 {
-    const char *lost = vm->claims == 1 ? vm_lost_network(d->s, vm, vm->claim[0].node) : NULL;
+    const char *lost = vm->claims == 1 ? vm_find_network_without_uplink(d->s, vm, vm->claim[0].node) : NULL;
     char name[TEXT_SIZE];
 
     if (vm->claims == 1 && (d->open & NODE_BIT(vm->claim[0].node)) != 0 &&
         (member_least_crowded_nodes(vm, d->open) & NODE_BIT(vm->claim[0].node)) == 0) {
         explain_line(e, "the VM shares its node with another member of its guest cluster");
     }
-    if (vm->claims != 0 && member_live_obstacle(d->s, vm) != NULL) {
-        explain_line(e, "cannot be live-migrated: %s", member_live_obstacle(d->s, vm));
+    if (vm->claims != 0 && member_live_migration_obstacle(d->s, vm) != NULL) {
+        explain_line(e, "cannot be live-migrated: %s", member_live_migration_obstacle(d->s, vm));
     }
     if (vm->set.check[0] != '\0') {
         explain_line(e, "application check '%s': %s%s%s", vm->set.check,
-                     vm->check.state != CHECK_UNKNOWN ? app_check_key(vm) : "no result",
+                     vm->check.state != CHECK_UNKNOWN ? app_check_state_key(vm) : "no result",
                      vm->check.answer[0] != '\0' ? ": " : "", vm->check.answer);
     }
     if (vm->check.state == CHECK_FAILED && app_check_why_no_action(d->s, vm) != NULL) {
         explain_line(e, "the failed check causes no action: %s", app_check_why_no_action(d->s, vm));
     }
     if (lost != NULL) {
-        uplinks_text(lost, name);
+        uplinks_format_list(lost, name);
         explain_line(e, "%s has no uplink on the VM's node; %s", name,
                      !vm_moves_on_network_loss(d->s, vm)
                          ? "the VM stays there (network_loss=wait)"
@@ -105,7 +105,7 @@ static void explain_guest(const struct explanation *e, const struct decide *d, c
 }
 
 /* Describes the host resources that the VM depends on. The node verdicts show which nodes have them. */
-static void explain_host(const struct explanation *e, const struct vm *vm)
+static void explain_host_dependencies(const struct explanation *e, const struct vm *vm)
 {
     if (vm->tied[0] != '\0') {
         explain_line(e, "the VM can run only on nodes that have this host resource: %s", vm->tied);
@@ -119,7 +119,7 @@ static void explain_host(const struct explanation *e, const struct vm *vm)
 
 /* Whether the operation only failed to move the VM off this node, which says nothing against the node.
  * This is false once the VM was saved, because the node may then have failed to restore it. */
-static bool failed_only_to_leave(const struct vm *vm, const struct op *o, uint32_t node)
+static bool op_only_failed_to_leave_node(const struct vm *vm, const struct op *o, uint32_t node)
 {
     return op_row(o->kind)->moves && o->from == node && vm->saved.tag < o->id;
 }
@@ -139,7 +139,7 @@ static const struct op *recent_failure_on_node(const struct state *s, const stru
             return NULL;
         }
         if ((moves || o->kind == OP_START) && (o->tried & NODE_BIT(node)) != 0 &&
-            !failed_only_to_leave(vm, o, node)) {
+            !op_only_failed_to_leave_node(vm, o, node)) {
             return o;
         }
         if ((o->state <= OPS_DONE && o->to == node) || (o->state == OPS_DONE && moves && o->from == node)) {
@@ -152,8 +152,8 @@ static const struct op *recent_failure_on_node(const struct state *s, const stru
 /* Describes the operation's failure on node n. An operation stores only its last error, so an earlier
  * failure refers to the event history. A failed migration names both nodes, because either may be at
  * fault. */
-static void describe_failure(const struct state *s, const struct node *n, const struct op *o, char *out,
-                             size_t size)
+static void describe_op_failure_on_node(const struct state *s, const struct node *n, const struct op *o,
+                                        char *out, size_t size)
 {
     const struct node *from = state_node(s, o->from);
     char where[NAME_SIZE + 16], between[2 * NAME_SIZE + 32];
@@ -186,8 +186,8 @@ static void add_reason(struct verdict_reasons *r, const char *text)
 }
 
 /* Returns the verdict for a node that the VM is not on, and adds the reasons to r. */
-static enum node_verdict verdict_for_other_node(const struct decide *d, const struct vm *vm,
-                                                const struct node *n, struct verdict_reasons *r)
+static enum node_verdict judge_other_node_for_vm(const struct decide *d, const struct vm *vm,
+                                                 const struct node *n, struct verdict_reasons *r)
 {
     const struct place p = {.need_room = true};
     const struct op *failed = recent_failure_on_node(d->s, vm, n->id);
@@ -204,7 +204,7 @@ static enum node_verdict verdict_for_other_node(const struct decide *d, const st
         return VERDICT_EXCLUDED;
     }
     if (failed != NULL) {
-        describe_failure(d->s, n, failed, why, sizeof why);
+        describe_op_failure_on_node(d->s, n, failed, why, sizeof why);
     }
     add_reason(r, why);
     if (n->unsteady) {
@@ -213,13 +213,13 @@ static enum node_verdict verdict_for_other_node(const struct decide *d, const st
     return failed != NULL ? VERDICT_FAILED : VERDICT_POSSIBLE;
 }
 
-static enum node_verdict verdict_for_node(const struct decide *d, const struct vm *vm, const struct node *n,
-                                          struct verdict_reasons *r)
+static enum node_verdict judge_node_for_vm(const struct decide *d, const struct vm *vm, const struct node *n,
+                                           struct verdict_reasons *r)
 {
     const struct claim *c = vm_claim(vm, n->id);
 
     if (c == NULL || vm_where(d->s, vm) != n->id) {
-        return verdict_for_other_node(d, vm, n, r);
+        return judge_other_node_for_vm(d, vm, n, r);
     }
     if (c->obs == OBS_UNKNOWN || n->state != NODE_ONLINE || node_may_come(d->s, n)) {
         add_reason(r, "the VM may be on this node, but the cluster cannot confirm that now");
@@ -240,11 +240,11 @@ const char *node_verdict_key(enum node_verdict verdict)
     return keys[verdict];
 }
 
-static void explain_verdict(const struct explanation *e, const struct decide *d, const struct vm *vm,
-                            const struct node *n)
+static void explain_node_suitability(const struct explanation *e, const struct decide *d, const struct vm *vm,
+                                     const struct node *n)
 {
     struct verdict_reasons r = {.n = 0};
-    enum node_verdict verdict = verdict_for_node(d, vm, n, &r);
+    enum node_verdict verdict = judge_node_for_vm(d, vm, n, &r);
 
     explain_line(e, "  %s: %s%s%s%s", n->name, verdict == VERDICT_EXCLUDED ? "excluded: " : "", r.text[0],
                  r.n > 1 ? "; " : "", r.text[1]);
@@ -303,7 +303,7 @@ static void explain_replica(const struct explanation *e, const struct vm *vm)
 }
 
 /* Writes a hint if the VM may be on a node that is not ready. Keeps an existing hint. */
-static void hint_for_unready_node(const struct decide *d, const struct vm *vm, char hint[TEXT_SIZE])
+static void format_unready_node_hint(const struct decide *d, const struct vm *vm, char hint[TEXT_SIZE])
 {
     for (unsigned i = 0; i < vm->claims && hint[0] == '\0'; i++) {
         const struct node *n = state_node(d->s, vm->claim[i].node);
@@ -323,29 +323,29 @@ static bool needs_manual_start(const struct vm *vm)
 }
 
 /* Whether the VM's job is running on a healthy node, so that the VM is waiting but not blocked. */
-static bool is_progressing(const struct decide *d, const struct vm *vm)
+static bool vm_job_is_progressing(const struct decide *d, const struct vm *vm)
 {
     const struct job *j = vm->job != 0 ? state_job(d->s, vm->job) : NULL;
 
     return j != NULL && decide_ready(d, j->node) && decide_unheard(d, j->node) == NULL;
 }
 
-static void explain_waits(const struct explanation *e, struct decide *d, const struct vm *vm)
+static void explain_what_vm_waits_for(const struct explanation *e, struct decide *d, const struct vm *vm)
 {
     char reason[TEXT_SIZE], hint[TEXT_SIZE];
 
-    drain_remedy(d, vm, hint); /* must precede decide_vm(), which reserves capacity */
+    drain_suggest_remedy(d, vm, hint); /* must precede decide_vm(), which reserves capacity */
     decide_vm(d, vm);
-    if (d->note[0] != '\0' && is_progressing(d, vm)) {
+    if (d->note[0] != '\0' && vm_job_is_progressing(d, vm)) {
         explain_line(e, EXPLAIN_WAITS "%s", d->note);
     } else if (d->note[0] != '\0') {
-        hint_for_unready_node(d, vm, hint);
+        format_unready_node_hint(d, vm, hint);
         if (hint[0] == '\0' && needs_manual_start(vm)) {
             text_format(hint, sizeof hint, "to start the VM manually: clusterctl vm start %s", vm->name);
         }
         explain_blocker(e, EXPLAIN_WAITS, d->note, hint);
     } else if (hint[0] != '\0') {
-        if (!last_copy_describe(d->s, vm, reason, hint)) {
+        if (!last_copy_describe_data_loss_risk(d->s, vm, reason, hint)) {
             text_format(reason, sizeof reason, "the VM cannot leave node '%s', which is being drained",
                         decide_node_name(d, vm_where(d->s, vm)));
         }
@@ -369,14 +369,14 @@ void explain_vm(const struct state *s, const struct world *w, const struct vm *v
     explain_external_host(e, vm);
     explain_replica(e, vm);
     explain_rules(e, &d, vm);
-    explain_guest(e, &d, vm);
-    explain_host(e, vm);
+    explain_guest_cluster(e, &d, vm);
+    explain_host_dependencies(e, vm);
     place_plan(&d, s->vm, s->vms);
     if (vm->ahead_of != NULL) {
         explain_line(e, "the VM starts with priority %s, because VM '%s' depends on it (start_after)",
                      priority_key((enum priority)order_priority(vm)), vm->ahead_of->name);
     }
-    explain_waits(e, &d, vm);
+    explain_what_vm_waits_for(e, &d, vm);
     if (vm->error[0] != '\0') {
         explain_line(e, "last error: %s", vm->error);
     }
@@ -386,7 +386,7 @@ void explain_vm(const struct state *s, const struct world *w, const struct vm *v
     explain_line(e, "nodes:");
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (s->node[id].id != 0) {
-            explain_verdict(e, &d, vm, &s->node[id]);
+            explain_node_suitability(e, &d, vm, &s->node[id]);
         }
     }
     decide_fini(&d);

@@ -24,7 +24,8 @@ static void set_rank_remark(const struct decide *d, const struct vm *vm, struct 
                                                                  : "");
 }
 
-static int spare_nodes_with(const struct state *s, const struct world *w, const struct vm *vm, uint32_t node)
+static int count_spare_nodes_with_vm_on(const struct state *s, const struct world *w, const struct vm *vm,
+                                        uint32_t node)
 {
     struct spare sp;
 
@@ -45,7 +46,7 @@ unsigned outlook_rank_nodes(const struct state *s, const struct world *w, const 
     decide_init(&d, s, w, NULL);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (vm_claim(vm, id) != NULL) {
-            out[n] = (struct node_rank){id, 0, rating_of(&d, vm, id), -1, ""};
+            out[n] = (struct node_rank){id, 0, rating_of_node_for_vm(&d, vm, id), -1, ""};
             set_rank_remark(&d, vm, &out[n++]);
         } else if (s->node[id].id != 0) {
             *(place_fits(&d, vm, id, &p, &soon, why) ? &fit : &excluded) |= NODE_BIT(id);
@@ -54,7 +55,7 @@ unsigned outlook_rank_nodes(const struct state *s, const struct world *w, const 
     while (fit != 0) {
         uint32_t id = place_best(&d, fit, place_preferred(vm), vm, &ground);
 
-        out[n] = (struct node_rank){id, ++rank, rating_of(&d, vm, id), -1, ""};
+        out[n] = (struct node_rank){id, ++rank, rating_of_node_for_vm(&d, vm, id), -1, ""};
         set_rank_remark(&d, vm, &out[n++]);
         fit &= ~NODE_BIT(id);
     }
@@ -62,13 +63,14 @@ unsigned outlook_rank_nodes(const struct state *s, const struct world *w, const 
         uint32_t id = node_set_first(excluded);
 
         (void)place_fits(&d, vm, id, &p, &soon, why);
-        out[n] = (struct node_rank){id, 0, rating_of(&d, vm, id), -1, ""};
+        out[n] = (struct node_rank){id, 0, rating_of_node_for_vm(&d, vm, id), -1, ""};
         text_format(out[n++].remark, TEXT_SIZE, "excluded: %.370s", why);
     }
     decide_fini(&d);
     for (unsigned i = 0; i < n; i++) {
         if (out[i].rank != 0 ? out[i].rank <= RANKS_WITH_SPARE : vm_claim(vm, out[i].node) != NULL) {
-            out[i].spare_nodes = spare_nodes_with(s, w, out[i].rank != 0 ? vm : NULL, out[i].node);
+            out[i].spare_nodes =
+                count_spare_nodes_with_vm_on(s, w, out[i].rank != 0 ? vm : NULL, out[i].node);
         }
     }
     return n;
@@ -76,7 +78,7 @@ unsigned outlook_rank_nodes(const struct state *s, const struct world *w, const 
 
 /* ---- if a node were lost ---- */
 
-uint32_t outlook_fence_ms(const struct state *s, const struct node *n)
+uint32_t outlook_estimate_fence_ms(const struct state *s, const struct node *n)
 {
     uint32_t ms = n->pace.fence_ms;
 
@@ -97,8 +99,8 @@ struct queues {
     unsigned *on_volume; /* owned; in the order of s->volume */
 };
 
-static uint64_t queue_delay_ms(const struct state *s, struct queues *q, const struct vm *vm,
-                               uint32_t start_ms)
+static uint64_t queue_start_and_estimate_delay_ms(const struct state *s, struct queues *q,
+                                                  const struct vm *vm, uint32_t start_ms)
 {
     uint32_t slots = s->opt.starts_per_node, node = vm->plan;
     uint64_t ms =
@@ -131,7 +133,7 @@ static void predict_failover(struct decide *d, struct queues *q, uint32_t first_
     }
     f->to = place_of(d, f->vm, &p, &soon, f->why);
     if (f->to != 0) {
-        ms = first_ms + queue_delay_ms(d->s, q, f->vm, start_ms) + start_ms;
+        ms = first_ms + queue_start_and_estimate_delay_ms(d->s, q, f->vm, start_ms) + start_ms;
         f->down_ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
         f->measured = f->vm->pace.start_ms != 0;
     }
@@ -152,8 +154,8 @@ static void simulate_node_loss(struct state *s, struct world *w, struct node *n)
     state_touch_end(s);
 }
 
-int outlook_if_lost(struct state *copy, const struct world *w, uint32_t node, uint32_t first_ms,
-                    void (*cb)(void *ctx, const struct vm_failover *f), void *ctx)
+int outlook_predict_node_failover(struct state *copy, const struct world *w, uint32_t node, uint32_t first_ms,
+                                  void (*cb)(void *ctx, const struct vm_failover *f), void *ctx)
 {
     struct queues q = {.on_volume = calloc(copy->volumes + 1, sizeof *q.on_volume)};
     struct vm **lost = malloc((copy->vms + 1) * sizeof(struct vm *));

@@ -26,8 +26,8 @@ unsigned count_power_fences(const struct state *s, uint32_t node)
     return n;
 }
 
-const struct fence_device *fence_power_next(const struct state *s, uint32_t node, uint32_t level,
-                                            const char *after)
+const struct fence_device *fence_next_power_device(const struct state *s, uint32_t node, uint32_t level,
+                                                   const char *after)
 {
     const struct fence_device *f = state_fence_next(s, node, level, after);
 
@@ -37,7 +37,7 @@ const struct fence_device *fence_power_next(const struct state *s, uint32_t node
     return f;
 }
 
-node_set fence_capable_nodes(const struct state *s, const struct fence_device *f, uint32_t target)
+node_set fence_capable_executor_nodes(const struct state *s, const struct fence_device *f, uint32_t target)
 {
     node_set hands = ~(node_set)0;
 
@@ -71,8 +71,8 @@ bool node_is_disk_fenced(const struct state *s, uint32_t node)
 /* ---- LUNs, identified by world wide names, which are the same on all hosts ---- */
 
 /* Whether the device's `devices` parameter for this node lists the LUN. */
-static bool fence_has_lun(const struct state *s, const struct fence_device *f, uint32_t node, const char *lun,
-                          size_t len)
+static bool fence_covers_lun(const struct state *s, const struct fence_device *f, uint32_t node,
+                             const char *lun, size_t len)
 {
     const char *list = fence_own(f->param, f->params, "devices", strlen("devices"), s->node[node].name);
 
@@ -101,21 +101,21 @@ static const char *next_lun(const char **at, size_t *len)
     return *len > 0 ? lun : NULL;
 }
 
-bool fence_has_volume(const struct state *s, const struct fence_device *f, const struct volume *v,
-                      uint32_t node)
+bool fence_covers_volume(const struct state *s, const struct fence_device *f, const struct volume *v,
+                         uint32_t node)
 {
     const char *at = v->luns, *lun;
     size_t len;
 
     while ((lun = next_lun(&at, &len)) != NULL) {
-        if (fence_has_lun(s, f, node, lun, len)) {
+        if (fence_covers_lun(s, f, node, lun, len)) {
             return true;
         }
     }
     return false;
 }
 
-bool fence_has_disk(const struct state *s, const struct fence_device *f, const char *path)
+bool fence_covers_disk(const struct state *s, const struct fence_device *f, const char *path)
 {
     const struct volume *v = vm_volume(s, path);
     size_t len = 0;
@@ -124,8 +124,8 @@ bool fence_has_disk(const struct state *s, const struct fence_device *f, const c
     for (node_set left = fence_has_keys(s, f) ? f->nodes : 0; left != 0; left &= left - 1) {
         uint32_t node = node_set_first(left);
 
-        if (lun != NULL ? fence_has_lun(s, f, node, lun, len)
-                        : v != NULL && fence_has_volume(s, f, v, node)) {
+        if (lun != NULL ? fence_covers_lun(s, f, node, lun, len)
+                        : v != NULL && fence_covers_volume(s, f, v, node)) {
             return true;
         }
     }
@@ -139,7 +139,7 @@ static bool lun_is_fenced(const struct state *s, uint32_t node, const char *lun,
         const struct fence_device *f = s->fence[i];
         node_set nodes = !could ? f->cut : fence_has_keys(s, f) ? f->nodes : 0;
 
-        if ((nodes & NODE_BIT(node)) != 0 && fence_has_lun(s, f, node, lun, len)) {
+        if ((nodes & NODE_BIT(node)) != 0 && fence_covers_lun(s, f, node, lun, len)) {
             return true;
         }
     }
@@ -203,15 +203,15 @@ void volume_record_luns(struct volume *v, uint32_t node, const char *luns)
 
 /* ---- reservation keys ---- */
 
-node_set fence_awaits_keys(const struct state *s, const struct fence_device *f)
+node_set fence_nodes_awaiting_key(const struct state *s, const struct fence_device *f)
 {
     return fence_has_keys(s, f) ? f->nodes & ~(f->keyed | f->failed | f->cut) : 0;
 }
 
-bool node_awaits_keys(const struct state *s, uint32_t node)
+bool node_awaits_key_registration(const struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->fences; i++) {
-        if ((fence_awaits_keys(s, s->fence[i]) & NODE_BIT(node)) != 0) {
+        if ((fence_nodes_awaiting_key(s, s->fence[i]) & NODE_BIT(node)) != 0) {
             return true;
         }
     }
@@ -224,27 +224,28 @@ bool vm_uses_fenced_lun(const struct state *s, const struct vm *vm, const struct
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
 
-        if (v != NULL && fence_has_volume(s, f, v, node)) {
+        if (v != NULL && fence_covers_volume(s, f, v, node)) {
             return true;
         }
     }
     return false;
 }
 
-const struct fence_device *vm_lacks_key(const struct state *s, const struct vm *vm, uint32_t node)
+const struct fence_device *vm_find_fence_lacking_node_key(const struct state *s, const struct vm *vm,
+                                                          uint32_t node)
 {
     for (unsigned i = 0; i < s->fences; i++) {
         const struct fence_device *f = s->fence[i];
 
         if (fence_has_keys(s, f) && (f->nodes & ~f->keyed & NODE_BIT(node)) != 0 &&
-            ((fence_awaits_keys(s, f) & NODE_BIT(node)) != 0 || vm_uses_fenced_lun(s, vm, f, node))) {
+            ((fence_nodes_awaiting_key(s, f) & NODE_BIT(node)) != 0 || vm_uses_fenced_lun(s, vm, f, node))) {
             return f;
         }
     }
     return NULL;
 }
 
-node_set vm_nodes_lacking_key(const struct state *s, const struct vm *vm)
+node_set vm_nodes_lacking_fence_key(const struct state *s, const struct vm *vm)
 {
     node_set open = 0, keyless = 0;
 
@@ -254,7 +255,8 @@ node_set vm_nodes_lacking_key(const struct state *s, const struct vm *vm)
     for (; open != 0; open &= open - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(open) + 1;
 
-        keyless |= s->node[id].id != 0 && vm_lacks_key(s, vm, id) != NULL ? NODE_BIT(id) : 0;
+        keyless |=
+            s->node[id].id != 0 && vm_find_fence_lacking_node_key(s, vm, id) != NULL ? NODE_BIT(id) : 0;
     }
     return keyless;
 }

@@ -26,11 +26,11 @@ bool fence_has_keys(const struct state *s, const struct fence_device *f);
 /* Counts the fence devices that can power the node off. */
 unsigned count_power_fences(const struct state *s, uint32_t node);
 /* Like state_fence_next(), but returns only devices that cut the power. */
-const struct fence_device *fence_power_next(const struct state *s, uint32_t node, uint32_t level,
-                                            const char *after);
+const struct fence_device *fence_next_power_device(const struct state *s, uint32_t node, uint32_t level,
+                                                   const char *after);
 /* Returns the nodes that can run the agents of f's fence level. An agent that uses reservation keys can
  * run only on its device's own nodes, because it needs access to the disks. */
-node_set fence_capable_nodes(const struct state *s, const struct fence_device *f, uint32_t target);
+node_set fence_capable_executor_nodes(const struct state *s, const struct fence_device *f, uint32_t target);
 /* Whether every device of this fence level has already blocked the node's disk access. */
 bool fence_level_is_done(const struct state *s, uint32_t node, uint32_t level);
 /* Whether any device has blocked the node's disk access since the node booted. */
@@ -43,52 +43,54 @@ bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32
 bool vm_is_disk_fenced(const struct state *s, const struct vm *vm, uint32_t node);
 
 /* Whether the device controls the node's access to at least one LUN of the volume. */
-bool fence_has_volume(const struct state *s, const struct fence_device *f, const struct volume *v,
-                      uint32_t node);
+bool fence_covers_volume(const struct state *s, const struct fence_device *f, const struct volume *v,
+                         uint32_t node);
 /* Whether the device controls the node's access to a volume of the VM. */
 bool vm_uses_fenced_lun(const struct state *s, const struct vm *vm, const struct fence_device *f,
                         uint32_t node);
 /* Whether the device registers keys on this block device, as far as its path or its volume shows. */
-bool fence_has_disk(const struct state *s, const struct fence_device *f, const char *path);
+bool fence_covers_disk(const struct state *s, const struct fence_device *f, const char *path);
 /* Records the LUNs that the node reports for the volume. NULL or "" means that it knows none. */
 void volume_record_luns(struct volume *v, uint32_t node, const char *luns);
 /* Whether volume_record_luns() would change anything. */
 bool volume_luns_differ(const struct volume *v, uint32_t node, const char *luns);
 
 /* Returns the device's nodes that have not tried to register their keys since they booted. */
-node_set fence_awaits_keys(const struct state *s, const struct fence_device *f);
+node_set fence_nodes_awaiting_key(const struct state *s, const struct fence_device *f);
 /* Whether the node still has to register a key for some device. Until then, the disks may reject its
  * writes. */
-bool node_awaits_keys(const struct state *s, uint32_t node);
+bool node_awaits_key_registration(const struct state *s, uint32_t node);
 /* Returns a device whose key the node must register before it can run the VM, or NULL. */
-const struct fence_device *vm_lacks_key(const struct state *s, const struct vm *vm, uint32_t node);
+const struct fence_device *vm_find_fence_lacking_node_key(const struct state *s, const struct vm *vm,
+                                                          uint32_t node);
 /* Returns the nodes that lack a key which the VM needs. */
-node_set vm_nodes_lacking_key(const struct state *s, const struct vm *vm);
+node_set vm_nodes_lacking_fence_key(const struct state *s, const struct vm *vm);
 
 /* ---- applying events (disk_fence_apply.c) ---- */
 
 /* Called when a fence job begins. The target's keys no longer count as registered. */
-void disk_fence_begins(struct state *s, const struct fence_device *f, uint32_t node);
+void disk_fence_mark_keys_unregistered(struct state *s, const struct fence_device *f, uint32_t node);
 /* Applies a successful fence job. Returns false if the job cut the power, which the caller must record;
  * true if the job only concerned disk access. */
-bool disk_fence_result(struct apply *a, struct node *n, const struct job *j);
+bool disk_fence_apply_job_result(struct apply *a, struct node *n, const struct job *j);
 /* Applies DL_ENDED: a lost node has had enough time to stop its VMs itself (S2). */
-int deadline_vms_stopped(struct apply *a);
-void disk_fence_node_up(struct state *s, uint32_t node, bool new_boot);
+int apply_vms_stopped_timeout(struct apply *a);
+void disk_fence_reset_joined_node(struct state *s, uint32_t node, bool new_boot);
 /* Clears the fencing records of a node that was removed from the cluster. */
 void disk_fence_remove_node(struct state *s, uint32_t node);
 /* These apply the steps of a key registration (JOB_KEY): its start, its result (`why` is NULL on success),
  * and the expiry of the retry delay. */
-int check_key_job(struct apply *a, const struct fence_device *f);
-void apply_key_result(struct apply *a, const struct job *j, const char *why);
-int deadline_key_retry(struct apply *a);
+int check_key_registration_job(struct apply *a, const struct fence_device *f);
+void apply_key_registration_result(struct apply *a, const struct job *j, const char *why);
+int apply_key_retry_timeout(struct apply *a);
 /* Makes all nodes register their keys again, because a registered key has vanished from the disks. */
-void disk_fence_keys_lost(struct apply *a, const char *device);
+void disk_fence_record_keys_lost(struct apply *a, const char *device);
 /*
  * Checks the addition of device f and the removal of device `old`; either may be NULL. Rejects a new
  * device whose first key would lock out running VMs, and the removal of a device that still blocks a node.
  */
-int check_disk_fence(struct apply *a, const struct fence_device *f, const struct fence_device *old);
+int check_disk_fence_device_change(struct apply *a, const struct fence_device *f,
+                                   const struct fence_device *old);
 
 /* ---- decisions (decide/fence.c) ---- */
 

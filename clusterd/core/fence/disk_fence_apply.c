@@ -16,7 +16,7 @@ static void release_disk_fenced_vms(struct apply *a, struct node *n)
     }
 }
 
-void disk_fence_begins(struct state *s, const struct fence_device *f, uint32_t node)
+void disk_fence_mark_keys_unregistered(struct state *s, const struct fence_device *f, uint32_t node)
 {
     const struct fence_device *k = state_fence_next(s, node, f->level, "");
 
@@ -27,7 +27,8 @@ void disk_fence_begins(struct state *s, const struct fence_device *f, uint32_t n
 
 /* Returns a device for which the node was registering its key when it was lost, or NULL. That registration
  * could still reach the disks after the fence. */
-static const struct fence_device *still_registering(const struct state *s, uint32_t node, uint32_t level)
+static const struct fence_device *find_device_registering_key(const struct state *s, uint32_t node,
+                                                              uint32_t level)
 {
     const struct fence_device *f = state_fence_next(s, node, level, "");
 
@@ -37,14 +38,15 @@ static const struct fence_device *still_registering(const struct state *s, uint3
     return f;
 }
 
-bool disk_fence_result(struct apply *a, struct node *n, const struct job *j)
+bool disk_fence_apply_job_result(struct apply *a, struct node *n, const struct job *j)
 {
     const struct fence_device *f = state_fence(a->s, j->subject), *k;
 
-    if (f == NULL || !fence_blocks_disks(a->s, f) || fence_power_next(a->s, n->id, f->level, "") != NULL) {
+    if (f == NULL || !fence_blocks_disks(a->s, f) ||
+        fence_next_power_device(a->s, n->id, f->level, "") != NULL) {
         return false; /* this fence level also cut the power */
     }
-    k = still_registering(a->s, n->id, f->level);
+    k = find_device_registering_key(a->s, n->id, f->level);
     if (k != NULL) {
         n->fence_tries++;
         n->fence_wait = true;
@@ -75,7 +77,7 @@ bool disk_fence_result(struct apply *a, struct node *n, const struct job *j)
     return true;
 }
 
-int deadline_vms_stopped(struct apply *a)
+int apply_vms_stopped_timeout(struct apply *a)
 {
     struct node *n = state_node(a->s, (uint32_t)a->e->id);
 
@@ -91,7 +93,7 @@ int deadline_vms_stopped(struct apply *a)
 
 /* ---- nodes ---- */
 
-void disk_fence_node_up(struct state *s, uint32_t node, bool new_boot)
+void disk_fence_reset_joined_node(struct state *s, uint32_t node, bool new_boot)
 {
     for (unsigned i = 0; i < s->fences; i++) {
         struct fence_device *f = s->fence[i];
@@ -108,7 +110,7 @@ void disk_fence_node_up(struct state *s, uint32_t node, bool new_boot)
 
 void disk_fence_remove_node(struct state *s, uint32_t node)
 {
-    disk_fence_node_up(s, node, true);
+    disk_fence_reset_joined_node(s, node, true);
     for (unsigned i = 0; i < s->fences; i++) {
         s->fence[i]->verified &= ~NODE_BIT(node);
         s->fence[i]->refuted &= ~NODE_BIT(node);
@@ -120,7 +122,7 @@ void disk_fence_remove_node(struct state *s, uint32_t node)
 
 /* ---- reservation keys ---- */
 
-int check_key_job(struct apply *a, const struct fence_device *f)
+int check_key_registration_job(struct apply *a, const struct fence_device *f)
 {
     node_set bit = NODE_BIT(a->e->node);
 
@@ -142,7 +144,7 @@ int check_key_job(struct apply *a, const struct fence_device *f)
     return 0;
 }
 
-void apply_key_result(struct apply *a, const struct job *j, const char *why)
+void apply_key_registration_result(struct apply *a, const struct job *j, const char *why)
 {
     struct fence_device *f = state_fence(a->s, j->subject);
     node_set bit = NODE_BIT(j->node);
@@ -169,7 +171,7 @@ void apply_key_result(struct apply *a, const struct job *j, const char *why)
     fence_note(a, f->name, text);
 }
 
-int deadline_key_retry(struct apply *a)
+int apply_key_retry_timeout(struct apply *a)
 {
     for (unsigned i = 0; i < a->s->fences; i++) {
         struct fence_device *f = a->s->fence[i];
@@ -187,7 +189,7 @@ int deadline_key_retry(struct apply *a)
                   "disk reservation key");
 }
 
-void disk_fence_keys_lost(struct apply *a, const char *device)
+void disk_fence_record_keys_lost(struct apply *a, const char *device)
 {
     struct fence_device *f = state_fence(a->s, device);
 
@@ -215,10 +217,11 @@ static int check_device_removable(struct apply *a, const struct fence_device *ol
     return 0;
 }
 
-int check_disk_fence(struct apply *a, const struct fence_device *f, const struct fence_device *old)
+int check_disk_fence_device_change(struct apply *a, const struct fence_device *f,
+                                   const struct fence_device *old)
 {
     if ((old != NULL && check_device_removable(a, old) != 0) ||
-        (f != NULL && shared_check_fence(a, f) != 0)) {
+        (f != NULL && shared_disk_check_fence_device(a, f) != 0)) {
         return a->out->rc;
     }
     for (unsigned i = 0; i < a->s->vms && f != NULL && fence_has_keys(a->s, f); i++) {

@@ -14,7 +14,7 @@
 #define MARGIN_MS      1000 /* watchdogs count in whole seconds */
 #define MARGIN_PERCENT 1    /* for clock drift, which is far smaller than this */
 
-static uint32_t margin_ms(const struct node *n)
+static uint32_t clock_drift_margin_ms(const struct node *n)
 {
     return MARGIN_MS + n->armed_ms / 100 * MARGIN_PERCENT;
 }
@@ -22,7 +22,7 @@ static uint32_t margin_ms(const struct node *n)
 uint32_t core_takeover_ms(const struct state *s, const struct node *n)
 {
     (void)s;
-    return n->armed_ms == 0 ? 0 : n->armed_ms + margin_ms(n);
+    return n->armed_ms == 0 ? 0 : n->armed_ms + clock_drift_margin_ms(n);
 }
 
 void core_takeover_parts(const struct state *s, const struct node *n, char *out, size_t size)
@@ -30,17 +30,17 @@ void core_takeover_parts(const struct state *s, const struct node *n, char *out,
     (void)s;
     (void)snprintf(out, size, "%s for the node to stop its VMs, %s watchdog timeout, %s for clock drift",
                    duration_text(n->armed_ms - n->watchdog_ms).text, duration_text(n->watchdog_ms).text,
-                   duration_text(margin_ms(n)).text);
+                   duration_text(clock_drift_margin_ms(n)).text);
 }
 
 /* core_takeover_parts() in the wording that the state must use up to feature level 6 (A13). */
-static void takeover_parts_released(const struct node *n, char *out, size_t size)
+static void format_legacy_takeover_delay(const struct node *n, char *out, size_t size)
 {
     /* released wording */
     (void)snprintf(
         out, size,
         "%.1f s in which it has ended its VMs, %.1f s of its watchdog, %.1f s for clocks that differ",
-        (n->armed_ms - n->watchdog_ms) / 1e3, n->watchdog_ms / 1e3, margin_ms(n) / 1e3);
+        (n->armed_ms - n->watchdog_ms) / 1e3, n->watchdog_ms / 1e3, clock_drift_margin_ms(n) / 1e3);
 }
 
 void core_deadline_why(const struct state *s, enum deadline_kind kind, uint64_t id, char why[TEXT_SIZE])
@@ -106,7 +106,7 @@ int deadline_self_fence(struct apply *a)
     if (a->s->level >= 7) {
         core_takeover_parts(a->s, n, parts, sizeof parts);
     } else {
-        takeover_parts_released(n, parts, sizeof parts);
+        format_legacy_takeover_delay(n, parts, sizeof parts);
     }
     node_down(a, n, false);
     op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);

@@ -11,7 +11,7 @@ bool fence_is_verified(const struct state *s, const struct fence_device *f, uint
     return s->level < FENCE_VERIFY_LEVEL || (f->verified & NODE_BIT(node)) != 0;
 }
 
-node_set fence_unverified(const struct state *s, const struct fence_device *f)
+node_set fence_unverified_nodes(const struct state *s, const struct fence_device *f)
 {
     node_set found = 0;
 
@@ -26,9 +26,10 @@ node_set fence_unverified(const struct state *s, const struct fence_device *f)
 }
 
 /* If the level has a power device, its disk devices need no verification: a powered-off host cannot write. */
-const struct fence_device *fence_level_unverified(const struct state *s, uint32_t node, uint32_t level)
+const struct fence_device *fence_find_unverified_in_level(const struct state *s, uint32_t node,
+                                                          uint32_t level)
 {
-    bool power = fence_power_next(s, node, level, "") != NULL;
+    bool power = fence_next_power_device(s, node, level, "") != NULL;
     const struct fence_device *f = state_fence_next(s, node, level, "");
 
     while (f != NULL && (fence_is_verified(s, f, node) || (power && fence_blocks_disks(s, f)))) {
@@ -42,7 +43,7 @@ bool fence_is_possible(const struct state *s, uint32_t node)
     for (unsigned i = 0; i < s->fences; i++) {
         const struct fence_device *f = s->fence[i];
 
-        if ((f->nodes & NODE_BIT(node)) != 0 && fence_level_unverified(s, node, f->level) == NULL) {
+        if ((f->nodes & NODE_BIT(node)) != 0 && fence_find_unverified_in_level(s, node, f->level) == NULL) {
             return true;
         }
     }
@@ -61,32 +62,32 @@ const char *fence_why_unverified(const struct fence_device *f, bool refuted, con
     return out;
 }
 
-static const char *why_for_node(const struct state *s, const struct fence_device *f, uint32_t node,
-                                char out[TEXT_SIZE])
+static const char *why_unverified_for_node(const struct state *s, const struct fence_device *f, uint32_t node,
+                                           char out[TEXT_SIZE])
 {
     return fence_why_unverified(f, (f->refuted & NODE_BIT(node)) != 0, s->node[node].name, out);
 }
 
-const struct fence_device *fence_first_unverified(const struct state *s, uint32_t node)
+const struct fence_device *fence_first_unverified_device(const struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->fences; i++) {
         const struct fence_device *f = s->fence[i];
 
-        if ((f->nodes & NODE_BIT(node)) != 0 && fence_level_unverified(s, node, f->level) == f) {
+        if ((f->nodes & NODE_BIT(node)) != 0 && fence_find_unverified_in_level(s, node, f->level) == f) {
             return f;
         }
     }
     return NULL;
 }
 
-const char *fence_node_unverified(const struct state *s, uint32_t node, char out[TEXT_SIZE])
+const char *fence_why_node_unverified(const struct state *s, uint32_t node, char out[TEXT_SIZE])
 {
-    const struct fence_device *f = fence_first_unverified(s, node);
+    const struct fence_device *f = fence_first_unverified_device(s, node);
 
-    return f != NULL ? why_for_node(s, f, node, out) : NULL;
+    return f != NULL ? why_unverified_for_node(s, f, node, out) : NULL;
 }
 
-node_set fence_nodes_up(const struct state *s)
+node_set fence_nodes_known_running(const struct state *s)
 {
     node_set up = 0;
 
@@ -108,7 +109,7 @@ static bool status_is_current(const struct state *s, const struct fence_device *
                               uint64_t since)
 {
     return s->level >= FENCE_VERIFY_LEVEL && node != 0 &&
-           (f->nodes & fence_nodes_up(s) & NODE_BIT(node)) != 0 && since >= f->added &&
+           (f->nodes & fence_nodes_known_running(s) & NODE_BIT(node)) != 0 && since >= f->added &&
            since >= s->node[node].booted && !fence_is_message(f->agent);
 }
 
@@ -129,7 +130,7 @@ void fence_record_status(struct apply *a, struct fence_device *f, uint32_t node,
     }
 }
 
-int apply_fence_seen(struct apply *a)
+int apply_fence_status_report(struct apply *a)
 {
     const struct event *e = a->e;
     struct fence_device *f = state_fence(a->s, e->subject);
@@ -146,7 +147,7 @@ int apply_fence_seen(struct apply *a)
         return 0;
     }
     fence_record_status(a, f, e->to, e->index, e->num == FENCE_SAYS_ON);
-    if ((f->nodes & fence_nodes_up(a->s) & ~f->verified) == 0) {
+    if ((f->nodes & fence_nodes_known_running(a->s) & ~f->verified) == 0) {
         fence_note(a, f->name, "");
     }
     return 0;
@@ -154,7 +155,7 @@ int apply_fence_seen(struct apply *a)
 
 /* The node has applied the entry with the OFF report, so it was running after that report (N5). If the
  * node had rebooted in between, said_off would already be clear. */
-int apply_fence_refuted(struct apply *a)
+int apply_false_power_off_report(struct apply *a)
 {
     const struct event *e = a->e;
     struct fence_device *f = state_fence(a->s, e->subject);
@@ -182,31 +183,31 @@ void fence_revoke_verification(struct state *s, uint32_t node)
 }
 
 /* A registered key is the only ON report that older versions recorded. All other devices must be queried. */
-void fence_verify_init(struct state *s)
+void fence_init_verified_from_keys(struct state *s)
 {
     for (unsigned i = 0; i < s->fences; i++) {
         s->fence[i]->verified = s->fence[i]->keyed;
     }
 }
 
-const char *fence_failure(const struct apply *a, const struct job *j, char out[TEXT_SIZE])
+const char *fence_job_failure_reason(const struct apply *a, const struct job *j, char out[TEXT_SIZE])
 {
     const struct fence_device *f = state_fence(a->s, j->subject);
 
     if (a->e->num != 0) {
         return a->e->text != NULL ? a->e->text : "no reason given";
     }
-    f = f != NULL ? fence_level_unverified(a->s, j->to, f->level) : NULL;
+    f = f != NULL ? fence_find_unverified_in_level(a->s, j->to, f->level) : NULL;
     /* An unverified device confirms nothing (N5, S3). */
-    return f != NULL ? why_for_node(a->s, f, j->to, out) : NULL;
+    return f != NULL ? why_unverified_for_node(a->s, f, j->to, out) : NULL;
 }
 
 /* ---- settings ---- */
 
 /* Returns the value that the agent receives for a parameter when it fences this node, or NULL. The
  * parameter's name is the first `len` bytes of `key`. */
-static const char *effective_param(const struct fence_device *f, const char *key, size_t len,
-                                   const char *node)
+static const char *fence_param_value_for_node(const struct fence_device *f, const char *key, size_t len,
+                                              const char *node)
 {
     const char *value = fence_own(f->param, f->params, key, len, node);
 
@@ -225,7 +226,8 @@ static bool params_are_subset(const struct fence_device *f, const struct fence_d
     for (unsigned i = 0; i < f->params; i++) {
         const char *key = f->param[i].key;
         size_t len = strcspn(key, ".");
-        const char *x = effective_param(f, key, len, node), *y = effective_param(other, key, len, node);
+        const char *x = fence_param_value_for_node(f, key, len, node),
+                   *y = fence_param_value_for_node(other, key, len, node);
 
         if (x != NULL && (y == NULL || strcmp(x, y) != 0)) {
             return false;

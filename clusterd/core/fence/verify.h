@@ -20,20 +20,21 @@
 /* Below FENCE_VERIFY_LEVEL every device counts as verified. */
 bool fence_is_verified(const struct state *s, const struct fence_device *f, uint32_t node);
 /* Returns the device's nodes for which its OFF report does not count. */
-node_set fence_unverified(const struct state *s, const struct fence_device *f);
+node_set fence_unverified_nodes(const struct state *s, const struct fence_device *f);
 /* Returns an unverified device that prevents this fence level from fencing the node, or NULL. */
-const struct fence_device *fence_level_unverified(const struct state *s, uint32_t node, uint32_t level);
+const struct fence_device *fence_find_unverified_in_level(const struct state *s, uint32_t node,
+                                                          uint32_t level);
 /* Whether at least one of the node's fence levels is fully verified. */
 bool fence_is_possible(const struct state *s, uint32_t node);
 /* Writes a message that explains why the device is unverified for the nodes in `names`. Returns out. */
 const char *fence_why_unverified(const struct fence_device *f, bool refuted, const char *names,
                                  char out[TEXT_SIZE]);
 /* Returns the first unverified device that makes one of the node's fence levels unusable, or NULL. */
-const struct fence_device *fence_first_unverified(const struct state *s, uint32_t node);
-/* Returns a message about the device that fence_first_unverified() finds, or NULL if there is none. */
-const char *fence_node_unverified(const struct state *s, uint32_t node, char out[TEXT_SIZE]);
+const struct fence_device *fence_first_unverified_device(const struct state *s, uint32_t node);
+/* Returns a message about the device that fence_first_unverified_device() finds, or NULL if there is none. */
+const char *fence_why_node_unverified(const struct state *s, uint32_t node, char out[TEXT_SIZE]);
 /* Returns the nodes whose clusterd has announced itself and is not known to have stopped. */
-node_set fence_nodes_up(const struct state *s);
+node_set fence_nodes_known_running(const struct state *s);
 
 /* ---- applying events ---- */
 
@@ -45,10 +46,10 @@ void fence_inherit_verification(struct apply *a, struct fence_device *f, const s
 /* Revokes the verification of a node's devices, because the fenced node returned without having rebooted. */
 void fence_revoke_verification(struct state *s, uint32_t node);
 /* Initializes the verifications when the cluster reaches FENCE_VERIFY_LEVEL. */
-void fence_verify_init(struct state *s);
+void fence_init_verified_from_keys(struct state *s);
 /* Returns why a finished fence job does not confirm the fencing, or NULL if it does. */
-const char *fence_failure(const struct apply *a, const struct job *j, char out[TEXT_SIZE]);
-int apply_fence_seen(struct apply *a);
-int apply_fence_refuted(struct apply *a);
+const char *fence_job_failure_reason(const struct apply *a, const struct job *j, char out[TEXT_SIZE]);
+int apply_fence_status_report(struct apply *a);
+int apply_false_power_off_report(struct apply *a);
 
 #endif

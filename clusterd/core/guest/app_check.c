@@ -21,12 +21,12 @@ static int64_t reaction_delay_ms(const struct vm *vm)
     return 2 * (int64_t)vm->set.check_interval_ms + 5000;
 }
 
-const char *app_check_key(const struct vm *vm)
+const char *app_check_state_key(const struct vm *vm)
 {
     return vm->check.state == CHECK_PASSED ? "passed" : vm->check.state == CHECK_FAILED ? "failed" : "";
 }
 
-bool app_check_passed_here(const struct vm *vm)
+bool app_check_passed_on_current_node(const struct vm *vm)
 {
     return vm->claims == 1 && vm->check.passed_at > vm->claim[0].index;
 }
@@ -45,7 +45,7 @@ static void mark_simultaneous_failures(struct apply *a, struct vm *vm)
     }
 }
 
-static bool check_result_is_current(const struct event *e, const struct vm *vm, const char *check)
+static bool app_check_result_is_current(const struct event *e, const struct vm *vm, const char *check)
 {
     if (e->node != e->origin || e->num >= CHECK_STATES) {
         return false;
@@ -59,7 +59,7 @@ static bool check_result_is_current(const struct event *e, const struct vm *vm, 
     return vm->job == 0 && e->index >= vm->changed;
 }
 
-int apply_vm_check(struct apply *a)
+int apply_app_check_result(struct apply *a)
 {
     const struct event *e = a->e;
     struct vm *vm = require_vm(a);
@@ -68,7 +68,7 @@ int apply_vm_check(struct apply *a)
     if (vm == NULL) {
         return a->out->rc;
     }
-    if (!check_result_is_current(e, vm, check)) {
+    if (!app_check_result_is_current(e, vm, check)) {
         return reject(a, RC_REFUSED,
                       "the result of an application check is ignored, because VM '%s' has changed since",
                       vm->name);
@@ -85,14 +85,17 @@ int apply_vm_check(struct apply *a)
     return 0;
 }
 
-const char *app_check_host_fault(const struct state *s, const struct vm *vm)
+const char *app_check_find_host_fault(const struct state *s, const struct vm *vm)
 {
     uint32_t node = vm->claim[0].node;
 
-    if (vm_lost_volume(s, vm, node) != NULL || (vm_volumes_online(s, vm) & NODE_BIT(node)) == 0) {
+    if (vm_find_volume_lost_on_node(s, vm, node) != NULL ||
+        (vm_nodes_with_volumes_online(s, vm) & NODE_BIT(node)) == 0) {
         return "a volume of the VM does not work on its node";
     }
-    return vm_lost_network(s, vm, node) != NULL ? "a network of the VM has no uplink on its node" : NULL;
+    return vm_find_network_without_uplink(s, vm, node) != NULL
+               ? "a network of the VM has no uplink on its node"
+               : NULL;
 }
 
 const char *app_check_why_no_action(const struct state *s, const struct vm *vm)
@@ -104,10 +107,10 @@ const char *app_check_why_no_action(const struct state *s, const struct vm *vm)
         vm->job != 0 || vm->check.index < vm->changed) {
         return "the VM is busy, or has changed since the check";
     }
-    if (!app_check_passed_here(vm)) {
+    if (!app_check_passed_on_current_node(vm)) {
         return "the check has not passed since the VM started or migrated";
     }
-    if (vm_holds_last_copy(s, vm, NULL)) {
+    if (vm_holds_last_copy_of_image(s, vm, NULL)) {
         return "only the running VM still has the data of a deleted disk image (D11)";
     }
     if (vm->check.with_others) {
@@ -121,19 +124,19 @@ const char *app_check_why_no_action(const struct state *s, const struct vm *vm)
     if (s->disarm.index != 0) {
         return "high availability is paused (N4)";
     }
-    if (turn_delays_reset(vm) != NULL) {
+    if (turn_find_member_delaying_reset(vm) != NULL) {
         return "another member of its guest cluster is not responsive yet after a migration or reset";
     }
-    return app_check_host_fault(s, vm);
+    return app_check_find_host_fault(s, vm);
 }
 
 /* Chooses a reset or a shutdown. The VM is shut down only if the cluster would start it again (L1). */
 static enum op_kind choose_recovery_op(const struct decide *d, const struct vm *vm)
 {
-    return vm->set.on_check_failed == CHECK_RESET || would_stay_off(d, vm) ? OP_RESET : OP_STOP;
+    return vm->set.on_check_failed == CHECK_RESET || vm_would_stay_off_if_stopped(d, vm) ? OP_RESET : OP_STOP;
 }
 
-void app_checks_decide(struct decide *d)
+void app_checks_decide_recovery(struct decide *d)
 {
     static const char *const words[] = {"report", "reset", "restart", "move"};
 
@@ -144,7 +147,7 @@ void app_checks_decide(struct decide *d)
 
         if (vm->check.state != CHECK_FAILED || app_check_why_no_action(d->s, vm) != NULL ||
             !decide_ready(d, vm->claim[0].node) ||
-            optimize_is_recent(d, vm->check.since_ms, reaction_delay_ms(vm))) {
+            optimize_time_is_within_span(d, vm->check.since_ms, reaction_delay_ms(vm))) {
             continue;
         }
         text_format(why, sizeof why, "the application check '%.120s' has failed: %s (on_check_failed=%s)",
@@ -156,7 +159,7 @@ void app_checks_decide(struct decide *d)
     }
 }
 
-int app_check_begins(struct apply *a, struct vm *vm)
+int app_check_begin_recovery(struct apply *a, struct vm *vm)
 {
     const char *excuse =
         vm->check.state != CHECK_FAILED ? "its check no longer fails" : app_check_why_no_action(a->s, vm);

@@ -70,7 +70,7 @@ bool guest_is_reset(const struct vm *vm)
 
 int guest_reset(struct apply *a, struct vm *vm)
 {
-    if (!guest_is_reset(vm) || a->s->disarm.index != 0 || turn_delays_reset(vm) != NULL) {
+    if (!guest_is_reset(vm) || a->s->disarm.index != 0 || turn_find_member_delaying_reset(vm) != NULL) {
         return reject(a, RC_REFUSED,
                       "VM '%s' is not reset automatically: its guest is no longer hung, its settings no "
                       "longer allow a reset, or high availability is paused",

@@ -23,35 +23,35 @@ node_set member_least_crowded_nodes(const struct vm *vm, node_set nodes);
 /* Returns the nodes that host no more other members of the VM's guest cluster than `node` does. */
 node_set member_no_more_crowded_nodes(const struct vm *vm, uint32_t node);
 /* Begins a migration for each rule that has several members on a node, if another node has fewer. */
-void members_spread(struct decide *d);
+void members_spread_across_nodes(struct decide *d);
 
 /* Returns the downtime limit that QEMU gets for the live migration of a member. */
-uint32_t member_downtime_ms(const struct rule *r);
+uint32_t member_max_downtime_ms(const struct rule *r);
 /* Returns why any live migration would make the VM miss a heartbeat (a static string), or NULL. */
-const char *member_live_obstacle(const struct state *s, const struct vm *vm);
+const char *member_live_migration_obstacle(const struct state *s, const struct vm *vm);
 /* Returns true if the VM would miss a heartbeat because it arrives paused after a migration. `why` then
  * receives the remedy. */
 bool member_pauses_too_long(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 /* Whether the VM is a running member, which would miss heartbeats if it were saved. */
-bool member_must_run(const struct vm *vm);
+bool member_must_not_pause(const struct vm *vm);
 /* These reject a command that would pause a member for too long. `what` names the action in the error
  * message, such as "saved". */
-int member_check_live(struct apply *a, const struct vm *vm);
-int member_check_pause(struct apply *a, const struct vm *vm, const char *what);
+int member_check_live_migration(struct apply *a, const struct vm *vm);
+int member_check_pause_allowed(struct apply *a, const struct vm *vm, const char *what);
 
 /* ---- turn.c: one member at a time migrates or is reset (G1) ---- */
 
 /* Makes the other members wait, because the VM is about to be migrated or reset. */
 void member_take_turn(const struct apply *a, struct vm *vm);
 /* Returns the member that the VM must wait for before it is reset, or NULL. */
-const struct vm *turn_delays_reset(const struct vm *vm);
+const struct vm *turn_find_member_delaying_reset(const struct vm *vm);
 /* Returns true if the VM's migration may begin. Otherwise records what it waits for, or fails its
  * operation. */
-bool turn_lets_migrate(struct decide *d, const struct vm *vm, const struct op *o);
+bool turn_allows_migration(struct decide *d, const struct vm *vm, const struct op *o);
 /* Whether the VM's node still has to report that the guest agent responds again. */
 bool turn_awaits_agent(const struct vm *vm);
-void turn_deadlines(const struct vm *vm, void (*cb)(void *ctx, const struct deadline *d), void *ctx);
-int deadline_turn(struct apply *a);
+void turn_list_deadlines(const struct vm *vm, void (*cb)(void *ctx, const struct deadline *d), void *ctx);
+int apply_member_turn_timeout(struct apply *a);
 
 /* ---- shared_disk.c: the exception to S8 ---- */
 
@@ -59,7 +59,7 @@ int deadline_turn(struct apply *a);
 void shared_disks_parse(const struct event *e, const char *prefix, struct vm_next *d);
 bool vm_shares_disk(const struct vm *vm, const char *path);
 /* Whether the VM shares the disk now, or will after a pending edit. */
-bool vm_will_share(const struct vm *vm, const char *path);
+bool vm_shares_or_will_share_disk(const struct vm *vm, const char *path);
 /* Whether a VM outside this VM's guest cluster may be running on one of its shared disks. `why` may be
  * NULL. */
 bool shared_disk_has_conflict(const struct state *s, const struct vm *vm, char *why);
@@ -67,37 +67,37 @@ bool shared_disk_has_conflict(const struct state *s, const struct vm *vm, char *
 bool rule_separates(const struct rule *r, const struct vm *vm, const struct vm *other);
 /* These reject commands that would let unrelated VMs run on one disk, or use one LUN for both guest
  * reservations and fencing. */
-int shared_check_start(struct apply *a, const struct vm *vm);
-int shared_check_definition(struct apply *a, const struct vm *vm, const struct vm_next *d);
-int shared_check_rule_removal(struct apply *a, const struct rule *r);
-int shared_check_fence(struct apply *a, const struct fence_device *f);
+int shared_disk_check_vm_start(struct apply *a, const struct vm *vm);
+int shared_disk_check_vm_definition(struct apply *a, const struct vm *vm, const struct vm_next *d);
+int shared_disk_check_rule_removal(struct apply *a, const struct rule *r);
+int shared_disk_check_fence_device(struct apply *a, const struct fence_device *f);
 
 /* ---- app_check.c: application checks (G3) ---- */
 
-int apply_vm_check(struct apply *a);
-const char *app_check_key(const struct vm *vm); /* "passed", "failed" or "" */
+int apply_app_check_result(struct apply *a);
+const char *app_check_state_key(const struct vm *vm); /* "passed", "failed" or "" */
 /* Whether the VM's check has passed since the VM started on, or migrated to, its current node. */
-bool app_check_passed_here(const struct vm *vm);
+bool app_check_passed_on_current_node(const struct vm *vm);
 /* Returns a fault of the VM's node that explains a failed check (a static string), or NULL. */
-const char *app_check_host_fault(const struct state *s, const struct vm *vm);
+const char *app_check_find_host_fault(const struct state *s, const struct vm *vm);
 /* Returns why a failed check causes no action (a static string), or NULL if on_check_failed applies. */
 const char *app_check_why_no_action(const struct state *s, const struct vm *vm);
-void app_checks_decide(struct decide *d);
+void app_checks_decide_recovery(struct decide *d);
 /* Validates and records an EV_OP_BEGIN with EVF_CHECK. Returns 0, or rejects the event. */
-int app_check_begins(struct apply *a, struct vm *vm);
+int app_check_begin_recovery(struct apply *a, struct vm *vm);
 
 /* ---- uplink.c: a VM's network has no connection on one node ---- */
 
 int apply_node_uplinks(struct apply *a);
 /* Formats a newline-separated list of networks for display, such as "bridge 'br0', network 'lan'". */
-void uplinks_text(const char *list, char out[TEXT_SIZE]);
+void uplinks_format_list(const char *list, char out[TEXT_SIZE]);
 /* `network` has the form "network:NAME" or "bridge:NAME". */
 bool uplink_is_lost(const struct node *n, const char *network);
 /* Returns the first of the VM's networks that has no uplink on the node, or NULL. */
-const char *vm_lost_network(const struct state *s, const struct vm *vm, uint32_t node);
+const char *vm_find_network_without_uplink(const struct state *s, const struct vm *vm, uint32_t node);
 /* Returns the nodes where one of the VM's networks has no uplink. */
 node_set vm_nodes_without_uplink(const struct decide *d, const struct vm *vm);
 bool vm_moves_on_network_loss(const struct state *s, const struct vm *vm);
-void uplinks_decide(struct decide *d);
+void uplinks_decide_migrations(struct decide *d);
 
 #endif

@@ -27,7 +27,7 @@ const struct rule *vm_guests_rule(const struct vm *vm)
 /* ---- placement ---- */
 
 /* Returns the nodes whose entry in `count` is at most `most`. */
-static node_set nodes_with_at_most(const unsigned count[NODES_MAX + 1], unsigned most)
+static node_set nodes_with_count_at_most(const unsigned count[NODES_MAX + 1], unsigned most)
 {
     node_set set = 0;
 
@@ -70,17 +70,17 @@ node_set member_least_crowded_nodes(const struct vm *vm, node_set nodes)
     for (node_set left = nodes; left != 0; left &= left - 1) {
         least = count[node_set_first(left)] < least ? count[node_set_first(left)] : least;
     }
-    return nodes & nodes_with_at_most(count, least);
+    return nodes & nodes_with_count_at_most(count, least);
 }
 
 node_set member_no_more_crowded_nodes(const struct vm *vm, uint32_t node)
 {
     unsigned count[NODES_MAX + 1];
 
-    return count_other_members(vm, count) ? nodes_with_at_most(count, count[node]) : ~(node_set)0;
+    return count_other_members(vm, count) ? nodes_with_count_at_most(count, count[node]) : ~(node_set)0;
 }
 
-static bool spread_member(struct decide *d, const struct rule *r, const struct vm *vm)
+static bool move_member_to_less_crowded_node(struct decide *d, const struct rule *r, const struct vm *vm)
 {
     uint32_t from = vm->claim[0].node, to;
     unsigned count[NODES_MAX + 1];
@@ -91,7 +91,8 @@ static bool spread_member(struct decide *d, const struct rule *r, const struct v
     if (!count_other_members(vm, count) || count[from] == 0 || !decide_ready(d, from)) {
         return false;
     }
-    p.avoid = ~nodes_with_at_most(count, count[from] - 1) | d->unsteady | vm_nodes_without_uplink(d, vm);
+    p.avoid =
+        ~nodes_with_count_at_most(count, count[from] - 1) | d->unsteady | vm_nodes_without_uplink(d, vm);
     to = (d->open & ~p.avoid) != 0 ? place_choose(d, vm, &p, &soon, why) : 0;
     if (to == 0) {
         return false;
@@ -113,7 +114,7 @@ static bool members_are_idle(const struct rule *r)
     return true;
 }
 
-void members_spread(struct decide *d)
+void members_spread_across_nodes(struct decide *d)
 {
     for (unsigned i = 0; i < d->s->rules; i++) {
         const struct rule *r = d->s->rule[i];
@@ -122,23 +123,23 @@ void members_spread(struct decide *d)
         for (unsigned k = 0; k < r->vms && !done; k++) {
             const struct vm *vm = r->vm[k];
 
-            done = optimize_may_move(d, vm) &&
-                   !(vm->error[0] != '\0' && optimize_is_recent(d, vm->moved_ms, RETRY_MS)) &&
-                   spread_member(d, r, vm);
+            done = optimize_may_rebalance_vm(d, vm) &&
+                   !(vm->error[0] != '\0' && optimize_time_is_within_span(d, vm->moved_ms, RETRY_MS)) &&
+                   move_member_to_less_crowded_node(d, r, vm);
         }
     }
 }
 
 /* ---- pauses ---- */
 
-uint32_t member_downtime_ms(const struct rule *r)
+uint32_t member_max_downtime_ms(const struct rule *r)
 {
     return r->heartbeat_ms / 3;
 }
 
-static uint32_t paused_arrival_ms(const struct rule *r)
+static uint32_t paused_arrival_downtime_ms(const struct rule *r)
 {
-    return member_downtime_ms(r) + SWITCH_MS + PAUSED_ARRIVAL_MS;
+    return member_max_downtime_ms(r) + SWITCH_MS + PAUSED_ARRIVAL_MS;
 }
 
 /* The image lock test does not cover shared disks, block devices or network disks (C5). */
@@ -147,14 +148,14 @@ static bool always_arrives_paused(const struct state *s, const struct vm *vm)
     return vm->shared != 0 || vm_device(s, vm) != NULL;
 }
 
-const char *member_live_obstacle(const struct state *s, const struct vm *vm)
+const char *member_live_migration_obstacle(const struct state *s, const struct vm *vm)
 {
     const struct rule *r = vm_guests_rule(vm);
 
     if (r != NULL && vm_exclusive(s, vm) != NULL) {
         return "the VM is in a guest cluster, and would stay paused until its exclusive volume has followed";
     }
-    if (r != NULL && paused_arrival_ms(r) > r->heartbeat_ms &&
+    if (r != NULL && paused_arrival_downtime_ms(r) > r->heartbeat_ms &&
         (s->opt.live_arrival == ARRIVE_PAUSED || always_arrives_paused(s, vm))) {
         return "the VM must arrive paused (C5), and would miss a heartbeat of its guest cluster";
     }
@@ -165,14 +166,14 @@ bool member_pauses_too_long(const struct state *s, const struct vm *vm, char why
 {
     const struct rule *r = vm_guests_rule(vm);
 
-    if (r == NULL || paused_arrival_ms(r) <= r->heartbeat_ms) {
+    if (r == NULL || paused_arrival_downtime_ms(r) <= r->heartbeat_ms) {
         return false;
     }
     text_format(why, TEXT_SIZE,
                 "the VM must arrive paused (C5), and the predicted pause of %s exceeds the heartbeat of its "
                 "guest cluster (%s, rule %llu); %sraise the guests' timeout and --heartbeat to at least %s, "
                 "or stop the VM and start it on the other node",
-                duration_text(paused_arrival_ms(r)).text, duration_text(r->heartbeat_ms).text,
+                duration_text(paused_arrival_downtime_ms(r)).text, duration_text(r->heartbeat_ms).text,
                 (unsigned long long)r->id,
                 always_arrives_paused(s, vm)           ? ""
                 : s->opt.live_arrival == ARRIVE_PAUSED ? "set the option live_arrival=direct, or "
@@ -181,14 +182,14 @@ bool member_pauses_too_long(const struct state *s, const struct vm *vm, char why
     return true;
 }
 
-bool member_must_run(const struct vm *vm)
+bool member_must_not_pause(const struct vm *vm)
 {
     return vm_guests_rule(vm) != NULL && vm->claims != 0 && vm->claim[0].obs != OBS_PAUSED;
 }
 
-int member_check_live(struct apply *a, const struct vm *vm)
+int member_check_live_migration(struct apply *a, const struct vm *vm)
 {
-    const char *obstacle = member_live_obstacle(a->s, vm);
+    const char *obstacle = member_live_migration_obstacle(a->s, vm);
     char why[TEXT_SIZE];
 
     if (obstacle == NULL || vm->claims == 0) {
@@ -201,9 +202,9 @@ int member_check_live(struct apply *a, const struct vm *vm)
     return RC_REFUSED;
 }
 
-int member_check_pause(struct apply *a, const struct vm *vm, const char *what)
+int member_check_pause_allowed(struct apply *a, const struct vm *vm, const char *what)
 {
-    if (!member_must_run(vm)) {
+    if (!member_must_not_pause(vm)) {
         return 0;
     }
     (void)reject(a, RC_REFUSED,

@@ -9,7 +9,7 @@
 
 #define DISK_BIT(i) (UINT64_C(1) << (i))
 
-static uint64_t disk_bit(char (*disk)[PATH_SIZE], unsigned disks, const char *path)
+static uint64_t disk_mask_for_path(char (*disk)[PATH_SIZE], unsigned disks, const char *path)
 {
     for (unsigned i = 0; i < disks && i < DISKS_MAX; i++) {
         if (strcmp(disk[i], path) == 0) {
@@ -28,24 +28,24 @@ void shared_disks_parse(const struct event *e, const char *prefix, struct vm_nex
         const char *key = strncmp(e->kv[i].key, prefix, len) == 0 ? e->kv[i].key + len : "";
 
         if (strcmp(key, "shared") == 0) {
-            d->shared |= disk_bit(d->disk, d->disks, e->kv[i].value);
+            d->shared |= disk_mask_for_path(d->disk, d->disks, e->kv[i].value);
         } else if (strcmp(key, "reserved") == 0) {
-            d->reserved |= disk_bit(d->disk, d->disks, e->kv[i].value);
+            d->reserved |= disk_mask_for_path(d->disk, d->disks, e->kv[i].value);
         }
     }
 }
 
 bool vm_shares_disk(const struct vm *vm, const char *path)
 {
-    return vm->shared != 0 && (vm->shared & disk_bit(vm->disk, vm->disks, path)) != 0;
+    return vm->shared != 0 && (vm->shared & disk_mask_for_path(vm->disk, vm->disks, path)) != 0;
 }
 
-bool vm_will_share(const struct vm *vm, const char *path)
+bool vm_shares_or_will_share_disk(const struct vm *vm, const char *path)
 {
     const struct vm_next *next = vm->next;
 
     return vm_shares_disk(vm, path) ||
-           (next != NULL && (next->shared & disk_bit(next->disk, next->disks, path)) != 0);
+           (next != NULL && (next->shared & disk_mask_for_path(next->disk, next->disks, path)) != 0);
 }
 
 /* ---- conflicts between VMs ---- */
@@ -56,14 +56,14 @@ static const char *first_common_disk(char (*disk)[PATH_SIZE], unsigned disks, ui
                                      const struct vm *vm)
 {
     for (unsigned i = 0; i < disks; i++) {
-        if ((which & DISK_BIT(i)) != 0 && vm_will_share(vm, disk[i])) {
+        if ((which & DISK_BIT(i)) != 0 && vm_shares_or_will_share_disk(vm, disk[i])) {
             return disk[i];
         }
     }
     return NULL;
 }
 
-static bool is_active(const struct vm *vm)
+static bool vm_is_active_or_wanted_running(const struct vm *vm)
 {
     return vm->claims != 0 || vm->wanted == WANT_RUNNING;
 }
@@ -86,7 +86,7 @@ static struct disk_conflict find_disk_conflict(const struct state *s, const stru
         const struct vm *other = sharing[i];
         bool fellow =
             other == vm || (vm_guests_rule(vm) != NULL && vm_guests_rule(vm) == vm_guests_rule(other));
-        const char *path = !fellow && (soon ? is_active(other) : other->claims != 0)
+        const char *path = !fellow && (soon ? vm_is_active_or_wanted_running(other) : other->claims != 0)
                                ? first_common_disk(disk, disks, shared, other)
                                : NULL;
 
@@ -136,18 +136,18 @@ static int refuse_disk_conflict(struct apply *a, const struct vm *vm, struct dis
     return RC_REFUSED;
 }
 
-int shared_check_start(struct apply *a, const struct vm *vm)
+int shared_disk_check_vm_start(struct apply *a, const struct vm *vm)
 {
     return refuse_disk_conflict(a, vm, find_disk_conflict(a->s, vm, vm->disk, vm->disks, vm->shared, true));
 }
 
 /* Rejects a LUN that both the guests and fence device f use, because the guests' reservations would
  * replace the hosts' (G2). */
-static int check_lun(struct apply *a, const char *vm, char (*disk)[PATH_SIZE], unsigned disks,
-                     uint64_t reserved, const struct fence_device *f)
+static int check_lun_reservation_conflict(struct apply *a, const char *vm, char (*disk)[PATH_SIZE],
+                                          unsigned disks, uint64_t reserved, const struct fence_device *f)
 {
     for (unsigned i = 0; i < disks; i++) {
-        if ((reserved & DISK_BIT(i)) != 0 && fence_has_disk(a->s, f, disk[i])) {
+        if ((reserved & DISK_BIT(i)) != 0 && fence_covers_disk(a->s, f, disk[i])) {
             (void)reject(a, RC_REFUSED,
                          "LUN '%.200s' cannot be used both for the SCSI reservations of VM '%s' and by fence "
                          "device '%s' (G2)",
@@ -181,17 +181,19 @@ static int check_active_vm_edit(struct apply *a, const struct vm *vm, const stru
     return refuse_disk_conflict(a, vm, find_disk_conflict(a->s, vm, d->disk, d->disks, d->shared, true));
 }
 
-int shared_check_definition(struct apply *a, const struct vm *vm, const struct vm_next *d)
+int shared_disk_check_vm_definition(struct apply *a, const struct vm *vm, const struct vm_next *d)
 {
     for (unsigned i = 0; i < a->s->fences && d->reserved != 0; i++) {
-        if (check_lun(a, a->e->subject, d->disk, d->disks, d->reserved, a->s->fence[i]) != 0) {
+        if (check_lun_reservation_conflict(a, a->e->subject, d->disk, d->disks, d->reserved,
+                                           a->s->fence[i]) != 0) {
             return a->out->rc;
         }
     }
-    return vm != NULL && d->shared != 0 && is_active(vm) ? check_active_vm_edit(a, vm, d) : 0;
+    return vm != NULL && d->shared != 0 && vm_is_active_or_wanted_running(vm) ? check_active_vm_edit(a, vm, d)
+                                                                              : 0;
 }
 
-int shared_check_fence(struct apply *a, const struct fence_device *f)
+int shared_disk_check_fence_device(struct apply *a, const struct fence_device *f)
 {
     unsigned n;
     struct vm *const *sharing = state_subset(a->s, VMS_SHARING, &n);
@@ -200,27 +202,28 @@ int shared_check_fence(struct apply *a, const struct fence_device *f)
         const struct vm *vm = sharing[i];
         const struct vm_next *next = vm->next;
 
-        if (check_lun(a, vm->name, vm->disk, vm->disks, vm->reserved, f) != 0 ||
-            (next != NULL && check_lun(a, vm->name, next->disk, next->disks, next->reserved, f) != 0)) {
+        if (check_lun_reservation_conflict(a, vm->name, vm->disk, vm->disks, vm->reserved, f) != 0 ||
+            (next != NULL &&
+             check_lun_reservation_conflict(a, vm->name, next->disk, next->disks, next->reserved, f) != 0)) {
             return a->out->rc;
         }
     }
     return 0;
 }
 
-int shared_check_rule_removal(struct apply *a, const struct rule *r)
+int shared_disk_check_rule_removal(struct apply *a, const struct rule *r)
 {
     for (unsigned i = 0; r->kind == RULE_GUESTS && i < r->vms; i++) {
         const struct vm *vm = r->vm[i];
 
-        for (unsigned k = 0; k < r->vms && is_active(vm); k++) {
+        for (unsigned k = 0; k < r->vms && vm_is_active_or_wanted_running(vm); k++) {
             const struct vm *other = r->vm[k];
             const char *disk =
-                other != vm && is_active(other) && vm->next != NULL
+                other != vm && vm_is_active_or_wanted_running(other) && vm->next != NULL
                     ? first_common_disk(vm->next->disk, vm->next->disks, vm->next->shared, other)
                     : NULL;
 
-            if (disk == NULL && other != vm && is_active(other)) {
+            if (disk == NULL && other != vm && vm_is_active_or_wanted_running(other)) {
                 disk = first_common_disk(vm->disk, vm->disks, vm->shared, other);
             }
             if (disk != NULL) {

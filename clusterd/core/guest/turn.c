@@ -27,7 +27,7 @@ bool turn_awaits_agent(const struct vm *vm)
     return vm->turn.awaits_agent && (vm->guest != GUEST_ANSWERS || vm->guest_at < vm->changed);
 }
 
-static bool awaits_check(const struct vm *vm)
+static bool turn_awaits_app_check(const struct vm *vm)
 {
     return vm->turn.awaits_check && vm->set.check[0] != '\0' &&
            (vm->check.state != CHECK_PASSED || vm->check.index < vm->changed);
@@ -42,7 +42,7 @@ static const char *why_unresponsive(const struct vm *vm)
     }
     return vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING ? "is not running"
            : turn_awaits_agent(vm)                            ? "has a guest agent that has not answered"
-           : awaits_check(vm)                                 ? "has not passed its application check"
+           : turn_awaits_app_check(vm)                        ? "has not passed its application check"
                                                               : NULL;
 }
 
@@ -58,7 +58,7 @@ static uint32_t settle_time_ms(const struct vm *vm)
 
 /* Fills in the VM's timer, and returns false if none is needed. The timer's number changes with each
  * change of the VM's status, which restarts the timer. */
-static bool turn_timer(const struct vm *vm, struct deadline *out)
+static bool get_turn_timer(const struct vm *vm, struct deadline *out)
 {
     bool rests = why_unresponsive(vm) == NULL;
     uint64_t since = vm->guest_at > vm->check.index ? vm->guest_at : vm->check.index;
@@ -69,16 +69,16 @@ static bool turn_timer(const struct vm *vm, struct deadline *out)
     return vm->turn.index != 0 && (rests ? vm->job == 0 : !vm->turn.overdue && vm->job != vm->turn.index);
 }
 
-void turn_deadlines(const struct vm *vm, void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+void turn_list_deadlines(const struct vm *vm, void (*cb)(void *ctx, const struct deadline *d), void *ctx)
 {
     struct deadline timer;
 
-    if (vm->turn.index != 0 && turn_timer(vm, &timer)) {
+    if (vm->turn.index != 0 && get_turn_timer(vm, &timer)) {
         cb(ctx, &timer);
     }
 }
 
-int deadline_turn(struct apply *a)
+int apply_member_turn_timeout(struct apply *a)
 {
     unsigned n;
     struct vm *const *timed = state_subset(a->s, VMS_TIMED, &n);
@@ -87,7 +87,7 @@ int deadline_turn(struct apply *a)
     for (unsigned i = 0; i < n; i++) {
         struct vm *vm = timed[i];
 
-        if (turn_timer(vm, &timer) && timer.id == a->e->id && timer.n == a->e->index) {
+        if (get_turn_timer(vm, &timer) && timer.id == a->e->id && timer.n == a->e->index) {
             if (why_unresponsive(vm) == NULL) {
                 vm->turn = (struct vm_turn){.index = 0};
             } else {
@@ -101,7 +101,7 @@ int deadline_turn(struct apply *a)
 
 /* ---- waiting for the turn ---- */
 
-const struct vm *turn_delays_reset(const struct vm *vm)
+const struct vm *turn_find_member_delaying_reset(const struct vm *vm)
 {
     const struct rule *r = vm_guests_rule(vm);
 
@@ -114,7 +114,8 @@ const struct vm *turn_delays_reset(const struct vm *vm)
 }
 
 /* Returns the other member that holds the turn, or takes it in this round of decisions, or NULL. */
-static const struct vm *turn_holder(const struct decide *d, const struct rule *r, const struct vm *vm)
+static const struct vm *find_other_member_holding_turn(const struct decide *d, const struct rule *r,
+                                                       const struct vm *vm)
 {
     for (unsigned i = 0; i < r->vms; i++) {
         if (r->vm[i] != vm && r->vm[i]->turn.index != 0) {
@@ -134,7 +135,7 @@ static const struct vm *turn_holder(const struct decide *d, const struct rule *r
     return NULL;
 }
 
-bool turn_lets_migrate(struct decide *d, const struct vm *vm, const struct op *o)
+bool turn_allows_migration(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct rule *r = vm_guests_rule(vm);
     const struct vm *other;
@@ -146,7 +147,7 @@ bool turn_lets_migrate(struct decide *d, const struct vm *vm, const struct op *o
     if (r == NULL || d->s->shows_all || (o->flags & EVF_LOSS) != 0 || vm_exclusive(d->s, vm) != NULL) {
         return true;
     }
-    other = turn_holder(d, r, vm);
+    other = find_other_member_holding_turn(d, r, vm);
     if (other == NULL) {
         return true;
     }

@@ -6,7 +6,7 @@
 
 #define RETRY_MS 60000 /* minimum time between two migrations of a VM, because a link may flap */
 
-static bool list_has(const char *list, const char *name, size_t len)
+static bool list_contains_name(const char *list, const char *name, size_t len)
 {
     for (size_t n; *list != '\0'; list += n + (list[n] == '\n')) {
         n = strcspn(list, "\n");
@@ -17,7 +17,7 @@ static bool list_has(const char *list, const char *name, size_t len)
     return false;
 }
 
-void uplinks_text(const char *list, char out[TEXT_SIZE])
+void uplinks_format_list(const char *list, char out[TEXT_SIZE])
 {
     out[0] = '\0';
     for (size_t n; *list != '\0'; list += n + (list[n] == '\n')) {
@@ -31,7 +31,7 @@ void uplinks_text(const char *list, char out[TEXT_SIZE])
 
 bool uplink_is_lost(const struct node *n, const char *network)
 {
-    return list_has(n->uplinks.lost, network, strlen(network));
+    return list_contains_name(n->uplinks.lost, network, strlen(network));
 }
 
 int apply_node_uplinks(struct apply *a)
@@ -49,7 +49,7 @@ int apply_node_uplinks(struct apply *a)
     return 0;
 }
 
-const char *vm_lost_network(const struct state *s, const struct vm *vm, uint32_t node)
+const char *vm_find_network_without_uplink(const struct state *s, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < vm->networks && s->node[node].uplinks.lost[0] != '\0'; i++) {
         if (uplink_is_lost(&s->node[node], vm->network[i])) {
@@ -64,7 +64,7 @@ node_set vm_nodes_without_uplink(const struct decide *d, const struct vm *vm)
     node_set set = 0;
 
     for (node_set left = d->no_uplink; left != 0; left &= left - 1) {
-        set |= vm_lost_network(d->s, vm, node_set_first(left)) != NULL ? left & -left : 0;
+        set |= vm_find_network_without_uplink(d->s, vm, node_set_first(left)) != NULL ? left & -left : 0;
     }
     return set;
 }
@@ -77,12 +77,12 @@ bool vm_moves_on_network_loss(const struct state *s, const struct vm *vm)
 
 /* Returns the nodes whose uplinks changed within network_loss_ms. Decisions wait that long, because the
  * nodes report the failure or recovery of a switch at different times. */
-static node_set uplinks_recently_changed(const struct decide *d)
+static node_set nodes_with_recent_uplink_change(const struct decide *d)
 {
     node_set set = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if (optimize_is_recent(d, d->s->node[id].uplinks.since_ms, d->s->opt.network_loss_ms)) {
+        if (optimize_time_is_within_span(d, d->s->node[id].uplinks.since_ms, d->s->opt.network_loss_ms)) {
             set |= NODE_BIT(id);
         }
     }
@@ -91,14 +91,14 @@ static node_set uplinks_recently_changed(const struct decide *d)
 
 static void migrate_to_working_uplink(struct decide *d, const struct vm *vm, const struct node *n)
 {
-    const struct place p = {.avoid = vm_nodes_without_uplink(d, vm) | uplinks_recently_changed(d),
+    const struct place p = {.avoid = vm_nodes_without_uplink(d, vm) | nodes_with_recent_uplink_change(d),
                             .need_room = true};
     char why[TEXT_SIZE], text[TEXT_SIZE], name[TEXT_SIZE];
     bool soon = false;
     uint32_t to = (d->open & ~p.avoid) != 0 ? place_choose(d, vm, &p, &soon, why) : 0;
 
     if (to != 0) {
-        uplinks_text(vm_lost_network(d->s, vm, n->id), name);
+        uplinks_format_list(vm_find_network_without_uplink(d->s, vm, n->id), name);
         text_format(text, sizeof text, "%.80s has no uplink on node '%s' (network_loss=move); %.200s", name,
                     n->name, why);
         place_take(d, vm, to);
@@ -106,22 +106,22 @@ static void migrate_to_working_uplink(struct decide *d, const struct vm *vm, con
     }
 }
 
-void uplinks_decide(struct decide *d)
+void uplinks_decide_migrations(struct decide *d)
 {
     for (node_set left = d->s->disarm.index == 0 ? d->no_uplink : 0; left != 0; left &= left - 1) {
         const struct node *n = &d->s->node[node_set_first(left)];
         unsigned count;
         struct vm *const *on = state_on(d->s, n->id, &count);
 
-        if (!decide_ready(d, n->id) || (uplinks_recently_changed(d) & NODE_BIT(n->id)) != 0) {
+        if (!decide_ready(d, n->id) || (nodes_with_recent_uplink_change(d) & NODE_BIT(n->id)) != 0) {
             continue;
         }
         for (unsigned i = 0; i < count; i++) {
             const struct vm *vm = on[i];
 
-            if (vm_moves_on_network_loss(d->s, vm) && optimize_can_move(d, vm) &&
-                vm->claim[0].node == n->id && vm_lost_network(d->s, vm, n->id) != NULL &&
-                !optimize_is_recent(d, vm->moved_ms, RETRY_MS)) {
+            if (vm_moves_on_network_loss(d->s, vm) && optimize_vm_can_live_migrate(d, vm) &&
+                vm->claim[0].node == n->id && vm_find_network_without_uplink(d->s, vm, n->id) != NULL &&
+                !optimize_time_is_within_span(d, vm->moved_ms, RETRY_MS)) {
                 migrate_to_working_uplink(d, vm, n);
             }
         }

@@ -4,7 +4,7 @@
  */
 #include "core/load/optimize.h"
 
-void balance_begins(struct apply *a, struct op *o)
+void balance_record_migration_start(struct apply *a, struct op *o)
 {
     struct node *n = state_node(a->s, o->from);
 
@@ -19,7 +19,7 @@ void balance_begins(struct apply *a, struct op *o)
     text_copy(n->balance.vm, sizeof n->balance.vm, o->subject);
 }
 
-void balance_op_ended(struct apply *a, struct vm *vm, const struct op *o)
+void balance_record_migration_end(struct apply *a, struct vm *vm, const struct op *o)
 {
     struct node *n = state_node(a->s, o->from);
 

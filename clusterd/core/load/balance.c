@@ -41,7 +41,7 @@ struct search {
 
 /* ---- resource shortages ---- */
 
-static const struct node_load *load_of(const struct decide *d, uint32_t node)
+static const struct node_load *current_node_load(const struct decide *d, uint32_t node)
 {
     return load_of_node(d->w->loads, &d->s->opt, node);
 }
@@ -50,7 +50,7 @@ static const struct node_load *load_of(const struct decide *d, uint32_t node)
  * For an operator's request, any shortage counts as a full window. */
 static uint64_t shortage_duration_ms(const struct search *se, uint32_t node, enum shortage of)
 {
-    const struct node_load *n = load_of(&se->d, node);
+    const struct node_load *n = current_node_load(&se->d, node);
     uint64_t window = se->d.s->opt.balance_window_ms, ms;
 
     if (n == NULL || n->short_since_ms[of] == 0) {
@@ -71,9 +71,9 @@ static float waiting_vcpus(const struct load *l, enum shortage of)
                                   : 0;
 }
 
-static uint32_t waiting_vcpus_on(const struct decide *d, uint32_t node)
+static uint32_t waiting_vcpus_on_node(const struct decide *d, uint32_t node)
 {
-    const struct load *last = &load_of(d, node)->series.last;
+    const struct load *last = &current_node_load(d, node)->series.last;
     float sum = waiting_vcpus(last, SHORT_OF_CPU) + waiting_vcpus(last, SHORT_OF_MEMORY);
 
     return (uint32_t)(sum < WAITING_MAX ? sum : WAITING_MAX);
@@ -82,20 +82,20 @@ static uint32_t waiting_vcpus_on(const struct decide *d, uint32_t node)
 /* Whether the node's last load sample covers exactly the VMs that the node has now. */
 static bool sample_is_current(const struct decide *d, uint32_t node)
 {
-    const struct node_load *load = load_of(d, node);
+    const struct node_load *load = current_node_load(d, node);
     unsigned n;
     struct vm *const *on = state_on(d->s, node, &n);
     uint64_t keys = 0;
 
     for (unsigned i = 0; i < n; i++) {
-        keys ^= vm_claim(on[i], node) != NULL ? load_key(on[i]) : 0;
+        keys ^= vm_claim(on[i], node) != NULL ? load_table_key_for_vm(on[i]) : 0;
     }
     return load != NULL && load->steady && load->vms == keys;
 }
 
-static bool is_within_windows(const struct decide *d, int64_t since_ms, unsigned windows)
+static bool is_within_balance_windows(const struct decide *d, int64_t since_ms, unsigned windows)
 {
-    return optimize_is_recent(d, since_ms, (int64_t)windows * d->s->opt.balance_window_ms);
+    return optimize_time_is_within_span(d, since_ms, (int64_t)windows * d->s->opt.balance_window_ms);
 }
 
 /* Returns the nodes that cannot take part in a balancing migration now. sample_is_current() reads all VMs of
@@ -114,10 +114,11 @@ static node_set busy_nodes(const struct decide *d, node_set sources)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node_balance *b = &d->s->node[id].balance;
 
-        set |= b->to != 0                              ? NODE_BIT(id) | NODE_BIT(b->to)
-               : is_within_windows(d, b->failed_ms, 1) ? NODE_BIT(id)
-                                                       : 0;
-        if (load_of(d, id) == NULL || ((sources & ~set & NODE_BIT(id)) != 0 && !sample_is_current(d, id))) {
+        set |= b->to != 0                                      ? NODE_BIT(id) | NODE_BIT(b->to)
+               : is_within_balance_windows(d, b->failed_ms, 1) ? NODE_BIT(id)
+                                                               : 0;
+        if (current_node_load(d, id) == NULL ||
+            ((sources & ~set & NODE_BIT(id)) != 0 && !sample_is_current(d, id))) {
             set |= NODE_BIT(id);
         }
     }
@@ -147,7 +148,7 @@ static bool estimate_migration(const struct state *s, struct candidate *c)
 
 /* Estimates the waiting that the migration removes. Uses the lower of the last sample, which reflects an
  * earlier migration, and the average, which ignores spikes. */
-static uint32_t gain_of(const struct load_series *node, const struct candidate *c)
+static uint32_t estimate_migration_gain(const struct load_series *node, const struct candidate *c)
 {
     float last = waiting_vcpus(&node->last, c->of), usual = waiting_vcpus(&node->window, c->of);
     float all = last < usual ? last : usual, freed = (float)c->vm->memory_mib;
@@ -159,7 +160,7 @@ static uint32_t gain_of(const struct load_series *node, const struct candidate *
 
 /* Returns the CPUs that the migration frees beyond its gain. If two VMs would both remove the waiting,
  * this favors the one that leaves the node headroom for peaks. */
-static double headroom_of(const struct decide *d, const struct candidate *c)
+static double cpus_freed_beyond_gain(const struct decide *d, const struct candidate *c)
 {
     double most = (double)d->s->node[c->vm->claim[0].node].cpus * ONE_CPU * HEADROOM_PERCENT / 100;
     double freed = c->of == SHORT_OF_CPU ? (double)c->demand - c->gain : 0;
@@ -167,21 +168,21 @@ static double headroom_of(const struct decide *d, const struct candidate *c)
     return (freed < most ? freed : most) / ONE_CPU;
 }
 
-static void consider_candidate(struct search *se, const struct vm *vm, enum shortage of)
+static void add_candidate_if_worthwhile(struct search *se, const struct vm *vm, enum shortage of)
 {
     uint64_t horizon_ms = shortage_duration_ms(se, vm->claim[0].node, of);
-    struct candidate c = {.vm = vm, .of = of, .demand = load_demand(se->d.w->loads, vm)};
+    struct candidate c = {.vm = vm, .of = of, .demand = load_vm_cpu_demand(se->d.w->loads, vm)};
     double gain, cost;
 
     if (horizon_ms == 0 || !estimate_migration(se->d.s, &c)) {
         return;
     }
-    c.gain = gain_of(&load_of(&se->d, vm->claim[0].node)->series, &c);
+    c.gain = estimate_migration_gain(&current_node_load(&se->d, vm->claim[0].node)->series, &c);
     horizon_ms = horizon_ms < HORIZON_MAX_MS ? horizon_ms : HORIZON_MAX_MS;
     gain = (double)c.gain / ONE_CPU * (double)horizon_ms;
     /* Copying keeps about half a CPU busy at each end, and all vCPUs wait during the downtime. */
     cost = c.takes_ms + (double)c.still_ms * vm->cpus;
-    c.worth = gain + HEADROOM_WEIGHT * headroom_of(&se->d, &c) * (double)horizon_ms - cost;
+    c.worth = gain + HEADROOM_WEIGHT * cpus_freed_beyond_gain(&se->d, &c) * (double)horizon_ms - cost;
     if (c.gain >= GAIN_MIN && gain >= PAYBACK * cost) {
         se->candidate[se->candidates++] = c;
     }
@@ -195,7 +196,7 @@ static uint64_t largest_free_cpu(const struct search *se)
 
     for (node_set left = ~se->busy & ~se->suffering; left != 0; left &= left - 1) {
         uint32_t id = node_set_first(left);
-        uint64_t all = (uint64_t)se->d.s->node[id].cpus * ONE_CPU, used = rating_demand(&se->d, id);
+        uint64_t all = (uint64_t)se->d.s->node[id].cpus * ONE_CPU, used = rating_node_cpu_demand(&se->d, id);
         uint64_t gap = se->d.used.cpus[id] < se->d.s->node[id].cpus ? all : used < all ? all - used : 0;
 
         most = gap > most ? gap : most;
@@ -210,7 +211,7 @@ static int compare_by_worth(const void *a, const void *b)
     return x->worth != y->worth ? (x->worth > y->worth ? -1 : 1) : strcmp(x->vm->name, y->vm->name);
 }
 
-static void find_candidates(struct search *se)
+static void find_migration_candidates(struct search *se)
 {
     uint64_t gap = largest_free_cpu(se);
 
@@ -222,10 +223,10 @@ static void find_candidates(struct search *se)
         struct vm *const *on = state_on(se->d.s, node, &n);
 
         for (unsigned i = 0; i < n; i++) {
-            if (vm_claim(on[i], node) != NULL && load_demand(se->d.w->loads, on[i]) <= gap &&
-                !is_within_windows(&se->d, on[i]->moved_ms, LONG_WINDOWS) &&
-                optimize_may_move(&se->d, on[i])) {
-                consider_candidate(se, on[i], of);
+            if (vm_claim(on[i], node) != NULL && load_vm_cpu_demand(se->d.w->loads, on[i]) <= gap &&
+                !is_within_balance_windows(&se->d, on[i]->moved_ms, LONG_WINDOWS) &&
+                optimize_may_rebalance_vm(&se->d, on[i])) {
+                add_candidate_if_worthwhile(se, on[i], of);
             }
         }
     }
@@ -237,9 +238,9 @@ static void find_candidates(struct search *se)
 static bool has_capacity(const struct search *se, const struct candidate *c, uint32_t node,
                          uint32_t source_percent)
 {
-    const struct node_load *n = load_of(&se->d, node);
+    const struct node_load *n = current_node_load(&se->d, node);
     uint32_t cpus = se->d.s->node[node].cpus;
-    struct rating r = rating_of(&se->d, c->vm, node);
+    struct rating r = rating_of_node_for_vm(&se->d, c->vm, node);
     /* With a CPU for each vCPU, the VMs may use the node fully without waiting for each other. */
     bool has_own_cpus =
         se->d.used.cpus[node] + c->vm->cpus <= cpus && n->other_cpu <= (float)cpus * ONE_CPU / 4;
@@ -250,9 +251,10 @@ static bool has_capacity(const struct search *se, const struct candidate *c, uin
 }
 
 /* Returns the best target node for the candidate, or 0. */
-static uint32_t find_target(const struct search *se, const struct candidate *c)
+static uint32_t choose_target_node(const struct search *se, const struct candidate *c)
 {
-    uint32_t from = c->vm->claim[0].node, source_percent = rating_of(&se->d, c->vm, from).cpu_percent;
+    uint32_t from = c->vm->claim[0].node,
+             source_percent = rating_of_node_for_vm(&se->d, c->vm, from).cpu_percent;
     node_set preferred = place_preferred(c->vm), nodes = 0;
     node_set allowed = ~(se->busy | se->d.unsteady | se->d.live_closed | NODE_BIT(from)) &
                        optimize_acceptable_nodes(&se->d, c->vm) &
@@ -272,7 +274,7 @@ static uint32_t find_target(const struct search *se, const struct candidate *c)
  * least as many as before. */
 static bool keeps_failover_capacity(const struct decide *d, const struct vm *vm, uint32_t to)
 {
-    struct spare_case what = {.vm = vm, .to = to, .enough = optimize_spare_nodes(d->s)};
+    struct spare_case what = {.vm = vm, .to = to, .enough = optimize_required_spare_nodes(d->s)};
     struct spare before, after;
 
     if (core_spare_if(d->s, d->w, &what, &after) != 0) {
@@ -288,7 +290,7 @@ static bool keeps_failover_capacity(const struct decide *d, const struct vm *vm,
 
 static void describe_shortage(const struct search *se, uint32_t node, char out[TEXT_SIZE])
 {
-    const struct load *l = &load_of(&se->d, node)->series.last;
+    const struct load *l = &current_node_load(&se->d, node)->series.last;
 
     if (shortage_duration_ms(se, node, SHORT_OF_MEMORY) != 0) {
         text_format(out, TEXT_SIZE,
@@ -306,7 +308,7 @@ static void advise_migration(const struct search *se, const struct candidate *c,
                              struct advice *out)
 {
     uint32_t from = c->vm->claim[0].node,
-             before = waiting_vcpus_on(&se->d, from) + waiting_vcpus_on(&se->d, to);
+             before = waiting_vcpus_on_node(&se->d, from) + waiting_vcpus_on_node(&se->d, to);
     char shortage[TEXT_SIZE];
 
     *out =
@@ -330,17 +332,17 @@ static const char *choose_migration(struct search *se, struct advice *out)
     if ((se->suffering & ~se->busy) == 0) {
         return "the effect of the last migration or other change on the node is not measured yet";
     }
-    find_candidates(se);
+    find_migration_candidates(se);
     if (se->candidates == 0 && largest_free_cpu(se) != 0) {
         return "each of its VMs is exempt, moved recently, fits on no other node, or would gain less than "
                "its migration costs";
     }
     for (unsigned i = 0; i < se->candidates && i < CANDIDATES_MAX && checks > 0; i++) {
-        uint32_t to = find_target(se, &se->candidate[i]);
+        uint32_t to = choose_target_node(se, &se->candidate[i]);
 
         while (to != 0 && !sample_is_current(&se->d, to)) {
             se->busy |= NODE_BIT(to);
-            to = find_target(se, &se->candidate[i]);
+            to = choose_target_node(se, &se->candidate[i]);
         }
         if (to != 0 && keeps_failover_capacity(&se->d, se->candidate[i].vm, to)) {
             advise_migration(se, &se->candidate[i], to, out);
@@ -354,7 +356,8 @@ static const char *choose_migration(struct search *se, struct advice *out)
     return why;
 }
 
-void balance_advise(const struct state *s, const struct world *w, bool on_request, struct advice *out)
+void balance_recommend_migration(const struct state *s, const struct world *w, bool on_request,
+                                 struct advice *out)
 {
     struct search se = {.d = {.s = s, .w = w}, .on_request = on_request};
     char shortage[TEXT_SIZE];
@@ -384,7 +387,7 @@ void balance_advise(const struct state *s, const struct world *w, bool on_reques
     decide_fini(&se.d);
 }
 
-int balance_fill_event(const struct advice *advice, struct event *e)
+int balance_fill_migration_event(const struct advice *advice, struct event *e)
 {
     int rc = event_put(e, "mode", "live");
 
@@ -398,7 +401,7 @@ int balance_fill_event(const struct advice *advice, struct event *e)
 
 /* ---- measuring the result ---- */
 
-static void emit_result(struct decide *d, const struct node *n, bool measured)
+static void emit_balance_result(struct decide *d, const struct node *n, bool measured)
 {
     const struct node_balance *b = &n->balance;
     struct event *e =
@@ -406,7 +409,8 @@ static void emit_result(struct decide *d, const struct node *n, bool measured)
             ? decide_emit(d, EV_BALANCE_RESULT,
                           "the waiting vCPUs on both nodes went from %.2f to %.2f; the estimate was %.2f",
                           (double)b->before / ONE_CPU,
-                          ((double)waiting_vcpus_on(d, n->id) + waiting_vcpus_on(d, b->to)) / ONE_CPU,
+                          ((double)waiting_vcpus_on_node(d, n->id) + waiting_vcpus_on_node(d, b->to)) /
+                              ONE_CPU,
                           (double)b->expected / ONE_CPU)
             : decide_emit(d, EV_BALANCE_RESULT,
                           "the gain is unknown, because one of the nodes changed or sent no load samples");
@@ -418,7 +422,7 @@ static void emit_result(struct decide *d, const struct node *n, bool measured)
     }
 }
 
-void balance_decide_result(struct decide *d)
+void balance_report_migration_effects(struct decide *d)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = &d->s->node[id];
@@ -426,8 +430,8 @@ void balance_decide_result(struct decide *d)
         bool measured =
             ended && n->balance.to != 0 && sample_is_current(d, id) && sample_is_current(d, n->balance.to);
 
-        if (measured || (ended && !is_within_windows(d, n->balance.ended_ms, 1))) {
-            emit_result(d, n, measured);
+        if (measured || (ended && !is_within_balance_windows(d, n->balance.ended_ms, 1))) {
+            emit_balance_result(d, n, measured);
         }
     }
 }

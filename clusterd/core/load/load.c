@@ -22,14 +22,14 @@
 /* Less waiting is ignored: nearly idle VMs show a high share, but lose nothing. */
 #define READY_MIN (0.05f * ONE_CPU)
 
-uint32_t load_interval_ms(const struct options *opt)
+uint32_t load_sample_interval_ms(const struct options *opt)
 {
     uint32_t ms = opt->balance_window_ms / SAMPLES_PER_WINDOW;
 
     return ms < INTERVAL_MAX_MS ? ms : INTERVAL_MAX_MS;
 }
 
-uint64_t load_key(const struct vm *vm)
+uint64_t load_table_key_for_vm(const struct vm *vm)
 {
     return name_hash(vm->uuid) | 1; /* 0 marks a free slot */
 }
@@ -37,7 +37,7 @@ uint64_t load_key(const struct vm *vm)
 /* ---- the table of VMs ---- */
 
 /* Returns the slot that holds the key, or the free slot where it belongs. */
-static struct load_series *slot_of(const struct loads *l, uint64_t key)
+static struct load_series *find_slot_for_key(const struct loads *l, uint64_t key)
 {
     unsigned at = (unsigned)(key >> 32) & (l->slots - 1);
 
@@ -47,7 +47,7 @@ static struct load_series *slot_of(const struct loads *l, uint64_t key)
     return &l->vm[at];
 }
 
-static bool is_kept(const struct loads *l, const struct load_series *v)
+static bool series_is_within_retention(const struct loads *l, const struct load_series *v)
 {
     return v->key != 0 && l->now_ms - v->at_ms < KEPT_MS;
 }
@@ -60,7 +60,7 @@ static bool rebuild_table(struct loads *l)
     unsigned old_slots = l->slots, kept = 0, slots = 64;
 
     for (unsigned i = 0; i < old_slots; i++) {
-        kept += is_kept(l, &old[i]);
+        kept += series_is_within_retention(l, &old[i]);
     }
     while (slots < 3 * kept) {
         slots *= 2;
@@ -73,8 +73,8 @@ static bool rebuild_table(struct loads *l)
     l->slots = slots;
     l->vms = kept;
     for (unsigned i = 0; i < old_slots; i++) {
-        if (is_kept(l, &old[i])) {
-            *slot_of(l, old[i].key) = old[i];
+        if (series_is_within_retention(l, &old[i])) {
+            *find_slot_for_key(l, old[i].key) = old[i];
         } else {
             free(old[i].day);
         }
@@ -105,14 +105,14 @@ static void blend_into_average(struct load *average, const struct load *sample, 
 }
 
 /* The first samples count equally, so that a new average does not start from zero. */
-static float weight_of(const struct load_series *series, const struct options *opt, unsigned windows)
+static float new_sample_weight(const struct load_series *series, const struct options *opt, unsigned windows)
 {
-    uint32_t span = windows * (opt->balance_window_ms / load_interval_ms(opt));
+    uint32_t span = windows * (opt->balance_window_ms / load_sample_interval_ms(opt));
 
     return 1.0f / (float)(series->samples < span ? series->samples : span);
 }
 
-static void add_to_day(struct load_day *day, uint64_t now_ms, const struct load *sample)
+static void add_sample_to_day_history(struct load_day *day, uint64_t now_ms, const struct load *sample)
 {
     uint64_t step = now_ms / LOAD_STEP_MS;
     unsigned at = (unsigned)(step % LOAD_DAY_STEPS);
@@ -131,13 +131,13 @@ static void add_to_series(const struct loads *l, const struct options *opt, stru
     series->at_ms = l->now_ms;
     series->samples += series->samples < UINT32_MAX;
     series->last = *sample;
-    blend_into_average(&series->window, sample, weight_of(series, opt, 1));
-    blend_into_average(&series->long_term, sample, weight_of(series, opt, LONG_WINDOWS));
+    blend_into_average(&series->window, sample, new_sample_weight(series, opt, 1));
+    blend_into_average(&series->long_term, sample, new_sample_weight(series, opt, LONG_WINDOWS));
     if (series->day == NULL) {
         series->day = calloc(1, sizeof *series->day);
     }
     if (series->day != NULL) {
-        add_to_day(series->day, l->now_ms, sample);
+        add_sample_to_day_history(series->day, l->now_ms, sample);
     }
 }
 
@@ -153,8 +153,8 @@ static void track_shortage(const struct loads *l, const struct options *opt, uin
 }
 
 /* Adds the VMs' samples to their series. Returns their sum. */
-static struct load add_vms(struct loads *l, const struct options *opt, const struct node_sample *sample,
-                           uint64_t *keys)
+static struct load add_vm_samples(struct loads *l, const struct options *opt,
+                                  const struct node_sample *sample, uint64_t *keys)
 {
     struct load sum = {{0}}, one;
     bool has_room = true;
@@ -169,7 +169,7 @@ static struct load add_vms(struct loads *l, const struct options *opt, const str
         }
         *keys ^= key;
         has_room = has_room && (2 * l->vms < l->slots || rebuild_table(l));
-        series = l->slots != 0 ? slot_of(l, key) : NULL;
+        series = l->slots != 0 ? find_slot_for_key(l, key) : NULL;
         if (series != NULL && (series->key != 0 || has_room)) {
             l->vms += series->key == 0;
             series->key = key;
@@ -179,13 +179,14 @@ static struct load add_vms(struct loads *l, const struct options *opt, const str
     return sum;
 }
 
-void loads_add(struct loads *l, const struct state *s, uint32_t node, const struct node_sample *sample)
+void loads_add_node_sample(struct loads *l, const struct state *s, uint32_t node,
+                           const struct node_sample *sample)
 {
     const struct options *opt = &s->opt;
     struct node_load *n = &l->node[node];
     bool follows = load_of_node(l, opt, node) != NULL;
     uint64_t keys = 0;
-    struct load all = add_vms(l, opt, sample, &keys);
+    struct load all = add_vm_samples(l, opt, sample, &keys);
     float vm_cpu = all.of[LOAD_CPU], ready = all.of[LOAD_READY], weight;
 
     if (!follows) { /* the series had a gap, so discard the old averages */
@@ -196,7 +197,7 @@ void loads_add(struct loads *l, const struct state *s, uint32_t node, const stru
     all.of[LOAD_CPU] = (float)sample->cpu > vm_cpu ? (float)sample->cpu : vm_cpu;
     all.of[LOAD_STALL] = (float)sample->stall;
     add_to_series(l, opt, &n->series, &all);
-    n->other_cpu += (all.of[LOAD_CPU] - vm_cpu - n->other_cpu) * weight_of(&n->series, opt, 1);
+    n->other_cpu += (all.of[LOAD_CPU] - vm_cpu - n->other_cpu) * new_sample_weight(&n->series, opt, 1);
     n->available_mib = sample->available_mib;
     n->steady = follows && keys == n->vms;
     n->vms = keys;
@@ -214,19 +215,20 @@ const struct node_load *load_of_node(const struct loads *l, const struct options
     const struct node_load *n = l != NULL ? &l->node[node] : NULL;
 
     return n != NULL && n->series.samples != 0 &&
-                   l->now_ms - n->series.at_ms <= (uint64_t)MISSED_SAMPLES * load_interval_ms(opt)
+                   l->now_ms - n->series.at_ms <= (uint64_t)MISSED_SAMPLES * load_sample_interval_ms(opt)
                ? n
                : NULL;
 }
 
 const struct load_series *load_of_vm(const struct loads *l, const struct vm *vm)
 {
-    const struct load_series *series = l != NULL && l->slots != 0 ? slot_of(l, load_key(vm)) : NULL;
+    const struct load_series *series =
+        l != NULL && l->slots != 0 ? find_slot_for_key(l, load_table_key_for_vm(vm)) : NULL;
 
     return series != NULL && series->key != 0 ? series : NULL;
 }
 
-uint32_t load_demand(const struct loads *l, const struct vm *vm)
+uint32_t load_vm_cpu_demand(const struct loads *l, const struct vm *vm)
 {
     const struct load_series *series = load_of_vm(l, vm);
     float now, usual, most = (float)(vm->cpus != 0 ? vm->cpus : 1) * ONE_CPU;
@@ -240,7 +242,8 @@ uint32_t load_demand(const struct loads *l, const struct vm *vm)
     return (uint32_t)(now < most ? now : most);
 }
 
-const struct load *load_steps_ago(const struct loads *l, const struct load_series *series, unsigned steps)
+const struct load *load_mean_at_past_step(const struct loads *l, const struct load_series *series,
+                                          unsigned steps)
 {
     uint64_t now = l->now_ms / LOAD_STEP_MS, step = now - steps;
 

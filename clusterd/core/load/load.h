@@ -47,7 +47,7 @@ struct load_day {
 };
 
 struct load_series {
-    uint64_t key;   /* identifies a VM's series; see load_key() */
+    uint64_t key;   /* identifies a VM's series; see load_table_key_for_vm() */
     uint64_t at_ms; /* time of the last sample */
     uint32_t samples;
     /* The latest sample, its moving average over balance_window_ms, and its long-term moving average. */
@@ -90,18 +90,20 @@ struct node_sample {
 };
 
 void loads_fini(struct loads *l);
-void loads_add(struct loads *l, const struct state *s, uint32_t node, const struct node_sample *sample);
+void loads_add_node_sample(struct loads *l, const struct state *s, uint32_t node,
+                           const struct node_sample *sample);
 /* The interval between a node's samples. */
-uint32_t load_interval_ms(const struct options *opt);
+uint32_t load_sample_interval_ms(const struct options *opt);
 
-uint64_t load_key(const struct vm *vm);
+uint64_t load_table_key_for_vm(const struct vm *vm);
 /* These return NULL if the node has no current sample, or if the VM was never measured. l may be NULL. */
 const struct node_load *load_of_node(const struct loads *l, const struct options *opt, uint32_t node);
 const struct load_series *load_of_vm(const struct loads *l, const struct vm *vm);
 /* Returns the CPU that the VM would use if it never had to wait, in thousandths of a CPU. Uses the larger
  * of the short and the long average. */
-uint32_t load_demand(const struct loads *l, const struct vm *vm);
+uint32_t load_vm_cpu_demand(const struct loads *l, const struct vm *vm);
 /* Returns the mean of the half hour `steps` half hours ago, or NULL if it has no samples. */
-const struct load *load_steps_ago(const struct loads *l, const struct load_series *series, unsigned steps);
+const struct load *load_mean_at_past_step(const struct loads *l, const struct load_series *series,
+                                          unsigned steps);
 
 #endif

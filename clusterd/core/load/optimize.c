@@ -27,9 +27,9 @@ const char *optimize_why_suspended(const struct state *s)
     return NULL;
 }
 
-bool optimize_can_move(const struct decide *d, const struct vm *vm)
+bool optimize_vm_can_live_migrate(const struct decide *d, const struct vm *vm)
 {
-    if (member_live_obstacle(d->s, vm) != NULL) {
+    if (member_live_migration_obstacle(d->s, vm) != NULL) {
         return false;
     }
     if (vm->set.migration != MIG_AUTO && vm->set.migration != MIG_LIVE) {
@@ -47,15 +47,15 @@ bool optimize_can_move(const struct decide *d, const struct vm *vm)
     if (place_has_rule(vm, RULE_TOGETHER) || (d->live_closed & NODE_BIT(vm->claim[0].node)) != 0) {
         return false;
     }
-    if (vm_exclusive(d->s, vm) != NULL || vm_holds_last_copy(d->s, vm, NULL)) {
+    if (vm_exclusive(d->s, vm) != NULL || vm_holds_last_copy_of_image(d->s, vm, NULL)) {
         return false;
     }
-    return vm_lost_volume(d->s, vm, vm->claim[0].node) == NULL;
+    return vm_find_volume_lost_on_node(d->s, vm, vm->claim[0].node) == NULL;
 }
 
-bool optimize_may_move(const struct decide *d, const struct vm *vm)
+bool optimize_may_rebalance_vm(const struct decide *d, const struct vm *vm)
 {
-    return vm->set.balance != 0 && optimize_can_move(d, vm);
+    return vm->set.balance != 0 && optimize_vm_can_live_migrate(d, vm);
 }
 
 node_set optimize_acceptable_nodes(const struct decide *d, const struct vm *vm)
@@ -64,19 +64,19 @@ node_set optimize_acceptable_nodes(const struct decide *d, const struct vm *vm)
 }
 
 /* If the wall clock was set back by more than span_ms, the time does not count as recent. */
-bool optimize_is_recent(const struct decide *d, int64_t since_ms, int64_t span_ms)
+bool optimize_time_is_within_span(const struct decide *d, int64_t since_ms, int64_t span_ms)
 {
     int64_t ms = d->w->loads->wall_ms - since_ms;
 
     return since_ms != 0 && ms < span_ms && ms > -span_ms;
 }
 
-uint32_t optimize_spare_nodes(const struct state *s)
+uint32_t optimize_required_spare_nodes(const struct state *s)
 {
     return s->opt.spare_nodes > 1 ? s->opt.spare_nodes : 1;
 }
 
-static void emit_advice(struct decide *d, const struct advice *advice)
+static void emit_advised_operation(struct decide *d, const struct advice *advice)
 {
     struct event *e = decide_emit(d, EV_OP_BEGIN, "%s", advice->why);
 
@@ -86,7 +86,7 @@ static void emit_advice(struct decide *d, const struct advice *advice)
     e->node = advice->node;
     if (advice->kind == ADVICE_MIGRATE) {
         e->num = OP_LIVE;
-        d->rc = balance_fill_event(advice, e);
+        d->rc = balance_fill_migration_event(advice, e);
     } else if (advice->kind == ADVICE_SLEEP) {
         e->num = OP_DRAIN;
         e->flags = EVF_SLEEP;
@@ -103,18 +103,18 @@ static int decide_guest_repairs(const struct state *s, const struct world *w, st
     struct decide d;
 
     decide_init(&d, s, w, out);
-    app_checks_decide(&d);
+    app_checks_decide_recovery(&d);
     if (out->n == before) {
-        uplinks_decide(&d);
+        uplinks_decide_migrations(&d);
     }
     if (out->n == before && optimize_why_suspended(s) == NULL) {
-        members_spread(&d);
+        members_spread_across_nodes(&d);
     }
     decide_fini(&d);
     return d.rc;
 }
 
-int core_optimize(const struct state *s, const struct world *w, struct decisions *out)
+int core_decide_optimizations(const struct state *s, const struct world *w, struct decisions *out)
 {
     unsigned before = out->n;
     struct advice advice;
@@ -124,19 +124,19 @@ int core_optimize(const struct state *s, const struct world *w, struct decisions
     if (s->level < LOAD_LEVEL || rc != 0 || out->n > before) {
         return rc;
     }
-    power_advise(s, w, &advice);
+    power_recommend_sleep_or_wake(s, w, &advice);
     if (advice.kind == ADVICE_SLEEP && s->opt.power_saving != OPTIMIZE_AUTO) {
         advice.kind = ADVICE_NONE;
     }
     if (advice.kind == ADVICE_NONE && s->opt.balance == OPTIMIZE_AUTO) {
-        balance_advise(s, w, false, &advice);
+        balance_recommend_migration(s, w, false, &advice);
     }
     decide_init(&d, s, w, out);
     if (advice.kind != ADVICE_WAKE) { /* the next migration would distort the result of the last one */
-        balance_decide_result(&d);
+        balance_report_migration_effects(&d);
     }
     if (advice.kind != ADVICE_NONE && out->n == before) {
-        emit_advice(&d, &advice);
+        emit_advised_operation(&d, &advice);
     }
     decide_fini(&d);
     return d.rc;

@@ -12,10 +12,10 @@
 #include "core/decide/decide.h"
 #include "core/load/load.h"
 
-#define OPTIMIZE_PER_SAMPLE 6 /* calls of core_optimize() per load sample interval */
+#define OPTIMIZE_PER_SAMPLE 6 /* calls of core_decide_optimizations() per load sample interval */
 
 /* Appends the next decisions to out. w->loads must be set. Returns 0 or RC_NO_MEMORY. */
-int core_optimize(const struct state *s, const struct world *w, struct decisions *out);
+int core_decide_optimizations(const struct state *s, const struct world *w, struct decisions *out);
 
 enum advice_kind { ADVICE_NONE, ADVICE_MIGRATE, ADVICE_SLEEP, ADVICE_WAKE };
 
@@ -35,38 +35,39 @@ struct advice {
 
 /* Returns why optimization is suspended (a static string), or NULL. */
 const char *optimize_why_suspended(const struct state *s);
-/* Whether the cluster can live-migrate the VM without an operator's request. optimize_may_move() also
+/* Whether the cluster can live-migrate the VM without an operator's request. optimize_may_rebalance_vm() also
  * requires that the VM's `balance` setting allows it. */
-bool optimize_can_move(const struct decide *d, const struct vm *vm);
-bool optimize_may_move(const struct decide *d, const struct vm *vm);
+bool optimize_vm_can_live_migrate(const struct decide *d, const struct vm *vm);
+bool optimize_may_rebalance_vm(const struct decide *d, const struct vm *vm);
 /* Returns the nodes where the running VM's networks work, and where it would not share a node with more
  * members of its guest cluster than now. */
 node_set optimize_acceptable_nodes(const struct decide *d, const struct vm *vm);
 /* Whether the wall clock time since_ms is less than span_ms ago. False if since_ms is 0. */
-bool optimize_is_recent(const struct decide *d, int64_t since_ms, int64_t span_ms);
+bool optimize_time_is_within_span(const struct decide *d, int64_t since_ms, int64_t span_ms);
 /* How many node failures the cluster must survive. */
-uint32_t optimize_spare_nodes(const struct state *s);
+uint32_t optimize_required_spare_nodes(const struct state *s);
 
 /* ---- balance.c ---- */
 
 /* Finds the most useful migration. With on_request, the shortage need not have lasted for
  * balance_window_ms. */
-void balance_advise(const struct state *s, const struct world *w, bool on_request, struct advice *out);
+void balance_recommend_migration(const struct state *s, const struct world *w, bool on_request,
+                                 struct advice *out);
 /* Turns an EV_OP_BEGIN or EV_CMD_VM_MIGRATE into the advised migration. */
-int balance_fill_event(const struct advice *advice, struct event *e);
+int balance_fill_migration_event(const struct advice *advice, struct event *e);
 /* Records what a finished migration has gained, once that is measured. */
-void balance_decide_result(struct decide *d);
+void balance_report_migration_effects(struct decide *d);
 
 /* ---- apply.c ---- */
 
 /* Records a new migration in its source node, if the balancer chose it. */
-void balance_begins(struct apply *a, struct op *o);
-void balance_op_ended(struct apply *a, struct vm *vm, const struct op *o);
+void balance_record_migration_start(struct apply *a, struct op *o);
+void balance_record_migration_end(struct apply *a, struct vm *vm, const struct op *o);
 int apply_balance_result(struct apply *a);
 
 /* ---- power.c ---- */
 
-void power_advise(const struct state *s, const struct world *w, struct advice *out);
+void power_recommend_sleep_or_wake(const struct state *s, const struct world *w, struct advice *out);
 /* Whether the other nodes can manage without this node now. If not, `why` receives the reason. */
 bool power_may_sleep(const struct state *s, const struct world *w, const struct node *n, char why[TEXT_SIZE]);
 

@@ -2,8 +2,9 @@
  * power.c - decides when to power a node off to save energy, and when to wake it (REQ-P3). op/sleep.c
  * carries out these decisions.
  *
- * The nodes that stay on must keep quorum and enough memory and CPU after optimize_spare_nodes() further
- * failures. The load threshold for waking is higher than that for sleeping, so that a node does not flap.
+ * The nodes that stay on must keep quorum and enough memory and CPU after optimize_required_spare_nodes()
+ * further failures. The load threshold for waking is higher than that for sleeping, so that a node does not
+ * flap.
  */
 #include "core/load/optimize.h"
 
@@ -23,13 +24,15 @@ static uint64_t usable_cpu(const struct state *s, const struct node *n)
     return (uint64_t)(n->cpus > s->opt.cpu_reserve ? n->cpus - s->opt.cpu_reserve : 0) * ONE_CPU;
 }
 
-/* Sums a resource over `nodes`, assuming that the optimize_spare_nodes() largest of them have failed. */
-static uint64_t sum_after_failures(const struct state *s, node_set nodes,
-                                   uint64_t (*amount)(const struct state *s, const struct node *n))
+/* Sums a resource over `nodes`, assuming that the optimize_required_spare_nodes() largest of them have
+ * failed. */
+static uint64_t sum_resource_after_node_failures(const struct state *s, node_set nodes,
+                                                 uint64_t (*amount)(const struct state *s,
+                                                                    const struct node *n))
 {
     uint64_t sum = 0;
 
-    for (uint32_t k = optimize_spare_nodes(s); k > 0 && nodes != 0; k--) {
+    for (uint32_t k = optimize_required_spare_nodes(s); k > 0 && nodes != 0; k--) {
         uint32_t most = node_set_first(nodes);
 
         for (node_set left = nodes; left != 0; left &= left - 1) {
@@ -54,7 +57,7 @@ static struct resources required_resources(const struct decide *d)
         const struct vm *vm = d->s->vm[i];
 
         if (vm->claims != 0 || vm_comes_back(vm) || vm->op != 0) {
-            need.cpu += load_demand(d->w->loads, vm);
+            need.cpu += load_vm_cpu_demand(d->w->loads, vm);
             need.mib += vm->memory_mib + d->s->opt.vm_overhead_mib;
         }
     }
@@ -71,16 +74,16 @@ static struct resources required_resources(const struct decide *d)
 static const char *lacking_resource(const struct state *s, struct resources need, node_set nodes,
                                     unsigned percent)
 {
-    return need.cpu * 100 > sum_after_failures(s, nodes, usable_cpu) * percent ? "CPU capacity"
-           : need.mib > sum_after_failures(s, nodes, node_memory_mib)          ? "memory"
-                                                                               : NULL;
+    return need.cpu * 100 > sum_resource_after_node_failures(s, nodes, usable_cpu) * percent ? "CPU capacity"
+           : need.mib > sum_resource_after_node_failures(s, nodes, node_memory_mib)          ? "memory"
+                                                                                             : NULL;
 }
 
 /* Simulates the failovers without these nodes, because the sums ignore rules, volumes and individual VM
  * sizes. */
 static bool tolerates_failures(const struct decide *d, node_set without)
 {
-    const struct spare_case what = {.without = without, .enough = optimize_spare_nodes(d->s)};
+    const struct spare_case what = {.without = without, .enough = optimize_required_spare_nodes(d->s)};
     struct spare sp;
 
     return core_spare_if(d->s, d->w, &what, &sp) == 0 && (sp.vms == 0 || sp.nodes >= what.enough);
@@ -99,7 +102,7 @@ static node_set nodes_in_sleep_state(const struct state *s, enum node_sleep slee
 /* ---- waking ---- */
 
 /* Whether a VM is down that no running node can take, but this sleeping node might. */
-static bool is_wanted_by_a_vm(const struct decide *d, uint32_t node)
+static bool down_vm_needs_sleeping_node(const struct decide *d, uint32_t node)
 {
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
@@ -124,11 +127,11 @@ static bool has_just_woken(const struct decide *d, uint32_t id)
     if (n->sleep.changed_ms == 0 || (d->w->present & NODE_BIT(id)) == 0) {
         return false;
     }
-    return ms >= 0 && ms < load_interval_ms(&d->s->opt);
+    return ms >= 0 && ms < load_sample_interval_ms(&d->s->opt);
 }
 
 /* Writes why the sleeping node must be woken, or "" if it need not be. Waking nodes count as available. */
-static void describe_why_needed(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
+static void describe_why_node_must_wake(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
 {
     const struct state *s = d->s;
     node_set coming = nodes_in_sleep_state(s, SLEEP_WAKING);
@@ -148,22 +151,22 @@ static void describe_why_needed(const struct decide *d, uint32_t node, char why[
         text_format(why, TEXT_SIZE, "power saving was turned off");
     } else if (what != NULL) {
         text_format(why, TEXT_SIZE, "the running nodes lack the %s to survive the loss of %u node%s", what,
-                    optimize_spare_nodes(s), optimize_spare_nodes(s) == 1 ? "" : "s");
-    } else if (coming == 0 && is_wanted_by_a_vm(d, node)) {
+                    optimize_required_spare_nodes(s), optimize_required_spare_nodes(s) == 1 ? "" : "s");
+    } else if (coming == 0 && down_vm_needs_sleeping_node(d, node)) {
         text_format(why, TEXT_SIZE, "a VM is down, and no running node can take it");
     }
 }
 
 /* ---- sleeping ---- */
 
-static const struct vm *vm_that_stays(const struct decide *d, uint32_t node)
+static const struct vm *find_vm_unable_to_leave_node(const struct decide *d, uint32_t node)
 {
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
         bool runs = vm_claim(vm, node) != NULL;
 
         if ((runs || vm->owner == node) &&
-            ((runs && !optimize_may_move(d, vm)) ||
+            ((runs && !optimize_may_rebalance_vm(d, vm)) ||
              (place_reachable(d, vm) & ~NODE_BIT(node) &
               (runs ? optimize_acceptable_nodes(d, vm) : ~(node_set)0)) == 0)) {
             return vm;
@@ -172,13 +175,13 @@ static const struct vm *vm_that_stays(const struct decide *d, uint32_t node)
     return NULL;
 }
 
-static bool may_sleep(const struct decide *d, struct resources need, const struct node *n,
-                      char why[TEXT_SIZE])
+static bool node_may_sleep(const struct decide *d, struct resources need, const struct node *n,
+                           char why[TEXT_SIZE])
 {
     const char *what = !sleep_keeps_quorum(d->s, 0, NODE_BIT(n->id))
                            ? "votes for quorum"
                            : lacking_resource(d->s, need, d->open & ~NODE_BIT(n->id), SLEEP_PERCENT);
-    const struct vm *vm = what == NULL ? vm_that_stays(d, n->id) : NULL;
+    const struct vm *vm = what == NULL ? find_vm_unable_to_leave_node(d, n->id) : NULL;
 
     if (vm != NULL) {
         text_format(why, TEXT_SIZE,
@@ -189,7 +192,8 @@ static bool may_sleep(const struct decide *d, struct resources need, const struc
     what = what == NULL && !tolerates_failures(d, NODE_BIT(n->id)) ? "failover capacity" : what;
     if (what != NULL) {
         text_format(why, TEXT_SIZE, "the other nodes would lack the %s to survive the loss of %u node%s",
-                    what, optimize_spare_nodes(d->s), optimize_spare_nodes(d->s) == 1 ? "" : "s");
+                    what, optimize_required_spare_nodes(d->s),
+                    optimize_required_spare_nodes(d->s) == 1 ? "" : "s");
     }
     return what == NULL;
 }
@@ -200,7 +204,7 @@ bool power_may_sleep(const struct state *s, const struct world *w, const struct 
     bool may;
 
     decide_init(&d, s, w, NULL);
-    may = may_sleep(&d, required_resources(&d), n, why);
+    may = node_may_sleep(&d, required_resources(&d), n, why);
     decide_fini(&d);
     return may;
 }
@@ -241,7 +245,7 @@ static bool load_is_stable(const struct decide *d)
 
 /* Picks a node to power off from the three that have the least VM memory to migrate. Never picks the
  * coordinator. */
-static void advise_sleep(const struct decide *d, struct advice *out)
+static void recommend_node_to_power_off(const struct decide *d, struct advice *out)
 {
     const struct state *s = d->s;
     struct resources need = required_resources(d);
@@ -259,22 +263,22 @@ static void advise_sleep(const struct decide *d, struct advice *out)
         for (node_set left = nodes; left != 0; left &= left - 1) {
             least = s->used.mib[node_set_first(left)] <= s->used.mib[least] ? node_set_first(left) : least;
         }
-        if (may_sleep(d, need, &s->node[least], why)) {
+        if (node_may_sleep(d, need, &s->node[least], why)) {
             *out = (struct advice){.kind = ADVICE_SLEEP, .node = least};
             text_format(
                 out->why, sizeof out->why,
                 "node '%s' is not needed: the cluster uses %.1f CPUs, and the other nodes have %.0f even "
                 "after losing %u of them",
                 s->node[least].name, (double)need.cpu / ONE_CPU,
-                (double)sum_after_failures(s, d->open & ~NODE_BIT(least), usable_cpu) / ONE_CPU,
-                optimize_spare_nodes(s));
+                (double)sum_resource_after_node_failures(s, d->open & ~NODE_BIT(least), usable_cpu) / ONE_CPU,
+                optimize_required_spare_nodes(s));
             return;
         }
         nodes &= ~NODE_BIT(least);
     }
 }
 
-void power_advise(const struct state *s, const struct world *w, struct advice *out)
+void power_recommend_sleep_or_wake(const struct state *s, const struct world *w, struct advice *out)
 {
     node_set emptying = nodes_in_sleep_state(s, SLEEP_EMPTYING),
              sleeping = emptying != 0 ? emptying : nodes_in_sleep_state(s, SLEEP_OFF);
@@ -288,11 +292,11 @@ void power_advise(const struct state *s, const struct world *w, struct advice *o
     /* Prefer a node that is still being drained for sleep, because it is available soonest. */
     if (sleeping != 0 && d.rc == 0) {
         out->node = node_set_first(sleeping);
-        describe_why_needed(&d, out->node, out->why);
+        describe_why_node_must_wake(&d, out->node, out->why);
         out->kind = out->why[0] != '\0' ? ADVICE_WAKE : ADVICE_NONE;
     }
     if (out->kind == ADVICE_NONE && d.rc == 0 && optimize_why_suspended(s) == NULL && load_is_stable(&d)) {
-        advise_sleep(&d, out);
+        recommend_node_to_power_off(&d, out);
     }
     decide_fini(&d);
 }

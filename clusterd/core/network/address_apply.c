@@ -28,7 +28,7 @@ static bool node_has_address(const struct state *s, const struct node *n, const 
     return has;
 }
 
-int address_change(struct apply *a, const char *address)
+int address_prepare_cluster_ip_change(struct apply *a, const char *address)
 {
     if (strcmp(address, a->s->opt.address) == 0) {
         return 0;
@@ -46,7 +46,7 @@ int address_change(struct apply *a, const char *address)
     return 0;
 }
 
-int apply_cluster_address(struct apply *a)
+int apply_cluster_address_report(struct apply *a)
 {
     const char *address = event_get(a->e, "address");
     struct state *s = a->s;
@@ -60,7 +60,7 @@ int apply_cluster_address(struct apply *a)
     return 0;
 }
 
-const struct address_report *address_report(const struct state *s)
+const struct address_report *address_current_report(const struct state *s)
 {
     return s->address.term != 0 && s->address.term == s->term ? &s->address : NULL;
 }

@@ -32,7 +32,7 @@ static int check_subnet(struct apply *a, char text[SUBNET_SIZE])
                       "subnet %.60s is a loopback or link-local range, which cannot be used between nodes",
                       given);
     }
-    subnet_text(&net, text);
+    subnet_format(&net, text);
     for (unsigned i = 0; i < a->s->networks; i++) {
         const struct network *other = a->s->network[i];
 
@@ -119,7 +119,7 @@ int cmd_network_add(struct apply *a)
     for (uint32_t id = 1; id <= NODES_MAX && strcmp(n->subnet, subnet) != 0; id++) {
         clear_node_address(n, id); /* the nodes will report their addresses in the new subnet */
     }
-    fields_apply(&network_type, network_type.command, a->e, a->s->level, n);
+    fields_set_from_event(&network_type, network_type.command, a->e, a->s->level, n);
     text_copy(n->subnet, sizeof n->subnet, subnet); /* in its canonical form */
     networks_reassign_migrations(a->s);
     return 0;

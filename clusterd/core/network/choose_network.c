@@ -35,7 +35,7 @@ static unsigned limit_to_mib(uint64_t bytes)
     return bytes == 0 ? 0 : mib == 0 ? 1 : mib < UINT32_MAX ? (unsigned)mib : UINT32_MAX;
 }
 
-unsigned network_op_limit(const struct state *s, const struct job *j)
+unsigned network_op_bandwidth_limit_mib(const struct state *s, const struct job *j)
 {
     const struct op *o = state_op(s, j->op);
 
@@ -44,15 +44,16 @@ unsigned network_op_limit(const struct state *s, const struct job *j)
 
 /* Returns the job's limit on network n in MiB/s: an equal share of the network's limit, or the operation's
  * own limit if that is lower. */
-static unsigned limit_on_network(const struct state *s, const struct job *j, const struct network *n)
+static unsigned job_bandwidth_limit_mib(const struct state *s, const struct job *j, const struct network *n)
 {
     unsigned moves = count_migrations(s, NULL, n->name, ~(node_set)0) + (strcmp(j->network, n->name) != 0);
-    unsigned share = limit_to_mib(n->limit / (moves > 0 ? moves : 1)), own = network_op_limit(s, j);
+    unsigned share = limit_to_mib(n->limit / (moves > 0 ? moves : 1)),
+             own = network_op_bandwidth_limit_mib(s, j);
 
     return own == 0 || (share != 0 && share < own) ? share : own;
 }
 
-void network_record_used(struct state *s, uint64_t op, const char *network)
+void network_record_on_op(struct state *s, uint64_t op, const char *network)
 {
     struct op *o = state_op(s, op);
 
@@ -63,13 +64,13 @@ void network_record_used(struct state *s, uint64_t op, const char *network)
 
 /* ---- choosing the network ---- */
 
-static bool is_up(const struct network *n, uint32_t node)
+static bool network_is_up_on_node(const struct network *n, uint32_t node)
 {
     return node != 0 && (n->up & NODE_BIT(node)) != 0;
 }
 
-unsigned network_candidates(const struct state *s, const struct decisions *more, uint32_t from, uint32_t to,
-                            const struct network *way[NETWORKS_KEPT])
+unsigned network_list_migration_candidates(const struct state *s, const struct decisions *more, uint32_t from,
+                                           uint32_t to, const struct network *way[NETWORKS_KEPT])
 {
     node_set ends = (from != 0 ? NODE_BIT(from) : 0) | (to != 0 ? NODE_BIT(to) : 0);
     unsigned load[NETWORKS_KEPT], n = 0;
@@ -78,7 +79,8 @@ unsigned network_candidates(const struct state *s, const struct decisions *more,
         const struct network *net = s->network[i];
         unsigned at = n, moves;
 
-        if ((net->roles & ROLE_MIGRATION) == 0 || !is_up(net, from) || !is_up(net, to)) {
+        if ((net->roles & ROLE_MIGRATION) == 0 || !network_is_up_on_node(net, from) ||
+            !network_is_up_on_node(net, to)) {
             continue;
         }
         moves = count_migrations(s, more, net->name, ends);
@@ -111,12 +113,12 @@ static const struct network *preferred_network(const struct state *s)
 }
 
 /* Writes why the preferred network n was not chosen. */
-static void describe_why_skipped(const struct decide *d, const struct network *n, uint32_t from, uint32_t to,
-                                 char out[TEXT_SIZE])
+static void describe_why_network_skipped(const struct decide *d, const struct network *n, uint32_t from,
+                                         uint32_t to, char out[TEXT_SIZE])
 {
-    uint32_t node = is_up(n, from) ? to : from;
+    uint32_t node = network_is_up_on_node(n, from) ? to : from;
 
-    if (is_up(n, node)) {
+    if (network_is_up_on_node(n, node)) {
         text_format(out, TEXT_SIZE, "network '%s' is busy with other migrations", n->name);
     } else if (n->address[node][0] == '\0') {
         text_format(out, TEXT_SIZE, "node '%s' has no address on network '%s'", decide_node_name(d, node),
@@ -126,10 +128,11 @@ static void describe_why_skipped(const struct decide *d, const struct network *n
     }
 }
 
-void network_choose(struct decide *d, struct event *job)
+void network_choose_for_migration(struct decide *d, struct event *job)
 {
     const struct network *way[NETWORKS_KEPT], *best = preferred_network(d->s);
-    unsigned ways = best != NULL ? network_candidates(d->s, d->out, job->node, job->to, way) : 0;
+    unsigned ways =
+        best != NULL ? network_list_migration_candidates(d->s, d->out, job->node, job->to, way) : 0;
     size_t len = strlen(job->why);
     char why[TEXT_SIZE];
 
@@ -139,7 +142,7 @@ void network_choose(struct decide *d, struct event *job)
     if (ways > 0 && event_put(job, "network", way[0]->name) != 0) {
         d->rc = RC_NO_MEMORY;
     }
-    describe_why_skipped(d, best, job->node, job->to, why);
+    describe_why_network_skipped(d, best, job->node, job->to, why);
     if (ways == 0) {
         text_format(job->why + len, sizeof job->why - len, "; using the corosync network because %s", why);
     } else if (way[0] != best) {
@@ -157,7 +160,7 @@ static const char *best_network_for_job(const struct state *s, const struct job 
 {
     const struct network *way[NETWORKS_KEPT];
     node_set ends = NODE_BIT(j->node) | NODE_BIT(j->to);
-    unsigned n = network_candidates(s, NULL, j->node, j->to, way);
+    unsigned n = network_list_migration_candidates(s, NULL, j->node, j->to, way);
 
     for (unsigned i = 0; i < n && way[i]->order == way[0]->order; i++) {
         if (strcmp(way[i]->name, own) == 0 &&
@@ -189,13 +192,13 @@ static void append_network(const struct state *s, const struct job *j, const str
     size_t len = strlen(out);
 
     text_format(out + len, size - len, "%s%s=%s/%u", len > 0 ? " " : "", n->name, n->address[j->to],
-                limit_on_network(s, j, n));
+                job_bandwidth_limit_mib(s, j, n));
 }
 
 void network_format_candidates(const struct state *s, const struct job *j, char *out, size_t size)
 {
     const struct network *way[NETWORKS_KEPT];
-    unsigned n = network_candidates(s, NULL, j->node, j->to, way);
+    unsigned n = network_list_migration_candidates(s, NULL, j->node, j->to, way);
 
     out[0] = '\0';
     for (unsigned pass = 0; pass < 2; pass++) {

@@ -37,21 +37,21 @@ void networks_remove_node(struct state *s, uint32_t node);
 
 /* Lists the networks that a live migration between these nodes can use, best first, and returns their
  * number. `more` holds decisions that are not applied yet, and may be NULL. */
-unsigned network_candidates(const struct state *s, const struct decisions *more, uint32_t from, uint32_t to,
-                            const struct network *way[NETWORKS_KEPT]);
+unsigned network_list_migration_candidates(const struct state *s, const struct decisions *more, uint32_t from,
+                                           uint32_t to, const struct network *way[NETWORKS_KEPT]);
 /* Chooses the network for a JOB_MIGRATE event, and adds the reason to job->why. The event's source and
  * target must already be set. */
-void network_choose(struct decide *d, struct event *job);
+void network_choose_for_migration(struct decide *d, struct event *job);
 /* Reassigns the running migrations after a network has appeared or failed (REQ-L12). */
 void networks_reassign_migrations(struct state *s);
 /* Records the network that the operation's migration uses; "" means corosync's addresses. */
-void network_record_used(struct state *s, uint64_t op, const char *network);
+void network_record_on_op(struct state *s, uint64_t op, const char *network);
 /*
  * Formats the usable networks for the agent of a JOB_MIGRATE, the chosen one first: "NAME=ADDRESS/MIB
  * ...". ADDRESS is the target's address, and MIB is the bandwidth limit in MiB/s, or 0 for none.
  */
 void network_format_candidates(const struct state *s, const struct job *j, char *out, size_t size);
 /* Returns the bandwidth limit of the job's operation in MiB/s, or 0 if it has none. */
-unsigned network_op_limit(const struct state *s, const struct job *j);
+unsigned network_op_bandwidth_limit_mib(const struct state *s, const struct job *j);
 
 #endif

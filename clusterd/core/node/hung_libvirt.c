@@ -7,7 +7,7 @@
 
 /* ---- the node's report, and the timer ---- */
 
-int apply_node_libvirt(struct apply *a)
+int apply_node_libvirt_health(struct apply *a)
 {
     const struct event *e = a->e;
     struct node *n = state_node(a->s, e->node);
@@ -26,34 +26,35 @@ int apply_node_libvirt(struct apply *a)
 }
 
 /* Includes a joining node, because a node never gets online if clusterd restarts while libvirtd hangs. */
-static bool is_hung(const struct node *n)
+static bool libvirt_is_hung(const struct node *n)
 {
     return n->libvirt.health == LIBVIRT_HUNG && (n->state == NODE_ONLINE || n->state == NODE_JOINING);
 }
 
-static bool is_overdue(const struct state *s, const struct node *n)
+static bool libvirt_hang_exceeds_timeout(const struct state *s, const struct node *n)
 {
-    return is_hung(n) && s->opt.libvirt_fence_ms != 0 && n->libvirt.waited_ms >= s->opt.libvirt_fence_ms;
+    return libvirt_is_hung(n) && s->opt.libvirt_fence_ms != 0 &&
+           n->libvirt.waited_ms >= s->opt.libvirt_fence_ms;
 }
 
 /* Identifies the timer. The key changes with each hang and with libvirt_fence_ms, which restarts the
  * timer. */
-static uint64_t timer_key(const struct state *s, const struct node *n)
+static uint64_t hang_timer_key(const struct state *s, const struct node *n)
 {
     return n->libvirt.since << 32 | s->opt.libvirt_fence_ms;
 }
 
-void libvirt_deadlines(const struct state *s, const struct node *n,
-                       void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+void libvirt_list_hang_deadlines(const struct state *s, const struct node *n,
+                                 void (*cb)(void *ctx, const struct deadline *d), void *ctx)
 {
-    if (is_hung(n) && n->libvirt.waited_ms < s->opt.libvirt_fence_ms) {
-        cb(ctx, &(struct deadline){DL_LIBVIRT, n->id, timer_key(s, n), s->opt.libvirt_fence_ms});
+    if (libvirt_is_hung(n) && n->libvirt.waited_ms < s->opt.libvirt_fence_ms) {
+        cb(ctx, &(struct deadline){DL_LIBVIRT, n->id, hang_timer_key(s, n), s->opt.libvirt_fence_ms});
     }
 }
 
-int deadline_libvirt(struct apply *a, struct node *n)
+int apply_libvirt_hang_timeout(struct apply *a, struct node *n)
 {
-    if (n == NULL || !is_hung(n) || a->e->index != timer_key(a->s, n)) {
+    if (n == NULL || !libvirt_is_hung(n) || a->e->index != hang_timer_key(a->s, n)) {
         return reject(a, RC_REFUSED,
                       "the timer is obsolete, because libvirtd's state or libvirt_fence_ms has changed");
     }
@@ -92,11 +93,11 @@ static bool fencing_helps_vms(const struct state *s, const struct node *n, char 
         if (vm_claim(vm, n->id) == NULL) {
             continue;
         }
-        if (vm_holds_last_copy(s, vm, NULL)) {
+        if (vm_holds_last_copy_of_image(s, vm, NULL)) {
             text_format(why, TEXT_SIZE, "VM '%s' has the only copy of a deleted disk image", vm->name);
             return false;
         }
-        if (vm_lost_volume(s, vm, n->id) != NULL) {
+        if (vm_find_volume_lost_on_node(s, vm, n->id) != NULL) {
             text_format(why, TEXT_SIZE, "VM '%s' has lost its volume there, so storage_loss applies",
                         vm->name);
             return false;
@@ -114,19 +115,19 @@ static bool state_allows_fence(const struct state *s, const struct node *n, node
         text_format(why, TEXT_SIZE, "high availability is paused");
         return false;
     }
-    return other_libvirtds_respond(s, n, silent, why) && node_is_dispensable(s, n, why) &&
+    return other_libvirtds_respond(s, n, silent, why) && node_can_be_safely_fenced(s, n, why) &&
            fencing_helps_vms(s, n, why);
 }
 
-bool libvirt_allows_fence(const struct state *s, const struct node *n, char why[TEXT_SIZE])
+bool libvirt_hang_allows_fencing(const struct state *s, const struct node *n, char why[TEXT_SIZE])
 {
     text_format(why, TEXT_SIZE, "libvirtd has not been hung for libvirt_fence_ms since its restart");
-    return is_overdue(s, n) && state_allows_fence(s, n, 0, why);
+    return libvirt_hang_exceeds_timeout(s, n) && state_allows_fence(s, n, 0, why);
 }
 
 /* Whether the VM needs capacity on another node before the fence. A VM on an exclusive volume is exempt,
  * because no other node can use that volume until then. */
-static bool needs_place(const struct state *s, const struct vm *vm, uint32_t node)
+static bool vm_needs_failover_capacity(const struct state *s, const struct vm *vm, uint32_t node)
 {
     (void)node;
     return vm_comes_back(vm) && vm_exclusive(s, vm) == NULL;
@@ -134,20 +135,21 @@ static bool needs_place(const struct state *s, const struct vm *vm, uint32_t nod
 
 static bool can_fence_now(struct decide *d, const struct node *n, char why[TEXT_SIZE])
 {
-    return state_allows_fence(d->s, n, d->w->blind, why) && quorum_without_node(d, n->id, why) &&
-           vms_fit_elsewhere(d, n->id, needs_place, true, why);
+    return state_allows_fence(d->s, n, d->w->blind, why) && quorum_holds_without_node(d, n->id, why) &&
+           vms_fit_elsewhere(d, n->id, vm_needs_failover_capacity, true, why);
 }
 
 /* ---- the decision ---- */
 
-void decide_libvirt(struct decide *d, const struct node *n)
+void decide_hung_libvirt_fencing(struct decide *d, const struct node *n)
 {
     char why[TEXT_SIZE];
     struct event *e;
 
-    d->nodes_wait |= is_overdue(d->s, n); /* a change to any VM may allow the fence */
+    d->nodes_wait |= libvirt_hang_exceeds_timeout(d->s, n); /* a change to any VM may allow the fence */
     /* The report may be old, so the node's heartbeat must confirm that libvirt still does not respond. */
-    if (!is_overdue(d->s, n) || (d->w->blind & NODE_BIT(n->id)) == 0 || !can_fence_now(d, n, why)) {
+    if (!libvirt_hang_exceeds_timeout(d->s, n) || (d->w->blind & NODE_BIT(n->id)) == 0 ||
+        !can_fence_now(d, n, why)) {
         return;
     }
     e = decide_emit(d, EV_OP_BEGIN,
@@ -161,7 +163,8 @@ void decide_libvirt(struct decide *d, const struct node *n)
     }
 }
 
-void libvirt_outlook(const struct state *s, const struct world *w, const struct node *n, char out[TEXT_SIZE])
+void libvirt_describe_fencing_plan(const struct state *s, const struct world *w, const struct node *n,
+                                   char out[TEXT_SIZE])
 {
     char why[TEXT_SIZE];
     struct decide d;

@@ -11,16 +11,17 @@
 #include "core/decide/decide.h"
 
 /* Applies EV_NODE_LIBVIRT, a node's report on the health of its libvirtd. */
-int apply_node_libvirt(struct apply *a);
+int apply_node_libvirt_health(struct apply *a);
 /* These list and apply DL_LIBVIRT, the timer after which a node with a hung libvirtd may be fenced. */
-void libvirt_deadlines(const struct state *s, const struct node *n,
-                       void (*cb)(void *ctx, const struct deadline *d), void *ctx);
-int deadline_libvirt(struct apply *a, struct node *n);
+void libvirt_list_hang_deadlines(const struct state *s, const struct node *n,
+                                 void (*cb)(void *ctx, const struct deadline *d), void *ctx);
+int apply_libvirt_hang_timeout(struct apply *a, struct node *n);
 /* Whether the state allows fencing the node for its libvirtd. If not, `why` gets the reason. */
-bool libvirt_allows_fence(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
+bool libvirt_hang_allows_fencing(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
 
-void decide_libvirt(struct decide *d, const struct node *n);
+void decide_hung_libvirt_fencing(struct decide *d, const struct node *n);
 /* Writes a message that says when a node with LIBVIRT_HUNG will be fenced, or why it will not be. */
-void libvirt_outlook(const struct state *s, const struct world *w, const struct node *n, char out[TEXT_SIZE]);
+void libvirt_describe_fencing_plan(const struct state *s, const struct world *w, const struct node *n,
+                                   char out[TEXT_SIZE]);
 
 #endif

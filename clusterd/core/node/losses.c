@@ -14,7 +14,7 @@
 
 #define SIMULTANEOUS_MS 5000 /* corosync may report one switch failure as several membership changes */
 
-void losses_record(struct apply *a, struct node *n)
+void losses_record_node_loss(struct apply *a, struct node *n)
 {
     if (a->s->level >= 6) {
         memmove(&n->lost_ms[1], &n->lost_ms[0], sizeof n->lost_ms - sizeof n->lost_ms[0]);
@@ -42,7 +42,7 @@ static bool half_of_nodes_lost(const struct state *s, const struct node *n, unsi
     return n->lost_ms[0] != 0 && *lost >= 2 && 2 * *lost >= *of;
 }
 
-int apply_node_awaited(struct apply *a)
+int apply_outage_grace_start(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
 
@@ -115,7 +115,7 @@ bool losses_delay_fencing(struct decide *d, const struct node *n)
 
 /* ---- repeated losses of one node ---- */
 
-unsigned losses_in_window(const struct state *s, const struct node *n)
+unsigned losses_count_recent(const struct state *s, const struct node *n)
 {
     unsigned count = 0;
 
@@ -125,18 +125,18 @@ unsigned losses_in_window(const struct state *s, const struct node *n)
     return count;
 }
 
-void losses_decide_unstable(struct decide *d, const struct node *n)
+void losses_decide_node_unstable(struct decide *d, const struct node *n)
 {
     const struct options *opt = &d->s->opt;
     struct event *e;
 
-    if (n->unsteady || opt->unsteady_losses == 0 || losses_in_window(d->s, n) < opt->unsteady_losses) {
+    if (n->unsteady || opt->unsteady_losses == 0 || losses_count_recent(d->s, n) < opt->unsteady_losses) {
         return;
     }
     e = decide_emit(d, EV_NODE_UNSTEADY,
                     "node '%s' was lost %u time%s within %s; until it has been stable for that long, VMs go "
                     "to other nodes if possible; to clear this now: clusterctl node resume %s",
-                    n->name, losses_in_window(d->s, n), losses_in_window(d->s, n) == 1 ? "" : "s",
+                    n->name, losses_count_recent(d->s, n), losses_count_recent(d->s, n) == 1 ? "" : "s",
                     duration_text(opt->unsteady_window_ms).text, n->name);
     if (e != NULL) {
         e->node = n->id;
@@ -165,8 +165,8 @@ void losses_reset(struct node *n)
 
 /* ---- timers ---- */
 
-void losses_deadlines(const struct state *s, const struct node *n,
-                      void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+void losses_list_deadlines(const struct state *s, const struct node *n,
+                           void (*cb)(void *ctx, const struct deadline *d), void *ctx)
 {
     int64_t gone = s->time_ms - n->lost_ms[0]; /* so that a new coordinator does not restart the timer */
     uint32_t ms = s->opt.unsteady_window_ms;
@@ -180,7 +180,7 @@ void losses_deadlines(const struct state *s, const struct node *n,
     }
 }
 
-int deadline_outage(struct apply *a, struct node *n)
+int apply_outage_grace_timeout(struct apply *a, struct node *n)
 {
     if (n == NULL || n->patience != PATIENCE_RUNS || n->loss != a->e->index) {
         return reject(a, RC_REFUSED,
@@ -190,7 +190,7 @@ int deadline_outage(struct apply *a, struct node *n)
     return 0;
 }
 
-int deadline_steady(struct apply *a, struct node *n)
+int apply_node_stable_timeout(struct apply *a, struct node *n)
 {
     if (n == NULL || !n->unsteady || (uint64_t)n->lost_ms[0] != a->e->index) {
         return reject(a, RC_REFUSED,

@@ -6,22 +6,22 @@
 #include "core/decide/decide.h"
 
 /* Records that the node was lost at the time of this entry. */
-void losses_record(struct apply *a, struct node *n);
+void losses_record_node_loss(struct apply *a, struct node *n);
 /* Whether to delay fencing, because the node was lost together with half of the cluster and may rejoin. */
 bool losses_delay_fencing(struct decide *d, const struct node *n);
-int apply_node_awaited(struct apply *a);
-/* losses_in_window() counts the node's losses within unsteady_window_ms. losses_decide_unstable() marks the
- * node as unstable if there were too many. */
-unsigned losses_in_window(const struct state *s, const struct node *n);
-void losses_decide_unstable(struct decide *d, const struct node *n);
+int apply_outage_grace_start(struct apply *a);
+/* losses_count_recent() counts the node's losses within unsteady_window_ms. losses_decide_node_unstable()
+ * marks the node as unstable if there were too many. */
+unsigned losses_count_recent(const struct state *s, const struct node *n);
+void losses_decide_node_unstable(struct decide *d, const struct node *n);
 int apply_node_unsteady(struct apply *a);
 /* Clears the node's loss history, so that it no longer counts as unstable. */
 void losses_reset(struct node *n);
 
 /* These list and apply the timers DL_OUTAGE (the fencing delay) and DL_STEADY (the node is stable again). */
-void losses_deadlines(const struct state *s, const struct node *n,
-                      void (*cb)(void *ctx, const struct deadline *d), void *ctx);
-int deadline_outage(struct apply *a, struct node *n);
-int deadline_steady(struct apply *a, struct node *n);
+void losses_list_deadlines(const struct state *s, const struct node *n,
+                           void (*cb)(void *ctx, const struct deadline *d), void *ctx);
+int apply_outage_grace_timeout(struct apply *a, struct node *n);
+int apply_node_stable_timeout(struct apply *a, struct node *n);
 
 #endif

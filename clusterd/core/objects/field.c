@@ -22,7 +22,7 @@ bool field_is_number(const struct field *f)
            f->arg.type != ARG_NODES;
 }
 
-uint64_t field_number(const struct field *f, const void *object)
+uint64_t field_get_number(const struct field *f, const void *object)
 {
     const void *at = (const char *)object + f->offset;
 
@@ -64,7 +64,7 @@ uint32_t choices_parse(const char *choices, const char *words)
     return words != NULL && *words == '\0' ? bits : 0;
 }
 
-void choices_text(const char *choices, uint32_t bits, char out[TEXT_SIZE])
+void choices_format(const char *choices, uint32_t bits, char out[TEXT_SIZE])
 {
     out[0] = '\0';
     for (; *choices != '\0'; bits >>= 1, choices = next_choice(choices)) {
@@ -109,8 +109,8 @@ static void set_field(const struct field *f, const char *text, void *object)
     }
 }
 
-void fields_apply(const struct object_type *type, const char *command, const struct event *e, unsigned level,
-                  void *object)
+void fields_set_from_event(const struct object_type *type, const char *command, const struct event *e,
+                           unsigned level, void *object)
 {
     EACH_FIELD(type, f)
     {

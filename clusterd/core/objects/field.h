@@ -7,7 +7,7 @@
  *   usage, help and the man page     commands/commands.c: command_arg_next()
  *   command line -> request          cli/request/query.c: query_fields()
  *   request -> event                 service/handler.c: fill_fields()
- *   event -> object                  core/objects/field.c: fields_apply()
+ *   event -> object                  core/objects/field.c: fields_set_from_event()
  *   object -> JSON and --xml         service/view_put.c: view_put_fields()
  *   config export, diff and apply    cli/config/
  *
@@ -83,7 +83,7 @@ bool field_is_argument(const struct object_type *type, const struct field *f, co
 /* True for a plain number; false for a flag, or for choices or nodes that are stored as a number. */
 bool field_is_number(const struct field *f);
 /* Returns the value of a numeric or boolean field. */
-uint64_t field_number(const struct field *f, const void *object);
+uint64_t field_get_number(const struct field *f, const void *object);
 
 /*
  * Converts a list such as "a,b" to a bit mask of `choices`, or returns 0 if a word is not among them. A
@@ -91,11 +91,11 @@ uint64_t field_number(const struct field *f, const void *object);
  */
 uint32_t choices_parse(const char *choices, const char *words);
 /* Converts a bit mask of `choices` to a comma-separated list. */
-void choices_text(const char *choices, uint32_t bits, char out[TEXT_SIZE]);
+void choices_format(const char *choices, uint32_t bits, char out[TEXT_SIZE]);
 
 /* Sets the IN_EVENT fields of a command from its event, without validation. Fields that the event lacks
  * become 0 or empty. `level` is the cluster's feature level. */
-void fields_apply(const struct object_type *type, const char *command, const struct event *e, unsigned level,
-                  void *object);
+void fields_set_from_event(const struct object_type *type, const char *command, const struct event *e,
+                           unsigned level, void *object);
 
 #endif

@@ -6,7 +6,7 @@
 
 /* ---- fields that are lists ---- */
 
-static void c_network_addresses(struct codec *c, void *object)
+static void serialize_network_addresses(struct codec *c, void *object)
 {
     struct network *n = object;
 
@@ -17,62 +17,62 @@ static void c_network_addresses(struct codec *c, void *object)
     }
 }
 
-static void c_volume_proven(struct codec *c, void *object)
+static void serialize_volume_lock_tests(struct codec *c, void *object)
 {
     struct volume *v = object;
 
     for (unsigned id = 1; id <= NODES_MAX; id++) {
-        c_u64(c, &v->proven[id]);
+        serialize_u64(c, &v->proven[id]);
     }
 }
 
-static void c_volume_losses(struct codec *c, void *object)
+static void serialize_volume_access_losses(struct codec *c, void *object)
 {
     struct volume *v = object;
 
     for (unsigned id = 1; id <= NODES_MAX; id++) {
         if ((v->lost & NODE_BIT(id)) != 0) {
-            c_u64(c, &v->lost_at[id]);
-            c_i64(c, &v->lost_ms[id]);
+            serialize_u64(c, &v->lost_at[id]);
+            serialize_i64(c, &v->lost_ms[id]);
         }
     }
 }
 
-static void c_params(struct codec *c, unsigned *params, struct kv **param)
+static void serialize_params(struct codec *c, unsigned *params, struct kv **param)
 {
-    *params = c_range(c, *params, EVENT_KV_MAX + 1);
+    *params = serialize_bounded_uint(c, *params, EVENT_KV_MAX + 1);
     if (c->r != NULL) {
-        *param = c_alloc(c, *params, sizeof **param);
+        *param = codec_alloc_array(c, *params, sizeof **param);
         if (*param == NULL) {
             *params = 0;
         }
     }
     for (unsigned i = 0; i < *params; i++) {
-        c_alloc_str(c, &(*param)[i].key, 2 * NAME_SIZE); /* a renamed node may have a longer name */
-        c_alloc_str(c, &(*param)[i].value, EVENT_VALUE_MAX);
+        serialize_heap_string(c, &(*param)[i].key, 2 * NAME_SIZE); /* a renamed node may have a longer name */
+        serialize_heap_string(c, &(*param)[i].value, EVENT_VALUE_MAX);
     }
 }
 
-static void c_fence_params(struct codec *c, void *object)
+static void serialize_fence_params(struct codec *c, void *object)
 {
     struct fence_device *f = object;
 
-    c_params(c, &f->params, &f->param);
+    serialize_params(c, &f->params, &f->param);
 }
 
-static void c_alert_params(struct codec *c, void *object)
+static void serialize_alert_params(struct codec *c, void *object)
 {
     struct alert *al = object;
 
-    c_params(c, &al->params, &al->param);
+    serialize_params(c, &al->params, &al->param);
 }
 
-static void c_node_losses(struct codec *c, void *object)
+static void serialize_node_loss_times(struct codec *c, void *object)
 {
     struct node *n = object;
 
     for (unsigned i = 0; i < LOSSES_KEPT; i++) {
-        c_i64(c, &n->lost_ms[i]);
+        serialize_i64(c, &n->lost_ms[i]);
     }
 }
 
@@ -97,7 +97,7 @@ static const struct field network_fields[] = {
              .help = "total bandwidth for migrations on this network, such as 500M (500 MiB/s), 1G or 8Gbit/s"}},
     {MEMBER(network, told)},
     {MEMBER(network, up)},
-    {.codec = c_network_addresses},
+    {.codec = serialize_network_addresses},
 };
 const struct object_type network_type = {"network add", network_fields, sizeof network_fields / sizeof network_fields[0]};
 
@@ -119,7 +119,7 @@ static const struct field volume_fields[] = {
     {MEMBER(volume, online)},
     {MEMBER(volume, busy)},
     {MEMBER(volume, wait)},
-    {.codec = c_volume_proven},
+    {.codec = serialize_volume_lock_tests},
     {MEMBER(volume, prover), .range = NODES_MAX + 1},
     {MEMBER(volume, holding)},
     {MEMBER(volume, refused)},
@@ -150,7 +150,7 @@ static const struct field volume_fields[] = {
     {MEMBER(volume, lost_long), .level = 6},
     {MEMBER(volume, written), .level = 6},
     {MEMBER(volume, dead), .level = 6},
-    {.codec = c_volume_losses, .level = 6},
+    {.codec = serialize_volume_access_losses, .level = 6},
     {MEMBER(volume, id.has_nonce), .level = 7},
     {MEMBER(volume, id.current), .level = 7},
     {MEMBER(volume, id.pending), .level = 7},
@@ -185,7 +185,7 @@ static const struct field fence_fields[] = {
      .arg = {.option = "level", .value = "L", .type = ARG_NUMBER, .key = "level",
              .help = "fencing level, 1 to 9 (default: 1); lower levels are tried first, and all devices of "
                      "a level are used together"}},
-    {.codec = c_fence_params, .use = IN_CONFIG, .name = "parameters", .element = "parameter",
+    {.codec = serialize_fence_params, .use = IN_CONFIG, .name = "parameters", .element = "parameter",
      .arg = {.word = "[KEY=VALUE…]", .type = ARG_PAIRS, .many = true, .key = "set"}},
     {MEMBER(fence_device, tested), .level = 2},
     {MEMBER(fence_device, error), .level = 2},
@@ -216,7 +216,7 @@ static const struct field alert_fields[] = {
     {.use = IN_CONFIG, .element = "kind", /* stored as classes and events */
      .arg = {.option = "kind", .value = "KIND,…", .type = ARG_TEXT, .many = true, .key = "kinds",
              .help = "the kinds of events to report (default: problem)"}},
-    {.codec = c_alert_params, .use = IN_CONFIG, .name = "parameters", .element = "parameter",
+    {.codec = serialize_alert_params, .use = IN_CONFIG, .name = "parameters", .element = "parameter",
      .arg = {.word = "[KEY=VALUE…]", .type = ARG_PAIRS, .many = true, .key = "set"}},
     {MEMBER(alert, classes)},
     {MEMBER(alert, events[0])},
@@ -304,7 +304,7 @@ static const struct field node_fields[] = {
     {MEMBER(node, unlisted), .level = 2},
     {MEMBER(node, stopped), .level = 2},
     {MEMBER(node, userspace), .level = 3},
-    {.codec = c_node_losses, .level = 6},
+    {.codec = serialize_node_loss_times, .level = 6},
     {MEMBER(node, patience), .level = 6, .range = PATIENCES},
     {MEMBER(node, unsteady), .level = 6},
     {MEMBER(node, armed_ms), .level = 6},

@@ -5,24 +5,24 @@
 
 /* ---- fields that are lists or nested structures ---- */
 
-static void c_list(struct codec *c, char text[OPTION_TEXT_SIZE], unsigned level)
+static void serialize_text_setting(struct codec *c, char text[OPTION_TEXT_SIZE], unsigned level)
 {
     if (c->level >= level) {
-        c_str(c, text, OPTION_TEXT_SIZE);
+        serialize_string(c, text, OPTION_TEXT_SIZE);
     }
 }
 
-static void c_settings(struct codec *c, void *object)
+static void serialize_vm_settings(struct codec *c, void *object)
 {
     struct vm_settings *set = &((struct vm *)object)->set;
 
-#define X(field, dflt, min, max, level, help) c_option(c, &set->field, level);
+#define X(field, dflt, min, max, level, help) serialize_u32_since_level(c, &set->field, level);
     VM_NUMBERS(X)
 #undef X
-#define X(field, dflt, choices, level, help) c_option(c, &set->field, level);
+#define X(field, dflt, choices, level, help) serialize_u32_since_level(c, &set->field, level);
     VM_WORDS(X)
 #undef X
-#define X(field, level, help) c_list(c, set->field, level);
+#define X(field, level, help) serialize_text_setting(c, set->field, level);
     VM_LISTS(X)
     VM_CHECKS(X)
 #undef X
@@ -33,116 +33,116 @@ static void c_settings(struct codec *c, void *object)
     }
 }
 
-static void c_hash(struct codec *c, struct hash *h)
+static void serialize_hash(struct codec *c, struct hash *h)
 {
-    c_u64(c, &h->lo);
-    c_u64(c, &h->hi);
+    serialize_u64(c, &h->lo);
+    serialize_u64(c, &h->hi);
 }
 
-static void c_disks(struct codec *c, unsigned *n, char (**disk)[PATH_SIZE])
+static void serialize_disk_paths(struct codec *c, unsigned *n, char (**disk)[PATH_SIZE])
 {
-    *n = c_range(c, *n, DISKS_MAX + 1);
+    *n = serialize_bounded_uint(c, *n, DISKS_MAX + 1);
     if (c->r != NULL) {
-        *disk = c_alloc(c, *n, sizeof **disk);
+        *disk = codec_alloc_array(c, *n, sizeof **disk);
     }
     for (unsigned i = 0; *disk != NULL && i < *n; i++) {
         C_STR(c, (*disk)[i]);
     }
 }
 
-static void c_networks(struct codec *c, unsigned *n, char (**network)[NAME_SIZE])
+static void serialize_network_names(struct codec *c, unsigned *n, char (**network)[NAME_SIZE])
 {
-    *n = c_range(c, *n, NETWORKS_MAX + 1);
+    *n = serialize_bounded_uint(c, *n, NETWORKS_MAX + 1);
     if (c->r != NULL) {
-        *network = c_alloc(c, *n, sizeof **network);
+        *network = codec_alloc_array(c, *n, sizeof **network);
     }
     for (unsigned i = 0; *network != NULL && i < *n; i++) {
         C_STR(c, (*network)[i]);
     }
 }
 
-static void c_definition(struct codec *c, void *object)
+static void serialize_vm_definition(struct codec *c, void *object)
 {
     struct vm *vm = object;
 
-    c_alloc_str(c, &vm->xml, EVENT_TEXT_MAX);
-    c_hash(c, &vm->xml_hash);
-    c_u64(c, &vm->memory_mib);
-    c_u32(c, &vm->cpus);
-    c_disks(c, &vm->disks, &vm->disk);
-    c_networks(c, &vm->networks, &vm->network);
+    serialize_heap_string(c, &vm->xml, EVENT_TEXT_MAX);
+    serialize_hash(c, &vm->xml_hash);
+    serialize_u64(c, &vm->memory_mib);
+    serialize_u32(c, &vm->cpus);
+    serialize_disk_paths(c, &vm->disks, &vm->disk);
+    serialize_network_names(c, &vm->networks, &vm->network);
 }
 
 /* Codes the VM's claims: the nodes where it may exist (C1). */
-static void c_claims(struct codec *c, void *object)
+static void serialize_claims(struct codec *c, void *object)
 {
     struct vm *vm = object;
 
-    vm->claims = c_range(c, vm->claims, CLAIMS_MAX + 1);
+    vm->claims = serialize_bounded_uint(c, vm->claims, CLAIMS_MAX + 1);
     for (unsigned i = 0; i < vm->claims; i++) {
-        c_node_id(c, &vm->claim[i].node);
-        c_u64(c, &vm->claim[i].index);
+        serialize_node_id(c, &vm->claim[i].node);
+        serialize_u64(c, &vm->claim[i].index);
         C_ENUM(c, vm->claim[i].obs, enum obs_state, OBS_COUNT);
-        c_node_id(c, &vm->claim[i].from);
+        serialize_node_id(c, &vm->claim[i].from);
         if (c->level >= 2) {
-            c_bool(c, &vm->claim[i].half);
-            c_bool(c, &vm->claim[i].ran);
-            c_u64(c, &vm->claim[i].arrived);
+            serialize_bool(c, &vm->claim[i].half);
+            serialize_bool(c, &vm->claim[i].ran);
+            serialize_u64(c, &vm->claim[i].arrived);
         }
         if (c->level >= 6) {
-            c_bool(c, &vm->claim[i].halted);
-            c_bool(c, &vm->claim[i].unflushed);
+            serialize_bool(c, &vm->claim[i].halted);
+            serialize_bool(c, &vm->claim[i].unflushed);
         }
         if (c->level >= 7) {
-            c_u32(c, &vm->claim[i].stale_resumes);
+            serialize_u32(c, &vm->claim[i].stale_resumes);
             C_ENUM(c, vm->claim[i].placeholders, enum placeholders, PLACEHOLDERS_COUNT);
-            c_u32(c, &vm->claim[i].mounts_failed);
+            serialize_u32(c, &vm->claim[i].mounts_failed);
         }
         if (c->level >= 8) {
-            c_u32(c, &vm->claim[i].failed_resumes);
+            serialize_u32(c, &vm->claim[i].failed_resumes);
         }
         if (c->r != NULL && vm->claim[i].node == 0) {
             c->r->bad = true;
         }
     }
-    c_u64(c, &vm->unseen);
+    serialize_u64(c, &vm->unseen);
 }
 
 /* Codes whether an optional structure exists. Returns the structure, newly allocated when decoding, or
  * NULL. */
-static void *c_optional(struct codec *c, void *structure, size_t size)
+static void *serialize_presence_flag(struct codec *c, void *structure, size_t size)
 {
     bool exists = structure != NULL;
 
-    c_bool(c, &exists);
-    return exists && c->r != NULL ? c_alloc(c, 1, size) : structure;
+    serialize_bool(c, &exists);
+    return exists && c->r != NULL ? codec_alloc_array(c, 1, size) : structure;
 }
 
-static void c_pending_definition(struct codec *c, void *object)
+static void serialize_pending_definition(struct codec *c, void *object)
 {
     struct vm *vm = object;
-    struct vm_next *d = vm->next = c_optional(c, vm->next, sizeof *d);
+    struct vm_next *d = vm->next = serialize_presence_flag(c, vm->next, sizeof *d);
 
     if (d == NULL) {
         return;
     }
-    c_alloc_str(c, &d->xml, EVENT_TEXT_MAX);
-    c_hash(c, &d->xml_hash);
-    c_u64(c, &d->memory_mib);
-    c_u32(c, &d->cpus);
-    c_disks(c, &d->disks, &d->disk);
-    c_networks(c, &d->networks, &d->network);
-    c_hash(c, &d->based_on);
+    serialize_heap_string(c, &d->xml, EVENT_TEXT_MAX);
+    serialize_hash(c, &d->xml_hash);
+    serialize_u64(c, &d->memory_mib);
+    serialize_u32(c, &d->cpus);
+    serialize_disk_paths(c, &d->disks, &d->disk);
+    serialize_network_names(c, &d->networks, &d->network);
+    serialize_hash(c, &d->based_on);
     C_STR(c, d->left);
-    c_u32(c, &d->after);
+    serialize_u32(c, &d->after);
     if (c->level >= 7) {
-        c_u64(c, &d->shared);
-        c_u64(c, &d->reserved);
+        serialize_u64(c, &d->shared);
+        serialize_u64(c, &d->reserved);
     }
 }
 
 /* Codes the per-node checksums of the VM's host-local files, omitting nodes that have none. */
-static void c_file_checksums(struct codec *c, void *object)
+static void serialize_host_file_checksums(struct codec *c, void *object)
 {
     struct vm *vm = object;
     node_set set = 0;
@@ -150,21 +150,21 @@ static void c_file_checksums(struct codec *c, void *object)
     for (uint32_t id = 1; id <= NODES_MAX && vm->files != NULL; id++) {
         set |= vm->files[id] != 0 ? NODE_BIT(id) : 0;
     }
-    c_u64(c, &set);
+    serialize_u64(c, &set);
     if (set != 0 && c->r != NULL) {
-        vm->files = c_alloc(c, NODES_MAX + 1, sizeof *vm->files);
+        vm->files = codec_alloc_array(c, NODES_MAX + 1, sizeof *vm->files);
     }
     for (node_set left = set; vm->files != NULL && left != 0; left &= left - 1) {
-        c_u64(c, &vm->files[__builtin_ctzll(left) + 1]);
+        serialize_u64(c, &vm->files[__builtin_ctzll(left) + 1]);
     }
 }
 
-static void c_missing_reasons(struct codec *c, void *object)
+static void serialize_missing_resource_reasons(struct codec *c, void *object)
 {
     struct vm *vm = object;
 
     if (vm->lacks != 0 && c->r != NULL) {
-        vm->lacks_why = c_alloc(c, NODES_MAX + 1, sizeof *vm->lacks_why);
+        vm->lacks_why = codec_alloc_array(c, NODES_MAX + 1, sizeof *vm->lacks_why);
     }
     for (node_set left = vm->lacks; left != 0; left &= left - 1) {
         char **why = vm->lacks_why != NULL ? &vm->lacks_why[__builtin_ctzll(left) + 1] : NULL;
@@ -172,55 +172,55 @@ static void c_missing_reasons(struct codec *c, void *object)
         if (c->w != NULL) {
             buf_str(c->w, why != NULL && *why != NULL ? *why : "");
         } else if (why != NULL) {
-            c_alloc_str(c, why, TEXT_SIZE);
+            serialize_heap_string(c, why, TEXT_SIZE);
         }
     }
 }
 
-static void c_copy(struct codec *c, void *object)
+static void serialize_storage_migration(struct codec *c, void *object)
 {
     struct vm *vm = object;
-    struct vm_copy *v = vm->copy = c_optional(c, vm->copy, sizeof *v);
+    struct vm_copy *v = vm->copy = serialize_presence_flag(c, vm->copy, sizeof *v);
 
     if (v == NULL) {
         return;
     }
-    v->files = c_range(c, v->files, COPIES_MAX + 1);
+    v->files = serialize_bounded_uint(c, v->files, COPIES_MAX + 1);
     if (c->r != NULL) {
-        v->file = c_alloc(c, v->files, sizeof *v->file);
+        v->file = codec_alloc_array(c, v->files, sizeof *v->file);
     }
     for (unsigned i = 0; v->file != NULL && i < v->files; i++) {
         C_STR(c, v->file[i].from);
         C_STR(c, v->file[i].to);
-        v->file[i].is = c_range(c, v->file[i].is, COPIED_ENDS);
+        v->file[i].is = serialize_bounded_uint(c, v->file[i].is, COPIED_ENDS);
     }
-    c_u64(c, &v->tag);
-    c_bool(c, &v->unsettled);
-    c_bool(c, &v->begun);
-    c_bool(c, &v->keep);
-    c_bool(c, &v->quick);
-    c_u64(c, &v->limit);
-    c_node_id(c, &v->agent_on);
-    c_u32(c, &v->tries);
-    c_bool(c, &v->wait);
+    serialize_u64(c, &v->tag);
+    serialize_bool(c, &v->unsettled);
+    serialize_bool(c, &v->begun);
+    serialize_bool(c, &v->keep);
+    serialize_bool(c, &v->quick);
+    serialize_u64(c, &v->limit);
+    serialize_node_id(c, &v->agent_on);
+    serialize_u32(c, &v->tries);
+    serialize_bool(c, &v->wait);
     C_STR(c, v->error);
 }
 
-static void c_targets(struct codec *c, void *object)
+static void serialize_target_disk_ids(struct codec *c, void *object)
 {
     struct vm *vm = object;
 
-    vm->targets = c_range(c, vm->targets, TARGETS_MAX + 1);
+    vm->targets = serialize_bounded_uint(c, vm->targets, TARGETS_MAX + 1);
     for (unsigned i = 0; i < vm->targets; i++) {
-        c_u64(c, &vm->target[i].path);
-        c_u64(c, &vm->target[i].id);
+        serialize_u64(c, &vm->target[i].path);
+        serialize_u64(c, &vm->target[i].id);
     }
 }
 
-static void c_external_move(struct codec *c, void *object)
+static void serialize_external_migration(struct codec *c, void *object)
 {
     struct vm *vm = object;
-    struct vm_away *w = vm->away = c_optional(c, vm->away, sizeof *w);
+    struct vm_away *w = vm->away = serialize_presence_flag(c, vm->away, sizeof *w);
 
     if (w == NULL) {
         return;
@@ -228,30 +228,30 @@ static void c_external_move(struct codec *c, void *object)
     C_STR(c, w->networks);
     C_STR(c, w->pool);
     C_STR(c, w->host);
-    c_u64(c, &w->tag);
-    c_u64(c, &w->limit);
-    c_bool(c, &w->keep);
-    c_bool(c, &w->check);
+    serialize_u64(c, &w->tag);
+    serialize_u64(c, &w->limit);
+    serialize_bool(c, &w->keep);
+    serialize_bool(c, &w->check);
 }
 
-static void c_replica(struct codec *c, void *object)
+static void serialize_replica(struct codec *c, void *object)
 {
     struct vm *vm = object;
 
-    vm->replica = c_optional(c, vm->replica, sizeof *vm->replica);
+    vm->replica = serialize_presence_flag(c, vm->replica, sizeof *vm->replica);
     if (vm->replica != NULL) {
         c_fields(c, &replica_type, vm->replica);
     }
 }
 
-static void c_image_record(struct codec *c, void *object)
+static void serialize_image_record(struct codec *c, void *object)
 {
     struct vm *vm = object;
     bool recorded = vm->images.record != NULL;
 
-    c_bool(c, &recorded);
+    serialize_bool(c, &recorded);
     if (recorded) {
-        c_alloc_str(c, &vm->images.record, IMAGE_RECORD_MAX);
+        serialize_heap_string(c, &vm->images.record, IMAGE_RECORD_MAX);
     }
 }
 
@@ -263,12 +263,12 @@ static void c_image_record(struct codec *c, void *object)
 static const struct field vm_fields[] = {
     {MEMBER(vm, name)},
     {MEMBER(vm, uuid)},
-    {.codec = c_definition},
-    {.codec = c_settings},
+    {.codec = serialize_vm_definition},
+    {.codec = serialize_vm_settings},
     {MEMBER(vm, wanted), .range = WANT_PAUSED + 1},
     {MEMBER(vm, owner), .range = NODES_MAX + 1},
     {MEMBER(vm, home), .range = NODES_MAX + 1},
-    {.codec = c_claims},
+    {.codec = serialize_claims},
     {MEMBER(vm, saved.tag)},
     {MEMBER(vm, saved.consumed)},
     {MEMBER(vm, saved.path)},
@@ -285,7 +285,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, nodes_lost_in_start), .level = 2},
     {MEMBER(vm, ended), .level = 2},
     {MEMBER(vm, disk_only_on), .level = 2, .range = NODES_MAX + 1},
-    {.codec = c_pending_definition, .level = 3},
+    {.codec = serialize_pending_definition, .level = 3},
     {MEMBER(vm, restart), .level = 3},
     {MEMBER(vm, stuck_live), .level = 3},
     {MEMBER(vm, found), .level = 3},
@@ -298,27 +298,27 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, lacks_what), .level = 3},
     {MEMBER(vm, tied), .level = 3},
     {MEMBER(vm, fixed), .level = 3},
-    {.codec = c_file_checksums, .level = 3},
+    {.codec = serialize_host_file_checksums, .level = 3},
     {MEMBER(vm, files_ran), .level = 3},
-    {.codec = c_copy, .level = 4},
+    {.codec = serialize_storage_migration, .level = 4},
     {MEMBER(vm, abroad), .level = 4, .range = ABROADS},
     {MEMBER(vm, abroad_uri), .level = 4},
     {MEMBER(vm, abroad_text), .level = 4},
     {MEMBER(vm, stays), .level = 4},
     {MEMBER(vm, abroad_limit), .level = 4},
-    {.codec = c_external_move, .level = 4},
+    {.codec = serialize_external_migration, .level = 4},
     {MEMBER(vm, told_down), .level = 5},
     {MEMBER(vm, guest), .level = 6, .range = GUESTS},
     {MEMBER(vm, has_agent), .level = 6},
     {MEMBER(vm, guest_at), .level = 6},
     {MEMBER(vm, guest_ms), .level = 6},
-    {.codec = c_replica, .level = 6},
+    {.codec = serialize_replica, .level = 6},
     {MEMBER(vm, pace.kib), .level = 6},
     {MEMBER(vm, pace.dirty_kib_s), .level = 6},
     {MEMBER(vm, pace.still_ms), .level = 6},
     {MEMBER(vm, processor), .level = 6},
     {MEMBER(vm, cpu_model), .level = 6},
-    {.codec = c_image_record, .level = IMAGES_LEVEL},
+    {.codec = serialize_image_record, .level = IMAGES_LEVEL},
     {MEMBER(vm, images.learned), .level = IMAGES_LEVEL},
     {MEMBER(vm, images.sealed), .level = IMAGES_LEVEL},
     {MEMBER(vm, images.launches), .level = IMAGES_LEVEL},
@@ -329,9 +329,9 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, stop.by), .level = 7},
     {MEMBER(vm, stop.time_ms), .level = 7},
     {MEMBER(vm, machine), .level = 7},
-    {.codec = c_missing_reasons, .level = 7},
+    {.codec = serialize_missing_resource_reasons, .level = 7},
     {MEMBER(vm, lacks_feature), .level = 7},
-    {.codec = c_targets, .level = 7},
+    {.codec = serialize_target_disk_ids, .level = 7},
     {MEMBER(vm, moved_ms), .level = 7},
     {MEMBER(vm, pace.start_ms), .level = 7},
     {MEMBER(vm, blocks_update), .level = 7},

@@ -12,7 +12,7 @@
 #include <string.h>
 
 /* Whether no node has been given a job to fetch the VM yet. */
-static bool is_untouched(const struct vm *vm)
+static bool import_has_not_started(const struct vm *vm)
 {
     return vm->owner == 0 && vm->claims == 0 && vm->job == 0;
 }
@@ -34,7 +34,7 @@ int vm_begin_import(struct apply *a, struct vm *vm)
 
 bool vm_abandon_import(struct apply *a, struct vm *vm)
 {
-    if (vm->abroad != ABROAD_COMES || vm->op == 0 || vm->job != 0 || is_untouched(vm)) {
+    if (vm->abroad != ABROAD_COMES || vm->op == 0 || vm->job != 0 || import_has_not_started(vm)) {
         return false;
     }
     vm->abroad = ABROAD_STAYS;
@@ -44,7 +44,7 @@ bool vm_abandon_import(struct apply *a, struct vm *vm)
 }
 
 /* Allows JOB_TAKE_OVER only for an incoming VM, which the external host may still have (H1). */
-int check_take_over(struct apply *a, const struct vm *vm)
+int check_vm_import_job(struct apply *a, const struct vm *vm)
 {
     return vm->abroad == ABROAD_COMES
                ? 0
@@ -52,7 +52,7 @@ int check_take_over(struct apply *a, const struct vm *vm)
                         vm->name);
 }
 
-void result_take_over(struct apply *a, struct vm *vm)
+void apply_vm_import_result(struct apply *a, struct vm *vm)
 {
     const char *word = event_get(a->e, "abroad");
     struct op *o = state_op(a->s, vm->op);
@@ -81,11 +81,12 @@ void result_take_over(struct apply *a, struct vm *vm)
 
 /* Refuses to cancel while the VM's location is unknown, because only this operation queries the external
  * host. */
-static int arrive_cancel(struct apply *a, struct op *o)
+static int check_import_cancellable(struct apply *a, struct op *o)
 {
     const struct vm *vm = state_vm(a->s, o->subject);
 
-    if (vm == NULL || vm->op != o->id || vm->abroad != ABROAD_COMES || vm->job != 0 || is_untouched(vm)) {
+    if (vm == NULL || vm->op != o->id || vm->abroad != ABROAD_COMES || vm->job != 0 ||
+        import_has_not_started(vm)) {
         return 0;
     }
     (void)reject(a, RC_REFUSED,
@@ -97,12 +98,12 @@ static int arrive_cancel(struct apply *a, struct op *o)
 }
 
 /* Removes the VM from the cluster if it has stayed on the external host. */
-static void arrive_ended(struct apply *a, const struct op *o)
+static void handle_import_end(struct apply *a, const struct op *o)
 {
     struct vm *vm = state_vm(a->s, o->subject);
 
     if (vm != NULL && vm->claims == 0 && vm->op == 0 &&
-        (vm->abroad == ABROAD_STAYS || (vm->abroad == ABROAD_COMES && is_untouched(vm)))) {
+        (vm->abroad == ABROAD_STAYS || (vm->abroad == ABROAD_COMES && import_has_not_started(vm)))) {
         state_remove_vm(a->s, vm);
     } else if (vm != NULL && vm->abroad == ABROAD_COMES && vm->claims == 1 &&
                vm->claim[0].obs == OBS_RUNNING) {
@@ -130,7 +131,7 @@ static bool emit_locate_job(struct decide *d, const struct vm *vm)
     return node != 0;
 }
 
-static void emit_take_over_job(struct decide *d, const struct vm *vm, const struct op *o)
+static void emit_import_job(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct place p = {.prefer = o->to,
                             .only = o->to != 0 && o->state == OPS_QUEUED ? NODE_BIT(o->to) : 0,
@@ -149,14 +150,14 @@ static void emit_take_over_job(struct decide *d, const struct vm *vm, const stru
         text_format(text, sizeof text, "migrating the VM from external host '%.200s'; %.250s", vm->abroad_uri,
                     why);
         (void)decide_emit_job(d, vm, JOB_TAKE_OVER, node, text);
-    } else if (!soon && is_untouched(vm)) {
+    } else if (!soon && import_has_not_started(vm)) {
         decide_op_failed(d, o, why);
     } else if (soon || !emit_locate_job(d, vm)) {
         decide_note(d, "%s", why);
     }
 }
 
-static void arrive_next(struct decide *d, const struct vm *vm, const struct op *o)
+static void decide_import_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->abroad == ABROAD_STAYS && vm->claims != 0) {
         struct event *e = decide_emit_job(
@@ -176,13 +177,13 @@ static void arrive_next(struct decide *d, const struct vm *vm, const struct op *
     } else if (vm->abroad == ABROAD_COMES && vm->wait) {
         decide_note(d, "%s", vm->error);
     } else if (vm->abroad == ABROAD_COMES) {
-        emit_take_over_job(d, vm, o);
+        emit_import_job(d, vm, o);
     } else if (vm->wanted == WANT_STOPPED && vm->claims == 0) {
         decide_op_end(d, o, OPS_DONE, "the VM is now in the cluster and remains stopped");
     } else {
-        decide_bring_up(d, vm, o);
+        decide_step_to_get_vm_running(d, vm, o);
     }
 }
 
 const struct op_driver op_arrive = {
-    .cancel = arrive_cancel, .ended = arrive_ended, .next_of_vm = arrive_next};
+    .cancel = check_import_cancellable, .ended = handle_import_end, .next_of_vm = decide_import_step};

@@ -4,7 +4,7 @@
 
 /* A guest may still shut down after its stop job was interrupted. The cluster then assumes that the
  * guest's user wanted it off. So only a stop that an operator requested may be interrupted. */
-static enum cancel_effect effect_on_stop(const struct op *o, const struct job *j)
+static enum cancel_effect cancel_effect_on_stop_job(const struct op *o, const struct job *j)
 {
     if ((j->flags & EVF_FORCE) != 0) {
         return CANCEL_AWAITS_STEP;
@@ -13,10 +13,10 @@ static enum cancel_effect effect_on_stop(const struct op *o, const struct job *j
                                                                                 : CANCEL_AWAITS_SHUTDOWN;
 }
 
-enum cancel_effect cancel_effect_on(const struct state *s, const struct job *j)
+enum cancel_effect cancel_effect_on_job(const struct state *s, const struct job *j)
 {
     if (j->kind == JOB_STOP) {
-        return effect_on_stop(state_op(s, j->op), j);
+        return cancel_effect_on_stop_job(state_op(s, j->op), j);
     }
     if (j->kind == JOB_RESTORE) {
         const struct vm *vm = state_vm(s, j->subject);

@@ -15,6 +15,6 @@ enum cancel_effect {
     CANCEL_AWAITS_POST_COPY /* The VM already runs on the target (C5). Only the shell can detect this case. */
 };
 
-enum cancel_effect cancel_effect_on(const struct state *s, const struct job *j);
+enum cancel_effect cancel_effect_on_job(const struct state *s, const struct job *j);
 
 #endif

@@ -8,7 +8,7 @@
 #include "core/fence/verify.h"
 #include "core/op/op.h"
 
-static int confirm_begin(struct apply *a)
+static int begin_confirm_down(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
 
@@ -24,19 +24,19 @@ static int confirm_begin(struct apply *a)
 }
 
 /* Whether the cluster is waiting for the node to join or rejoin, instead of fencing it. */
-static bool is_awaited(const struct state *s, const struct node *n)
+static bool cluster_awaits_node_join(const struct state *s, const struct node *n)
 {
     return node_may_come(s, n) || (n->state == NODE_UNCLEAN && n->patience == PATIENCE_RUNS);
 }
 
 /* Begins the cluster's own check of whether the node is already off (S3, L1). Only the reports of the
  * node's fence devices count. */
-static int confirm_decided(struct apply *a)
+static int begin_automatic_power_check(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
     struct op *o;
 
-    if (n == NULL || !is_awaited(a->s, n) || count_power_fences(a->s, n->id) == 0) {
+    if (n == NULL || !cluster_awaits_node_join(a->s, n) || count_power_fences(a->s, n->id) == 0) {
         return reject(a, RC_REFUSED,
                       "the power status of node %u is not checked: either the cluster is not waiting for the "
                       "node to join, or the node has no power fence device",
@@ -90,7 +90,7 @@ int apply_node_confirmed(struct apply *a)
     return 0;
 }
 
-static void confirm_ended(struct apply *a, const struct op *o)
+static void handle_confirm_down_end(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
@@ -116,15 +116,15 @@ static void record_device_answer(struct apply *a, struct op *o, const struct job
     if (said != CONFIRM_OFF) {
         o->phase |= said | CONFIRM_OPEN;
     }
-    if (f == NULL || fence_power_next(a->s, j->to, f->level, f->name) == NULL) {
+    if (f == NULL || fence_next_power_device(a->s, j->to, f->level, f->name) == NULL) {
         o->phase |= (o->phase & CONFIRM_OPEN) == 0 ? CONFIRM_OFF : 0;
         o->phase &= ~CONFIRM_OPEN;
     }
     o->tries++;
 }
 
-static void confirm_power_result(struct apply *a, struct op *o, const struct job *j, enum power said,
-                                 const char *why)
+static void handle_power_status_result(struct apply *a, struct op *o, const struct job *j, enum power said,
+                                       const char *why)
 {
     const struct fence_device *f = state_fence(a->s, j->subject);
     char text[TEXT_SIZE];
@@ -151,7 +151,7 @@ static void confirm_power_result(struct apply *a, struct op *o, const struct job
 
 /* Queries the fence devices in turn, then confirms the node as down. Fails if the node shows signs of life
  * (N3). */
-static void confirm_next(struct decide *d, const struct op *o)
+static void decide_confirm_down_step(struct decide *d, const struct op *o)
 {
     const struct node *n = state_node(d->s, o->node);
     const struct fence_device *f;
@@ -211,8 +211,8 @@ static void confirm_next(struct decide *d, const struct op *o)
 }
 
 const struct op_driver op_confirm = {.command = EV_CMD_NODE_CONFIRM_DOWN,
-                                     .begin = confirm_begin,
-                                     .decided = confirm_decided,
-                                     .ended = confirm_ended,
-                                     .power = confirm_power_result,
-                                     .next = confirm_next};
+                                     .begin = begin_confirm_down,
+                                     .decided = begin_automatic_power_check,
+                                     .ended = handle_confirm_down_end,
+                                     .power = handle_power_status_result,
+                                     .next = decide_confirm_down_step};

@@ -47,7 +47,7 @@ void drain_start(struct apply *a, struct node *n, const struct op *o, bool until
     }
 }
 
-static void read_settings(const struct event *e, struct op *o, int64_t start_ms)
+static void read_drain_settings(const struct event *e, struct op *o, int64_t start_ms)
 {
     const char *mode = event_get(e, "mode"), *blocked = event_get(e, "blocked");
     uint64_t by = event_get_u64(e, "by_ms", 0);
@@ -57,11 +57,11 @@ static void read_settings(const struct event *e, struct op *o, int64_t start_ms)
     text_copy(o->blocked, sizeof o->blocked, blocked ? blocked : "wait");
 }
 
-static void drain_due(struct apply *a, struct op *o, const char *missed)
+static void start_scheduled_drain(struct apply *a, struct op *o, const char *missed)
 {
     struct node *n = state_node(a->s, o->node);
 
-    if (missed != NULL || n == NULL || n->op != 0 || (rolling_pending(a->s) & NODE_BIT(n->id)) != 0) {
+    if (missed != NULL || n == NULL || n->op != 0 || (rolling_pending_nodes(a->s) & NODE_BIT(n->id)) != 0) {
         op_finish(a, o, OPS_FAILED, missed != NULL ? missed : "the node is busy with another operation");
     } else {
         drain_start(a, n, o, false);
@@ -87,15 +87,15 @@ static int schedule_drain(struct apply *a, const struct node *n)
         return a->out->rc;
     }
     o->node = n->id;
-    read_settings(a->e, o, (int64_t)at_ms);
-    if (!schedule_op(a, o)) {
+    read_drain_settings(a->e, o, (int64_t)at_ms);
+    if (!schedule_op_if_time_given(a, o)) {
         op_become(a, o, OPS_RUNNING);
-        drain_due(a, o, NULL);
+        start_scheduled_drain(a, o, NULL);
     }
     return 0;
 }
 
-static int drain_begin(struct apply *a)
+static int begin_requested_drain(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
     const char *until = event_get(a->e, "until");
@@ -106,7 +106,7 @@ static int drain_begin(struct apply *a)
         return a->out->rc;
     }
     if ((a->e->flags & EVF_SLEEP) != 0) {
-        return sleep_begin(a);
+        return sleep_begin_node_drain(a);
     }
     if (by != 0 && a->s->level < 6) {
         a->out->rc = refuse_level(&a->out->err, "--by", 6, a->s->level);
@@ -146,7 +146,7 @@ static int drain_begin(struct apply *a)
     if (o == NULL) {
         return a->out->rc;
     }
-    read_settings(a->e, o, a->e->time_ms);
+    read_drain_settings(a->e, o, a->e->time_ms);
     o->phase = until != NULL && strcmp(o->blocked, "shutdown") == 0 ? DRAIN_HOST_DOWN : DRAIN_HOST_STAYS;
     drain_start(a, n, o, until != NULL);
     return 0;
@@ -154,7 +154,7 @@ static int drain_begin(struct apply *a)
 
 /* Begins a drain that the cluster has decided on: for power saving, or after storage loss. In the latter
  * case only fencing can release the stalled VMs, so all other VMs leave first (D8). */
-static int drain_decided(struct apply *a)
+static int begin_automatic_drain(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
     char why[TEXT_SIZE];
@@ -164,7 +164,7 @@ static int drain_decided(struct apply *a)
         return a->out->rc;
     }
     if ((a->e->flags & EVF_SLEEP) != 0) {
-        return sleep_begin(a);
+        return sleep_begin_node_drain(a);
     }
     if ((a->e->flags & EVF_LOSS) == 0 || n->op != 0 || !loss_allows_evacuation(a->s, n, false, why)) {
         return reject(a, RC_REFUSED,
@@ -186,12 +186,12 @@ static int drain_decided(struct apply *a)
     return 0;
 }
 
-static void drain_ended(struct apply *a, const struct op *o)
+static void handle_drain_end(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
     if (n != NULL && (o->flags & EVF_SLEEP) != 0) {
-        sleep_drain_ended(a, n, o);
+        sleep_handle_drain_end(a, n, o);
     } else if (n != NULL && (o->flags & EVF_LOSS) != 0 &&
                n->until_boot) { /* otherwise an operator had drained the node before */
         n->mode = MODE_ACTIVE;
@@ -225,9 +225,9 @@ int deadline_drain(struct apply *a)
 }
 
 /* Whether a stopped VM can stay assigned to its host during a rolling update. */
-static bool awaits_update(const struct state *s, const struct vm *vm, const struct op *drain)
+static bool vm_may_stay_during_host_update(const struct state *s, const struct vm *vm, const struct op *drain)
 {
-    return rolling_owns_drain(s, drain) && (rolling_may_stop(s, vm) || !vm_comes_back(vm));
+    return rolling_owns_drain(s, drain) && (rolling_may_stop_vm(s, vm) || !vm_comes_back(vm));
 }
 
 int apply_node_drained(struct apply *a)
@@ -243,7 +243,7 @@ int apply_node_drained(struct apply *a)
     }
     for (unsigned i = 0; i < a->s->vms; i++) {
         if (vm_claim(a->s->vm[i], n->id) != NULL ||
-            (a->s->vm[i]->owner == n->id && !down && !awaits_update(a->s, a->s->vm[i], o))) {
+            (a->s->vm[i]->owner == n->id && !down && !vm_may_stay_during_host_update(a->s, a->s->vm[i], o))) {
             return reject(a, RC_REFUSED, "node '%s' still has VM '%s'", n->name, a->s->vm[i]->name);
         }
     }
@@ -287,8 +287,9 @@ static bool drain_has_work_left(struct decide *d, const struct node *n, const st
         if (!here && (vm->owner != n->id || drain->phase == DRAIN_HOST_LATE)) {
             continue;
         }
-        blocked = drain_blocked(d, vm, drain);
-        if (!here && blocked && (drain->phase != DRAIN_HOST_STAYS || awaits_update(d->s, vm, drain))) {
+        blocked = drain_vm_is_blocked(d, vm, drain);
+        if (!here && blocked &&
+            (drain->phase != DRAIN_HOST_STAYS || vm_may_stay_during_host_update(d->s, vm, drain))) {
             continue; /* a stopped VM can wait for its host to come back */
         }
         rest = true;
@@ -301,7 +302,7 @@ static bool drain_has_work_left(struct decide *d, const struct node *n, const st
     return rest;
 }
 
-static void drain_next_step(struct decide *d, const struct op *o)
+static void decide_drain_step(struct decide *d, const struct op *o)
 {
     const struct node *n = state_node(d->s, o->node);
     const struct vm *stuck;
@@ -310,7 +311,7 @@ static void drain_next_step(struct decide *d, const struct op *o)
     bool moving;
 
     if ((o->flags & EVF_LOSS) != 0) {
-        loss_drain_next(d, o);
+        loss_decide_next_drain_step(d, o);
         return;
     }
     if (n == NULL || n->mode != MODE_DRAINING || n->state == NODE_UNCLEAN) {
@@ -321,7 +322,7 @@ static void drain_next_step(struct decide *d, const struct op *o)
     if (drain_has_work_left(d, n, o, &moving, &stuck)) {
         if (!moving && stuck != NULL) {
             d->noting = true;
-            (void)drain_blocked(d, stuck, o);
+            (void)drain_vm_is_blocked(d, stuck, o);
             d->noting = false;
             text_format(why, sizeof why, "VM '%s' could not be moved off the node: %s", stuck->name, d->note);
             decide_op_end(d, o, OPS_FAILED, why);
@@ -339,9 +340,9 @@ static void drain_next_step(struct decide *d, const struct op *o)
 }
 
 const struct op_driver op_drain = {.command = EV_CMD_NODE_DRAIN,
-                                   .begin = drain_begin,
-                                   .decided = drain_decided,
-                                   .due = drain_due,
+                                   .begin = begin_requested_drain,
+                                   .decided = begin_automatic_drain,
+                                   .due = start_scheduled_drain,
                                    .cancel = drain_cancel,
-                                   .ended = drain_ended,
-                                   .next = drain_next_step};
+                                   .ended = handle_drain_end,
+                                   .next = decide_drain_step};

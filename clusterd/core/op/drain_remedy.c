@@ -30,8 +30,8 @@ static void append_remedy(char out[TEXT_SIZE], const char *way)
 }
 
 /* Suggests remedies for a VM whose settings forbid migration, or whose migrations have failed too often. */
-static void suggest_settings(const struct decide *d, const struct vm *vm, const struct op *drain,
-                             char out[TEXT_SIZE])
+static void suggest_setting_changes(const struct decide *d, const struct vm *vm, const struct op *drain,
+                                    char out[TEXT_SIZE])
 {
     const char *node = decide_node_name(d, drain->node);
     enum op_kind way = vm_preferred_move_kind(d, vm);
@@ -52,7 +52,7 @@ static void suggest_settings(const struct decide *d, const struct vm *vm, const 
                     "use quick migration (save and restore): clusterctl node drain %s --blocked quick", node);
         append_remedy(out, text);
     }
-    if (strcmp(drain->blocked, "shutdown") != 0 && !would_stay_off(d, vm)) {
+    if (strcmp(drain->blocked, "shutdown") != 0 && !vm_would_stay_off_if_stopped(d, vm)) {
         text_format(
             text, sizeof text,
             "shut the VM down and restart it on another node: clusterctl node drain %s --blocked shutdown",
@@ -107,7 +107,7 @@ static const struct rule *sole_blocking_rule(const struct decide *d, const struc
 
 /* Suggests remedies if no node can take the VM: removing a rule, or freeing memory on the node that lacks
  * least. */
-static void suggest_placement(const struct decide *d, const struct vm *vm, char out[TEXT_SIZE])
+static void suggest_placement_remedies(const struct decide *d, const struct vm *vm, char out[TEXT_SIZE])
 {
     const struct place p = {.avoid = NODE_BIT(vm->claim[0].node)};
     uint64_t need = place_need_mib(d->s, vm), least = UINT64_MAX;
@@ -145,7 +145,7 @@ static void suggest_placement(const struct decide *d, const struct vm *vm, char 
     }
 }
 
-void drain_remedy(const struct decide *d, const struct vm *vm, char out[TEXT_SIZE])
+void drain_suggest_remedy(const struct decide *d, const struct vm *vm, char out[TEXT_SIZE])
 {
     const struct node *n = vm->claims == 1 ? state_node(d->s, vm->claim[0].node) : NULL;
     const struct op *drain = n != NULL && n->mode == MODE_DRAINING ? latest_drain(d->s, n->id) : NULL;
@@ -154,14 +154,15 @@ void drain_remedy(const struct decide *d, const struct vm *vm, char out[TEXT_SIZ
     char why[TEXT_SIZE];
 
     out[0] = '\0';
-    if (last_copy_describe(d->s, vm, why, out) || drain == NULL || drain->phase != DRAIN_HOST_STAYS ||
-        vm->op != 0 || vm->job != 0 || !decide_ready(d, n->id) || vm_stays_unresolved(vm)) {
+    if (last_copy_describe_data_loss_risk(d->s, vm, why, out) || drain == NULL ||
+        drain->phase != DRAIN_HOST_STAYS || vm->op != 0 || vm->job != 0 || !decide_ready(d, n->id) ||
+        vm_state_stays_unresolved(vm)) {
         return;
     }
     p.avoid = NODE_BIT(n->id);
-    if (drain_kind(d, vm, drain) == OP_NONE) {
-        suggest_settings(d, vm, drain, out);
+    if (drain_choose_op_kind(d, vm, drain) == OP_NONE) {
+        suggest_setting_changes(d, vm, drain, out);
     } else if (place_of(d, vm, &p, &soon, why) == 0 && !soon) {
-        suggest_placement(d, vm, out);
+        suggest_placement_remedies(d, vm, out);
     }
 }

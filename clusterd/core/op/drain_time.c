@@ -27,35 +27,35 @@ static enum exit_method exit_method_of(enum op_kind kind)
 
 /* Estimates a quick migration. A cold save writes and then reads the memory while the VM is paused. A warm
  * save does both in parallel while the VM runs. */
-static void estimate_quick(const struct decide *d, const struct vm *vm, const struct pace *p,
-                           struct leaving_vm *v)
+static void estimate_quick_migration(const struct decide *d, const struct vm *vm, const struct pace *p,
+                                     struct leaving_vm *v)
 {
     uint32_t writes = transfer_ms(v->kib, p->save_kib_s), reads = transfer_ms(v->kib, p->restore_kib_s);
-    bool runs_on = quick_can_be_warm(d, vm);
+    bool runs_on = quick_can_save_while_running(d, vm);
 
     v->still_ms[WAY_QUICK] = QUICK_MORE_MS + (runs_on ? 0 : writes + reads);
     v->takes_ms[WAY_QUICK] = QUICK_MORE_MS + (!runs_on ? writes + reads : writes > reads ? writes : reads);
 }
 
-static void estimate_vm(const struct decide *d, const struct vm *vm, const struct pace *p,
-                        struct leaving_vm *v)
+static void estimate_vm_move_times(const struct decide *d, const struct vm *vm, const struct pace *p,
+                                   struct leaving_vm *v)
 {
     v->kib = vm->pace.kib != 0 ? vm->pace.kib : vm->memory_mib * 1024;
     v->dirty_kib_s = vm->pace.dirty_kib_s;
     v->takes_ms[WAY_LIVE] = p->begin_ms != 0 ? p->begin_ms : GUESS_BEGIN_MS;
     v->still_ms[WAY_LIVE] = vm->pace.still_ms != 0 ? vm->pace.still_ms : GUESS_DOWNTIME_MS;
-    estimate_quick(d, vm, p, v);
+    estimate_quick_migration(d, vm, p, v);
     v->takes_ms[WAY_STOP] = v->still_ms[WAY_STOP] = GUESS_STOP_MS;
 }
 
 /* Sets the VM's default method of leaving and its alternatives. A VM whose job is running has no
  * alternatives. */
-static void set_allowed_methods(const struct decide *d, const struct vm *vm, const struct op *drain,
-                                struct leaving_vm *v)
+static void set_allowed_exit_methods(const struct decide *d, const struct vm *vm, const struct op *drain,
+                                     struct leaving_vm *v)
 {
     const struct op *o = state_op(d->s, vm->op);
 
-    v->way = exit_method_of(o != NULL ? o->kind : drain_usual_kind(d, vm, drain));
+    v->way = exit_method_of(o != NULL ? o->kind : drain_op_kind_without_deadline(d, vm, drain));
     v->may = WAY_BIT(v->way);
     if (o != NULL && vm->job != 0) {
         int64_t gone = d->s->time_ms - o->job_ms;
@@ -86,7 +86,7 @@ static int compare_leave_order(const void *a, const void *b)
                                               : strcmp(x->name, y->name);
 }
 
-static unsigned list_vms(const struct state *s, uint32_t node, struct vm **out)
+static unsigned list_vms_in_leave_order(const struct state *s, uint32_t node, struct vm **out)
 {
     unsigned n, listed = 0;
     struct vm *const *on = state_on(s, node, &n);
@@ -123,19 +123,20 @@ static bool has_child_ops(const struct state *s, const struct op *drain)
 static void forecast_drain(struct decide *d, const struct op *drain, struct vm **vm, struct leaving_vm *v)
 {
     const struct pace *p = &state_measured(d->s, drain->node)->pace;
-    unsigned n = list_vms(d->s, drain->node, vm);
-    struct exit_capacity l = {.lanes = migration_limit(d->s, drain->node)};
+    unsigned n = list_vms_in_leave_order(d->s, drain->node, vm);
+    struct exit_capacity l = {.lanes = max_parallel_migrations(d->s, drain->node)};
 
     memset(v, 0, n * sizeof *v);
     pace_get_bandwidth(p, &l);
     for (unsigned i = 0; i < n; i++) {
-        estimate_vm(d, vm[i], p, &v[i]);
-        set_allowed_methods(d, vm[i], drain, &v[i]);
+        estimate_vm_move_times(d, vm[i], p, &v[i]);
+        set_allowed_exit_methods(d, vm[i], drain, &v[i]);
     }
     if (drain->by_ms == 0) {
         (void)forecast_end_times(v, n, &l);
     } else {
-        (void)forecast_meet_deadline(v, n, &l, time_to_deadline_ms(d->s, drain, has_child_ops(d->s, drain)));
+        (void)forecast_fit_methods_to_deadline(v, n, &l,
+                                               time_to_deadline_ms(d->s, drain, has_child_ops(d->s, drain)));
     }
     for (unsigned i = 0; i < n; i++) {
         vm[i]->leaves =
@@ -152,7 +153,7 @@ static bool needs_forecast(const struct state *s, const struct op *drain)
            (drain->by_ms != 0 || !has_child_ops(s, drain));
 }
 
-bool drain_switch_method(struct decide *d, const struct vm *vm, const struct op *o)
+bool drain_switch_method_for_deadline(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct op *drain = state_op(d->s, o->parent);
     enum exit_method way = vm->leaves.way;
@@ -212,7 +213,8 @@ void drain_update_forecasts(struct decide *d)
     free(v);
 }
 
-void drain_add_forecast(struct decide *d, const struct vm *vm, const struct op *drain, struct event *begins)
+void drain_add_forecast_to_event(struct decide *d, const struct vm *vm, const struct op *drain,
+                                 struct event *begins)
 {
     const struct vm_leaves *l = &vm->leaves;
     int64_t late = d->s->time_ms + l->end_ms - drain->by_ms;

@@ -14,20 +14,21 @@
 
 enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm)
 {
-    if (vm->fixed[0] != '\0' || vm_processor_binds(d->s, vm, d->open) || vm_holds_last_copy(d->s, vm, NULL)) {
+    if (vm->fixed[0] != '\0' || vm_cpu_rules_out_all_targets(d->s, vm, d->open) ||
+        vm_holds_last_copy_of_image(d->s, vm, NULL)) {
         return OP_NONE;
     }
     if (!vm->suspended && vm->set.migration != MIG_NONE && vm_stuck_live(vm) == NULL &&
-        vm_lost_volume(d->s, vm, vm->claim[0].node) != NULL) {
+        vm_find_volume_lost_on_node(d->s, vm, vm->claim[0].node) != NULL) {
         return OP_LIVE; /* the VM cannot be saved to a lost volume (D8) */
     }
     if (vm->claim[0].obs != OBS_RUNNING || vm->set.migration == MIG_QUICK) {
         return OP_QUICK;
     }
-    if (vm->set.migration == MIG_NONE || member_live_obstacle(d->s, vm) != NULL) {
+    if (vm->set.migration == MIG_NONE || member_live_migration_obstacle(d->s, vm) != NULL) {
         return OP_NONE;
     }
-    if (vm_exclusive(d->s, vm) != NULL && exclusive_drains_live(d, vm)) {
+    if (vm_exclusive(d->s, vm) != NULL && exclusive_drain_can_migrate_live(d, vm)) {
         return OP_LIVE;
     }
     /* The volume moves between save and restore (D5). */
@@ -41,14 +42,14 @@ enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm)
 }
 
 /* Returns how many attempts the VM's preferred method gets. Each attempt uses a different target node. */
-static uint32_t drain_tries(const struct decide *d, const struct vm *vm, const struct op *drain)
+static uint32_t max_drain_attempts(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     uint32_t nodes = (uint32_t)__builtin_popcountll(place_reachable(d, vm) & ~NODE_BIT(drain->node));
 
     return nodes < DRAIN_TRIES ? DRAIN_TRIES : nodes < 2 * DRAIN_TRIES ? nodes : 2 * DRAIN_TRIES;
 }
 
-enum op_kind drain_requested_kind(const struct decide *d, const struct vm *vm, const struct op *drain)
+enum op_kind drain_requested_op_kind(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     enum op_kind own = vm_preferred_move_kind(d, vm);
 
@@ -63,13 +64,13 @@ enum op_kind drain_requested_kind(const struct decide *d, const struct vm *vm, c
 static bool live_replaces_quick(const struct decide *d, const struct vm *vm)
 {
     return !vm_moves_saved(d->s, vm) && vm->claim[0].obs == OBS_RUNNING && vm_stuck_live(vm) == NULL &&
-           vm_exclusive(d->s, vm) == NULL && member_live_obstacle(d->s, vm) == NULL &&
+           vm_exclusive(d->s, vm) == NULL && member_live_migration_obstacle(d->s, vm) == NULL &&
            !live_has_no_target(d, vm->claim[0].node);
 }
 
 bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
-    enum op_kind way = drain_requested_kind(d, vm, drain);
+    enum op_kind way = drain_requested_op_kind(d, vm, drain);
 
     return way == OP_LIVE || (way == OP_QUICK && live_replaces_quick(d, vm));
 }
@@ -89,7 +90,7 @@ static bool was_restored_on_source(const struct decide *d, const struct vm *vm, 
     return false;
 }
 
-bool drain_vm_starts_nowhere(const struct decide *d, const struct vm *vm, const struct op *drain)
+bool drain_vm_fails_to_start_anywhere(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     bool nowhere = vm->claims == 0 && vm->op == 0 && vm->tries >= DRAIN_TRIES && vm_comes_back(vm);
 
@@ -99,7 +100,7 @@ bool drain_vm_starts_nowhere(const struct decide *d, const struct vm *vm, const 
     return nowhere;
 }
 
-bool would_stay_off(const struct decide *d, const struct vm *vm)
+bool vm_would_stay_off_if_stopped(const struct decide *d, const struct vm *vm)
 {
     return vm->wanted != WANT_STOPPED && (!vm_comes_back(vm) || d->s->disarm.index != 0 || vm->unseen != 0);
 }
@@ -111,26 +112,27 @@ bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const stru
     if (strcmp(drain->blocked, "shutdown") != 0) {
         return false;
     }
-    if (vm_holds_last_copy(d->s, vm, NULL)) { /* D11 */
+    if (vm_holds_last_copy_of_image(d->s, vm, NULL)) { /* D11 */
         return false;
     }
-    if (rolling_owns_drain(d->s, drain) && !rolling_may_stop(d->s, vm)) { /* N8 */
+    if (rolling_owns_drain(d->s, drain) && !rolling_may_stop_vm(d->s, vm)) { /* N8 */
         return false;
     }
-    if (vm->tries >= drain_tries(d, vm, drain) + DRAIN_TRIES) { /* limited attempts (L2) */
+    if (vm->tries >= max_drain_attempts(d, vm, drain) + DRAIN_TRIES) { /* limited attempts (L2) */
         return false;
     }
-    return drain->phase != DRAIN_HOST_STAYS || !would_stay_off(d, vm);
+    return drain->phase != DRAIN_HOST_STAYS || !vm_would_stay_off_if_stopped(d, vm);
 }
 
 /* Returns the operation by which the VM should leave, assuming that it can be saved (REQ-F5). Returns
  * OP_NONE if the VM may not move. */
-static enum op_kind drain_desired_kind(const struct decide *d, const struct vm *vm, const struct op *drain)
+static enum op_kind drain_op_kind_if_savable(const struct decide *d, const struct vm *vm,
+                                             const struct op *drain)
 {
     enum op_kind way = drain->phase == DRAIN_HOST_LATE || was_restored_on_source(d, vm, drain)
                            ? OP_NONE
-                           : drain_requested_kind(d, vm, drain);
-    uint32_t tries = drain_tries(d, vm, drain);
+                           : drain_requested_op_kind(d, vm, drain);
+    uint32_t tries = max_drain_attempts(d, vm, drain);
 
     if (way != OP_NONE && vm->tries < tries) {
         return way;
@@ -144,24 +146,25 @@ static enum op_kind drain_desired_kind(const struct decide *d, const struct vm *
     return way == OP_LIVE && strcmp(drain->blocked, "quick") == 0 ? OP_QUICK : OP_NONE;
 }
 
-enum op_kind drain_usual_kind(const struct decide *d, const struct vm *vm, const struct op *drain)
+enum op_kind drain_op_kind_without_deadline(const struct decide *d, const struct vm *vm,
+                                            const struct op *drain)
 {
-    enum op_kind kind = drain_desired_kind(d, vm, drain);
+    enum op_kind kind = drain_op_kind_if_savable(d, vm, drain);
 
-    if ((drain->flags & EVF_LOSS) != 0 && vm_lost_volume(d->s, vm, drain->node) != NULL) {
+    if ((drain->flags & EVF_LOSS) != 0 && vm_find_volume_lost_on_node(d->s, vm, drain->node) != NULL) {
         return OP_NONE; /* this VM stays; the drain evacuates the others before fencing (D8) */
     }
     if (kind != OP_QUICK || vm_moves_saved(d->s, vm)) {
         return kind;
     }
-    return live_replaces_quick(d, vm) && vm->tries < drain_tries(d, vm, drain) ? OP_LIVE
-           : drain_may_shut_down(d, vm, drain)                                 ? OP_STOP
-                                                                               : OP_NONE;
+    return live_replaces_quick(d, vm) && vm->tries < max_drain_attempts(d, vm, drain) ? OP_LIVE
+           : drain_may_shut_down(d, vm, drain)                                        ? OP_STOP
+                                                                                      : OP_NONE;
 }
 
-enum op_kind drain_kind(const struct decide *d, const struct vm *vm, const struct op *drain)
+enum op_kind drain_choose_op_kind(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
-    enum op_kind kind = drain_usual_kind(d, vm, drain);
+    enum op_kind kind = drain_op_kind_without_deadline(d, vm, drain);
 
     if (drain->by_ms == 0 || vm_claim(vm, drain->node) == NULL) {
         return kind;
@@ -188,7 +191,7 @@ node_set drain_failed_targets(const struct decide *d, const struct vm *vm, const
     return 0;
 }
 
-bool vm_stays_unresolved(const struct vm *vm)
+bool vm_state_stays_unresolved(const struct vm *vm)
 {
     bool has_leftover = vm->claims > 1 || (vm->claims == 1 && vm->claim[0].obs != OBS_RUNNING);
 
@@ -198,29 +201,29 @@ bool vm_stays_unresolved(const struct vm *vm)
     return has_leftover && vm->op == 0 && vm->wait && vm->unclear_looks == 0 && vm->tries >= DRAIN_TRIES;
 }
 
-static const char *drain_obstacle(const struct decide *d, const struct vm *vm)
+static const char *why_vm_cannot_leave_node(const struct decide *d, const struct vm *vm)
 {
     bool off = vm->claims == 1 && live_has_no_target(d, vm->claim[0].node) &&
                (vm_preferred_move_kind(d, vm) == OP_NONE ||
                 (vm->claim[0].obs == OBS_RUNNING && !vm_moves_saved(d->s, vm)));
     bool failed = vm->error[0] != '\0'; /* a cancelled migration leaves no error */
 
-    if (vm_holds_last_copy(d->s, vm, NULL)) {
+    if (vm_holds_last_copy_of_image(d->s, vm, NULL)) {
         return "a disk image was deleted or replaced, and only the running VM still has its data (D11)";
     }
     if (vm->fixed[0] != '\0') {
         return vm->fixed;
     }
-    if (vm_processor_binds(d->s, vm, d->open)) {
-        return (d->open & ~vm_claim_set(vm) & ~vm->lacks_feature & vm_machine_nodes(d->s, vm)) == 0
+    if (vm_cpu_rules_out_all_targets(d->s, vm, d->open)) {
+        return (d->open & ~vm_claim_set(vm) & ~vm->lacks_feature & vm_nodes_with_machine_type(d->s, vm)) == 0
                    ? "no other node has the machine type that the VM runs with"
                    : "no other node's CPU has all the features that the VM uses";
     }
     if (vm->set.migration == MIG_NONE && (vm->tries == 0 || !failed)) {
         return "migration=none";
     }
-    if (vm->claims != 0 && member_live_obstacle(d->s, vm) != NULL) {
-        return member_live_obstacle(d->s, vm);
+    if (vm->claims != 0 && member_live_migration_obstacle(d->s, vm) != NULL) {
+        return member_live_migration_obstacle(d->s, vm);
     }
     if (vm_stuck_live(vm) != NULL && !failed) {
         return vm_stuck_live(vm);
@@ -254,18 +257,20 @@ static bool partner_is_stopping(const struct decide *d, const struct vm *vm, con
         const struct op *o = state_op(d->s, group[i]->op);
 
         if (vm_claim(group[i], drain->node) != NULL &&
-            (o != NULL ? o->kind == OP_STOP
-                       : drain->phase != DRAIN_HOST_STAYS && drain_kind(d, group[i], drain) == OP_STOP)) {
+            (o != NULL
+                 ? o->kind == OP_STOP
+                 : drain->phase != DRAIN_HOST_STAYS && drain_choose_op_kind(d, group[i], drain) == OP_STOP)) {
             return true;
         }
     }
     return false;
 }
 
-enum op_kind drain_plan_vm(const struct decide *d, const struct vm *vm, const struct op *drain, uint32_t *to,
-                           bool *soon, char why[TEXT_SIZE])
+enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct vm *vm,
+                                           const struct op *drain, uint32_t *to, bool *soon,
+                                           char why[TEXT_SIZE])
 {
-    enum op_kind kind = drain_kind(d, vm, drain);
+    enum op_kind kind = drain_choose_op_kind(d, vm, drain);
     const struct place p = {.avoid = NODE_BIT(drain->node),
                             .tried = drain_failed_targets(d, vm, drain),
                             .need_room = true,
@@ -276,10 +281,10 @@ enum op_kind drain_plan_vm(const struct decide *d, const struct vm *vm, const st
     if (kind == OP_NONE) {
         text_format(why, TEXT_SIZE,
                     drain->phase == DRAIN_HOST_STAYS && strcmp(drain->blocked, "shutdown") == 0 &&
-                            would_stay_off(d, vm)
+                            vm_would_stay_off_if_stopped(d, vm)
                         ? "%.300s; the VM is not shut down, because it would not be restarted automatically"
                         : "%.300s",
-                    drain_obstacle(d, vm));
+                    why_vm_cannot_leave_node(d, vm));
         return OP_NONE;
     }
     if (kind == OP_STOP && drain->phase != DRAIN_HOST_STAYS) {
@@ -306,7 +311,7 @@ static bool stops_with_host(const struct decide *d, const struct vm *vm, const s
            decide_ready(d, c->node) && drain_may_shut_down(d, vm, drain);
 }
 
-bool drain_blocked(struct decide *d, const struct vm *vm, const struct op *drain)
+bool drain_vm_is_blocked(struct decide *d, const struct vm *vm, const struct op *drain)
 {
     const struct place p = {.avoid = NODE_BIT(drain->node), .tried = drain_failed_targets(d, vm, drain)};
     uint32_t to, unheard = vm_unheard(d, vm);
@@ -323,17 +328,17 @@ bool drain_blocked(struct decide *d, const struct vm *vm, const struct op *drain
         decide_note(d, "node '%s': %s", decide_node_name(d, unheard), decide_unheard_text(d, unheard, why));
         return true;
     }
-    if (drain_vm_starts_nowhere(d, vm, drain)) {
+    if (drain_vm_fails_to_start_anywhere(d, vm, drain)) {
         bool goes = place_choose(d, vm, &p, &soon, why) != 0 || soon;
 
         decide_note(d, "%s", why);
         return !goes;
     }
-    if (vm_stays_unresolved(vm) || (vm->claims == 0 && vm->tries >= DRAIN_TRIES && vm_comes_back(vm))) {
-        decide_note(d, "%s", drain_obstacle(d, vm));
+    if (vm_state_stays_unresolved(vm) || (vm->claims == 0 && vm->tries >= DRAIN_TRIES && vm_comes_back(vm))) {
+        decide_note(d, "%s", why_vm_cannot_leave_node(d, vm));
         return true;
     }
-    if ((vm->claims != 0 ? drain_plan_vm(d, vm, drain, &to, &soon, why) != OP_NONE
+    if ((vm->claims != 0 ? drain_choose_vm_op_and_target(d, vm, drain, &to, &soon, why) != OP_NONE
                          : place_of(d, vm, &p, &soon, why) != 0) ||
         soon) {
         return false;
@@ -354,9 +359,10 @@ void drain_stop_ambiguous_vm(struct decide *d, const struct vm *vm)
     }
 }
 
-/* Returns the reason why drain_kind() chose this kind of migration, for the operation's description. */
-static const char *method_reason(const struct decide *d, const struct vm *vm, const struct op *drain,
-                                 enum op_kind kind)
+/* Returns the reason why drain_choose_op_kind() chose this kind of migration, for the operation's
+ * description. */
+static const char *migration_method_reason(const struct decide *d, const struct vm *vm,
+                                           const struct op *drain, enum op_kind kind)
 {
     if (vm->claim[0].obs != OBS_RUNNING) {
         return "because the VM is paused";
@@ -374,13 +380,13 @@ static const char *method_reason(const struct decide *d, const struct vm *vm, co
                    ? "because live migration is disabled or nodes lack TLS certificates"
                    : "because live migration is disabled";
     }
-    if (kind != drain_usual_kind(d, vm, drain)) {
+    if (kind != drain_op_kind_without_deadline(d, vm, drain)) {
         return "because live migration would miss the drain deadline";
     }
-    if (kind != drain_requested_kind(d, vm, drain)) {
-        return kind == OP_QUICK      ? "because live migration failed"
-               : member_must_run(vm) ? "because the VM is in a guest cluster"
-                                     : "because the VM cannot be saved";
+    if (kind != drain_requested_op_kind(d, vm, drain)) {
+        return kind == OP_QUICK            ? "because live migration failed"
+               : member_must_not_pause(vm) ? "because the VM is in a guest cluster"
+                                           : "because the VM cannot be saved";
     }
     if (kind != vm_preferred_move_kind(d, vm)) {
         return "as requested for this drain";
@@ -398,7 +404,7 @@ static bool is_same_or_replaced_drain(const struct op *o, const struct op *drain
 }
 
 /* Whether this drain shut the VM down, and nothing has started the VM since. */
-static bool is_shut_down_by(const struct decide *d, const struct vm *vm, const struct op *drain)
+static bool was_shut_down_by_drain(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     bool shut = false;
 
@@ -422,7 +428,7 @@ static bool restart_while_disarmed(struct decide *d, const struct vm *vm, const 
     bool soon = false;
     uint32_t to;
 
-    if (d->s->disarm.index == 0 || !vm_comes_back(vm) || !is_shut_down_by(d, vm, drain)) {
+    if (d->s->disarm.index == 0 || !vm_comes_back(vm) || !was_shut_down_by_drain(d, vm, drain)) {
         return false;
     }
     to = place_choose(d, vm, &p, &soon, why);
@@ -438,7 +444,7 @@ static bool restart_while_disarmed(struct decide *d, const struct vm *vm, const 
     return true;
 }
 
-void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain)
+void drain_decide_vm_move(struct decide *d, const struct vm *vm, const struct op *drain)
 {
     char why[TEXT_SIZE], text[TEXT_SIZE];
     enum op_kind kind;
@@ -449,42 +455,44 @@ void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain)
         return;
     }
     if (vm->claims == 0) {
-        if (!vm_comes_back(vm) || d->s->disarm.index != 0 || drain_vm_starts_nowhere(d, vm, drain) ||
+        if (!vm_comes_back(vm) || d->s->disarm.index != 0 || drain_vm_fails_to_start_anywhere(d, vm, drain) ||
             place_back(d, vm, vm->owner, 0) == 0) { /* otherwise the VM may have to start on this node */
             decide_assign(d, vm, NULL, drain->node, 0, drain->id);
         }
         return;
     }
-    kind = drain_plan_vm(d, vm, drain, &to, &soon, why);
+    kind = drain_choose_vm_op_and_target(d, vm, drain, &to, &soon, why);
     if (kind == OP_NONE) {
         decide_note(
             d, soon ? "the VM must leave node '%s', but %s" : "the VM is blocking the drain of node '%s': %s",
             decide_node_name(d, drain->node), why);
         return;
     }
-    if (kind == OP_STOP && drain->phase == DRAIN_HOST_DOWN && order_stops_first(d, vm, drain) != NULL) {
+    if (kind == OP_STOP && drain->phase == DRAIN_HOST_DOWN &&
+        order_find_dependent_to_stop_first(d, vm, drain) != NULL) {
         decide_note(
             d, "the host is shutting down; this VM stops after VM '%s', which depends on it (start_after)",
-            order_stops_first(d, vm, drain)->name);
+            order_find_dependent_to_stop_first(d, vm, drain)->name);
         return;
     }
     if (kind == OP_STOP) {
         if (to != 0) {
             place_take(d, vm, to); /* reserve the capacity, so that no other VM is stopped for it (L1) */
         }
-        drain_add_forecast(
+        drain_add_forecast_to_event(
             d, vm, drain,
             decide_emit_begin(
                 d, vm, kind, drain->id, drain->node, to,
                 drain->phase != DRAIN_HOST_STAYS ? HOST_SHUTDOWN_REASON
-                : drain_usual_kind(d, vm, drain) != OP_STOP
+                : drain_op_kind_without_deadline(d, vm, drain) != OP_STOP
                     ? "shutting down the VM, because the drain of its node would otherwise miss the deadline"
                     : "shutting down the VM, because its node is being drained and the VM cannot be "
                       "migrated"));
         return;
     }
     text_format(text, sizeof text, "the node is being drained, and the VM is moved by %s %s; %s",
-                kind == OP_LIVE ? "live migration" : "quick migration", method_reason(d, vm, drain, kind),
-                why);
-    drain_add_forecast(d, vm, drain, decide_emit_begin(d, vm, kind, drain->id, drain->node, to, text));
+                kind == OP_LIVE ? "live migration" : "quick migration",
+                migration_method_reason(d, vm, drain, kind), why);
+    drain_add_forecast_to_event(d, vm, drain,
+                                decide_emit_begin(d, vm, kind, drain->id, drain->node, to, text));
 }

@@ -10,7 +10,7 @@ static uint32_t group_migration_target(const struct decide *d, const struct volu
 
         for (unsigned k = 0; k < vm->claims; k++) {
             if (vm->claim[k].placeholders != PLACEHOLDERS_NONE && vm->claim[k].node != from &&
-                volume_group_has(g, vm)) {
+                volume_group_is_used_by_vm(g, vm)) {
                 return vm->claim[k].node;
             }
         }
@@ -19,22 +19,22 @@ static uint32_t group_migration_target(const struct decide *d, const struct volu
         const struct event *e = &d->out->e[i];
 
         if (e->kind == EV_JOB && e->num == JOB_MIGRATE && (e->flags & EVF_VOLUME) != 0 &&
-            volume_group_has(g, state_vm(d->s, e->subject))) {
+            volume_group_is_used_by_vm(g, state_vm(d->s, e->subject))) {
             return e->to;
         }
     }
     return 0;
 }
 
-/* Like move_target(), but ignores migrations_per_node, because the VMs that have already arrived stay
- * paused until the last one has left. Fails the operation if the target is not `to`. */
-static uint32_t target_without_slot(struct decide *d, const struct vm *vm, const struct op *o, uint32_t to,
-                                    char why[TEXT_SIZE])
+/* Like choose_migration_target(), but ignores migrations_per_node, because the VMs that have already arrived
+ * stay paused until the last one has left. Fails the operation if the target is not `to`. */
+static uint32_t choose_target_ignoring_slot_limit(struct decide *d, const struct vm *vm, const struct op *o,
+                                                  uint32_t to, char why[TEXT_SIZE])
 {
     uint32_t from = vm->claim[0].node, leaving = d->leaving[from], arriving = d->arriving[to], chosen;
 
     d->leaving[from] = d->arriving[to] = 0;
-    chosen = move_target(d, vm, o, from, why);
+    chosen = choose_migration_target(d, vm, o, from, why);
     d->leaving[from] += leaving;
     d->arriving[to] += arriving;
     if (chosen != 0 && chosen != to) {
@@ -50,7 +50,7 @@ static bool group_cannot_leave_live(const struct decide *d, const struct volume_
                                     bool begun, char why[TEXT_SIZE])
 {
     uint32_t from = vm->claim[0].node;
-    const struct vm *stayer = volume_group_staying_vm(d->s, g, from);
+    const struct vm *stayer = volume_group_find_staying_vm(d->s, g, from);
 
     for (unsigned i = 0; i < g->volumes; i++) {
         if (g->volume[i]->held != NODE_BIT(from)) {
@@ -64,7 +64,7 @@ static bool group_cannot_leave_live(const struct decide *d, const struct volume_
                     stayer->name);
         return true;
     }
-    return exclusive_prevents_live(d->s, vm, MIG_LIVE, why);
+    return exclusive_prevents_live_migration(d->s, vm, MIG_LIVE, why);
 }
 
 /* Checks that the target can take all VMs of the group before the first one leaves. Otherwise fails the
@@ -78,7 +78,7 @@ static bool group_fits_target(struct decide *d, const struct volume_group *g, co
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
 
-        if (vm->claims == 1 && vm->claim[0].node == o->from && volume_group_has(g, vm) &&
+        if (vm->claims == 1 && vm->claim[0].node == o->from && volume_group_is_used_by_vm(g, vm) &&
             !place_fits(d, vm, to, &p, &soon, reason)) {
             text_format(why, sizeof why,
                         "VM '%s' uses the same exclusive volume, and cannot run on node '%s': %.150s",
@@ -100,12 +100,13 @@ static void prefix_method_reason(const struct volume_group *g, const char *metho
                 g->volumes > 1 ? " (and others)" : "", method, choice[0] != '\0' ? "; " : "", choice);
 }
 
-uint32_t exclusive_live_target(struct decide *d, const struct vm *vm, const struct op *o, char why[TEXT_SIZE])
+uint32_t exclusive_choose_live_target(struct decide *d, const struct vm *vm, const struct op *o,
+                                      char why[TEXT_SIZE])
 {
     struct volume_group g;
     uint32_t to;
 
-    volume_group_of(d->s, vm_exclusive(d->s, vm), &g);
+    volume_group_collect(d->s, vm_exclusive(d->s, vm), &g);
     to = group_migration_target(d, &g, vm->claim[0].node);
     if (d->s->level < EXCLUSIVE_MOVE_LEVEL) {
         decide_op_failed(d, o, "not all nodes support live migration on an exclusive volume yet");
@@ -116,9 +117,9 @@ uint32_t exclusive_live_target(struct decide *d, const struct vm *vm, const stru
         return 0;
     }
     if (to != 0) {
-        to = target_without_slot(d, vm, o, to, why);
+        to = choose_target_ignoring_slot_limit(d, vm, o, to, why);
     } else {
-        to = move_target(d, vm, o, vm->claim[0].node, why);
+        to = choose_migration_target(d, vm, o, vm->claim[0].node, why);
         to = to != 0 && group_fits_target(d, &g, o, to) ? to : 0;
     }
     if (to != 0) {
@@ -127,22 +128,22 @@ uint32_t exclusive_live_target(struct decide *d, const struct vm *vm, const stru
     return to;
 }
 
-uint32_t exclusive_quick_target(struct decide *d, const struct vm *vm, const struct op *o,
-                                char why[TEXT_SIZE])
+uint32_t exclusive_choose_quick_target(struct decide *d, const struct vm *vm, const struct op *o,
+                                       char why[TEXT_SIZE])
 {
     char reason[TEXT_SIZE], method[TEXT_SIZE] = "the VM is saved on it";
     struct volume_group g;
     uint32_t to;
 
-    volume_group_of(d->s, vm_exclusive(d->s, vm), &g);
-    to = exclusive_awaited_on(d, &g);
+    volume_group_collect(d->s, vm_exclusive(d->s, vm), &g);
+    to = exclusive_node_awaiting_group(d, &g);
     if (to != 0 && to != vm->claim[0].node) {
         text_format(why, TEXT_SIZE, "another VM is paused on node '%s' until this VM has left their volume",
                     decide_node_name(d, to));
         return to;
     }
-    to = move_target(d, vm, o, vm->claim[0].node, why);
-    if (exclusive_prevents_live(d->s, vm, MIG_AUTO, reason)) {
+    to = choose_migration_target(d, vm, o, vm->claim[0].node, why);
+    if (exclusive_prevents_live_migration(d->s, vm, MIG_AUTO, reason)) {
         text_format(method, sizeof method, "the VM is saved on it (no live migration: %.200s)", reason);
     }
     if (to != 0) {
@@ -151,7 +152,7 @@ uint32_t exclusive_quick_target(struct decide *d, const struct vm *vm, const str
     return to;
 }
 
-bool exclusive_drains_live(const struct decide *d, const struct vm *vm)
+bool exclusive_drain_can_migrate_live(const struct decide *d, const struct vm *vm)
 {
     uint32_t from = vm->claim[0].node;
     const struct op *drain = decide_node_op(d, from, OP_DRAIN);
@@ -160,14 +161,14 @@ bool exclusive_drains_live(const struct decide *d, const struct vm *vm)
     struct volume_group g;
 
     if (d->s->level < EXCLUSIVE_MOVE_LEVEL || mode == MIG_QUICK || live_has_no_target(d, from) ||
-        exclusive_prevents_live(d->s, vm, MIG_AUTO, NULL)) {
+        exclusive_prevents_live_migration(d->s, vm, MIG_AUTO, NULL)) {
         return false;
     }
-    volume_group_of(d->s, vm_exclusive(d->s, vm), &g);
+    volume_group_collect(d->s, vm_exclusive(d->s, vm), &g);
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *one = d->s->vm[i];
 
-        if (vm_claim(one, from) == NULL || !volume_group_has(&g, one)) {
+        if (vm_claim(one, from) == NULL || !volume_group_is_used_by_vm(&g, one)) {
             continue;
         }
         /* After a failure, use quick migration for all VMs, because it can be undone if it fails too. */

@@ -7,8 +7,8 @@
 #define FALLBACK_LEVEL 7 /* below this level, only a busy VM falls back */
 
 /* Returns the most specific setting or option that requests the fallback, or NULL. */
-static const char *fallback_requested_by(const struct state *s, const struct vm *vm, const struct op *parent,
-                                         bool busy)
+static const char *setting_requesting_fallback(const struct state *s, const struct vm *vm,
+                                               const struct op *parent, bool busy)
 {
     if (s->level >= FALLBACK_LEVEL && parent != NULL && strcmp(parent->blocked, "quick") == 0) {
         return "--blocked quick";
@@ -24,13 +24,14 @@ static const char *fallback_requested_by(const struct state *s, const struct vm 
 
 /* Whether the parent operation rules out a fallback. A volume drain does, because it needs the live
  * migration to move the firmware state (D4). */
-static bool parent_forbids(const struct op *parent)
+static bool parent_op_forbids_fallback(const struct op *parent)
 {
     return parent->cancel || parent->kind == OP_VOLUME_DRAIN ||
            (parent->kind == OP_DRAIN && parent->phase == DRAIN_HOST_LATE);
 }
 
-const char *fallback_cause(const struct state *s, const struct vm *vm, const struct op *o, bool busy)
+const char *fallback_enabling_setting(const struct state *s, const struct vm *vm, const struct op *o,
+                                      bool busy)
 {
     const struct op *parent = state_op(s, o->parent);
     bool only_live =
@@ -40,11 +41,11 @@ const char *fallback_cause(const struct state *s, const struct vm *vm, const str
         !vm_moves_saved(s, vm)) {
         return NULL;
     }
-    if (s->level >= FALLBACK_LEVEL &&
-        ((parent != NULL && parent_forbids(parent)) || vm_lost_volume(s, vm, o->from) != NULL)) {
+    if (s->level >= FALLBACK_LEVEL && ((parent != NULL && parent_op_forbids_fallback(parent)) ||
+                                       vm_find_volume_lost_on_node(s, vm, o->from) != NULL)) {
         return NULL;
     }
-    return fallback_requested_by(s, vm, parent, busy);
+    return setting_requesting_fallback(s, vm, parent, busy);
 }
 
 static bool result_has_value(const struct event *result, const char *key, const char *value)
@@ -56,20 +57,20 @@ static bool result_has_value(const struct event *result, const char *key, const 
 
 /* Whether the agent confirms that the migration has failed. A running source is not enough: if the agent
  * died, libvirt may still complete the migration (C5, S6). */
-static bool failed_for_certain(const struct event *result)
+static bool migration_certainly_failed(const struct event *result)
 {
     return result->obs == OBS_RUNNING &&
            (result_has_value(result, "stayed", "yes") || result_has_value(result, "begun", "no") ||
             result_has_value(result, "switched", "no"));
 }
 
-bool fallback_to_quick(struct apply *a, const struct vm *vm, const struct job *j, const char *why)
+bool fallback_try_quick_migration(struct apply *a, const struct vm *vm, const struct job *j, const char *why)
 {
     struct op *o = state_op(a->s, j->op);
     bool busy = event_get(a->e, "busy") != NULL;
-    const char *cause = o != NULL && o->id == vm->op ? fallback_cause(a->s, vm, o, busy) : NULL;
+    const char *cause = o != NULL && o->id == vm->op ? fallback_enabling_setting(a->s, vm, o, busy) : NULL;
 
-    if (cause == NULL || !(busy || failed_for_certain(a->e))) {
+    if (cause == NULL || !(busy || migration_certainly_failed(a->e))) {
         return false;
     }
     o->kind = OP_QUICK; /* the save waits until the target's claim is gone (S1) */

@@ -25,21 +25,21 @@ static int start_fence_op(struct apply *a, struct node *n)
 
 /* Rejects fencing without a verified device: the node would count as lost, and nothing could confirm that
  * it is off (N5). */
-static int reject_unverified(struct apply *a, const struct node *n)
+static int reject_unverified_fencing(struct apply *a, const struct node *n)
 {
     char why[TEXT_SIZE];
 
-    (void)reject(a, RC_REFUSED, "%s (N5)", fence_node_unverified(a->s, n->id, why));
-    if ((fence_nodes_up(a->s) & NODE_BIT(n->id)) != 0) {
+    (void)reject(a, RC_REFUSED, "%s (N5)", fence_why_node_unverified(a->s, n->id, why));
+    if ((fence_nodes_known_running(a->s) & NODE_BIT(n->id)) != 0) {
         advise(a, "fix the fence device, then test it: clusterctl fence test %s",
-               fence_first_unverified(a->s, n->id)->name);
+               fence_first_unverified_device(a->s, n->id)->name);
     } else {
         advise(a, "power off the host, then run: clusterctl node confirm-down %s", n->name);
     }
     return RC_REFUSED;
 }
 
-static int fence_op_begin(struct apply *a)
+static int begin_requested_fence(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
 
@@ -55,7 +55,7 @@ static int fence_op_begin(struct apply *a)
         return reject(a, RC_REFUSED, "node '%s' is already offline", n->name);
     }
     if (!fence_is_possible(a->s, n->id)) {
-        return reject_unverified(a, n);
+        return reject_unverified_fencing(a, n);
     }
     if (!node_has_others(a->s, n->id)) { /* the node and its VMs would stay lost forever (L2) */
         (void)reject(a, RC_REFUSED, "no other node is online to fence node '%s'", n->name);
@@ -65,11 +65,11 @@ static int fence_op_begin(struct apply *a)
     return start_fence_op(a, n);
 }
 
-static int decided_for_libvirt(struct apply *a, struct node *n)
+static int begin_fence_for_hung_libvirt(struct apply *a, struct node *n)
 {
     char why[TEXT_SIZE];
 
-    if (!libvirt_allows_fence(a->s, n, why)) {
+    if (!libvirt_hang_allows_fencing(a->s, n, why)) {
         return reject(a, RC_REFUSED, "node '%s' cannot be fenced for a hung libvirtd: %s (N6)", n->name, why);
     }
     state_touch(a->s, NULL);
@@ -78,7 +78,7 @@ static int decided_for_libvirt(struct apply *a, struct node *n)
 
 /* Begins a fence that the cluster has decided on: for a hung libvirtd (N6), or after storage loss, once
  * only the stalled VMs remain on the node (D8). */
-static int fence_op_decided(struct apply *a)
+static int begin_automatic_fence(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
     const struct op *drain = n != NULL ? state_op(a->s, n->op) : NULL;
@@ -88,7 +88,7 @@ static int fence_op_decided(struct apply *a)
         return a->out->rc;
     }
     if (a->s->level >= event_level(EV_NODE_LIBVIRT) && event_get(a->e, "cause") != NULL) {
-        return decided_for_libvirt(a, n);
+        return begin_fence_for_hung_libvirt(a, n);
     }
     if (drain == NULL || (drain->flags & a->e->flags & EVF_LOSS) == 0 ||
         !loss_allows_evacuation(a->s, n, true, why)) {
@@ -103,7 +103,7 @@ static int fence_op_decided(struct apply *a)
     return a->out->rc;
 }
 
-static void fence_op_ended(struct apply *a, const struct op *o)
+static void handle_fence_op_end(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
@@ -117,7 +117,7 @@ static void fence_op_ended(struct apply *a, const struct op *o)
 
 /* Fails the operation if fencing cannot succeed (L2). The cluster then keeps trying to fence an
  * unreachable node, and lets a reachable one rejoin. */
-static void fence_op_next(struct decide *d, const struct op *o)
+static void decide_fence_op_step(struct decide *d, const struct op *o)
 {
     const struct node *n = state_node(d->s, o->node);
     char why[TEXT_SIZE];
@@ -129,7 +129,7 @@ static void fence_op_next(struct decide *d, const struct op *o)
     if (state_fences_of(d->s, n->id) == 0) {
         decide_op_end(d, o, OPS_FAILED, "the node no longer has a fence device");
     } else if (!fence_is_possible(d->s, n->id)) {
-        decide_op_end(d, o, OPS_FAILED, fence_node_unverified(d->s, n->id, why));
+        decide_op_end(d, o, OPS_FAILED, fence_why_node_unverified(d->s, n->id, why));
     } else if (fence_is_spent(d->s, n) && !fence_runs(d->s, n->id)) {
         text_format(why, sizeof why, "fencing failed after %u attempts: %.300s", n->fence_tries, n->error);
         decide_op_end(d, o, OPS_FAILED, why);
@@ -137,7 +137,7 @@ static void fence_op_next(struct decide *d, const struct op *o)
 }
 
 const struct op_driver op_fence = {.command = EV_CMD_NODE_FENCE,
-                                   .begin = fence_op_begin,
-                                   .decided = fence_op_decided,
-                                   .ended = fence_op_ended,
-                                   .next = fence_op_next};
+                                   .begin = begin_requested_fence,
+                                   .decided = begin_automatic_fence,
+                                   .ended = handle_fence_op_end,
+                                   .next = decide_fence_op_step};

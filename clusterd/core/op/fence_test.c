@@ -18,7 +18,7 @@ static int fence_test_begin(struct apply *a)
     return 0;
 }
 
-static void fence_test_ended(struct apply *a, const struct op *o)
+static void handle_fence_test_end(struct apply *a, const struct op *o)
 {
     if (o->state != OPS_CANCELLED) {
         fence_note(a, o->subject, o->error);
@@ -46,7 +46,7 @@ static void handle_key_status(struct apply *a, struct op *o, const struct job *j
             WORDING(a->s,
                     "the node's reservation key is missing from its disks and will be registered again (D7)",
                     "D7: its disks have lost the key that it had registered; it does so again"));
-        disk_fence_keys_lost(a, f->name);
+        disk_fence_record_keys_lost(a, f->name);
     } else if (said == POWER_OFF && (f->failed & NODE_BIT(j->to)) != 0) {
         fail_fence_test(a, o, j,
                         WORDING(a->s, "the node's reservation key is not registered on the disks (D7)",
@@ -58,8 +58,8 @@ static void handle_key_status(struct apply *a, struct op *o, const struct job *j
 
 /* Handles one status report. If the device reports an online node as OFF, it controls another machine
  * (S1). */
-static void fence_test_power_result(struct apply *a, struct op *o, const struct job *j, enum power said,
-                                    const char *why)
+static void handle_fence_test_power_status(struct apply *a, struct op *o, const struct job *j,
+                                           enum power said, const char *why)
 {
     const struct node *n = state_node(a->s, j->to);
     struct fence_device *f = state_fence(a->s, o->subject);
@@ -85,7 +85,7 @@ static void fence_test_power_result(struct apply *a, struct op *o, const struct 
     }
 }
 
-static void fence_test_next(struct decide *d, const struct op *o)
+static void decide_fence_test_step(struct decide *d, const struct op *o)
 {
     const struct fence_device *f = state_fence(d->s, o->subject);
 
@@ -93,13 +93,13 @@ static void fence_test_next(struct decide *d, const struct op *o)
         decide_op_end(d, o, OPS_FAILED, "the fence device was removed");
     } else if ((f->nodes & ~o->tried) == 0) {
         decide_op_end(d, o, OPS_DONE, "the fence device reported the status of all its nodes");
-    } else if (!op_has_job(d->s, o->id) && (fence_awaits_keys(d->s, f) & d->open) == 0) {
+    } else if (!op_has_job(d->s, o->id) && (fence_nodes_awaiting_key(d->s, f) & d->open) == 0) {
         fence_ask_status(d, o, f, (uint32_t)__builtin_ctzll(f->nodes & ~o->tried) + 1);
     }
 }
 
 const struct op_driver op_fence_test = {.command = EV_CMD_FENCE_TEST,
                                         .begin = fence_test_begin,
-                                        .ended = fence_test_ended,
-                                        .power = fence_test_power_result,
-                                        .next = fence_test_next};
+                                        .ended = handle_fence_test_end,
+                                        .power = handle_fence_test_power_status,
+                                        .next = decide_fence_test_step};

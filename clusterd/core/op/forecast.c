@@ -33,7 +33,7 @@ static uint64_t phase_remaining_ms(const struct exit_capacity *l, const struct a
     return f->ms > 0 ? f->ms : (f->kib * 1000 + gain - 1) / gain;
 }
 
-static unsigned count_sending(const struct active_move *f, unsigned n)
+static unsigned count_transferring_moves(const struct active_move *f, unsigned n)
 {
     unsigned sending = 0;
 
@@ -44,9 +44,9 @@ static unsigned count_sending(const struct active_move *f, unsigned n)
 }
 
 /* Advances the simulation until some move finishes its overhead or its transfer. Returns the elapsed time. */
-static uint64_t advance_moves(const struct exit_capacity *l, struct active_move *f, unsigned n)
+static uint64_t advance_simulated_moves(const struct exit_capacity *l, struct active_move *f, unsigned n)
 {
-    unsigned sending = count_sending(f, n);
+    unsigned sending = count_transferring_moves(f, n);
     uint64_t ms = UINT64_MAX;
 
     for (unsigned i = 0; i < n; i++) {
@@ -68,7 +68,7 @@ static uint64_t advance_moves(const struct exit_capacity *l, struct active_move 
     return ms;
 }
 
-static struct active_move begin_move(const struct exit_capacity *l, struct leaving_vm *v)
+static struct active_move begin_simulated_move(const struct exit_capacity *l, struct leaving_vm *v)
 {
     struct active_move f = {v, v->takes_ms[v->way], v->way == WAY_LIVE ? v->kib : 0};
     uint64_t gone = v->gone_ms, sent;
@@ -101,10 +101,10 @@ uint32_t forecast_end_times(struct leaving_vm *v, unsigned n, const struct exit_
                 v[next].end_ms = v[next].takes_ms[WAY_STOP];
                 last = v[next].end_ms > last ? v[next].end_ms : last;
             } else if (v[next].way != WAY_STAY) {
-                f[flying++] = begin_move(l, &v[next]);
+                f[flying++] = begin_simulated_move(l, &v[next]);
             }
         }
-        now += flying > 0 ? advance_moves(l, f, flying) : 0;
+        now += flying > 0 ? advance_simulated_moves(l, f, flying) : 0;
         for (unsigned i = 0; i < flying;) {
             if (f[i].ms > 0 || f[i].kib > 0) {
                 i++;
@@ -127,8 +127,8 @@ struct method_change {
 };
 
 /* Returns how long the VM takes to leave by this method, without waiting for a migration slot. */
-static uint32_t duration_alone_ms(const struct leaving_vm *v, enum exit_method way,
-                                  const struct exit_capacity *l)
+static uint32_t unqueued_move_duration_ms(const struct leaving_vm *v, enum exit_method way,
+                                          const struct exit_capacity *l)
 {
     return way == WAY_STAY ? FORECAST_NEVER
                            : clamp_ms(v->takes_ms[way] +
@@ -137,7 +137,7 @@ static uint32_t duration_alone_ms(const struct leaving_vm *v, enum exit_method w
 
 /* Sorts changes by time saved per added downtime, best first. On a tie the later VM comes first, because
  * it has the lower priority. */
-static int change_cmp(const void *a, const void *b)
+static int compare_changes_by_benefit(const void *a, const void *b)
 {
     const struct method_change *x = a, *y = b;
     uint64_t left = x->wins_ms * y->costs_ms, right = y->wins_ms * x->costs_ms;
@@ -148,8 +148,8 @@ static int change_cmp(const void *a, const void *b)
     return x->v > y->v ? -1 : x->v < y->v;
 }
 
-static unsigned count_late(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
-                           uint32_t within_ms)
+static unsigned count_late_vms(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
+                               uint32_t within_ms)
 {
     unsigned count = 0;
 
@@ -167,19 +167,20 @@ static unsigned count_late_with_changes(struct leaving_vm *v, unsigned n, const 
     for (unsigned i = 0; i < changes; i++) {
         c[i].v->way = i < some ? c[i].way : c[i].was;
     }
-    return count_late(v, n, l, within_ms);
+    return count_late_vms(v, n, l, within_ms);
 }
 
 /* Lists the VMs that have not begun to move, may use `way`, and would leave sooner with it. Returns their
  * number. */
-static unsigned list_changes(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
-                             enum exit_method way, struct method_change *c)
+static unsigned list_faster_method_changes(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
+                                           enum exit_method way, struct method_change *c)
 {
     unsigned changes = 0;
 
     for (unsigned i = 0; i < n; i++) {
         enum exit_method was = v[i].way;
-        uint32_t now = duration_alone_ms(&v[i], was, l), then = duration_alone_ms(&v[i], way, l);
+        uint32_t now = unqueued_move_duration_ms(&v[i], was, l),
+                 then = unqueued_move_duration_ms(&v[i], way, l);
         uint32_t before = v[i].still_ms[was], after = v[i].still_ms[way];
 
         if ((v[i].may & WAY_BIT(way)) != 0 && v[i].gone_ms == 0 && then < now) {
@@ -210,17 +211,17 @@ static unsigned apply_fewest_changes(struct leaving_vm *v, unsigned n, const str
     return count_late_with_changes(v, n, l, within_ms, c, changes, high);
 }
 
-unsigned forecast_meet_deadline(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
-                                uint32_t within_ms)
+unsigned forecast_fit_methods_to_deadline(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
+                                          uint32_t within_ms)
 {
-    unsigned count = count_late(v, n, l, within_ms);
+    unsigned count = count_late_vms(v, n, l, within_ms);
     struct method_change *c = count > 0 ? malloc(n * sizeof *c) : NULL;
 
     for (enum exit_method way = WAY_QUICK; way <= WAY_STOP && count > 0 && c != NULL; way++) {
-        unsigned changes = list_changes(v, n, l, way, c);
+        unsigned changes = list_faster_method_changes(v, n, l, way, c);
 
         if (changes > 0) {
-            qsort(c, changes, sizeof *c, change_cmp);
+            qsort(c, changes, sizeof *c, compare_changes_by_benefit);
             count = apply_fewest_changes(v, n, l, within_ms, c, changes);
         }
     }

@@ -42,8 +42,8 @@ uint32_t forecast_end_times(struct leaving_vm *v, unsigned n, const struct exit_
  * the deadline. Switches as few as possible, starting with those that save the most time per millisecond of
  * added downtime. Returns the number of VMs that are still late.
  */
-unsigned forecast_meet_deadline(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
-                                uint32_t within_ms);
+unsigned forecast_fit_methods_to_deadline(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
+                                          uint32_t within_ms);
 /* Returns the number of simultaneous migrations that empties a node of such VMs soonest. Prefers fewer if
  * the difference is small. */
 uint32_t forecast_best_parallelism(const struct leaving_vm *typical, const struct exit_capacity *l);

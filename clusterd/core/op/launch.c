@@ -27,7 +27,7 @@ static bool take_start_slot(struct decide *d, const struct vm *vm, uint32_t node
     if (may) {
         d->starts[node]++;
         order_reserve_start(d, vm);
-    } else if (has_free_start_slot(d, vm, node) && order_note_wait(d, vm)) {
+    } else if (has_free_start_slot(d, vm, node) && order_note_why_start_waits(d, vm)) {
         return false; /* a VM that waits for its start order does not block the node */
     } else if (vm->nodes_lost_in_start > 0) {
         decide_note(
@@ -47,7 +47,7 @@ static bool take_start_slot(struct decide *d, const struct vm *vm, uint32_t node
     return may;
 }
 
-void decide_launch(struct decide *d, const struct vm *vm, uint32_t node, const char *why)
+void decide_launch_on_node(struct decide *d, const struct vm *vm, uint32_t node, const char *why)
 {
     enum job_kind kind = vm->saved.tag != 0 ? JOB_RESTORE : JOB_START;
     char text[TEXT_SIZE];
@@ -55,8 +55,8 @@ void decide_launch(struct decide *d, const struct vm *vm, uint32_t node, const c
     place_take(d, vm, node);
     if (take_start_slot(d, vm, node)) {
         text_copy(text, sizeof text, why);
-        order_remark_not_waiting(d->s, vm, text);
-        order_remark_priority(vm, text);
+        order_append_skipped_wait_reason(d->s, vm, text);
+        order_append_priority_reason(vm, text);
         (void)decide_emit_job(d, vm, kind, node, text);
     }
 }
@@ -74,7 +74,7 @@ static bool waits_for_image_lock(struct decide *d, const struct vm *vm)
 
 /* Whether to wait for the node that the operator named, because it is only briefly verifying a volume
  * (D9). */
-static bool named_node_waits(struct decide *d, const struct vm *vm, const struct op *o)
+static bool must_wait_for_requested_node(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct volume *v = o->to != 0 && !op_is_automatic(o) && (o->tried & NODE_BIT(o->to)) == 0
                                  ? vm_volume_being_verified(d->s, vm, o->to)
@@ -115,7 +115,7 @@ static void launch_inactive_vm(struct decide *d, const struct vm *vm, const stru
                       "high availability is paused; the VM start is retried when the pause ends (N4)");
         return;
     }
-    if (waits_for_image_lock(d, vm) || named_node_waits(d, vm, o)) {
+    if (waits_for_image_lock(d, vm) || must_wait_for_requested_node(d, vm, o)) {
         return;
     }
     if (vm->unit == 0 && o->to != 0 && !decide_may_start(d, vm, o->to)) {
@@ -124,11 +124,11 @@ static void launch_inactive_vm(struct decide *d, const struct vm *vm, const stru
     }
     node = place_of(d, vm, &p, &soon, why);
     if (node != 0) {
-        decide_launch(d, vm, node, node == o->to && op_is_automatic(o) ? o->why : why);
+        decide_launch_on_node(d, vm, node, node == o->to && op_is_automatic(o) ? o->why : why);
     } else if ((o->tries > 0 || !soon) &&
                place_back(d, vm, back, o->tried) != 0) { /* the VM is down, so do not wait for another node */
         if (decide_ready(d, back)) {
-            decide_launch(d, vm, back, NO_OTHER ", so it is started on its original node");
+            decide_launch_on_node(d, vm, back, NO_OTHER ", so it is started on its original node");
         } else {
             decide_note(d, NO_OTHER ", and its original node '%s' is not ready yet",
                         decide_node_name(d, back));
@@ -155,7 +155,7 @@ bool vm_cannot_start_now(const struct decide *d, const struct vm *vm)
     return place_of(d, vm, &p, &soon, why) == 0 && !soon && place_back(d, vm, vm->owner, 0) == 0;
 }
 
-void decide_bring_up(struct decide *d, const struct vm *vm, const struct op *o)
+void decide_step_to_get_vm_running(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct claim *c = &vm->claim[0];
 

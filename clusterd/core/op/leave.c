@@ -35,8 +35,8 @@ static bool is_undeletable_disk(const struct state *s, const char *disk)
 {
     const struct volume *v = vm_volume(s, disk);
 
-    return s->level >= TARGETS_LEVEL && v != NULL && !storage_can(v, STORAGE_FILES) &&
-           !(storage_can(v, STORAGE_CREATE) && disk_name_is_generated(disk));
+    return s->level >= TARGETS_LEVEL && v != NULL && !storage_has_capabilities(v, STORAGE_FILES) &&
+           !(storage_has_capabilities(v, STORAGE_CREATE) && disk_name_is_generated(disk));
 }
 
 /* Appends the names of the disks for which is_undeletable_disk() is true to `text`. */
@@ -94,7 +94,7 @@ static int read_leave_arguments(struct apply *a, struct vm_away *w)
     return read_network_mappings(a, w);
 }
 
-static int check_can_leave(struct apply *a, const struct vm *vm)
+static int check_vm_can_leave_cluster(struct apply *a, const struct vm *vm)
 {
     const char *stuck = vm_stuck_live(vm);
 
@@ -138,13 +138,13 @@ static int check_can_leave(struct apply *a, const struct vm *vm)
     return stuck == NULL ? 0 : reject(a, RC_REFUSED, "VM '%s': " STUCK, vm->name, WHY_STUCK(vm));
 }
 
-static int hand_over_begin(struct apply *a)
+static int begin_external_migration(struct apply *a)
 {
     struct vm *vm = require_vm(a);
     struct vm_away *w;
     struct op *o;
 
-    if (vm == NULL || check_vm_not_busy(a, vm) != 0 || check_can_leave(a, vm) != 0) {
+    if (vm == NULL || check_vm_not_busy(a, vm) != 0 || check_vm_can_leave_cluster(a, vm) != 0) {
         return a->out->rc;
     }
     w = calloc(1, sizeof *w);
@@ -197,7 +197,7 @@ int check_external_job(struct apply *a, const struct vm *vm)
                                                   : 0;
 }
 
-void external_job_begins(struct apply *a, struct vm *vm, enum job_kind kind)
+void external_record_job_start(struct apply *a, struct vm *vm, enum job_kind kind)
 {
     if (kind == JOB_HAND_OVER && !vm->away->check) { /* committed before the agent starts (H1) */
         vm->abroad = ABROAD_GOES;
@@ -209,7 +209,7 @@ void external_job_begins(struct apply *a, struct vm *vm, enum job_kind kind)
     }
 }
 
-void external_files_deleted(struct apply *a, struct vm *vm)
+void external_record_files_deleted(struct apply *a, struct vm *vm)
 {
     struct op *o = state_op(a->s, vm->op);
     const char *stays = event_get(a->e, "stays");
@@ -286,7 +286,7 @@ static bool result_confirms_hand_over(const struct event *e, const struct job *j
     return j->kind == JOB_ASK && (strcmp(there, "running") == 0 || strcmp(there, "off") == 0);
 }
 
-void external_job_result(struct apply *a, struct vm *vm, const struct job *j)
+void external_apply_job_result(struct apply *a, struct vm *vm, const struct job *j)
 {
     const char *there = event_get(a->e, "there"), *host = event_get(a->e, "host");
     struct op *o = state_op(a->s, j->op);
@@ -378,7 +378,7 @@ static uint32_t choose_delete_node(const struct decide *d, const struct vm *vm, 
     const struct volume *v;
 
     node = node != 0 || *soon ? node : choose_contact_node(d, vm);
-    v = node != 0 && d->s->level >= IDENTITY_LEVEL ? copy_unverified_volume(d->s, vm, node) : NULL;
+    v = node != 0 && d->s->level >= IDENTITY_LEVEL ? copy_find_unverified_volume(d->s, vm, node) : NULL;
     if (v == NULL) {
         return node;
     }
@@ -389,12 +389,12 @@ static uint32_t choose_delete_node(const struct decide *d, const struct vm *vm, 
     return copy_choose_node(d, vm, true);
 }
 
-static void finish_hand_over(struct decide *d, const struct vm *vm, const struct op *o)
+static void finish_external_migration(struct decide *d, const struct vm *vm, const struct op *o)
 {
     bool waste = copy_list_deletable(d->s, vm, NULL) > 0, soon = false;
     uint32_t node = waste ? choose_delete_node(d, vm, &soon) : 0;
     int state_length =
-        (int)strcspn(vm->abroad_text, ";"); /* external_files_deleted() may have appended text */
+        (int)strcspn(vm->abroad_text, ";"); /* external_record_files_deleted() may have appended text */
     char why[TEXT_SIZE];
 
     if (vm->copy != NULL && vm->copy->agent_on != 0) { /* keep the VM's record until that agent has exited */
@@ -402,7 +402,7 @@ static void finish_hand_over(struct decide *d, const struct vm *vm, const struct
                     decide_node_name(d, vm->copy->agent_on));
         return;
     }
-    if ((o->phase & DELETED) == 0 && node != 0 && copy_group_is_busy(d->s, vm, why)) {
+    if ((o->phase & DELETED) == 0 && node != 0 && copy_volume_group_is_busy(d->s, vm, why)) {
         decide_note(d, "%s", why);
         return;
     }
@@ -423,13 +423,13 @@ static void finish_hand_over(struct decide *d, const struct vm *vm, const struct
     decide_op_end(d, o, OPS_DONE, why);
 }
 
-static void hand_over_next(struct decide *d, const struct vm *vm, const struct op *o)
+static void decide_external_migration_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->abroad == ABROAD_GONE && vm->claims != 0) {
         decide_note(d, "the VM is on external host '%s', but was also found on a cluster node (H1)",
                     vm->abroad_uri);
     } else if (vm->abroad == ABROAD_GONE && (o->phase & RELEASED) != 0) {
-        finish_hand_over(d, vm, o);
+        finish_external_migration(d, vm, o);
     } else if (vm->abroad == ABROAD_GONE) {
         emit_external_job(
             d, vm, o, JOB_RELEASE,
@@ -456,7 +456,7 @@ static void hand_over_next(struct decide *d, const struct vm *vm, const struct o
 
 /* ---- finishing the operation ---- */
 
-static void hand_over_ended(struct apply *a, const struct op *o)
+static void handle_external_migration_end(struct apply *a, const struct op *o)
 {
     struct vm *vm = state_vm(a->s, o->subject);
 
@@ -470,7 +470,7 @@ static void hand_over_ended(struct apply *a, const struct op *o)
     }
 }
 
-bool decide_external_query(struct decide *d, const struct vm *vm)
+bool decide_external_host_query(struct decide *d, const struct vm *vm)
 {
     if (vm->abroad != ABROAD_GOES && vm->abroad != ABROAD_GONE) {
         return false;
@@ -490,7 +490,7 @@ bool decide_external_query(struct decide *d, const struct vm *vm)
 
 /* ---- operator overrides ---- */
 
-void external_cede_vm(struct apply *a, struct vm *vm)
+void external_cancel_op_for_removed_vm(struct apply *a, struct vm *vm)
 {
     if ((vm->abroad == ABROAD_GOES || vm->abroad == ABROAD_GONE) && vm->claims == 0 && vm->job == 0 &&
         vm->op != 0) {
@@ -539,6 +539,6 @@ int cmd_vm_reclaim(struct apply *a)
 }
 
 const struct op_driver op_leave = {.command = EV_CMD_VM_LEAVE,
-                                   .begin = hand_over_begin,
-                                   .ended = hand_over_ended,
-                                   .next_of_vm = hand_over_next};
+                                   .begin = begin_external_migration,
+                                   .ended = handle_external_migration_end,
+                                   .next_of_vm = decide_external_migration_step};

@@ -38,7 +38,7 @@ static bool migrate_after_storage_loss(struct decide *d, const struct vm *vm, co
     if (c->node != o->from || vm->suspended) {
         return false;
     }
-    if (vm_lost_volume(d->s, vm, c->node) == NULL) {
+    if (vm_find_volume_lost_on_node(d->s, vm, c->node) == NULL) {
         if ((o->flags & EVF_LOSS) != 0) {
             decide_op_end(d, o, OPS_FAILED,
                           "the migration is no longer needed, because the node has regained access to the "
@@ -57,12 +57,12 @@ static bool migrate_after_storage_loss(struct decide *d, const struct vm *vm, co
         decide_op_failed(d, o, "a paused VM cannot take its exclusive volume to another node (D13)");
         return true;
     }
-    to = move_target(d, vm, o, c->node, why);
+    to = choose_migration_target(d, vm, o, c->node, why);
     e = to != 0 ? decide_emit_job(d, vm, JOB_MIGRATE, c->node, why) : NULL;
     if (e != NULL) {
         e->to = to;
         e->flags = EVF_PAUSED | EVF_LOSS;
-        network_choose(d, e);
+        network_choose_for_migration(d, e);
     }
     return true;
 }
@@ -71,14 +71,14 @@ static bool migrate_after_storage_loss(struct decide *d, const struct vm *vm, co
 static void emit_migration_with_volume(struct decide *d, const struct vm *vm, const struct op *o)
 {
     char why[TEXT_SIZE];
-    uint32_t to = exclusive_live_target(d, vm, o, why);
+    uint32_t to = exclusive_choose_live_target(d, vm, o, why);
     struct event *e = to != 0 ? decide_emit_job(d, vm, JOB_MIGRATE, vm->claim[0].node, why) : NULL;
 
     if (e != NULL) {
         e->to = to;
         e->flags = EVF_PAUSED | EVF_VOLUME;
         drain_limit_migration_time(d, vm, o, e);
-        network_choose(d, e);
+        network_choose_for_migration(d, e);
     }
 }
 
@@ -87,10 +87,10 @@ static void emit_live_migration(struct decide *d, const struct vm *vm, const str
     const struct rule *guests = vm_guests_rule(vm);
     /* If the firmware state moves too, the VM arrives paused, so that its new definition is committed
      * before it resumes (D4). */
-    bool follows = vm->copy != NULL && copy_has_postponed(vm->copy), paused;
+    bool follows = vm->copy != NULL && copy_has_postponed_files(vm->copy), paused;
     bool direct = !follows && d->s->opt.live_arrival == ARRIVE_DIRECT;
     char why[TEXT_SIZE];
-    uint32_t from = vm->claim[0].node, to = move_target(d, vm, o, from, why);
+    uint32_t from = vm->claim[0].node, to = choose_migration_target(d, vm, o, from, why);
     struct event *e;
 
     if (to == 0) {
@@ -109,18 +109,18 @@ static void emit_live_migration(struct decide *d, const struct vm *vm, const str
     if (guests != NULL) {
         text_format(why + strlen(why), sizeof why - strlen(why),
                     "; guest cluster rule %llu: one member at a time, downtime limit %s",
-                    (unsigned long long)guests->id, duration_text(member_downtime_ms(guests)).text);
+                    (unsigned long long)guests->id, duration_text(member_max_downtime_ms(guests)).text);
     }
     e = decide_emit_job(d, vm, JOB_MIGRATE, from, why);
     if (e != NULL) {
         e->to = to;
         e->flags = (paused ? EVF_PAUSED : 0) | (follows ? EVF_FOLLOWS : 0) | (o->flags & EVF_LOSS);
         drain_limit_migration_time(d, vm, o, e);
-        network_choose(d, e);
+        network_choose_for_migration(d, e);
     }
 }
 
-static void live_next(struct decide *d, const struct vm *vm, const struct op *o)
+static void decide_live_migration_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct claim *c = &vm->claim[0];
     char why[TEXT_SIZE];
@@ -134,7 +134,8 @@ static void live_next(struct decide *d, const struct vm *vm, const struct op *o)
         decide_op_failed(
             d, o, "the VM was suspended manually, so only quick migration (save and restore) can move it");
     } else if (c->obs == OBS_PAUSED) {
-        decide_bring_up(d, vm, o); /* the only copy is paused, on the target or the source (C5) */
+        decide_step_to_get_vm_running(d, vm,
+                                      o); /* the only copy is paused, on the target or the source (C5) */
     } else if (c->node != o->from) {
         decide_op_end(d, o, OPS_DONE, "the VM is running on the target node");
     } else if (vm_stuck_live(vm) != NULL) { /* discovered after the operation began */
@@ -142,7 +143,7 @@ static void live_next(struct decide *d, const struct vm *vm, const struct op *o)
         decide_op_failed(d, o, why);
     } else if (op_is_spent(o)) {
         decide_op_failed(d, o, "");
-    } else if (drain_switch_method(d, vm, o)) {
+    } else if (drain_switch_method_for_deadline(d, vm, o)) {
         return;
     } else if (vm_exclusive(d->s, vm) != NULL) {
         emit_migration_with_volume(d, vm, o);
@@ -153,5 +154,5 @@ static void live_next(struct decide *d, const struct vm *vm, const struct op *o)
 
 const struct op_driver op_live = {.command = EV_CMD_VM_MIGRATE,
                                   .begin = migrate_begin,
-                                  .cancel = placeholders_refuse_cancel,
-                                  .next_of_vm = live_next};
+                                  .cancel = placeholders_check_op_cancel,
+                                  .next_of_vm = decide_live_migration_step};

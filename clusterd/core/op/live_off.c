@@ -17,7 +17,7 @@ int cmd_node_set(struct apply *a)
         return a->out->rc;
     }
     if (a->e->kvs == 1 && event_get(a->e, "wake") != NULL) {
-        return sleep_set_wake(a, n, event_get(a->e, "wake"));
+        return sleep_set_wake_method(a, n, event_get(a->e, "wake"));
     }
     if (a->e->kvs == 1 && event_get(a->e, "default_volume") != NULL && a->s->level >= DEFAULT_VOLUME_LEVEL) {
         return default_volume_set(a, n, event_get(a->e, "default_volume"));
@@ -31,7 +31,7 @@ int cmd_node_set(struct apply *a)
     return 0;
 }
 
-const struct node *live_disabled_node(const struct state *s, uint32_t from, uint32_t to)
+const struct node *live_find_disabled_endpoint(const struct state *s, uint32_t from, uint32_t to)
 {
     const struct node *n = state_node(s, from), *m = state_node(s, to);
 
@@ -43,7 +43,7 @@ static bool lacks_tls(const struct state *s, const struct node *n)
     return n != NULL && n->no_tls && s->opt.migration_transport == MEMORY_BY_TLS;
 }
 
-const struct node *live_node_without_tls(const struct state *s, uint32_t from, uint32_t to)
+const struct node *live_find_endpoint_without_tls(const struct state *s, uint32_t from, uint32_t to)
 {
     const struct node *n = state_node(s, from), *m = state_node(s, to);
 

@@ -24,7 +24,7 @@ struct node *member_create_node(struct apply *a, enum op_kind kind)
     return n;
 }
 
-struct op *member_op(struct apply *a, const struct node *n, enum op_kind kind)
+struct op *member_find_active_node_op(struct apply *a, const struct node *n, enum op_kind kind)
 {
     struct op *o = n != NULL ? state_op(a->s, n->op) : NULL;
 
@@ -32,7 +32,7 @@ struct op *member_op(struct apply *a, const struct node *n, enum op_kind kind)
 }
 
 /* Other nodes that are being removed do not count as possible owners either. */
-int member_check_rules(struct apply *a, const struct node *n)
+int member_check_removal_against_rules(struct apply *a, const struct node *n)
 {
     node_set leaving = NODE_BIT(n->id) | state_leaving(a->s);
 
@@ -57,7 +57,7 @@ void member_purge_node(struct apply *a, struct node *n)
 
     certificate_revoke(a->s, n);
     schedule_cancel_for_node(a, id);
-    rolling_abort(a->s, n, "was removed");
+    rolling_abort_update(a->s, n, "was removed");
     a->s->rolling.hosts &= ~NODE_BIT(id);
     node_drop_jobs(a, id, false);
     for (unsigned i = 0; i < a->s->vms; i++) {
@@ -88,7 +88,7 @@ void member_purge_node(struct apply *a, struct node *n)
     memset(n, 0, sizeof *n);
 }
 
-const struct node *member_change_committed(struct decide *d, const struct op *o, bool member)
+const struct node *member_node_if_change_committed(struct decide *d, const struct op *o, bool member)
 {
     const struct node *n = state_node(d->s, o->node);
 

@@ -21,10 +21,11 @@ static struct migrate_method make_method(enum op_kind kind, const char *reason, 
     return (struct migrate_method){kind, reason, detail};
 }
 
-struct migrate_method migrate_method(const struct state *s, const struct vm *vm, enum migration_mode mode,
-                                     uint32_t to)
+struct migrate_method migrate_choose_method(const struct state *s, const struct vm *vm,
+                                            enum migration_mode mode, uint32_t to)
 {
-    const struct node *closed = vm->claims != 0 ? live_disabled_node(s, vm->claim[0].node, to) : NULL;
+    const struct node *closed =
+        vm->claims != 0 ? live_find_disabled_endpoint(s, vm->claim[0].node, to) : NULL;
 
     if (vm->claims == 0) {
         return make_method(OP_MOVE, "the VM is stopped", "");
@@ -42,7 +43,7 @@ struct migrate_method migrate_method(const struct state *s, const struct vm *vm,
         return make_method(OP_QUICK, mode == MIG_QUICK ? "--quick was given" : "the VM has migration=quick",
                            "");
     }
-    if (exclusive_prevents_live(s, vm, mode, NULL)) {
+    if (exclusive_prevents_live_migration(s, vm, mode, NULL)) {
         return make_method(OP_QUICK, "not all VMs on its exclusive volume can be live-migrated", "");
     }
     if (closed != NULL) {
@@ -55,24 +56,24 @@ struct migrate_method migrate_method(const struct state *s, const struct vm *vm,
 enum op_kind migrate_op_kind(const struct state *s, const struct vm *vm, enum migration_mode mode,
                              uint32_t to)
 {
-    return migrate_method(s, vm, mode, to).kind;
+    return migrate_choose_method(s, vm, mode, to).kind;
 }
 
 /* Whether migration by restart is possible. It moves only a single running VM; a group or an exclusive
  * volume needs a drain with --blocked shutdown. */
-static bool may_restart(const struct apply *a, const struct vm *vm)
+static bool may_migrate_by_restart(const struct apply *a, const struct vm *vm)
 {
     return a->s->level >= op_row(OP_RESTART)->since && migrate_requested_mode(a->e) == MIG_AUTO &&
            vm->claim[0].obs == OBS_RUNNING && vm_exclusive(a->s, vm) == NULL &&
-           !together_is_needed(a->s, state_vm(a->s, a->e->subject), a->e->to);
+           !together_vm_needs_group_move(a->s, state_vm(a->s, a->e->subject), a->e->to);
 }
 
-static int migrate_kind(struct apply *a, const struct vm *vm, enum op_kind *kind)
+static int choose_and_check_migration_kind(struct apply *a, const struct vm *vm, enum op_kind *kind)
 {
     bool off = vm->claims == 0, live = migrate_requested_mode(a->e) == MIG_LIVE;
     const struct node *closed;
 
-    if (vm->fixed[0] != '\0' && !off && !may_restart(a, vm)) {
+    if (vm->fixed[0] != '\0' && !off && !may_migrate_by_restart(a, vm)) {
         (void)reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
         advise(a, "stop the VM, then start it on the target node: clusterctl vm start %s --node NODE",
                vm->name);
@@ -100,7 +101,8 @@ static int migrate_kind(struct apply *a, const struct vm *vm, enum op_kind *kind
         return RC_REFUSED;
     }
     *kind = migrate_op_kind(a->s, vm, migrate_requested_mode(a->e), a->e->to);
-    closed = live && *kind == OP_QUICK ? live_disabled_node(a->s, vm->claim[0].node, a->e->to) : NULL;
+    closed =
+        live && *kind == OP_QUICK ? live_find_disabled_endpoint(a->s, vm->claim[0].node, a->e->to) : NULL;
     if (closed != NULL) {
         (void)reject(a, RC_REFUSED,
                      "VM '%s' cannot be live-migrated, because live migration is disabled on node '%s'",
@@ -111,7 +113,7 @@ static int migrate_kind(struct apply *a, const struct vm *vm, enum op_kind *kind
                closed->name);
         return RC_REFUSED;
     }
-    closed = *kind == OP_LIVE ? live_node_without_tls(a->s, vm->claim[0].node, a->e->to) : NULL;
+    closed = *kind == OP_LIVE ? live_find_endpoint_without_tls(a->s, vm->claim[0].node, a->e->to) : NULL;
     if (closed != NULL) { /* TLS is required, so do not silently use another method */
         (void)reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated over TLS: node '%s': %.300s", vm->name,
                      closed->name, closed->certificate);
@@ -122,13 +124,14 @@ static int migrate_kind(struct apply *a, const struct vm *vm, enum op_kind *kind
     return *kind == OP_QUICK ? op_row(OP_QUICK)->driver->check(a, vm) : 0;
 }
 
-int migrate_check(struct apply *a, const struct vm *vm, enum op_kind *kind)
+int migrate_check_vm_can_move(struct apply *a, const struct vm *vm, enum op_kind *kind)
 {
     if (check_vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }
-    if ((vm->fixed[0] == '\0' && member_check_live(a, vm) != 0) ||
-        exclusive_check_command(a, vm, migrate_requested_mode(a->e)) != 0 || migrate_kind(a, vm, kind) != 0) {
+    if ((vm->fixed[0] == '\0' && member_check_live_migration(a, vm) != 0) ||
+        exclusive_check_migrate_command(a, vm, migrate_requested_mode(a->e)) != 0 ||
+        choose_and_check_migration_kind(a, vm, kind) != 0) {
         return a->out->rc;
     }
     return event_get_u64(a->e, "limit", 0) != 0 && (*kind == OP_QUICK || *kind == OP_RESTART)
@@ -162,7 +165,7 @@ int migrate_begin(struct apply *a)
     uint32_t from;
 
     if (vm != NULL && together_running_op(a->s, vm) != NULL) {
-        return together_begin(a, vm);
+        return together_begin_group_migration(a, vm);
     }
     if (vm == NULL || check_vm_not_busy(a, vm) != 0) {
         return a->out->rc;
@@ -175,10 +178,11 @@ int migrate_begin(struct apply *a)
         a->out->rc = refuse_level(&a->out->err, "limit", 6, a->s->level);
         return a->out->rc;
     }
-    if (together_is_needed(a->s, vm, a->e->to)) {
-        return together_begin(a, vm);
+    if (together_vm_needs_group_move(a->s, vm, a->e->to)) {
+        return together_begin_group_migration(a, vm);
     }
-    if (migrate_check(a, vm, &kind) != 0 || (a->e->to != 0 && check_target(a, vm, a->e->to) != 0)) {
+    if (migrate_check_vm_can_move(a, vm, &kind) != 0 ||
+        (a->e->to != 0 && check_vm_target_node(a, vm, a->e->to) != 0)) {
         return a->out->rc;
     }
     if (kind == OP_RESTART && op_row(kind)->driver->check(a, vm) != 0) {
@@ -197,7 +201,7 @@ int migrate_begin(struct apply *a)
     if (kind == OP_QUICK && vm_stuck_live(vm) != NULL) {
         record_why_not_live(a->s, vm, o);
     }
-    balance_begins(a, o);
+    balance_record_migration_start(a, o);
     vm_reset_failures(vm);
     vm->home = 0; /* a manual migration cancels the failback */
     return 0;
@@ -220,7 +224,7 @@ bool op_has_fixed_target(const struct state *s, const struct op *o)
 
 /* Whether the running VM cannot be moved, or was set to migration=none after the cluster began this
  * migration. */
-static bool may_not_move(const struct vm *vm, const struct op *o)
+static bool vm_move_is_forbidden(const struct vm *vm, const struct op *o)
 {
     bool confirmed = o->kind == OP_RESTART && !op_is_automatic(o);
 
@@ -231,9 +235,9 @@ static bool may_not_move(const struct vm *vm, const struct op *o)
 
 /* Whether this round has failed another part of the same move-together operation. The state does not show
  * that yet. */
-static bool sibling_fails(const struct decide *d, const struct op *part)
+static bool sibling_op_failed_this_round(const struct decide *d, const struct op *part)
 {
-    for (unsigned i = 0; d->out != NULL && op_is_together(d->s, part) && i < d->out->n; i++) {
+    for (unsigned i = 0; d->out != NULL && op_is_part_of_group_migration(d->s, part) && i < d->out->n; i++) {
         const struct event *e = &d->out->e[i];
         const struct op *ended = e->kind == EV_OP_END && e->num != OPS_DONE ? state_op(d->s, e->id) : NULL;
 
@@ -244,22 +248,23 @@ static bool sibling_fails(const struct decide *d, const struct op *part)
     return false;
 }
 
-uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, uint32_t from,
-                     char why[TEXT_SIZE])
+uint32_t choose_migration_target(struct decide *d, const struct vm *vm, const struct op *o, uint32_t from,
+                                 char why[TEXT_SIZE])
 {
     const struct place p = {.avoid = NODE_BIT(from), .prefer = o->to, .need_room = true};
     char reason[TEXT_SIZE];
     bool soon = false;
     uint32_t to = 0;
 
-    if (together_waits(d->s, vm, o) || (vm->claims != 0 && sibling_fails(d, o))) {
+    if (together_child_op_must_not_start(d->s, vm, o) ||
+        (vm->claims != 0 && sibling_op_failed_this_round(d, o))) {
         decide_op_end(d, o, OPS_CANCELLED,
                       vm_exclusive(d->s, vm) != NULL
                           ? "another VM that must move with this one could not be migrated"
                           : "another VM in the same 'together' rule could not be migrated");
         return 0;
     }
-    if (may_not_move(vm, o)) {
+    if (vm_move_is_forbidden(vm, o)) {
         decide_op_failed(d, o, vm->fixed[0] != '\0' ? vm->fixed : "migration=none");
         return 0;
     }
@@ -271,7 +276,7 @@ uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, 
         to = place_fits(d, vm, o->to, &p, &soon, reason) ? o->to : 0;
         /* Keep the operation's reason if it names the VM that this one follows, or explains a fallback to
          * quick migration. */
-        says = to != 0 && (op_is_together(d->s, o) ||
+        says = to != 0 && (op_is_part_of_group_migration(d->s, o) ||
                            (!op_is_automatic(o) && o->why[0] != '\0' && o->state == OPS_RUNNING));
         text_format(why, TEXT_SIZE, "%.240s%snode '%s': %.250s", says ? o->why : "", says ? "; " : "",
                     decide_node_name(d, o->to), reason);
@@ -280,7 +285,7 @@ uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, 
         decide_note(d, "%s", why);
     } else if (to == 0) {
         decide_op_failed(d, o, why);
-    } else if (!turn_lets_migrate(d, vm, o) || !take_migration_slot(d, from, to)) {
+    } else if (!turn_allows_migration(d, vm, o) || !take_migration_slot(d, from, to)) {
         to = 0;
     } else {
         place_take(d, vm, to);

@@ -30,7 +30,7 @@ void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, ui
     }
 }
 
-static void move_next(struct decide *d, const struct vm *vm, const struct op *o)
+static void decide_stopped_vm_move_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->claims != 0) {
         decide_op_failed(d, o, "the VM is no longer stopped");
@@ -39,4 +39,4 @@ static void move_next(struct decide *d, const struct vm *vm, const struct op *o)
     }
 }
 
-const struct op_driver op_move = {.next_of_vm = move_next};
+const struct op_driver op_move = {.next_of_vm = decide_stopped_vm_move_step};

@@ -7,7 +7,7 @@
  * that lacks the new node. corosync cannot form a stable membership if some nodes do not know each other,
  * so the cluster would lose quorum.
  */
-static int check_all_present(struct apply *a)
+static int check_all_members_present(struct apply *a)
 {
     const struct node *n = state_absent(a->s);
 
@@ -57,7 +57,7 @@ static int node_add_begin(struct apply *a)
         advise(a, "choose another ID with --id, or try again in a moment");
         return RC_BUSY;
     }
-    if (check_all_present(a) != 0) {
+    if (check_all_members_present(a) != 0) {
         return a->out->rc;
     }
     n = member_create_node(a, OP_NODE_ADD);
@@ -75,7 +75,7 @@ static int node_add_begin(struct apply *a)
 
 int apply_node_added(struct apply *a)
 {
-    struct op *o = member_op(a, state_node(a->s, a->e->node), OP_NODE_ADD);
+    struct op *o = member_find_active_node_op(a, state_node(a->s, a->e->node), OP_NODE_ADD);
 
     if (o == NULL) {
         return reject(a, RC_REFUSED, "node %u is not being added", a->e->node);
@@ -93,7 +93,7 @@ static int node_add_cancel(struct apply *a, struct op *o)
         return reject(a, RC_REFUSED, "operation %llu is almost complete and can no longer be cancelled",
                       (unsigned long long)o->id);
     }
-    if (member_check_rules(a, n) != 0) {
+    if (member_check_removal_against_rules(a, n) != 0) {
         return a->out->rc;
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -104,9 +104,9 @@ static int node_add_cancel(struct apply *a, struct op *o)
     return 0;
 }
 
-static void node_add_next(struct decide *d, const struct op *o)
+static void decide_node_add_step(struct decide *d, const struct op *o)
 {
-    const struct node *n = member_change_committed(d, o, true);
+    const struct node *n = member_node_if_change_committed(d, o, true);
     struct event *e =
         n == NULL ? NULL
                   : decide_emit(d, EV_NODE_ADDED,
@@ -118,5 +118,7 @@ static void node_add_next(struct decide *d, const struct op *o)
     }
 }
 
-const struct op_driver op_node_add = {
-    .command = EV_CMD_NODE_ADD, .begin = node_add_begin, .cancel = node_add_cancel, .next = node_add_next};
+const struct op_driver op_node_add = {.command = EV_CMD_NODE_ADD,
+                                      .begin = node_add_begin,
+                                      .cancel = node_add_cancel,
+                                      .next = decide_node_add_step};

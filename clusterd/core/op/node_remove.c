@@ -88,7 +88,7 @@ static int node_remove_begin(struct apply *a)
                n->name, n->name);
         return RC_REFUSED;
     }
-    if (check_node_is_empty(a, n) != 0 || member_check_rules(a, n) != 0) {
+    if (check_node_is_empty(a, n) != 0 || member_check_removal_against_rules(a, n) != 0) {
         return a->out->rc;
     }
     o = op_begin_node(a, n, OP_NODE_REMOVE);
@@ -103,12 +103,12 @@ static int node_remove_begin(struct apply *a)
 int apply_node_removed(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
-    struct op *o = member_op(a, n, OP_NODE_REMOVE);
+    struct op *o = member_find_active_node_op(a, n, OP_NODE_REMOVE);
 
     if (o == NULL) {
         return reject(a, RC_REFUSED, "node %u is not being removed", a->e->node);
     }
-    if (check_node_is_empty(a, n) != 0 || member_check_rules(a, n) != 0) {
+    if (check_node_is_empty(a, n) != 0 || member_check_removal_against_rules(a, n) != 0) {
         return a->out->rc;
     }
     op_finish(a, o, OPS_DONE, NULL);
@@ -118,16 +118,16 @@ int apply_node_removed(struct apply *a)
     return 0;
 }
 
-static int node_remove_cancel(struct apply *a, struct op *o)
+static int refuse_node_remove_cancel(struct apply *a, struct op *o)
 {
     return reject(a, RC_REFUSED,
                   "operation %llu is removing a node and cannot be cancelled; it finishes automatically",
                   (unsigned long long)o->id);
 }
 
-static void node_remove_next(struct decide *d, const struct op *o)
+static void decide_node_remove_step(struct decide *d, const struct op *o)
 {
-    const struct node *n = member_change_committed(d, o, false);
+    const struct node *n = member_node_if_change_committed(d, o, false);
     struct event *e =
         n == NULL ? NULL
                   : decide_emit(d, EV_NODE_REMOVED, "node '%s' is no longer a cluster member (A9)", n->name);
@@ -139,5 +139,5 @@ static void node_remove_next(struct decide *d, const struct op *o)
 
 const struct op_driver op_node_remove = {.command = EV_CMD_NODE_REMOVE,
                                          .begin = node_remove_begin,
-                                         .cancel = node_remove_cancel,
-                                         .next = node_remove_next};
+                                         .cancel = refuse_node_remove_cancel,
+                                         .next = decide_node_remove_step};

@@ -67,9 +67,9 @@ int check_vm_not_busy(struct apply *a, const struct vm *vm);
 #define WHY_STUCK(vm) (vm)->stuck_live ? " until the VM is restarted" : "", vm_stuck_live(vm)
 /* These reject the command, with a reason, if the node accepts no VMs now, or cannot take this VM. */
 int check_node_accepts_vms(struct apply *a, uint32_t node);
-int check_target(struct apply *a, const struct vm *vm, uint32_t node);
+int check_vm_target_node(struct apply *a, const struct vm *vm, uint32_t node);
 /* Rejects placing the VM on a node that has not mounted its exclusive volume v (D5). */
-int refuse_exclusive_elsewhere(struct apply *a, const struct vm *vm, const struct volume *v);
+int refuse_vm_bound_to_exclusive_volume(struct apply *a, const struct vm *vm, const struct volume *v);
 /* Begins an operation on the VM. Returns NULL after a rejection. */
 struct op *vm_begin_op(struct apply *a, struct vm *vm, enum op_kind kind);
 /* Clears the VM's earlier failures, so that they do not count against a new operation. */
@@ -78,11 +78,11 @@ void vm_reset_failures(struct vm *vm);
 void vm_set_wanted_running(struct vm *vm);
 
 /* start.c: begins a start operation, preferably on node `to` (0: any node). */
-int vm_start(struct apply *a, struct vm *vm, uint32_t to);
+int vm_begin_start_op(struct apply *a, struct vm *vm, uint32_t to);
 
 /* save.c: records that an operator has paused the VM, if a job finds it paused during a live migration to
  * another site. */
-void save_note_suspended(const struct apply *a, struct vm *vm, enum obs_state seen);
+void save_record_operator_suspend(const struct apply *a, struct vm *vm, enum obs_state seen);
 
 /* ---- arrive.c: migration from an external host (H1) ---- */
 
@@ -92,26 +92,26 @@ int vm_begin_import(struct apply *a, struct vm *vm);
  * host keeps it. Returns true in that case; the VM is then removed once no copy is left in the cluster. */
 bool vm_abandon_import(struct apply *a, struct vm *vm);
 /* These check that JOB_TAKE_OVER may begin, and apply its result. */
-int check_take_over(struct apply *a, const struct vm *vm);
-void result_take_over(struct apply *a, struct vm *vm);
+int check_vm_import_job(struct apply *a, const struct vm *vm);
+void apply_vm_import_result(struct apply *a, struct vm *vm);
 
 /* ---- leave.c: migration to an external host (H1) ---- */
 
 /* For JOB_HAND_OVER, JOB_ASK and JOB_RELEASE: these check that the job may begin, record its start, and
  * apply its result. */
 int check_external_job(struct apply *a, const struct vm *vm);
-void external_job_begins(struct apply *a, struct vm *vm, enum job_kind kind);
-void external_job_result(struct apply *a, struct vm *vm, const struct job *j);
+void external_record_job_start(struct apply *a, struct vm *vm, enum job_kind kind);
+void external_apply_job_result(struct apply *a, struct vm *vm, const struct job *j);
 /* Schedules the files that the job's result lists as "behind" for deletion (D3). */
 void external_record_leftovers(struct apply *a, struct vm *vm);
 /* Records that the deletion of the VM's old files was attempted (D3). */
-void external_files_deleted(struct apply *a, struct vm *vm);
+void external_record_files_deleted(struct apply *a, struct vm *vm);
 /* Handles `vm remove` for a VM that may be on the external host: cancels its operation, and leaves the VM
  * to that host. */
-void external_cede_vm(struct apply *a, struct vm *vm);
+void external_cancel_op_for_removed_vm(struct apply *a, struct vm *vm);
 /* For a VM without an operation that may be on an external host: queries that host again, and returns
  * true. Returns false for any other VM. */
-bool decide_external_query(struct decide *d, const struct vm *vm);
+bool decide_external_host_query(struct decide *d, const struct vm *vm);
 
 /* ---- launch.c: starting or restoring a VM ---- */
 
@@ -122,61 +122,63 @@ bool decide_external_query(struct decide *d, const struct vm *vm);
 bool decide_may_start(const struct decide *d, const struct vm *vm, uint32_t node);
 /* Starts or restores the VM on the node if a start slot is free. Reserves the VM's capacity there in any
  * case. */
-void decide_launch(struct decide *d, const struct vm *vm, uint32_t node, const char *why);
+void decide_launch_on_node(struct decide *d, const struct vm *vm, uint32_t node, const char *why);
 /* Whether the VM is down and cannot be started now, so that no operation should wait for it (L2). */
 bool vm_cannot_start_now(const struct decide *d, const struct vm *vm);
 /* Decides the next step towards a running VM, for every operation that leaves the VM running. */
-void decide_bring_up(struct decide *d, const struct vm *vm, const struct op *o);
+void decide_step_to_get_vm_running(struct decide *d, const struct vm *vm, const struct op *o);
 
 /* ---- vm/order.c: start order (start_after) and start limits per volume ---- */
 
 /* Validates `list` as the VM's new start_after setting. Returns 0, or rejects the command. */
-int order_check(struct apply *a, const char *vm, const char *list);
+int order_check_start_after_list(struct apply *a, const char *vm, const char *list);
 /* Counts a cold start of the VM against the start limits of its volumes. */
 void order_count_start(struct apply *a, const struct vm *vm);
 /* Reverses order_count_start() for a start that left no QEMU running, so that it delays no other VM (L1). */
 void order_uncount_start(struct apply *a, const struct vm *vm, const struct job *j);
 /* These apply the timers DL_ORDER and DL_BOOT. */
-int deadline_order(struct apply *a);
-int deadline_boot(struct apply *a);
+int deadline_expire_start_after_wait(struct apply *a);
+int deadline_renew_volume_start_window(struct apply *a);
 /* Returns the first VM that this VM must wait for before it starts, or NULL. d is NULL outside a round of
  * decisions. */
-const struct vm *order_waits_for(const struct state *s, const struct decide *d, const struct vm *vm);
+const struct vm *order_find_awaited_dependency(const struct state *s, const struct decide *d,
+                                               const struct vm *vm);
 /* Returns how long the volume allows no further start, or 0 if it allows one now. */
-uint32_t order_volume_wait_ms(const struct state *s, const struct volume *v);
+uint32_t order_volume_start_delay_ms(const struct state *s, const struct volume *v);
 /* The time window for start limits. A booting guest is assumed to keep its disks busy for this long. */
 #define BOOT_MS 20000
 /* Returns how many VMs may start from the volume within BOOT_MS, or 0 if there is no limit. */
 uint32_t order_start_limit(const struct state *s, const struct volume *v);
 /* Returns the new value of v->slow after a write with this latency. */
-uint32_t order_next_throttle(const struct state *s, const struct volume *v, uint64_t latency_ms);
+uint32_t order_next_start_throttle_level(const struct state *s, const struct volume *v, uint64_t latency_ms);
 /* Counts the VMs that are booting from each volume, at the start of a round of decisions. */
-void order_count_booting(const struct state *s);
+void order_count_booting_vms_per_volume(const struct state *s);
 /* order_allows_start() says whether the VM may start now, and order_reserve_start() counts its start.
- * order_note_wait() records what the VM waits for, and returns whether it waits. */
+ * order_note_why_start_waits() records what the VM waits for, and returns whether it waits. */
 bool order_allows_start(const struct decide *d, const struct vm *vm);
 void order_reserve_start(const struct decide *d, const struct vm *vm);
-bool order_note_wait(struct decide *d, const struct vm *vm);
+bool order_note_why_start_waits(struct decide *d, const struct vm *vm);
 /* Appends a remark to `why` if the VM starts although a VM in its start_after list is not running. */
-void order_remark_not_waiting(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
+void order_append_skipped_wait_reason(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 /* For one round of decisions, order_inherit_priorities() raises the priority of the VMs that these VMs must
  * start after. order_reset_priorities() undoes that. */
 void order_inherit_priorities(const struct state *s, struct vm *const *vm, unsigned n);
 void order_reset_priorities(const struct state *s, struct vm *const *vm, unsigned n);
-/* order_priority() returns the VM's start priority, which may be inherited. order_remark_priority() appends
- * the reason for an inherited priority to `why`. */
+/* order_priority() returns the VM's start priority, which may be inherited. order_append_priority_reason()
+ * appends the reason for an inherited priority to `why`. */
 uint32_t order_priority(const struct vm *vm);
-void order_remark_priority(const struct vm *vm, char why[TEXT_SIZE]);
+void order_append_priority_reason(const struct vm *vm, char why[TEXT_SIZE]);
 /* When the host shuts down, returns a VM there that depends on this one and must stop first, or NULL. */
-const struct vm *order_stops_first(const struct decide *d, const struct vm *vm, const struct op *drain);
+const struct vm *order_find_dependent_to_stop_first(const struct decide *d, const struct vm *vm,
+                                                    const struct op *drain);
 
 /* ---- migrate.c: the method and target of a migration ---- */
 
 /* Applies EV_CMD_VM_MIGRATE. */
 int migrate_begin(struct apply *a);
-/* migrate_check() validates the command for any target, and returns the kind of operation in *kind.
- * migrate_record_method() stores the requested mode and method in the operation. */
-int migrate_check(struct apply *a, const struct vm *vm, enum op_kind *kind);
+/* migrate_check_vm_can_move() validates the command for any target, and returns the kind of operation in
+ * *kind. migrate_record_method() stores the requested mode and method in the operation. */
+int migrate_check_vm_can_move(struct apply *a, const struct vm *vm, enum op_kind *kind);
 void migrate_record_method(const struct apply *a, struct op *o);
 /* How `vm migrate` would move a VM to node `to` (0: any node). The strings are static, or borrowed from
  * the state. */
@@ -185,10 +187,10 @@ struct migrate_method {
     const char *reason;
     const char *detail; /* appended to the reason */
 };
-struct migrate_method migrate_method(const struct state *s, const struct vm *vm, enum migration_mode mode,
-                                     uint32_t to);
+struct migrate_method migrate_choose_method(const struct state *s, const struct vm *vm,
+                                            enum migration_mode mode, uint32_t to);
 enum migration_mode migrate_requested_mode(const struct event *e);
-/* Returns only the kind from migrate_method(). */
+/* Returns only the kind from migrate_choose_method(). */
 enum op_kind migrate_op_kind(const struct state *s, const struct vm *vm, enum migration_mode mode,
                              uint32_t to);
 /* Whether the cluster, rather than an operator, began the operation and chose its target. */
@@ -197,40 +199,42 @@ bool op_is_automatic(const struct op *o);
 bool op_has_fixed_target(const struct state *s, const struct op *o);
 /* Returns the target of a migration that may begin now. Otherwise returns 0, after finishing the operation
  * or recording what it waits for. */
-uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, uint32_t from,
-                     char why[TEXT_SIZE]);
+uint32_t choose_migration_target(struct decide *d, const struct vm *vm, const struct op *o, uint32_t from,
+                                 char why[TEXT_SIZE]);
 
 /* ---- together.c: VMs that migrate as a group ---- */
 
-/* together_is_needed() says whether migrating the VM to `to` (0: any node) requires moving other VMs too.
- * together_begin() begins that operation, or joins a running one. */
-bool together_is_needed(const struct state *s, struct vm *vm, uint32_t to);
-int together_begin(struct apply *a, struct vm *vm);
+/* together_vm_needs_group_move() says whether migrating the VM to `to` (0: any node) requires moving other
+ * VMs too. together_begin_group_migration() begins that operation, or joins a running one. */
+bool together_vm_needs_group_move(const struct state *s, struct vm *vm, uint32_t to);
+int together_begin_group_migration(struct apply *a, struct vm *vm);
 /* Returns the unfinished move-together operation that includes the VM, or NULL. */
 struct op *together_running_op(const struct state *s, const struct vm *vm);
 /* Lists the VMs of a move-together operation, the named one first, and returns their number. */
-unsigned together_vms(const struct state *s, const struct op *o, struct vm *out[RULE_VMS_MAX]);
+unsigned together_list_vms(const struct state *s, const struct op *o, struct vm *out[RULE_VMS_MAX]);
 /* Whether the VM is in a move-together operation that also moves exclusive volumes. */
-bool together_takes_volume(const struct state *s, const struct vm *vm);
+bool together_op_moves_volume(const struct state *s, const struct vm *vm);
 /* Called when an operation's target is unusable. If it is part of a move-together operation, the group
  * moves back without a retry. */
-void together_abort(const struct state *s, const struct op *part);
+void together_abort_group_migration(const struct state *s, const struct op *part);
 /* Whether the operation is part of a move-together operation. */
-bool op_is_together(const struct state *s, const struct op *o);
+bool op_is_part_of_group_migration(const struct state *s, const struct op *o);
 /* Whether the VM must stay on its source until the group's next attempt, because another VM stays or has
  * failed. */
-bool together_waits(const struct state *s, const struct vm *vm, const struct op *part);
-void together_part_begins(struct op *o, struct op *part);
-void together_part_ends(struct apply *a, const struct op *part, enum op_state st, const char *error);
+bool together_child_op_must_not_start(const struct state *s, const struct vm *vm, const struct op *part);
+void together_handle_child_op_start(struct op *o, struct op *part);
+void together_handle_child_op_end(struct apply *a, const struct op *part, enum op_state st,
+                                  const char *error);
 
 /* quick.c: whether the VM could keep running during its save, for at least one target node. */
-bool quick_can_be_warm(const struct decide *d, const struct vm *vm);
+bool quick_can_save_while_running(const struct decide *d, const struct vm *vm);
 /* fallback.c: returns the setting or option that would turn this live migration into a quick migration
  * after a failure, or NULL. `busy` means that the guest dirties its memory too fast. */
-const char *fallback_cause(const struct state *s, const struct vm *vm, const struct op *o, bool busy);
+const char *fallback_enabling_setting(const struct state *s, const struct vm *vm, const struct op *o,
+                                      bool busy);
 /* Handles a migration job that failed with the error `why`. Returns true if its operation continues as a
  * quick migration. */
-bool fallback_to_quick(struct apply *a, const struct vm *vm, const struct job *j, const char *why);
+bool fallback_try_quick_migration(struct apply *a, const struct vm *vm, const struct job *j, const char *why);
 
 /* move.c: assigns a stopped VM to another node. `o` is its own move operation, or NULL in a drain; `op` is
  * the ID of the operation that the assignment serves. */
@@ -240,9 +244,10 @@ void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, ui
 /* ---- schedule.c: operations that wait for a time ---- */
 
 /* Schedules a new node operation if the command's at_ms is in the future. Returns whether it did. */
-bool schedule_op(struct apply *a, struct op *o);
-void schedule_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d), void *ctx);
-int deadline_schedule(struct apply *a);
+bool schedule_op_if_time_given(struct apply *a, struct op *o);
+void schedule_list_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d),
+                             void *ctx);
+int apply_scheduled_op_timeout(struct apply *a);
 void schedule_cancel_for_node(struct apply *a, uint32_t node);
 
 /* ---- drain.c ---- */
@@ -257,49 +262,52 @@ void drain_start(struct apply *a, struct node *n, const struct op *o, bool until
 enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm);
 /* Like vm_preferred_move_kind(), but also considers the drain's mode. Ignores whether any node can take the
  * VM. */
-enum op_kind drain_requested_kind(const struct decide *d, const struct vm *vm, const struct op *drain);
+enum op_kind drain_requested_op_kind(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether the drain first tries to migrate the VM live, by preference or because it cannot be saved. */
 bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* These return the operation by which the VM leaves its node, or OP_NONE if it may not move.
- * drain_usual_kind() ignores the drain's deadline. */
-enum op_kind drain_usual_kind(const struct decide *d, const struct vm *vm, const struct op *drain);
-enum op_kind drain_kind(const struct decide *d, const struct vm *vm, const struct op *drain);
+ * drain_op_kind_without_deadline() ignores the drain's deadline. */
+enum op_kind drain_op_kind_without_deadline(const struct decide *d, const struct vm *vm,
+                                            const struct op *drain);
+enum op_kind drain_choose_op_kind(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Returns the targets on which this drain has failed for the VM, or the empty set if no other target
  * remains. */
 node_set drain_failed_targets(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether the VM is down for reasons unrelated to this drain, and cannot start on any node. The drain then
  * only reassigns it, like a stopped VM (L2). A VM that the drain itself stopped must run again first (L1). */
-bool drain_vm_starts_nowhere(const struct decide *d, const struct vm *vm, const struct op *drain);
+bool drain_vm_fails_to_start_anywhere(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether the drain may shut the VM down, to restart it elsewhere or because the host is going down. */
 bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether the VM would not restart automatically. --blocked shutdown must not leave a VM off (L1). */
-bool would_stay_off(const struct decide *d, const struct vm *vm);
+bool vm_would_stay_off_if_stopped(const struct decide *d, const struct vm *vm);
 /* Returns how a running VM leaves its node now, and its target in *to. For OP_NONE, `why` has the
  * obstacle, and *soon says whether it may be temporary. */
-enum op_kind drain_plan_vm(const struct decide *d, const struct vm *vm, const struct op *drain, uint32_t *to,
-                           bool *soon, char why[TEXT_SIZE]);
+enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct vm *vm,
+                                           const struct op *drain, uint32_t *to, bool *soon,
+                                           char why[TEXT_SIZE]);
 /* These decide the VM's next step in a drain. drain_stop_ambiguous_vm() handles a VM whose state on some node
  * is unknown. */
-void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain);
+void drain_decide_vm_move(struct decide *d, const struct vm *vm, const struct op *drain);
 void drain_stop_ambiguous_vm(struct decide *d, const struct vm *vm);
 /* Whether the VM blocks the drain until an operator intervenes. If so, d->note says why. */
-bool drain_blocked(struct decide *d, const struct vm *vm, const struct op *drain);
+bool drain_vm_is_blocked(struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether a migration leftover of the VM cannot be stopped, or its state cannot be determined, despite
  * repeated attempts. Operations do not wait for such a VM (L2). */
-bool vm_stays_unresolved(const struct vm *vm);
+bool vm_state_stays_unresolved(const struct vm *vm);
 
 /* ---- drain_time.c: drain forecasts ---- */
 
 /* Computes vm->leaves for all VMs on draining nodes, at the start of a round of decisions. */
 void drain_update_forecasts(struct decide *d);
 /* Adds the VM's forecast to `begins`, the event that begins its part of the drain. `begins` may be NULL. */
-void drain_add_forecast(struct decide *d, const struct vm *vm, const struct op *drain, struct event *begins);
+void drain_add_forecast_to_event(struct decide *d, const struct vm *vm, const struct op *drain,
+                                 struct event *begins);
 /* Writes a summary such as "; the drain took 12 s (deadline: 20 s, estimate: 14 s); …", or "" if the drain
  * had no deadline or no forecast. */
 void drain_describe_outcome(const struct state *s, const struct op *drain, char out[TEXT_SIZE]);
 /* Cancels a queued migration that would miss the drain's deadline, so that a faster method is used.
  * Returns whether it did. */
-bool drain_switch_method(struct decide *d, const struct vm *vm, const struct op *o);
+bool drain_switch_method_for_deadline(struct decide *d, const struct vm *vm, const struct op *o);
 
 /* In a drain with a deadline, limits the live migration job's time so that a quick migration can still
  * finish in time. */
@@ -308,7 +316,7 @@ void drain_limit_migration_time(struct decide *d, const struct vm *vm, const str
 /* ---- slots.c: limits on simultaneous migrations ---- */
 
 /* Returns how many migrations may leave the node simultaneously. The same number may arrive. */
-uint32_t migration_limit(const struct state *s, uint32_t node);
+uint32_t max_parallel_migrations(const struct state *s, uint32_t node);
 /* Takes a migration slot on both nodes. Returns false, with the reason in d->note, if one is not free. */
 bool take_migration_slot(struct decide *d, uint32_t from, uint32_t to);
 
@@ -316,10 +324,10 @@ bool take_migration_slot(struct decide *d, uint32_t from, uint32_t to);
 
 int cmd_node_set(struct apply *a);
 /* Returns the first of the two nodes on which live migration is disabled, or NULL. */
-const struct node *live_disabled_node(const struct state *s, uint32_t from, uint32_t to);
+const struct node *live_find_disabled_endpoint(const struct state *s, uint32_t from, uint32_t to);
 /* Returns the first of the two nodes that lacks the certificate required by migration_transport=tls, or
  * NULL. */
-const struct node *live_node_without_tls(const struct state *s, uint32_t from, uint32_t to);
+const struct node *live_find_endpoint_without_tls(const struct state *s, uint32_t from, uint32_t to);
 /* live_excluded_nodes() returns the nodes excluded for either reason, and live_why_excluded() writes the
  * reason for one node. */
 node_set live_excluded_nodes(const struct state *s);
@@ -333,7 +341,7 @@ bool live_excludes_target(const struct decide *d, const struct vm *vm, uint32_t 
 
 /* Writes a hint on how to unblock a VM that cannot leave its draining node. Writes "" if the VM can leave,
  * or no remedy is known. */
-void drain_remedy(const struct decide *d, const struct vm *vm, char out[TEXT_SIZE]);
+void drain_suggest_remedy(const struct decide *d, const struct vm *vm, char out[TEXT_SIZE]);
 
 /* ---- resume.c ---- */
 
@@ -342,7 +350,7 @@ void resume_node(const struct apply *a, struct node *n, bool keep_homes);
 /* Whether a failback skips the VM, because it is running and cannot or should not migrate back. */
 bool failback_skips_vm(const struct decide *d, const struct vm *vm);
 /* Begins the node's postponed failback (--failback later) during the quiet hours. */
-void failback_decide(struct decide *d, const struct node *n);
+void failback_decide_deferred_start(struct decide *d, const struct node *n);
 /* Decides the VM's next step in a failback. */
 void failback_vm(struct decide *d, const struct vm *vm, const struct op *resume);
 
@@ -354,21 +362,21 @@ bool sleep_can_wake(const struct state *s, const struct node *n);
  * `with` count as running, and those in `without` do not. */
 bool sleep_keeps_quorum(const struct state *s, node_set with, node_set without);
 /* These handle the start and the completion of a drain with EVF_SLEEP. */
-int sleep_begin(struct apply *a);
-void sleep_drain_ended(struct apply *a, struct node *n, const struct op *drain);
+int sleep_begin_node_drain(struct apply *a);
+void sleep_handle_drain_end(struct apply *a, struct node *n, const struct op *drain);
 /* Powers the node off once it is drained. */
-void sleep_decide(struct decide *d, const struct node *n);
+void sleep_decide_power_off(struct decide *d, const struct node *n);
 /* These handle JOB_POWER_OFF, JOB_POWER_ON and JOB_WAKE_ON_LAN. `failure` is NULL if the job has
  * succeeded. */
 bool is_power_saving_job(enum job_kind kind);
-int sleep_apply_job(struct apply *a, enum job_kind kind);
-void sleep_job_ended(struct apply *a, const struct job *j, const char *failure);
-void sleep_node_up(struct apply *a, struct node *n, bool new_boot);
-void sleep_deadlines(const struct state *s, const struct node *n,
-                     void (*cb)(void *ctx, const struct deadline *d), void *ctx);
-int deadline_wake(struct apply *a);
+int sleep_apply_job_start(struct apply *a, enum job_kind kind);
+void sleep_handle_job_end(struct apply *a, const struct job *j, const char *failure);
+void sleep_handle_node_up(struct apply *a, struct node *n, bool new_boot);
+void sleep_list_wake_deadlines(const struct state *s, const struct node *n,
+                               void (*cb)(void *ctx, const struct deadline *d), void *ctx);
+int apply_wake_retry_timeout(struct apply *a);
 /* Applies `node set NODE wake=VALUE`. */
-int sleep_set_wake(struct apply *a, struct node *n, const char *value);
+int sleep_set_wake_method(struct apply *a, struct node *n, const char *value);
 
 /* ---- volume_drain.c ---- */
 
@@ -376,17 +384,18 @@ int sleep_set_wake(struct apply *a, struct node *n, const char *value);
 bool vm_uses_volume(const struct vm *vm, const struct volume *v);
 /* Turns the rejection of a VM's storage migration in a volume drain into a recorded error, so that the
  * drain does not retry forever (L2). Returns 0 if it did, and otherwise the rejection's code. */
-int volume_drain_refused(struct apply *a);
+int volume_drain_record_vm_refusal(struct apply *a);
 /* Called when a VM's part of a volume drain finishes. If the VM still has files on the volume, the drain
  * leaves them there. */
-void volume_drain_part_ends(const struct state *s, struct vm *vm, const struct op *part, enum op_state st);
+void volume_drain_handle_child_op_end(const struct state *s, struct vm *vm, const struct op *part,
+                                      enum op_state st);
 
 /* ---- storage_next.c: the steps of a storage migration (struct vm_copy) ---- */
 
 /* The op_driver's next_of_vm. */
-void storage_next(struct decide *d, const struct vm *vm, const struct op *o);
+void storage_decide_migration_step(struct decide *d, const struct vm *vm, const struct op *o);
 /* If it is unknown which files the VM's QEMU uses, schedules or awaits JOB_SETTLE, and returns true (D2). */
-bool storage_decide_settle(struct decide *d, const struct vm *vm);
+bool storage_decide_disks_in_use_check(struct decide *d, const struct vm *vm);
 /* Schedules the cleanup after a storage migration: deleting old files, or copying a stopped VM's firmware
  * state. Returns whether it scheduled a job. */
 bool storage_decide_cleanup(struct decide *d, const struct vm *vm);
@@ -396,7 +405,7 @@ uint32_t copy_choose_node(const struct decide *d, const struct vm *vm, bool dele
 /* ---- volume_remove.c ---- */
 
 /* Counts a failed unmount on this node against the volume's removal, if there is one. */
-void volume_unmount_failed(struct apply *a, const struct volume *v, uint32_t node);
+void volume_record_unmount_failure(struct apply *a, const struct volume *v, uint32_t node);
 /* Fails the volume's removal for this reason, and keeps the volume. */
 void volume_fail_removal(struct apply *a, struct volume *v, const char *why);
 /* Finishes the removal of each volume that is no longer mounted anywhere and has no running job. */
@@ -408,13 +417,13 @@ void volumes_finish_removals(struct apply *a);
  * After a rejection, returns NULL and leaves the slot free. */
 struct node *member_create_node(struct apply *a, enum op_kind kind);
 /* Returns the node's unfinished operation if it has this kind, otherwise NULL. n may be NULL. */
-struct op *member_op(struct apply *a, const struct node *n, enum op_kind kind);
+struct op *member_find_active_node_op(struct apply *a, const struct node *n, enum op_kind kind);
 /* Rejects removing a VM's last possible owner, because an empty set in RULE_OWNERS means any node. */
-int member_check_rules(struct apply *a, const struct node *n);
+int member_check_removal_against_rules(struct apply *a, const struct node *n);
 /* Deletes the node and every reference to it, because its ID may be reused. */
 void member_purge_node(struct apply *a, struct node *n);
 /* Returns the operation's node once the journal has added it (`member` is true) or removed it (false).
  * Returns NULL until then. */
-const struct node *member_change_committed(struct decide *d, const struct op *o, bool member);
+const struct node *member_node_if_change_committed(struct decide *d, const struct op *o, bool member);
 
 #endif

@@ -24,7 +24,7 @@ static void update_rate_average(uint32_t *average, uint64_t seen)
 }
 
 /* Returns a pointer to the digits after "KEY=", or NULL if the key is missing. */
-static const char *find_figure(const char *said, const char *key)
+static const char *find_number_after_key(const char *said, const char *key)
 {
     size_t len = strlen(key);
 
@@ -37,7 +37,7 @@ static const char *find_figure(const char *said, const char *key)
 }
 
 /* Parses a decimal number such as "12.5" into thousandths. NULL gives 0. */
-static uint64_t thousandths_at(const char *at)
+static uint64_t parse_thousandths(const char *at)
 {
     uint64_t n = 0, part = 1000;
 
@@ -55,14 +55,14 @@ static uint64_t thousandths_at(const char *at)
 
 uint64_t pace_parse_number(const char *said, const char *key)
 {
-    return thousandths_at(find_figure(said, key)) / 1000;
+    return parse_thousandths(find_number_after_key(said, key)) / 1000;
 }
 
 /* Returns the "bytes" figure in KiB. pace_parse_number() truncates values above 1.67 TiB; below level 7 it
  * must still be used, so that all nodes compute the same state. */
-static uint64_t sent_kib(const char *said, unsigned level)
+static uint64_t parse_sent_kib(const char *said, unsigned level)
 {
-    const char *at = find_figure(said, "bytes");
+    const char *at = find_number_after_key(said, "bytes");
     uint64_t bytes = 0;
 
     if (level < 7) {
@@ -75,9 +75,9 @@ static uint64_t sent_kib(const char *said, unsigned level)
 }
 
 /* Reads a figure in MiB/s, such as "12.5", and returns it in KiB/s. */
-static uint64_t figure_kib_s(const char *said, const char *key)
+static uint64_t parse_rate_kib_s(const char *said, const char *key)
 {
-    uint64_t thousandths = thousandths_at(find_figure(said, key));
+    uint64_t thousandths = parse_thousandths(find_number_after_key(said, key));
 
     return thousandths < UINT32_MAX ? thousandths * 1024 / 1000 : UINT32_MAX;
 }
@@ -104,10 +104,10 @@ static void update_bandwidth(struct pace *n, uint64_t kib, uint64_t peak, uint64
 void pace_record_migration(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms,
                            unsigned others, unsigned level)
 {
-    uint64_t kib = sent_kib(said, level), rate = figure_kib_s(said, "rate_mib_s");
-    uint64_t dirty = figure_kib_s(said, "dirty_mib_s"), still = pace_parse_number(said, "downtime_ms");
+    uint64_t kib = parse_sent_kib(said, level), rate = parse_rate_kib_s(said, "rate_mib_s");
+    uint64_t dirty = parse_rate_kib_s(said, "dirty_mib_s"), still = pace_parse_number(said, "downtime_ms");
     uint64_t sent_ms = rate != 0 ? kib * 1000 / rate : 0, again = dirty * sent_ms / 1000;
-    uint64_t peak = figure_kib_s(said, "line_mib_s"), bandwidth;
+    uint64_t peak = parse_rate_kib_s(said, "line_mib_s"), bandwidth;
     bool packed = pace_parse_number(said, "packed") != 0;
 
     if (still != 0) {
@@ -131,18 +131,19 @@ void pace_record_migration(struct pace *n, struct vm_pace *vm, const char *said,
     update_bandwidth(n, kib, peak, rate, others);
 }
 
-void pace_record_aborted(struct pace *n, const char *said, unsigned others, unsigned level)
+void pace_record_aborted_migration(struct pace *n, const char *said, unsigned others, unsigned level)
 {
-    uint64_t kib = sent_kib(said, level);
+    uint64_t kib = parse_sent_kib(said, level);
 
     if (kib != 0 && pace_parse_number(said, "packed") == 0) {
-        update_bandwidth(n, kib, figure_kib_s(said, "line_mib_s"), figure_kib_s(said, "rate_mib_s"), others);
+        update_bandwidth(n, kib, parse_rate_kib_s(said, "line_mib_s"), parse_rate_kib_s(said, "rate_mib_s"),
+                         others);
     }
 }
 
 void pace_record_save(struct pace *n, struct vm_pace *vm, const char *said, unsigned level)
 {
-    uint64_t kib = sent_kib(said, level);
+    uint64_t kib = parse_sent_kib(said, level);
     uint64_t ms = pace_parse_number(said, "save_ms") + pace_parse_number(said, "fsync_ms") +
                   pace_parse_number(said, "checksum_ms");
 

@@ -51,7 +51,7 @@ struct vm_pace {
 void pace_record_migration(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms,
                            unsigned others, unsigned level);
 /* Records the bandwidth of an aborted live migration. `said` is "bytes=… rate_mib_s=… …". */
-void pace_record_aborted(struct pace *n, const char *said, unsigned others, unsigned level);
+void pace_record_aborted_migration(struct pace *n, const char *said, unsigned others, unsigned level);
 /* These record a save ("bytes=… save_ms=… fsync_ms=… checksum_ms=…") and a restore ("checksum_ms=…
  * restore_ms=…"). A restore's size is taken from the VM's statistics. */
 void pace_record_save(struct pace *n, struct vm_pace *vm, const char *said, unsigned level);

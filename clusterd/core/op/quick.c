@@ -6,9 +6,9 @@
 #include "core/guest/guest.h"
 #include "core/op/op.h"
 
-static int quick_check(struct apply *a, const struct vm *vm)
+static int check_quick_migration_allowed(struct apply *a, const struct vm *vm)
 {
-    if (check_savable(a, vm) != 0 || member_check_pause(a, vm, "moved by quick migration") != 0) {
+    if (check_savable(a, vm) != 0 || member_check_pause_allowed(a, vm, "moved by quick migration") != 0) {
         return a->out->rc;
     }
     return vm_moves_saved(a->s, vm)
@@ -34,7 +34,7 @@ static bool target_may_read_stale(const struct state *s, const struct vm *vm, ui
 }
 
 /* Returns why the VM must be paused for the whole save, or NULL if a warm save is possible. */
-static const char *why_not_warm(const struct decide *d, const struct vm *vm, uint32_t to)
+static const char *why_save_must_pause_vm(const struct decide *d, const struct vm *vm, uint32_t to)
 {
     return warm_save_disabled(d->s)          ? "quick_method=cold"
            : vm_exclusive(d->s, vm) != NULL  ? "only one node at a time can mount the VM's volume"
@@ -47,12 +47,12 @@ static const char *why_not_warm(const struct decide *d, const struct vm *vm, uin
                : NULL;
 }
 
-bool quick_can_be_warm(const struct decide *d, const struct vm *vm)
+bool quick_can_save_while_running(const struct decide *d, const struct vm *vm)
 {
     node_set to = vm->claims == 1 ? d->open & ~NODE_BIT(vm->claim[0].node) : 0;
 
     for (; to != 0; to &= to - 1) {
-        if (why_not_warm(d, vm, (uint32_t)__builtin_ctzll(to) + 1) == NULL) {
+        if (why_save_must_pause_vm(d, vm, (uint32_t)__builtin_ctzll(to) + 1) == NULL) {
             return true;
         }
     }
@@ -63,7 +63,7 @@ bool quick_can_be_warm(const struct decide *d, const struct vm *vm)
  * (C1). */
 static void emit_save_job(struct decide *d, const struct vm *vm, uint32_t to, const char *why)
 {
-    const char *cold = why_not_warm(d, vm, to);
+    const char *cold = why_save_must_pause_vm(d, vm, to);
     char text[TEXT_SIZE];
     struct event *e;
 
@@ -82,7 +82,7 @@ static void emit_save_job(struct decide *d, const struct vm *vm, uint32_t to, co
     }
 }
 
-static void quick_next(struct decide *d, const struct vm *vm, const struct op *o)
+static void decide_quick_migration_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct claim *c = &vm->claim[0];
     char why[TEXT_SIZE];
@@ -108,7 +108,7 @@ static void quick_next(struct decide *d, const struct vm *vm, const struct op *o
     }
     if (vm->claims == 0 || vm->saved.tag != 0 ||
         ((c->obs == OBS_RUNNING || vm->suspended) && c->node != o->from)) {
-        decide_bring_up(d, vm, o);
+        decide_step_to_get_vm_running(d, vm, o);
         return;
     }
     if (o->to == o->from) { /* no other node could restore the VM */
@@ -124,15 +124,16 @@ static void quick_next(struct decide *d, const struct vm *vm, const struct op *o
         decide_op_failed(d, o, "");
         return;
     }
-    if (vm->shared != 0 || (member_must_run(vm) && vm_exclusive(d->s, vm) == NULL)) {
+    if (vm->shared != 0 || (member_must_not_pause(vm) && vm_exclusive(d->s, vm) == NULL)) {
         decide_op_failed(d, o, "the VM is in a guest cluster now, so it is not saved");
         return;
     }
-    to = vm_exclusive(d->s, vm) != NULL ? exclusive_quick_target(d, vm, o, why)
-                                        : move_target(d, vm, o, c->node, why);
+    to = vm_exclusive(d->s, vm) != NULL ? exclusive_choose_quick_target(d, vm, o, why)
+                                        : choose_migration_target(d, vm, o, c->node, why);
     if (to != 0) {
         emit_save_job(d, vm, to, why);
     }
 }
 
-const struct op_driver op_quick = {.check = quick_check, .next_of_vm = quick_next};
+const struct op_driver op_quick = {.check = check_quick_migration_allowed,
+                                   .next_of_vm = decide_quick_migration_step};

@@ -4,7 +4,7 @@
  */
 #include "core/op/op.h"
 
-static int reset_begin(struct apply *a)
+static int begin_vm_reset(struct apply *a)
 {
     struct vm *vm = require_vm(a);
     struct op *o;
@@ -25,7 +25,7 @@ static int reset_begin(struct apply *a)
 }
 
 /* Clears the guest's status after a reset. The node reports it again when the guest agent responds. */
-static void reset_ended(struct apply *a, const struct op *o)
+static void handle_vm_reset_end(struct apply *a, const struct op *o)
 {
     struct vm *vm = state_vm(a->s, o->subject);
 
@@ -34,7 +34,7 @@ static void reset_ended(struct apply *a, const struct op *o)
     }
 }
 
-static void reset_next(struct decide *d, const struct vm *vm, const struct op *o)
+static void decide_vm_reset_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->claims == 0) {
         decide_op_failed(d, o, "the VM has stopped");
@@ -48,5 +48,7 @@ static void reset_next(struct decide *d, const struct vm *vm, const struct op *o
     }
 }
 
-const struct op_driver op_reset = {
-    .command = EV_CMD_VM_RESET, .begin = reset_begin, .ended = reset_ended, .next_of_vm = reset_next};
+const struct op_driver op_reset = {.command = EV_CMD_VM_RESET,
+                                   .begin = begin_vm_reset,
+                                   .ended = handle_vm_reset_end,
+                                   .next_of_vm = decide_vm_reset_step};

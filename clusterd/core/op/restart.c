@@ -16,11 +16,11 @@ static bool may_be_elsewhere(const struct vm *vm)
 
 /* Requires --restart. This runs after all other checks, so the operator is asked to confirm only a restart
  * that can happen. */
-static int restart_check(struct apply *a, const struct vm *vm)
+static int check_restart_confirmed(struct apply *a, const struct vm *vm)
 {
     const struct node *to = state_node(a->s, a->e->to);
 
-    if (last_copy_check(a, vm) != 0 || event_get(a->e, "restart") != NULL) {
+    if (last_copy_reject_if_held_by_vm(a, vm) != 0 || event_get(a->e, "restart") != NULL) {
         return a->out->rc;
     }
     (void)reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
@@ -32,7 +32,7 @@ static int restart_check(struct apply *a, const struct vm *vm)
 static void emit_shutdown_job(struct decide *d, const struct vm *vm, const struct op *o)
 {
     char why[TEXT_SIZE], text[TEXT_SIZE];
-    uint32_t to = move_target(d, vm, o, o->from, why);
+    uint32_t to = choose_migration_target(d, vm, o, o->from, why);
     struct event *e;
 
     if (to == 0) {
@@ -45,7 +45,7 @@ static void emit_shutdown_job(struct decide *d, const struct vm *vm, const struc
     }
 }
 
-static void restart_next(struct decide *d, const struct vm *vm, const struct op *o)
+static void decide_restart_migration_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct claim *c = &vm->claim[0];
     bool came_back = o->to == o->from;
@@ -54,7 +54,7 @@ static void restart_next(struct decide *d, const struct vm *vm, const struct op 
     if (vm->wanted != WANT_RUNNING) {
         decide_op_failed(d, o, "the VM's desired state is no longer 'running'");
     } else if (vm->claims == 0 || c->node != o->from || (came_back && c->obs != OBS_RUNNING)) {
-        decide_bring_up(d, vm, o); /* starts only once the source's claim is gone (S1) */
+        decide_step_to_get_vm_running(d, vm, o); /* starts only once the source's claim is gone (S1) */
     } else if (came_back) {
         text_format(why, sizeof why, "the VM was shut down, and started again on its source node: %.300s",
                     o->error[0] != '\0' ? o->error : "no other node could take it");
@@ -70,4 +70,5 @@ static void restart_next(struct decide *d, const struct vm *vm, const struct op 
     }
 }
 
-const struct op_driver op_restart = {.check = restart_check, .next_of_vm = restart_next};
+const struct op_driver op_restart = {.check = check_restart_confirmed,
+                                     .next_of_vm = decide_restart_migration_step};

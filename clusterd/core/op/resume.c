@@ -24,7 +24,7 @@ static bool has_vms_to_fail_back(const struct state *s, const struct node *n)
 }
 
 /* Rejects `--failback later` unless the feature level allows it and quiet_hours is set. */
-static int check_failback_later(struct apply *a)
+static int check_deferred_failback_allowed(struct apply *a)
 {
     if (a->s->level < 6) {
         a->out->rc = refuse_level(&a->out->err, "--failback later", 6, a->s->level);
@@ -47,7 +47,7 @@ void resume_node(const struct apply *a, struct node *n, bool keep_homes)
     }
 }
 
-static int resume_begin(struct apply *a)
+static int begin_node_resume(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
     const char *failback = event_get(a->e, "failback");
@@ -63,7 +63,7 @@ static int resume_begin(struct apply *a)
         advise(a, "wake it: clusterctl node wake %s", n->name);
         return RC_REFUSED;
     }
-    if (later && check_failback_later(a) != 0) {
+    if (later && check_deferred_failback_allowed(a) != 0) {
         return a->out->rc;
     }
     if (n->unsteady && n->mode == MODE_ACTIVE && !now && !later) {
@@ -109,7 +109,7 @@ static int resume_begin(struct apply *a)
 }
 
 /* Begins a postponed failback, because the quiet hours have begun. */
-static int resume_decided(struct apply *a)
+static int begin_deferred_failback(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
     struct op *o;
@@ -129,7 +129,7 @@ static int resume_decided(struct apply *a)
 
 /* Drops the failback of the VMs that have not returned. If the cluster itself cancelled the operation, as
  * when the host shuts down, they can still fail back later. */
-static void resume_ended(struct apply *a, const struct op *o)
+static void handle_node_resume_end(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
@@ -185,13 +185,14 @@ void failback_vm(struct decide *d, const struct vm *vm, const struct op *resume)
 /* Whether the VM cannot fail back now, so that the operation must not wait for it (L2). */
 static bool failback_is_blocked(const struct decide *d, const struct vm *vm)
 {
-    return vm_stays_unresolved(vm) || (vm->op == 0 && (vm_unheard(d, vm) != 0 || failback_skips_vm(d, vm))) ||
+    return vm_state_stays_unresolved(vm) ||
+           (vm->op == 0 && (vm_unheard(d, vm) != 0 || failback_skips_vm(d, vm))) ||
            (vm_comes_back(vm) && vm_cannot_start_now(d, vm));
 }
 
 /* ---- failback of all VMs ---- */
 
-void failback_decide(struct decide *d, const struct node *n)
+void failback_decide_deferred_start(struct decide *d, const struct node *n)
 {
     struct event *e;
 
@@ -208,7 +209,7 @@ void failback_decide(struct decide *d, const struct node *n)
     }
 }
 
-static void resume_next(struct decide *d, const struct op *o)
+static void decide_node_resume_step(struct decide *d, const struct op *o)
 {
     const struct node *n = state_node(d->s, o->node);
 
@@ -233,7 +234,7 @@ static void resume_next(struct decide *d, const struct op *o)
 }
 
 const struct op_driver op_resume = {.command = EV_CMD_NODE_RESUME,
-                                    .begin = resume_begin,
-                                    .decided = resume_decided,
-                                    .ended = resume_ended,
-                                    .next = resume_next};
+                                    .begin = begin_node_resume,
+                                    .decided = begin_deferred_failback,
+                                    .ended = handle_node_resume_end,
+                                    .next = decide_node_resume_step};

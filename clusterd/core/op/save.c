@@ -6,17 +6,17 @@
 #include "core/op/op.h"
 #include "core/site/site.h"
 
-static int save_check(struct apply *a, const struct vm *vm)
+static int check_vm_save_allowed(struct apply *a, const struct vm *vm)
 {
     if (vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING) {
         return reject(a, RC_REFUSED, "VM '%s' is %s; only a running VM can be saved", vm->name,
                       vm_state_text(a->s, vm));
     }
-    return check_savable(a, vm) != 0 ? a->out->rc : member_check_pause(a, vm, "saved");
+    return check_savable(a, vm) != 0 ? a->out->rc : member_check_pause_allowed(a, vm, "saved");
 }
 
 /* The save failed or was cancelled, so a VM that still exists should keep running. */
-static void save_undone(struct vm *vm, bool cancelled)
+static void revert_wanted_state_after_save(struct vm *vm, bool cancelled)
 {
     (void)cancelled;
     if (vm->claims != 0) {
@@ -25,7 +25,7 @@ static void save_undone(struct vm *vm, bool cancelled)
 }
 
 /* In such a migration QEMU pauses the guest itself, so a pause through libvirt must be an operator's. */
-void save_note_suspended(const struct apply *a, struct vm *vm, enum obs_state seen)
+void save_record_operator_suspend(const struct apply *a, struct vm *vm, enum obs_state seen)
 {
     if (a->s->level >= REPLICA_LIVE_LEVEL && vm_is_failing_over_live(a->s, vm) && seen == OBS_PAUSED &&
         event_get(a->e, "suspended") != NULL) {
@@ -33,7 +33,7 @@ void save_note_suspended(const struct apply *a, struct vm *vm, enum obs_state se
     }
 }
 
-static void save_next(struct decide *d, const struct vm *vm, const struct op *o)
+static void decide_vm_save_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->claims == 0) {
         if (vm->saved.tag != 0) {
@@ -59,4 +59,6 @@ static void save_next(struct decide *d, const struct vm *vm, const struct op *o)
     }
 }
 
-const struct op_driver op_save = {.check = save_check, .undone = save_undone, .next_of_vm = save_next};
+const struct op_driver op_save = {.check = check_vm_save_allowed,
+                                  .undone = revert_wanted_state_after_save,
+                                  .next_of_vm = decide_vm_save_step};

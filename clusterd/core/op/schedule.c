@@ -4,7 +4,7 @@
 #define WAIT_MAX_MS (6 * 3600000) /* timers ignore wall clock changes, so recheck the clock this often */
 #define LATE_MAX_MS 3600000
 
-bool schedule_op(struct apply *a, struct op *o)
+bool schedule_op_if_time_given(struct apply *a, struct op *o)
 {
     int64_t at_ms = (int64_t)(event_get_u64(a->e, "at_ms", 0) & INT64_MAX);
 
@@ -17,7 +17,8 @@ bool schedule_op(struct apply *a, struct op *o)
     return true;
 }
 
-void schedule_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+void schedule_list_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d),
+                             void *ctx)
 {
     for (unsigned i = 0; i < s->ops && s->scheduled > 0; i++) {
         const struct op *o = &s->op[i];
@@ -31,7 +32,7 @@ void schedule_deadlines(const struct state *s, void (*cb)(void *ctx, const struc
     }
 }
 
-int deadline_schedule(struct apply *a)
+int apply_scheduled_op_timeout(struct apply *a)
 {
     struct op *o = state_op(a->s, a->e->id);
 

@@ -49,7 +49,7 @@ static void return_to_service(const struct apply *a, struct node *n)
     n->until_boot = false;
 }
 
-static bool is_mac(const char *text)
+static bool is_mac_address(const char *text)
 {
     for (unsigned i = 0; i < MAC_SIZE - 1; i++) {
         if (text[i] == '\0' || strchr(i % 3 == 2 ? ":" : "0123456789abcdefABCDEF", text[i]) == NULL) {
@@ -59,7 +59,7 @@ static bool is_mac(const char *text)
     return text[MAC_SIZE - 1] == '\0';
 }
 
-int sleep_set_wake(struct apply *a, struct node *n, const char *value)
+int sleep_set_wake_method(struct apply *a, struct node *n, const char *value)
 {
     const char *mac = strcmp(value, "fence") == 0 ? "" : value;
 
@@ -67,7 +67,7 @@ int sleep_set_wake(struct apply *a, struct node *n, const char *value)
         a->out->rc = refuse_level(&a->out->err, "wake", LOAD_LEVEL, a->s->level);
         return a->out->rc;
     }
-    if (mac == value && !is_mac(mac)) {
+    if (mac == value && !is_mac_address(mac)) {
         return reject(a, RC_USAGE, "wake must be 'fence' or a MAC address such as 52:54:00:12:34:56");
     }
     n->sleep.verified = n->sleep.verified && strcmp(n->sleep.mac, mac) == 0;
@@ -77,7 +77,7 @@ int sleep_set_wake(struct apply *a, struct node *n, const char *value)
 
 /* ---- going to sleep ---- */
 
-int sleep_begin(struct apply *a)
+int sleep_begin_node_drain(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
     struct op *o;
@@ -114,7 +114,7 @@ int sleep_begin(struct apply *a)
     return 0;
 }
 
-void sleep_drain_ended(struct apply *a, struct node *n, const struct op *drain)
+void sleep_handle_drain_end(struct apply *a, struct node *n, const struct op *drain)
 {
     for (unsigned i = 0; i < a->s->vms; i++) { /* no VM fails back after power saving */
         a->s->vm[i]->home = a->s->vm[i]->home == n->id ? 0 : a->s->vm[i]->home;
@@ -131,7 +131,7 @@ static bool may_power_off(const struct state *s, const struct node *n)
            sleep_keeps_quorum(s, 0, NODE_BIT(n->id));
 }
 
-void sleep_decide(struct decide *d, const struct node *n)
+void sleep_decide_power_off(struct decide *d, const struct node *n)
 {
     struct event *e;
 
@@ -154,7 +154,7 @@ bool is_power_saving_job(enum job_kind kind)
     return kind == JOB_POWER_OFF || kind == JOB_POWER_ON || kind == JOB_WAKE_ON_LAN;
 }
 
-int sleep_apply_job(struct apply *a, enum job_kind kind)
+int sleep_apply_job_start(struct apply *a, enum job_kind kind)
 {
     struct node *n = state_node(a->s, kind == JOB_POWER_OFF ? a->e->node : a->e->to);
     struct op *o = state_op(a->s, a->e->id);
@@ -175,7 +175,7 @@ int sleep_apply_job(struct apply *a, enum job_kind kind)
     return 0;
 }
 
-void sleep_job_ended(struct apply *a, const struct job *j, const char *failure)
+void sleep_handle_job_end(struct apply *a, const struct job *j, const char *failure)
 {
     struct op *o = state_op(a->s, j->op);
     struct node *n = state_node(a->s, j->node);
@@ -192,7 +192,7 @@ void sleep_job_ended(struct apply *a, const struct job *j, const char *failure)
 
 /* ---- waking ---- */
 
-static int wake_begin(struct apply *a)
+static int begin_node_wake(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
     struct op *o, *drain;
@@ -222,7 +222,7 @@ static int wake_begin(struct apply *a)
     return 0;
 }
 
-void sleep_node_up(struct apply *a, struct node *n, bool new_boot)
+void sleep_handle_node_up(struct apply *a, struct node *n, bool new_boot)
 {
     const struct op *o = state_op(a->s, n->op);
 
@@ -237,7 +237,7 @@ void sleep_node_up(struct apply *a, struct node *n, bool new_boot)
 
 /* Handles a wake-up that failed or was cancelled. A host that is still running after all attempts never
  * shut down, and returns to service. */
-static void wake_ended(struct apply *a, const struct op *o)
+static void handle_node_wake_end(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
@@ -257,8 +257,8 @@ static void wake_ended(struct apply *a, const struct op *o)
     }
 }
 
-void sleep_deadlines(const struct state *s, const struct node *n,
-                     void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+void sleep_list_wake_deadlines(const struct state *s, const struct node *n,
+                               void (*cb)(void *ctx, const struct deadline *d), void *ctx)
 {
     const struct op *o = n->id != 0 && n->sleep.state == SLEEP_WAKING ? state_op(s, n->op) : NULL;
 
@@ -267,7 +267,7 @@ void sleep_deadlines(const struct state *s, const struct node *n,
     }
 }
 
-int deadline_wake(struct apply *a)
+int apply_wake_retry_timeout(struct apply *a)
 {
     struct op *o = state_op(a->s, a->e->id);
 
@@ -281,7 +281,7 @@ int deadline_wake(struct apply *a)
 
 /* Schedules a power-on job. The attempts cycle through the fence devices, because a host with two power
  * supplies needs each of them. */
-static void power_on(struct decide *d, const struct op *o, const struct node *n)
+static void emit_power_on_job(struct decide *d, const struct op *o, const struct node *n)
 {
     bool by_lan = n->sleep.mac[0] != '\0';
     const struct fence_device *f = NULL;
@@ -308,7 +308,7 @@ static void power_on(struct decide *d, const struct op *o, const struct node *n)
     }
 }
 
-static void wake_next(struct decide *d, const struct op *o)
+static void decide_node_wake_step(struct decide *d, const struct op *o)
 {
     const struct node *n = state_node(d->s, o->node);
     char why[TEXT_SIZE];
@@ -322,12 +322,12 @@ static void wake_next(struct decide *d, const struct op *o)
                     o->error);
         decide_op_end(d, o, OPS_FAILED, why);
     } else if (n->state == NODE_OFFLINE && (o->phase & WAKE_PAUSED) == 0 && !op_has_job(d->s, o->id)) {
-        power_on(d, o, n);
+        emit_power_on_job(d, o, n);
     }
 }
 
 const struct op_driver op_wake = {.command = EV_CMD_NODE_WAKE,
-                                  .begin = wake_begin,
-                                  .decided = wake_begin,
-                                  .ended = wake_ended,
-                                  .next = wake_next};
+                                  .begin = begin_node_wake,
+                                  .decided = begin_node_wake,
+                                  .ended = handle_node_wake_end,
+                                  .next = decide_node_wake_step};

@@ -4,7 +4,7 @@
  */
 #include "core/op/op.h"
 
-uint32_t migration_limit(const struct state *s, uint32_t node)
+uint32_t max_parallel_migrations(const struct state *s, uint32_t node)
 {
     return s->opt.migrations_per_node != 0 ? s->opt.migrations_per_node
                                            : pace_best_parallelism(&s->node[node].pace);
@@ -12,7 +12,7 @@ uint32_t migration_limit(const struct state *s, uint32_t node)
 
 static bool migration_limit_reached(struct decide *d, uint32_t node, uint32_t moves, const char *way)
 {
-    if (d->s->shows_all || moves < migration_limit(d->s, node)) {
+    if (d->s->shows_all || moves < max_parallel_migrations(d->s, node)) {
         return false;
     }
     decide_note(d, "migration limit reached: %u in progress %s node '%s' (migrations_per_node)", moves, way,

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-int vm_start(struct apply *a, struct vm *vm, uint32_t to)
+int vm_begin_start_op(struct apply *a, struct vm *vm, uint32_t to)
 {
     struct op *o = vm_begin_op(a, vm, OP_START);
 
@@ -24,7 +24,7 @@ int vm_start(struct apply *a, struct vm *vm, uint32_t to)
     vm_set_wanted_running(vm);
     vm->suspended = false;
     vm->conflicts = 0;
-    resume_forget_failures(vm);
+    resume_reset_failure_counts(vm);
     vm->restarts = vm->nodes_lost_in_start = 0;
     return 0;
 }
@@ -43,7 +43,7 @@ static int check_requested_node(struct apply *a, struct vm *vm, uint32_t to)
         vm->files[to] != 0) {
         vm_host_starts(vm, to);
     }
-    if (check_target(a, vm, to) != 0) {
+    if (check_vm_target_node(a, vm, to) != 0) {
         vm->files_ran = ran;
         vm->lacks = lacks;
         vm->lacks_feature = lacks_feature;
@@ -51,7 +51,7 @@ static int check_requested_node(struct apply *a, struct vm *vm, uint32_t to)
     return a->out->rc;
 }
 
-static int start_begin(struct apply *a)
+static int begin_requested_vm_start(struct apply *a)
 {
     struct vm *vm = require_vm(a);
 
@@ -70,21 +70,24 @@ static int start_begin(struct apply *a)
         advise(a, "for details: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
-    if (replica_check_start(a, vm) != 0 || (vm->claims == 0 && shared_check_start(a, vm) != 0)) {
+    if (replica_check_vm_may_start(a, vm) != 0 ||
+        (vm->claims == 0 && shared_disk_check_vm_start(a, vm) != 0)) {
         return a->out->rc;
     }
     if (a->e->to != 0 && check_requested_node(a, vm, a->e->to) != 0) {
         return a->out->rc;
     }
-    return vm_start(a, vm, a->e->to);
+    return vm_begin_start_op(a, vm, a->e->to);
 }
 
-static void start_undone(struct vm *vm, bool cancelled)
+static void revert_wanted_state_after_start(struct vm *vm, bool cancelled)
 {
     if (cancelled && vm->claims == 0) {
         vm->wanted = vm_is_saved(vm) ? WANT_SAVED : WANT_STOPPED;
     }
 }
 
-const struct op_driver op_start = {
-    .command = EV_CMD_VM_START, .begin = start_begin, .undone = start_undone, .next_of_vm = decide_bring_up};
+const struct op_driver op_start = {.command = EV_CMD_VM_START,
+                                   .begin = begin_requested_vm_start,
+                                   .undone = revert_wanted_state_after_start,
+                                   .next_of_vm = decide_step_to_get_vm_running};

@@ -9,7 +9,7 @@ static bool is_restored_but_paused(const struct vm *vm)
     return vm->saved.tag != 0 && vm->saved.consumed && vm->claims == 1 && vm->claim[0].obs == OBS_PAUSED;
 }
 
-static int stop_check(struct apply *a, const struct vm *vm)
+static int check_vm_stop_allowed(struct apply *a, const struct vm *vm)
 {
     if ((a->e->flags & EVF_FORCE) == 0 && is_restored_but_paused(vm)) {
         (void)reject(a, RC_REFUSED,
@@ -27,14 +27,14 @@ static int stop_check(struct apply *a, const struct vm *vm)
 
 /* Whether this stop cancels a running start. The start's job finishes first, so that it is known what to
  * stop (C1). */
-static bool cancels_start(const struct apply *a, const struct vm *vm, const struct op *o)
+static bool stop_cancels_running_start(const struct apply *a, const struct vm *vm, const struct op *o)
 {
     return a->s->level >= 3 && o->kind == OP_START && vm->job != 0 && (a->e->flags & EVF_SAVE) == 0;
 }
 
 /* Whether this stop cancels a storage migration, which could take hours. The copy is aborted first, and
  * then the VM stops. */
-static bool cancels_disk_copy(const struct apply *a, const struct vm *vm, const struct op *o)
+static bool stop_cancels_storage_migration(const struct apply *a, const struct vm *vm, const struct op *o)
 {
     const struct job *j = state_job(a->s, vm->job);
 
@@ -42,7 +42,7 @@ static bool cancels_disk_copy(const struct apply *a, const struct vm *vm, const 
            (o->phase & FIRMWARE_SAVED) == 0 && (a->e->flags & EVF_SAVE) == 0;
 }
 
-static int stop_begin(struct apply *a)
+static int begin_vm_stop(struct apply *a)
 {
     struct vm *vm = require_vm(a);
     bool save = (a->e->flags & EVF_SAVE) != 0, force = (a->e->flags & EVF_FORCE) != 0;
@@ -59,8 +59,9 @@ static int stop_begin(struct apply *a)
      * because its parent would begin it again. */
     turn = old != NULL && old->parent != 0 && vm_move_waits(a->s, vm) != 0;
     /* A VM that is only waiting to start can be stopped immediately. */
-    if (old != NULL && !cancels_start(a, vm, old) && !cancels_disk_copy(a, vm, old) &&
-        (vm->job != 0 || (old->kind != OP_START && !turn)) && check_vm_not_busy(a, vm) != 0) {
+    if (old != NULL && !stop_cancels_running_start(a, vm, old) &&
+        !stop_cancels_storage_migration(a, vm, old) && (vm->job != 0 || (old->kind != OP_START && !turn)) &&
+        check_vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }
     if (usable && !force && vm->wanted != WANT_RUNNING) {
@@ -72,7 +73,7 @@ static int stop_begin(struct apply *a)
                vm->name, vm->name);
         return RC_REFUSED;
     }
-    if ((!force && last_copy_check(a, vm) != 0) || op_row(kind)->driver->check(a, vm) != 0) {
+    if ((!force && last_copy_reject_if_held_by_vm(a, vm) != 0) || op_row(kind)->driver->check(a, vm) != 0) {
         return a->out->rc;
     }
     if (old != NULL) {
@@ -93,14 +94,14 @@ static int stop_begin(struct apply *a)
     return 0;
 }
 
-static void stop_undone(struct vm *vm, bool cancelled)
+static void revert_wanted_state_after_stop(struct vm *vm, bool cancelled)
 {
     if (cancelled && vm->claims != 0) {
         vm_set_wanted_running(vm);
     }
 }
 
-static const char *why_stop(const struct state *s, const struct op *o)
+static const char *stop_job_reason(const struct state *s, const struct op *o)
 {
     const struct op *parent = state_op(s, o->parent);
 
@@ -115,7 +116,7 @@ static const char *why_stop(const struct state *s, const struct op *o)
                : "a stop of the VM was requested";
 }
 
-static void stop_next(struct decide *d, const struct vm *vm, const struct op *o)
+static void decide_vm_stop_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
     struct event *e;
 
@@ -131,7 +132,7 @@ static void stop_next(struct decide *d, const struct vm *vm, const struct op *o)
     } else if (op_is_spent(o)) {
         decide_op_failed(d, o, "");
     } else {
-        e = decide_emit_job(d, vm, JOB_STOP, vm->claim[0].node, why_stop(d->s, o));
+        e = decide_emit_job(d, vm, JOB_STOP, vm->claim[0].node, stop_job_reason(d->s, o));
         if (e != NULL) {
             e->flags = o->tries ? EVF_FORCE : o->flags & EVF_FORCE;
         }
@@ -139,7 +140,7 @@ static void stop_next(struct decide *d, const struct vm *vm, const struct op *o)
 }
 
 const struct op_driver op_stop = {.command = EV_CMD_VM_STOP,
-                                  .begin = stop_begin,
-                                  .check = stop_check,
-                                  .undone = stop_undone,
-                                  .next_of_vm = stop_next};
+                                  .begin = begin_vm_stop,
+                                  .check = check_vm_stop_allowed,
+                                  .undone = revert_wanted_state_after_stop,
+                                  .next_of_vm = decide_vm_stop_step};

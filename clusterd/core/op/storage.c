@@ -20,7 +20,7 @@
 /* Returns the target volume that the command gives for this file, or NULL if the file stays. In `volume=V
  * disk=A disk=B volume=W`, each listed disk goes to the preceding volume, and all other disks go to the
  * volume that lists none. */
-static const char *wanted_volume(const struct event *e, const char *path)
+static const char *requested_volume_for_file(const struct event *e, const char *path)
 {
     const char *volume = NULL, *all = NULL;
     bool named = true;
@@ -41,7 +41,7 @@ static const char *wanted_volume(const struct event *e, const char *path)
 }
 
 /* Returns the existing disk that a `target` pair directly after the `volume` pair kv[i] names, or NULL. */
-static const char *named_target(const struct apply *a, unsigned i)
+static const char *target_disk_after_volume_arg(const struct apply *a, unsigned i)
 {
     const struct event *e = a->e;
 
@@ -52,13 +52,13 @@ static const char *named_target(const struct apply *a, unsigned i)
 
 /* Returns the existing disk that the command names as this file's target, or NULL. A disk's backing files
  * share its target. */
-static const char *wanted_target(const struct apply *a, const char *path)
+static const char *requested_target_disk_for_file(const struct apply *a, const char *path)
 {
     const char *target = NULL;
 
     for (unsigned i = 0; i < a->e->kvs; i++) {
         if (strcmp(a->e->kv[i].key, "volume") == 0) {
-            target = named_target(a, i);
+            target = target_disk_after_volume_arg(a, i);
         } else if (strcmp(a->e->kv[i].key, "disk") == 0 && strcmp(a->e->kv[i].value, path) == 0) {
             return target;
         }
@@ -66,7 +66,7 @@ static const char *wanted_target(const struct apply *a, const char *path)
     return NULL;
 }
 
-static int check_volume(struct apply *a, const struct vm *vm, const char *name, const char *target)
+static int check_target_volume(struct apply *a, const struct vm *vm, const char *name, const char *target)
 {
     const struct volume *v = state_volume(a->s, name);
     uint32_t node = vm->claims ? vm->claim[0].node : 0;
@@ -116,7 +116,7 @@ static int check_requested_targets(struct apply *a, const struct vm *vm)
         const char *value = e->kv[i].value;
 
         if (strcmp(e->kv[i].key, "volume") == 0) {
-            if (check_volume(a, vm, value, named_target(a, i)) != 0) {
+            if (check_target_volume(a, vm, value, target_disk_after_volume_arg(a, i)) != 0) {
                 return a->out->rc;
             }
             v = state_volume(a->s, value);
@@ -134,7 +134,7 @@ static int check_requested_targets(struct apply *a, const struct vm *vm)
 }
 
 /* Checks that the VM is in a state in which its disks can be moved. */
-static int check_vm(struct apply *a, const struct vm *vm)
+static int check_vm_disks_can_move(struct apply *a, const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
 
@@ -187,12 +187,12 @@ static int check_vm(struct apply *a, const struct vm *vm)
 }
 
 /* Checks that at least one node has identified the VM's block devices, so that it can copy them (D1). */
-static int check_devices(struct apply *a, const struct vm *vm)
+static int check_block_devices_identified(struct apply *a, const struct vm *vm)
 {
     char why[TEXT_SIZE] = "";
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if (state_node(a->s, id) != NULL && copy_devices_identified(a->s, vm, id)) {
+        if (state_node(a->s, id) != NULL && copy_devices_are_identified(a->s, vm, id)) {
             return 0;
         }
         if (state_node(a->s, id) != NULL && why[0] == '\0') {
@@ -209,7 +209,7 @@ static int check_devices(struct apply *a, const struct vm *vm)
     return RC_REFUSED;
 }
 
-static int check_move(struct apply *a, const struct vm *vm)
+static int check_move_to_target_node(struct apply *a, const struct vm *vm)
 {
     if (a->e->to == 0 || (vm->claims != 0 && vm->claim[0].node == a->e->to)) {
         return 0;
@@ -224,7 +224,7 @@ static int check_move(struct apply *a, const struct vm *vm)
         advise(a, "to move only the disks, repeat the command without --to");
         return RC_REFUSED;
     }
-    return check_target(a, vm, a->e->to);
+    return check_vm_target_node(a, vm, a->e->to);
 }
 
 /* ---- choosing the files to move ---- */
@@ -241,7 +241,8 @@ static const struct volume *find_firmware_dir(const struct state *s, const struc
         const struct volume *v = vm_volume(s, vm->disk[i]);
         char path[PATH_SIZE];
 
-        if (v != NULL && copy_firmware_dir(vm, v->path, path) && path_is_below(vm->disk[i], path)) {
+        if (v != NULL && copy_build_firmware_dir_path(vm, v->path, path) &&
+            path_is_below(vm->disk[i], path)) {
             text_copy(folder, PATH_SIZE, path);
         } else if (first == NULL) {
             first = v;
@@ -255,12 +256,12 @@ static const struct volume *find_firmware_dir(const struct state *s, const struc
         }
     }
     if (folder[0] == '\0' && first != NULL && volume_has_files(first)) {
-        (void)copy_firmware_dir(vm, first->path, folder);
+        (void)copy_build_firmware_dir_path(vm, first->path, folder);
     }
     return first;
 }
 
-static struct vm_copied *add_file(struct vm_copy *c, const char *from)
+static struct vm_copied *add_file_to_copy_plan(struct vm_copy *c, const char *from)
 {
     struct vm_copied *f = c->files < COPIES_MAX ? &c->file[c->files++] : NULL;
 
@@ -272,7 +273,7 @@ static struct vm_copied *add_file(struct vm_copy *c, const char *from)
 }
 
 /* Adds the files that an earlier storage migration left to be deleted. */
-static void carry_over_leftovers(const struct state *s, const struct vm *vm, struct vm_copy *c)
+static void carry_over_undeleted_files(const struct state *s, const struct vm *vm, struct vm_copy *c)
 {
     struct buf b = BUF_INIT;
     char *path, *end;
@@ -284,7 +285,7 @@ static void carry_over_leftovers(const struct state *s, const struct vm *vm, str
         struct vm_copied *f;
 
         *end = '\0';
-        f = add_file(c, path);
+        f = add_file_to_copy_plan(c, path);
         if (f != NULL) {
             f->is = COPIED_WASTE;
         }
@@ -296,9 +297,11 @@ static void carry_over_leftovers(const struct state *s, const struct vm *vm, str
  * device's name may be meaningless or unsuitable for a file. The prefix "vm-" avoids names that LVM
  * reserves, such as "snapshot…". If the disk cannot be tagged, the VM's UUID in the name identifies its
  * owner (D3). */
-static bool name_disk(const struct vm *vm, const struct volume *to, const char *tag, char out[PATH_SIZE])
+static bool generate_disk_copy_name(const struct vm *vm, const struct volume *to, const char *tag,
+                                    char out[PATH_SIZE])
 {
-    bool file = storage_can(to, STORAGE_FILES), uuid = !file && !storage_can(to, STORAGE_ACTIVATE);
+    bool file = storage_has_capabilities(to, STORAGE_FILES),
+         uuid = !file && !storage_has_capabilities(to, STORAGE_ACTIVATE);
     int n = snprintf(out, PATH_SIZE, "%s/%s%s%s%s.m%s%s", to->path, file ? "" : "vm-", vm->name,
                      uuid ? "-" : "", uuid ? vm->uuid : "", tag, file ? ".img" : "");
 
@@ -307,8 +310,8 @@ static bool name_disk(const struct vm *vm, const struct volume *to, const char *
 
 /* Gives the copy a name that no VM and no other file of this migration uses. Returns false if the name is
  * too long. */
-static bool name_copy(const struct state *s, const struct vm *vm, const struct vm_copy *c,
-                      struct vm_copied *f, const struct volume *from, const struct volume *to)
+static bool assign_unique_copy_name(const struct state *s, const struct vm *vm, const struct vm_copy *c,
+                                    struct vm_copied *f, const struct volume *from, const struct volume *to)
 {
     bool bare = !volume_has_files(to) || (from != NULL && !volume_has_files(from));
 
@@ -316,9 +319,9 @@ static bool name_copy(const struct state *s, const struct vm *vm, const struct v
         char tag[COPY_TAG_SIZE];
         bool taken;
 
-        copy_tag(s->term, c->tag, again, tag);
-        if (bare ? !name_disk(vm, to, tag, f->to)
-                 : !copy_name(f->from, from != NULL ? from->path : "", to->path, tag, f->to)) {
+        copy_format_migration_tag(s->term, c->tag, again, tag);
+        if (bare ? !generate_disk_copy_name(vm, to, tag, f->to)
+                 : !copy_build_target_path(f->from, from != NULL ? from->path : "", to->path, tag, f->to)) {
             return false;
         }
         taken = copy_path_is_in_use(s, f->to);
@@ -339,13 +342,13 @@ static int reject_path_too_long(struct apply *a, const char *what, const struct 
     return RC_REFUSED;
 }
 
-static int add_disk(struct apply *a, const struct vm *vm, struct vm_copy *c, const char *path)
+static int add_disk_to_copy_plan(struct apply *a, const struct vm *vm, struct vm_copy *c, const char *path)
 {
     const struct volume *from = vm_volume(a->s, path);
-    const char *name = wanted_volume(a->e, path);
+    const char *name = requested_volume_for_file(a->e, path);
     const struct volume *to = name != NULL ? state_volume(a->s, name) : NULL;
-    const struct vm *other = copy_shared_with(a->s, vm, path);
-    const char *target = wanted_target(a, path);
+    const struct vm *other = copy_find_other_vm_using_disk(a->s, vm, path);
+    const char *target = requested_target_disk_for_file(a, path);
     struct vm_copied *f;
 
     if (to == NULL || (from == to && target == NULL)) {
@@ -368,31 +371,31 @@ static int add_disk(struct apply *a, const struct vm *vm, struct vm_copy *c, con
     if (other != NULL) {
         return 0; /* a shared template stays, as the copy's backing file */
     }
-    f = add_file(c, path);
+    f = add_file_to_copy_plan(c, path);
     if (f != NULL && target != NULL) {
         text_copy(f->to, sizeof f->to, target);
-    } else if (f == NULL || !name_copy(a->s, vm, c, f, from, to)) {
+    } else if (f == NULL || !assign_unique_copy_name(a->s, vm, c, f, from, to)) {
         return reject_path_too_long(a, path, to);
     }
     return 0;
 }
 
 /* Adds the VM's firmware directory and saved state, which follow its first disk (D4, C6). */
-static int add_firmware_and_state(struct apply *a, const struct vm *vm, struct vm_copy *c,
-                                  const struct volume *to, const char *folder)
+static int add_firmware_and_saved_state(struct apply *a, const struct vm *vm, struct vm_copy *c,
+                                        const struct volume *to, const char *folder)
 {
     const struct volume *from = vm_volume(a->s, vm->saved.path);
     struct vm_copied *f;
 
     if (vm_is_saved(vm) && from != NULL) { /* a saved state refers to the disks, so it is always rewritten */
-        f = add_file(c, vm->saved.path);
-        if (f == NULL || !name_copy(a->s, vm, c, f, from, to)) {
+        f = add_file_to_copy_plan(c, vm->saved.path);
+        if (f == NULL || !assign_unique_copy_name(a->s, vm, c, f, from, to)) {
             return reject_path_too_long(a, WORDING(a->s, "the VM's saved state", "its saved state"), to);
         }
     }
     if (folder[0] != '\0' && !path_is_below(folder, to->path)) {
-        f = add_file(c, folder);
-        if (f == NULL || !copy_firmware_dir(vm, to->path, f->to)) {
+        f = add_file_to_copy_plan(c, folder);
+        if (f == NULL || !copy_build_firmware_dir_path(vm, to->path, f->to)) {
             return reject_path_too_long(
                 a, WORDING(a->s, "the VM's firmware directory", "the folder of its firmware"), to);
         }
@@ -411,7 +414,7 @@ static bool moves_non_file_disk(const struct state *s, const struct vm_copy *c)
     return false;
 }
 
-static int refuse_saved(struct apply *a, const struct vm *vm)
+static int refuse_vm_with_saved_state(struct apply *a, const struct vm *vm)
 {
     (void)reject(a, RC_REFUSED,
                  WORDING(a->s,
@@ -425,14 +428,15 @@ static int refuse_saved(struct apply *a, const struct vm *vm)
 
 /* Rejects a copy between exclusive volumes on different nodes. One node must have all the volumes, and a
  * storage migration does not move a mount (D5). */
-static int check_mounts(struct apply *a, const struct vm_copy *c)
+static int check_volumes_mounted_on_one_node(struct apply *a, const struct vm_copy *c)
 {
     const struct volume *first = NULL;
 
     for (unsigned i = 0; a->s->level >= TARGETS_LEVEL && i < a->s->volumes; i++) {
         const struct volume *v = a->s->volume[i];
 
-        if (!storage_can(v, STORAGE_HAND_OVER) || v->online == 0 || !copy_involves_volume(c, v)) {
+        if (!storage_has_capabilities(v, STORAGE_HAND_OVER) || v->online == 0 ||
+            !copy_involves_volume(c, v)) {
             continue;
         }
         if (first != NULL && (first->online & v->online) == 0) {
@@ -459,23 +463,23 @@ static bool firmware_left_behind(const struct state *s, const struct vm *vm, con
            disks_contain_path(vm->disk, vm->disks, folder) && !path_is_below(folder, to->path);
 }
 
-static int choose_files(struct apply *a, const struct vm *vm, struct vm_copy *c)
+static int choose_files_to_copy(struct apply *a, const struct vm *vm, struct vm_copy *c)
 {
     char folder[PATH_SIZE];
     const struct volume *first = find_firmware_dir(a->s, vm, folder), *to = NULL;
     unsigned before;
 
-    carry_over_leftovers(a->s, vm, c);
+    carry_over_undeleted_files(a->s, vm, c);
     before = c->files;
     for (unsigned i = 0; i < vm->disks; i++) {
         if (folder[0] != '\0' && path_is_below(vm->disk[i], folder)) {
             continue;
         }
-        if (add_disk(a, vm, c, vm->disk[i]) != 0) {
+        if (add_disk_to_copy_plan(a, vm, c, vm->disk[i]) != 0) {
             return a->out->rc;
         }
         if (to == NULL && first != NULL && vm_volume(a->s, vm->disk[i]) == first) {
-            const char *name = wanted_volume(a->e, vm->disk[i]);
+            const char *name = requested_volume_for_file(a->e, vm->disk[i]);
 
             to = name != NULL ? state_volume(a->s, name) : first;
         }
@@ -489,12 +493,12 @@ static int choose_files(struct apply *a, const struct vm *vm, struct vm_copy *c)
         return RC_REFUSED;
     }
     if (vm_is_saved(vm) && moves_non_file_disk(a->s, c)) {
-        return refuse_saved(a, vm);
+        return refuse_vm_with_saved_state(a, vm);
     }
-    return to != NULL && volume_has_files(to) ? add_firmware_and_state(a, vm, c, to, folder) : 0;
+    return to != NULL && volume_has_files(to) ? add_firmware_and_saved_state(a, vm, c, to, folder) : 0;
 }
 
-static struct vm_copy *plan_copy(struct apply *a, const struct vm *vm)
+static struct vm_copy *create_copy_plan(struct apply *a, const struct vm *vm)
 {
     struct vm_copy *c = calloc(1, sizeof *c);
     const char *mode = event_get(a->e, "mode");
@@ -512,25 +516,26 @@ static struct vm_copy *plan_copy(struct apply *a, const struct vm *vm)
     c->quick = mode != NULL ? strcmp(mode, "quick") == 0
                             : vm->set.migration == MIG_QUICK && vm_guests_rule(vm) == NULL;
     c->limit = event_get_u64(a->e, "limit", 0);
-    if ((c->quick && member_check_pause(a, vm, "paused to copy its disks") != 0) ||
-        choose_files(a, vm, c) != 0 || check_mounts(a, c) != 0) {
+    if ((c->quick && member_check_pause_allowed(a, vm, "paused to copy its disks") != 0) ||
+        choose_files_to_copy(a, vm, c) != 0 || check_volumes_mounted_on_one_node(a, c) != 0) {
         copy_free(c);
         return NULL;
     }
     return c;
 }
 
-static struct op *begin_copy(struct apply *a)
+static struct op *begin_storage_migration(struct apply *a)
 {
     struct vm *vm = require_vm(a);
     struct vm_copy *c;
     struct op *o;
 
-    if (vm == NULL || check_vm_not_busy(a, vm) != 0 || check_vm(a, vm) != 0 || check_devices(a, vm) != 0 ||
-        check_requested_targets(a, vm) != 0 || check_move(a, vm) != 0) {
+    if (vm == NULL || check_vm_not_busy(a, vm) != 0 || check_vm_disks_can_move(a, vm) != 0 ||
+        check_block_devices_identified(a, vm) != 0 || check_requested_targets(a, vm) != 0 ||
+        check_move_to_target_node(a, vm) != 0) {
         return NULL;
     }
-    c = plan_copy(a, vm);
+    c = create_copy_plan(a, vm);
     if (c == NULL) {
         return NULL;
     }
@@ -547,17 +552,17 @@ static struct op *begin_copy(struct apply *a)
     return o;
 }
 
-static int storage_begin(struct apply *a)
+static int begin_requested_storage_migration(struct apply *a)
 {
-    return begin_copy(a) != NULL ? 0 : a->out->rc;
+    return begin_storage_migration(a) != NULL ? 0 : a->out->rc;
 }
 
 /*
  * Begins a storage migration for a volume drain. The event has the same pairs as the command, but no
- * target node and no `bytes`. A refusal is stored in vm->error, so every message that begin_copy() can
- * produce here needs WORDING (A13).
+ * target node and no `bytes`. A refusal is stored in vm->error, so every message that
+ * begin_storage_migration() can produce here needs WORDING (A13).
  */
-static int storage_decided(struct apply *a)
+static int begin_storage_migration_for_drain(struct apply *a)
 {
     const struct op *parent = state_op(a->s, a->e->id);
     struct op *o;
@@ -565,16 +570,16 @@ static int storage_decided(struct apply *a)
     if (parent == NULL || parent->state >= OPS_DONE) {
         return reject(a, RC_REFUSED, "the parent operation has already finished");
     }
-    o = begin_copy(a);
+    o = begin_storage_migration(a);
     if (o == NULL) {
-        return volume_drain_refused(a);
+        return volume_drain_record_vm_refusal(a);
     }
     o->parent = a->e->id;
     return 0;
 }
 
 const struct op_driver op_storage = {.command = EV_CMD_VM_STORAGE,
-                                     .begin = storage_begin,
-                                     .decided = storage_decided,
-                                     .ended = storage_firmware_op_ended,
-                                     .next_of_vm = storage_next};
+                                     .begin = begin_requested_storage_migration,
+                                     .decided = begin_storage_migration_for_drain,
+                                     .ended = storage_firmware_handle_op_end,
+                                     .next_of_vm = storage_decide_migration_step};

@@ -29,7 +29,7 @@ static const struct vm_copied *pending_firmware_dir(const struct state *s, const
         char folder[PATH_SIZE];
 
         if ((f->is == COPIED_NOT || f->is == COPIED_LATER) && v != NULL &&
-            copy_firmware_dir(vm, v->path, folder) && strcmp(folder, f->to) == 0) {
+            copy_build_firmware_dir_path(vm, v->path, folder) && strcmp(folder, f->to) == 0) {
             return f;
         }
     }
@@ -37,24 +37,25 @@ static const struct vm_copied *pending_firmware_dir(const struct state *s, const
 }
 
 /* Returns why the VM must keep its current QEMU process, or NULL. */
-static const char *why_pinned(const struct state *s, const struct vm *vm)
+static const char *why_vm_must_keep_qemu_process(const struct state *s, const struct vm *vm)
 {
     char why[TEXT_SIZE], hint[TEXT_SIZE];
 
     return vm->set.migration == MIG_NONE ? "the VM has migration=none"
            : vm->fixed[0] != '\0'        ? vm->fixed
            : vm->wanted != WANT_RUNNING  ? "the VM is about to stop"
-           : last_copy_describe(s, vm, why, hint)
+           : last_copy_describe_data_loss_risk(s, vm, why, hint)
                ? "only the running VM has the data of a deleted image (D11)"
            : vm_may_be_at_site(vm) ? "the VM may be running at its replica site (H2)"
-           : vm_lost_volume(s, vm, vm->claim[0].node) != NULL ? "its node has lost access to a volume (D8)"
-                                                              : NULL;
+           : vm_find_volume_lost_on_node(s, vm, vm->claim[0].node) != NULL
+               ? "its node has lost access to a volume (D8)"
+               : NULL;
 }
 
 /* Returns why the VM cannot be live-migrated to any node, or NULL. */
-static const char *why_not_live(const struct decide *d, const struct vm *vm)
+static const char *why_live_migration_impossible(const struct decide *d, const struct vm *vm)
 {
-    const char *pinned = why_pinned(d->s, vm);
+    const char *pinned = why_vm_must_keep_qemu_process(d->s, vm);
 
     for (unsigned i = 0; i < d->s->volumes && pinned == NULL; i++) {
         const struct volume *v = d->s->volume[i];
@@ -72,7 +73,8 @@ static const char *why_not_live(const struct decide *d, const struct vm *vm)
 
 /* Whether the VM can be saved and then restored on its own node (L1). An open CD-ROM image prevents this:
  * it would be copied with the firmware state, but the saved state would still name the old file. */
-static bool can_save(const struct decide *d, const struct vm *vm, const struct vm_copied *f)
+static bool can_save_and_restore_in_place(const struct decide *d, const struct vm *vm,
+                                          const struct vm_copied *f)
 {
     const struct place p = {.need_room = true};
     uint32_t at = vm->claim[0].node;
@@ -84,15 +86,17 @@ static bool can_save(const struct decide *d, const struct vm *vm, const struct v
             return false;
         }
     }
-    return why_pinned(d->s, vm) == NULL && vm_moves_saved(d->s, vm) && vm->saved.tag == 0 &&
-           copy_unverified_volume(d->s, vm, at) == NULL && place_fits(d, vm, at, &p, &soon, why);
+    return why_vm_must_keep_qemu_process(d->s, vm) == NULL && vm_moves_saved(d->s, vm) &&
+           vm->saved.tag == 0 && copy_find_unverified_volume(d->s, vm, at) == NULL &&
+           place_fits(d, vm, at, &p, &soon, why);
 }
 
 /* Returns the target node for the live migration, or 0 with the reason in `why`. */
-static uint32_t live_target(const struct decide *d, const struct vm *vm, bool *soon, char why[TEXT_SIZE])
+static uint32_t choose_live_migration_target(const struct decide *d, const struct vm *vm, bool *soon,
+                                             char why[TEXT_SIZE])
 {
     struct place p = {.avoid = NODE_BIT(vm->claim[0].node), .need_room = true};
-    const char *never = why_not_live(d, vm);
+    const char *never = why_live_migration_impossible(d, vm);
     const struct volume *missing = NULL;
     uint32_t to;
 
@@ -101,8 +105,9 @@ static uint32_t live_target(const struct decide *d, const struct vm *vm, bool *s
         return 0;
     }
     /* Placement knows only the volumes in the definition, which a dry run has not changed. */
-    while ((to = place_choose(d, vm, &p, soon, why)) != 0 && copy_unverified_volume(d->s, vm, to) != NULL) {
-        missing = copy_unverified_volume(d->s, vm, to);
+    while ((to = place_choose(d, vm, &p, soon, why)) != 0 &&
+           copy_find_unverified_volume(d->s, vm, to) != NULL) {
+        missing = copy_find_unverified_volume(d->s, vm, to);
         *soon |= volume_is_missing_briefly(missing, to, why);
         p.avoid |= NODE_BIT(to);
     }
@@ -132,14 +137,14 @@ static bool all_disks_go_to(const struct vm *vm, const struct volume *to)
     return true;
 }
 
-static void choose_firmware_method(const struct decide *d, const struct vm *vm, const struct vm_copied *f,
-                                   struct firmware_method *m)
+static void choose_firmware_move_method(const struct decide *d, const struct vm *vm,
+                                        const struct vm_copied *f, struct firmware_method *m)
 {
     static const char stay[] = FIRMWARE " stay on the old volume, because they are open and live migration "
                                         "is not possible: ";
     const char *at = decide_node_name(d, vm->claim[0].node);
     const struct volume *to = vm_volume(d->s, f->to);
-    bool savable = can_save(d, vm, f);
+    bool savable = can_save_and_restore_in_place(d, vm, f);
     char reason[TEXT_SIZE], remedy[2 * NAME_SIZE + 80];
 
     memset(m, 0, sizeof *m);
@@ -151,7 +156,7 @@ static void choose_firmware_method(const struct decide *d, const struct vm *vm, 
                     at);
         return;
     }
-    m->to = live_target(d, vm, &m->soon, reason);
+    m->to = choose_live_migration_target(d, vm, &m->soon, reason);
     if (m->to != 0) {
         m->kind = METHOD_LIVE;
         text_format(m->why, TEXT_SIZE,
@@ -171,13 +176,13 @@ static void choose_firmware_method(const struct decide *d, const struct vm *vm, 
                 (int)(TEXT_SIZE - sizeof stay - sizeof "; to move them, " - strlen(remedy)), reason, remedy);
 }
 
-void storage_firmware_explain(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
+void storage_firmware_explain_method(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
 {
     const struct vm_copied *f = pending_firmware_dir(d->s, vm);
     struct firmware_method m = {.why = ""};
 
     if (f != NULL) {
-        choose_firmware_method(d, vm, f, &m);
+        choose_firmware_move_method(d, vm, f, &m);
     }
     text_copy(why, TEXT_SIZE, m.why);
 }
@@ -185,7 +190,7 @@ void storage_firmware_explain(const struct decide *d, const struct vm *vm, char 
 /* ---- the steps ---- */
 
 /* Returns a copy of the operation that the migration code treats as automatic, with this route and reason. */
-static struct op make_step_op(const struct op *o, uint32_t from, uint32_t to, const char *why)
+static struct op copy_op_as_automatic_move(const struct op *o, uint32_t from, uint32_t to, const char *why)
 {
     struct op step = *o;
 
@@ -196,24 +201,24 @@ static struct op make_step_op(const struct op *o, uint32_t from, uint32_t to, co
     return step;
 }
 
-static void migrate_live(struct decide *d, const struct vm *vm, const struct op *o, uint32_t to,
-                         const char *why)
+static void decide_firmware_live_migration(struct decide *d, const struct vm *vm, const struct op *o,
+                                           uint32_t to, const char *why)
 {
-    struct op step = make_step_op(o, vm->claim[0].node, to, why);
+    struct op step = copy_op_as_automatic_move(o, vm->claim[0].node, to, why);
 
     step.tries = 0;
     op_row(OP_LIVE)->driver->next_of_vm(d, vm, &step);
 }
 
-static bool can_copy(const struct decide *d, const struct vm *vm, uint32_t node)
+static bool node_can_copy_vm_files(const struct decide *d, const struct vm *vm, uint32_t node)
 {
     return decide_ready(d, node) && core_ailment(d->w, node) == NULL && vm->copy->agent_on == 0 &&
-           copy_unverified_volume(d->s, vm, node) == NULL && copy_devices_identified(d->s, vm, node);
+           copy_find_unverified_volume(d->s, vm, node) == NULL && copy_devices_are_identified(d->s, vm, node);
 }
 
 /* The copy runs immediately or not at all, because the VM is paused meanwhile. The restore uses the
  * directory that the definition names, whether or not the copy has succeeded. */
-bool storage_firmware_restores(struct decide *d, const struct vm *vm, const struct op *o)
+bool storage_firmware_decide_restore(struct decide *d, const struct vm *vm, const struct op *o)
 {
     struct op step;
 
@@ -221,13 +226,14 @@ bool storage_firmware_restores(struct decide *d, const struct vm *vm, const stru
         return false;
     }
     if (vm->claims == 0 && vm_is_saved(vm) && (o->phase & FIRMWARE_COPIED) == 0 && !op_is_spent(o) &&
-        pending_firmware_dir(d->s, vm) != NULL && can_copy(d, vm, o->from)) {
+        pending_firmware_dir(d->s, vm) != NULL && node_can_copy_vm_files(d, vm, o->from)) {
         (void)decide_emit_job(d, vm, JOB_COPY, o->from,
                               "the VM is saved, so " FIRMWARE " can be copied (D4)");
         return true;
     }
-    step = make_step_op(o, o->from, o->from, "the VM was saved on this node to move its firmware state (D4)");
-    decide_bring_up(d, vm, &step);
+    step = copy_op_as_automatic_move(o, o->from, o->from,
+                                     "the VM was saved on this node to move its firmware state (D4)");
+    decide_step_to_get_vm_running(d, vm, &step);
     return true;
 }
 
@@ -249,9 +255,9 @@ static void begin_firmware_move(struct decide *d, const struct vm *vm, const str
         }
         return;
     }
-    choose_firmware_method(d, vm, f, &m);
+    choose_firmware_move_method(d, vm, f, &m);
     if (m.kind == METHOD_LIVE) {
-        migrate_live(d, vm, o, m.to, m.why);
+        decide_firmware_live_migration(d, vm, o, m.to, m.why);
     } else if (m.kind == METHOD_SAVE) {
         (void)decide_emit_job(d, vm, JOB_SAVE, vm->claim[0].node, m.why);
     } else if (m.soon) {
@@ -261,7 +267,7 @@ static void begin_firmware_move(struct decide *d, const struct vm *vm, const str
     }
 }
 
-static const char *why_failed(const struct op *o)
+static const char *op_failure_reason(const struct op *o)
 {
     return o->cancel             ? "cancelled by the operator"
            : o->error[0] != '\0' ? o->error
@@ -274,9 +280,9 @@ static bool decide_return_migration(struct decide *d, const struct vm *vm, const
                                     char why[TEXT_SIZE])
 {
     const struct place p = {.need_room = true};
-    const char *never = o->cancel || (o->phase & FIRMWARE_RETURNED) != 0 ? why_failed(o)
+    const char *never = o->cancel || (o->phase & FIRMWARE_RETURNED) != 0 ? op_failure_reason(o)
                         : state_node(d->s, o->from) == NULL              ? "the node was removed"
-                                                                         : why_not_live(d, vm);
+                                                            : why_live_migration_impossible(d, vm);
     bool soon = false;
 
     if (never != NULL) {
@@ -284,7 +290,8 @@ static bool decide_return_migration(struct decide *d, const struct vm *vm, const
         return false;
     }
     if (place_fits(d, vm, o->from, &p, &soon, why)) {
-        migrate_live(d, vm, o, o->from, "the VM left this node only to move its firmware state (D4)");
+        decide_firmware_live_migration(d, vm, o, o->from,
+                                       "the VM left this node only to move its firmware state (D4)");
         return true;
     }
     if (soon) {
@@ -298,7 +305,7 @@ static bool is_on_other_node(const struct vm *vm, const struct op *o)
     return (o->phase & FIRMWARE_SENT) != 0 && vm->claims != 0 && vm->claim[0].node != o->from;
 }
 
-bool storage_firmware_next(struct decide *d, const struct vm *vm, const struct op *o)
+bool storage_firmware_decide_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct vm_copied *f = d->s->level >= STORAGE_FIRMWARE_LEVEL ? pending_firmware_dir(d->s, vm) : NULL;
     bool begun = (o->phase & (FIRMWARE_SENT | FIRMWARE_SAVED)) != 0;
@@ -315,7 +322,7 @@ bool storage_firmware_next(struct decide *d, const struct vm *vm, const struct o
         text_format(why, sizeof why,
                     "the VM's disks have been moved, but " FIRMWARE
                     " have not (repeat the command to move them): %s",
-                    why_failed(o));
+                    op_failure_reason(o));
         decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED, why);
     } else if (is_on_other_node(vm, o)) {
         text_format(
@@ -337,7 +344,7 @@ static void set_op_note(struct op *o, const char *text)
     text_copy(o->why, sizeof o->why, text);
 }
 
-bool storage_firmware_job_begins(struct apply *a, struct vm *vm, struct op *o, enum job_kind kind)
+bool storage_firmware_record_job_start(struct apply *a, struct vm *vm, struct op *o, enum job_kind kind)
 {
     const struct vm_copied *f = pending_firmware_dir(a->s, vm);
 
@@ -365,7 +372,7 @@ bool storage_firmware_job_begins(struct apply *a, struct vm *vm, struct op *o, e
 }
 
 /* A successful operation has no error text, so the reason for an incomplete result is stored in op->why. */
-void storage_firmware_op_ended(struct apply *a, const struct op *o)
+void storage_firmware_handle_op_end(struct apply *a, const struct op *o)
 {
     const struct vm *vm = state_vm(a->s, o->subject);
 

@@ -21,16 +21,16 @@
 #define FIRMWARE_NOTED    0x1000u /* op->why is a note for the operator */
 
 /* Writes which method would move the firmware state now, and why. */
-void storage_firmware_explain(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE]);
+void storage_firmware_explain_method(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE]);
 /* Decides the next step while the VM has a saved state from this operation. Returns false if it has none. */
-bool storage_firmware_restores(struct decide *d, const struct vm *vm, const struct op *o);
+bool storage_firmware_decide_restore(struct decide *d, const struct vm *vm, const struct op *o);
 /* After the disks have moved, decides the next firmware step or finishes the operation. Returns false if
  * the firmware state needs no step. */
-bool storage_firmware_next(struct decide *d, const struct vm *vm, const struct op *o);
+bool storage_firmware_decide_step(struct decide *d, const struct vm *vm, const struct op *o);
 
 /* Records the start of a job of an OP_STORAGE. Returns true for a firmware step, which leaves op->to
  * unchanged. */
-bool storage_firmware_job_begins(struct apply *a, struct vm *vm, struct op *o, enum job_kind kind);
-void storage_firmware_op_ended(struct apply *a, const struct op *o);
+bool storage_firmware_record_job_start(struct apply *a, struct vm *vm, struct op *o, enum job_kind kind);
+void storage_firmware_handle_op_end(struct apply *a, const struct op *o);
 
 #endif

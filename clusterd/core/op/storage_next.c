@@ -64,16 +64,17 @@ static bool volume_groups_are_free(struct decide *d, const struct vm *vm)
 {
     char why[TEXT_SIZE];
 
-    if (copy_group_is_busy(d->s, vm, why)) {
+    if (copy_volume_group_is_busy(d->s, vm, why)) {
         decide_note(d, "%s", why);
         return false;
     }
     for (unsigned i = 0; d->out != NULL && i < d->out->n; i++) {
         const struct event *e = &d->out->e[i];
-        const struct vm *other =
-            e->kind == EV_JOB && copy_changes_groups(job_kind_of(e->num)) ? state_vm(d->s, e->subject) : NULL;
+        const struct vm *other = e->kind == EV_JOB && copy_job_modifies_volume_groups(job_kind_of(e->num))
+                                     ? state_vm(d->s, e->subject)
+                                     : NULL;
 
-        if (other != NULL && copy_same_group(d->s, vm, other) != NULL) {
+        if (other != NULL && copy_find_common_lvm_volume(d->s, vm, other) != NULL) {
             return false;
         }
     }
@@ -99,10 +100,10 @@ uint32_t copy_choose_node(const struct decide *d, const struct vm *vm, bool dele
         if (!decide_ready(d, id) || core_ailment(d->w, id) != NULL || (there && id != prefer)) {
             continue;
         }
-        if (needs_devices && !copy_devices_identified(d->s, vm, id)) {
+        if (needs_devices && !copy_devices_are_identified(d->s, vm, id)) {
             continue;
         }
-        if (copy_unverified_volume(d->s, vm, id) != NULL) {
+        if (copy_find_unverified_volume(d->s, vm, id) != NULL) {
             continue;
         }
         if (best == 0 || rank_copy_node(d, id, prefer) > rank_copy_node(d, best, prefer)) {
@@ -133,7 +134,7 @@ static bool volume_ready_soon(const struct decide *d, const struct volume *v, ui
 {
     bool soon = false;
 
-    if ((volume_verified(v) & NODE_BIT(node)) != 0) {
+    if ((volume_verified_nodes(v) & NODE_BIT(node)) != 0) {
         return true;
     }
     if (!volume_is_exclusive(v) || (v->online & NODE_BIT(node)) != 0) {
@@ -178,12 +179,12 @@ static bool can_copy_soon(const struct decide *d, const struct vm *vm, const str
             return false;
         }
     }
-    return copy_devices_identified(d->s, vm, n->id) || !vm_host_lacks(d->s, vm, n->id, why);
+    return copy_devices_are_identified(d->s, vm, n->id) || !vm_host_lacks(d->s, vm, n->id, why);
 }
 
 /* Waits for a node that is starting up, or mounting or verifying a volume. Fails the operation if there is
  * none (L2). */
-static void await_node(struct decide *d, const struct vm *vm, const struct op *o)
+static void await_node_able_to_copy(struct decide *d, const struct vm *vm, const struct op *o)
 {
     char text[TEXT_SIZE] = "no node can copy the VM's disks", why[TEXT_SIZE];
     const char *separator = ": ";
@@ -208,12 +209,12 @@ static void await_node(struct decide *d, const struct vm *vm, const struct op *o
 
 /* Whether an agent may still be changing one of the VM's volume groups on a node that cannot report (D6,
  * L2). */
-static bool group_is_stuck(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
+static bool lvm_group_busy_on_silent_node(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
 {
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *other = d->s->vm[i];
         uint32_t node = other->copy != NULL ? other->copy->agent_on : 0;
-        const struct volume *v = node != 0 ? copy_same_group(d->s, vm, other) : NULL;
+        const struct volume *v = node != 0 ? copy_find_common_lvm_volume(d->s, vm, other) : NULL;
 
         if (v != NULL && decide_unheard(d, node) != NULL) {
             text_format(why, TEXT_SIZE,
@@ -225,10 +226,10 @@ static bool group_is_stuck(const struct decide *d, const struct vm *vm, char why
     return false;
 }
 
-static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o)
+static void decide_disk_copy(struct decide *d, const struct vm *vm, const struct op *o)
 {
     uint32_t node = vm->claims ? vm->claim[0].node : copy_choose_node(d, vm, false);
-    const struct volume *unverified = node != 0 ? copy_unverified_volume(d->s, vm, node) : NULL;
+    const struct volume *unverified = node != 0 ? copy_find_unverified_volume(d->s, vm, node) : NULL;
     char why[TEXT_SIZE];
 
     if (op_is_spent(o)) {
@@ -244,15 +245,15 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
     } else if (copy_target_is_used(d->s, vm, why)) {
         decide_op_end(d, o, OPS_FAILED, why);
     } else if (node == 0) {
-        await_node(d, vm, o);
+        await_node_able_to_copy(d, vm, o);
     } else if (unverified != NULL) {
         await_volume(d, o, unverified, node);
     } else if (vm->claims == 0 && vm->unseen != 0) {
         await_inventory(d, o, (uint32_t)__builtin_ctzll(vm->unseen) + 1);
     } else if (!has_copy_slot(d, vm, node)) {
         return;
-    } else if (copy_needs_disks(d->s, vm->copy) && (o->phase & STORAGE_MADE) == 0) {
-        if (group_is_stuck(d, vm, why)) {
+    } else if (copy_needs_non_file_target_disks(d->s, vm->copy) && (o->phase & STORAGE_MADE) == 0) {
+        if (lvm_group_busy_on_silent_node(d, vm, why)) {
             decide_op_end(d, o, OPS_FAILED, why);
         } else if (volume_groups_are_free(d, vm)) {
             (void)decide_emit_job(d, vm, JOB_MAKE_DISKS, node,
@@ -267,7 +268,7 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
 
 /* Decides the steps after the copy: deletes the old files, moves the firmware state, and moves the VM
  * itself. */
-static void decide_after_copy(struct decide *d, const struct vm *vm, const struct op *o)
+static void decide_steps_after_disk_copy(struct decide *d, const struct vm *vm, const struct op *o)
 {
     uint32_t at = vm->claims ? vm->claim[0].node : vm->owner;
     bool waste = vm->copy != NULL && (o->phase & STORAGE_DELETED) == 0 && vm->copy->agent_on == 0 &&
@@ -279,11 +280,11 @@ static void decide_after_copy(struct decide *d, const struct vm *vm, const struc
         (void)decide_emit_job(
             d, vm, JOB_DELETE, node,
             "the VM's definition now uses the new disk files, so the old ones can be deleted (D3)");
-    } else if (storage_firmware_next(d, vm, o)) {
+    } else if (storage_firmware_decide_step(d, vm, o)) {
         return;
     } else if (o->to == 0 || o->to == at || o->cancel) {
         decide_op_end(d, o, OPS_DONE, "the VM's disks have been moved");
-    } else if (last_copy_describe(d->s, vm, why, hint)) {
+    } else if (last_copy_describe_data_loss_risk(d->s, vm, why, hint)) {
         decide_op_end(d, o, OPS_FAILED, why);
     } else if (vm->claims != 0) {
         op_row(OP_LIVE)->driver->next_of_vm(d, vm, o);
@@ -296,11 +297,11 @@ static void decide_after_copy(struct decide *d, const struct vm *vm, const struc
     }
 }
 
-void storage_next(struct decide *d, const struct vm *vm, const struct op *o)
+void storage_decide_migration_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
     bool moved = vm->copy == NULL || copy_is_done(vm->copy);
 
-    if (storage_firmware_restores(d, vm, o)) {
+    if (storage_firmware_decide_restore(d, vm, o)) {
         return;
     }
     if (vm->claims != 0 && vm_is_saved(vm)) { /* only a start may use up the saved state (S7) */
@@ -316,15 +317,15 @@ void storage_next(struct decide *d, const struct vm *vm, const struct op *o)
                       : "the disks were not moved, so the VM resumes on its old disks");
         }
     } else if (!moved) {
-        copy_disks(d, vm, o);
+        decide_disk_copy(d, vm, o);
     } else {
-        decide_after_copy(d, vm, o);
+        decide_steps_after_disk_copy(d, vm, o);
     }
 }
 
 /* ---- cleanup outside an operation ---- */
 
-bool storage_decide_settle(struct decide *d, const struct vm *vm)
+bool storage_decide_disks_in_use_check(struct decide *d, const struct vm *vm)
 {
     const struct op *o = state_op(d->s, vm->op);
 
@@ -358,7 +359,7 @@ bool storage_decide_cleanup(struct decide *d, const struct vm *vm)
         !copy_cleanup_is_due(d->s, vm)) {
         return false;
     }
-    later = vm->claims == 0 && copy_has_postponed(vm->copy);
+    later = vm->claims == 0 && copy_has_postponed_files(vm->copy);
     node = copy_choose_node(d, vm, !later);
     if (node == 0 || (!later && !volume_groups_are_free(d, vm))) {
         return false;

@@ -36,7 +36,7 @@ static bool group_contains(struct vm *const *group, unsigned n, const struct vm 
     return i < n;
 }
 
-static bool takes_volume(const struct op *o)
+static bool op_moves_exclusive_volume(const struct op *o)
 {
     return (o->flags & EVF_VOLUME) != 0;
 }
@@ -44,16 +44,16 @@ static bool takes_volume(const struct op *o)
 /* Returns the name that messages use for the group of VMs. */
 static const char *group_name(const struct op *o)
 {
-    return takes_volume(o) ? "exclusive volume's group" : "'together' group";
+    return op_moves_exclusive_volume(o) ? "exclusive volume's group" : "'together' group";
 }
 
-unsigned together_vms(const struct state *s, const struct op *o, struct vm *out[RULE_VMS_MAX])
+unsigned together_list_vms(const struct state *s, const struct op *o, struct vm *out[RULE_VMS_MAX])
 {
     struct vm *first = state_vm(s, o->subject);
 
-    return first == NULL     ? 0
-           : takes_volume(o) ? exclusive_companions(s, first, out)
-                             : place_group(first, out);
+    return first == NULL                  ? 0
+           : op_moves_exclusive_volume(o) ? exclusive_list_vms_moving_with(s, first, out)
+                                          : place_group(first, out);
 }
 
 struct op *together_running_op(const struct state *s, const struct vm *vm)
@@ -64,22 +64,22 @@ struct op *together_running_op(const struct state *s, const struct vm *vm)
         struct op *o = &s->op[i];
 
         if (o->kind == OP_TOGETHER && o->state < OPS_DONE &&
-            (takes_volume(o) || place_has_rule(vm, RULE_TOGETHER)) &&
-            group_contains(group, together_vms(s, o, group), vm)) {
+            (op_moves_exclusive_volume(o) || place_has_rule(vm, RULE_TOGETHER)) &&
+            group_contains(group, together_list_vms(s, o, group), vm)) {
             return o;
         }
     }
     return NULL;
 }
 
-bool together_takes_volume(const struct state *s, const struct vm *vm)
+bool together_op_moves_volume(const struct state *s, const struct vm *vm)
 {
     const struct op *o = together_running_op(s, vm);
 
-    return o != NULL && takes_volume(o);
+    return o != NULL && op_moves_exclusive_volume(o);
 }
 
-bool op_is_together(const struct state *s, const struct op *o)
+bool op_is_part_of_group_migration(const struct state *s, const struct op *o)
 {
     const struct op *parent = o != NULL ? state_op(s, o->parent) : NULL;
 
@@ -105,13 +105,13 @@ static const struct volume *volume_to_move(const struct state *s, struct vm *vm,
     return NULL;
 }
 
-bool together_is_needed(const struct state *s, struct vm *vm, uint32_t to)
+bool together_vm_needs_group_move(const struct state *s, struct vm *vm, uint32_t to)
 {
     struct vm *group[RULE_VMS_MAX];
     unsigned n = s->level >= op_row(OP_TOGETHER)->since ? place_group(vm, group) : 1;
 
     if (volume_to_move(s, vm, to) != NULL) {
-        return exclusive_companions(s, vm, group) > 1;
+        return exclusive_list_vms_moving_with(s, vm, group) > 1;
     }
     for (unsigned i = 1; i < n; i++) {
         uint32_t at = current_node(group[i]);
@@ -148,11 +148,11 @@ static int check_group_member(struct apply *a, struct vm *vm, uint32_t to)
     if (current_node(vm) == to) {
         return 0;
     }
-    if ((vm->claims != 0 && migrate_check(a, vm, &kind) != 0) || to == 0) {
+    if ((vm->claims != 0 && migrate_check_vm_can_move(a, vm, &kind) != 0) || to == 0) {
         return a->out->rc;
     }
     if (vm->claims != 0) {
-        return check_target(a, vm, to);
+        return check_vm_target_node(a, vm, to);
     }
     /* A stopped VM's capacity is checked only when it starts. */
     if (check_node_accepts_vms(a, to) == 0 && place_rules_bar(a->s, vm, to, false, why)) {
@@ -164,7 +164,8 @@ static int check_group_member(struct apply *a, struct vm *vm, uint32_t to)
 
 /* Checks each VM as if all others were already on the target, because VMs that fit alone may not fit
  * together. *bad receives the VM that was rejected. */
-static int check_group(struct apply *a, struct vm **group, unsigned n, uint32_t to, const struct vm **bad)
+static int check_group_can_move_to_node(struct apply *a, struct vm **group, unsigned n, uint32_t to,
+                                        const struct vm **bad)
 {
     const struct usage was = a->s->used;
 
@@ -189,18 +190,18 @@ static int check_group(struct apply *a, struct vm **group, unsigned n, uint32_t 
     return a->out->rc;
 }
 
-int together_begin(struct apply *a, struct vm *vm)
+int together_begin_group_migration(struct apply *a, struct vm *vm)
 {
     struct vm *group[RULE_VMS_MAX];
     const struct volume *volume = volume_to_move(a->s, vm, a->e->to);
-    unsigned n = volume != NULL ? exclusive_companions(a->s, vm, group) : place_group(vm, group);
+    unsigned n = volume != NULL ? exclusive_list_vms_moving_with(a->s, vm, group) : place_group(vm, group);
     struct op *o = together_running_op(a->s, vm);
     const struct vm *bad = NULL;
 
     if (o != NULL) {
         return join_running_move(a, vm, o);
     }
-    if (check_group(a, group, n, a->e->to, &bad) != 0) {
+    if (check_group_can_move_to_node(a, group, n, a->e->to, &bad) != 0) {
         if (volume != NULL && bad != vm) {
             err_wrap(&a->out->err, "VM '%s' must move too, together with exclusive volume '%s'", bad->name,
                      volume->name);
@@ -242,9 +243,9 @@ static void start_moving_back(struct op *o)
     o->phase |= TRY_FAILED;
 }
 
-void together_abort(const struct state *s, const struct op *part)
+void together_abort_group_migration(const struct state *s, const struct op *part)
 {
-    struct op *o = op_is_together(s, part) ? state_op(s, part->parent) : NULL;
+    struct op *o = op_is_part_of_group_migration(s, part) ? state_op(s, part->parent) : NULL;
 
     if (o != NULL && !op_is_spent(o)) {
         text_copy(o->error, sizeof o->error, part->error);
@@ -253,7 +254,7 @@ void together_abort(const struct state *s, const struct op *part)
 }
 
 /* Cancels the parts that are in progress. VMs that have already moved migrate back. */
-static int together_cancel(struct apply *a, struct op *o)
+static int cancel_group_migration(struct apply *a, struct op *o)
 {
     o->cancel = true;
     start_moving_back(o);
@@ -269,7 +270,7 @@ static int together_cancel(struct apply *a, struct op *o)
 
 /* ---- applying the parts ---- */
 
-void together_part_begins(struct op *o, struct op *part)
+void together_handle_child_op_start(struct op *o, struct op *part)
 {
     o->to = o->to != 0 ? o->to : part->to;
     o->phase &= ~TRY_FAILED;
@@ -285,7 +286,7 @@ void together_part_begins(struct op *o, struct op *part)
 static bool member_stays_behind(const struct state *s, const struct op *part)
 {
     struct vm *group[RULE_VMS_MAX];
-    unsigned n = together_vms(s, state_op(s, part->parent), group);
+    unsigned n = together_list_vms(s, state_op(s, part->parent), group);
 
     for (unsigned i = 0; i < n; i++) {
         const struct op *o = state_op(s, group[i]->op);
@@ -298,13 +299,13 @@ static bool member_stays_behind(const struct state *s, const struct op *part)
     return false;
 }
 
-bool together_waits(const struct state *s, const struct vm *vm, const struct op *part)
+bool together_child_op_must_not_start(const struct state *s, const struct vm *vm, const struct op *part)
 {
-    return op_is_together(s, part) && vm->claims == 1 && vm->claim[0].node == part->from &&
+    return op_is_part_of_group_migration(s, part) && vm->claims == 1 && vm->claim[0].node == part->from &&
            ((state_op(s, part->parent)->phase & TRY_FAILED) != 0 || member_stays_behind(s, part));
 }
 
-void together_part_ends(struct apply *a, const struct op *part, enum op_state st, const char *error)
+void together_handle_child_op_end(struct apply *a, const struct op *part, enum op_state st, const char *error)
 {
     struct op *o = state_op(a->s, part->parent);
 
@@ -337,17 +338,17 @@ static bool vm_is_busy(const struct decide *d, const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
 
-    if (vm_unheard(d, vm) != 0 || vm_stays_unresolved(vm)) {
+    if (vm_unheard(d, vm) != 0 || vm_state_stays_unresolved(vm)) {
         return false;
     }
     if (vm->claims == 0 && vm->wanted == WANT_RUNNING && !vm_cannot_start_now(d, vm)) {
         return true; /* it is restarted first */
     }
-    return vm->op != 0 || vm->job != 0 || vm->claims > 1 || exclusive_must_follow(d, vm) ||
+    return vm->op != 0 || vm->job != 0 || vm->claims > 1 || exclusive_vm_must_follow_volume(d, vm) ||
            (vm->claims == 1 && c->obs != OBS_RUNNING && c->obs != OBS_PAUSED);
 }
 
-static void reserve_on_node(struct decide *d, struct vm *vm, uint32_t node, bool there)
+static void adjust_vm_reservation_on_node(struct decide *d, struct vm *vm, uint32_t node, bool there)
 {
     if (vm->claims != 0 && (vm->reserved_on & NODE_BIT(node)) == 0) {
         d->used.mib[node] += there ? place_need_mib(d->s, vm) : -place_need_mib(d->s, vm);
@@ -377,7 +378,7 @@ static bool group_fits(struct decide *d, const struct op *o, struct vm **group, 
     bool fit = true;
 
     for (unsigned i = 0; i < n; i++) {
-        reserve_on_node(d, group[i], node, true);
+        adjust_vm_reservation_on_node(d, group[i], node, true);
     }
     for (unsigned i = 0; i < n && fit; i++) {
         fit = member_fits(d, group[i], node, soon, reason);
@@ -388,7 +389,7 @@ static bool group_fits(struct decide *d, const struct op *o, struct vm **group, 
         }
     }
     for (unsigned i = 0; i < n; i++) {
-        reserve_on_node(d, group[i], node, false);
+        adjust_vm_reservation_on_node(d, group[i], node, false);
     }
     return fit;
 }
@@ -422,7 +423,8 @@ static uint32_t choose_group_target(struct decide *d, const struct op *o, struct
     return fit != 0 ? place_best(d, fit, preferred, group[0], &ground) : 0;
 }
 
-static void begin_part(struct decide *d, const struct vm *vm, const struct op *o, uint32_t to, bool back)
+static void begin_member_move(struct decide *d, const struct vm *vm, const struct op *o, uint32_t to,
+                              bool back)
 {
     char why[TEXT_SIZE];
 
@@ -431,7 +433,7 @@ static void begin_part(struct decide *d, const struct vm *vm, const struct op *o
                     group_name(o));
     } else if (strcmp(vm->name, o->subject) == 0) {
         text_format(why, sizeof why, "the VM migrates with the other VMs of its %s", group_name(o));
-    } else if (takes_volume(o)) {
+    } else if (op_moves_exclusive_volume(o)) {
         text_format(why, sizeof why, "the VM must move with VM '%s'", o->subject);
     } else {
         text_format(why, sizeof why, "a rule keeps the VM together with VM '%s'", o->subject);
@@ -500,7 +502,7 @@ static const char *why_vm_stuck(const struct decide *d, const struct vm *vm, cha
                     decide_node_name(d, mute), decide_unheard_text(d, mute, text));
         return why;
     }
-    if (vm_stays_unresolved(vm)) {
+    if (vm_state_stays_unresolved(vm)) {
         text_format(why, TEXT_SIZE, "VM '%s': %.300s", vm->name, vm->error);
         return why;
     }
@@ -521,8 +523,8 @@ static const struct vm *find_vm_off_node(const struct decide *d, struct vm *cons
 }
 
 /* Begins a part for each VM that can move and is not on `to` yet. `back` means that `to` is the source. */
-static void begin_parts(struct decide *d, const struct op *o, struct vm *const *group, unsigned n,
-                        uint32_t to, bool back)
+static void begin_member_moves(struct decide *d, const struct op *o, struct vm *const *group, unsigned n,
+                               uint32_t to, bool back)
 {
     char why[TEXT_SIZE];
 
@@ -534,7 +536,7 @@ static void begin_parts(struct decide *d, const struct op *o, struct vm *const *
     }
     for (unsigned i = 0; i < n; i++) {
         if (current_node(group[i]) != to && why_vm_stuck(d, group[i], why) == NULL) {
-            begin_part(d, group[i], o, to, back);
+            begin_member_move(d, group[i], o, to, back);
         }
     }
 }
@@ -563,7 +565,7 @@ static bool fail_if_restarted(struct decide *d, const struct op *o, struct vm *c
 {
     char why[TEXT_SIZE];
 
-    for (unsigned i = 0; i < d->s->ops && takes_volume(o) && o->error[0] != '\0'; i++) {
+    for (unsigned i = 0; i < d->s->ops && op_moves_exclusive_volume(o) && o->error[0] != '\0'; i++) {
         const struct op *start = &d->s->op[i];
 
         for (unsigned k = 0; k < n && start->id > o->id && start->kind == OP_START && start->recovery; k++) {
@@ -580,10 +582,10 @@ static bool fail_if_restarted(struct decide *d, const struct op *o, struct vm *c
     return false;
 }
 
-static void together_next(struct decide *d, const struct op *o)
+static void decide_group_migration_step(struct decide *d, const struct op *o)
 {
     struct vm *group[RULE_VMS_MAX];
-    unsigned n = together_vms(d->s, o, group);
+    unsigned n = together_list_vms(d->s, o, group);
     bool soon = false, back = op_is_spent(o);
     char why[TEXT_SIZE], reason[TEXT_SIZE];
     const char *trouble = NULL;
@@ -619,7 +621,7 @@ static void together_next(struct decide *d, const struct op *o)
     if (find_vm_off_node(d, group, n, to, false, reason) != NULL &&
         o->tries < op_row(o->kind)->tries + TRIES_BACK &&
         (!back || (stuck == NULL && why_node_unavailable(d, to, reason) == NULL))) {
-        begin_parts(d, o, group, n, to, back);
+        begin_member_moves(d, o, group, n, to, back);
     } else if (back || find_vm_off_node(d, group, n, to, false, reason) != NULL ||
                !fail_if_restarted(d, o, group, n)) {
         finish_group_move(d, o, stuck != NULL ? stuck : find_vm_off_node(d, group, n, to, false, reason),
@@ -627,4 +629,4 @@ static void together_next(struct decide *d, const struct op *o)
     }
 }
 
-const struct op_driver op_together = {.cancel = together_cancel, .next = together_next};
+const struct op_driver op_together = {.cancel = cancel_group_migration, .next = decide_group_migration_step};

@@ -4,7 +4,7 @@
  */
 #include "core/op/op.h"
 
-static void update_next(struct decide *d, const struct vm *vm, const struct op *o)
+static void decide_definition_update_step(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->next == NULL) {
         decide_op_end(d, o, OPS_DONE, "the VM matches its definition");
@@ -18,4 +18,4 @@ static void update_next(struct decide *d, const struct vm *vm, const struct op *
     }
 }
 
-const struct op_driver op_update = {.next_of_vm = update_next};
+const struct op_driver op_update = {.next_of_vm = decide_definition_update_step};

@@ -21,7 +21,7 @@ int check_vm_not_busy(struct apply *a, const struct vm *vm)
     const struct op *o = state_op(a->s, vm->op);
 
     if (o != NULL) {
-        /* This text needs WORDING, because volume_drain_refused() stores it in the state. */
+        /* This text needs WORDING, because volume_drain_record_vm_refusal() stores it in the state. */
         (void)reject(a, RC_REFUSED,
                      WORDING(a->s, "VM '%s' is busy with a '%s' operation (ID %llu)",
                              "VM '%s' is busy: %s since operation %llu"),
@@ -36,7 +36,7 @@ int check_vm_not_busy(struct apply *a, const struct vm *vm)
 
 /* Computes node usage as level 1 did, without queued operations. All versions must reach the same result
  * (A13). */
-static void used_at_level_1(const struct state *s, struct usage *u)
+static void compute_usage_as_feature_level_1(const struct state *s, struct usage *u)
 {
     *u = s->used;
     for (unsigned i = 0; i < s->vms; i++) {
@@ -73,11 +73,11 @@ int check_has_disks(struct apply *a, const struct vm *vm, uint32_t node)
         advise(a, "see which nodes can run the VM: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
-    if (vm_machine_lacks(a->s, vm, node, why)) {
+    if (vm_machine_type_missing_on_node(a->s, vm, node, why)) {
         return reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name,
                       a->s->node[node].name, why);
     }
-    if (vm_processor_lacks(a->s, vm, node, why)) { /* CPU compatibility (REQ-L9) */
+    if (vm_cpu_is_incompatible_with_node(a->s, vm, node, why)) { /* CPU compatibility (REQ-L9) */
         (void)reject(a, RC_REFUSED, "VM '%s' is not compatible with the CPU of node '%s': %s", vm->name,
                      a->s->node[node].name, why);
         advise(a,
@@ -97,7 +97,7 @@ int check_has_disks(struct apply *a, const struct vm *vm, uint32_t node)
 }
 
 /* Only the node that has mounted an exclusive volume can run its VMs (D5). */
-int refuse_exclusive_elsewhere(struct apply *a, const struct vm *vm, const struct volume *v)
+int refuse_vm_bound_to_exclusive_volume(struct apply *a, const struct vm *vm, const struct volume *v)
 {
     const char *on = v->online != 0 ? a->s->node[__builtin_ctzll(v->online) + 1].name : NULL;
     const struct vm *user;
@@ -109,7 +109,7 @@ int refuse_exclusive_elsewhere(struct apply *a, const struct vm *vm, const struc
     (void)reject(a, RC_REFUSED,
                  "VM '%s' is stored on exclusive volume '%s', which is mounted only on node '%s'", vm->name,
                  v->name, on);
-    user = exclusive_user(a->s, v, node_set_first(v->online));
+    user = exclusive_find_vm_using_volume(a->s, v, node_set_first(v->online));
     if (a->s->level >= EXCLUSIVE_MOVE_LEVEL && user != NULL && user->claims != 0) {
         advise(
             a,
@@ -139,7 +139,7 @@ int check_node_accepts_vms(struct apply *a, uint32_t id)
     return 0;
 }
 
-int check_target(struct apply *a, const struct vm *vm, uint32_t id)
+int check_vm_target_node(struct apply *a, const struct vm *vm, uint32_t id)
 {
     const struct node *n = &a->s->node[id <= NODES_MAX ? id : 0];
     struct usage u = a->s->used;
@@ -150,7 +150,7 @@ int check_target(struct apply *a, const struct vm *vm, uint32_t id)
         return a->out->rc;
     }
     if (a->s->level < 2) {
-        used_at_level_1(a->s, &u);
+        compute_usage_as_feature_level_1(a->s, &u);
     }
     bar = place_barred(a->s, &u, vm, id, why);
     if (bar != BAR_NONE) {
@@ -168,13 +168,14 @@ int check_target(struct apply *a, const struct vm *vm, uint32_t id)
             continue;
         }
         if (v != NULL && (v->online & NODE_BIT(id)) == 0 && volume_is_exclusive(v)) {
-            return refuse_exclusive_elsewhere(a, vm, v);
+            return refuse_vm_bound_to_exclusive_volume(a, vm, v);
         }
         if (v != NULL && (v->online & NODE_BIT(id)) == 0) {
             return reject(a, RC_REFUSED, "volume '%s' is not online on node '%s'%s%.300s", v->name, n->name,
                           v->error[0] ? ": " : "", v->error);
         }
-        if (v != NULL && (volume_usable(v) & NODE_BIT(id)) == 0 && !volume_is_missing_briefly(v, id, why)) {
+        if (v != NULL && (volume_usable_nodes(v) & NODE_BIT(id)) == 0 &&
+            !volume_is_missing_briefly(v, id, why)) {
             return reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name, n->name, why);
         }
     }

@@ -26,7 +26,7 @@ bool vm_uses_volume(const struct vm *vm, const struct volume *v)
 
 /* ---- beginning and finishing the operation ---- */
 
-static int volume_drain_check(struct apply *a, const struct volume *v, const struct volume *to)
+static int check_volume_drain_allowed(struct apply *a, const struct volume *v, const struct volume *to)
 {
     if (v->drains_to[0] != '\0') {
         (void)reject(a, RC_REFUSED, "volume '%s' is already being drained to volume '%s'", v->name,
@@ -67,7 +67,7 @@ static int volume_drain_begin(struct apply *a)
                       : name    ? name
                                 : "");
     }
-    if (volume_drain_check(a, v, to) != 0) {
+    if (check_volume_drain_allowed(a, v, to) != 0) {
         return a->out->rc;
     }
     o = op_new(a, OP_VOLUME_DRAIN, v->name);
@@ -93,7 +93,7 @@ static int volume_drain_cancel(struct apply *a, struct op *o)
     return 0;
 }
 
-static void volume_drain_ended(struct apply *a, const struct op *o)
+static void handle_volume_drain_end(struct apply *a, const struct op *o)
 {
     struct volume *v = state_volume(a->s, o->subject);
 
@@ -118,7 +118,8 @@ static bool only_firmware_remains(const struct state *s, const struct vm *vm, co
     return later;
 }
 
-void volume_drain_part_ends(const struct state *s, struct vm *vm, const struct op *part, enum op_state st)
+void volume_drain_handle_child_op_end(const struct state *s, struct vm *vm, const struct op *part,
+                                      enum op_state st)
 {
     const struct op *drain = state_op(s, part->parent);
     const struct volume *v =
@@ -130,7 +131,7 @@ void volume_drain_part_ends(const struct state *s, struct vm *vm, const struct o
     }
 }
 
-int volume_drain_refused(struct apply *a)
+int volume_drain_record_vm_refusal(struct apply *a)
 {
     const struct op *drain = state_op(a->s, a->e->id);
     struct vm *vm = state_vm(a->s, a->e->subject);
@@ -146,7 +147,8 @@ int volume_drain_refused(struct apply *a)
     return 0;
 }
 
-static void begin_part(struct decide *d, const struct vm *vm, const struct volume *v, const struct op *drain)
+static void begin_moving_vm_off_volume(struct decide *d, const struct vm *vm, const struct volume *v,
+                                       const struct op *drain)
 {
     uint32_t from = vm->claims != 0 ? vm->claim[0].node : vm->owner;
     struct event *e;
@@ -177,11 +179,12 @@ static void begin_part(struct decide *d, const struct vm *vm, const struct volum
 static bool firmware_copy_is_pending(const struct vm *vm)
 {
     return vm->claims == 0 && vm->wanted == WANT_STOPPED && vm->saved.tag == 0 &&
-           copy_has_postponed(vm->copy);
+           copy_has_postponed_files(vm->copy);
 }
 
 /* Whether the VM has an unrelated job on a node that cannot report the result (L2). */
-static bool is_held_up(const struct decide *d, const struct vm *vm, const struct op *drain)
+static bool has_unrelated_job_on_silent_node(const struct decide *d, const struct vm *vm,
+                                             const struct op *drain)
 {
     const struct job *j = state_job(d->s, vm->job);
     const struct op *part = state_op(d->s, vm->op);
@@ -206,7 +209,7 @@ static bool is_temporarily_busy(const struct decide *d, const struct vm *vm, con
     const struct claim *c = &vm->claim[0];
 
     if (vm->op != 0 || vm->job != 0) {
-        return !is_held_up(d, vm, drain);
+        return !has_unrelated_job_on_silent_node(d, vm, drain);
     }
     if (vm_unheard(d, vm) != 0 ||
         (vm->copy != NULL && vm->copy->agent_on != 0 && decide_unheard(d, vm->copy->agent_on) != NULL)) {
@@ -219,10 +222,11 @@ static bool is_temporarily_busy(const struct decide *d, const struct vm *vm, con
     if (vm->claims == 0) {
         return vm->wanted == WANT_RUNNING && !vm_cannot_start_now(d, vm);
     }
-    return (vm->claims > 1 || (c->obs != OBS_RUNNING && c->obs != OBS_PAUSED)) && !vm_stays_unresolved(vm);
+    return (vm->claims > 1 || (c->obs != OBS_RUNNING && c->obs != OBS_PAUSED)) &&
+           !vm_state_stays_unresolved(vm);
 }
 
-static unsigned parts_in_flight(const struct state *s, const struct op *o)
+static unsigned count_unfinished_child_ops(const struct state *s, const struct op *o)
 {
     unsigned n = 0;
 
@@ -232,10 +236,10 @@ static unsigned parts_in_flight(const struct state *s, const struct op *o)
     return n;
 }
 
-static void volume_drain_next(struct decide *d, const struct op *o)
+static void decide_volume_drain_step(struct decide *d, const struct op *o)
 {
     const struct volume *v = state_volume(d->s, o->subject);
-    unsigned moving = parts_in_flight(d->s, o), busy = 0, stay = 0;
+    unsigned moving = count_unfinished_child_ops(d->s, o), busy = 0, stay = 0;
     const struct vm *first = NULL;
     char why[TEXT_SIZE];
 
@@ -254,7 +258,7 @@ static void volume_drain_next(struct decide *d, const struct op *o)
             busy++;
             if (moving < d->s->opt.storage_migrations) {
                 moving++;
-                begin_part(d, vm, v, o);
+                begin_moving_vm_off_volume(d, vm, v, o);
             }
         }
     }
@@ -273,5 +277,5 @@ static void volume_drain_next(struct decide *d, const struct op *o)
 const struct op_driver op_volume_drain = {.command = EV_CMD_VOLUME_DRAIN,
                                           .begin = volume_drain_begin,
                                           .cancel = volume_drain_cancel,
-                                          .ended = volume_drain_ended,
-                                          .next = volume_drain_next};
+                                          .ended = handle_volume_drain_end,
+                                          .next = decide_volume_drain_step};

@@ -37,8 +37,8 @@ static int volume_remove_begin(struct apply *a)
                   "clusterctl quorum witness add VOLUME");
         return RC_REFUSED;
     }
-    if (site_on_volume(a->s, v->name) != NULL) {
-        const char *site = site_on_volume(a->s, v->name)->name;
+    if (site_storing_replicas_on_volume(a->s, v->name) != NULL) {
+        const char *site = site_storing_replicas_on_volume(a->s, v->name)->name;
 
         (void)reject(a, RC_REFUSED, "volume '%s' stores the replicas from site '%s'", v->name, site);
         advise(a, "choose another volume for the replicas first: clusterctl site accept %s --volume VOLUME",
@@ -84,7 +84,7 @@ static struct op *find_removal_op(const struct state *s, const struct volume *v)
     return NULL;
 }
 
-void volume_unmount_failed(struct apply *a, const struct volume *v, uint32_t node)
+void volume_record_unmount_failure(struct apply *a, const struct volume *v, uint32_t node)
 {
     struct op *o = find_removal_op(a->s, v);
     node_set bit = NODE_BIT(node);
@@ -135,7 +135,7 @@ void volumes_finish_removals(struct apply *a)
     }
 }
 
-static void volume_remove_ended(struct apply *a, const struct op *o)
+static void handle_volume_remove_end(struct apply *a, const struct op *o)
 {
     struct volume *v = state_volume(a->s, o->subject);
 
@@ -144,7 +144,7 @@ static void volume_remove_ended(struct apply *a, const struct op *o)
     }
 }
 
-static void volume_remove_next(struct decide *d, const struct op *o)
+static void decide_volume_remove_step(struct decide *d, const struct op *o)
 {
     const struct volume *v = state_volume(d->s, o->subject);
     char why[TEXT_SIZE];
@@ -166,5 +166,5 @@ static void volume_remove_next(struct decide *d, const struct op *o)
 
 const struct op_driver op_volume_remove = {.command = EV_CMD_VOLUME_REMOVE,
                                            .begin = volume_remove_begin,
-                                           .ended = volume_remove_ended,
-                                           .next = volume_remove_next};
+                                           .ended = handle_volume_remove_end,
+                                           .next = decide_volume_remove_step};

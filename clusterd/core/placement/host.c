@@ -18,12 +18,12 @@
 bool vm_takes_of_host(const struct vm *vm)
 {
     return vm->files != NULL || vm->files_ran != 0 || (vm->lacks & ~vm->lacks_feature) != 0 ||
-           vm_defined_blocker(vm)[0] != '\0';
+           vm_definition_migration_blocker(vm)[0] != '\0';
 }
 
 /* Returns the checksum that a node's files must have: that of the node where the VM last ran, or else the
  * one that all reporting nodes agree on. Returns 0 if they disagree. */
-static uint64_t required_checksum(const struct vm *vm)
+static uint64_t expected_host_files_checksum(const struct vm *vm)
 {
     uint64_t one = 0;
 
@@ -39,11 +39,11 @@ static uint64_t required_checksum(const struct vm *vm)
     return one != 0 ? one : NO_HOST_FILES;
 }
 
-static bool has_required_files(const struct vm *vm, uint32_t node)
+static bool node_has_expected_host_files(const struct vm *vm, uint32_t node)
 {
     uint64_t here = vm->files != NULL ? vm->files[node] : 0;
 
-    return (here != 0 ? here : NO_HOST_FILES) == required_checksum(vm);
+    return (here != 0 ? here : NO_HOST_FILES) == expected_host_files_checksum(vm);
 }
 
 node_set vm_hosts(const struct vm *vm)
@@ -51,7 +51,7 @@ node_set vm_hosts(const struct vm *vm)
     node_set set = ~vm->lacks;
 
     for (uint32_t id = 1; id <= NODES_MAX && (vm->files != NULL || vm->files_ran != 0); id++) {
-        set &= has_required_files(vm, id) ? ~(node_set)0 : ~NODE_BIT(id);
+        set &= node_has_expected_host_files(vm, id) ? ~(node_set)0 : ~NODE_BIT(id);
     }
     return vm->disk_only_on != 0 ? set & NODE_BIT(vm->disk_only_on) : set;
 }
@@ -68,13 +68,14 @@ node_set vm_hosts_silent(const struct state *s, const struct vm *vm)
 
 /* Returns true, with the reason, if the node reports a different block device than the one the VM uses. A
  * device name is local to its host, unless the storage or LVM provides an identity. The texts need
- * WORDING, because volume_drain_refused() stores them in the state (A13). */
-static bool device_differs(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+ * WORDING, because volume_drain_record_vm_refusal() stores them in the state (A13). */
+static bool node_block_device_differs(const struct state *s, const struct vm *vm, uint32_t node,
+                                      char why[TEXT_SIZE])
 {
-    if (vm->files == NULL || vm->files[node] == 0 || has_required_files(vm, node)) {
+    if (vm->files == NULL || vm->files[node] == 0 || node_has_expected_host_files(vm, node)) {
         return false; /* not reported yet, or the same device */
     }
-    if (required_checksum(vm) != 0) {
+    if (expected_host_files_checksum(vm) != 0) {
         text_format(why, TEXT_SIZE,
                     WORDING(s, "%s on the node is not the disk that the VM uses (D1)",
                             "D1: %s is another disk there"),
@@ -92,7 +93,7 @@ static bool device_differs(const struct state *s, const struct vm *vm, uint32_t 
 }
 
 /* Returns what the node lacks. Below level 7, only the last reason that any node gave is stored. */
-static const char *lacks_why(const struct vm *vm, uint32_t node)
+static const char *missing_resource_reason(const struct vm *vm, uint32_t node)
 {
     const char *why = vm->lacks_why != NULL ? vm->lacks_why[node] : NULL;
 
@@ -117,18 +118,18 @@ bool vm_host_nowhere(const struct state *s, const struct vm *vm)
 bool vm_host_lacks(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
 {
     if ((vm->lacks & NODE_BIT(node)) != 0) {
-        text_format(why, TEXT_SIZE, "%s", lacks_why(vm, node));
+        text_format(why, TEXT_SIZE, "%s", missing_resource_reason(vm, node));
         return true;
     }
     if (vm_device(s, vm) != NULL && vm->files_ran != FILE_DELETED) {
-        return device_differs(s, vm, node, why);
+        return node_block_device_differs(s, vm, node, why);
     }
-    if ((vm->files == NULL && vm->files_ran == 0) || has_required_files(vm, node)) {
+    if ((vm->files == NULL && vm->files_ran == 0) || node_has_expected_host_files(vm, node)) {
         return false;
     }
     if (vm->files_ran == FILE_DELETED) {
         text_format(why, TEXT_SIZE, WORDING(s, "%s (D1)", "D1: %s"), vm->tied);
-    } else if (required_checksum(vm) == 0) {
+    } else if (expected_host_files_checksum(vm) == 0) {
         text_format(why, TEXT_SIZE,
                     "%s differs between the nodes, and it is unknown which copy is correct; move it to a "
                     "shared volume (D1)",
@@ -155,7 +156,7 @@ bool vm_is_tied(const struct state *s, const struct vm *vm, node_set *to, char w
         text_format(why, TEXT_SIZE, "%s '%s' is not on a shared volume", path_kind(disk), disk);
     } else if (why != NULL && vm->lacks != 0) {
         text_format(why, TEXT_SIZE, *to != 0 ? "on the other nodes, %s" : "%s",
-                    lacks_why(vm, NODES_MAX - (uint32_t)__builtin_clzll(vm->lacks)));
+                    missing_resource_reason(vm, NODES_MAX - (uint32_t)__builtin_clzll(vm->lacks)));
     } else if (why != NULL) {
         text_format(why, TEXT_SIZE,
                     vm->files_ran == FILE_DELETED ? "%s"
@@ -169,7 +170,7 @@ bool vm_is_tied(const struct state *s, const struct vm *vm, node_set *to, char w
 /* ---- reports from nodes ---- */
 
 /* Returns the event's checksum, remapped so that it never equals NO_HOST_FILES or FILE_DELETED. */
-static uint64_t reported_checksum(const struct event *e)
+static uint64_t reported_host_files_checksum(const struct event *e)
 {
     uint64_t v = event_get_u64(e, "files", 0);
 
@@ -184,10 +185,10 @@ static const char *event_text_or_empty(const struct event *e, const char *key)
 }
 
 /* Returns the value that vm->files_ran gets when this report is applied. */
-static uint64_t next_files_ran(const struct vm *vm, const struct event *e)
+static uint64_t expected_checksum_after_report(const struct vm *vm, const struct event *e)
 {
     const struct claim *c = vm_claim(vm, e->node);
-    uint64_t files = reported_checksum(e);
+    uint64_t files = reported_host_files_checksum(e);
     /* Deleted files on volumes are left to the image record, where an operator can confirm a replacement
      * (D10). */
     bool unnamed = event_get(e, "unnamed") != NULL && (files != 0 || !vm->images.learned);
@@ -210,15 +211,16 @@ bool vm_host_differs(const struct state *s, const struct vm *vm, const struct ev
     bool lacks = (vm->lacks & NODE_BIT(e->node)) != 0;
 
     if (s->level >= 7 && lacks && e->text != NULL &&
-        strncmp(lacks_why(vm, e->node), e->text, TEXT_SIZE - 1) != 0) {
+        strncmp(missing_resource_reason(vm, e->node), e->text, TEXT_SIZE - 1) != 0) {
         return true;
     }
-    return files != reported_checksum(e) || lacks != (e->num != 0) ||
-           next_files_ran(vm, e) != vm->files_ran ||
-           strncmp(vm_defined_blocker(vm), event_text_or_empty(e, "fixed"), sizeof vm->fixed - 1) != 0;
+    return files != reported_host_files_checksum(e) || lacks != (e->num != 0) ||
+           expected_checksum_after_report(vm, e) != vm->files_ran ||
+           strncmp(vm_definition_migration_blocker(vm), event_text_or_empty(e, "fixed"),
+                   sizeof vm->fixed - 1) != 0;
 }
 
-static int set_node_checksum(struct vm *vm, uint32_t node, uint64_t files)
+static int set_node_host_files_checksum(struct vm *vm, uint32_t node, uint64_t files)
 {
     bool any = false;
 
@@ -297,8 +299,8 @@ int apply_vm_host(struct apply *a)
                       "report is ignored",
                       e->node, vm->name);
     }
-    ran = next_files_ran(vm, e);
-    if (set_node_checksum(vm, e->node, reported_checksum(e)) != 0) {
+    ran = expected_checksum_after_report(vm, e);
+    if (set_node_host_files_checksum(vm, e->node, reported_host_files_checksum(e)) != 0) {
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     vm->files_ran = ran == NO_HOST_FILES && vm->files == NULL ? 0 : ran;
@@ -315,7 +317,7 @@ int apply_vm_host(struct apply *a)
     if (event_get(e, "own") != NULL || (vm->files == NULL && vm->files_ran == 0)) {
         text_copy(vm->tied, sizeof vm->tied, event_text_or_empty(e, "own"));
     }
-    vm_set_defined_blocker(vm, event_text_or_empty(e, "fixed"));
+    vm_set_definition_migration_blocker(vm, event_text_or_empty(e, "fixed"));
     return 0;
 }
 
@@ -341,5 +343,5 @@ void vm_host_forget(struct vm *vm, uint32_t node)
 {
     vm->lacks &= ~NODE_BIT(node);
     vm->lacks_feature &= ~NODE_BIT(node);
-    (void)set_node_checksum(vm, node, 0);
+    (void)set_node_host_files_checksum(vm, node, 0);
 }

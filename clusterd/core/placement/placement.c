@@ -140,7 +140,7 @@ static const struct volume *volume_saved_on(const struct state *s, const struct 
 /* The nodes where the VM finds it. */
 static node_set online_for(const struct decide *d, const struct vm *vm, const struct volume *v)
 {
-    node_set unusable = v->online & ~volume_usable(v); /* D9 */
+    node_set unusable = v->online & ~volume_usable_nodes(v); /* D9 */
 
     return (volume_is_exclusive(v) ? exclusive_usable_nodes(d, vm, v) : v->online) & ~unusable;
 }
@@ -151,7 +151,7 @@ static bool is_online(const struct decide *d, const struct vm *vm, const struct 
     if ((online_for(d, vm, v) & NODE_BIT(node)) != 0) {
         return true;
     }
-    if (volume_is_exclusive(v) && (v->online & ~volume_usable(v) & NODE_BIT(node)) == 0) {
+    if (volume_is_exclusive(v) && (v->online & ~volume_usable_nodes(v) & NODE_BIT(node)) == 0) {
         exclusive_why_unusable(d, v, node, soon, why);
     } else {
         *soon |= volume_is_missing_briefly(v, node, why);
@@ -163,13 +163,13 @@ static bool is_online(const struct decide *d, const struct vm *vm, const struct 
 static bool volumes_fit(const struct decide *d, const struct vm *vm, uint32_t node, bool *soon, char *why)
 {
     const struct volume *saved = volume_saved_on(d->s, vm);
-    const struct fence_device *f = vm_lacks_key(d->s, vm, node);
+    const struct fence_device *f = vm_find_fence_lacking_node_key(d->s, vm, node);
 
     if (vm_host_lacks(d->s, vm, node, why)) {
         return false;
     }
     if (f != NULL) {
-        *soon |= (fence_awaits_keys(d->s, f) & NODE_BIT(node)) != 0;
+        *soon |= (fence_nodes_awaiting_key(d->s, f) & NODE_BIT(node)) != 0;
         text_format(why, TEXT_SIZE,
                     "the node has not registered its reservation key with fence device '%s'%s%.250s (D7)",
                     f->name, f->error[0] ? ": " : "", f->error);
@@ -255,7 +255,7 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
         return false;
     }
     if (!volumes_fit(d, vm, node, soon, why) ||
-        (!p->alone && vm_processor_lacks(d->s, vm, node, why))) { /* REQ-L9 */
+        (!p->alone && vm_cpu_is_incompatible_with_node(d->s, vm, node, why))) { /* REQ-L9 */
         return false;
     }
     if (p->need_room && barred(d->s, &d->used, vm, node, p->alone, why) != BAR_NONE) {
@@ -281,7 +281,8 @@ static node_set with_its_disks(const struct decide *d, const struct vm *vm)
 {
     const struct state *s = d->s;
     const struct volume *saved = volume_saved_on(s, vm);
-    node_set set = vm_hosts(vm) & ~vm_hosts_silent(s, vm) & ~(d->has_keys ? vm_nodes_lacking_key(s, vm) : 0) &
+    node_set set = vm_hosts(vm) & ~vm_hosts_silent(s, vm) &
+                   ~(d->has_keys ? vm_nodes_lacking_fence_key(s, vm) : 0) &
                    (saved != NULL ? online_for(d, vm, saved) : ~(node_set)0);
 
     for (unsigned i = 0; i < vm->disks; i++) {
@@ -382,7 +383,7 @@ uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, 
         *ground = *ground == GROUND_PREFERRED ? *ground : GROUND_WAS;
         return was;
     }
-    best = rating_best(d, nodes, vm, &rated);
+    best = rating_choose_best_node(d, nodes, vm, &rated);
     *ground = rated != GROUND_ROOM && *ground != GROUND_PREFERRED ? rated : *ground;
     return best;
 }
@@ -392,7 +393,7 @@ void place_note_figures(const struct decide *d, const struct vm *vm, node_set fi
     c->free_mib = place_free_mib(d, c->node);
     c->possible = (unsigned)__builtin_popcountll(fit);
     if (c->ground == GROUND_NOT_OVERLOADED || c->ground == GROUND_LOAD) {
-        c->cpu_percent = rating_of(d, vm, c->node).cpu_percent;
+        c->cpu_percent = rating_of_node_for_vm(d, vm, c->node).cpu_percent;
     }
 }
 
@@ -508,7 +509,7 @@ uint32_t place_choose(const struct decide *d, const struct vm *vm, const struct 
     struct choice c = {.ground = GROUND_ASKED};
     node_set nodes = d->open & with_its_disks(d, vm) & ways_to(d, vm) & ~p->avoid & ~p->tried, fit = 0;
 
-    nodes &= p->alone ? ~(node_set)0 : vm_processor_nodes(d->s, vm);
+    nodes &= p->alone ? ~(node_set)0 : vm_cpu_compatible_nodes(d->s, vm);
     for (node_set left = nodes; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
 
@@ -540,7 +541,7 @@ uint32_t place_back(const struct decide *d, const struct vm *vm, uint32_t node, 
     const struct op *drain = decide_node_op(d, node, OP_DRAIN);
 
     return n != NULL && n->mode == MODE_DRAINING && (drain == NULL || drain->phase == DRAIN_HOST_STAYS) &&
-                   !(rolling_owns_drain(d->s, drain) && rolling_may_stop(d->s, vm)) &&
+                   !(rolling_owns_drain(d->s, drain) && rolling_may_stop_vm(d->s, vm)) &&
                    (n->state == NODE_ONLINE || n->state == NODE_JOINING) &&
                    core_ailment(d->w, node) == NULL &&
                    (d->w->present & with_its_disks(d, vm) & ~tried & NODE_BIT(node)) != 0 &&

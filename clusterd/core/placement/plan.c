@@ -266,10 +266,10 @@ static void unit_join(struct decide *d, struct unit *u, struct vm *vm)
     u->mib += place_need_mib(d->s, vm);
     u->huge_mib += vm->reserved_huge_mib;
     u->cpus += vm->cpus;
-    u->demand += load_demand(d->w->loads, vm);
+    u->demand += load_vm_cpu_demand(d->w->loads, vm);
     u->starts += vm->claims == 0;
     u->nodes &= place_reachable(d, vm) & ~p.avoid & ~p.tried & (p.only != 0 ? p.only : ~(node_set)0);
-    u->nodes &= p.alone ? ~(node_set)0 : vm_processor_nodes(d->s, vm);
+    u->nodes &= p.alone ? ~(node_set)0 : vm_cpu_compatible_nodes(d->s, vm);
     u->preferred |= place_preferred(vm);
     u->asked = p.prefer != 0 ? p.prefer : u->asked;
     u->ruled |= vm->rules > 0;

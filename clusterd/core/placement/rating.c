@@ -18,7 +18,7 @@ static const struct expected *expected_loads(const struct decide *d)
     e->complete = true;
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
-        uint32_t demand = vm->reserved_on != 0 ? load_demand(d->w->loads, vm) : 0;
+        uint32_t demand = vm->reserved_on != 0 ? load_vm_cpu_demand(d->w->loads, vm) : 0;
 
         for (node_set left = vm->reserved_on; left != 0; left &= left - 1) {
             e->cpu[node_set_first(left)] += demand;
@@ -30,11 +30,11 @@ static const struct expected *expected_loads(const struct decide *d)
 
 void rating_count(struct decide *d, const struct vm *vm, uint32_t node, int sign)
 {
-    d->expected.cpu[node] += sign * (int64_t)load_demand(d->w->loads, vm);
+    d->expected.cpu[node] += sign * (int64_t)load_vm_cpu_demand(d->w->loads, vm);
     d->expected.starts[node] += (sign > 0 ? vm->claims == 0 : vm->queued == node) ? sign : 0;
 }
 
-uint64_t rating_demand(const struct decide *d, uint32_t node)
+uint64_t rating_node_cpu_demand(const struct decide *d, uint32_t node)
 {
     const struct node_load *n = load_of_node(d->w->loads, &d->s->opt, node);
     int64_t cpu = expected_loads(d)->cpu[node] + (n != NULL ? (int64_t)n->other_cpu : 0);
@@ -45,7 +45,8 @@ uint64_t rating_demand(const struct decide *d, uint32_t node)
 static struct rating rate_node(const struct decide *d, const struct vm *vm, uint32_t demand, uint32_t node)
 {
     const struct node_load *n = load_of_node(d->w->loads, &d->s->opt, node);
-    uint64_t cpu = rating_demand(d, node) + ((place_occupied(vm) & NODE_BIT(node)) == 0 ? demand : 0);
+    uint64_t cpu =
+        rating_node_cpu_demand(d, node) + ((place_occupied(vm) & NODE_BIT(node)) == 0 ? demand : 0);
     uint32_t cpus = d->s->node[node].cpus != 0 ? d->s->node[node].cpus : 1;
     int32_t queued = expected_loads(d)->starts[node];
     struct rating r = {.free_mib = place_free_mib(d, node),
@@ -60,13 +61,13 @@ static struct rating rate_node(const struct decide *d, const struct vm *vm, uint
     return r;
 }
 
-struct rating rating_of(const struct decide *d, const struct vm *vm, uint32_t node)
+struct rating rating_of_node_for_vm(const struct decide *d, const struct vm *vm, uint32_t node)
 {
-    return rate_node(d, vm, load_demand(d->w->loads, vm), node);
+    return rate_node(d, vm, load_vm_cpu_demand(d->w->loads, vm), node);
 }
 
 /* Whether a is better than b. *ground receives the deciding criterion. */
-static bool is_better(const struct rating *a, const struct rating *b, enum place_ground *ground)
+static bool rating_is_better(const struct rating *a, const struct rating *b, enum place_ground *ground)
 {
     if (a->overloaded != b->overloaded) {
         *ground = GROUND_NOT_OVERLOADED;
@@ -84,7 +85,8 @@ static bool is_better(const struct rating *a, const struct rating *b, enum place
     return a->free_mib > b->free_mib;
 }
 
-uint32_t rating_best(const struct decide *d, node_set nodes, const struct vm *vm, enum place_ground *ground)
+uint32_t rating_choose_best_node(const struct decide *d, node_set nodes, const struct vm *vm,
+                                 enum place_ground *ground)
 {
     uint32_t emptiest = node_set_first(nodes), best, demand;
     struct rating of_emptiest, of_best;
@@ -98,17 +100,17 @@ uint32_t rating_best(const struct decide *d, node_set nodes, const struct vm *vm
     if (d->by_memory || (nodes & (nodes - 1)) == 0) {
         return emptiest;
     }
-    demand = load_demand(d->w->loads, vm);
+    demand = load_vm_cpu_demand(d->w->loads, vm);
     best = emptiest;
     of_best = of_emptiest = rate_node(d, vm, demand, emptiest);
     for (node_set left = nodes; left != 0; left &= left - 1) {
         struct rating r = rate_node(d, vm, demand, node_set_first(left));
 
-        if (is_better(&r, &of_best, ground)) {
+        if (rating_is_better(&r, &of_best, ground)) {
             best = node_set_first(left);
             of_best = r;
         }
     }
-    (void)is_better(&of_best, &of_emptiest, ground);
+    (void)rating_is_better(&of_best, &of_emptiest, ground);
     return best;
 }

@@ -25,12 +25,13 @@ struct rating {
     bool measured, short_of_memory;
 };
 
-struct rating rating_of(const struct decide *d, const struct vm *vm, uint32_t node);
+struct rating rating_of_node_for_vm(const struct decide *d, const struct vm *vm, uint32_t node);
 /* Returns the best node of a non-empty set. *ground receives the first criterion by which it beats the
  * node with the most free memory. */
-uint32_t rating_best(const struct decide *d, node_set nodes, const struct vm *vm, enum place_ground *ground);
+uint32_t rating_choose_best_node(const struct decide *d, node_set nodes, const struct vm *vm,
+                                 enum place_ground *ground);
 /* Returns the CPU that the node and its VMs are expected to need, in thousandths of a CPU. */
-uint64_t rating_demand(const struct decide *d, uint32_t node);
+uint64_t rating_node_cpu_demand(const struct decide *d, uint32_t node);
 /* Updates the node's expected load when this round places the VM there (sign 1), or releases the VM's
  * existing reservation (sign -1). */
 void rating_count(struct decide *d, const struct vm *vm, uint32_t node, int sign);

@@ -51,7 +51,7 @@ struct spare_search {
     struct spare *out;
 };
 
-static int item_cmp(const void *a, const void *b)
+static int compare_by_placement_order(const void *a, const void *b)
 {
     const struct failover_item *x = a, *y = b;
 
@@ -61,7 +61,8 @@ static int item_cmp(const void *a, const void *b)
 }
 
 /* Returns the node's free memory after adding the VM, or -1 if the VM does not fit. */
-static int64_t free_mib_after(const struct decide *d, const struct failover_item *it, uint32_t node)
+static int64_t free_mib_after_placing_vm(const struct decide *d, const struct failover_item *it,
+                                         uint32_t node)
 {
     uint64_t idle = node_idle_huge_mib(&d->s->node[node], d->used.huge_mib[node] + it->huge_mib);
     uint64_t mib = d->used.mib[node] + it->mib + idle;
@@ -72,7 +73,7 @@ static int64_t free_mib_after(const struct decide *d, const struct failover_item
 }
 
 /* Places the VM on the best node that is not in `lost`, and returns that node, or 0. */
-static uint32_t place_item(struct decide *d, const struct failover_item *it, node_set lost)
+static uint32_t place_vm_on_surviving_node(struct decide *d, const struct failover_item *it, node_set lost)
 {
     enum place_ground ground;
     int64_t most = -1;
@@ -83,7 +84,7 @@ static uint32_t place_item(struct decide *d, const struct failover_item *it, nod
 
     for (node_set left = it->nodes & ~lost & ~apart; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
-        int64_t mib = free_mib_after(d, it, id);
+        int64_t mib = free_mib_after_placing_vm(d, it, id);
 
         fit |= mib >= 0 ? NODE_BIT(id) : 0;
         node = mib > most ? id : node;
@@ -105,7 +106,8 @@ static uint32_t place_item(struct decide *d, const struct failover_item *it, nod
 }
 
 /* Merges n lists of items: returns the next one in the order of placement, or NULL. */
-static const struct failover_item *next_item(const struct spare_search *r, unsigned *list, unsigned n)
+static const struct failover_item *take_next_vm_to_place(const struct spare_search *r, unsigned *list,
+                                                         unsigned n)
 {
     unsigned *least = list;
     const struct failover_item *it;
@@ -119,7 +121,7 @@ static const struct failover_item *next_item(const struct spare_search *r, unsig
 }
 
 /* Simulates the loss of these nodes, and returns how many VMs do not fit. Keeps the worst case in r->out. */
-static unsigned simulate_loss(struct spare_search *r, node_set lost)
+static unsigned simulate_loss_of_nodes(struct spare_search *r, node_set lost)
 {
     const struct usage before = r->d.used;
     struct spare now = {.lost = lost};
@@ -131,15 +133,15 @@ static unsigned simulate_loss(struct spare_search *r, node_set lost)
         list[lists++] = r->first[node_set_first(left)];
     }
     memcpy(again, list, sizeof again);
-    while ((it = next_item(r, list, lists)) != NULL) {
-        if (place_item(&r->d, it, lost) == 0 && it->on != 0) {
+    while ((it = take_next_vm_to_place(r, list, lists)) != NULL) {
+        if (place_vm_on_surviving_node(&r->d, it, lost) == 0 && it->on != 0) {
             if (now.without < SPARE_NAMED) {
                 now.vm[now.without] = it->vm;
             }
             now.without++;
         }
     }
-    while ((it = next_item(r, again, lists)) != NULL) {
+    while ((it = take_next_vm_to_place(r, again, lists)) != NULL) {
         if (it->ruled) {
             it->vm->plan = 0;
         }
@@ -156,7 +158,7 @@ static unsigned simulate_loss(struct spare_search *r, node_set lost)
 static void simulate_all_losses(struct spare_search *r, node_set of, unsigned n, node_set lost)
 {
     if (n == 0) {
-        (void)simulate_loss(r, lost);
+        (void)simulate_loss_of_nodes(r, lost);
         return;
     }
     for (; (unsigned)__builtin_popcountll(of) >= n; of &= of - 1) {
@@ -164,7 +166,7 @@ static void simulate_all_losses(struct spare_search *r, node_set of, unsigned n,
     }
 }
 
-static bool too_many_sets(const struct spare_search *r, unsigned n)
+static bool too_many_node_sets_to_simulate(const struct spare_search *r, unsigned n)
 {
     unsigned nodes = (unsigned)__builtin_popcountll(r->alive);
     uint64_t sets = 1;
@@ -176,7 +178,7 @@ static bool too_many_sets(const struct spare_search *r, unsigned n)
                   : sets * (SET_COST + r->items + DOWN_COST * r->down) > WORK_MAX;
 }
 
-static void bound_make(struct spare_search *r)
+static void compute_capacity_bound(struct spare_search *r)
 {
     const struct decide *d = &r->d;
     struct bound *b = &r->bound;
@@ -207,13 +209,13 @@ static void bound_make(struct spare_search *r)
 
 /* Whether the bound guarantees capacity after the loss of any n nodes. *worst receives the n most costly
  * nodes. */
-static bool bound_holds(struct spare_search *r, unsigned n, node_set *worst)
+static bool bound_guarantees_capacity(struct spare_search *r, unsigned n, node_set *worst)
 {
     const struct bound *b = &r->bound;
     uint64_t takes = 0, needs;
 
     if (!r->bounded) {
-        bound_make(r);
+        compute_capacity_bound(r);
     }
     needs = b->needs[0];
     *worst = 0;
@@ -235,18 +237,18 @@ static bool bound_holds(struct spare_search *r, unsigned n, node_set *worst)
     return needs <= takes;
 }
 
-static bool tolerates_losses(struct spare_search *r, unsigned n)
+static bool tolerates_n_node_losses(struct spare_search *r, unsigned n)
 {
     node_set worst;
 
-    if (!too_many_sets(r, n)) {
+    if (!too_many_node_sets_to_simulate(r, n)) {
         simulate_all_losses(r, r->alive, n, 0);
         return r->out->without == 0;
     }
-    if (bound_holds(r, n, &worst)) {
+    if (bound_guarantees_capacity(r, n, &worst)) {
         return true;
     }
-    (void)simulate_loss(r, worst); /* to name the VMs that would not fit */
+    (void)simulate_loss_of_nodes(r, worst); /* to name the VMs that would not fit */
     return false;
 }
 
@@ -258,7 +260,7 @@ static uint32_t vm_current_node(const struct state *s, const struct vm *vm)
     return where != 0 ? where : vm->claims > 0 ? vm->claim[0].node : vm->queued;
 }
 
-static struct failover_item item_of(const struct spare_search *r, struct vm *vm, uint32_t on)
+static struct failover_item make_failover_item(const struct spare_search *r, struct vm *vm, uint32_t on)
 {
     return (struct failover_item){.vm = vm,
                                   .mib = place_need_mib(r->d.s, vm),
@@ -271,9 +273,9 @@ static struct failover_item item_of(const struct spare_search *r, struct vm *vm,
                                   .on = on};
 }
 
-static void item_add(struct spare_search *r, struct vm *vm, uint32_t on)
+static void add_failover_item(struct spare_search *r, struct vm *vm, uint32_t on)
 {
-    const struct failover_item it = item_of(r, vm, on);
+    const struct failover_item it = make_failover_item(r, vm, on);
 
     if (on != 0 || it.nodes != 0) {
         r->item[r->items++] = it;
@@ -285,7 +287,7 @@ static void item_add(struct spare_search *r, struct vm *vm, uint32_t on)
  * if it does not fit. */
 static bool place_extra_vm(struct spare_search *r, struct vm *more, uint32_t to)
 {
-    struct failover_item it = item_of(r, more, 0);
+    struct failover_item it = make_failover_item(r, more, 0);
     uint32_t node;
 
     for (node_set left = vm_claim_set(more) & more->reserved_on; left != 0;
@@ -295,19 +297,19 @@ static bool place_extra_vm(struct spare_search *r, struct vm *more, uint32_t to)
         r->d.used.cpus[node_set_first(left)] -= more->reserved_cpus;
     }
     it.nodes &= to != 0 ? NODE_BIT(to) : ~(node_set)0;
-    node = place_item(&r->d, &it, 0);
+    node = place_vm_on_surviving_node(&r->d, &it, 0);
     more->plan = 0;
     if (more->set.priority != PRIO_NONE) {
-        item_add(r, more, node);
+        add_failover_item(r, more, node);
     }
     return node != 0;
 }
 
-static void find_tolerated_losses(struct spare_search *r, unsigned enough)
+static void count_tolerated_node_losses(struct spare_search *r, unsigned enough)
 {
     unsigned nodes = (unsigned)__builtin_popcountll(r->alive);
 
-    qsort(r->item, r->items, sizeof *r->item, item_cmp);
+    qsort(r->item, r->items, sizeof *r->item, compare_by_placement_order);
     for (uint32_t id = 0; id <= NODES_MAX; id++) {
         r->first[id] = r->items;
     }
@@ -316,7 +318,7 @@ static void find_tolerated_losses(struct spare_search *r, unsigned enough)
         r->first[r->item[i].on] = i;
     }
     while (r->items > 0 && r->out->nodes + 1 < nodes && (enough == 0 || r->out->nodes < enough) &&
-           tolerates_losses(r, r->out->nodes + 1)) {
+           tolerates_n_node_losses(r, r->out->nodes + 1)) {
         r->out->nodes++;
     }
     r->out->vms = r->items;
@@ -355,14 +357,14 @@ int core_spare_if(const struct state *s, const struct world *w, const struct spa
     }
     for (unsigned i = 0; i < s->vms; i++) {
         if (s->vm[i] != more && vm_comes_back(s->vm[i])) {
-            item_add(&r, s->vm[i], vm_current_node(s, s->vm[i]));
+            add_failover_item(&r, s->vm[i], vm_current_node(s, s->vm[i]));
         }
     }
     if (more != NULL) {
         room = place_extra_vm(&r, (struct vm *)(uintptr_t)more, what->to);
     }
     if (room) {
-        find_tolerated_losses(&r, what->enough);
+        count_tolerated_node_losses(&r, what->enough);
     }
     decide_fini(&r.d);
     free(r.item);

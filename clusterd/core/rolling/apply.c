@@ -22,23 +22,23 @@ const struct rolling_row rolling_table[ROLLING_STEPS] = {
     [ROLLING_SETTLE] = {"settle", "watching that the host stays healthy", JOB_NONE, 0},
 };
 
-struct op *rolling_op(const struct state *s)
+struct op *rolling_unfinished_op(const struct state *s)
 {
     struct op *o = s->rolling.op != 0 ? state_op(s, s->rolling.op) : NULL;
 
     return o != NULL && o->state < OPS_DONE ? o : NULL;
 }
 
-struct op *rolling_running(const struct state *s)
+struct op *rolling_running_op(const struct state *s)
 {
-    struct op *o = rolling_op(s);
+    struct op *o = rolling_unfinished_op(s);
 
     return o != NULL && o->state == OPS_RUNNING ? o : NULL;
 }
 
-node_set rolling_pending(const struct state *s)
+node_set rolling_pending_nodes(const struct state *s)
 {
-    return rolling_running(s) != NULL ? s->rolling.hosts & ~s->rolling.done : 0;
+    return rolling_running_op(s) != NULL ? s->rolling.hosts & ~s->rolling.done : 0;
 }
 
 bool rolling_owns_drain(const struct state *s, const struct op *drain)
@@ -46,26 +46,26 @@ bool rolling_owns_drain(const struct state *s, const struct op *drain)
     return drain != NULL && drain->parent != 0 && drain->parent == s->rolling.op;
 }
 
-bool rolling_may_stop(const struct state *s, const struct vm *vm)
+bool rolling_may_stop_vm(const struct state *s, const struct vm *vm)
 {
     return vm->blocks_update != 0 && vm->blocks_update == s->rolling.op &&
            strcmp(s->rolling.blocked, "shutdown") == 0;
 }
 
-bool rolling_holds_level(const struct state *s)
+bool rolling_blocks_feature_level_raise(const struct state *s)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (s->node[id].update.held) {
             return true;
         }
     }
-    return rolling_running(s) != NULL;
+    return rolling_running_op(s) != NULL;
 }
 
 /* Returns the host that is being updated, or NULL between two hosts or without a running update. */
-static struct node *current_host(const struct state *s)
+static struct node *host_being_updated(const struct state *s)
 {
-    return rolling_running(s) != NULL ? state_node(s, s->rolling.node) : NULL;
+    return rolling_running_op(s) != NULL ? state_node(s, s->rolling.node) : NULL;
 }
 
 /* ---- beginning and finishing an update ---- */
@@ -88,7 +88,7 @@ static void enter_step(const struct apply *a, enum rolling_step step)
     restart_timer(a);
 }
 
-static void rolling_due(struct apply *a, struct op *o, const char *missed)
+static void start_scheduled_rolling_update(struct apply *a, struct op *o, const char *missed)
 {
     (void)o;
     enter_step(a, ROLLING_CHECK);
@@ -99,14 +99,14 @@ static void rolling_due(struct apply *a, struct op *o, const char *missed)
     }
 }
 
-static uint32_t event_ms(const struct event *e, const char *key, uint32_t dflt)
+static uint32_t get_event_duration_ms(const struct event *e, const char *key, uint32_t dflt)
 {
     uint64_t ms = event_get_u64(e, key, dflt);
 
     return ms < INT32_MAX ? (uint32_t)ms : INT32_MAX;
 }
 
-static void read_settings(const struct event *e, struct rolling *u)
+static void read_rolling_update_settings(const struct event *e, struct rolling *u)
 {
     const char *reboot = event_get(e, "reboot");
 
@@ -116,21 +116,21 @@ static void read_settings(const struct event *e, struct rolling *u)
                 : strcmp(reboot, "always") == 0 ? REBOOT_ALWAYS
                 : strcmp(reboot, "never") == 0  ? REBOOT_NEVER
                                                 : REBOOT_AUTO;
-    u->settle_ms = event_ms(e, "settle_ms", ROLLING_SETTLE_MS);
-    u->boot_ms = event_ms(e, "boot_ms", ROLLING_BOOT_MS);
+    u->settle_ms = get_event_duration_ms(e, "settle_ms", ROLLING_SETTLE_MS);
+    u->boot_ms = get_event_duration_ms(e, "boot_ms", ROLLING_BOOT_MS);
     u->list = event_get_u64(e, "list", 0);
     u->until_ms = (int64_t)(event_get_u64(e, "until_ms", 0) & INT64_MAX);
-    u->planned_ms = event_ms(e, "planned_ms", 0);
-    u->planned_moves = event_ms(e, "planned_moves", 0);
-    u->planned_still_ms = event_ms(e, "planned_still_ms", 0);
+    u->planned_ms = get_event_duration_ms(e, "planned_ms", 0);
+    u->planned_moves = get_event_duration_ms(e, "planned_moves", 0);
+    u->planned_still_ms = get_event_duration_ms(e, "planned_still_ms", 0);
 }
 
-static int rolling_begin(struct apply *a)
+static int begin_rolling_update(struct apply *a)
 {
     const struct event *e = a->e;
     const char *names = event_get(e, "nodes");
     node_set hosts = 0, wanted = names != NULL ? nodes_parse(names) : ~(node_set)0;
-    struct op *o = rolling_op(a->s);
+    struct op *o = rolling_unfinished_op(a->s);
 
     if (o != NULL) {
         (void)reject(a, RC_REFUSED, "another update is already %s",
@@ -150,7 +150,7 @@ static int rolling_begin(struct apply *a)
         return a->out->rc;
     }
     a->s->rolling = (struct rolling){.op = o->id, .hosts = hosts & wanted};
-    read_settings(e, &a->s->rolling);
+    read_rolling_update_settings(e, &a->s->rolling);
     for (unsigned i = 0; i < e->kvs; i++) {
         struct vm *vm = strcmp(e->kv[i].key, "vm") == 0 ? state_vm(a->s, e->kv[i].value) : NULL;
 
@@ -158,15 +158,15 @@ static int rolling_begin(struct apply *a)
             vm->blocks_update = o->id;
         }
     }
-    if (!schedule_op(a, o)) {
+    if (!schedule_op_if_time_given(a, o)) {
         op_become(a, o, OPS_RUNNING);
-        rolling_due(a, o, NULL);
+        start_scheduled_rolling_update(a, o, NULL);
     }
     return 0;
 }
 
 /* Only lifts a pause. A job is never interrupted, so decide.c finishes the cancellation. */
-static int rolling_cancel(struct apply *a, struct op *o)
+static int unpause_update_for_cancel(struct apply *a, struct op *o)
 {
     (void)o;
     a->s->rolling.paused = false;
@@ -181,7 +181,7 @@ static void return_to_service(const struct apply *a, struct node *n)
     n->update.changed = false;
 }
 
-static void rolling_ended(struct apply *a, const struct op *o)
+static void handle_rolling_update_end(struct apply *a, const struct op *o)
 {
     struct rolling *u = &a->s->rolling;
     struct node *n = state_node(a->s, u->node);
@@ -202,15 +202,15 @@ static void rolling_ended(struct apply *a, const struct op *o)
 }
 
 const struct op_driver op_rolling = {.command = EV_CMD_ROLLING_UPDATE,
-                                     .begin = rolling_begin,
-                                     .due = rolling_due,
-                                     .cancel = rolling_cancel,
-                                     .ended = rolling_ended,
-                                     .next = rolling_next};
+                                     .begin = begin_rolling_update,
+                                     .due = start_scheduled_rolling_update,
+                                     .cancel = unpause_update_for_cancel,
+                                     .ended = handle_rolling_update_end,
+                                     .next = rolling_decide_next_step};
 
 int cmd_op_pause(struct apply *a)
 {
-    const struct op *o = rolling_op(a->s);
+    const struct op *o = rolling_unfinished_op(a->s);
     bool pause = a->e->kind == EV_CMD_OP_PAUSE;
 
     if (o == NULL || o->id != a->e->id || o->cancel) {
@@ -225,9 +225,9 @@ int cmd_op_pause(struct apply *a)
     return 0;
 }
 
-void rolling_abort(struct state *s, const struct node *n, const char *what)
+void rolling_abort_update(struct state *s, const struct node *n, const char *what)
 {
-    if (rolling_running(s) != NULL && s->rolling.abort[0] == '\0') {
+    if (rolling_running_op(s) != NULL && s->rolling.abort[0] == '\0') {
         text_format(s->rolling.abort, sizeof s->rolling.abort, "node '%s' %s during the update", n->name,
                     what);
     }
@@ -235,7 +235,7 @@ void rolling_abort(struct state *s, const struct node *n, const char *what)
 
 int rolling_check_not_updating(struct apply *a, const struct node *n)
 {
-    if (current_host(a->s) != n || a->s->rolling.step == ROLLING_PREPARE) {
+    if (host_being_updated(a->s) != n || a->s->rolling.step == ROLLING_PREPARE) {
         return 0;
     }
     (void)reject(a, RC_REFUSED, "node '%s' is being updated (N8)", n->name);
@@ -284,7 +284,7 @@ int apply_rolling_step(struct apply *a)
     const struct event *e = a->e;
     struct rolling *u = &a->s->rolling;
     struct node *n = state_node(a->s, e->node);
-    struct op *o = rolling_running(a->s);
+    struct op *o = rolling_running_op(a->s);
 
     if (o == NULL || n == NULL || !step_decision_is_current(a, o, n)) {
         return reject(a, RC_REFUSED, "the update is no longer at the step that this decision follows");
@@ -312,11 +312,11 @@ int apply_rolling_step(struct apply *a)
     return 0;
 }
 
-void rolling_op_ended(struct apply *a, const struct op *o)
+void rolling_handle_child_op_end(struct apply *a, const struct op *o)
 {
     struct rolling *u = &a->s->rolling;
 
-    if (o->parent == 0 || rolling_running(a->s) == NULL) {
+    if (o->parent == 0 || rolling_running_op(a->s) == NULL) {
         return;
     }
     if (rolling_owns_drain(a->s, o)) {
@@ -357,17 +357,17 @@ static bool job_matches_step(const struct apply *a, const struct node *n, enum j
     return kind != JOB_HOST_REBOOT || n->booted <= u->step_index;
 }
 
-int rolling_apply_job(struct apply *a, enum job_kind kind)
+int rolling_apply_job_start(struct apply *a, enum job_kind kind)
 {
     struct rolling *u = &a->s->rolling;
-    struct node *n = current_host(a->s);
+    struct node *n = host_being_updated(a->s);
     bool changes = kind == JOB_HOST_INSTALL || kind == JOB_HOST_REBOOT;
     char why[TEXT_SIZE];
 
     if (!job_matches_step(a, n, kind)) {
         return reject(a, RC_REFUSED, "the update is no longer at the step that this decision follows");
     }
-    if (changes && rolling_host_is_needed(a->s, n, why)) { /* the state may have changed (N8) */
+    if (changes && rolling_host_must_stay_up(a->s, n, why)) { /* the state may have changed (N8) */
         return reject(a, RC_REFUSED, "%.300s (N8)", why);
     }
     if (state_add_job(a->s, a->index, kind) == NULL) {
@@ -379,12 +379,12 @@ int rolling_apply_job(struct apply *a, enum job_kind kind)
     return 0;
 }
 
-void rolling_job_ended(struct apply *a, const struct job *j, const char *failure)
+void rolling_handle_job_end(struct apply *a, const struct job *j, const char *failure)
 {
     struct rolling *u = &a->s->rolling;
     const char *found = event_get(a->e, "update");
 
-    if (rolling_running(a->s) == NULL || j->op != u->op) {
+    if (rolling_running_op(a->s) == NULL || j->op != u->op) {
         return;
     }
     u->outcome = failure != NULL                                 ? STEP_FAILED
@@ -402,7 +402,7 @@ static bool step_needs_timer(const struct state *s)
 {
     const struct rolling *u = &s->rolling;
 
-    if (rolling_running(s) == NULL || u->paused || u->expired) {
+    if (rolling_running_op(s) == NULL || u->paused || u->expired) {
         return false;
     }
     for (uint32_t id = 1; id <= NODES_MAX && u->step == ROLLING_CHECK; id++) {
@@ -413,7 +413,7 @@ static bool step_needs_timer(const struct state *s)
     return !op_has_job(s, u->op) && (u->step != ROLLING_DRAIN || u->outcome != STEP_OPEN);
 }
 
-void rolling_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+void rolling_list_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d), void *ctx)
 {
     const struct rolling *u = &s->rolling;
     uint32_t patience_ms = u->boot_ms < CHECK_WAIT_MS ? u->boot_ms : CHECK_WAIT_MS;
@@ -427,7 +427,7 @@ void rolling_deadlines(const struct state *s, void (*cb)(void *ctx, const struct
     }
 }
 
-int deadline_rolling(struct apply *a)
+int apply_rolling_step_timeout(struct apply *a)
 {
     struct rolling *u = &a->s->rolling;
 

@@ -8,7 +8,7 @@
 
 #define GUESS_HOST_MS 600000 /* default time to install, reboot and verify a host */
 
-bool rolling_host_is_needed(const struct state *s, const struct node *n, char why[TEXT_SIZE])
+bool rolling_host_must_stay_up(const struct state *s, const struct node *n, char why[TEXT_SIZE])
 {
     if (n->mode != MODE_DRAINED || n->op != 0 || node_holds_vms(s, n->id) || node_holds_mounts(s, n->id)) {
         text_format(why, TEXT_SIZE, "node '%s' still has a VM or an exclusive volume", n->name);
@@ -25,14 +25,14 @@ bool rolling_host_is_needed(const struct state *s, const struct node *n, char wh
     return false;
 }
 
-static bool lacks_volume(const struct state *s, const struct node *n, char why[TEXT_SIZE])
+static bool node_lacks_shared_volume(const struct state *s, const struct node *n, char why[TEXT_SIZE])
 {
     char detail[TEXT_SIZE];
 
     for (unsigned i = 0; i < s->volumes; i++) {
         const struct volume *v = s->volume[i];
 
-        if (!volume_is_exclusive(v) && !v->removing && (volume_usable(v) & NODE_BIT(n->id)) == 0) {
+        if (!volume_is_exclusive(v) && !v->removing && (volume_usable_nodes(v) & NODE_BIT(n->id)) == 0) {
             (void)volume_is_missing_briefly(v, n->id, detail);
             text_format(why, TEXT_SIZE, "node '%s': %.300s", n->name, detail);
             return true;
@@ -56,10 +56,10 @@ static bool node_is_not_ready(const struct decide *d, const struct node *n, char
 
 bool rolling_host_is_unfit(const struct decide *d, const struct node *n, char why[TEXT_SIZE])
 {
-    return node_is_not_ready(d, n, why) || lacks_volume(d->s, n, why);
+    return node_is_not_ready(d, n, why) || node_lacks_shared_volume(d->s, n, why);
 }
 
-bool rolling_node_not_ready(const struct decide *d, char why[TEXT_SIZE])
+bool rolling_any_node_is_not_ready(const struct decide *d, char why[TEXT_SIZE])
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (d->s->node[id].id != 0 && node_is_not_ready(d, &d->s->node[id], why)) {
@@ -83,7 +83,7 @@ static bool has_other_operation(const struct state *s, char why[TEXT_SIZE])
     return false;
 }
 
-static bool has_bad_replica(const struct state *s, char why[TEXT_SIZE])
+static bool has_outdated_replica(const struct state *s, char why[TEXT_SIZE])
 {
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm_replica *r = s->vm[i]->replica;
@@ -118,7 +118,7 @@ bool rolling_cluster_is_unfit(const struct decide *d, bool may_sleep, char why[T
             return true;
         }
     }
-    return has_other_operation(s, why) || has_bad_replica(s, why);
+    return has_other_operation(s, why) || has_outdated_replica(s, why);
 }
 
 /* ---- host order and duration ---- */
@@ -134,7 +134,7 @@ static unsigned count_vms_on(const struct state *s, uint32_t node)
 /* Ranks the hosts; the lowest is updated first. A host that an earlier update left in maintenance comes
  * first, so that only one is out of service. The coordinator comes last, so that it changes only once. The
  * others go by their number of VMs, because the first host's VMs move twice. */
-static uint64_t update_rank(const struct state *s, uint32_t id)
+static uint64_t host_update_order_rank(const struct state *s, uint32_t id)
 {
     return s->node[id].update.held ? 0
            : id == s->coordinator  ? UINT64_MAX
@@ -146,13 +146,15 @@ uint32_t rolling_next_host(const struct state *s, node_set pending)
     uint32_t best = node_set_first(pending);
 
     for (node_set left = pending; left != 0; left &= left - 1) {
-        best = update_rank(s, node_set_first(left)) < update_rank(s, best) ? node_set_first(left) : best;
+        best = host_update_order_rank(s, node_set_first(left)) < host_update_order_rank(s, best)
+                   ? node_set_first(left)
+                   : best;
     }
     return best;
 }
 
 /* Updates differ more than hosts do, so prefer the longest time measured in the current update. */
-uint32_t rolling_host_ms(const struct state *s, uint32_t node, bool *guess)
+uint32_t rolling_estimate_host_update_ms(const struct state *s, uint32_t node, bool *guess)
 {
     node_set timed = s->rolling.done & ~s->rolling.skipped;
     uint64_t ms = timed == 0 ? s->node[node].update.took_ms : 0;
@@ -170,7 +172,7 @@ uint32_t rolling_host_ms(const struct state *s, uint32_t node, bool *guess)
 
 /* ---- predicting a drain ---- */
 
-static bool lacks_capacity(const struct decide *d, const struct vm *vm)
+static bool vm_target_lacks_capacity(const struct decide *d, const struct vm *vm)
 {
     for (node_set left = place_reachable(d, vm); left != 0; left &= left - 1) {
         if (place_barred(d->s, &d->used, vm, node_set_first(left), NULL) == BAR_ROOM) {
@@ -183,8 +185,9 @@ static bool lacks_capacity(const struct decide *d, const struct vm *vm)
 static void predict_move(struct decide *d, struct vm *vm, struct rolling_move *m)
 {
     *m = (struct rolling_move){.vm = vm, .end_ms = vm->leaves.end_ms, .still_ms = vm->leaves.still_ms};
-    m->kind = drain_plan_vm(d, vm, d->assumed, &m->to, &m->soon, m->why);
-    m->no_room = m->to == 0 && op_row(drain_kind(d, vm, d->assumed))->moves && lacks_capacity(d, vm);
+    m->kind = drain_choose_vm_op_and_target(d, vm, d->assumed, &m->to, &m->soon, m->why);
+    m->no_room = m->to == 0 && op_row(drain_choose_op_kind(d, vm, d->assumed))->moves &&
+                 vm_target_lacks_capacity(d, vm);
     if (m->kind == OP_STOP && m->to != 0) {
         place_take(d, vm, m->to);
     }

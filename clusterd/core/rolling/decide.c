@@ -55,7 +55,7 @@ static struct event *go_to_step(const struct step_context *t, enum rolling_step 
     return e;
 }
 
-static void run_job(const struct step_context *t, const struct node *on, uint32_t to)
+static void emit_current_step_job(const struct step_context *t, const struct node *on, uint32_t to)
 {
     const struct rolling_row *row = &rolling_table[t->u->step];
     char why[TEXT_SIZE];
@@ -88,7 +88,7 @@ static void run_job(const struct step_context *t, const struct node *on, uint32_
 static bool fail_if_window_too_short(const struct step_context *t, uint32_t drain_ms)
 {
     bool guess;
-    int64_t needs_ms = (int64_t)drain_ms + rolling_host_ms(t->d->s, t->n->id, &guess);
+    int64_t needs_ms = (int64_t)drain_ms + rolling_estimate_host_update_ms(t->d->s, t->n->id, &guess);
     int64_t left_ms = t->u->until_ms - t->d->s->time_ms;
 
     if (t->u->until_ms == 0 || needs_ms <= left_ms) {
@@ -125,7 +125,7 @@ static void collect_predicted_move(void *ctx, const struct rolling_move *m)
 }
 
 /* True if a VM could not leave one of these nodes; the update then waits or fails. */
-static bool is_blocked(const struct step_context *t, node_set nodes, uint32_t *drain_ms)
+static bool wait_or_fail_if_drain_blocked(const struct step_context *t, node_set nodes, uint32_t *drain_ms)
 {
     struct drain_prediction out = {.u = t->u};
 
@@ -190,7 +190,7 @@ static void finish_update(const struct step_context *t)
     decide_op_end(t->d, t->o, OPS_DONE, why);
 }
 
-static void step_check(const struct step_context *t)
+static void decide_check_step(const struct step_context *t)
 {
     node_set pending = t->u->hosts & ~t->u->done;
     struct step_context next = *t;
@@ -204,7 +204,7 @@ static void step_check(const struct step_context *t)
         return;
     }
     /* The VMs of all hosts are checked before the first host is touched. */
-    if (t->u->done == 0 && is_blocked(t, pending, &drain_ms)) {
+    if (t->u->done == 0 && wait_or_fail_if_drain_blocked(t, pending, &drain_ms)) {
         return;
     }
     next.n = state_node(t->d->s, rolling_next_host(t->d->s, pending));
@@ -213,21 +213,21 @@ static void step_check(const struct step_context *t)
     }
 }
 
-static void step_prepare(const struct step_context *t)
+static void decide_prepare_step(const struct step_context *t)
 {
     uint32_t drain_ms;
 
     if (t->u->outcome == STEP_OPEN) {
-        run_job(t, t->n, 0);
+        emit_current_step_job(t, t->n, 0);
     } else if (t->u->outcome == STEP_NO_UPDATE && t->u->reboot != REBOOT_ALWAYS && !t->n->update.changed) {
         (void)go_to_step(t, ROLLING_CHECK, "the host has nothing to install and needs no reboot");
-    } else if (cluster_is_ready(t) && !is_blocked(t, NODE_BIT(t->n->id), &drain_ms) &&
+    } else if (cluster_is_ready(t) && !wait_or_fail_if_drain_blocked(t, NODE_BIT(t->n->id), &drain_ms) &&
                !fail_if_window_too_short(t, drain_ms)) {
         (void)go_to_step(t, ROLLING_DRAIN, "the cluster is healthy, and can do without this node");
     }
 }
 
-static void step_drain(const struct step_context *t)
+static void decide_drain_step(const struct step_context *t)
 {
     if (t->u->outcome == STEP_DONE) {
         (void)go_to_step(t, ROLLING_RECORD, "the node is empty");
@@ -239,7 +239,7 @@ static void step_drain(const struct step_context *t)
     }
 }
 
-static void step_blocked(const struct step_context *t)
+static void decide_blocked_step(const struct step_context *t)
 {
     if (node_holds_vms(t->d->s, t->n->id) || t->n->op != 0 || !decide_ready(t->d, t->n->id)) {
         wait_or_time_out(t, "VMs are still on the node; migrate or stop them to let the update continue");
@@ -250,34 +250,35 @@ static void step_blocked(const struct step_context *t)
 
 /* ---- updating the host ---- */
 
-static void step_record(const struct step_context *t)
+static void decide_record_step(const struct step_context *t)
 {
     if (t->u->outcome == STEP_OPEN) {
-        run_job(t, t->n, 0);
+        emit_current_step_job(t, t->n, 0);
     } else {
         (void)go_to_step(t, ROLLING_INSTALL, "the host's state is recorded");
     }
 }
 
-static void change_host(const struct step_context *t)
+static void run_step_job_when_host_is_free(const struct step_context *t)
 {
     char why[TEXT_SIZE];
 
-    if (rolling_host_is_needed(t->d->s, t->n, why)) { /* the host must be empty, and all nodes online (N8) */
+    if (rolling_host_must_stay_up(t->d->s, t->n,
+                                  why)) { /* the host must be empty, and all nodes online (N8) */
         wait_or_time_out(t, why);
     } else {
-        run_job(t, t->n, 0);
+        emit_current_step_job(t, t->n, 0);
     }
 }
 
-static void step_install(const struct step_context *t)
+static void decide_install_step(const struct step_context *t)
 {
     const struct rolling *u = t->u;
     bool needs_reboot = u->outcome == STEP_NEEDS_REBOOT;
 
     if (u->outcome == STEP_OPEN) {
         if (u->jobs > 0 || !fail_if_window_too_short(t, 0)) {
-            change_host(t);
+            run_step_job_when_host_is_free(t);
         }
     } else if (u->reboot == REBOOT_ALWAYS || (needs_reboot && u->reboot == REBOOT_AUTO)) {
         (void)go_to_step(t, ROLLING_REBOOT, needs_reboot ? "the update needs a reboot" : "--reboot always");
@@ -289,7 +290,7 @@ static void step_install(const struct step_context *t)
     }
 }
 
-static void step_reboot(const struct step_context *t)
+static void decide_reboot_step(const struct step_context *t)
 {
     bool booted = t->n->booted > t->u->step_index;
 
@@ -300,7 +301,7 @@ static void step_reboot(const struct step_context *t)
     } else if (t->u->outcome != STEP_OPEN) {
         wait_or_time_out(t, "the host has not shut down for its reboot");
     } else {
-        change_host(t);
+        run_step_job_when_host_is_free(t);
     }
 }
 
@@ -308,43 +309,44 @@ static void step_reboot(const struct step_context *t)
 
 /* Returns the node that sends the canary VM, or 0. Prefers a host that is not updated yet, because the
  * real VMs will come from such hosts. */
-static uint32_t canary_peer(const struct step_context *t)
+static uint32_t choose_canary_source_node(const struct step_context *t)
 {
     node_set peers = (t->d->live_closed & NODE_BIT(t->n->id)) == 0 ? t->d->open & ~t->d->live_closed : 0;
 
     return node_set_first((peers & ~t->u->done) != 0 ? peers & ~t->u->done : peers);
 }
 
-static void step_verify(const struct step_context *t)
+static void decide_verify_step(const struct step_context *t)
 {
     char why[TEXT_SIZE];
     struct event *e;
 
     /* A node that the operator had drained need not have its volumes; only its vote is needed. */
-    if ((t->n->update.held && rolling_host_is_unfit(t->d, t->n, why)) || rolling_node_not_ready(t->d, why)) {
+    if ((t->n->update.held && rolling_host_is_unfit(t->d, t->n, why)) ||
+        rolling_any_node_is_not_ready(t->d, why)) {
         wait_or_time_out(t, why);
     } else if (t->u->outcome == STEP_OPEN) {
-        run_job(t, t->n, 0);
-    } else if (canary_peer(t) == 0 || !t->n->update.held) {
+        emit_current_step_job(t, t->n, 0);
+    } else if (choose_canary_source_node(t) == 0 || !t->n->update.held) {
         (void)go_to_step(t, ROLLING_SETTLE, "the host is intact; no VMs will be live-migrated to it");
     } else if ((e = go_to_step(t, ROLLING_CANARY_IN, "the host is intact")) != NULL) {
-        e->to = canary_peer(t);
+        e->to = choose_canary_source_node(t);
     }
 }
 
-static void step_canary(const struct step_context *t)
+static void decide_canary_step(const struct step_context *t)
 {
     const struct node *peer = &t->d->s->node[t->u->peer];
     bool in = t->u->step == ROLLING_CANARY_IN;
 
     if (t->u->outcome == STEP_OPEN) {
-        run_job(t, in ? peer : t->n, in ? t->n->id : peer->id);
+        emit_current_step_job(t, in ? peer : t->n, in ? t->n->id : peer->id);
     } else {
         (void)go_to_step(t, in ? ROLLING_CANARY_OUT : ROLLING_SETTLE, "the canary VM has migrated");
     }
 }
 
-static void step_settle(const struct step_context *t)
+static void decide_settle_step(const struct step_context *t)
 {
     const char *ailment = core_ailment(t->d->w, t->n->id);
     bool ready = decide_ready(t->d, t->n->id); /* briefly false after each election */
@@ -362,21 +364,21 @@ static void step_settle(const struct step_context *t)
 /* ---- common to all steps ---- */
 
 /* Whether the canary VM is on the host. It must migrate back even if the update is paused or cancelled. */
-static bool has_canary(const struct rolling *u)
+static bool canary_vm_is_on_host(const struct rolling *u)
 {
     return (u->step == ROLLING_CANARY_IN && u->outcome != STEP_OPEN) ||
            (u->step == ROLLING_CANARY_OUT && u->outcome == STEP_OPEN && u->jobs == 0);
 }
 
-void rolling_next(struct decide *d, const struct op *o)
+void rolling_decide_next_step(struct decide *d, const struct op *o)
 {
     static void (*const steps[ROLLING_STEPS])(const struct step_context *t) = {
-        [ROLLING_CHECK] = step_check,      [ROLLING_PREPARE] = step_prepare,
-        [ROLLING_DRAIN] = step_drain,      [ROLLING_BLOCKED] = step_blocked,
-        [ROLLING_RECORD] = step_record,    [ROLLING_INSTALL] = step_install,
-        [ROLLING_REBOOT] = step_reboot,    [ROLLING_VERIFY] = step_verify,
-        [ROLLING_CANARY_IN] = step_canary, [ROLLING_CANARY_OUT] = step_canary,
-        [ROLLING_SETTLE] = step_settle};
+        [ROLLING_CHECK] = decide_check_step,      [ROLLING_PREPARE] = decide_prepare_step,
+        [ROLLING_DRAIN] = decide_drain_step,      [ROLLING_BLOCKED] = decide_blocked_step,
+        [ROLLING_RECORD] = decide_record_step,    [ROLLING_INSTALL] = decide_install_step,
+        [ROLLING_REBOOT] = decide_reboot_step,    [ROLLING_VERIFY] = decide_verify_step,
+        [ROLLING_CANARY_IN] = decide_canary_step, [ROLLING_CANARY_OUT] = decide_canary_step,
+        [ROLLING_SETTLE] = decide_settle_step};
     const struct rolling *u = &d->s->rolling;
     const struct step_context t = {d, o, u, state_node(d->s, u->node)};
     const struct rolling_row *row = &rolling_table[u->step];
@@ -388,21 +390,21 @@ void rolling_next(struct decide *d, const struct op *o)
         fail_update(&t, "%s", u->abort);
     } else if (u->outcome == STEP_FAILED && row->job != JOB_NONE) {
         fail_update(&t, "step '%s' failed on node '%s': %s", row->word, t.n->name, u->error);
-    } else if (o->cancel && !has_canary(u)) {
+    } else if (o->cancel && !canary_vm_is_on_host(u)) {
         decide_op_end(d, o, OPS_CANCELLED, "cancelled by the operator");
-    } else if (!u->paused || has_canary(u)) {
+    } else if (!u->paused || canary_vm_is_on_host(u)) {
         steps[u->step](&t);
     }
 }
 
-void rolling_waits(const struct state *s, const struct world *w, char why[TEXT_SIZE])
+void rolling_describe_wait_reason(const struct state *s, const struct world *w, char why[TEXT_SIZE])
 {
-    const struct op *o = rolling_running(s);
+    const struct op *o = rolling_running_op(s);
     struct decide d;
 
     decide_init(&d, s, w, NULL);
     if (o != NULL) {
-        rolling_next(&d, o);
+        rolling_decide_next_step(&d, o);
     }
     text_copy(why, TEXT_SIZE, d.note);
     decide_fini(&d);

@@ -27,51 +27,52 @@ struct rolling_row {
 extern const struct rolling_row rolling_table[ROLLING_STEPS];
 
 /* Returns the scheduled or running update, or NULL. */
-struct op *rolling_op(const struct state *s);
+struct op *rolling_unfinished_op(const struct state *s);
 /* Returns the running update, or NULL. */
-struct op *rolling_running(const struct state *s);
+struct op *rolling_running_op(const struct state *s);
 /* Returns the nodes that the running update has not finished yet. */
-node_set rolling_pending(const struct state *s);
+node_set rolling_pending_nodes(const struct state *s);
 /* Whether the drain is part of the rolling update. */
 bool rolling_owns_drain(const struct state *s, const struct op *drain);
 /* Whether the update may shut the VM down: its plan listed the VM as unable to leave, and the operator
  * gave --blocked shutdown (N8). */
-bool rolling_may_stop(const struct state *s, const struct vm *vm);
+bool rolling_may_stop_vm(const struct state *s, const struct vm *vm);
 /* Whether the feature level must not rise, because an update is running or has left a host in maintenance.
  * That host may still need its old version (A13). */
-bool rolling_holds_level(const struct state *s);
+bool rolling_blocks_feature_level_raise(const struct state *s);
 
 /* ---- apply.c ---- */
 
 int cmd_op_pause(struct apply *a); /* EV_CMD_OP_PAUSE, EV_CMD_OP_RESUME */
 int apply_rolling_step(struct apply *a);
 bool job_is_of_rolling(enum job_kind kind);
-int rolling_apply_job(struct apply *a, enum job_kind kind);
+int rolling_apply_job_start(struct apply *a, enum job_kind kind);
 /* Records the result of a step's job. `failure` is NULL on success. */
-void rolling_job_ended(struct apply *a, const struct job *j, const char *failure);
+void rolling_handle_job_end(struct apply *a, const struct job *j, const char *failure);
 /* Must be called for every operation that finishes, so that the update sees its drain and migrations. */
-void rolling_op_ended(struct apply *a, const struct op *o);
+void rolling_handle_child_op_end(struct apply *a, const struct op *o);
 /* Makes a running update fail because of an event on a node. `what` describes it, as in "was lost". */
-void rolling_abort(struct state *s, const struct node *n, const char *what);
+void rolling_abort_update(struct state *s, const struct node *n, const char *what);
 /* Rejects a command that would give VMs to the node while it is being updated (N8). */
 int rolling_check_not_updating(struct apply *a, const struct node *n);
-void rolling_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d), void *ctx);
-int deadline_rolling(struct apply *a);
+void rolling_list_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d),
+                            void *ctx);
+int apply_rolling_step_timeout(struct apply *a);
 
 /* ---- decide.c ---- */
 
-void rolling_next(struct decide *d, const struct op *o);
+void rolling_decide_next_step(struct decide *d, const struct op *o);
 /* Writes what the current step waits for, or "" if it waits only for its job. */
-void rolling_waits(const struct state *s, const struct world *w, char why[TEXT_SIZE]);
+void rolling_describe_wait_reason(const struct state *s, const struct world *w, char why[TEXT_SIZE]);
 
 /* ---- checks.c ---- */
 
 /* The next four functions return true if the check fails, and write the reason to `why`. */
 
 /* The host must not be changed or rebooted now (N8). */
-bool rolling_host_is_needed(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
+bool rolling_host_must_stay_up(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
 /* Some node is offline, unhealthy or not ready. */
-bool rolling_node_not_ready(const struct decide *d, char why[TEXT_SIZE]);
+bool rolling_any_node_is_not_ready(const struct decide *d, char why[TEXT_SIZE]);
 /* The cluster is not healthy enough to take a host out of service. If may_sleep is set, sleeping nodes are
  * ignored. */
 bool rolling_cluster_is_unfit(const struct decide *d, bool may_sleep, char why[TEXT_SIZE]);
@@ -82,7 +83,7 @@ bool rolling_host_is_unfit(const struct decide *d, const struct node *n, char wh
 uint32_t rolling_next_host(const struct state *s, node_set pending);
 /* Estimates the time from the start of the installation until the host has settled. Sets *guess if no
  * update has been timed yet. */
-uint32_t rolling_host_ms(const struct state *s, uint32_t node, bool *guess);
+uint32_t rolling_estimate_host_update_ms(const struct state *s, uint32_t node, bool *guess);
 
 /* What a drain of the node would do with one of its running VMs. */
 struct rolling_move {

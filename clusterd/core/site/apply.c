@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* Validates a list "ADDRESS[:PORT],…". An IPv6 address with a port is in brackets. */
-static bool addresses_ok(const char *text)
+static bool address_list_is_valid(const char *text)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.:-_[]";
     bool begin = true;
@@ -23,12 +23,12 @@ static bool addresses_ok(const char *text)
 }
 
 /* Whether the text is a SHA-256 hash in hexadecimal. */
-static bool is_hash(const char *text)
+static bool is_sha256_hex(const char *text)
 {
     return text != NULL && strlen(text) == SITE_TEXT - 1 && text[strspn(text, "0123456789abcdef")] == '\0';
 }
 
-static struct site *require_site(struct apply *a)
+static struct site *find_site_or_reject(struct apply *a)
 {
     struct site *site = state_site(a->s, a->e->subject);
 
@@ -74,7 +74,7 @@ static int check_ca_fingerprint(struct apply *a, const struct site *known, const
     if (peer == NULL) {
         return 0;
     }
-    if (!is_hash(peer)) {
+    if (!is_sha256_hex(peer)) {
         return reject(
             a, RC_USAGE,
             "the site's CA fingerprint must be the SHA-256 hash of its CA certificate (64 hex digits)");
@@ -134,7 +134,7 @@ int cmd_site_accept(struct apply *a)
     if (check_has_files(a, v) != 0 || check_shared(a, v) != 0) {
         return a->out->rc;
     }
-    if (peer == NULL && !is_paired(site) && !is_hash(hash)) {
+    if (peer == NULL && !is_paired(site) && !is_sha256_hex(hash)) {
         return reject(a, RC_USAGE,
                       "site '%s' is not paired with this cluster yet, so a pairing key is required",
                       a->e->subject);
@@ -143,7 +143,7 @@ int cmd_site_accept(struct apply *a)
         return a->out->rc;
     }
     set_ca_fingerprint(site, peer);
-    fields_apply(&site_type, "site accept", a->e, a->s->level, site);
+    fields_set_from_event(&site_type, "site accept", a->e, a->s->level, site);
     text_copy(site->secret_hash, sizeof site->secret_hash, is_paired(site) ? "" : hash);
     if (!site->prove) {
         set_test_boot_results(site, 0, 0, 0, "");
@@ -157,7 +157,7 @@ int cmd_site_add(struct apply *a)
     const char *secret = event_get(a->e, "param.secret");
     struct site *site = state_site(a->s, a->e->subject);
 
-    if (addresses == NULL || !addresses_ok(addresses)) {
+    if (addresses == NULL || !address_list_is_valid(addresses)) {
         return reject(a, RC_USAGE, "'%.200s' is not a valid address list; use ADDRESS[:PORT],…",
                       addresses ? addresses : "");
     }
@@ -173,7 +173,7 @@ int cmd_site_add(struct apply *a)
         return a->out->rc;
     }
     set_ca_fingerprint(site, peer);
-    fields_apply(&site_type, "site add", a->e, a->s->level, site);
+    fields_set_from_event(&site_type, "site add", a->e, a->s->level, site);
     if (secret != NULL) {
         text_copy(site->secret, sizeof site->secret, secret);
     }
@@ -182,7 +182,7 @@ int cmd_site_add(struct apply *a)
 
 int cmd_site_remove(struct apply *a)
 {
-    struct site *site = require_site(a);
+    struct site *site = find_site_or_reject(a);
 
     if (site == NULL) {
         return a->out->rc;
@@ -205,7 +205,7 @@ int cmd_site_remove(struct apply *a)
 
 int cmd_site_pair(struct apply *a)
 {
-    struct site *site = require_site(a);
+    struct site *site = find_site_or_reject(a);
     const char *peer = event_get(a->e, "peer");
 
     if (site == NULL || check_ca_fingerprint(a, site, peer ? peer : "") != 0) {
@@ -219,7 +219,7 @@ int cmd_site_pair(struct apply *a)
 
 int cmd_site_report(struct apply *a)
 {
-    struct site *site = require_site(a);
+    struct site *site = find_site_or_reject(a);
 
     if (site == NULL) {
         return a->out->rc;
@@ -234,7 +234,7 @@ int cmd_site_report(struct apply *a)
     return 0;
 }
 
-const struct site *site_on_volume(const struct state *s, const char *volume)
+const struct site *site_storing_replicas_on_volume(const struct state *s, const char *volume)
 {
     for (unsigned i = 0; i < s->sites; i++) {
         if (strcmp(s->site[i]->volume, volume) == 0) {

@@ -23,9 +23,9 @@ bool vm_may_be_at_site(const struct vm *vm)
 
 /* Whether the volume can hold temporary replication files. An exclusive volume cannot, because an open
  * file of a slow transfer would prevent its unmount (D5). */
-static bool can_hold_scratch(const struct volume *v)
+static bool volume_can_hold_scratch_files(const struct volume *v)
 {
-    return v != NULL && storage_can(v, STORAGE_FILES | STORAGE_TWO_HOSTS);
+    return v != NULL && storage_has_capabilities(v, STORAGE_FILES | STORAGE_TWO_HOSTS);
 }
 
 const char *vm_scratch_path(const struct state *s, const struct vm *vm, uint32_t node)
@@ -33,21 +33,22 @@ const char *vm_scratch_path(const struct state *s, const struct vm *vm, uint32_t
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
 
-        if (can_hold_scratch(v)) {
+        if (volume_can_hold_scratch_files(v)) {
             return v->path;
         }
     }
     for (unsigned i = 0; i < s->volumes && node != 0; i++) {
         const struct volume *v = s->volume[i];
 
-        if (can_hold_scratch(v) && !v->removing && (volume_verified(v) & NODE_BIT(node)) != 0) {
+        if (volume_can_hold_scratch_files(v) && !v->removing &&
+            (volume_verified_nodes(v) & NODE_BIT(node)) != 0) {
             return v->path;
         }
     }
     return REPLICA_LOCAL_SCRATCH;
 }
 
-static bool is_online(const struct state *s, uint32_t id)
+static bool node_id_is_online(const struct state *s, uint32_t id)
 {
     const struct node *n = state_node(s, id);
 
@@ -57,14 +58,15 @@ static bool is_online(const struct state *s, uint32_t id)
 uint32_t vm_replicating_node(const struct state *s, const struct vm *vm)
 {
     uint32_t where = vm->claims > 0 ? vm_where(s, vm) : vm->owner;
-    uint32_t usual = is_online(s, where) ? where : s->coordinator;
-    node_set able = vm->claims == 0 && s->level >= REPLICA_ANY_DISK_LEVEL ? vm_volumes_online(s, vm) : 0;
+    uint32_t usual = node_id_is_online(s, where) ? where : s->coordinator;
+    node_set able =
+        vm->claims == 0 && s->level >= REPLICA_ANY_DISK_LEVEL ? vm_nodes_with_volumes_online(s, vm) : 0;
 
     if (usual != 0 && (able & NODE_BIT(usual)) != 0) {
         return usual;
     }
     for (uint32_t id = 1; id <= NODES_MAX && able != 0; id++) {
-        if ((able & NODE_BIT(id)) != 0 && is_online(s, id)) {
+        if ((able & NODE_BIT(id)) != 0 && node_id_is_online(s, id)) {
             return id; /* such as the node with the stopped VM's exclusive volume (D5) */
         }
     }
@@ -73,7 +75,7 @@ uint32_t vm_replicating_node(const struct state *s, const struct vm *vm)
 
 /* ---- commands ---- */
 
-struct vm_replica *require_replica(struct apply *a, struct vm **vm)
+struct vm_replica *find_replica_or_reject(struct apply *a, struct vm **vm)
 {
     *vm = require_vm(a);
     if (*vm != NULL && (*vm)->replica == NULL) {
@@ -84,9 +86,9 @@ struct vm_replica *require_replica(struct apply *a, struct vm **vm)
 }
 
 /* An empty address is valid: the guest then keeps its own. */
-static bool guest_address_ok(const char *address)
+static bool guest_address_is_empty_or_valid(const char *address)
 {
-    return address == NULL || address[0] == '\0' || guest_address_valid(address);
+    return address == NULL || address[0] == '\0' || guest_address_list_is_valid(address);
 }
 
 /* Validates and copies the replication settings that the command gives. The others stay unchanged. */
@@ -103,7 +105,7 @@ static int read_replica_settings(struct apply *a, struct vm_replica *r)
     if (points > REPLICA_POINTS_MAX) {
         return reject(a, RC_USAGE, "a replica can keep at most %d recovery points", REPLICA_POINTS_MAX);
     }
-    if (!guest_address_ok(address)) {
+    if (!guest_address_is_empty_or_valid(address)) {
         return reject(a, RC_USAGE, "'%.200s' is not a valid guest IP address", address);
     }
     if (hours != NULL && hours[0] != '\0' && !rate_hours_parse(hours, &any, read)) {
@@ -119,7 +121,7 @@ static int read_replica_settings(struct apply *a, struct vm_replica *r)
 }
 
 /* Rejects a VM with a block device, a network disk or an exclusive volume, as older releases do (A13). */
-static int check_shared_files(struct apply *a, const struct vm *vm)
+static int check_disks_are_shared_files(struct apply *a, const struct vm *vm)
 {
     const struct volume *exclusive = vm_exclusive(a->s, vm);
     const char *disk = vm_device(a->s, vm);
@@ -172,7 +174,7 @@ static int check_replica_add(struct apply *a, const struct vm *vm)
         return reject(a, RC_REFUSED, "VM '%s' may be on host '%s' outside the cluster (H1)", vm->name,
                       vm->abroad_uri);
     }
-    if (a->s->level < REPLICA_ANY_DISK_LEVEL && check_shared_files(a, vm) != 0) {
+    if (a->s->level < REPLICA_ANY_DISK_LEVEL && check_disks_are_shared_files(a, vm) != 0) {
         return a->out->rc;
     }
     return disks != NULL && strlen(disks) >= TARGETS_SIZE
@@ -207,7 +209,7 @@ int cmd_replica_add(struct apply *a)
 int cmd_replica_set(struct apply *a)
 {
     struct vm *vm;
-    struct vm_replica *r = require_replica(a, &vm);
+    struct vm_replica *r = find_replica_or_reject(a, &vm);
 
     if (r == NULL || read_replica_settings(a, r) != 0) {
         return a->out->rc;
@@ -223,7 +225,7 @@ int cmd_replica_set(struct apply *a)
 int cmd_replica_remove(struct apply *a)
 {
     struct vm *vm;
-    struct vm_replica *r = require_replica(a, &vm);
+    struct vm_replica *r = find_replica_or_reject(a, &vm);
 
     if (r == NULL) {
         return a->out->rc;
@@ -246,7 +248,7 @@ int cmd_replica_remove(struct apply *a)
 
 /* After a planned failover, discards the VM's saved state, because the replica site has restored it (C6,
  * H1). */
-static void discard_transferred_state(struct vm *vm)
+static void discard_transferred_saved_state(struct vm *vm)
 {
     if (vm->replica->wish != 0) {
         vm->saved.tag = 0;
@@ -270,7 +272,7 @@ static int apply_takeover_report(struct apply *a, struct vm *vm, bool taken_over
     }
     if (taken_over && vm->claims == 0) {
         vm->wanted = WANT_STOPPED;
-        discard_transferred_state(vm);
+        discard_transferred_saved_state(vm);
     }
     if (taken_over && !r->taken_over) {
         r->since_ms = a->e->time_ms;
@@ -283,7 +285,7 @@ static int apply_takeover_report(struct apply *a, struct vm *vm, bool taken_over
 int cmd_replica_report(struct apply *a)
 {
     struct vm *vm;
-    struct vm_replica *r = require_replica(a, &vm);
+    struct vm_replica *r = find_replica_or_reject(a, &vm);
     const char *state = event_get(a->e, "state"), *taken_over = event_get(a->e, "taken_over");
     uint64_t proven_ms = event_get_u64(a->e, "proven", 0);
     uint32_t health = REPLICA_COPYING;
@@ -340,7 +342,7 @@ void replicas_clear_unconfirmed(struct apply *a, const struct node *n)
     }
 }
 
-int replica_check_start(struct apply *a, struct vm *vm)
+int replica_check_vm_may_start(struct apply *a, struct vm *vm)
 {
     struct vm_replica *r = vm->replica;
 

@@ -50,7 +50,7 @@ int cmd_site_remove(struct apply *a);
 int cmd_site_pair(struct apply *a);
 int cmd_site_report(struct apply *a);
 /* Returns a site whose replicas are stored on the volume, or NULL. */
-const struct site *site_on_volume(const struct state *s, const char *volume);
+const struct site *site_storing_replicas_on_volume(const struct state *s, const char *volume);
 
 /* ---- replica_apply.c ---- */
 
@@ -60,7 +60,7 @@ int cmd_replica_remove(struct apply *a);
 int cmd_replica_report(struct apply *a);
 /* Returns the replica of the VM that the command names, and that VM in *vm. Returns NULL after a
  * rejection. */
-struct vm_replica *require_replica(struct apply *a, struct vm **vm);
+struct vm_replica *find_replica_or_reject(struct apply *a, struct vm **vm);
 
 /* Marks all replicated VMs as possibly failed over. Called when the coordinator has just booted, and must
  * assume that all hosts were off (H2). */
@@ -69,7 +69,7 @@ void replicas_mark_unconfirmed(struct apply *a);
  * That shows that not all hosts were off. */
 void replicas_clear_unconfirmed(struct apply *a, const struct node *n);
 /* Rejects `vm start` for a VM that may be running at its replica site, unless --force was given (H2). */
-int replica_check_start(struct apply *a, struct vm *vm);
+int replica_check_vm_may_start(struct apply *a, struct vm *vm);
 /* Returns true, with the reason in `why`, if the VM must not start because of a possible failover (H2). */
 bool vm_waits_for_site(const struct vm *vm, char why[TEXT_SIZE]);
 

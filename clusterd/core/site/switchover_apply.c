@@ -49,7 +49,7 @@ static int check_failover_request(struct apply *a, const struct vm *vm, const st
 int cmd_replica_give(struct apply *a)
 {
     struct vm *vm;
-    struct vm_replica *r = require_replica(a, &vm);
+    struct vm_replica *r = find_replica_or_reject(a, &vm);
     bool runs;
 
     if (r == NULL || check_failover_request(a, vm, r) != 0) {
@@ -76,7 +76,7 @@ int replica_cancel_failover(struct apply *a, struct vm *vm)
 {
     struct vm_replica *r = vm->replica;
 
-    if (check_vm_not_busy(a, vm) != 0 || (r->ran && vm->claims == 0 && vm_start(a, vm, 0) != 0)) {
+    if (check_vm_not_busy(a, vm) != 0 || (r->ran && vm->claims == 0 && vm_begin_start_op(a, vm, 0) != 0)) {
         return a->out->rc;
     }
     if (r->ran) {

@@ -57,9 +57,10 @@ void copy_tidy(const struct state *s, struct vm *vm)
                             : f->is == COPIED && c->keep ? NULL
                                                          : f->from;
         /* Keep a target reserved while a lost agent may still write to it (D12). */
-        bool reserved = f->is == COPIED_NOT && c->agent_on != 0 && disk_is_named_target(f->to);
+        bool reserved =
+            f->is == COPIED_NOT && c->agent_on != 0 && disk_is_user_named_device_or_network(f->to);
 
-        if (f->is == COPIED_LATER || reserved || (waste != NULL && copy_is_deletable(s, waste))) {
+        if (f->is == COPIED_LATER || reserved || (waste != NULL && copy_path_is_deletable(s, waste))) {
             c->file[kept++] = *f;
         }
     }
@@ -73,7 +74,7 @@ void copy_tidy(const struct state *s, struct vm *vm)
 void copy_release_targets(const struct state *s, struct vm *vm)
 {
     for (unsigned i = 0; vm->op == 0 && vm->copy != NULL && i < vm->copy->files; i++) {
-        if (disk_is_named_target(vm->copy->file[i].to)) {
+        if (disk_is_user_named_device_or_network(vm->copy->file[i].to)) {
             copy_tidy(s, vm);
             return;
         }
@@ -132,7 +133,7 @@ void copy_begins(struct apply *a, struct vm *vm, enum job_kind kind)
 /* ---- results ---- */
 
 /* Returns the number that follows the key, such as " ms=", or 0 if the key is missing. */
-static uint64_t parse_figure(const char *said, const char *key)
+static uint64_t parse_number_after_key(const char *said, const char *key)
 {
     const char *at = strstr(said, key);
     uint64_t n = 0;
@@ -147,8 +148,8 @@ static uint64_t parse_figure(const char *said, const char *key)
 static void record_copy_rate(struct apply *a, const struct vm_copy *c)
 {
     const char *said = event_get(a->e, "copied");
-    uint64_t bytes = said != NULL ? parse_figure(said, "bytes=") : 0,
-             ms = said != NULL ? parse_figure(said, " ms=") : 0;
+    uint64_t bytes = said != NULL ? parse_number_after_key(said, "bytes=") : 0,
+             ms = said != NULL ? parse_number_after_key(said, " ms=") : 0;
     const struct volume *v = c->files > 0 ? vm_volume(a->s, c->file[0].to) : NULL;
 
     if (v != NULL && ms > 0 && bytes / ms < UINT64_MAX / 1000) {
@@ -181,7 +182,7 @@ static void mark_other_files_moved(struct apply *a, struct vm *vm, enum job_kind
 }
 
 /* Whether the VM's definition no longer uses any disk file that is still to be copied. */
-static bool disks_moved(const struct vm *vm)
+static bool all_disks_have_moved(const struct vm *vm)
 {
     for (unsigned i = 0; i < vm->copy->files; i++) {
         if (vm->copy->file[i].is == COPIED_NOT && disks_have(vm->disk, vm->disks, vm->copy->file[i].from)) {
@@ -198,13 +199,14 @@ void copy_committed(struct apply *a, struct vm *vm)
 {
     const struct job *j = state_job(a->s, vm->job);
 
-    if (a->s->level >= 7 && j != NULL && j->kind == JOB_COPY && vm->copy != NULL && disks_moved(vm)) {
+    if (a->s->level >= 7 && j != NULL && j->kind == JOB_COPY && vm->copy != NULL &&
+        all_disks_have_moved(vm)) {
         mark_other_files_moved(a, vm, JOB_COPY);
     }
 }
 
 /* Whether the definition that the agent reported is the VM's committed definition (D2). */
-static bool is_committed(const struct apply *a, const struct vm *vm)
+static bool reported_definition_is_committed(const struct apply *a, const struct vm *vm)
 {
     const char *said = event_get(a->e, "definition");
     char hash[33];
@@ -213,11 +215,11 @@ static bool is_committed(const struct apply *a, const struct vm *vm)
     return said != NULL && strcmp(said, hash) == 0;
 }
 
-static bool is_settled(const struct apply *a, const struct vm *vm)
+static bool reports_move_as_settled(const struct apply *a, const struct vm *vm)
 {
     const char *settled = event_get(a->e, "settled");
 
-    return settled != NULL && strcmp(settled, "yes") == 0 && is_committed(a, vm);
+    return settled != NULL && strcmp(settled, "yes") == 0 && reported_definition_is_committed(a, vm);
 }
 
 static void record_copy_failure(struct apply *a, struct vm *vm, const struct job *j, const char *why)
@@ -260,7 +262,7 @@ static void mark_targets_prepared(struct state *s, const struct vm *vm, const st
 
 /* Whether the agent was killed, so that its child process may still create files. The node's next
  * inventory resolves this (D3). */
-static bool agent_may_survive(const struct apply *a)
+static bool agent_child_may_still_run(const struct apply *a)
 {
     return a->s->level >= 7 && a->e->num != 0 && a->e->obs == OBS_UNKNOWN;
 }
@@ -273,7 +275,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
     if (c != NULL && j->kind == JOB_MIGRATE && (j->flags & EVF_FOLLOWS) != 0 && a->e->num == 0) {
         /* The VM is paused on the target with new firmware files, which its definition must name first
          * (D2, D4). */
-        c->unsettled = vm->claims != 0 && !is_committed(a, vm);
+        c->unsettled = vm->claims != 0 && !reported_definition_is_committed(a, vm);
     }
     if (j->kind != JOB_MIRROR && j->kind != JOB_SETTLE && j->kind != JOB_COPY && j->kind != JOB_DELETE &&
         j->kind != JOB_MAKE_DISKS) {
@@ -288,7 +290,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
     if (j->kind == JOB_MIRROR || j->kind == JOB_SETTLE) {
         bool untouched = j->kind == JOB_MIRROR && why != NULL && begun != NULL && strcmp(begun, "no") == 0;
 
-        c->unsettled = vm->claims != 0 && !untouched && !is_settled(a, vm);
+        c->unsettled = vm->claims != 0 && !untouched && !reports_move_as_settled(a, vm);
         if (why == NULL && c->unsettled && j->kind == JOB_SETTLE) {
             why = WORDING(
                 a->s, "the VM's definition could not be updated with the disk paths that the running VM uses",
@@ -296,13 +298,14 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
         }
     }
     if (j->kind == JOB_DELETE ||
-        ((j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS) && !agent_may_survive(a))) {
+        ((j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS) && !agent_child_may_still_run(a))) {
         c->agent_on = 0;
     }
     if (j->kind == JOB_DELETE) {
-        external_files_deleted(a, vm);
+        external_record_files_deleted(a, vm);
     }
-    if (why == NULL && j->kind == JOB_COPY && !disks_moved(vm)) { /* the saved state must not switch either */
+    if (why == NULL && j->kind == JOB_COPY &&
+        !all_disks_have_moved(vm)) { /* the saved state must not switch either */
         why = WORDING(a->s, "the VM's definition was not updated to use the copied disks",
                       "the definition that names the copies was not committed");
     }
@@ -317,7 +320,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
         copy_remember_targets(a, vm);
         return true;
     }
-    if (j->kind == JOB_COPY || (j->kind != JOB_DELETE && !c->unsettled && disks_moved(vm))) {
+    if (j->kind == JOB_COPY || (j->kind != JOB_DELETE && !c->unsettled && all_disks_have_moved(vm))) {
         record_copy_rate(a, c);
         mark_other_files_moved(a, vm, j->kind);
     } else if (j->kind == JOB_DELETE) {

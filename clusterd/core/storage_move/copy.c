@@ -19,7 +19,7 @@ static size_t length_without_tag(const char *name, size_t len)
     return n < len && n > 2 && name[n - 1] == 'm' && name[n - 2] == '.' ? n - 2 : len;
 }
 
-void copy_tag(uint64_t term, uint64_t index, unsigned again, char out[COPY_TAG_SIZE])
+void copy_format_migration_tag(uint64_t term, uint64_t index, unsigned again, char out[COPY_TAG_SIZE])
 {
     int n = snprintf(out, COPY_TAG_SIZE, "%llu-%llu", (unsigned long long)term, (unsigned long long)index);
 
@@ -28,8 +28,8 @@ void copy_tag(uint64_t term, uint64_t index, unsigned again, char out[COPY_TAG_S
     }
 }
 
-bool copy_name(const char *from, const char *volume, const char *to_volume, const char *tag,
-               char out[PATH_SIZE])
+bool copy_build_target_path(const char *from, const char *volume, const char *to_volume, const char *tag,
+                            char out[PATH_SIZE])
 {
     const char *inner = path_is_below(from, volume) ? from + strlen(volume) : strrchr(from, '/');
     const char *name = strrchr(inner, '/') + 1, *dot = strrchr(name, '.');
@@ -45,7 +45,7 @@ bool copy_name(const char *from, const char *volume, const char *to_volume, cons
     return n > 0 && n < PATH_SIZE;
 }
 
-bool copy_firmware_dir(const struct vm *vm, const char *volume, char out[PATH_SIZE])
+bool copy_build_firmware_dir_path(const struct vm *vm, const char *volume, char out[PATH_SIZE])
 {
     int n;
 
@@ -54,7 +54,7 @@ bool copy_firmware_dir(const struct vm *vm, const char *volume, char out[PATH_SI
     return n > 0 && n < PATH_SIZE;
 }
 
-static void put_line(struct buf *b, const char *path)
+static void append_path_line(struct buf *b, const char *path)
 {
     if (b != NULL) {
         buf_raw(b, path, strlen(path));
@@ -62,14 +62,14 @@ static void put_line(struct buf *b, const char *path)
     }
 }
 
-void copy_list(const struct vm_copy *c, enum job_kind kind, struct buf *b)
+void copy_list_path_pairs_for_job(const struct vm_copy *c, enum job_kind kind, struct buf *b)
 {
     for (unsigned i = 0; i < c->files; i++) {
         if (c->file[i].is == COPIED_NOT ||
             (c->file[i].is == COPIED_LATER && kind != JOB_MIRROR && kind != JOB_MAKE_DISKS) ||
             (c->file[i].is == COPIED && kind == JOB_SETTLE)) {
-            put_line(b, c->file[i].from);
-            put_line(b, c->file[i].to);
+            append_path_line(b, c->file[i].from);
+            append_path_line(b, c->file[i].to);
         }
     }
 }
@@ -89,12 +89,12 @@ bool copy_is_done(const struct vm_copy *c)
     return !has_file_in_state(c, COPIED_NOT);
 }
 
-bool copy_has_postponed(const struct vm_copy *c)
+bool copy_has_postponed_files(const struct vm_copy *c)
 {
     return has_file_in_state(c, COPIED_LATER);
 }
 
-const struct vm *copy_shared_with(const struct state *s, const struct vm *vm, const char *path)
+const struct vm *copy_find_other_vm_using_disk(const struct state *s, const struct vm *vm, const char *path)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         if (s->vm[i] != vm && disks_have(s->vm[i]->disk, s->vm[i]->disks, path)) {
@@ -130,14 +130,14 @@ bool copy_path_is_in_use(const struct state *s, const char *path)
     return false;
 }
 
-bool copy_is_deletable(const struct state *s, const char *path)
+bool copy_path_is_deletable(const struct state *s, const char *path)
 {
     const struct volume *v = vm_volume(s, path);
 
-    if (v == NULL || !storage_can(v, STORAGE_CREATE)) {
+    if (v == NULL || !storage_has_capabilities(v, STORAGE_CREATE)) {
         return false;
     }
-    return (storage_can(v, STORAGE_FILES) || storage_can(v, STORAGE_ACTIVATE) ||
+    return (storage_has_capabilities(v, STORAGE_FILES) || storage_has_capabilities(v, STORAGE_ACTIVATE) ||
             (s->level >= TARGETS_LEVEL && disk_name_is_generated(path))) &&
            !copy_path_is_in_use(s, path);
 }
@@ -147,10 +147,11 @@ bool copy_has_files_open(const struct state *s, const struct vm *vm, const struc
     const struct vm_copy *c = vm->copy;
 
     return s->level >= TARGETS_LEVEL && copy_involves_volume(c, v) &&
-           (c->agent_on == node || (vm_claim(vm, node) != NULL && (c->unsettled || copy_has_postponed(c))));
+           (c->agent_on == node ||
+            (vm_claim(vm, node) != NULL && (c->unsettled || copy_has_postponed_files(c))));
 }
 
-bool copy_devices_identified(const struct state *s, const struct vm *vm, uint32_t node)
+bool copy_devices_are_identified(const struct state *s, const struct vm *vm, uint32_t node)
 {
     return vm->claims != 0 || vm_device(s, vm) == NULL ||
            (vm_hosts(vm) & ~vm_hosts_silent(s, vm) & NODE_BIT(node)) != 0;
@@ -170,8 +171,8 @@ unsigned copy_list_deletable(const struct state *s, const struct vm *vm, struct 
         if ((f->is == COPIED && vm->copy->keep) || path == NULL) {
             continue;
         }
-        if (copy_is_deletable(s, path)) {
-            put_line(b, path);
+        if (copy_path_is_deletable(s, path)) {
+            append_path_line(b, path);
             n++;
         }
     }
@@ -191,26 +192,26 @@ bool copy_cleanup_is_due(const struct state *s, const struct vm *vm)
     if (vm->op != 0) {
         return false;
     }
-    if (copy_has_postponed(c) && vm->claims == 0 && vm->wanted == WANT_STOPPED && vm->saved.tag == 0 &&
+    if (copy_has_postponed_files(c) && vm->claims == 0 && vm->wanted == WANT_STOPPED && vm->saved.tag == 0 &&
         vm->unseen == 0) {
         return true;
     }
     return c->agent_on == 0 && copy_list_deletable(s, vm, NULL) > 0;
 }
 
-static uint64_t lower_limit(uint64_t a, uint64_t b)
+static uint64_t smaller_nonzero_limit(uint64_t a, uint64_t b)
 {
     return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
-uint64_t copy_limit(const struct state *s, const struct vm_copy *c)
+uint64_t copy_bandwidth_limit(const struct state *s, const struct vm_copy *c)
 {
     uint64_t limit = 0;
 
     for (unsigned i = 0; i < c->files && c->limit == 0; i++) {
         const struct volume *v = vm_volume(s, c->file[i].to);
 
-        limit = v != NULL ? lower_limit(limit, v->limit) : limit;
+        limit = v != NULL ? smaller_nonzero_limit(limit, v->limit) : limit;
     }
     return c->limit != 0 ? c->limit : limit != 0 ? limit : s->opt.storage_limit;
 }

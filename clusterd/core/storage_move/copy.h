@@ -16,41 +16,41 @@
  * needed because indices repeat after a forced quorum (A16). `again` numbers files that would otherwise
  * get the same name, starting at 0.
  */
-void copy_tag(uint64_t term, uint64_t index, unsigned again, char out[COPY_TAG_SIZE]);
+void copy_format_migration_tag(uint64_t term, uint64_t index, unsigned again, char out[COPY_TAG_SIZE]);
 /*
  * Builds the path of a copy of `from`, a file below the volume path `volume`, on `to_volume`. The relative
  * path is kept, with ".m" and the tag inserted before the extension, replacing any earlier tag. Returns
  * false if the path is too long.
  */
-bool copy_name(const char *from, const char *volume, const char *to_volume, const char *tag,
-               char out[PATH_SIZE]);
+bool copy_build_target_path(const char *from, const char *volume, const char *to_volume, const char *tag,
+                            char out[PATH_SIZE]);
 /* Builds the path of the VM's firmware directory (domain/firmware.h) on that volume. Returns false if it
  * is too long. */
-bool copy_firmware_dir(const struct vm *vm, const char *volume, char out[PATH_SIZE]);
+bool copy_build_firmware_dir_path(const struct vm *vm, const char *volume, char out[PATH_SIZE]);
 
 /* Appends the source and target path of each file that a job of this kind handles, one path per line.
  * JOB_MIRROR and JOB_MAKE_DISKS get the files that have not moved yet. JOB_COPY and JOB_MIGRATE also get
  * the postponed ones (COPIED_LATER), and JOB_SETTLE also those that have moved. */
-void copy_list(const struct vm_copy *c, enum job_kind kind, struct buf *b);
+void copy_list_path_pairs_for_job(const struct vm_copy *c, enum job_kind kind, struct buf *b);
 /* Whether every file has been copied or postponed. */
 bool copy_is_done(const struct vm_copy *c);
 /* Whether any file is postponed until the VM gets a new QEMU process (COPIED_LATER). */
-bool copy_has_postponed(const struct vm_copy *c);
+bool copy_has_postponed_files(const struct vm_copy *c);
 /* Appends the files that JOB_DELETE must delete, one per line, and returns their number. No VM definition
  * in the cluster names these files (D3). b may be NULL. */
 unsigned copy_list_deletable(const struct state *s, const struct vm *vm, struct buf *b);
 /* Returns another VM that uses the same file, as a backing file or a shared disk, or NULL. */
-const struct vm *copy_shared_with(const struct state *s, const struct vm *vm, const char *path);
+const struct vm *copy_find_other_vm_using_disk(const struct state *s, const struct vm *vm, const char *path);
 /* Whether the list of disks contains the path, or a path below it. */
 bool disks_contain_path(char (*disk)[PATH_SIZE], unsigned disks, const char *path);
 /* Whether any current or pending VM definition contains the path, or a path below it. */
 bool copy_path_is_in_use(const struct state *s, const char *path);
 /* Whether the path is unused and may be deleted. This excludes host-local files and disks that an operator
  * created. An operator's logical volume is included, but the agent only deactivates it. */
-bool copy_is_deletable(const struct state *s, const char *path);
+bool copy_path_is_deletable(const struct state *s, const char *path);
 /* Whether the VM's block devices are known to be the right ones on that node, because the VM is running or
  * the node has identified them (D1). */
-bool copy_devices_identified(const struct state *s, const struct vm *vm, uint32_t node);
+bool copy_devices_are_identified(const struct state *s, const struct vm *vm, uint32_t node);
 /* Whether the VM's files need a job although no operation is running. The job finds out which files are in
  * use, deletes old files, or copies postponed ones. */
 bool copy_cleanup_is_due(const struct state *s, const struct vm *vm);
@@ -60,23 +60,24 @@ bool copy_involves_volume(const struct vm_copy *c, const struct volume *v);
  * (D5). */
 bool copy_has_files_open(const struct state *s, const struct vm *vm, const struct volume *v, uint32_t node);
 /* Returns the copy's bandwidth limit in bytes per second, or 0 if it has none. */
-uint64_t copy_limit(const struct state *s, const struct vm_copy *c);
+uint64_t copy_bandwidth_limit(const struct state *s, const struct vm_copy *c);
 
 /* ---- copy_group.c ---- */
 
 /* Returns RC_OK, or RC_REFUSED if the volume cannot store files. */
-int volume_takes_files(const struct volume *v, struct err *e);
+int volume_check_can_store_files(const struct volume *v, struct err *e);
 /* Whether any source or target of the copy is in an LVM volume group. */
 bool copy_uses_lvm(const struct state *s, const struct vm_copy *c);
 /* Whether any target is a block device or network disk, which JOB_MAKE_DISKS must create or check. */
-bool copy_needs_disks(const struct state *s, const struct vm_copy *c);
+bool copy_needs_non_file_target_disks(const struct state *s, const struct vm_copy *c);
 /* Whether a job of this kind may modify an LVM volume group (D6). */
-bool copy_changes_groups(enum job_kind kind);
+bool copy_job_modifies_volume_groups(enum job_kind kind);
 /* Returns an LVM volume that the storage migrations of both VMs use, or NULL. */
-const struct volume *copy_same_group(const struct state *s, const struct vm *a, const struct vm *b);
+const struct volume *copy_find_common_lvm_volume(const struct state *s, const struct vm *a,
+                                                 const struct vm *b);
 /* Whether another VM's job may be modifying an LVM volume group that this VM's storage migration uses
  * (D6). */
-bool copy_group_is_busy(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
+bool copy_volume_group_is_busy(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 
 /* ---- copy_target.c ---- */
 
@@ -84,7 +85,7 @@ bool copy_group_is_busy(const struct state *s, const struct vm *vm, char why[TEX
 typedef void disk_user_fn(void *ctx, const char *path, const char *user);
 /* Visits each block device and network disk that the cluster uses, except the VM's own targets, and each
  * file in use on a volume of the VM's storage migration (D3, D12). */
-void copy_disk_users(const struct state *s, const struct vm *vm, disk_user_fn *visit, void *ctx);
+void copy_for_each_disk_user(const struct state *s, const struct vm *vm, disk_user_fn *visit, void *ctx);
 /* Whether one of the VM's named targets has come into use since the command (D12). */
 bool copy_target_is_used(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 /* Withdraws the permission to overwrite a partial copy on that target (D12). Returns false if the VM did

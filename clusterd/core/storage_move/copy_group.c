@@ -13,7 +13,7 @@
 #include "common/rc.h"
 #include "common/units.h"
 
-int volume_takes_files(const struct volume *v, struct err *e)
+int volume_check_can_store_files(const struct volume *v, struct err *e)
 {
     if (volume_has_files(v)) {
         return RC_OK;
@@ -36,36 +36,38 @@ bool copy_involves_volume(const struct vm_copy *c, const struct volume *v)
 bool copy_uses_lvm(const struct state *s, const struct vm_copy *c)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
-        if (storage_can(s->volume[i], STORAGE_ACTIVATE) && copy_involves_volume(c, s->volume[i])) {
+        if (storage_has_capabilities(s->volume[i], STORAGE_ACTIVATE) &&
+            copy_involves_volume(c, s->volume[i])) {
             return true;
         }
     }
     return false;
 }
 
-bool copy_needs_disks(const struct state *s, const struct vm_copy *c)
+bool copy_needs_non_file_target_disks(const struct state *s, const struct vm_copy *c)
 {
     for (unsigned i = 0; i < c->files; i++) {
         const struct volume *v = c->file[i].is == COPIED_NOT ? vm_volume(s, c->file[i].to) : NULL;
 
-        if (v != NULL && !storage_can(v, STORAGE_FILES)) {
+        if (v != NULL && !storage_has_capabilities(v, STORAGE_FILES)) {
             return true;
         }
     }
     return false;
 }
 
-bool copy_changes_groups(enum job_kind kind)
+bool copy_job_modifies_volume_groups(enum job_kind kind)
 {
     return kind == JOB_MAKE_DISKS || kind == JOB_DELETE;
 }
 
-const struct volume *copy_same_group(const struct state *s, const struct vm *a, const struct vm *b)
+const struct volume *copy_find_common_lvm_volume(const struct state *s, const struct vm *a,
+                                                 const struct vm *b)
 {
     for (unsigned i = 0; a != b && i < s->volumes; i++) {
         const struct volume *v = s->volume[i];
 
-        if (storage_can(v, STORAGE_ACTIVATE) && copy_involves_volume(a->copy, v) &&
+        if (storage_has_capabilities(v, STORAGE_ACTIVATE) && copy_involves_volume(a->copy, v) &&
             copy_involves_volume(b->copy, v)) {
             return v;
         }
@@ -78,15 +80,18 @@ static uint32_t node_modifying_group(const struct state *s, const struct vm *vm)
 {
     const struct job *j = state_job(s, vm->job);
 
-    return vm->copy == NULL ? 0 : j == NULL ? vm->copy->agent_on : copy_changes_groups(j->kind) ? j->node : 0;
+    return vm->copy == NULL                           ? 0
+           : j == NULL                                ? vm->copy->agent_on
+           : copy_job_modifies_volume_groups(j->kind) ? j->node
+                                                      : 0;
 }
 
-bool copy_group_is_busy(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
+bool copy_volume_group_is_busy(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
 {
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *other = s->vm[i];
         uint32_t node = node_modifying_group(s, other);
-        const struct volume *v = node != 0 ? copy_same_group(s, vm, other) : NULL;
+        const struct volume *v = node != 0 ? copy_find_common_lvm_volume(s, vm, other) : NULL;
 
         if (v != NULL) {
             text_format(why, TEXT_SIZE,
@@ -106,10 +111,10 @@ int check_groups(struct apply *a, const struct vm *vm)
     if (a->e->num != JOB_SETTLE && a->e->num != JOB_DELETE && copy_target_is_used(a->s, vm, why)) {
         return reject(a, RC_REFUSED, "%s", why);
     }
-    if (copy_changes_groups((enum job_kind)a->e->num)) {
-        return copy_group_is_busy(a->s, vm, why) ? reject(a, RC_REFUSED, "%s", why) : 0;
+    if (copy_job_modifies_volume_groups((enum job_kind)a->e->num)) {
+        return copy_volume_group_is_busy(a->s, vm, why) ? reject(a, RC_REFUSED, "%s", why) : 0;
     }
-    return a->e->num != JOB_SETTLE && copy_needs_disks(a->s, vm->copy) &&
+    return a->e->num != JOB_SETTLE && copy_needs_non_file_target_disks(a->s, vm->copy) &&
                    (o == NULL || (o->phase & STORAGE_MADE) == 0)
                ? reject(a, RC_REFUSED,
                         "the target disks of VM '%s' have not been created or checked yet (D6, D12)",
@@ -117,7 +122,7 @@ int check_groups(struct apply *a, const struct vm *vm)
                : 0;
 }
 
-static int refuse_full(struct apply *a, const struct volume *v)
+static int refuse_full_volume_group(struct apply *a, const struct volume *v)
 {
     /* released wording */
     (void)reject(a, RC_REFUSED, "volume '%s' has no room for a logical volume: 0 of %llu MiB are free",
@@ -127,28 +132,28 @@ static int refuse_full(struct apply *a, const struct volume *v)
     return RC_REFUSED;
 }
 
-/* These refusals need WORDING, because volume_drain_refused() stores them in the state (A13). */
+/* These refusals need WORDING, because volume_drain_record_vm_refusal() stores them in the state (A13). */
 int check_takes_disks(struct apply *a, const struct volume *v)
 {
     const char *released = strcmp(v->type, "network") == 0 ? "a server's disks" : volume_has(v);
 
-    if (storage_can(v, STORAGE_ACTIVATE)) {
+    if (storage_has_capabilities(v, STORAGE_ACTIVATE)) {
         /* The stored figure may be outdated, so from level 7 on the agent checks the free space. */
         if (v->free_bytes != 0 || (v->size_bytes != 0 && a->s->level >= TARGETS_LEVEL)) {
             return 0;
         }
         if (v->size_bytes != 0) {
-            return refuse_full(a, v);
+            return refuse_full_volume_group(a, v);
         }
-    } else if (storage_can(v, STORAGE_FILES) ||
-               (storage_can(v, STORAGE_CREATE) && a->s->level >= TARGETS_LEVEL)) {
+    } else if (storage_has_capabilities(v, STORAGE_FILES) ||
+               (storage_has_capabilities(v, STORAGE_CREATE) && a->s->level >= TARGETS_LEVEL)) {
         return 0;
     }
     (void)reject(a, RC_REFUSED,
                  WORDING(a->s, "the cluster cannot create disks on volume '%s', because the volume holds %s",
                          "volume '%s' has %s, and the cluster can make none there"),
                  v->name, WORDING(a->s, volume_has(v), released));
-    if (a->s->level >= TARGETS_LEVEL && storage_can(v, STORAGE_COPY_INTO)) {
+    if (a->s->level >= TARGETS_LEVEL && storage_has_capabilities(v, STORAGE_COPY_INTO)) {
         advise(a, "name an existing, empty disk as the target: clusterctl vm migrate VM --disk vda=%s:DEVICE",
                v->name);
         return RC_REFUSED;

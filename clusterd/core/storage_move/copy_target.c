@@ -30,7 +30,7 @@ static bool is_on_copy_volume(const struct user_search *w, const char *file)
     return v != NULL && copy_involves_volume(w->copy, v);
 }
 
-static void report_user(const struct user_search *w, const char *path, const char *kind, const char *name)
+static void visit_disk_user(const struct user_search *w, const char *path, const char *kind, const char *name)
 {
     char user[NAME_SIZE + 40];
 
@@ -40,22 +40,22 @@ static void report_user(const struct user_search *w, const char *path, const cha
     }
 }
 
-static void search_vm(const struct user_search *w, const struct vm *vm, bool with_copy)
+static void visit_disks_used_by_vm(const struct user_search *w, const struct vm *vm, bool with_copy)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
-        report_user(w, vm->disk[i], "VM", vm->name);
+        visit_disk_user(w, vm->disk[i], "VM", vm->name);
     }
     for (unsigned i = 0; vm->next != NULL && i < vm->next->disks; i++) {
-        report_user(w, vm->next->disk[i], "the pending definition of VM", vm->name);
+        visit_disk_user(w, vm->next->disk[i], "the pending definition of VM", vm->name);
     }
     for (unsigned i = 0; with_copy && vm->copy != NULL && i < vm->copy->files; i++) {
-        report_user(w, vm->copy->file[i].from, "a storage migration of VM", vm->name);
-        report_user(w, vm->copy->file[i].to, "a storage migration of VM", vm->name);
+        visit_disk_user(w, vm->copy->file[i].from, "a storage migration of VM", vm->name);
+        visit_disk_user(w, vm->copy->file[i].to, "a storage migration of VM", vm->name);
     }
 }
 
 /* A parameter may list several devices. */
-static void search_fence_device(const struct user_search *w, const struct fence_device *f)
+static void visit_fence_device_disks(const struct user_search *w, const struct fence_device *f)
 {
     for (unsigned i = 0; i < f->params; i++) {
         for (const char *at = f->param[i].value; (at = strstr(at, "/dev/")) != NULL;) {
@@ -63,27 +63,27 @@ static void search_fence_device(const struct user_search *w, const struct fence_
             char path[PATH_SIZE];
 
             (void)snprintf(path, sizeof path, "%.*s", (int)len, at);
-            report_user(w, path, "fence device", f->name);
+            visit_disk_user(w, path, "fence device", f->name);
             at += len;
         }
     }
 }
 
-void copy_disk_users(const struct state *s, const struct vm *vm, disk_user_fn *visit, void *ctx)
+void copy_for_each_disk_user(const struct state *s, const struct vm *vm, disk_user_fn *visit, void *ctx)
 {
     const struct user_search w = {visit, ctx, s, vm->copy};
 
     for (unsigned i = 0; i < s->vms; i++) {
-        search_vm(&w, s->vm[i], s->vm[i] != vm);
+        visit_disks_used_by_vm(&w, s->vm[i], s->vm[i] != vm);
     }
     for (unsigned i = 0; i < s->volumes; i++) {
-        report_user(&w, s->volume[i]->source, "volume", s->volume[i]->name);
+        visit_disk_user(&w, s->volume[i]->source, "volume", s->volume[i]->name);
     }
-    report_user(&w, s->witness.path, "the quorum witness", NULL);
+    visit_disk_user(&w, s->witness.path, "the quorum witness", NULL);
     for (unsigned i = 0; i < s->fences; i++) {
         /* A disk fence device lists the disks that it protects, not uses (D7). */
         if (!fence_blocks_disks(s, s->fence[i])) {
-            search_fence_device(&w, s->fence[i]);
+            visit_fence_device_disks(&w, s->fence[i]);
         }
     }
 }
@@ -93,7 +93,7 @@ struct conflict {
     char user[TEXT_SIZE];
 };
 
-static void match_conflict(void *ctx, const char *path, const char *user)
+static void record_user_if_path_matches(void *ctx, const char *path, const char *user)
 {
     struct conflict *c = ctx;
 
@@ -102,11 +102,12 @@ static void match_conflict(void *ctx, const char *path, const char *user)
     }
 }
 
-static bool is_used(const struct state *s, const struct vm *vm, const char *path, char why[TEXT_SIZE])
+static bool target_disk_is_in_use(const struct state *s, const struct vm *vm, const char *path,
+                                  char why[TEXT_SIZE])
 {
     struct conflict c = {.path = path};
 
-    copy_disk_users(s, vm, match_conflict, &c);
+    copy_for_each_disk_user(s, vm, record_user_if_path_matches, &c);
     text_format(why, TEXT_SIZE, "target disk '%.200s' is in use by %.150s (D12)", path, c.user);
     return c.user[0] != '\0';
 }
@@ -116,7 +117,8 @@ bool copy_target_is_used(const struct state *s, const struct vm *vm, char why[TE
     for (unsigned i = 0; s->level >= TARGETS_LEVEL && i < vm->copy->files; i++) {
         const struct vm_copied *f = &vm->copy->file[i];
 
-        if (f->is == COPIED_NOT && disk_is_named_target(f->to) && is_used(s, vm, f->to, why)) {
+        if (f->is == COPIED_NOT && disk_is_user_named_device_or_network(f->to) &&
+            target_disk_is_in_use(s, vm, f->to, why)) {
             return true;
         }
     }
@@ -125,7 +127,8 @@ bool copy_target_is_used(const struct state *s, const struct vm *vm, char why[TE
 
 int check_not_a_target(struct apply *a, const struct vm *vm, const char *path)
 {
-    for (unsigned i = 0; a->s->level >= TARGETS_LEVEL && disk_is_named_target(path) && i < a->s->vms; i++) {
+    for (unsigned i = 0;
+         a->s->level >= TARGETS_LEVEL && disk_is_user_named_device_or_network(path) && i < a->s->vms; i++) {
         const struct vm *other = a->s->vm[i];
 
         for (unsigned k = 0; other != vm && other->copy != NULL && k < other->copy->files; k++) {
@@ -153,7 +156,7 @@ static bool is_canonical_path(const char *path, const struct volume *v)
            strstr(name, "//") == NULL && strstr(name, "/.") == NULL;
 }
 
-static int check_repeats(struct apply *a, const char *path)
+static int check_targets_unique_and_in_limit(struct apply *a, const char *path)
 {
     unsigned same = 0, all = 0;
 
@@ -175,13 +178,13 @@ int check_named_target(struct apply *a, const struct vm *vm, const struct volume
 {
     char why[TEXT_SIZE];
 
-    if (!storage_can(v, STORAGE_COPY_INTO) && storage_can(v, STORAGE_CREATE)) {
+    if (!storage_has_capabilities(v, STORAGE_COPY_INTO) && storage_has_capabilities(v, STORAGE_CREATE)) {
         (void)reject(a, RC_USAGE, "volume '%s' holds %s, so the cluster creates the target disk itself",
                      v->name, volume_has(v));
         advise(a, "name only the volume: clusterctl vm migrate %s --disk DISK=%s", vm->name, v->name);
         return RC_USAGE;
     }
-    if (!storage_can(v, STORAGE_COPY_INTO)) {
+    if (!storage_has_capabilities(v, STORAGE_COPY_INTO)) {
         return check_takes_disks(a, v);
     }
     if (!is_canonical_path(path, v)) {
@@ -189,30 +192,31 @@ int check_named_target(struct apply *a, const struct vm *vm, const struct volume
         advise(a, "give the part of the disk's name that follows '%.200s/'", v->path);
         return RC_USAGE;
     }
-    if (!disk_is_named_target(path)) { /* the cluster would delete such a disk after a failure (D3) */
+    if (!disk_is_user_named_device_or_network(
+            path)) { /* the cluster would delete such a disk after a failure (D3) */
         (void)reject(a, RC_REFUSED, "'%.200s' cannot be a target, because the cluster generates such names",
                      path);
         advise(a, "rename the disk, or name another one");
         return RC_REFUSED;
     }
-    if (is_used(a->s, vm, path, why)) {
+    if (target_disk_is_in_use(a->s, vm, path, why)) {
         (void)reject(a, RC_REFUSED, "%s", why);
         advise(a, "name an unused disk: clusterctl vm migrate %s --disk DISK=VOLUME:DEVICE", vm->name);
         return RC_REFUSED;
     }
-    return check_repeats(a, path);
+    return check_targets_unique_and_in_limit(a, path);
 }
 
 /* ---- targets that may hold a partial copy ---- */
 
-static uint64_t path_key(const char *path)
+static uint64_t hash_target_path(const char *path)
 {
     return hash_bytes((struct hash){0, 0}, path, strlen(path)).lo;
 }
 
 bool copy_revoke_target(struct vm *vm, const char *path)
 {
-    uint64_t key = vm->targets > 0 ? path_key(path) : 0;
+    uint64_t key = vm->targets > 0 ? hash_target_path(path) : 0;
 
     for (unsigned i = 0; i < vm->targets; i++) {
         if (vm->target[i].path == key) {
@@ -235,7 +239,7 @@ static void remember_target(struct state *s, struct vm *vm, const char *path, ui
         vm->targets--;
         memmove(&vm->target[0], &vm->target[1], vm->targets * sizeof vm->target[0]);
     }
-    vm->target[vm->targets++] = (struct vm_target){.path = path_key(path), .id = id};
+    vm->target[vm->targets++] = (struct vm_target){.path = hash_target_path(path), .id = id};
 }
 
 void copy_remember_targets(struct apply *a, struct vm *vm)

@@ -2,26 +2,26 @@
 
 #include "core/op/op.h"
 
-const char *vm_defined_blocker(const struct vm *vm)
+const char *vm_definition_migration_blocker(const struct vm *vm)
 {
     return vm->fixed_by_blocker ? "" : vm->fixed;
 }
 
-void vm_set_defined_blocker(struct vm *vm, const char *text)
+void vm_set_definition_migration_blocker(struct vm *vm, const char *text)
 {
     vm->fixed_by_blocker = text[0] == '\0' && vm->blocker[0] != '\0';
     text_copy(vm->fixed, sizeof vm->fixed, vm->fixed_by_blocker ? vm->blocker : text);
 }
 
-void vm_set_running_blocker(struct vm *vm, const char *text)
+void vm_set_runtime_migration_blocker(struct vm *vm, const char *text)
 {
     text_copy(vm->blocker, sizeof vm->blocker, text);
-    if (vm_defined_blocker(vm)[0] == '\0') {
-        vm_set_defined_blocker(vm, "");
+    if (vm_definition_migration_blocker(vm)[0] == '\0') {
+        vm_set_definition_migration_blocker(vm, "");
     }
 }
 
-int apply_vm_blocker(struct apply *a)
+int apply_vm_migration_blocker_report(struct apply *a)
 {
     const struct event *e = a->e;
     struct vm *vm = require_vm(a);
@@ -35,6 +35,6 @@ int apply_vm_blocker(struct apply *a)
                       "the report of migration blockers is out of date: VM '%s' has stopped or is migrating",
                       vm->name);
     }
-    vm_set_running_blocker(vm, e->text);
+    vm_set_runtime_migration_blocker(vm, e->text);
     return 0;
 }

@@ -10,11 +10,11 @@
 #include "core/apply/apply.h"
 
 /* Returns the reason that was found in the VM's definition, or "" if there is none. */
-const char *vm_defined_blocker(const struct vm *vm);
-void vm_set_defined_blocker(struct vm *vm, const char *text);
+const char *vm_definition_migration_blocker(const struct vm *vm);
+void vm_set_definition_migration_blocker(struct vm *vm, const char *text);
 /* Records the reason that was found in the running VM. `text` is NULL or "" if there is none. */
-void vm_set_running_blocker(struct vm *vm, const char *text);
+void vm_set_runtime_migration_blocker(struct vm *vm, const char *text);
 
-int apply_vm_blocker(struct apply *a);
+int apply_vm_migration_blocker_report(struct apply *a);
 
 #endif

@@ -17,7 +17,7 @@
 
 /* ---- reading a definition from an event ---- */
 
-static unsigned count_key(const struct event *e, const char *key)
+static unsigned count_event_pairs_with_key(const struct event *e, const char *key)
 {
     unsigned n = 0;
 
@@ -46,8 +46,8 @@ bool definition_is_whole(const struct event *e)
     const char *uuid = event_get(e, "uuid");
 
     return e->subject[0] != '\0' && e->text != NULL && uuid != NULL && strlen(uuid) == 36 &&
-           event_get_u64(e, "memory_mib", 0) != 0 && count_key(e, "disk") <= DISKS_MAX &&
-           count_key(e, "network") <= NETWORKS_MAX;
+           event_get_u64(e, "memory_mib", 0) != 0 && count_event_pairs_with_key(e, "disk") <= DISKS_MAX &&
+           count_event_pairs_with_key(e, "network") <= NETWORKS_MAX;
 }
 
 struct vm_next *definition_read(struct apply *a)
@@ -57,8 +57,9 @@ struct vm_next *definition_read(struct apply *a)
     struct vm_next *d = calloc(1, sizeof *d);
 
     if (d != NULL) {
-        d->disk = calloc(count_key(e, "disk") + count_key(e, "below") + 1, sizeof *d->disk);
-        d->network = calloc(count_key(e, "network") + 1, sizeof *d->network);
+        d->disk = calloc(count_event_pairs_with_key(e, "disk") + count_event_pairs_with_key(e, "below") + 1,
+                         sizeof *d->disk);
+        d->network = calloc(count_event_pairs_with_key(e, "network") + 1, sizeof *d->network);
         d->xml = strdup(e->text);
     }
     if (d == NULL || d->disk == NULL || d->network == NULL || d->xml == NULL) {
@@ -113,12 +114,13 @@ int definition_check(struct apply *a, const struct vm_next *d)
             return RC_REFUSED;
         }
     }
-    return shared_check_definition(a, vm, d);
+    return shared_disk_check_vm_definition(a, vm, d);
 }
 
 /* Whether list `of` has a block device or network disk that list `disk` lacks. The nodes must then
  * identify the devices again (D1). Either list may be NULL. */
-static bool lacks_device(char (*disk)[PATH_SIZE], unsigned disks, char (*of)[PATH_SIZE], unsigned n)
+static bool list_lacks_non_file_disk(char (*disk)[PATH_SIZE], unsigned disks, char (*of)[PATH_SIZE],
+                                     unsigned n)
 {
     for (unsigned i = 0; of != NULL && i < n; i++) {
         if (disk_is_device_or_network(of[i]) && (disk == NULL || !disks_have(disk, disks, of[i]))) {
@@ -130,8 +132,8 @@ static bool lacks_device(char (*disk)[PATH_SIZE], unsigned disks, char (*of)[PAT
 
 void definition_take(struct vm *vm, struct vm_next *d)
 {
-    if (lacks_device(d->disk, d->disks, vm->disk, vm->disks) ||
-        lacks_device(vm->disk, vm->disks, d->disk, d->disks)) {
+    if (list_lacks_non_file_disk(d->disk, d->disks, vm->disk, vm->disks) ||
+        list_lacks_non_file_disk(vm->disk, vm->disks, d->disk, d->disks)) {
         vm_host_unknown(vm);
     }
     free(vm->xml);
@@ -154,7 +156,7 @@ void definition_take(struct vm *vm, struct vm_next *d)
 
 /* ---- the pending definition ---- */
 
-static void drop_pending(struct vm *vm)
+static void drop_pending_definition(struct vm *vm)
 {
     next_free(vm->next);
     vm->next = NULL;
@@ -165,7 +167,7 @@ bool vm_next_counts(const struct vm *vm)
     return vm->next != NULL && hash_eq(vm->next->based_on, vm->xml_hash);
 }
 
-static bool is_on_volumes(const struct state *s, char (*disk)[PATH_SIZE], unsigned disks)
+static bool all_disks_are_on_volumes(const struct state *s, char (*disk)[PATH_SIZE], unsigned disks)
 {
     for (unsigned i = 0; i < disks; i++) {
         if (vm_volume(s, disk[i]) == NULL) {
@@ -188,7 +190,7 @@ static void apply_pending_if_stopped(const struct state *s, struct vm *vm)
     }
     memset(vm->restart, 0, sizeof vm->restart);
     vm->stuck_live = vm->found = false;
-    vm_set_running_blocker(vm, NULL);
+    vm_set_runtime_migration_blocker(vm, NULL);
     /* Only `vm start` clears this for a VM that should run. */
     vm->suspended = vm->suspended && vm->wanted == WANT_RUNNING;
     if (!due) {
@@ -198,12 +200,12 @@ static void apply_pending_if_stopped(const struct state *s, struct vm *vm)
         definition_take(vm, vm->next);
         vm->next = NULL;
         vm_host_doubt(vm, vm->lacks); /* those reports were about the old definition */
-        if (is_on_volumes(s, vm->disk, vm->disks)) {
+        if (all_disks_are_on_volumes(s, vm->disk, vm->disks)) {
             vm->disk_only_on = 0;
             memset(vm->tied, 0, sizeof vm->tied);
         }
     }
-    drop_pending(vm);
+    drop_pending_definition(vm);
 }
 
 /* Revokes the named targets that a touched VM now uses as disks. Such a disk holds more than a partial
@@ -278,7 +280,7 @@ int cmd_vm_edit(struct apply *a)
     settings_put(vm, &set);
     d->based_on = vm->xml_hash;
     text_copy(d->left, sizeof d->left, left);
-    drop_pending(vm);
+    drop_pending_definition(vm);
     if (hash_eq(d->xml_hash, vm->xml_hash)) {
         next_free(d); /* same as the current definition */
         return 0;
@@ -302,7 +304,7 @@ void definition_left(struct vm *vm, const char *left)
         definition_take(vm, vm->next);
         vm->next = NULL;
     }
-    drop_pending(vm);
+    drop_pending_definition(vm);
 }
 
 /* ---- changes to the running VM ---- */
@@ -347,7 +349,7 @@ static int keep_non_disk_fields(const struct vm *vm, struct vm_next *d)
 
 /* Rebases the pending definition on the VM's new definition `now`. If the devices differ, the pending
  * changes are abandoned with an alarm, because they would undo the device changes. */
-static void rebase_pending(struct apply *a, struct vm *vm, const struct vm_next *now)
+static void rebase_pending_definition(struct apply *a, struct vm *vm, const struct vm_next *now)
 {
     struct vm_next *next = vm->next;
     char left[TEXT_SIZE];
@@ -375,7 +377,7 @@ static void rebase_pending(struct apply *a, struct vm *vm, const struct vm_next 
 }
 
 /* Fills d's disks from the event. */
-static void read_disks(struct apply *a, const struct vm *vm, struct vm_next *d)
+static void read_disks_from_event(struct apply *a, const struct vm *vm, struct vm_next *d)
 {
     d->disks = 0;
     for (unsigned i = 0; i < a->e->kvs && d->disks < DISKS_MAX; i++) {
@@ -387,7 +389,7 @@ static void read_disks(struct apply *a, const struct vm *vm, struct vm_next *d)
 }
 
 /* Whether the event refers to the VM's current pending definition. */
-static bool refers_to_pending(const struct event *e, const struct vm *vm)
+static bool event_refers_to_pending_definition(const struct event *e, const struct vm *vm)
 {
     const char *next = event_get(e, "next");
     char hash[33];
@@ -403,7 +405,7 @@ static bool refers_to_pending(const struct event *e, const struct vm *vm)
  * the definition that it is based on is current (S6). */
 static int update_pending_from_report(struct apply *a, struct vm *vm)
 {
-    struct vm_next *d = refers_to_pending(a->e, vm) ? definition_read(a) : NULL;
+    struct vm_next *d = event_refers_to_pending_definition(a->e, vm) ? definition_read(a) : NULL;
 
     if (d == NULL) {
         return a->out->rc != 0 ? a->out->rc
@@ -412,10 +414,10 @@ static int update_pending_from_report(struct apply *a, struct vm *vm)
                                         "because those changes are no longer the pending ones",
                                         vm->name);
     }
-    read_disks(a, vm, d);
+    read_disks_from_event(a, vm, d);
     d->based_on = (struct hash){.hi = a->e->num, .lo = a->e->id};
     text_copy(d->left, sizeof d->left, event_get(a->e, "left"));
-    drop_pending(vm);
+    drop_pending_definition(vm);
     vm->next = d;
     return 0;
 }
@@ -432,12 +434,12 @@ static int update_from_running_vm(struct apply *a, struct vm *vm, bool whole)
         next_free(d);
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
-    read_disks(a, vm, d);
-    vm->disk_only_on = is_on_volumes(a->s, d->disk, d->disks) ? 0 : e->node;
-    if (refers_to_pending(e, vm)) {
-        drop_pending(vm); /* the running VM already has the pending changes */
+    read_disks_from_event(a, vm, d);
+    vm->disk_only_on = all_disks_are_on_volumes(a->s, d->disk, d->disks) ? 0 : e->node;
+    if (event_refers_to_pending_definition(e, vm)) {
+        drop_pending_definition(vm); /* the running VM already has the pending changes */
     }
-    rebase_pending(a, vm, d);
+    rebase_pending_definition(a, vm, d);
     if (whole) {
         given_compare(a, vm, d);
     } else {
@@ -475,7 +477,8 @@ int apply_vm_disks(struct apply *a)
     if (vm == NULL) {
         return a->out->rc;
     }
-    if (e->text == NULL || (count_key(e, "disk") == 0 && !whole) || count_key(e, "network") > NETWORKS_MAX) {
+    if (e->text == NULL || (count_event_pairs_with_key(e, "disk") == 0 && !whole) ||
+        count_event_pairs_with_key(e, "network") > NETWORKS_MAX) {
         return reject(a, RC_BAD_INPUT, "the definition of VM '%s' is incomplete", e->subject);
     }
     if (e->node != e->origin ||

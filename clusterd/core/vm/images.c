@@ -7,9 +7,9 @@
 
 /* ---- the record ---- */
 
-static bool find_kind(const char *record, enum image_kind kind, struct image_entry *out)
+static bool find_image_entry_of_kind(const char *record, enum image_kind kind, struct image_entry *out)
 {
-    while (image_list_next(&record, out)) {
+    while (image_list_parse_next_entry(&record, out)) {
         if (out->kind == kind) {
             return true;
         }
@@ -17,7 +17,7 @@ static bool find_kind(const char *record, enum image_kind kind, struct image_ent
     return false;
 }
 
-static int set_record(struct apply *a, struct vm *vm, const char *text)
+static int set_vm_image_record(struct apply *a, struct vm *vm, const char *text)
 {
     char *record;
 
@@ -36,14 +36,14 @@ static int set_record(struct apply *a, struct vm *vm, const char *text)
 
 /* Whether the record may be sealed with the files' final times, because no QEMU can write to them: the VM
  * is off, or this node has just stopped it. */
-static bool may_seal(const struct apply *a, const struct vm *vm)
+static bool image_record_may_be_sealed(const struct apply *a, const struct vm *vm)
 {
     const struct job *j = state_job(a->s, vm->job);
 
     return vm->claims == 0 || (vm->claims == 1 && j != NULL && j->kind == JOB_STOP && j->node == a->e->node);
 }
 
-int apply_vm_images(struct apply *a)
+int apply_vm_images_report(struct apply *a)
 {
     const struct event *e = a->e;
     struct vm *vm = require_vm(a);
@@ -56,26 +56,27 @@ int apply_vm_images(struct apply *a)
     }
     /* A late report must not replace a newer record (D10). */
     if (e->node != e->origin || e->index < vm->images.changed ||
-        (sealed ? !may_seal(a, vm) : c == NULL || c->half || c->index > e->index)) {
+        (sealed ? !image_record_may_be_sealed(a, vm) : c == NULL || c->half || c->index > e->index)) {
         return reject(a, RC_REFUSED, "the report on the disk images of VM '%s' is out of date", vm->name);
     }
-    if (set_record(a, vm, e->text) != 0) {
+    if (set_vm_image_record(a, vm, e->text) != 0) {
         return a->out->rc;
     }
     vm->images.changed = a->index;
     vm->images.learned = true;
     vm->images.sealed = sealed;
     vm->images.launches = 0;
-    vm->images.lost_claim = !sealed && find_kind(vm->images.record, IMAGE_LOST, &lost) ? c->index : 0;
+    vm->images.lost_claim =
+        !sealed && find_image_entry_of_kind(vm->images.record, IMAGE_LOST, &lost) ? c->index : 0;
     vm->images.lost_on = vm->images.lost_claim != 0 ? e->node : 0;
     return 0;
 }
 
-void images_describe(const struct event *e, char *out, size_t size)
+void images_describe_report_event(const struct event *e, char *out, size_t size)
 {
     struct image_entry lost;
 
-    if (e->num == 0 && find_kind(e->text, IMAGE_LOST, &lost)) {
+    if (e->num == 0 && find_image_entry_of_kind(e->text, IMAGE_LOST, &lost)) {
         text_format(out, size, "disk image '%s' of running VM '%s' was deleted or replaced", lost.path,
                     e->subject);
     } else {
@@ -84,19 +85,19 @@ void images_describe(const struct event *e, char *out, size_t size)
     }
 }
 
-int images_added(struct apply *a, struct vm *vm)
+int images_init_record_of_added_vm(struct apply *a, struct vm *vm)
 {
-    return a->s->level >= IMAGES_LEVEL ? set_record(a, vm, event_get(a->e, "images")) : 0;
+    return a->s->level >= IMAGES_LEVEL ? set_vm_image_record(a, vm, event_get(a->e, "images")) : 0;
 }
 
-static void drop_removed(struct state *s, unsigned i)
+static void drop_removed_vm_record(struct state *s, unsigned i)
 {
     free(s->removed[i].xml);
     free(s->removed[i].record);
     memmove(&s->removed[i], &s->removed[i + 1], (--s->removeds - i) * sizeof s->removed[0]);
 }
 
-const struct removed_vm *images_of_removed(const struct state *s, const char *uuid)
+const struct removed_vm *images_find_removed_vm_record(const struct state *s, const char *uuid)
 {
     for (unsigned i = 0; i < s->removeds; i++) {
         if (strcmp(s->removed[i].uuid, uuid) == 0) {
@@ -106,16 +107,16 @@ const struct removed_vm *images_of_removed(const struct state *s, const char *uu
     return NULL;
 }
 
-void images_removed(struct state *s, struct vm *vm)
+void images_keep_record_of_removed_vm(struct state *s, struct vm *vm)
 {
-    const struct removed_vm *earlier = images_of_removed(s, vm->uuid);
+    const struct removed_vm *earlier = images_find_removed_vm_record(s, vm->uuid);
     struct removed_vm *r;
 
     if (!vm->images.learned) {
         return;
     }
     if (earlier != NULL || s->removeds == REMOVED_KEPT) {
-        drop_removed(s, earlier != NULL ? (unsigned)(earlier - s->removed) : 0);
+        drop_removed_vm_record(s, earlier != NULL ? (unsigned)(earlier - s->removed) : 0);
     }
     r = &s->removed[s->removeds++];
     *r = (struct removed_vm){
@@ -124,10 +125,10 @@ void images_removed(struct state *s, struct vm *vm)
     vm->xml = vm->images.record = NULL;
 }
 
-void images_free_removed(struct state *s)
+void images_free_removed_vm_records(struct state *s)
 {
     while (s->removeds > 0) {
-        drop_removed(s, s->removeds - 1);
+        drop_removed_vm_record(s, s->removeds - 1);
     }
 }
 
@@ -144,7 +145,7 @@ int images_sync_with_definition(struct apply *a, struct vm *vm)
     if (at == NULL) {
         return 0;
     }
-    while (image_list_next(&at, &entry)) {
+    while (image_list_parse_next_entry(&at, &entry)) {
         if ((entry.kind == IMAGE_DISK || entry.kind == IMAGE_LOST) &&
             !disks_have(vm->disk, vm->disks, entry.path)) {
             entry.kind = IMAGE_KNOWN;
@@ -155,13 +156,14 @@ int images_sync_with_definition(struct apply *a, struct vm *vm)
             image_list_add(&b, &entry);
         }
     }
-    rc = b.failed ? reject(a, RC_NO_MEMORY, "out of memory") : set_record(a, vm, image_list_text(&b));
+    rc =
+        b.failed ? reject(a, RC_NO_MEMORY, "out of memory") : set_vm_image_record(a, vm, image_list_text(&b));
     vm->images.changed = left ? a->index : vm->images.changed;
     buf_fini(&b);
     return rc;
 }
 
-void images_accept_volume(struct state *s, const struct volume *v)
+void images_clear_records_on_volume(struct state *s, const struct volume *v)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         struct vm *vm = s->vm[i];
@@ -172,7 +174,7 @@ void images_accept_volume(struct state *s, const struct volume *v)
         if (end == NULL || (vm->claims != 0 && vm->claim[0].ran)) {
             continue;
         }
-        for (; image_list_next(&at, &entry); from = at) {
+        for (; image_list_parse_next_entry(&at, &entry); from = at) {
             if (!image_is_own(&entry) || vm_volume(s, entry.path) != v) {
                 memmove(end, from, (size_t)(at - from));
                 end += at - from;
@@ -186,17 +188,17 @@ void images_accept_volume(struct state *s, const struct volume *v)
     }
 }
 
-void images_list_record(const struct vm *vm, struct buf *out)
+void images_list_recorded_files(const struct vm *vm, struct buf *out)
 {
     const char *at = vm->images.record;
     struct image_entry entry;
 
-    while (image_list_next(&at, &entry)) {
+    while (image_list_parse_next_entry(&at, &entry)) {
         image_list_add(out, &entry);
     }
 }
 
-node_set vm_volumes_online(const struct state *s, const struct vm *vm)
+node_set vm_nodes_with_volumes_online(const struct state *s, const struct vm *vm)
 {
     node_set nodes = vm->disks > 0 ? ~(node_set)0 : 0;
 
@@ -213,7 +215,7 @@ node_set vm_volumes_online(const struct state *s, const struct vm *vm)
 
 /* ---- disks of other VMs ---- */
 
-static bool is_backed_by(const struct vm *other, const struct vm *vm)
+static bool vm_has_backing_file_of_vm(const struct vm *other, const struct vm *vm)
 {
     const char *at = other->images.record;
     struct image_entry entry;
@@ -222,7 +224,7 @@ static bool is_backed_by(const struct vm *other, const struct vm *vm)
     if (at == NULL || strstr(at, "backing,") == NULL) {
         return false;
     }
-    while (image_list_next(&at, &entry)) {
+    while (image_list_parse_next_entry(&at, &entry)) {
         if (entry.kind == IMAGE_BACKING && disks_have(vm->disk, vm->disks, entry.path)) {
             return true;
         }
@@ -232,7 +234,8 @@ static bool is_backed_by(const struct vm *other, const struct vm *vm)
 
 /* Whether a disk of the VM is in the same directory as this file or, with any_directory, on the same
  * volume. */
-static bool has_disk_nearby(const struct state *s, const struct vm *vm, const char *path, bool any_directory)
+static bool has_disk_in_same_dir_or_volume(const struct state *s, const struct vm *vm, const char *path,
+                                           bool any_directory)
 {
     const char *slash = strrchr(path, '/');
 
@@ -246,12 +249,12 @@ static bool has_disk_nearby(const struct state *s, const struct vm *vm, const ch
 }
 
 /* An automatic start trusts the records, because reading every image's header would slow down a recovery. */
-void images_list_others(const struct state *s, const struct vm *vm, uint32_t node, bool thorough,
-                        struct buf *out)
+void images_list_disks_of_other_vms(const struct state *s, const struct vm *vm, uint32_t node, bool thorough,
+                                    struct buf *out)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *other = s->vm[i];
-        bool clone = vm == NULL || (other != vm && is_backed_by(other, vm));
+        bool clone = vm == NULL || (other != vm && vm_has_backing_file_of_vm(other, vm));
 
         for (unsigned k = 0; k < other->disks && other != vm; k++) {
             const char *path = other->disk[k];
@@ -260,10 +263,11 @@ void images_list_others(const struct state *s, const struct vm *vm, uint32_t nod
             if (v == NULL || !volume_has_files(v) || (v->online & NODE_BIT(node)) == 0) {
                 continue;
             }
-            if (clone || (other->claims == 0 &&
-                          (thorough || (!other->images.learned && has_disk_nearby(s, vm, path, true))))) {
+            if (clone ||
+                (other->claims == 0 && (thorough || (!other->images.learned &&
+                                                     has_disk_in_same_dir_or_volume(s, vm, path, true))))) {
                 image_list_add_path(out, IMAGE_OTHER, path);
-            } else if (has_disk_nearby(s, vm, path, false)) {
+            } else if (has_disk_in_same_dir_or_volume(s, vm, path, false)) {
                 image_list_add_path(out, IMAGE_SKIP, path);
             }
         }
@@ -272,7 +276,7 @@ void images_list_others(const struct state *s, const struct vm *vm, uint32_t nod
 
 /* ---- the last copy of a deleted image (D11) ---- */
 
-bool vm_holds_last_copy(const struct state *s, const struct vm *vm, struct image_entry *lost)
+bool vm_holds_last_copy_of_image(const struct state *s, const struct vm *vm, struct image_entry *lost)
 {
     const struct claim *c = vm->images.lost_on != 0 ? vm_claim(vm, vm->images.lost_on) : NULL;
     const struct volume *v;
@@ -280,7 +284,7 @@ bool vm_holds_last_copy(const struct state *s, const struct vm *vm, struct image
 
     lost = lost != NULL ? lost : &entry;
     if (c == NULL || c->index != vm->images.lost_claim || c->half ||
-        !find_kind(vm->images.record, IMAGE_LOST, lost)) {
+        !find_image_entry_of_kind(vm->images.record, IMAGE_LOST, lost)) {
         return false;
     }
     v = vm_volume(s, lost->path);
@@ -288,12 +292,13 @@ bool vm_holds_last_copy(const struct state *s, const struct vm *vm, struct image
     return v == NULL || (v->dead & NODE_BIT(c->node)) == 0;
 }
 
-bool last_copy_describe(const struct state *s, const struct vm *vm, char why[TEXT_SIZE], char hint[TEXT_SIZE])
+bool last_copy_describe_data_loss_risk(const struct state *s, const struct vm *vm, char why[TEXT_SIZE],
+                                       char hint[TEXT_SIZE])
 {
     struct image_entry lost;
     const struct volume *v;
 
-    if (!vm_holds_last_copy(s, vm, &lost)) {
+    if (!vm_holds_last_copy_of_image(s, vm, &lost)) {
         return false;
     }
     v = vm_volume(s, lost.path);
@@ -306,11 +311,11 @@ bool last_copy_describe(const struct state *s, const struct vm *vm, char why[TEX
     return true;
 }
 
-int last_copy_check(struct apply *a, const struct vm *vm)
+int last_copy_reject_if_held_by_vm(struct apply *a, const struct vm *vm)
 {
     char why[TEXT_SIZE], hint[TEXT_SIZE];
 
-    if (!last_copy_describe(a->s, vm, why, hint)) {
+    if (!last_copy_describe_data_loss_risk(a->s, vm, why, hint)) {
         return 0;
     }
     (void)reject(a, RC_REFUSED, "%s", why);
@@ -325,7 +330,8 @@ static bool op_terminates_qemu(const struct op *o)
                               : o->kind == OP_SAVE || op_row(o->kind)->moves;
 }
 
-bool images_job_is_guarded(const struct state *s, const struct vm *vm, enum job_kind kind, uint32_t node)
+bool images_job_needs_last_copy_check(const struct state *s, const struct vm *vm, enum job_kind kind,
+                                      uint32_t node)
 {
     const struct op *o = state_op(s, vm->op);
 
@@ -344,16 +350,18 @@ bool images_job_is_guarded(const struct state *s, const struct vm *vm, enum job_
     return vm->claim[0].obs != OBS_INCOMING;
 }
 
-int images_check_job(struct apply *a, const struct vm *vm, enum job_kind kind)
+int images_check_job_keeps_last_copy(struct apply *a, const struct vm *vm, enum job_kind kind)
 {
-    return images_job_is_guarded(a->s, vm, kind, a->e->node) ? last_copy_check(a, vm) : 0;
+    return images_job_needs_last_copy_check(a->s, vm, kind, a->e->node)
+               ? last_copy_reject_if_held_by_vm(a, vm)
+               : 0;
 }
 
-bool decide_last_copy(struct decide *d, const struct vm *vm, const struct op *o)
+bool decide_to_protect_last_image_copy(struct decide *d, const struct vm *vm, const struct op *o)
 {
     char why[TEXT_SIZE], hint[TEXT_SIZE];
 
-    if (!last_copy_describe(d->s, vm, why, hint)) {
+    if (!last_copy_describe_data_loss_risk(d->s, vm, why, hint)) {
         return false;
     }
     if (o != NULL && op_terminates_qemu(o) && vm->claims == 1) {
@@ -369,14 +377,14 @@ bool decide_last_copy(struct decide *d, const struct vm *vm, const struct op *o)
 
 /* ---- jobs ---- */
 
-static bool is_launch(enum job_kind kind)
+static bool job_launches_vm(enum job_kind kind)
 {
     return job_row(kind)->needs == NEEDS_NOWHERE;
 }
 
-void images_job_begins(const struct apply *a, struct vm *vm, enum job_kind kind)
+void images_count_vm_launch(const struct apply *a, struct vm *vm, enum job_kind kind)
 {
-    if (a->s->level >= IMAGES_LEVEL && is_launch(kind)) {
+    if (a->s->level >= IMAGES_LEVEL && job_launches_vm(kind)) {
         vm->images.launches++;
         vm->images.changed = a->index;
     }
@@ -389,7 +397,7 @@ static bool handle_launch_result(struct apply *a, struct vm *vm, struct op *o)
 {
     const char *begun = event_get(a->e, "begun"), *why = a->e->text != NULL ? a->e->text : "";
     bool untouched = a->e->num != 0 && begun != NULL && strcmp(begun, "no") == 0;
-    bool refused = untouched && image_needs_confirmation(why);
+    bool refused = untouched && image_error_needs_confirmation(why);
 
     vm->images.launches -= untouched && vm->images.launches > 0;
     text_copy(vm->images.refusal, sizeof vm->images.refusal, refused ? why : "");
@@ -407,7 +415,7 @@ static bool handle_launch_result(struct apply *a, struct vm *vm, struct op *o)
     return true;
 }
 
-bool images_job_ended(struct apply *a, struct vm *vm, const struct job *j)
+bool images_handle_job_result(struct apply *a, struct vm *vm, const struct job *j)
 {
     struct op *o = vm->op == j->op ? state_op(a->s, j->op) : NULL;
     char why[TEXT_SIZE], hint[TEXT_SIZE];
@@ -415,11 +423,11 @@ bool images_job_ended(struct apply *a, struct vm *vm, const struct job *j)
     if (a->s->level < IMAGES_LEVEL) {
         return false;
     }
-    if (is_launch(j->kind)) {
+    if (job_launches_vm(j->kind)) {
         return handle_launch_result(a, vm, o);
     }
-    if (a->e->num == 0 || o == NULL || !images_job_is_guarded(a->s, vm, j->kind, j->node) ||
-        vm->claims != 1 || !last_copy_describe(a->s, vm, why, hint)) {
+    if (a->e->num == 0 || o == NULL || !images_job_needs_last_copy_check(a->s, vm, j->kind, j->node) ||
+        vm->claims != 1 || !last_copy_describe_data_loss_risk(a->s, vm, why, hint)) {
         return false;
     }
     if (!o->recovery && o->parent == 0 && !op_row(o->kind)->moves) {

@@ -19,59 +19,60 @@ struct decide;
 
 /* ---- the record ---- */
 
-int apply_vm_images(struct apply *a);
-void images_describe(const struct event *e, char *out, size_t size);
+int apply_vm_images_report(struct apply *a);
+void images_describe_report_event(const struct event *e, char *out, size_t size);
 /* Initializes the record of a new VM; the event may list overlays that an operator has confirmed. Returns
  * 0, or rejects the event. */
-int images_added(struct apply *a, struct vm *vm);
+int images_init_record_of_added_vm(struct apply *a, struct vm *vm);
 /* Keeps the definition and record of a VM that is being removed, in case it is added again with older
  * disks. */
-void images_removed(struct state *s, struct vm *vm);
+void images_keep_record_of_removed_vm(struct state *s, struct vm *vm);
 /* Returns the record of the last removed VM with this UUID, or NULL. */
-const struct removed_vm *images_of_removed(const struct state *s, const char *uuid);
+const struct removed_vm *images_find_removed_vm_record(const struct state *s, const char *uuid);
 /* Updates the record after the VM's definition has switched to other disk files. Returns 0, or rejects the
  * event. */
 int images_sync_with_definition(struct apply *a, struct vm *vm);
 /* Drops the recorded images on a restored volume that an operator has accepted (D9), except those of
  * running VMs. */
-void images_accept_volume(struct state *s, const struct volume *v);
+void images_clear_records_on_volume(struct state *s, const struct volume *v);
 /* Appends the VM's record to the image list in `out`. */
-void images_list_record(const struct vm *vm, struct buf *out);
+void images_list_recorded_files(const struct vm *vm, struct buf *out);
 /* Returns the nodes where all of the VM's volumes are online. */
-node_set vm_volumes_online(const struct state *s, const struct vm *vm);
+node_set vm_nodes_with_volumes_online(const struct state *s, const struct vm *vm);
 /* Frees the records of all removed VMs. */
-void images_free_removed(struct state *s);
+void images_free_removed_vm_records(struct state *s);
 
 /* ---- jobs ---- */
 
 /* Called when a job of the VM is committed; counts the launches since the last record. */
-void images_job_begins(const struct apply *a, struct vm *vm, enum job_kind kind);
+void images_count_vm_launch(const struct apply *a, struct vm *vm, enum job_kind kind);
 /* Rejects a job that would destroy the last copy of a disk (D11). */
-int images_check_job(struct apply *a, const struct vm *vm, enum job_kind kind);
+int images_check_job_keeps_last_copy(struct apply *a, const struct vm *vm, enum job_kind kind);
 /* Handles a finished job of the VM. Returns true if the agent refused it because of an image, and the
  * operation has therefore finished. */
-bool images_job_ended(struct apply *a, struct vm *vm, const struct job *j);
+bool images_handle_job_result(struct apply *a, struct vm *vm, const struct job *j);
 /* Whether the job must leave the VM running if one of its images has been deleted or replaced (D11). */
-bool images_job_is_guarded(const struct state *s, const struct vm *vm, enum job_kind kind, uint32_t node);
+bool images_job_needs_last_copy_check(const struct state *s, const struct vm *vm, enum job_kind kind,
+                                      uint32_t node);
 /* Appends the disks of other VMs that may be overlays of this VM's disks (IMAGE_OTHER), and neighboring
  * disks that are not (IMAGE_SKIP). vm is NULL for a VM that is not added yet. `thorough` lists more, for
  * an operator's command. */
-void images_list_others(const struct state *s, const struct vm *vm, uint32_t node, bool thorough,
-                        struct buf *out);
+void images_list_disks_of_other_vms(const struct state *s, const struct vm *vm, uint32_t node, bool thorough,
+                                    struct buf *out);
 
 /* ---- the last copy of a deleted image (D11) ---- */
 
 /* Whether only the VM's QEMU still has the data of an image. *lost receives the first such image; `lost`
  * may be NULL. */
-bool vm_holds_last_copy(const struct state *s, const struct vm *vm, struct image_entry *lost);
+bool vm_holds_last_copy_of_image(const struct state *s, const struct vm *vm, struct image_entry *lost);
 /* If the VM holds the last copy of an image, writes why it must keep running and how to rescue the data,
  * and returns true. */
-bool last_copy_describe(const struct state *s, const struct vm *vm, char why[TEXT_SIZE],
-                        char hint[TEXT_SIZE]);
+bool last_copy_describe_data_loss_risk(const struct state *s, const struct vm *vm, char why[TEXT_SIZE],
+                                       char hint[TEXT_SIZE]);
 /* Rejects an operator's command that would stop a VM which holds the last copy of an image. */
-int last_copy_check(struct apply *a, const struct vm *vm);
+int last_copy_reject_if_held_by_vm(struct apply *a, const struct vm *vm);
 /* Fails an operation that would stop a VM which holds the last copy of an image, and prevents a new such
  * operation. Returns true if the caller must decide nothing more for the VM. */
-bool decide_last_copy(struct decide *d, const struct vm *vm, const struct op *o);
+bool decide_to_protect_last_image_copy(struct decide *d, const struct vm *vm, const struct op *o);
 
 #endif

@@ -362,7 +362,7 @@ static void recover(struct decide *d, const struct vm *vm)
             if (decide_emit_begin(d, vm, OP_START, 0, vm->owner, node, text) != NULL && slot) {
                 /* In the same batch, so that a recovery costs one commit: it binds to the operation just
                  * begun. */
-                decide_launch(d, vm, node, why);
+                decide_launch_on_node(d, vm, node, why);
             }
         }
     }
@@ -391,20 +391,20 @@ static void without_op(struct decide *d, const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
     const struct op *o = decide_node_op(d, vm->claims ? c->node : vm->owner, OP_DRAIN);
-    bool off = o != NULL && drain_vm_starts_nowhere(d, vm, o);
+    bool off = o != NULL && drain_vm_fails_to_start_anywhere(d, vm, o);
 
-    if ((o == NULL || (o->flags & EVF_LOSS) != 0) && decide_loss(d, vm)) {
+    if ((o == NULL || (o->flags & EVF_LOSS) != 0) && decide_vm_after_storage_loss(d, vm)) {
         return;
     }
-    if (decide_stale_files(d, vm)) {
+    if (decide_vm_with_stale_files(d, vm)) {
         return;
     }
-    if (exclusive_must_follow(d, vm)) { /* decide_followers() begins that */
+    if (exclusive_vm_must_follow_volume(d, vm)) { /* decide_vms_following_volume() begins that */
         decide_note(d, "the VM must follow another VM on its exclusive volume to that VM's node (D13)");
         return;
     }
     if (o != NULL && (!vm->wait || off)) {
-        drain_vm(d, vm, o);
+        drain_decide_vm_move(d, vm, o);
         if (vm->claims != 0 || vm->wanted != WANT_RUNNING || off) {
             return;
         }
@@ -424,7 +424,8 @@ static void without_op(struct decide *d, const struct vm *vm)
         decide_note(d, "the VM was suspended manually; to resume it, run: clusterctl vm start %s", vm->name);
         return;
     }
-    if (vm->wanted == WANT_RUNNING && (decide_dead_mount(d, vm) || decide_resume_abandoned(d, vm))) {
+    if (vm->wanted == WANT_RUNNING &&
+        (decide_vm_on_dead_mount(d, vm) || decide_note_if_resume_abandoned(d, vm))) {
         return;
     }
     if (vm->wanted == WANT_RUNNING && c->obs == OBS_PAUSED && !vm->wait &&
@@ -434,9 +435,9 @@ static void without_op(struct decide *d, const struct vm *vm)
         (void)decide_emit_begin(d, vm, OP_STOP, 0, c->node, 0, "the VM is running but should be stopped");
     } else if (vm->wait) {
         decide_note(d, "%s", vm->error);
-    } else if (guest_is_reset(vm) && turn_delays_reset(vm) != NULL) {
+    } else if (guest_is_reset(vm) && turn_find_member_delaying_reset(vm) != NULL) {
         decide_note(d, "the guest is hung; it is reset once guest cluster member '%s' is responsive (G1)",
-                    turn_delays_reset(vm)->name);
+                    turn_find_member_delaying_reset(vm)->name);
     } else if (guest_is_reset(vm) && !decide_paused(d)) {
         (void)decide_emit_begin(
             d, vm, OP_RESET, 0, c->node, c->node,
@@ -499,7 +500,7 @@ static bool idle_needs_place(const struct decide *d, const struct vm *vm, struct
         return false;
     }
     if (drain != NULL) {
-        enum op_kind kind = drain_kind(d, vm, drain);
+        enum op_kind kind = drain_choose_op_kind(d, vm, drain);
 
         p->avoid = NODE_BIT(node);
         p->tried = drain_failed_targets(d, vm, drain);
@@ -576,7 +577,7 @@ static void go_without(struct decide *d, const struct vm *vm, const struct op *o
 static bool awaits_volume(struct decide *d, const struct vm *vm, const struct op *o)
 {
     char why[TEXT_SIZE];
-    enum placeholder_step step = decide_placeholders(d, vm, o, why);
+    enum placeholder_step step = decide_step_for_placeholder_vm(d, vm, o, why);
 
     if (step == PLACEHOLDERS_ABANDON) {
         stop_half(d, vm, &vm->claim[0], why);
@@ -602,20 +603,20 @@ void decide_vm(struct decide *d, const struct vm *vm)
                     job_noun(j->kind), decide_node_name(d, j->node), mute);
         return;
     }
-    if (decide_last_copy(d, vm, o)) {
+    if (decide_to_protect_last_image_copy(d, vm, o)) {
         return;
     }
     if (unheard != 0) {
         go_without(d, vm, o, unheard);
         return;
     }
-    if (!is_clear(d, vm) || awaits_volume(d, vm, o) || storage_decide_settle(d, vm) ||
+    if (!is_clear(d, vm) || awaits_volume(d, vm, o) || storage_decide_disks_in_use_check(d, vm) ||
         (o == NULL && storage_decide_cleanup(d, vm))) {
         return;
     }
     if (o != NULL) {
         decide_vm_op(d, vm, o);
-    } else if (!decide_external_query(d, vm) && !is_abroad(d, vm)) {
+    } else if (!decide_external_host_query(d, vm) && !is_abroad(d, vm)) {
         without_op(d, vm);
     }
 }

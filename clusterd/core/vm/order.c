@@ -17,7 +17,7 @@
 
 /* ---- the setting start_after ---- */
 
-static bool depends_on(const struct vm *vm, const char *name)
+static bool vm_starts_after(const struct vm *vm, const char *name)
 {
     const char *at = vm->set.start_after;
     char other[NAME_SIZE];
@@ -61,7 +61,7 @@ static bool has_cycle_or_long_chain(const struct state *s, struct dependency_pat
     return false;
 }
 
-static void format_path(const struct dependency_path *w, char *out, size_t size)
+static void format_dependency_chain(const struct dependency_path *w, char *out, size_t size)
 {
     size_t len = 0;
 
@@ -70,7 +70,7 @@ static void format_path(const struct dependency_path *w, char *out, size_t size)
     }
 }
 
-int order_check(struct apply *a, const char *vm, const char *list)
+int order_check_start_after_list(struct apply *a, const char *vm, const char *list)
 {
     struct dependency_path w = {.goal = vm, .mark = a->index};
     char name[NAME_SIZE], text[sizeof a->out->err.msg];
@@ -83,7 +83,7 @@ int order_check(struct apply *a, const char *vm, const char *list)
         }
     }
     if (has_cycle_or_long_chain(a->s, &w, list)) {
-        format_path(&w, text, sizeof text);
+        format_dependency_chain(&w, text, sizeof text);
         (void)reject(a, RC_REFUSED,
                      w.n > CHAIN_MAX ? "start_after: the chain of dependencies is too long: %s%s"
                                      : "start_after: circular dependency: %s%s",
@@ -101,7 +101,7 @@ void order_forget(struct state *s, const char *name)
         const char *at = vm->set.start_after;
         char kept[OPTION_TEXT_SIZE] = "", other[NAME_SIZE];
 
-        if (!depends_on(vm, name)) {
+        if (!vm_starts_after(vm, name)) {
             continue;
         }
         while (list_next(&at, other)) {
@@ -119,7 +119,7 @@ void order_forget(struct state *s, const char *name)
 
 /* Whether the VM is running and its guest agent, if any, has reported. A VM that is being stopped does not
  * count, because a drain may restart it elsewhere. */
-static bool is_up(const struct state *s, const struct vm *vm)
+static bool vm_is_running_and_ready(const struct state *s, const struct vm *vm)
 {
     const struct op *o = state_op(s, vm->op);
 
@@ -158,7 +158,8 @@ static bool start_after_applies(const struct state *s, const struct vm *vm)
     return o == NULL || (o->kind == OP_START && o->state == OPS_QUEUED && (o->phase & START_WAITED) == 0);
 }
 
-const struct vm *order_waits_for(const struct state *s, const struct decide *d, const struct vm *vm)
+const struct vm *order_find_awaited_dependency(const struct state *s, const struct decide *d,
+                                               const struct vm *vm)
 {
     const char *at = vm->set.start_after;
     char name[NAME_SIZE];
@@ -166,7 +167,7 @@ const struct vm *order_waits_for(const struct state *s, const struct decide *d, 
     while (start_after_applies(s, vm) && list_next(&at, name)) {
         const struct vm *first = state_vm(s, name);
 
-        if (first != NULL && !is_up(s, first) && is_expected_to_run(s, first) &&
+        if (first != NULL && !vm_is_running_and_ready(s, first) && is_expected_to_run(s, first) &&
             (d == NULL || (!vm_cannot_start_now(d, first) && vm_unheard(d, first) == 0))) {
             return first;
         }
@@ -174,7 +175,7 @@ const struct vm *order_waits_for(const struct state *s, const struct decide *d, 
     return NULL;
 }
 
-void order_remark_not_waiting(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
+void order_append_skipped_wait_reason(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
 {
     const char *at = vm->set.start_after;
     char name[NAME_SIZE], text[TEXT_SIZE];
@@ -182,7 +183,7 @@ void order_remark_not_waiting(const struct state *s, const struct vm *vm, char w
     while (!vm_is_saved(vm) && list_next(&at, name)) {
         const struct vm *first = state_vm(s, name);
 
-        if (first != NULL && !is_up(s, first)) {
+        if (first != NULL && !vm_is_running_and_ready(s, first)) {
             text_format(text, sizeof text,
                         "%.200s; the VM starts without waiting for VM '%s' (start_after), which is %s", why,
                         name, vm_state_text(s, first));
@@ -235,7 +236,7 @@ void order_reset_priorities(const struct state *s, struct vm *const *vm, unsigne
     }
 }
 
-void order_remark_priority(const struct vm *vm, char why[TEXT_SIZE])
+void order_append_priority_reason(const struct vm *vm, char why[TEXT_SIZE])
 {
     char text[TEXT_SIZE];
 
@@ -249,7 +250,8 @@ void order_remark_priority(const struct vm *vm, char why[TEXT_SIZE])
 
 /* ---- stop order ---- */
 
-const struct vm *order_stops_first(const struct decide *d, const struct vm *vm, const struct op *drain)
+const struct vm *order_find_dependent_to_stop_first(const struct decide *d, const struct vm *vm,
+                                                    const struct op *drain)
 {
     unsigned n;
     struct vm *const *on = state_on(d->s, drain->node, &n);
@@ -257,15 +259,15 @@ const struct vm *order_stops_first(const struct decide *d, const struct vm *vm, 
     for (unsigned i = 0; i < n; i++) {
         const struct op *o = state_op(d->s, on[i]->op);
 
-        if (depends_on(on[i], vm->name) && vm_claim(on[i], drain->node) != NULL &&
-            (o != NULL ? o->kind == OP_STOP : drain_kind(d, on[i], drain) == OP_STOP)) {
+        if (vm_starts_after(on[i], vm->name) && vm_claim(on[i], drain->node) != NULL &&
+            (o != NULL ? o->kind == OP_STOP : drain_choose_op_kind(d, on[i], drain) == OP_STOP)) {
             return on[i];
         }
     }
     return NULL;
 }
 
-int deadline_order(struct apply *a)
+int deadline_expire_start_after_wait(struct apply *a)
 {
     struct op *o = state_op(a->s, a->e->id);
 
@@ -321,7 +323,7 @@ uint32_t order_start_limit(const struct state *s, const struct volume *v)
 }
 
 /* Changes v->slow by one step at most, and with hysteresis, so that a single slow write has little effect. */
-uint32_t order_next_throttle(const struct state *s, const struct volume *v, uint64_t latency_ms)
+uint32_t order_next_start_throttle_level(const struct state *s, const struct volume *v, uint64_t latency_ms)
 {
     uint32_t limit_ms = s->level >= 7 && configured_start_limit(s) != 0 ? s->opt.start_latency_ms : 0;
 
@@ -331,7 +333,7 @@ uint32_t order_next_throttle(const struct state *s, const struct volume *v, uint
     return limit_ms == 0 ? 0 : v->slow - (v->slow > 0 && latency_ms <= limit_ms / 2);
 }
 
-static int64_t window_left(const struct state *s, const struct volume *v)
+static int64_t start_window_remaining_ms(const struct state *s, const struct volume *v)
 {
     int64_t gone = s->time_ms - v->starts_ms;
 
@@ -339,7 +341,7 @@ static int64_t window_left(const struct state *s, const struct volume *v)
 }
 
 /* Begins a new window for counting starts at this entry. */
-static void window_begin(struct apply *a, struct volume *v)
+static void begin_start_count_window(struct apply *a, struct volume *v)
 {
     v->starts = count_running_starts(a->s, v);
     v->starts_since = a->index;
@@ -351,8 +353,8 @@ void order_count_start(struct apply *a, const struct vm *vm)
     for (unsigned i = 0; a->s->level >= 6 && i < vm->disks; i++) {
         struct volume *v = (struct volume *)(uintptr_t)distinct_volume_of(a->s, vm, i);
 
-        if (v != NULL && window_left(a->s, v) == 0) {
-            window_begin(a, v);
+        if (v != NULL && start_window_remaining_ms(a->s, v) == 0) {
+            begin_start_count_window(a, v);
         }
         if (v != NULL) {
             v->starts++;
@@ -371,35 +373,36 @@ void order_uncount_start(struct apply *a, const struct vm *vm, const struct job 
     }
 }
 
-uint32_t order_volume_wait_ms(const struct state *s, const struct volume *v)
+uint32_t order_volume_start_delay_ms(const struct state *s, const struct volume *v)
 {
     uint32_t max = order_start_limit(s, v);
 
-    return max != 0 && v->starts >= max ? (uint32_t)window_left(s, v) : 0;
+    return max != 0 && v->starts >= max ? (uint32_t)start_window_remaining_ms(s, v) : 0;
 }
 
-int deadline_boot(struct apply *a)
+int deadline_renew_volume_start_window(struct apply *a)
 {
     for (unsigned i = 0; i < a->s->volumes; i++) {
         struct volume *v = a->s->volume[i];
 
         if (v->starts_since == a->e->index && name_hash(v->name) == a->e->id) {
-            window_begin(a, v);
+            begin_start_count_window(a, v);
             return 0;
         }
     }
     return reject(a, RC_REFUSED, "the timer is obsolete, because no VM is waiting to start from the volume");
 }
 
-void order_count_booting(const struct state *s)
+void order_count_booting_vms_per_volume(const struct state *s)
 {
     for (unsigned i = 0; i < s->volumes && configured_start_limit(s) != 0; i++) {
-        s->volume[i]->booting =
-            window_left(s, s->volume[i]) > 0 ? s->volume[i]->starts : count_running_starts(s, s->volume[i]);
+        s->volume[i]->booting = start_window_remaining_ms(s, s->volume[i]) > 0
+                                    ? s->volume[i]->starts
+                                    : count_running_starts(s, s->volume[i]);
     }
 }
 
-static const struct volume *full_volume(const struct state *s, const struct vm *vm)
+static const struct volume *find_volume_at_start_limit(const struct state *s, const struct vm *vm)
 {
     for (unsigned i = 0; configured_start_limit(s) != 0 && !vm_is_saved(vm) && i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
@@ -415,7 +418,7 @@ static const struct volume *full_volume(const struct state *s, const struct vm *
 
 bool order_allows_start(const struct decide *d, const struct vm *vm)
 {
-    return full_volume(d->s, vm) == NULL && order_waits_for(d->s, d, vm) == NULL;
+    return find_volume_at_start_limit(d->s, vm) == NULL && order_find_awaited_dependency(d->s, d, vm) == NULL;
 }
 
 void order_reserve_start(const struct decide *d, const struct vm *vm)
@@ -429,10 +432,10 @@ void order_reserve_start(const struct decide *d, const struct vm *vm)
     }
 }
 
-bool order_note_wait(struct decide *d, const struct vm *vm)
+bool order_note_why_start_waits(struct decide *d, const struct vm *vm)
 {
-    const struct vm *first = order_waits_for(d->s, d, vm);
-    const struct volume *v = full_volume(d->s, vm);
+    const struct vm *first = order_find_awaited_dependency(d->s, d, vm);
+    const struct volume *v = find_volume_at_start_limit(d->s, vm);
 
     if (first != NULL) {
         decide_note(d, "the VM waits until VM '%s' is running%s (start_after); it waits at most %s",

@@ -86,7 +86,7 @@ bool given_has_key(const char *key)
 
 /* Joins the XML from its "next.xml" pairs, because it is too long for one value. Returns an allocated
  * string, or NULL. */
-static char *join_xml(const struct event *e)
+static char *join_xml_parts_from_event(const struct event *e)
 {
     struct buf b = BUF_INIT;
     char *text = NULL;
@@ -104,7 +104,7 @@ static char *join_xml(const struct event *e)
     return text;
 }
 
-static void read_lists(const struct event *e, struct vm_next *d)
+static void read_disk_and_network_lists(const struct event *e, struct vm_next *d)
 {
     for (unsigned i = 0; i < e->kvs; i++) {
         if (strcmp(e->kv[i].key, PREFIX "disk") == 0 && d->disks < DISKS_MAX) {
@@ -128,13 +128,13 @@ int given_later(struct apply *a, struct vm *vm)
     if (d != NULL) {
         d->disk = calloc(DISKS_MAX, sizeof *d->disk);
         d->network = calloc(NETWORKS_MAX, sizeof *d->network);
-        d->xml = join_xml(e);
+        d->xml = join_xml_parts_from_event(e);
     }
     if (d == NULL || d->disk == NULL || d->network == NULL || d->xml == NULL) {
         next_free(d);
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
-    read_lists(e, d);
+    read_disk_and_network_lists(e, d);
     shared_disks_parse(e, PREFIX, d);
     d->xml_hash = hash_bytes(zero, d->xml, strlen(d->xml));
     d->memory_mib = event_get_u64(e, PREFIX "memory_mib", vm->memory_mib);

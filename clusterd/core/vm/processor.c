@@ -23,15 +23,15 @@ static const char *next_word(const char **at, size_t *len)
 }
 
 /* The length of the word's name, which ends before any "=NUMBER". */
-static size_t name_length(const char *word)
+static size_t feature_name_length(const char *word)
 {
     return strcspn(word, SEPARATORS "=");
 }
 
 /* The number in a word "NAME=NUMBER"; 0 if it has none. */
-static unsigned word_number(const char *word)
+static unsigned feature_numeric_value(const char *word)
 {
-    const char *digit = word + name_length(word);
+    const char *digit = word + feature_name_length(word);
     unsigned number = 0;
 
     for (digit += *digit == '='; *digit >= '0' && *digit <= '9' && number < 100000; digit++) {
@@ -41,21 +41,21 @@ static unsigned word_number(const char *word)
 }
 
 /* The word of the list that has the same name as `word`; NULL if there is none. */
-static const char *find_word(const char *list, const char *word)
+static const char *find_word_with_same_name(const char *list, const char *word)
 {
-    size_t name_len = name_length(word), len;
+    size_t name_len = feature_name_length(word), len;
 
     for (const char *listed; (listed = next_word(&list, &len)) != NULL;) {
-        if (name_length(listed) == name_len && memcmp(listed, word, name_len) == 0) {
+        if (feature_name_length(listed) == name_len && memcmp(listed, word, name_len) == 0) {
             return listed;
         }
     }
     return NULL;
 }
 
-static int compare_names(const char *a, const char *b)
+static int compare_feature_names(const char *a, const char *b)
 {
-    size_t a_len = name_length(a), b_len = name_length(b);
+    size_t a_len = feature_name_length(a), b_len = feature_name_length(b);
     int order = memcmp(a, b, a_len < b_len ? a_len : b_len);
 
     return order != 0 ? order : (a_len > b_len) - (a_len < b_len);
@@ -63,27 +63,28 @@ static int compare_names(const char *a, const char *b)
 
 /* `offered` is the host's word of the same name, or NULL. A number that a host does not report is unknown,
  * not missing. */
-static bool is_missing(const char *used, const char *offered)
+static bool feature_is_unsatisfied(const char *used, const char *offered)
 {
     if (offered == NULL) {
-        return word_number(used) == 0;
+        return feature_numeric_value(used) == 0;
     }
-    return word_number(offered) < word_number(used);
+    return feature_numeric_value(offered) < feature_numeric_value(used);
 }
 
 /* Counts the words of `used` that `offered` does not satisfy. Both lists are sorted. The first NAMED_MAX are
  * written to `out`, which may be NULL. */
-static unsigned count_missing(const char *used, const char *offered, char *out, size_t size)
+static unsigned count_missing_features(const char *used, const char *offered, char *out, size_t size)
 {
     size_t len = 0, offer_len = 0, at = 0;
     const char *offer = next_word(&offered, &offer_len);
     unsigned missing = 0;
 
     for (const char *word; (word = next_word(&used, &len)) != NULL;) {
-        while (offer != NULL && compare_names(offer, word) < 0) {
+        while (offer != NULL && compare_feature_names(offer, word) < 0) {
             offer = next_word(&offered, &offer_len);
         }
-        if (!is_missing(word, offer != NULL && compare_names(offer, word) == 0 ? offer : NULL)) {
+        if (!feature_is_unsatisfied(word, offer != NULL && compare_feature_names(offer, word) == 0 ? offer
+                                                                                                   : NULL)) {
             continue;
         }
         if (out != NULL && missing < NAMED_MAX && at + len + 3 < size) {
@@ -97,7 +98,7 @@ static unsigned count_missing(const char *used, const char *offered, char *out, 
 
 /* ---- stored lists ---- */
 
-uint64_t processor_id(const char *features, const char *models)
+uint64_t processor_hash_features_and_models(const char *features, const char *models)
 {
     const struct hash zero = {0, 0};
     struct hash h = hash_bytes(zero, features, strlen(features) + 1);
@@ -115,7 +116,7 @@ const struct processor *processor_find(const struct state *s, uint64_t id)
     return NULL;
 }
 
-static void free_lists(struct processor *p)
+static void free_feature_and_model_lists(struct processor *p)
 {
     free(p->features);
     free(p->models);
@@ -124,14 +125,14 @@ static void free_lists(struct processor *p)
 void processors_free(struct state *s)
 {
     for (unsigned i = 0; i < s->processors; i++) {
-        free_lists(&s->processor[i]);
+        free_feature_and_model_lists(&s->processor[i]);
     }
     free(s->processor);
     s->processor = NULL;
     s->processors = 0;
 }
 
-static bool is_used(const struct state *s, uint64_t id)
+static bool processor_entry_is_in_use(const struct state *s, uint64_t id)
 {
     for (uint32_t node = 1; node <= NODES_MAX; node++) {
         if (s->node[node].id != 0 && (s->node[node].processor == id || s->node[node].offers == id)) {
@@ -146,15 +147,15 @@ static bool is_used(const struct state *s, uint64_t id)
     return false;
 }
 
-static void drop_unused(struct state *s)
+static void drop_unused_processor_entries(struct state *s)
 {
     unsigned n = 0;
 
     for (unsigned i = 0; i < s->processors; i++) {
-        if (is_used(s, s->processor[i].id)) {
+        if (processor_entry_is_in_use(s, s->processor[i].id)) {
             s->processor[n++] = s->processor[i];
         } else {
-            free_lists(&s->processor[i]);
+            free_feature_and_model_lists(&s->processor[i]);
         }
     }
     s->processors = n;
@@ -166,7 +167,8 @@ static void find_compatible_nodes(const struct state *s, struct processor *p)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct processor *has = processor_find(s, s->node[id].processor);
 
-        if (s->node[id].id != 0 && has != NULL && count_missing(p->features, has->features, NULL, 0) > 0) {
+        if (s->node[id].id != 0 && has != NULL &&
+            count_missing_features(p->features, has->features, NULL, 0) > 0) {
             p->on &= ~NODE_BIT(id);
         }
     }
@@ -174,7 +176,7 @@ static void find_compatible_nodes(const struct state *s, struct processor *p)
 
 const struct processor *processor_add(struct state *s, const char *features, const char *models)
 {
-    uint64_t id = processor_id(features, models);
+    uint64_t id = processor_hash_features_and_models(features, models);
     struct processor *all, *p;
 
     all = s->processors < PROCESSORS_MAX ? realloc(s->processor, (s->processors + 1) * sizeof *all) : NULL;
@@ -185,7 +187,7 @@ const struct processor *processor_add(struct state *s, const char *features, con
     p = &all[s->processors];
     *p = (struct processor){.id = id, .features = strdup(features), .models = strdup(models)};
     if (p->features == NULL || p->models == NULL) {
-        free_lists(p);
+        free_feature_and_model_lists(p);
         return NULL;
     }
     s->processors++;
@@ -193,14 +195,14 @@ const struct processor *processor_add(struct state *s, const char *features, con
     return p;
 }
 
-const struct processor *processor_keep(struct state *s, const char *features, const char *models)
+const struct processor *processor_find_or_add(struct state *s, const char *features, const char *models)
 {
-    const struct processor *known = processor_find(s, processor_id(features, models));
+    const struct processor *known = processor_find(s, processor_hash_features_and_models(features, models));
 
     if (known != NULL) {
         return known;
     }
-    drop_unused(s);
+    drop_unused_processor_entries(s);
     return processor_add(s, features, models);
 }
 
@@ -213,9 +215,9 @@ struct counted_cpus {
 };
 
 /* How likely a node is to run VMs. Only the nodes of the highest rank in the cluster count. */
-static unsigned node_rank(const struct state *s, const struct node *n)
+static unsigned node_vm_hosting_rank(const struct state *s, const struct node *n)
 {
-    const char *offers = node_offers(s, n->id);
+    const char *offers = node_reported_host_features(s, n->id);
     bool lacks_kvm = strstr(offers, "guest=") != NULL && strstr(offers, "/kvm") == NULL;
     /* A node that is drained for maintenance counts, so that VMs can return to it. */
     bool only_votes = n->mode == MODE_DRAINED && !n->has_run_vms;
@@ -226,7 +228,7 @@ static unsigned node_rank(const struct state *s, const struct node *n)
     return (only_votes ? 0 : 2) + (lacks_kvm ? 0 : 1);
 }
 
-static void count_cpu(struct counted_cpus *counted, const struct processor *cpu)
+static void add_distinct_cpu(struct counted_cpus *counted, const struct processor *cpu)
 {
     for (unsigned i = 0; i < counted->count; i++) {
         if (counted->cpu[i] == cpu) {
@@ -236,31 +238,31 @@ static void count_cpu(struct counted_cpus *counted, const struct processor *cpu)
     counted->cpu[counted->count++] = cpu;
 }
 
-static void list_counted_cpus(const struct state *s, struct counted_cpus *counted)
+static void collect_cpus_of_vm_hosts(const struct state *s, struct counted_cpus *counted)
 {
     unsigned best = 0;
 
     counted->count = 0;
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct processor *cpu = s->node[id].id != 0 ? processor_find(s, s->node[id].processor) : NULL;
-        unsigned rank = cpu != NULL ? node_rank(s, &s->node[id]) : 0;
+        unsigned rank = cpu != NULL ? node_vm_hosting_rank(s, &s->node[id]) : 0;
 
         if (rank > best) {
             best = rank;
             counted->count = 0;
         }
         if (cpu != NULL && rank == best) {
-            count_cpu(counted, cpu);
+            add_distinct_cpu(counted, cpu);
         }
     }
 }
 
-static bool all_have_model(const struct counted_cpus *counted, const char *model)
+static bool all_cpus_support_model(const struct counted_cpus *counted, const char *model)
 {
     for (unsigned i = 0; i < counted->count; i++) {
-        const char *listed = find_word(counted->cpu[i]->models, model);
+        const char *listed = find_word_with_same_name(counted->cpu[i]->models, model);
 
-        if (listed == NULL || word_number(listed) == 0) {
+        if (listed == NULL || feature_numeric_value(listed) == 0) {
             return false;
         }
     }
@@ -268,22 +270,22 @@ static bool all_have_model(const struct counted_cpus *counted, const char *model
 }
 
 /* Chooses the common model with the most features; "" if there is none. */
-static void choose_model(const struct state *s, char model[NAME_SIZE])
+static void choose_best_common_cpu_model(const struct state *s, char model[NAME_SIZE])
 {
     struct counted_cpus counted;
     unsigned most = 0;
     size_t len;
 
     model[0] = '\0';
-    list_counted_cpus(s, &counted);
+    collect_cpus_of_vm_hosts(s, &counted);
     for (const char *at = counted.count > 0 ? counted.cpu[0]->models : "", *word;
          (word = next_word(&at, &len)) != NULL;) {
-        size_t name_len = name_length(word);
+        size_t name_len = feature_name_length(word);
 
-        if (name_len > 0 && name_len < NAME_SIZE && word_number(word) > most &&
-            all_have_model(&counted, word)) {
+        if (name_len > 0 && name_len < NAME_SIZE && feature_numeric_value(word) > most &&
+            all_cpus_support_model(&counted, word)) {
             text_format(model, NAME_SIZE, "%.*s", (int)name_len, word);
-            most = word_number(word);
+            most = feature_numeric_value(word);
         }
     }
 }
@@ -293,7 +295,7 @@ static void choose_model(const struct state *s, char model[NAME_SIZE])
  * attacks (QEMU, docs/system/cpu-models-x86.rst.inc). A flag that ends with "-no" tells the guest that the
  * CPU is immune to an attack, and spares it the cost of the mitigation.
  */
-static bool is_mitigation(const char *word, size_t len)
+static bool is_security_mitigation_flag(const char *word, size_t len)
 {
     static const char flags[] =
         "amd-no-ssb amd-psfd amd-ssbd amd-stibp arch-capabilities auto-ibrs bhi-ctrl fb-clear flush-l1d ibpb "
@@ -302,19 +304,20 @@ static bool is_mitigation(const char *word, size_t len)
         "pcid rfds-clear rrsba-ctrl rsba sbpb skip-l1dfl-vmentry spec-ctrl ssbd stibp stibp-always-on "
         "tsx-ctrl verw-clear virt-ssbd";
 
-    return find_word(flags, word) != NULL || (len > 3 && memcmp(word + len - 3, "-no", 3) == 0);
+    return find_word_with_same_name(flags, word) != NULL ||
+           (len > 3 && memcmp(word + len - 3, "-no", 3) == 0);
 }
 
 /* The counted nodes' word of this name that has the lowest number; NULL if one of them lacks it. */
-static const char *common_word(const struct counted_cpus *counted, const char *word)
+static const char *lowest_common_feature_value(const struct counted_cpus *counted, const char *word)
 {
     for (unsigned i = 0; i < counted->count; i++) {
-        const char *listed = find_word(counted->cpu[i]->features, word);
+        const char *listed = find_word_with_same_name(counted->cpu[i]->features, word);
 
         if (listed == NULL) {
             return NULL;
         }
-        word = word_number(listed) < word_number(word) ? listed : word;
+        word = feature_numeric_value(listed) < feature_numeric_value(word) ? listed : word;
     }
     return word;
 }
@@ -325,11 +328,12 @@ void cluster_cpu_flags(const struct state *s, char flags[CPU_FLAGS_SIZE])
     size_t len, used = 0;
 
     flags[0] = '\0';
-    list_counted_cpus(s, &counted);
+    collect_cpus_of_vm_hosts(s, &counted);
     for (const char *at = counted.count > 0 ? counted.cpu[0]->features : "", *word;
          (word = next_word(&at, &len)) != NULL;) {
-        const char *common =
-            is_mitigation(word, len) || word_number(word) > 0 ? common_word(&counted, word) : NULL;
+        const char *common = is_security_mitigation_flag(word, len) || feature_numeric_value(word) > 0
+                                 ? lowest_common_feature_value(&counted, word)
+                                 : NULL;
         size_t common_len = common != NULL ? strcspn(common, SEPARATORS) : 0;
 
         if (common != NULL && used + common_len + 2 <= CPU_FLAGS_SIZE) {
@@ -340,17 +344,17 @@ void cluster_cpu_flags(const struct state *s, char flags[CPU_FLAGS_SIZE])
     }
 }
 
-void processors_account(struct state *s)
+void processors_update_compatibility(struct state *s)
 {
     for (unsigned i = 0; i < s->processors; i++) {
         find_compatible_nodes(s, &s->processor[i]);
     }
-    choose_model(s, s->cpu_model);
+    choose_best_common_cpu_model(s, s->cpu_model);
 }
 
 /* ---- reports ---- */
 
-int apply_node_processor(struct apply *a)
+int apply_node_cpu_report(struct apply *a)
 {
     const struct event *e = a->e;
     struct node *n = state_node(a->s, e->node);
@@ -362,16 +366,16 @@ int apply_node_processor(struct apply *a)
                       "a report about the CPU of node %u is ignored, because it did not come from that node",
                       e->node);
     }
-    p = processor_keep(a->s, e->text != NULL ? e->text : "", models != NULL ? models : "");
+    p = processor_find_or_add(a->s, e->text != NULL ? e->text : "", models != NULL ? models : "");
     if (p == NULL) {
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     n->processor = p->id;
-    processors_account(a->s);
+    processors_update_compatibility(a->s);
     return 0;
 }
 
-int apply_node_offers(struct apply *a)
+int apply_node_host_features_report(struct apply *a)
 {
     const struct event *e = a->e;
     struct node *n = state_node(a->s, e->node);
@@ -384,31 +388,31 @@ int apply_node_offers(struct apply *a)
                       e->node);
     }
     /* If the list cannot be kept, no report is better than the outdated one. */
-    p = e->text != NULL ? processor_keep(a->s, e->text, "") : NULL;
+    p = e->text != NULL ? processor_find_or_add(a->s, e->text, "") : NULL;
     if (p == NULL && e->text != NULL && a->s->processors < PROCESSORS_MAX) {
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     n->offers = p != NULL ? p->id : 0;
-    choose_model(a->s, a->s->cpu_model);
+    choose_best_common_cpu_model(a->s, a->s->cpu_model);
     return 0;
 }
 
 /* The VM has not moved or restarted since the node began its check. */
-static bool is_current(const struct event *e, const struct vm *vm)
+static bool report_matches_current_claim(const struct event *e, const struct vm *vm)
 {
     const struct claim *c = vm_claim(vm, e->node);
 
     return e->node == e->origin && c != NULL && vm->claims == 1 && e->index >= c->index;
 }
 
-int apply_vm_machine(struct apply *a)
+int apply_vm_machine_type_report(struct apply *a)
 {
     struct vm *vm = require_vm(a);
 
     if (vm == NULL) {
         return a->out->rc;
     }
-    if (!is_current(a->e, vm)) {
+    if (!report_matches_current_claim(a->e, vm)) {
         return reject(a, RC_REFUSED,
                       "the machine type report is out of date: VM '%s' is no longer running on node %u",
                       vm->name, a->e->node);
@@ -417,7 +421,7 @@ int apply_vm_machine(struct apply *a)
     return 0;
 }
 
-int apply_vm_processor(struct apply *a)
+int apply_vm_cpu_report(struct apply *a)
 {
     const struct event *e = a->e;
     struct vm *vm = require_vm(a);
@@ -427,11 +431,11 @@ int apply_vm_processor(struct apply *a)
     if (vm == NULL) {
         return a->out->rc;
     }
-    if (!is_current(e, vm)) {
+    if (!report_matches_current_claim(e, vm)) {
         return reject(a, RC_REFUSED, "the CPU report is out of date: VM '%s' is no longer running on node %u",
                       vm->name, e->node);
     }
-    p = e->text != NULL ? processor_keep(a->s, e->text, "") : processor_find(a->s, e->id);
+    p = e->text != NULL ? processor_find_or_add(a->s, e->text, "") : processor_find(a->s, e->id);
     uses_none = a->s->level >= HOST_CPU_LEVEL && e->text == NULL && e->id == 0;
     if (p == NULL && !uses_none) {
         return reject(a, RC_REFUSED, "the CPU features of VM '%s' are unknown", vm->name);
@@ -444,14 +448,14 @@ int apply_vm_processor(struct apply *a)
     return 0;
 }
 
-void processor_starts(const struct state *s, struct vm *vm)
+void processor_reset_for_vm_start(const struct state *s, struct vm *vm)
 {
     vm->processor = vm->cpu_claim = 0;
     vm->has_host_cpu = false;
     memset(vm->machine, 0, sizeof vm->machine);
     memset(vm->cpu_model, 0, sizeof vm->cpu_model);
     if (vm->set.cpu == CPU_CLUSTER) {
-        choose_model(s, vm->cpu_model);
+        choose_best_common_cpu_model(s, vm->cpu_model);
     }
 }
 
@@ -473,7 +477,7 @@ static bool may_have_host_cpu(const struct vm *vm)
 }
 
 /* A paused VM may have run before it was seen. It has not if its saved state or its source is still valid. */
-static bool may_have_run(const struct vm *vm, const struct claim *c)
+static bool vm_may_have_run_on_claim(const struct vm *vm, const struct claim *c)
 {
     if (c->obs == OBS_PAUSED) {
         return vm->claims == 1 && !c->half && !vm_is_saved(vm);
@@ -481,11 +485,11 @@ static bool may_have_run(const struct vm *vm, const struct claim *c)
     return c->obs == OBS_RUNNING;
 }
 
-void processor_claim_seen(struct state *s, struct vm *vm, const struct claim *c)
+void processor_record_vm_host_cpu(struct state *s, struct vm *vm, const struct claim *c)
 {
     struct node *n = state_node(s, c->node);
 
-    if (s->level < HOST_CPU_LEVEL || n == NULL || !may_have_run(vm, c)) {
+    if (s->level < HOST_CPU_LEVEL || n == NULL || !vm_may_have_run_on_claim(vm, c)) {
         return;
     }
     n->has_run_vms = true;
@@ -498,18 +502,18 @@ void processor_claim_seen(struct state *s, struct vm *vm, const struct claim *c)
     }
 }
 
-void processor_level_raised(struct state *s)
+void processor_record_all_vm_host_cpus(struct state *s)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         for (unsigned k = 0; k < s->vm[i]->claims; k++) {
-            processor_claim_seen(s, s->vm[i], &s->vm[i]->claim[k]);
+            processor_record_vm_host_cpu(s, s->vm[i], &s->vm[i]->claim[k]);
         }
     }
 }
 
 /* ---- where a VM can run ---- */
 
-const char *node_offers(const struct state *s, uint32_t node)
+const char *node_reported_host_features(const struct state *s, uint32_t node)
 {
     const struct processor *p = s->node[node].id != 0 ? processor_find(s, s->node[node].offers) : NULL;
 
@@ -517,14 +521,14 @@ const char *node_offers(const struct state *s, uint32_t node)
 }
 
 /* Whether the VM's memory depends on a machine type that is known. */
-static bool needs_machine(const struct vm *vm)
+static bool vm_is_tied_to_machine_type(const struct vm *vm)
 {
     return vm->machine[0] != '\0' && strcmp(vm->machine, MACHINE_UNCHECKED) != 0 &&
            (vm->claims != 0 || vm_is_saved(vm));
 }
 
 /* False also if the node has listed no machine types. */
-static bool omits_machine(const char *offers, const char *type)
+static bool offers_lack_machine_type(const char *offers, const char *type)
 {
     static const char key[] = "machine=";
     const size_t key_len = sizeof key - 1, len = strlen(type);
@@ -538,12 +542,12 @@ static bool omits_machine(const char *offers, const char *type)
     return strstr(offers, key) != NULL;
 }
 
-node_set vm_machine_nodes(const struct state *s, const struct vm *vm)
+node_set vm_nodes_with_machine_type(const struct state *s, const struct vm *vm)
 {
     node_set nodes = ~(node_set)0;
 
     /* Most nodes share one of a few lists, so each list is searched once. */
-    for (node_set left = needs_machine(vm) ? nodes : 0; left != 0;) {
+    for (node_set left = vm_is_tied_to_machine_type(vm) ? nodes : 0; left != 0;) {
         uint32_t first = (uint32_t)__builtin_ctzll(left) + 1;
         node_set same = NODE_BIT(first);
 
@@ -551,17 +555,20 @@ node_set vm_machine_nodes(const struct state *s, const struct vm *vm)
             for (uint32_t id = first + 1; id <= NODES_MAX; id++) {
                 same |= s->node[id].id != 0 && s->node[id].offers == s->node[first].offers ? NODE_BIT(id) : 0;
             }
-            nodes &= omits_machine(node_offers(s, first), vm->machine) ? ~same : ~(node_set)0;
+            nodes &= offers_lack_machine_type(node_reported_host_features(s, first), vm->machine)
+                         ? ~same
+                         : ~(node_set)0;
         }
         left &= ~same;
     }
     return nodes | vm_claim_set(vm);
 }
 
-bool vm_machine_lacks(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+bool vm_machine_type_missing_on_node(const struct state *s, const struct vm *vm, uint32_t node,
+                                     char why[TEXT_SIZE])
 {
-    if (!needs_machine(vm) || vm_claim(vm, node) != NULL ||
-        !omits_machine(node_offers(s, node), vm->machine)) {
+    if (!vm_is_tied_to_machine_type(vm) || vm_claim(vm, node) != NULL ||
+        !offers_lack_machine_type(node_reported_host_features(s, node), vm->machine)) {
         return false;
     }
     if (why != NULL) {
@@ -580,33 +587,34 @@ static const struct processor *features_in_use(const struct state *s, const stru
                                                                      : NULL;
 }
 
-node_set vm_processor_nodes(const struct state *s, const struct vm *vm)
+node_set vm_cpu_compatible_nodes(const struct state *s, const struct vm *vm)
 {
     const struct processor *p = features_in_use(s, vm);
 
-    return vm_machine_nodes(s, vm) & (p != NULL ? p->on : ~(node_set)0);
+    return vm_nodes_with_machine_type(s, vm) & (p != NULL ? p->on : ~(node_set)0);
 }
 
-bool vm_processor_binds(const struct state *s, const struct vm *vm, node_set nodes)
+bool vm_cpu_rules_out_all_targets(const struct state *s, const struct vm *vm, node_set nodes)
 {
     nodes &= ~vm_claim_set(vm) & ~vm->lacks_feature; /* a restart there would not help */
-    return nodes != 0 && (nodes & vm_processor_nodes(s, vm)) == 0;
+    return nodes != 0 && (nodes & vm_cpu_compatible_nodes(s, vm)) == 0;
 }
 
-bool vm_processor_lacks(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+bool vm_cpu_is_incompatible_with_node(const struct state *s, const struct vm *vm, uint32_t node,
+                                      char why[TEXT_SIZE])
 {
     const struct processor *p = features_in_use(s, vm), *has = NULL;
     char names[TEXT_SIZE / 2] = "";
     unsigned missing;
 
-    if (vm_machine_lacks(s, vm, node, why)) {
+    if (vm_machine_type_missing_on_node(s, vm, node, why)) {
         return true;
     }
     if (p == NULL || (p->on & NODE_BIT(node)) != 0) {
         return false;
     }
     has = processor_find(s, s->node[node].processor);
-    missing = count_missing(p->features, has != NULL ? has->features : "", names, sizeof names);
+    missing = count_missing_features(p->features, has != NULL ? has->features : "", names, sizeof names);
     if (why != NULL && missing > NAMED_MAX) {
         text_format(why, TEXT_SIZE, "the node's CPU lacks %s and %u more features that the VM uses", names,
                     missing - NAMED_MAX);
@@ -616,7 +624,7 @@ bool vm_processor_lacks(const struct state *s, const struct vm *vm, uint32_t nod
     return true;
 }
 
-bool vm_processor_differs(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
+bool vm_cpu_model_changes_on_restart(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
 {
     if (vm->set.cpu != CPU_CLUSTER || vm->claims == 0 || s->cpu_model[0] == '\0' ||
         strcmp(vm->cpu_model, s->cpu_model) == 0) {

@@ -26,51 +26,53 @@ struct processor {
     /* A node's usable CPU models as "MODEL=N …", where N is the model's number of features (owned). */
     char *models;
     /* The nodes that have all of these features, or have not reported their own. Computed by
-     * processors_account(). */
+     * processors_update_compatibility(). */
     node_set on;
 };
 
-uint64_t processor_id(const char *features, const char *models);
+uint64_t processor_hash_features_and_models(const char *features, const char *models);
 /* Returns NULL if no list has this ID. */
 const struct processor *processor_find(const struct state *s, uint64_t id);
 /* Finds or adds the list. Returns NULL if memory is exhausted or there are too many lists. */
-const struct processor *processor_keep(struct state *s, const char *features, const char *models);
+const struct processor *processor_find_or_add(struct state *s, const char *features, const char *models);
 /* S5: adds a list without dropping unused ones, so that a snapshot is read back unchanged. */
 const struct processor *processor_add(struct state *s, const char *features, const char *models);
 void processors_free(struct state *s);
 /* Recomputes each list's compatible nodes, and the model for cpu=cluster. */
-void processors_account(struct state *s);
+void processors_update_compatibility(struct state *s);
 
-int apply_node_processor(struct apply *a);
-int apply_vm_processor(struct apply *a);
-int apply_node_offers(struct apply *a);
-int apply_vm_machine(struct apply *a);
+int apply_node_cpu_report(struct apply *a);
+int apply_vm_cpu_report(struct apply *a);
+int apply_node_host_features_report(struct apply *a);
+int apply_vm_machine_type_report(struct apply *a);
 /* Called for a cold start: clears the last run's CPU and machine type, and chooses the cpu=cluster model. */
-void processor_starts(const struct state *s, struct vm *vm);
+void processor_reset_for_vm_start(const struct state *s, struct vm *vm);
 /* Called when a claim's state is observed. A host-passthrough guest sees the CPU of each host that it runs
  * on, so it is assumed to use all of that node's features until the node has reported the exact list. */
-void processor_claim_seen(struct state *s, struct vm *vm, const struct claim *c);
-/* Calls processor_claim_seen() for the VMs that are running when the feature level rises. */
-void processor_level_raised(struct state *s);
+void processor_record_vm_host_cpu(struct state *s, struct vm *vm, const struct claim *c);
+/* Calls processor_record_vm_host_cpu() for the VMs that are running when the feature level rises. */
+void processor_record_all_vm_host_cpus(struct state *s);
 
 /* Writes what cpu=cluster adds to its model: the mitigation flags that all counted nodes have, and their
  * smallest number of physical address bits. */
 void cluster_cpu_flags(const struct state *s, char flags[CPU_FLAGS_SIZE]);
 
 /* The node's host features, as the words of domain/features.h; "" if it has not reported them. */
-const char *node_offers(const struct state *s, uint32_t node);
+const char *node_reported_host_features(const struct state *s, uint32_t node);
 /* The nodes that have, or may have, the machine type of the running VM or of its saved state. */
-node_set vm_machine_nodes(const struct state *s, const struct vm *vm);
+node_set vm_nodes_with_machine_type(const struct state *s, const struct vm *vm);
 /* True if the node lacks that machine type. `why` may be NULL. */
-bool vm_machine_lacks(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE]);
+bool vm_machine_type_missing_on_node(const struct state *s, const struct vm *vm, uint32_t node,
+                                     char why[TEXT_SIZE]);
 
 /* The nodes that can take the VM's memory: all nodes if the VM is stopped, or if its CPU is unknown. */
-node_set vm_processor_nodes(const struct state *s, const struct vm *vm);
+node_set vm_cpu_compatible_nodes(const struct state *s, const struct vm *vm);
 /* True if the VM could restart on one of these nodes, but cannot migrate to any of them. */
-bool vm_processor_binds(const struct state *s, const struct vm *vm, node_set nodes);
+bool vm_cpu_rules_out_all_targets(const struct state *s, const struct vm *vm, node_set nodes);
 /* True if the node lacks CPU features or the machine type of the VM. `why` names them, and may be NULL. */
-bool vm_processor_lacks(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE]);
+bool vm_cpu_is_incompatible_with_node(const struct state *s, const struct vm *vm, uint32_t node,
+                                      char why[TEXT_SIZE]);
 /* True if a restart would give a running cpu=cluster VM another model. `why` names both models. */
-bool vm_processor_differs(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
+bool vm_cpu_model_changes_on_restart(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 
 #endif

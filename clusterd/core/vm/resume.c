@@ -17,7 +17,7 @@ void resume_count_failure(const struct state *s, struct vm *vm, const struct job
     }
 }
 
-void resume_forget_failures(struct vm *vm)
+void resume_reset_failure_counts(struct vm *vm)
 {
     for (unsigned i = 0; i < vm->claims; i++) {
         vm->claim[i].failed_resumes = 0;
@@ -30,7 +30,7 @@ bool resume_is_abandoned(const struct vm *vm)
            (vm->claim[0].failed_resumes >= FAILED_RESUMES_MAX || vm->conflicts >= IO_ERRORS_MAX);
 }
 
-bool decide_resume_abandoned(struct decide *d, const struct vm *vm)
+bool decide_note_if_resume_abandoned(struct decide *d, const struct vm *vm)
 {
     if (!resume_is_abandoned(vm)) {
         return false;
@@ -43,7 +43,7 @@ bool decide_resume_abandoned(struct decide *d, const struct vm *vm)
     return true;
 }
 
-bool resume_found_crash(struct apply *a, struct vm *vm, const struct job *j)
+bool resume_handle_crashed_guest(struct apply *a, struct vm *vm, const struct job *j)
 {
     const char *cause = event_get(a->e, "cause");
     bool stops_failed_guests = j->kind == JOB_RESUME || j->kind == JOB_SAVE || j->kind == JOB_MIGRATE;
@@ -59,7 +59,7 @@ bool resume_found_crash(struct apply *a, struct vm *vm, const struct job *j)
     }
     /* The start would boot the VM regardless of its priority and restart_limit. */
     op_finish(a, o, OPS_FAILED, vm->end.text);
-    tally_vm_ended(a, vm);
+    tally_record_vm_outage_start(a, vm);
     vm->tries = vm->conflicts = 0;
     vm->wait = false;
     text_copy(vm->error, sizeof vm->error, vm->end.text);

@@ -10,14 +10,14 @@
 void resume_count_failure(const struct state *s, struct vm *vm, const struct job *j);
 /* Resets the count of failed resumes, so that the cluster tries again. Called when an operator starts the
  * VM, or when its storage is back. */
-void resume_forget_failures(struct vm *vm);
+void resume_reset_failure_counts(struct vm *vm);
 /* Whether the cluster has stopped trying to resume the VM. The VM then stays paused and keeps its memory,
  * because a failed resume does not prove that the guest is dead. Only an operator may discard that memory. */
 bool resume_is_abandoned(const struct vm *vm);
 /* Like resume_is_abandoned(). If it returns true, it also writes the problem and the remedy to d->note. */
-bool decide_resume_abandoned(struct decide *d, const struct vm *vm);
+bool decide_note_if_resume_abandoned(struct decide *d, const struct vm *vm);
 /* Counts a crash if the job has stopped a guest after a KVM internal error. Returns true if this has also
  * finished the job's operation. */
-bool resume_found_crash(struct apply *a, struct vm *vm, const struct job *j);
+bool resume_handle_crashed_guest(struct apply *a, struct vm *vm, const struct job *j);
 
 #endif

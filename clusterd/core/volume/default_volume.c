@@ -13,7 +13,7 @@ const char *default_volume(const struct state *s, uint32_t node)
     return name[0] != '\0' ? name : NULL;
 }
 
-int default_volume_check(struct apply *a, const char *old, const char *name)
+int default_volume_check_new_value(struct apply *a, const char *old, const char *name)
 {
     const struct volume *v = state_volume(a->s, name);
 
@@ -25,7 +25,7 @@ int default_volume_check(struct apply *a, const char *old, const char *name)
         advise(a, "list the volumes: clusterctl volume list");
         return RC_NOT_FOUND;
     }
-    return a->out->rc = volume_takes_files(v, &a->out->err);
+    return a->out->rc = volume_check_can_store_files(v, &a->out->err);
 }
 
 int default_volume_set(struct apply *a, struct node *n, const char *value)
@@ -33,7 +33,7 @@ int default_volume_set(struct apply *a, struct node *n, const char *value)
     char name[NAME_SIZE];
 
     a->out->rc = option_volume_parse(value, name, &a->out->err);
-    if (a->out->rc == 0 && default_volume_check(a, n->default_volume, name) == 0) {
+    if (a->out->rc == 0 && default_volume_check_new_value(a, n->default_volume, name) == 0) {
         memcpy(n->default_volume, name, sizeof name);
     }
     return a->out->rc;
@@ -46,7 +46,7 @@ static void clear_if_equal(char setting[NAME_SIZE], const char *name)
     }
 }
 
-void default_volume_unset_all(struct state *s, const char *name)
+void default_volume_clear_references(struct state *s, const char *name)
 {
     clear_if_equal(s->opt.default_volume, name);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {

@@ -17,62 +17,63 @@
 /* These record that the node has lost access to the volume, has regained it, or is down. */
 void volume_mark_lost(struct apply *a, struct volume *v, uint32_t node);
 void volume_mark_regained(struct apply *a, struct volume *v, uint32_t node);
-void loss_node_down(struct state *s, uint32_t node);
+void loss_clear_for_down_node(struct state *s, uint32_t node);
 /* Records that the storage is reachable again but the node's mount is stale. VMs with open files prevent a
  * new mount. */
 void volume_mark_stale_mount(struct apply *a, struct volume *v, uint32_t node);
 /* Counts a resume that failed with an I/O error. The agent reports whether the storage worked meanwhile. */
-void loss_resume_failed(struct apply *a, struct vm *vm, uint32_t node);
+void loss_record_failed_resume(struct apply *a, struct vm *vm, uint32_t node);
 /* Whether I/O on the VM's open files fails although the storage works, as after an expired NFS lease. */
 bool vm_has_stale_files(const struct vm *vm);
 /* Returns the first of the VM's volumes that the node has lost, or NULL. */
-const struct volume *vm_lost_volume(const struct state *s, const struct vm *vm, uint32_t node);
+const struct volume *vm_find_volume_lost_on_node(const struct state *s, const struct vm *vm, uint32_t node);
 /* Returns `obs`, but turns OBS_ABSENT into OBS_UNKNOWN if the node has lost a volume of the VM. The VM's
  * writes may still be in the node's kernel (C4). */
 enum obs_state loss_adjust_observation(const struct state *s, const struct vm *vm, uint32_t node,
                                        enum obs_state obs);
 /* Whether storage_loss=move applies to the VM. */
-bool vm_moves_on_loss(const struct state *s, const struct vm *vm);
+bool vm_moves_on_storage_loss(const struct state *s, const struct vm *vm);
 /* Whether the VM must now leave the node: the loss has lasted for storage_loss_ms, and other nodes can
  * write to each lost volume. */
 bool vm_must_leave_after_loss(const struct state *s, const struct vm *vm, uint32_t node);
 /* Whether a running node may be fenced: it has a verified device, no other node is failing, and the others
  * keep quorum (D8, N6). Otherwise `why` has the reason. */
-bool node_is_dispensable(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
+bool node_can_be_safely_fenced(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
 /* Whether the node may be drained, so that its stalled VMs restart elsewhere. If `fence` is set, checks
  * whether it may be fenced instead. If not, `why` receives the reason. */
 bool loss_allows_evacuation(const struct state *s, const struct node *n, bool fence, char why[TEXT_SIZE]);
-void loss_deadlines(const struct state *s, const struct volume *v,
-                    void (*cb)(void *ctx, const struct deadline *d), void *ctx);
-int deadline_loss(struct apply *a);
-/* loss_fences_failed() counts the failed attempts to fence the node for this loss. loss_delay_next_fence()
- * starts the delay before the next attempt, which grows each time (L2). */
-unsigned loss_fences_failed(const struct state *s, const struct volume *v, uint32_t node);
+void loss_for_each_deadline(const struct state *s, const struct volume *v,
+                            void (*cb)(void *ctx, const struct deadline *d), void *ctx);
+int deadline_mark_storage_loss_long(struct apply *a);
+/* loss_count_failed_fences() counts the failed attempts to fence the node for this loss.
+ * loss_delay_next_fence() starts the delay before the next attempt, which grows each time (L2). */
+unsigned loss_count_failed_fences(const struct state *s, const struct volume *v, uint32_t node);
 void loss_delay_next_fence(struct state *s, uint32_t node);
 /* Describes the VMs that are stalled because the node has lost the volume, and what will happen to them. */
-void loss_describe(const struct state *s, const struct volume *v, uint32_t node, char out[TEXT_SIZE]);
+void loss_describe_affected_vms(const struct state *s, const struct volume *v, uint32_t node,
+                                char out[TEXT_SIZE]);
 
 /* ---- lost_path_decide.c ---- */
 
 /* Decides the next step of a VM whose node has lost one of its volumes. Returns false if the VM is handled
  * as usual. */
-bool decide_loss(struct decide *d, const struct vm *vm);
+bool decide_vm_after_storage_loss(struct decide *d, const struct vm *vm);
 /* Stops a paused VM whose files are on a stale mount, so that it restarts. Returns whether it did. */
-bool decide_dead_mount(struct decide *d, const struct vm *vm);
+bool decide_vm_on_dead_mount(struct decide *d, const struct vm *vm);
 /* Stops a VM that has stale files (vm_has_stale_files()) so that it restarts, or notes why it stays
  * paused. Returns false if the caller should handle the VM as usual. */
-bool decide_stale_files(struct decide *d, const struct vm *vm);
+bool decide_vm_with_stale_files(struct decide *d, const struct vm *vm);
 /* Whether the reachable journal members are still a majority without the node (S2). Otherwise `why` has
  * the reason. */
-bool quorum_without_node(const struct decide *d, uint32_t node, char why[TEXT_SIZE]);
+bool quorum_holds_without_node(const struct decide *d, uint32_t node, char why[TEXT_SIZE]);
 /* vms_fit_elsewhere() says whether all VMs of the node that `leaves` selects would fit on other nodes
  * after a fence (L1). `alone` is as in struct place. */
 typedef bool (*vm_filter)(const struct state *s, const struct vm *vm, uint32_t node);
 bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool alone, char why[TEXT_SIZE]);
 /* Begins a drain, followed by fencing, if stalled VMs cannot leave the node by live migration. */
-void decide_loss_of_node(struct decide *d, const struct node *n);
-/* Decides the next step of a drain that decide_loss_of_node() began. */
-void loss_drain_next(struct decide *d, const struct op *drain);
+void decide_node_drain_on_storage_loss(struct decide *d, const struct node *n);
+/* Decides the next step of a drain that decide_node_drain_on_storage_loss() began. */
+void loss_decide_next_drain_step(struct decide *d, const struct op *drain);
 /* For status output: whether a VM can leave the node only through fencing, which is prevented for the
  * reason in `why`. */
 bool loss_fence_is_blocked(const struct state *s, const struct world *w, const struct node *n,

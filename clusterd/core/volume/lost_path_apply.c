@@ -59,10 +59,11 @@ static void cancel_retry_delays(struct apply *a, const struct volume *v, uint32_
     for (unsigned i = 0; i < a->s->vms; i++) {
         struct vm *vm = a->s->vm[i];
 
-        if (vm_claim(vm, node) != NULL && vm_uses_volume(vm, v) && (all || vm_moves_on_loss(a->s, vm))) {
+        if (vm_claim(vm, node) != NULL && vm_uses_volume(vm, v) &&
+            (all || vm_moves_on_storage_loss(a->s, vm))) {
             vm->wait = false;
             vm->tries = vm->conflicts = 0;
-            resume_forget_failures(vm);
+            resume_reset_failure_counts(vm);
             vm->changed = a->index;
             state_touch(a->s, vm);
         }
@@ -103,14 +104,14 @@ void volume_mark_stale_mount(struct apply *a, struct volume *v, uint32_t node)
     }
 }
 
-void loss_node_down(struct state *s, uint32_t node)
+void loss_clear_for_down_node(struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
         clear_loss(s->volume[i], node);
     }
 }
 
-unsigned loss_fences_failed(const struct state *s, const struct volume *v, uint32_t node)
+unsigned loss_count_failed_fences(const struct state *s, const struct volume *v, uint32_t node)
 {
     unsigned n = 0;
 
@@ -135,14 +136,14 @@ static uint32_t loss_timeout_ms(const struct state *s, const struct volume *v, u
 {
     uint64_t ms = s->opt.storage_loss_ms;
 
-    for (unsigned n = loss_fences_failed(s, v, node); n > 0 && ms < RETRY_MAX_MS; n--) {
+    for (unsigned n = loss_count_failed_fences(s, v, node); n > 0 && ms < RETRY_MAX_MS; n--) {
         ms = 2 * ms < RETRY_MAX_MS ? 2 * ms : RETRY_MAX_MS;
     }
     return (uint32_t)ms;
 }
 
-void loss_deadlines(const struct state *s, const struct volume *v,
-                    void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+void loss_for_each_deadline(const struct state *s, const struct volume *v,
+                            void (*cb)(void *ctx, const struct deadline *d), void *ctx)
 {
     for (node_set left = v->lost & ~v->lost_long; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
@@ -152,7 +153,7 @@ void loss_deadlines(const struct state *s, const struct volume *v,
     }
 }
 
-int deadline_loss(struct apply *a)
+int deadline_mark_storage_loss_long(struct apply *a)
 {
     for (unsigned i = 0; i < a->s->volumes; i++) {
         struct volume *v = a->s->volume[i];
@@ -188,14 +189,14 @@ static bool try_count_restart(struct apply *a, struct vm *vm)
     return true;
 }
 
-void loss_resume_failed(struct apply *a, struct vm *vm, uint32_t node)
+void loss_record_failed_resume(struct apply *a, struct vm *vm, uint32_t node)
 {
     struct claim *c = vm_claim(vm, node);
 
     if (a->s->level < 7 || c == NULL) {
         return;
     }
-    if (event_get(a->e, "dead") == NULL || vm_lost_volume(a->s, vm, node) != NULL) {
+    if (event_get(a->e, "dead") == NULL || vm_find_volume_lost_on_node(a->s, vm, node) != NULL) {
         c->stale_resumes = 0;
     } else if (c->stale_resumes < STALE_RESUMES - 1) {
         c->stale_resumes++;
@@ -212,7 +213,7 @@ bool vm_has_stale_files(const struct vm *vm)
 
 /* ---- consequences for a VM ---- */
 
-const struct volume *vm_lost_volume(const struct state *s, const struct vm *vm, uint32_t node)
+const struct volume *vm_find_volume_lost_on_node(const struct state *s, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
         if ((s->volume[i]->lost & NODE_BIT(node)) != 0 && vm_uses_volume(vm, s->volume[i])) {
@@ -225,10 +226,10 @@ const struct volume *vm_lost_volume(const struct state *s, const struct vm *vm, 
 enum obs_state loss_adjust_observation(const struct state *s, const struct vm *vm, uint32_t node,
                                        enum obs_state obs)
 {
-    return obs == OBS_ABSENT && vm_lost_volume(s, vm, node) != NULL ? OBS_UNKNOWN : obs;
+    return obs == OBS_ABSENT && vm_find_volume_lost_on_node(s, vm, node) != NULL ? OBS_UNKNOWN : obs;
 }
 
-bool vm_moves_on_loss(const struct state *s, const struct vm *vm)
+bool vm_moves_on_storage_loss(const struct state *s, const struct vm *vm)
 {
     return vm->set.storage_loss == VM_LOSS_DEFAULT ? s->opt.storage_loss == LOSS_MOVE
                                                    : vm->set.storage_loss == VM_LOSS_MOVE;
@@ -249,7 +250,7 @@ bool vm_must_leave_after_loss(const struct state *s, const struct vm *vm, uint32
 {
     bool leaves = false;
 
-    if (vm_holds_last_copy(s, vm, NULL)) {
+    if (vm_holds_last_copy_of_image(s, vm, NULL)) {
         return false; /* the VM cannot migrate, and fencing would destroy its disk (D11) */
     }
     for (unsigned i = 0; i < s->volumes; i++) {
@@ -263,7 +264,7 @@ bool vm_must_leave_after_loss(const struct state *s, const struct vm *vm, uint32
             return false;
         }
     }
-    return leaves && vm_moves_on_loss(s, vm) && vm_comes_back(vm) && !vm->suspended;
+    return leaves && vm_moves_on_storage_loss(s, vm) && vm_comes_back(vm) && !vm->suspended;
 }
 
 /* ---- consequences for the node ---- */
@@ -296,7 +297,7 @@ static const struct node *other_failing_node(const struct state *s, const struct
 }
 
 /* Whether the other nodes and the witness are a majority without this node (S2). */
-static bool keeps_quorum(const struct state *s, const struct node *n)
+static bool quorum_survives_without_node(const struct state *s, const struct node *n)
 {
     const struct volume *v = state_volume(s, s->witness.volume);
     unsigned all = s->witness.index != 0, left = all;
@@ -316,7 +317,7 @@ static bool keeps_quorum(const struct state *s, const struct node *n)
 static bool vm_blocks_evacuation(const struct state *s, const struct vm *vm, const struct node *n, bool fence,
                                  char why[TEXT_SIZE])
 {
-    const struct volume *v = vm_claim(vm, n->id) != NULL ? vm_lost_volume(s, vm, n->id) : NULL;
+    const struct volume *v = vm_claim(vm, n->id) != NULL ? vm_find_volume_lost_on_node(s, vm, n->id) : NULL;
 
     if (vm_claim(vm, n->id) == NULL || vm_must_leave_after_loss(s, vm, n->id) || (v == NULL && !fence)) {
         return false;
@@ -330,21 +331,21 @@ static bool vm_blocks_evacuation(const struct state *s, const struct vm *vm, con
     return true;
 }
 
-bool node_is_dispensable(const struct state *s, const struct node *n, char why[TEXT_SIZE])
+bool node_can_be_safely_fenced(const struct state *s, const struct node *n, char why[TEXT_SIZE])
 {
     const struct node *other = other_failing_node(s, n);
 
     if (state_fences_of(s, n->id) == 0) {
         text_format(why, TEXT_SIZE, "the node has no fence device");
     } else if (!fence_is_possible(s, n->id)) {
-        (void)fence_node_unverified(s, n->id, why);
+        (void)fence_why_node_unverified(s, n->id, why);
     } else if (other != NULL) {
         text_format(why, TEXT_SIZE, "VMs are moved off only one failing node at a time, and node '%s' is %s",
                     other->name,
                     other->state == NODE_ONLINE    ? "being drained"
                     : other->state == NODE_OFFLINE ? "still offline after fencing"
                                                    : node_state_text(s, other));
-    } else if (!keeps_quorum(s, n)) {
+    } else if (!quorum_survives_without_node(s, n)) {
         text_format(why, TEXT_SIZE, "the other nodes would lose quorum if the node were fenced (S2)");
     } else {
         return true;
@@ -358,7 +359,7 @@ bool loss_allows_evacuation(const struct state *s, const struct node *n, bool fe
         text_format(why, TEXT_SIZE, "high availability is paused (N4)");
     } else if (n->state != NODE_ONLINE) {
         text_format(why, TEXT_SIZE, "the node is %s", node_state_text(s, n));
-    } else if (!node_is_dispensable(s, n, why)) {
+    } else if (!node_can_be_safely_fenced(s, n, why)) {
         return false;
     } else if (fence && s->level < EXCLUSIVE_MOVE_LEVEL && node_holds_mounts(s, n->id)) {
         text_format(why, TEXT_SIZE, "an exclusive volume may be mounted on the node (D5)");
@@ -375,7 +376,8 @@ bool loss_allows_evacuation(const struct state *s, const struct node *n, bool fe
 
 /* ---- messages ---- */
 
-void loss_describe(const struct state *s, const struct volume *v, uint32_t node, char out[TEXT_SIZE])
+void loss_describe_affected_vms(const struct state *s, const struct volume *v, uint32_t node,
+                                char out[TEXT_SIZE])
 {
     unsigned vms = 0, moving = 0;
     char names[VMS_NAMED * (NAME_SIZE + 4) + 32] = "";
@@ -387,7 +389,7 @@ void loss_describe(const struct state *s, const struct volume *v, uint32_t node,
         if (vm_claim(vm, node) == NULL || !vm_uses_volume(vm, v)) {
             continue;
         }
-        moving += vm_moves_on_loss(s, vm);
+        moving += vm_moves_on_storage_loss(s, vm);
         if (vms++ < VMS_NAMED) {
             len += (size_t)snprintf(names + len, sizeof names - len, "%s'%s'", len ? ", " : "", vm->name);
         }

@@ -21,7 +21,7 @@
 static unsigned count_failed_migrations(const struct state *s, const struct vm *vm, uint32_t node,
                                         node_set *tried)
 {
-    const struct volume *v = vm_lost_volume(s, vm, node);
+    const struct volume *v = vm_find_volume_lost_on_node(s, vm, node);
     unsigned tries = 0;
 
     *tried = 0;
@@ -57,12 +57,12 @@ static void explain_storage_wait(struct decide *d, const struct vm *vm, const st
 {
     const char *name = decide_node_name(d, node);
 
-    if (!vm_moves_on_loss(d->s, vm)) {
+    if (!vm_moves_on_storage_loss(d->s, vm)) {
         decide_note(d,
                     "node '%s' has lost access to volume '%s'; with storage_loss=wait, the VM resumes "
                     "automatically when access returns (D8)",
                     name, v->name);
-    } else if ((v->lost_long & NODE_BIT(node)) == 0 && loss_fences_failed(d->s, v, node) != 0) {
+    } else if ((v->lost_long & NODE_BIT(node)) == 0 && loss_count_failed_fences(d->s, v, node) != 0) {
         decide_note(d,
                     "node '%s' has lost access to volume '%s', and fencing the node failed; will retry "
                     "automatically (D8)",
@@ -80,8 +80,8 @@ static void explain_storage_wait(struct decide *d, const struct vm *vm, const st
     }
 }
 
-static void move_live(struct decide *d, const struct vm *vm, const struct volume *v, uint32_t from,
-                      node_set tried)
+static void start_live_migration_after_loss(struct decide *d, const struct vm *vm, const struct volume *v,
+                                            uint32_t from, node_set tried)
 {
     struct place p = {.avoid = NODE_BIT(from), .tried = tried, .need_room = true};
     char why[TEXT_SIZE], text[TEXT_SIZE];
@@ -111,10 +111,10 @@ static void move_live(struct decide *d, const struct vm *vm, const struct volume
 
 static const struct vm *vm_requiring_evacuation(struct decide *d, const struct node *n);
 
-bool decide_loss(struct decide *d, const struct vm *vm)
+bool decide_vm_after_storage_loss(struct decide *d, const struct vm *vm)
 {
     uint32_t node = vm->claims == 1 ? vm->claim[0].node : 0;
-    const struct volume *v = node != 0 ? vm_lost_volume(d->s, vm, node) : NULL;
+    const struct volume *v = node != 0 ? vm_find_volume_lost_on_node(d->s, vm, node) : NULL;
     node_set tried;
 
     if (v == NULL || vm->wanted != WANT_RUNNING || vm->suspended) {
@@ -124,7 +124,7 @@ bool decide_loss(struct decide *d, const struct vm *vm)
         explain_storage_wait(d, vm, v, node);
         /* A VM that stays is resumed periodically, because the mount may work after all. A VM that is to
          * move is not, because a QEMU that hangs in the kernel can no longer migrate. */
-        return vm->wait || vm_moves_on_loss(d->s, vm);
+        return vm->wait || vm_moves_on_storage_loss(d->s, vm);
     }
     if (decide_paused(d)) {
         return true;
@@ -134,7 +134,7 @@ bool decide_loss(struct decide *d, const struct vm *vm)
     } else if (vm->wait) {
         decide_note(d, "%s; will retry automatically", vm->error);
     } else {
-        move_live(d, vm, v, node, tried);
+        start_live_migration_after_loss(d, vm, v, node, tried);
     }
     return true;
 }
@@ -143,7 +143,7 @@ bool decide_loss(struct decide *d, const struct vm *vm)
  * Applies if a resume has failed since the storage came back. QEMU can then neither read nor write through
  * its open files, and they prevent a new mount of the volume.
  */
-bool decide_dead_mount(struct decide *d, const struct vm *vm)
+bool decide_vm_on_dead_mount(struct decide *d, const struct vm *vm)
 {
     uint32_t node = vm->claim[0].node;
     char why[TEXT_SIZE];
@@ -176,14 +176,14 @@ bool decide_dead_mount(struct decide *d, const struct vm *vm)
  * fails from then on (D8). The volume works, so only a new QEMU process helps. It starts as usual, once
  * the old one is known to be gone (C1).
  */
-bool decide_stale_files(struct decide *d, const struct vm *vm)
+bool decide_vm_with_stale_files(struct decide *d, const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
     char why[TEXT_SIZE];
     struct event *e;
 
     if (vm->claims != 1 || c->obs != OBS_PAUSED || c->stale_resumes == 0 || vm->wanted != WANT_RUNNING ||
-        vm->suspended || vm_may_be_at_site(vm) || vm_holds_last_copy(d->s, vm, NULL) /* D11 */) {
+        vm->suspended || vm_may_be_at_site(vm) || vm_holds_last_copy_of_image(d->s, vm, NULL) /* D11 */) {
         return false;
     }
     if (!vm_comes_back(vm) || (!vm_has_stale_files(vm) && vm->restarts >= vm->set.restart_limit)) {
@@ -214,7 +214,7 @@ bool decide_stale_files(struct decide *d, const struct vm *vm)
 
 /* ---- decisions for the node ---- */
 
-static bool has_long_loss(const struct state *s, uint32_t node)
+static bool node_has_prolonged_volume_loss(const struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
         if ((s->volume[i]->lost_long & NODE_BIT(node)) != 0) {
@@ -225,11 +225,11 @@ static bool has_long_loss(const struct state *s, uint32_t node)
 }
 
 /* Returns the first VM that can leave the node only through fencing, or NULL. */
-static const struct vm *first_stuck_vm(const struct state *s, uint32_t node)
+static const struct vm *first_vm_needing_node_fence(const struct state *s, uint32_t node)
 {
     node_set tried;
 
-    for (unsigned i = 0; i < s->vms && has_long_loss(s, node); i++) {
+    for (unsigned i = 0; i < s->vms && node_has_prolonged_volume_loss(s, node); i++) {
         const struct vm *vm = s->vm[i];
         const struct job *j = state_job(s, vm->job);
 
@@ -241,7 +241,7 @@ static const struct vm *first_stuck_vm(const struct state *s, uint32_t node)
     return NULL;
 }
 
-bool quorum_without_node(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
+bool quorum_holds_without_node(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
 {
     int all = __builtin_popcountll(d->w->members) + d->w->witness;
     int left = __builtin_popcountll(d->w->members & d->w->present & ~d->w->unstored & ~NODE_BIT(node)) +
@@ -252,10 +252,10 @@ bool quorum_without_node(const struct decide *d, uint32_t node, char why[TEXT_SI
 }
 
 /* Whether an operator has cancelled the drain for this loss. It is then not begun again (L2). */
-static bool was_cancelled_by_operator(const struct state *s, const struct vm *vm, uint32_t node,
-                                      char why[TEXT_SIZE])
+static bool operator_cancelled_loss_drain(const struct state *s, const struct vm *vm, uint32_t node,
+                                          char why[TEXT_SIZE])
 {
-    const struct volume *v = vm_lost_volume(s, vm, node);
+    const struct volume *v = vm_find_volume_lost_on_node(s, vm, node);
 
     for (unsigned i = 0; i < s->ops && v != NULL; i++) {
         const struct op *o = &s->op[i];
@@ -305,16 +305,17 @@ bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool a
 }
 
 /* Whether the VM cannot leave the node, because a stalled VM keeps their exclusive volume there (D5). */
-static bool is_tied_to_stalled(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+static bool vm_is_tied_to_stalled_vm(const struct state *s, const struct vm *vm, uint32_t node,
+                                     char why[TEXT_SIZE])
 {
     struct volume_group g;
 
-    volume_group_of(s, vm_exclusive(s, vm), &g);
+    volume_group_collect(s, vm_exclusive(s, vm), &g);
     for (unsigned i = 0; i < s->vms && g.volumes > 0; i++) {
         const struct vm *other = s->vm[i];
 
-        if (other != vm && vm_claim(other, node) != NULL && vm_lost_volume(s, other, node) != NULL &&
-            volume_group_has(&g, other)) {
+        if (other != vm && vm_claim(other, node) != NULL &&
+            vm_find_volume_lost_on_node(s, other, node) != NULL && volume_group_is_used_by_vm(&g, other)) {
             text_format(why, TEXT_SIZE,
                         "fencing would also stop VM '%s', which shares an exclusive volume with VM '%s'",
                         vm->name, other->name);
@@ -326,7 +327,8 @@ static bool is_tied_to_stalled(const struct state *s, const struct vm *vm, uint3
 
 /* Whether all VMs that are not stalled can leave the node in this running or assumed drain. *rest says
  * whether any such VM remains. */
-static bool others_can_leave(struct decide *d, const struct op *drain, bool *rest, char why[TEXT_SIZE])
+static bool unstalled_vms_can_leave_node(struct decide *d, const struct op *drain, bool *rest,
+                                         char why[TEXT_SIZE])
 {
     char note[TEXT_SIZE];
     bool noting = d->noting;
@@ -338,12 +340,12 @@ static bool others_can_leave(struct decide *d, const struct op *drain, bool *res
         if (vm_claim(vm, drain->node) == NULL || vm_must_leave_after_loss(d->s, vm, drain->node)) {
             continue;
         }
-        if (is_tied_to_stalled(d->s, vm, drain->node, why)) {
+        if (vm_is_tied_to_stalled_vm(d->s, vm, drain->node, why)) {
             return false;
         }
         *rest = d->noting = true;
         memcpy(note, d->note, sizeof note);
-        if (drain_blocked(d, vm, drain)) {
+        if (drain_vm_is_blocked(d, vm, drain)) {
             text_format(why, TEXT_SIZE, "fencing would also stop VM '%s': %.250s", vm->name, d->note);
             d->noting = noting;
             return false;
@@ -361,7 +363,7 @@ static bool evacuation_is_possible(struct decide *d, const struct vm *stuck, con
     const struct op fence = {.kind = OP_DRAIN, .node = n->id, .blocked = "shutdown"};
     bool volumes_move = d->s->level >= EXCLUSIVE_MOVE_LEVEL, possible;
 
-    if (!quorum_without_node(d, n->id, why) || was_cancelled_by_operator(d->s, stuck, n->id, why) ||
+    if (!quorum_holds_without_node(d, n->id, why) || operator_cancelled_loss_drain(d->s, stuck, n->id, why) ||
         !loss_allows_evacuation(d->s, n, false, why)) {
         return false;
     }
@@ -369,27 +371,28 @@ static bool evacuation_is_possible(struct decide *d, const struct vm *stuck, con
     d->assumed = volumes_move ? &fence : NULL;
     possible = vms_fit_elsewhere(d, n->id, vm_must_leave_after_loss, false, why);
     d->assumed = volumes_move ? drain : NULL;
-    possible = possible && others_can_leave(d, drain, rest, why);
+    possible = possible && unstalled_vms_can_leave_node(d, drain, rest, why);
     d->assumed = NULL;
     return possible;
 }
 
 /* Whether the drain is still unmounting an exclusive volume. VMs that have left may be paused until then,
  * and a failed fence would keep them paused. */
-static bool awaits_unmount(const struct state *s, uint32_t node)
+static bool node_awaits_exclusive_unmount(const struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
         const struct volume *v = s->volume[i];
 
-        if ((v->held & ~v->failed & NODE_BIT(node)) != 0 && exclusive_user(s, v, node) == NULL) {
+        if ((v->held & ~v->failed & NODE_BIT(node)) != 0 &&
+            exclusive_find_vm_using_volume(s, v, node) == NULL) {
             return true;
         }
     }
     return false;
 }
 
-static struct event *emit_loss_op(struct decide *d, enum op_kind kind, uint32_t node, const char *vm,
-                                  const char *then)
+static struct event *emit_storage_loss_operation(struct decide *d, enum op_kind kind, uint32_t node,
+                                                 const char *vm, const char *then)
 {
     struct event *e = decide_emit(
         d, EV_OP_BEGIN,
@@ -404,7 +407,7 @@ static struct event *emit_loss_op(struct decide *d, enum op_kind kind, uint32_t 
     return e;
 }
 
-static struct op drain_for_loss(uint32_t node)
+static struct op make_storage_loss_drain_op(uint32_t node)
 {
     return (struct op){.kind = OP_DRAIN, .node = node, .blocked = "wait", .flags = EVF_LOSS};
 }
@@ -412,8 +415,8 @@ static struct op drain_for_loss(uint32_t node)
 /* Returns the stalled VM for which the node must be drained now, or NULL. Records any obstacle in d->note. */
 static const struct vm *vm_requiring_evacuation(struct decide *d, const struct node *n)
 {
-    const struct op would = drain_for_loss(n->id);
-    const struct vm *stuck = first_stuck_vm(d->s, n->id);
+    const struct op would = make_storage_loss_drain_op(n->id);
+    const struct vm *stuck = first_vm_needing_node_fence(d->s, n->id);
     char why[TEXT_SIZE];
     bool rest;
 
@@ -435,21 +438,23 @@ static const struct vm *vm_requiring_evacuation(struct decide *d, const struct n
     return NULL;
 }
 
-void decide_loss_of_node(struct decide *d, const struct node *n)
+void decide_node_drain_on_storage_loss(struct decide *d, const struct node *n)
 {
     const struct vm *stuck = vm_requiring_evacuation(d, n);
 
-    d->nodes_wait |= has_long_loss(d->s, n->id);
+    d->nodes_wait |= node_has_prolonged_volume_loss(d->s, n->id);
     if (stuck != NULL) {
-        (void)emit_loss_op(d, OP_DRAIN, n->id, stuck->name,
-                           "the node's other VMs will be moved off, and then the node will be fenced");
+        (void)emit_storage_loss_operation(
+            d, OP_DRAIN, n->id, stuck->name,
+            "the node's other VMs will be moved off, and then the node will be fenced");
     }
 }
 
-void loss_drain_next(struct decide *d, const struct op *drain)
+void loss_decide_next_drain_step(struct decide *d, const struct op *drain)
 {
     const struct node *n = state_node(d->s, drain->node);
-    const struct vm *stuck = n != NULL && n->state == NODE_ONLINE ? first_stuck_vm(d->s, n->id) : NULL;
+    const struct vm *stuck =
+        n != NULL && n->state == NODE_ONLINE ? first_vm_needing_node_fence(d->s, n->id) : NULL;
     char why[TEXT_SIZE];
     bool rest;
 
@@ -461,8 +466,9 @@ void loss_drain_next(struct decide *d, const struct op *drain)
                 : "fencing is no longer needed to move a VM that lost its storage off the node (D8)");
     } else if (!evacuation_is_possible(d, stuck, drain, &rest, why)) {
         decide_op_end(d, drain, OPS_FAILED, why);
-    } else if (!rest && !awaits_unmount(d->s, n->id) && loss_allows_evacuation(d->s, n, true, why)) {
-        (void)emit_loss_op(
+    } else if (!rest && !node_awaits_exclusive_unmount(d->s, n->id) &&
+               loss_allows_evacuation(d->s, n, true, why)) {
+        (void)emit_storage_loss_operation(
             d, OP_FENCE, n->id, stuck->name,
             "all VMs left on the node have lost their storage, so the node is fenced to restart them "
             "elsewhere");
@@ -472,8 +478,9 @@ void loss_drain_next(struct decide *d, const struct op *drain)
 bool loss_fence_is_blocked(const struct state *s, const struct world *w, const struct node *n,
                            char why[TEXT_SIZE])
 {
-    const struct op would = drain_for_loss(n->id);
-    const struct vm *stuck = n->state == NODE_ONLINE && n->op == 0 ? first_stuck_vm(s, n->id) : NULL;
+    const struct op would = make_storage_loss_drain_op(n->id);
+    const struct vm *stuck =
+        n->state == NODE_ONLINE && n->op == 0 ? first_vm_needing_node_fence(s, n->id) : NULL;
     struct decide d;
     bool rest, blocked;
 

@@ -18,7 +18,7 @@ static bool is_ceph_pool(const struct volume *v)
 
 /* Whether disks can only be copied from this volume, not to it: qemu-img cannot read a libvirt secret, and
  * the agent has no target driver for GlusterFS. */
-static bool is_source_only(const struct volume *v)
+static bool volume_is_copy_source_only(const struct volume *v)
 {
     return v->secret[0] != '\0' || strncmp(v->source, "gluster:", strlen("gluster:")) == 0;
 }
@@ -36,7 +36,7 @@ static const struct {
     {"network",
      is_ceph_pool,
      {"Ceph", "network disks", STORAGE_CREATE | STORAGE_COPY_INTO | STORAGE_TWO_HOSTS}},
-    {"network", is_source_only, {"network disk", "network disks", STORAGE_TWO_HOSTS}},
+    {"network", volume_is_copy_source_only, {"network disk", "network disks", STORAGE_TWO_HOSTS}},
     {"network", NULL, {"network disk", "network disks", STORAGE_COPY_INTO | STORAGE_TWO_HOSTS}},
     {"exclusive",
      NULL,
@@ -46,7 +46,7 @@ static const struct {
      {"shared file system", "files", STORAGE_FILES | STORAGE_CREATE | STORAGE_TRACK | STORAGE_TWO_HOSTS}},
 };
 
-const struct storage_driver *storage_driver(const struct volume *v)
+const struct storage_driver *storage_driver_for_volume(const struct volume *v)
 {
     unsigned i = 0;
 
@@ -57,7 +57,7 @@ const struct storage_driver *storage_driver(const struct volume *v)
     return &drivers[i].driver;
 }
 
-bool storage_can(const struct volume *v, unsigned capabilities)
+bool storage_has_capabilities(const struct volume *v, unsigned capabilities)
 {
-    return (storage_driver(v)->capabilities & capabilities) == capabilities;
+    return (storage_driver_for_volume(v)->capabilities & capabilities) == capabilities;
 }

@@ -27,8 +27,8 @@ struct storage_driver {
     unsigned capabilities;
 };
 
-const struct storage_driver *storage_driver(const struct volume *v);
+const struct storage_driver *storage_driver_for_volume(const struct volume *v);
 /* True if the volume has all these capabilities. */
-bool storage_can(const struct volume *v, unsigned capabilities);
+bool storage_has_capabilities(const struct volume *v, unsigned capabilities);
 
 #endif

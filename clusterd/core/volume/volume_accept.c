@@ -11,7 +11,7 @@
 
 /* ---- mounts ---- */
 
-bool identity_changes_state(const struct volume *v, const struct event *e)
+bool identity_report_has_new_data(const struct volume *v, const struct event *e)
 {
     return (!v->id.has_nonce && event_get(e, "has_nonce") != NULL) ||
            (v->id.storage[0] == '\0' && event_get(e, "storage_id") != NULL);
@@ -31,7 +31,7 @@ void identity_record_report(struct apply *a, struct volume *v)
     }
 }
 
-bool identity_accepts(const struct volume *v, const struct job *j)
+bool identity_job_may_adopt_storage(const struct volume *v, const struct job *j)
 {
     return j->kind == JOB_VOLUME_START && (v->id.accepted & NODE_BIT(j->node)) != 0 &&
            j->id > v->id.accepted_at;
@@ -53,7 +53,7 @@ static void adopt_node_storage(struct volume *v, uint32_t node)
 
 static void record_mount(struct apply *a, struct volume *v, const struct job *j, bool first)
 {
-    bool accepted = identity_accepts(v, j);
+    bool accepted = identity_job_may_adopt_storage(v, j);
 
     identity_clear_node(v, j->node);
     if (volume_is_exclusive(v)) {
@@ -61,8 +61,8 @@ static void record_mount(struct apply *a, struct volume *v, const struct job *j,
     }
     if (accepted) {
         adopt_node_storage(v, j->node);
-        images_accept_volume(a->s, v);
-        volume_retry_starts(a, v);
+        images_clear_records_on_volume(a->s, v);
+        volume_reset_vm_start_retries(a, v);
     }
     identity_record_report(a, v);
     v->id.owner[0] = '\0';
@@ -71,11 +71,11 @@ static void record_mount(struct apply *a, struct volume *v, const struct job *j,
     }
 }
 
-static void mount_failed(struct apply *a, struct volume *v, const struct job *j)
+static void record_mount_failure(struct apply *a, struct volume *v, const struct job *j)
 {
     node_set bit = NODE_BIT(j->node);
 
-    if (identity_accepts(v, j)) {
+    if (identity_job_may_adopt_storage(v, j)) {
         v->id.accepted &= ~bit; /* the operator's acceptance covers only one attempt */
     }
     v->id.different &= ~bit;
@@ -85,7 +85,7 @@ static void mount_failed(struct apply *a, struct volume *v, const struct job *j)
     }
 }
 
-void identity_job_ended(struct apply *a, struct volume *v, const struct job *j, bool first)
+void identity_record_volume_job_result(struct apply *a, struct volume *v, const struct job *j, bool first)
 {
     node_set bit = NODE_BIT(j->node), different = v->id.different & bit;
 
@@ -95,14 +95,14 @@ void identity_job_ended(struct apply *a, struct volume *v, const struct job *j, 
     if (a->e->num == 0 && (v->online & bit) != 0) {
         record_mount(a, v, j, first);
     } else if (j->kind == JOB_VOLUME_START) {
-        mount_failed(a, v, j);
+        record_mount_failure(a, v, j);
     } else if ((v->online & bit) == 0) {
         identity_clear_node(v, j->node);
         v->id.different |= different;
     }
 }
 
-bool identity_is_other_storage(const struct event *e)
+bool identity_event_shows_other_storage(const struct event *e)
 {
     const char *different = event_get(e, "different");
 
@@ -115,7 +115,7 @@ bool identity_is_other_storage(const struct event *e)
 static const struct vm *vm_on_original_storage(const struct state *s, const struct volume *v, uint32_t node)
 {
     for (unsigned i = 0; i < s->vms; i++) {
-        if ((vm_claim_set(s->vm[i]) & volume_verified(v) & ~NODE_BIT(node)) != 0 &&
+        if ((vm_claim_set(s->vm[i]) & volume_verified_nodes(v) & ~NODE_BIT(node)) != 0 &&
             vm_uses_volume(s->vm[i], v)) {
             return s->vm[i];
         }
@@ -123,12 +123,12 @@ static const struct vm *vm_on_original_storage(const struct state *s, const stru
     return NULL;
 }
 
-static int check_accept(struct apply *a, const struct volume *v, uint32_t node)
+static int check_storage_can_be_accepted(struct apply *a, const struct volume *v, uint32_t node)
 {
-    const char *holder = a->s->node[node_set_first(volume_verified(v))].name;
+    const char *holder = a->s->node[node_set_first(volume_verified_nodes(v))].name;
     const struct vm *vm = node != 0 ? vm_on_original_storage(a->s, v, node) : NULL;
 
-    if (node == 0 || (volume_verified(v) & NODE_BIT(node)) != 0 ||
+    if (node == 0 || (volume_verified_nodes(v) & NODE_BIT(node)) != 0 ||
         ((v->id.different | v->online) & NODE_BIT(node)) == 0) {
         (void)reject(
             a, RC_REFUSED,
@@ -141,7 +141,7 @@ static int check_accept(struct apply *a, const struct volume *v, uint32_t node)
         (void)reject(a, RC_REFUSED, "the nodes see different storage for volume '%s'", v->name);
         advise(a, "specify the node that sees the correct storage: clusterctl volume accept %s --node NODE",
                v->name);
-    } else if (volume_verified(v) != 0 && a->e->to == 0) {
+    } else if (volume_verified_nodes(v) != 0 && a->e->to == 0) {
         (void)reject(a, RC_REFUSED,
                      "node '%s' still sees the original storage of volume '%s', so you must choose which "
                      "storage to use",
@@ -161,7 +161,7 @@ static int check_accept(struct apply *a, const struct volume *v, uint32_t node)
 
 /* Chooses among the nodes that see different storage. Prefers those that have mounted it, and then the
  * node where the command was given. */
-static uint32_t default_node(const struct volume *v, uint32_t origin)
+static uint32_t choose_node_with_different_storage(const struct volume *v, uint32_t origin)
 {
     node_set nodes = (v->id.different & v->online) != 0 ? v->id.different & v->online : v->id.different;
 
@@ -177,15 +177,15 @@ int cmd_volume_accept(struct apply *a)
         return reject(a, RC_NOT_FOUND, "volume '%s' does not exist", a->e->subject);
     }
     if (node == 0) {
-        node = default_node(v, a->e->origin);
+        node = choose_node_with_different_storage(v, a->e->origin);
     }
-    if (check_accept(a, v, node) != 0) {
+    if (check_storage_can_be_accepted(a, v, node) != 0) {
         return a->out->rc;
     }
     if ((v->online & NODE_BIT(node)) != 0) {
         adopt_node_storage(v, node);
-        images_accept_volume(a->s, v);
-        volume_retry_starts(a, v);
+        images_clear_records_on_volume(a->s, v);
+        volume_reset_vm_start_retries(a, v);
     } else {
         v->id.accepted = NODE_BIT(node);
         v->id.accepted_at = a->index;

@@ -5,21 +5,21 @@
 #include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
 
-node_set volume_verified(const struct volume *v)
+node_set volume_verified_nodes(const struct volume *v)
 {
     return v->online & ~v->id.unverified & ~v->id.different;
 }
 
-node_set volume_usable(const struct volume *v)
+node_set volume_usable_nodes(const struct volume *v)
 {
-    return volume_verified(v) & ~v->id.unknown;
+    return volume_verified_nodes(v) & ~v->id.unknown;
 }
 
 bool volume_is_being_verified(const struct volume *v, uint32_t node)
 {
     node_set waiting = v->online & v->id.unverified & ~v->id.unknown & ~v->id.different;
 
-    return (waiting & NODE_BIT(node)) != 0 && !v->id.disputed && nonce_writer(v) != 0;
+    return (waiting & NODE_BIT(node)) != 0 && !v->id.disputed && nonce_choose_writer_node(v) != 0;
 }
 
 const struct volume *vm_volume_being_verified(const struct state *s, const struct vm *vm, uint32_t node)
@@ -61,10 +61,10 @@ bool volume_is_missing_briefly(const struct volume *v, uint32_t node, char why[T
     return volume_is_being_verified(v, node);
 }
 
-const struct volume *copy_unverified_volume(const struct state *s, const struct vm *vm, uint32_t node)
+const struct volume *copy_find_unverified_volume(const struct state *s, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
-        if ((volume_verified(s->volume[i]) & NODE_BIT(node)) == 0 &&
+        if ((volume_verified_nodes(s->volume[i]) & NODE_BIT(node)) == 0 &&
             copy_involves_volume(vm->copy, s->volume[i])) {
             return s->volume[i];
         }
@@ -79,7 +79,8 @@ bool vm_storage_is_shared(const struct state *s, const struct vm *vm, uint32_t x
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
 
-        if (v == NULL || (volume_verified(v) & both) != both || (volume_has_files(v) && v->id.current == 0)) {
+        if (v == NULL || (volume_verified_nodes(v) & both) != both ||
+            (volume_has_files(v) && v->id.current == 0)) {
             return false;
         }
     }
@@ -108,7 +109,7 @@ static bool job_opens_files(const struct job *j, const struct vm *vm, const stru
            copy_involves_volume(vm->copy, v);
 }
 
-const struct vm *volume_being_opened(const struct state *s, const struct volume *v, uint32_t node)
+const struct vm *volume_find_vm_opening_files(const struct state *s, const struct volume *v, uint32_t node)
 {
     for (unsigned i = 0; i < s->jobs && s->level >= IDENTITY_LEVEL && v->id.has_nonce; i++) {
         const struct job *j = &s->job[i];
@@ -122,7 +123,7 @@ const struct vm *volume_being_opened(const struct state *s, const struct volume 
     return NULL;
 }
 
-const struct volume *copy_delays_mount(const struct state *s, const struct job *j)
+const struct volume *copy_find_unmounted_job_volume(const struct state *s, const struct job *j)
 {
     const struct vm *vm = j->kind == JOB_MIRROR || j->kind == JOB_COPY ? state_vm(s, j->subject) : NULL;
 
@@ -136,7 +137,7 @@ const struct volume *copy_delays_mount(const struct state *s, const struct job *
     return NULL;
 }
 
-bool volume_awaits_arrival(const struct state *s, const struct volume *v, uint32_t node)
+bool volume_has_vm_migrating_to_node(const struct state *s, const struct volume *v, uint32_t node)
 {
     for (unsigned i = 0; i < s->vms && v->id.has_nonce; i++) {
         const struct claim *c = vm_claim(s->vm[i], node);
@@ -158,7 +159,8 @@ int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node)
         }
         /* The VM could start from a copy of its disks (D9). A copy may still be mounted on a node where
          * the volume has failed. */
-        if (v != NULL && ((v->id.has_nonce ? ~volume_usable(v) : v->id.different) & NODE_BIT(node)) != 0) {
+        if (v != NULL &&
+            ((v->id.has_nonce ? ~volume_usable_nodes(v) : v->id.different) & NODE_BIT(node)) != 0) {
             return reject(a, RC_REFUSED,
                           "node '%s' has not confirmed that it sees the shared storage of volume '%s' (D9)",
                           a->s->node[node].name, v->name);

@@ -30,16 +30,16 @@ enum nonce_step {
 /* ---- volume_identity.c ---- */
 
 /* Returns the nodes that have mounted the volume and are known to see its storage. */
-node_set volume_verified(const struct volume *v);
+node_set volume_verified_nodes(const struct volume *v);
 /* Returns the verified nodes whose last read of the nonce succeeded. VMs may start only on these. */
-node_set volume_usable(const struct volume *v);
+node_set volume_usable_nodes(const struct volume *v);
 /* Whether the node has just mounted the volume, and the next round will show whether it may use it. */
 bool volume_is_being_verified(const struct volume *v, uint32_t node);
 /* Writes why the node cannot use the volume. Returns true if waiting helps, because the volume is being
  * mounted or verified there. */
 bool volume_is_missing_briefly(const struct volume *v, uint32_t node, char why[TEXT_SIZE]);
 /* Returns the first volume of the VM's storage migration that is not verified on the node, or NULL. */
-const struct volume *copy_unverified_volume(const struct state *s, const struct vm *vm, uint32_t node);
+const struct volume *copy_find_unverified_volume(const struct state *s, const struct vm *vm, uint32_t node);
 /* Returns the first of the VM's volumes that is being verified on the node, or NULL. */
 const struct volume *vm_volume_being_verified(const struct state *s, const struct vm *vm, uint32_t node);
 /* Whether every volume of the VM was verified to be the same storage on both nodes. */
@@ -48,26 +48,26 @@ bool vm_storage_is_shared(const struct state *s, const struct vm *vm, uint32_t x
 bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t node);
 /* Returns a VM with a job on the node that may be about to open the VM's files on the volume, or NULL. A
  * new mount must wait for that job. */
-const struct vm *volume_being_opened(const struct state *s, const struct volume *v, uint32_t node);
+const struct vm *volume_find_vm_opening_files(const struct state *s, const struct volume *v, uint32_t node);
 /* Returns a volume that has failed on the node of this copy job and cannot be mounted again until the job
  * finishes, or NULL. */
-const struct volume *copy_delays_mount(const struct state *s, const struct job *j);
+const struct volume *copy_find_unmounted_job_volume(const struct state *s, const struct job *j);
 /* Whether an unresolved live migration may still deliver a VM on the volume to the node. */
-bool volume_awaits_arrival(const struct state *s, const struct volume *v, uint32_t node);
+bool volume_has_vm_migrating_to_node(const struct state *s, const struct volume *v, uint32_t node);
 /* Rejects a launch of the VM on a node that cannot use one of its volumes. */
 int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node);
 
 /* ---- volume_nonce.c ---- */
 
 /* Returns the node that announces the next nonce, or 0 if none can. */
-uint32_t nonce_writer(const struct volume *v);
+uint32_t nonce_choose_writer_node(const struct volume *v);
 /* Whether the next round must begin early, because a node is waiting for a new nonce. */
-bool nonce_is_due(const struct volume *v);
+bool nonce_new_round_is_due(const struct volume *v);
 /* Returns the lowest nonce that the node must find if it reads now. */
-uint64_t nonce_expected(const struct volume *v, uint32_t node);
+uint64_t nonce_expected_by_node(const struct volume *v, uint32_t node);
 /* Whether this result of a read would change the state, and so must be reported. */
-bool nonce_changes_state(const struct volume *v, uint32_t node, uint64_t expected, uint64_t found);
-int apply_volume_nonce(struct apply *a);
+bool nonce_read_changes_state(const struct volume *v, uint32_t node, uint64_t expected, uint64_t found);
+int apply_volume_nonce_report(struct apply *a);
 int apply_volume_unverified(struct apply *a);
 /* Closes the round without making its nonce current, so that no node is verified by it. */
 void nonce_abandon_round(struct volume *v);
@@ -76,22 +76,22 @@ void identity_mark_different(struct apply *a, struct volume *v, uint32_t node);
 /* Clears the node's verification status, because it no longer has the volume mounted. */
 void identity_clear_node(struct volume *v, uint32_t node);
 /* Cancels the retry delay of the volume's VMs whose starts have failed (L1). */
-void volume_retry_starts(struct apply *a, const struct volume *v);
-void describe_nonce(const struct event *e, const char *node, char *out, size_t size);
+void volume_reset_vm_start_retries(struct apply *a, const struct volume *v);
+void describe_nonce_event(const struct event *e, const char *node, char *out, size_t size);
 
 /* ---- volume_accept.c ---- */
 
 /* Whether the monitor result in e has identity data that the state lacks, because an older version did not
  * record it. */
-bool identity_changes_state(const struct volume *v, const struct event *e);
+bool identity_report_has_new_data(const struct volume *v, const struct event *e);
 /* Whether an operator has decided that this mount job accepts whatever storage it finds. */
-bool identity_accepts(const struct volume *v, const struct job *j);
+bool identity_job_may_adopt_storage(const struct volume *v, const struct job *j);
 /* Applies a->e, the result of a job that mounts, unmounts or probes the volume. `first` means that the
  * volume was never mounted before. */
-void identity_job_ended(struct apply *a, struct volume *v, const struct job *j, bool first);
+void identity_record_volume_job_result(struct apply *a, struct volume *v, const struct job *j, bool first);
 /* Whether the mount that e reports found different storage. An empty mount point counts as a lost volume
  * instead (D8). */
-bool identity_is_other_storage(const struct event *e);
+bool identity_event_shows_other_storage(const struct event *e);
 /* Records what a successful start or monitor has reported. */
 void identity_record_report(struct apply *a, struct volume *v);
 int cmd_volume_accept(struct apply *a);

@@ -3,7 +3,7 @@
 
 #include "core/op/op.h"
 
-uint32_t nonce_writer(const struct volume *v)
+uint32_t nonce_choose_writer_node(const struct volume *v)
 {
     node_set mounted = v->online & ~v->id.different;
 
@@ -11,8 +11,8 @@ uint32_t nonce_writer(const struct volume *v)
         return 0;
     }
     /* An unverified node may have mounted a fresh copy, so it writes only if no node is verified (D9). */
-    if (volume_verified(v) != 0) {
-        return node_set_first(volume_usable(v));
+    if (volume_verified_nodes(v) != 0) {
+        return node_set_first(volume_usable_nodes(v));
     }
     return v->id.disputed && __builtin_popcountll(mounted) < 2 ? 0 : node_set_first(mounted & ~v->id.unknown);
 }
@@ -21,12 +21,12 @@ uint32_t nonce_writer(const struct volume *v)
  * last read failed, because otherwise a writer on a copy would confirm its own nonce. */
 static node_set awaited_readers(const struct volume *v)
 {
-    node_set readers = volume_verified(v) | (v->online & v->id.eligible & ~v->id.unknown);
+    node_set readers = volume_verified_nodes(v) | (v->online & v->id.eligible & ~v->id.unknown);
 
     return readers & ~v->id.dissent & ~NODE_BIT(v->id.writer);
 }
 
-bool nonce_is_due(const struct volume *v)
+bool nonce_new_round_is_due(const struct volume *v)
 {
     node_set waiting = v->online & v->id.unverified & ~v->id.unknown & ~v->id.different;
 
@@ -36,7 +36,7 @@ bool nonce_is_due(const struct volume *v)
     return v->id.written && ((waiting & ~v->id.eligible) != 0 || awaited_readers(v) == 0);
 }
 
-uint64_t nonce_expected(const struct volume *v, uint32_t node)
+uint64_t nonce_expected_by_node(const struct volume *v, uint32_t node)
 {
     node_set others;
 
@@ -45,7 +45,7 @@ uint64_t nonce_expected(const struct volume *v, uint32_t node)
     }
     /* One verified reader is enough unless it disagrees, so a round needs three journal entries in a
      * cluster of any size. */
-    others = volume_usable(v) & ~NODE_BIT(v->id.writer);
+    others = volume_usable_nodes(v) & ~NODE_BIT(v->id.writer);
     return (awaited_readers(v) & NODE_BIT(node)) != 0 &&
                    ((others & NODE_BIT(node)) == 0 || node == node_set_first(others) || v->id.dissent != 0)
                ? v->id.pending
@@ -65,7 +65,7 @@ static bool read_verifies_node(const struct volume *v, uint32_t node, uint64_t f
            found >= v->id.current;
 }
 
-bool nonce_changes_state(const struct volume *v, uint32_t node, uint64_t expected, uint64_t found)
+bool nonce_read_changes_state(const struct volume *v, uint32_t node, uint64_t expected, uint64_t found)
 {
     node_set bit = NODE_BIT(node);
 
@@ -122,7 +122,7 @@ void identity_mark_different(struct apply *a, struct volume *v, uint32_t node)
     state_touch(a->s, NULL);
 }
 
-static void make_current(struct volume *v)
+static void make_pending_nonce_current(struct volume *v)
 {
     v->id.current = v->id.pending;
     v->id.unverified &= ~NODE_BIT(v->id.writer);
@@ -143,7 +143,7 @@ static void close_unconfirmed_round(struct apply *a, struct volume *v)
     } else if (dissenter != 0) {
         /* Two nodes disagree, and either may have the copy. No VM starts until two nodes agree again or an
          * operator decides (D9). */
-        make_current(v);
+        make_pending_nonce_current(v);
         v->id.unverified |= NODE_BIT(writer);
         v->id.eligible = 0;
         v->id.disputed = true;
@@ -151,13 +151,13 @@ static void close_unconfirmed_round(struct apply *a, struct volume *v)
     } else if (v->id.disputed) {
         nonce_abandon_round(v);
     } else {
-        make_current(v);
+        make_pending_nonce_current(v);
     }
 }
 
-static int on_announce(struct apply *a, struct volume *v)
+static int apply_nonce_announcement(struct apply *a, struct volume *v)
 {
-    if (a->e->node != nonce_writer(v)) {
+    if (a->e->node != nonce_choose_writer_node(v)) {
         return reject(
             a, RC_REFUSED,
             "the node was not chosen to start the check that all nodes see the same storage for volume '%s'",
@@ -175,7 +175,7 @@ static bool is_current_round(const struct apply *a, const struct volume *v)
     return v->id.writer == a->e->node && v->id.pending == a->e->index;
 }
 
-static void on_read(struct apply *a, struct volume *v)
+static void apply_nonce_read_report(struct apply *a, struct volume *v)
 {
     uint32_t node = a->e->node;
     node_set bit = NODE_BIT(node);
@@ -186,7 +186,7 @@ static void on_read(struct apply *a, struct volume *v)
     if (found < expected && found < v->id.current) {
         identity_mark_different(a, v, node);
     } else if (found < expected && v->id.written && expected == v->id.pending) {
-        if ((v->id.unverified & bit) != 0 && (volume_verified(v) & NODE_BIT(v->id.writer)) != 0) {
+        if ((v->id.unverified & bit) != 0 && (volume_verified_nodes(v) & NODE_BIT(v->id.writer)) != 0) {
             identity_mark_different(a, v, node);
         } else {
             v->id.dissent |= bit;
@@ -198,7 +198,7 @@ static void on_read(struct apply *a, struct volume *v)
             v->error[0] = '\0';
         }
         if (read_confirms_nonce(v, node, found)) {
-            make_current(v);
+            make_pending_nonce_current(v);
         }
         if (read_verifies_node(v, node, found)) {
             v->id.unverified &= ~bit;
@@ -206,7 +206,7 @@ static void on_read(struct apply *a, struct volume *v)
     }
 }
 
-static void on_written(struct apply *a, struct volume *v)
+static void apply_nonce_written_report(struct apply *a, struct volume *v)
 {
     if (a->e->id < v->id.current) {
         identity_mark_different(a, v, a->e->node);
@@ -223,14 +223,14 @@ static void on_written(struct apply *a, struct volume *v)
 
 /* Without a new nonce, the current one must suffice, so that a full volume does not prevent its VMs from
  * starting. */
-static void on_full(struct volume *v)
+static void apply_volume_full_report(struct volume *v)
 {
     v->id.unverified &= v->id.disputed ? ~(node_set)0 : ~v->id.eligible;
     v->id.full = true;
     nonce_abandon_round(v);
 }
 
-static void on_unknown(struct apply *a, struct volume *v)
+static void apply_nonce_check_failure(struct apply *a, struct volume *v)
 {
     v->id.unknown |= NODE_BIT(a->e->node);
     text_copy(v->id.error, sizeof v->id.error, a->e->text != NULL ? a->e->text : "no reason given");
@@ -239,7 +239,7 @@ static void on_unknown(struct apply *a, struct volume *v)
     }
 }
 
-void volume_retry_starts(struct apply *a, const struct volume *v)
+void volume_reset_vm_start_retries(struct apply *a, const struct volume *v)
 {
     for (unsigned i = 0; i < a->s->vms; i++) {
         struct vm *vm = a->s->vm[i];
@@ -251,11 +251,11 @@ void volume_retry_starts(struct apply *a, const struct volume *v)
     }
 }
 
-static int apply_step(struct apply *a, struct volume *v)
+static int apply_nonce_round_step(struct apply *a, struct volume *v)
 {
     switch ((enum nonce_step)a->e->num) {
     case NONCE_ANNOUNCE:
-        return on_announce(a, v);
+        return apply_nonce_announcement(a, v);
     case NONCE_WRITTEN:
     case NONCE_FULL:
         if (!is_current_round(a, v)) {
@@ -265,16 +265,16 @@ static int apply_step(struct apply *a, struct volume *v)
                           v->name);
         }
         if (a->e->num == NONCE_WRITTEN) {
-            on_written(a, v);
+            apply_nonce_written_report(a, v);
         } else {
-            on_full(v);
+            apply_volume_full_report(v);
         }
         break;
     case NONCE_READ:
-        on_read(a, v);
+        apply_nonce_read_report(a, v);
         break;
     case NONCE_UNKNOWN:
-        on_unknown(a, v);
+        apply_nonce_check_failure(a, v);
         break;
     case NONCE_REMOUNTED:
         volume_forget(v, a->e->node); /* the node mounts it again, and is verified again */
@@ -286,7 +286,7 @@ static int apply_step(struct apply *a, struct volume *v)
     return 0;
 }
 
-int apply_volume_nonce(struct apply *a)
+int apply_volume_nonce_report(struct apply *a)
 {
     const struct event *e = a->e;
     struct volume *v = state_volume(a->s, e->subject);
@@ -303,16 +303,16 @@ int apply_volume_nonce(struct apply *a)
     }
     before = v->id;
     online = v->online;
-    usable = volume_usable(v);
-    if (apply_step(a, v) != 0) {
+    usable = volume_usable_nodes(v);
+    if (apply_nonce_round_step(a, v) != 0) {
         return a->out->rc;
     }
-    if ((volume_usable(v) & ~usable) != 0 && usable == 0) {
-        volume_retry_starts(a, v);
+    if ((volume_usable_nodes(v) & ~usable) != 0 && usable == 0) {
+        volume_reset_vm_start_retries(a, v);
     }
     a->out->routine = online == v->online && before.different == v->id.different &&
                       before.unknown == v->id.unknown && before.disputed == v->id.disputed;
-    if (!a->out->routine || volume_usable(v) != usable) {
+    if (!a->out->routine || volume_usable_nodes(v) != usable) {
         state_touch(a->s, NULL);
     }
     return 0;
@@ -334,7 +334,7 @@ int apply_volume_unverified(struct apply *a)
     return 0;
 }
 
-void describe_nonce(const struct event *e, const char *node, char *out, size_t size)
+void describe_nonce_event(const struct event *e, const char *node, char *out, size_t size)
 {
     if (e->num == NONCE_UNKNOWN) {
         text_format(out, size, "cannot confirm that node '%s' sees the shared storage of volume '%s': %s",

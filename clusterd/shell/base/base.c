@@ -16,7 +16,7 @@ void base_log(struct base *b, enum log_level level, const char *fmt, ...)
     b->p.client.log(b->p.client.ctx, level, text);
 }
 
-void base_fail(struct base *b, const char *fmt, ...)
+void base_fail_fatally(struct base *b, const char *fmt, ...)
 {
     char text[1024];
     va_list ap;
@@ -31,15 +31,16 @@ void base_fail(struct base *b, const char *fmt, ...)
     base_log(b, LOG_L_ERROR, "alarm: clusterd is exiting: %s", text);
 }
 
-void base_fail_read(struct base *b, const char *what, uint64_t index, const struct err *err)
+void base_fail_on_unreadable_journal(struct base *b, const char *what, uint64_t index, const struct err *err)
 {
     if (err->rc != RC_REFUSED) {
-        base_fail(b, "cannot read %s %llu: %s", what, (unsigned long long)index, err->msg);
+        base_fail_fatally(b, "cannot read %s %llu: %s", what, (unsigned long long)index, err->msg);
         return;
     }
     b->outdated = !b->failed;
-    base_fail(b, "cannot use %s %llu: %s; %s; nothing was changed on this node, and its VMs keep running",
-              what, (unsigned long long)index, err->msg, err->hint);
+    base_fail_fatally(
+        b, "cannot use %s %llu: %s; %s; nothing was changed on this node, and its VMs keep running", what,
+        (unsigned long long)index, err->msg, err->hint);
 }
 
 void base_update_time(struct base *b)
@@ -52,7 +53,7 @@ void base_update_time(struct base *b)
     b->now = now > b->now ? now : b->now;
 }
 
-void base_refuse_newer(const struct base *b, unsigned level, struct err *err)
+void base_refuse_newer_feature_level(const struct base *b, unsigned level, struct err *err)
 {
     (void)refuse_newer(err,
                        "it was written by a newer clusterd and requires feature level %u, but this clusterd "
@@ -60,7 +61,7 @@ void base_refuse_newer(const struct base *b, unsigned level, struct err *err)
                        level, b->cfg.feature_level);
 }
 
-void base_event_put(struct base *b, struct event *e, const char *key, const char *fmt, ...)
+void base_add_event_field(struct base *b, struct event *e, const char *key, const char *fmt, ...)
 {
     char value[EVENT_VALUE_MAX + 1];
     va_list ap;
@@ -69,6 +70,6 @@ void base_event_put(struct base *b, struct event *e, const char *key, const char
     (void)vsnprintf(value, sizeof value, fmt, ap);
     va_end(ap);
     if (event_put(e, key, value) != 0) {
-        base_fail(b, "out of memory");
+        base_fail_fatally(b, "out of memory");
     }
 }

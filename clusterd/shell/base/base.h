@@ -23,16 +23,16 @@ struct base {
 void base_log(struct base *b, enum log_level level, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /* Logs a fatal error, and stops the shell from taking any further action. */
-void base_fail(struct base *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Like base_fail(), for unreadable data. RC_REFUSED in err means that a newer version wrote the data
+void base_fail_fatally(struct base *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Like base_fail_fatally(), for unreadable data. RC_REFUSED in err means that a newer version wrote the data
  * (A13). */
-void base_fail_read(struct base *b, const char *what, uint64_t index, const struct err *err);
+void base_fail_on_unreadable_journal(struct base *b, const char *what, uint64_t index, const struct err *err);
 /* Updates b->now from the clock, and detects stalls. */
 void base_update_time(struct base *b);
 /* Sets err to report data written at a feature level that this daemon does not support (A13). */
-void base_refuse_newer(const struct base *b, unsigned level, struct err *err);
-/* Adds a required key-value pair to an event. Calls base_fail() if memory runs out. */
-void base_event_put(struct base *b, struct event *e, const char *key, const char *fmt, ...)
+void base_refuse_newer_feature_level(const struct base *b, unsigned level, struct err *err);
+/* Adds a required key-value pair to an event. Calls base_fail_fatally() if memory runs out. */
+void base_add_event_field(struct base *b, struct event *e, const char *key, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
 #endif

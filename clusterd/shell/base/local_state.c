@@ -56,7 +56,7 @@ bool local_state_has_member(const struct local_state *r, uint32_t node)
     return false;
 }
 
-bool local_state_is_removed(const struct local_state *r)
+bool local_state_self_is_removed(const struct local_state *r)
 {
     bool removed = false;
 
@@ -91,10 +91,10 @@ unsigned local_state_count_votes(const struct local_state *r, node_set nodes, un
 bool local_state_replace(struct local_state *r, struct state *fresh, uint64_t index)
 {
     if (fresh == NULL) {
-        base_fail(r->base, "out of memory");
+        base_fail_fatally(r->base, "out of memory");
         return false;
     }
-    local_state_keep_if_newer(r, r->st, fresh);
+    local_state_keep_old_if_newer(r, r->st, fresh);
     r->st = fresh;
     r->applied = index;
     r->rebuild = false;
@@ -102,7 +102,7 @@ bool local_state_replace(struct local_state *r, struct state *fresh, uint64_t in
     return true;
 }
 
-void local_state_keep_if_newer(struct local_state *r, struct state *old, const struct state *fresh)
+void local_state_keep_old_if_newer(struct local_state *r, struct state *old, const struct state *fresh)
 {
     if (r->known == NULL && old->index > fresh->index) {
         r->known = old;

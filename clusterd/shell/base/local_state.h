@@ -66,7 +66,7 @@ const char *local_state_node_name(const struct local_state *r, uint32_t node);
 /* Returns true if the node is a journal member. Only members' proposals are accepted (A9). */
 bool local_state_has_member(const struct local_state *r, uint32_t node);
 /* Returns true if an operator has removed this node and has not added it again. */
-bool local_state_is_removed(const struct local_state *r);
+bool local_state_self_is_removed(const struct local_state *r);
 /* Returns the votes of the members in `nodes`, and stores the total in *all (A9). The witness's vote is
  * included if `nodes` is not empty and this partition may have that vote (A12). */
 unsigned local_state_count_votes(const struct local_state *r, node_set nodes, unsigned *all);
@@ -74,7 +74,7 @@ unsigned local_state_count_votes(const struct local_state *r, node_set nodes, un
  * memory: the shell fails and false is returned. */
 bool local_state_replace(struct local_state *r, struct state *fresh, uint64_t index);
 /* Takes ownership of the old state, and keeps it as r->known if it is newer than `fresh`. */
-void local_state_keep_if_newer(struct local_state *r, struct state *old, const struct state *fresh);
+void local_state_keep_old_if_newer(struct local_state *r, struct state *old, const struct state *fresh);
 /*
  * Returns the newest state that this node has had, to look up its VMs and no_quorum_timeout_ms. After its
  * journal is set aside, a node starts with an empty state while its VMs keep running.

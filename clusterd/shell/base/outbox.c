@@ -50,58 +50,59 @@ static bool send_or_queue(struct outbox *out, const void *data, size_t len)
     return true;
 }
 
-static uint64_t hash_of(const void *data, size_t len)
+static uint64_t hash_message(const void *data, size_t len)
 {
     return hash_bytes((struct hash){0, 0}, data, len).lo;
 }
 
-static struct in_flight *in_flight_at(struct outbox *out, unsigned i)
+static struct in_flight *in_flight_message_at(struct outbox *out, unsigned i)
 {
     return &out->in_flight[(out->oldest + i) % IN_FLIGHT_MAX];
 }
 
-static void drop_oldest(struct outbox *out, unsigned count)
+static void drop_oldest_in_flight_records(struct outbox *out, unsigned count)
 {
     out->oldest = (out->oldest + count) % IN_FLIGHT_MAX;
     out->in_flights -= count;
 }
 
-static void send_tracked(struct outbox *out, const void *data, size_t len, uint64_t hash)
+static void send_and_track_message(struct outbox *out, const void *data, size_t len, uint64_t hash)
 {
     if (send_or_queue(out, data, len)) {
-        drop_oldest(out, out->in_flights == IN_FLIGHT_MAX ? 1 : 0);
-        *in_flight_at(out, out->in_flights++) = (struct in_flight){hash, out->base->now};
+        drop_oldest_in_flight_records(out, out->in_flights == IN_FLIGHT_MAX ? 1 : 0);
+        *in_flight_message_at(out, out->in_flights++) = (struct in_flight){hash, out->base->now};
     }
 }
 
 void outbox_send(struct outbox *out, const void *data, size_t len)
 {
-    send_tracked(out, data, len, hash_of(data, len));
+    send_and_track_message(out, data, len, hash_message(data, len));
 }
 
-void outbox_repeat(struct outbox *out, const void *data, size_t len)
+void outbox_send_unless_in_flight(struct outbox *out, const void *data, size_t len)
 {
-    uint64_t hash = hash_of(data, len);
+    uint64_t hash = hash_message(data, len);
 
     for (unsigned i = 0; i < out->in_flights; i++) {
-        const struct in_flight *f = in_flight_at(out, i);
+        const struct in_flight *f = in_flight_message_at(out, i);
 
         if (f->hash == hash && out->base->now < f->sent_ms + LOST_MS) {
             return;
         }
     }
-    send_tracked(out, data, len, hash);
+    send_and_track_message(out, data, len, hash);
 }
 
 uint64_t outbox_note_delivered(struct outbox *out, const void *data, size_t len)
 {
-    uint64_t hash = hash_of(data, len);
+    uint64_t hash = hash_message(data, len);
 
     for (unsigned i = 0; i < out->in_flights; i++) {
-        const struct in_flight *f = in_flight_at(out, i);
+        const struct in_flight *f = in_flight_message_at(out, i);
 
         if (f->hash == hash) {
-            drop_oldest(out, i + 1); /* corosync delivers in order, so earlier messages were lost */
+            drop_oldest_in_flight_records(
+                out, i + 1); /* corosync delivers in order, so earlier messages were lost */
             out->transit_ms = out->base->now - f->sent_ms;
             return out->transit_ms;
         }

@@ -47,7 +47,7 @@ void outbox_fini(struct outbox *out);
 void outbox_send(struct outbox *out, const void *data, size_t len);
 /* Sends a periodic message, unless an identical one is still in flight. All nodes will still receive the
  * earlier copy, and duplicates would only lengthen the queue in a slow cluster. */
-void outbox_repeat(struct outbox *out, const void *data, size_t len);
+void outbox_send_unless_in_flight(struct outbox *out, const void *data, size_t len);
 void outbox_flush(struct outbox *out);
 /* Records the delivery of this node's own message. Returns the round trip time, or 0 if the message was
  * not tracked. */

@@ -38,7 +38,7 @@ static void send_health_report(struct presence *p, bool blind, bool unstored)
     }
     /* Without coordinator traffic, send the report anyway to test whether corosync delivers messages (S2). */
     if (text[2] != 0 || !local_state_has_coordinator(p->local)) {
-        outbox_repeat(p->outbox, text, sizeof text);
+        outbox_send_unless_in_flight(p->outbox, text, sizeof text);
     }
 }
 
@@ -53,7 +53,7 @@ static bool has_reported_problem(const struct presence *p, uint32_t node, enum h
 
 /* Returns true if the node's daemon has been silent for SILENT_MS. Only a daemon that sends messages
  * counts as present (A2), and a healthy one sends many per second. */
-static bool is_silent(const struct presence *p, uint32_t node)
+static bool node_daemon_is_silent(const struct presence *p, uint32_t node)
 {
     uint64_t heard = p->peer[node].heard_ms, came = p->peer[node].came_ms;
 
@@ -129,7 +129,7 @@ static bool in_quiet_hours(const struct presence *p)
     return hours_have(p->local->st->opt.quiet_hours, minute);
 }
 
-static void compute_world(struct presence *p, struct world *w)
+static void compute_presence_and_health(struct presence *p, struct world *w)
 {
     w->present = w->stopped = w->observing = w->blind = w->unstored = w->late = w->barred = 0;
     w->ring = p->ring;
@@ -149,7 +149,7 @@ static void compute_world(struct presence *p, struct world *w)
         w->unstored |= has_reported_problem(p, id, AIL_UNSTORED) ? bit : 0;
         if (has_reported_problem(p, id, AIL_OBSERVING)) {
             w->observing |= bit; /* an observer does not count as present */
-        } else if (!is_silent(p, id)) {
+        } else if (!node_daemon_is_silent(p, id)) {
             w->present |= bit;
         }
     }
@@ -183,7 +183,7 @@ static bool worlds_are_equal(const struct world *a, const struct world *b)
            memcmp(a, b, offsetof(struct world, witness)) == 0;
 }
 
-bool presence_consider(struct presence *p, bool blind, bool unstored)
+bool presence_refresh_if_due(struct presence *p, bool blind, bool unstored)
 {
     struct world w = p->world;
 
@@ -195,7 +195,7 @@ bool presence_consider(struct presence *p, bool blind, bool unstored)
         send_health_report(p, blind, unstored);
     }
     p->look_ms = p->said_ms + CHECK_INTERVAL_MS; /* an extra check does not delay the next report */
-    compute_world(p, &w);
+    compute_presence_and_health(p, &w);
     if (worlds_are_equal(&w, &p->world)) {
         return false;
     }
@@ -204,7 +204,7 @@ bool presence_consider(struct presence *p, bool blind, bool unstored)
     return true;
 }
 
-uint64_t presence_next_ms(const struct presence *p)
+uint64_t presence_next_wakeup_ms(const struct presence *p)
 {
     return p->look_ms;
 }
@@ -238,7 +238,7 @@ void presence_on_membership(struct presence *p, node_set group, node_set ring, b
 void presence_note_message(struct presence *p, uint32_t node)
 {
     if (node >= 1 && node <= NODES_MAX) {
-        if (is_silent(p, node)) {
+        if (node_daemon_is_silent(p, node)) {
             p->look_ms = 0;
         }
         if (node == p->base->cfg.self && p->base->now > p->peer[node].heard_ms + HELD_MS) {
@@ -263,7 +263,7 @@ void presence_note_unhealthy(struct presence *p, uint32_t node, unsigned what)
 }
 
 /* Records why a node's join was rejected. Every node applies the entry, so any node can report the reason. */
-static void note_refusal(struct presence *p, const struct event *e, const struct applied *a)
+static void record_join_refusal(struct presence *p, const struct event *e, const struct applied *a)
 {
     struct err **refusal = &p->peer[e->origin <= NODES_MAX ? e->origin : 0].refusal;
 
@@ -274,7 +274,7 @@ static void note_refusal(struct presence *p, const struct event *e, const struct
     }
 }
 
-void presence_applied(struct presence *p, const struct event *e, const struct applied *a)
+void presence_on_event_applied(struct presence *p, const struct event *e, const struct applied *a)
 {
     if (e->kind != EV_NODE_UP) {
         return;
@@ -284,7 +284,7 @@ void presence_applied(struct presence *p, const struct event *e, const struct ap
         p->look_ms = 0;
     }
     if (!a->duplicate) {
-        note_refusal(p, e, a);
+        record_join_refusal(p, e, a);
     }
 }
 
@@ -312,7 +312,7 @@ const struct err *presence_join_refusal(const struct presence *p, uint32_t node)
     return node <= NODES_MAX && (p->group & NODE_BIT(node)) != 0 ? p->peer[node].refusal : NULL;
 }
 
-void presence_world(const struct presence *p, struct world *w)
+void presence_get_cluster_health(const struct presence *p, struct world *w)
 {
     const struct journal_members *m = journal_members(p->local->j);
 

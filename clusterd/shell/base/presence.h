@@ -35,7 +35,8 @@ struct presence {
     uint64_t word_ms; /* when the last message arrived from any node, including this one */
 
     /* Derived from the above. */
-    struct world world; /* lacks the journal's members, which presence_world() adds to its copy */
+    struct world
+        world; /* lacks the journal's members, which presence_get_cluster_health() adds to its copy */
     struct {
         uint64_t came_ms;                  /* when the node joined the group */
         uint64_t heard_ms;                 /* when its last message arrived */
@@ -57,19 +58,19 @@ struct presence {
 void presence_fini(struct presence *p);
 /* Recomputes the world when due, and reports this node's health to the others. `blind` means that libvirt
  * does not respond, `unstored` that the journal cannot be written. Returns true if the world has changed. */
-bool presence_consider(struct presence *p, bool blind, bool unstored);
-uint64_t presence_next_ms(const struct presence *p);
+bool presence_refresh_if_due(struct presence *p, bool blind, bool unstored);
+uint64_t presence_next_wakeup_ms(const struct presence *p);
 void presence_on_membership(struct presence *p, node_set group, node_set ring, bool quorate);
 void presence_note_message(struct presence *p, uint32_t node);
 /* Records a node's health report; `what` holds bits of enum health_problem. */
 void presence_note_unhealthy(struct presence *p, uint32_t node, unsigned what);
-void presence_applied(struct presence *p, const struct event *e, const struct applied *a);
+void presence_on_event_applied(struct presence *p, const struct event *e, const struct applied *a);
 /* Returns true if corosync claims quorum but delivers no messages, not even this node's own. corosync then
  * keeps forming new rings, which happens when the nodes' node lists differ (A9). */
 bool presence_delivery_is_stuck(const struct presence *p);
 /* Returns why a present node's last EV_NODE_UP was rejected, or NULL if it was not. The result is
  * borrowed. */
 const struct err *presence_join_refusal(const struct presence *p, uint32_t node);
-void presence_world(const struct presence *p, struct world *w);
+void presence_get_cluster_health(const struct presence *p, struct world *w);
 
 #endif

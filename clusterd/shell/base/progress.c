@@ -27,14 +27,14 @@ static unsigned find_or_take_slot(struct progress *p, uint64_t op)
     return slot;
 }
 
-static void note_change(struct progress *p, unsigned slot, bool changed)
+static void record_time_if_progressed(struct progress *p, unsigned slot, bool changed)
 {
     if (changed) {
         p->last[slot].advanced_ms = p->base->p.clock.wall_ms(p->base->p.clock.ctx);
     }
 }
 
-static void send_and_free(struct progress *p, struct buf *b)
+static void multicast_and_free_buffer(struct progress *p, struct buf *b)
 {
     if (!b->failed) {
         outbox_send(p->outbox, b->data, b->len);
@@ -42,7 +42,7 @@ static void send_and_free(struct progress *p, struct buf *b)
     buf_fini(b);
 }
 
-void progress_note(struct progress *p, uint64_t op, double fraction, bool tell)
+void progress_record_fraction(struct progress *p, uint64_t op, double fraction, bool tell)
 {
     unsigned slot = find_or_take_slot(p, op);
     struct buf b = BUF_INIT;
@@ -51,7 +51,7 @@ void progress_note(struct progress *p, uint64_t op, double fraction, bool tell)
         return;
     }
     /* This node's own multicast returns a rounded value, which does not count as a change. */
-    note_change(p, slot, fabs(fraction - p->last[slot].fraction) > 1e-5);
+    record_time_if_progressed(p, slot, fabs(fraction - p->last[slot].fraction) > 1e-5);
     p->last[slot].fraction = fraction;
     p->last[slot].ms = p->base->now;
     if (tell) {
@@ -59,7 +59,7 @@ void progress_note(struct progress *p, uint64_t op, double fraction, bool tell)
         buf_u8(&b, SHELL_MESSAGE_FORMAT);
         buf_u64(&b, op);
         buf_u32(&b, (uint32_t)(fraction * 1e6));
-        send_and_free(p, &b);
+        multicast_and_free_buffer(p, &b);
     }
 }
 
@@ -81,7 +81,7 @@ static void update_copy_rate(struct progress *p, unsigned slot, uint64_t remaini
     was->rate = (uint64_t)rate;
 }
 
-void progress_note_bytes(struct progress *p, uint64_t op, uint64_t remaining, uint64_t total, bool tell)
+void progress_record_bytes(struct progress *p, uint64_t op, uint64_t remaining, uint64_t total, bool tell)
 {
     unsigned slot = find_or_take_slot(p, op);
     struct buf b = BUF_INIT;
@@ -89,7 +89,8 @@ void progress_note_bytes(struct progress *p, uint64_t op, uint64_t remaining, ui
     if (tell && p->last[slot].bytes_ms != 0 && p->base->now < p->last[slot].bytes_ms + PROGRESS_MS) {
         return;
     }
-    note_change(p, slot, remaining != p->last[slot].bytes.remaining || total != p->last[slot].bytes.total);
+    record_time_if_progressed(
+        p, slot, remaining != p->last[slot].bytes.remaining || total != p->last[slot].bytes.total);
     update_copy_rate(p, slot, remaining, total);
     p->last[slot].bytes.remaining = remaining;
     p->last[slot].bytes.total = total;
@@ -100,11 +101,11 @@ void progress_note_bytes(struct progress *p, uint64_t op, uint64_t remaining, ui
         buf_u64(&b, op);
         buf_u64(&b, remaining);
         buf_u64(&b, total);
-        send_and_free(p, &b);
+        multicast_and_free_buffer(p, &b);
     }
 }
 
-void progress_note_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_t pass, bool tell)
+void progress_record_migration_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_t pass, bool tell)
 {
     unsigned slot = find_or_take_slot(p, op);
     struct progress_live *live = &p->last[slot].live;
@@ -113,7 +114,7 @@ void progress_note_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_
     if (tell && p->last[slot].live_ms != 0 && p->base->now < p->last[slot].live_ms + PROGRESS_MS) {
         return;
     }
-    note_change(p, slot, pass != live->pass);
+    record_time_if_progressed(p, slot, pass != live->pass);
     live->dirty = dirty;
     live->pass = pass;
     p->last[slot].live_ms = p->last[slot].ms = p->base->now;
@@ -123,11 +124,11 @@ void progress_note_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_
         buf_u64(&b, op);
         buf_u64(&b, dirty);
         buf_u32(&b, pass);
-        send_and_free(p, &b);
+        multicast_and_free_buffer(p, &b);
     }
 }
 
-void progress_note_step(struct progress *p, uint64_t op, const char *text)
+void progress_record_migration_step(struct progress *p, uint64_t op, const char *text)
 {
     unsigned slot = find_or_take_slot(p, op);
     struct progress_live *live = &p->last[slot].live;
@@ -142,7 +143,7 @@ void progress_note_step(struct progress *p, uint64_t op, const char *text)
     p->last[slot].ms = p->base->now;
 }
 
-const struct progress_live *progress_live_of(const struct progress *p, uint64_t op)
+const struct progress_live *progress_get_live_migration(const struct progress *p, uint64_t op)
 {
     for (unsigned i = 0; i < PROGRESS_MAX; i++) {
         if (p->last[i].op == op && op != 0) {
@@ -154,7 +155,7 @@ const struct progress_live *progress_live_of(const struct progress *p, uint64_t 
 
 /* An operation without a slot may have been displaced by others. It has then not reported since the oldest
  * slot was updated, so that time is returned. */
-int64_t progress_time_of(const struct progress *p, uint64_t op)
+int64_t progress_last_advance_ms(const struct progress *p, uint64_t op)
 {
     uint64_t oldest = UINT64_MAX;
 
@@ -168,7 +169,7 @@ int64_t progress_time_of(const struct progress *p, uint64_t op)
                        : p->base->p.clock.wall_ms(p->base->p.clock.ctx) - (int64_t)(p->base->now - oldest);
 }
 
-double progress_of(const struct progress *p, uint64_t op)
+double progress_get_fraction(const struct progress *p, uint64_t op)
 {
     for (unsigned i = 0; i < PROGRESS_MAX; i++) {
         if (p->last[i].op == op && op != 0) {
@@ -178,7 +179,7 @@ double progress_of(const struct progress *p, uint64_t op)
     return -1;
 }
 
-struct progress_bytes progress_bytes_of(const struct progress *p, uint64_t op)
+struct progress_bytes progress_get_bytes(const struct progress *p, uint64_t op)
 {
     for (unsigned i = 0; i < PROGRESS_MAX; i++) {
         if (p->last[i].op == op && op != 0) {

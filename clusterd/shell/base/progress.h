@@ -43,23 +43,24 @@ struct progress {
 
 /* Records the fraction done. `tell` means that a local agent reported it, so it is multicast to the other
  * nodes. */
-void progress_note(struct progress *p, uint64_t op, double fraction, bool tell);
-/* Like progress_note(), for the number of bytes to copy. */
-void progress_note_bytes(struct progress *p, uint64_t op, uint64_t remaining, uint64_t total, bool tell);
+void progress_record_fraction(struct progress *p, uint64_t op, double fraction, bool tell);
+/* Like progress_record_fraction(), for the number of bytes to copy. */
+void progress_record_bytes(struct progress *p, uint64_t op, uint64_t remaining, uint64_t total, bool tell);
 /* Returns the fraction done, from 0 to 1, or a negative value if it is unknown. */
-double progress_of(const struct progress *p, uint64_t op);
+double progress_get_fraction(const struct progress *p, uint64_t op);
 /* Returns zeros if the amount is unknown. */
-struct progress_bytes progress_bytes_of(const struct progress *p, uint64_t op);
+struct progress_bytes progress_get_bytes(const struct progress *p, uint64_t op);
 
-/* Like progress_note(), for a live migration's memory pass and dirty rate. */
-void progress_note_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_t pass, bool tell);
+/* Like progress_record_fraction(), for a live migration's memory pass and dirty rate. */
+void progress_record_migration_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_t pass,
+                                    bool tell);
 /* Records a committed migration step (EV_VM_STEP). It is not multicast, because every node applies the
  * entry. */
-void progress_note_step(struct progress *p, uint64_t op, const char *text);
+void progress_record_migration_step(struct progress *p, uint64_t op, const char *text);
 /* Returns NULL if no pass or step of the migration is known. */
-const struct progress_live *progress_live_of(const struct progress *p, uint64_t op);
+const struct progress_live *progress_get_live_migration(const struct progress *p, uint64_t op);
 /* Returns the wall clock time of the operation's last known progress, or 0 if it has reported none. */
-int64_t progress_time_of(const struct progress *p, uint64_t op);
+int64_t progress_last_advance_ms(const struct progress *p, uint64_t op);
 
 /* live may be NULL. */
 static inline bool progress_is_post_copy(const struct progress_live *live)

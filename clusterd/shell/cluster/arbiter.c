@@ -28,7 +28,7 @@ static node_set voting_nodes(const struct arbiter *ar)
 
 /* Returns true if this partition has exactly half of the journal's votes, and corosync has quorum through
  * qnetd. */
-static bool is_chosen_half(const struct arbiter *ar)
+static bool partition_won_tie_break(const struct arbiter *ar)
 {
     unsigned votes, here = local_state_count_votes(ar->local, ar->presence->group, &votes);
 
@@ -36,7 +36,7 @@ static bool is_chosen_half(const struct arbiter *ar)
            2 * here == votes && !ar->base->leaving;
 }
 
-static const char *why_cannot_continue(const struct arbiter *ar)
+static const char *why_tie_break_is_blocked(const struct arbiter *ar)
 {
     if (!journal_halves_count(ar->local->j)) {
         return "the quorum device cannot break the tie: a change of the voting nodes was in progress, so the "
@@ -77,7 +77,7 @@ static bool peer_has_newer_journal(const struct arbiter *ar)
 }
 
 /* Returns when this node may start acting. The nodes of a half start one after another, by node ID. */
-static uint64_t own_turn_ms(const struct arbiter *ar)
+static uint64_t own_tie_break_start_ms(const struct arbiter *ar)
 {
     node_set before = voting_nodes(ar) & ar->presence->group & (NODE_BIT(ar->base->cfg.self) - 1);
 
@@ -106,7 +106,7 @@ static bool is_being_fenced(const struct arbiter *ar, uint32_t node)
 
 /* Moves on to the next fencing level after a failure. After the last level, starts again from the first
  * after a delay. */
-static void level_failed(struct arbiter *ar, uint32_t node, const char *device, const char *why)
+static void handle_fence_level_failure(struct arbiter *ar, uint32_t node, const char *device, const char *why)
 {
     const struct state *st = ar->local->st;
     const struct fence_device *f = state_fence(st, device);
@@ -115,8 +115,8 @@ static void level_failed(struct arbiter *ar, uint32_t node, const char *device, 
     (void)snprintf(ar->why, sizeof ar->why, "fence device '%s' cannot power off node '%s': %.200s", device,
                    local_state_node_name(ar->local, node), why);
     base_log(ar->base, LOG_L_ERROR, "%s", ar->why);
-    for (f = f != NULL ? fence_power_next(st, node, f->level, "") : NULL; f != NULL;
-         f = fence_power_next(st, node, f->level, f->name)) {
+    for (f = f != NULL ? fence_next_power_device(st, node, f->level, "") : NULL; f != NULL;
+         f = fence_next_power_device(st, node, f->level, f->name)) {
         ar->target[node].device++;
     }
     if (fence_device_after(st, node, ar->target[node].device) == NULL) {
@@ -127,14 +127,14 @@ static void level_failed(struct arbiter *ar, uint32_t node, const char *device, 
 }
 
 /* Runs the fence agent of device f. Returns false, and frees r, if the agent cannot be started. */
-static bool run_device(struct arbiter *ar, struct run *r, const struct fence_device *f)
+static bool run_fence_device_agent(struct arbiter *ar, struct run *r, const struct fence_device *f)
 {
     int rc;
 
     (void)snprintf(r->device, sizeof r->device, "%s", f->name);
-    rc = fencing_run(ar->jobs, r, r->status_only ? "status" : "off");
+    rc = fencing_run_agent_action(ar->jobs, r, r->status_only ? "status" : "off");
     if (rc != 0) {
-        level_failed(ar, r->job.to, r->device, job_why_not_started(rc));
+        handle_fence_level_failure(ar, r->job.to, r->device, job_why_not_started(rc));
         run_free(ar->runs, r);
     }
     return rc == 0;
@@ -151,11 +151,12 @@ static void start_power_off(struct arbiter *ar, uint32_t node)
                        local_state_node_name(ar->local, node));
         return;
     }
-    unverified = fence_level_unverified(ar->local->st, node, f->level);
+    unverified = fence_find_unverified_in_level(ar->local->st, node, f->level);
     if (unverified != NULL) {
-        level_failed(ar, node, unverified->name,
-                     "the device is not used for fencing until it has reported power ON for that node while "
-                     "the node was running (N5)");
+        handle_fence_level_failure(
+            ar, node, unverified->name,
+            "the device is not used for fencing until it has reported power ON for that node while "
+            "the node was running (N5)");
         return;
     }
     r = run_new(ar->runs, RUN_ARBITER);
@@ -168,27 +169,27 @@ static void start_power_off(struct arbiter *ar, uint32_t node)
                  "this partition has half of the votes and the quorum device's vote: %s node '%s' (A11)",
                  r->status_only ? "checking the power state of" : "powering off",
                  local_state_node_name(ar->local, node));
-        (void)run_device(ar, r, f);
+        (void)run_fence_device_agent(ar, r, f);
     }
 }
 
 /* Repeats a failed `off` once, in case the device was only slow. An OFF report after a failed `off` does
  * not count (N5). */
-static void off_failed(struct arbiter *ar, struct run *r, const struct fence_device *f,
-                       const struct run_result *res)
+static void handle_power_off_failure(struct arbiter *ar, struct run *r, const struct fence_device *f,
+                                     const struct run_result *res)
 {
     if (!r->off_repeated) {
         r->off_repeated = true;
-        (void)run_device(ar, r, f);
+        (void)run_fence_device_agent(ar, r, f);
         return;
     }
-    level_failed(ar, r->job.to, f->name, res->reason);
+    handle_fence_level_failure(ar, r->job.to, f->name, res->reason);
     run_free(ar->runs, r);
 }
 
 /* A node counts as off only if all devices of a level report OFF after the last one has cut the power
  * (S3). Disk fencing is not used here, because it leaves the node's daemon running (D7). */
-void arbiter_done(struct arbiter *ar, struct run *r, const struct run_result *res)
+void arbiter_on_fence_agent_done(struct arbiter *ar, struct run *r, const struct run_result *res)
 {
     const struct state *st = ar->local->st;
     const struct fence_device *f = state_fence(st, r->device), *next;
@@ -204,22 +205,22 @@ void arbiter_done(struct arbiter *ar, struct run *r, const struct run_result *re
             run_free(ar->runs, r);
             return;
         }
-        level_failed(ar, node, r->device, fencing_status_error(res));
+        handle_fence_level_failure(ar, node, r->device, fencing_status_error(res));
         run_free(ar->runs, r);
         return;
     }
     if (!r->status_only && (!res->started || res->timed_out || res->code != 0)) {
-        off_failed(ar, r, f, res);
+        handle_power_off_failure(ar, r, f, res);
         return;
     }
     r->off_repeated = false;
-    next = fence_power_next(st, node, f->level, f->name);
+    next = fence_next_power_device(st, node, f->level, f->name);
     if (next == NULL && !r->status_only) {
         r->status_only = true;
-        next = fence_power_next(st, node, f->level, "");
+        next = fence_next_power_device(st, node, f->level, "");
     }
     if (next != NULL) {
-        (void)run_device(ar, r, next);
+        (void)run_fence_device_agent(ar, r, next);
         return;
     }
     ar->off |= NODE_BIT(node);
@@ -232,7 +233,7 @@ void arbiter_done(struct arbiter *ar, struct run *r, const struct run_result *re
 static void reset_tie_break(struct arbiter *ar)
 {
     if (ar->absent != 0) {
-        runs_cancel(ar->runs, RUN_ARBITER);
+        runs_cancel_by_purpose(ar->runs, RUN_ARBITER);
         ar->absent = ar->off = 0;
         memset(ar->target, 0, sizeof ar->target);
     }
@@ -250,7 +251,7 @@ static void force_quorum(struct arbiter *ar)
 
 static void advance_tie_break(struct arbiter *ar)
 {
-    const char *why = why_cannot_continue(ar);
+    const char *why = why_tie_break_is_blocked(ar);
 
     if (why != NULL) {
         (void)snprintf(ar->why, sizeof ar->why, "%s", why);
@@ -258,7 +259,7 @@ static void advance_tie_break(struct arbiter *ar)
     }
     /* A node that disappeared when quorum was lost may just be slower to reconnect, so it gets a grace
      * period. */
-    if (ar->base->now < own_turn_ms(ar) || peer_has_newer_journal(ar) ||
+    if (ar->base->now < own_tie_break_start_ms(ar) || peer_has_newer_journal(ar) ||
         (ar->presence->world.coming & ar->absent) != 0) {
         return;
     }
@@ -273,11 +274,11 @@ static void advance_tie_break(struct arbiter *ar)
     }
 }
 
-void arbiter_consider(struct arbiter *ar)
+void arbiter_advance_tie_break(struct arbiter *ar)
 {
     node_set absent = voting_nodes(ar) & ~ar->presence->group;
 
-    if (!is_chosen_half(ar)) {
+    if (!partition_won_tie_break(ar)) {
         reset_tie_break(ar);
     } else if (absent != ar->absent) {
         reset_tie_break(ar);
@@ -291,7 +292,7 @@ void arbiter_consider(struct arbiter *ar)
     (void)snprintf(ar->status->arbiter, sizeof ar->status->arbiter, "%s", ar->why);
 }
 
-uint64_t arbiter_next_ms(const struct arbiter *ar)
+uint64_t arbiter_next_wakeup_ms(const struct arbiter *ar)
 {
     return ar->absent != 0 ? ar->look_ms : NEVER;
 }

@@ -35,9 +35,9 @@ struct arbiter {
     char why[TEXT_SIZE]; /* why this half cannot continue, for the status; may be empty */
 };
 
-void arbiter_consider(struct arbiter *ar);
-uint64_t arbiter_next_ms(const struct arbiter *ar);
+void arbiter_advance_tie_break(struct arbiter *ar);
+uint64_t arbiter_next_wakeup_ms(const struct arbiter *ar);
 /* Handles the result of a RUN_ARBITER fence agent. Takes ownership of r. */
-void arbiter_done(struct arbiter *ar, struct run *r, const struct run_result *res);
+void arbiter_on_fence_agent_done(struct arbiter *ar, struct run *r, const struct run_result *res);
 
 #endif

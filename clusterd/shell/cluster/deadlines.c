@@ -16,7 +16,7 @@ void deadlines_fini(struct deadlines *dl)
 
 /* ---- backoff for volumes that keep failing ---- */
 
-static struct volume_backoff *find_backoff(const struct deadlines *dl, uint64_t id)
+static struct volume_backoff *find_volume_backoff(const struct deadlines *dl, uint64_t id)
 {
     for (unsigned i = 0; i < dl->retries; i++) {
         if (dl->retried[i].id == id) {
@@ -49,7 +49,7 @@ static bool volume_has_waiting_vms(const struct deadlines *dl, uint64_t id)
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
 
-        volume_group_of(s, vm_is_on_placeholders(vm) ? vm_exclusive(s, vm) : NULL, &g);
+        volume_group_collect(s, vm_is_on_placeholders(vm) ? vm_exclusive(s, vm) : NULL, &g);
         for (unsigned k = 0; k < g.volumes; k++) {
             if ((name_hash(g.volume[k]->name) ^ vm->claim[0].node) == id) {
                 return true;
@@ -60,9 +60,9 @@ static bool volume_has_waiting_vms(const struct deadlines *dl, uint64_t id)
 }
 
 /* Counts a retry. If memory runs out, the volume is simply retried without backoff. */
-static void note_retry(struct deadlines *dl, uint64_t id)
+static void count_volume_retry(struct deadlines *dl, uint64_t id)
 {
-    struct volume_backoff *r = find_backoff(dl, id), *more;
+    struct volume_backoff *r = find_volume_backoff(dl, id), *more;
 
     for (unsigned i = 0; i < dl->retries && r == NULL; i++) {
         if (dl->base->now > dl->retried[i].at_ms + RETRY_FRESH_MS) { /* reuse an expired entry */
@@ -82,9 +82,9 @@ static void note_retry(struct deadlines *dl, uint64_t id)
 }
 
 /* Returns the deadline's duration, extended by the backoff for a volume that keeps failing. */
-static uint64_t retry_ms(const struct deadlines *dl, const struct deadline *d)
+static uint64_t deadline_duration_with_backoff(const struct deadlines *dl, const struct deadline *d)
 {
-    const struct volume_backoff *r = d->kind == DL_VOLUME ? find_backoff(dl, d->id) : NULL;
+    const struct volume_backoff *r = d->kind == DL_VOLUME ? find_volume_backoff(dl, d->id) : NULL;
     uint64_t ms = d->ms;
 
     if (r != NULL && volume_has_waiting_vms(dl, d->id)) {
@@ -97,7 +97,7 @@ static uint64_t retry_ms(const struct deadlines *dl, const struct deadline *d)
     return r == NULL || ms < RETRY_RARE_MS ? ms : d->ms > RETRY_RARE_MS ? d->ms : RETRY_RARE_MS;
 }
 
-void deadlines_storage_is_back(struct deadlines *dl, uint32_t node, const char *volume)
+void deadlines_retry_volume_now(struct deadlines *dl, uint32_t node, const char *volume)
 {
     for (unsigned i = 0; i < dl->watches; i++) {
         if (dl->watched[i].kind == DL_VOLUME && dl->watched[i].id == (name_hash(volume) ^ node)) {
@@ -108,7 +108,7 @@ void deadlines_storage_is_back(struct deadlines *dl, uint32_t node, const char *
 
 /* ---- all deadlines ---- */
 
-static int watched_cmp(const void *a, const void *b)
+static int compare_deadline_timers(const void *a, const void *b)
 {
     const struct deadline_timer *x = a, *y = b;
 
@@ -151,8 +151,8 @@ static void collect_deadline(void *ctx, const struct deadline *d)
     /* The startup grace period counts from the term's start, even if its option changes. It is measured on
      * the local clock, because the hosts' wall clocks differ. */
     from = d->kind == DL_STARTUP ? c->dl->term_ms : c->dl->base->now;
-    c->v[c->n++] =
-        (struct deadline_timer){.kind = d->kind, .id = d->id, .n = d->n, .due_ms = from + retry_ms(c->dl, d)};
+    c->v[c->n++] = (struct deadline_timer){
+        .kind = d->kind, .id = d->id, .n = d->n, .due_ms = from + deadline_duration_with_backoff(c->dl, d)};
 }
 
 /* Rebuilds the timers from the state. A deadline that was already seen in this term keeps its expiry time
@@ -166,15 +166,15 @@ static void rebuild_timers(struct deadlines *dl)
     core_deadlines(dl->local->st, collect_deadline, &c);
     if (c.failed) {
         free(c.v);
-        base_fail(dl->base, "out of memory");
+        base_fail_fatally(dl->base, "out of memory");
         return;
     }
     if (c.n > 0) {
-        qsort(c.v, c.n, sizeof *c.v, watched_cmp);
+        qsort(c.v, c.n, sizeof *c.v, compare_deadline_timers);
     }
     for (unsigned i = 0; i < c.n && same_term && dl->watches > 0; i++) {
         const struct deadline_timer *old =
-            bsearch(&c.v[i], dl->watched, dl->watches, sizeof *old, watched_cmp);
+            bsearch(&c.v[i], dl->watched, dl->watches, sizeof *old, compare_deadline_timers);
 
         if (old != NULL) {
             c.v[i].due_ms = old->due_ms;
@@ -188,7 +188,7 @@ static void rebuild_timers(struct deadlines *dl)
     dl->index = dl->local->applied;
 }
 
-bool deadlines_consider(struct deadlines *dl)
+bool deadlines_propose_expired(struct deadlines *dl)
 {
     struct world world;
     bool some = false;
@@ -199,7 +199,7 @@ bool deadlines_consider(struct deadlines *dl)
     if (dl->term != dl->local->term || dl->index != dl->local->applied) {
         rebuild_timers(dl);
     }
-    presence_world(dl->presence, &world);
+    presence_get_cluster_health(dl->presence, &world);
     for (unsigned i = 0; i < dl->watches && !dl->base->failed; i++) {
         struct deadline_timer *w = &dl->watched[i];
         struct event e;
@@ -228,17 +228,18 @@ bool deadlines_consider(struct deadlines *dl)
         e.session = dl->base->cfg.session;
         e.time_ms = dl->base->p.clock.wall_ms(dl->base->p.clock.ctx);
         /* Propose the deadline again later if the state still has it after this proposal. */
-        w->due_ms = dl->base->now + (driver_propose(dl->driver, &e, &index) == 0 ? 1000 : OUTGOING_RETRY_MS);
+        w->due_ms =
+            dl->base->now + (driver_propose_event(dl->driver, &e, &index) == 0 ? 1000 : OUTGOING_RETRY_MS);
         event_fini(&e);
         if (w->kind == DL_VOLUME && !volume_is_being_removed(dl, w->id)) {
-            note_retry(dl, w->id);
+            count_volume_retry(dl, w->id);
         }
         some = true;
     }
     return some;
 }
 
-uint64_t deadlines_next_ms(const struct deadlines *dl)
+uint64_t deadlines_next_wakeup_ms(const struct deadlines *dl)
 {
     uint64_t next = NEVER;
 

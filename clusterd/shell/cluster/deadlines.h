@@ -32,9 +32,9 @@ struct deadlines {
 
 void deadlines_fini(struct deadlines *dl);
 /* Returns true if an expired deadline was proposed. */
-bool deadlines_consider(struct deadlines *dl);
+bool deadlines_propose_expired(struct deadlines *dl);
 /* Expires the volume's retry timer for the node, which has reported that the storage is available again. */
-void deadlines_storage_is_back(struct deadlines *dl, uint32_t node, const char *volume);
-uint64_t deadlines_next_ms(const struct deadlines *dl);
+void deadlines_retry_volume_now(struct deadlines *dl, uint32_t node, const char *volume);
+uint64_t deadlines_next_wakeup_ms(const struct deadlines *dl);
 
 #endif

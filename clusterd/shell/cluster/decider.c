@@ -39,7 +39,7 @@ static void propose_decisions(struct decider *dc, struct decisions *d)
         if (e->kind == EV_NODE_LOST) {
             append_last_contact(dc, e);
         }
-        if (driver_propose(dc->driver, e, &index) != 0) {
+        if (driver_propose_event(dc->driver, e, &index) != 0) {
             dc->dirty = true;
             dc->decide_ms = dc->base->now + OUTGOING_RETRY_MS;
             break;
@@ -55,30 +55,32 @@ static bool may_decide(const struct decider *dc)
 }
 
 /* Optimization waits until all other decisions are applied, so that it never delays a recovery. */
-static uint64_t optimize_due_ms(const struct decider *dc)
+static uint64_t next_optimization_ms(const struct decider *dc)
 {
     return may_decide(dc) && !dc->dirty && !dc->base->leaving && dc->local->st->level >= LOAD_LEVEL
                ? dc->optimize_ms
                : NEVER;
 }
 
-bool decider_consider(struct decider *dc)
+bool decider_make_due_decisions(struct decider *dc)
 {
-    bool optimizes = dc->base->now >= optimize_due_ms(dc);
+    bool optimizes = dc->base->now >= next_optimization_ms(dc);
     struct decisions d = {NULL, 0, 0};
     struct world w;
     bool some = false;
 
     if (optimizes) {
-        dc->optimize_ms = dc->base->now + load_interval_ms(&dc->local->st->opt) / OPTIMIZE_PER_SAMPLE;
+        dc->optimize_ms = dc->base->now + load_sample_interval_ms(&dc->local->st->opt) / OPTIMIZE_PER_SAMPLE;
     } else if (!may_decide(dc) || !dc->dirty || dc->base->now < dc->decide_ms) {
         return false;
     }
     dc->dirty = false;
     dc->moved = dc->refused = false;
-    presence_world(dc->presence, &w);
-    if ((optimizes ? core_optimize(dc->local->st, &w, &d) : core_decide(dc->local->st, &w, &d)) != 0) {
-        base_fail(dc->base, "out of memory"); /* the decisions may be incomplete, so none is proposed */
+    presence_get_cluster_health(dc->presence, &w);
+    if ((optimizes ? core_decide_optimizations(dc->local->st, &w, &d) : core_decide(dc->local->st, &w, &d)) !=
+        0) {
+        base_fail_fatally(dc->base,
+                          "out of memory"); /* the decisions may be incomplete, so none is proposed */
     } else {
         some = d.n > 0;
         propose_decisions(dc, &d);
@@ -87,12 +89,12 @@ bool decider_consider(struct decider *dc)
     return some;
 }
 
-uint64_t decider_next_ms(const struct decider *dc)
+uint64_t decider_next_wakeup_ms(const struct decider *dc)
 {
     return local_state_is_coordinator(dc->local) && !dc->digest->disputed && dc->dirty &&
                    dc->decide_ms > dc->base->now
                ? dc->decide_ms
-               : optimize_due_ms(dc);
+               : next_optimization_ms(dc);
 }
 
 void decider_wake(struct decider *dc)
@@ -101,7 +103,7 @@ void decider_wake(struct decider *dc)
     dc->decide_ms = 0;
 }
 
-void decider_applied(struct decider *dc, const struct event *e, const struct applied *a)
+void decider_on_event_applied(struct decider *dc, const struct event *e, const struct applied *a)
 {
     bool ours = e->seq == 0 && e->origin == dc->base->cfg.self && e->session == dc->base->cfg.session;
 

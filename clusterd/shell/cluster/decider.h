@@ -13,7 +13,7 @@ struct decider {
     bool dirty;           /* something has changed since the last round of decisions */
     uint64_t decided;     /* journal index of the last proposed decision */
     uint64_t decide_ms;   /* earliest time of the next round, after rejected decisions */
-    uint64_t optimize_ms; /* when core_optimize() is due */
+    uint64_t optimize_ms; /* when core_decide_optimizations() is due */
     /* Since the last round, `moved` is set if an entry took effect, and `refused` if a decision was
      * rejected before any entry took effect. */
     bool moved, refused;
@@ -21,11 +21,11 @@ struct decider {
 };
 
 /* Returns true if any decision was made. */
-bool decider_consider(struct decider *dc);
-uint64_t decider_next_ms(const struct decider *dc);
+bool decider_make_due_decisions(struct decider *dc);
+uint64_t decider_next_wakeup_ms(const struct decider *dc);
 /* Requests a new round immediately, after a change outside the state. Rejected decisions may be possible
  * now. */
 void decider_wake(struct decider *dc);
-void decider_applied(struct decider *dc, const struct event *e, const struct applied *a);
+void decider_on_event_applied(struct decider *dc, const struct event *e, const struct applied *a);
 
 #endif

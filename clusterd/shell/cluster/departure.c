@@ -40,7 +40,7 @@ static bool is_online_or_joining(const struct departure *dp)
  * EV_NODE_STOPPED, which keeps the host from being fenced. EV_NODE_STOPPED is also used when time is
  * nearly up (`late`), because a long-running agent can keep EV_NODE_LEFT from being accepted.
  */
-static enum event_kind choose_announcement(const struct departure *dp, bool late)
+static enum event_kind choose_departure_event(const struct departure *dp, bool late)
 {
     bool can_stop = dp->local->st->level >= event_level(EV_NODE_STOPPED);
 
@@ -83,7 +83,7 @@ static uint64_t term_reopen_wait_ms(const struct departure *dp)
 
 /* Extends the shutdown deadline if the term is open but silent, which can last long after delays. corosync
  * may be removing a dead host, so the node waits for the new ring, as in term_reopen_wait_ms() (A9). */
-static void extend_for_ring_change(struct departure *dp)
+static void delay_shutdown_for_ring_change(struct departure *dp)
 {
     uint64_t until =
         dp->lease->open_ms + dp->base->p.msg.ring_ms(dp->base->p.msg.ctx) + REOPENS_MS + LEAVE_MS;
@@ -101,7 +101,7 @@ static uint64_t heartbeats_answered_ms(const struct departure *dp)
     return dp->lease->pulse->asked_ms != 0 ? dp->presence->formed_ms + ANSWERED_MS : 0;
 }
 
-void departure_consider(struct departure *dp)
+void departure_advance_shutdown(struct departure *dp)
 {
     bool said = dp->said_ms != 0 && !is_online_or_joining(dp); /* the announcement is committed */
     bool late;
@@ -111,7 +111,7 @@ void departure_consider(struct departure *dp)
         return;
     }
     if (!said) {
-        extend_for_ring_change(dp);
+        delay_shutdown_for_ring_change(dp);
     }
     late = dp->base->now + ANNOUNCE_RESERVE_MS >= dp->base->leave_ms;
     if (!said && dp->base->now < term_reopen_wait_ms(dp)) {
@@ -121,7 +121,7 @@ void departure_consider(struct departure *dp)
         return;
     }
     if (!said && dp->base->now < dp->base->leave_ms && journal_is_open(dp->local->j)) {
-        enum event_kind word = choose_announcement(dp, late);
+        enum event_kind word = choose_departure_event(dp, late);
         bool works = dp->runs->first != NULL && !(late && word == EV_NODE_STOPPED);
 
         if (works || dp->proposals->queue != NULL || !local_state_is_current(dp->local) ||
@@ -138,7 +138,7 @@ void departure_consider(struct departure *dp)
             event_init(&e, word);
             e.node = dp->base->cfg.self;
             e.flags = late && node_holds_vms(dp->local->st, dp->base->cfg.self) ? EVF_FORCE : 0;
-            propose(dp->proposals, &e, 0);
+            propose_event(dp->proposals, &e, 0);
             event_fini(&e);
             return;
         }
@@ -146,11 +146,11 @@ void departure_consider(struct departure *dp)
     if (said && dp->base->now < dp->base->leave_ms && heartbeats_answered_ms(dp) > dp->base->now) {
         return; /* the announcement was committed in a new ring, so wait (W1) */
     }
-    driver_resign(dp->driver);
+    driver_resign_as_coordinator(dp->driver);
     dp->may_exit = true;
 }
 
-uint64_t departure_next_ms(const struct departure *dp)
+uint64_t departure_next_wakeup_ms(const struct departure *dp)
 {
     uint64_t next = dp->base->leave_ms, now = dp->base->now, reopens, answered = heartbeats_answered_ms(dp);
 

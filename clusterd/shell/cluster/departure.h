@@ -23,7 +23,7 @@ struct departure {
 };
 
 void departure_begin(struct departure *dp);
-void departure_consider(struct departure *dp);
-uint64_t departure_next_ms(const struct departure *dp);
+void departure_advance_shutdown(struct departure *dp);
+uint64_t departure_next_wakeup_ms(const struct departure *dp);
 
 #endif

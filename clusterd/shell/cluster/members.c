@@ -35,7 +35,7 @@ static bool restore_suspended_vote(struct members *ms)
 
 /* Tells the journal which nodes may get a vote. An evicted node may not until it has rebooted, nor may a
  * node that a fence agent could still power off (A16). */
-static void admit_voters(struct members *ms)
+static void update_nodes_allowed_to_vote(struct members *ms)
 {
     const struct state *st = ms->local->st;
     struct journal_event ev = {.type = JOURNAL_EV_ADMIT, .admit = {~(node_set)0}};
@@ -56,7 +56,7 @@ static void admit_voters(struct members *ms)
     }
 }
 
-static void removal_failed(struct members *ms, const struct op *o, const char *why)
+static void fail_node_removal_operation(struct members *ms, const struct op *o, const char *why)
 {
     struct event e;
     uint64_t index;
@@ -68,7 +68,7 @@ static void removal_failed(struct members *ms, const struct op *o, const char *w
     e.session = ms->base->cfg.session;
     e.time_ms = ms->base->p.clock.wall_ms(ms->base->p.clock.ctx);
     if (event_set_text(&e, why) == 0) {
-        (void)driver_propose(ms->driver, &e, &index);
+        (void)driver_propose_event(ms->driver, &e, &index);
     }
     event_fini(&e);
 }
@@ -92,7 +92,7 @@ static void suspend_votes_for_fence(struct members *ms)
     }
 }
 
-static bool wants_witness(const struct members *ms)
+static bool witness_is_configured(const struct members *ms)
 {
     return ms->local->st->witness.index != 0 && !ms->local->st->witness.removing;
 }
@@ -101,7 +101,7 @@ static bool wants_witness(const struct members *ms)
  * its vote. */
 static void sync_witness_member(struct members *ms)
 {
-    bool wanted = wants_witness(ms);
+    bool wanted = witness_is_configured(ms);
     struct journal_event ev = {.type = wanted ? JOURNAL_EV_MEMBER_ADD : JOURNAL_EV_MEMBER_REMOVE,
                                .member = {JOURNAL_WITNESS_ID}};
 
@@ -159,12 +159,12 @@ static void request_member_change(struct members *ms)
         /* An operator may have started a VM there by hand. After the removal, the cluster could neither
          * see nor stop that VM. */
         if (!wanted && node_holds_vms(ms->local->st, o->node) && journal_is_coordinator(ms->local->j)) {
-            removal_failed(ms, o, "the node cannot be removed while a VM is running on it (C1)");
+            fail_node_removal_operation(ms, o, "the node cannot be removed while a VM is running on it (C1)");
         } else if (driver_feed(ms->driver, &ev, NULL) == RC_REFUSED && !wanted &&
                    journal_is_coordinator(ms->local->j)) {
             /* The refusal would last for as long as the other voters are absent. */
-            removal_failed(ms, o,
-                           "without this node, the voters that are online would not have a quorum (A9)");
+            fail_node_removal_operation(
+                ms, o, "without this node, the voters that are online would not have a quorum (A9)");
         }
         return;
     }
@@ -212,7 +212,7 @@ static bool corosync_counts_witness(const struct members *ms)
         voters += m->v[i].kind == JOURNAL_NODE && (m->v[i].votes > 0 || m->v[i].rests);
         votes = votes || (m->v[i].kind == JOURNAL_WITNESS && m->v[i].votes > 0);
     }
-    return votes || (wants_witness(ms) && voters > 0 && voters % 2 == 0);
+    return votes || (witness_is_configured(ms) && voters > 0 && voters % 2 == 0);
 }
 
 /* Hashes the node list, to detect changes. */
@@ -241,7 +241,7 @@ static void report_nodelist_written(struct members *ms)
     event_init(&e, EV_NODE_LISTS);
     e.node = ms->base->cfg.self;
     e.index = ms->local->applied;
-    if (propose(ms->proposals, &e, 0) != 0) {
+    if (propose_event(ms->proposals, &e, 0) != 0) {
         ms->lists_ms = ms->base->now + LISTS_RETRY_MS;
     }
     event_fini(&e);
@@ -336,12 +336,12 @@ static void update_witness_vote(const struct members *ms)
     }
 }
 
-void members_consider(struct members *ms)
+void members_sync_with_state(struct members *ms)
 {
     update_witness_vote(ms);
     lower_expected_votes(ms);
     if (local_state_is_coordinator(ms->local) && local_state_is_current(ms->local)) {
-        admit_voters(ms);
+        update_nodes_allowed_to_vote(ms);
     }
     if (!local_state_is_current(ms->local) || !journal_members_settled(ms->local->j)) {
         return;
@@ -352,7 +352,7 @@ void members_consider(struct members *ms)
     }
 }
 
-uint64_t members_next_ms(const struct members *ms)
+uint64_t members_next_wakeup_ms(const struct members *ms)
 {
     uint64_t next;
 

@@ -30,8 +30,8 @@ struct members {
 
 /* On every node, updates corosync's node list. On the coordinator, also requests pending member changes
  * from the journal. */
-void members_consider(struct members *ms);
-uint64_t members_next_ms(const struct members *ms);
+void members_sync_with_state(struct members *ms);
+uint64_t members_next_wakeup_ms(const struct members *ms);
 
 /* members_order.c: operator commands that need no coordinator. They return 0, or set err. */
 /* Creates the cluster although some configured nodes are absent. */

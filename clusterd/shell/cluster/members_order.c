@@ -48,7 +48,7 @@ static int explain_create_refusal(const struct members *ms, int rc, struct err *
 
 /* Returns true if at most half of the configured nodes are present and corosync uses qnetd. qnetd is
  * stateless, so the other half may have had quorum earlier and created a cluster (A11). */
-static bool is_half_of_configured(const struct members *ms)
+static bool at_most_half_present_with_qnetd(const struct members *ms)
 {
     return ms->base->cfg.arbiter &&
            2 * (unsigned)__builtin_popcountll(ms->presence->group) <= ms->base->cfg.configureds;
@@ -57,7 +57,7 @@ static bool is_half_of_configured(const struct members *ms)
 int members_create_cluster(struct members *ms, struct err *err)
 {
     struct journal_event ev = {.type = JOURNAL_EV_CREATE};
-    int rc = is_half_of_configured(ms) ? RC_NO_QUORUM : driver_feed(ms->driver, &ev, NULL);
+    int rc = at_most_half_present_with_qnetd(ms) ? RC_NO_QUORUM : driver_feed(ms->driver, &ev, NULL);
 
     if (rc != 0) {
         return explain_create_refusal(ms, rc, err);
@@ -69,7 +69,7 @@ int members_create_cluster(struct members *ms, struct err *err)
 /* ---- forced quorum (A16) ---- */
 
 /* Checks that a surviving node's version can read the forced quorum event (A13). */
-static int check_survivor_level(const struct members *ms, uint32_t id, struct err *err)
+static int check_survivor_feature_level(const struct members *ms, uint32_t id, struct err *err)
 {
     unsigned needed = event_level(EV_QUORUM_FORCED);
     const struct node *n = state_node(ms->local->st, id);
@@ -98,7 +98,7 @@ static int explain_uncounted_voter(const struct members *ms, const struct journa
     struct world w;
     int rc;
 
-    presence_world(ms->presence, &w);
+    presence_get_cluster_health(ms->presence, &w);
     if (p->anew) {
         rc = err_set(err, RC_REFUSED,
                      "%s has lost its copy of the cluster state (the journal), so it cannot vote", name);
@@ -174,7 +174,7 @@ static int check_can_force_quorum(const struct members *ms, const struct journal
                           status_node_name(ms->status, id, name));
             err_hint(err, "on that node, run: clusterctl quorum force");
             return RC_REFUSED;
-        } else if (check_survivor_level(ms, id, err) != 0) {
+        } else if (check_survivor_feature_level(ms, id, err) != 0) {
             return RC_REFUSED;
         }
     }
@@ -210,10 +210,10 @@ static int start_forced_quorum(struct members *ms, const struct journal_status *
                    (unsigned long long)s->last, duration_text(age_ms > 0 ? age_ms : 0).text,
                    off ? "A11" : "A16");
     if (off) {
-        base_event_put(ms->base, &e, "off", "1");
+        base_add_event_field(ms->base, &e, "off", "1");
     }
     if (alive != 0) {
-        base_event_put(ms->base, &e, "alive", "%llu", (unsigned long long)alive);
+        base_add_event_field(ms->base, &e, "alive", "%llu", (unsigned long long)alive);
     }
     event_encode(&e, &b);
     event_fini(&e);
@@ -247,7 +247,7 @@ static int start_forced_quorum(struct members *ms, const struct journal_status *
 
 /* Refuses to evict nodes with signs of life below ALIVE_LEVEL, where every evicted node counts as off
  * (A16). */
-static int check_can_evict_alive(const struct members *ms, node_set alive, struct err *err)
+static int check_can_evict_live_nodes(const struct members *ms, node_set alive, struct err *err)
 {
     if (alive == 0 || ms->local->st->level >= ALIVE_LEVEL) {
         return 0;
@@ -274,7 +274,7 @@ int members_force_quorum(struct members *ms, node_set down, node_set alive, cons
     journal_status(ms->local->j, status);
     rc = check_can_force_quorum(ms, status, down, &given, err);
     if (rc == 0) {
-        rc = check_can_evict_alive(ms, alive & given, err);
+        rc = check_can_evict_live_nodes(ms, alive & given, err);
     }
     if (rc == 0) {
         rc = start_forced_quorum(ms, status, given, alive & given, by, off, err);

@@ -13,7 +13,7 @@
 
 static uint32_t agent_timeout_ms(const struct self_stop *s, unsigned percent, uint32_t least)
 {
-    uint64_t end = lease_after_ms(s->lease, percent);
+    uint64_t end = lease_time_at_timeout_percent(s->lease, percent);
     uint32_t past = lease_overdue_ms(s->lease);
 
     least = past > least ? past : least;
@@ -24,7 +24,7 @@ static uint32_t agent_timeout_ms(const struct self_stop *s, unsigned percent, ui
 
 /* Returns true if other nodes may restart this node's VMs after a timeout, and so rely on the VMs being
  * stopped here. That is the case with a watchdog (W2) or disk fencing (D7). */
-static bool others_rely_on_stop(const struct self_stop *s)
+static bool peers_rely_on_self_fencing(const struct self_stop *s)
 {
     const struct state *st = local_state_last_known(s->local);
     uint32_t self = s->base->cfg.self;
@@ -42,7 +42,7 @@ enum no_quorum self_stop_policy(const struct self_stop *s)
 /* Returns true if paused VMs may stay paused instead of being killed. */
 static bool keeps_paused_vms(const struct self_stop *s)
 {
-    return self_stop_policy(s) == NO_QUORUM_PAUSE && !(s->forced && others_rely_on_stop(s));
+    return self_stop_policy(s) == NO_QUORUM_PAUSE && !(s->forced && peers_rely_on_self_fencing(s));
 }
 
 /* ---- remembering paused VMs, because libvirt may hang later ---- */
@@ -65,7 +65,7 @@ static bool is_vm_paused(const struct self_stop *s, const struct listing *list, 
     return obs == OBS_PAUSED || (obs == OBS_UNKNOWN && was_seen_paused(&s->paused, uuid));
 }
 
-static void note_paused(struct self_stop *s, const struct listing *list)
+static void record_paused_vms(struct self_stop *s, const struct listing *list)
 {
     struct buf now = BUF_INIT;
 
@@ -78,11 +78,11 @@ static void note_paused(struct self_stop *s, const struct listing *list)
     s->paused = now;
 }
 
-void self_stop_done(struct self_stop *s, struct run *r, const struct run_result *res)
+void self_stop_on_agent_done(struct self_stop *s, struct run *r, const struct run_result *res)
 {
     char state[32];
 
-    if (res->started && res->code == 0 && output_value(res->output, RESULT_state, state, sizeof state) &&
+    if (res->started && res->code == 0 && output_find_value(res->output, RESULT_state, state, sizeof state) &&
         strcmp(state, "paused") == 0) {
         buf_raw(&s->paused, r->uuid, UUID_LEN);
     }
@@ -183,7 +183,7 @@ static bool stop_unlisted_vms(struct self_stop *s, const struct state *st, const
 
 /* Returns true if the VM may exist on this node. If libvirt does not respond, the kill stage uses the
  * state's claims and the QEMU processes found. */
-static bool may_be_here(const struct self_stop *s, const struct listing *list, const struct vm *vm)
+static bool vm_may_be_on_this_node(const struct self_stop *s, const struct listing *list, const struct vm *vm)
 {
     const struct claim *c = vm_claim(vm, s->base->cfg.self);
     bool seen = list != NULL && listing_obs(list, vm->uuid) != OBS_ABSENT;
@@ -214,12 +214,12 @@ void self_stop_on_inventory(struct self_stop *s, const struct listing *list)
         return;
     }
     if (told) {
-        note_paused(s, list);
+        record_paused_vms(s, list);
     }
     for (unsigned i = 0; i < st->vms; i++) {
         const struct vm *vm = st->vm[i];
 
-        if (!may_be_here(s, list, vm)) {
+        if (!vm_may_be_on_this_node(s, list, vm)) {
             continue;
         }
         any = true;
@@ -230,7 +230,8 @@ void self_stop_on_inventory(struct self_stop *s, const struct listing *list)
      * (W1, D5). */
     s->ended = told && !any && !any_vm_agent_runs(s) && !node_holds_mounts(st, s->base->cfg.self);
     pause = pause < 1000 ? pause : 1000;
-    open = open || s->runs->first != NULL || s->base->now < lease_after_ms(s->lease, LATE_PERCENT);
+    open = open || s->runs->first != NULL ||
+           s->base->now < lease_time_at_timeout_percent(s->lease, LATE_PERCENT);
     s->look_ms = s->base->now + (open ? pause : st->opt.monitor_interval_ms);
 }
 
@@ -271,7 +272,7 @@ static void cancel_self_stop(struct self_stop *s)
             run_cancel(s->runs, r);
         }
     }
-    inventory_request(s->inventory, true);
+    inventory_request_refresh(s->inventory, true);
 }
 
 static void begin_self_stop(struct self_stop *s)
@@ -288,12 +289,12 @@ static void begin_self_stop(struct self_stop *s)
              ways[self_stop_policy(s)], local_state_last_known(s->local)->opt.no_quorum_timeout_ms);
 }
 
-void self_stop_consider(struct self_stop *s)
+void self_stop_enforce_lease(struct self_stop *s)
 {
     local_state_drop_last_known(s->local);
-    lease_consider(s->lease);
+    lease_update_contact_and_grace(s->lease);
     status_log_disk_failure(s->status);
-    if (s->begun && s->base->now < lease_stop_due_ms(s->lease)) {
+    if (s->begun && s->base->now < lease_self_fencing_due_ms(s->lease)) {
         cancel_self_stop(s);
     }
     if (!lease_is_expired(s->lease)) {
@@ -302,7 +303,7 @@ void self_stop_consider(struct self_stop *s)
     if (!s->begun) {
         begin_self_stop(s);
     }
-    if (!s->forced && s->base->now >= lease_after_ms(s->lease, FORCE_PERCENT)) {
+    if (!s->forced && s->base->now >= lease_time_at_timeout_percent(s->lease, FORCE_PERCENT)) {
         begin_kill_stage(s);
     }
     if (!s->runs->inventory && s->base->now >= s->look_ms) {
@@ -310,7 +311,7 @@ void self_stop_consider(struct self_stop *s)
     }
 }
 
-uint64_t self_stop_next_ms(const struct self_stop *s)
+uint64_t self_stop_next_wakeup_ms(const struct self_stop *s)
 {
     uint64_t next;
 
@@ -318,8 +319,8 @@ uint64_t self_stop_next_ms(const struct self_stop *s)
         return lease_end_ms(s->lease);
     }
     next = s->runs->inventory ? NEVER : s->look_ms;
-    if (!s->forced && lease_after_ms(s->lease, FORCE_PERCENT) < next) {
-        next = lease_after_ms(s->lease, FORCE_PERCENT);
+    if (!s->forced && lease_time_at_timeout_percent(s->lease, FORCE_PERCENT) < next) {
+        next = lease_time_at_timeout_percent(s->lease, FORCE_PERCENT);
     }
     return next;
 }

@@ -34,13 +34,13 @@ struct self_stop {
 
 /* Returns the no_quorum policy in effect on this node. */
 enum no_quorum self_stop_policy(const struct self_stop *s);
-void self_stop_consider(struct self_stop *s);
+void self_stop_enforce_lease(struct self_stop *s);
 /* Stops or pauses the VMs that an inventory found. `list` is NULL if the inventory failed. */
 void self_stop_on_inventory(struct self_stop *s, const struct listing *list);
 /* Handles the result of a RUN_SELF_STOP agent. */
-void self_stop_done(struct self_stop *s, struct run *r, const struct run_result *res);
+void self_stop_on_agent_done(struct self_stop *s, struct run *r, const struct run_result *res);
 void self_stop_fini(struct self_stop *s);
-uint64_t self_stop_next_ms(const struct self_stop *s);
+uint64_t self_stop_next_wakeup_ms(const struct self_stop *s);
 /* Describes what is happening to this node's VMs, or returns NULL if they may keep running. */
 const char *self_stop_status_text(const struct self_stop *s);
 

@@ -12,7 +12,7 @@ static const struct watchdog_port *get_watchdog_port(const struct watchdog *w)
 }
 
 /* Returns this node's entry in the state if it describes the current boot, even from an earlier daemon. */
-static const struct node *self_in_this_boot(const struct watchdog *w)
+static const struct node *own_node_if_same_boot(const struct watchdog *w)
 {
     const struct node *n = state_node(local_state_last_known(w->local), w->base->cfg.self);
 
@@ -20,9 +20,9 @@ static const struct node *self_in_this_boot(const struct watchdog *w)
 }
 
 /* Returns how long after the last answered heartbeat the watchdog may be fed, or NO_LIMIT. */
-static uint64_t lease_span_ms(const struct watchdog *w)
+static uint64_t max_feed_time_after_heartbeat(const struct watchdog *w)
 {
-    const struct node *n = self_in_this_boot(w);
+    const struct node *n = own_node_if_same_boot(w);
     uint64_t bound = NO_LIMIT, asked;
 
     if (n != NULL && n->armed_ms != 0) {
@@ -47,7 +47,7 @@ static uint32_t wanted_self_fence_ms(const struct watchdog *w)
     return lease_duration_ms(w->lease) + get_watchdog_port(w)->timeout_ms;
 }
 
-static bool announcement_is_due(const struct watchdog *w, const struct node *self, uint32_t wanted)
+static bool must_announce_self_fence_time(const struct watchdog *w, const struct node *self, uint32_t wanted)
 {
     if (self == NULL || (self->state != NODE_ONLINE && self->state != NODE_JOINING)) {
         return false;
@@ -71,14 +71,14 @@ static void announce_self_fence_time(struct watchdog *w)
     uint32_t wanted = wanted_self_fence_ms(w);
     struct event e;
 
-    if (!announcement_is_due(w, self, wanted)) {
+    if (!must_announce_self_fence_time(w, self, wanted)) {
         return;
     }
     event_init(&e, EV_NODE_ARMED);
     e.node = w->base->cfg.self;
     e.num = wanted;
     e.index = wanted != 0 ? get_watchdog_port(w)->timeout_ms : 0;
-    if (propose(w->proposals, &e, 0) == 0) {
+    if (propose_event(w->proposals, &e, 0) == 0) {
         w->asked_ms = wanted;
     }
     w->again_ms = w->base->now + AGAIN_MS;
@@ -115,7 +115,7 @@ static void release_watchdog(struct watchdog *w)
  */
 static uint64_t feed_until_ms(struct watchdog *w)
 {
-    uint64_t bound = lease_span_ms(w), until, empty = w->base->now + EMPTY_MS;
+    uint64_t bound = max_feed_time_after_heartbeat(w), until, empty = w->base->now + EMPTY_MS;
 
     w->joined = w->joined || local_state_self(w->local) != NULL;
     if (!w->joined) {
@@ -133,7 +133,7 @@ static uint64_t feed_until_ms(struct watchdog *w)
     return w->self_stop->ended && lease_is_expired(w->lease) && until < empty ? empty : until;
 }
 
-void watchdog_consider(struct watchdog *w)
+void watchdog_update_feed_deadline(struct watchdog *w)
 {
     uint64_t until;
 
@@ -150,12 +150,12 @@ void watchdog_consider(struct watchdog *w)
     }
     if (until != w->until_ms) {
         w->until_ms = until;
-        get_watchdog_port(w)->lease(get_watchdog_port(w)->ctx, until, lease_span_ms(w));
+        get_watchdog_port(w)->lease(get_watchdog_port(w)->ctx, until, max_feed_time_after_heartbeat(w));
     }
     log_feeding_change(w, w->base->now >= until);
 }
 
-uint64_t watchdog_next_ms(const struct watchdog *w)
+uint64_t watchdog_next_wakeup_ms(const struct watchdog *w)
 {
     if (!w->pulse->wanted || w->until_ms == NO_LIMIT || w->starved) {
         return NEVER;

@@ -30,7 +30,7 @@ struct watchdog {
     bool starved, released;
 };
 
-void watchdog_consider(struct watchdog *w);
-uint64_t watchdog_next_ms(const struct watchdog *w);
+void watchdog_update_feed_deadline(struct watchdog *w);
+uint64_t watchdog_next_wakeup_ms(const struct watchdog *w);
 
 #endif

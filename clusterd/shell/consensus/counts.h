@@ -15,9 +15,9 @@ struct counts {
 };
 
 /* Call after each applied entry and each change of coordinator. */
-void counts_consider(struct counts *c);
+void counts_track_coordinator_role(struct counts *c);
 /* Call when the state is replaced. */
 void counts_on_state_replaced(struct counts *c);
-void counts_get(const struct counts *c, struct tally *out);
+void counts_get_event_totals(const struct counts *c, struct tally *out);
 
 #endif

@@ -13,7 +13,7 @@
 #define LARGE_VMS   512
 #define AGAIN_MS    2000 /* repeat interval during a mismatch, as a node may have resynchronized */
 
-static bool is_digest_point(const struct state *st, const struct event *e)
+static bool digest_is_due_after_event(const struct state *st, const struct event *e)
 {
     uint64_t every = st->vms < LARGE_VMS ? EVERY_SMALL : EVERY_LARGE;
 
@@ -23,8 +23,8 @@ static bool is_digest_point(const struct state *st, const struct event *e)
     return st->index % every == 0 || e->kind == EV_NODE_UP;
 }
 
-static const struct digest_report *report_at(const struct digest *d, uint32_t node, uint64_t term,
-                                             uint64_t index)
+static const struct digest_report *find_digest_report(const struct digest *d, uint32_t node, uint64_t term,
+                                                      uint64_t index)
 {
     for (unsigned i = 0; i < DIGESTS_KEPT; i++) {
         const struct digest_report *r = &d->report[node][i];
@@ -36,9 +36,9 @@ static const struct digest_report *report_at(const struct digest *d, uint32_t no
     return NULL;
 }
 
-static void store_report(struct digest *d, uint32_t node, const struct digest_report *r)
+static void store_digest_report(struct digest *d, uint32_t node, const struct digest_report *r)
 {
-    if (report_at(d, node, r->term, r->index) == NULL) {
+    if (find_digest_report(d, node, r->term, r->index) == NULL) {
         d->report[node][d->next[node]++ % DIGESTS_KEPT] = *r;
     }
 }
@@ -56,8 +56,8 @@ static void add_member_weight(struct weight *t, const struct journal_member *m)
 
 /* Counts the members that reported the same digest as r for its entry. *silent gets the present members
  * that have not reported yet, and *all every member that has ever joined. */
-static struct weight count_agreeing(const struct digest *d, const struct digest_report *r,
-                                    struct weight *silent, struct weight *all)
+static struct weight count_members_with_same_digest(const struct digest *d, const struct digest_report *r,
+                                                    struct weight *silent, struct weight *all)
 {
     const struct journal_members *m = journal_members(d->local->j);
     struct weight same = {0};
@@ -71,7 +71,7 @@ static struct weight count_agreeing(const struct digest *d, const struct digest_
         if (member->node > NODES_MAX) {
             continue;
         }
-        said = report_at(d, member->node, r->term, r->index);
+        said = find_digest_report(d, member->node, r->term, r->index);
         if (said == NULL && (d->presence->group & NODE_BIT(member->node)) != 0) {
             add_member_weight(silent, member);
         } else if (said != NULL && hash_eq(said->digest, r->digest)) {
@@ -102,8 +102,8 @@ static void raise_mismatch_alarm(struct digest *d, uint64_t index, const char *t
 static void handle_mismatch(struct digest *d, const struct digest_report *own, uint32_t node,
                             const struct digest_report *other)
 {
-    struct weight all, silent, mine = count_agreeing(d, own, &silent, &all),
-                               theirs = count_agreeing(d, other, &silent, &all);
+    struct weight all, silent, mine = count_members_with_same_digest(d, own, &silent, &all),
+                               theirs = count_members_with_same_digest(d, other, &silent, &all);
     char text[JOURNAL_TEXT_MAX];
 
     /* While votes are suspended, one may be being restored right now, possibly this node's. Discarding the
@@ -144,7 +144,7 @@ static void handle_mismatch(struct digest *d, const struct digest_report *own, u
 /* Compares this node's digest for one entry with all reports received for it. */
 static void compare_digests(struct digest *d, uint64_t term, uint64_t index)
 {
-    const struct digest_report *own = report_at(d, d->base->cfg.self, term, index);
+    const struct digest_report *own = find_digest_report(d, d->base->cfg.self, term, index);
     struct weight all, silent;
     bool equal = true;
 
@@ -152,14 +152,14 @@ static void compare_digests(struct digest *d, uint64_t term, uint64_t index)
         return;
     }
     for (uint32_t node = 1; node <= NODES_MAX; node++) {
-        const struct digest_report *other = report_at(d, node, term, index);
+        const struct digest_report *other = find_digest_report(d, node, term, index);
 
         if (other != NULL && !hash_eq(other->digest, own->digest)) {
             equal = false;
             handle_mismatch(d, own, node, other);
         }
     }
-    if (!equal || !is_majority(count_agreeing(d, own, &silent, &all), all)) {
+    if (!equal || !is_majority(count_members_with_same_digest(d, own, &silent, &all), all)) {
         return;
     }
     d->disputed = false;
@@ -175,7 +175,7 @@ static void send_digest(struct digest *d)
     struct buf b = BUF_INIT;
 
     if (hash_eq(r.digest, (struct hash){0, 0})) {
-        base_fail(d->base, "out of memory");
+        base_fail_fatally(d->base, "out of memory");
         return;
     }
     buf_u8(&b, SHELL_DIGEST);
@@ -188,7 +188,7 @@ static void send_digest(struct digest *d)
         outbox_send(d->outbox, b.data, b.len);
     }
     buf_fini(&b);
-    store_report(d, d->base->cfg.self, &r);
+    store_digest_report(d, d->base->cfg.self, &r);
     compare_digests(d, r.term, r.index);
 }
 
@@ -213,13 +213,13 @@ static bool another_join_follows(const struct local_state *r)
 
 void digest_applied(struct digest *d, const struct event *e)
 {
-    if (d->local->st->index > d->local->replayed && is_digest_point(d->local->st, e) &&
+    if (d->local->st->index > d->local->replayed && digest_is_due_after_event(d->local->st, e) &&
         !(e->kind == EV_NODE_UP && another_join_follows(d->local))) {
         send_digest(d);
     }
 }
 
-bool digest_message(struct digest *d, uint32_t from, struct rd *r)
+bool digest_on_message(struct digest *d, uint32_t from, struct rd *r)
 {
     struct digest_report report;
 
@@ -231,7 +231,7 @@ bool digest_message(struct digest *d, uint32_t from, struct rd *r)
         return false;
     }
     if (from != d->base->cfg.self) {
-        store_report(d, from, &report);
+        store_digest_report(d, from, &report);
         compare_digests(d, report.term, report.index);
     }
     return true;
@@ -243,7 +243,7 @@ void digest_on_state_replaced(struct digest *d)
     memset(d->report[d->base->cfg.self], 0, sizeof d->report[0]);
 }
 
-void digest_consider(struct digest *d)
+void digest_resolve_mismatch(struct digest *d)
 {
     if (d->doubt_ms != 0 && d->base->now >= d->doubt_ms && !d->local->rebuild) {
         compare_digests(d, d->doubt.term, d->doubt.index);
@@ -260,7 +260,7 @@ void digest_consider(struct digest *d)
     }
 }
 
-uint64_t digest_next_ms(const struct digest *d)
+uint64_t digest_next_wakeup_ms(const struct digest *d)
 {
     uint64_t doubt = d->doubt_ms != 0 ? d->doubt_ms : NEVER;
 

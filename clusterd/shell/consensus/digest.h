@@ -37,9 +37,9 @@ struct digest {
 
 void digest_applied(struct digest *d, const struct event *e);
 /* Handles a SHELL_DIGEST message. Returns false if it is malformed. */
-bool digest_message(struct digest *d, uint32_t from, struct rd *r);
+bool digest_on_message(struct digest *d, uint32_t from, struct rd *r);
 void digest_on_state_replaced(struct digest *d); /* call when this node's state is replaced */
-void digest_consider(struct digest *d);
-uint64_t digest_next_ms(const struct digest *d);
+void digest_resolve_mismatch(struct digest *d);
+uint64_t digest_next_wakeup_ms(const struct digest *d);
 
 #endif

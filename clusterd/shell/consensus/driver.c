@@ -10,16 +10,16 @@ static void apply_event(struct driver *d, const struct event *e, const struct jo
     struct history_row row;
     const char *wrong;
 
-    trail_begin(d->trail, e, &row);
+    trail_begin_history_row(d->trail, e, &row);
     core_apply(d->local->st, e, entry->term, entry->index, &a);
     if (a.rc == RC_NO_MEMORY) {
         /* Only this node rejected the entry, so its state would diverge (S5). After a restart, it replays
          * the journal. */
-        base_fail(d->base, "out of memory");
+        base_fail_fatally(d->base, "out of memory");
         return;
     }
     if (!a.duplicate) {
-        trail_end(d->trail, e, entry, &a, &row);
+        trail_write_history_row(d->trail, e, entry, &a, &row);
     }
     wrong = a.broken != NULL ? a.broken : core_check_touched(d->local->st);
     if (wrong != NULL && d->broken == NULL) {
@@ -33,14 +33,14 @@ static void apply_event(struct driver *d, const struct event *e, const struct jo
 }
 
 /* Returns the feature level that a node needs to apply this entry (A13). */
-static unsigned entry_level(const struct event *e)
+static unsigned required_feature_level(const struct event *e)
 {
     return e->kind == EV_LEVEL && e->num > event_level(e->kind) ? (unsigned)e->num : event_level(e->kind);
 }
 
 /* Applies a term's first entry. Its payload is the journal's header (node and session), followed by the
  * coordinator's open_data. */
-static void apply_open(struct driver *d, const struct journal_entry *entry)
+static void apply_term_opening_entry(struct driver *d, const struct journal_entry *entry)
 {
     struct event e;
     struct err err = ERR_INIT;
@@ -58,7 +58,7 @@ static void apply_open(struct driver *d, const struct journal_entry *entry)
         event_fini(&e);
     }
     if (err.rc != 0) {
-        base_fail_read(d->base, "journal entry", entry->index, &err);
+        base_fail_on_unreadable_journal(d->base, "journal entry", entry->index, &err);
         return;
     }
     e.origin = node;
@@ -70,25 +70,25 @@ static void apply_open(struct driver *d, const struct journal_entry *entry)
     event_fini(&e);
 }
 
-static void apply_data(struct driver *d, const struct journal_entry *entry)
+static void apply_data_entry(struct driver *d, const struct journal_entry *entry)
 {
     struct event e;
     struct err err = ERR_INIT;
 
     if (event_decode(&e, entry->payload, entry->len, &err) == 0 &&
-        entry_level(&e) > d->base->cfg.feature_level) {
-        base_refuse_newer(d->base, entry_level(&e), &err);
+        required_feature_level(&e) > d->base->cfg.feature_level) {
+        base_refuse_newer_feature_level(d->base, required_feature_level(&e), &err);
     }
     if (err.rc == 0) {
         apply_event(d, &e, entry);
     } else {
         /* Skipping the entry would make this node's state diverge (S5). */
-        base_fail_read(d->base, "journal entry", entry->index, &err);
+        base_fail_on_unreadable_journal(d->base, "journal entry", entry->index, &err);
     }
     event_fini(&e);
 }
 
-static void apply_upto(struct driver *d, uint64_t index)
+static void apply_entries_up_to(struct driver *d, uint64_t index)
 {
     if (d->local->rebuild) {
         (void)local_state_replace(d->local, state_new(), 0);
@@ -97,16 +97,16 @@ static void apply_upto(struct driver *d, uint64_t index)
         const struct journal_entry *entry = journal_entry_at(d->local->j, d->local->applied + 1);
 
         if (entry == NULL) {
-            base_fail(
+            base_fail_fatally(
                 d->base,
                 "committed entry %llu is missing from this node's copy of the cluster database (journal)",
                 (unsigned long long)d->local->applied + 1);
             return;
         }
         if (entry->kind == JOURNAL_OPEN) {
-            apply_open(d, entry);
+            apply_term_opening_entry(d, entry);
         } else if (entry->kind == JOURNAL_DATA) {
-            apply_data(d, entry);
+            apply_data_entry(d, entry);
         } else {
             d->local->listener.changed(d->local->listener.ctx, false); /* the members have changed */
         }
@@ -141,7 +141,7 @@ static void on_cluster_joined(struct driver *d, const struct journal_action *a)
     struct journal_status *status = malloc(sizeof *status);
 
     if (status == NULL) {
-        base_fail(d->base, "out of memory");
+        base_fail_fatally(d->base, "out of memory");
         return;
     }
     journal_status(d->local->j, status);
@@ -152,8 +152,8 @@ static void on_cluster_joined(struct driver *d, const struct journal_action *a)
     } else if (journal_members(d->local->j)->forced > d->persist->forced_term && d->local->job_mark > 0) {
         /* A forced quorum discarded committed entries, so job IDs were reused (A16). This daemon cannot
          * tell which jobs it has already started, but a new daemon has started none (C2). */
-        base_fail(d->base, "quorum was forced on other nodes while this node was absent; clusterd is "
-                           "exiting, because it must restart to rejoin the cluster");
+        base_fail_fatally(d->base, "quorum was forced on other nodes while this node was absent; clusterd is "
+                                   "exiting, because it must restart to rejoin the cluster");
     }
     free(status);
     base_log(d->base, LOG_L_NOTICE, "this node is now a member of the cluster%s%s", a->text[0] ? ": " : "",
@@ -161,9 +161,9 @@ static void on_cluster_joined(struct driver *d, const struct journal_action *a)
 }
 
 /* Stops corosync too if the journal is set aside because an operator removed this node. */
-static void leave_corosync(struct driver *d)
+static void leave_corosync_if_removed(struct driver *d)
 {
-    if (local_state_is_removed(d->local) && d->base->p.member.ctx != NULL) {
+    if (local_state_self_is_removed(d->local) && d->base->p.member.ctx != NULL) {
         d->base->p.member.leave(d->base->p.member.ctx);
     }
 }
@@ -172,13 +172,13 @@ static void run_journal_action(struct driver *d, const struct journal_action *a)
 {
     switch (a->type) {
     case JOURNAL_SEND:
-        outbox_repeat(d->outbox, a->send.data, a->send.len);
+        outbox_send_unless_in_flight(d->outbox, a->send.data, a->send.len);
         break;
     case JOURNAL_PERSIST:
-        persist_write(d->persist, &a->persist);
+        persist_write_journal(d->persist, &a->persist);
         break;
     case JOURNAL_COMMIT:
-        apply_upto(d, a->commit.index);
+        apply_entries_up_to(d, a->commit.index);
         break;
     case JOURNAL_COORDINATOR:
     case JOURNAL_OPENED:
@@ -196,18 +196,18 @@ static void run_journal_action(struct driver *d, const struct journal_action *a)
         persist_take_snapshot(d->persist);
         break;
     case JOURNAL_READ_SNAPSHOT:
-        persist_read_snapshot(d->persist, a->read.index, a->read.offset, a->read.len);
+        persist_queue_snapshot_part(d->persist, a->read.index, a->read.offset, a->read.len);
         break;
     case JOURNAL_WITNESS_IO:
         witness_io(d->witness, a);
         break;
     case JOURNAL_RELOAD:
         base_log(d->base, LOG_L_WARNING, "reloading the journal from disk: %s", a->text);
-        persist_reload_in(d->persist, a->reload.delay_ms);
+        persist_schedule_reload(d->persist, a->reload.delay_ms);
         break;
     case JOURNAL_SET_ASIDE:
-        leave_corosync(d);
-        persist_set_aside(d->persist, a->text);
+        leave_corosync_if_removed(d);
+        persist_move_journal_aside(d->persist, a->text);
         break;
     case JOURNAL_ALARM:
         base_log(d->base, LOG_L_ERROR, "alarm: %s", a->text);
@@ -233,7 +233,7 @@ int driver_feed(struct driver *d, struct journal_event *ev, struct journal_actio
     d->unsettled = d->unsettled || ev->more;
     rc = journal_step(d->local->j, ev, out);
     if (rc == RC_NO_MEMORY) {
-        base_fail(d->base, "out of memory");
+        base_fail_fatally(d->base, "out of memory");
         return rc;
     }
     for (size_t i = 0; i < out->n && !d->base->failed; i++) {
@@ -243,7 +243,7 @@ int driver_feed(struct driver *d, struct journal_event *ev, struct journal_actio
     return rc;
 }
 
-void driver_tick(struct driver *d)
+void driver_run_journal_timers(struct driver *d)
 {
     struct journal_event tick = {.type = JOURNAL_EV_TICK};
 
@@ -254,7 +254,7 @@ void driver_tick(struct driver *d)
     }
 }
 
-void driver_drain(struct driver *d)
+void driver_deliver_io_results(struct driver *d)
 {
     for (unsigned i = 0; i < d->persist->answers && !d->base->failed; i++) {
         struct journal_event ev = d->persist->answer[i]; /* a copy, because the array may be reallocated */
@@ -266,7 +266,7 @@ void driver_drain(struct driver *d)
         if (ev.type == JOURNAL_EV_START) {
             witness_on_journal_reload(d->witness);
         }
-        persist_reload(d->persist);
+        persist_reload_journal_if_due(d->persist);
     }
     d->persist->answers = 0;
     if (d->witness->news.type != 0 && !d->base->failed) {
@@ -282,7 +282,7 @@ bool driver_is_busy(const struct driver *d)
     return d->persist->answers > 0 || d->witness->news.type != 0 || d->unsettled;
 }
 
-int driver_propose(struct driver *d, const struct event *e, uint64_t *index)
+int driver_propose_event(struct driver *d, const struct event *e, uint64_t *index)
 {
     struct journal_event ev = {.type = JOURNAL_EV_PROPOSE, .more = true};
     struct journal_actions out;
@@ -302,7 +302,7 @@ int driver_propose(struct driver *d, const struct event *e, uint64_t *index)
     return rc;
 }
 
-void driver_resign(struct driver *d)
+void driver_resign_as_coordinator(struct driver *d)
 {
     struct journal_event resign = {.type = JOURNAL_EV_RESIGN};
 
@@ -313,11 +313,11 @@ void driver_resign(struct driver *d)
 
 void driver_discard_journal(struct driver *d, const char *why)
 {
-    driver_resign(d);
-    persist_set_aside(d->persist, why);
+    driver_resign_as_coordinator(d);
+    persist_move_journal_aside(d->persist, why);
     /* Reload immediately, because the journal would otherwise accept messages for the store that was set
      * aside. */
-    persist_reload(d->persist);
+    persist_reload_journal_if_due(d->persist);
 }
 
 int driver_init(struct driver *d, struct err *err)

@@ -27,19 +27,19 @@ struct driver {
 int driver_init(struct driver *d, struct err *err);
 void driver_fini(struct driver *d);
 /* Passes one event to the journal and carries out its actions. Their results are queued in `persist` until
- * driver_drain(). */
+ * driver_deliver_io_results(). */
 int driver_feed(struct driver *d, struct journal_event *ev, struct journal_actions *out);
 /* Passes the queued disk and witness results to the journal. */
-void driver_drain(struct driver *d);
+void driver_deliver_io_results(struct driver *d);
 /* Runs the journal's timers, and writes the entries received or proposed since the last tick. */
-void driver_tick(struct driver *d);
-/* Returns true if driver_drain() or driver_tick() has work to do. */
+void driver_run_journal_timers(struct driver *d);
+/* Returns true if driver_deliver_io_results() or driver_run_journal_timers() has work to do. */
 bool driver_is_busy(const struct driver *d);
 /* Appends an event to the journal, and sets *index to its position. Returns an error such as RC_BUSY if
  * the journal cannot take it now. */
-int driver_propose(struct driver *d, const struct event *e, uint64_t *index);
+int driver_propose_event(struct driver *d, const struct event *e, uint64_t *index);
 /* Resigns if this node is the coordinator, so that the others need not wait for a timeout. */
-void driver_resign(struct driver *d);
+void driver_resign_as_coordinator(struct driver *d);
 /* Sets the journal aside because this node's state is wrong (A14). The state is then copied from the other
  * nodes (A10). */
 void driver_discard_journal(struct driver *d, const char *why);

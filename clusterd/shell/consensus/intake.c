@@ -42,7 +42,7 @@ static bool quorum_allows_proposal(struct intake *in, const struct event *e)
     return !leaves || driver_feed(in->driver, &ev, NULL) != RC_BUSY || (e->flags & EVF_FORCE) != 0;
 }
 
-bool intake_accept(struct intake *in, uint32_t from, const void *data, size_t len)
+bool intake_accept_proposal(struct intake *in, uint32_t from, const void *data, size_t len)
 {
     struct event e;
     uint64_t index;
@@ -58,7 +58,7 @@ bool intake_accept(struct intake *in, uint32_t from, const void *data, size_t le
         is_next_in_sequence(in, &e, &repeat) && quorum_allows_proposal(in, &e)) {
         e.time_ms = in->base->p.clock.wall_ms(in->base->p.clock.ctx);
         in->taken[from] = (struct taken){e.session, e.seq}; /* set before the entry is applied */
-        taken = driver_propose(in->driver, &e, &index) == 0;
+        taken = driver_propose_event(in->driver, &e, &index) == 0;
         if (!taken) {
             in->taken[from] = (struct taken){e.session, e.seq - 1};
         }
@@ -67,7 +67,7 @@ bool intake_accept(struct intake *in, uint32_t from, const void *data, size_t le
     return taken || repeat;
 }
 
-void intake_applied(struct intake *in, const struct event *e, const struct applied *a)
+void intake_on_event_applied(struct intake *in, const struct event *e, const struct applied *a)
 {
     const struct node *n = state_node(in->local->st, e->origin);
 

@@ -20,8 +20,8 @@ struct intake {
 };
 
 /* Appends a node's encoded proposal. Returns true if it was appended now or earlier. */
-bool intake_accept(struct intake *in, uint32_t from, const void *data, size_t len);
-void intake_applied(struct intake *in, const struct event *e, const struct applied *a);
+bool intake_accept_proposal(struct intake *in, uint32_t from, const void *data, size_t len);
+void intake_on_event_applied(struct intake *in, const struct event *e, const struct applied *a);
 /* Resets the record of appended proposals at the start of a term. */
 void intake_begin_term(struct intake *in);
 

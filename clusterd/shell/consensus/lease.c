@@ -3,14 +3,14 @@
 #include "core/timing.h"
 
 #define RING_MS      2000 /* time for a new ring's quorum and first messages to arrive */
-#define HUNG_MS      1500 /* checks normally run every second (presence_next_ms) */
+#define HUNG_MS      1500 /* checks normally run every second (presence_next_wakeup_ms) */
 #define LISTEN_MS    1500 /* enough for an election, and less than half the minimum timeout */
 #define FORMED_MS    1200 /* the part of LISTEN_MS available for forming a ring */
 #define SPARED_MS    2000 /* without an open term, send_health_report() sends every second */
 #define STEADY_MS    200  /* the first messages after a gap are old, and a ring change may follow */
 #define LATE_PERCENT 20   /* corosync may deliver messages from before a partition */
 
-static uint64_t percent_ms(const struct lease *l, unsigned percent)
+static uint64_t percent_of_no_quorum_timeout(const struct lease *l, unsigned percent)
 {
     return (uint64_t)local_state_last_known(l->local)->opt.no_quorum_timeout_ms * percent / 100;
 }
@@ -35,7 +35,7 @@ uint64_t lease_catch_up_end_ms(const struct lease *l)
  * While that holds, no other node can take over this node's VMs, even if a full disk, slow disks or
  * stopped daemons prevent an open term.
  */
-static uint64_t majority_ring_ms(const struct lease *l)
+static uint64_t last_time_in_majority_ring(const struct lease *l)
 {
     unsigned all, here = local_state_count_votes(l->local, l->presence->ring, &all);
     uint64_t own;
@@ -55,13 +55,13 @@ static uint64_t majority_ring_ms(const struct lease *l)
 
 bool lease_is_held_by_ring(const struct lease *l)
 {
-    return !journal_is_open(l->local->j) && l->base->now <= majority_ring_ms(l) + SPARED_MS;
+    return !journal_is_open(l->local->j) && l->base->now <= last_time_in_majority_ring(l) + SPARED_MS;
 }
 
 /* Combines both kinds of contact (S2). It uses the current timeout, which may just have changed. */
-static uint64_t combined_contact_ms(const struct lease *l, uint64_t open, uint64_t gathered)
+static uint64_t combine_term_and_ring_contact(const struct lease *l, uint64_t open, uint64_t gathered)
 {
-    uint64_t late = percent_ms(l, LATE_PERCENT);
+    uint64_t late = percent_of_no_quorum_timeout(l, LATE_PERCENT);
 
     return gathered > open + late ? gathered - late : open;
 }
@@ -76,7 +76,8 @@ static uint64_t last_open_term_ms(const struct lease *l)
 /* Uses the ring evidence from the last check, but queries the open term again. */
 uint64_t lease_last_contact_ms(const struct lease *l)
 {
-    uint64_t heard = combined_contact_ms(l, last_open_term_ms(l), l->gathered_ms), held = l->pulse->held_ms;
+    uint64_t heard = combine_term_and_ring_contact(l, last_open_term_ms(l), l->gathered_ms),
+             held = l->pulse->held_ms;
 
     held = (held > l->pulse->since_ms ? held : l->pulse->since_ms) + PULSE_LATE_MS;
     return l->pulse->bound && held < heard ? held : heard; /* a watchdog needs answered heartbeats (W1) */
@@ -89,12 +90,12 @@ uint64_t lease_last_contact_ms(const struct lease *l)
 static uint64_t slow_ring_extension_ms(const struct lease *l)
 {
     uint64_t ring = l->base->p.msg.ring_ms(l->base->p.msg.ctx) + RING_MS,
-             begin = percent_ms(l, BEGIN_PERCENT);
+             begin = percent_of_no_quorum_timeout(l, BEGIN_PERCENT);
 
     return ring > begin ? ring - begin : 0;
 }
 
-uint32_t lease_slow_ring_ms(const struct lease *l)
+uint32_t lease_ring_timeout_if_too_slow(const struct lease *l)
 {
     uint32_t ring = l->base->p.msg.ring_ms(l->base->p.msg.ctx);
 
@@ -103,30 +104,30 @@ uint32_t lease_slow_ring_ms(const struct lease *l)
                : 0; /* otherwise the cause is a short option value */
 }
 
-uint64_t lease_after_ms(const struct lease *l, unsigned percent)
+uint64_t lease_time_at_timeout_percent(const struct lease *l, unsigned percent)
 {
-    return lease_last_contact_ms(l) + slow_ring_extension_ms(l) + percent_ms(l, percent);
+    return lease_last_contact_ms(l) + slow_ring_extension_ms(l) + percent_of_no_quorum_timeout(l, percent);
 }
 
 uint32_t lease_overdue_ms(const struct lease *l)
 {
-    uint64_t end = lease_after_ms(l, 100), past = l->base->now > end ? l->base->now - end : 0;
+    uint64_t end = lease_time_at_timeout_percent(l, 100), past = l->base->now > end ? l->base->now - end : 0;
 
     return past < AGENT_LOOK_MS ? (uint32_t)past : AGENT_LOOK_MS;
 }
 
 uint32_t lease_duration_ms(const struct lease *l)
 {
-    return (uint32_t)(PULSE_LATE_MS + slow_ring_extension_ms(l) + percent_ms(l, 100));
+    return (uint32_t)(PULSE_LATE_MS + slow_ring_extension_ms(l) + percent_of_no_quorum_timeout(l, 100));
 }
 
 /*
  * Self-fencing also waits for corosync to finish removing a dead host. Ring evidence is backdated
- * (combined_contact_ms()), so the guests' shutdown could otherwise begin during that removal.
+ * (combine_term_and_ring_contact()), so the guests' shutdown could otherwise begin during that removal.
  */
-uint64_t lease_stop_due_ms(const struct lease *l)
+uint64_t lease_self_fencing_due_ms(const struct lease *l)
 {
-    uint64_t begin = lease_after_ms(l, BEGIN_PERCENT);
+    uint64_t begin = lease_time_at_timeout_percent(l, BEGIN_PERCENT);
     uint64_t ring = l->gathered_ms + l->base->p.msg.ring_ms(l->base->p.msg.ctx) + RING_MS;
 
     return l->presence->quorate && !l->pulse->bound && ring > begin ? ring : begin;
@@ -144,7 +145,7 @@ static uint64_t hang_grace_end_ms(const struct lease *l)
 
 uint64_t lease_end_ms(const struct lease *l)
 {
-    uint64_t begin = lease_stop_due_ms(l), listen = hang_grace_end_ms(l);
+    uint64_t begin = lease_self_fencing_due_ms(l), listen = hang_grace_end_ms(l);
 
     return begin > listen ? begin : listen;
 }
@@ -161,8 +162,8 @@ bool lease_is_expired(const struct lease *l)
 /* Records the latest contact. Returns true if the start of the lease has advanced. */
 static bool update_last_contact(struct lease *l)
 {
-    uint64_t before = combined_contact_ms(l, l->open_ms, l->gathered_ms);
-    uint64_t gathered = local_state_has_coordinator(l->local) ? 0 : majority_ring_ms(l);
+    uint64_t before = combine_term_and_ring_contact(l, l->open_ms, l->gathered_ms);
+    uint64_t gathered = local_state_has_coordinator(l->local) ? 0 : last_time_in_majority_ring(l);
 
     l->open_ms = last_open_term_ms(l);
     l->gathered_ms = gathered > l->gathered_ms ? gathered : l->gathered_ms;
@@ -188,7 +189,7 @@ static void update_hang_grace(struct lease *l, bool news)
     l->looked_ms = l->base->now;
 }
 
-void lease_consider(struct lease *l)
+void lease_update_contact_and_grace(struct lease *l)
 {
     update_hang_grace(l, update_last_contact(l));
 }

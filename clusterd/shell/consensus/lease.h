@@ -30,19 +30,19 @@ struct lease {
 };
 
 /* Updates the lease from the latest contact with other nodes. */
-void lease_consider(struct lease *l);
+void lease_update_contact_and_grace(struct lease *l);
 /* Returns the start of the lease: the last contact with a majority. */
 uint64_t lease_last_contact_ms(const struct lease *l);
 /* Returns the time when this percentage of no_quorum_timeout_ms has passed since the start of the lease. */
-uint64_t lease_after_ms(const struct lease *l, unsigned percent);
+uint64_t lease_time_at_timeout_percent(const struct lease *l, unsigned percent);
 /* Returns how long ago the whole timeout expired, at most AGENT_LOOK_MS. The next attempt to stop a VM is
  * given this much time. Otherwise every attempt on a slow host would time out like the previous one. */
 uint32_t lease_overdue_ms(const struct lease *l);
 /* Returns the time from the last answered heartbeat until all VMs are stopped. */
 uint32_t lease_duration_ms(const struct lease *l);
-/* lease_stop_due_ms() returns when self-fencing is due. lease_end_ms() returns when it actually starts, which
- * is later if this daemon hung and must first read its queued messages. */
-uint64_t lease_stop_due_ms(const struct lease *l);
+/* lease_self_fencing_due_ms() returns when self-fencing is due. lease_end_ms() returns when it actually
+ * starts, which is later if this daemon hung and must first read its queued messages. */
+uint64_t lease_self_fencing_due_ms(const struct lease *l);
 uint64_t lease_end_ms(const struct lease *l);
 /* Returns true if the lease has expired: self-fencing is in progress (S2), and no VM may start. */
 bool lease_is_expired(const struct lease *l);
@@ -55,6 +55,6 @@ bool lease_daemon_was_hung(const struct lease *l);
 uint64_t lease_catch_up_end_ms(const struct lease *l);
 /* Returns corosync's time to remove a dead host, if that delays self-fencing beyond no_quorum_timeout_ms;
  * otherwise 0. */
-uint32_t lease_slow_ring_ms(const struct lease *l);
+uint32_t lease_ring_timeout_if_too_slow(const struct lease *l);
 
 #endif

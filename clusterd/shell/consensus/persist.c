@@ -23,14 +23,14 @@ void persist_fini(struct persist *ps)
     free(ps->answer);
 }
 
-static void queue_result(struct persist *ps, const struct journal_event *ev)
+static void queue_io_result_for_journal(struct persist *ps, const struct journal_event *ev)
 {
     if (ps->answers == ps->answers_cap) {
         unsigned cap = ps->answers_cap ? 2 * ps->answers_cap : 8;
         struct journal_event *more = realloc(ps->answer, cap * sizeof *more);
 
         if (more == NULL) {
-            base_fail(ps->base, "out of memory");
+            base_fail_fatally(ps->base, "out of memory");
             return;
         }
         ps->answer = more;
@@ -49,17 +49,17 @@ static struct state *decode_snapshot(struct persist *ps, const struct journal_sn
     struct state *st = s->index == 0 ? state_new() : state_decode(blob, s->size, &err);
 
     if (st != NULL && st->level > ps->base->cfg.feature_level) {
-        base_refuse_newer(ps->base, st->level, &err);
+        base_refuse_newer_feature_level(ps->base, st->level, &err);
         state_free(st);
         st = NULL;
     }
     if (st == NULL) {
-        base_fail_read(ps->base, "the journal snapshot at entry", s->index, &err);
+        base_fail_on_unreadable_journal(ps->base, "the journal snapshot at entry", s->index, &err);
     }
     return st;
 }
 
-void persist_write(struct persist *ps, const struct journal_persist *p)
+void persist_write_journal(struct persist *ps, const struct journal_persist *p)
 {
     struct journal_event ev = {.type = JOURNAL_EV_PERSISTED};
     struct err err = ERR_INIT;
@@ -91,7 +91,7 @@ void persist_write(struct persist *ps, const struct journal_persist *p)
     } else {
         state_free(fresh);
     }
-    queue_result(ps, &ev);
+    queue_io_result_for_journal(ps, &ev);
 }
 
 void persist_take_snapshot(struct persist *ps)
@@ -124,12 +124,12 @@ void persist_take_snapshot(struct persist *ps)
     ev.taken.index = s.index;
     ev.taken.size = s.size;
     ev.taken.digest = s.digest;
-    queue_result(ps, &ev);
+    queue_io_result_for_journal(ps, &ev);
 out:
     buf_fini(&blob);
 }
 
-int persist_copy_snapshot(struct persist *ps, uint64_t index, uint64_t offset, void *out, size_t len)
+int persist_read_snapshot_part(struct persist *ps, uint64_t index, uint64_t offset, void *out, size_t len)
 {
     int rc = ps->base->p.store.snapshot_read(ps->base->p.store.ctx, index, offset, out, len);
 
@@ -146,23 +146,23 @@ int persist_copy_snapshot(struct persist *ps, uint64_t index, uint64_t offset, v
     return rc;
 }
 
-void persist_read_snapshot(struct persist *ps, uint64_t index, uint64_t offset, size_t len)
+void persist_queue_snapshot_part(struct persist *ps, uint64_t index, uint64_t offset, size_t len)
 {
     struct journal_event ev = {.type = JOURNAL_EV_SNAPSHOT_DATA, .data = {.index = index, .offset = offset}};
     uint8_t *piece = malloc(len ? len : 1);
 
-    if (piece != NULL && persist_copy_snapshot(ps, index, offset, piece, len) == 0) {
+    if (piece != NULL && persist_read_snapshot_part(ps, index, offset, piece, len) == 0) {
         ev.data.data = piece; /* freed by persist_answer_fini() */
         ev.data.len = len;
     } else {
         free(piece);
     }
-    queue_result(ps, &ev);
+    queue_io_result_for_journal(ps, &ev);
 }
 
 /* ---- reading ---- */
 
-void persist_reload_in(struct persist *ps, uint64_t ms)
+void persist_schedule_reload(struct persist *ps, uint64_t ms)
 {
     base_update_time(ps->base); /* count from the end of the last attempt */
     ps->reload_ms = ps->base->now + (lease_daemon_was_hung(ps->lease) && ms < HEAR_MS ? HEAR_MS : ms);
@@ -190,11 +190,11 @@ static int load_into_journal(struct persist *ps, const struct journal_load *load
         (void)local_state_replace(ps->local, fresh, load->snapshot.index);
     }
     ps->is_void = false;
-    queue_result(ps, &ev);
+    queue_io_result_for_journal(ps, &ev);
     return 0;
 }
 
-int persist_start(struct persist *ps, const struct journal_load *load, struct err *err)
+int persist_load_journal_at_startup(struct persist *ps, const struct journal_load *load, struct err *err)
 {
     int rc = load_into_journal(ps, load);
 
@@ -210,7 +210,7 @@ int persist_start(struct persist *ps, const struct journal_load *load, struct er
 
 /* Schedules a retry after the disk disappeared or became read-only. Exiting would get the host fenced and
  * kill its VMs, so the daemon keeps running and reports the problem. */
-static void wait_for_disk(struct persist *ps, const char *what, const struct err *err)
+static void schedule_retry_after_disk_error(struct persist *ps, const char *what, const struct err *err)
 {
     char text[sizeof ps->error];
 
@@ -222,7 +222,7 @@ static void wait_for_disk(struct persist *ps, const char *what, const struct err
     ps->reload_pause_ms = ps->reload_pause_ms == 0                  ? RELOAD_MS
                           : 2 * ps->reload_pause_ms < RELOAD_MAX_MS ? 2 * ps->reload_pause_ms
                                                                     : RELOAD_MAX_MS;
-    persist_reload_in(ps, ps->reload_pause_ms);
+    persist_schedule_reload(ps, ps->reload_pause_ms);
 }
 
 /* Remembers the last forced term, which would be lost when the journal is set aside (A16). */
@@ -233,7 +233,7 @@ static void remember_forced_term(struct persist *ps)
     ps->forced_term = forced > ps->forced_term ? forced : ps->forced_term;
 }
 
-bool persist_set_aside(struct persist *ps, const char *why)
+bool persist_move_journal_aside(struct persist *ps, const char *why)
 {
     struct err err = ERR_INIT;
 
@@ -244,7 +244,7 @@ bool persist_set_aside(struct persist *ps, const char *why)
         if (why != ps->aside_why) {
             snprintf(ps->aside_why, sizeof ps->aside_why, "%s", why);
         }
-        wait_for_disk(ps, "moved aside", &err);
+        schedule_retry_after_disk_error(ps, "moved aside", &err);
         return false;
     }
     ps->aside_why[0] = '\0';
@@ -253,14 +253,14 @@ bool persist_set_aside(struct persist *ps, const char *why)
     return true;
 }
 
-void persist_reload(struct persist *ps)
+void persist_reload_journal_if_due(struct persist *ps)
 {
     struct journal_load load;
     struct err err = ERR_INIT;
     int rc;
 
     if (ps->base->now < ps->reload_ms ||
-        (ps->aside_why[0] != '\0' && !persist_set_aside(ps, ps->aside_why))) {
+        (ps->aside_why[0] != '\0' && !persist_move_journal_aside(ps, ps->aside_why))) {
         return;
     }
     ps->reload_ms = NEVER;
@@ -268,11 +268,11 @@ void persist_reload(struct persist *ps)
     memset(&load, 0, sizeof load);
     rc = ps->base->p.store.load(ps->base->p.store.ctx, &load, &err);
     if (rc == RC_IO) {
-        wait_for_disk(ps, "read", &err);
+        schedule_retry_after_disk_error(ps, "read", &err);
     } else if (rc != 0) {
-        base_fail(ps->base, "the journal cannot be read: %s", err.msg);
+        base_fail_fatally(ps->base, "the journal cannot be read: %s", err.msg);
     } else if ((rc = load_into_journal(ps, &load)) != 0) {
-        base_fail(ps->base, "the journal cannot be used: %s", rc_key(rc));
+        base_fail_fatally(ps->base, "the journal cannot be used: %s", rc_key(rc));
     } else if (ps->reload_pause_ms != 0) {
         ps->reload_pause_ms = 0;
         ps->error[0] = '\0'; /* reading works again; the next write reports any write error */

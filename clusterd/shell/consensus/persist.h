@@ -24,20 +24,20 @@ struct persist {
 
 void persist_fini(struct persist *ps);
 /* Loads the store's contents at startup. Returns 0, or sets err if they cannot be used. */
-int persist_start(struct persist *ps, const struct journal_load *load, struct err *err);
-void persist_write(struct persist *ps, const struct journal_persist *p);
+int persist_load_journal_at_startup(struct persist *ps, const struct journal_load *load, struct err *err);
+void persist_write_journal(struct persist *ps, const struct journal_persist *p);
 void persist_take_snapshot(struct persist *ps);
-void persist_read_snapshot(struct persist *ps, uint64_t index, uint64_t offset, size_t len);
+void persist_queue_snapshot_part(struct persist *ps, uint64_t index, uint64_t offset, size_t len);
 /* Copies a part of the stored snapshot. Fails if the snapshot is gone or damaged; a damaged one is
  * replaced by a new snapshot. */
-int persist_copy_snapshot(struct persist *ps, uint64_t index, uint64_t offset, void *out, size_t len);
+int persist_read_snapshot_part(struct persist *ps, uint64_t index, uint64_t offset, void *out, size_t len);
 /* Schedules a reload of the store after `ms`. */
-void persist_reload_in(struct persist *ps, uint64_t ms);
+void persist_schedule_reload(struct persist *ps, uint64_t ms);
 /* Reloads the store if a reload is due. */
-void persist_reload(struct persist *ps);
+void persist_reload_journal_if_due(struct persist *ps);
 /* Moves a wrong or obsolete journal aside. Returns false on failure; the move is then retried before the
  * next reload. */
-bool persist_set_aside(struct persist *ps, const char *why);
+bool persist_move_journal_aside(struct persist *ps, const char *why);
 /* Frees the data owned by a queued result. */
 void persist_answer_fini(struct journal_event *ev);
 

@@ -27,7 +27,7 @@ void proposals_init(struct proposals *q, struct base *base, struct local_state *
     *q = (struct proposals){base, local, outbox, intake, .queue_end = &q->queue};
 }
 
-int propose(struct proposals *q, struct event *e, uint64_t request)
+int propose_event(struct proposals *q, struct event *e, uint64_t request)
 {
     struct proposal *p = calloc(1, sizeof *p);
     struct buf b = BUF_INIT;
@@ -56,14 +56,15 @@ int propose(struct proposals *q, struct event *e, uint64_t request)
     return 0;
 }
 
-int propose_about(struct proposals *q, const char *subject, const struct event *fact, const char *text)
+int propose_event_about_subject(struct proposals *q, const char *subject, const struct event *fact,
+                                const char *text)
 {
     CLEANUP(event_fini) struct event e = *fact;
     int rc = text != NULL ? event_set_text(&e, text) : 0;
 
     e.node = q->base->cfg.self;
     (void)snprintf(e.subject, sizeof e.subject, "%s", subject);
-    return rc != 0 ? rc : propose(q, &e, 0);
+    return rc != 0 ? rc : propose_event(q, &e, 0);
 }
 
 bool proposal_waits(const struct proposals *q, enum event_kind kind)
@@ -76,7 +77,7 @@ bool proposal_waits(const struct proposals *q, enum event_kind kind)
     return false;
 }
 
-static void queue_pop(struct proposals *q)
+static void drop_oldest_proposal(struct proposals *q)
 {
     struct proposal *p = q->queue;
 
@@ -92,7 +93,7 @@ static void queue_pop(struct proposals *q)
 void proposals_fini(struct proposals *q)
 {
     while (q->queue != NULL) {
-        queue_pop(q);
+        drop_oldest_proposal(q);
     }
 }
 
@@ -127,7 +128,7 @@ static void dequeue_committed(struct proposals *q, const struct event *e, const 
             err_hint(&unseen, "to check whether it took effect, run: clusterctl events");
             answer_client(q, q->queue, RC_TIMED_OUT, &unseen, 0);
         }
-        queue_pop(q);
+        drop_oldest_proposal(q);
         q->sent_ms = q->base->now;
     }
 }
@@ -138,7 +139,7 @@ static bool is_own_join_rejected(const struct proposals *q, const struct event *
            a->rc != 0 && !a->duplicate;
 }
 
-void proposals_applied(struct proposals *q, const struct event *e, const struct applied *a)
+void proposals_on_event_applied(struct proposals *q, const struct event *e, const struct applied *a)
 {
     if (is_own_join_rejected(q, e, a)) {
         q->up_ms = q->base->now + (UP_PAUSE_MS << q->up_refused);
@@ -147,7 +148,7 @@ void proposals_applied(struct proposals *q, const struct event *e, const struct 
     dequeue_committed(q, e, a);
 }
 
-void proposals_caught_up(struct proposals *q)
+void proposals_on_state_replaced(struct proposals *q)
 {
     dequeue_committed(q, NULL, NULL);
 }
@@ -189,7 +190,7 @@ static void withdraw_command(struct proposals *q, struct proposal *p)
     event_fini(&old);
 }
 
-static uint64_t expires_ms(const struct proposals *q, const struct proposal *p)
+static uint64_t command_expiry_ms(const struct proposals *q, const struct proposal *p)
 {
     uint64_t ms = COMMAND_MS + COMMIT_STEPS * q->outbox->transit_ms;
 
@@ -201,11 +202,11 @@ static void expire_commands(struct proposals *q)
     struct err err = ERR_INIT;
 
     for (struct proposal *p = q->queue; p != NULL; p = p->next) {
-        if (q->base->now >= expires_ms(q, p)) {
+        if (q->base->now >= command_expiry_ms(q, p)) {
             err_set(
                 &err, RC_TIMED_OUT,
                 "a majority of the nodes did not confirm the command within %d s; it may still take effect",
-                (int)((expires_ms(q, p) - p->asked_ms) / 1000));
+                (int)((command_expiry_ms(q, p) - p->asked_ms) / 1000));
             err_hint(&err, "check whether it took effect (clusterctl events) and whether the cluster has "
                            "quorum (clusterctl quorum)");
             answer_client(q, p, RC_TIMED_OUT, &err, 0);
@@ -216,7 +217,7 @@ static void expire_commands(struct proposals *q)
 
 /* ---- announcing this node ---- */
 
-static int put_userspace(const struct proposals *q, struct event *e)
+static int put_soft_reboot_count(const struct proposals *q, struct event *e)
 {
     uint64_t n = q->base->cfg.userspace;
 
@@ -237,7 +238,7 @@ static bool put_node_facts(struct proposals *q, struct event *e, uint64_t after)
         event_putf(e, "after", "%llu", (unsigned long long)after) != 0) {
         return false;
     }
-    return put_userspace(q, e) == 0 && event_put(e, "version", PACKAGE_VERSION) == 0;
+    return put_soft_reboot_count(q, e) == 0 && event_put(e, "version", PACKAGE_VERSION) == 0;
 }
 
 /* Proposes EV_NODE_UP until the state shows this daemon's session as joining or online. */
@@ -265,8 +266,8 @@ static void announce_session(struct proposals *q)
         return;
     }
     if (q->announced && !known && n != NULL && n->session != 0) {
-        base_fail(q->base, "another clusterd has joined the cluster with this node's ID (%u)",
-                  q->base->cfg.self);
+        base_fail_fatally(q->base, "another clusterd has joined the cluster with this node's ID (%u)",
+                          q->base->cfg.self);
         return;
     }
     event_init(&e, EV_NODE_UP);
@@ -277,7 +278,7 @@ static void announce_session(struct proposals *q)
             e.session = q->base->cfg.session;
             replace_proposal(waits, &e);
         } else {
-            (void)propose(q, &e, 0);
+            (void)propose_event(q, &e, 0);
         }
         q->up_after = after;
     }
@@ -307,17 +308,17 @@ static void announce_address(struct proposals *q)
     }
     event_init(&e, EV_NODE_ADDRESS);
     e.node = q->base->cfg.self;
-    if (event_put(&e, "address", q->base->cfg.address) == 0 && put_userspace(q, &e) == 0 &&
+    if (event_put(&e, "address", q->base->cfg.address) == 0 && put_soft_reboot_count(q, &e) == 0 &&
         (hugepages_mib == 0 ||
          event_putf(&e, "hugepages_mib", "%llu", (unsigned long long)hugepages_mib) == 0)) {
-        propose(q, &e, 0);
+        propose_event(q, &e, 0);
     }
     event_fini(&e);
 }
 
 /* ---- sending ---- */
 
-static uint64_t resend_ms(const struct proposals *q)
+static uint64_t next_resend_ms(const struct proposals *q)
 {
     return q->sent_ms + RESEND_MS + COMMIT_STEPS * q->outbox->transit_ms;
 }
@@ -331,7 +332,7 @@ static void send_proposal(struct proposals *q, const struct proposal *p)
     buf_u32(&b, q->local->coordinator);
     buf_blob(&b, p->data, p->len);
     if (!b.failed) {
-        outbox_repeat(q->outbox, b.data, b.len);
+        outbox_send_unless_in_flight(q->outbox, b.data, b.len);
     }
     buf_fini(&b);
 }
@@ -347,7 +348,7 @@ bool proposals_flush(struct proposals *q)
     if (q->queue == NULL || q->local->coordinator == 0 || !journal_is_open(q->local->j)) {
         return false;
     }
-    if (q->sent_term != q->local->term || q->base->now >= resend_ms(q)) {
+    if (q->sent_term != q->local->term || q->base->now >= next_resend_ms(q)) {
         q->sent_term = q->local->term;
         q->sent_seq = 0;
     }
@@ -364,7 +365,7 @@ bool proposals_flush(struct proposals *q)
             continue;
         }
         if (own) {
-            if (!intake_accept(q->intake, q->base->cfg.self, p->data, p->len)) {
+            if (!intake_accept_proposal(q->intake, q->base->cfg.self, p->data, p->len)) {
                 continue; /* retried later; a later EV_NODE_UP may still be accepted */
             }
             q->sent_seq = p->seq; /* p is still valid, because the disk result is queued (persist.h) */
@@ -382,16 +383,16 @@ bool proposals_flush(struct proposals *q)
     return done;
 }
 
-uint64_t proposals_next_ms(const struct proposals *q)
+uint64_t proposals_next_wakeup_ms(const struct proposals *q)
 {
     uint64_t next = q->outbox->retry_ms;
 
     if (q->queue != NULL && q->local->coordinator != 0 && journal_is_open(q->local->j) &&
-        resend_ms(q) < next) {
-        next = resend_ms(q);
+        next_resend_ms(q) < next) {
+        next = next_resend_ms(q);
     }
     for (const struct proposal *p = q->queue; p != NULL; p = p->next) {
-        next = expires_ms(q, p) < next ? expires_ms(q, p) : next;
+        next = command_expiry_ms(q, p) < next ? command_expiry_ms(q, p) : next;
     }
     if (q->up_ms > q->base->now && q->up_ms < next) {
         next = q->up_ms;

@@ -42,19 +42,20 @@ void proposals_init(struct proposals *q, struct base *base, struct local_state *
 void proposals_fini(struct proposals *q);
 /* Assigns e (borrowed) a sequence number and queues a copy. `request` identifies a client's command, or is
  * 0. */
-int propose(struct proposals *q, struct event *e, uint64_t request);
+int propose_event(struct proposals *q, struct event *e, uint64_t request);
 /* Proposes a copy of `fact` with this node's ID, the subject and the text (may be NULL). `fact` itself
  * must have no text or key-value pairs. */
-int propose_about(struct proposals *q, const char *subject, const struct event *fact, const char *text);
+int propose_event_about_subject(struct proposals *q, const char *subject, const struct event *fact,
+                                const char *text);
 /* Returns true if a proposal of this kind is still queued. */
 bool proposal_waits(const struct proposals *q, enum event_kind kind);
 /* Sends the proposals that are due, and announces this session if the state lacks it. Returns true if
  * anything was sent. */
 bool proposals_flush(struct proposals *q);
 /* Handles an applied entry: dequeues this node's committed proposals and answers their clients. */
-void proposals_applied(struct proposals *q, const struct event *e, const struct applied *a);
-/* Like proposals_applied(), after the state was replaced by a snapshot. */
-void proposals_caught_up(struct proposals *q);
-uint64_t proposals_next_ms(const struct proposals *q);
+void proposals_on_event_applied(struct proposals *q, const struct event *e, const struct applied *a);
+/* Like proposals_on_event_applied(), after the state was replaced by a snapshot. */
+void proposals_on_state_replaced(struct proposals *q);
+uint64_t proposals_next_wakeup_ms(const struct proposals *q);
 
 #endif

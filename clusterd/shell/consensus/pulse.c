@@ -20,7 +20,7 @@ static bool may_declare_node_lost(const struct journal_entry *entry)
     return may;
 }
 
-static bool has_unapplied_loss(const struct pulse *p)
+static bool may_have_unapplied_node_loss(const struct pulse *p)
 {
     const struct journal_entry *entry;
 
@@ -41,11 +41,11 @@ static bool node_may_be_answered(const struct pulse *p, uint32_t id)
 
 /* Selects the heartbeats to answer. A coordinator answers only those received before a majority last
  * acknowledged it, because no other coordinator can have existed then. */
-static void select_answers(struct pulse *p, uint32_t first, uint32_t last)
+static void select_heartbeats_to_answer(struct pulse *p, uint32_t first, uint32_t last)
 {
     uint64_t until = local_state_is_coordinator(p->local) ? journal_heard_ms(p->local->j) : p->base->now;
 
-    if (p->local->rebuild || !journal_is_voter(p->local->j) || has_unapplied_loss(p)) {
+    if (p->local->rebuild || !journal_is_voter(p->local->j) || may_have_unapplied_node_loss(p)) {
         return;
     }
     for (uint32_t id = first; id <= last; id++) {
@@ -112,7 +112,7 @@ void pulse_write_header(struct buf *b, uint64_t session, uint64_t sent_ms, bool 
     buf_u64(b, members);
 }
 
-static void send_pulse(struct pulse *p)
+static void send_heartbeat(struct pulse *p)
 {
     bool leads = local_state_is_coordinator(p->local);
     struct buf b = BUF_INIT;
@@ -126,21 +126,21 @@ static void send_pulse(struct pulse *p)
         }
     }
     if (b.failed) {
-        base_fail(p->base, "out of memory");
+        base_fail_fatally(p->base, "out of memory");
     } else {
         outbox_send(p->outbox, b.data, b.len);
     }
     buf_fini(&b);
 }
 
-static bool pulses_are_needed(const struct pulse *p)
+static bool heartbeats_are_needed(const struct pulse *p)
 {
     return p->wanted || (p->asked_ms != 0 && p->base->now < p->asked_ms + ASKED_MS);
 }
 
-void pulse_consider(struct pulse *p)
+void pulse_send_heartbeat_if_due(struct pulse *p)
 {
-    if (!pulses_are_needed(p)) {
+    if (!heartbeats_are_needed(p)) {
         return;
     }
     if (local_state_is_coordinator(p->local) &&
@@ -149,17 +149,18 @@ void pulse_consider(struct pulse *p)
     }
     if (p->base->now >= p->next_ms) {
         p->next_ms = p->base->now + PULSE_MS;
-        select_answers(p, 1, NODES_MAX);
-        send_pulse(p);
+        select_heartbeats_to_answer(p, 1, NODES_MAX);
+        send_heartbeat(p);
     }
 }
 
-uint64_t pulse_next_ms(const struct pulse *p)
+uint64_t pulse_next_wakeup_ms(const struct pulse *p)
 {
-    return pulses_are_needed(p) ? p->next_ms : NEVER;
+    return heartbeats_are_needed(p) ? p->next_ms : NEVER;
 }
 
-static void record_answer(struct pulse *p, uint32_t from, uint64_t members, bool leads, uint64_t sent_ms)
+static void record_heartbeat_answer(struct pulse *p, uint32_t from, uint64_t members, bool leads,
+                                    uint64_t sent_ms)
 {
     p->voter[from].members = members;
     p->voter[from].sent_ms = sent_ms;
@@ -176,7 +177,7 @@ bool pulse_on_message(struct pulse *p, uint32_t from, struct rd *r)
         return false;
     }
     if (beat.sent_ms != 0) {
-        select_answers(
+        select_heartbeats_to_answer(
             p, from,
             from); /* a coordinator may answer the previous heartbeat now, before it is overwritten */
         p->heard[from] = beat;
@@ -187,13 +188,13 @@ bool pulse_on_message(struct pulse *p, uint32_t from, struct rd *r)
         uint64_t session = rd_u64(r), sent_ms = rd_u64(r);
 
         if (!r->bad && id == p->base->cfg.self && session == p->base->cfg.session) {
-            record_answer(p, from, members, leads, sent_ms);
+            record_heartbeat_answer(p, from, members, leads, sent_ms);
         }
     }
     return rd_done(r);
 }
 
-uint64_t pulse_coordinator_answer(struct rd *r, uint32_t self, uint64_t session)
+uint64_t pulse_parse_coordinator_answer(struct rd *r, uint32_t self, uint64_t session)
 {
     uint64_t newest = 0;
     bool leads;

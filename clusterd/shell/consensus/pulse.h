@@ -45,11 +45,11 @@ struct pulse {
 void pulse_write_header(struct buf *b, uint64_t session, uint64_t sent_ms, bool leads, uint64_t members);
 /* Parses a SHELL_PULSE. If a coordinator sent it, returns the newest heartbeat of this node and session
  * that it answers; otherwise 0. */
-uint64_t pulse_coordinator_answer(struct rd *r, uint32_t self, uint64_t session);
+uint64_t pulse_parse_coordinator_answer(struct rd *r, uint32_t self, uint64_t session);
 /* Sends this node's heartbeat and answers when they are due. */
-void pulse_consider(struct pulse *p);
+void pulse_send_heartbeat_if_due(struct pulse *p);
 /* Handles a SHELL_PULSE message. Returns false if it is malformed. */
 bool pulse_on_message(struct pulse *p, uint32_t from, struct rd *r);
-uint64_t pulse_next_ms(const struct pulse *p);
+uint64_t pulse_next_wakeup_ms(const struct pulse *p);
 
 #endif

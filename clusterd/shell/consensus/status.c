@@ -58,7 +58,7 @@ static void append_arbiter_reason(const struct status *s, char *why, size_t size
     }
 }
 
-bool status_quorate(const struct status *s, char *why, size_t size)
+bool status_has_quorum(const struct status *s, char *why, size_t size)
 {
     struct journal_status *status;
 
@@ -74,7 +74,7 @@ bool status_quorate(const struct status *s, char *why, size_t size)
                      : "");
         return false;
     }
-    if (local_state_is_removed(s->local)) {
+    if (local_state_self_is_removed(s->local)) {
         snprintf(why, size, "this host was removed from the cluster");
         return false;
     }
@@ -106,7 +106,7 @@ void status_log_no_quorum(struct status *s)
         return;
     }
     s->look_ms = s->base->now + WAITS_MS;
-    if (status_quorate(s, why, sizeof why)) {
+    if (status_has_quorum(s, why, sizeof why)) {
         s->why[0] = '\0';
     } else if (strcmp(why, s->why) != 0) {
         memcpy(s->why, why, sizeof why);
@@ -114,7 +114,7 @@ void status_log_no_quorum(struct status *s)
     }
 }
 
-uint64_t status_next_ms(const struct status *s)
+uint64_t status_next_wakeup_ms(const struct status *s)
 {
     return journal_is_open(s->local->j) ? NEVER : s->look_ms;
 }
@@ -124,7 +124,7 @@ void status_log_disk_failure(struct status *s)
     bool spared = s->persist->error[0] != '\0' && lease_is_held_by_ring(s->lease);
     char why[sizeof s->persist->error + 200];
 
-    if (spared && !s->spared && !status_quorate(s, why, sizeof why)) {
+    if (spared && !s->spared && !status_has_quorum(s, why, sizeof why)) {
         base_log(s->base, LOG_L_ERROR, "alarm: %s", why);
     }
     s->spared = spared;

@@ -20,12 +20,12 @@ struct status {
 };
 
 /* Returns true if a term is open, so that commands are accepted. Otherwise writes the reason to `why`. */
-bool status_quorate(const struct status *s, char *why, size_t size);
+bool status_has_quorum(const struct status *s, char *why, size_t size);
 /* Returns the node's name, or "node 3" (written to `out`) if it is unknown. */
 const char *status_node_name(const struct status *s, uint32_t id, char out[NAME_SIZE]);
 /* Logs why there is no quorum, whenever the reason changes. */
 void status_log_no_quorum(struct status *s);
-uint64_t status_next_ms(const struct status *s);
+uint64_t status_next_wakeup_ms(const struct status *s);
 /* Raises an alarm if this host's journal is unwritable while its VMs keep running (S2). An operator must
  * fix the disk. */
 void status_log_disk_failure(struct status *s);

@@ -14,8 +14,8 @@ void trail_init(struct trail *t, struct base *base, struct local_state *local)
     *t = (struct trail){base, local, base->now + TRIM_MS};
 }
 
-static bool concerns_vm(const struct trail *t, const struct event *e, const struct job *job,
-                        char vm[NAME_SIZE])
+static bool get_vm_name_of_event(const struct trail *t, const struct event *e, const struct job *job,
+                                 char vm[NAME_SIZE])
 {
     const struct op *op =
         e->kind == EV_OP_END || e->kind == EV_CMD_OP_CANCEL ? state_op(t->local->st, e->id) : NULL;
@@ -29,8 +29,8 @@ static bool concerns_vm(const struct trail *t, const struct event *e, const stru
 }
 
 /* Appends details that only the state has: a fence job's target, or whether a joining node has rebooted. */
-static void add_detail(const struct state *st, const struct event *e, const struct job *job, char *text,
-                       size_t size)
+static void append_node_detail_to_text(const struct state *st, const struct event *e, const struct job *job,
+                                       char *text, size_t size)
 {
     const struct node *n = state_node(st, e->node);
     const char *boot = event_get(e, "boot");
@@ -61,7 +61,8 @@ static void join_lines(char *text)
 
 /* Returns the node that the event is about. For fencing, that is the target, not the node that runs the
  * agent. */
-static const struct node *concerned_node(const struct state *st, const struct event *e, const struct job *job)
+static const struct node *node_affected_by_event(const struct state *st, const struct event *e,
+                                                 const struct job *job)
 {
     if (job != NULL && job->kind == JOB_FENCE) {
         return state_node(st, job->to);
@@ -69,11 +70,11 @@ static const struct node *concerned_node(const struct state *st, const struct ev
     return state_node(st, e->kind == EV_JOB && e->num == JOB_FENCE ? e->to : e->node);
 }
 
-void trail_begin(const struct trail *t, const struct event *e, struct history_row *row)
+void trail_begin_history_row(const struct trail *t, const struct event *e, struct history_row *row)
 {
     const struct state *st = t->local->st;
     const struct job *job = e->kind == EV_JOB_RESULT ? state_job(st, e->id) : NULL;
-    const struct node *n = concerned_node(st, e, job);
+    const struct node *n = node_affected_by_event(st, e, job);
 
     memset(row, 0, sizeof *row);
     snprintf(row->kind, sizeof row->kind, "%s", event_key(e->kind));
@@ -85,8 +86,8 @@ void trail_begin(const struct trail *t, const struct event *e, struct history_ro
     core_describe(st, e, row->text, sizeof row->text);
     secret_mask_command(row->text, sizeof row->text);
     join_lines(row->text);
-    add_detail(st, e, job, row->text, sizeof row->text);
-    concerns_vm(t, e, job, row->vm);
+    append_node_detail_to_text(st, e, job, row->text, sizeof row->text);
+    get_vm_name_of_event(t, e, job, row->vm);
     if (n != NULL) {
         snprintf(row->node, sizeof row->node, "%s", n->name);
     }
@@ -97,8 +98,8 @@ void trail_begin(const struct trail *t, const struct event *e, struct history_ro
     }
 }
 
-void trail_end(struct trail *t, const struct event *e, const struct journal_entry *entry,
-               const struct applied *a, struct history_row *row)
+void trail_write_history_row(struct trail *t, const struct event *e, const struct journal_entry *entry,
+                             const struct applied *a, struct history_row *row)
 {
     enum log_level level = entry->index <= t->local->replayed ? LOG_L_DEBUG : LOG_L_NOTICE;
     size_t len = strlen(row->text);
@@ -115,7 +116,7 @@ void trail_end(struct trail *t, const struct event *e, const struct journal_entr
         row->op = a->op;
     }
     if (row->vm[0] == '\0') {
-        concerns_vm(t, e, NULL, row->vm); /* the event may have just created the VM */
+        get_vm_name_of_event(t, e, NULL, row->vm); /* the event may have just created the VM */
     }
     if (a->rc != 0) {
         snprintf(row->text + len, sizeof row->text - len, " - rejected: %s", a->err.msg);
@@ -131,7 +132,7 @@ void trail_end(struct trail *t, const struct event *e, const struct journal_entr
     t->base->p.store.history_add(t->base->p.store.ctx, row);
 }
 
-void trail_trim(struct trail *t)
+void trail_trim_history(struct trail *t)
 {
     if (t->base->now >= t->trim_ms) {
         bool more = t->base->p.store.history_trim(t->base->p.store.ctx, t->local->st->opt.history_max_days,
@@ -142,7 +143,7 @@ void trail_trim(struct trail *t)
     }
 }
 
-const char *trail_error(const struct trail *t)
+const char *trail_history_write_error(const struct trail *t)
 {
     return t->base->p.store.history_error != NULL ? t->base->p.store.history_error(t->base->p.store.ctx)
                                                   : NULL;

@@ -13,12 +13,12 @@ struct trail {
 void trail_init(struct trail *t, struct base *base, struct local_state *local);
 /* Starts the row for an event. Call it before applying the event, which may remove the job or VM that the
  * row names. */
-void trail_begin(const struct trail *t, const struct event *e, struct history_row *row);
-void trail_end(struct trail *t, const struct event *e, const struct journal_entry *entry,
-               const struct applied *a, struct history_row *row);
+void trail_begin_history_row(const struct trail *t, const struct event *e, struct history_row *row);
+void trail_write_history_row(struct trail *t, const struct event *e, const struct journal_entry *entry,
+                             const struct applied *a, struct history_row *row);
 /* Deletes old rows periodically. */
-void trail_trim(struct trail *t);
+void trail_trim_history(struct trail *t);
 /* Returns why this node cannot write the audit trail, or NULL if it can. */
-const char *trail_error(const struct trail *t);
+const char *trail_history_write_error(const struct trail *t);
 
 #endif

@@ -15,14 +15,14 @@ static uint64_t round_up_to_block(uint64_t bytes)
     return (bytes + BLOCK - 1) / BLOCK * BLOCK;
 }
 
-static void queue_event(struct witness_link *w, const struct journal_event *ev)
+static void queue_event_for_journal(struct witness_link *w, const struct journal_event *ev)
 {
     w->news = *ev;
 }
 
-static void queue_size_event(struct witness_link *w, uint64_t size)
+static void queue_witness_size_event(struct witness_link *w, uint64_t size)
 {
-    queue_event(w, &(struct journal_event){.type = JOURNAL_EV_WITNESS, .witness = {size}});
+    queue_event_for_journal(w, &(struct journal_event){.type = JOURNAL_EV_WITNESS, .witness = {size}});
 }
 
 static void free_io(struct witness_link *w)
@@ -47,7 +47,7 @@ static void close_disk(struct witness_link *w)
         w->base->p.witness.close(w->base->p.witness.ctx);
     }
     if (w->phase == WITNESS_OPEN) {
-        queue_size_event(w, 0);
+        queue_witness_size_event(w, 0);
     }
     w->phase = WITNESS_CLOSED;
     w->size = 0;
@@ -71,7 +71,7 @@ static void handle_disk_failure(struct witness_link *w, const struct err *err)
     w->retry_ms = w->base->now + w->pause_ms;
 }
 
-static int try_open(struct witness_link *w, struct err *err)
+static int start_opening_witness(struct witness_link *w, struct err *err)
 {
     const struct volume *v = state_volume(local_state_last_known(w->local), w->at.volume);
     char path[PATH_SIZE + sizeof "/" WITNESS_FILE];
@@ -84,7 +84,7 @@ static int try_open(struct witness_link *w, struct err *err)
     return w->base->p.witness.open(w->base->p.witness.ctx, path, w->at.volume[0] == '\0', err);
 }
 
-void witness_consider(struct witness_link *w)
+void witness_open_or_close_as_needed(struct witness_link *w)
 {
     const struct witness *wanted = &local_state_last_known(w->local)->witness;
     struct err err = ERR_INIT;
@@ -101,19 +101,19 @@ void witness_consider(struct witness_link *w)
     }
     if (w->at.index != 0 && w->phase == WITNESS_CLOSED && w->base->now >= w->retry_ms) {
         w->phase = WITNESS_OPENING;
-        if (try_open(w, &err) != 0) {
+        if (start_opening_witness(w, &err) != 0) {
             w->phase = WITNESS_CLOSED;
             handle_disk_failure(w, &err);
         }
     }
 }
 
-uint64_t witness_next_ms(const struct witness_link *w)
+uint64_t witness_next_wakeup_ms(const struct witness_link *w)
 {
     return w->at.index != 0 && w->phase == WITNESS_CLOSED ? w->retry_ms : NEVER;
 }
 
-void witness_opened(struct witness_link *w, uint64_t size, const struct err *err)
+void witness_on_open_result(struct witness_link *w, uint64_t size, const struct err *err)
 {
     if (w->phase != WITNESS_OPENING) {
         return;
@@ -125,13 +125,13 @@ void witness_opened(struct witness_link *w, uint64_t size, const struct err *err
     w->phase = WITNESS_OPEN;
     w->size = size;
     w->open_ms = w->base->now;
-    queue_size_event(w, size);
+    queue_witness_size_event(w, size);
     if (w->error.rc == 0) {
         base_log(w->base, LOG_L_INFO, "opened the witness %s (%s)", w->at.path, size_text(size).text);
     }
 }
 
-bool witness_waits_for(const struct witness_link *w, const struct volume *v)
+bool witness_waits_for_volume(const struct witness_link *w, const struct volume *v)
 {
     return w->at.index != 0 && w->phase == WITNESS_CLOSED && w->error.rc != 0 &&
            strcmp(w->at.volume, v->name) == 0;
@@ -164,23 +164,23 @@ static void finish_io(struct witness_link *w, bool ok)
     }
     w->io.busy = false; /* the data stays valid until the next request */
     if (w->io.forgotten) {
-        queue_size_event(w, w->size);
+        queue_witness_size_event(w, w->size);
     } else {
-        queue_event(w, &ev);
+        queue_event_for_journal(w, &ev);
     }
 }
 
 /* Reads the next piece of the stored snapshot, padded with zeros. */
-static bool copy_piece(struct witness_link *w)
+static bool read_next_snapshot_chunk(struct witness_link *w)
 {
     uint64_t left = w->io.len - w->io.done;
     size_t n = left < w->io.piece ? (size_t)left : w->io.piece;
 
     memset(w->io.data + n, 0, w->io.piece - n);
-    return persist_copy_snapshot(w->persist, w->io.snapshot, w->io.done, w->io.data, n) == 0;
+    return persist_read_snapshot_part(w->persist, w->io.snapshot, w->io.done, w->io.data, n) == 0;
 }
 
-static void next_piece(struct witness_link *w)
+static void start_next_io_chunk(struct witness_link *w)
 {
     const struct witness_port *p = &w->base->p.witness;
     uint64_t left = round_up_to_block(w->io.len) - w->io.done, at = w->io.offset + w->io.done;
@@ -192,7 +192,7 @@ static void next_piece(struct witness_link *w)
         return;
     }
     w->io.piece = left < WITNESS_PIECE ? (size_t)left : WITNESS_PIECE;
-    if (w->io.op == JOURNAL_WITNESS_COPY && !copy_piece(w)) {
+    if (w->io.op == JOURNAL_WITNESS_COPY && !read_next_snapshot_chunk(w)) {
         finish_io(w, false); /* a newer snapshot has replaced this one */
         return;
     }
@@ -221,7 +221,7 @@ void witness_io(struct witness_link *w, const struct journal_action *a)
     }
     w->io.data = malloc(room ? room : 1);
     if (w->io.data == NULL) {
-        base_fail(w->base, "out of memory");
+        base_fail_fatally(w->base, "out of memory");
         return;
     }
     if (a->io.op == JOURNAL_WITNESS_WRITE) {
@@ -233,10 +233,10 @@ void witness_io(struct witness_link *w, const struct journal_action *a)
     w->io.offset = a->io.offset;
     w->io.len = a->io.len;
     w->io.snapshot = a->io.snapshot;
-    next_piece(w);
+    start_next_io_chunk(w);
 }
 
-void witness_done(struct witness_link *w, const uint8_t *data, const struct err *err)
+void witness_on_io_done(struct witness_link *w, const uint8_t *data, const struct err *err)
 {
     if (!w->io.busy) {
         return;
@@ -249,7 +249,7 @@ void witness_done(struct witness_link *w, const uint8_t *data, const struct err 
         memcpy(w->io.data + w->io.done, data, w->io.piece);
     }
     w->io.done += w->io.piece;
-    next_piece(w);
+    start_next_io_chunk(w);
 }
 
 void witness_on_journal_reload(struct witness_link *w)
@@ -257,6 +257,6 @@ void witness_on_journal_reload(struct witness_link *w)
     if (w->io.busy) {
         w->io.forgotten = true;
     } else if (w->phase == WITNESS_OPEN) {
-        queue_size_event(w, w->size);
+        queue_witness_size_event(w, w->size);
     }
 }

@@ -38,18 +38,18 @@ struct witness_link {
 
 void witness_fini(struct witness_link *w);
 /* Opens or closes the disk to match the state. */
-void witness_consider(struct witness_link *w);
-uint64_t witness_next_ms(const struct witness_link *w);
+void witness_open_or_close_as_needed(struct witness_link *w);
+uint64_t witness_next_wakeup_ms(const struct witness_link *w);
 /* Starts a JOURNAL_WITNESS_IO action. */
 void witness_io(struct witness_link *w, const struct journal_action *a);
 /* Call after a journal reload, which discards the journal's knowledge of the disk and of its pending
  * request. */
 void witness_on_journal_reload(struct witness_link *w);
 /* Callbacks for the witness port's results. */
-void witness_opened(struct witness_link *w, uint64_t size, const struct err *err);
-void witness_done(struct witness_link *w, const uint8_t *data, const struct err *err);
+void witness_on_open_result(struct witness_link *w, uint64_t size, const struct err *err);
+void witness_on_io_done(struct witness_link *w, const uint8_t *data, const struct err *err);
 /* Returns true if the witness is on this volume and cannot be opened, so the volume's storage may need
  * mounting. */
-bool witness_waits_for(const struct witness_link *w, const struct volume *v);
+bool witness_waits_for_volume(const struct witness_link *w, const struct volume *v);
 
 #endif

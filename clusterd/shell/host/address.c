@@ -14,7 +14,7 @@
 /* Reports the address's state to the cluster. `error` is empty if this node holds the address. */
 static void report_address_state(struct address *a, const char *error)
 {
-    const struct address_report *known = address_report(a->local->st);
+    const struct address_report *known = address_current_report(a->local->st);
     struct event e;
 
     if ((known != NULL && strncmp(known->error, error, sizeof known->error - 1) == 0) ||
@@ -23,16 +23,16 @@ static void report_address_state(struct address *a, const char *error)
     }
     event_init(&e, EV_CLUSTER_ADDRESS);
     e.node = a->base->cfg.self;
-    base_event_put(a->base, &e, "address", "%s", a->wanted);
+    base_add_event_field(a->base, &e, "address", "%s", a->wanted);
     if (error[0] == '\0' || event_set_text(&e, error) == 0) {
-        (void)propose(a->proposals, &e, 0); /* on failure, the next renewal retries */
+        (void)propose_event(a->proposals, &e, 0); /* on failure, the next renewal retries */
     }
     event_fini(&e);
 }
 
 /* Returns true during a short gap in quorum, in which the address is kept. Otherwise it would be
  * interrupted whenever a node joins or leaves. */
-static bool awaits_quorum(struct address *a)
+static bool is_in_short_quorum_gap(struct address *a)
 {
     const struct journal *j = a->local->j;
 
@@ -44,7 +44,7 @@ static bool awaits_quorum(struct address *a)
     return a->base->now < a->gap_ends_ms;
 }
 
-void address_consider(struct address *a)
+void address_hold_or_release(struct address *a)
 {
     const struct address_port *port = &a->base->p.address;
     bool leads = local_state_is_coordinator(a->local) && !a->base->leaving;
@@ -53,7 +53,7 @@ void address_consider(struct address *a)
     struct err err = ERR_INIT;
     enum address_state state;
 
-    if (port->hold == NULL || awaits_quorum(a)) {
+    if (port->hold == NULL || is_in_short_quorum_gap(a)) {
         return;
     }
     a->leads_ms = !leads ? 0 : a->leads_ms != 0 ? a->leads_ms : now;
@@ -65,7 +65,7 @@ void address_consider(struct address *a)
         text_copy(a->wanted, sizeof a->wanted, wanted);
         a->renew_ms = now;
     }
-    if (now < address_next_ms(a)) {
+    if (now < address_next_wakeup_ms(a)) {
         return;
     }
     state = port->hold(port->ctx, a->wanted, &err);
@@ -77,7 +77,7 @@ void address_consider(struct address *a)
     }
 }
 
-uint64_t address_next_ms(const struct address *a)
+uint64_t address_next_wakeup_ms(const struct address *a)
 {
     return a->wanted[0] == '\0' ? NEVER : a->gap_ends_ms != 0 ? a->gap_ends_ms : a->renew_ms;
 }

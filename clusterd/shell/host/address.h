@@ -21,7 +21,7 @@ struct address {
     uint64_t gap_ends_ms;
 };
 
-void address_consider(struct address *a);
-uint64_t address_next_ms(const struct address *a);
+void address_hold_or_release(struct address *a);
+uint64_t address_next_wakeup_ms(const struct address *a);
 
 #endif

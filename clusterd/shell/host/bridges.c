@@ -11,7 +11,7 @@ struct vm_nic {
     const struct vm *vm;
 };
 
-void bridges_begin(struct bridges *b, uint64_t now)
+void bridges_schedule_first_check(struct bridges *b, uint64_t now)
 {
     b->look_ms = now + CHECK_INTERVAL_MS;
 }
@@ -50,7 +50,7 @@ static struct vm_nic *list_vm_nics(const struct state *st, unsigned *n)
 }
 
 /* Searches the sorted list from *at onwards, so names must be queried in ascending order. */
-static bool was_missing(const struct bridges *b, unsigned *at, const char *name)
+static bool network_was_missing(const struct bridges *b, unsigned *at, const char *name)
 {
     while (*at < b->missings && strcmp(b->missing[*at], name) < 0) {
         (*at)++;
@@ -59,7 +59,7 @@ static bool was_missing(const struct bridges *b, unsigned *at, const char *name)
 }
 
 /* Returns false if memory runs out; the next check then tries again. */
-static bool note_missing(struct bridges *b, const char *name)
+static bool record_missing_network(struct bridges *b, const char *name)
 {
     char(*more)[NAME_SIZE] = realloc(b->missing, (b->missings + 1) * sizeof *more);
 
@@ -70,8 +70,8 @@ static bool note_missing(struct bridges *b, const char *name)
     return more != NULL;
 }
 
-void bridges_check(struct bridges *b, const struct base *base, const struct state *st,
-                   void (*changed)(void *arg, const struct vm *vm), void *arg)
+void bridges_detect_changes(struct bridges *b, const struct base *base, const struct state *st,
+                            void (*changed)(void *arg, const struct vm *vm), void *arg)
 {
     const struct network_port *port = &base->cfg.networks;
     struct bridges now = {.look_ms = base->now + CHECK_INTERVAL_MS};
@@ -83,8 +83,8 @@ void bridges_check(struct bridges *b, const struct base *base, const struct stat
     }
     card = list_vm_nics(st, &cards);
     for (unsigned i = 0; i < cards; i = end) {
-        bool was = was_missing(b, &at, card[i].name);
-        bool missing = !port->has(port->ctx, card[i].name) && note_missing(&now, card[i].name);
+        bool was = network_was_missing(b, &at, card[i].name);
+        bool missing = !port->has(port->ctx, card[i].name) && record_missing_network(&now, card[i].name);
 
         for (end = i; end < cards && strcmp(card[end].name, card[i].name) == 0; end++) {
             if (missing != was) {
@@ -97,7 +97,7 @@ void bridges_check(struct bridges *b, const struct base *base, const struct stat
     *b = now;
 }
 
-void bridges_each(const struct state *st, void (*cb)(void *arg, const char *name), void *arg)
+void bridges_for_each_vm_network(const struct state *st, void (*cb)(void *arg, const char *name), void *arg)
 {
     unsigned cards;
     struct vm_nic *card = list_vm_nics(st, &cards);
@@ -110,7 +110,7 @@ void bridges_each(const struct state *st, void (*cb)(void *arg, const char *name
     free(card);
 }
 
-uint64_t bridges_next_ms(const struct bridges *b, const struct base *base)
+uint64_t bridges_next_wakeup_ms(const struct bridges *b, const struct base *base)
 {
     return base->cfg.networks.has != NULL ? b->look_ms : NEVER;
 }

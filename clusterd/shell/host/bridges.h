@@ -15,14 +15,14 @@ struct bridges {
     unsigned missings;
 };
 
-void bridges_begin(struct bridges *b, uint64_t now);
+void bridges_schedule_first_check(struct bridges *b, uint64_t now);
 void bridges_fini(struct bridges *b);
 /* When a check is due, calls `changed` for each VM whose network has appeared or disappeared since the
  * last check. */
-void bridges_check(struct bridges *b, const struct base *base, const struct state *st,
-                   void (*changed)(void *arg, const struct vm *vm), void *arg);
+void bridges_detect_changes(struct bridges *b, const struct base *base, const struct state *st,
+                            void (*changed)(void *arg, const struct vm *vm), void *arg);
 /* Calls cb once for each network that any VM uses, in order of name. */
-void bridges_each(const struct state *st, void (*cb)(void *arg, const char *name), void *arg);
-uint64_t bridges_next_ms(const struct bridges *b, const struct base *base);
+void bridges_for_each_vm_network(const struct state *st, void (*cb)(void *arg, const char *name), void *arg);
+uint64_t bridges_next_wakeup_ms(const struct bridges *b, const struct base *base);
 
 #endif

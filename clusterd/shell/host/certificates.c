@@ -23,20 +23,20 @@ static bool tls_is_required(const struct certificates *c)
     return c->local->st->opt.migration_transport == MEMORY_BY_TLS;
 }
 
-static bool is_due(const struct certificates *c)
+static bool certificate_check_is_due(const struct certificates *c)
 {
     return c->base->now >= c->look_ms || !hash_eq(c->refused, revocation_list_hash(c)) ||
            c->needed != tls_is_required(c);
 }
 
-static void certificates_consider(void *module)
+static void certificates_check_if_due(void *module)
 {
     struct certificates *c = module;
     struct run_spec spec = {.agent = "host", .action = "certificates", .timeout_ms = CHECK_TIMEOUT_MS};
     struct params none = {0};
     struct run *r;
 
-    if (!is_due(c) || (r = run_new(c->runs, RUN_CERTIFICATES)) == NULL) {
+    if (!certificate_check_is_due(c) || (r = run_new(c->runs, RUN_CERTIFICATES)) == NULL) {
         return;
     }
     c->refused = revocation_list_hash(c);
@@ -48,11 +48,11 @@ static void certificates_consider(void *module)
     }
 }
 
-static uint64_t certificates_next_ms(const void *module)
+static uint64_t certificates_next_wakeup_ms(const void *module)
 {
     const struct certificates *c = module;
 
-    return is_due(c) ? c->base->now : c->look_ms;
+    return certificate_check_is_due(c) ? c->base->now : c->look_ms;
 }
 
 /* Reports a setup that conflicts with migration_transport=tls, before a migration fails on it. */
@@ -83,8 +83,8 @@ static bool status_has_changed(const struct node *self, const char *serials, con
     return serials[0] != '\0' && strcmp(self->serials, serials) != 0;
 }
 
-static bool propose_status(struct certificates *c, struct event *e, const char *serials, const char *trouble,
-                           bool no_tls)
+static bool propose_certificate_status(struct certificates *c, struct event *e, const char *serials,
+                                       const char *trouble, bool no_tls)
 {
     if (serials[0] != '\0' && event_put(e, "serials", serials) != 0) {
         return false;
@@ -95,10 +95,10 @@ static bool propose_status(struct certificates *c, struct event *e, const char *
     if (trouble[0] != '\0' && event_set_text(e, trouble) != 0) {
         return false;
     }
-    return propose(c->proposals, e, 0) == 0;
+    return propose_event(c->proposals, e, 0) == 0;
 }
 
-static void certificates_done(void *module, struct run *r, const struct run_result *res)
+static void certificates_on_agent_done(void *module, struct run *r, const struct run_result *res)
 {
     struct certificates *c = module;
     const struct node *self = local_state_self(c->local);
@@ -108,8 +108,8 @@ static void certificates_done(void *module, struct run *r, const struct run_resu
 
     event_init(&e, EV_NODE_CERTIFICATE);
     e.node = c->base->cfg.self;
-    (void)output_value(res->output, RESULT_serials, serials, sizeof serials);
-    (void)output_value(res->output, RESULT_trouble, trouble, sizeof trouble);
+    (void)output_find_value(res->output, RESULT_serials, serials, sizeof serials);
+    (void)output_find_value(res->output, RESULT_trouble, trouble, sizeof trouble);
     if (!res->started || res->timed_out || res->code != 0) {
         base_log(c->base, LOG_L_WARNING, "cannot check this host's certificates: %s",
                  res->timed_out ? "timed out" : res->reason);
@@ -121,8 +121,8 @@ static void certificates_done(void *module, struct run *r, const struct run_resu
         no_tls = trouble[0] != '\0' && serials[0] == '\0';
     }
     if (self != NULL && !r->cancelled && status_has_changed(self, serials, trouble, no_tls) &&
-        !propose_status(c, &e, serials, trouble, no_tls)) {
-        base_fail(c->base, "cannot report the status of this host's certificates to the cluster");
+        !propose_certificate_status(c, &e, serials, trouble, no_tls)) {
+        base_fail_fatally(c->base, "cannot report the status of this host's certificates to the cluster");
     }
     event_fini(&e);
     run_free(c->runs, r);
@@ -132,7 +132,7 @@ const struct probe certificates_probe = {
     .fact = EV_NODE_CERTIFICATE,
     .purpose = RUN_CERTIFICATES,
     .one_at_a_time = true,
-    .consider = certificates_consider,
-    .next_ms = certificates_next_ms,
-    .done = certificates_done,
+    .consider = certificates_check_if_due,
+    .next_ms = certificates_next_wakeup_ms,
+    .done = certificates_on_agent_done,
 };

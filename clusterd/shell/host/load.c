@@ -48,23 +48,23 @@ bool load_on_message(struct load_watch *w, uint32_t from, struct rd *r)
     }
     if (rd_done(r)) {
         load_update_time(w);
-        loads_add(&w->table, w->local->st, from, &sample);
+        loads_add_node_sample(&w->table, w->local->st, from, &sample);
     }
     return rd_done(r);
 }
 
-static uint64_t load_next_ms(const void *module)
+static uint64_t load_next_wakeup_ms(const void *module)
 {
     const struct load_watch *w = module;
 
-    return w->read_ms + load_interval_ms(&w->local->st->opt);
+    return w->read_ms + load_sample_interval_ms(&w->local->st->opt);
 }
 
-static void load_consider(void *module)
+static void load_start_sampling(void *module)
 {
     struct load_watch *w = module;
     struct run_spec spec = {.agent = "VirtualMachine", .action = "load", .timeout_ms = AGENT_LOOK_MS};
-    struct run *r = w->base->now >= load_next_ms(w) ? run_new(w->runs, RUN_LOAD) : NULL;
+    struct run *r = w->base->now >= load_next_wakeup_ms(w) ? run_new(w->runs, RUN_LOAD) : NULL;
     struct params param = {0};
 
     if (r == NULL) {
@@ -79,7 +79,7 @@ static void load_consider(void *module)
     }
 }
 
-static void load_agent_done(void *module, struct run *r, const struct run_result *res)
+static void load_on_agent_done(void *module, struct run *r, const struct run_result *res)
 {
     struct load_watch *w = module;
     struct node_sample sample;
@@ -90,7 +90,7 @@ static void load_agent_done(void *module, struct run *r, const struct run_result
         base_log(w->base, LOG_L_WARNING, "cannot measure the load of this host: %s",
                  res->reason[0] != '\0' ? res->reason : "the agent's output is incomplete");
     }
-    if (read && load_counters_rates(&w->counters, &now, w->local->st, w->base->cfg.self, &sample)) {
+    if (read && load_counters_compute_rates(&w->counters, &now, w->local->st, w->base->cfg.self, &sample)) {
         send_sample(w, &sample);
     }
     w->failing = !read;
@@ -111,8 +111,8 @@ const struct probe load_probe = {
     .fact = EV_BALANCE_RESULT, /* never proposed; waits for the level that can read samples */
     .purpose = RUN_LOAD,
     .one_at_a_time = true,
-    .consider = load_consider,
-    .next_ms = load_next_ms,
-    .done = load_agent_done,
+    .consider = load_start_sampling,
+    .next_ms = load_next_wakeup_ms,
+    .done = load_on_agent_done,
     .fini = load_watch_fini,
 };

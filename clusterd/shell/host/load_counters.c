@@ -15,7 +15,7 @@ void load_counters_fini(struct load_counters *c)
     memset(c, 0, sizeof *c);
 }
 
-static int by_uuid(const void *a, const void *b)
+static int compare_counters_by_uuid(const void *a, const void *b)
 {
     return strcmp(((const struct vm_counters *)a)->uuid, ((const struct vm_counters *)b)->uuid);
 }
@@ -27,7 +27,7 @@ bool load_counters_parse(const char *output, struct load_counters *c)
     size_t len;
 
     *c = (struct load_counters){.vm = malloc(LOAD_VMS_MAX * sizeof *c->vm)};
-    while (c->vm != NULL && (line = output_line(&output, &len)) != NULL) {
+    while (c->vm != NULL && (line = output_next_line(&output, &len)) != NULL) {
         struct vm_counters *v = &c->vm[c->vms];
 
         (void)snprintf(text, sizeof text, "%.*s", (int)(len < LINE_SIZE ? len : LINE_SIZE), line);
@@ -38,7 +38,7 @@ bool load_counters_parse(const char *output, struct load_counters *c)
             c->vms++;
         } else if (sscanf(text, "host %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64, &c->time_us, &c->cpu_us,
                           &c->stall_us, &c->available_kib) == 4) { /* the "host" line comes last */
-            qsort(c->vm, c->vms, sizeof *c->vm, by_uuid);
+            qsort(c->vm, c->vms, sizeof *c->vm, compare_counters_by_uuid);
             return true;
         }
     }
@@ -57,8 +57,8 @@ static uint32_t counter_rate(uint64_t before, uint64_t now, double factor)
     return now > before ? clamp_to_u32((double)(now - before) * factor) : 0;
 }
 
-bool load_counters_rates(const struct load_counters *before, const struct load_counters *now,
-                         const struct state *s, uint32_t node, struct node_sample *out)
+bool load_counters_compute_rates(const struct load_counters *before, const struct load_counters *now,
+                                 const struct state *s, uint32_t node, struct node_sample *out)
 {
     double us, share, kib_s;
 
@@ -73,13 +73,13 @@ bool load_counters_rates(const struct load_counters *before, const struct load_c
     out->available_mib = clamp_to_u32((double)now->available_kib / 1024);
     out->vms = 0;
     for (unsigned i = 0; i < now->vms; i++) {
-        const struct vm_counters *v = &now->vm[i],
-                                 *old = bsearch(v, before->vm, before->vms, sizeof *v, by_uuid);
+        const struct vm_counters *v = &now->vm[i], *old = bsearch(v, before->vm, before->vms, sizeof *v,
+                                                                  compare_counters_by_uuid);
         const struct vm *vm = state_vm_by_uuid(s, v->uuid);
 
         if (old != NULL && old->pid == v->pid && vm != NULL && vm_claim(vm, node) != NULL) {
             out->vm[out->vms++] = (struct vm_sample){
-                load_key(vm),
+                load_table_key_for_vm(vm),
                 {[LOAD_CPU] = counter_rate(old->cpu_us, v->cpu_us, share),
                  [LOAD_READY] = counter_rate(old->ready_us, v->ready_us, share),
                  [LOAD_SWAP] = clamp_to_u32((double)v->swap_kib / 1024),

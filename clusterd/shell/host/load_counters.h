@@ -22,7 +22,7 @@ void load_counters_fini(struct load_counters *c);
 bool load_counters_parse(const char *output, struct load_counters *c);
 /* Computes the rates between two readings, for the host and for the VMs with a claim on `node`. Returns
  * false if `before` is empty or not older than `now`. */
-bool load_counters_rates(const struct load_counters *before, const struct load_counters *now,
-                         const struct state *s, uint32_t node, struct node_sample *out);
+bool load_counters_compute_rates(const struct load_counters *before, const struct load_counters *now,
+                                 const struct state *s, uint32_t node, struct node_sample *out);
 
 #endif

@@ -24,7 +24,7 @@ static bool link_has_stayed_up(struct networks *n, unsigned place, const struct 
 }
 
 /* Checks one network, and adds any change to the event. */
-static void check_network(struct networks *n, unsigned place, struct event *e)
+static void add_network_change_to_event(struct networks *n, unsigned place, struct event *e)
 {
     const struct network *net = n->local->st->network[place];
     node_set self = NODE_BIT(n->base->cfg.self);
@@ -42,11 +42,12 @@ static void check_network(struct networks *n, unsigned place, struct event *e)
         up = false;
     }
     if (!told || up != was || strcmp(address, known) != 0) {
-        base_event_put(n->base, e, net->name, "%s%s", address, address[0] != '\0' && !up ? ",down" : "");
+        base_add_event_field(n->base, e, net->name, "%s%s", address,
+                             address[0] != '\0' && !up ? ",down" : "");
     }
 }
 
-static void networks_consider(void *module)
+static void networks_check_if_due(void *module)
 {
     struct networks *n = module;
     struct event e;
@@ -59,15 +60,15 @@ static void networks_consider(void *module)
     event_init(&e, EV_NODE_NETWORKS);
     e.node = n->base->cfg.self;
     for (unsigned i = 0; i < n->local->st->networks; i++) {
-        check_network(n, i, &e);
+        add_network_change_to_event(n, i, &e);
     }
     if (e.kvs > 0) {
-        (void)propose(n->proposals, &e, 0); /* on failure, the next check retries */
+        (void)propose_event(n->proposals, &e, 0); /* on failure, the next check retries */
     }
     event_fini(&e);
 }
 
-static uint64_t networks_next_ms(const void *module)
+static uint64_t networks_next_wakeup_ms(const void *module)
 {
     const struct networks *n = module;
 
@@ -76,6 +77,6 @@ static uint64_t networks_next_ms(const void *module)
 
 const struct probe networks_probe = {
     .fact = EV_NODE_NETWORKS,
-    .consider = networks_consider,
-    .next_ms = networks_next_ms,
+    .consider = networks_check_if_due,
+    .next_ms = networks_next_wakeup_ms,
 };

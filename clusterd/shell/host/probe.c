@@ -3,15 +3,15 @@
 bool probe_may_run(const struct probe *p, const struct runs *rs)
 {
     return rs->local->st->level >= event_level(p->fact) && !rs->base->leaving &&
-           !(p->one_at_a_time && runs_has(rs, p->purpose)) && local_state_self(rs->local) != NULL &&
-           local_state_is_current(rs->local);
+           !(p->one_at_a_time && runs_any_with_purpose(rs, p->purpose)) &&
+           local_state_self(rs->local) != NULL && local_state_is_current(rs->local);
 }
 
-void probe_consider(const struct probe *p, struct runs *rs, void *module)
+void probe_run_if_allowed(const struct probe *p, struct runs *rs, void *module)
 {
     /* The daemon's exit waits for every program, and a program may hang on storage (N2). */
     if (rs->base->leaving && p->done != NULL) {
-        runs_cancel(rs, p->purpose);
+        runs_cancel_by_purpose(rs, p->purpose);
     }
     if (probe_may_run(p, rs)) {
         p->consider(module);

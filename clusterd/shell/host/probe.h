@@ -32,6 +32,6 @@ struct probe {
  * accepted. */
 bool probe_may_run(const struct probe *p, const struct runs *rs);
 /* Calls p->consider if the probe may run. Cancels its programs if this daemon is stopping. */
-void probe_consider(const struct probe *p, struct runs *rs, void *module);
+void probe_run_if_allowed(const struct probe *p, struct runs *rs, void *module);
 
 #endif

@@ -18,14 +18,14 @@
 #define FEATURES_SIZE 16384 /* libvirt 11 lists about 3,500 bytes for a recent Xeon */
 
 /* The VM's claim, if the VM is on this node only and has no job. */
-static const struct claim *idle_claim_here(const struct processors *p, const struct vm *vm)
+static const struct claim *local_claim_if_vm_is_idle(const struct processors *p, const struct vm *vm)
 {
     return vm != NULL && vm->claims == 1 && vm->job == 0 ? vm_claim(vm, p->base->cfg.self) : NULL;
 }
 
 static bool has_unknown_cpu(const struct processors *p, const struct vm *vm)
 {
-    const struct claim *c = idle_claim_here(p, vm);
+    const struct claim *c = local_claim_if_vm_is_idle(p, vm);
 
     if (c == NULL || (c->obs != OBS_RUNNING && c->obs != OBS_PAUSED)) {
         return false;
@@ -33,21 +33,21 @@ static bool has_unknown_cpu(const struct processors *p, const struct vm *vm)
     return p->local->st->level >= HOST_CPU_LEVEL ? vm->cpu_claim == 0 : vm->processor == 0;
 }
 
-static bool has_unknown_machine(const struct processors *p, const struct vm *vm)
+static bool has_unknown_machine_type(const struct processors *p, const struct vm *vm)
 {
-    const struct claim *c = idle_claim_here(p, vm);
+    const struct claim *c = local_claim_if_vm_is_idle(p, vm);
 
     return c != NULL && (c->obs == OBS_RUNNING || c->obs == OBS_PAUSED) && vm->machine[0] == '\0' &&
            p->local->st->node[p->base->cfg.self].offers != 0;
 }
 
-static void check_within(struct processors *p, uint64_t ms)
+static void schedule_full_check_within(struct processors *p, uint64_t ms)
 {
     p->whole_ms = p->whole_ms < p->base->now + ms ? p->whole_ms : p->base->now + ms;
 }
 
 /* A report that keeps a VM off this node is renewed often, so that a repaired host is soon used again. */
-static bool offers_exclude_a_vm(const struct processors *p)
+static bool host_lacks_features_for_a_vm(const struct processors *p)
 {
     const struct state *st = p->local->st;
 
@@ -55,7 +55,7 @@ static bool offers_exclude_a_vm(const struct processors *p)
         const struct vm *vm = st->vm[i];
 
         if ((vm->lacks_feature & NODE_BIT(p->base->cfg.self)) != 0 ||
-            (vm->claims == 0 && vm_machine_lacks(st, vm, p->base->cfg.self, NULL))) {
+            (vm->claims == 0 && vm_machine_type_missing_on_node(st, vm, p->base->cfg.self, NULL))) {
             return true;
         }
     }
@@ -63,7 +63,7 @@ static bool offers_exclude_a_vm(const struct processors *p)
 }
 
 /* Writes the UUIDs of the unreported VMs that have changed since `index`. Returns their number. */
-static unsigned list_vms(const struct processors *p, uint64_t index, char *out, size_t size)
+static unsigned list_unreported_vm_uuids(const struct processors *p, uint64_t index, char *out, size_t size)
 {
     unsigned n = 0, vms;
     struct vm *const *here = state_on(p->local->st, p->base->cfg.self, &vms);
@@ -73,7 +73,7 @@ static unsigned list_vms(const struct processors *p, uint64_t index, char *out, 
     /* Machine types first: some VMs never report CPU features, and would fill the list every time. */
     for (unsigned i = 0; i < 2 * vms && n < ASKED_MAX; i++) {
         const struct vm *vm = here[i < vms ? i : i - vms];
-        bool machine = has_unknown_machine(p, vm);
+        bool machine = has_unknown_machine_type(p, vm);
 
         if ((i < vms ? machine : !machine && has_unknown_cpu(p, vm)) && vm->changed > index) {
             at += (size_t)snprintf(out + at, size - at, "%s ", vm->uuid);
@@ -83,7 +83,7 @@ static unsigned list_vms(const struct processors *p, uint64_t index, char *out, 
     return n;
 }
 
-static void processors_consider(void *module)
+static void processors_check_if_due(void *module)
 {
     struct processors *p = module;
     struct run_spec spec = {.agent = "VirtualMachine", .action = "processors", .timeout_ms = TIMEOUT_MS};
@@ -97,10 +97,10 @@ static void processors_consider(void *module)
         return;
     }
     p->look_ms = NEVER;
-    if (!whole && p->whole_ms > p->base->now + RETRY_MS && offers_exclude_a_vm(p)) {
-        check_within(p, RETRY_MS);
+    if (!whole && p->whole_ms > p->base->now + RETRY_MS && host_lacks_features_for_a_vm(p)) {
+        schedule_full_check_within(p, RETRY_MS);
     }
-    asked = list_vms(p, whole ? 0 : p->index, list, sizeof list);
+    asked = list_unreported_vm_uuids(p, whole ? 0 : p->index, list, sizeof list);
     if (asked == 0 && !whole) {
         return;
     }
@@ -117,7 +117,7 @@ static void processors_consider(void *module)
     }
 }
 
-static uint64_t processors_next_ms(const void *module)
+static uint64_t processors_next_wakeup_ms(const void *module)
 {
     const struct processors *p = module;
 
@@ -125,18 +125,18 @@ static uint64_t processors_next_ms(const void *module)
 }
 
 /* Schedules a check if the event may have brought a VM, or may have made a report outdated. */
-static void processors_applied(void *module, const struct event *e)
+static void processors_on_event_applied(void *module, const struct event *e)
 {
     struct processors *p = module;
     bool is_vm_report = e->kind == EV_VM_MACHINE || e->kind == EV_VM_PROCESSOR;
 
     if (e->kind == EV_LEVEL) {
-        check_within(p, PROCESSORS_FIRST_MS);
+        schedule_full_check_within(p, PROCESSORS_FIRST_MS);
     } else if (e->node == p->base->cfg.self && (e->kind == EV_NODE_OFFERS || (is_vm_report && p->more))) {
-        check_within(p, SOON_MS);
+        schedule_full_check_within(p, SOON_MS);
     } else if ((e->kind == EV_VM_HOST && e->node == p->base->cfg.self && event_get(e, "feature") != NULL) ||
                (e->kind == EV_CMD_VM_ADD && event_get(e, "lacks") != NULL)) {
-        check_within(p, RETRY_MS);
+        schedule_full_check_within(p, RETRY_MS);
     }
     if ((e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_LEVEL) &&
         p->look_ms > p->base->now + SOON_MS) {
@@ -152,14 +152,14 @@ struct lists {
     bool host_cpu;
 };
 
-static void propose_report(struct processors *p, struct event *e, const char *features)
+static void propose_feature_report(struct processors *p, struct event *e, const char *features)
 {
-    if ((features != NULL && event_set_text(e, features) != 0) || propose(p->proposals, e, 0) != 0) {
-        base_fail(p->base, "cannot report this host's features to the cluster");
+    if ((features != NULL && event_set_text(e, features) != 0) || propose_event(p->proposals, e, 0) != 0) {
+        base_fail_fatally(p->base, "cannot report this host's features to the cluster");
     }
 }
 
-static void report_node(struct processors *p, const char *features, const char *models)
+static void report_host_cpu_features(struct processors *p, const char *features, const char *models)
 {
     const struct node *self = local_state_self(p->local);
     const struct processor *was = self != NULL ? processor_find(p->local->st, self->processor) : NULL;
@@ -169,13 +169,14 @@ static void report_node(struct processors *p, const char *features, const char *
     e.node = p->base->cfg.self;
     if (self != NULL &&
         (was == NULL || strcmp(was->features, features) != 0 || strcmp(was->models, models) != 0)) {
-        base_event_put(p->base, &e, "models", "%s", models);
-        propose_report(p, &e, features);
+        base_add_event_field(p->base, &e, "models", "%s", models);
+        propose_feature_report(p, &e, features);
     }
     event_fini(&e);
 }
 
-static void report_vm(struct processors *p, uint64_t index, const char *uuid, const struct lists *l)
+static void report_vm_cpu_features(struct processors *p, uint64_t index, const char *uuid,
+                                   const struct lists *l)
 {
     const struct state *st = p->local->st;
     const struct vm *vm = state_vm_by_uuid(st, uuid);
@@ -188,14 +189,14 @@ static void report_vm(struct processors *p, uint64_t index, const char *uuid, co
     event_init(&e, EV_VM_PROCESSOR);
     e.node = p->base->cfg.self;
     e.index = index;
-    e.id = uses_none ? 0 : processor_id(l->features, "");
+    e.id = uses_none ? 0 : processor_hash_features_and_models(l->features, "");
     e.num = l->host_cpu && st->level >= HOST_CPU_LEVEL;
     snprintf(e.subject, sizeof e.subject, "%s", vm->name);
-    propose_report(p, &e, uses_none || processor_find(st, e.id) != NULL ? NULL : l->features);
+    propose_feature_report(p, &e, uses_none || processor_find(st, e.id) != NULL ? NULL : l->features);
     event_fini(&e);
 }
 
-static void report_offers(struct processors *p, const char *offers)
+static void report_host_capabilities(struct processors *p, const char *offers)
 {
     const struct state *st = p->local->st;
     struct event e;
@@ -208,14 +209,14 @@ static void report_offers(struct processors *p, const char *offers)
     event_init(&e, EV_NODE_OFFERS);
     e.node = p->base->cfg.self;
     if (st->level >= event_level(e.kind) && local_state_self(p->local) != NULL &&
-        strcmp(node_offers(st, e.node), offers) != 0) {
-        propose_report(p, &e, offers[0] != '\0' ? offers : NULL);
+        strcmp(node_reported_host_features(st, e.node), offers) != 0) {
+        propose_feature_report(p, &e, offers[0] != '\0' ? offers : NULL);
     }
     event_fini(&e);
 }
 
 /* value: "UUID TYPE" */
-static void report_machine(struct processors *p, uint64_t index, const char *value)
+static void report_vm_machine_type(struct processors *p, uint64_t index, const char *value)
 {
     char uuid[UUID_SIZE], type[NAME_SIZE];
     const struct vm *vm =
@@ -225,14 +226,14 @@ static void report_machine(struct processors *p, uint64_t index, const char *val
     event_init(&e, EV_VM_MACHINE);
     e.node = p->base->cfg.self;
     e.index = index;
-    if (vm != NULL && has_unknown_machine(p, vm)) {
+    if (vm != NULL && has_unknown_machine_type(p, vm)) {
         snprintf(e.subject, sizeof e.subject, "%s", vm->name);
-        propose_report(p, &e, type);
+        propose_feature_report(p, &e, type);
     }
     event_fini(&e);
 }
 
-static void add_words(char *to, size_t size, const char *words)
+static void append_space_separated(char *to, size_t size, const char *words)
 {
     size_t at = strlen(to);
 
@@ -240,45 +241,45 @@ static void add_words(char *to, size_t size, const char *words)
 }
 
 /* A13: below HOST_CPU_LEVEL, other nodes would take a word with a number for a missing feature. */
-static void add_features(const struct processors *p, struct lists *l, const char *words)
+static void append_cpu_features(const struct processors *p, struct lists *l, const char *words)
 {
     char word[NAME_SIZE];
 
     for (int len = 0; sscanf(words, " %63s%n", word, &len) == 1; words += len) {
         if (p->local->st->level >= HOST_CPU_LEVEL || strchr(word, '=') == NULL) {
-            add_words(l->features, sizeof l->features, word);
+            append_space_separated(l->features, sizeof l->features, word);
         }
     }
 }
 
-static void parse_line(struct processors *p, uint64_t index, const char *line, struct lists *l)
+static void handle_agent_output_line(struct processors *p, uint64_t index, const char *line, struct lists *l)
 {
     size_t len = strlen(line);
     const char *value;
 
-    if ((value = line_value(line, &len, RESULT_features)) != NULL) {
-        add_features(p, l, value);
-    } else if (line_value(line, &len, RESULT_host_cpu) != NULL) {
+    if ((value = line_value_for_key(line, &len, RESULT_features)) != NULL) {
+        append_cpu_features(p, l, value);
+    } else if (line_value_for_key(line, &len, RESULT_host_cpu) != NULL) {
         l->host_cpu = true;
-    } else if ((value = line_value(line, &len, RESULT_models)) != NULL) {
-        add_words(l->models, sizeof l->models, value);
-    } else if ((value = line_value(line, &len, RESULT_offers)) != NULL) {
-        add_words(l->offers, sizeof l->offers, value);
-    } else if ((value = line_value(line, &len, RESULT_machine)) != NULL) {
-        report_machine(p, index, value);
-    } else if (line_value(line, &len, RESULT_host) != NULL) {
-        report_node(p, l->features, l->models);
-    } else if ((value = line_value(line, &len, RESULT_vm)) != NULL) {
-        report_vm(p, index, value, l);
-    } else if (line_value(line, &len, RESULT_end) != NULL) {
+    } else if ((value = line_value_for_key(line, &len, RESULT_models)) != NULL) {
+        append_space_separated(l->models, sizeof l->models, value);
+    } else if ((value = line_value_for_key(line, &len, RESULT_offers)) != NULL) {
+        append_space_separated(l->offers, sizeof l->offers, value);
+    } else if ((value = line_value_for_key(line, &len, RESULT_machine)) != NULL) {
+        report_vm_machine_type(p, index, value);
+    } else if (line_value_for_key(line, &len, RESULT_host) != NULL) {
+        report_host_cpu_features(p, l->features, l->models);
+    } else if ((value = line_value_for_key(line, &len, RESULT_vm)) != NULL) {
+        report_vm_cpu_features(p, index, value, l);
+    } else if (line_value_for_key(line, &len, RESULT_end) != NULL) {
         if (l->offers[0] != '\0') {
-            report_offers(p, l->offers);
+            report_host_capabilities(p, l->offers);
         }
         *l = (struct lists){.host_cpu = false};
     }
 }
 
-static void processors_done(void *module, struct run *r, const struct run_result *res)
+static void processors_on_agent_done(void *module, struct run *r, const struct run_result *res)
 {
     struct processors *p = module;
     const char *at = res->output, *line;
@@ -287,16 +288,17 @@ static void processors_done(void *module, struct run *r, const struct run_result
     size_t len;
     bool failed = !res->started || res->timed_out || res->code != 0;
 
-    if (offers_exclude_a_vm(p) || (failed && node_offers(p->local->st, p->base->cfg.self)[0] != '\0')) {
-        check_within(p, RETRY_MS);
+    if (host_lacks_features_for_a_vm(p) ||
+        (failed && node_reported_host_features(p->local->st, p->base->cfg.self)[0] != '\0')) {
+        schedule_full_check_within(p, RETRY_MS);
     }
     if (failed) {
         base_log(p->base, LOG_L_WARNING, "cannot determine which CPU features this host offers to VMs: %s",
                  res->timed_out ? "libvirt timed out" : res->reason);
     }
-    while (!r->cancelled && res->started && (line = output_line(&at, &len)) != NULL) {
+    while (!r->cancelled && res->started && (line = output_next_line(&at, &len)) != NULL) {
         (void)snprintf(text, sizeof text, "%.*s", (int)(len < sizeof text ? len : sizeof text - 1), line);
-        parse_line(p, r->index, text, &lists);
+        handle_agent_output_line(p, r->index, text, &lists);
     }
     run_free(p->runs, r);
 }
@@ -305,8 +307,8 @@ const struct probe processors_probe = {
     .fact = EV_NODE_PROCESSOR,
     .purpose = RUN_PROCESSORS,
     .one_at_a_time = true,
-    .consider = processors_consider,
-    .next_ms = processors_next_ms,
-    .applied = processors_applied,
-    .done = processors_done,
+    .consider = processors_check_if_due,
+    .next_ms = processors_next_wakeup_ms,
+    .applied = processors_on_event_applied,
+    .done = processors_on_agent_done,
 };

@@ -25,7 +25,7 @@ static bool has_had_uplink(const struct uplinks *u, uint64_t hash)
     return false;
 }
 
-static void survey_network(void *arg, const char *name)
+static void record_network_uplink_state(void *arg, const char *name)
 {
     struct survey *s = arg;
     struct uplinks *u = s->u;
@@ -47,7 +47,7 @@ static void survey_network(void *arg, const char *name)
     }
 }
 
-static uint64_t uplinks_next_ms(const void *module)
+static uint64_t uplinks_next_wakeup_ms(const void *module)
 {
     const struct uplinks *u = module;
 
@@ -55,20 +55,20 @@ static uint64_t uplinks_next_ms(const void *module)
                                                                                                   : NEVER;
 }
 
-static void uplinks_consider(void *module)
+static void uplinks_check_if_due(void *module)
 {
     struct uplinks *u = module;
     struct survey s = {.u = u, .self = local_state_self(u->local)};
 
-    if (u->base->now < uplinks_next_ms(u)) {
+    if (u->base->now < uplinks_next_wakeup_ms(u)) {
         return;
     }
     u->next_ms = u->base->now + INTERVAL_MS;
-    bridges_each(u->local->st, survey_network, &s);
+    bridges_for_each_vm_network(u->local->st, record_network_uplink_state, &s);
     if (strcmp(s.lost, s.self->uplinks.lost) != 0) {
         /* If this fails, the next survey reports it. */
-        (void)propose_about(u->proposals, "", &(struct event){.kind = EV_NODE_UPLINKS},
-                            s.lost[0] != '\0' ? s.lost : NULL);
+        (void)propose_event_about_subject(u->proposals, "", &(struct event){.kind = EV_NODE_UPLINKS},
+                                          s.lost[0] != '\0' ? s.lost : NULL);
     }
 }
 
@@ -79,7 +79,7 @@ static void uplinks_fini(void *module)
 
 const struct probe uplinks_probe = {
     .fact = EV_NODE_UPLINKS,
-    .consider = uplinks_consider,
-    .next_ms = uplinks_next_ms,
+    .consider = uplinks_check_if_due,
+    .next_ms = uplinks_next_wakeup_ms,
     .fini = uplinks_fini,
 };

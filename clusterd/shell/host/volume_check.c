@@ -34,7 +34,7 @@ static void put_cluster_id(struct volume_checks *vc, const char *name, struct pa
 void volume_checks_put_params(struct volume_checks *vc, const struct volume *v, const struct job *job,
                               struct params *param)
 {
-    bool accepted = job != NULL && identity_accepts(v, job);
+    bool accepted = job != NULL && identity_job_may_adopt_storage(v, job);
 
     if (vc->local->st->level < IDENTITY_LEVEL) {
         return;
@@ -48,7 +48,7 @@ void volume_checks_put_params(struct volume_checks *vc, const struct volume *v, 
     params_put(param, VOLUME_PARAM(nonce), "%llu", (unsigned long long)v->id.current);
     params_put(param, VOLUME_PARAM(storage_id), "%s", v->id.storage);
     /* An arriving VM would otherwise open its disks before this node has verified the new mount (D9). */
-    if (volume_awaits_arrival(vc->local->st, v, vc->base->cfg.self)) {
+    if (volume_has_vm_migrating_to_node(vc->local->st, v, vc->base->cfg.self)) {
         params_put(param, VOLUME_PARAM(hold_arrivals), "1");
     }
     if (v->removing) {
@@ -97,7 +97,7 @@ static struct volume_check *find_volume_check(const struct volume_checks *vc, co
     return NULL;
 }
 
-static bool verify_is_running(const struct volume_checks *vc, const struct volume *v)
+static bool verify_agent_is_running(const struct volume_checks *vc, const struct volume *v)
 {
     for (const struct run *r = vc->runs->first; r != NULL; r = r->next) {
         if (r->purpose == RUN_VERIFY && strcmp(r->job.subject, v->name) == 0) {
@@ -107,7 +107,7 @@ static bool verify_is_running(const struct volume_checks *vc, const struct volum
     return false;
 }
 
-static uint64_t period_ms(const struct volume_checks *vc)
+static uint64_t nonce_renewal_period_ms(const struct volume_checks *vc)
 {
     uint64_t ms = (uint64_t)RENEW_EACH_MS * vc->local->st->volumes;
 
@@ -137,7 +137,7 @@ static void run_verify_agent(struct volume_checks *vc, const struct volume *v, e
     if (run_volume_agent(vc->runs, r, v, "verify", VERIFY_MS, &param) != 0) {
         const struct run_result res = {.reason = "the SharedVolume agent could not be started"};
 
-        volume_checks_done(vc, r, &res);
+        volume_checks_on_agent_done(vc, r, &res);
     }
 }
 
@@ -146,29 +146,31 @@ static void report_nonce_step(struct volume_checks *vc, const struct volume *v, 
     e->kind = EV_VOLUME_NONCE;
     e->node = vc->base->cfg.self;
     (void)snprintf(e->subject, sizeof e->subject, "%s", v->name);
-    if (propose(vc->proposals, e, 0) != 0) {
-        base_fail(vc->base,
-                  "cannot report to the cluster whether this node sees the expected storage for volume '%s'",
-                  v->name);
+    if (propose_event(vc->proposals, e, 0) != 0) {
+        base_fail_fatally(
+            vc->base,
+            "cannot report to the cluster whether this node sees the expected storage for volume '%s'",
+            v->name);
     }
 }
 
-static void wake_at(struct volume_checks *vc, uint64_t ms)
+static void schedule_wakeup_by(struct volume_checks *vc, uint64_t ms)
 {
     vc->next_ms = ms < vc->next_ms ? ms : vc->next_ms;
 }
 
 static void announce_nonce_if_due(struct volume_checks *vc, const struct volume *v, struct volume_check *c)
 {
-    uint64_t due_ms = nonce_is_due(v) || c->announce_ms > c->renew_ms ? c->announce_ms : c->renew_ms;
+    uint64_t due_ms =
+        nonce_new_round_is_due(v) || c->announce_ms > c->renew_ms ? c->announce_ms : c->renew_ms;
     struct event e;
 
     if (vc->base->now < due_ms) {
-        wake_at(vc, due_ms);
+        schedule_wakeup_by(vc, due_ms);
         return;
     }
     c->announce_ms = vc->base->now + ANNOUNCE_MS;
-    wake_at(vc, c->announce_ms);
+    schedule_wakeup_by(vc, c->announce_ms);
     event_init(&e, EV_VOLUME_NONCE);
     e.num = NONCE_ANNOUNCE;
     report_nonce_step(vc, v, &e);
@@ -178,9 +180,9 @@ static void announce_nonce_if_due(struct volume_checks *vc, const struct volume 
 static void check_volume_nonce(struct volume_checks *vc, const struct volume *v, struct volume_check *c)
 {
     uint32_t self = vc->base->cfg.self;
-    uint64_t expected = nonce_expected(v, self);
+    uint64_t expected = nonce_expected_by_node(v, self);
 
-    if (verify_is_running(vc, v)) {
+    if (verify_agent_is_running(vc, v)) {
         return;
     }
     if ((v->id.unknown & NODE_BIT(self)) != 0 && c->read_ms > vc->base->now + RETRY_MS) {
@@ -188,18 +190,18 @@ static void check_volume_nonce(struct volume_checks *vc, const struct volume *v,
     }
     if (v->id.writer == self && !v->id.written && c->written != v->id.pending) {
         c->written = c->read = v->id.pending;
-        c->read_ms = vc->base->now + 2 * period_ms(vc);
+        c->read_ms = vc->base->now + 2 * nonce_renewal_period_ms(vc);
         run_verify_agent(vc, v, NONCE_WRITTEN, v->id.pending, VOLUME_PARAM(write_nonce));
     } else if (expected > c->read || vc->base->now >= c->read_ms) {
         const char *key = expected > c->read ? VOLUME_PARAM(await_nonce) : NULL;
 
         c->read = expected;
-        c->read_ms = vc->base->now + 2 * period_ms(vc);
+        c->read_ms = vc->base->now + 2 * nonce_renewal_period_ms(vc);
         run_verify_agent(vc, v, NONCE_READ, expected, key);
-    } else if (nonce_writer(v) == self) {
+    } else if (nonce_choose_writer_node(v) == self) {
         announce_nonce_if_due(vc, v, c);
     }
-    wake_at(vc, c->read_ms);
+    schedule_wakeup_by(vc, c->read_ms);
 }
 
 static bool needs_nonce_check(const struct volume_checks *vc, const struct volume *v)
@@ -207,13 +209,13 @@ static bool needs_nonce_check(const struct volume_checks *vc, const struct volum
     return v != NULL && v->id.has_nonce && !v->removing && (v->online & NODE_BIT(vc->base->cfg.self)) != 0;
 }
 
-void volume_checks_consider(struct volume_checks *vc)
+void volume_checks_run_if_due(struct volume_checks *vc)
 {
     const struct state *st = vc->local->st;
 
     vc->next_ms = NEVER;
     if (vc->base->leaving) { /* hung storage must not delay the daemon's exit (N2) */
-        runs_cancel(vc->runs, RUN_VERIFY);
+        runs_cancel_by_purpose(vc->runs, RUN_VERIFY);
     }
     if (vc->base->leaving || local_state_self(vc->local) == NULL || !local_state_is_current(vc->local)) {
         return;
@@ -222,7 +224,7 @@ void volume_checks_consider(struct volume_checks *vc)
         struct volume_check *more = realloc(vc->check, st->volumes * sizeof *more);
 
         if (more == NULL) {
-            base_fail(vc->base, "out of memory");
+            base_fail_fatally(vc->base, "out of memory");
             return;
         }
         memset(more + vc->checks, 0, (st->volumes - vc->checks) * sizeof *more);
@@ -238,20 +240,20 @@ void volume_checks_consider(struct volume_checks *vc)
             continue;
         }
         if (strcmp(c->name, v->name) != 0) {
-            *c = (struct volume_check){.read_ms = vc->base->now + period_ms(vc)};
+            *c = (struct volume_check){.read_ms = vc->base->now + nonce_renewal_period_ms(vc)};
             (void)snprintf(c->name, sizeof c->name, "%s", v->name);
         }
         check_volume_nonce(vc, v, c);
     }
 }
 
-uint64_t volume_checks_next_ms(const struct volume_checks *vc)
+uint64_t volume_checks_next_wakeup_ms(const struct volume_checks *vc)
 {
     return vc->checks > 0 && local_state_is_current(vc->local) ? vc->next_ms : NEVER;
 }
 
 /* Makes the next round (`round`) or the next read due immediately, for each volume of the VM. */
-static void expedite_vm_volumes(struct volume_checks *vc, const char *name, bool round)
+static void expedite_checks_of_vm_volumes(struct volume_checks *vc, const char *name, bool round)
 {
     const struct state *st = vc->local->st;
     const struct vm *vm = state_vm(st, name);
@@ -266,26 +268,26 @@ static void expedite_vm_volumes(struct volume_checks *vc, const char *name, bool
     }
 }
 
-void volume_checks_applied(struct volume_checks *vc, const struct event *e, const struct applied *a)
+void volume_checks_on_event_applied(struct volume_checks *vc, const struct event *e, const struct applied *a)
 {
     struct volume_check *c =
         e->kind == EV_VOLUME_NONCE && a->rc == 0 ? find_volume_check(vc, e->subject) : NULL;
     const struct op *o = e->kind == EV_OP_END && a->rc == 0 ? state_op(vc->local->st, e->id) : NULL;
 
     if (c != NULL && e->num == NONCE_ANNOUNCE) {
-        c->renew_ms = vc->base->now + period_ms(vc);
+        c->renew_ms = vc->base->now + nonce_renewal_period_ms(vc);
     } else if (c != NULL && e->num == NONCE_WRITTEN) {
         c->announce_ms = 0;
     } else if (o != NULL && (o->kind == OP_STOP || o->kind == OP_SAVE)) {
-        expedite_vm_volumes(vc, o->subject,
-                            true); /* a copy from before the VM's last write must not verify */
+        expedite_checks_of_vm_volumes(vc, o->subject,
+                                      true); /* a copy from before the VM's last write must not verify */
     } else if (e->kind == EV_JOB && e->num == JOB_MIGRATE && e->to == vc->base->cfg.self && a->rc == 0) {
-        expedite_vm_volumes(vc, e->subject,
-                            false); /* no agent runs on a live migration's target to verify it */
+        expedite_checks_of_vm_volumes(vc, e->subject,
+                                      false); /* no agent runs on a live migration's target to verify it */
     }
 }
 
-void volume_checks_read_soon(struct volume_checks *vc, const struct volume *v)
+void volume_checks_read_nonce_soon(struct volume_checks *vc, const struct volume *v)
 {
     struct volume_check *c = find_volume_check(vc, v->name);
 
@@ -295,19 +297,19 @@ void volume_checks_read_soon(struct volume_checks *vc, const struct volume *v)
 }
 
 /* Completes e from the agent's output. Returns true if the result must be reported to the cluster. */
-static bool read_result(struct volume_checks *vc, const struct volume *v, const struct run_result *res,
-                        struct event *e)
+static bool parse_nonce_result_into_event(struct volume_checks *vc, const struct volume *v,
+                                          const struct run_result *res, struct event *e)
 {
     bool ran = res->started && !res->timed_out && res->code == 0, wrote = e->num == NONCE_WRITTEN;
     char value[32];
 
-    if (ran && output_value(res->output, RESULT_remounted, value, sizeof value)) {
+    if (ran && output_find_value(res->output, RESULT_remounted, value, sizeof value)) {
         e->num = NONCE_REMOUNTED;
-    } else if (ran && output_value(res->output, RESULT_full, value, sizeof value)) {
+    } else if (ran && output_find_value(res->output, RESULT_full, value, sizeof value)) {
         e->num = NONCE_FULL;
-    } else if (ran && output_value(res->output, RESULT_nonce, value, sizeof value)) {
+    } else if (ran && output_find_value(res->output, RESULT_nonce, value, sizeof value)) {
         e->id = number_of(value, 0);
-        return wrote || nonce_changes_state(v, vc->base->cfg.self, e->index, e->id);
+        return wrote || nonce_read_changes_state(v, vc->base->cfg.self, e->index, e->id);
     } else {
         e->num = NONCE_UNKNOWN; /* never counts as different or lost storage (D9) */
         (void)event_set_text(e, res->reason);
@@ -316,13 +318,13 @@ static bool read_result(struct volume_checks *vc, const struct volume *v, const 
     return true;
 }
 
-void volume_checks_done(struct volume_checks *vc, struct run *r, const struct run_result *res)
+void volume_checks_on_agent_done(struct volume_checks *vc, struct run *r, const struct run_result *res)
 {
     const struct volume *v = state_volume(vc->local->st, r->job.subject);
     struct volume_check *c = find_volume_check(vc, r->job.subject);
 
     if (needs_nonce_check(vc, v) && c != NULL && !r->cancelled) {
-        if (read_result(vc, v, res, &r->result)) {
+        if (parse_nonce_result_into_event(vc, v, res, &r->result)) {
             report_nonce_step(vc, v, &r->result);
         }
         if (r->result.num == NONCE_REMOUNTED) { /* retry: a busy volume rejects this report */

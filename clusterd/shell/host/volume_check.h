@@ -30,12 +30,12 @@ struct volume_checks {
 };
 
 void volume_checks_fini(struct volume_checks *vc);
-void volume_checks_consider(struct volume_checks *vc);
-uint64_t volume_checks_next_ms(const struct volume_checks *vc);
-void volume_checks_applied(struct volume_checks *vc, const struct event *e, const struct applied *a);
+void volume_checks_run_if_due(struct volume_checks *vc);
+uint64_t volume_checks_next_wakeup_ms(const struct volume_checks *vc);
+void volume_checks_on_event_applied(struct volume_checks *vc, const struct event *e, const struct applied *a);
 /* Schedules an immediate read of the volume's nonce. */
-void volume_checks_read_soon(struct volume_checks *vc, const struct volume *v);
-void volume_checks_done(struct volume_checks *vc, struct run *r, const struct run_result *res);
+void volume_checks_read_nonce_soon(struct volume_checks *vc, const struct volume *v);
+void volume_checks_on_agent_done(struct volume_checks *vc, struct run *r, const struct run_result *res);
 /* Adds the parameters with which the SharedVolume agent identifies the volume's storage. `job` is NULL for
  * a monitor or a mount outside a job. */
 void volume_checks_put_params(struct volume_checks *vc, const struct volume *v, const struct job *job,

@@ -20,7 +20,8 @@ static bool is_online_here(const struct volumes *vs, const struct volume *v)
     return v != NULL && !v->removing && (v->online & ~v->busy & NODE_BIT(vs->base->cfg.self)) != 0;
 }
 
-static bool has_run_for_volume(const struct volumes *vs, const struct volume *v, enum run_purpose purpose)
+static bool volume_has_running_agent(const struct volumes *vs, const struct volume *v,
+                                     enum run_purpose purpose)
 {
     for (const struct run *r = vs->runs->first; r != NULL; r = r->next) {
         if (r->purpose == purpose && strcmp(r->job.subject, v->name) == 0) {
@@ -34,7 +35,7 @@ static bool has_run_for_volume(const struct volumes *vs, const struct volume *v,
  * Runs the monitor action without the `source` parameter. If the source was remounted, the volume's own
  * mount may still work, and VMs using it would keep a restart from replacing it.
  */
-static int run_monitor(struct volumes *vs, struct run *r, const struct volume *v)
+static int run_volume_monitor_action(struct volumes *vs, struct run *r, const struct volume *v)
 {
     struct params param = {0};
 
@@ -46,7 +47,7 @@ static void start_volume_check(struct volumes *vs, const struct volume *v)
 {
     struct run *r;
 
-    if (!is_online_here(vs, v) || has_run_for_volume(vs, v, RUN_VOLUME) ||
+    if (!is_online_here(vs, v) || volume_has_running_agent(vs, v, RUN_VOLUME) ||
         vs->local->st->level < event_level(EV_VOLUME_SEEN)) {
         return;
     }
@@ -55,7 +56,7 @@ static void start_volume_check(struct volumes *vs, const struct volume *v)
         return;
     }
     (void)snprintf(r->job.subject, sizeof r->job.subject, "%s", v->name);
-    if (run_monitor(vs, r, v) != 0) {
+    if (run_volume_monitor_action(vs, r, v) != 0) {
         run_free(vs->runs, r);
     }
 }
@@ -72,14 +73,14 @@ static bool may_check_volumes(const struct volumes *vs)
 static bool waits_for_storage(const struct volumes *vs, const struct volume *v)
 {
     return !vs->base->leaving && !v->removing && !volume_is_exclusive(v) &&
-           (witness_waits_for(vs->witness, v) ||
+           (witness_waits_for_volume(vs->witness, v) ||
             (may_check_volumes(vs) && (v->wait & ~v->online & ~v->busy & NODE_BIT(vs->base->cfg.self)) != 0));
 }
 
 static void poll_storage(struct volumes *vs, const struct volume *v)
 {
     struct params param = {0};
-    struct run *r = has_run_for_volume(vs, v, RUN_SEEK) ? NULL : run_new(vs->runs, RUN_SEEK);
+    struct run *r = volume_has_running_agent(vs, v, RUN_SEEK) ? NULL : run_new(vs->runs, RUN_SEEK);
 
     if (r == NULL) {
         return;
@@ -96,7 +97,7 @@ static void poll_storage(struct volumes *vs, const struct volume *v)
 }
 
 /* Returns the slot that holds this hash, or NULL. */
-static uint64_t *find_missing(struct volumes *vs, uint64_t hash)
+static uint64_t *find_missing_volume_slot(struct volumes *vs, uint64_t hash)
 {
     for (unsigned i = 0; i < VOLUMES_MISSING_MAX; i++) {
         if (vs->missing[i] == hash) {
@@ -108,15 +109,15 @@ static uint64_t *find_missing(struct volumes *vs, uint64_t hash)
 
 /* Notifies the coordinator only if the storage was seen missing before. Otherwise the start failed for
  * another reason, and a successful mount proves nothing. */
-void volumes_poll_done(struct volumes *vs, struct run *r, const struct run_result *res)
+void volumes_on_storage_poll_done(struct volumes *vs, struct run *r, const struct run_result *res)
 {
     const struct volume *v = state_volume(vs->local->st, r->job.subject);
-    uint64_t *at = v != NULL ? find_missing(vs, name_hash(v->name)) : NULL;
+    uint64_t *at = v != NULL ? find_missing_volume_slot(vs, name_hash(v->name)) : NULL;
     bool there = res->started && !res->timed_out && res->code == 0;
     struct buf b = BUF_INIT;
 
     if (v != NULL && res->started && !r->cancelled && !there && at == NULL &&
-        (at = find_missing(vs, 0)) != NULL) {
+        (at = find_missing_volume_slot(vs, 0)) != NULL) {
         *at = name_hash(v->name);
     } else if (there && at != NULL) {
         *at = 0;
@@ -155,7 +156,7 @@ static void poll_all_volumes(struct volumes *vs)
 
 /* Returns the volume on which to write a liveness stamp while a node is absent, or NULL. The absent node
  * may only be partitioned, and `quorum force` there sees from the stamp that this node is alive (A16). */
-static const struct volume *volume_to_stamp(const struct volumes *vs)
+static const struct volume *volume_for_liveness_stamp(const struct volumes *vs)
 {
     const struct state *st = vs->local->st;
     const struct volume *v = NULL;
@@ -195,7 +196,7 @@ static bool needs_latency_check(const struct volumes *vs, const struct volume *v
     return is_reporting_node(vs, v) && is_online_here(vs, v) && may_check_volumes(vs);
 }
 
-void volumes_consider(struct volumes *vs)
+void volumes_check_if_due(struct volumes *vs)
 {
     bool times = vs->base->now >= vs->time_ms;
 
@@ -205,13 +206,13 @@ void volumes_consider(struct volumes *vs)
             start_volume_check(vs, vs->local->st->volume[i]);
         }
     }
-    if (vs->base->now >= vs->stamp_ms && volume_to_stamp(vs) != NULL) {
+    if (vs->base->now >= vs->stamp_ms && volume_for_liveness_stamp(vs) != NULL) {
         vs->stamp_ms = vs->base->now + STAMP_MS;
-        start_volume_check(vs, volume_to_stamp(vs));
+        start_volume_check(vs, volume_for_liveness_stamp(vs));
     }
     if (vs->base->leaving) { /* hung storage must not delay the daemon's exit (N2) */
-        runs_cancel(vs->runs, RUN_VOLUME);
-        runs_cancel(vs->runs, RUN_SEEK);
+        runs_cancel_by_purpose(vs->runs, RUN_VOLUME);
+        runs_cancel_by_purpose(vs->runs, RUN_SEEK);
     }
     if (vs->base->now >= vs->seek_ms) {
         poll_all_volumes(vs);
@@ -227,7 +228,7 @@ void volumes_consider(struct volumes *vs)
     }
 }
 
-uint64_t volumes_next_ms(const struct volumes *vs)
+uint64_t volumes_next_wakeup_ms(const struct volumes *vs)
 {
     bool some = false;
     uint64_t next;
@@ -240,7 +241,7 @@ uint64_t volumes_next_ms(const struct volumes *vs)
     for (unsigned i = 0; i < vs->local->st->volumes && vs->time_ms < next; i++) {
         next = needs_latency_check(vs, vs->local->st->volume[i]) ? vs->time_ms : next;
     }
-    next = vs->stamp_ms < next && volume_to_stamp(vs) != NULL ? vs->stamp_ms : next;
+    next = vs->stamp_ms < next && volume_for_liveness_stamp(vs) != NULL ? vs->stamp_ms : next;
     return some && vs->seek_ms < next ? vs->seek_ms : next;
 }
 
@@ -251,7 +252,7 @@ void volumes_check_for_vm(struct volumes *vs, const struct vm *vm)
 
         if (v != NULL) {
             start_volume_check(vs, v);
-            volume_checks_read_soon(vs->checks, v);
+            volume_checks_read_nonce_soon(vs->checks, v);
         }
     }
 }
@@ -267,7 +268,7 @@ static bool lists_paused_vm(const struct event *inventory)
     return false;
 }
 
-void volumes_applied(struct volumes *vs, const struct event *e, const struct applied *a)
+void volumes_on_event_applied(struct volumes *vs, const struct event *e, const struct applied *a)
 {
     if (a->rc != 0) {
         return;
@@ -309,12 +310,13 @@ static bool has_changes_to_report(const struct volumes *vs, const struct volume 
     if (v->lost != 0 && (v->written & NODE_BIT(vs->base->cfg.self)) == 0) {
         return true; /* proves that the storage is still writable (D8) */
     }
-    if (identity_changes_state(v, e)) {
+    if (identity_report_has_new_data(v, e)) {
         return true;
     }
     return is_reporting_node(vs, v) &&
            ((event_get(e, "latency_ms") != NULL &&
-             order_next_throttle(vs->local->st, v, event_get_u64(e, "latency_ms", 0)) != v->slow) ||
+             order_next_start_throttle_level(vs->local->st, v, event_get_u64(e, "latency_ms", 0)) !=
+                 v->slow) ||
             differs_notably(v->size_bytes, size, size / 1024) ||
             free_space_differs(v->free_bytes, event_get_u64(e, "free_bytes", v->free_bytes), size));
 }
@@ -328,12 +330,12 @@ static void report_volume_state(struct volumes *vs, struct run *r, const char *w
     e->node = vs->base->cfg.self;
     e->num = why != NULL;
     (void)snprintf(e->subject, sizeof e->subject, "%s", r->job.subject);
-    if ((why != NULL && event_set_text(e, why) != 0) || propose(vs->proposals, e, 0) != 0) {
-        base_fail(vs->base, "cannot report the status of volume '%s' to the cluster", r->job.subject);
+    if ((why != NULL && event_set_text(e, why) != 0) || propose_event(vs->proposals, e, 0) != 0) {
+        base_fail_fatally(vs->base, "cannot report the status of volume '%s' to the cluster", r->job.subject);
     }
 }
 
-void volumes_done(struct volumes *vs, struct run *r, const struct run_result *res)
+void volumes_on_monitor_done(struct volumes *vs, struct run *r, const struct run_result *res)
 {
     const struct volume *v = state_volume(vs->local->st, r->job.subject);
     bool works = !res->timed_out && res->code == 0;
@@ -342,7 +344,7 @@ void volumes_done(struct volumes *vs, struct run *r, const struct run_result *re
         if (!works && !r->monitor_repeated &&
             !(res->timed_out && vs->local->st->level >= 6)) { /* a timeout is not retried */
             r->monitor_repeated = true;
-            if (run_monitor(vs, r, v) == 0) {
+            if (run_volume_monitor_action(vs, r, v) == 0) {
                 return;
             }
         }

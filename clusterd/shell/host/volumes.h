@@ -36,13 +36,13 @@ struct volumes {
     uint64_t missing[VOLUMES_MISSING_MAX]; /* name hashes of volumes with missing storage; 0 is a free slot */
 };
 
-void volumes_consider(struct volumes *vs);
-uint64_t volumes_next_ms(const struct volumes *vs);
+void volumes_check_if_due(struct volumes *vs);
+uint64_t volumes_next_wakeup_ms(const struct volumes *vs);
 /* Handles an applied entry. A volume that another node has lost is checked here immediately (D8). */
-void volumes_applied(struct volumes *vs, const struct event *e, const struct applied *a);
+void volumes_on_event_applied(struct volumes *vs, const struct event *e, const struct applied *a);
 /* Checks the VM's volumes immediately, after the VM failed to start here or had an I/O error. */
 void volumes_check_for_vm(struct volumes *vs, const struct vm *vm);
-void volumes_done(struct volumes *vs, struct run *r, const struct run_result *res);
-void volumes_poll_done(struct volumes *vs, struct run *r, const struct run_result *res);
+void volumes_on_monitor_done(struct volumes *vs, struct run *r, const struct run_result *res);
+void volumes_on_storage_poll_done(struct volumes *vs, struct run *r, const struct run_result *res);
 
 #endif

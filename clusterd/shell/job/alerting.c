@@ -9,7 +9,7 @@
 
 /* ---- the program's environment ---- */
 
-static void put_time(struct params *param, int64_t ms)
+static void put_timestamp_vars(struct params *param, int64_t ms)
 {
     time_t seconds = (time_t)(ms / 1000);
     char day[24] = "";
@@ -25,7 +25,7 @@ static void put_time(struct params *param, int64_t ms)
 }
 
 /* Adds Pacemaker's variables for a resource alert, which is used for VMs and volumes. */
-static void put_resource(struct params *param, const struct notice *n)
+static void put_pacemaker_resource_vars(struct params *param, const struct notice *n)
 {
     params_put(param, "CRM_alert_rsc", "%s", n->subject);
     params_put(param, "CRM_alert_task", "%s", n->good ? "start" : "monitor");
@@ -50,7 +50,7 @@ static void put_pacemaker_vars(struct jobs *js, struct params *param, const stru
         params_put(param, "CRM_alert_rc", "%d", n->good ? 0 : 1);
     } else if ((n->classes & (ALERT_VM | ALERT_VOLUME)) != 0) {
         kind = "resource";
-        put_resource(param, n);
+        put_pacemaker_resource_vars(param, n);
     } else {
         params_put(param, "CRM_alert_attribute_name", "%s", event_key((enum event_kind)n->event));
         params_put(param, "CRM_alert_attribute_value", "%s", n->text);
@@ -62,14 +62,15 @@ static void put_pacemaker_vars(struct jobs *js, struct params *param, const stru
     params_put(param, "CRM_alert_node_sequence", "%llu", (unsigned long long)n->index);
 }
 
-static void put_notice(struct jobs *js, struct params *param, const struct alert *al, const struct notice *n)
+static void put_notification_vars(struct jobs *js, struct params *param, const struct alert *al,
+                                  const struct notice *n)
 {
     bool volume = (n->classes & ALERT_VOLUME) != 0, vm = state_vm(js->local->st, n->subject) != NULL;
 
     params_put(param, "CLUSTERD_CLUSTER", "%s", js->base->cfg.cluster);
     params_put(param, "CLUSTERD_ALERT", "%s", al->name);
     params_put(param, "CLUSTERD_INDEX", "%llu", (unsigned long long)n->index);
-    params_put(param, "CLUSTERD_CLASS", "%s", notice_class(n));
+    params_put(param, "CLUSTERD_CLASS", "%s", notice_class_name(n));
     params_put(param, "CLUSTERD_SEVERITY", "%s",
                n->good                             ? "ok"
                : (n->classes & ALERT_PROBLEM) != 0 ? "problem"
@@ -79,9 +80,9 @@ static void put_notice(struct jobs *js, struct params *param, const struct alert
     params_put(param, "CLUSTERD_VM", "%s", vm && !volume ? n->subject : "");
     params_put(param, "CLUSTERD_VOLUME", "%s", volume ? n->subject : "");
     params_put(param, "CLUSTERD_TEXT", "%s", n->text);
-    params_put(param, "CLUSTERD_WHY", "%s", why_without_rule(n->why));
+    params_put(param, "CLUSTERD_WHY", "%s", why_strip_rule_prefix(n->why));
     params_put(param, "CLUSTERD_MISSED", "%u", al->missed);
-    put_time(param, n->time_ms);
+    put_timestamp_vars(param, n->time_ms);
     put_pacemaker_vars(js, param, n);
     if (al->recipient[0] != '\0') {
         params_put(param, "CRM_alert_recipient", "%s", al->recipient);
@@ -91,7 +92,7 @@ static void put_notice(struct jobs *js, struct params *param, const struct alert
 
 /* ---- running the program ---- */
 
-int alerting_run(struct jobs *js, struct run *r)
+int alerting_start_alert_program(struct jobs *js, struct run *r)
 {
     const struct alert *al = state_alert(js->local->st, r->job.subject);
     const struct notice *n = al != NULL ? alert_next_notice(js->local->st, al) : NULL;
@@ -107,12 +108,12 @@ int alerting_run(struct jobs *js, struct run *r)
     }
     masked = *n;
     secret_mask_command(masked.text, sizeof masked.text);
-    put_notice(js, &param, al, &masked);
+    put_notification_vars(js, &param, al, &masked);
     spec.program = al->program;
     return run_program(js->runs, r, &spec, &param);
 }
 
-void alerting_done(struct jobs *js, struct run *r, const struct run_result *res)
+void alerting_on_program_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
     int code = !res->started ? CODE_NOT_STARTED : res->timed_out ? CODE_TIMED_OUT : res->code;
 
@@ -123,7 +124,7 @@ void alerting_done(struct jobs *js, struct run *r, const struct run_result *res)
     job_finish(js, r, (uint64_t)(int64_t)code, OBS_UNKNOWN, code != 0 ? res->reason : "");
 }
 
-void alerting_cancel(struct jobs *js, struct run *r)
+void alerting_cancel_if_exiting(struct jobs *js, struct run *r)
 {
     if (!r->cancelled && js->base->leaving && js->base->now + LEAVE_MS / 2 >= js->base->leave_ms) {
         run_cancel(js->runs, r);

@@ -10,9 +10,9 @@
 #include "shell/job/job.h"
 
 /* Starts the alert's program. Returns 0, or an error code for job_why_not_started(). */
-int alerting_run(struct jobs *js, struct run *r);
-void alerting_done(struct jobs *js, struct run *r, const struct run_result *res);
+int alerting_start_alert_program(struct jobs *js, struct run *r);
+void alerting_on_program_done(struct jobs *js, struct run *r, const struct run_result *res);
 /* Cancels the program if it delays this daemon's shutdown. Another node then delivers the notification. */
-void alerting_cancel(struct jobs *js, struct run *r);
+void alerting_cancel_if_exiting(struct jobs *js, struct run *r);
 
 #endif

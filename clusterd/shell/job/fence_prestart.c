@@ -2,12 +2,12 @@
 
 #include "core/decide/decide.h"
 
-#define QUIET_MS    200 /* two default heartbeat intervals (quiet_after_ms()) */
+#define QUIET_MS    200 /* two default heartbeat intervals (silence_threshold_ms()) */
 #define PROOF_MS    50  /* extra time to read messages that queued while this daemon was busy */
 #define AGENTS_EACH 2   /* one for "off", one for "status" (fencing.c) */
 
 /* Returns two heartbeat intervals, which clusterd.conf may have lengthened. */
-static uint64_t quiet_after_ms(const struct fence_prestart *d)
+static uint64_t silence_threshold_ms(const struct fence_prestart *d)
 {
     uint64_t two = 2 * (uint64_t)d->base->cfg.heartbeat_ms;
 
@@ -19,7 +19,7 @@ static bool cluster_is_silent(struct fence_prestart *d)
 {
     uint64_t now = d->base->now;
 
-    if (now < d->presence->word_ms + quiet_after_ms(d)) {
+    if (now < d->presence->word_ms + silence_threshold_ms(d)) {
         d->quiet_ms = 0;
         return false;
     }
@@ -74,7 +74,7 @@ static void prestart_agents(const struct fence_prestart *d, node_set nodes)
     }
 }
 
-void fence_prestart_consider(struct fence_prestart *d)
+void fence_prestart_for_suspect_nodes(struct fence_prestart *d)
 {
     const struct state *s = d->local->st;
     node_set now = suspected_nodes(d, cluster_is_silent(d));
@@ -97,9 +97,10 @@ void fence_prestart_consider(struct fence_prestart *d)
     d->about = now;
 }
 
-uint64_t fence_prestart_next_ms(const struct fence_prestart *d)
+uint64_t fence_prestart_next_wakeup_ms(const struct fence_prestart *d)
 {
-    uint64_t next = d->quiet_ms != 0 ? d->quiet_ms + PROOF_MS : d->presence->word_ms + quiet_after_ms(d);
+    uint64_t next =
+        d->quiet_ms != 0 ? d->quiet_ms + PROOF_MS : d->presence->word_ms + silence_threshold_ms(d);
 
     return next > d->base->now ? next : NEVER; /* the next message restarts the timer */
 }

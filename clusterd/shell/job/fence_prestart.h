@@ -19,7 +19,7 @@ struct fence_prestart {
     uint64_t quiet_ms; /* since when no messages have arrived, or 0 */
 };
 
-void fence_prestart_consider(struct fence_prestart *d);
-uint64_t fence_prestart_next_ms(const struct fence_prestart *d);
+void fence_prestart_for_suspect_nodes(struct fence_prestart *d);
+uint64_t fence_prestart_next_wakeup_ms(const struct fence_prestart *d);
 
 #endif

@@ -40,7 +40,9 @@ static node_set unverified_nodes(const struct jobs *js, const struct fence_devic
     const struct state *s = js->local->st;
     node_set open = f != NULL ? f->nodes & ~f->verified & js->presence->group : 0;
 
-    return open == 0 || fence_has_keys(s, f) || fence_is_message(f->agent) ? 0 : open & fence_nodes_up(s);
+    return open == 0 || fence_has_keys(s, f) || fence_is_message(f->agent)
+               ? 0
+               : open & fence_nodes_known_running(s);
 }
 
 /* Returns the node that queries the device about `target` in this round. It avoids the target, because
@@ -48,7 +50,7 @@ static node_set unverified_nodes(const struct jobs *js, const struct fence_devic
 static uint32_t querying_node(const struct jobs *js, const struct fence_device *f, uint32_t target,
                               unsigned round)
 {
-    node_set able = fence_nodes_up(js->local->st) & js->presence->group & ~NODE_BIT(target);
+    node_set able = fence_nodes_known_running(js->local->st) & js->presence->group & ~NODE_BIT(target);
 
     if (able == 0) {
         return target;
@@ -60,7 +62,8 @@ static uint32_t querying_node(const struct jobs *js, const struct fence_device *
     return (uint32_t)__builtin_ctzll(able) + 1;
 }
 
-static void begin_round(const struct jobs *js, struct fence_pending *p, const struct fence_device *f)
+static void begin_device_query_round(const struct jobs *js, struct fence_pending *p,
+                                     const struct fence_device *f)
 {
     uint64_t pause = (uint64_t)PAUSE_MS << (p->rounds < 8 ? p->rounds : 8);
     bool idle = p->todo == 0; /* finish the last round first, or a hung plug would starve the others */
@@ -84,7 +87,7 @@ static bool query_is_running(const struct jobs *js, const char *device)
     return false;
 }
 
-static void query_next(struct jobs *js, struct fence_pending *p)
+static void query_next_node_power_state(struct jobs *js, struct fence_pending *p)
 {
     struct run *r = run_new(js->runs, RUN_FENCE_PROBE);
 
@@ -96,13 +99,14 @@ static void query_next(struct jobs *js, struct fence_pending *p)
     r->index = js->local->applied;
     text_copy(r->device, sizeof r->device, p->name);
     p->todo &= p->todo - 1;
-    if (fencing_run(js, r, "status") != 0) {
+    if (fencing_run_agent_action(js, r, "status") != 0) {
         run_free(js->runs, r); /* the next round tries again */
     }
 }
 
 /* Finds or creates the device's schedule. If memory runs out, fails the shell and returns NULL. */
-static struct fence_pending *get_schedule(struct fence_probe *fp, const struct fence_device *f)
+static struct fence_pending *find_or_create_probe_schedule(struct fence_probe *fp,
+                                                           const struct fence_device *f)
 {
     struct fence_pending *p = fp->first;
 
@@ -112,7 +116,7 @@ static struct fence_pending *get_schedule(struct fence_probe *fp, const struct f
     if (p == NULL) {
         p = calloc(1, sizeof *p);
         if (p == NULL) {
-            base_fail(fp->jobs->base, "out of memory");
+            base_fail_fatally(fp->jobs->base, "out of memory");
             return NULL;
         }
         text_copy(p->name, sizeof p->name, f->name);
@@ -126,7 +130,7 @@ static void probe_device(struct fence_probe *fp, const struct fence_device *f)
 {
     struct jobs *js = fp->jobs;
     node_set missing = unverified_nodes(js, f);
-    struct fence_pending *p = missing != 0 ? get_schedule(fp, f) : NULL;
+    struct fence_pending *p = missing != 0 ? find_or_create_probe_schedule(fp, f) : NULL;
 
     if (p == NULL) {
         return;
@@ -139,15 +143,15 @@ static void probe_device(struct fence_probe *fp, const struct fence_device *f)
     p->missing = missing;
     p->todo &= missing;
     if (js->base->now >= p->next_ms) {
-        begin_round(js, p, f);
+        begin_device_query_round(js, p, f);
     }
     if (p->todo != 0 && !job_needs_device(js->local->st, f) && !query_is_running(js, f->name)) {
-        query_next(js, p);
+        query_next_node_power_state(js, p);
     }
 }
 
 /* Frees the schedules that are no longer needed, or all of them. */
-static void drop_pending(struct fence_probe *fp, bool all)
+static void free_unneeded_probe_schedules(struct fence_probe *fp, bool all)
 {
     for (struct fence_pending **at = &fp->first; *at != NULL;) {
         struct fence_pending *p = *at;
@@ -186,23 +190,24 @@ static void refute_off_report(struct jobs *js, const struct fence_device *f)
     e.node = js->base->cfg.self;
     e.index = js->local->applied;
     text_copy(e.subject, sizeof e.subject, f->name);
-    if (propose(js->proposals, &e, 0) != 0) {
-        base_fail(js->base,
-                  "fence device '%s' shows a wrong power state for this node, but the cluster could not be "
-                  "notified",
-                  f->name);
+    if (propose_event(js->proposals, &e, 0) != 0) {
+        base_fail_fatally(
+            js->base,
+            "fence device '%s' shows a wrong power state for this node, but the cluster could not be "
+            "notified",
+            f->name);
     }
     event_fini(&e);
 }
 
-void fence_probe_consider(struct fence_probe *fp)
+void fence_probe_query_due_devices(struct fence_probe *fp)
 {
     struct jobs *js = fp->jobs;
     const struct state *s = js->local->st;
     bool may = may_probe(js);
 
     cancel_queries(js, !may);
-    drop_pending(fp, !may);
+    free_unneeded_probe_schedules(fp, !may);
     for (unsigned i = 0; i < s->fences && may; i++) {
         if ((s->fence[i]->said_off & NODE_BIT(js->base->cfg.self)) != 0 &&
             !proposal_waits(js->proposals, EV_FENCE_REFUTED)) {
@@ -212,7 +217,7 @@ void fence_probe_consider(struct fence_probe *fp)
     }
 }
 
-uint64_t fence_probe_next_ms(const struct fence_probe *fp)
+uint64_t fence_probe_next_wakeup_ms(const struct fence_probe *fp)
 {
     uint64_t next = NEVER;
 
@@ -230,7 +235,7 @@ static bool answer_changes_state(const struct fence_device *f, uint32_t node, ui
     return answer == FENCE_SAYS_ON || f->error[0] == '\0';
 }
 
-void fence_probe_done(struct fence_probe *fp, struct run *r, const struct run_result *res)
+void fence_probe_on_agent_done(struct fence_probe *fp, struct run *r, const struct run_result *res)
 {
     struct jobs *js = fp->jobs;
     const struct fence_device *f = state_fence(js->local->st, r->device);
@@ -246,8 +251,9 @@ void fence_probe_done(struct fence_probe *fp, struct run *r, const struct run_re
     if (!r->cancelled && (unverified_nodes(js, f) & NODE_BIT(e.to)) != 0 &&
         answer_changes_state(f, e.to, e.num) &&
         ((e.num == 1 && event_set_text(&e, fencing_status_error(res)) != 0) ||
-         propose(js->proposals, &e, 0) != 0)) {
-        base_fail(js->base, "cannot report the status of fence device '%s' to the cluster", r->device);
+         propose_event(js->proposals, &e, 0) != 0)) {
+        base_fail_fatally(js->base, "cannot report the status of fence device '%s' to the cluster",
+                          r->device);
     }
     event_fini(&e);
     run_free(js->runs, r);
@@ -255,5 +261,5 @@ void fence_probe_done(struct fence_probe *fp, struct run *r, const struct run_re
 
 void fence_probe_fini(struct fence_probe *fp)
 {
-    drop_pending(fp, true);
+    free_unneeded_probe_schedules(fp, true);
 }

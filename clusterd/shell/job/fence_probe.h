@@ -31,9 +31,9 @@ struct fence_probe {
 };
 
 void fence_probe_fini(struct fence_probe *fp);
-void fence_probe_consider(struct fence_probe *fp);
-uint64_t fence_probe_next_ms(const struct fence_probe *fp);
+void fence_probe_query_due_devices(struct fence_probe *fp);
+uint64_t fence_probe_next_wakeup_ms(const struct fence_probe *fp);
 /* Handles the result of a RUN_FENCE_PROBE agent. Takes ownership of r. */
-void fence_probe_done(struct fence_probe *fp, struct run *r, const struct run_result *res);
+void fence_probe_on_agent_done(struct fence_probe *fp, struct run *r, const struct run_result *res);
 
 #endif

@@ -53,7 +53,7 @@ static bool put_fence_params(const struct fence_device *f, const char *target, s
  * By default, fence_ipmilan sleeps for 2 s after its power-off command. S3 does not depend on that sleep: the
  * agent polls until the BMC reports OFF, and a separate status query must confirm it.
  */
-static void put_power_wait(const struct fence_device *f, const char *target, struct params *param)
+static void disable_default_power_wait(const struct fence_device *f, const char *target, struct params *param)
 {
     static const char key[] = "power_wait";
     bool is_set = fence_own(f->param, f->params, key, strlen(key), target) != NULL;
@@ -66,7 +66,7 @@ static void put_power_wait(const struct fence_device *f, const char *target, str
     }
 }
 
-int fencing_run(struct jobs *js, struct run *r, const char *action)
+int fencing_run_agent_action(struct jobs *js, struct run *r, const char *action)
 {
     const struct fence_device *f = state_fence(js->local->st, r->device);
     struct run_spec spec = {.fence = true, .action = action, .timeout_ms = r->job.timeout_ms};
@@ -85,54 +85,55 @@ int fencing_run(struct jobs *js, struct run *r, const char *action)
         params_fini(&param);
         return RC_REFUSED;
     }
-    put_power_wait(f, local_state_node_name(js->local, target), &param);
+    disable_default_power_wait(f, local_state_node_name(js->local, target), &param);
     spec.agent = f->agent;
     spec.serial = f->name;
     spec.goes_on = r->job.kind == JOB_FENCE && strcmp(action, "status") == 0;
     return run_program(js->runs, r, &spec, &param);
 }
 
-int fencing_off(struct jobs *js, struct run *r)
+int fencing_start_power_off(struct jobs *js, struct run *r)
 {
     const struct fence_device *f = state_fence(js->local->st, r->device);
 
     if (f != NULL && fence_has_keys(js->local->st, f)) {
         r->purpose = RUN_OWN_KEY;
-        return fencing_run(js, r, "status");
+        return fencing_run_agent_action(js, r, "status");
     }
-    return fencing_run(js, r, "off");
+    return fencing_run_agent_action(js, r, "off");
 }
 
-void fencing_own_key_done(struct jobs *js, struct run *r, const struct run_result *res)
+void fencing_on_own_key_check_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
     char why[TEXT_SIZE];
     int rc;
 
     if (res->started && !res->timed_out && res->code == 0) {
         r->purpose = RUN_OFF;
-        rc = fencing_run(js, r, "off");
+        rc = fencing_run_agent_action(js, r, "off");
         if (rc != 0) {
-            fencing_failed(js, r, job_why_not_started(rc));
+            fencing_finish_job_as_failed(js, r, job_why_not_started(rc));
         }
         return;
     }
     if (res->started && !res->timed_out && fencing_reports_off(res)) {
-        base_event_put(js->base, &r->result, "keys", "lost");
-        fencing_failed(js, r,
-                       "this node's SCSI reservation key is no longer registered on the disks, so disk "
-                       "fencing has no effect; all nodes will register their keys again (D7)");
+        base_add_event_field(js->base, &r->result, "keys", "lost");
+        fencing_finish_job_as_failed(
+            js, r,
+            "this node's SCSI reservation key is no longer registered on the disks, so disk "
+            "fencing has no effect; all nodes will register their keys again (D7)");
         return;
     }
     snprintf(why, sizeof why,
              "cannot check whether this node's SCSI reservation key is registered on the disks: %.290s (D7)",
              fencing_status_error(res));
-    fencing_failed(js, r, why);
+    fencing_finish_job_as_failed(js, r, why);
 }
 
 /* Once the loss is resolved, the node is back or about to be repaired. The agent might still reach a BMC
  * that was unreachable, and power off a host that has just returned (N1). A stopping daemon cannot
  * announce that it is idle while an agent runs, so it leaves the fencing to other nodes (N2). */
-void fencing_cancel(struct jobs *js, struct run *r)
+void fencing_cancel_if_obsolete(struct jobs *js, struct run *r)
 {
     const struct node *to = state_node(js->local->st, r->job.to);
     bool over = to == NULL || to->loss != r->job.loss;
@@ -155,7 +156,7 @@ bool fencing_reports_off(const struct run_result *res)
     const char *at = res->output, *line;
     size_t len;
 
-    while (res->code == 2 && (line = output_line(&at, &len)) != NULL) {
+    while (res->code == 2 && (line = output_next_line(&at, &len)) != NULL) {
         if (len >= 3 && strncasecmp(line + len - 3, "off", 3) == 0 &&
             (len == 3 || !isalnum((unsigned char)line[len - 4]))) {
             return true;
@@ -172,7 +173,7 @@ const char *fencing_status_error(const struct run_result *res)
                : res->reason;
 }
 
-void fencing_failed(struct jobs *js, struct run *r, const char *why)
+void fencing_finish_job_as_failed(struct jobs *js, struct run *r, const char *why)
 {
     char text[TEXT_SIZE];
 
@@ -185,7 +186,7 @@ void fencing_failed(struct jobs *js, struct run *r, const char *why)
  * supplies on two PDUs), so each cuts the power in turn. An earlier one may have been powered on again
  * meanwhile, so all but the last are then queried once more (S3).
  */
-static void next_device(struct jobs *js, struct run *r)
+static void continue_with_next_device(struct jobs *js, struct run *r)
 {
     const struct state *st = js->local->st;
     const struct fence_device *f = state_fence(st, r->device), *next;
@@ -204,9 +205,10 @@ static void next_device(struct jobs *js, struct run *r)
     }
     if (!r->status_only && (job == NULL || job->orphan || !js->presence->quorate)) {
         /* Like a job, a further power-off may start only in contact with the cluster (C2). */
-        fencing_failed(js, r,
-                       "the remaining fence devices were not tried: either fencing timed out, or the node "
-                       "that was doing the fencing lost contact with the cluster");
+        fencing_finish_job_as_failed(
+            js, r,
+            "the remaining fence devices were not tried: either fencing timed out, or the node "
+            "that was doing the fencing lost contact with the cluster");
         return;
     }
     if (next != NULL) {
@@ -214,10 +216,10 @@ static void next_device(struct jobs *js, struct run *r)
         r->purpose = r->status_only ? RUN_STATUS : RUN_OFF;
         r->code = 0;
         r->off_repeated = false;
-        rc = r->status_only ? fencing_run(js, r, "status") : fencing_off(js, r);
+        rc = r->status_only ? fencing_run_agent_action(js, r, "status") : fencing_start_power_off(js, r);
     }
     if (rc != 0) {
-        fencing_failed(js, r, job_why_not_started(rc));
+        fencing_finish_job_as_failed(js, r, job_why_not_started(rc));
     }
 }
 
@@ -225,7 +227,7 @@ static void next_device(struct jobs *js, struct run *r)
  * Repeats `off` once if it failed although the status is OFF (N5). If the device was only slow, the second
  * `off` succeeds. If the device no longer knows the plug (fence_virt), it fails again.
  */
-static void repeat_off(struct jobs *js, struct run *r)
+static void retry_power_off_once(struct jobs *js, struct run *r)
 {
     const struct job *job = state_job(js->local->st, r->job.id);
     char why[TEXT_SIZE];
@@ -234,35 +236,35 @@ static void repeat_off(struct jobs *js, struct run *r)
         js->presence->quorate) { /* as for starting a job (C2) */
         r->off_repeated = true;
         r->purpose = RUN_OFF;
-        if (fencing_run(js, r, "off") == 0) {
+        if (fencing_run_agent_action(js, r, "off") == 0) {
             return;
         }
     }
     snprintf(why, sizeof why,
              "the device reports OFF, but this is not trusted because the power-off command failed: %.250s",
              r->reason);
-    fencing_failed(js, r, why);
+    fencing_finish_job_as_failed(js, r, why);
 }
 
-void fencing_status_done(struct jobs *js, struct run *r, const struct run_result *res)
+void fencing_on_status_query_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
     char reason[TEXT_SIZE];
 
     if (res->started && !res->timed_out && fencing_reports_off(res)) {
         if (r->code == 0) {
-            next_device(js, r);
+            continue_with_next_device(js, r);
         } else {
-            repeat_off(js, r);
+            retry_power_off_once(js, r);
         }
         return;
     }
     if (r->code != 0) {
-        fencing_failed(js, r, r->reason);
+        fencing_finish_job_as_failed(js, r, r->reason);
         return;
     }
     snprintf(reason, sizeof reason, "the power-off command succeeded, but the status check %s: %.180s",
              res->started && !res->timed_out && res->code == 0 ? "reports that the node is still on"
                                                                : "failed",
              fencing_status_error(res));
-    fencing_failed(js, r, reason);
+    fencing_finish_job_as_failed(js, r, reason);
 }

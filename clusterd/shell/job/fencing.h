@@ -9,21 +9,21 @@
 
 /* Runs the fence agent of r->device with the action "off" or "status". Returns 0, or an error code for
  * job_why_not_started(). */
-int fencing_run(struct jobs *js, struct run *r, const char *action);
+int fencing_run_agent_action(struct jobs *js, struct run *r, const char *action);
 /*
  * Starts fencing with r->device. A disk fencing device is first asked whether this node's own key is
  * registered (D7). Disks that lost all keys, for example in a power failure, report every node as "off"
  * but let all nodes write.
  */
-int fencing_off(struct jobs *js, struct run *r);
-void fencing_own_key_done(struct jobs *js, struct run *r, const struct run_result *res);
+int fencing_start_power_off(struct jobs *js, struct run *r);
+void fencing_on_own_key_check_done(struct jobs *js, struct run *r, const struct run_result *res);
 /* Cancels the run if its node loss is resolved, or this daemon is shutting down. */
-void fencing_cancel(struct jobs *js, struct run *r);
+void fencing_cancel_if_obsolete(struct jobs *js, struct run *r);
 /* Returns true if a status query reported that the node is off. */
 bool fencing_reports_off(const struct run_result *res);
 const char *fencing_status_error(const struct run_result *res);
 /* Finishes the fence job as failed. */
-void fencing_failed(struct jobs *js, struct run *r, const char *why);
-void fencing_status_done(struct jobs *js, struct run *r, const struct run_result *res);
+void fencing_finish_job_as_failed(struct jobs *js, struct run *r, const char *why);
+void fencing_on_status_query_done(struct jobs *js, struct run *r, const struct run_result *res);
 
 #endif

@@ -12,7 +12,7 @@ bool job_is_launch(enum job_kind k)
 
 /* A launch requires that the VM exists nowhere. If it did nothing, reporting the VM as absent releases its
  * claim, so that another node can be tried (C1). */
-enum obs_state job_obs_if_not_started(const struct job *j)
+enum obs_state job_vm_state_if_not_started(const struct job *j)
 {
     /* A QEMU that preloaded the VM's memory may still exist (C6). */
     return job_is_launch(j->kind) && (j->flags & EVF_WARM) == 0 ? OBS_ABSENT : OBS_UNKNOWN;
@@ -42,7 +42,7 @@ static bool start_flush_before_result(struct jobs *js, struct run *r, uint64_t n
     r->code = (int)(int64_t)num;
     memmove(r->reason, reason, strnlen(reason, sizeof r->reason - 1) + 1);
     r->reason[sizeof r->reason - 1] = '\0';
-    return writes_sync(js->inventory->writes, r, vm) == 0;
+    return writes_run_flush_agent(js->inventory->writes, r, vm) == 0;
 }
 
 void job_finish(struct jobs *js, struct run *r, uint64_t num, enum obs_state obs, const char *reason)
@@ -68,18 +68,18 @@ void job_finish(struct jobs *js, struct run *r, uint64_t num, enum obs_state obs
     e->obs = obs;
     snprintf(e->subject, sizeof e->subject, "%s", r->job.subject);
     if (num == 0 && (r->job.kind == JOB_SAVE || (r->job.kind == JOB_MIGRATE && obs == OBS_ABSENT))) {
-        base_event_put(js->base, e, "memory", "%s", r->job.kind == JOB_SAVE ? "saved" : "arrived");
+        base_add_event_field(js->base, e, "memory", "%s", r->job.kind == JOB_SAVE ? "saved" : "arrived");
     }
     if (r->told && (r->job.kind == JOB_MIRROR || r->job.kind == JOB_SETTLE ||
                     (r->job.flags & EVF_FOLLOWS) != 0)) { /* report which disk files are in use (D2) */
         char hash[33];
 
         hash_hex(r->xml_hash, hash);
-        base_event_put(js->base, e, "definition", "%s", hash);
+        base_add_event_field(js->base, e, "definition", "%s", hash);
     }
-    if (event_set_text(e, reason) != 0 || propose(js->proposals, e, 0) != 0) {
-        base_fail(js->base, "cannot report the result of action %llu to the cluster",
-                  (unsigned long long)r->job.id);
+    if (event_set_text(e, reason) != 0 || propose_event(js->proposals, e, 0) != 0) {
+        base_fail_fatally(js->base, "cannot report the result of action %llu to the cluster",
+                          (unsigned long long)r->job.id);
     }
     run_free(js->runs, r);
 }

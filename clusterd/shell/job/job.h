@@ -32,7 +32,7 @@ struct jobs {
  * (C1). */
 bool job_is_launch(enum job_kind k);
 /* Returns the VM state to report for a job that did nothing. */
-enum obs_state job_obs_if_not_started(const struct job *j);
+enum obs_state job_vm_state_if_not_started(const struct job *j);
 /* Describes the error rc that kept a job's program from starting. */
 const char *job_why_not_started(int rc);
 /* Proposes the job's result and frees r. `num` is the action's exit code, and `obs` the VM's observed

@@ -29,7 +29,7 @@ struct vm_call {
     struct run_spec spec;
 };
 
-static bool has_flag(const struct vm_call *c, uint32_t flag)
+static bool job_has_flag(const struct vm_call *c, uint32_t flag)
 {
     return (c->r->job.flags & flag) != 0;
 }
@@ -37,7 +37,7 @@ static bool has_flag(const struct vm_call *c, uint32_t flag)
 /* ---- cluster options ---- */
 
 /* Passes a cluster option to the agent. `offset` is its position in struct options. */
-static void put_option(struct vm_call *c, const char *name, size_t offset)
+static void put_cluster_option_param(struct vm_call *c, const char *name, size_t offset)
 {
     char text[OPTION_TEXT_SIZE];
     unsigned n;
@@ -51,11 +51,11 @@ static void put_option(struct vm_call *c, const char *name, size_t offset)
     }
 }
 
-static void put_options(struct vm_call *c)
+static void put_cluster_options_for_job(struct vm_call *c)
 {
 #define X(job_kind, option, name)                                                                            \
     if (c->r->job.kind == (job_kind)) {                                                                      \
-        put_option(c, VM_PARAM(name), offsetof(struct options, option));                                     \
+        put_cluster_option_param(c, VM_PARAM(name), offsetof(struct options, option));                       \
     }
     OPTION_PARAMS(X)
 #undef X
@@ -84,7 +84,7 @@ static bool node_locks_are_stale(const struct state *s, const struct vm *vm, con
 
 /* Lists the nodes whose locks the agent may ignore, because a file server can keep a lost host's locks for
  * a while. */
-static void put_nodes_off(struct vm_call *c)
+static void put_nodes_with_stale_locks(struct vm_call *c)
 {
     char names[NODES_MAX * NAME_SIZE] = "";
     size_t len = 0;
@@ -101,7 +101,7 @@ static void put_nodes_off(struct vm_call *c)
     }
 }
 
-static void put_start(struct vm_call *c)
+static void put_start_params(struct vm_call *c)
 {
     put_host_files_checksum(c);
     if (c->vm->cpu_model[0] != '\0') {
@@ -111,22 +111,22 @@ static void put_start(struct vm_call *c)
         params_put(&c->param, VM_PARAM(cpu_model), "%s", c->vm->cpu_model);
         params_put(&c->param, VM_PARAM(cpu_flags), "%s", flags);
     }
-    put_nodes_off(c);
+    put_nodes_with_stale_locks(c);
     if (c->vm->saved.path[0] != '\0') {
         params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path); /* obsolete once the VM runs */
     }
 }
 
-static void put_stop(struct vm_call *c)
+static void put_stop_params(struct vm_call *c)
 {
-    if (has_flag(c, EVF_FORCE)) {
+    if (job_has_flag(c, EVF_FORCE)) {
         params_put(&c->param, VM_PARAM(force), "1");
     }
 }
 
 /* If the VM moves to another site with its memory, its last writes must arrive there before its QEMU exits
  * (H1). */
-static void put_final_replication(struct vm_call *c)
+static void put_final_replication_params(struct vm_call *c)
 {
     if (vm_is_failing_over(c->vm)) {
         params_put(&c->param, VM_PARAM(last_cycle), "%s/.clusterd/replica/%s",
@@ -134,19 +134,19 @@ static void put_final_replication(struct vm_call *c)
     }
 }
 
-static void put_save(struct vm_call *c)
+static void put_save_params(struct vm_call *c)
 {
     params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path);
     params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)c->r->job.id);
     params_put(&c->param, VM_PARAM(warm), "%d",
-               has_flag(c, EVF_WARM) || vm_is_failing_over_live(c->st, c->vm));
+               job_has_flag(c, EVF_WARM) || vm_is_failing_over_live(c->st, c->vm));
     params_put(&c->param, VM_PARAM(again), "%d", c->r->save_taken_over);
-    put_final_replication(c);
+    put_final_replication_params(c);
 }
 
 /* Returns the tag of the saved state to restore (S7). If the save's result never arrived, the tag is the
  * index of this node's claim, which the save job created. */
-static uint64_t saved_tag(const struct jobs *js, const struct vm *vm)
+static uint64_t saved_state_tag(const struct jobs *js, const struct vm *vm)
 {
     const struct claim *c = vm_claim(vm, js->base->cfg.self);
 
@@ -168,16 +168,16 @@ static void put_cpu_features(struct params *param, const struct state *s, const 
     }
 }
 
-static void put_restore(struct vm_call *c)
+static void put_restore_params(struct vm_call *c)
 {
     put_cpu_features(&c->param, c->st, c->vm);
-    put_nodes_off(c);
+    put_nodes_with_stale_locks(c);
     params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path);
-    params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)saved_tag(c->js, c->vm));
-    params_put(&c->param, VM_PARAM(warm), "%d", has_flag(c, EVF_WARM));
+    params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)saved_state_tag(c->js, c->vm));
+    params_put(&c->param, VM_PARAM(warm), "%d", job_has_flag(c, EVF_WARM));
 }
 
-static void put_resume(struct vm_call *c)
+static void put_resume_params(struct vm_call *c)
 {
     const struct op *o = state_op(c->st, c->r->job.op);
 
@@ -187,7 +187,7 @@ static void put_resume(struct vm_call *c)
     }
     if (c->vm->saved.consumed) {
         params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path); /* obsolete once the VM runs */
-        if (has_flag(c, EVF_PAUSED)) {
+        if (job_has_flag(c, EVF_PAUSED)) {
             params_put(&c->param, VM_PARAM(stay_paused), "1");
         }
     }
@@ -209,14 +209,14 @@ static void put_migration_route(struct vm_call *c)
 }
 
 /* Passes the method that an operator chose for this migration, or else the cluster's option. */
-static void put_method(struct vm_call *c)
+static void put_migration_method(struct vm_call *c)
 {
     const struct op *o = state_op(c->st, c->r->job.op);
 
     if (o != NULL && o->kind == OP_LIVE && o->method[0] != '\0') {
         params_put(&c->param, VM_PARAM(migrate_method), "%s", o->method);
     } else {
-        put_option(c, VM_PARAM(migrate_method), offsetof(struct options, migration_method));
+        put_cluster_option_param(c, VM_PARAM(migrate_method), offsetof(struct options, migration_method));
     }
 }
 
@@ -236,9 +236,9 @@ static bool list_migration_networks(const struct state *st, struct run *r, char 
     return true;
 }
 
-static void put_networks(struct vm_call *c)
+static void put_migration_networks(struct vm_call *c)
 {
-    unsigned own = network_op_limit(c->st, &c->r->job);
+    unsigned own = network_op_bandwidth_limit_mib(c->st, &c->r->job);
     char ways[WAYS_SIZE];
 
     if (list_migration_networks(c->st, c->r, ways)) {
@@ -270,14 +270,14 @@ static void put_exclusive_volumes(struct vm_call *c)
     struct volume_group g;
     char line[OCF_AGENTS_SIZE + 2 * PATH_SIZE];
 
-    volume_group_of(c->st, vm_exclusive(c->st, c->vm), &g);
+    volume_group_collect(c->st, vm_exclusive(c->st, c->vm), &g);
     for (unsigned i = 0; i < g.volumes; i++) {
         const char *at = g.volume[i]->agents;
 
         text_format(line, sizeof line, "%s\n%s\n", g.volume[i]->path, g.volume[i]->source);
         buf_raw(&volumes, line, strlen(line));
-        while (ocf_agents_next(&at, line, sizeof line)) {
-            if (ocf_agents_is_name(line)) {
+        while (ocf_agents_read_next_line(&at, line, sizeof line)) {
+            if (ocf_agents_line_is_agent_name(line)) {
                 buf_raw(&volumes, line, strlen(line));
                 buf_u8(&volumes, ' ');
             }
@@ -289,7 +289,7 @@ static void put_exclusive_volumes(struct vm_call *c)
     params_put(&c->param, VM_PARAM(exclusive_volumes), "%s", image_list_text(&volumes));
 }
 
-static void put_migrate(struct vm_call *c)
+static void put_migrate_params(struct vm_call *c)
 {
     const struct shell_config *cfg = &c->js->base->cfg;
     const struct job *j = &c->r->job;
@@ -299,44 +299,44 @@ static void put_migrate(struct vm_call *c)
     params_put(&c->param, META_PARAM(migrate_target), "%s", local_state_node_name(c->js->local, j->to));
     put_cpu_features(&c->param, c->st, c->vm);
     put_migration_route(c);
-    put_method(c);
+    put_migration_method(c);
     params_put(&c->param, VM_PARAM(migrate_stop_max_ms), "%u", c->vm->set.migrate_downtime_ms);
     params_put(&c->param, VM_PARAM(migrate_line_kib_s), "%u",
                pace_known_bandwidth(&c->st->node[cfg->self].pace));
     params_put(&c->param, VM_PARAM(migrate_post_copy), "%d", c->vm->set.post_copy != 0);
-    if (vm_guests_rule(c->vm) != NULL && !has_flag(c, EVF_LOSS)) {
+    if (vm_guests_rule(c->vm) != NULL && !job_has_flag(c, EVF_LOSS)) {
         params_put(&c->param, VM_PARAM(heartbeat_ms), "%u", vm_guests_rule(c->vm)->heartbeat_ms);
     }
-    if (has_flag(c, EVF_PAUSED)) {
+    if (job_has_flag(c, EVF_PAUSED)) {
         params_put(&c->param, VM_PARAM(migrate_paused), "1");
     }
-    if (vm_storage_is_shared(c->st, c->vm, j->node, j->to) || !has_flag(c, EVF_PAUSED) ||
-        has_flag(c, EVF_LOSS | EVF_VOLUME)) {
+    if (vm_storage_is_shared(c->st, c->vm, j->node, j->to) || !job_has_flag(c, EVF_PAUSED) ||
+        job_has_flag(c, EVF_LOSS | EVF_VOLUME)) {
         /* libvirt recognizes only a few file systems as shared, so its check is disabled. Both nodes have
          * read the same nonce (D9), or verified image locks show that the storage is shared (C5). After a
          * storage loss, the alternative is a cold start on the same disk (D8). */
         params_put(&c->param, VM_PARAM(migrate_unsafe), "1");
     }
-    if (has_flag(c, EVF_VOLUME)) {
+    if (job_has_flag(c, EVF_VOLUME)) {
         put_exclusive_volumes(c);
     }
-    put_networks(c);
+    put_migration_networks(c);
 }
 
 /* ---- external hosts ---- */
 
-static void put_take_over(struct vm_call *c)
+static void put_vm_takeover_params(struct vm_call *c)
 {
     params_put(&c->param, VM_PARAM(remote_uri), "%s", c->vm->abroad_uri);
     params_put(&c->param, VM_PARAM(limit), "%llu", (unsigned long long)c->vm->abroad_limit);
     params_put(&c->param, VM_PARAM(off), "%d", c->vm->wanted == WANT_STOPPED);
-    params_put(&c->param, VM_PARAM(stays), "%d", has_flag(c, EVF_STAYS));
+    params_put(&c->param, VM_PARAM(stays), "%d", job_has_flag(c, EVF_STAYS));
     params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)c->vm->op);
 }
 
 /* Passes the details of the external host that the VM moves to (H1). The volumes' sources are included,
  * because that host may see a volume under its source path. */
-static void put_external_host(struct vm_call *c)
+static void put_external_host_params(struct vm_call *c)
 {
     const struct vm_away *w = c->vm->away;
     char sources[4096];
@@ -364,13 +364,13 @@ static void put_external_host(struct vm_call *c)
     params_put(&c->param, VM_PARAM(sources), "%s", sources);
     params_put(&c->param, VM_PARAM(check), "%d", w->check);
     params_put(&c->param, VM_PARAM(keep), "%d", w->keep);
-    params_put(&c->param, VM_PARAM(force), "%d", has_flag(c, EVF_FORCE));
+    params_put(&c->param, VM_PARAM(force), "%d", job_has_flag(c, EVF_FORCE));
 }
 
 /* ---- disks ---- */
 
 /* Passes what the agent needs to access the block devices and network disks of the VM's storage migration. */
-static void put_targets(struct vm_call *c)
+static void put_target_disk_access_params(struct vm_call *c)
 {
     char secrets[EVENT_VALUE_MAX], checked[TARGETS_MAX * 22];
     size_t len = 0;
@@ -397,19 +397,20 @@ static void put_targets(struct vm_call *c)
     }
 }
 
-static void put_delete(struct vm_call *c)
+static void put_disk_delete_params(struct vm_call *c)
 {
-    put_targets(c);
+    put_target_disk_access_params(c);
     if (c->vm->abroad == ABROAD_GONE) { /* handed over (H1), so delete its disks too (D3) */
         params_put(&c->param, VM_PARAM(gone), "1");
     }
 }
 
-static void put_copy(struct vm_call *c)
+static void put_disk_copy_params(struct vm_call *c)
 {
-    put_targets(c);
+    put_target_disk_access_params(c);
     if (c->vm->copy != NULL) {
-        params_put(&c->param, VM_PARAM(limit), "%llu", (unsigned long long)copy_limit(c->st, c->vm->copy));
+        params_put(&c->param, VM_PARAM(limit), "%llu",
+                   (unsigned long long)copy_bandwidth_limit(c->st, c->vm->copy));
         params_put(&c->param, VM_PARAM(quick), "%d", c->vm->copy->quick);
         params_put(&c->param, VM_PARAM(keep), "%d", c->vm->copy->keep && c->st->level >= TARGETS_LEVEL);
     }
@@ -417,7 +418,8 @@ static void put_copy(struct vm_call *c)
 
 /* Lists the files that the job moves or deletes, one path per line. Returns false if the job has no such
  * files. */
-static bool list_paths(const struct state *st, const struct run *r, const struct vm *vm, struct buf *b)
+static bool list_files_to_move_or_delete(const struct state *st, const struct run *r, const struct vm *vm,
+                                         struct buf *b)
 {
     if (vm->copy == NULL ||
         ((r->job.flags & EVF_FOLLOWS) == 0 && r->job.kind != JOB_MIRROR && r->job.kind != JOB_SETTLE &&
@@ -427,7 +429,7 @@ static bool list_paths(const struct state *st, const struct run *r, const struct
     if (r->job.kind == JOB_DELETE) {
         (void)copy_list_deletable(st, vm, b);
     } else {
-        copy_list(vm->copy, r->job.kind, b);
+        copy_list_path_pairs_for_job(vm->copy, r->job.kind, b);
     }
     buf_u8(b, 0);
     return true;
@@ -450,15 +452,15 @@ static bool list_disk_users(const struct state *st, const struct run *r, const s
     if (!copies || vm->copy == NULL) {
         return false;
     }
-    copy_disk_users(st, vm, append_disk_user, b);
+    copy_for_each_disk_user(st, vm, append_disk_user, b);
     buf_u8(b, 0);
     return true;
 }
 
 /* Lists the images that the agent checks before a start or stop (D10, D11). Returns false if no check
  * applies. */
-static bool list_images(const struct jobs *js, const struct run *r, const struct vm *vm, struct buf *b,
-                        struct params *param)
+static bool list_images_to_check(const struct jobs *js, const struct run *r, const struct vm *vm,
+                                 struct buf *b, struct params *param)
 {
     const struct state *st = js->local->st;
     const struct op *o = state_op(st, r->job.op);
@@ -468,21 +470,21 @@ static bool list_images(const struct jobs *js, const struct run *r, const struct
     bool asked = o != NULL && !o->recovery && o->parent == 0;
     bool stops = (r->job.kind == JOB_STOP || r->job.kind == JOB_SAVE) && vm->claims > 0 &&
                  vm->claim[0].node == self && !vm->claim[0].half &&
-                 (vm_volumes_online(st, vm) & NODE_BIT(self)) != 0;
+                 (vm_nodes_with_volumes_online(st, vm) & NODE_BIT(self)) != 0;
 
     if (st->level < IMAGES_LEVEL || (!starts && !stops)) {
         return false;
     }
-    images_list_record(vm, b);
+    images_list_recorded_files(vm, b);
     if (starts) {
-        images_list_others(st, vm, self, asked, b);
-        images_put_time(js->local, o != NULL ? o->id : r->job.id, param);
+        images_list_disks_of_other_vms(st, vm, self, asked, b);
+        images_put_cache_validity_param(js->local, o != NULL ? o->id : r->job.id, param);
         params_put(param, VM_PARAM(image_check), "%s",
                    o != NULL && o->kind == OP_START && (o->phase & START_CONFIRMED) != 0 ? "confirmed"
                    : vm->images.record == NULL                                           ? "first"
                                                                                          : "start");
         params_put(param, VM_PARAM(images_sealed), "%d", vm->images.sealed && vm->images.launches == 1);
-    } else if (images_job_is_guarded(st, vm, r->job.kind, self)) {
+    } else if (images_job_needs_last_copy_check(st, vm, r->job.kind, self)) {
         params_put(param, VM_PARAM(image_check), "guard");
     }
     return starts || vm->images.learned;
@@ -492,16 +494,23 @@ static bool list_images(const struct jobs *js, const struct run *r, const struct
 
 /* The parameters that only one kind of job has. */
 static void (*const put_by_kind[JOB_KINDS])(struct vm_call *c) = {
-    [JOB_START] = put_start,         [JOB_STOP] = put_stop,
-    [JOB_SAVE] = put_save,           [JOB_RESTORE] = put_restore,
-    [JOB_RESUME] = put_resume,       [JOB_MIGRATE] = put_migrate,
-    [JOB_TAKE_OVER] = put_take_over, [JOB_HAND_OVER] = put_external_host,
-    [JOB_ASK] = put_external_host,   [JOB_RELEASE] = put_external_host,
-    [JOB_DELETE] = put_delete,       [JOB_MIRROR] = put_copy,
-    [JOB_COPY] = put_copy,           [JOB_MAKE_DISKS] = put_targets,
+    [JOB_START] = put_start_params,
+    [JOB_STOP] = put_stop_params,
+    [JOB_SAVE] = put_save_params,
+    [JOB_RESTORE] = put_restore_params,
+    [JOB_RESUME] = put_resume_params,
+    [JOB_MIGRATE] = put_migrate_params,
+    [JOB_TAKE_OVER] = put_vm_takeover_params,
+    [JOB_HAND_OVER] = put_external_host_params,
+    [JOB_ASK] = put_external_host_params,
+    [JOB_RELEASE] = put_external_host_params,
+    [JOB_DELETE] = put_disk_delete_params,
+    [JOB_MIRROR] = put_disk_copy_params,
+    [JOB_COPY] = put_disk_copy_params,
+    [JOB_MAKE_DISKS] = put_target_disk_access_params,
 };
 
-int job_run_vm(struct jobs *js, struct run *r)
+int job_run_vm_agent(struct jobs *js, struct run *r)
 {
     const struct vm *vm = state_vm(js->local->st, r->job.subject);
     struct vm_call c = {.js = js,
@@ -520,25 +529,25 @@ int job_run_vm(struct jobs *js, struct run *r)
         return job_run_state_check(js, r, vm);
     }
     volume_checks_put_vm_params(js->volumes->checks, vm, r->job.kind, &c.param);
-    put_options(&c);
+    put_cluster_options_for_job(&c);
     if (put_by_kind[r->job.kind] != NULL) {
         put_by_kind[r->job.kind](&c);
     }
-    if (list_paths(c.st, r, vm, &paths)) {
+    if (list_files_to_move_or_delete(c.st, r, vm, &paths)) {
         c.spec.paths = (const char *)paths.data;
     }
-    if (list_images(js, r, vm, &images, &c.param)) {
+    if (list_images_to_check(js, r, vm, &images, &c.param)) {
         c.spec.images = image_list_text(&images);
     }
     if (list_disk_users(c.st, r, vm, &users)) {
         c.spec.disk_users = (const char *)users.data;
-        put_nodes_off(&c);
+        put_nodes_with_stale_locks(&c);
     }
     if (paths.failed || images.failed || users.failed) {
         params_fini(&c.param);
         return RC_NO_MEMORY;
     }
-    return run_vm_spec(js->runs, r, vm, &c.spec, &c.param);
+    return run_vm_agent_with_spec(js->runs, r, vm, &c.spec, &c.param);
 }
 
 int job_run_state_check(struct jobs *js, struct run *r, const struct vm *vm)
@@ -554,7 +563,7 @@ int job_run_state_check(struct jobs *js, struct run *r, const struct vm *vm)
     return run_vm_agent(js->runs, r, vm, "inventory", AGENT_LOOK_MS, &param);
 }
 
-int job_run_preload(struct jobs *js, struct run *r, const struct vm *vm)
+int job_run_memory_preload(struct jobs *js, struct run *r, const struct vm *vm)
 {
     struct params param = {0};
 
@@ -565,7 +574,7 @@ int job_run_preload(struct jobs *js, struct run *r, const struct vm *vm)
 }
 
 /* The canary VM migrates over the same route as a real VM. */
-int job_run_canary(struct jobs *js, struct run *r)
+int job_run_canary_migration(struct jobs *js, struct run *r)
 {
     struct vm_call c = {.js = js, .st = js->local->st, .r = r};
 
@@ -576,11 +585,11 @@ int job_run_canary(struct jobs *js, struct run *r)
     params_put(&c.param, VM_PARAM(uuid), "%s", CANARY_UUID);
     params_put(&c.param, VM_PARAM(again), "%d", r->job.node == c.st->rolling.node);
     put_migration_route(&c);
-    put_option(&c, VM_PARAM(migrate_transport), offsetof(struct options, migration_transport));
+    put_cluster_option_param(&c, VM_PARAM(migrate_transport), offsetof(struct options, migration_transport));
     return run_agent(js->runs, r, &c.spec, &c.param);
 }
 
-int job_run_volume(struct jobs *js, struct run *r)
+int job_run_volume_agent(struct jobs *js, struct run *r)
 {
     const struct volume *v = state_volume(js->local->st, r->job.subject);
     struct params param = {0};

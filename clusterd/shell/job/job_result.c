@@ -13,11 +13,12 @@
 #define LOG_LINES_MAX 20
 #define LOG_LINE_MAX  300
 
-static enum obs_state output_state(const struct run_result *res)
+static enum obs_state parse_vm_state_from_output(const struct run_result *res)
 {
     char value[32];
 
-    return output_value(res->output, RESULT_state, value, sizeof value) ? obs_from_key(value) : OBS_UNKNOWN;
+    return output_find_value(res->output, RESULT_state, value, sizeof value) ? obs_from_key(value)
+                                                                             : OBS_UNKNOWN;
 }
 
 /* Logs the agent's output, which explains more than its exit code during later troubleshooting. */
@@ -26,7 +27,7 @@ static void log_output(struct jobs *js, const struct run *r, const char *output)
     const char *line;
     size_t len;
 
-    for (unsigned n = 0; n < LOG_LINES_MAX && (line = output_line(&output, &len)) != NULL; n++) {
+    for (unsigned n = 0; n < LOG_LINES_MAX && (line = output_next_line(&output, &len)) != NULL; n++) {
         if (!line_has_key(line, len, RESULT_progress) && !line_has_key(line, len, RESULT_xml) && len > 0) {
             /* A "note" line reports something unexpected, so it is a warning. */
             base_log(js->base, line_has_key(line, len, RESULT_note) ? LOG_L_WARNING : LOG_L_INFO,
@@ -52,14 +53,15 @@ static bool take_over_killed_save(struct jobs *js, struct run *r, const struct r
     base_log(js->base, LOG_L_WARNING,
              "the process that was saving VM '%s' was killed (%s); starting a new process to finish the save",
              r->job.subject, res->reason);
-    return job_run_vm(js, r) == 0;
+    return job_run_vm_agent(js, r) == 0;
 }
 
-static void action_done(struct jobs *js, struct run *r, const struct run_result *res)
+static void handle_job_action_result(struct jobs *js, struct run *r, const struct run_result *res)
 {
     const struct vm *vm =
         job_row(r->job.kind)->subject == OF_VM ? state_vm(js->local->st, r->job.subject) : NULL;
-    enum obs_state obs = res->started && !res->timed_out && res->code == 0 ? output_state(res) : OBS_UNKNOWN;
+    enum obs_state obs =
+        res->started && !res->timed_out && res->code == 0 ? parse_vm_state_from_output(res) : OBS_UNKNOWN;
     char begun[8], cold[300];
 
     if (take_over_killed_save(js, r, res)) {
@@ -68,7 +70,7 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
     r->code = !res->started ? CODE_NOT_STARTED : res->timed_out ? CODE_TIMED_OUT : res->code;
     snprintf(r->reason, sizeof r->reason, "%s", res->reason);
     if (r->code == 0 && (r->job.flags & EVF_WARM) != 0 &&
-        output_value(res->output, RESULT_cold, cold, sizeof cold)) {
+        output_find_value(res->output, RESULT_cold, cold, sizeof cold)) {
         snprintf(r->reason, sizeof r->reason,
                  "the downtime was longer because the VM's memory could not be copied in advance: %s", cold);
     }
@@ -83,12 +85,12 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
     run_collect_results(js->runs, r, res);
     log_output(js, r, res->output);
     if (r->job.kind == JOB_VOLUME_LOOK && (!res->started || res->timed_out) && js->local->st->level >= 7) {
-        base_event_put(js->base, &r->result, "unfinished", "yes");
+        base_add_event_field(js->base, &r->result, "unfinished", "yes");
     }
     if (res->started && !res->timed_out && res->code != 0 &&
-        output_value(res->output, RESULT_begun, begun, sizeof begun) && strcmp(begun, "no") == 0) {
-        obs = job_obs_if_not_started(&r->job);
-        inventory_request(js->inventory, true); /* check whether libvirt responds */
+        output_find_value(res->output, RESULT_begun, begun, sizeof begun) && strcmp(begun, "no") == 0) {
+        obs = job_vm_state_if_not_started(&r->job);
+        inventory_request_refresh(js->inventory, true); /* check whether libvirt responds */
     }
     if (vm != NULL && r->code != 0 &&
         (job_is_launch(r->job.kind) || r->job.kind == JOB_RESUME ||
@@ -103,9 +105,9 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
     }
     if (r->job.kind == JOB_FENCE) {
         /* Only a status query proves that the node is off (S3). It also follows a failed `off`; see
-         * repeat_off(). */
+         * retry_power_off_once(). */
         r->purpose = RUN_STATUS;
-        if (fencing_run(js, r, "status") == 0) {
+        if (fencing_run_agent_action(js, r, "status") == 0) {
             return;
         }
         r->code = r->code ? r->code : CODE_NOT_STARTED;
@@ -115,7 +117,7 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
 
 /* A failed save or resume can stop the VM for reasons of its own, which the host would attribute to an
  * operator. Only a crashed guest that such a job has found is news. */
-static bool explains_job(const struct job *job, const struct listed_vm *end)
+static bool stop_cause_is_relevant_to_job(const struct job *job, const struct listed_vm *end)
 {
     return (job->kind != JOB_SAVE && job->kind != JOB_RESUME) || strcmp(end->cause, "internal-error") == 0;
 }
@@ -129,27 +131,27 @@ static bool vm_never_arrived(const struct vm *vm, uint32_t self, const struct li
     return c != NULL && !c->ran && strcmp(end->cause, "unknown") == 0;
 }
 
-static void state_check_done(struct jobs *js, struct run *r, const struct run_result *res)
+static void handle_vm_state_check_result(struct jobs *js, struct run *r, const struct run_result *res)
 {
     const struct vm *vm = state_vm(js->local->st, r->job.subject);
     enum obs_state obs = OBS_UNKNOWN;
     struct listing list;
 
     if (res->started && !res->timed_out && res->code == 0 && listing_parse(res->output, &list, NULL) == 0) {
-        const struct listed_vm *end = list.reachable ? listing_ended(&list, r->uuid) : NULL;
+        const struct listed_vm *end = list.reachable ? listing_find_stopped_vm(&list, r->uuid) : NULL;
 
         obs = list.reachable ? listing_obs(&list, r->uuid) : OBS_UNKNOWN;
-        if (list.reachable && listing_shut_down(&list, r->uuid)) {
-            base_event_put(js->base, &r->result, "ended", "shutdown");
+        if (list.reachable && listing_vm_was_shut_down(&list, r->uuid)) {
+            base_add_event_field(js->base, &r->result, "ended", "shutdown");
         }
         if (list.reachable && vm != NULL && vm_is_failing_over_live(js->local->st, vm) &&
-            listing_suspended(&list, r->uuid)) {
-            base_event_put(js->base, &r->result, "suspended", "yes");
+            listing_vm_is_suspended(&list, r->uuid)) {
+            base_add_event_field(js->base, &r->result, "suspended", "yes");
         }
-        if (end != NULL && js->local->st->level >= 3 && explains_job(&r->job, end) &&
+        if (end != NULL && js->local->st->level >= 3 && stop_cause_is_relevant_to_job(&r->job, end) &&
             !vm_never_arrived(vm, js->base->cfg.self, end)) {
-            base_event_put(js->base, &r->result, "cause", "%s", end->cause);
-            base_event_put(js->base, &r->result, "why", "%s", end->why);
+            base_add_event_field(js->base, &r->result, "cause", "%s", end->cause);
+            base_add_event_field(js->base, &r->result, "why", "%s", end->why);
         }
         listing_fini(&list);
     }
@@ -164,32 +166,34 @@ static void state_check_done(struct jobs *js, struct run *r, const struct run_re
     job_finish(js, r, (uint64_t)(int64_t)r->code, obs, r->reason);
 }
 
-void jobs_done(struct jobs *js, struct run *r, const struct run_result *res)
+void jobs_on_agent_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
     if (r->cancelled && r->job.kind == JOB_FENCE) { /* no further fencing step is started */
-        fencing_failed(js, r,
-                       js->base->leaving ? "clusterd is stopping on the node that was to perform this action"
+        fencing_finish_job_as_failed(js, r,
+                                     js->base->leaving
+                                         ? "clusterd is stopping on the node that was to perform this action"
                                          : "fencing was cancelled because it is no longer needed: the node "
                                            "has rejoined or is known to be down");
     } else if (js->base->leaving && job_is_of_rolling(r->job.kind) && (r->cancelled || res->code != 0)) {
         run_free(js->runs, r); /* the next daemon repeats the job; an installation continues */
     } else if (r->job.kind == JOB_ALERT) {
-        alerting_done(js, r, res);
+        alerting_on_program_done(js, r, res);
     } else if (r->purpose == RUN_LAST_SYNC) {
         job_finish(js, r, (uint64_t)(int64_t)r->code,
-                   writes_synced(js->inventory->writes, r, res) ? OBS_ABSENT : OBS_UNKNOWN, r->reason);
+                   writes_handle_flush_result(js->inventory->writes, r, res) ? OBS_ABSENT : OBS_UNKNOWN,
+                   r->reason);
     } else if (r->purpose == RUN_LOOK) {
-        state_check_done(js, r, res);
+        handle_vm_state_check_result(js, r, res);
     } else if (r->purpose == RUN_OWN_KEY) {
-        fencing_own_key_done(js, r, res);
+        fencing_on_own_key_check_done(js, r, res);
     } else if (r->purpose == RUN_STATUS) {
-        fencing_status_done(js, r, res);
+        fencing_on_status_query_done(js, r, res);
     } else {
-        action_done(js, r, res);
+        handle_job_action_result(js, r, res);
     }
 }
 
-void jobs_preload_done(struct jobs *js, struct run *r, const struct run_result *res)
+void jobs_on_preload_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
     if (!res->started || res->timed_out || res->code != 0) {
         base_log(js->base, LOG_L_NOTICE,
@@ -198,5 +202,5 @@ void jobs_preload_done(struct jobs *js, struct run *r, const struct run_result *
                  r->job.subject, res->reason);
     }
     run_free(js->runs, r);
-    inventory_request(js->inventory, true);
+    inventory_request_refresh(js->inventory, true);
 }

@@ -7,8 +7,8 @@
 
 #include "shell/job/job.h"
 
-void jobs_done(struct jobs *js, struct run *r, const struct run_result *res);
+void jobs_on_agent_done(struct jobs *js, struct run *r, const struct run_result *res);
 /* Handles the exit of the agent that preloaded a VM's memory. */
-void jobs_preload_done(struct jobs *js, struct run *r, const struct run_result *res);
+void jobs_on_preload_done(struct jobs *js, struct run *r, const struct run_result *res);
 
 #endif

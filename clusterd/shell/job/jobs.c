@@ -14,7 +14,7 @@
 
 /* Runs the `host` program to power this host off, or to wake the host whose address is the job's subject
  * (N7). */
-static int run_host_action(struct jobs *js, struct run *r)
+static int run_host_power_action(struct jobs *js, struct run *r)
 {
     struct run_spec spec = {.agent = "host",
                             .action = job_row(r->job.kind)->action,
@@ -47,19 +47,19 @@ static int start_agent(struct jobs *js, struct run *r)
 {
     switch (job_row(r->job.kind)->subject) {
     case OF_VM:
-        return job_run_vm(js, r);
+        return job_run_vm_agent(js, r);
     case OF_VOLUME:
-        return job_run_volume(js, r);
+        return job_run_volume_agent(js, r);
     case OF_FENCE:
         snprintf(r->device, sizeof r->device, "%s", r->job.subject);
-        return r->job.kind == JOB_FENCE ? fencing_off(js, r)
-                                        : fencing_run(js, r, job_row(r->job.kind)->action);
+        return r->job.kind == JOB_FENCE ? fencing_start_power_off(js, r)
+                                        : fencing_run_agent_action(js, r, job_row(r->job.kind)->action);
     case OF_ALERT:
-        return alerting_run(js, r);
+        return alerting_start_alert_program(js, r);
     case OF_NODE:
-        return r->job.kind == JOB_CANARY        ? job_run_canary(js, r)
+        return r->job.kind == JOB_CANARY        ? job_run_canary_migration(js, r)
                : job_is_of_rolling(r->job.kind) ? run_update_step(js, r)
-                                                : run_host_action(js, r);
+                                                : run_host_power_action(js, r);
     case OF_NONE:
         break;
     }
@@ -81,12 +81,12 @@ static void start_job(struct jobs *js, const struct job *job)
              (unsigned long long)job->id, job_row(job->kind)->word, job->subject);
     /* The agent would hang too if libvirt is not responding. */
     if (job_is_launch(job->kind) && js->inventory->failed) {
-        job_finish(js, r, CODE_NOT_STARTED, job_obs_if_not_started(job), "libvirt is not responding");
+        job_finish(js, r, CODE_NOT_STARTED, job_vm_state_if_not_started(job), "libvirt is not responding");
         return;
     }
     rc = start_agent(js, r);
     if (rc != 0) { /* nothing was done, so the VM's state is unchanged */
-        job_finish(js, r, CODE_NOT_STARTED, job_obs_if_not_started(job), job_why_not_started(rc));
+        job_finish(js, r, CODE_NOT_STARTED, job_vm_state_if_not_started(job), job_why_not_started(rc));
     }
 }
 
@@ -97,7 +97,7 @@ static void refuse_job(struct jobs *js, const struct job *job, const char *why)
 
     if (r != NULL) {
         r->job = *job;
-        job_finish(js, r, CODE_NOT_STARTED, job_obs_if_not_started(job), why);
+        job_finish(js, r, CODE_NOT_STARTED, job_vm_state_if_not_started(job), why);
     }
 }
 
@@ -117,7 +117,7 @@ static void start_preload(struct jobs *js, const struct job *j)
         return;
     }
     r->job = *j;
-    if (job_run_preload(js, r, vm) != 0) {
+    if (job_run_memory_preload(js, r, vm) != 0) {
         run_free(js->runs, r);
     }
 }
@@ -183,16 +183,16 @@ static void cancel_preload_if_unneeded(struct jobs *js, struct run *r)
     bool failed = state_job(js->local->st, r->job.id) == NULL && (vm == NULL || vm->saved.tag != r->job.id) &&
                   (source == NULL || source->obs != OBS_UNKNOWN);
 
-    if (local_state_is_current(js->local) && (failed || cancel_stops_preload(js, r)) && !r->cancelled) {
+    if (local_state_is_current(js->local) && (failed || cancel_should_stop_preload(js, r)) && !r->cancelled) {
         run_cancel(js->runs, r);
     }
 }
 
 /* Cancels a disk copy that delays the remount of a failed volume (D9). The copy could take hours, and the
  * node's other VMs on the volume would stay paused for that long. */
-static bool cancel_for_mount(struct jobs *js, struct run *r)
+static bool cancel_copy_blocking_remount(struct jobs *js, struct run *r)
 {
-    const struct volume *v = copy_delays_mount(js->local->st, &r->job);
+    const struct volume *v = copy_find_unmounted_job_volume(js->local->st, &r->job);
 
     if (v != NULL) {
         base_log(js->base, LOG_L_NOTICE,
@@ -235,7 +235,7 @@ void jobs_cancel(struct jobs *js)
             continue;
         }
         if (r->job.kind == JOB_FENCE) {
-            fencing_cancel(js, r);
+            fencing_cancel_if_obsolete(js, r);
             continue;
         }
         if (r->purpose == RUN_JOB && js->base->leaving && !r->cancelled &&
@@ -244,10 +244,10 @@ void jobs_cancel(struct jobs *js)
             continue;
         }
         if (r->job.kind == JOB_ALERT) {
-            alerting_cancel(js, r);
+            alerting_cancel_if_exiting(js, r);
             continue;
         }
-        if (r->purpose != RUN_JOB || r->cancelled || cancel_for_mount(js, r)) {
+        if (r->purpose != RUN_JOB || r->cancelled || cancel_copy_blocking_remount(js, r)) {
             continue;
         }
         if (vm != NULL &&
@@ -263,7 +263,7 @@ void jobs_cancel(struct jobs *js)
                      "aborting the live migration of VM '%s': another VM on its exclusive volume is staying",
                      vm->name);
             run_cancel(js->runs, r);
-        } else if (sends_to_lost_node(r, to) || cancel_interrupts(js, r) ||
+        } else if (sends_to_lost_node(r, to) || cancel_should_interrupt_agent(js, r) ||
                    (o != NULL && copies && o->state >= OPS_DONE)) {
             base_log(js->base, LOG_L_NOTICE, "aborting job %s '%s': %s", job_row(r->job.kind)->word,
                      r->job.subject, o != NULL && o->cancel ? "cancelled" : "the target node is lost");

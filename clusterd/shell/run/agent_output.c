@@ -12,7 +12,7 @@ static const struct result_row rows[RESULT_COUNT] = {
 #undef X
 };
 
-const char *output_line(const char **at, size_t *len)
+const char *output_next_line(const char **at, size_t *len)
 {
     const char *line = *at;
 
@@ -31,7 +31,7 @@ bool line_has_key(const char *line, size_t len, enum agent_result key)
     return len > n && memcmp(line, rows[key].key, n) == 0 && line[n] == ':';
 }
 
-const char *line_value(const char *line, size_t *len, enum agent_result key)
+const char *line_value_for_key(const char *line, size_t *len, enum agent_result key)
 {
     size_t n = strlen(rows[key].key) + 2;
 
@@ -42,14 +42,14 @@ const char *line_value(const char *line, size_t *len, enum agent_result key)
     return line + n;
 }
 
-bool output_value(const char *output, enum agent_result key, char *out, size_t size)
+bool output_find_value(const char *output, enum agent_result key, char *out, size_t size)
 {
     const char *line;
     bool found = false;
     size_t len;
 
-    while ((line = output_line(&output, &len)) != NULL) {
-        const char *value = line_value(line, &len, key);
+    while ((line = output_next_line(&output, &len)) != NULL) {
+        const char *value = line_value_for_key(line, &len, key);
 
         if (value != NULL && len > 0 && len < size) {
             memcpy(out, value, len);
@@ -60,34 +60,36 @@ bool output_value(const char *output, enum agent_result key, char *out, size_t s
     return found;
 }
 
-static int put_result(struct event *e, enum agent_result key, const char *value, size_t len)
+static int add_agent_result_to_event(struct event *e, enum agent_result key, const char *value, size_t len)
 {
     return event_putf(e, rows[key].stored_as != NULL ? rows[key].stored_as : rows[key].key, "%.*s", (int)len,
                       value);
 }
 
-static int copy_all(const char *output, enum agent_result key, struct event *e)
+static int copy_all_values_to_event(const char *output, enum agent_result key, struct event *e)
 {
     const char *line;
     size_t len;
     int rc = 0;
 
-    while (rc == 0 && (line = output_line(&output, &len)) != NULL) {
-        const char *value = line_value(line, &len, key);
+    while (rc == 0 && (line = output_next_line(&output, &len)) != NULL) {
+        const char *value = line_value_for_key(line, &len, key);
 
         if (value != NULL && len > 0) {
-            rc = put_result(e, key, value, len < EVENT_VALUE_MAX ? len : EVENT_VALUE_MAX);
+            rc = add_agent_result_to_event(e, key, value, len < EVENT_VALUE_MAX ? len : EVENT_VALUE_MAX);
         }
     }
     return rc;
 }
 
-static int copy_last(const char *output, enum agent_result key, struct event *e)
+static int copy_last_value_to_event(const char *output, enum agent_result key, struct event *e)
 {
     char value[TEXT_SIZE];
     size_t size = rows[key].size != 0 && rows[key].size < sizeof value ? rows[key].size : sizeof value;
 
-    return output_value(output, key, value, size) ? put_result(e, key, value, strlen(value)) : 0;
+    return output_find_value(output, key, value, size)
+               ? add_agent_result_to_event(e, key, value, strlen(value))
+               : 0;
 }
 
 int output_copy(const char *output, enum result_route route, unsigned level, struct event *e)
@@ -96,19 +98,20 @@ int output_copy(const char *output, enum result_route route, unsigned level, str
 
     for (enum agent_result key = 0; key < RESULT_COUNT && rc == 0; key++) {
         if ((rows[key].to & route) != 0 && level >= rows[key].level) {
-            rc = rows[key].repeats ? copy_all(output, key, e) : copy_last(output, key, e);
+            rc = rows[key].repeats ? copy_all_values_to_event(output, key, e)
+                                   : copy_last_value_to_event(output, key, e);
         }
     }
     return rc;
 }
 
-int line_copy(const char *line, size_t len, enum result_route route, struct event *e)
+int line_copy_result_to_event(const char *line, size_t len, enum result_route route, struct event *e)
 {
     for (enum agent_result key = 0; key < RESULT_COUNT; key++) {
-        const char *value = (rows[key].to & route) != 0 ? line_value(line, &len, key) : NULL;
+        const char *value = (rows[key].to & route) != 0 ? line_value_for_key(line, &len, key) : NULL;
 
         if (value != NULL) {
-            return put_result(e, key, value, len);
+            return add_agent_result_to_event(e, key, value, len);
         }
     }
     return 0;

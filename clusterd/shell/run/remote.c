@@ -75,7 +75,8 @@ static void fail_request(struct remote *rm, struct outgoing_request *q, const st
 }
 
 /* Checks for errors that are known without contacting the node. */
-static int check_request(const struct remote *rm, uint32_t node, const char *text, struct err *err)
+static int check_request_can_be_sent(const struct remote *rm, uint32_t node, const char *text,
+                                     struct err *err)
 {
     if ((rm->presence->group & NODE_BIT(node)) == 0) {
         (void)err_set(err, RC_UNREACHABLE, "clusterd on that node is not reachable");
@@ -93,7 +94,7 @@ void remote_send_request(struct remote *rm, uint64_t request, uint32_t node, con
     struct err err = ERR_INIT;
     struct buf b = BUF_INIT;
 
-    if (check_request(rm, node, text, &err) != 0) {
+    if (check_request_can_be_sent(rm, node, text, &err) != 0) {
         send_client_error(rm, request, &err);
         return;
     }
@@ -212,7 +213,7 @@ static void send_failure_reply(struct remote *rm, uint32_t to, uint64_t id, cons
     send_reply(rm, to, id, REMOTE_FAILED, 0, why, strlen(why));
 }
 
-static void send_piece(struct remote *rm, struct incoming_request *e)
+static void send_next_reply_piece(struct remote *rm, struct incoming_request *e)
 {
     size_t left = e->answer.len - e->sent, len = left < REMOTE_PIECE ? left : REMOTE_PIECE;
 
@@ -228,7 +229,7 @@ static void continue_reply(struct remote *rm, uint32_t to, uint64_t id)
         e = e->next;
     }
     if (e != NULL && e->sent < e->answer.len) {
-        send_piece(rm, e);
+        send_next_reply_piece(rm, e);
     } else if (e != NULL) {
         free_incoming_request(rm, e);
     }
@@ -301,7 +302,7 @@ bool remote_on_request(struct remote *rm, uint32_t from, struct rd *r)
     return true;
 }
 
-void remote_done(struct remote *rm, struct run *r, const struct run_result *res)
+void remote_on_program_done(struct remote *rm, struct run *r, const struct run_result *res)
 {
     struct incoming_request *e = rm->errands;
 
@@ -323,7 +324,7 @@ void remote_done(struct remote *rm, struct run *r, const struct run_result *res)
                                                   : "the resource agent on that node returned no output");
         free_incoming_request(rm, e);
     } else {
-        send_piece(rm, e);
+        send_next_reply_piece(rm, e);
     }
 }
 
@@ -350,10 +351,10 @@ static bool request_has_expired(const struct remote *rm, const struct outgoing_r
     return rm->base->now >= q->until_ms || (rm->presence->group & NODE_BIT(q->node)) == 0;
 }
 
-void remote_consider(struct remote *rm)
+void remote_expire_requests(struct remote *rm)
 {
     if (rm->base->leaving) { /* the daemon's exit waits for all programs (N2) */
-        runs_cancel(rm->runs, RUN_HOST);
+        runs_cancel_by_purpose(rm->runs, RUN_HOST);
     }
     for (struct outgoing_request *q = rm->asked, *next; q != NULL; q = next) {
         next = q->next;
@@ -369,7 +370,7 @@ void remote_consider(struct remote *rm)
     }
 }
 
-uint64_t remote_next_ms(const struct remote *rm)
+uint64_t remote_next_wakeup_ms(const struct remote *rm)
 {
     uint64_t next = NEVER;
 

@@ -38,9 +38,9 @@ void remote_send_request(struct remote *rm, uint64_t request, uint32_t node, con
 /* These handle SHELL_ASK and SHELL_TELL messages. They return false if the message is malformed. */
 bool remote_on_request(struct remote *rm, uint32_t from, struct rd *r);
 bool remote_on_reply(struct remote *rm, uint32_t from, struct rd *r);
-void remote_done(struct remote *rm, struct run *r, const struct run_result *res);
+void remote_on_program_done(struct remote *rm, struct run *r, const struct run_result *res);
 /* Fails the requests that have timed out. */
-void remote_consider(struct remote *rm);
-uint64_t remote_next_ms(const struct remote *rm);
+void remote_expire_requests(struct remote *rm);
+uint64_t remote_next_wakeup_ms(const struct remote *rm);
 
 #endif

@@ -11,7 +11,7 @@ struct run *run_new(struct runs *rs, enum run_purpose purpose)
     struct run *r = calloc(1, sizeof *r);
 
     if (r == NULL) {
-        base_fail(rs->base, "out of memory");
+        base_fail_fatally(rs->base, "out of memory");
         return NULL;
     }
     r->purpose = purpose;
@@ -59,7 +59,7 @@ struct run *run_find(const struct runs *rs, uint64_t id)
     return r;
 }
 
-struct run *run_of_vm(const struct runs *rs, const char *uuid)
+struct run *run_find_by_vm_uuid(const struct runs *rs, const char *uuid)
 {
     for (struct run *r = rs->first; r != NULL; r = r->next) {
         if (r->uuid[0] != '\0' && strcmp(r->uuid, uuid) == 0) {
@@ -76,7 +76,7 @@ bool runs_may_have_changed_vm(const struct runs *rs, const char *uuid)
             return true;
         }
     }
-    return rs->touches > TOUCHED_MAX || run_of_vm(rs, uuid) != NULL;
+    return rs->touches > TOUCHED_MAX || run_find_by_vm_uuid(rs, uuid) != NULL;
 }
 
 void run_cancel(struct runs *rs, struct run *r)
@@ -85,7 +85,7 @@ void run_cancel(struct runs *rs, struct run *r)
     rs->base->p.run.cancel(rs->base->p.run.ctx, r->id);
 }
 
-void runs_cancel(struct runs *rs, enum run_purpose purpose)
+void runs_cancel_by_purpose(struct runs *rs, enum run_purpose purpose)
 {
     for (struct run *r = rs->first; r != NULL; r = r->next) {
         if (r->purpose == purpose && !r->cancelled) {
@@ -94,7 +94,7 @@ void runs_cancel(struct runs *rs, enum run_purpose purpose)
     }
 }
 
-bool runs_has(const struct runs *rs, enum run_purpose purpose)
+bool runs_any_with_purpose(const struct runs *rs, enum run_purpose purpose)
 {
     const struct run *r = rs->first;
 
@@ -113,7 +113,7 @@ int run_program(struct runs *rs, struct run *r, struct run_spec *spec, struct pa
     spec->id = r->id = ++rs->last_id;
     params_put(param, META_PARAM(timeout), "%u", spec->timeout_ms);
     if (param->failed) {
-        base_fail(rs->base, "out of memory");
+        base_fail_fatally(rs->base, "out of memory");
     }
     spec->param = param->kv;
     spec->params = param->n;
@@ -130,13 +130,13 @@ int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct para
     return run_program(rs, r, spec, param);
 }
 
-const struct vm_next *run_pending_edit(const struct vm *vm)
+const struct vm_next *run_get_pending_vm_edit(const struct vm *vm)
 {
     return vm->next != NULL && vm->next->after == AFTER_NOTHING ? vm->next : NULL;
 }
 
-void run_put_compare_params(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
-                            struct params *param)
+void run_put_xml_comparison_params(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+                                   struct params *param)
 {
     if (rs->local->st->level >= 3) {
         params_put(param, VM_PARAM(whole), "1");
@@ -147,14 +147,14 @@ void run_put_compare_params(struct runs *rs, struct run *r, const struct vm *vm,
     if (vm->shared != 0 || (vm->next != NULL && vm->next->shared != 0)) {
         params_put(param, VM_PARAM(shared_disks), "1"); /* see core/guest/shared_disk.c (S8) */
     }
-    if (run_pending_edit(vm) != NULL) {
+    if (run_get_pending_vm_edit(vm) != NULL) {
         spec->next_xml = vm->next->xml;
         r->next_hash = vm->next->xml_hash;
     }
 }
 
-int run_vm_spec(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
-                struct params *param)
+int run_vm_agent_with_spec(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+                           struct params *param)
 {
     spec->agent = "VirtualMachine";
     /* A kill must not queue behind the agent that it overrides (S2). The VM's lock file keeps the two
@@ -166,8 +166,8 @@ int run_vm_spec(struct runs *rs, struct run *r, const struct vm *vm, struct run_
     r->xml_hash = vm->xml_hash;
     snprintf(r->uuid, sizeof r->uuid, "%s", vm->uuid);
     params_put(param, VM_PARAM(uuid), "%s", vm->uuid);
-    run_put_compare_params(rs, r, vm, spec,
-                           param); /* an action that stops the VM reports its final definition */
+    run_put_xml_comparison_params(rs, r, vm, spec,
+                                  param); /* an action that stops the VM reports its final definition */
     return run_agent(rs, r, spec, param);
 }
 
@@ -176,11 +176,11 @@ int run_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, const char
 {
     struct run_spec spec = {.action = action, .timeout_ms = timeout_ms};
 
-    return run_vm_spec(rs, r, vm, &spec, param);
+    return run_vm_agent_with_spec(rs, r, vm, &spec, param);
 }
 
-void run_vm_read_only(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
-                      struct params *param)
+void run_read_only_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+                            struct params *param)
 {
     r->xml_hash = vm->xml_hash;
     snprintf(r->job.subject, sizeof r->job.subject, "%s", vm->name);
@@ -220,6 +220,6 @@ int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, con
 void run_collect_results(struct runs *rs, struct run *r, const struct run_result *res)
 {
     if (output_copy(res->output, TO_JOB, rs->local->st->level, &r->result) != 0) {
-        base_fail(rs->base, "out of memory");
+        base_fail_fatally(rs->base, "out of memory");
     }
 }

@@ -90,15 +90,15 @@ void runs_fini(struct runs *rs);
 struct run *run_new(struct runs *rs, enum run_purpose purpose);
 void run_free(struct runs *rs, struct run *r); /* also removes it from the list */
 struct run *run_find(const struct runs *rs, uint64_t id);
-struct run *run_of_vm(const struct runs *rs, const char *uuid);
+struct run *run_find_by_vm_uuid(const struct runs *rs, const char *uuid);
 /* Returns true if an agent is working on the VM, or was during the current inventory. */
 bool runs_may_have_changed_vm(const struct runs *rs, const char *uuid);
 /* Kills the program. Its result is still delivered. */
 void run_cancel(struct runs *rs, struct run *r);
 /* Cancels all runs with this purpose. */
-void runs_cancel(struct runs *rs, enum run_purpose purpose);
+void runs_cancel_by_purpose(struct runs *rs, enum run_purpose purpose);
 /* Returns true if a run with this purpose exists. */
-bool runs_has(const struct runs *rs, enum run_purpose purpose);
+bool runs_any_with_purpose(const struct runs *rs, enum run_purpose purpose);
 
 /* Passes the program to the runner under a new ID. This and the following functions free `param`. */
 int run_program(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param);
@@ -106,22 +106,22 @@ int run_program(struct runs *rs, struct run *r, struct run_spec *spec, struct pa
 int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param);
 /* Returns the edit that takes effect at the VM's next start, or NULL if there is none or the VM is being
  * installed. */
-const struct vm_next *run_pending_edit(const struct vm *vm);
+const struct vm_next *run_get_pending_vm_edit(const struct vm *vm);
 /* Adds the parameters that make the agent compare the whole VM with its definition (follow.h). If the VM
  * has a pending edit, the agent also receives that edit, so that it can apply the changes it finds to the
  * edit too. */
-void run_put_compare_params(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
-                            struct params *param);
+void run_put_xml_comparison_params(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+                                   struct params *param);
 /* Runs the VirtualMachine agent for one VM, and sets r->uuid and r->id. */
 int run_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, const char *action, uint32_t timeout_ms,
                  struct params *param);
 /* Like run_vm_agent(), with a spec that holds the action, the timeout and any other inputs. */
-int run_vm_spec(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
-                struct params *param);
+int run_vm_agent_with_spec(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+                           struct params *param);
 /* Runs a read-only agent action on one VM's definition, and frees r if it cannot start. Neither the
  * inventory nor the VM's next job waits for such a run. */
-void run_vm_read_only(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
-                      struct params *param);
+void run_read_only_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+                            struct params *param);
 /* Runs the SharedVolume agent for a volume. */
 int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, const char *action,
                      uint32_t timeout_ms, struct params *param);

@@ -36,7 +36,7 @@ static struct checked_vm *find_checked_vm(const struct app_checks *c, const char
     return NULL;
 }
 
-static void begin_grace(const struct app_checks *c, struct checked_vm *v, const struct vm *vm)
+static void begin_check_grace_period(const struct app_checks *c, struct checked_vm *v, const struct vm *vm)
 {
     v->changed = vm->changed;
     v->grace_ms = c->base->now + vm->set.check_grace_ms;
@@ -59,11 +59,11 @@ static void track_vm(struct app_checks *c, const struct vm *vm)
         memcpy(v->uuid, vm->uuid, sizeof v->uuid);
     }
     if (v != NULL && (v->changed != vm->changed || v->grace_ms == 0)) {
-        begin_grace(c, v, vm); /* the VM was started, migrated, reset or paused */
+        begin_check_grace_period(c, v, vm); /* the VM was started, migrated, reset or paused */
     }
 }
 
-static void update_vm_list(struct app_checks *c)
+static void refresh_checked_vm_list(struct app_checks *c)
 {
     unsigned n;
     struct vm *const *here = state_on(c->local->st, c->base->cfg.self, &n);
@@ -82,14 +82,14 @@ static void update_vm_list(struct app_checks *c)
 
 /* ---- probing ---- */
 
-static uint64_t interval_ms(const struct vm *vm)
+static uint64_t app_check_interval_ms(const struct vm *vm)
 {
     bool awaited = vm->turn.index != 0 && !vm->turn.overdue && vm->check.index < vm->changed;
 
     return awaited && vm->set.check_interval_ms > AWAITED_MS ? AWAITED_MS : vm->set.check_interval_ms;
 }
 
-static void start_probes(struct app_checks *c)
+static void start_due_app_checks(struct app_checks *c)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "checks", .timeout_ms = RUN_MS};
     char list[PROBED_MAX * (sizeof c->vm->uuid + APP_CHECK_SIZE + 1)] = "";
@@ -103,7 +103,7 @@ static void start_probes(struct app_checks *c)
 
         /* VMs that are nearly due are included, so that one agent run serves many. */
         v->probing = probed < PROBED_MAX &&
-                     (v->probed_ms == 0 || v->probed_ms + interval_ms(vm) * 3 / 4 <= c->base->now);
+                     (v->probed_ms == 0 || v->probed_ms + app_check_interval_ms(vm) * 3 / 4 <= c->base->now);
         if (v->probing) {
             len += (size_t)snprintf(list + len, sizeof list - len, "%s %s\n", v->uuid, vm->set.check);
             v->probed_ms = c->base->now;
@@ -120,34 +120,35 @@ static void start_probes(struct app_checks *c)
     }
 }
 
-static void app_checks_consider(void *module)
+static void app_checks_run_if_due(void *module)
 {
     struct app_checks *c = module;
 
     if (c->base->now < c->next_ms) {
         return;
     }
-    update_vm_list(c);
+    refresh_checked_vm_list(c);
     c->next_ms = NEVER;
     for (unsigned i = 0; i < c->n; i++) {
         const struct checked_vm *v = &c->vm[i];
-        uint64_t due =
-            v->probed_ms != 0 ? v->probed_ms + interval_ms(state_vm_by_uuid(c->local->st, v->uuid)) : 0;
+        uint64_t due = v->probed_ms != 0
+                           ? v->probed_ms + app_check_interval_ms(state_vm_by_uuid(c->local->st, v->uuid))
+                           : 0;
 
         c->next_ms = due < c->next_ms ? due : c->next_ms;
     }
     if (c->next_ms <= c->base->now) {
         c->next_ms = c->base->now + SOON_MS;
-        start_probes(c);
+        start_due_app_checks(c);
     }
 }
 
-static uint64_t app_checks_next_ms(const void *module)
+static uint64_t app_checks_next_wakeup_ms(const void *module)
 {
     return ((const struct app_checks *)module)->next_ms;
 }
 
-static void app_checks_applied(void *module, const struct event *e)
+static void app_checks_on_event_applied(void *module, const struct event *e)
 {
     struct app_checks *c = module;
     bool may_add = e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_DEADLINE ||
@@ -160,7 +161,7 @@ static void app_checks_applied(void *module, const struct event *e)
 
 /* ---- results ---- */
 
-void app_checks_volume_works(struct app_checks *c, const char *volume)
+void app_checks_mark_volume_healthy(struct app_checks *c, const char *volume)
 {
     for (unsigned i = 0; i < c->n; i++) {
         struct checked_vm *v = &c->vm[i];
@@ -189,17 +190,18 @@ static void report_check_state(struct app_checks *c, const struct vm *vm, enum c
     e.num = state;
     memcpy(e.subject, vm->name, sizeof e.subject);
     if (event_put(&e, "check", vm->set.check) == 0 && event_set_text(&e, answer) == 0) {
-        (void)propose(c->proposals, &e, 0); /* on failure, the next probe reports again */
+        (void)propose_event(c->proposals, &e, 0); /* on failure, the next probe reports again */
     }
     event_fini(&e);
 }
 
-static void count_failure(struct app_checks *c, struct checked_vm *v, const struct vm *vm, const char *answer)
+static void handle_failed_app_check(struct app_checks *c, struct checked_vm *v, const struct vm *vm,
+                                    const char *answer)
 {
-    const char *fault = app_check_host_fault(c->local->st, vm);
+    const char *fault = app_check_find_host_fault(c->local->st, vm);
 
     if (fault != NULL || vm->op != 0) {
-        begin_grace(c, v, vm); /* the guest needs time to recover afterwards */
+        begin_check_grace_period(c, v, vm); /* the guest needs time to recover afterwards */
         report_check_state(c, vm, CHECK_UNKNOWN,
                            fault != NULL ? fault : "an operation on the VM is in progress");
         return;
@@ -231,20 +233,20 @@ static void handle_check_line(struct app_checks *c, const char *line)
     }
     v->probing = false;
     if (strcmp(word, "failed") == 0) {
-        count_failure(c, v, vm, answer);
+        handle_failed_app_check(c, v, vm, answer);
         return;
     }
     v->failures = 0;
     report_check_state(c, vm, strcmp(word, "passed") == 0 ? CHECK_PASSED : CHECK_UNKNOWN, answer);
 }
 
-static void app_checks_done(void *module, struct run *r, const struct run_result *res)
+static void app_checks_on_agent_done(void *module, struct run *r, const struct run_result *res)
 {
     struct app_checks *c = module;
     const char *at = res->output, *line;
     size_t len;
 
-    while (res->started && (line = output_line(&at, &len)) != NULL) {
+    while (res->started && (line = output_next_line(&at, &len)) != NULL) {
         handle_check_line(c, line);
     }
     run_free(c->runs, r);
@@ -254,9 +256,9 @@ const struct probe app_checks_probe = {
     .fact = EV_VM_CHECK,
     .purpose = RUN_APP_CHECKS,
     .one_at_a_time = true,
-    .consider = app_checks_consider,
-    .next_ms = app_checks_next_ms,
-    .applied = app_checks_applied,
-    .done = app_checks_done,
+    .consider = app_checks_run_if_due,
+    .next_ms = app_checks_next_wakeup_ms,
+    .applied = app_checks_on_event_applied,
+    .done = app_checks_on_agent_done,
     .fini = app_checks_fini,
 };

@@ -43,6 +43,6 @@ struct app_checks {
 extern const struct probe app_checks_probe;
 
 /* Records that this node has just checked the volume successfully. */
-void app_checks_volume_works(struct app_checks *c, const char *volume);
+void app_checks_mark_volume_healthy(struct app_checks *c, const char *volume);
 
 #endif

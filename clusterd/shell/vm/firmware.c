@@ -31,7 +31,7 @@ bool firmware_copy_is_pending(struct firmware *f, const struct vm *vm)
 
     /* Once the cluster has started a VM, its volume has the current state and the hosts' copies are older. */
     if (vm->abroad != ABROAD_NO || vm->owner != 0 || vm->claims != 0 || !has_firmware_dir(vm) ||
-        noted_get(&f->looked, vm->uuid) != 0) {
+        noted_get_vm_value(&f->looked, vm->uuid) != 0) {
         return false;
     }
     r = runs_may_have_changed_vm(f->runs, vm->uuid) ? NULL : run_new(f->runs, RUN_FIRMWARE);
@@ -44,7 +44,7 @@ bool firmware_copy_is_pending(struct firmware *f, const struct vm *vm)
 }
 
 /* Drops the records of VMs that are no longer new. */
-static void drop_old_records(struct firmware *f)
+static void drop_records_of_non_new_vms(struct firmware *f)
 {
     for (unsigned i = f->looked.vms; i-- > 0;) {
         const struct vm *vm = state_vm_by_uuid(f->local->st, f->looked.vm[i].uuid);
@@ -55,7 +55,7 @@ static void drop_old_records(struct firmware *f)
     }
 }
 
-void firmware_done(struct firmware *f, struct run *r, const struct run_result *res)
+void firmware_on_copy_done(struct firmware *f, struct run *r, const struct run_result *res)
 {
     if (!res->started || res->timed_out || res->code != 0) {
         base_log(f->base, LOG_L_WARNING,
@@ -63,8 +63,8 @@ void firmware_done(struct firmware *f, struct run *r, const struct run_result *r
                  "volume failed: %s",
                  r->uuid, res->reason);
     } else {
-        drop_old_records(f);
-        noted_put(&f->looked, r->uuid, 1);
+        drop_records_of_non_new_vms(f);
+        noted_set_vm_value(&f->looked, r->uuid, 1);
     }
     run_free(f->runs, r);
 }

@@ -21,6 +21,6 @@ struct firmware {
 void firmware_fini(struct firmware *f);
 /* Returns true if this node has yet to copy the VM's firmware state, and starts the copy if possible. */
 bool firmware_copy_is_pending(struct firmware *f, const struct vm *vm);
-void firmware_done(struct firmware *f, struct run *r, const struct run_result *res);
+void firmware_on_copy_done(struct firmware *f, struct run *r, const struct run_result *res);
 
 #endif

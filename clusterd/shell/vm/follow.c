@@ -13,7 +13,7 @@ void follow_fini(struct follow *d)
 }
 
 /* Returns a nonzero key for a revision and a definition that are known to match. */
-static uint64_t settled_key(const struct follow *d, uint64_t rev, struct hash xml)
+static uint64_t matched_definition_key(const struct follow *d, uint64_t rev, struct hash xml)
 {
     uint64_t key = (rev ^ xml.lo) + d->local->st->level; /* a higher level may record more */
 
@@ -30,7 +30,7 @@ static void drop_absent_vms(struct follow *d, const struct listing *list)
     }
 }
 
-static bool is_being_compared(const struct follow *d, const struct vm *vm)
+static bool definition_is_being_compared(const struct follow *d, const struct vm *vm)
 {
     for (const struct run *r = d->runs->first; r != NULL; r = r->next) {
         if (r->purpose == RUN_FOLLOW && strcmp(r->job.subject, vm->name) == 0) {
@@ -40,7 +40,7 @@ static bool is_being_compared(const struct follow *d, const struct vm *vm)
     return false;
 }
 
-static void start_comparison(struct follow *d, const struct vm *vm, uint64_t rev)
+static void start_definition_comparison(struct follow *d, const struct vm *vm, uint64_t rev)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "disks", .timeout_ms = AGENT_LOOK_MS};
     struct run *r = run_new(d->runs, RUN_FOLLOW);
@@ -50,13 +50,13 @@ static void start_comparison(struct follow *d, const struct vm *vm, uint64_t rev
         return;
     }
     r->rev = rev;
-    run_put_compare_params(d->runs, r, vm, &spec, &param);
-    run_vm_read_only(d->runs, r, vm, &spec, &param);
+    run_put_xml_comparison_params(d->runs, r, vm, &spec, &param);
+    run_read_only_vm_agent(d->runs, r, vm, &spec, &param);
 }
 
 /* VMs with a running job are compared too, because a live migration can take half an hour and its source
  * may crash meanwhile. */
-void follow_consider(struct follow *d, const struct listing *list)
+void follow_compare_changed_vms(struct follow *d, const struct listing *list)
 {
     if (d->local->st->level < event_level(EV_VM_DISKS)) {
         return;
@@ -67,15 +67,16 @@ void follow_consider(struct follow *d, const struct listing *list)
         const struct claim *c = vm != NULL ? vm_claim(vm, d->base->cfg.self) : NULL;
 
         if (c != NULL && (c->obs == OBS_RUNNING || list->vm[i].obs == OBS_RUNNING) &&
-            !is_being_compared(d, vm) &&
-            noted_get(&d->settled, vm->uuid) != settled_key(d, list->vm[i].rev, vm->xml_hash)) {
-            start_comparison(d, vm, list->vm[i].rev);
+            !definition_is_being_compared(d, vm) &&
+            noted_get_vm_value(&d->settled, vm->uuid) !=
+                matched_definition_key(d, list->vm[i].rev, vm->xml_hash)) {
+            start_definition_comparison(d, vm, list->vm[i].rev);
         }
     }
 }
 
 /* Appends text, decoding %XX escapes. Returns false for an invalid escape or a NUL byte. */
-static bool unescape(struct buf *b, const char *text, size_t len)
+static bool append_percent_decoded(struct buf *b, const char *text, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
         char hex[3] = "", c = text[i];
@@ -99,7 +100,7 @@ static bool unescape(struct buf *b, const char *text, size_t len)
 
 /* Moves the collected XML into the event. `value` is the size that the agent reported, which detects
  * truncation. Size 0 leaves the event's text NULL. */
-static int finish_xml_text(struct event *e, struct buf *xml, const char *value)
+static int move_collected_xml_to_event(struct event *e, struct buf *xml, const char *value)
 {
     size_t size = strtoul(value, NULL, 10); /* 0 for the value "as defined" */
     int rc = xml->len != size ? RC_CORRUPT : 0;
@@ -117,7 +118,7 @@ static int finish_xml_text(struct event *e, struct buf *xml, const char *value)
  * text stays NULL if the agent printed no XML for it. Returns RC_NOT_FOUND if the output does not describe
  * the definition.
  */
-static int read_output(const char *output, struct event *e, struct event *next)
+static int parse_definitions_from_output(const char *output, struct event *e, struct event *next)
 {
     struct buf xml = BUF_INIT;
     struct event *of = e; /* the event that receives the following pairs */
@@ -126,20 +127,20 @@ static int read_output(const char *output, struct event *e, struct event *next)
     size_t len;
     int rc = 0;
 
-    while (rc == 0 && (line = output_line(&output, &len)) != NULL) {
-        if ((value = line_value(line, &len, RESULT_xml)) != NULL) {
-            rc = unescape(&xml, value, len) ? 0 : RC_BAD_INPUT;
-        } else if ((value = line_value(line, &len, RESULT_moved)) != NULL) {
+    while (rc == 0 && (line = output_next_line(&output, &len)) != NULL) {
+        if ((value = line_value_for_key(line, &len, RESULT_xml)) != NULL) {
+            rc = append_percent_decoded(&xml, value, len) ? 0 : RC_BAD_INPUT;
+        } else if ((value = line_value_for_key(line, &len, RESULT_moved)) != NULL) {
             snprintf(e->why, sizeof e->why, "%.*s", (int)len, value);
             of = e; /* a stop reports again, for files moved after QEMU exited (D4) */
-        } else if ((value = line_value(line, &len, RESULT_disks)) != NULL) {
-            rc = finish_xml_text(e, &xml, value);
+        } else if ((value = line_value_for_key(line, &len, RESULT_disks)) != NULL) {
+            rc = move_collected_xml_to_event(e, &xml, value);
             of = next;
             told = true;
-        } else if ((value = line_value(line, &len, RESULT_next)) != NULL) {
-            rc = finish_xml_text(next, &xml, value);
+        } else if ((value = line_value_for_key(line, &len, RESULT_next)) != NULL) {
+            rc = move_collected_xml_to_event(next, &xml, value);
         } else {
-            rc = line_copy(line, len, TO_DEFINITION, of);
+            rc = line_copy_result_to_event(line, len, TO_DEFINITION, of);
         }
     }
     rc = rc == 0 && !told ? (xml.len > 0 ? RC_CORRUPT : RC_NOT_FOUND) : rc;
@@ -157,7 +158,7 @@ static bool restart_status_changed(const struct vm *vm, const struct event *e)
 }
 
 /* Copies the unchanged definition into an event that only updates the need for a restart. */
-static int put_definition(struct event *e, const struct vm *vm)
+static int copy_definition_to_event(struct event *e, const struct vm *vm)
 {
     int rc = event_set_text(e, vm->xml);
 
@@ -183,12 +184,12 @@ static int propose_pending_edit(struct follow *d, const struct run *r, const str
     next->num = r->xml_hash.hi; /* the hash of the definition that the edit is now based on */
     next->id = r->xml_hash.lo;
     rc = event_put(next, "next", hash);
-    return rc == 0 && vm->next != NULL ? propose(d->proposals, next, 0) : rc;
+    return rc == 0 && vm->next != NULL ? propose_event(d->proposals, next, 0) : rc;
 }
 
 /* Proposes the changes, if there are any. */
-static int propose_changes(struct follow *d, struct run *r, const struct vm *vm, struct event *e,
-                           struct event *next)
+static int propose_definition_changes(struct follow *d, struct run *r, const struct vm *vm, struct event *e,
+                                      struct event *next)
 {
     const struct hash zero = {0, 0};
     bool news = d->local->st->level >= 3 && restart_status_changed(vm, e);
@@ -199,7 +200,7 @@ static int propose_changes(struct follow *d, struct run *r, const struct vm *vm,
         r->xml_hash = hash_bytes(zero, e->text, strlen(e->text)); /* the VM's hash once this is committed */
         news = news || strcmp(e->text, vm->xml) != 0;
     } else if (news) {
-        rc = put_definition(e, vm);
+        rc = copy_definition_to_event(e, vm);
     }
     if (rc == 0 && next->text != NULL) {
         rc = propose_pending_edit(d, r, vm, next);
@@ -207,10 +208,11 @@ static int propose_changes(struct follow *d, struct run *r, const struct vm *vm,
         hash_hex(r->next_hash, hash);
         rc = event_put(e, "next", hash);
     }
-    return rc == 0 && news ? propose(d->proposals, e, 0) : rc;
+    return rc == 0 && news ? propose_event(d->proposals, e, 0) : rc;
 }
 
-static void begin_event(const struct follow *d, const struct run *r, const struct vm *vm, struct event *e)
+static void init_definition_event(const struct follow *d, const struct run *r, const struct vm *vm,
+                                  struct event *e)
 {
     event_init(e, EV_VM_DISKS);
     e->node = d->base->cfg.self;
@@ -218,7 +220,7 @@ static void begin_event(const struct follow *d, const struct run *r, const struc
     snprintf(e->subject, sizeof e->subject, "%s", vm->name);
 }
 
-int follow_report_changes(struct follow *d, struct run *r, const char *output)
+int follow_report_definition_changes(struct follow *d, struct run *r, const char *output)
 {
     const struct state *st = d->local->st;
     const struct vm *vm =
@@ -229,10 +231,10 @@ int follow_report_changes(struct follow *d, struct run *r, const char *output)
     if (vm == NULL || st->level < event_level(EV_VM_DISKS)) {
         return RC_NOT_FOUND;
     }
-    begin_event(d, r, vm, &e);
-    begin_event(d, r, vm, &next);
-    rc = read_output(output, &e, &next);
-    rc = rc == 0 ? propose_changes(d, r, vm, &e, &next) : rc;
+    init_definition_event(d, r, vm, &e);
+    init_definition_event(d, r, vm, &next);
+    rc = parse_definitions_from_output(output, &e, &next);
+    rc = rc == 0 ? propose_definition_changes(d, r, vm, &e, &next) : rc;
     if (rc != 0 && rc != RC_NOT_FOUND) {
         base_log(d->base, LOG_L_ERROR,
                  "VM '%s' was changed while running (%s), but its stored definition cannot be updated (%s); "
@@ -255,7 +257,7 @@ static void report_snapshot_event(struct follow *d, const struct run *r, const c
     e.node = d->base->cfg.self;
     snprintf(e.subject, sizeof e.subject, "%s", r->job.subject);
     if (d->local->st->level < event_level(e.kind) || event_set_text(&e, said) != 0 ||
-        propose(d->proposals, &e, 0) != 0) {
+        propose_event(d->proposals, &e, 0) != 0) {
         base_log(d->base, LOG_L_WARNING, "VM '%s': %s", r->job.subject, said);
     }
     event_fini(&e);
@@ -268,12 +270,12 @@ static bool handle_snapshot_output(struct follow *d, const struct run *r, const 
     bool done = true;
     size_t len;
 
-    while ((line = output_line(&output, &len)) != NULL) {
-        if ((value = line_value(line, &len, RESULT_event)) != NULL) {
+    while ((line = output_next_line(&output, &len)) != NULL) {
+        if ((value = line_value_for_key(line, &len, RESULT_event)) != NULL) {
             report_snapshot_event(d, r, value, (int)len);
-        } else if ((value = line_value(line, &len, RESULT_note)) != NULL) {
+        } else if ((value = line_value_for_key(line, &len, RESULT_note)) != NULL) {
             base_log(d->base, LOG_L_WARNING, "VM '%s': %.*s", r->job.subject, (int)len, value);
-        } else if (line_value(line, &len, RESULT_again) != NULL) {
+        } else if (line_value_for_key(line, &len, RESULT_again) != NULL) {
             done = false;
         }
     }
@@ -281,9 +283,9 @@ static bool handle_snapshot_output(struct follow *d, const struct run *r, const 
 }
 
 /* Returns true if the VM's definition or its pending edit changed while the agent was comparing. */
-static bool is_outdated(const struct run *r, const struct vm *vm)
+static bool comparison_is_outdated(const struct run *r, const struct vm *vm)
 {
-    const struct vm_next *edit = run_pending_edit(vm);
+    const struct vm_next *edit = run_get_pending_vm_edit(vm);
 
     return !hash_eq(r->xml_hash, vm->xml_hash) || (edit != NULL && !hash_eq(r->next_hash, edit->xml_hash));
 }
@@ -294,17 +296,19 @@ static bool report_blocker(struct follow *d, const struct run *r, const struct v
     const struct event e = {.kind = EV_VM_BLOCKER, .index = r->index};
     char text[TEXT_SIZE] = "";
 
-    (void)output_value(output, RESULT_blocker, text, sizeof text);
+    (void)output_find_value(output, RESULT_blocker, text, sizeof text);
     if (d->local->st->level < event_level(e.kind) || strcmp(text, vm->blocker) == 0) {
         return true;
     }
-    if (vm->claims == 1 && propose_about(d->proposals, vm->name, &e, text[0] != '\0' ? text : NULL) != 0) {
-        base_fail(d->base, "cannot report the migration blockers of VM '%s' to the cluster", vm->name);
+    if (vm->claims == 1 &&
+        propose_event_about_subject(d->proposals, vm->name, &e, text[0] != '\0' ? text : NULL) != 0) {
+        base_fail_fatally(d->base, "cannot report the migration blockers of VM '%s' to the cluster",
+                          vm->name);
     }
     return false;
 }
 
-void follow_done(struct follow *d, struct run *r, const struct run_result *res)
+void follow_on_comparison_done(struct follow *d, struct run *r, const struct run_result *res)
 {
     const struct vm *vm = state_vm(d->local->st, r->job.subject);
 
@@ -316,11 +320,11 @@ void follow_done(struct follow *d, struct run *r, const struct run_result *res)
             d->base, LOG_L_WARNING,
             "cannot check whether the running VM '%s' still matches the domain XML stored in the cluster: %s",
             vm->name, res->reason);
-    } else if (!ended && is_outdated(r, vm)) {
-        start_comparison(d, vm, r->rev);
-    } else if (!ended && follow_report_changes(d, r, res->output) == 0 && done &&
+    } else if (!ended && comparison_is_outdated(r, vm)) {
+        start_definition_comparison(d, vm, r->rev);
+    } else if (!ended && follow_report_definition_changes(d, r, res->output) == 0 && done &&
                report_blocker(d, r, vm, res->output)) {
-        noted_put(&d->settled, vm->uuid, settled_key(d, r->rev, r->xml_hash));
+        noted_set_vm_value(&d->settled, vm->uuid, matched_definition_key(d, r->rev, r->xml_hash));
     }
     run_free(d->runs, r);
 }

@@ -27,10 +27,10 @@ struct follow {
 
 void follow_fini(struct follow *d);
 /* Starts a comparison for each VM whose revision in the inventory has changed. */
-void follow_consider(struct follow *d, const struct listing *list);
+void follow_compare_changed_vms(struct follow *d, const struct listing *list);
 /* Proposes the definition changes in an agent's output. Returns 0, RC_NOT_FOUND if the output does not
  * describe the definition, or another error. */
-int follow_report_changes(struct follow *d, struct run *r, const char *output);
-void follow_done(struct follow *d, struct run *r, const struct run_result *res);
+int follow_report_definition_changes(struct follow *d, struct run *r, const char *output);
+void follow_on_comparison_done(struct follow *d, struct run *r, const struct run_result *res);
 
 #endif

@@ -38,7 +38,7 @@ static struct guest_seen *find_guest(const struct guests *g, const char *uuid)
     return NULL;
 }
 
-static const struct claim *runs_here(const struct guests *g, const struct vm *vm)
+static const struct claim *local_claim_if_vm_is_running(const struct guests *g, const struct vm *vm)
 {
     const struct claim *c = vm != NULL ? vm_claim(vm, g->base->cfg.self) : NULL;
 
@@ -80,12 +80,12 @@ static void update_guest_list(struct guests *g)
     struct vm *const *here = state_on(st, g->base->cfg.self, &n);
 
     for (unsigned i = g->n; i-- > 0;) {
-        if (runs_here(g, state_vm_by_uuid(st, g->seen[i].uuid)) == NULL) {
+        if (local_claim_if_vm_is_running(g, state_vm_by_uuid(st, g->seen[i].uuid)) == NULL) {
             g->seen[i] = g->seen[--g->n];
         }
     }
     for (unsigned i = 0; i < n; i++) {
-        const struct claim *c = runs_here(g, here[i]);
+        const struct claim *c = local_claim_if_vm_is_running(g, here[i]);
 
         if (c != NULL) {
             track_guest(g, here[i], c);
@@ -102,7 +102,7 @@ static uint64_t guest_poll_interval_ms(const struct guests *g, const struct gues
                : g->local->st->opt.guest_hang_ms / 4;
 }
 
-static uint64_t due_ms(const struct guests *g, const struct guest_seen *v)
+static uint64_t next_guest_poll_ms(const struct guests *g, const struct guest_seen *v)
 {
     return !v->has_agent      ? NEVER
            : v->asked_ms != 0 ? v->asked_ms + guest_poll_interval_ms(g, v)
@@ -124,8 +124,9 @@ static void start_guest_checks(struct guests *g)
     for (unsigned i = 0; i < g->n && asked < ASKED_MAX; i++) {
         struct guest_seen *v = &g->seen[i];
 
-        if (v->has_agent && due_ms(g, v) <= g->base->now + guest_poll_interval_ms(g, v) /
-                                                               2) { /* include guests that are nearly due */
+        if (v->has_agent &&
+            next_guest_poll_ms(g, v) <=
+                g->base->now + guest_poll_interval_ms(g, v) / 2) { /* include guests that are nearly due */
             len += (size_t)snprintf(list + len, sizeof list - len, "%s ", v->uuid);
             v->asked_ms = g->base->now;
             asked++;
@@ -139,7 +140,7 @@ static void start_guest_checks(struct guests *g)
 }
 
 /* Checks all guests that are due, in one run of the agent. */
-static void guests_consider(void *module)
+static void guests_check_if_due(void *module)
 {
     struct guests *g = module;
     uint64_t next = NEVER;
@@ -149,7 +150,7 @@ static void guests_consider(void *module)
     }
     update_guest_list(g);
     for (unsigned i = 0; i < g->n; i++) {
-        uint64_t due = due_ms(g, &g->seen[i]);
+        uint64_t due = next_guest_poll_ms(g, &g->seen[i]);
 
         next = due < next ? due : next;
     }
@@ -160,7 +161,7 @@ static void guests_consider(void *module)
     }
 }
 
-static uint64_t guests_next_ms(const void *module)
+static uint64_t guests_next_wakeup_ms(const void *module)
 {
     const struct guests *g = module;
 
@@ -168,7 +169,7 @@ static uint64_t guests_next_ms(const void *module)
 }
 
 /* Schedules a check after an entry that may have brought a VM here. */
-static void guests_applied(void *module, const struct event *e)
+static void guests_on_event_applied(void *module, const struct event *e)
 {
     struct guests *g = module;
 
@@ -204,8 +205,8 @@ static bool shows_activity(struct guest_seen *v, const struct guest_sample *w, u
     return does;
 }
 
-static enum guest_state assess_guest(struct guests *g, struct guest_seen *v, const struct vm *vm,
-                                     const struct guest_sample *w)
+static enum guest_state assess_guest_responsiveness(struct guests *g, struct guest_seen *v,
+                                                    const struct vm *vm, const struct guest_sample *w)
 {
     bool answers = strcmp(w->word, "answers") == 0, silent = strcmp(w->word, "silent") == 0;
     bool closed = !answers && !silent, was_closed = v->closed;
@@ -241,18 +242,18 @@ static void report_guest_state(struct guests *g, const struct guest_seen *v, con
              "the guest agent stopped responding, and the VM has shown no disk, network or display activity "
              "for %s",
              duration_text((int64_t)(g->base->now - v->lived_ms)).text);
-    if (propose_about(g->proposals, vm->name, &e, is == GUEST_HANGS ? text : NULL) != 0) {
-        base_fail(g->base, "cannot report the guest status of VM '%s' to the cluster", vm->name);
+    if (propose_event_about_subject(g->proposals, vm->name, &e, is == GUEST_HANGS ? text : NULL) != 0) {
+        base_fail_fatally(g->base, "cannot report the guest status of VM '%s' to the cluster", vm->name);
     }
 }
 
-static void guests_done(void *module, struct run *r, const struct run_result *res)
+static void guests_on_agent_done(void *module, struct run *r, const struct run_result *res)
 {
     struct guests *g = module;
     const char *at = res->output, *line;
     size_t len;
 
-    while (res->started && (line = output_line(&at, &len)) != NULL) {
+    while (res->started && (line = output_next_line(&at, &len)) != NULL) {
         struct guest_sample w;
         char uuid[40];
         const struct vm *vm;
@@ -264,8 +265,8 @@ static void guests_done(void *module, struct run *r, const struct run_result *re
         }
         v = find_guest(g, uuid);
         vm = state_vm_by_uuid(g->local->st, uuid);
-        if (v != NULL && runs_here(g, vm) != NULL && vm->op == 0 && vm->job == 0) {
-            report_guest_state(g, v, vm, assess_guest(g, v, vm, &w));
+        if (v != NULL && local_claim_if_vm_is_running(g, vm) != NULL && vm->op == 0 && vm->job == 0) {
+            report_guest_state(g, v, vm, assess_guest_responsiveness(g, v, vm, &w));
         }
     }
     run_free(g->runs, r);
@@ -275,9 +276,9 @@ const struct probe guests_probe = {
     .fact = EV_VM_GUEST,
     .purpose = RUN_GUESTS,
     .one_at_a_time = true,
-    .consider = guests_consider,
-    .next_ms = guests_next_ms,
-    .applied = guests_applied,
-    .done = guests_done,
+    .consider = guests_check_if_due,
+    .next_ms = guests_next_wakeup_ms,
+    .applied = guests_on_event_applied,
+    .done = guests_on_agent_done,
     .fini = guests_fini,
 };

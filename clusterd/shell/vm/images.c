@@ -12,7 +12,7 @@
 #define SOON_MS            200
 #define EXAMINE_AGENTS_MAX 2
 #define NO_VM              "00000000-0000-0000-0000-000000000000"
-#define IMAGES_RETRY       2 /* marks a VM for the next round; real image_check_key() values are odd */
+#define IMAGES_RETRY       2 /* marks a VM for the next round; real image_recheck_trigger_hash() values are odd */
 
 static void images_fini(void *module)
 {
@@ -30,18 +30,18 @@ static void schedule_check(struct image_watch *im)
 
 /* ---- selecting VMs ---- */
 
-static bool runs_here(const struct image_watch *im, const struct vm *vm)
+static bool vm_runs_on_this_node(const struct image_watch *im, const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
 
     return vm->claims == 1 && c->node == im->base->cfg.self && !c->half &&
            (c->obs == OBS_RUNNING || c->obs == OBS_PAUSED) &&
-           (vm_volumes_online(im->local->st, vm) & NODE_BIT(c->node)) != 0;
+           (vm_nodes_with_volumes_online(im->local->st, vm) & NODE_BIT(c->node)) != 0;
 }
 
 /* Returns true if this node must record the final file times of a VM that stopped without a stop job and
  * stays off. The lowest node with the VM's volumes does that. */
-static bool must_seal_images(const struct image_watch *im, const struct vm *vm)
+static bool must_record_final_image_times(const struct image_watch *im, const struct vm *vm)
 {
     node_set nodes;
 
@@ -49,20 +49,20 @@ static bool must_seal_images(const struct image_watch *im, const struct vm *vm)
         (vm->images.sealed && vm->images.launches == 0)) {
         return false;
     }
-    nodes = vm_volumes_online(im->local->st, vm);
+    nodes = vm_nodes_with_volumes_online(im->local->st, vm);
     return (nodes & (~nodes + 1)) == NODE_BIT(im->base->cfg.self);
 }
 
 /* Returns a value that changes whenever the VM must be examined again, or 0 if this node is not
  * responsible for it. */
-static uint64_t image_check_key(const struct image_watch *im, const struct vm *vm)
+static uint64_t image_recheck_trigger_hash(const struct image_watch *im, const struct vm *vm)
 {
     uint64_t part[3] = {vm->xml_hash.lo, vm->images.changed, 0};
 
-    if (runs_here(im, vm)) {
+    if (vm_runs_on_this_node(im, vm)) {
         part[1] = vm->claim[0].index;
-        part[2] = noted_get(&im->follow->settled, vm->uuid);
-    } else if (!must_seal_images(im, vm)) {
+        part[2] = noted_get_vm_value(&im->follow->settled, vm->uuid);
+    } else if (!must_record_final_image_times(im, vm)) {
         return 0;
     }
     return hash_bytes((struct hash){0, 0}, part, sizeof part).lo | 1;
@@ -70,7 +70,7 @@ static uint64_t image_check_key(const struct image_watch *im, const struct vm *v
 
 /* ---- running the agent ---- */
 
-static unsigned count_runs(const struct image_watch *im, const char *subject)
+static unsigned count_running_image_agents(const struct image_watch *im, const char *subject)
 {
     unsigned n = 0;
 
@@ -80,7 +80,7 @@ static unsigned count_runs(const struct image_watch *im, const char *subject)
     return n;
 }
 
-void images_put_time(const struct local_state *r, uint64_t since, struct params *param)
+void images_put_cache_validity_param(const struct local_state *r, uint64_t since, struct params *param)
 {
     params_put(param, VM_PARAM(images_time), "%llu %llu %llu",
                (unsigned long long)r->base->cfg.session + r->renewals, (unsigned long long)r->applied,
@@ -97,21 +97,22 @@ static void examine_vm_images(struct image_watch *im, const struct vm *vm)
     if (r == NULL) {
         return;
     }
-    images_list_record(vm, &list);
+    images_list_recorded_files(vm, &list);
     if (vm->claims != 0) {
-        images_list_others(im->local->st, vm, im->base->cfg.self, false, &list);
-        images_put_time(im->local, 0, &param); /* cached results suffice, as each start checks again */
+        images_list_disks_of_other_vms(im->local->st, vm, im->base->cfg.self, false, &list);
+        images_put_cache_validity_param(im->local, 0,
+                                        &param); /* cached results suffice, as each start checks again */
     }
     spec.images = image_list_text(&list);
     params_put(&param, VM_PARAM(image_check), "%s", vm->claims != 0 ? "running" : "stopped");
     if (list.failed) {
-        base_fail(im->base, "out of memory");
+        base_fail_fatally(im->base, "out of memory");
     }
-    run_vm_read_only(im->runs, r, vm, &spec, &param);
+    run_read_only_vm_agent(im->runs, r, vm, &spec, &param);
     buf_fini(&list);
 }
 
-static void watch_all_images(struct image_watch *im)
+static void start_check_of_all_images(struct image_watch *im)
 {
     struct run_spec spec = {
         .agent = "VirtualMachine", .action = "images", .timeout_ms = AGENT_MS, .xml_uuid = NO_VM};
@@ -123,9 +124,9 @@ static void watch_all_images(struct image_watch *im)
     struct vm *const *here = state_on(st, im->base->cfg.self, &n);
 
     for (unsigned i = 0; i < n; i++) {
-        if (runs_here(im, here[i]) && here[i]->images.learned) {
+        if (vm_runs_on_this_node(im, here[i]) && here[i]->images.learned) {
             image_list_add_path(&list, IMAGE_VM, here[i]->uuid);
-            images_list_record(here[i], &list);
+            images_list_recorded_files(here[i], &list);
         }
     }
     spec.images = image_list_text(&list);
@@ -139,7 +140,7 @@ static void watch_all_images(struct image_watch *im)
 }
 
 /* Starts agents for the VMs that are due. Returns true if this node is responsible for any VM. */
-static bool examine_due(struct image_watch *im)
+static bool start_due_image_checks(struct image_watch *im)
 {
     const struct state *st = im->local->st;
     unsigned n, unsealed;
@@ -154,25 +155,27 @@ static bool examine_due(struct image_watch *im)
     for (unsigned i = im->examined.vms; i-- > 0;) {
         const struct vm *vm = state_vm_by_uuid(st, im->examined.vm[i].uuid);
 
-        if (vm == NULL || image_check_key(im, vm) == 0) {
+        if (vm == NULL || image_recheck_trigger_hash(im, vm) == 0) {
             im->examined.vm[i] = im->examined.vm[--im->examined.vms];
         }
     }
     for (unsigned i = 0; i < n && !im->base->failed; i++) {
         const struct vm *vm = candidate[i];
-        uint64_t now = image_check_key(im, vm), before = now != 0 ? noted_get(&im->examined, vm->uuid) : 0;
+        uint64_t now = image_recheck_trigger_hash(im, vm),
+                 before = now != 0 ? noted_get_vm_value(&im->examined, vm->uuid) : 0;
 
         any = any || now != 0;
-        if (now != before && before != IMAGES_RETRY && vm->job == 0 && count_runs(im, vm->name) == 0 &&
-            count_runs(im, NULL) - count_runs(im, "") < EXAMINE_AGENTS_MAX) {
-            noted_put(&im->examined, vm->uuid, now);
+        if (now != before && before != IMAGES_RETRY && vm->job == 0 &&
+            count_running_image_agents(im, vm->name) == 0 &&
+            count_running_image_agents(im, NULL) - count_running_image_agents(im, "") < EXAMINE_AGENTS_MAX) {
+            noted_set_vm_value(&im->examined, vm->uuid, now);
             examine_vm_images(im, vm);
         }
     }
     return any;
 }
 
-static void images_consider(void *module)
+static void images_check_if_due(void *module)
 {
     struct image_watch *im = module;
     bool round = im->base->now >= im->watch_ms;
@@ -185,18 +188,18 @@ static void images_consider(void *module)
             im->examined.vm[i] = im->examined.vm[--im->examined.vms];
         }
     }
-    if (round && count_runs(im, "") == 0) {
-        watch_all_images(im);
+    if (round && count_running_image_agents(im, "") == 0) {
+        start_check_of_all_images(im);
     }
     im->look_ms = NEVER;
-    if (!examine_due(im)) {
+    if (!start_due_image_checks(im)) {
         im->watch_ms = NEVER;
     } else if (round || im->watch_ms == NEVER) {
         im->watch_ms = im->base->now + WATCH_MS;
     }
 }
 
-static uint64_t images_next_ms(const void *module)
+static uint64_t images_next_wakeup_ms(const void *module)
 {
     const struct image_watch *im = module;
 
@@ -204,7 +207,7 @@ static uint64_t images_next_ms(const void *module)
 }
 
 /* Schedules a check after any entry, because a VM may have arrived or stopped. */
-static void images_applied(void *module, const struct event *e)
+static void images_on_event_applied(void *module, const struct event *e)
 {
     struct image_watch *im = module;
 
@@ -223,8 +226,8 @@ static void report_image_record(struct image_watch *im, const struct run *r, con
         strcmp(vm->images.record, record) == 0) {
         return;
     }
-    if (propose_about(im->proposals, vm->name, &e, record) != 0) {
-        base_fail(im->base, "cannot report the disk images of VM '%s' to the cluster", vm->name);
+    if (propose_event_about_subject(im->proposals, vm->name, &e, record) != 0) {
+        base_fail_fatally(im->base, "cannot report the disk images of VM '%s' to the cluster", vm->name);
     }
 }
 
@@ -239,12 +242,12 @@ static bool handle_image_record(struct image_watch *im, const struct run *r, con
     size_t len;
     bool whole;
 
-    if (vm == NULL || !output_value(output, RESULT_recorded, end, sizeof end) ||
+    if (vm == NULL || !output_find_value(output, RESULT_recorded, end, sizeof end) ||
         !hash_eq(vm->xml_hash, r->xml_hash) || vm->images.changed > r->index) {
         return false;
     }
-    while ((line = output_line(&output, &len)) != NULL) {
-        if ((value = line_value(line, &len, RESULT_record)) != NULL) {
+    while ((line = output_next_line(&output, &len)) != NULL) {
+        if ((value = line_value_for_key(line, &len, RESULT_record)) != NULL) {
             buf_raw(&record, value, len);
         }
     }
@@ -269,7 +272,7 @@ void images_on_agent_done(struct image_watch *im, const struct run *r, const str
     }
 }
 
-static void images_done(void *module, struct run *r, const struct run_result *res)
+static void images_on_check_done(void *module, struct run *r, const struct run_result *res)
 {
     struct image_watch *im = module;
     const struct vm *vm = state_vm(im->local->st, r->job.subject);
@@ -281,19 +284,19 @@ static void images_done(void *module, struct run *r, const struct run_result *re
         bool outdated = vm->images.changed > r->index || !hash_eq(vm->xml_hash, r->xml_hash);
 
         if (outdated) {
-            noted_drop(&im->examined, vm->uuid);
+            noted_remove_vm(&im->examined, vm->uuid);
         } else {
-            noted_put(&im->examined, vm->uuid, IMAGES_RETRY);
+            noted_set_vm_value(&im->examined, vm->uuid, IMAGES_RETRY);
         }
         if (res->timed_out || res->code != 0) {
             base_log(im->base, LOG_L_INFO, "cannot check the disk images of VM '%s': %s", vm->name,
                      res->reason);
         }
     }
-    while ((line = output_line(&at, &len)) != NULL) {
-        if ((value = line_value(line, &len, RESULT_changed)) != NULL) {
+    while ((line = output_next_line(&at, &len)) != NULL) {
+        if ((value = line_value_for_key(line, &len, RESULT_changed)) != NULL) {
             snprintf(uuid, sizeof uuid, "%.*s", (int)len, value);
-            noted_drop(&im->examined, uuid);
+            noted_remove_vm(&im->examined, uuid);
         }
     }
     schedule_check(im);
@@ -303,9 +306,9 @@ static void images_done(void *module, struct run *r, const struct run_result *re
 const struct probe images_probe = {
     .fact = EV_VM_IMAGES,
     .purpose = RUN_IMAGES,
-    .consider = images_consider,
-    .next_ms = images_next_ms,
-    .applied = images_applied,
-    .done = images_done,
+    .consider = images_check_if_due,
+    .next_ms = images_next_wakeup_ms,
+    .applied = images_on_event_applied,
+    .done = images_on_check_done,
     .fini = images_fini,
 };

@@ -17,7 +17,7 @@ struct image_watch {
     struct proposals *proposals;
     struct runs *runs;
     const struct follow *follow;
-    struct noted examined; /* the value of image_check_key() when each VM was last examined */
+    struct noted examined; /* the value of image_recheck_trigger_hash() when each VM was last examined */
     uint64_t look_ms;      /* when to look for VMs that are due */
     uint64_t watch_ms;     /* when to compare all files with their records; NEVER without VMs */
 };
@@ -29,6 +29,6 @@ extern const struct probe images_probe;
 void images_on_agent_done(struct image_watch *im, const struct run *r, const struct run_result *res);
 /* Adds the parameter that tells the agent how recent its cached data about other VMs' disks must be. The
  * agent reads those disks again if it last did so before journal entry `since` (D10). */
-void images_put_time(const struct local_state *r, uint64_t since, struct params *param);
+void images_put_cache_validity_param(const struct local_state *r, uint64_t since, struct params *param);
 
 #endif

@@ -49,7 +49,7 @@ static void schedule_retry(struct inventory *inv, bool again)
     inv->due_ms = again ? inv->base->now + inv->pause_ms : 0;
 }
 
-void inventory_request(struct inventory *inv, bool at_once)
+void inventory_request_refresh(struct inventory *inv, bool at_once)
 {
     if (at_once || !inv->again) {
         inv->asked_ms = at_once ? 0 : inv->base->now;
@@ -58,12 +58,12 @@ void inventory_request(struct inventory *inv, bool at_once)
 }
 
 /* A new VM cannot start until each node has reported whether it runs there (C1). */
-static void ask_for_new_vm(struct inventory *inv, bool at_once)
+static void request_inventory_for_new_vm(struct inventory *inv, bool at_once)
 {
     if (local_state_bulk_add_end_ms(inv->local) != 0) {
         inv->deferred = true;
     } else {
-        inventory_request(inv, at_once);
+        inventory_request_refresh(inv, at_once);
     }
 }
 
@@ -108,7 +108,7 @@ void inventory_start(struct inventory *inv)
 
 /* Returns when the next inventory is due: immediately for a term's first, soon after a request, after the
  * retry delay if the last one was inconclusive, and otherwise at the regular interval. */
-static uint64_t due_ms(const struct inventory *inv)
+static uint64_t next_inventory_due_ms(const struct inventory *inv)
 {
     uint64_t regular = inv->last_ms + inv->local->st->opt.monitor_interval_ms;
     uint64_t deferred = inv->deferred ? local_state_bulk_add_end_ms(inv->local) : NEVER;
@@ -159,25 +159,25 @@ static void cancel_checks_for_exit(struct inventory *inv)
         lease_is_expired(inv->lease)) {
         return;
     }
-    runs_cancel(inv->runs, RUN_FOLLOW);
+    runs_cancel_by_purpose(inv->runs, RUN_FOLLOW);
     if (inv->runs->inventory && inv->base->now >= inv->last_ms + HANGS_MS) {
-        runs_cancel(inv->runs, RUN_INVENTORY);
+        runs_cancel_by_purpose(inv->runs, RUN_INVENTORY);
     }
 }
 
-void inventory_consider(struct inventory *inv)
+void inventory_start_if_due(struct inventory *inv)
 {
     if (inv->base->leaving) {
         cancel_checks_for_exit(inv);
     }
-    if (may_start_inventory(inv) && inv->base->now >= due_ms(inv)) {
+    if (may_start_inventory(inv) && inv->base->now >= next_inventory_due_ms(inv)) {
         inventory_start(inv);
     }
 }
 
-uint64_t inventory_next_ms(const struct inventory *inv)
+uint64_t inventory_next_wakeup_ms(const struct inventory *inv)
 {
-    return may_start_inventory(inv) ? due_ms(inv) : NEVER;
+    return may_start_inventory(inv) ? next_inventory_due_ms(inv) : NEVER;
 }
 
 /* ---- reporting ---- */
@@ -200,8 +200,8 @@ static bool has_unflushed_writes(const struct inventory *inv, const struct listi
 
 /* Returns the state to report for the VM. It is unknown if the VM changed or an agent worked on it during
  * the inventory (C3). */
-static enum obs_state state_to_report(const struct inventory *inv, const struct listing *list,
-                                      const struct vm *vm)
+static enum obs_state vm_state_to_report(const struct inventory *inv, const struct listing *list,
+                                         const struct vm *vm)
 {
     if (vm->changed > inv->index || vm_is_being_worked_on(inv, vm) || has_unflushed_writes(inv, list, vm)) {
         return OBS_UNKNOWN;
@@ -210,12 +210,12 @@ static enum obs_state state_to_report(const struct inventory *inv, const struct 
 }
 
 /* Flushes a stopped VM's cached writes. If the VM exists here again, an earlier flush no longer counts. */
-static void consider_writes(struct inventory *inv, const struct listing *list, const struct vm *vm)
+static void flush_writes_if_vm_stopped(struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
     if (listing_obs(list, vm->uuid) != OBS_ABSENT) {
         writes_invalidate_sync(inv->writes, vm->uuid);
     } else if (has_unflushed_writes(inv, list, vm) && !vm_is_being_worked_on(inv, vm)) {
-        writes_consider(inv->writes, vm);
+        writes_start_flush_if_idle(inv->writes, vm);
     }
 }
 
@@ -225,7 +225,7 @@ static bool stop_cause_is_needed(const struct inventory *inv, const struct listi
 {
     const struct claim *c = vm_claim(vm, inv->base->cfg.self);
 
-    return c != NULL && c->obs != OBS_ABSENT && state_to_report(inv, list, vm) == OBS_ABSENT &&
+    return c != NULL && c->obs != OBS_ABSENT && vm_state_to_report(inv, list, vm) == OBS_ABSENT &&
            (inv->local->st->level >= 3 ||
             (vm->wanted == WANT_RUNNING && vm->op == vm_move_waits(inv->local->st, vm) &&
              vm->set.on_guest_shutdown == 0));
@@ -258,7 +258,7 @@ static bool request_stop_causes(struct inventory *inv, const struct listing *lis
  * as absent. */
 static bool report_stop_cause(struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
-    const struct listed_vm *end = listing_ended(list, vm->uuid);
+    const struct listed_vm *end = listing_find_stopped_vm(list, vm->uuid);
     struct event e;
 
     if (end == NULL || inv->local->st->level < 3) {
@@ -269,9 +269,9 @@ static bool report_stop_cause(struct inventory *inv, const struct listing *list,
     e.index = inv->index;
     e.flags = inv->ends_vms ? EVF_FORCE : 0;
     snprintf(e.subject, sizeof e.subject, "%s", vm->name);
-    base_event_put(inv->base, &e, "cause", "%s", end->cause);
-    if (event_set_text(&e, end->why) != 0 || propose(inv->proposals, &e, 0) != 0) {
-        base_fail(inv->base, "cannot report to the cluster that VM '%s' has stopped", vm->name);
+    base_add_event_field(inv->base, &e, "cause", "%s", end->cause);
+    if (event_set_text(&e, end->why) != 0 || propose_event(inv->proposals, &e, 0) != 0) {
+        base_fail_fatally(inv->base, "cannot report to the cluster that VM '%s' has stopped", vm->name);
     }
     event_fini(&e);
     return true;
@@ -298,22 +298,23 @@ static void adopt_from_libvirt(struct inventory *inv, const struct vm *vm)
     }
 }
 
-static const char *inventory_state_key(const struct inventory *inv, const struct listing *list,
-                                       const struct vm *vm, enum obs_state obs)
+static const char *reported_vm_state_name(const struct inventory *inv, const struct listing *list,
+                                          const struct vm *vm, enum obs_state obs)
 {
     unsigned level = obs == OBS_PAUSED ? inv->local->st->level : 0;
 
-    return level >= 3 && listing_suspended(list, vm->uuid)              ? "suspended"
-           : level >= NO_QUORUM_LEVEL && listing_halted(list, vm->uuid) ? "halted"
-                                                                        : obs_key(obs);
+    return level >= 3 && listing_vm_is_suspended(list, vm->uuid)                         ? "suspended"
+           : level >= NO_QUORUM_LEVEL && listing_vm_paused_for_no_quorum(list, vm->uuid) ? "halted"
+                                                                                         : obs_key(obs);
 }
 
 /* Returns true if neither the state nor libvirt has the VM on this node, as for most VMs in a large
  * cluster. */
-static bool is_elsewhere(const struct inventory *inv, const struct listing *list, const struct vm *vm)
+static bool vm_is_unrelated_to_this_node(const struct inventory *inv, const struct listing *list,
+                                         const struct vm *vm)
 {
     return ((vm_claim_set(vm) | vm->unseen) & NODE_BIT(inv->base->cfg.self)) == 0 && vm->copy == NULL &&
-           !listing_has(list, vm->uuid);
+           !listing_has_vm(list, vm->uuid);
 }
 
 /* Adds the VMs that are not absent to e. Sets *differs if the state disagrees with the inventory, and
@@ -328,14 +329,14 @@ static int collect_vm_states(struct inventory *inv, const struct listing *list, 
         enum obs_state obs;
         int rc = 0;
 
-        if (is_elsewhere(inv, list, vm)) {
+        if (vm_is_unrelated_to_this_node(inv, list, vm)) {
             *open = *open || vm->changed > inv->index || vm_is_being_worked_on(inv, vm);
             continue;
         }
-        obs = state_to_report(inv, list, vm);
+        obs = vm_state_to_report(inv, list, vm);
         waits = obs != OBS_UNKNOWN && (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0 &&
                 firmware_copy_is_pending(inv->firmware, vm);
-        consider_writes(inv, list, vm);
+        flush_writes_if_vm_stopped(inv, list, vm);
         obs = waits ? OBS_UNKNOWN : obs;
         if (obs == OBS_ABSENT && c != NULL && c->obs != OBS_ABSENT && report_stop_cause(inv, list, vm) &&
             (vm->unseen & NODE_BIT(inv->base->cfg.self)) == 0) {
@@ -343,20 +344,21 @@ static int collect_vm_states(struct inventory *inv, const struct listing *list, 
         }
         if (obs != OBS_ABSENT && (obs != OBS_UNKNOWN || c != NULL || waits || copies ||
                                   listing_obs(list, vm->uuid) != OBS_ABSENT)) {
-            rc = event_put(e, vm->uuid, inventory_state_key(inv, list, vm, obs));
-        } else if (obs == OBS_ABSENT && c != NULL && listing_shut_down(list, vm->uuid)) {
+            rc = event_put(e, vm->uuid, reported_vm_state_name(inv, list, vm, obs));
+        } else if (obs == OBS_ABSENT && c != NULL && listing_vm_was_shut_down(list, vm->uuid)) {
             rc = event_put(e, vm->uuid, "shutdown");
         }
         if (rc != 0) {
             return rc;
         }
         if ((obs == OBS_RUNNING && c == NULL) ||
-            (obs != OBS_UNKNOWN && (listing_autostart(list, vm->uuid) || listing_defined(list, vm->uuid)))) {
+            (obs != OBS_UNKNOWN &&
+             (listing_vm_has_autostart(list, vm->uuid) || listing_vm_is_defined(list, vm->uuid)))) {
             adopt_from_libvirt(inv, vm);
         }
         if (vm->changed > inv->index && (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0) {
-            ask_for_new_vm(inv,
-                           true); /* the VM changed meanwhile, and its start waits for this report (C1) */
+            request_inventory_for_new_vm(
+                inv, true); /* the VM changed meanwhile, and its start waits for this report (C1) */
         } else if (obs == OBS_UNKNOWN) {
             *open = true;
         } else if (copies || /* an agent that outlived its job has exited (D3) */
@@ -396,11 +398,11 @@ static void propose_inventory(struct inventory *inv, const struct listing *list)
         base_log(inv->base, LOG_L_ERROR,
                  "the list of VMs on this host is too large to report to the cluster");
     } else if (needs_first_report(inv) || differs) {
-        propose(inv->proposals, &e, 0);
+        propose_event(inv->proposals, &e, 0);
     }
     inv->ends_vms = inv->ends_vms && open;
     event_fini(&e);
-    follow_consider(inv->follow, list);
+    follow_compare_changed_vms(inv->follow, list);
     schedule_retry(inv, open);
 }
 
@@ -429,13 +431,13 @@ static void report_orphan_fence_exit(struct inventory *inv)
     e.node = inv->base->cfg.self;
     e.index = inv->index;
     e.num = inv->term;
-    propose(inv->proposals, &e, 0);
+    propose_event(inv->proposals, &e, 0);
     event_fini(&e);
 }
 
 /* If libvirt is unreachable, the agent fails but still lists the QEMU processes, which self-fencing needs
  * (S2). */
-static int read_output(const struct run_result *res, struct listing *list, struct err *err)
+static int parse_inventory_output(const struct run_result *res, struct listing *list, struct err *err)
 {
     static const char dead[] = "libvirt: unreachable\n";
 
@@ -446,10 +448,10 @@ static int read_output(const struct run_result *res, struct listing *list, struc
     return listing_parse(res->output, list, err);
 }
 
-int inventory_done(struct inventory *inv, const struct run_result *res, struct listing *found)
+int inventory_parse_agent_result(struct inventory *inv, const struct run_result *res, struct listing *found)
 {
     struct err err = ERR_INIT;
-    int rc = read_output(res, found, &err);
+    int rc = parse_inventory_output(res, found, &err);
 
     inv->runs->inventory = false;
     if (rc != 0 || res->code != 0) {
@@ -460,7 +462,7 @@ int inventory_done(struct inventory *inv, const struct run_result *res, struct l
     return rc;
 }
 
-void inventory_report(struct inventory *inv, const struct listing *found)
+void inventory_report_to_cluster(struct inventory *inv, const struct listing *found)
 {
     if (inv->failed) {
         report_orphan_fence_exit(inv);
@@ -470,7 +472,7 @@ void inventory_report(struct inventory *inv, const struct listing *found)
     }
 }
 
-void inventory_adopted(struct inventory *inv, struct run *r, const struct run_result *res)
+void inventory_on_vm_adoption_done(struct inventory *inv, struct run *r, const struct run_result *res)
 {
     if (!res->started || res->code != 0) {
         base_log(inv->base, LOG_L_WARNING, "cannot bring libvirt VM %s under the cluster's control: %s",
@@ -481,7 +483,7 @@ void inventory_adopted(struct inventory *inv, struct run *r, const struct run_re
 
 /* Returns true if a VM that was already running when added has not been compared with its definition yet.
  * `vm add` waits for that comparison (REQ-F7). */
-static bool has_uncompared_vm(const struct inventory *inv)
+static bool has_vm_awaiting_xml_comparison(const struct inventory *inv)
 {
     unsigned n;
     struct vm *const *here = state_on(inv->local->st, inv->base->cfg.self, &n);
@@ -494,14 +496,15 @@ static bool has_uncompared_vm(const struct inventory *inv)
     return false;
 }
 
-void inventory_applied(struct inventory *inv, const struct event *e, const struct applied *a)
+void inventory_on_event_applied(struct inventory *inv, const struct event *e, const struct applied *a)
 {
-    if (e->kind == EV_INVENTORY && e->node == inv->base->cfg.self && a->rc == 0 && has_uncompared_vm(inv)) {
-        inventory_request(inv, true);
+    if (e->kind == EV_INVENTORY && e->node == inv->base->cfg.self && a->rc == 0 &&
+        has_vm_awaiting_xml_comparison(inv)) {
+        inventory_request_refresh(inv, true);
     } else if (e->kind == EV_INVENTORY && a->rc == 0 && inventory_has_unseen_vms(inv)) {
-        ask_for_new_vm(inv, false); /* the report predates the new VM, so another is needed */
+        request_inventory_for_new_vm(inv, false); /* the report predates the new VM, so another is needed */
     }
     if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_QUORUM_FORCED) && a->rc == 0) {
-        ask_for_new_vm(inv, true);
+        request_inventory_for_new_vm(inv, true);
     }
 }

@@ -30,20 +30,20 @@ struct inventory {
     char ended[EVENT_VALUE_MAX + 1];
 };
 
-void inventory_consider(struct inventory *inv);
-uint64_t inventory_next_ms(const struct inventory *inv);
+void inventory_start_if_due(struct inventory *inv);
+uint64_t inventory_next_wakeup_ms(const struct inventory *inv);
 void inventory_start(struct inventory *inv);
 /* Requests an inventory before the regular interval: immediately if `at_once`, otherwise soon. */
-void inventory_request(struct inventory *inv, bool at_once);
+void inventory_request_refresh(struct inventory *inv, bool at_once);
 /* Returns true if this node has not yet reported whether it runs some newly added VM (C1). */
 bool inventory_has_unseen_vms(const struct inventory *inv);
 /* Parses the agent's output into *list. Returns 0 or an error code. The caller frees *list with
  * listing_fini(). */
-int inventory_done(struct inventory *inv, const struct run_result *res, struct listing *list);
-/* Reports the list from inventory_done() to the cluster, if needed. */
-void inventory_report(struct inventory *inv, const struct listing *list);
+int inventory_parse_agent_result(struct inventory *inv, const struct run_result *res, struct listing *list);
+/* Reports the list from inventory_parse_agent_result() to the cluster, if needed. */
+void inventory_report_to_cluster(struct inventory *inv, const struct listing *list);
 /* Handles the result of taking a VM over from libvirt. */
-void inventory_adopted(struct inventory *inv, struct run *r, const struct run_result *res);
-void inventory_applied(struct inventory *inv, const struct event *e, const struct applied *a);
+void inventory_on_vm_adoption_done(struct inventory *inv, struct run *r, const struct run_result *res);
+void inventory_on_event_applied(struct inventory *inv, const struct event *e, const struct applied *a);
 
 #endif

@@ -12,8 +12,8 @@ static void report_libvirt_health(struct libvirt_watch *w, enum libvirt_health h
 {
     const struct event e = {.kind = EV_NODE_LIBVIRT, .num = health};
 
-    if (propose_about(w->proposals, "", &e, text) != 0) {
-        base_fail(w->base, "cannot report the status of libvirtd to the cluster");
+    if (propose_event_about_subject(w->proposals, "", &e, text) != 0) {
+        base_fail_fatally(w->base, "cannot report the status of libvirtd to the cluster");
     }
 }
 
@@ -28,7 +28,7 @@ static bool needs_libvirtd_throughout(enum job_kind kind)
 
 /* Returns a start, migration or copy job that involves this node, or NULL. Restarting libvirtd would abort
  * it, and can crash a VM in post-copy. If libvirtd hangs, the job times out anyway. */
-static const struct job *fragile_job_here(const struct libvirt_watch *w)
+static const struct job *find_job_needing_libvirtd(const struct libvirt_watch *w)
 {
     const struct state *st = w->local->st;
 
@@ -43,10 +43,10 @@ static const struct job *fragile_job_here(const struct libvirt_watch *w)
     return NULL;
 }
 
-static void start_check(struct libvirt_watch *w)
+static void start_libvirtd_health_check(struct libvirt_watch *w)
 {
     struct run_spec spec = {.agent = "host", .request = "", .urgent = true, .timeout_ms = CHECK_TIMEOUT_MS};
-    const struct job *j = fragile_job_here(w);
+    const struct job *j = find_job_needing_libvirtd(w);
     struct run *r = run_new(w->runs, RUN_LIBVIRT);
     struct params none = {0};
 
@@ -65,7 +65,7 @@ static void start_check(struct libvirt_watch *w)
     }
 }
 
-static void libvirt_watch_consider(void *module)
+static void libvirt_watch_check_if_due(void *module)
 {
     struct libvirt_watch *w = module;
 
@@ -78,11 +78,11 @@ static void libvirt_watch_consider(void *module)
     } else if (w->check_ms == 0) { /* an upgrade restarts libvirtd too, so one failure means little */
         w->check_ms = w->base->now + w->local->st->opt.monitor_interval_ms;
     } else if (w->base->now >= w->check_ms) {
-        start_check(w);
+        start_libvirtd_health_check(w);
     }
 }
 
-static uint64_t libvirt_watch_next_ms(const void *module)
+static uint64_t libvirt_watch_next_wakeup_ms(const void *module)
 {
     const struct libvirt_watch *w = module;
 
@@ -114,18 +114,18 @@ static enum libvirt_health health_from_verdict(const struct libvirt_watch *w, co
     return strcmp(verdict, "failed") == 0 ? LIBVIRT_HUNG : LIBVIRT_LEFT_ALONE;
 }
 
-static void libvirt_watch_done(void *module, struct run *r, const struct run_result *res)
+static void libvirt_watch_on_agent_done(void *module, struct run *r, const struct run_result *res)
 {
     struct libvirt_watch *w = module;
     const struct node *self = local_state_self(w->local);
     char verdict[16] = "", text[TEXT_SIZE] = "";
     bool answered = res->started && !res->timed_out && res->code == 0 &&
-                    output_value(res->output, RESULT_libvirtd, verdict, sizeof verdict);
+                    output_find_value(res->output, RESULT_libvirtd, verdict, sizeof verdict);
     bool restarted = strcmp(verdict, "restarted") == 0 || strcmp(verdict, "failed") == 0;
     enum libvirt_health health;
 
     if (answered) {
-        (void)output_value(res->output, RESULT_trouble, text, sizeof text);
+        (void)output_find_value(res->output, RESULT_trouble, text, sizeof text);
     } else {
         text_format(text, sizeof text, "the check of libvirtd failed: %.300s",
                     res->timed_out ? "timed out" : res->reason);
@@ -136,7 +136,7 @@ static void libvirt_watch_done(void *module, struct run *r, const struct run_res
     }
     if (restarted) {
         base_log(w->base, LOG_L_WARNING, "%s", text);
-        inventory_request(w->inventory, true);
+        inventory_request_refresh(w->inventory, true);
     }
     health = health_from_verdict(w, verdict, text);
     /* Only a change is reported. The text of a hang stays, because it says why the restart failed. */
@@ -153,7 +153,7 @@ const struct probe libvirt_watch_probe = {
     .fact = EV_NODE_LIBVIRT,
     .purpose = RUN_LIBVIRT,
     .one_at_a_time = true,
-    .consider = libvirt_watch_consider,
-    .next_ms = libvirt_watch_next_ms,
-    .done = libvirt_watch_done,
+    .consider = libvirt_watch_check_if_due,
+    .next_ms = libvirt_watch_next_wakeup_ms,
+    .done = libvirt_watch_on_agent_done,
 };

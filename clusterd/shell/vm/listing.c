@@ -17,22 +17,22 @@ void listing_fini(struct listing *list)
     memset(list, 0, sizeof *list);
 }
 
-static int vm_cmp(const void *a, const void *b)
+static int compare_vms_by_uuid(const void *a, const void *b)
 {
     return strcmp(((const struct listed_vm *)a)->uuid, ((const struct listed_vm *)b)->uuid);
 }
 
-static int uuid_cmp(const void *uuid, const void *vm)
+static int compare_uuid_with_vm(const void *uuid, const void *vm)
 {
     return strcmp(uuid, ((const struct listed_vm *)vm)->uuid);
 }
 
 static const struct listed_vm *find_listed_vm(const struct listing *list, const char *uuid)
 {
-    return list->n > 0 ? bsearch(uuid, list->vm, list->n, sizeof *list->vm, uuid_cmp) : NULL;
+    return list->n > 0 ? bsearch(uuid, list->vm, list->n, sizeof *list->vm, compare_uuid_with_vm) : NULL;
 }
 
-bool listing_has(const struct listing *list, const char *uuid)
+bool listing_has_vm(const struct listing *list, const char *uuid)
 {
     return find_listed_vm(list, uuid) != NULL;
 }
@@ -44,42 +44,42 @@ enum obs_state listing_obs(const struct listing *list, const char *uuid)
     return vm != NULL ? vm->obs : OBS_ABSENT;
 }
 
-bool listing_shut_down(const struct listing *list, const char *uuid)
+bool listing_vm_was_shut_down(const struct listing *list, const char *uuid)
 {
     const struct listed_vm *vm = find_listed_vm(list, uuid);
 
     return vm != NULL && vm->shut_down && vm->obs == OBS_ABSENT;
 }
 
-bool listing_defined(const struct listing *list, const char *uuid)
+bool listing_vm_is_defined(const struct listing *list, const char *uuid)
 {
     const struct listed_vm *vm = find_listed_vm(list, uuid);
 
     return vm != NULL && vm->defined;
 }
 
-bool listing_suspended(const struct listing *list, const char *uuid)
+bool listing_vm_is_suspended(const struct listing *list, const char *uuid)
 {
     const struct listed_vm *vm = find_listed_vm(list, uuid);
 
     return vm != NULL && vm->suspended && vm->obs == OBS_PAUSED;
 }
 
-bool listing_halted(const struct listing *list, const char *uuid)
+bool listing_vm_paused_for_no_quorum(const struct listing *list, const char *uuid)
 {
     const struct listed_vm *vm = find_listed_vm(list, uuid);
 
     return vm != NULL && vm->halted && vm->obs == OBS_PAUSED;
 }
 
-const struct listed_vm *listing_ended(const struct listing *list, const char *uuid)
+const struct listed_vm *listing_find_stopped_vm(const struct listing *list, const char *uuid)
 {
     const struct listed_vm *vm = find_listed_vm(list, uuid);
 
     return vm != NULL && vm->cause[0] != '\0' && vm->obs == OBS_ABSENT ? vm : NULL;
 }
 
-bool listing_autostart(const struct listing *list, const char *uuid)
+bool listing_vm_has_autostart(const struct listing *list, const char *uuid)
 {
     const struct listed_vm *vm = find_listed_vm(list, uuid);
 
@@ -100,7 +100,7 @@ static bool next_word(const char **at, const char *end, const char **w, size_t *
     return *len > 0;
 }
 
-static bool word_is(const char *w, size_t len, const char *what)
+static bool word_equals(const char *w, size_t len, const char *what)
 {
     return len == strlen(what) && memcmp(w, what, len) == 0;
 }
@@ -139,19 +139,19 @@ static bool parse_state(const char *w, size_t len, enum obs_state *obs)
     static const char *const passing[] = {"unknown", "starting", "saving", "stopping"};
 
     for (int o = OBS_ABSENT; o < OBS_COUNT; o++) {
-        if (word_is(w, len, obs_key((enum obs_state)o))) {
+        if (word_equals(w, len, obs_key((enum obs_state)o))) {
             *obs = (enum obs_state)o;
             return true;
         }
     }
     for (size_t i = 0; i < sizeof passing / sizeof passing[0]; i++) {
-        if (word_is(w, len, passing[i])) {
+        if (word_equals(w, len, passing[i])) {
             *obs = OBS_UNKNOWN;
             return true;
         }
     }
     *obs = OBS_PAUSED; /* a crashed guest whose QEMU was kept has memory, but does not run */
-    return word_is(w, len, "crashed");
+    return word_equals(w, len, "crashed");
 }
 
 static bool parse_hex(const char *w, size_t len, uint64_t *out)
@@ -167,7 +167,7 @@ static bool parse_hex(const char *w, size_t len, uint64_t *out)
 }
 
 /* Decodes %XX escapes into `text`, which has len + 1 bytes. Returns false for an invalid escape. */
-static bool unescape(const char *w, size_t len, char *text)
+static bool decode_percent_escapes(const char *w, size_t len, char *text)
 {
     uint64_t byte;
     size_t n = 0;
@@ -197,23 +197,23 @@ static bool parse_stop_cause(const char *w, size_t len, struct listed_vm *vm, bo
     if (len > 4 && memcmp(w, "why=", 4) == 0 && vm->why == NULL) {
         vm->why = malloc(len - 4 + 1);
         *no_memory = vm->why == NULL;
-        return vm->why != NULL && unescape(w + 4, len - 4, vm->why);
+        return vm->why != NULL && decode_percent_escapes(w + 4, len - 4, vm->why);
     }
     return false;
 }
 
 /* Parses the optional words at the end of a VM's line. */
-static bool parse_marks(const char *at, const char *end, struct listed_vm *vm, bool *no_memory)
+static bool parse_optional_vm_fields(const char *at, const char *end, struct listed_vm *vm, bool *no_memory)
 {
     const char *w;
     size_t len;
 
     while (next_word(&at, end, &w, &len)) {
-        if (word_is(w, len, "marked")) {
+        if (word_equals(w, len, "marked")) {
             vm->marked = true;
-        } else if (word_is(w, len, "autostart")) {
+        } else if (word_equals(w, len, "autostart")) {
             vm->autostart = true;
-        } else if (word_is(w, len, "defined")) {
+        } else if (word_equals(w, len, "defined")) {
             vm->defined = true;
         } else if (len > 4 && memcmp(w, "rev=", 4) == 0 && parse_hex(w + 4, len - 4, &vm->rev)) {
             continue;
@@ -233,7 +233,7 @@ static bool starts_with(const char *line, const char *end, const char *with)
 
 /* Parses "UUID STATE NAME pid=PID lock=free|held [rev=HEX] [marked] [autostart] [defined] [cause=WORD
  * why=TEXT]". */
-static bool parse_vm(const char *at, const char *end, struct listed_vm *vm, bool *no_memory)
+static bool parse_vm_line(const char *at, const char *end, struct listed_vm *vm, bool *no_memory)
 {
     const char *w;
     size_t len;
@@ -246,9 +246,9 @@ static bool parse_vm(const char *at, const char *end, struct listed_vm *vm, bool
     if (!next_word(&at, end, &w, &len)) {
         return false;
     }
-    vm->shut_down = word_is(w, len, "shutdown");
-    vm->suspended = word_is(w, len, "suspended");
-    vm->halted = word_is(w, len, "halted");
+    vm->shut_down = word_equals(w, len, "shutdown");
+    vm->suspended = word_equals(w, len, "suspended");
+    vm->halted = word_equals(w, len, "halted");
     vm->obs = vm->suspended || vm->halted ? OBS_PAUSED : OBS_ABSENT;
     if ((!vm->shut_down && !vm->suspended && !vm->halted && !parse_state(w, len, &vm->obs)) ||
         !next_word(&at, end, &w, &len)) {
@@ -262,14 +262,14 @@ static bool parse_vm(const char *at, const char *end, struct listed_vm *vm, bool
         !next_word(&at, end, &w, &len)) {
         return false;
     }
-    if (!parse_marks(at, end, vm, no_memory)) {
+    if (!parse_optional_vm_fields(at, end, vm, no_memory)) {
         return false;
     }
-    if (word_is(w, len, "lock=held")) {
+    if (word_equals(w, len, "lock=held")) {
         vm->obs = OBS_UNKNOWN; /* an agent, possibly of an earlier clusterd, is working on it (C3) */
         return true;
     }
-    return word_is(w, len, "lock=free");
+    return word_equals(w, len, "lock=free");
 }
 
 static bool parse_line(struct listing *list, unsigned *cap, const char *line, const char *end, bool *ended,
@@ -297,7 +297,7 @@ static bool parse_line(struct listing *list, unsigned *cap, const char *line, co
     }
     memset(&list->vm[list->n], 0, sizeof list->vm[0]);
     /* The VM is counted even on failure, so that its text is freed. */
-    return parse_vm(line + 3, end, &list->vm[list->n++], no_memory);
+    return parse_vm_line(line + 3, end, &list->vm[list->n++], no_memory);
 }
 
 static bool parse_lines(const char *text, struct listing *list, unsigned *lines, bool *no_memory)
@@ -315,9 +315,9 @@ static bool parse_lines(const char *text, struct listing *list, unsigned *lines,
             if (!parse_line(list, &cap, line, end, &ended, no_memory)) {
                 return false;
             }
-        } else if (word_is(line, (size_t)(end - line), "libvirt: ok")) {
+        } else if (word_equals(line, (size_t)(end - line), "libvirt: ok")) {
             list->reachable = true;
-        } else if (!word_is(line, (size_t)(end - line), "libvirt: unreachable")) {
+        } else if (!word_equals(line, (size_t)(end - line), "libvirt: unreachable")) {
             return false;
         }
         line = end + 1;
@@ -340,7 +340,7 @@ int listing_parse(const char *text, struct listing *out, struct err *err)
                        lines);
     }
     if (out->n > 1) {
-        qsort(out->vm, out->n, sizeof *out->vm, vm_cmp);
+        qsort(out->vm, out->n, sizeof *out->vm, compare_vms_by_uuid);
     }
     for (unsigned i = 1; i < out->n; i++) {
         if (strcmp(out->vm[i - 1].uuid, out->vm[i].uuid) == 0) {

@@ -34,21 +34,21 @@ struct listing {
  * failure. */
 int listing_parse(const char *text, struct listing *out, struct err *err);
 void listing_fini(struct listing *list);
-bool listing_has(const struct listing *list, const char *uuid);
+bool listing_has_vm(const struct listing *list, const char *uuid);
 /* Returns OBS_ABSENT for a VM that is not listed. */
 enum obs_state listing_obs(const struct listing *list, const char *uuid);
 /* Returns true if the VM is absent because its guest shut down. */
-bool listing_shut_down(const struct listing *list, const char *uuid);
+bool listing_vm_was_shut_down(const struct listing *list, const char *uuid);
 /* Returns true if an administrator has paused the VM manually. */
-bool listing_suspended(const struct listing *list, const char *uuid);
+bool listing_vm_is_suspended(const struct listing *list, const char *uuid);
 /* Returns true if clusterd has paused the VM for lack of quorum (W5). */
-bool listing_halted(const struct listing *list, const char *uuid);
+bool listing_vm_paused_for_no_quorum(const struct listing *list, const char *uuid);
 /* Returns the VM's entry if it is absent and the cause is known, otherwise NULL. */
-const struct listed_vm *listing_ended(const struct listing *list, const char *uuid);
+const struct listed_vm *listing_find_stopped_vm(const struct listing *list, const char *uuid);
 /* Returns true if libvirt's autostart is enabled for the VM (S1). */
-bool listing_autostart(const struct listing *list, const char *uuid);
+bool listing_vm_has_autostart(const struct listing *list, const char *uuid);
 /* Returns true if the VM is off but defined in libvirt, so that it could be started outside the cluster
  * (S1). */
-bool listing_defined(const struct listing *list, const char *uuid);
+bool listing_vm_is_defined(const struct listing *list, const char *uuid);
 
 #endif

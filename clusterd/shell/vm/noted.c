@@ -19,14 +19,14 @@ static struct noted_vm *find_noted_vm(const struct noted *n, const char *uuid)
     return NULL;
 }
 
-uint64_t noted_get(const struct noted *n, const char *uuid)
+uint64_t noted_get_vm_value(const struct noted *n, const char *uuid)
 {
     const struct noted_vm *vm = find_noted_vm(n, uuid);
 
     return vm != NULL ? vm->value : 0;
 }
 
-void noted_put(struct noted *n, const char *uuid, uint64_t value)
+void noted_set_vm_value(struct noted *n, const char *uuid, uint64_t value)
 {
     struct noted_vm *vm = find_noted_vm(n, uuid);
 
@@ -43,7 +43,7 @@ void noted_put(struct noted *n, const char *uuid, uint64_t value)
     vm->value = value;
 }
 
-void noted_drop(struct noted *n, const char *uuid)
+void noted_remove_vm(struct noted *n, const char *uuid)
 {
     struct noted_vm *vm = find_noted_vm(n, uuid);
 

@@ -14,9 +14,9 @@ struct noted {
 
 void noted_fini(struct noted *n);
 /* Returns 0 if the VM has no entry. */
-uint64_t noted_get(const struct noted *n, const char *uuid);
+uint64_t noted_get_vm_value(const struct noted *n, const char *uuid);
 /* Sets the VM's value. Does nothing if memory runs out. */
-void noted_put(struct noted *n, const char *uuid, uint64_t value);
-void noted_drop(struct noted *n, const char *uuid);
+void noted_set_vm_value(struct noted *n, const char *uuid, uint64_t value);
+void noted_remove_vm(struct noted *n, const char *uuid);
 
 #endif

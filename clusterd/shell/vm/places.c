@@ -28,7 +28,7 @@ static void places_fini(void *module)
 
 /* ---- the set of checked definitions ---- */
 
-static uint64_t *find_slot(const struct places *p, uint64_t key)
+static uint64_t *find_checked_definition_slot(const struct places *p, uint64_t key)
 {
     uint64_t i = key & (p->known_cap - 1);
 
@@ -45,11 +45,11 @@ static uint64_t definition_key(const struct vm *vm)
 
 static bool definition_is_checked(const struct places *p, const struct vm *vm)
 {
-    return p->known_cap > 0 && *find_slot(p, definition_key(vm)) != 0;
+    return p->known_cap > 0 && *find_checked_definition_slot(p, definition_key(vm)) != 0;
 }
 
 /* Marks the VM's definition as checked. Entries for obsolete definitions are dropped when the table grows. */
-static void mark_checked(struct places *p, const struct vm *vm)
+static void mark_definition_checked(struct places *p, const struct vm *vm)
 {
     struct places more = {.known_cap = 64};
 
@@ -64,8 +64,9 @@ static void mark_checked(struct places *p, const struct vm *vm)
         for (unsigned i = 0; i < p->local->st->vms; i++) {
             const struct vm *other = p->local->st->vm[i];
 
-            if (definition_is_checked(p, other) && *find_slot(&more, definition_key(other)) == 0) {
-                *find_slot(&more, definition_key(other)) = definition_key(other);
+            if (definition_is_checked(p, other) &&
+                *find_checked_definition_slot(&more, definition_key(other)) == 0) {
+                *find_checked_definition_slot(&more, definition_key(other)) = definition_key(other);
                 more.knowns++;
             }
         }
@@ -75,16 +76,16 @@ static void mark_checked(struct places *p, const struct vm *vm)
         p->knowns = more.knowns;
     }
     if (!definition_is_checked(p, vm)) {
-        *find_slot(p, definition_key(vm)) = definition_key(vm);
+        *find_checked_definition_slot(p, definition_key(vm)) = definition_key(vm);
         p->knowns++;
     }
 }
 
 /* Removes a definition from the set. A VM may return to an earlier definition, for which the nodes'
  * reports are gone. */
-static void unmark_checked(struct places *p, struct hash definition)
+static void unmark_definition_checked(struct places *p, struct hash definition)
 {
-    uint64_t *known = p->known_cap > 0 ? find_slot(p, definition.lo | 1) : NULL;
+    uint64_t *known = p->known_cap > 0 ? find_checked_definition_slot(p, definition.lo | 1) : NULL;
 
     if (known != NULL && *known != 0) {
         *known = FORGOTTEN;
@@ -94,7 +95,7 @@ static void unmark_checked(struct places *p, struct hash definition)
 /* ---- checking ---- */
 
 /* Queues a VM that is known not to be queued yet. */
-static void append_due(struct places *p, const struct vm *vm)
+static void append_vm_to_check_queue(struct places *p, const struct vm *vm)
 {
     if (vm->abroad == ABROAD_COMES) {
         return; /* its disks have not arrived yet */
@@ -112,19 +113,19 @@ static void append_due(struct places *p, const struct vm *vm)
     memcpy(p->due[p->dues++], vm->uuid, sizeof *p->due);
 }
 
-static void add_due(struct places *p, const struct vm *vm)
+static void queue_vm_check_if_not_queued(struct places *p, const struct vm *vm)
 {
     for (unsigned i = 0; i < p->dues; i++) {
         if (strcmp(p->due[i], vm->uuid) == 0) {
             return;
         }
     }
-    append_due(p, vm);
+    append_vm_to_check_queue(p, vm);
 }
 
 /* Queues all VMs. Those that a missing feature keeps off this node are appended last, so that they are
  * checked first. */
-static void make_all_due(struct places *p)
+static void queue_all_vms_for_check(struct places *p)
 {
     const struct state *st = p->local->st;
 
@@ -132,35 +133,35 @@ static void make_all_due(struct places *p)
     for (unsigned pass = 0; pass < 2; pass++) {
         for (unsigned i = 0; i < st->vms; i++) {
             if (((st->vm[i]->lacks_feature & NODE_BIT(p->base->cfg.self)) != 0) == (pass == 1)) {
-                append_due(p, st->vm[i]);
+                append_vm_to_check_queue(p, st->vm[i]);
             }
         }
     }
 }
 
-static void start_vm_check(struct places *p, const struct vm *vm)
+static void start_vm_dependency_check(struct places *p, const struct vm *vm)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "needs", .timeout_ms = HASH_MS};
-    const char *offers = node_offers(p->local->st, p->base->cfg.self);
+    const char *offers = node_reported_host_features(p->local->st, p->base->cfg.self);
     struct run *r = run_new(p->runs, RUN_PLACES);
     struct params param = {0};
 
     if (r == NULL) {
         return;
     }
-    mark_checked(p, vm);
+    mark_definition_checked(p, vm);
     if (offers[0] != '\0') {
         params_put(&param, VM_PARAM(offers), "%s", offers);
     }
-    run_vm_read_only(p->runs, r, vm, &spec, &param);
+    run_read_only_vm_agent(p->runs, r, vm, &spec, &param);
 }
 
 /* Checks many VMs with one agent. Every node checks every VM, so with one agent each, 8,000 new VMs on 64
  * nodes would need half a million processes. */
-static void start_batch_check(struct places *p, struct places_batch *b)
+static void start_batch_dependency_check(struct places *p, struct places_batch *b)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "needs-many", .timeout_ms = BATCH_MS};
-    const char *offers = node_offers(p->local->st, p->base->cfg.self);
+    const char *offers = node_reported_host_features(p->local->st, p->base->cfg.self);
     struct run *r = run_new(p->runs, RUN_PLACES);
     struct params param = {0};
     struct buf xml = BUF_INIT;
@@ -174,7 +175,7 @@ static void start_batch_check(struct places *p, struct places_batch *b)
         const struct vm *vm = state_vm_by_uuid(p->local->st, p->due[--p->dues]);
 
         if (vm != NULL) {
-            mark_checked(p, vm);
+            mark_definition_checked(p, vm);
             memcpy(b->vm[b->n].uuid, vm->uuid, sizeof vm->uuid);
             b->vm[b->n++].xml_hash = vm->xml_hash;
             buf_raw(&xml, vm->xml, strlen(vm->xml));
@@ -198,7 +199,7 @@ static void start_batch_check(struct places *p, struct places_batch *b)
     buf_fini(&xml);
 }
 
-static struct places_batch *batch_of(struct places *p, const struct run *r)
+static struct places_batch *find_batch_of_run(struct places *p, const struct run *r)
 {
     for (unsigned i = 0; i < PLACES_AT_ONCE; i++) {
         if (p->batch[i].run == r) {
@@ -208,19 +209,19 @@ static struct places_batch *batch_of(struct places *p, const struct run *r)
     return NULL;
 }
 
-static void start_next_check(struct places *p)
+static void start_next_dependency_check(struct places *p)
 {
-    struct places_batch *unused = p->dues >= BATCH_MIN && p->singly == 0 ? batch_of(p, NULL) : NULL;
+    struct places_batch *unused = p->dues >= BATCH_MIN && p->singly == 0 ? find_batch_of_run(p, NULL) : NULL;
     const struct vm *vm;
 
     if (unused != NULL) {
-        start_batch_check(p, unused);
+        start_batch_dependency_check(p, unused);
         return;
     }
     p->singly -= p->singly > 0;
     vm = state_vm_by_uuid(p->local->st, p->due[--p->dues]);
     if (vm != NULL) {
-        start_vm_check(p, vm);
+        start_vm_dependency_check(p, vm);
     }
 }
 
@@ -241,15 +242,15 @@ static bool may_start_agent(const struct places *p)
 static void init_on_first_call(struct places *p)
 {
     if (!p->began) {
-        bridges_begin(&p->bridges, p->base->now);
+        bridges_schedule_first_check(&p->bridges, p->base->now);
     }
     for (unsigned i = 0; i < p->local->st->vms && !p->began; i++) {
-        mark_checked(p, p->local->st->vm[i]);
+        mark_definition_checked(p, p->local->st->vm[i]);
     }
     p->began = true;
 }
 
-static bool is_tied_by_more_than_features(const struct state *st, const struct vm *vm)
+static bool vm_has_non_feature_host_limits(const struct state *st, const struct vm *vm)
 {
     node_set to;
     bool tied = vm_is_tied(st, vm, &to, NULL);
@@ -274,25 +275,25 @@ static bool is_due_this_round(const struct places *p, const struct vm *vm)
     if (vm_device(st, vm) == NULL) {
         return vm_takes_of_host(vm) || (slow && (vm->lacks_feature & self) != 0);
     }
-    return slow || (vm_hosts_silent(st, vm) & self) != 0 || is_tied_by_more_than_features(st, vm);
+    return slow || (vm_hosts_silent(st, vm) & self) != 0 || vm_has_non_feature_host_limits(st, vm);
 }
 
 static void on_network_changed(void *arg, const struct vm *vm)
 {
-    add_due(arg, vm);
+    queue_vm_check_if_not_queued(arg, vm);
 }
 
-static void places_consider(void *module)
+static void places_check_dependencies_if_due(void *module)
 {
     struct places *p = module;
     const struct state *st = p->local->st;
 
     init_on_first_call(p);
-    bridges_check(&p->bridges, p->base, st, on_network_changed,
-                  p); /* recheck VMs whose networks changed (REQ-L10) */
+    bridges_detect_changes(&p->bridges, p->base, st, on_network_changed,
+                           p); /* recheck VMs whose networks changed (REQ-L10) */
     for (unsigned i = 0; p->base->now >= p->look_ms && i < st->vms; i++) {
         if (is_due_this_round(p, st->vm[i])) {
-            add_due(p, st->vm[i]);
+            queue_vm_check_if_not_queued(p, st->vm[i]);
         }
     }
     if (p->base->now >= p->look_ms) {
@@ -301,14 +302,14 @@ static void places_consider(void *module)
     }
     while (p->dues > 0 && may_start_agent(p) && !p->base->failed &&
            (p->dues >= DEFINITIONS_MAX || local_state_bulk_add_end_ms(p->local) == 0)) {
-        start_next_check(p);
+        start_next_dependency_check(p);
     }
 }
 
-static uint64_t places_next_ms(const void *module)
+static uint64_t places_next_wakeup_ms(const void *module)
 {
     const struct places *p = module;
-    uint64_t bridges_ms = bridges_next_ms(&p->bridges, p->base);
+    uint64_t bridges_ms = bridges_next_wakeup_ms(&p->bridges, p->base);
     uint64_t added_ms = p->dues > 0 ? local_state_bulk_add_end_ms(p->local) : 0;
     uint64_t next = bridges_ms < p->look_ms ? bridges_ms : p->look_ms;
 
@@ -316,31 +317,32 @@ static uint64_t places_next_ms(const void *module)
 }
 
 /* Queues the VMs whose definitions the applied entry has changed. */
-static void places_applied(void *module, const struct event *e)
+static void places_on_event_applied(void *module, const struct event *e)
 {
     struct places *p = module;
     const struct state *st = p->local->st;
     const bool all = st->touched_all || st->touched_cluster; /* also finds VMs that came with a snapshot */
 
     if (p->began && (e->kind == EV_LEVEL || (e->kind == EV_NODE_OFFERS && e->node == p->base->cfg.self))) {
-        make_all_due(p);
+        queue_all_vms_for_check(p);
         return;
     }
     for (unsigned i = 0; p->began && i < (all ? st->vms : st->touches); i++) {
         const struct vm *vm = all ? st->vm[i] : st->touched[i];
 
         if (vm->next != NULL) {
-            unmark_checked(p, vm->next->xml_hash);
+            unmark_definition_checked(p, vm->next->xml_hash);
         }
         if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_CMD_VM_EDIT ||
              (e->kind == EV_VM_DISKS &&
               vm_device(st, vm) != NULL)) && /* the VM may return to an earlier disk */
             strcmp(e->subject, vm->name) == 0) {
-            unmark_checked(p, vm->xml_hash);
+            unmark_definition_checked(p, vm->xml_hash);
         }
         if (!definition_is_checked(p, vm) && vm->abroad != ABROAD_COMES) {
-            mark_checked(p, vm); /* mark it now, so that later entries need not search the queue again */
-            add_due(p, vm);
+            mark_definition_checked(
+                p, vm); /* mark it now, so that later entries need not search the queue again */
+            queue_vm_check_if_not_queued(p, vm);
         }
     }
 }
@@ -348,20 +350,20 @@ static void places_applied(void *module, const struct event *e)
 void places_recheck_vm(struct places *p, const struct vm *vm)
 {
     if (probe_may_run(&places_probe, p->runs)) {
-        add_due(p, vm);
+        queue_vm_check_if_not_queued(p, vm);
     }
 }
 
 /* ---- results ---- */
 
 /* Fills e from the agent's output. Returns false if the output is incomplete. */
-static bool read_output(const struct run_result *res, unsigned level, struct event *e)
+static bool parse_dependencies_into_event(const struct run_result *res, unsigned level, struct event *e)
 {
     char lacks[TEXT_SIZE] = "", value[TEXT_SIZE];
-    bool whole = output_value(res->output, RESULT_needs, value, sizeof value);
+    bool whole = output_find_value(res->output, RESULT_needs, value, sizeof value);
     int rc = 0;
 
-    if (output_value(res->output, RESULT_lacks, lacks, sizeof lacks)) {
+    if (output_find_value(res->output, RESULT_lacks, lacks, sizeof lacks)) {
         e->num = 1;
         rc = event_set_text(e, lacks);
     }
@@ -370,7 +372,7 @@ static bool read_output(const struct run_result *res, unsigned level, struct eve
 
 /* Nodes below level 7 word the "fixed" reason differently. This keeps the stored text, or old and new
  * nodes would overwrite each other's in every round. Returns false if memory runs out. */
-static bool keep_fixed_text(const struct state *st, const struct vm *vm, struct event *e)
+static bool keep_stored_immobility_reason(const struct state *st, const struct vm *vm, struct event *e)
 {
     for (unsigned i = 0; st->level < 7 && vm->fixed[0] != '\0' && i < e->kvs; i++) {
         if (strcmp(e->kv[i].key, "fixed") == 0) {
@@ -396,17 +398,18 @@ static void report_check_failure(struct places *p, const struct vm *vm, const ch
     snprintf(text, sizeof text,
              "the node cannot determine which block device the VM's disk refers to: %.300s", reason);
     if ((vm_hosts_silent(p->local->st, vm) & NODE_BIT(p->base->cfg.self)) != 0 &&
-        propose_about(p->proposals, vm->name, &e, text) != 0) {
-        base_fail(p->base,
-                  "cannot report to the cluster whether this host has the files, devices and networks that "
-                  "VM '%s' needs",
-                  vm->name);
+        propose_event_about_subject(p->proposals, vm->name, &e, text) != 0) {
+        base_fail_fatally(
+            p->base,
+            "cannot report to the cluster whether this host has the files, devices and networks that "
+            "VM '%s' needs",
+            vm->name);
     }
 }
 
 /* `xml_hash` identifies the definition that the agent checked. */
-static void handle_vm_result(struct places *p, const struct run *r, const struct vm *vm, struct hash xml_hash,
-                             const struct run_result *res)
+static void handle_vm_dependency_result(struct places *p, const struct run *r, const struct vm *vm,
+                                        struct hash xml_hash, const struct run_result *res)
 {
     struct event e;
 
@@ -417,17 +420,19 @@ static void handle_vm_result(struct places *p, const struct run *r, const struct
     e.node = p->base->cfg.self;
     e.index = r->index;
     snprintf(e.subject, sizeof e.subject, "%s", vm->name);
-    if (!res->started || res->timed_out || res->code != 0 || !read_output(res, p->local->st->level, &e) ||
-        !keep_fixed_text(p->local->st, vm, &e)) {
+    if (!res->started || res->timed_out || res->code != 0 ||
+        !parse_dependencies_into_event(res, p->local->st->level, &e) ||
+        !keep_stored_immobility_reason(p->local->st, vm, &e)) {
         base_log(p->base, LOG_L_WARNING,
                  "cannot check whether this host has the files, devices and networks that VM '%s' needs: %s",
                  vm->name, res->reason);
         report_check_failure(p, vm, res->reason);
-    } else if (vm_host_differs(p->local->st, vm, &e) && propose(p->proposals, &e, 0) != 0) {
-        base_fail(p->base,
-                  "cannot report to the cluster whether this host has the files, devices and networks that "
-                  "VM '%s' needs",
-                  vm->name);
+    } else if (vm_host_differs(p->local->st, vm, &e) && propose_event(p->proposals, &e, 0) != 0) {
+        base_fail_fatally(
+            p->base,
+            "cannot report to the cluster whether this host has the files, devices and networks that "
+            "VM '%s' needs",
+            vm->name);
     }
     event_fini(&e);
 }
@@ -446,7 +451,7 @@ static char *vm_output_section(const char *output, const char *uuid)
     }
     next = strstr(at, "\nvm: ");
     section = next != NULL ? strndup(at, (size_t)(next + 1 - at)) : strdup(at);
-    if (section != NULL && !output_value(section, RESULT_needs, end, sizeof end)) {
+    if (section != NULL && !output_find_value(section, RESULT_needs, end, sizeof end)) {
         free(section);
         return NULL;
     }
@@ -462,10 +467,10 @@ static void handle_batch_result(struct places *p, struct places_batch *b, const 
         char *section = vm != NULL && res->started ? vm_output_section(res->output, vm->uuid) : NULL;
 
         if (section != NULL) {
-            handle_vm_result(p, b->run, vm, b->vm[i].xml_hash,
-                             &(struct run_result){.started = true, .output = section});
+            handle_vm_dependency_result(p, b->run, vm, b->vm[i].xml_hash,
+                                        &(struct run_result){.started = true, .output = section});
         } else if (vm != NULL) {
-            add_due(p, vm);
+            queue_vm_check_if_not_queued(p, vm);
             p->singly++;
         }
         free(section);
@@ -473,15 +478,15 @@ static void handle_batch_result(struct places *p, struct places_batch *b, const 
     b->run = NULL;
 }
 
-static void places_done(void *module, struct run *r, const struct run_result *res)
+static void places_on_agent_done(void *module, struct run *r, const struct run_result *res)
 {
     struct places *p = module;
-    struct places_batch *b = batch_of(p, r);
+    struct places_batch *b = find_batch_of_run(p, r);
 
     if (b != NULL) {
         handle_batch_result(p, b, res);
     } else {
-        handle_vm_result(p, r, state_vm(p->local->st, r->job.subject), r->xml_hash, res);
+        handle_vm_dependency_result(p, r, state_vm(p->local->st, r->job.subject), r->xml_hash, res);
     }
     run_free(p->runs, r);
 }
@@ -489,9 +494,9 @@ static void places_done(void *module, struct run *r, const struct run_result *re
 const struct probe places_probe = {
     .fact = EV_VM_HOST,
     .purpose = RUN_PLACES,
-    .consider = places_consider,
-    .next_ms = places_next_ms,
-    .applied = places_applied,
-    .done = places_done,
+    .consider = places_check_dependencies_if_due,
+    .next_ms = places_next_wakeup_ms,
+    .applied = places_on_event_applied,
+    .done = places_on_agent_done,
     .fini = places_fini,
 };

@@ -14,10 +14,10 @@ bool writes_are_unflushed(const struct writes *w, const struct vm *vm)
     const struct claim *c = vm_claim(vm, w->base->cfg.self);
 
     return c != NULL && (vm_uses_page_cache(vm) || c->unflushed) &&
-           noted_get(&w->synced, vm->uuid) != c->index;
+           noted_get_vm_value(&w->synced, vm->uuid) != c->index;
 }
 
-int writes_sync(struct writes *w, struct run *r, const struct vm *vm)
+int writes_run_flush_agent(struct writes *w, struct run *r, const struct vm *vm)
 {
     struct params param = {0};
 
@@ -25,20 +25,20 @@ int writes_sync(struct writes *w, struct run *r, const struct vm *vm)
     return run_vm_agent(w->runs, r, vm, "sync", AGENT_LOOK_MS, &param);
 }
 
-void writes_consider(struct writes *w, const struct vm *vm)
+void writes_start_flush_if_idle(struct writes *w, const struct vm *vm)
 {
     struct run *r;
 
-    if (run_of_vm(w->runs, vm->uuid) != NULL) {
+    if (run_find_by_vm_uuid(w->runs, vm->uuid) != NULL) {
         return;
     }
     r = run_new(w->runs, RUN_SYNC);
-    if (r != NULL && writes_sync(w, r, vm) != 0) {
+    if (r != NULL && writes_run_flush_agent(w, r, vm) != 0) {
         run_free(w->runs, r);
     }
 }
 
-bool writes_synced(struct writes *w, const struct run *r, const struct run_result *res)
+bool writes_handle_flush_result(struct writes *w, const struct run *r, const struct run_result *res)
 {
     const struct vm *vm = state_vm_by_uuid(w->local->st, r->uuid);
     const struct claim *c = vm != NULL ? vm_claim(vm, w->base->cfg.self) : NULL;
@@ -53,12 +53,12 @@ bool writes_synced(struct writes *w, const struct run *r, const struct run_resul
     base_log(w->base, LOG_L_INFO, "flushed the cached writes of VM %s from this host to its volumes",
              r->uuid);
     if (c != NULL) {
-        noted_put(&w->synced, r->uuid, c->index);
+        noted_set_vm_value(&w->synced, r->uuid, c->index);
     }
     return true;
 }
 
 void writes_invalidate_sync(struct writes *w, const char *uuid)
 {
-    noted_drop(&w->synced, uuid);
+    noted_remove_vm(&w->synced, uuid);
 }

@@ -36,7 +36,7 @@ int main(int argc, char **argv)
     for (int i = 2; i + 1 < argc && rc == RC_OK; i += 2) {
         const char *const address[] = {argv[i + 1]};
 
-        rc = pki_issue(&ca, argv[i], address, 1, &host, &e);
+        rc = pki_issue_host_certificate(&ca, argv[i], address, 1, &host, &e);
         if (rc == RC_OK) {
             print(argv[1], &ca, &host);
             pki_fini(&host);
