@@ -297,15 +297,22 @@ static void choose_best_common_cpu_model(const struct state *s, char model[NAME_
  */
 static bool is_security_mitigation_flag(const char *word, size_t len)
 {
-    static const char flags[] =
-        "amd-no-ssb amd-psfd amd-ssbd amd-stibp arch-capabilities auto-ibrs bhi-ctrl fb-clear flush-l1d ibpb "
-        "ibpb-brtype ibrs ibrs-all intel-psfd ipred-ctrl lfence-always-serializing md-clear "
-        "null-sel-clr-base "
-        "pcid rfds-clear rrsba-ctrl rsba sbpb skip-l1dfl-vmentry spec-ctrl ssbd stibp stibp-always-on "
-        "tsx-ctrl verw-clear virt-ssbd";
+    /* clang-format off */
+    static const char *const flags[] = {
+        "amd-no-ssb", "amd-psfd", "amd-ssbd", "amd-stibp", "arch-capabilities", "auto-ibrs",
+        "bhi-ctrl", "fb-clear", "flush-l1d", "ibpb", "ibpb-brtype", "ibrs", "ibrs-all",
+        "intel-psfd", "ipred-ctrl", "lfence-always-serializing", "md-clear", "null-sel-clr-base",
+        "pcid", "rfds-clear", "rrsba-ctrl", "rsba", "sbpb", "skip-l1dfl-vmentry", "spec-ctrl",
+        "ssbd", "stibp", "stibp-always-on", "tsx-ctrl", "verw-clear", "virt-ssbd",
+    };
+    /* clang-format on */
 
-    return find_word_with_same_name(flags, word) != NULL ||
-           (len > 3 && memcmp(word + len - 3, "-no", 3) == 0);
+    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
+        if (find_word_with_same_name(flags[i], word) != NULL) {
+            return true;
+        }
+    }
+    return len > 3 && memcmp(word + len - 3, "-no", 3) == 0;
 }
 
 /* The counted nodes' word of this name that has the lowest number; NULL if one of them lacks it. */
