@@ -130,8 +130,8 @@ uint64_t reuse_candidate_data_bytes(const char *from)
     return o != NULL ? copy_allocated_bytes_of_file(&o->kept.st) : 0;
 }
 
-/* Locks the kept file and renames it to `to`. Returns its descriptor, or -1. The file is checked again,
- * because an earlier copy may have taken hours. */
+/* Locks the file that an earlier migration kept, and renames it to `to`. Returns its descriptor, or -1. The
+ * file is checked again, because copying the VM's other disks may have taken hours. */
 static int lock_and_rename_kept_file(const struct offer *o, const char *to)
 {
     const char *path = o->kept.path;

@@ -278,7 +278,8 @@ node_set drain_failed_targets(const struct decide *d, const struct vm *vm, const
 bool drain_vm_fails_to_start_anywhere(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether the drain may shut the VM down, to restart it elsewhere or because the host is going down. */
 bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const struct op *drain);
-/* Whether the VM would not restart automatically. --blocked shutdown must not leave a VM off (L1). */
+/* Whether the VM would not restart automatically after a shutdown. A drain with the option `--blocked
+ * shutdown` leaves such a VM running (L1). */
 bool vm_would_stay_off_if_stopped(const struct decide *d, const struct vm *vm);
 /* Returns how a running VM leaves its node now, and its target in *to. For OP_NONE, `why` has the
  * obstacle, and *soon says whether it may be temporary. */
@@ -328,9 +329,10 @@ const struct node *live_find_disabled_endpoint(const struct state *s, uint32_t f
 /* Returns the first of the two nodes that lacks the certificate required by migration_transport=tls, or
  * NULL. */
 const struct node *live_find_endpoint_without_tls(const struct state *s, uint32_t from, uint32_t to);
-/* live_excluded_nodes() returns the nodes excluded for either reason, and live_why_excluded() writes the
- * reason for one node. */
+/* Returns the nodes that cannot take part in a live migration, because it is disabled there or because they
+ * lack that certificate. */
 node_set live_excluded_nodes(const struct state *s);
+/* Writes which of these two reasons applies to the node. */
 void live_why_excluded(const struct node *n, char why[TEXT_SIZE]);
 /* Whether no VM can leave the node live, because this node or all other available nodes are excluded. */
 bool live_has_no_target(const struct decide *d, uint32_t from);

@@ -33,7 +33,9 @@ struct outbox {
     struct outgoing *first, **end; /* messages queued by flow control */
     unsigned n;
     uint64_t retry_ms;
-    struct in_flight { /* sent but not yet delivered back; a ring buffer, oldest first */
+    /* corosync also delivers each message to its sender. This ring buffer has the messages that this node has
+     * sent but not yet received, oldest first. */
+    struct in_flight {
         uint64_t hash, sent_ms;
     } in_flight[IN_FLIGHT_MAX];
     unsigned oldest, in_flights;
