@@ -1,7 +1,7 @@
 /*
  * codec.h - serializes the parts of the cluster state; codec/state.c combines them into a snapshot.
  *
- * Each c_*() function both encodes and decodes its value, so that the two directions cannot diverge.
+ * Each serialize_*() function both encodes and decodes its value, so that the two directions cannot diverge.
  */
 #ifndef CLUSTERD_CORE_CODEC_H
 #define CLUSTERD_CORE_CODEC_H
