@@ -148,7 +148,7 @@ void action_record_vm_stop_cause(const char *cause)
 }
 
 /*
- * Before a migration, waits up to a minute for the result of a cancelled stop (S2). The guest may still
+ * Before a migration, waits up to a minute for the result of a cancelled stop (S2). The guest might still
  * obey the shutdown request, and the target host would take that for a deliberate shutdown by the VM's
  * owner. Returns OCF_SUCCESS if the VM keeps running, and fails if it has stopped.
  */
@@ -230,9 +230,9 @@ static int run_action_under_vm_lock(const struct bounded_last *last)
     }
     lock_note(lock_fd, ocf_action());
     /*
-     * This agent is invisible between clusterd's fork and taking the lock. If clusterd died in that time,
-     * its successor may have found the lock free and reported the VM as absent. So check the launcher only
-     * now, with the lock held (C3).
+     * Until this agent holds the VM's lock, a new clusterd cannot detect it. If clusterd died after
+     * forking the agent, its successor might have found the lock free and reported the VM as absent. So
+     * check the launcher only now, with the lock held (C3).
      */
     if (launcher && getppid() != launcher) {
         return ocf_fail(OCF_ERR_GENERIC,
@@ -280,7 +280,7 @@ static int run_action_with_timeout(struct action *a)
         return bounded_run(execute_action, BOUNDED_KILL, row->hangs, NULL);
     }
     assert(!action_has_requirement(a, NEEDS_LIBVIRT) &&
-           row->remote == NULL); /* without a child, they could hang the agent */
+           row->remote == NULL); /* without a child, libvirt or a remote host could hang the agent */
     return execute_action();
 }
 

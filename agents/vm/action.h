@@ -57,7 +57,7 @@ enum action_needs {
     NEEDS_LIBVIRT = 1 << 9,
     /* Look up a->dom, which is NULL if the VM is not active on this host. */
     NEEDS_DOMAIN = 1 << 10 | NEEDS_LIBVIRT,
-    /* Require that a->dom is not NULL. The VM may be paused. */
+    /* Require that a->dom is not NULL. A paused VM is accepted too. */
     NEEDS_RUNNING = 1 << 11 | NEEDS_DOMAIN,
     /* Set vm.name to the name of a->dom, if the VM is active. */
     NEEDS_LIVE_NAME = 1 << 12 | NEEDS_DOMAIN,
@@ -96,14 +96,13 @@ struct action_row {
     /* The component that the error message blames if the action times out. With NEEDS_LOCK, it is used
      * only if the child is silent for silence_ms. */
     const char *hangs;
-    /* If not 0, how long the child may be silent before it counts as hung. See
-     * bounded_by_silence_if_long(). */
+    /* If not 0, the child counts as hung after this long without output. See bounded_by_silence_if_long(). */
     long silence_ms;
     struct bounded_last last_resort; /* optional, and used only with NEEDS_LOCK */
     const char *failure;             /* if set, a->error is printed as "VM 'NAME': FAILURE: ERROR" */
 
-    /* Optional. Checks parameters, and may adjust a->row. A negative result becomes OCF_ERR_CONFIGURED,
-     * and is printed without the `failure` prefix. */
+    /* Optional. Checks parameters, and is allowed to adjust a->row. A negative result becomes
+     * OCF_ERR_CONFIGURED, and is printed without the `failure` prefix. */
     int (*prepare)(struct action *a);
     /* Optional. Called instead of run() if a precondition fails, and must return a failure. The default is
      * action_report_unmet_precondition(). */

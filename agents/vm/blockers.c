@@ -20,8 +20,8 @@
 
 #define STATUS_MAX (16 << 20)
 
-/* QEMU's last answer. Each query rewrites libvirt's status file, which makes clusterd check the VM again.
- * Without this cache that would never end. */
+/* The cached result of the last query for QEMU's migration blockers. Each query rewrites libvirt's status
+ * file, which makes clusterd check the VM again. Without this cache, the checks would repeat forever. */
 struct answer {
     struct hash key;
     char reasons[200];
@@ -47,7 +47,8 @@ static void blocker_cache_path(char path[PATH_MAX])
     (void)snprintf(path, PATH_MAX, "%s/%s.blockers", ocf_get("lock_dir"), vm.uuid);
 }
 
-/* Monitor commands may have added any device, and one more taints nothing. */
+/* True if libvirt has marked the domain as tainted by monitor commands. Those might have added any device,
+ * so QEMU must be queried. The query is harmless, because the domain is already tainted. */
 static bool has_custom_monitor_taint(void)
 {
     CLEANUP(buf_fini) struct buf status = BUF_INIT;
@@ -58,8 +59,8 @@ static bool has_custom_monitor_taint(void)
            strstr((const char *)status.data, "<taint flag='custom-monitor'/>") != NULL;
 }
 
-/* An answer is valid for one QEMU process with one set of devices. A blocker also expires with the status
- * file, because a monitor command may have removed it. */
+/* A cached answer is valid for one QEMU process with one set of devices. A cached blocker also expires
+ * when libvirt's status file changes, because a monitor command might have removed the blocker. */
 static struct hash blocker_cache_key(const struct domain *live, const struct answer *answer)
 {
     struct hash key = {.lo = (uint64_t)qemu_find(vm.uuid)};
@@ -97,7 +98,8 @@ static bool query_qemu_migration_blockers(virDomainPtr dom, struct answer *answe
     size_t len = 0;
 
     qmp_init_for_domain(&q, dom);
-    /* The command would wait for a running migration or a hung QEMU. */
+    /* Check the monitor's state first, because query-migrate would wait for a running migration or a hung
+     * QEMU. */
     if (virDomainGetControlInfo(dom, &control, 0) < 0 || control.state != VIR_DOMAIN_CONTROL_OK ||
         qmp_call(&q, "query-migrate", NULL, &result, &e) != RC_OK) {
         return false;
@@ -144,7 +146,7 @@ void vm_report_migration_blocker(virDomainPtr dom)
     } else if (needs.fixed != NULL || needs.blocker != NULL) {
         ocf_say("blocker: %s", needs.fixed != NULL ? needs.fixed : needs.blocker);
     } else if (domain_qemu_may_block_migration(&live) || has_custom_monitor_taint()) {
-        report_qemu_blocker(dom, &live); /* not for every VM, because libvirt marks it as tainted */
+        report_qemu_blocker(dom, &live); /* only for these VMs, because the query taints the domain */
     }
 }
 

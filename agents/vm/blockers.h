@@ -6,7 +6,7 @@
 
 #include "domain/domain.h"
 
-/* Fails the action if the running VM's XML has a blocker that the cluster may not know yet. */
+/* Fails the action if the running VM's XML has a blocker. The cluster might not know of that blocker yet. */
 int vm_check_no_migration_blockers(const struct domain *live);
 /* Prints the VM's blocker if it has one, or "again" if that cannot be determined now. */
 void vm_report_migration_blocker(virDomainPtr dom);

@@ -248,7 +248,7 @@ bool cause_find_why_vm_stopped(const char *lock_dir, const char *uuid, const cha
     }
     cause_from_domain_log(log, c);
     if (c->kind == CAUSE_DESTROYED && strstr(last, cause_keyword(CAUSE_INTERNAL_ERROR)) != NULL) {
-        cause_describe_kvm_internal_error(log, c); /* failed_guest.h has stopped it */
+        cause_describe_kvm_internal_error(log, c); /* failed_guest_stop() has stopped the VM */
     } else if (c->kind == CAUSE_CRASHED) {
         refine_cause_from_kernel_log(name, ended, c);
     } else if ((c->kind == CAUSE_SHUTDOWN || c->kind == CAUSE_SAVED) &&

@@ -43,7 +43,7 @@ struct cause {
 const char *cause_keyword(enum cause_kind kind);
 /* Determines the cause of the last QEMU exit from `log`, the tail of the domain's log. */
 void cause_from_domain_log(const char *log, struct cause *c);
-/* The same for a guest that is known to have ended in the run state internal-error. */
+/* Like cause_from_domain_log(), for a guest that is known to have ended in the run state internal-error. */
 void cause_describe_kvm_internal_error(const char *log, struct cause *c);
 /* Gets the last line that QEMU wrote to the domain's log since it was last started. Returns false if there
  * is none. */

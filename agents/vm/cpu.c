@@ -271,7 +271,7 @@ int cpu_check_host_has_features(virConnectPtr conn, const char *words, struct er
     return err_set(e, RC_REFUSED, "the node's CPU lacks features that the VM uses: %s", missing);
 }
 
-/* Without the attribute, libvirt checks the CPU only of KVM domains. */
+/* If <cpu> has no `check` attribute, libvirt checks the CPU only of KVM domains. */
 static bool libvirt_checks_cpu_at_start(const struct domain *d)
 {
     if (xml_matches_path(d->cpu_xml, "/cpu/@check")) {
@@ -292,9 +292,10 @@ static bool is_model_usable(virConnectPtr conn, const struct domain *d)
 }
 
 /*
- * libvirt's comparison calls refuse guests that start and lack nothing, because its idea of a model differs
- * from QEMU's. At a start, libvirt also accepts the features of the physical CPU, such as EPYC's monitor.
- * Without its check, every model that QEMU calls usable starts, such as qemu64 (with svm) on Intel.
+ * Does not use libvirt's CPU comparison calls. They refuse guests that start and lack nothing, because
+ * libvirt defines CPU models differently from QEMU. At a start, libvirt also accepts the features of the
+ * physical CPU, such as EPYC's `monitor`. If libvirt does not check the CPU, every model that QEMU calls
+ * usable starts, such as qemu64 (with svm) on Intel.
  */
 bool cpu_prevents_start(virConnectPtr conn, const struct domain *d, char *out, size_t size)
 {

@@ -48,7 +48,7 @@ void cpu_get_xpath_text(const char *xml, const char *path, char *out, size_t siz
  * type, or NULL for libvirt's default. */
 void cpu_for_each_required_feature(virConnectPtr conn, const char *type, const char *cpu,
                                    void (*each)(const char *text, void *ctx), void *ctx);
-/* The same for a named model. */
+/* Adds the features of the named CPU model to `out`. `type` is as for cpu_for_each_required_feature(). */
 void cpu_add_model_features(virConnectPtr conn, const char *type, const char *model, struct cpu_words *out);
 
 /* Reads what the host offers to domains of this type (NULL: the default). False if libvirt does not say. */

@@ -56,7 +56,7 @@ static bool set_common_address_bits(xmlNode *cpu, const char *common)
         return true;
     }
     if (limit != NULL && strtoul((const char *)limit, NULL, 10) < strtoul(bits, NULL, 10)) {
-        return true; /* every node has that many */
+        return true; /* every node has at least `limit` address bits */
     }
     address = ensure_child(cpu, "maxphysaddr");
     (void)xmlUnsetProp(address, X("limit"));
@@ -105,7 +105,8 @@ static bool disable_absent_features(xmlNode *cpu, const struct cpu_words *model,
     return true;
 }
 
-/* Only flags that this host has are added, so that a node which was not counted can still start the VM. */
+/* Adds only the flags that this host has, so that the VM can also start on a node whose flags were not
+ * considered for `common`. */
 static bool require_mitigation_features(xmlNode *cpu, const char *common, const struct cpu *host)
 {
     char flag[64];

@@ -21,7 +21,8 @@
  * Prints "disks: as defined", or the updated definition. Returns RC_OK, or sets e.
  */
 int vm_report_changes(virDomainPtr dom, struct err *e);
-/* Like vm_report_changes(), but uses only the given live XML, so the VM may have stopped or be paused. */
+/* Like vm_report_changes(), but uses only the given live XML, so it also works if the VM has stopped or is
+ * paused. */
 int vm_report_changes_from_xml(const char *live, struct err *e);
 /* Calls vm_report_changes() once, just before the VM stops and can no longer be queried. A failure only
  * prints a note. */

@@ -30,8 +30,8 @@ static uint64_t read_balloon_size_kib(void)
     return virt_memory_stat(compared, VIR_DOMAIN_MEMORY_STAT_ACTUAL_BALLOON);
 }
 
-/* Returns true if a recently started guest has all its memory, because its balloon driver may not be
- * loaded yet. */
+/* Returns true if a recently started guest has all its memory, which suggests that its balloon driver is
+ * not loaded yet. */
 static bool balloon_driver_may_be_missing(uint64_t kib)
 {
     char path[PATH_MAX];
@@ -90,8 +90,8 @@ static int report_restart_reasons(const struct domain *d, const char *live, cons
     return rc;
 }
 
-/* Compares the live XML with the definition, and prints the result. live is NULL if libvirt failed to
- * return it. runs is true if the guest may be writing to a switch overlay. */
+/* Compares the live XML with the definition, and prints the result. `live` is NULL if libvirt failed to
+ * return it. `runs` is true if the guest might be writing to a temporary overlay (SWITCH_SUFFIX). */
 static int report_live_xml_differences(const char *live, bool runs, struct err *e)
 {
     CLEANUP(follow_fini)
@@ -130,7 +130,7 @@ int vm_report_changes(virDomainPtr dom, struct err *e)
     AUTO_FREE char *live = virDomainGetXMLDesc(dom, 0);
     bool runs = live != NULL && strstr(live, SWITCH_SUFFIX) != NULL && virt_state(dom) == VIRT_RUNNING;
 
-    if (runs) { /* resumed by an operator, or the switch just finished */
+    if (runs) { /* reread the XML: an operator resumed the VM, or the switch to the copies just finished */
         free(live);
         live = virDomainGetXMLDesc(dom, 0);
     }

@@ -152,7 +152,7 @@ static int create_firmware_dir(const char *folder, struct err *e)
     if (rc == RC_OK && rename(own, folder) < 0 && errno != EEXIST && errno != ENOTEMPTY) {
         rc = err_set(e, RC_IO, "cannot create directory '%s': %s", folder, strerror(errno));
     }
-    (void)unlink(word); /* remains if another host won the race */
+    (void)unlink(word); /* the temporary directory remains if another host won the race */
     (void)rmdir(own);
     return rc == RC_OK ? files_sync_folder(folder, e) : rc;
 }
@@ -342,7 +342,7 @@ static int check_libvirt_tpm_state(const struct domain *d, struct err *e)
 
 static char started_from[FIRMWARE_PATH_SIZE]; /* the firmware directory; "" if none */
 
-/* Renames an outdated file or directory to NAME.old. It dates from before the VM ran elsewhere. */
+/* Renames a file or directory to NAME.old. It is outdated, because the VM has since run elsewhere. */
 static void rename_to_old(const char *path)
 {
     char old[PATH_MAX];

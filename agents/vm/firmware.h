@@ -2,9 +2,9 @@
  * firmware.h - manages a VM's UEFI variables and TPM state (domain/firmware.h) on this host.
  *
  * The marker file `new` in the VM's firmware directory means that the VM has not started from that
- * directory yet. Missing files may then be created, or copied from a host. Without the marker nothing is
- * created, because a lost TPM may have held the keys to the guest's disks, and an empty TPM cannot replace
- * it.
+ * directory yet. The agents are then allowed to create missing files, or to copy them from a host. Without
+ * the marker nothing is created, because a lost TPM might have held the keys to the guest's disks, and an
+ * empty TPM cannot replace it.
  */
 #ifndef CLUSTERD_AGENTS_FIRMWARE_H
 #define CLUSTERD_AGENTS_FIRMWARE_H

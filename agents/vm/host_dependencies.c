@@ -292,7 +292,7 @@ static bool host_has_ip_address(const char *address)
     bool found = false;
 
     if (getifaddrs(&all) < 0) {
-        return true; /* unknown; QEMU reports it if missing */
+        return true; /* unknown; if the address is missing, QEMU reports that */
     }
     for (const struct ifaddrs *a = all; a != NULL && !found; a = a->ifa_next) {
         int family = a->ifa_addr != NULL ? a->ifa_addr->sa_family : 0;

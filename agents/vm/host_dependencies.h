@@ -1,10 +1,10 @@
 /*
  * host_dependencies.h - resolves the files and devices that a VM uses on this host (D1).
  *
- * A definition has only names, which may lead to different things on each host. Examples are a symbolic
+ * A definition has only names, which might lead to different things on each host. Examples are a symbolic
  * link from a volume to the host's own disk, a backing file named in an image header, or a kernel in /srv.
  * Equal names on two hosts therefore prove nothing. Everything outside the volumes goes into a checksum,
- * and only hosts with the same checksum may run the VM.
+ * and only hosts with the same checksum are allowed to run the VM.
  */
 #ifndef CLUSTERD_AGENTS_HOST_DEPENDENCIES_H
 #define CLUSTERD_AGENTS_HOST_DEPENDENCIES_H

@@ -15,7 +15,7 @@
 #include "vm/action.h"
 
 #define LIST_MAX    (16u << 20)
-#define SKEW_NS     UINT64_C(5000000000) /* on a cluster file system, each host uses its own clock */
+#define SKEW_NS     UINT64_C(5000000000) /* tolerance for file times, which each host sets by its own clock */
 #define GUARD_MS    5000                 /* the longest that hung storage delays a stop */
 #define REASON_SIZE 340
 
@@ -55,7 +55,7 @@ static int find_overlays(struct images_scan *c, bool neighbours)
     return image_set_find_overlays(&c->files, &c->given, neighbours, &cache, &c->overlays, &c->e);
 }
 
-/* Frees the check, and returns the OCF code for rc. */
+/* Frees the scan, and returns the OCF code for rc. */
 static int free_scan_and_return_ocf_code(struct images_scan *c, int rc)
 {
     image_set_fini(&c->given);
@@ -261,8 +261,8 @@ int images_check_before_vm_start(void)
                                            : free_scan_and_return_ocf_code(&c, check_images_before_start(&c));
 }
 
-/* Before many VMs are added, prints those whose disks may have an overlay. Only they need the check of
- * mode "add". */
+/* Before many VMs are added, prints those whose disks might have an overlay. Only those VMs need the check
+ * with image_check=add. */
 static int print_vms_with_possible_overlays(struct images_scan *c)
 {
     const char *name = NULL;
@@ -460,7 +460,7 @@ static bool image_may_have_changed(const struct image_file *recorded)
     return before->kind == IMAGE_OVERLAY && now.entry.mtime_ns != before->mtime_ns;
 }
 
-/* Prints the VMs whose images may have changed. Uses neither libvirt nor /proc, so that it is cheap for
+/* Prints the VMs whose images might have changed. Uses neither libvirt nor /proc, so that it is cheap for
  * many VMs. */
 static int report_vms_with_changed_images(struct images_scan *c)
 {

@@ -79,7 +79,7 @@ static unsigned long long read_hugepage_count(const char *pool, const char *file
     return pages < UINT_MAX ? pages : UINT_MAX;
 }
 
-/* Lists the size of each huge page pool, including pages that the kernel may allocate on demand. */
+/* Lists the size of each huge page pool, including pages that the kernel is allowed to allocate on demand. */
 static void append_hugepages(const char *root, struct buf *out)
 {
     char pattern[PATH_MAX], value[64];
@@ -92,8 +92,8 @@ static void append_hugepages(const char *root, struct buf *out)
     for (size_t i = 0; i < pools.gl_pathc; i++) {
         const char *pool = pools.gl_pathv[i];
         unsigned long long now = read_hugepage_count(pool, "nr_hugepages");
-        unsigned long long surplus =
-            read_hugepage_count(pool, "surplus_hugepages"); /* counted in both other numbers */
+        unsigned long long surplus = read_hugepage_count(
+            pool, "surplus_hugepages"); /* included in both nr_hugepages and nr_overcommit_hugepages */
         unsigned long long pages =
             (now > surplus ? now - surplus : 0) + read_hugepage_count(pool, "nr_overcommit_hugepages");
 

@@ -24,8 +24,8 @@
 const char *placeholder_attribute(const xmlNode *element, const char *name);
 /*
  * Reopens the real images. Call this before a VM resumes or is reported as resumed. Returns RC_OK if the
- * VM had no placeholders or now has only its real images open. RC_CORRUPT means that the VM may have used
- * a placeholder and must be stopped. The call may be repeated after any failure.
+ * VM had no placeholders or now has only its real images open. RC_CORRUPT means that the VM might have
+ * used a placeholder and must be stopped. The call is safe to repeat after any failure.
  */
 int reopen_images(virDomainPtr dom, struct err *e);
 

@@ -18,7 +18,7 @@
 #include "vm/snapshot_list.h"
 #include "vm/vm.h"
 
-#define TAKE_MS 5000 /* wait for the lock; a synchronisation takes less */
+#define TAKE_MS 5000 /* maximum wait for the lock; longer than a synchronisation takes */
 #define LAST_MS 3000
 
 /* ---- reading libvirt's metadata ---- */
@@ -406,8 +406,8 @@ void snapshots_sync_and_report(virDomainPtr dom)
     }
 }
 
-/* Returns true if the file may need an update, without accessing the volume, which may hang. Metadata that
- * was not loaded into libvirt yet is still in the file. */
+/* Returns true if the metadata file might need an update. Does not access the volume, because that might
+ * hang. Metadata that was not loaded into libvirt yet is still in the file. */
 static bool metadata_may_have_changed(const struct snapshot_sync *s)
 {
     return is_metadata_loaded_into_libvirt(s) || count_snapshots_and_checkpoints(s->dom) != 0;
@@ -502,7 +502,7 @@ int snapshots_save_and_unload(virDomainPtr dom, struct err *e)
         rc = sync_file_and_libvirt(&moving, e);
         taken = rc == RC_OK;
         if (taken) {
-            lock_note(moving.lock, "they are in the file"); /* so that the next sync reloads them */
+            lock_note(moving.lock, "they are in the file"); /* so that the next sync reloads the metadata */
         }
         if (taken && (delete_snapshot_metadata(dom) < 0 || delete_checkpoint_metadata(dom) < 0)) {
             rc = err_set(e, RC_FAILED, "cannot remove the VM's snapshot metadata from libvirt: %s",

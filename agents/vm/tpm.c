@@ -45,8 +45,8 @@ struct owner {
     gid_t gid;
 };
 
-/* Returns the user to run swtpm as, or root if none exists. "tss" is libvirt's default, and the only one of
- * the two that Debian's package creates. */
+/* Returns the user to run swtpm as: "tss", else "swtpm", else root. "tss" is libvirt's default, and
+ * Debian's package does not create the user "swtpm". */
 static struct owner find_swtpm_user(void)
 {
     static const char *const names[] = {"tss", "swtpm"};

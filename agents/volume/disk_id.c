@@ -41,8 +41,8 @@ static bool is_globally_unique_id(const char *text)
     return strncmp(text, "naa.", 4) == 0 || strncmp(text, "eui.", 4) == 0 || strncmp(text, "uuid.", 5) == 0;
 }
 
-/* Reads a disk's WWN. SCSI disks and their paths have the form "naa.600140...", which udev calls
- * wwn-0x600140... */
+/* Reads a disk's WWN. For SCSI disks and their paths, the WWN has the form "naa.600140...", which udev
+ * calls wwn-0x600140... */
 static bool read_wwn(const char *dir, bool any, char name[LUN_SIZE])
 {
     char text[256];
@@ -200,7 +200,7 @@ bool disk_id_of_block_device(const char *sys, dev_t dev, char out[DISK_ID_SIZE])
     read_first_sysfs_line(path, "dm/uuid", uuid);
     multipath = strncmp(uuid, "mpath-", 6) == 0 || sscanf(uuid, "part%31[0-9]-mpath-", part) == 1;
     if ((!multipath && has_slave_devices(path)) || !list_luns_of_any_id_type(sys, dev, names, sizeof names)) {
-        return false; /* no WWN, or another host may assemble the device differently */
+        return false; /* no WWN, or another host might assemble the device differently */
     }
     (void)snprintf(out, DISK_ID_SIZE, "%s%s%.31s", names, part[0] != '\0' ? " part " : "", part);
     return true;

@@ -22,8 +22,8 @@ bool drbd_find_resource_by_minor(const char *show, unsigned minor, char id[DISK_
 
 /*
  * Returns whether `dev` is a DRBD device. If so, `id` receives an ID that is the same on all hosts, or "".
- * *rc is then RC_OK, RC_REFUSED if no VM may start on this host's copy, or RC_FAILED if drbdsetup failed.
- * `e` has the reason.
+ * *rc is then RC_OK, RC_REFUSED if VMs must not start on this host's copy, or RC_FAILED if drbdsetup
+ * failed. `e` has the reason.
  */
 bool drbd_check_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e);
 

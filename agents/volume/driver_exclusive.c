@@ -201,7 +201,8 @@ static bool is_device_released(const struct volume *v)
     if (fd >= 0) {
         (void)close(fd);
     }
-    return fd >= 0 || errno == ENOENT || errno == ENXIO || errno == ENODEV; /* or the device is missing */
+    return fd >= 0 || errno == ENOENT || errno == ENXIO ||
+           errno == ENODEV; /* a missing device counts as released */
 }
 
 static int fail_device_in_use(const struct volume *v)
@@ -321,8 +322,9 @@ static int start_agents(const struct volume *v, bool awaited)
     return rc;
 }
 
-/* Stops the agents in reverse order. After a failure, continues only if the volume is unmounted. Reports
- * the first agent that failed, because a lower layer may still hold the disk. */
+/* Stops the agents in reverse order. After a failure, continues only if the volume is unmounted. Still
+ * reports the first agent that failed, because a storage layer below the file system might still hold the
+ * disk. */
 static int stop_agent_chain(const struct volume *v, const struct agent_chain *l, const struct link **failed,
                             struct err *e)
 {
@@ -372,7 +374,8 @@ static int stop_agents(const struct volume *v)
         l.n--;
     }
     code = stop_agent_chain(v, &l, &failed, &e);
-    if (failed != NULL) { /* stop also fails if the agent lacks a program and so started nothing */
+    if (failed != NULL) { /* check for a false alarm: an agent that lacks a program fails to stop, but has
+                             started nothing */
         return mounts_at(v->path) == 0 && is_device_released(v)
                    ? OCF_SUCCESS
                    : report_agent_failure(v, failed, "stop", code, &e);
@@ -390,7 +393,7 @@ static int stop_agents(const struct volume *v)
 /* Does not clean up after a failure: the cluster stops the volume here before another node starts it. */
 static int start_exclusive_volume(const struct volume *v)
 {
-    bool awaited = placeholders_remove(v->path); /* D13: the mount would hide the files */
+    bool awaited = placeholders_remove(v->path); /* D13: the mount would hide the placeholders */
     int rc = start_agents(v, awaited);
 
     rc = rc == OCF_SUCCESS ? verify_storage(v->path) : rc;

@@ -151,7 +151,7 @@ static int open_lock_test_file(const struct volume *v, int *fd)
         return filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "access", v->path);
     }
     if (fs.f_type == FUSE_SUPER_MAGIC) {
-        /* For example, GlusterFS silently loses all locks when its bricks restart. */
+        /* Locks on FUSE are unreliable: GlusterFS silently loses all locks when its bricks restart. */
         return ocf_fail(OCF_ERR_GENERIC,
                         "volume '%s' on %s: the cluster cannot rely on QEMU's image locks, because this is a "
                         "FUSE file system, which can lose locks silently (C5)",

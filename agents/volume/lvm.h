@@ -2,7 +2,7 @@
  * lvm.h - manages LVM volume groups that several hosts share, using LVM's command-line tools (D6).
  *
  * Ordinary LVM does not know that other hosts see the group. A VM's disk must therefore be a plain logical
- * volume, and no host may change that volume's metadata while the VM runs.
+ * volume, and hosts must not change that volume's metadata while the VM runs.
  */
 #ifndef CLUSTERD_AGENTS_LVM_H
 #define CLUSTERD_AGENTS_LVM_H

@@ -301,7 +301,8 @@ int volume_id_check_listed_volumes(const char *directory, const char *cluster, c
 
 /* ---- incoming live migrations ---- */
 
-#define HOLDS    "/run/clusterd/arrivals" /* has a file "NONCE CLUSTER ROOT" for each volume that is held */
+#define HOLDS                                                                                                \
+    "/run/clusterd/arrivals" /* has a file "NONCE CLUSTER ROOT" for each volume that refuses incoming VMs */
 #define NOT_READ UINT64_MAX
 
 struct hold {
@@ -325,7 +326,7 @@ static int write_migration_hold(const struct volume_id *v, uint64_t nonce, struc
     return rc == RC_OK ? files_replace(path, text, (size_t)len, 0600, e) : rc;
 }
 
-/* Returns RC_NOT_FOUND if the volume is not held. */
+/* Returns RC_NOT_FOUND if incoming migrations are not blocked for the volume. */
 static int read_migration_hold(const char *volume, struct hold *h, struct err *e)
 {
     char path[PATH_MAX];

@@ -68,10 +68,11 @@ int volume_id_check_listed_volumes(const char *directory, const char *cluster, c
 
 /* Starts refusing all incoming VMs that use the volume. Call before mounting the volume. */
 int arrivals_block_for_volume(const struct volume_id *v, struct err *e);
-/* Records the first nonce read after the mount. Any higher nonce then releases the hold. */
+/* Records the first nonce read after the mount. Once the volume has a higher nonce, incoming VMs are
+ * admitted again. */
 void arrivals_record_volume_nonce(const struct volume_id *v, uint64_t nonce);
 void arrivals_unblock_for_volume(const struct volume_id *v);
-/* Returns RC_OK if the VM with this domain XML may migrate to this node. */
+/* Returns RC_OK if the VM with this domain XML is allowed to migrate to this node. */
 int arrivals_check_vm_not_blocked(const char *xml, struct err *e);
 
 #endif

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#define TEST_MS 60000 /* an alert program may run for 30 s */
+#define TEST_MS 60000 /* longer than the 30 s that an alert program is allowed to run */
 #define POLL_MS 200
 
 static void print_alert_list(struct json_object *document)

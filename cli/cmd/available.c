@@ -53,7 +53,7 @@ static void put_volume_add_command(struct json_object *o, struct json_object *na
     char *slash = strrchr(source.text, '/');
 
     if (strcmp(out_text(o, "kind"), "block-device") == 0 && slash != NULL) {
-        *slash = '\0'; /* the volume is the directory with all such devices */
+        *slash = '\0'; /* the volume is the directory that contains the block device */
     }
     words =
         cli_format("clusterctl volume add %s %s--source ", suggest_volume_name(source.text, names, volumes),

@@ -138,8 +138,8 @@ static struct json_object *build_backup_request(struct cli *c, struct json_objec
     return o;
 }
 
-/* Warns if the backup directory is on the system disk or on the VM's own volume. The operator may still
- * use it. */
+/* Warns if the backup directory is on the system disk or on the VM's own volume. The operator is still
+ * allowed to use that directory. */
 static void warn_about_backup_location(struct cli *c, const char *dir, struct json_object *volumes,
                                        struct json_object *disks)
 {

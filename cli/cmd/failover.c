@@ -16,7 +16,7 @@
 #include "request/wait.h"
 #include "common/units.h"
 
-#define ALIVE_MS 600000 /* a site that sent data this recently may still be up */
+#define ALIVE_MS 600000 /* a site that sent data this recently might still be up */
 
 static int64_t now_ms(void)
 {
@@ -126,7 +126,7 @@ static int request_handover_from_primary(struct failover *f, struct json_object 
 
     *got = (struct switch_handover){0, true, 0};
     if (strcmp(out_text(replica, "state"), "taken-over") == 0) {
-        return 0; /* already agreed in an earlier attempt */
+        return 0; /* an earlier attempt has already taken the VM over */
     }
     if (!f->vouched && !cli_flag(f->c, "unplanned") && cli_value(f->c, "point") == NULL) {
         rc = cli_flag(f->c, "live") ? switch_check_failover_possible(f->c, replica) : 0;

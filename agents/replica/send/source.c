@@ -159,8 +159,8 @@ static int collect_disks_to_copy(struct source *s, const char *only, bool offlin
     return rc;
 }
 
-/* Reads a definition that the other site can start. The running VM's TPM connects to an emulator on this
- * host, so that is converted back. */
+/* Reads a definition that the other site can start. The running VM's XML connects its TPM to an emulator
+ * on this host, so that connection is converted back to an ordinary emulated TPM. */
 static int read_portable_vm_definition(struct source *s, struct err *e)
 {
     AUTO_FREE char *xml = virDomainGetXMLDesc(s->dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
@@ -269,7 +269,8 @@ struct offline {
     struct offline_image {
         char path[IMAGE_PATH_SIZE], mark[IMAGE_PATH_SIZE + sizeof IMAGE_OPEN_MARK];
         struct timespec mtime;
-        bool marked; /* false if a killed cycle left the marker; mtime is then not the VM's */
+        bool marked; /* false if a killed cycle left the marker file; mtime is then not the time of the VM's
+                        last write */
     } image[];
 };
 
@@ -322,8 +323,8 @@ static void close_stopped_vm_disks(struct source *s)
 }
 
 /*
- * Makes a disk read-only. QEMU may write qcow2 metadata even while paused, and on this storage no image
- * lock stops another host from starting the VM (S8). IDE and SATA disks cannot be read-only, so the disk
+ * Makes a disk read-only, for storage on which no image lock stops another host from starting the VM (S8).
+ * Even a paused QEMU might write qcow2 metadata. IDE and SATA disks cannot be read-only, so the disk
  * becomes a virtio disk, with a unique alias.
  */
 static void make_disk_read_only(xmlNode *disk, const char *target)
@@ -481,8 +482,8 @@ void source_close(struct source *s)
 
 enum { SAID_FD = 3, UNTIL_FD };
 
-/* Closes all but the two pipes. This process can outlive the cycle, so it must not keep the cycle's locks
- * and pipes open. */
+/* Closes all descriptors except the pipes `said` and `until`. This process can outlive the cycle, so it
+ * must not keep the cycle's locks and pipes open. */
 static bool close_other_fds(int said, int until)
 {
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -548,8 +549,8 @@ static void freeze_and_thaw_guest(const char *uuid, int said, int until)
     if (write(SAID_FD, held ? "y" : "n", 1) == 1 && held) {
         (void)poll(&end, 1, HOLD_MS);
     }
-    /* Thaw even after an error: some file systems may be frozen, and a request that timed out may still
-     * run. */
+    /* Thaw even after an error: some file systems might be frozen, and a freeze request that timed out
+     * might still take effect. */
     if (virDomainFSThaw(dom, NULL, 0, 0) < 0 &&
         !(refused && guest_agent_failure(virGetLastError()) == GUEST_AGENT_REFUSED)) {
         retry_thawing_guest(uuid);

@@ -41,10 +41,10 @@ int source_check_no_shared_or_lun_disk(const struct source *s, const char *only,
 /*
  * A stopped VM also needs a cycle, because its last writes must reach the replica site.
  *
- * A helper QEMU opens its disks and always stays paused, so no guest code runs. The helper holds the image
- * locks, so a start of the VM is refused briefly (C7), until the replicator notices and kills the cycle.
- * Block devices and network disks may have no such lock. The helper therefore never writes to them, and
- * the cycle is discarded if the VM has started (sender.stayed_off).
+ * A helper QEMU opens the VM's disks and always stays paused, so no guest code runs. The helper holds the
+ * image locks, so a start of the VM is refused briefly (C7), until the replicator notices and kills the
+ * cycle. Block devices and network disks might have no such lock. The helper therefore never writes to
+ * them, and the cycle is discarded if the VM has started (sender.stayed_off).
  */
 
 /* True if no image lock is known to prevent the VM's start, so that the cycle needs sender.stayed_off. */

@@ -27,8 +27,8 @@ struct task {
     int rc;
     struct cycle_status news; /* the cycle's status, if the task is a cycle */
     bool paired;              /* the other site has accepted our secret */
-    /* The number of the query whether the other site has taken the VM over (H2). taken_over receives the
-     * answer. */
+    /* Identifies the query that asks whether the other site has taken the VM over (H2). taken_over
+     * receives the answer. */
     uint64_t asked;
     bool taken_over;
     bool open; /* the failover request is still pending (H1) */

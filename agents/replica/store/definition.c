@@ -183,9 +183,9 @@ char *adapt_definition_for_boot_test(const char *xml, const char *console, struc
 /*
  * Sanitizes the definition of a VM from another site (H3).
  *
- * Only allow-listed elements that refer to nothing on the host are kept. A site that may send replicas
- * must not be able to name a file, device or program on this host. Networks are mapped later, when the VM
- * is added.
+ * Only allow-listed elements that refer to nothing on the host are kept. A site that is allowed to send
+ * replicas must not be able to name a file, device or program on this host. Networks are mapped later,
+ * when the VM is added.
  */
 
 typedef const char *const word_list;

@@ -187,7 +187,7 @@ int store_restore_firmware(const struct placed_disk *disk, unsigned disks, const
         found++;
     }
     if (rc == RC_OK && found > 0) {
-        rename_with_old_suffix(folder, "snapshots"); /* they belong to the VM's former disks */
+        rename_with_old_suffix(folder, "snapshots"); /* the snapshots belong to the VM's former disks */
         rc = found < wanted ? allow_new_firmware_files(folder, e) : files_sync_folder(folder, e);
     }
     return rc;

@@ -262,7 +262,7 @@ void store_delete_unused_files(struct store *s)
     while (d != NULL && (f = readdir(d)) != NULL) {
         if (!is_file_needed(s, f->d_name)) {
             store_format_file_path(s, path, "%s", f->d_name);
-            (void)unlink(path); /* on failure, the next sweep retries */
+            (void)unlink(path); /* on failure, the next call retries */
         }
     }
 }

@@ -34,7 +34,7 @@ enum store_state {
 /* The state of a planned failover to this site (H1). */
 enum store_failover_state {
     WANTED_NOT,
-    WANTED,       /* requested; the primary site may still run the VM */
+    WANTED,       /* requested; the primary site might still be running the VM */
     WANTED_GIVEN, /* the primary site has released the VM and sent all its writes */
 };
 
@@ -59,9 +59,9 @@ struct store {
     struct store_point point[STORE_POINTS_MAX]; /* the available points, oldest first */
     unsigned points;
     /*
-     * The points that the next delta may build on, or 0. `newest` is the newest complete point. `coming`
-     * is an incomplete point, of which the first `parts` parts have arrived. If it exists,
-     * store_compute_block_checksums() describes it.
+     * The points that the next delta is allowed to build on, or 0. `newest` is the newest complete point.
+     * `coming` is an incomplete point, of which the first `parts` parts have arrived. If `coming` is not
+     * 0, store_compute_block_checksums() describes that point.
      */
     uint64_t newest, coming;
     uint32_t parts;
@@ -69,9 +69,9 @@ struct store {
     uint64_t wish;    /* number of the last failover request; never reused */
     bool ran;         /* the VM was running before it was released */
     int64_t still_ms; /* when the VM was paused, by this site's clock */
-    char memory[33];  /* checksum of the memory received for that request, or "" */
+    char memory[33];  /* checksum of the memory received for the last failover request, or "" */
     struct store_settings terms;
-    uint32_t keep; /* hourly recovery points to keep; the caller may change it */
+    uint32_t keep; /* hourly recovery points to keep; the caller is allowed to change it */
     bool each;     /* keep every point, as backups do; set by the caller */
     /* The quota in bytes for all replicas from this site, or 0 for no limit. The caller sets it. */
     uint64_t limit;
@@ -99,8 +99,8 @@ void store_close(struct store *s);
 int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base, uint32_t part, uint64_t bytes,
                                char path[4096], uint64_t *at, struct err *e);
 /* Validates a completely received delta, syncs it and gives it its final name. The last part creates the
- * point. After an error, the file is deleted. RC_BAD_INPUT means that it was damaged and may be offered
- * again. */
+ * point. After an error, the file is deleted. RC_BAD_INPUT means that the file was damaged, and that the
+ * sender is allowed to offer it again. */
 int store_commit_delta(struct store *s, uint64_t point, uint32_t part, struct err *e);
 #define STORE_DUE_BYTES (64ull << 20)
 /* True if store_apply_deltas_and_prune() should run, because enough deltas are pending or one of them is a
@@ -168,11 +168,12 @@ int store_record_vm_handover(struct store *s, uint64_t wish, const struct store_
 int store_prepare_memory_upload(struct store *s, uint64_t wish, uint64_t bytes, char path[4096], uint64_t *at,
                                 struct err *e);
 int store_commit_received_memory(struct store *s, uint64_t wish, const char *sum, struct err *e);
-/* After a failover, moves the memory to where this site's agents restore it from, once. `xml` is the VM's
- * definition at this site. *tag identifies the saved state, or is 0 if there is none and the VM must boot. */
+/* After a failover, moves the received memory to the path from which this site's agents restore it. It is
+ * restored only once. `xml` is the VM's definition at this site. *tag identifies the saved state, or is 0
+ * if there is none and the VM must boot. */
 int store_install_received_memory(struct store *s, const char *xml, uint64_t *tag, struct err *e);
-/* Cancels the failover request, so that the primary site may start the VM again. Returns RC_REFUSED if the
- * VM has already failed over. */
+/* Cancels the failover request, so that the primary site is allowed to start the VM again. Returns
+ * RC_REFUSED if the VM has already failed over. */
 int store_cancel_failover(struct store *s, struct err *e);
 /* Checks before a takeover that the primary site has released the VM for this request. Otherwise returns
  * RC_REFUSED. */
@@ -195,9 +196,9 @@ int store_move_to_volume(struct store *s, const char *volume, const char *home, 
 /* ---- finding a replica's directory ---- */
 
 /*
- * Gets the path of a VM's replica, which may not exist yet. The directory keeps the VM's original name
- * after a rename. `volume` is the path of the site's replica volume. Returns RC_REFUSED if that is "", or
- * RC_IO if it is not mounted.
+ * Gets the path of a VM's replica, which need not exist yet. The directory keeps the VM's original name
+ * after a rename. `volume` is the path of the site's replica volume. Returns RC_REFUSED if `volume` is "",
+ * or RC_IO if the volume is not mounted.
  */
 int store_find_replica_dir(const char *volume, const char *site, const char *name, const char *uuid,
                            char out[4096], struct err *e);

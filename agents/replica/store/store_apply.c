@@ -129,7 +129,7 @@ static int prepare_disk_image(const struct store *s, const struct layer *l, cons
     *to = (struct layer_disk){.size = d->size, .image = s->has->image++, .below = under != NULL};
     memcpy(to->name, d->name, sizeof to->name);
     store_image_path(s, to, path);
-    if (under != NULL) { /* a relative path, because the directory may move */
+    if (under != NULL) { /* a relative path, so that it stays valid if the directory is moved */
         (void)snprintf(base, sizeof base, "%s.%" PRIu32 ".qcow2", under->name, under->image);
     }
     return image_create(path, d->size, under != NULL ? base : NULL, e);
@@ -280,7 +280,7 @@ int store_flush(struct store *s, struct err *e)
 /*
  * A layer whose point is no longer needed is merged with the layer above. The upper blocks are committed
  * into the lower images, which hold most of the data. Meanwhile the upper images hide the lower ones, so
- * every retained point stays readable, and each step may be repeated.
+ * every retained point stays readable, and each step is safe to repeat.
  */
 
 static unsigned count_recovery_points(const struct store *s)
@@ -372,7 +372,7 @@ static int merge_layer(struct store *s, unsigned i, struct err *e)
     return store_save_index(s, e);
 }
 
-/* Expires the oldest recovery points beyond `keep`. This is saved before their images change. */
+/* Expires the oldest recovery points beyond `keep`. Saves that in replica.json before their images change. */
 static int expire_recovery_points(struct store *s, struct err *e)
 {
     unsigned n = count_recovery_points(s), keep = s->keep < STORE_KEEP_MAX ? s->keep : STORE_KEEP_MAX;

@@ -480,7 +480,7 @@ int store_seed_disk_from_trusted_file(struct store *s, const char *disk, const c
  */
 
 #define MOVED  "moved"
-#define LOCK   "store.lock" /* kept, because a process may be waiting for it */
+#define LOCK   "store.lock" /* not deleted by a move, because a process might be waiting for it */
 #define WISHES ".wishes"    /* see failover_request.h; polled only on the configured volume */
 
 bool store_find_moved_dir(const char *folder, char out[STORE_PATH])
@@ -519,7 +519,7 @@ static int link_failover_requests_dir(const char *home, const char *to, struct e
     }
     rc = files_mkdirs(there, 0700, e);
     if (rc == RC_OK && unlink(here) < 0 && errno != ENOENT) {
-        (void)rmdir(here); /* left from when this was the site's volume */
+        (void)rmdir(here); /* a directory remains if this was once the site's configured volume */
     }
     return rc == RC_OK && symlink(there, here) < 0
                ? err_set(e, RC_IO, "cannot create '%s': %s", here, strerror(errno))
@@ -560,7 +560,8 @@ static int copy_directory(const struct store *s, const char *to, struct err *e)
 
     (void)snprintf(there.folder, sizeof there.folder, "%s", to);
     (void)snprintf(all, sizeof all, "%s/.", s->folder);
-    rc = rc == RC_OK ? write_new_location_file(to, s->folder, e) : rc; /* until the copy is complete */
+    rc = rc == RC_OK ? write_new_location_file(to, s->folder, e)
+                     : rc; /* `to` points to the old directory until the copy is complete */
     rc = rc == RC_OK ? store_check_volume_space(&there, store_dir_bytes(s->folder), e) : rc;
     rc =
         rc == RC_OK ? program_run((const char *const[]){"cp", "-a", "--reflink=auto", all, to, NULL}, e) : rc;

@@ -231,7 +231,7 @@ int store_record_vm_handover(struct store *s, uint64_t wish, const struct store_
         return err_set(e, RC_REFUSED, "the saved memory of VM '%s' has not arrived at the replica site",
                        s->name);
     }
-    if (!g->memory) { /* the primary site has discarded it */
+    if (!g->memory) { /* the primary site has discarded the VM's memory */
         delete_received_memory(s);
     }
     s->ran = g->ran;

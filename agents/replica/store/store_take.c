@@ -29,7 +29,8 @@
 
 /* Two limits apply: the site's quota, and the volume's reserve for the VMs that write to it. */
 
-/* Thousands of replicas have many files, so summing their sizes may take at most 1% of the time. */
+/* Summing the file sizes of thousands of replicas is slow. The sum is therefore cached for 100 times as
+ * long as it took, which limits this work to 1% of the time. */
 #define PART_OF_TIME 100
 #define LEAST_MS     5000
 
@@ -132,7 +133,7 @@ static int check_delta_order(const struct store *s, uint64_t point, uint64_t bas
 {
     bool fits = part > 0 ? point == s->coming && part == s->parts
                          : point > s->coming && (base == 0 || base == s->newest || base == s->coming);
-    /* The sender began before the replica was seeded, and would replace the seed. */
+    /* True if the sender began before the replica was seeded, so that its delta would replace the seed. */
     bool unaware = part == 0 && base == 0 && s->newest == 0 && s->coming != 0;
 
     if (fits && !unaware) {
@@ -179,7 +180,7 @@ int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base, u
     if (rc != RC_OK) {
         return rc;
     }
-    if (s->has->waitings == STORE_WAITING_MAX) { /* applying them failed earlier, so retry */
+    if (s->has->waitings == STORE_WAITING_MAX) { /* applying the pending deltas failed earlier, so retry */
         rc = store_flush(s, e);
         if (rc != RC_OK) {
             return rc;
