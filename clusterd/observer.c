@@ -55,7 +55,7 @@ static gboolean on_observer_heartbeat_timer(gpointer ctx)
         log_notice("resuming VM management (leaving observer mode): the waiting period after clusterd's "
                    "repeated crashes has expired");
     }
-    o->over(o->ctx); /* may enter observer mode again */
+    o->over(o->ctx); /* this callback might enter observer mode again */
     return G_SOURCE_REMOVE;
 }
 

@@ -9,8 +9,8 @@
 #include "core/core.h"
 #include "journal/journal.h"
 
-/* Derives the membership from the state. The journal does not record what the coordinator saw, so both
- * versions must make the same assumption. */
+/* Derives the membership from the state, because the journal does not record which nodes the coordinator
+ * saw. The two clusterd versions whose replays are compared must derive it in the same way. */
 static struct world derive_membership_from_state(const struct state *s)
 {
     struct world w = {.self = s->coordinator, .level = s->level};

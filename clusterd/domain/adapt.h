@@ -92,7 +92,7 @@ void adapt_set_reboot_action_to_restart(struct domain *d, struct buf *said);
 void adapt_assign_missing_macs(struct domain *d, const char *const *other, unsigned n, const uint32_t *chance,
                                struct buf *said);
 /* If the XML is from a running domain (it has an id), removes the runtime data that would tie the next
- * start to that host and run. Data that libvirt ignores anyway may be removed without a report. */
+ * start to that host and run. The removal of data that libvirt ignores anyway is not always reported. */
 void adapt_strip_runtime_data(struct domain *d, struct buf *said);
 
 #endif

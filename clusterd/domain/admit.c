@@ -351,12 +351,12 @@ static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct
     bool ran = firmware_undo_external_tpm(d); /* true for the live XML of a cluster VM with a TPM */
     int rc = 0;
 
-    if (!in->as_level_6) { /* d's values are already trimmed */
+    if (!in->as_level_6) { /* with as_level_6, d's values are already trimmed */
         drop_root_namespace_prefix(d, &vm->adapted);
         adapt_trim_whitespace(d, &vm->adapted);
         mac_normalize_notation(d, &vm->adapted);
     }
-    if (in->arrival != NULL) { /* all its paths belong to the source host */
+    if (in->arrival != NULL) { /* an imported VM's paths all belong to its source host */
         adapt_imported_vm_definition(d, in->name != NULL ? in->name : d->name, in->arrival, &vm->adapted);
         rc = domain_renew(d);
     } else {

@@ -26,7 +26,8 @@ static int check_tpm_state_is_persistent(const struct domain_device *tpm, bool r
                       "without it");
         return RC_REFUSED;
     }
-    /* If the VM is already refused, the TPM state may lack a volume only because its disk does. */
+    /* Skip this error if the VM is already refused: the TPM state might be on no volume only because the
+     * VM's disk is on none. */
     if (!refused && tpm->source[0] == '\0' && strcmp(tpm->kept, "yes") != 0) {
         (void)admit_refuse(err, RC_REFUSED, tpm->node,
                            "the VM's TPM state is not stored on a volume, so the state and all its keys "
@@ -38,9 +39,9 @@ static int check_tpm_state_is_persistent(const struct domain_device *tpm, bool r
     return 0;
 }
 
-/* Refuses managed PCI passthrough. On another host, the same address may be the disk controller or
- * corosync's network card. Managed USB devices, which virt-manager creates, are allowed, because libvirt
- * detaches nothing from the host for them. */
+/* Refuses managed PCI passthrough. On another host, the same address might belong to the disk controller
+ * or corosync's network card. Managed USB devices, which virt-manager creates, are allowed, because
+ * libvirt detaches nothing from the host for them. */
 static int check_not_managed_pci(const struct domain_device *dev, struct err *err)
 {
     if (strcmp(dev->managed, "yes") != 0 ||

@@ -185,8 +185,8 @@ static int check_shareable_disk_is_safe(const struct domain_disk *k, const char 
 
 /*
  * Checks the disk's cache mode. A VM counts as stopped only when its writes are on the volume (C4). Cached
- * writes are lost in a host crash, and a live migration leaves a stale cache. The owner may accept these
- * risks, except with mode 'unsafe', which ignores the guest's flushes.
+ * writes are lost in a host crash, and a live migration leaves a stale cache. The owner is allowed to
+ * accept these risks, except with mode 'unsafe', which ignores the guest's flushes.
  */
 static int check_disk_cache_mode(const struct domain_disk *k, bool accepted, const char *path,
                                  struct err *err)
@@ -370,7 +370,9 @@ void admit_disks(struct domain_vm *vm, const struct admission *in, struct errs *
             (void)errs_keep(all, validate_and_record_backing_file(vm, in, k, errs_next(all)));
         }
     }
-    /* The firmware's files follow the first disk to its volume, so fixing a refused disk also fixes them. */
+    /* The firmware's files are placed on the first disk's volume, so fixing a refused disk also fixes
+     * their errors. After a disk error, their errors are therefore reported only if the cluster has old
+     * nodes. */
     causes = all->n - causes;
     for (size_t i = 0; i < 2 && (causes == 0 || in->has_old_nodes); i++) {
         *errs_next(all) = firmware[i];

@@ -53,7 +53,7 @@ static void assign_disk_path(struct domain *d, const struct domain_disk *k, cons
 
     if (snprintf(path, sizeof path, "%s/%s/%s-%08x.%s", in->folder, name, k->target, in->chance, format) >=
         (int)sizeof path) {
-        return; /* the old path stays and is refused later */
+        return; /* the new path is too long; admission later refuses the old one */
     }
     report_source_to_cluster_mapping(said, "the VM's disk", k->source, path);
     source = xmlNewDocNode(d->tree, NULL, X("source"), NULL);

@@ -20,13 +20,14 @@ static const struct {
 } blockers[] = {
     {"/domain/features/hyperv[@mode='passthrough']",
      "it uses Hyper-V passthrough (remove mode='passthrough' from <hyperv>, and list the enlightenments)"},
-    /* QEMU saves such a VM without an error. If the guest has enabled the feature, no QEMU can load the
-     * state, and nothing shows beforehand whether it has. */
+    /* QEMU saves a VM with reenlightenment and no TSC frequency without an error. But if the guest has
+     * enabled reenlightenment, no QEMU can load the saved state, and there is no way to tell beforehand
+     * whether the guest has done so. */
     {WITHOUT_FREQUENCY "/features/hyperv/reenlightenment[@state='on']",
      "it has Hyper-V reenlightenment without a TSC frequency (remove <reenlightenment>" OR_SET_FREQUENCY},
     {WITHOUT_FREQUENCY "/cpu/" INVTSC "[not(" TURNED_OFF ")]",
      "it has the CPU feature invtsc without a TSC frequency (remove the feature" OR_SET_FREQUENCY},
-    /* The guest then gets the host's invtsc, which every current x86 CPU has. */
+    /* With migratable='off', the guest gets the host's invtsc, which every current x86 CPU has. */
     {WITHOUT_FREQUENCY X86_KVM "/cpu[@migratable='off'][not(" INVTSC ")]",
      "its CPU has migratable='off', which enables invtsc (set migratable='on'" OR_SET_FREQUENCY},
     {"/domain/launchSecurity", "its memory is encrypted (remove <launchSecurity>)"},

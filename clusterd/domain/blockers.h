@@ -12,7 +12,7 @@
  * follow the word "because" in a message. */
 const char *domain_find_migration_blocker(const struct domain *d);
 
-/* Whether the domain has a device or a QEMU argument for which QEMU may block migration. */
+/* Whether the domain has a device or a QEMU argument that might make QEMU block migration. */
 bool domain_qemu_may_block_migration(const struct domain *d);
 
 #endif

@@ -202,7 +202,8 @@ static void compare_memory_and_vcpus(const struct domain_size *was, const struct
         add_change(all, CHANGE_MEMORY_MAX, NULL, NULL, "%smemory %" PRIu64 " -> %" PRIu64 " MiB",
                    is->current_mib <= was->memory_mib ? "maximum " : "", was->memory_mib, is->memory_mib);
     }
-    /* A size above the old maximum is reported as part of the maximum's change. */
+    /* If the new current size exceeds the old maximum, the CHANGE_MEMORY_MAX entry above already covers
+     * it. */
     if (was->current_mib != is->current_mib && is->current_mib <= was->memory_mib) {
         add_change(all, CHANGE_MEMORY, NULL, NULL, "memory %" PRIu64 " -> %" PRIu64 " MiB", was->current_mib,
                    is->current_mib);

@@ -126,8 +126,8 @@ static bool parse_number_set(const char *text, struct set *set)
     return text[-1] == '\0';
 }
 
-/* Returns true if the host's set lacks any of the wanted numbers or, with `all`, all of them. A malformed
- * set is left for libvirt to report. */
+/* Returns true if the host's set lacks at least one wanted number. With `all`, returns true only if it
+ * lacks every wanted number. A malformed set is left for libvirt to report. */
 static bool host_set_lacks_wanted_numbers(const char *offers, const char *key, const char *wanted, bool all)
 {
     struct set want, have;

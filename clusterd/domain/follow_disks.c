@@ -95,7 +95,7 @@ static void change_medium(struct follow_context *c, const struct domain_disk *dr
 
     if (*now->source != '\0') {
         if (now->file[0] != '\0' || now->dev[0] != '\0') {
-            /* The VM was started without this medium, so it may start without it again. */
+            /* The VM was started without this medium, so allow it to start without the medium again. */
             (void)xmlSetProp(now->source_node, X("startupPolicy"), X("optional"));
         }
         update_disk_source(c, drive, now);
@@ -273,7 +273,8 @@ static void append_image_path_line(struct buf *images, const char *key, const ch
 }
 
 /* Lists everything that a host needs to start the VM: firmware files, then disks, then backing files. With
- * `whole`, read-only disks are listed like backing files, because each host may have its own copy. */
+ * `whole`, read-only disks are listed like backing files, because each host is allowed to have its own
+ * copy. */
 void follow_list_images(const struct domain *d, const struct domain *now, bool whole, struct buf *images)
 {
     const struct domain_device *tpm = firmware_find_emulated_tpm(d);

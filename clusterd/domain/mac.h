@@ -9,8 +9,8 @@
 /* Writes the card's address in lower case, with two digits in each group. Returns false if the device has no
  * address that libvirt can read. */
 bool mac_of_card(const struct domain_device *card, char out[MAC_SIZE]);
-/* Returns true if the domain XML may contain this address. Faster than parsing, but also matches inside
- * XML comments. */
+/* Returns true if the address occurs in a <mac> tag in the XML text. Faster than parsing, but also matches
+ * inside XML comments. */
 bool mac_occurs_in_xml_text(const char *xml, const char *mac);
 /* Returns a Bloom filter of the addresses that mac_occurs_in_xml_text() would find. Two domains can share an
  * address only if mac_bloom_filters_overlap() is true for their filters. */

@@ -44,7 +44,7 @@ struct domain_need {
 struct domain_needs {
     struct domain_need *v; /* owned */
     size_t n;
-    const char *fixed;   /* why the VM cannot be live-migrated or saved, or NULL */
+    const char *fixed;   /* why the VM can be neither live-migrated nor saved, or NULL */
     const char *blocker; /* a second reason like `fixed`, found by domain_find_migration_blocker(), or NULL */
 };
 

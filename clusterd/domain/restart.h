@@ -9,9 +9,9 @@
 
 /*
  * Appends to `why` a message for each problem that only a restart fixes. A VM started outside the cluster
- * may use the host's page cache (C4) or run without image locks (S8). d is the definition, whose owner may
- * have accepted the cache mode, and `now` is the running domain. Returns true if there is such a problem,
- * which also rules out live migration.
+ * might be using the host's page cache (C4) or running without image locks (S8). d is the definition,
+ * which shows whether the owner has accepted the cache mode, and `now` is the running domain. Returns true
+ * if there is such a problem, which also rules out live migration.
  */
 bool domain_needs_restart(const struct domain *d, const struct domain *now, struct buf *why);
 

@@ -135,7 +135,8 @@ static void warn_of_duplicate_macs(struct domain_vm *vm, const struct admission 
     }
 }
 
-/* The cluster state does not list the disks that other VMs have in <qemu:commandline>. */
+/* Warns about this VM's disks that `other` has in <qemu:commandline>. This needs the other VM's XML,
+ * because the cluster state does not list such disks. */
 static void warn_of_disks_shared_with_vm(struct domain_vm *vm, const struct admission *in,
                                          const struct domain *other)
 {
@@ -157,7 +158,8 @@ static void warn_of_disks_shared_with_vm(struct domain_vm *vm, const struct admi
     }
 }
 
-/* A quick text search, because parsing thousands of definitions would block the daemon for seconds. */
+/* Returns true if the XML `other` might name one of this VM's disks in <qemu:commandline>. It only
+ * searches the text, because parsing thousands of definitions would block the daemon for seconds. */
 static bool may_share_disk(const struct domain_vm *vm, const char *other)
 {
     const char *arguments = strstr(other, "commandline");

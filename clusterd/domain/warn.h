@@ -10,7 +10,8 @@
 
 /* Returns why QEMU can neither migrate nor save a VM with an image in this format, or NULL if it can. */
 const char *format_migration_blocker_reason(const char *format);
-/* Returns format_migration_blocker_reason()'s reason for the first such image in the domain XML, or NULL. */
+/* Returns the reason from format_migration_blocker_reason() for the domain's first image whose format
+ * blocks migration, or NULL. */
 const char *domain_disk_format_blocker_reason(const struct domain *d);
 
 /* Warns about image formats, disks in <qemu:commandline>, and MAC addresses or disks that the VM shares with

@@ -8,11 +8,12 @@
  */
 #include "journal/internal.h"
 
-#define NODES_PER_HEARTBEAT 8 /* this many nodes may send a periodic message in one heartbeat interval */
+#define NODES_PER_HEARTBEAT                                                                                  \
+    8 /* the periodic interval grows by one heartbeat interval per this many nodes                           \
+       */
 
 #define DISK_WAIT_MAX                                                                                        \
-    5 /* most disk latency allowed for, in election timeouts; beyond it, a disk may hang                     \
-       */
+    5 /* limit of the latency allowance, in election timeouts; a slower disk might be hung */
 #define DISK_WAIT_KEPT_MS 10000 /* the disk latency estimate expires after this long without a write */
 
 #define DELAYS_ALLOWED 4 /* one for each step of an election (STAND, VOTE, APPEND), and one to spare */
@@ -26,7 +27,8 @@ uint64_t jtime_round_ms(const struct journal *j)
     uint64_t heartbeat = j->config.heartbeat_ms, most = (uint64_t)j->config.commit_ms * 2 / 5;
     uint64_t round = (j->n_view + NODES_PER_HEARTBEAT - 1) / NODES_PER_HEARTBEAT * heartbeat;
 
-    round = round < most ? round : most; /* two rounds must fit into the coordinator's deadline (A8) */
+    round =
+        round < most ? round : most; /* two intervals must fit into the coordinator's commit deadline (A8) */
     return round > heartbeat ? round : heartbeat;
 }
 

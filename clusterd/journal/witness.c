@@ -22,8 +22,8 @@ bool wit_disk_is_usable(const struct journal *j)
     return m != NULL && j->wit.label.incarnation != 0 && j->wit.label.incarnation == m->incarnation;
 }
 
-/* Whether this node may use the witness. It must be a member with its current journal, not a lost one
- * (A10). */
+/* Whether this node is allowed to use the witness. The members must list this node with the incarnation of
+ * its current journal, not that of a journal it has lost (A10). */
 static bool may_use_witness(const struct journal *j)
 {
     const struct journal_member *self = jvoters_find(&j->members, j->config.node);

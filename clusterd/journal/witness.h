@@ -39,7 +39,8 @@ struct wit_label {
     struct journal_uuid cluster;
     uint64_t incarnation; /* changes at each initialization; 0 if the disk has no usable label */
     uint32_t slots;       /* The number of areas on the disk. A node with a higher ID has no area. */
-    /* The size of half an area in bytes. The label stores it, because nodes may see different disk sizes. */
+    /* The size of half an area in bytes. The label stores it, because nodes might see different disk
+     * sizes. */
     uint64_t half;
 };
 
@@ -50,7 +51,8 @@ struct wit_copy {
     uint8_t half;
     struct journal_snapshot snapshot; /* the snapshot that the copy begins with */
     uint64_t end;                     /* bytes used in the half */
-    /* Index and term of the last entry in the first `end` bytes. More batches may follow on the disk. */
+    /* Index and term of the last entry in the first `end` bytes. The disk might hold more batches after
+     * those bytes. */
     uint64_t last, last_term;
     struct hash last_chain;
 };
@@ -206,7 +208,7 @@ void jwitness_truncate_journal_copy(struct journal *j, uint64_t from);
 void jwitness_discard_copy(struct journal *j);
 /* Whether this node's header on the disk refers to the copy that is being written. */
 bool wit_own_copy_is_published(const struct jwitness *w);
-/* Whether this node's log may replace its old copy. */
+/* Whether this node is allowed to replace its old copy on the witness with its current log. */
 bool wit_may_write_journal_copy(const struct journal *j);
 bool wit_copy_is_due(const struct journal *j);
 void wit_continue_copy(struct journal *j);

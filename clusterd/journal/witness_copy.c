@@ -9,7 +9,7 @@
 
 #include "common/units.h"
 
-#define FOLLOW_MS 1000 /* how far a follower's copy may lag */
+#define FOLLOW_MS 1000 /* the longest time that a follower delays writing new entries to its copy */
 
 bool wit_own_copy_is_published(const struct jwitness *w)
 {
@@ -17,8 +17,9 @@ bool wit_own_copy_is_published(const struct jwitness *w)
 }
 
 /*
- * The old copy may hold entries that were committed with the witness's vote and that this node's log
- * lacks. The log of the coordinator, or of a follower in an opened term, has all such entries (A5, A6).
+ * The old copy might hold entries that were committed with the witness's vote and that this node's log
+ * lacks, so only a log with all such entries is allowed to replace it. That is true of the log of the
+ * coordinator, or of a follower in an opened term (A5, A6).
  */
 bool wit_may_write_journal_copy(const struct journal *j)
 {

@@ -28,7 +28,8 @@ static bool other_node_leads(const struct journal *j, bool outside)
 {
     for (uint32_t id = 1; id <= WIT_NODES; id++) {
         const struct jpeer *p = journal_peer_find(j, id);
-        bool resigned = jelect_heard(j, p) && p->searching; /* a message is newer than the header */
+        bool resigned =
+            jelect_heard(j, p) && p->searching; /* the node's messages are more recent than its header */
 
         if (id != j->config.node && j->wit.peer[id].head.leads && has_heartbeat(j, id) && !resigned &&
             !(outside && journal_in_view(j, id))) {
@@ -250,7 +251,7 @@ void wit_evaluate_poll(struct journal *j, const uint8_t *data)
         return;
     }
     if (highest_other_term(j) > j->promise.term && !witness_has_vote(j)) {
-        ; /* without a vote, a higher term only prevents the acknowledgement */
+        ; /* if the witness has no vote, a higher term only prevents acknowledging entries */
     } else if ((j->role == JOURNAL_LEADER || j->role == JOURNAL_CANDIDATE) &&
                highest_other_term(j) > j->promise.term) {
         jelect_adopt(j, highest_other_term(j));

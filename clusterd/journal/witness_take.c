@@ -170,7 +170,8 @@ void wit_continue_scan(struct journal *j)
                        wit_area_offset(w, w->scan.node, c->half, w->scan.at), len < most ? len : most);
 }
 
-/* Parses the batches that have been read so far. Returns whether more may follow. */
+/* Parses the batches that have been read so far. Returns true if the disk might hold more batches of this
+ * copy. */
 static bool parse_batches(struct jwitness *w, struct wit_copy *c)
 {
     const struct buf *data = &w->scan.data;
@@ -198,7 +199,7 @@ static void load_scanned_copy(struct journal *j, struct wit_peer *p)
         return; /* a coordinator or candidate has appeared meanwhile */
     }
     if (!wit_load_copy(j, &p->head.copy)) {
-        p->bad = true; /* until that node writes its header again */
+        p->bad = true; /* the copy is unusable until its node writes its header again */
         (void)snprintf(j->wit.why, sizeof j->wit.why,
                        "the copy of the cluster state that node %u wrote to the witness disk is unusable",
                        (unsigned)j->wit.scan.node);

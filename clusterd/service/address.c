@@ -11,7 +11,7 @@ int address_check_request(struct call *c)
     char address[SUBNET_ADDRESS];
     int rc;
 
-    /* The core rejects an invalid address, and a feature level that is too low. */
+    /* Leave it to the core to reject an invalid address, or a feature level that is too low. */
     if (given == NULL || c->view.s->level < CLUSTER_ADDRESS_LEVEL ||
         cluster_address_parse(given, address, NULL) != 0 || address[0] == '\0') {
         return 0;

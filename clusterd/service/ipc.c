@@ -16,9 +16,9 @@
 
 #define IPC_CLIENTS_MAX  64
 #define IPC_NON_ROOT_MAX 16 /* sockets of non-root users, including those not yet authenticated */
-#define IPC_PENDING_MAX  16 /* unanswered requests per client; a read-only client may have 1 */
+#define IPC_PENDING_MAX  16 /* unanswered requests per client; a read-only client is limited to 1 */
 #define IPC_RETRY_MS     2
-#define IPC_RETRIES_MAX  15000 /* then a client that does not read its response is disconnected */
+#define IPC_RETRIES_MAX  15000 /* send retries before a client that does not read is disconnected */
 
 struct client {
     struct ipc *ipc;
@@ -111,7 +111,7 @@ static int32_t add_fd_watch(enum qb_loop_priority priority, int32_t fd, int32_t 
     p = g_new0(struct poll_fd, 1);
     p->fn = fn;
     p->data = data;
-    /* The source owns p, because the table entry may be removed while the callback runs. */
+    /* The GLib source owns p, because the table entry might be removed while the callback runs. */
     p->source =
         g_unix_fd_add_full(G_PRIORITY_DEFAULT, fd, (GIOCondition)events, dispatch_ready_fd, p, g_free);
     (void)g_hash_table_insert(the_ipc->polls, GINT_TO_POINTER(fd), GUINT_TO_POINTER(p->source));

@@ -24,7 +24,7 @@ static unsigned long login_uid(pid_t pid)
     return strtoul(text, NULL, 10);
 }
 
-/* Avoids getpwuid(), which may block the main loop while it waits for an LDAP server. */
+/* Avoids getpwuid(), which could block the main loop while it waits for an LDAP server. */
 static void find_local_user(unsigned long uid, char name[LOGIN_SIZE])
 {
     FILE *f = fopen("/etc/passwd", "re");

@@ -138,7 +138,7 @@ int plan_command(struct plan *p, struct event *e, struct err *err)
     if (e->kind == EV_CMD_VM_MIGRATE) {
         p->migrates = true;
         p->mode = migrate_requested_mode(e);
-        text_copy(e->by, sizeof e->by, "dry run"); /* an operator's --to is binding */
+        text_copy(e->by, sizeof e->by, "dry run"); /* pose as an operator, whose --to is binding */
         if (event_put(e, "restart", "yes") != 0) {
             return err_set(err, RC_NO_MEMORY, "out of memory");
         }
@@ -154,8 +154,8 @@ void plan_refused(struct plan *p, const char *vm, const char *why)
     add_vm_row(p, vm, 0, 0, NULL, why);
 }
 
-/* Adds a row for a migration's first job. The job's reason explains the choice of target, and only in a
- * drain also the method, so the method is explained here for `vm migrate`. */
+/* Adds a row for a migration's first job. The job's reason explains the choice of target. It explains the
+ * migration method only in a drain, so for `vm migrate` this function adds that explanation. */
 static void add_migration_row(struct plan *p, const struct vm *vm, const struct event *e, enum op_kind kind)
 {
     const struct op *o = state_op(p->s, vm->op);

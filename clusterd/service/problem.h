@@ -38,7 +38,7 @@
     X(NODE_JOINING, "node-joining") \
     X(NODE_CANNOT_JOIN, "node-cannot-join") \
     X(NODE_IN_OTHER_CLUSTER, "node-in-other-cluster") \
-    X(NODE_EVICTED, "node-evicted") /* by a forced quorum; the node must reboot (A16) */ \
+    X(NODE_EVICTED, "node-evicted") /* evicted by a forced quorum; the node must reboot (A16) */ \
     X(NODE_UNSTABLE, "node-unstable") /* lost repeatedly */ \
     X(NODE_UNRESPONSIVE, "node-unresponsive") /* has not reported its VMs for a long time */ \
     X(NODE_ADD_BLOCKED, "node-add-blocked") /* a node delays the addition of another */ \

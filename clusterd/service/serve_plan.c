@@ -32,7 +32,7 @@ static int plan_vm_storage_migration(struct call *c, struct plan *p, const char 
     return rc;
 }
 
-/* Needs no decisions, because the command alone determines where each disk goes. */
+/* Does not run the core's decision functions, because the command alone determines where each disk goes. */
 static int handle_storage_migration_dry_run(struct call *c, struct json_object **result)
 {
     struct json_object *vms = arg_get(c, "vms");
@@ -109,7 +109,8 @@ static int handle_node_drain_dry_run(struct call *c, struct json_object **result
     return rc;
 }
 
-/* Returns the encoded state in hexadecimal, for trial.h. It contains secrets, so only root may request it. */
+/* Returns the encoded state in hexadecimal, for trial.h. It contains secrets, so only root is allowed to
+ * request it. */
 static int handle_state_copy_query(struct call *c, struct json_object **result)
 {
     CLEANUP(buf_fini) struct buf state = BUF_INIT;

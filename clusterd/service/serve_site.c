@@ -168,7 +168,7 @@ static int handle_replica_remove(struct call *c, struct json_object **result)
 
 /* ---- requests from the replication service (agents/replica/protocol/work.h) ---- */
 
-/* Returns true if a VM is replicated to this site, which may therefore request a failover (H1). */
+/* Returns true if any VM is replicated to `site`. That site is then allowed to request a failover (H1). */
 static bool replicates_to_site(const struct state *s, const struct site *site)
 {
     for (unsigned i = 0; i < s->vms; i++) {
@@ -320,7 +320,7 @@ static int handle_replication_work_query(struct call *c, struct json_object **re
     for (unsigned i = 0; i < s->sites; i++) {
         add_site_to_replication_work_list(&c->view, s->site[i], sites);
     }
-    /* Without quorum no VMs are listed, because another node may be running them. */
+    /* Without quorum no VMs are listed, because another node might be running them. */
     for (unsigned i = 0; i < s->vms && c->view.quorate; i++) {
         if (s->vm[i]->replica != NULL && vm_replicating_node(s, s->vm[i]) == c->view.world.self) {
             add_vm_to_replication_work_list(&c->view, s->vm[i], vms);
@@ -350,7 +350,7 @@ static int handle_scratch_dir_query(struct call *c, struct json_object **result)
         return RC_REFUSED;
     }
     *result = answer_wrap("folder", json_object_new_string(vm_scratch_path(v->s, vm, v->world.self)));
-    /* Without quorum, another node may have started the VM. */
+    /* Without quorum the VM is not reported as off, because another node might have started it. */
     view_put_int(*result, "off_since",
                  v->quorate && is_off_and_idle(vm) && disks_are_accessible(v, vm) ? vm->changed : 0);
     return 0;

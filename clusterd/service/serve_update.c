@@ -40,7 +40,7 @@ int fill_start_time(struct call *c)
     if (arg_get(c, "at_ms") == NULL) {
         return 0;
     }
-    if (c->view.s->level < ROLLING_LEVEL) { /* an older coordinator would drain the node immediately */
+    if (c->view.s->level < ROLLING_LEVEL) { /* an older coordinator would ignore --at and drain immediately */
         return refuse_level(c->err, "--at", ROLLING_LEVEL, c->view.s->level);
     }
     if (arg_number(c, "at_ms", 0) / 1000 + 60 < (uint64_t)time(NULL)) {

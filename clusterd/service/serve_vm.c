@@ -51,8 +51,8 @@ static int handle_vm_show(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* Returns the image records that a client needs to check a VM's disks before adding it. The VM may have
- * been in the cluster before (D10). */
+/* Returns the image records that a client needs to check a VM's disks before adding it. Records can exist
+ * for a new VM, because it might have been in the cluster before (D10). */
 static int handle_vm_images(struct call *c, struct json_object **result)
 {
     const struct state *s = c->view.s;
@@ -247,13 +247,14 @@ static uint64_t cached_mac_summary(const char *xml, struct hash xml_hash)
     }
     if (cache[at].key != key) {
         cache[at].key = key;
-        /* A disk in <qemu:commandline> may be shared with any VM. */
+        /* A disk in <qemu:commandline> might be shared with any VM, so such a definition gets a summary
+         * with all bits set. */
         cache[at].summary = strstr(xml, "commandline") != NULL ? UINT64_MAX : mac_build_bloom_filter(xml);
     }
     return cache[at].summary;
 }
 
-/* Adds warnings about the definition. Compares it only with VMs that may share a MAC address or a disk
+/* Adds warnings about the definition. Compares it only with VMs that might share a MAC address or a disk
  * with it. */
 static void add_domain_warnings(const struct call *c, struct domain_vm *d, const struct admission *in)
 {
@@ -337,7 +338,7 @@ static int validate_vm_definition(struct call *c, struct domain_vm *d, const str
     return rc;
 }
 
-/* Appends notes to d->adapted about resources that only some hosts may have. */
+/* Appends notes to d->adapted about resources that the VM needs and that some hosts might lack. */
 static int note_host_dependencies(struct call *c, const struct admission *in, struct domain_vm *d)
 {
     struct domain_needs needs;
@@ -474,7 +475,7 @@ static int refuse_start_on_spare_capacity(struct call *c)
     if (plan_init(&p, &c->view, c->err) != 0) {
         return c->err->rc;
     }
-    plan_mount_volumes(&p); /* a node that is still mounting a volume does not lack capacity */
+    plan_mount_volumes(&p); /* assume that pending mounts finish, so that their nodes count as capacity */
     takes = start_uses_spare_capacity(c, p.s);
     plan_fini(&p);
     if (!takes) {

@@ -6,7 +6,7 @@
 #include "core/fence/verify.h"
 #include "service/view_impl.h"
 
-/* Below FENCE_VERIFY_LEVEL both lists may be empty, because verification is not recorded. */
+/* Below FENCE_VERIFY_LEVEL verification is not recorded, so "verified" and "unverified" can both be empty. */
 void view_put_fence_verification(const struct view *v, const struct fence_device *f, struct json_object *o)
 {
     view_put(o, "verified", view_node_names(v, f->verified));

@@ -28,7 +28,8 @@ static const char *waiting_vms_text(unsigned n, char out[32])
 static void report_lost_node(const struct view *v, const struct node *n, struct json_object *list)
 {
     bool fencing = strcmp(node_state_key(v->s, n), "fencing") == 0;
-    bool failed = n->fence_tries > 0 && n->error[0] != '\0'; /* shown during a slow retry too */
+    bool failed = n->fence_tries > 0 &&
+                  n->error[0] != '\0'; /* the last failure is also shown while a slow retry runs */
     unsigned waiting = view_vms_on(v->s, n->id);
     char wait[TEXT_SIZE + 128], hint[200], vms[32];
 
@@ -192,8 +193,8 @@ static void report_incomplete_drain(const struct view *v, const struct node *n, 
     }
 }
 
-/* Reports a node that cannot finish joining, because node `by` may still be running a fence agent against
- * it (N1). */
+/* Reports a node that cannot finish joining, because node `by` might still be running a fence agent
+ * against it (N1). */
 static void report_blocked_node_join(const struct node *n, const struct node *by, struct json_object *list)
 {
     bool lost = by->state == NODE_UNCLEAN;
@@ -213,7 +214,7 @@ static void report_blocked_node_join(const struct node *n, const struct node *by
                      n->name, by->name, lost ? ", which is lost" : "");
 }
 
-/* Formats the deadline and the hint for a node that is absent after a cold start. The host may still be
+/* Formats the deadline and the hint for a node that is absent after a cold start. The host might still be
  * booting, which only an operator can tell. */
 static void format_join_deadline_and_hint(const struct view *v, const struct node *n, char until[64],
                                           char hint[200])
@@ -429,7 +430,8 @@ static void report_node_state_problem(const struct view *v, const struct node *n
     }
 }
 
-/* Reports problems that several nodes may share as one problem, with the names of those nodes. */
+/* Reports the problems that can affect several nodes. Each is reported once, with the names of the
+ * affected nodes. */
 static void report_multi_node_problems(const struct view *v, struct json_object *list)
 {
     node_set unfenced = 0, full = 0;

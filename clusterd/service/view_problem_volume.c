@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#define VMS_NAMED 3 /* further VMs are only counted */
+#define VMS_NAMED 3 /* the most VMs that a message names; the rest are only counted */
 
 /* Warns about a nearly full volume before its VMs pause. A volume without VMs is not reported. */
 static void report_nearly_full_volume(const struct view *v, const struct volume *vol,

@@ -125,7 +125,8 @@ static node_set nodes_without_witness(const struct view *v, const struct journal
 {
     for (size_t i = 0; i < j->n_peers && v->quorate; i++) {
         if (is_witness(&j->peers[i]) && j->peers[i].member.votes > 0 && j->peers[i].present &&
-            (nodes_writing_to_witness(v) & NODE_BIT(j->node)) != 0) { /* this node has begun writing to it */
+            (nodes_writing_to_witness(v) & NODE_BIT(j->node)) !=
+                0) { /* this node has begun writing to the witness */
             return view_nodes_online(v->s) & v->world.present & ~nodes_writing_to_witness(v);
         }
     }

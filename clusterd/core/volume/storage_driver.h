@@ -16,8 +16,8 @@ enum storage_capability {
     STORAGE_TRACK = 1 << 3,     /* a disk can store a bitmap of its changes while the VM is off */
     STORAGE_TWO_HOSTS = 1 << 4, /* two hosts can have a disk open, as during a live migration */
     STORAGE_HAND_OVER = 1 << 5, /* one host mounts the volume at a time, and can pass it on (D5) */
-    /* Each host must activate a disk before using it, and only one host at a time may change the disks
-     * (D6). */
+    /* Each host must activate a disk before using it, and only one host at a time is allowed to change the
+     * disks (D6). */
     STORAGE_ACTIVATE = 1 << 6,
 };
 

@@ -37,7 +37,8 @@ bool identity_job_may_adopt_storage(const struct volume *v, const struct job *j)
            j->id > v->id.accepted_at;
 }
 
-/* Makes the storage that this node sees the volume. All other nodes are then verified against it. */
+/* Records the storage that this node sees as the volume's correct storage. All other nodes are then
+ * verified against it. */
 static void adopt_node_storage(struct volume *v, uint32_t node)
 {
     nonce_abandon_round(v);

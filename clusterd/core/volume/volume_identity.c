@@ -1,4 +1,4 @@
-/* volume_identity.c - which nodes may use a volume (D9). */
+/* volume_identity.c - determines which nodes are allowed to use a volume (D9). */
 #include "core/volume/volume_identity.h"
 
 #include "core/storage_move/copy.h"
@@ -155,10 +155,10 @@ int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node)
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
         if (v != NULL && volume_is_exclusive(v) && exclusive_moves_with_vm(a, vm)) {
-            continue; /* checked before the VM resumes (D13) */
+            continue; /* this volume is checked later, before the VM resumes (D13) */
         }
-        /* The VM could start from a copy of its disks (D9). A copy may still be mounted on a node where
-         * the volume has failed. */
+        /* On an unverified node, the VM could start from a copy of its disks (D9). Even a node where the
+         * volume has failed might still have a copy mounted. */
         if (v != NULL &&
             ((v->id.has_nonce ? ~volume_usable_nodes(v) : v->id.different) & NODE_BIT(node)) != 0) {
             return reject(a, RC_REFUSED,

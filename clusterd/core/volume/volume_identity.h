@@ -31,9 +31,11 @@ enum nonce_step {
 
 /* Returns the nodes that have mounted the volume and are known to see its storage. */
 node_set volume_verified_nodes(const struct volume *v);
-/* Returns the verified nodes whose last read of the nonce succeeded. VMs may start only on these. */
+/* Returns the verified nodes whose last read of the nonce succeeded. VMs are allowed to start only on
+ * these. */
 node_set volume_usable_nodes(const struct volume *v);
-/* Whether the node has just mounted the volume, and the next round will show whether it may use it. */
+/* Whether the node has just mounted the volume, and the next nonce round will decide whether the node is
+ * allowed to use the volume. */
 bool volume_is_being_verified(const struct volume *v, uint32_t node);
 /* Writes why the node cannot use the volume. Returns true if waiting helps, because the volume is being
  * mounted or verified there. */
@@ -46,13 +48,14 @@ const struct volume *vm_volume_being_verified(const struct state *s, const struc
 bool vm_storage_is_shared(const struct state *s, const struct vm *vm, uint32_t x, uint32_t y);
 /* Whether the node sees different storage for one of the VM's volumes. */
 bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t node);
-/* Returns a VM with a job on the node that may be about to open the VM's files on the volume, or NULL. A
+/* Returns a VM with a job on the node that might be about to open the VM's files on the volume, or NULL. A
  * new mount must wait for that job. */
 const struct vm *volume_find_vm_opening_files(const struct state *s, const struct volume *v, uint32_t node);
 /* Returns a volume that has failed on the node of this copy job and cannot be mounted again until the job
  * finishes, or NULL. */
 const struct volume *copy_find_unmounted_job_volume(const struct state *s, const struct job *j);
-/* Whether an unresolved live migration may still deliver a VM on the volume to the node. */
+/* Whether a VM that uses the volume might still arrive on the node, through a live migration whose outcome
+ * is not known yet. */
 bool volume_has_vm_migrating_to_node(const struct state *s, const struct volume *v, uint32_t node);
 /* Rejects a launch of the VM on a node that cannot use one of its volumes. */
 int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node);

@@ -10,7 +10,8 @@ uint32_t nonce_choose_writer_node(const struct volume *v)
     if (!v->id.has_nonce || v->removing) {
         return 0;
     }
-    /* An unverified node may have mounted a fresh copy, so it writes only if no node is verified (D9). */
+    /* An unverified node might have mounted a recent copy of the storage, so it writes only if no node is
+     * verified (D9). */
     if (volume_verified_nodes(v) != 0) {
         return node_set_first(volume_usable_nodes(v));
     }
@@ -141,8 +142,8 @@ static void close_unconfirmed_round(struct apply *a, struct volume *v)
     if (__builtin_popcountll(v->id.dissent) > 1) {
         identity_mark_different(a, v, writer);
     } else if (dissenter != 0) {
-        /* Two nodes disagree, and either may have the copy. No VM starts until two nodes agree again or an
-         * operator decides (D9). */
+        /* Two nodes disagree, and either of them might be the one that has mounted a copy of the storage.
+         * No VM starts until two nodes agree again or an operator decides (D9). */
         make_pending_nonce_current(v);
         v->id.unverified |= NODE_BIT(writer);
         v->id.eligible = 0;
@@ -182,7 +183,8 @@ static void apply_nonce_read_report(struct apply *a, struct volume *v)
     uint64_t expected = a->e->index, found = a->e->id;
 
     v->id.unknown &= ~bit;
-    /* `expected` was on the storage before the read began. A later nonce may not have been. */
+    /* Compare with `expected`, which was written before the read began. A later nonce might have been
+     * written only after the read. */
     if (found < expected && found < v->id.current) {
         identity_mark_different(a, v, node);
     } else if (found < expected && v->id.written && expected == v->id.pending) {
@@ -211,8 +213,9 @@ static void apply_nonce_written_report(struct apply *a, struct volume *v)
     if (a->e->id < v->id.current) {
         identity_mark_different(a, v, a->e->node);
     } else if (a->e->id > v->id.pending) {
-        /* The storage has nonces that this journal does not know, after a forced quorum or because the volume
-         * was added again. A copy may have them too, so the next round begins above them. */
+        /* The storage has nonces that this journal does not know, after a forced quorum or because the
+         * volume was added again. A copy of the storage might have them too, so the next round begins
+         * above them. */
         v->id.pending = a->e->id;
         nonce_abandon_round(v);
     } else {
