@@ -29,8 +29,8 @@ static char *prompt_for_secret(struct cli *c, const char *key, size_t *len)
     return text;
 }
 
-/* Reads a value from a file that must contain exactly one line. Errors never quote the value, which may be
- * a secret. */
+/* Reads a value from a file that must contain exactly one line. Errors never quote the value, which might
+ * be a secret. */
 static int read_parameter_from_file(struct cli *c, const char *key, const char *path,
                                     struct json_object *pairs)
 {

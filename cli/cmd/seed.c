@@ -1,6 +1,7 @@
 /*
  * seed.c - `replica seed` and `replica receive`: base a replica's initial copy on disks that this site
- * already has. These are images that were brought here, or the disks with which the VM ran here.
+ * already has. These are either images that the operator copied to this site, or the disks that the VM
+ * used when it ran at this site.
  */
 #include <string.h>
 

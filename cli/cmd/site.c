@@ -11,7 +11,7 @@
 #include "request/query.h"
 
 #define KEY_MS          20000
-#define FINGERPRINT_LEN 64 /* a key is the CA's fingerprint of this length, '-', and the secret */
+#define FINGERPRINT_LEN 64 /* length of the CA's fingerprint in a key, FINGERPRINT-SECRET */
 #define DEFAULT_PORT    5414
 
 static void print_site_list(struct json_object *document)
@@ -86,8 +86,8 @@ static void join_addresses(struct json_object *here, char *out, size_t size)
     }
 }
 
-/* `key` is {"authority", "secret", "firewalls"}. `secret` is false for a site that is already paired and
- * needs no key. */
+/* `key` is {"authority", "secret", "firewalls"}. The parameter `secret` says whether to print the key; it
+ * is false for a site that is already paired. */
 static void print_site_pairing_instructions(struct cli *c, struct json_object *here, struct json_object *key,
                                             bool secret)
 {

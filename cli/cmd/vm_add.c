@@ -47,7 +47,7 @@ static bool is_external_import(struct cli *c)
     return cli_flag(c, "from") && libvirt_is_uri(cli_value(c, "from"));
 }
 
-/* Records the VM's own images on the source host. Skips backing files, because other VMs may share them. */
+/* Records the VM's own images on the source host. Skips backing files, because other VMs might share them. */
 static void record_source_disks(struct addition *a, const struct domain *d)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
@@ -84,7 +84,7 @@ static bool check_domain_locally(struct cli *c, struct addition *a)
     }
     memcpy(a->name, d->name, NAME_SIZE);
     a->runs = d->runs;
-    if (is_external_import(c)) { /* its paths and networks will change, so only the daemon can check them */
+    if (is_external_import(c)) { /* an import changes paths and networks, so only the daemon can check */
         memset(&a->seen, 0, sizeof a->seen);
         memcpy(a->uuid, d->domain.uuid, sizeof a->uuid);
         record_source_disks(a, &d->domain);
@@ -130,7 +130,8 @@ static struct json_object *build_vm_add_args(struct cli *c, const struct additio
     return args;
 }
 
-/* The first three options also apply to a VM with disks on a node's local storage. */
+/* Refuses import options if the VM is not imported from an external host. --storage, --limit and --keep
+ * are also allowed for a VM with disks on a node's local storage. */
 static int check_import_only_options(struct cli *c)
 {
     static const char *const only[] = {"storage", "limit", "keep", "to", "network"};
@@ -275,7 +276,8 @@ static void delete_source_disks(struct cli *c, const struct addition *a)
     json_object_put(vm);
 }
 
-/* Lists the images that were kept. An image that may be shared is never deleted, even if it was copied. */
+/* Lists the source host's images that were not deleted. An image that the cluster might share is never
+ * deleted, even if it was copied. */
 static void report_shared_images(struct cli *c, const struct addition *a)
 {
     struct json_object *keep = out_get(a->survey, "keep");
@@ -345,7 +347,7 @@ static bool is_disk_image(const char *path)
     return found;
 }
 
-/* Catches arguments that users give instead of a domain XML file. */
+/* Refuses a VM name or a disk image that the user gave instead of a domain XML file. */
 static int check_argument_is_xml_file(struct cli *c, const char *path)
 {
     char hint[512];
@@ -401,7 +403,8 @@ static int send_vm_add_request(struct cli *c, struct json_object *args, struct j
 {
     int rc = client_call(c, "vm add", json_object_get(args), answer, err);
 
-    if (rc == RC_USAGE && out_get(args, "shared") != NULL) { /* an older clusterd copies all disks */
+    if (rc == RC_USAGE &&
+        out_get(args, "shared") != NULL) { /* retry for an older clusterd, which copies all disks */
         json_object_object_del(args, "shared");
         json_object_put(*answer);
         rc = client_call(c, "vm add", json_object_get(args), answer, err);

@@ -19,7 +19,7 @@ static void check_agent_parameters(struct cli *c, const char *name, struct json_
         if (fence_agent_suggest_similar_name(name, &err)) {
             *errs_next(wrong) = err;
             (void)errs_keep(wrong, RC_USAGE);
-        } else if (err.rc == RC_NOT_FOUND) { /* other nodes may have the agent */
+        } else if (err.rc == RC_NOT_FOUND) { /* not an error: other nodes might have the agent */
             cli_note(c, "%s, so the agent's parameters were not checked (%s)", err.msg, err.hint);
         }
         return;

@@ -64,7 +64,7 @@ static xmlDoc *parse_xml_keeping_only_root(const char *text)
     for (xmlNode *n = doc != NULL ? doc->children : NULL, *next; n != NULL; n = next) {
         next = n->next;
         if (n->type == XML_ELEMENT_NODE) {
-            xmlSetNs(n, NULL); /* as in an export */
+            xmlSetNs(n, NULL); /* an export also removes the root's namespace */
             remove_blank_text_nodes(n);
         } else {
             xmlUnlinkNode(n);

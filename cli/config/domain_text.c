@@ -13,7 +13,7 @@
 #define ADDED_MAX 4096 /* bytes reserved for what `vm add` inserts, such as a UUID and MAC addresses */
 
 /* Whether the element's text is only indentation between child elements. In another program's namespace
- * (`foreign`), whitespace without a line break may be significant. */
+ * (`foreign`), whitespace without a line break might be significant, so it does not count as indentation. */
 static bool text_is_only_indentation(const xmlNode *element, bool foreign)
 {
     bool elements = false;
@@ -34,7 +34,7 @@ static void strip_indentation(xmlNode *element, bool foreign)
 {
     foreign = foreign || element->ns != NULL;
     if (!text_is_only_indentation(element, foreign)) {
-        if (element->children != NULL) { /* libxml2 does not indent within an element that has text */
+        if (element->children != NULL) { /* an empty text node stops libxml2 from indenting this element */
             (void)xmlAddChild(element, xmlNewDocText(element->doc, X("")));
         }
         return;

@@ -61,7 +61,8 @@ static void try_all_changes(struct attempt *a, struct changes *d)
         struct cli_text object = cli_format("%s '%s'", x->object, x->name);
         bool rule = strcmp(x->object, "rule") == 0;
 
-        /* Skip these changes on a state built from a configuration, which has no running VMs and different
+        /* Skip a change to an object whose earlier change failed. On a state built from a configuration,
+         * also skip '>' changes and rule removals, because that state has no running VMs and different
          * rule IDs. */
         if (out_get(a->failed, object.text) != NULL ||
             (!a->real && (x->sign == '>' || (rule && x->sign == '-')))) {

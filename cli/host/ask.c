@@ -196,7 +196,7 @@ void ask_hosts_in_parallel(const char *action, struct asked *asked, unsigned n, 
     int64_t until, left;
     unsigned open = 0;
 
-    login_ssh_hosts(asked, n); /* before the timeout starts, because it may prompt for passwords */
+    login_ssh_hosts(asked, n); /* a login might prompt for a password, so the timeout starts later */
     until = client_now_ms() + timeout_ms;
     for (unsigned i = 0; i < n; i++) {
         if (run == NULL || p == NULL) {

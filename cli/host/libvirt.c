@@ -19,7 +19,7 @@
 #include "common/units.h"
 
 #define DEADLINE_MS     "15000" /* SSH to a slow host takes several seconds */
-#define REACH_MS        "30000" /* TLS is tried before SSH */
+#define REACH_MS        "30000" /* allows time to try TLS first and then SSH */
 #define URI_MAX         1024
 #define DISCARD_MS      "60000"
 #define KEPT_MAX        65536
@@ -142,7 +142,8 @@ bool libvirt_is_uri(const char *from)
     return strstr(from, "://") != NULL;
 }
 
-/* Has the agent pick a working URI: one of the node's addresses, or the URI that works with all versions. */
+/* Has the agent pick a URI that reaches the node's libvirt: one built from the node's addresses, or the
+ * URI already in `how`, which works with all versions. Stores the choice in `how`. */
 static int choose_reachable_libvirt_uri(struct cli *c, struct json_object *how, const char *node)
 {
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = -1;

@@ -11,9 +11,9 @@ bool libvirt_is_uri(const char *from);
  * {"uri", "agent"}, owned by the caller. Returns 0, or the code of the printed error. */
 int libvirt_find_uri(struct cli *c, const char *node, struct json_object **how);
 
-/* Reads the XML of a running or stopped VM from the libvirt of `node`, which may also be a URI. *xml is
- * NUL-terminated, at most `max` bytes long and owned by the caller. Never display it, because it contains
- * the VM's console passwords. Returns 0, or the code of the printed error. */
+/* Reads the XML of a running or stopped VM from the libvirt of `node`, which is a node name or a URI. *xml
+ * is NUL-terminated, at most `max` bytes long and owned by the caller. Never display it, because it
+ * contains the VM's console passwords. Returns 0, or the code of the printed error. */
 int libvirt_dump_domain_xml(struct cli *c, const char *node, const char *vm, size_t max, char **xml,
                             size_t *len);
 

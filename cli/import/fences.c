@@ -355,7 +355,7 @@ static void import_fence(struct import *im, struct json_object *r)
         parse_pcmk_host_map(im, id, map, key != NULL ? key : "plug", nodes, pairs);
     }
     parse_fence_host_list(im, id, list != NULL ? list : get_text(from, "hostlist"), nodes);
-    if (out_length(nodes) == 0) { /* the parameter that external/ipmi uses */
+    if (out_length(nodes) == 0) { /* external/ipmi names its node in "hostname" */
         parse_fence_host_list(im, id, get_text(from, "hostname"), nodes);
     }
     if (out_length(nodes) == 0) {

@@ -206,7 +206,7 @@ int import_pacemaker_config(struct cli *c, const char *path, const char *root, s
     struct json_object *facts = text != NULL ? convert_cib_to_json(text, len, &err) : NULL;
 
     free(text);
-    if (facts == NULL) { /* without `err`, read_file() has printed the error */
+    if (facts == NULL) { /* if `err` is not set, read_file() has printed the error */
         return err.rc == 0 ? RC_BAD_INPUT : cli_fail(c, &err, "cannot import '%s'", path);
     }
     import_model_from_parsed_cib(facts, root, model, remarks, name);

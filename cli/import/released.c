@@ -28,7 +28,7 @@ static enum word classify_host_reply(struct json_object *answer, struct json_obj
                        *vms = out_get(origin, "resources"), *ids;
     enum word word = RELEASED;
 
-    if (out_get(facts, "runs") == NULL) { /* an older clusterd does not report this */
+    if (out_get(facts, "runs") == NULL) { /* an older clusterd does not report "runs" */
         return UNKNOWN;
     }
     if (!out_bool(facts, "runs") && !out_bool(facts, "boots")) {

@@ -240,8 +240,8 @@ static struct json_object *vms_of_all_sets(struct import *im, struct json_object
     return vms;
 }
 
-/* Keeps VMs of different sets apart. VMs within one set may share a node, so each pair needs its own rule.
- * If no set has more than one VM, a single rule suffices. */
+/* Keeps VMs of different sets apart. VMs within one set are allowed to share a node, so each pair of VMs
+ * from different sets needs its own rule. If no set has more than one VM, a single rule suffices. */
 static void add_anti_affinity_rules(struct import *im, const char *id, struct json_object *sets)
 {
     AUTO_JSON struct json_object *all = vms_of_all_sets(im, sets);

@@ -21,8 +21,8 @@
 static const char *const lvm_agents[] = {"LVM-activate", "LVM", NULL};
 /* These agents provide a block device on one host, and need only the actions start, stop and monitor. */
 static const char *const device_agents[] = {"Raid1", "mdraid", "crypt", "rbd", NULL};
-/* A volume does not run these agents. An iSCSI logout would succeed even while a file system is still
- * mounted. */
+/* Dependencies with these agents are left out of an exclusive volume's agent list. For iscsi, the reason
+ * is that a logout would succeed even while a file system is still mounted. */
 static const char *const unrelated_agents[] = {"iscsi", "IPaddr", "IPaddr2", "Route",
                                                "Dummy", "Delay",  "MailTo",  NULL};
 
@@ -272,7 +272,8 @@ int stack_check_device_importable(struct import *im, const char *device, const c
 
 /* ---- single-node file systems ---- */
 
-/* Each volume moves between nodes separately, so no other storage may need the same device or agents. */
+/* Refuses a file system that shares its device or agents with other storage, because each volume moves
+ * between nodes separately. */
 static int check_mount_storage_not_shared(struct import *im, struct json_object *mount, const char *device,
                                           struct json_object *chain, struct json_object *disks,
                                           struct err *err)
@@ -301,7 +302,7 @@ static int check_mount_storage_not_shared(struct import *im, struct json_object 
             is_other && (strcmp(other, device) == 0 ||
                          (lvm != NULL && is_device_in_volume_group(other, stack_volume_group_name(lvm))));
 
-        /* A file system that is named by UUID or label may be in any volume group that starts before it. */
+        /* A file system that is named by UUID or label might be in any volume group that starts before it. */
         for (size_t k = 0; is_other && k < out_length(chain); k++) {
             struct json_object *link = json_object_array_get_idx(chain, k);
 

@@ -131,7 +131,7 @@ static void put_numeric_vm_setting(struct json_object *settings, const char *key
     }
 }
 
-/* Imports a timeout only if it exceeds clusterd's default. A shorter one may just be Pacemaker's default
+/* Imports a timeout only if it exceeds clusterd's default. A shorter one might just be Pacemaker's default
  * of 20 s. */
 static void import_timeout_if_longer(struct json_object *timeouts, const char *action, const char *key,
                                      int64_t dflt, struct json_object *settings)
@@ -281,7 +281,8 @@ static struct domain_volume *list_model_volumes(struct import *im, unsigned *n)
         struct json_object *v = json_object_iter_peek_value(&it);
         const char *name = json_object_iter_peek_name(&it), *old = get_text(im->mounted_at, name);
 
-        /* With the old mount point as its source, disk paths on an exclusive volume are rewritten. */
+        /* Use Pacemaker's mount point as an exclusive volume's source, so that disk paths below that mount
+         * point are rewritten to the volume's path. */
         list[(*n)++] =
             (struct domain_volume){name, old != NULL ? old : get_text(v, "source"),
                                    old == NULL && !import_json_member_equals(v, "type", "directory")};
@@ -469,7 +470,8 @@ static void import_vm_priorities(struct import *im, const struct guest *all, uns
         if (word != NULL) {
             put_text(out_get(out_get(out_get(im->model, "vms"), vm), "settings"), "priority", word);
         }
-        if (word != NULL && strcmp(word, "low") == 0) { /* or a drain would use quick migration for it */
+        if (word != NULL &&
+            strcmp(word, "low") == 0) { /* by default, a drain uses quick migration for low-priority VMs */
             put_text(out_get(im->model, "options"), "quick_priority", "none");
         }
         if (word == NULL && steps > 3) {

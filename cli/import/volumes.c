@@ -277,8 +277,8 @@ static struct json_object *find_mount(struct import *im, const char *path, char 
     return nearest;
 }
 
-/* Whether all hosts may mount the file system simultaneously. An unknown type on a block device or in an
- * image file counts as shared only if Pacemaker clones the resource. */
+/* Whether it is safe for all hosts to mount the file system simultaneously. An unknown type on a block
+ * device or in an image file counts as shared only if Pacemaker clones the resource. */
 static bool mount_has_shared_fs_type(struct json_object *mount)
 {
     static const char *const local[] = {"ext2", "ext3", "ext4", "xfs",   "btrfs", "reiserfs",
@@ -484,7 +484,8 @@ void import_volumes(struct import *im, struct json_object *disks)
 {
     AUTO_JSON struct json_object *folders = json_object_new_object();
 
-    /* Files come last: the cluster refuses /dev/mapper once /dev/mapper/lun7 is an exclusive volume. */
+    /* Import disks that are files last, because they can create exclusive volumes: the cluster refuses a
+     * device volume /dev/mapper once /dev/mapper/lun7 is an exclusive volume. */
     for (int files = 0; files <= 1; files++) {
         for (size_t i = 0; i < out_length(disks); i++) {
             struct json_object *disk = json_object_array_get_idx(disks, i);

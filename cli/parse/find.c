@@ -50,7 +50,7 @@ static const char *find_command_synonym(const char *group, const char *word)
  * word together. */
 static struct cli_text suggest_command(const char *group, const char *word, const char *typed)
 {
-    static const char *const implied[] = {"vm", "node"}; /* virsh and qm have no groups */
+    static const char *const implied[] = {"vm", "node"}; /* groups to try, since virsh and qm have none */
     const char *known[WORDS_MAX], *near = find_command_synonym(group, word);
 
     for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++) {

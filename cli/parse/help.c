@@ -66,7 +66,7 @@ void help_usage(const struct command *m, char *out, size_t size)
             continue;
         }
         (void)snprintf(shown, sizeof shown, "--%s", a->option);
-        if (strstr(words, shown) == NULL) { /* unless the words already show it, as in "VM…|--all" */
+        if (strstr(words, shown) == NULL) { /* skip an option that is already shown, as in "VM…|--all" */
             append_format(out, size, " %s%s%s%s%s", needed ? "" : "[", shown, value ? " " : "",
                           value ? value : "", needed ? "" : "]");
         }

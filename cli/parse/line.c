@@ -292,7 +292,7 @@ int line_rest(struct cli *c, struct line *l, unsigned from)
 
 static int check_argument_is_utf8(struct cli *c, const struct command_arg *a, const char *text)
 {
-    /* The text may be a password, so it is not quoted. */
+    /* The text might be a password, so the error message does not include it. */
     if (a->key != NULL && a->type != ARG_FILE && !xmlCheckUTF8((const xmlChar *)text)) {
         return cli_refuse(c, RC_USAGE, "set your terminal to UTF-8, or convert your script with iconv",
                           "%s%s of '%s' is not valid UTF-8",

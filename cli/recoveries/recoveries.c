@@ -67,7 +67,7 @@ static const char *const phrases[PHRASES][WORDINGS] = {
 /* A VM's last known state, according to the rows so far. */
 struct known_vm {
     char vm[NAME_SIZE], starts_on[NAME_SIZE];
-    struct recovery *in; /* the VM's last recovery, where it is of[part] */
+    struct recovery *in; /* the VM's last recovery; its entry there is in->of[part] */
     unsigned part;
     int64_t up_ms, ended_ms;
     uint64_t index; /* of the row that reports the VM's stop */
@@ -76,7 +76,7 @@ struct known_vm {
 
 struct known_node {
     char node[NAME_SIZE];
-    int64_t up_ms, down_ms; /* when it last joined after a boot, and was last known off */
+    int64_t up_ms, down_ms; /* when the node last joined after a boot, and was last known to be off */
     enum recovery_how how;
 };
 
@@ -313,7 +313,8 @@ static void record_node_lost(struct recoveries *r, const struct row *e, const ch
     const char *seconds = NULL, *heard = find_phrase(why, LAST_CONTACT, &seconds);
     char text[RECOVERY_TEXT];
 
-    if (v == NULL || v->how != HOW_OPEN) { /* else the loss is already open: its clusterd failed first */
+    if (v == NULL || v->how != HOW_OPEN) { /* Start a new recovery, unless one is already open because the
+                                              node's clusterd failed first. */
         v = add_recovery(r, e->node, e);
         v->heard_ms = heard != NULL ? e->ms - (int64_t)(1000 * strtod(seconds, NULL)) : 0;
         add_interrupted_vm_starts(r, v);
@@ -342,7 +343,7 @@ static void record_node_up(struct recoveries *r, const struct row *e)
     struct recovery *v = find_latest_node_loss(r, e->node);
     struct known_node *n = find_or_add_known_node(r, e->node);
 
-    if (!has_phrase(e->text, SAME_BOOT)) { /* else only its clusterd restarted */
+    if (!has_phrase(e->text, SAME_BOOT)) { /* SAME_BOOT means that only the node's clusterd restarted */
         n->up_ms = e->ms;
     }
     if (v != NULL && v->how == HOW_OPEN) {
@@ -377,7 +378,9 @@ static struct recovery *find_loss_for_fence_result(const struct recoveries *r, c
     const char *of = find_phrase(e->text, FENCED_NODE, NULL);
     char node[NAME_SIZE];
 
-    if (e->node[0] != '\0' && strcmp(e->node, from) != 0) { /* older rows have the node that ran the agent */
+    if (e->node[0] != '\0' &&
+        strcmp(e->node, from) !=
+            0) { /* In older rows, e->node is the node that ran the agent, not the fenced node. */
         return find_latest_node_loss(r, e->node);
     }
 
@@ -540,7 +543,7 @@ static void record_job_begin(struct recoveries *r, const struct row *e)
     p->decided_ms = p->decided_ms ? p->decided_ms : e->ms;
     p->started_ms = p->started_ms ? p->started_ms : e->ms;
     copy_text(p->to, NAME_SIZE, e->node);
-    if (!has_phrase(e->why, NOT_RUNNING)) { /* else it is a retry on the same node */
+    if (!has_phrase(e->why, NOT_RUNNING)) { /* NOT_RUNNING marks a retry on the same node */
         copy_without_rule_citations(p->place, sizeof p->place, e->why);
     }
 }
@@ -693,7 +696,8 @@ void recoveries_add_waiting_vm(struct recoveries *r, const char *vm, const char 
     if (p == NULL && known->ended_ms != 0) { /* it stopped unexpectedly and is not being restarted */
         p = add_recovered_vm(r, add_vm_crash_recovery(r, &(struct row){.node = owner}, known), vm, owner);
     }
-    /* After the node has rejoined, the VM may be down for another reason. */
+    /* Attribute the waiting VM to the node's loss only until the node rejoins. After that, the VM might be
+     * down for another reason. */
     if (p == NULL && v != NULL && v->how != HOW_ENDED && v->back_ms == 0 &&
         find_recovered_vm(v, vm) == NULL && find_or_add_known_vm(r, vm)->up_ms <= v->lost_ms) {
         p = add_recovered_vm(r, v, vm, owner);

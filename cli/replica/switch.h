@@ -24,8 +24,8 @@ int switch_check_failover_possible(struct cli *c, struct json_object *replica);
 /* Requests the VM and waits for the handover. Returns 0, or the code of the printed error; the VM then
  * stays at its site. */
 int switch_request_vm_handover(struct cli *c, struct json_object *replica, struct switch_handover *out);
-/* Closes the request: the VM now belongs to this site, or, if `taken` is false, the primary site may start
- * it again. */
+/* Closes the handover request. If `taken` is true, the VM now belongs to this site. Otherwise the primary
+ * site is allowed to start the VM again. */
 void switch_report_failover_outcome(struct cli *c, struct json_object *replica, bool taken);
 /* Replicates the VM back to the site that it came from, with the same settings. */
 void switch_reverse_replication(struct cli *c, struct json_object *replica);

@@ -1,10 +1,9 @@
 /*
  * to_site.h - `clusterctl vm migrate --to-site`: moves running VMs with their memory to another cluster
  * (H1).
- *
  * The command first creates a replica at that site if the VM has none. That site's own failover code then
- * takes the VM over (agents/replica/failover/switchover.h), so the same rules decide which site may start
- * the VM.
+ * takes the VM over (agents/replica/failover/switchover.h), so the rules of a planned failover decide
+ * which site is allowed to start the VM.
  */
 #ifndef CLI_TO_SITE_H
 #define CLI_TO_SITE_H

@@ -247,7 +247,7 @@ static void suggest_similar_setting_key(const struct cli *c, bool of_vm, struct 
     for (unsigned i = 0; i < n; i++) {
         known[i] = rows[i].key;
     }
-    known[n] = "memory"; /* these two are in the domain XML */
+    known[n] = "memory"; /* also suggest memory and cpus, which are set in the domain XML */
     known[n + 1] = "cpus";
     near = nearest(cli_format("%.*s", (int)strcspn(err->msg + 1, "'"), err->msg + 1).text, known,
                    of_vm ? n + 2 : n);
@@ -384,12 +384,15 @@ int names_check_arguments_exist(struct cli *c)
         cli_flag(c, "from-host")) {
         return 0;
     }
-    /* clusterd itself checks a single name, and all nodes of a dry run. */
+    /* Skip the check for a single name, and for the node names of a dry run, because clusterd checks those
+     * itself. */
     if ((c->args == 1 && strchr(c->arg[0], ',') == NULL) || (a->type == ARG_NODE && cli_flag(c, "dry-run"))) {
         return 0;
     }
     names = names_fetch_existing(c, a->type, &err);
-    if (names == NULL && strcmp(c->command->name, "vm start") == 0) { /* one error, as in earlier releases */
+    if (names == NULL &&
+        strcmp(c->command->name, "vm start") ==
+            0) { /* `vm start` reports a failed query as a single error, as in earlier releases. */
         return cli_fail(c, &err, "cannot list the VMs");
     }
     if (cli_flag(c, "dry-run")) {

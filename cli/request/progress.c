@@ -203,7 +203,8 @@ static void print_migration_steps(struct progress *p, struct json_object *op, co
 {
     struct json_object *list = out_get(op, "steps");
     const char *kind = out_text(op, "kind");
-    /* The operator may have expected a live migration, or that no disk is left behind. */
+    /* These kinds get a note with their reason, because they might surprise the operator: a quick
+     * migration is not live, and a hand-over can leave disks behind. */
     bool surprising = strcmp(kind, "quick-migrate") == 0 || strcmp(kind, "hand-over") == 0;
 
     for (size_t i = 0; i < out_length(list); i++) {

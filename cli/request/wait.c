@@ -42,8 +42,8 @@ struct watch {
     size_t next;                          /* the operation that the next poll begins with */
     struct json_object *along;            /* owned; keyed by the VMs that the operations already include */
     struct client *line[BATCH_GROUP_MAX]; /* owned; connections for batch_send_group() */
-    int64_t groups_ms;                    /* no groups until this time, after a refused connection */
-    struct sigaction old;                 /* the previous SIGINT handler */
+    int64_t groups_ms;    /* after a refused connection, send requests singly until this time */
+    struct sigaction old; /* the previous SIGINT handler */
 };
 
 void batch_init(struct batch *b, struct cli *c, const char *verb)
@@ -105,7 +105,7 @@ void batch_add(struct batch *b, const char *name, struct json_object *op)
 /* ---- polling the operations ---- */
 
 /* Sends a query. While the daemon has been unreachable for less than LOST_MAX_MS, returns 0 without a
- * result, because the daemon may be restarting. */
+ * result, because the daemon might be restarting. */
 static int query_tolerating_daemon_restart(struct watch *w, const char *command, struct json_object *args,
                                            struct json_object **result, struct err *err)
 {
@@ -243,8 +243,8 @@ static struct json_object *index_list_by_key(struct json_object *list, const cha
     return index;
 }
 
-/* Collects finished operations while requests are still being sent, because the daemon may drop them
- * before the last request. */
+/* Collects finished operations while requests are still being sent, because the daemon might drop them
+ * before the last request is sent. */
 static void collect_finished_operations(struct watch *w)
 {
     struct json_object *args = json_object_new_object();
@@ -320,7 +320,8 @@ static int send_batch_request(struct batch *b, const char *command, const char *
     return rc;
 }
 
-/* The list of operations is read less often when it is long, or sending would take quadratic time. */
+/* Counts n sent requests, and periodically collects the finished operations. The more operations are
+ * unfinished, the less often it collects, because sending would otherwise take quadratic time. */
 static void record_sent_requests(struct batch *b, unsigned n)
 {
     struct watch *w = b->watch;
@@ -432,7 +433,7 @@ static int resend_refused_requests(struct watch *w, struct err *err)
         struct json_object *vm = out_get(vms, name);
 
         if (vm == NULL || !b->wants(vm)) {
-            continue; /* the other operation made this request unnecessary */
+            continue; /* the VM is gone, or no longer needs this request */
         }
         if (out_is_null(vm, "operation") && !interrupted) {
             (void)send_batch_request(b, get_text(entry, "command"), name,
@@ -529,7 +530,7 @@ static bool confirm_and_retry_vm_starts(struct batch *b)
         }
         args = client_args("vm", out_text(op, "vm"), "node", get_text(op, "to"), NULL);
         put_bool(args, "confirm_images", true);
-        put_bool(args, "use_spare", true); /* the VM was already placed */
+        put_bool(args, "use_spare", true); /* the refused start had already chosen this node */
         if (b->c->yes) {
             cli_note(b->c, "warning: VM '%s': %s", out_text(op, "vm"), out_text(op, "error"));
         }

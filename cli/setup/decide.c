@@ -108,7 +108,8 @@ static const char *other_cluster_hint(struct json_object *membership, bool here)
     struct json_object *nodes = out_get(out_get(membership, "corosync"), "nodes");
 
     if (out_is_null(membership, "journal")) {
-        /* The corosync configuration may belong to another cluster manager that is running. */
+        /* Without a clusterd journal, the corosync configuration might belong to another cluster manager
+         * that is running. */
         return "run the command without that host. If an unfinished setup left its corosync configuration "
                "behind, repeat that setup, or remove /etc/corosync/corosync.conf on that host";
     }
@@ -128,7 +129,8 @@ static void check_host_not_in_other_cluster(const struct inspection *in, unsigne
     const char *host = in->host[i].host;
     struct json_object *own = membership_facts(in, i), *mine = membership_facts(in, here),
                        *conf = host_corosync_conf(in, i);
-    /* After an interrupted setup, the cluster can form between the inspections of this host and the other. */
+    /* After an interrupted setup, the cluster can form after the local host was inspected but before host
+     * i was. */
     bool formed_meanwhile =
         conf != NULL && members_have_same_text(own, mine, "key") && out_is_null(mine, "journal");
 
@@ -153,7 +155,7 @@ static void check_host_not_in_other_cluster(const struct inspection *in, unsigne
                   "if that cluster's data is no longer needed, stop clusterd on that host (systemctl stop "
                   "clusterd) and move /var/lib/clusterd/clusterd.* elsewhere",
                   "%s still holds the journal (stored cluster state) of another cluster", host);
-    } else if (conf != NULL && i == here) { /* the other members have the same file */
+    } else if (conf != NULL && i == here) { /* check one corosync.conf only; all members have the same */
         check_all_cluster_nodes_listed(in, i, plan, all);
     }
 }

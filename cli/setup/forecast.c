@@ -55,7 +55,7 @@ static bool has_watchdog_setting(const struct inspection *in, const char *node)
     return false;
 }
 
-/* Reads each node's watchdog time. Returns false if a node may still be about to announce its watchdog. */
+/* Reads each node's watchdog time. Returns false if a node might still be about to announce its watchdog. */
 static bool read_watchdog_times(struct forecast *f, struct cli *c, const struct inspection *in)
 {
     AUTO_JSON struct json_object *status = cluster_fetch_status(c);

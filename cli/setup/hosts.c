@@ -21,7 +21,8 @@
 
 /*
  * Whether setup ignores this validation result. Cluster problems, such as missing fence devices or nodes
- * that an interrupted setup did not reach, must not block a join. Setup itself fixes the listed warnings.
+ * that an interrupted setup did not reach, must not block a join. Setup itself fixes the warnings in the
+ * table `fixed`.
  */
 static bool is_ignored_by_setup(struct json_object *topic, struct json_object *test)
 {

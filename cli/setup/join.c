@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MEMBER_MS 60000 /* time for all nodes to add it to their corosync.conf */
+#define MEMBER_MS 60000 /* time for all nodes to add the new node to corosync.conf */
 #define POLL_MS   200
 
 static int plan_join(struct cli *c, struct validation *v, struct setup_plan *plan)

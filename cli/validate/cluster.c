@@ -72,7 +72,7 @@ static bool poll_fence_device_test(struct cli *c, struct json_object *fence)
     return false;
 }
 
-/* Rereads the unverified nodes of each device, because the tests may have verified some (N5). */
+/* Rereads the unverified nodes of each device, because the tests might have verified some (N5). */
 static void refresh_unverified_fence_nodes(struct cli *c, struct json_object *fences)
 {
     struct json_object *result = NULL, *now;

@@ -11,8 +11,8 @@
 #include "common/units.h"
 
 #define SECOND_US 1000000
-#define WARN_US   SECOND_US        /* events of different hosts appear out of order */
-#define FAIL_US   (60 * SECOND_US) /* certificates may seem expired or not yet valid */
+#define WARN_US   SECOND_US        /* from this offset on, events of different hosts appear out of order */
+#define FAIL_US   (60 * SECOND_US) /* from this offset on, certificates might seem expired or not yet valid */
 #define COARSE_US (60 * SECOND_US) /* tolerance without a probe, because logins can be slow */
 #define HOSTS_MAX 64
 #define NO_OFFSET INT64_MAX

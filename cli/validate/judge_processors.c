@@ -15,8 +15,8 @@ static bool has_kvm(const struct inspected *host)
            0;
 }
 
-/* What a host offers to guests. NULL for a host without KVM beside hosts with KVM, because it runs none of
- * their VMs. */
+/* Returns the CPU capabilities that a host offers to guests. Returns NULL if this host lacks KVM and
+ * another host has it, because this host cannot run the KVM hosts' VMs. */
 static struct json_object *host_guest_cpu_capabilities(const struct inspection *in, unsigned host)
 {
     for (unsigned i = 0; i < in->hosts && !has_kvm(&in->host[host]); i++) {
@@ -83,7 +83,8 @@ static bool all_hosts_support_cpu_model(const struct inspection *in, const char 
     return true;
 }
 
-/* Returns the model with the most features that all hosts can run, or NULL. *known counts those hosts. */
+/* Returns the model with the most features that all hosts can run, or NULL. Sets *known to the number of
+ * hosts that reported their models. */
 static const char *best_common_cpu_model(const struct inspection *in, unsigned *known)
 {
     struct json_object *models = NULL;

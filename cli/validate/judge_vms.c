@@ -9,7 +9,8 @@
 
 #define NAMES_MAX 6 /* VMs named in a finding; the rest are only counted */
 
-/* Whether the problem is about a VM. A node or a volume may have the same name as a VM. */
+/* Whether the problem is about a VM. The name alone does not tell, because a node or a volume can have the
+ * same name as a VM. */
 static bool problem_is_about_vm(struct json_object *problem)
 {
     if (out_is_null(problem, "code")) { /* an older clusterd */

@@ -11,7 +11,7 @@
 #include "cli.h"
 
 #define VOLUME_PREFIX "/var/lib/clusterd/volumes/"
-#define STAMP_OLD_S   300 /* stamps are rewritten about once a minute, and NFS may cache them */
+#define STAMP_OLD_S   300 /* stamps are rewritten about once a minute, and NFS might cache them */
 #define WRITE_SLOW_US 20000
 #define WRITE_HANG_US 1000000
 #define LEASE_LONG_S  30
@@ -405,7 +405,8 @@ static unsigned check_unmounted_volumes(const struct inspection *in, struct find
 
 /* ---- a host that is not a node yet ---- */
 
-/* A missing block device is only a warning, because some nodes may not have it, as with DRBD. */
+/* Checks that a host that is not a node yet can access the volumes' sources. A missing block device is
+ * only a warning, because a device can legitimately exist on only some nodes, as with DRBD. */
 static void check_volume_sources_on_host(const struct inspected *host, struct findings *f)
 {
     struct json_object *sources = out_get(judge_get_host_topic_facts(host, "volumes"), "sources");
@@ -445,7 +446,8 @@ static void check_fstab_nfs_entries(const struct inspected *host, struct finding
             has_option(options, "x-systemd.automount")) {
             continue;
         }
-        /* Only the shutdown order matters. If the server is down at boot, clusterd mounts the share later. */
+        /* With bg or nofail, check only that the share is unmounted after the drain at shutdown. The boot
+         * order does not matter: if the server is down at boot, clusterd mounts the share later. */
         if ((has_option(options, "bg") || has_option(options, "nofail")) &&
             strstr(options, "x-systemd.before=clusterd-drain.service") == NULL) {
             findings_add(

@@ -35,7 +35,8 @@ static const char *describe_watchdog(const struct inspected *host, const void *x
     return text[next];
 }
 
-/* Never fails, because the other nodes fence a hung host if clusterd does not use its watchdog. */
+/* Never reports a failed test, because the other nodes fence a hung host if clusterd does not use that
+ * host's watchdog. */
 void judge_watchdog(const struct inspection *in, struct findings *f)
 {
     char all[900];

@@ -1,4 +1,7 @@
-/* report_html.c - writes the validation report as HTML, by running the program in page.c. */
+/*
+ * report_html.c - writes the validation report as HTML, by running the XML-to-HTML converter
+ * CLUSTERD_PAGE_PROGRAM (page.c).
+ */
 #include "report.h"
 
 #include <errno.h>

@@ -8,9 +8,9 @@
 
 #define ROUND_TRIP_MAX_US 10000000
 #define MTU_MAX           65536
-#define SAFE_MTU          1280 /* assumed where full-size packets are lost */
+#define SAFE_MTU          1280 /* MTU assumed for a path that loses full-size packets */
 
-/* Returns a member clamped to 0..most, because another host's reply may contain any number. */
+/* Returns a member clamped to 0..most, because another host's reply might contain any number. */
 static unsigned clamped_member(struct json_object *o, const char *key, int64_t most)
 {
     int64_t value = out_int(o, key);
