@@ -15,7 +15,7 @@ struct time_row {
     char name[80]; /* the test's ID */
     char title[112], value[32];
     char set[96];    /* where the value is set */
-    char bound[128]; /* such as "more than …" */
+    char bound[128]; /* the limit that the value must satisfy, such as "more than …" */
     char why[160], remedy[200];
 };
 

@@ -5,13 +5,15 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define TOKEN_MS  1000 /* outlasts the stalls of a busy host */
-#define NODE_MS   3    /* allowance for one node to handle the token */
-#define ROTATIONS 5    /* per token timeout; a rotation then ends before corosync retransmits the token */
+#define TOKEN_MS 1000 /* outlasts the stalls of a busy host */
+#define NODE_MS  3    /* allowance for one node to handle the token */
+#define ROTATIONS                                                                                            \
+    5 /* Token rotations per token timeout. With this many, a rotation ends before corosync retransmits the  \
+         token. */
 
 #define PING_MS         200
 #define ONLY_LINK_MS    2000
-#define LARGE_NODES     32 /* corosync.conf(5) asks for send_join from this size */
+#define LARGE_NODES     32 /* corosync.conf(5) asks for send_join from this number of nodes */
 #define SEND_JOIN_MS    40
 #define JOIN_MS         50 /* corosync's default */
 #define RETRANSMITS_MAX 30

@@ -114,8 +114,8 @@ static const char *find_null_member_key(struct json_object *o)
     return NULL;
 }
 
-/* Recursively removes null values from a reply, and returns the reply. A host may run any version, so the
- * judges accept any type, but they do not expect nulls. */
+/* Recursively removes null values from a reply, and returns the reply. A host might run any version, so
+ * the judge functions accept any JSON type, but they do not expect nulls. */
 static struct json_object *remove_nulls_recursively(struct json_object *o)
 {
     const char *key;

@@ -166,8 +166,8 @@ static struct json_object *build_vm_images_request(const struct screening *s, co
     return args;
 }
 
-/* Appends the VM's disks to the list, under its number. Returns false if the VM needs its own check, for
- * example because it has run in this cluster before. */
+/* Appends the VM's disks to the list, with `number` to identify the VM. Returns false if the VM needs its
+ * own check, for example because it has run in this cluster before. */
 static bool append_vm_disks_for_bulk_check(struct cli *c, struct screening *s, struct json_object *args,
                                            size_t number, struct buf *list)
 {

@@ -1,4 +1,4 @@
-/* disk_images.h - asks the operator before a VM gets a disk image that may be outdated (D10). */
+/* disk_images.h - asks the operator before a VM gets a disk image that might be outdated (D10). */
 #ifndef CLI_IMAGES_H
 #define CLI_IMAGES_H
 

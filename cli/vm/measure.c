@@ -85,7 +85,8 @@ static int64_t path_data_bytes(const char *path)
 {
     int64_t bytes = directory_entry_data_bytes(AT_FDCWD, path, 0);
 
-    /* A missing block device may be active on another host, and a network disk is on a server. */
+    /* The size is unknown rather than absent: a missing block device might be active on another host, and
+     * a network disk is on a server. */
     return bytes == MEASURE_ABSENT && disk_is_device_or_network(path) ? MEASURE_UNKNOWN : bytes;
 }
 

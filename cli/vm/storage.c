@@ -270,8 +270,8 @@ static struct json_object *merge_options_into_args(struct json_object *args, str
     return args;
 }
 
-/* Collects notes about files that need a mention: disks that the operator created and must remove, and
- * kept files. */
+/* Collects notes about two kinds of file: disks that the operator created and must remove, and old images
+ * that an earlier move with --keep left on the target volume. */
 static void collect_file_notes(struct json_object *plan, struct json_object *notes)
 {
     struct json_object *row = json_object_array_get_idx(plan, 0), *files = out_get(row, "files");
@@ -289,7 +289,8 @@ static void collect_file_notes(struct json_object *plan, struct json_object *not
     }
 }
 
-/* Reports whether a kept file was reused. If so, it has been renamed, so its old path is gone. */
+/* Reports whether the move reused an old image left by --keep. If so, that file has been renamed, so its
+ * old path is gone. */
 static void print_kept_file_reuse(struct json_object *file)
 {
     const char *name = out_text(file, "vm"), *kept = get_text(file, "kept_file");
@@ -376,7 +377,8 @@ static void print_leftover_files_of_vms(struct cli *c)
 }
 
 /* Returns {VOLUME: "BYTES"} for the volumes that this host finds too small for the VM, so that the cluster
- * refuses the move. If planning fails, the move is refused for the same reason. */
+ * refuses the move. Returns an empty object if planning fails, because the move is then refused with the
+ * same error. */
 static struct json_object *find_volumes_lacking_space(struct cli *c, const char *vm,
                                                       struct json_object *options, struct json_object *notes)
 {

@@ -34,7 +34,7 @@ struct watchdog_device {
     bool fifo, trusted, retired;
     uint32_t timeout_ms; /* the device's timeout; the node announces max_host_reset_delay_ms() */
     uint32_t wait_ms;    /* the device's current setting (watchdog_wait_ms()) */
-    bool coarse;         /* supports few timeouts, so stays at half of timeout_ms */
+    bool coarse;         /* the device supports few timeouts, so it stays set to half of timeout_ms */
     uint64_t held_ms, span_ms;
     _Atomic uint64_t until_ms;
     atomic_bool ends;
@@ -172,8 +172,8 @@ static void extend_lease(void *ctx, uint64_t until_ms, uint64_t span_ms)
     write_lease_record(w, until_ms, span_ms);
 }
 
-/* Uses the ioctl, which takes effect immediately. 'V' takes effect only on close, and the daemon may keep
- * running for a long time. */
+/* Disarms with the ioctl, which takes effect immediately. Writing 'V' takes effect only on close, and the
+ * daemon might keep running for a long time. */
 static bool disarm_device(const struct watchdog_device *w)
 {
     int off = WDIOS_DISABLECARD;

@@ -380,17 +380,18 @@ struct result_row {
  * own parsers. */
 #define AGENT_RESULTS(X)                                                                                     \
     /* Results of jobs. */                                                                                   \
-    X(behind, .to = TO_JOB, .repeats = true) /* a file that a hand-over leaves in the cluster */             \
-    X(size_bytes, .to = TO_JOB)              /* total size of a volume */                                    \
-    X(free_bytes, .to = TO_JOB)              /* free space of a volume */                                    \
-    X(lock, .to = TO_JOB)                    /* lock test: held, granted or refused (C5) */                  \
-    X(conflict, .to = TO_JOB)                /* C7: image-lock, disk-lock or io-error */                     \
-    X(begun, .to = TO_JOB | TO_SHELL)        /* C1: "no" if the action has changed nothing */                \
-    X(switched, .to = TO_JOB)                /* C5: "no" if the VM never ran on the target */                \
-    X(left, .to = TO_JOB | TO_DEFINITION)    /* changes that wait for the next start */                      \
-    X(copied, .to = TO_JOB)                  /* statistics of a disk copy */                                 \
-    X(stays, .to = TO_JOB)                   /* a file that was not moved or deleted, and why */             \
-    X(there, .to = TO_JOB)                   /* H1: state of the VM on the external host */                  \
+    X(behind, .to = TO_JOB,                                                                                  \
+      .repeats = true)                    /* a disk that is unused after its VM moved to an external host */ \
+    X(size_bytes, .to = TO_JOB)           /* total size of a volume */                                       \
+    X(free_bytes, .to = TO_JOB)           /* free space of a volume */                                       \
+    X(lock, .to = TO_JOB)                 /* lock test: held, granted or refused (C5) */                     \
+    X(conflict, .to = TO_JOB)             /* C7: image-lock, disk-lock or io-error */                        \
+    X(begun, .to = TO_JOB | TO_SHELL)     /* C1: "no" if the action has changed nothing */                   \
+    X(switched, .to = TO_JOB)             /* C5: "no" if the VM never ran on the target */                   \
+    X(left, .to = TO_JOB | TO_DEFINITION) /* changes that wait for the next start */                         \
+    X(copied, .to = TO_JOB)               /* statistics of a disk copy */                                    \
+    X(stays, .to = TO_JOB)                /* a file that was not moved or deleted, and why */                \
+    X(there, .to = TO_JOB)                /* H1: state of the VM on the external host */                     \
     /* The external host's UUID. In the output of `processors`, it marks the preceding lists as those of     \
      * this host. */                                                                                         \
     X(host, .to = TO_JOB | TO_SHELL)                                                                         \
@@ -441,8 +442,8 @@ struct result_row {
     X(xml, .to = TO_SHELL)             /* a piece of the domain XML */                                       \
     X(moved, .to = TO_SHELL)           /* describes how the definition has changed */                        \
     X(disks, .to = TO_SHELL)           /* ends the definition */                                             \
-    X(next, .to = TO_SHELL)            /* ends the pending definition */                                     \
-    X(event, .to = TO_SHELL)           /* a snapshot that could not be kept */                               \
+    X(next, .to = TO_SHELL)            /* marks the end of the pending definition's XML */                   \
+    X(event, .to = TO_SHELL)           /* a snapshot or checkpoint that was lost, and why */                 \
     X(again, .to = TO_SHELL)           /* the action must be repeated */                                     \
     /* Results of `images` (D10, D11). */                                                                    \
     X(record, .to = TO_SHELL)   /* a piece of the record of image files */                                   \

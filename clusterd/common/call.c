@@ -135,7 +135,8 @@ static int allocate_client_if_missing(struct client **client, struct err *err)
     return (*client)->connection != NULL ? 0 : client_connect(*client, err);
 }
 
-/* Reports a request that was sent but not answered. The hint warns that it may have been carried out. */
+/* Reports a request that was sent but not answered. The hint warns that the request might have been
+ * carried out. */
 static int report_no_answer(struct client *client, ssize_t n, struct err *err)
 {
     call_disconnect(client);

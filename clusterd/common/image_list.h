@@ -32,7 +32,7 @@ enum image_kind {
      * start. */
     IMAGE_KNOWN,
     /* Only given to the agent, never recorded: */
-    IMAGE_OTHER, /* a disk of another VM, which may be an overlay */
+    IMAGE_OTHER, /* a disk of another VM, which might be an overlay */
     IMAGE_SKIP,  /* a disk of another VM that is known not to be an overlay */
     IMAGE_VM,    /* the next entries belong to the VM whose UUID is PATH */
     IMAGE_KINDS

@@ -21,7 +21,7 @@ struct request {
 struct dump {
     struct host_address *list;
     unsigned n;
-    bool interrupted; /* the addresses changed during the dump, so some may be missing */
+    bool interrupted; /* the addresses changed during the dump, so some might be missing */
 };
 
 static void put_attribute(struct request *r, unsigned short type, const void *data, size_t len)

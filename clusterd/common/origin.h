@@ -1,8 +1,8 @@
 /*
- * origin.h - the record of the file that a storage migration with --keep has left on the old volume.
- *
- * The record is stored beside the new file. It only shows that nobody has changed the kept file, so that the
- * file may be overwritten. A move back compares every block, and does not rely on the record.
+ * origin.h - the record of the "kept file": the old image that a storage migration with --keep has left on
+ * the old volume.
+ * The record is stored beside the new file. It only shows that nobody has changed the kept file, so that
+ * it is safe to overwrite. A move back compares every block, and does not rely on the record.
  */
 #ifndef CLUSTERD_COMMON_ORIGIN_H
 #define CLUSTERD_COMMON_ORIGIN_H

@@ -120,7 +120,8 @@ static bool starts_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* Whether the word may be shown: an agent's name, a harmless parameter, or a key that follows the secrets. */
+/* Whether the word is safe to show: an agent's name, a harmless parameter, or the command's "kind=" or
+ * "path=", which follow the secrets. */
 static bool word_may_be_shown(const char *at, size_t len, bool volume)
 {
     char word[TEXT_MAX];
@@ -144,7 +145,7 @@ void secret_mask_command(char *text, size_t size)
     if (at == NULL) {
         return;
     }
-    /* A value may contain blanks, so a secret lasts until the next word that is known to be plain. */
+    /* A value can contain blanks, so a secret lasts until the next word that is known to be safe to show. */
     while (*at != '\0' && !starts_with(at, " - rejected: ")) {
         const char *word = at + 1;
         size_t len = strcspn(word, " \n"), key = strcspn(word, "= \n");
@@ -224,7 +225,7 @@ static void mark_secret_occurrences(const char *text, const char *value, bool ma
     }
 }
 
-/* All values are marked before any is replaced, because one may be a part of another. */
+/* All values are marked before any is replaced, because one value might be a part of another. */
 void secret_mask_listed_values(const struct buf *list, char *text, size_t size)
 {
     bool marked[TEXT_MAX] = {false};

@@ -1,4 +1,4 @@
-/* claim.c - updates a VM's claims, the nodes where the VM may exist, from committed evidence (C1). */
+/* claim.c - updates a VM's claims, the nodes where the VM might exist, from committed evidence (C1). */
 #include "core/fence/disk_fence.h"
 #include "core/vm/processor.h"
 
@@ -38,14 +38,15 @@ static void record_migration_source_resolved(struct apply *a, struct vm *vm, uin
         c->obs = OBS_UNKNOWN;
         vm->changed = a->index;
         if (n == NULL || n->state != NODE_OFFLINE) {
-            /* The target may have rebooted and then received the VM, without the journal knowing yet (N1). */
+            /* The target might have rebooted and then received the VM, without the journal knowing yet
+             * (N1). */
             c->arrived = !runs && a->s->level >= 7 ? a->index : c->arrived;
             continue; /* the target's next report, or its fencing, resolves the claim */
         }
         if (runs) {
             claim_drop(vm, c->node); /* the target is off, and the VM stayed on the source */
         } else {
-            node_lose_again(a, n); /* the target may have booted and received the VM */
+            node_lose_again(a, n); /* the target might have booted and received the VM */
         }
     }
 }
@@ -117,7 +118,7 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
         c->arrived = 0;
     }
     for (unsigned i = 0; obs == OBS_INCOMING && c->from == 0 && i < vm->claims; i++) {
-        /* The VM never ran on the target, so the source may resume it. */
+        /* The VM never ran on the target, so the source is allowed to resume it. */
         vm->claim[i].half = vm->claim[i].half && &vm->claim[i] == c;
     }
     if (obs == OBS_ABSENT && c->from == 0) {
@@ -147,7 +148,7 @@ static void reset_failure_counters(const struct state *s, struct vm *vm)
     vm->restarts = vm->restarts < vm->set.restart_limit ? vm->restarts : vm->set.restart_limit;
 }
 
-/* Releases the VM's claim on a node that was fenced or has rebooted. The claim stays if a migration may
+/* Releases the VM's claim on a node that was fenced or has rebooted. The claim stays if a migration might
  * still bring the VM there, or has done so after entry `since`. Returns true in the latter case. */
 static bool release_claim_of_down_node(struct apply *a, struct vm *vm, uint32_t node, uint64_t since)
 {

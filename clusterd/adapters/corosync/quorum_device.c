@@ -189,7 +189,7 @@ struct quorum_device *quorum_device_new(void)
     return d;
 }
 
-/* Called from the main loop, because only that thread may write the log. */
+/* Called from the main loop, because only that thread is allowed to write the log. */
 static void log_registration_status_change(struct quorum_device *d, cs_error_t refusal)
 {
     if (refusal != d->logged && refusal != CS_OK) {

@@ -8,7 +8,8 @@
 #include "common/netlink.h"
 #include "common/rc.h"
 
-/* Every renewal is announced until a previous holder's address has expired, in case the probe missed it. */
+/* For this long after taking the address, every renewal is announced. This outlasts the address on a
+ * previous holder, in case the probe for duplicates missed that host. */
 #define ANNOUNCE_FIRST_S (CLUSTER_ADDRESS_LIFETIME_S + 4)
 /* Later announcements reach machines that were disconnected when the address moved. */
 #define ANNOUNCE_EVERY_S 30
@@ -101,7 +102,7 @@ static int assign_address(struct floating *f, const char *address, struct err *e
         return err->rc;
     }
     if (!assigned) {
-        remove_held_address(f); /* the address may still be on another interface */
+        remove_held_address(f); /* the address might still be on another interface */
         if (neighbors_check_address_unused(&link, address, err) != 0) {
             return err->rc;
         }

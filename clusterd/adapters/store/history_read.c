@@ -7,7 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HISTORY_SKEW_MS 3600000 /* rows are in journal order, but timed by different nodes' clocks */
+#define HISTORY_SKEW_MS                                                                                      \
+    3600000 /* Allowance for timestamps that are out of order: rows are in journal order, but timed by       \
+               different nodes' clocks. */
 
 /*
  * Matches the few rows that describe a recovery (read by cli/recoveries/recoveries.c). The in-memory table
@@ -153,7 +155,7 @@ struct page {
     size_t n, cap;
     unsigned looks;
     uint64_t last; /* journal index of the last row examined */
-    bool more;     /* more rows may follow */
+    bool more;     /* more rows might follow */
 };
 
 static bool row_contains_text(sqlite3_stmt *stmt, const char *text)

@@ -1,14 +1,12 @@
 /*
  * alert.h - alerts, which notify people of cluster events by mail or through a program (struct alert).
- *
  * notice.c turns an applied journal entry into a notice if some alert subscribes to it. The notice stays
  * queued until every such alert has sent it, or until the queue overflows. Each alert sends its notices in
  * order, with one JOB_ALERT job at a time. The queue is part of the cluster state, so a new coordinator
- * continues the delivery. A notice is sent once, but may be repeated if a node is lost before it reports
+ * continues the delivery. A notice is sent once, but might be repeated if a node is lost before it reports
  * the program's result.
- *
- * The set of entries that cause a notice may change only with the feature level, like any other effect of
- * an event (A13).
+ * The set of entries that cause a notice must not change without a new feature level, like any other
+ * effect of an event (A13).
  */
 #ifndef CLUSTERD_CORE_ALERT_H
 #define CLUSTERD_CORE_ALERT_H
@@ -56,7 +54,7 @@ const char *notice_class_name(const struct notice *n);
 const struct notice *alert_next_notice(const struct state *s, const struct alert *al);
 /* Returns the alert's running job, or NULL. */
 const struct job *alert_find_running_job(const struct state *s, const struct alert *al);
-/* Whether the node may run an alert's program. The node need not have reported its VMs yet. */
+/* Whether the node is allowed to run an alert's program. The node need not have reported its VMs yet. */
 bool alert_may_run(const struct state *s, uint32_t node);
 
 /* ---- alert/apply.c ---- */

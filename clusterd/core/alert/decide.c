@@ -4,8 +4,8 @@
 #include "common/secret.h"
 
 /* Chooses the node that sends a notice, or returns 0. The coordinator tries first, because it is certainly
- * up. After a failure the other nodes take turns, because only one node may lack the network route, the
- * mail server or the program. */
+ * up. After a failure the other nodes take turns, because the cause might be local to one node: a missing
+ * network route, mail server or program. */
 static uint32_t choose_alert_node(const struct decide *d, uint32_t tries)
 {
     uint32_t node[NODES_MAX], n = 0;

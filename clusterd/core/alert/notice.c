@@ -64,7 +64,7 @@ void notice_capture_baseline(const struct apply *a, struct notice_baseline *b)
     }
     text_copy(b->subject, sizeof b->subject, j != NULL ? j->subject : o != NULL ? o->subject : e->subject);
     if (n != NULL) {
-        text_copy(b->node, sizeof b->node, n->name); /* the entry may remove the node */
+        text_copy(b->node, sizeof b->node, n->name); /* copied, because the entry might remove the node */
         b->spent = fence_is_spent(a->s, n);
     }
     vm = state_vm(a->s, b->subject);
@@ -80,7 +80,8 @@ void notice_capture_baseline(const struct apply *a, struct notice_baseline *b)
 
 /* ---- after the entry is applied ---- */
 
-/* Describes a lost node. If only clusterd is down, the notice is not urgent, because it may be restarting. */
+/* Describes a lost node. If only clusterd is down, the notice is not urgent, because clusterd might be
+ * restarting. */
 static void fill_lost_node_notice(const struct apply *a, const struct node *node, struct notice *n)
 {
     bool lost = node->state == NODE_UNCLEAN;
@@ -147,7 +148,7 @@ static void fill_node_notice(const struct apply *a, const struct notice_baseline
     }
 }
 
-/* Reports on rolling updates and scheduled drains, because these may run unattended. */
+/* Reports on rolling updates and scheduled drains, because these might run unattended. */
 static void fill_planned_work_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     const struct event *e = a->e;

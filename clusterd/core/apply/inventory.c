@@ -32,8 +32,8 @@ void vm_count_restart(struct apply *a, struct vm *vm)
 
 /*
  * Handles a VM that stopped unexpectedly although it should be running, and counts the restart. The
- * restart is not counted if this is the node's first inventory of the term, or has EVF_FORCE: the node may
- * have stopped its VMs because it lost quorum (S2).
+ * restart is not counted if the inventory is the node's first of the term, or has EVF_FORCE: the node
+ * might have stopped its VMs because it lost quorum (S2).
  */
 static void handle_unexpected_vm_stop(struct apply *a, const struct node *n, struct vm *vm, const char *how)
 {
@@ -59,7 +59,7 @@ static void handle_unexpected_vm_stop(struct apply *a, const struct node *n, str
 
 /*
  * Whether a paused VM was suspended by an administrator: it was seen running on this node only, and no
- * cluster operation was acting on it. Any other paused VM may be a leftover of a migration (C5), or a
+ * cluster operation was acting on it. Any other paused VM might be a leftover of a migration (C5), or a
  * saved state that is being restored (S7).
  */
 static bool is_suspended_by_admin(const struct apply *a, const struct vm *vm, const struct claim *c)
@@ -70,7 +70,8 @@ static bool is_suspended_by_admin(const struct apply *a, const struct vm *vm, co
     if (!c->ran || c->half || c->from != 0) {
         return false;
     }
-    if (c->placeholders != PLACEHOLDERS_NONE) { /* D13: libvirt reports a paused arrival in the same way */
+    if (c->placeholders != PLACEHOLDERS_NONE) { /* D13: to libvirt, a VM that arrived paused on placeholders
+                                                   looks like a suspended one. */
         return false;
     }
     if (c->obs != OBS_RUNNING && (c->obs != OBS_UNKNOWN || c->arrived != 0)) {
@@ -128,7 +129,7 @@ static void update_claim_from_inventory(struct apply *a, struct node *n, struct 
             (void)vm_shut_down(vm, vm_move_waits(a->s, vm));
         }
     } else if (obs == OBS_RUNNING) {
-        /* A drain needs the count to limit its attempts (L2). */
+        /* Keep vm->tries on a draining node, because the drain needs it to limit its attempts (L2). */
         if (a->s->level < 2 || n->mode != MODE_DRAINING) {
             vm->tries = vm->conflicts = 0;
             vm->error[0] = '\0';
@@ -187,7 +188,8 @@ static void claim_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, 
     c->node = n->id;
     c->index = a->index;
     c->halted = is_paused_for_quorum(how);
-    /* C5, W5: the VM may have run elsewhere since this copy was paused, for example by a failed migration. */
+    /* C5, W5: the VM might have run elsewhere since this copy was paused, for example by a failed
+     * migration. */
     c->half = !taken && (c->halted || (obs == OBS_PAUSED && vm->abroad == ABROAD_NO && a->s->level >= 7));
     claim_seen(a, vm, c, obs);
     vm->changed = a->index;
@@ -249,7 +251,7 @@ void vm_note_end(struct apply *a, struct vm *vm, const char *cause, const char *
         const struct node *n = &a->s->node[id];
 
         if (n->id != 0 && id != a->e->node && n->state != NODE_OFFLINE && vm_claim(vm, id) == NULL) {
-            /* The VM was migrated outside the cluster's control, so it may run on any node (C1). */
+            /* The VM was migrated outside the cluster's control, so it might be running on any node (C1). */
             vm->unseen |= NODE_BIT(id);
         }
     }

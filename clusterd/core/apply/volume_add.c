@@ -116,7 +116,8 @@ static int check_volume_type_and_source(struct apply *a, const char *word, const
         return RC_REFUSED;
     }
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
-        /* Below that type's level, ignore the parameter as older versions do (S5). */
+        /* Reject another type's parameter. Below that type's feature level, ignore it as older versions do
+         * (S5). */
         if (&types[i] != type && a->s->level >= types[i].level && types[i].alone != NULL &&
             event_get(a->e, types[i].alone) != NULL) {
             return reject(a, RC_USAGE, "%s", types[i].refuse);

@@ -80,7 +80,7 @@ void serialize_notice(struct codec *c, struct notice *n)
     serialize_bool(c, &n->good);
     C_STR(c, n->node);
     C_STR(c, n->subject);
-    if (!c->digests) { /* not in the digest: two versions may word a notice differently */
+    if (!c->digests) { /* not in the digest: two versions might word a notice differently */
         C_STR(c, n->text);
         C_STR(c, n->why);
     }

@@ -30,8 +30,8 @@ static const struct fence_device *first_pending_level_device(const struct state 
     return best;
 }
 
-/* Like first_pending_level_device(), but skips levels with an unverified device, whose plug may belong to
- * another host (N5). */
+/* Like first_pending_level_device(), but skips levels with an unverified device, whose plug might belong
+ * to another host (N5). */
 static const struct fence_device *first_verified_level_device(const struct state *s, uint32_t node,
                                                               uint64_t level)
 {
@@ -180,7 +180,7 @@ static void explain_unfenceable_node(struct decide *d, const struct node *n)
     }
 }
 
-/* Whether no new fence job may start now, because one is running or fencing is paused or delayed. */
+/* Whether a new fence job must wait, because one is running or fencing is paused or delayed. */
 static bool fence_must_wait(struct decide *d, const struct node *n)
 {
     if (fence_runs(d->s, n->id)) {

@@ -73,7 +73,7 @@ int check_exclusive_job(struct apply *a, const struct volume *v)
     switch (a->e->num) {
     case JOB_VOLUME_START:
         return check_volume_start(a, v);
-    case JOB_VOLUME_STOP: /* the OCF agents may kill any process that has a file open there */
+    case JOB_VOLUME_STOP: /* the OCF agents might kill any process that has a file open on the volume */
         return user != NULL
                    ? reject(a, RC_REFUSED, "VM '%s' may still be using volume '%s' on node '%s' (D5)",
                             user->name, v->name, a->s->node[a->e->node].name)

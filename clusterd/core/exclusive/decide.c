@@ -160,7 +160,7 @@ void exclusive_why_unusable(const struct decide *d, const struct volume *v, uint
     uint32_t to;
     const struct volume *moving = find_group_volume_in_transit(d, v, &to);
     uint32_t holder = node_set_first(moving != NULL ? moving->held : v->held);
-    /* Do not wait for a node that may never report (L2). */
+    /* Do not wait for a node that might never report (L2). */
     bool answers = holder == 0 || decide_unheard(d, holder) == NULL;
     const struct vm *stays = NULL;
 
@@ -213,7 +213,7 @@ static bool can_report_mounts(const struct decide *d, uint32_t node)
            (d->w->present & ~d->w->unstored & NODE_BIT(node)) != 0;
 }
 
-/* Handles a node that may have the volume mounted, but does not have it online. Repeats an unconfirmed
+/* Handles a node that might have the volume mounted, but does not have it online. Repeats an unconfirmed
  * unmount, and unmounts a failed volume immediately. Otherwise checks whether the volume is mounted. */
 static void resolve_uncertain_mount(struct decide *d, const struct volume *v, uint32_t node)
 {
@@ -238,7 +238,7 @@ static void resolve_uncertain_mount(struct decide *d, const struct volume *v, ui
     }
 }
 
-/* Collects the nodes where a volume of the group failed to mount, and those that may have one mounted. */
+/* Collects the nodes where a volume of the group failed to mount, and those that might have one mounted. */
 static void collect_failed_and_holding_nodes(const struct volume_group *g, node_set *failed, node_set *held)
 {
     *failed = *held = 0;

@@ -1,8 +1,7 @@
 /*
- * exclusive.h - exclusive volumes: file systems that only one node may mount at a time (D5).
- *
+ * exclusive.h - exclusive volumes: file systems that must be mounted on at most one node at a time (D5).
  * Mounting such a file system twice destroys it. The volume therefore has claims, like a VM (C1):
- * volume.held is the set of nodes where it may be mounted. A node is added to the set before any agent
+ * volume.held is the set of nodes where it might be mounted. A node is added to the set before any agent
  * runs there. It is removed when its agents confirm the unmount, or when it is fenced. The volume's VMs
  * run on the node that has mounted it, and leave that node together.
  */
@@ -14,17 +13,18 @@
 
 /* ---- exclusive/apply.c ---- */
 
-/* Gives every node that is not offline a claim on a new volume, because any of them may already have it
+/* Gives every node that is not offline a claim on a new volume, because any of them might already have it
  * mounted (C1, D5). */
 void exclusive_assume_held_by_all_nodes(const struct state *s, struct volume *v);
-/* Returns a VM that may be using the volume on that node, directly or through an agent's job, or NULL. */
+/* Returns a VM that might be using the volume on that node, directly or through an agent's job, or NULL. */
 const struct vm *exclusive_find_vm_using_volume(const struct state *s, const struct volume *v, uint32_t node);
 /* Returns the first exclusive volume that holds a file of the VM, or NULL. */
 const struct volume *vm_exclusive(const struct state *s, const struct vm *vm);
 /* Rejects a volume job that could mount the volume twice, or unmount it while a VM uses it. */
 int check_exclusive_job(struct apply *a, const struct volume *v);
-/* Whether the node may repeat an unmount whose result is unconfirmed. Only another unmount releases the
- * claim, so the node need not have reported its VMs in this term (its libvirt may not be answering). */
+/* Whether the node is allowed to repeat an unmount whose result is unconfirmed. Only another unmount
+ * releases the claim, so the node need not have reported its VMs in this term (its libvirt might not be
+ * answering). */
 bool exclusive_may_retry_stop(const struct state *s, const struct volume *v, uint32_t node);
 /* Updates the volume's claims when one of its jobs begins. */
 void exclusive_record_job_start(struct volume *v, enum job_kind kind, uint32_t node);

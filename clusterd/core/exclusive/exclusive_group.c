@@ -152,7 +152,8 @@ bool exclusive_move_is_futile(const struct state *s, const struct vm *vm, uint32
 
 /* ---- what rules out live migration ---- */
 
-/* QEMU writes UEFI variables as it arrives, and the TPM emulator locks its state before that. */
+/* Such a VM needs its volume on the target too early for a live migration: QEMU writes the UEFI variables
+ * as the VM arrives, and the TPM emulator locks its state before that. */
 static bool has_firmware_on_exclusive_volume(const struct state *s, const struct vm *vm)
 {
     for (unsigned i = 0; i < vm->disks; i++) {

@@ -84,7 +84,7 @@ enum placeholder_step {
     PLACEHOLDERS_HANDLED,
     PLACEHOLDERS_ABANDON /* the volume will not arrive: stop the VM, for the reason in `why` */
 };
-/* Decides the next step of a VM that may be on placeholders. Its claims must be unambiguous. o may be
+/* Decides the next step of a VM that might be on placeholders. Its claims must be unambiguous. o may be
  * NULL. */
 enum placeholder_step decide_step_for_placeholder_vm(struct decide *d, const struct vm *vm,
                                                      const struct op *o, char why[TEXT_SIZE]);

@@ -115,7 +115,7 @@ void placeholders_record_job_start(const struct apply *a, struct vm *vm, enum jo
     if (exclusive_moves_with_vm(a, vm)) {
         vm_claim(vm, a->e->to)->placeholders = PLACEHOLDERS_OPEN;
     } else if (kind == JOB_RESUME && c->placeholders == PLACEHOLDERS_OPEN) {
-        c->placeholders = PLACEHOLDERS_REPLACING; /* the VM may use the volume from now on (D5) */
+        c->placeholders = PLACEHOLDERS_REPLACING; /* from now on, the VM counts as using the volume (D5) */
     }
 }
 

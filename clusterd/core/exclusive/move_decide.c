@@ -26,9 +26,9 @@ bool exclusive_may_be_moving(const struct state *s)
 /* ---- VMs on placeholders ---- */
 
 /*
- * Returns how many mounts may fail on the target before the waiting VMs are restarted from their disks.
- * The attempts last longer than a multipath failover. The limit grows with the group, because a claim
- * counts the failures of all its volumes.
+ * Returns the limit on failed mounts on the target, after which the waiting VMs are restarted from their
+ * disks. The attempts last longer than a multipath failover. The limit grows with the group, because a
+ * claim counts the failures of all its volumes.
  */
 static unsigned max_mount_attempts(const struct state *s, const struct volume_group *g)
 {
@@ -117,7 +117,7 @@ uint32_t exclusive_node_awaiting_group(const struct decide *d, const struct volu
     return 0;
 }
 
-/* Writes what the VM waits for. Sets *stalled if the wait may never finish, so that the operation fails
+/* Writes what the VM waits for. Sets *stalled if the wait might never finish, so that the operation fails
  * (L2). */
 static void describe_volume_wait(const struct decide *d, const struct volume *v, const struct claim *c,
                                  bool *stalled, char why[TEXT_SIZE])
@@ -209,7 +209,7 @@ enum placeholder_step decide_step_for_placeholder_vm(struct decide *d, const str
     } else if (o != NULL) {
         return PLACEHOLDERS_PROCEED;
     } else {
-        /* Resume first: a drain could not save the VM. */
+        /* Resume the VM before any other step, because a drain cannot save a VM that is on placeholders. */
         if (!decide_note_if_resume_abandoned(d, vm) && !vm->wait && !decide_paused(d)) {
             (void)decide_emit_begin(d, vm, OP_START, 0, c->node, c->node,
                                     "the VM's exclusive volume has arrived, so the VM can resume (D13)");

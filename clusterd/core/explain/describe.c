@@ -174,7 +174,7 @@ static void describe_job_result(const struct state *s, const struct event *e, ch
 {
     const struct job *j = state_job(s, e->id);
     bool of_vm = j && job_row(j->kind)->subject == OF_VM;
-    /* "off" is not a failure. */
+    /* A status query that reports the power as off has not failed. */
     bool power = j && j->kind == JOB_FENCE_STATUS && (e->num == 0 || e->num == 2);
     bool absent = j && j->kind == JOB_VOLUME_LOOK && e->num == VOLUME_ABSENT; /* not a failure */
     const char *text = power || absent ? NULL : e->text;

@@ -12,7 +12,7 @@
 /* Whether a node has, or could take, the VM that is being explained. */
 enum node_verdict {
     VERDICT_CURRENT,     /* the VM is on this node */
-    VERDICT_UNCONFIRMED, /* the VM may be on this node, which cannot confirm it */
+    VERDICT_UNCONFIRMED, /* the VM might be on this node, which cannot confirm it */
     VERDICT_POSSIBLE,    /* the node can take the VM */
     VERDICT_FAILED,      /* nothing excludes the node, but the VM recently failed there */
     VERDICT_EXCLUDED     /* the node cannot take the VM now */
@@ -32,7 +32,7 @@ struct explain_listener {
     /* When explaining a VM: called once for each node. */
     void (*verdict)(void *ctx, const struct node *n, enum node_verdict verdict,
                     const struct verdict_reasons *reasons);
-    /* When explaining a node: called once for each VM that the node owns or may be running. */
+    /* When explaining a node: called once for each VM that the node owns or might be running. */
     void (*vm)(void *ctx, const struct vm *vm, const char *waits);
 };
 

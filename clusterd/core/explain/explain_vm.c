@@ -255,7 +255,7 @@ static void explain_node_suitability(const struct explanation *e, const struct d
 
 /* ---- blockers ---- */
 
-/* Reports that the VM cannot start because it may be on an external host (H1). */
+/* Reports that the VM cannot start because it might be on an external host (H1). */
 static void explain_external_host(const struct explanation *e, const struct vm *vm)
 {
     char reason[2 * TEXT_SIZE], hint[TEXT_SIZE];
@@ -302,7 +302,7 @@ static void explain_replica(const struct explanation *e, const struct vm *vm)
     }
 }
 
-/* Writes a hint if the VM may be on a node that is not ready. Keeps an existing hint. */
+/* Writes a hint if the VM might be on a node that is not ready. Keeps an existing hint. */
 static void format_unready_node_hint(const struct decide *d, const struct vm *vm, char hint[TEXT_SIZE])
 {
     for (unsigned i = 0; i < vm->claims && hint[0] == '\0'; i++) {

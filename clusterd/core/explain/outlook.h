@@ -33,12 +33,12 @@ struct vm_failover {
 };
 
 #define FENCE_NEVER UINT32_MAX
-/* Returns the time from detecting the node's loss until its VMs may start elsewhere, or FENCE_NEVER if an
- * operator would have to confirm that the node is off. */
+/* Returns the time from detecting the node's loss until its VMs are allowed to start elsewhere, or
+ * FENCE_NEVER if an operator would have to confirm that the node is off. */
 uint32_t outlook_estimate_fence_ms(const struct state *s, const struct node *n);
 /* Simulates the loss of the node, and calls cb for each of its VMs in start order. `copy` must be a
- * scratch state, because the node is fenced in it. first_ms is when the first VM may start. Returns 0 or
- * RC_NO_MEMORY. */
+ * scratch state, because the node is fenced in it. first_ms is the earliest time at which a VM can start.
+ * Returns 0 or RC_NO_MEMORY. */
 int outlook_predict_node_failover(struct state *copy, const struct world *w, uint32_t node, uint32_t first_ms,
                                   void (*cb)(void *ctx, const struct vm_failover *f), void *ctx);
 

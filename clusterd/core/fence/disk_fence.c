@@ -189,7 +189,7 @@ bool volume_luns_differ(const struct volume *v, uint32_t node, const char *luns)
 }
 
 /* The first node that reports LUNs sets the volume's list. A node that reports other LUNs, or none, is not
- * covered by disk fencing, because it may reach the same files through another host. */
+ * covered by disk fencing, because it might reach the same files through another host. */
 void volume_record_luns(struct volume *v, uint32_t node, const char *luns)
 {
     bool some = luns != NULL && luns[0] != '\0' && strlen(luns) < sizeof v->luns;

@@ -57,7 +57,7 @@ bool volume_luns_differ(const struct volume *v, uint32_t node, const char *luns)
 
 /* Returns the device's nodes that have not tried to register their keys since they booted. */
 node_set fence_nodes_awaiting_key(const struct state *s, const struct fence_device *f);
-/* Whether the node still has to register a key for some device. Until then, the disks may reject its
+/* Whether the node still has to register a key for some device. Until then, the disks might reject its
  * writes. */
 bool node_awaits_key_registration(const struct state *s, uint32_t node);
 /* Returns a device whose key the node must register before it can run the VM, or NULL. */

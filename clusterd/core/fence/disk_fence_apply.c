@@ -103,7 +103,8 @@ void disk_fence_reset_joined_node(struct state *s, uint32_t node, bool new_boot)
         f->failed &= ~NODE_BIT(node);
         f->keyed &= new_boot ? ~NODE_BIT(node) : ~(node_set)0;
         f->cut &= new_boot ? ~NODE_BIT(node) : ~(node_set)0;
-        /* An earlier OFF may have been correct (N5). */
+        /* If the node has rebooted, the device's earlier OFF report might have been correct, so forget it
+         * (N5). */
         f->said_off &= new_boot ? ~NODE_BIT(node) : ~(node_set)0;
     }
 }
@@ -165,7 +166,7 @@ void apply_key_registration_result(struct apply *a, const struct job *j, const c
         return;
     }
     f->failed |= bit;
-    f->wait |= bit; /* `busy` stays set until the retry: the agent may still be running */
+    f->wait |= bit; /* `busy` stays set until the retry: the agent might still be running */
     text_format(text, sizeof text, "node '%s' could not register its key: %.300s", a->s->node[j->node].name,
                 why);
     fence_note(a, f->name, text);

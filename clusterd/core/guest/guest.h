@@ -10,7 +10,7 @@
 
 #define GUESTS_LEVEL 7
 
-/* ---- members.c: where the members of a guest cluster run, and how long they may pause ---- */
+/* ---- members.c: where the members of a guest cluster run, and the limit on their pauses ---- */
 
 #define HEARTBEAT_MS     1000 /* default heartbeat of a `guests` rule */
 #define HEARTBEAT_MIN_MS 200
@@ -45,8 +45,8 @@ int member_check_pause_allowed(struct apply *a, const struct vm *vm, const char 
 void member_take_turn(const struct apply *a, struct vm *vm);
 /* Returns the member that the VM must wait for before it is reset, or NULL. */
 const struct vm *turn_find_member_delaying_reset(const struct vm *vm);
-/* Returns true if the VM's migration may begin. Otherwise records what it waits for, or fails its
- * operation. */
+/* Returns true if the VM's migration is allowed to begin. Otherwise records what it waits for, or fails
+ * its operation. */
 bool turn_allows_migration(struct decide *d, const struct vm *vm, const struct op *o);
 /* Whether the VM's node still has to report that the guest agent responds again. */
 bool turn_awaits_agent(const struct vm *vm);
@@ -60,7 +60,7 @@ void shared_disks_parse(const struct event *e, const char *prefix, struct vm_nex
 bool vm_shares_disk(const struct vm *vm, const char *path);
 /* Whether the VM shares the disk now, or will after a pending edit. */
 bool vm_shares_or_will_share_disk(const struct vm *vm, const char *path);
-/* Whether a VM outside this VM's guest cluster may be running on one of its shared disks. `why` may be
+/* Whether a VM outside this VM's guest cluster might be running on one of its shared disks. `why` may be
  * NULL. */
 bool shared_disk_has_conflict(const struct state *s, const struct vm *vm, char *why);
 /* Whether the rule requires these two of its VMs to be on different nodes at all times (G2). */

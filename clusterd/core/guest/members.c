@@ -142,7 +142,8 @@ static uint32_t paused_arrival_downtime_ms(const struct rule *r)
     return member_max_downtime_ms(r) + SWITCH_MS + PAUSED_ARRIVAL_MS;
 }
 
-/* The image lock test does not cover shared disks, block devices or network disks (C5). */
+/* Whether every live migration leaves the VM paused on the target. This applies to shared disks, block
+ * devices and network disks, because the image lock test does not cover them (C5). */
 static bool always_arrives_paused(const struct state *s, const struct vm *vm)
 {
     return vm->shared != 0 || vm_device(s, vm) != NULL;

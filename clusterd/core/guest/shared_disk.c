@@ -73,7 +73,7 @@ struct disk_conflict {
     const char *disk;
 };
 
-/* Finds a VM outside the guest cluster of `vm` that may be running on one of these shared disks. With
+/* Finds a VM outside the guest cluster of `vm` that might be running on one of these shared disks. With
  * `soon`, also finds a VM that should be running. */
 static struct disk_conflict find_disk_conflict(const struct state *s, const struct vm *vm,
                                                char (*disk)[PATH_SIZE], unsigned disks, uint64_t shared,

@@ -12,15 +12,17 @@
 #include "core/placement/rating.h"
 #include "core/state_edit.h"
 
-#define GAIN_MIN         (ONE_CPU / 20)
-#define WAITING_MAX      1e9f    /* cap, so that the sum of two values cannot overflow */
-#define PAYBACK          2       /* a migration must gain at least this multiple of its cost */
-#define HORIZON_MAX_MS   3600000 /* cap on a shortage's expected duration, which equals its age */
-#define MARGIN_PERCENT   5       /* the target must end up this much less loaded than the source is */
-#define HEADROOM_PERCENT 20      /* freeing up to this share of the source's CPUs is an extra gain */
-#define HEADROOM_WEIGHT  0.25    /* weight of that extra gain */
-#define CANDIDATES_MAX   256     /* most VMs for which one decision seeks a target */
-#define SPARE_CHECK_VMS  4000    /* work limit for failover capacity checks: checks times VMs */
+#define GAIN_MIN    (ONE_CPU / 20)
+#define WAITING_MAX 1e9f /* cap, so that the sum of two values cannot overflow */
+#define PAYBACK     2    /* a migration must gain at least this multiple of its cost */
+#define HORIZON_MAX_MS                                                                                       \
+    3600000 /* A shortage is expected to last as long again as it has lasted so far, up to this limit. */
+#define MARGIN_PERCENT   5    /* the target must end up this much less loaded than the source is */
+#define HEADROOM_PERCENT 20   /* freeing up to this share of the source's CPUs is an extra gain */
+#define HEADROOM_WEIGHT  0.25 /* weight of that extra gain */
+#define CANDIDATES_MAX   256  /* most VMs for which one decision seeks a target */
+#define SPARE_CHECK_VMS                                                                                      \
+    4000 /* limit on the number of failover capacity checks multiplied by the number of VMs */
 
 struct candidate {
     const struct vm *vm;
@@ -241,7 +243,7 @@ static bool has_capacity(const struct search *se, const struct candidate *c, uin
     const struct node_load *n = current_node_load(&se->d, node);
     uint32_t cpus = se->d.s->node[node].cpus;
     struct rating r = rating_of_node_for_vm(&se->d, c->vm, node);
-    /* With a CPU for each vCPU, the VMs may use the node fully without waiting for each other. */
+    /* With a CPU for each vCPU, the VMs can use the node fully without waiting for each other. */
     bool has_own_cpus =
         se->d.used.cpus[node] + c->vm->cpus <= cpus && n->other_cpu <= (float)cpus * ONE_CPU / 4;
 

@@ -19,7 +19,8 @@
  * up. */
 #define SATURATED        0.97f
 #define SATURATED_WEIGHT 25
-/* Less waiting is ignored: nearly idle VMs show a high share, but lose nothing. */
+/* Waiting below this amount is ignored: nearly idle VMs spend a high share of their time waiting, but lose
+ * nothing. */
 #define READY_MIN (0.05f * ONE_CPU)
 
 uint32_t load_sample_interval_ms(const struct options *opt)

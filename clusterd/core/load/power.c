@@ -11,9 +11,11 @@
 #include "core/op/op.h"
 #include "core/placement/rating.h"
 
-#define WAKE_PERCENT  90 /* of the CPUs left after those failures; the rest absorbs growth during a boot */
+#define WAKE_PERCENT                                                                                         \
+    90 /* Wake a node if the load exceeds this share of the CPUs left after the assumed node failures. The   \
+          rest absorbs load growth while the node boots. */
 #define SLEEP_PERCENT 80
-#define CALM_WINDOWS  6 /* balance windows after a wake-up before any node may sleep */
+#define CALM_WINDOWS  6 /* balance windows after a wake-up before any node is allowed to sleep */
 
 struct resources {
     uint64_t cpu, mib;
@@ -69,8 +71,8 @@ static struct resources required_resources(const struct decide *d)
     return need;
 }
 
-/* Names the resource that `nodes` would lack after the assumed failures, if at most `percent` of their
- * CPUs may be used. Returns NULL if they lack nothing. */
+/* Names the resource that `nodes` would lack after the assumed failures, if their CPU use is limited to
+ * `percent`. Returns NULL if they lack nothing. */
 static const char *lacking_resource(const struct state *s, struct resources need, node_set nodes,
                                     unsigned percent)
 {
@@ -115,7 +117,7 @@ static bool down_vm_needs_sleeping_node(const struct decide *d, uint32_t node)
     return false;
 }
 
-/* Such a node has joined, but may still be mounting volumes. */
+/* A node that has just woken has joined the cluster, but might still be mounting volumes. */
 static bool has_just_woken(const struct decide *d, uint32_t id)
 {
     const struct node *n = &d->s->node[id];
