@@ -2,12 +2,13 @@
 
 #include <string.h>
 
-/* In libvirt's headers since 9.2. The daemon may be newer than the headers of this build. */
+/* libvirt's headers define this reason since 9.2. The running libvirt might be newer than the headers of
+ * this build. */
 #define PAUSED_API_ERROR 14
 
 /*
- * Complete for libvirt 11.3. The cluster resumes a VM that is VIRT_PAUSED, resets one that is VIRT_CRASHED,
- * and waits in the other states. clusterd/core/vm/resume.h limits the attempts.
+ * Lists every pause reason of libvirt 11.3. The cluster resumes a VM that is VIRT_PAUSED, resets one that
+ * is VIRT_CRASHED, and waits in the other states. clusterd/core/vm/resume.h limits the attempts.
  */
 static const struct pause_reason reasons[] = {
     [VIR_DOMAIN_PAUSED_UNKNOWN] = {VIRT_PAUSED, .may_have_moved = true, .unexplained = true},
@@ -30,8 +31,9 @@ static const struct pause_reason reasons[] = {
 };
 
 /*
- * Complete for QEMU 7.2 and 10. Only internal-error needs a decision of its own, because libvirt has no pause
- * reason for it. In the other states the guest's memory is kept, and libvirt's state decides.
+ * Lists every run state of QEMU 7.2 and 10. Only internal-error needs a decision of its own, because
+ * libvirt has no pause reason for it. In the other states the guest's memory is kept, and libvirt's state
+ * decides.
  */
 static const struct run_state run_states[] = {
     {"colo", false, "QEMU is taking a COLO checkpoint"},

@@ -9,7 +9,7 @@
 struct pause_reason {
     enum virt_state state; /* the VM state that the agents report for this reason */
     bool held;             /* libvirt resumes the VM when its own job ends */
-    bool may_have_moved;   /* C5: the VM may be running at the other end of a migration */
+    bool may_have_moved;   /* C5: the VM might be running at the other end of a migration */
     bool unexplained;      /* only QEMU's run state shows whether the guest can continue */
 };
 

@@ -85,7 +85,8 @@ void backing_cache_put(struct backing_cache *c, const char *image, uint64_t chai
     buf_raw(&c->added, &(struct record){cache_key_for_image(c, image), c->now, chain}, sizeof(struct record));
 }
 
-/* Agents that run at the same time may drop each other's records. Those images are then read again. */
+/* Agents that run at the same time might overwrite each other's records. An image whose record was lost is
+ * read again. */
 static void save_records(struct backing_cache *c)
 {
     const struct record *added = (const struct record *)(const void *)c->added.data;

@@ -118,7 +118,7 @@ static int set_write_error(struct copy *c)
     return err_set(c->e, RC_IO, "cannot write '%s': %s", c->to_name, strerror(errno));
 }
 
-/* Drops a range of both files from the page cache. This host will not read it next, and another host may
+/* Drops a range of both files from the page cache. This host will not read it next, and another host might
  * write it. */
 static void drop_cached_pages(const struct copy *c, off_t at, off_t len)
 {
@@ -300,7 +300,8 @@ enum difference { SAME, DATA, ZEROS };
 void copy_enable_direct_io(int fd)
 {
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-    (void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_DIRECT); /* if this fails, QEMU uses the cache too */
+    (void)fcntl(fd, F_SETFL,
+                fcntl(fd, F_GETFL) | O_DIRECT); /* without O_DIRECT, QEMU also uses the page cache */
 }
 
 int copy_read_zero_padded(int fd, void *out, size_t len, uint64_t at)

@@ -46,8 +46,8 @@ int copy_file_contents(struct copy_pace *p, int from, const char *from_name, int
 
 /* ---- updating a copy: the files are compared, and only the blocks that differ are written ---- */
 
-/* Like copy_file_contents(), but `to` may have any contents, and only differing blocks are written. Both
- * descriptors bypass the page cache afterwards. */
+/* Like copy_file_contents(), but `to` does not have to be empty, and only differing blocks are written.
+ * Both descriptors bypass the page cache afterwards. */
 int copy_all_changed_blocks(struct copy_pace *p, const struct copy_pair *f, struct err *e);
 /* Repeats copy_all_changed_blocks() for the bytes from `at` to `end`. Call copy_resize_and_sync_target()
  * after the last range. */

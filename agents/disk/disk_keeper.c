@@ -136,7 +136,7 @@ static void __attribute__((noreturn))
 keeper_main(const char *uuid, const struct disk_locks *l, enum disk_use use, const char *off, int answer)
 {
     struct err e = ERR_INIT;
-    long until = use == DISK_RUNS ? 0 : ocf_now_ms() + QEMU_START_MS; /* set before I/O that may hang */
+    long until = use == DISK_RUNS ? 0 : ocf_now_ms() + QEMU_START_MS; /* set before I/O that might hang */
     char all[DISK_SET_HASH_SIZE];
     sigset_t hup;
     int hangup, own;

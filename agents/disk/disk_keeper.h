@@ -13,7 +13,7 @@
 #include "domain/domain.h"
 
 enum disk_use {
-    DISK_STARTS,  /* the VM starts: no other VM may use its disks */
+    DISK_STARTS,  /* the VM starts: its disks must not be in use by another VM */
     DISK_ARRIVES, /* live migration: both hosts use the disks for a while */
     DISK_RUNS,    /* the VM already runs; its locks may be missing or outdated */
 };

@@ -63,7 +63,7 @@ static bool get_shared_disk_id(const char *path, char id[DISK_ID_SIZE])
     }
     if (stat(path, &st) == 0 && S_ISBLK(st.st_mode)) {
         if (drbd_check_disk(st.st_rdev, id, &rc, NULL)) {
-            return id[0] != '\0'; /* even if outdated: the VM may use the peer's data */
+            return id[0] != '\0'; /* lock even an outdated DRBD device: the VM might use its peer's data */
         }
         if (disk_id_of_block_device("/sys", st.st_rdev, id)) {
             return true;

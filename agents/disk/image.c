@@ -21,8 +21,8 @@
 
 static const uint8_t magic[] = {'Q', 'F', 'I', 0xfb};
 
-/* Reads the start of an image and drops it from the page cache, because another host may write there next.
- * Returns the number of bytes, or -1 with errno set. */
+/* Reads the start of an image and drops it from the page cache, because another host might write there
+ * next. Returns the number of bytes, or -1 with errno set. */
 static ssize_t read_first_bytes_of_image(const char *path, int flags, uint8_t *out, size_t size)
 {
     AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | flags);

@@ -35,8 +35,8 @@ int image_read_backing_info(const char *path, const char *format, struct image_b
 int image_set_backing_file(const char *path, const char *below, struct err *e);
 
 /*
- * Asks qemu-img for the size that a guest sees. `source` is a path or a URL, and may be in use. Returns like
- * program_capture_output(); with RC_OK, *known is false if the output has no size.
+ * Asks qemu-img for the size that a guest sees. `source` is a path or a URL. Works even while the image is
+ * in use. Returns like program_capture_output(); with RC_OK, *known is false if the output has no size.
  */
 int image_virtual_size(const char *source, const char *format, uint64_t *bytes, bool *known, struct err *e);
 
@@ -51,7 +51,7 @@ struct qcow2 {
     bool encrypted, data_file;
 };
 
-/* Reads the header of an image, which may be in use. Returns RC_OK, RC_BAD_INPUT (not qcow2) or RC_IO. */
+/* Reads the header of an image, even while it is in use. Returns RC_OK, RC_BAD_INPUT (not qcow2) or RC_IO. */
 int qcow2_read_header(const char *path, struct qcow2 *out, struct err *e);
 /*
  * Overwrites the existing file at path with an empty image that has the options in `like`. backing is the

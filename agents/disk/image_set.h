@@ -65,13 +65,14 @@ int image_set_find_backing_files(const struct image_set *given, struct image_set
 /* Whether the set has the file at this path, under any name. */
 bool image_set_contains_file(const struct image_set *set, const char *path);
 
-/* A file that may be the backing file or the data file of other images. */
+/* A file that might be the backing file or the data file of other images. */
 struct base_image {
     dev_t dev;
     ino_t ino;
-    /* The path of an overlay of this file that is not in the searched array, or "" if there is none. */
+    /* The path of an overlay of this file, or "". Only overlays that are not themselves in the base_image
+     * array count. */
     char above[512];
-    /* The 1-based index of an overlay of this file in the searched array, or 0 if there is none. */
+    /* If an overlay of this file is itself in the base_image array, its 1-based index there; otherwise 0. */
     size_t on;
 };
 

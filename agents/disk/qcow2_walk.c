@@ -190,8 +190,8 @@ static int walk_l1_table(struct pass *p, uint64_t at, size_t n)
 
 /* ---- snapshots and bitmaps ---- */
 
-/* Adds the snapshot table. Fails if the table has changed, because a new snapshot may own clusters that no
- * walk has seen. */
+/* Adds the snapshot table. Fails if the table has changed, because a new snapshot might own clusters that
+ * no walk has seen. */
 static int add_and_verify_snapshot_table(struct pass *p, uint64_t at, uint64_t n)
 {
     struct hash all = {0, 0};

@@ -441,7 +441,7 @@ static int start_corosync(bool changed, struct json_object *result, struct err *
 {
     int rc = enable_and_start_systemd_unit("corosync.service", result, err);
 
-    if (changed) { /* it may be running with the sample config, or have failed without a key */
+    if (changed) { /* corosync might be running with the sample config, or have failed without a key */
         rc = run_systemctl("restart", "corosync.service", err);
         err_hint(err, rc == RC_OK ? "" : "check the log on that host: journalctl -b -u corosync");
     }
@@ -485,8 +485,8 @@ static int configure_services(struct json_object *result, bool changed, struct e
 
 /* ---- the action ---- */
 
-/* The corosync configuration is written last, just before the services start. Every member is therefore
- * fully configured; without its certificate, it would migrate over SSH. */
+/* The corosync configuration is written last, just before the services start, so a host becomes a member
+ * only when it is fully configured. A member without its certificate would migrate over SSH. */
 int configure_host_as_cluster_node(struct json_object *request, struct json_object *result, struct err *err)
 {
     bool changed = false;

@@ -393,7 +393,7 @@ static void read_host_cert_and_key(struct pki_pair *host)
     *host = (struct pki_pair){read_pem(PKI_DIR, "host.pem"), read_pem(PKI_DIR, "host.key")};
 }
 
-/* If the announced second CA becomes the cluster's CA, keeps trusting the old one until all hosts have
+/* If the second trusted CA becomes the cluster's CA, keeps trusting the old CA until all hosts have
  * switched. */
 static int keep_old_ca_as_second_ca(const char *ca, bool *changed, struct err *err)
 {
@@ -465,7 +465,7 @@ static int install_crls(const struct pki_pair *ca, const char *list, bool *chang
 
 int pki_install_revocation_lists(struct json_object *result, struct err *err)
 {
-    static const char done[] = "refused"; /* records the last applied list and its CA */
+    static const char done[] = "refused"; /* name of the file that records the last applied list and its CA */
     struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), read_pem(PKI_DIR, "ca.key")};
     char *host = read_pem(PKI_DIR, "host.pem"), *list = read_pem(PKI_DIR, "revoked"), by[PKI_FINGERPRINT];
     char *was = read_pem(PKI_DIR, done), *now = NULL;

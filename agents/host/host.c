@@ -41,7 +41,7 @@ static int run_action(const struct action *a, struct json_object *request, struc
                       struct err *err)
 {
     AUTO_CLOSE int fd = a->lock != F_UNLCK ? open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600) : -1;
-    struct flock lock = {.l_type = a->lock}; /* unlike flock(), not inherited by a child that may hang */
+    struct flock lock = {.l_type = a->lock}; /* unlike flock(), not inherited by a child, which might hang */
 
     for (unsigned tries = 0; fd >= 0 && fcntl(fd, F_SETLK, &lock) != 0; tries++) {
         if (tries == LOCK_WAIT_S * LOCK_TRIES_S) {

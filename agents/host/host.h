@@ -74,7 +74,7 @@ int wake_on_lan(void);
 /*
  * The topics of `inspect`. Each fills `facts` with observations and leaves their evaluation to clusterctl.
  * A topic must not affect any VM or volume. All topics run in parallel, each in a child process with a
- * deadline, so a topic may hang.
+ * deadline, so a hung topic does not block the others.
  */
 void inspect_cpus(struct json_object *request, struct json_object *facts);
 void inspect_memory(struct json_object *request, struct json_object *facts);

@@ -264,7 +264,7 @@ static void inspect_watchdog(struct json_object *request, struct json_object *fa
 
 /* ---- resources for a new cluster ---- */
 
-/* Lists the mounted network file systems. `cluster setup` suggests these resources when it finishes. */
+/* Lists the mounted network file systems. `cluster setup` suggests using them when it finishes. */
 
 static void put_network_mounts(struct json_object *facts)
 {

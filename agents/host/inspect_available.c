@@ -100,7 +100,7 @@ static void find_unused_shared_mounts(struct search *s)
     while (in != NULL && (m = getmntent(in)) != NULL) {
         if (netmount_is(m->mnt_type) && strncmp(m->mnt_dir, VOLUMES, strlen(VOLUMES)) != 0 &&
             !is_used_by_cluster(s, m->mnt_dir, true)) {
-            /* A cluster file system's device may have another name on each host. */
+            /* A cluster file system's device might have a different name on each host. */
             const char *identity = m->mnt_fsname[0] == '/' ? m->mnt_type : m->mnt_fsname;
 
             put_text(

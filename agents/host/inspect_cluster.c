@@ -218,7 +218,7 @@ void inspect_membership(struct json_object *request, struct json_object *facts)
 
 /*
  * Reports whether Pacemaker is running or starts at boot, and its resources. Only files are read, because
- * a query to Pacemaker may hang.
+ * a query to Pacemaker might hang.
  */
 
 #define CIB     "/var/lib/pacemaker/cib/cib.xml"

@@ -25,7 +25,7 @@
 #define SAMPLES   10 /* a thread is stuck if it is blocked in every sample */
 #define SAMPLE_MS 100
 
-#define ACTIVE_SAMPLES 3  /* one or two can be a timer or a new connection */
+#define ACTIVE_SAMPLES 3  /* activity in fewer samples can be just a timer or a new connection */
 #define LOOP_PERCENT   75 /* of one CPU */
 
 struct daemon {
@@ -228,8 +228,8 @@ static bool service_property_is(const struct daemon *d, const char *property, co
            memcmp(out.data, value, len) == 0;
 }
 
-/* A stop that times out also leaves the service failed, but is not a crash. systemd retries a start that
- * times out. */
+/* A stop that times out also leaves the service failed, but is not a crash. A start that times out is not
+ * counted either, because systemd retries it. */
 static bool daemon_has_crashed(const struct daemon *d)
 {
     return service_property_is(d, "ActiveState", "failed") && !service_property_is(d, "Result", "timeout");
@@ -244,7 +244,7 @@ static bool should_skip_restart(const struct daemon *d, char *why, size_t size)
         (void)snprintf(why, size, "systemd is stopping %s", d->name);
         return true;
     }
-    if (d->pid == 0) { /* an operator may have stopped it */
+    if (d->pid == 0) { /* an operator might have stopped the daemon */
         (void)snprintf(why, size, "%s is not running; to start it, run on that host: systemctl start %s",
                        d->name, d->name);
         return !daemon_has_crashed(d);

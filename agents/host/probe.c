@@ -51,7 +51,7 @@ int64_t probe_wall_clock_us(void)
 #define NAMES_MAX (PROBE_PEERS * 2)
 #define ADDRESS   64
 
-/* Must be in static storage, because an unfinished lookup may still write to it. */
+/* Must be in static storage, because an unfinished lookup might still write to it. */
 struct names {
     struct gaicb ask[NAMES_MAX], *list[NAMES_MAX];
     const char *host[NAMES_MAX]; /* the peers' names; borrowed, like the names to resolve */
@@ -153,11 +153,11 @@ static void open_listen_socket(struct listener *l, const union address *own, enu
     if (fd < 0) {
         return;
     }
-    if (!udp) { /* ignores an earlier probe's connections, but not an active listener */
+    if (!udp) { /* bind despite an earlier probe's connections; an active listener still blocks */
         (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
     }
     if (bind(fd, &at.any, address_size(&at)) != 0 || (!udp && listen(fd, BACKLOG) != 0)) {
-        (void)close(fd); /* in use, as by libvirt, which then answers the test */
+        (void)close(fd); /* another program, such as libvirt, has the port and answers the test */
         return;
     }
     l->port[l->doors] = port;

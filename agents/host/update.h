@@ -84,8 +84,8 @@ struct json_object *replay_journal_and_compare_versions(const char *version);
 
 /* ---- update_verify.c ---- */
 
-/* Records the host's state before an update. With `keep`, an earlier record stays, because the host has
- * not passed its checks since. */
+/* Records the host's state before an update. With `keep`, an existing record is not replaced, because the
+ * host has not passed its checks since that record was made. */
 int verify_save_pre_update_state(bool keep, struct err *err);
 /* Compares the host with the record. Retries for up to patience_ms, because a host needs time to settle
  * after a boot. */

@@ -14,8 +14,10 @@
 #include "host/read.h"
 #include "host/update.h"
 
-#define WORK_DIR   UPDATE_DIR "/replay"
-#define COPY_TRIES 3 /* clusterd may write while its files are copied; the copy then fails its checksums */
+#define WORK_DIR UPDATE_DIR "/replay"
+#define COPY_TRIES                                                                                           \
+    3 /* clusterd might write while its files are copied; the copy then fails its checksums                  \
+       */
 #define SHOWN_MAX  20
 #define LINE_BYTES 300
 

@@ -185,11 +185,10 @@ static int copy_disk(struct copy_pace *p, const struct domain_disk *k, const cha
 
 /*
  * One file of a stopped VM, and its copy.
- *
  * During the copy, the original is locked like a QEMU image, so that no VM can start from it unnoticed.
- * Other VMs may still read a backing file. The copy is locked too, so that nothing deletes or opens it
- * while it is incomplete. These locks are only an extra safeguard (C7), because the VM has no claim on any
- * node.
+ * Other VMs are still allowed to read a backing file. The copy is locked too, so that nothing deletes or
+ * opens it while it is incomplete. These locks are only an extra safeguard (C7), because the VM has no
+ * claim on any node.
  */
 
 struct copy_file {
@@ -198,7 +197,7 @@ struct copy_file {
     struct stat st;                 /* of the original */
     bool folder;                    /* the VM's firmware directory */
     bool image;                     /* a disk image or backing file */
-    bool below;                     /* a backing file, which other VMs may read */
+    bool below;                     /* a backing file, which other VMs are allowed to read */
     bool made;                      /* this process created the copy */
     bool bare;                      /* the source or target is not a file: see copy_disk() */
     const struct domain_disk *disk; /* if bare: its disk; NULL for a backing file, which gets merged */
@@ -362,8 +361,8 @@ static int set_file_in_use_error(const char *path, struct err *e)
     return RC_BUSY;
 }
 
-/* Locks the original like a QEMU image. Fails if a disk is open elsewhere, even read-only, because it may
- * be another VM's template. If the file system has no locks, the claims alone protect the file. */
+/* Locks the original like a QEMU image. Fails if a disk is open elsewhere, even read-only, because it
+ * might be another VM's template. If the file system has no locks, the claims alone protect the file. */
 static int lock_original_file(const struct copy_file *f, struct err *e)
 {
     int got = f->below ? 0 : imagelock_take(f->in);
@@ -677,7 +676,7 @@ const struct action_row action_copy = {
 /* `prepare_target_disks_and_report` creates or checks the targets that are not files (D6, D12). It copies
  * nothing. */
 
-/* Gets the disk's virtual size. For a running VM this asks libvirt, because QEMU's image may differ from
+/* Gets the disk's virtual size. For a running VM this asks libvirt, because QEMU's image might differ from
  * the one in the definition (D1). */
 static int get_disk_size(virDomainPtr dom, const struct domain_disk *k, uint64_t *bytes, struct err *e)
 {

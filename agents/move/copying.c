@@ -108,7 +108,7 @@ static int call_libvirt_migrate(void *arg)
     if (rc == 0) {
         rc = method_add_migration_params(c->method, &flags, &params, &n, &max);
     }
-    if (rc == 0 && !c->resumes) { /* reset the previous migration's value */
+    if (rc == 0 && !c->resumes) { /* replace the downtime limit left by the previous migration */
         rc = virDomainMigrateSetMaxDowntime(c->dom, c->steer.stop_ms, 0);
     }
     if (rc == 0) {
@@ -122,8 +122,8 @@ static int call_libvirt_migrate(void *arg)
     return rc;
 }
 
-/* Post-copy is ruled out if the VM must arrive paused, because it may not run on the target before all its
- * memory is there (C5). libvirt also does not support post-copy through a tunnel. */
+/* Post-copy is ruled out if the VM must arrive paused, because such a VM must not run on the target before
+ * all its memory is there (C5). libvirt also does not support post-copy through a tunnel. */
 static bool wants_post_copy(const struct copying *c)
 {
     return ocf_bool("migrate_post_copy") && !c->no_post_copy && !ocf_bool("migrate_paused") &&

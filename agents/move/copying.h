@@ -31,7 +31,8 @@ struct copying {
     const char *target;
     enum transport transport; /* the value of the option migration_method */
     enum method method;       /* the method of the current attempt */
-    /* If the link is slow, the migration may restart with the method from method_for_slow_link(). */
+    /* If the link is slow, the migration is allowed to restart with the method from
+     * method_for_slow_link(). */
     bool may_pack;
     bool resumes;      /* this attempt resumes an interrupted post-copy */
     bool no_post_copy; /* the target's kernel does not allow post-copy */

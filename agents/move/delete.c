@@ -154,7 +154,7 @@ static void check_deletable(struct delete_candidate *w)
     char volume[PATH_MAX];
 
     if (disk_is_device_or_network(w->path)) {
-        return; /* target_delete_disk() checks its owner and users */
+        return; /* target_delete_disk() checks the disk's owner and users */
     }
     if (!volume_root_of_path(w->path, volume)) {
         exclude_candidate_from_deletion(w, RC_REFUSED, "the file is not on a cluster volume");

@@ -20,8 +20,8 @@
 #define GROWING_BLOCK 4096
 #define GROWING_CHUNK (1u << 20)
 /*
- * The writer announces this many final bytes only after the whole save has succeeded. They contain QEMU's
- * end-of-stream marker, so the reader's QEMU cannot open the VM's disks earlier.
+ * The last GROWING_HELD bytes of the file are announced only after the whole save has succeeded. They
+ * contain QEMU's end-of-stream marker, so the reader's QEMU cannot open the VM's disks earlier.
  */
 #define GROWING_HELD (4u << 20)
 
@@ -31,7 +31,8 @@ struct growing {
     char tag[STATE_TAG_MAX]; /* identifies the save */
     enum growing_status is;
     uint64_t beat; /* heartbeat: changes while the writer is alive */
-    /* The number of bytes that the reader may read. It is block-aligned until the file is complete. */
+    /* The number of bytes that the reader is allowed to read. It is block-aligned until the file is
+     * complete. */
     uint64_t bytes;
     struct hash sum;
 };
