@@ -71,7 +71,7 @@ static void mask_secrets_in_each_line(struct json_object *o, const char *key, co
     buf_fini(&masked);
 }
 
-/* Returns true if the member may have changed. */
+/* Returns true if masking might have changed the member. */
 static bool mask_secrets_in_json_member(struct json_object *o, const char *key, const struct buf *list)
 {
     char text[MESSAGE_SIZE];

@@ -1,6 +1,6 @@
 /*
  * view_secret.h - masks secrets in responses to read-only users. Events and errors recorded by an older
- * version may contain secrets.
+ * version might contain secrets.
  */
 #ifndef CLUSTERD_SERVICE_VIEW_SECRET_H
 #define CLUSTERD_SERVICE_VIEW_SECRET_H

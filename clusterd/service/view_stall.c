@@ -15,7 +15,7 @@
 #define JOB_STALL_MS  60000  /* threshold while an agent is running */
 #define WAIT_STALL_MS 300000 /* threshold while no agent is running */
 #define SILENT_MIB_S  50     /* assumed rate of saved state I/O, which reports no progress */
-#define STALLS_MAX    20     /* further stalls are only counted */
+#define STALLS_MAX    20     /* maximum number of stalls listed; the rest are only counted */
 
 static int64_t later_time(int64_t a, int64_t b)
 {
@@ -171,7 +171,7 @@ static int64_t stalled_since(const struct view *v, const struct scan *scan, cons
     if (op->state >= OPS_DONE || since == 0 || scan->now_ms - since < JOB_STALL_MS) {
         return 0;
     }
-    /* These kinds of operation have their own problems, with better hints. */
+    /* Stalls of these kinds of operation are reported as separate problems, with better hints. */
     if (op->kind == OP_DRAIN || op->kind == OP_FENCE || op->kind == OP_NODE_ADD || op->kind == OP_ROLLING) {
         return 0;
     }
@@ -209,7 +209,7 @@ static void describe_stall(const struct view *v, const struct op *op, const stru
     char end[48];
 
     out[0] = '\0';
-    if (j != NULL && job_row(j->kind)->time == TIME_COPY) { /* its deadline is days away */
+    if (j != NULL && job_row(j->kind)->time == TIME_COPY) { /* omit a copy's deadline, which is days away */
         (void)snprintf(out, TEXT_SIZE, ": step '%s' on node '%s' is not copying any data",
                        job_row(j->kind)->word, job_node_name(v->s, j));
     } else if (j != NULL) {

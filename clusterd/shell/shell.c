@@ -13,7 +13,7 @@ enum probe_stage { BEFORE_INVENTORY, AFTER_INVENTORY };
 
 static const struct probe_row {
     const struct probe *probe;
-    size_t offset; /* of the probe's struct within struct shell */
+    size_t offset; /* offset of the probe's struct within struct shell */
     enum probe_stage stage;
 } probes[] = {
     {&places_probe, offsetof(struct shell, places), BEFORE_INVENTORY},
@@ -402,8 +402,9 @@ void shell_run_pending_work(struct shell *sh)
         fence_prestart_for_suspect_nodes(&sh->doubt);
         digest_resolve_mismatch(&sh->digest);
         pulse_send_heartbeat_if_due(&sh->pulse);
-        watchdog_update_feed_deadline(&sh->watchdog);    /* arm the watchdog before any VM is started (C2) */
-        fence_probe_query_due_devices(&sh->fence_probe); /* cancels its queries before a fence job starts */
+        watchdog_update_feed_deadline(&sh->watchdog); /* arm the watchdog before any VM is started (C2) */
+        fence_probe_query_due_devices(
+            &sh->fence_probe); /* cancels device queries before a fence job starts */
         jobs_start(&sh->jobs);
         jobs_cancel(&sh->jobs);
         jobs_update_bandwidth(&sh->jobs);

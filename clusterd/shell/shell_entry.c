@@ -71,7 +71,7 @@ static bool dispatch_shell_message(struct shell *sh, uint32_t from, uint8_t type
         if (!rd_done(r) || remaining > total) {
             return false;
         }
-        if (from != sh->base.cfg.self) { /* the sender already has it from its agent */
+        if (from != sh->base.cfg.self) { /* the sender has already recorded this progress */
             progress_record_bytes(&sh->progress, op, remaining, total, false);
         }
         return true;
@@ -106,7 +106,7 @@ static bool dispatch_shell_message(struct shell *sh, uint32_t from, uint8_t type
     case SHELL_TELL:
         return remote_on_reply(&sh->remote, from, r);
     case SHELL_LOAD:
-        sh->decider.dirty = true; /* a migration that waits for a slot may now prefer another target */
+        sh->decider.dirty = true; /* a migration that waits for a slot might now prefer another target */
         return load_on_message(&sh->load, from, r);
     case SHELL_DIGEST:
         return digest_on_message(&sh->digest, from, r);
@@ -187,7 +187,7 @@ void shell_message(struct shell *sh, uint32_t from, const void *data, size_t len
     } else {
         handle_shell_message(sh, from, data, len);
     }
-    /* Update the lease after every message, because the next one may end the term (S2). */
+    /* Update the lease after every message, because the next one might end the term (S2). */
     self_stop_enforce_lease(&sh->self_stop);
     if (sh->persist.answers > 0) { /* pending disk results must be handled before the next message */
         shell_run_pending_work(sh);
@@ -214,7 +214,8 @@ static void handle_inventory_result(struct shell *sh, const struct run_result *r
 static void dispatch_agent_result(struct shell *sh, struct run *r, const struct run_result *res)
 {
     if (r->uuid[0] != '\0' && res->started) {
-        /* Report definition changes before the job's result, which may allow the VM to start again. */
+        /* Report definition changes before the job's result, because that result might let the VM start
+         * again. */
         r->told = follow_report_definition_changes(&sh->follow, r, res->output) == 0 || r->told;
     }
     images_on_agent_done(&sh->images, r, res);

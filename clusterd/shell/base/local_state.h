@@ -48,8 +48,8 @@ struct local_state {
 void local_state_fini(struct local_state *r);
 /* Returns this node's entry in the state, or NULL if the state does not have this daemon's session yet. */
 const struct node *local_state_self(const struct local_state *r);
-/* Returns true if jobs may start (C2): the term is open, the coordinator was in contact within the
- * election timeout, and all entries known to be committed are applied. */
+/* Returns true if jobs are allowed to start (C2): the term is open, the coordinator was in contact within
+ * the election timeout, and all entries known to be committed are applied. */
 bool local_state_is_current(const struct local_state *r);
 /* Returns true if a term is open and its coordinator was in contact very recently. This is stricter than
  * the journal, which on slow disks tolerates a hung coordinator for longer than S2 allows. */
@@ -68,7 +68,8 @@ bool local_state_has_member(const struct local_state *r, uint32_t node);
 /* Returns true if an operator has removed this node and has not added it again. */
 bool local_state_self_is_removed(const struct local_state *r);
 /* Returns the votes of the members in `nodes`, and stores the total in *all (A9). The witness's vote is
- * included if `nodes` is not empty and this partition may have that vote (A12). */
+ * included if `nodes` is not empty, the witness is usable, and no node outside this partition is known to
+ * lead with that vote (A12). */
 unsigned local_state_count_votes(const struct local_state *r, node_set nodes, unsigned *all);
 /* Replaces the state with `fresh`, the state after entry `index`, and takes ownership. NULL means out of
  * memory: the shell fails and false is returned. */

@@ -48,14 +48,14 @@ void outbox_fini(struct outbox *out);
  * queue is full or corosync is gone, which is safe because callers repeat important messages. */
 void outbox_send(struct outbox *out, const void *data, size_t len);
 /* Sends a periodic message, unless an identical one is still in flight. All nodes will still receive the
- * earlier copy, and duplicates would only lengthen the queue in a slow cluster. */
+ * message in flight, and duplicates would only lengthen the queue in a slow cluster. */
 void outbox_send_unless_in_flight(struct outbox *out, const void *data, size_t len);
 void outbox_flush(struct outbox *out);
 /* Records the delivery of this node's own message. Returns the round trip time, or 0 if the message was
  * not tracked. */
 uint64_t outbox_note_delivered(struct outbox *out, const void *data, size_t len);
-/* Stops tracking the messages in flight. Call it after a membership change, when they may be lost or
- * delayed by a dead host. */
+/* Stops tracking the messages in flight. Call it after a membership change, because they might have been
+ * lost, or delayed by a dead host. */
 void outbox_reset_tracking(struct outbox *out);
 
 #endif

@@ -8,11 +8,11 @@
     5000                /* a problem counts after this time, and expires this long after its last report     \
                          */
 #define LATE_MS   30000 /* wait for an inventory, which normally arrives within a second */
-#define BACK_MS   5000  /* shorter wait for a lost node that returns, because its VMs may be down */
+#define BACK_MS   5000  /* shorter wait for a lost node that returns, because its VMs might be down */
 #define SILENT_MS 60000 /* longer than a disk hang and reset can block a daemon */
-#define HELD_MS   1500  /* own messages return sooner, unless corosync is forming a ring */
+#define HELD_MS   1500  /* a longer gap in this node's own messages means that a ring is forming */
 #define PROOF_MS  250   /* after a gap, the next message is sent this soon to confirm the ring (S2) */
-#define DEAF_MS   3000  /* without an open term, send_health_report() sends every second */
+#define DEAF_MS   3000  /* extra silence until delivery counts as stuck; reports are sent every second */
 #define BEAT_MS   2000  /* nodes write their witness heartbeat several times a second */
 #define LAST_MS   500   /* a dead host's last heartbeat is read within this time after it leaves the ring */
 #define ALONE_MS  2000  /* corosync's quorum flag lags behind each ring change */
@@ -77,7 +77,7 @@ static bool inventory_is_overdue(struct presence *p, uint32_t node)
 }
 
 /* Returns the nodes not seen since quorum was regained, during the grace period. Their switch port or host
- * may just be slower. */
+ * might just be slower. */
 static node_set nodes_expected_back(const struct presence *p)
 {
     uint64_t since = p->gathered_ms;

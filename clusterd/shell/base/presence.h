@@ -28,7 +28,7 @@ struct presence {
     bool quorate;       /* the ring has quorum */
     uint64_t formed_ms; /* when corosync reported this ring */
     uint64_t steady_ms; /* since when this node's own messages have returned without a gap */
-    /* Alone_ms is when corosync last lost quorum. gathered_ms is when it last regained quorum after an
+    /* `alone_ms` is when corosync last lost quorum. `gathered_ms` is when it last regained quorum after an
      * outage of at least ALONE_MS. */
     uint64_t alone_ms, gathered_ms;
     node_set seen;    /* nodes seen in the ring since gathered_ms */

@@ -153,8 +153,8 @@ const struct progress_live *progress_get_live_migration(const struct progress *p
     return NULL;
 }
 
-/* An operation without a slot may have been displaced by others. It has then not reported since the oldest
- * slot was updated, so that time is returned. */
+/* An operation without a slot might have lost it to another operation. Its last report then predates the
+ * update of the oldest slot, so the time of that update is returned. */
 int64_t progress_last_advance_ms(const struct progress *p, uint64_t op)
 {
     uint64_t oldest = UINT64_MAX;

@@ -24,7 +24,7 @@ static node_set voting_nodes(const struct arbiter *ar)
     return found;
 }
 
-/* ---- whether this node may continue ---- */
+/* ---- whether this node is allowed to break the tie ---- */
 
 /* Returns true if this partition has exactly half of the journal's votes, and corosync has quorum through
  * qnetd. */
@@ -76,7 +76,8 @@ static bool peer_has_newer_journal(const struct arbiter *ar)
     return behind;
 }
 
-/* Returns when this node may start acting. The nodes of a half start one after another, by node ID. */
+/* Returns when this node is allowed to start the tie-break. The nodes of a half start one after another,
+ * by node ID. */
 static uint64_t own_tie_break_start_ms(const struct arbiter *ar)
 {
     node_set before = voting_nodes(ar) & ar->presence->group & (NODE_BIT(ar->base->cfg.self) - 1);
@@ -257,7 +258,7 @@ static void advance_tie_break(struct arbiter *ar)
         (void)snprintf(ar->why, sizeof ar->why, "%s", why);
         return;
     }
-    /* A node that disappeared when quorum was lost may just be slower to reconnect, so it gets a grace
+    /* A node that disappeared when quorum was lost might just be slower to reconnect, so it gets a grace
      * period. */
     if (ar->base->now < own_tie_break_start_ms(ar) || peer_has_newer_journal(ar) ||
         (ar->presence->world.coming & ar->absent) != 0) {

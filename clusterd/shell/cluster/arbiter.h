@@ -1,11 +1,11 @@
 /*
  * arbiter.h - lets half of the nodes continue when corosync-qnetd breaks a tie in their favor (A11).
  *
- * qnetd is stateless, so its vote only selects which half may act. That half then does what an operator
- * would do: it powers off the absent nodes, verifies that they are off, and forces quorum without them
- * (A16). Even if qnetd wrongly chose both halves, one of them would end up powered off.
+ * qnetd is stateless, so its vote only selects which half is allowed to act. That half then does what an
+ * operator would do: it powers off the absent nodes, verifies that they are off, and forces quorum without
+ * them (A16). Even if qnetd wrongly chose both halves, one of them would end up powered off.
  *
- * A node that has just started may not do this, because the other half may have continued without it. A
+ * A node that has just started must not do this, because the other half might have continued without it. A
  * coordinator with quorum must have committed the node's start first.
  */
 #ifndef CLUSTERD_SHELL_ARBITER_H

@@ -6,7 +6,7 @@
 #include "core/exclusive/exclusive_move.h"
 
 #define RETRY_RARE_MS  120000
-#define RETRY_FRESH_MS (RETRY_RARE_MS + 60000) /* a later failure restarts the backoff */
+#define RETRY_FRESH_MS (RETRY_RARE_MS + 60000) /* the backoff restarts after this long without a retry */
 
 void deadlines_fini(struct deadlines *dl)
 {
@@ -212,7 +212,7 @@ bool deadlines_propose_expired(struct deadlines *dl)
             continue;
         }
         if (!w->put_off && w->due_ms < lease_catch_up_end_ms(dl->lease)) {
-            /* This daemon hung, so a message that cancels the deadline may still be queued. */
+            /* This daemon hung, so a message that cancels the deadline might still be queued. */
             w->due_ms = lease_catch_up_end_ms(dl->lease);
             w->put_off = true; /* only once, or a slow disk could postpone it forever */
         }

@@ -23,8 +23,8 @@ struct decider {
 /* Returns true if any decision was made. */
 bool decider_make_due_decisions(struct decider *dc);
 uint64_t decider_next_wakeup_ms(const struct decider *dc);
-/* Requests a new round immediately, after a change outside the state. Rejected decisions may be possible
- * now. */
+/* Requests a new round immediately, after a change outside the state. Decisions that were rejected might
+ * be accepted now. */
 void decider_wake(struct decider *dc);
 void decider_on_event_applied(struct decider *dc, const struct event *e, const struct applied *a);
 

@@ -1,10 +1,12 @@
 #include "shell/cluster/departure.h"
 
-#define LEFT_AGAIN_MS       200
-#define LEAVE_LONG_MS       45000 /* for a paused arrival or a missing ring; systemd waits 60 s */
-#define ANNOUNCE_RESERVE_MS 3000  /* time reserved to announce EV_NODE_STOPPED while agents still run */
-#define REOPENS_MS          1500  /* a term that corosync interrupts resumes within this time */
-#define ANSWERED_MS         1200  /* all heartbeats in a new ring are answered within this time */
+#define LEFT_AGAIN_MS 200
+#define LEAVE_LONG_MS                                                                                        \
+    45000 /* The shutdown's time limit while it waits for a migration whose VM arrives paused, or for a new  \
+             corosync ring. systemd waits 60 s. */
+#define ANNOUNCE_RESERVE_MS 3000 /* time reserved to announce EV_NODE_STOPPED while agents still run */
+#define REOPENS_MS          1500 /* a term that corosync interrupts resumes within this time */
+#define ANSWERED_MS         1200 /* all heartbeats in a new ring are answered within this time */
 
 /* Returns true if this node is migrating a VM that arrives paused. The target resumes the VM only after
  * this node's agent reports success; without that report, the VM would count as crashed (C5). */
@@ -81,8 +83,9 @@ static uint64_t term_reopen_wait_ms(const struct departure *dp)
     return !journal_is_open(dp->local->j) && dp->local->st->term != 0 && until < dp->last_ms ? until : 0;
 }
 
-/* Extends the shutdown deadline if the term is open but silent, which can last long after delays. corosync
- * may be removing a dead host, so the node waits for the new ring, as in term_reopen_wait_ms() (A9). */
+/* Extends the shutdown deadline if the term is open but no messages arrive. After slow messages, a term
+ * can stay open like that for a long time. corosync might be removing a dead host, so the node waits for
+ * the new ring, as in term_reopen_wait_ms() (A9). */
 static void delay_shutdown_for_ring_change(struct departure *dp)
 {
     uint64_t until =

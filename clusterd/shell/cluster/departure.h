@@ -16,7 +16,7 @@ struct departure {
     struct proposals *proposals;
     struct runs *runs;
     struct inventory *inventory;
-    /* Limit up to which the shutdown may be postponed while waiting for a new corosync ring. */
+    /* The latest time to which waiting for a new corosync ring can postpone the shutdown. */
     uint64_t last_ms;
     uint64_t said_ms; /* earliest time to repeat the announcement; 0 if not sent yet */
     bool may_exit;

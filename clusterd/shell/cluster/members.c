@@ -4,7 +4,7 @@
 #include <string.h>
 
 #define MEMBERS_RETRY_MS 200
-#define LISTS_RETRY_MS   10000 /* after corosync.conf could not be written */
+#define LISTS_RETRY_MS   10000 /* retry delay if writing or reporting corosync's node list fails */
 #define ARBITER_LEVEL    6
 #define EXPECT_MS        600 /* corosync may report a new ring's quorum a little late */
 
@@ -33,8 +33,8 @@ static bool restore_suspended_vote(struct members *ms)
     return false;
 }
 
-/* Tells the journal which nodes may get a vote. An evicted node may not until it has rebooted, nor may a
- * node that a fence agent could still power off (A16). */
+/* Tells the journal which nodes are allowed to get a vote. An evicted node is excluded until it has
+ * rebooted. A node that a fence agent could still power off is excluded too (A16). */
 static void update_nodes_allowed_to_vote(struct members *ms)
 {
     const struct state *st = ms->local->st;
@@ -154,15 +154,16 @@ static void request_member_change(struct members *ms)
         ev.member.node = o->node;
         ms->change_ms = ms->base->now + MEMBERS_RETRY_MS;
         if (!wanted && journal_entry_at(ms->local->j, ms->local->applied + 1) != NULL) {
-            return; /* an unapplied entry may be the node's last report, or fail this removal */
+            return; /* an unapplied entry might be the node's last report, or make this removal fail */
         }
-        /* An operator may have started a VM there by hand. After the removal, the cluster could neither
-         * see nor stop that VM. */
+        /* An operator might have started a VM on that node by hand. After the removal, the cluster could
+         * neither see nor stop that VM. */
         if (!wanted && node_holds_vms(ms->local->st, o->node) && journal_is_coordinator(ms->local->j)) {
             fail_node_removal_operation(ms, o, "the node cannot be removed while a VM is running on it (C1)");
         } else if (driver_feed(ms->driver, &ev, NULL) == RC_REFUSED && !wanted &&
                    journal_is_coordinator(ms->local->j)) {
-            /* The refusal would last for as long as the other voters are absent. */
+            /* Fail instead of retrying, because the journal refuses the removal for as long as the other
+             * voters are absent. */
             fail_node_removal_operation(
                 ms, o, "without this node, the voters that are online would not have a quorum (A9)");
         }
@@ -288,7 +289,7 @@ static bool expected_votes_too_high(const struct members *ms)
     return !ms->presence->quorate && ms->base->p.member.ctx != NULL && 2 * present > votes;
 }
 
-/* Returns true if this node's journal is the newest one present. A node that missed entries may not know
+/* Returns true if this node's journal is the newest one present. A node that missed entries might not know
  * of added voters, and could mistake a minority for a quorum (S2). A journal write error does not matter
  * if no other node has a vote. */
 static bool has_newest_journal(const struct members *ms)

@@ -24,7 +24,7 @@ struct members {
     struct hash told;       /* hash of the node list last passed to the port */
     uint64_t seen;          /* the applied index when that list was last checked */
     uint64_t lists_ms;      /* when to retry writing the list, or NEVER */
-    node_set admitted;      /* the nodes that the journal may give a vote (A16) */
+    node_set admitted;      /* the nodes that are allowed to get a vote in the journal (A16) */
     uint64_t admitted_term; /* the term in which `admitted` was passed to the journal */
 };
 

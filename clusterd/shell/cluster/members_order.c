@@ -47,7 +47,7 @@ static int explain_create_refusal(const struct members *ms, int rc, struct err *
 }
 
 /* Returns true if at most half of the configured nodes are present and corosync uses qnetd. qnetd is
- * stateless, so the other half may have had quorum earlier and created a cluster (A11). */
+ * stateless, so the other half might have had quorum earlier and created a cluster (A11). */
 static bool at_most_half_present_with_qnetd(const struct members *ms)
 {
     return ms->base->cfg.arbiter &&
@@ -154,7 +154,8 @@ static int check_can_force_quorum(const struct members *ms, const struct journal
         }
         if (!p->present) {
             if ((down & bit) == 0) {
-                /* This includes non-voters, because the absent nodes may have given one a vote since (A9). */
+                /* Absent non-voters need confirmation too, because the absent nodes might have given one
+                 * of them a vote in the meantime (A9). */
                 (void)err_set(err, RC_REFUSED, "%s is absent, but you did not confirm that it is powered off",
                               status_node_name(ms->status, id, name));
                 err_hint(err, "run clusterctl quorum force, and type the name of each absent node to confirm "
@@ -245,8 +246,8 @@ static int start_forced_quorum(struct members *ms, const struct journal_status *
     return 0;
 }
 
-/* Refuses to evict nodes with signs of life below ALIVE_LEVEL, where every evicted node counts as off
- * (A16). */
+/* Refuses to evict nodes that show signs of life if the feature level is below ALIVE_LEVEL. At those
+ * levels, every evicted node counts as powered off (A16). */
 static int check_can_evict_live_nodes(const struct members *ms, node_set alive, struct err *err)
 {
     if (alive == 0 || ms->local->st->level >= ALIVE_LEVEL) {

@@ -9,7 +9,7 @@
 
 #define UUID_LEN             36
 #define SHUTDOWN_END_PERCENT 95  /* the agent's timeout; it kills the VM itself at about FORCE_PERCENT */
-#define LATE_PERCENT         300 /* until then, libvirt may still complete a killed agent's request */
+#define LATE_PERCENT         300 /* until then, libvirt might still complete a killed agent's request */
 
 static uint32_t agent_timeout_ms(const struct self_stop *s, unsigned percent, uint32_t least)
 {
@@ -22,8 +22,8 @@ static uint32_t agent_timeout_ms(const struct self_stop *s, unsigned percent, ui
 
 /* ---- policy (W5) ---- */
 
-/* Returns true if other nodes may restart this node's VMs after a timeout, and so rely on the VMs being
- * stopped here. That is the case with a watchdog (W2) or disk fencing (D7). */
+/* Returns true if other nodes are allowed to restart this node's VMs after a timeout, and so rely on the
+ * VMs being stopped here. That is the case with a watchdog (W2) or disk fencing (D7). */
 static bool peers_rely_on_self_fencing(const struct self_stop *s)
 {
     const struct state *st = local_state_last_known(s->local);
@@ -39,7 +39,7 @@ enum no_quorum self_stop_policy(const struct self_stop *s)
     return way == NO_QUORUM_RESET && !s->lease->pulse->bound ? NO_QUORUM_STOP : way;
 }
 
-/* Returns true if paused VMs may stay paused instead of being killed. */
+/* Returns true if paused VMs are allowed to stay paused instead of being killed. */
 static bool keeps_paused_vms(const struct self_stop *s)
 {
     return self_stop_policy(s) == NO_QUORUM_PAUSE && !(s->forced && peers_rely_on_self_fencing(s));
@@ -181,7 +181,7 @@ static bool stop_unlisted_vms(struct self_stop *s, const struct state *st, const
     return any;
 }
 
-/* Returns true if the VM may exist on this node. If libvirt does not respond, the kill stage uses the
+/* Returns true if the VM might exist on this node. If libvirt does not respond, the kill stage uses the
  * state's claims and the QEMU processes found. */
 static bool vm_may_be_on_this_node(const struct self_stop *s, const struct listing *list, const struct vm *vm)
 {

@@ -5,8 +5,8 @@
  * shell runs these agents directly, because nothing can be committed without quorum. A later inventory
  * reports the result.
  *
- * With no_quorum=pause, the VMs are paused instead (W5). They are killed at 85% only if other nodes may
- * restart them after a timeout, or if pausing failed.
+ * With no_quorum=pause, the VMs are paused instead (W5). They are killed at 85% only if other nodes are
+ * allowed to restart them after a timeout, or if pausing failed.
  *
  * With no_quorum=reset, the watchdog is no longer fed, and the VMs are killed at 85% if it has not fired
  * yet. If the cluster does not rely on this node's watchdog, "reset" acts like "stop".
@@ -41,7 +41,7 @@ void self_stop_on_inventory(struct self_stop *s, const struct listing *list);
 void self_stop_on_agent_done(struct self_stop *s, struct run *r, const struct run_result *res);
 void self_stop_fini(struct self_stop *s);
 uint64_t self_stop_next_wakeup_ms(const struct self_stop *s);
-/* Describes what is happening to this node's VMs, or returns NULL if they may keep running. */
+/* Describes what is happening to this node's VMs, or returns NULL if they are allowed to keep running. */
 const char *self_stop_status_text(const struct self_stop *s);
 
 #endif

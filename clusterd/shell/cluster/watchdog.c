@@ -19,7 +19,8 @@ static const struct node *own_node_if_same_boot(const struct watchdog *w)
     return n != NULL && strcmp(n->boot, w->base->cfg.boot) == 0 ? n : NULL;
 }
 
-/* Returns how long after the last answered heartbeat the watchdog may be fed, or NO_LIMIT. */
+/* Returns how long after the last answered heartbeat this node is allowed to feed the watchdog, or
+ * NO_LIMIT. */
 static uint64_t max_feed_time_after_heartbeat(const struct watchdog *w)
 {
     const struct node *n = own_node_if_same_boot(w);
@@ -110,8 +111,8 @@ static void release_watchdog(struct watchdog *w)
 }
 
 /*
- * Returns until when the watchdog may be fed. A new daemon keeps the previous daemon's lease until its own
- * session is in the state, because the state may be outdated before that.
+ * Returns until when this node is allowed to feed the watchdog. A new daemon keeps the previous daemon's
+ * lease until its own session is in the state, because the state might be outdated before that.
  */
 static uint64_t feed_until_ms(struct watchdog *w)
 {

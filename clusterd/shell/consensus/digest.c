@@ -106,8 +106,9 @@ static void handle_mismatch(struct digest *d, const struct digest_report *own, u
                                theirs = count_members_with_same_digest(d, other, &silent, &all);
     char text[JOURNAL_TEXT_MAX];
 
-    /* While votes are suspended, one may be being restored right now, possibly this node's. Discarding the
-     * journal could then leave the cluster without a majority, so check again first (A9). */
+    /* While votes are suspended, the restoration of one might be in progress, possibly of this node's
+     * vote. Discarding the journal could then leave the cluster without a majority, so check again first
+     * (A9). */
     if (is_majority(theirs, all) && all.votes < all.nodes &&
         (d->doubt_ms == 0 || d->base->now < d->doubt_ms)) {
         d->disputed = true;

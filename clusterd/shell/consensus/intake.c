@@ -72,7 +72,8 @@ void intake_on_event_applied(struct intake *in, const struct event *e, const str
     const struct node *n = state_node(in->local->st, e->origin);
 
     if (a->rc != 0 && e->seq != 0 && (n == NULL || n->session != e->session || n->seq < e->seq)) {
-        /* The rejection did not use up the sequence number, so the proposal may be sent again. */
+        /* The rejection did not use up the sequence number, so the node is allowed to send the proposal
+         * again. */
         in->taken[e->origin <= NODES_MAX ? e->origin : 0].session = 0;
     }
     if (e->kind == EV_CMD_NODE_FENCE) {

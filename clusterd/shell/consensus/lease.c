@@ -6,9 +6,9 @@
 #define HUNG_MS      1500 /* checks normally run every second (presence_next_wakeup_ms) */
 #define LISTEN_MS    1500 /* enough for an election, and less than half the minimum timeout */
 #define FORMED_MS    1200 /* the part of LISTEN_MS available for forming a ring */
-#define SPARED_MS    2000 /* without an open term, send_health_report() sends every second */
+#define SPARED_MS    2000 /* how long ring evidence stays valid; health reports renew it every second */
 #define STEADY_MS    200  /* the first messages after a gap are old, and a ring change may follow */
-#define LATE_PERCENT 20   /* corosync may deliver messages from before a partition */
+#define LATE_PERCENT 20   /* ring evidence is backdated by this, as messages can predate a partition */
 
 static uint64_t percent_of_no_quorum_timeout(const struct lease *l, unsigned percent)
 {
@@ -58,7 +58,8 @@ bool lease_is_held_by_ring(const struct lease *l)
     return !journal_is_open(l->local->j) && l->base->now <= last_time_in_majority_ring(l) + SPARED_MS;
 }
 
-/* Combines both kinds of contact (S2). It uses the current timeout, which may just have changed. */
+/* Combines the last time in an open term with the last time in a majority ring (S2). It uses the current
+ * no_quorum_timeout_ms, which might just have changed. */
 static uint64_t combine_term_and_ring_contact(const struct lease *l, uint64_t open, uint64_t gathered)
 {
     uint64_t late = percent_of_no_quorum_timeout(l, LATE_PERCENT);
@@ -101,7 +102,7 @@ uint32_t lease_ring_timeout_if_too_slow(const struct lease *l)
 
     return slow_ring_extension_ms(l) > 0 && ring > RING_MS
                ? ring
-               : 0; /* otherwise the cause is a short option value */
+               : 0; /* with a fast corosync, the cause is a short no_quorum_timeout_ms */
 }
 
 uint64_t lease_time_at_timeout_percent(const struct lease *l, unsigned percent)
@@ -171,9 +172,9 @@ static bool update_last_contact(struct lease *l)
 }
 
 /*
- * Starts a waiting period after this daemon hung, for example on its disk. The cluster may be healthy,
+ * Starts a waiting period after this daemon hung, for example on its disk. The cluster might be healthy,
  * with messages queued or an election pending. The period is repeated only once if the daemon hangs again,
- * because a disk may hang indefinitely often.
+ * because a disk can hang any number of times.
  */
 static void update_hang_grace(struct lease *l, bool news)
 {

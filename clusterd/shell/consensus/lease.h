@@ -23,7 +23,7 @@ struct lease {
     uint64_t woke_ms;     /* when this daemon last resumed after hanging */
     uint64_t open_ms;     /* the last moment in an open term */
     uint64_t gathered_ms; /* the last moment in a ring with a majority of the voters, or 0 */
-    /* Looked_ms is the time of the last check. After a hang, this daemon reads its queued messages until
+    /* `looked_ms` is the time of the last check. After a hang, this daemon reads its queued messages until
      * listen_ms, and stops no VM before then. */
     uint64_t looked_ms, listen_ms;
     unsigned listened; /* how often listen_ms was set since the last contact with other nodes */
@@ -44,7 +44,7 @@ uint32_t lease_duration_ms(const struct lease *l);
  * starts, which is later if this daemon hung and must first read its queued messages. */
 uint64_t lease_self_fencing_due_ms(const struct lease *l);
 uint64_t lease_end_ms(const struct lease *l);
-/* Returns true if the lease has expired: self-fencing is in progress (S2), and no VM may start. */
+/* Returns true if the lease has expired: self-fencing is in progress (S2), and VMs must not start. */
 bool lease_is_expired(const struct lease *l);
 /* Returns true if no term is open but this node's ring has a majority of the voters. No other node can
  * then take over its VMs, so they keep running. */

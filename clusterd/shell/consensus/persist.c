@@ -6,7 +6,7 @@
 
 #define RELOAD_MS     1000
 #define RELOAD_MAX_MS 10000
-#define HEAR_MS       3000 /* after a hung attempt, time to renew the lease before the next one (S2) */
+#define HEAR_MS       3000 /* minimum delay after a reload that hung, to renew the lease (S2) */
 
 void persist_answer_fini(struct journal_event *ev)
 {

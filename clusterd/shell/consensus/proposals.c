@@ -291,7 +291,8 @@ static void announce_session(struct proposals *q)
 static void announce_address(struct proposals *q)
 {
     const struct node *n = local_state_self(q->local);
-    /* Not in announce_session(): the feature level may rise only after that. */
+    /* Huge pages are reported here and not in announce_session(), because the feature level might reach 8
+     * only after the session is announced. */
     uint64_t hugepages_mib = q->local->st->level >= 8 ? q->base->cfg.hugepages_mib : 0;
     struct event e;
 
@@ -354,8 +355,8 @@ bool proposals_flush(struct proposals *q)
     }
     for (struct proposal *p = q->queue; p != NULL && (p->seq < q->queue->seq + WINDOW || !known);
          p = p->next) {
-        /* The coordinator accepts nothing from an unknown session before its EV_NODE_UP, so that event may
-         * bypass a full window. */
+        /* The coordinator accepts nothing from an unknown session before its EV_NODE_UP, so that event is
+         * allowed to bypass a full window. */
         if (p->seq <= q->sent_seq || (p->seq >= q->queue->seq + WINDOW && p->kind != EV_NODE_UP)) {
             continue;
         }

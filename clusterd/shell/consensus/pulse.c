@@ -4,7 +4,7 @@
 
 /* ---- answering other nodes ---- */
 
-/* Returns true if the entry may declare a node lost. While such an entry is stored but not applied, no
+/* Returns true if the entry might declare a node lost. While such an entry is stored but not applied, no
  * heartbeat is answered. */
 static bool may_declare_node_lost(const struct journal_entry *entry)
 {
@@ -178,8 +178,7 @@ bool pulse_on_message(struct pulse *p, uint32_t from, struct rd *r)
     }
     if (beat.sent_ms != 0) {
         select_heartbeats_to_answer(
-            p, from,
-            from); /* a coordinator may answer the previous heartbeat now, before it is overwritten */
+            p, from, from); /* let a coordinator answer the previous heartbeat before it is overwritten */
         p->heard[from] = beat;
         p->asked_ms = p->base->now;
     }

@@ -31,7 +31,7 @@ struct pulse {
     uint64_t since_ms; /* when this daemon started */
     uint64_t held_ms;  /* send time of the newest heartbeat that a majority has answered, or 0 */
     struct beat {
-        /* Sent_ms is the send time on the sender's clock, or 0 if the heartbeat needs no answer. */
+        /* `sent_ms` is the send time on the sender's clock, or 0 if the heartbeat needs no answer. */
         uint64_t session, sent_ms;
         uint64_t heard_ms;
     } heard[NODES_MAX + 1], answered[NODES_MAX + 1];

@@ -11,8 +11,8 @@ struct trail {
 };
 
 void trail_init(struct trail *t, struct base *base, struct local_state *local);
-/* Starts the row for an event. Call it before applying the event, which may remove the job or VM that the
- * row names. */
+/* Starts the row for an event. Call it before applying the event, which might remove the job or VM that
+ * the row names. */
 void trail_begin_history_row(const struct trail *t, const struct event *e, struct history_row *row);
 void trail_write_history_row(struct trail *t, const struct event *e, const struct journal_entry *entry,
                              const struct applied *a, struct history_row *row);

@@ -31,7 +31,7 @@ struct probe {
 /* Returns true if this node has joined and its state is current, so that the probe's reports would be
  * accepted. */
 bool probe_may_run(const struct probe *p, const struct runs *rs);
-/* Calls p->consider if the probe may run. Cancels its programs if this daemon is stopping. */
+/* Calls p->consider if probe_may_run() is true. Cancels the probe's programs if this daemon is stopping. */
 void probe_run_if_allowed(const struct probe *p, struct runs *rs, void *module);
 
 #endif

@@ -8,9 +8,9 @@
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 
-#define HOST_CHECK_MS 3600000 /* QEMU may have been updated */
+#define HOST_CHECK_MS 3600000 /* the host is checked this often, in case QEMU was updated */
 #define RETRY_MS      60000   /* the last check failed, or its result keeps a VM off this node */
-#define SOON_MS       1000    /* VMs often arrive together */
+#define SOON_MS       1000    /* delay of a check, so that it covers VMs that arrive together */
 #define TIMEOUT_MS    60000   /* libvirt probes a new QEMU before it answers */
 #define ASKED_MAX     64      /* VMs in one check */
 #define UUID_SIZE     37
@@ -124,7 +124,8 @@ static uint64_t processors_next_wakeup_ms(const void *module)
     return p->look_ms < p->whole_ms ? p->look_ms : p->whole_ms;
 }
 
-/* Schedules a check if the event may have brought a VM, or may have made a report outdated. */
+/* Schedules a check if the event might have brought a VM to this node, or might have made a report
+ * outdated. */
 static void processors_on_event_applied(void *module, const struct event *e)
 {
     struct processors *p = module;
@@ -240,7 +241,8 @@ static void append_space_separated(char *to, size_t size, const char *words)
     (void)snprintf(to + at, size - at, "%s%s", at > 0 ? " " : "", words);
 }
 
-/* A13: below HOST_CPU_LEVEL, other nodes would take a word with a number for a missing feature. */
+/* Below HOST_CPU_LEVEL, omits words of the form name=number, because other nodes would mistake them for
+ * missing features (A13). */
 static void append_cpu_features(const struct processors *p, struct lists *l, const char *words)
 {
     char word[NAME_SIZE];

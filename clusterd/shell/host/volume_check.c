@@ -9,10 +9,12 @@
 #include "core/volume/volume_identity.h"
 #include "shell/run/agent_output.h"
 
-#define RENEW_MS      15000 /* nonce interval; a newer copy could pass for the volume after a total outage */
-#define RENEW_EACH_MS 2000  /* with many volumes, the interval grows by this much per volume */
-#define RETRY_MS      5000  /* after a failed read */
-#define ANNOUNCE_MS   2000  /* an announcement that was not applied is repeated after this time */
+#define RENEW_MS                                                                                             \
+    15000 /* The interval between new nonces. After a total outage, a copy of the storage made since the     \
+             last nonce could be mistaken for the volume. */
+#define RENEW_EACH_MS 2000 /* with many volumes, the interval grows by this much per volume */
+#define RETRY_MS      5000 /* after a failed read */
+#define ANNOUNCE_MS   2000 /* an announcement that was not applied is repeated after this time */
 #define VERIFY_MS     10000
 
 void volume_checks_fini(struct volume_checks *vc)
@@ -73,7 +75,8 @@ void volume_checks_put_vm_params(struct volume_checks *vc, const struct vm *vm, 
         bool used =
             vm_uses_volume(vm, v) || (job_row(kind)->time == TIME_COPY && copy_involves_volume(vm->copy, v));
 
-        /* Skip a volume that this node has lost: the VM may leave, and a read would hang (D8). */
+        /* Skip a volume that this node has lost: a read would hang, and the VM is still allowed to move to
+         * another node (D8). */
         if (v->id.current != 0 && used && (v->lost & NODE_BIT(vc->base->cfg.self)) == 0) {
             len += (size_t)snprintf(list + len, sizeof list - len, "%s%s=%llu", len > 0 ? " " : "", v->name,
                                     (unsigned long long)v->id.current);
@@ -279,11 +282,11 @@ void volume_checks_on_event_applied(struct volume_checks *vc, const struct event
     } else if (c != NULL && e->num == NONCE_WRITTEN) {
         c->announce_ms = 0;
     } else if (o != NULL && (o->kind == OP_STOP || o->kind == OP_SAVE)) {
-        expedite_checks_of_vm_volumes(vc, o->subject,
-                                      true); /* a copy from before the VM's last write must not verify */
+        expedite_checks_of_vm_volumes(
+            vc, o->subject, true); /* a storage copy older than the VM's last write must fail the check */
     } else if (e->kind == EV_JOB && e->num == JOB_MIGRATE && e->to == vc->base->cfg.self && a->rc == 0) {
-        expedite_checks_of_vm_volumes(vc, e->subject,
-                                      false); /* no agent runs on a live migration's target to verify it */
+        expedite_checks_of_vm_volumes(
+            vc, e->subject, false); /* no agent runs on a live migration's target to verify the volumes */
     }
 }
 

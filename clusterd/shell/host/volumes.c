@@ -32,8 +32,9 @@ static bool volume_has_running_agent(const struct volumes *vs, const struct volu
 }
 
 /*
- * Runs the monitor action without the `source` parameter. If the source was remounted, the volume's own
- * mount may still work, and VMs using it would keep a restart from replacing it.
+ * Runs the monitor action without the `source` parameter, so that a remounted source does not count as a
+ * failure. The volume's own mount might still work then, and a restart of the volume could not replace
+ * that mount while VMs use it.
  */
 static int run_volume_monitor_action(struct volumes *vs, struct run *r, const struct volume *v)
 {
@@ -124,7 +125,7 @@ void volumes_on_storage_poll_done(struct volumes *vs, struct run *r, const struc
         buf_u8(&b, SHELL_STORAGE);
         buf_u8(&b, SHELL_MESSAGE_FORMAT);
         buf_str(&b, v->name);
-        if (!b.failed) { /* otherwise the cluster's own retry follows later */
+        if (!b.failed) { /* without this message, the cluster's own retry still follows later */
             outbox_send(vs->outbox, b.data, b.len);
         }
         buf_fini(&b);
@@ -155,7 +156,8 @@ static void poll_all_volumes(struct volumes *vs)
 }
 
 /* Returns the volume on which to write a liveness stamp while a node is absent, or NULL. The absent node
- * may only be partitioned, and `quorum force` there sees from the stamp that this node is alive (A16). */
+ * might be running in another partition, and `quorum force` there sees from the stamp that this node is
+ * alive (A16). */
 static const struct volume *volume_for_liveness_stamp(const struct volumes *vs)
 {
     const struct state *st = vs->local->st;

@@ -27,7 +27,7 @@ static bool cluster_is_silent(struct fence_prestart *d)
     return now >= d->quiet_ms + PROOF_MS && (d->about != 0 || local_state_has_coordinator(d->local));
 }
 
-/* Returns the nodes that may have failed and would then be fenced. */
+/* Returns the nodes that might have failed and would then be fenced. */
 static node_set suspected_nodes(const struct fence_prestart *d, bool quiet)
 {
     const struct state *s = d->local->st;

@@ -182,9 +182,9 @@ void fencing_finish_job_as_failed(struct jobs *js, struct run *r, const char *wh
 }
 
 /*
- * Continues after r->device has reported OFF. Other devices of its level may also power the node (two
- * supplies on two PDUs), so each cuts the power in turn. An earlier one may have been powered on again
- * meanwhile, so all but the last are then queried once more (S3).
+ * Continues after r->device has reported OFF. Other devices of its level might also power the node (two
+ * supplies on two PDUs), so each cuts the power in turn. A device that has cut the power might have
+ * restored it meanwhile, so all but the last are then queried once more (S3).
  */
 static void continue_with_next_device(struct jobs *js, struct run *r)
 {
@@ -204,7 +204,8 @@ static void continue_with_next_device(struct jobs *js, struct run *r)
         return;
     }
     if (!r->status_only && (job == NULL || job->orphan || !js->presence->quorate)) {
-        /* Like a job, a further power-off may start only in contact with the cluster (C2). */
+        /* Like a job, a further power-off is allowed to start only while this node is in contact with the
+         * cluster (C2). */
         fencing_finish_job_as_failed(
             js, r,
             "the remaining fence devices were not tried: either fencing timed out, or the node "

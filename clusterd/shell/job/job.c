@@ -14,7 +14,7 @@ bool job_is_launch(enum job_kind k)
  * claim, so that another node can be tried (C1). */
 enum obs_state job_vm_state_if_not_started(const struct job *j)
 {
-    /* A QEMU that preloaded the VM's memory may still exist (C6). */
+    /* A QEMU that preloaded the VM's memory might still exist (C6). */
     return job_is_launch(j->kind) && (j->flags & EVF_WARM) == 0 ? OBS_ABSENT : OBS_UNKNOWN;
 }
 

@@ -73,8 +73,8 @@ static void put_host_files_checksum(struct vm_call *c)
     }
 }
 
-/* Returns true if the node's locks on the VM's disks are stale (C7). A node that left cleanly may still be
- * powered on. */
+/* Returns true if the node's locks on the VM's disks are stale (C7). A node that left cleanly might still
+ * be powered on. */
 static bool node_locks_are_stale(const struct state *s, const struct vm *vm, const struct node *n)
 {
     return n->state == NODE_OFFLINE
@@ -82,8 +82,8 @@ static bool node_locks_are_stale(const struct state *s, const struct vm *vm, con
                : n->state == NODE_UNCLEAN && vm_is_disk_fenced(s, vm, n->id); /* disk fencing (D7) */
 }
 
-/* Lists the nodes whose locks the agent may ignore, because a file server can keep a lost host's locks for
- * a while. */
+/* Lists the nodes whose locks the agent is allowed to ignore, because a file server can keep a lost host's
+ * locks for a while. */
 static void put_nodes_with_stale_locks(struct vm_call *c)
 {
     char names[NODES_MAX * NAME_SIZE] = "";
@@ -113,7 +113,8 @@ static void put_start_params(struct vm_call *c)
     }
     put_nodes_with_stale_locks(c);
     if (c->vm->saved.path[0] != '\0') {
-        params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path); /* obsolete once the VM runs */
+        params_put(&c->param, VM_PARAM(state_file), "%s",
+                   c->vm->saved.path); /* the saved state is obsolete once the VM runs */
     }
 }
 
@@ -153,8 +154,9 @@ static uint64_t saved_state_tag(const struct jobs *js, const struct vm *vm)
     return vm->saved.tag != 0 || c == NULL ? vm->saved.tag : c->index;
 }
 
-/* REQ-L9: libvirt does not check the CPU of a host-passthrough guest on its new host, and that host's last
- * report may be from before a reboot. So the agent checks it again. */
+/* Passes the VM's CPU features, so that the agent checks them again (REQ-L9). libvirt does not check the
+ * CPU of a host-passthrough guest on its new host, and that host's last report might be from before a
+ * reboot. */
 static void put_cpu_features(struct params *param, const struct state *s, const struct vm *vm)
 {
     const struct processor *cpu = vm->has_host_cpu ? processor_find(s, vm->processor) : NULL;
@@ -186,7 +188,8 @@ static void put_resume_params(struct vm_call *c)
         params_put(&c->param, VM_PARAM(disks_moved), "1");
     }
     if (c->vm->saved.consumed) {
-        params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path); /* obsolete once the VM runs */
+        params_put(&c->param, VM_PARAM(state_file), "%s",
+                   c->vm->saved.path); /* the saved state is obsolete once the VM runs */
         if (job_has_flag(c, EVF_PAUSED)) {
             params_put(&c->param, VM_PARAM(stay_paused), "1");
         }
@@ -220,8 +223,8 @@ static void put_migration_method(struct vm_call *c)
     }
 }
 
-/* Lists the networks that the migration may use, with their bandwidth shares. Returns false if the list is
- * empty or the agent already has it. */
+/* Lists the networks that the migration is allowed to use, with their bandwidth shares. Returns false if
+ * the list is empty or the agent already has it. */
 static bool list_migration_networks(const struct state *st, struct run *r, char out[WAYS_SIZE])
 {
     const struct job *current = state_job(st, r->job.id); /* the job's network can change */

@@ -115,8 +115,8 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
     job_finish(js, r, (uint64_t)(int64_t)r->code, obs, r->reason);
 }
 
-/* A failed save or resume can stop the VM for reasons of its own, which the host would attribute to an
- * operator. Only a crashed guest that such a job has found is news. */
+/* A failed save or resume can itself stop the VM, and the host would attribute that stop to an operator.
+ * After these jobs, the cause of a stop is therefore relevant only if the guest crashed. */
 static bool stop_cause_is_relevant_to_job(const struct job *job, const struct listed_vm *end)
 {
     return (job->kind != JOB_SAVE && job->kind != JOB_RESUME) || strcmp(end->cause, "internal-error") == 0;
@@ -157,7 +157,7 @@ static void handle_vm_state_check_result(struct jobs *js, struct run *r, const s
     }
     if (r->job.kind == JOB_PROBE) {
         if (js->local->st->level < 2 && vm != NULL && vm->changed > r->job.id) {
-            obs = OBS_UNKNOWN; /* the result may be stale, which level 1 does not detect (C1) */
+            obs = OBS_UNKNOWN; /* the result might be stale, which feature level 1 does not detect (C1) */
         }
         r->code = obs == OBS_UNKNOWN ? 1 : 0;
         snprintf(r->reason, sizeof r->reason, "%s",
@@ -175,7 +175,7 @@ void jobs_on_agent_done(struct jobs *js, struct run *r, const struct run_result 
                                          : "fencing was cancelled because it is no longer needed: the node "
                                            "has rejoined or is known to be down");
     } else if (js->base->leaving && job_is_of_rolling(r->job.kind) && (r->cancelled || res->code != 0)) {
-        run_free(js->runs, r); /* the next daemon repeats the job; an installation continues */
+        run_free(js->runs, r); /* the next daemon repeats the job; a package installation keeps running */
     } else if (r->job.kind == JOB_ALERT) {
         alerting_on_program_done(js, r, res);
     } else if (r->purpose == RUN_LAST_SYNC) {

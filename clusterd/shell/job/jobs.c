@@ -175,7 +175,7 @@ static bool cancel_if_job_is_gone(struct jobs *js, struct run *r)
 }
 
 /* Cancels a preload whose save has failed, or which is no longer needed. While the source's state is
- * unknown, the save may still have succeeded (S7). */
+ * unknown, the save might still have succeeded (S7). */
 static void cancel_preload_if_unneeded(struct jobs *js, struct run *r)
 {
     const struct vm *vm = state_vm(js->local->st, r->job.subject);

@@ -154,8 +154,8 @@ static void receive_reply_piece(struct remote *rm, struct outgoing_request *q, c
     }
 }
 
-/* Sends the next piece of a reply once the previous piece has been delivered back to this node, so that a
- * reply never floods the ring. */
+/* Sends the next piece of a reply once corosync has delivered the previous piece to this node, its sender.
+ * A reply thus never floods the ring. */
 static void continue_reply(struct remote *rm, uint32_t to, uint64_t id);
 
 bool remote_on_reply(struct remote *rm, uint32_t from, struct rd *r)
@@ -202,7 +202,7 @@ static void send_reply(struct remote *rm, uint32_t to, uint64_t id, enum remote_
     buf_u8(&b, (uint8_t)word);
     buf_u32(&b, (uint32_t)n);
     buf_blob(&b, data, len);
-    if (!b.failed) { /* otherwise the requester times out */
+    if (!b.failed) { /* if encoding failed, the requester times out */
         outbox_send(rm->outbox, b.data, b.len);
     }
     buf_fini(&b);

@@ -32,7 +32,7 @@ void run_free(struct runs *rs, struct run *r)
         }
     }
     if (r->uuid[0] != '\0' && rs->inventory) {
-        /* The run overlapped the inventory, which may show an older state for this VM (C3). */
+        /* The run overlapped the inventory, which might show an older state for this VM (C3). */
         if (rs->touches < TOUCHED_MAX) {
             snprintf(rs->touched[rs->touches], sizeof rs->touched[0], "%s", r->uuid);
         }

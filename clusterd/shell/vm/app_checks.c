@@ -201,7 +201,7 @@ static void handle_failed_app_check(struct app_checks *c, struct checked_vm *v, 
     const char *fault = app_check_find_host_fault(c->local->st, vm);
 
     if (fault != NULL || vm->op != 0) {
-        begin_check_grace_period(c, v, vm); /* the guest needs time to recover afterwards */
+        begin_check_grace_period(c, v, vm); /* the guest needs time to recover from the fault or operation */
         report_check_state(c, vm, CHECK_UNKNOWN,
                            fault != NULL ? fault : "an operation on the VM is in progress");
         return;

@@ -15,7 +15,8 @@ void follow_fini(struct follow *d)
 /* Returns a nonzero key for a revision and a definition that are known to match. */
 static uint64_t matched_definition_key(const struct follow *d, uint64_t rev, struct hash xml)
 {
-    uint64_t key = (rev ^ xml.lo) + d->local->st->level; /* a higher level may record more */
+    uint64_t key =
+        (rev ^ xml.lo) + d->local->st->level; /* a higher feature level might record more details */
 
     return key != 0 ? key : 1;
 }
@@ -172,8 +173,8 @@ static int copy_definition_to_event(struct event *e, const struct vm *vm)
     return rc == 0 ? event_putf(e, "cpus", "%u", vm->cpus) : rc;
 }
 
-/* Proposes the updated pending edit. It goes before the current definition, so that the edit never lacks
- * the change. */
+/* Proposes the updated pending edit. It is proposed before the current definition, so that the edit always
+ * has every change that the definition has. */
 static int propose_pending_edit(struct follow *d, const struct run *r, const struct vm *vm,
                                 struct event *next)
 {
@@ -290,7 +291,8 @@ static bool comparison_is_outdated(const struct run *r, const struct vm *vm)
     return !hash_eq(r->xml_hash, vm->xml_hash) || (edit != NULL && !hash_eq(r->next_hash, edit->xml_hash));
 }
 
-/* False: the state does not have this blocker yet. A report may be rejected, so the VM is checked again. */
+/* Reports the VM's migration blocker if it differs from the one in the state. Returns false in that case,
+ * so that the VM is checked again, because the report might be rejected. */
 static bool report_blocker(struct follow *d, const struct run *r, const struct vm *vm, const char *output)
 {
     const struct event e = {.kind = EV_VM_BLOCKER, .index = r->index};

@@ -10,14 +10,16 @@
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 
-#define AGENT_CHANNEL      "org.qemu.guest_agent." /* the channel's name in the domain XML */
-#define FRESH_MS           300000 /* a guest boots within this time, so its agent is polled often */
-#define OFTEN_MS           2000
-#define SOON_MS            1000  /* delay after an entry that may have brought a VM here */
-#define SILENT_CHECKS      3     /* consecutive silent checks for a hang, in addition to guest_hang_ms */
-#define ASKED_MAX          64    /* maximum guests per run of the agent */
-#define ASK_MS             90000 /* the run's timeout; libvirt allows 5 s per guest, five at a time */
-#define IDLE_PACKETS_PER_S 5     /* packets per second that a hung guest's kernel may send (ARP, ping) */
+#define AGENT_CHANNEL "org.qemu.guest_agent." /* the channel's name in the domain XML */
+#define FRESH_MS      300000 /* a guest boots within this time, so its agent is polled often */
+#define OFTEN_MS      2000
+#define SOON_MS       1000  /* delay after an entry that may have brought a VM here */
+#define SILENT_CHECKS 3     /* a hang requires this many silent checks in a row, and guest_hang_ms */
+#define ASKED_MAX     64    /* maximum guests per run of the agent */
+#define ASK_MS        90000 /* the run's timeout; libvirt allows 5 s per guest, five at a time */
+#define IDLE_PACKETS_PER_S                                                                                   \
+    5 /* a hung guest's kernel can still send this many packets a second (ARP, ping)                         \
+       */
 
 static void guests_fini(void *module)
 {
@@ -56,11 +58,12 @@ static void track_guest(struct guests *g, const struct vm *vm, const struct clai
         v->claim = 0;
     }
     if (v != NULL && v->claim != c->index) {
-        *v = (struct guest_seen){.claim = c->index,
-                                 .has_agent = strstr(vm->xml, AGENT_CHANNEL) != NULL,
-                                 .answered = vm->guest != GUEST_UNKNOWN, /* perhaps on another node */
-                                 .came_ms = g->base->now,
-                                 .lived_ms = g->base->now};
+        *v = (struct guest_seen){
+            .claim = c->index,
+            .has_agent = strstr(vm->xml, AGENT_CHANNEL) != NULL,
+            .answered = vm->guest != GUEST_UNKNOWN, /* the agent might have answered on another node */
+            .came_ms = g->base->now,
+            .lived_ms = g->base->now};
         memcpy(v->uuid, vm->uuid, sizeof v->uuid);
     }
     if (v != NULL) {

@@ -148,7 +148,7 @@ static bool start_due_image_checks(struct image_watch *im)
     bool any = false;
 
     (void)state_subset(st, VMS_UNSEALED, &unsealed);
-    if (unsealed > 0) { /* rare: a stop job normally seals the images */
+    if (unsealed > 0) { /* rare: a stop job normally records the images' final file times */
         candidate = st->vm;
         n = st->vms;
     }

@@ -191,7 +191,7 @@ static bool vm_is_being_worked_on(const struct inventory *inv, const struct vm *
     return (j != NULL && job_involves_this_node(inv, j)) || runs_may_have_changed_vm(inv->runs, vm->uuid);
 }
 
-/* Returns true if the VM's QEMU has exited, but its last writes may still be only in this host's page
+/* Returns true if the VM's QEMU has exited, but its last writes might still be only in this host's page
  * cache (C4). */
 static bool has_unflushed_writes(const struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
@@ -244,7 +244,8 @@ static bool request_stop_causes(struct inventory *inv, const struct listing *lis
     for (unsigned i = 0; i < n; i++) {
         const struct vm *vm = here[i];
 
-        /* The list may overflow, but so many simultaneous stops are not guest shutdowns. */
+        /* VMs that do not fit in the list are omitted. That is acceptable, because so many simultaneous
+         * stops are not guest shutdowns. */
         if (len + sizeof vm->uuid + sizeof vm->name < sizeof all && stop_cause_is_needed(inv, list, vm)) {
             new = new || strstr(inv->ended, vm->uuid) == NULL;
             len += (size_t)snprintf(all + len, sizeof all - len, "%s %s ", vm->uuid, vm->name);

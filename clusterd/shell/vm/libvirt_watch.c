@@ -139,7 +139,8 @@ static void libvirt_watch_on_agent_done(void *module, struct run *r, const struc
         inventory_request_refresh(w->inventory, true);
     }
     health = health_from_verdict(w, verdict, text);
-    /* Only a change is reported. The text of a hang stays, because it says why the restart failed. */
+    /* Only a change is reported. While libvirtd stays hung, the reported text is not replaced, because it
+     * says why the restart failed. */
     if (self != NULL && !r->cancelled &&
         (restarted || health != self->libvirt.health ||
          (health == LIBVIRT_LEFT_ALONE && strcmp(text, self->libvirt.text) != 0))) {

@@ -19,7 +19,7 @@ struct libvirt_watch {
     uint64_t check_ms;    /* time of the next check; 0 if the last inventory succeeded */
     uint64_t restart_ms;  /* earliest time of the next restart */
     bool restarted;       /* the check that set restart_ms is known to have restarted libvirtd */
-    bool may_restart;     /* the running check may restart libvirtd */
+    bool may_restart;     /* the running check is allowed to restart libvirtd */
     char held[TEXT_SIZE]; /* why the running check must not restart libvirtd; may be empty */
 };
 

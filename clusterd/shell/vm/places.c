@@ -81,8 +81,8 @@ static void mark_definition_checked(struct places *p, const struct vm *vm)
     }
 }
 
-/* Removes a definition from the set. A VM may return to an earlier definition, for which the nodes'
- * reports are gone. */
+/* Removes a definition from the set. A VM's definition might change back to this one, and the state no
+ * longer has the nodes' reports for it. */
 static void unmark_definition_checked(struct places *p, struct hash definition)
 {
     uint64_t *known = p->known_cap > 0 ? find_checked_definition_slot(p, definition.lo | 1) : NULL;
@@ -225,7 +225,8 @@ static void start_next_dependency_check(struct places *p)
     }
 }
 
-/* An agent may hang on a host file for HASH_MS. Other VMs must not wait that long for their check (L1). */
+/* An agent can hang on a host file for up to HASH_MS. Other VMs must not wait that long for their check
+ * (L1). */
 static bool may_start_agent(const struct places *p)
 {
     unsigned all = 0, recent = 0;
@@ -321,7 +322,8 @@ static void places_on_event_applied(void *module, const struct event *e)
 {
     struct places *p = module;
     const struct state *st = p->local->st;
-    const bool all = st->touched_all || st->touched_cluster; /* also finds VMs that came with a snapshot */
+    const bool all =
+        st->touched_all || st->touched_cluster; /* also finds VMs that came with a journal snapshot */
 
     if (p->began && (e->kind == EV_LEVEL || (e->kind == EV_NODE_OFFERS && e->node == p->base->cfg.self))) {
         queue_all_vms_for_check(p);
@@ -335,7 +337,7 @@ static void places_on_event_applied(void *module, const struct event *e)
         }
         if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_CMD_VM_EDIT ||
              (e->kind == EV_VM_DISKS &&
-              vm_device(st, vm) != NULL)) && /* the VM may return to an earlier disk */
+              vm_device(st, vm) != NULL)) && /* the VM might use one of its former disks again */
             strcmp(e->subject, vm->name) == 0) {
             unmark_definition_checked(p, vm->xml_hash);
         }

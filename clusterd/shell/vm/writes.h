@@ -20,7 +20,7 @@ struct writes {
 };
 
 void writes_fini(struct writes *w);
-/* Returns true if the VM has a claim here and may have unflushed writes. */
+/* Returns true if the VM has a claim here and might have unflushed writes. */
 bool writes_are_unflushed(const struct writes *w, const struct vm *vm);
 /* Starts syncing the VM's images as run r. Returns 0 if the agent was started. */
 int writes_run_flush_agent(struct writes *w, struct run *r, const struct vm *vm);
@@ -28,7 +28,7 @@ int writes_run_flush_agent(struct writes *w, struct run *r, const struct vm *vm)
 void writes_start_flush_if_idle(struct writes *w, const struct vm *vm);
 /* Handles the agent's result. Returns true if all writes have reached the volumes. */
 bool writes_handle_flush_result(struct writes *w, const struct run *r, const struct run_result *res);
-/* Discards the record of a sync, because the VM exists here again and may write. */
+/* Discards the record of a sync, because the VM exists here again and might write to its disks. */
 void writes_invalidate_sync(struct writes *w, const char *uuid);
 
 #endif
