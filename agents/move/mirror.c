@@ -25,7 +25,7 @@
 
 static struct mirrors m;
 static struct err why; /* the error that the action reports */
-static bool switching; /* set once a disk may have switched to its new file */
+static bool switching; /* set as soon as it is possible that a disk has switched to its new file */
 
 /* ---- waiting for other jobs ---- */
 
@@ -320,7 +320,7 @@ static int copy_disks_while_vm_runs(void)
 
     rc = rc == RC_OK ? exact_run_initial_image_copy(&m, &why) : rc;
     rc = rc == RC_OK && m.pace.total > 0 ? mirrors_refresh_job_states(&m, &why)
-                                         : rc; /* libvirtd may have restarted */
+                                         : rc; /* libvirtd might have restarted during that copy */
     rc = rc == RC_OK ? start_block_copies(false) : rc;
     rc = rc == RC_OK ? mirrors_wait_until_copies_ready(&m, false, &why) : rc;
     rc = rc == RC_OK ? update_snapshot_image_paths(true) : rc;
@@ -391,7 +391,8 @@ static int report_move_refused_before_start(void)
                     why.hint[0] ? "; " : "", why.hint);
 }
 
-/* Cleans up after a crashed agent, which may have left block copies, some switched disks and a paused VM. */
+/* Cleans up after a crashed agent, which might have left block copies, some switched disks and a paused
+ * VM. */
 static int clean_up_interrupted_move(void)
 {
     int rc = RC_OK;
@@ -421,8 +422,9 @@ static int check_and_move_disks(void)
         return report_move_refused_before_start();
     }
     rc = mirrors_init(&m, true, &why);
-    if (rc == RC_OK && all_disks_use_new_files()) { /* No disk is left to move: the other files move when the
-                                       VM is off, or an earlier agent crashed after the switch. */
+    if (rc == RC_OK &&
+        all_disks_use_new_files()) { /* No disk is left to move. Either the remaining files can only move
+                                        while the VM is off, or an earlier agent crashed after the switch. */
         return clean_up_interrupted_move();
     }
     rc = rc == RC_OK ? await_conflicting_jobs() : rc;
@@ -483,8 +485,8 @@ static int report_unmet_precondition(struct action *a, enum action_unmet what)
                                  : action_report_unmet_precondition(a, what);
 }
 
-/* Lets the parent process time out a silent child, which cannot check stall_ms while libvirt or the
- * storage blocks it (L2). */
+/* Sets how long the child process is allowed to stay silent before its parent times it out. The child
+ * cannot check stall_ms while libvirt or the storage blocks it (L2). */
 static int set_mirror_stall_timeout(struct action *a)
 {
     a->row.silence_ms = ocf_int("stall_ms") + SILENT_MS;

@@ -63,8 +63,8 @@ struct backing_file {
 };
 
 struct mirrors {
-    /* The caller sets `conn` and `dom` before mirrors_init(). mirrors_refresh_job_states() may replace both.
-     */
+    /* The caller sets `conn` and `dom` before mirrors_init(). mirrors_refresh_job_states() replaces both
+     * if libvirtd restarts. */
     virConnectPtr conn;
     virDomainPtr dom;
     struct paths paths; /* owned */
@@ -78,8 +78,8 @@ struct mirrors {
 
 /*
  * Reads the parameter `paths` and finds those disks in the running VM, by the files that QEMU has open
- * (D1). `paths` may also list the firmware directory (domain/firmware.h). If `all` is false, some disks
- * may have moved already. Call mirrors_fini() even after a failure.
+ * (D1). `paths` can also list the firmware directory (domain/firmware.h). If `all` is false, disks that
+ * have already moved are accepted. Call mirrors_fini() even after a failure.
  */
 int mirrors_init(struct mirrors *m, bool all, struct err *e);
 void mirrors_fini(struct mirrors *m);
@@ -143,7 +143,8 @@ int bitmap_start_tracking_writes(const struct mirrors *m, const char *node, stru
  * wait_ms if a backup is using QEMU's NBD server. */
 int bitmap_collect_writes(const struct mirrors *m, const char *node, long wait_ms, struct buf *written,
                           struct err *e);
-/* Fails if QEMU is using the disk's overlay, which a crashed libvirtd may not have recorded (D2). */
+/* Fails if QEMU is using the disk's overlay. QEMU itself is asked, because libvirtd might have crashed
+ * before it recorded the overlay (D2). */
 int overlay_check_unused(const struct mirrors *m, const struct mirror *v, struct err *e);
 /* Removes all dirty bitmaps of storage migrations, including those of a crashed agent. */
 void bitmaps_remove(const struct mirrors *m);
@@ -156,7 +157,7 @@ int mirrors_create_target_files(struct mirrors *m, struct err *e);
  * the bytes copied. */
 unsigned long long mirrors_total_bytes_written(const struct mirrors *m);
 /* Flushes this host's cached data of the old and new files, which would otherwise lengthen the pause.
- * Waits at most stall_ms, because a volume may hang. */
+ * Waits at most stall_ms, because a volume might hang. */
 void mirrors_sync_files_with_timeout(const struct mirrors *m);
 /* Returns true if the volume of the disk's new file is full. */
 bool mirror_volume_is_full(const struct mirror *v);

@@ -94,7 +94,7 @@ void backing_plan_file_copies(struct mirrors *m, const struct domain_disk *disk,
 
     if (first != NULL && new_path_of_image(m, first->source) != NULL &&
         strcmp(new_path_of_image(m, first->source), v->to) == 0) {
-        return; /* same target as the disk: flatten the chain */
+        return; /* the backing file has the disk's destination, so the chain is flattened */
     }
     for (const struct domain_disk *k = first; k != NULL; k = backing_file_of_image(&m->live, k)) {
         const char *to = new_path_of_image(m, k->source);

@@ -26,8 +26,8 @@
 
 DEFINE_CLEANUP(cleanup_nbd, struct nbd_handle *, nbd_close)
 
-/* Builds the path of the VM's run directory (name "") or of a file in it. The directory exists while QEMU
- * may have our bitmaps, and the socket exists while we use QEMU's NBD server. */
+/* Builds the path of the VM's run directory (name "") or of a file in it. The directory exists for as long
+ * as QEMU might still have our bitmaps. The socket exists while we use QEMU's NBD server. */
 static const char *build_vm_runtime_dir_path(const char *name, char out[PATH_SIZE])
 {
     (void)snprintf(out, PATH_SIZE, SOCKETS "/move-%.40s%.8s", vm.uuid, name);

@@ -35,7 +35,7 @@
 #define X(text)    ((const xmlChar *)(text))
 #define FULL       (1ull << 20)
 
-/* Compares by name as well as by inode, because a path may no longer lead to the file that QEMU opened
+/* Compares by name as well as by inode, because a path might no longer lead to the file that QEMU opened
  * (D1). */
 static bool is_same_file(const char *a, const char *b)
 {
@@ -320,7 +320,8 @@ unsigned long long mirror_disk_virtual_size(const struct mirrors *m, const struc
     return virDomainGetBlockInfo(m->dom, v->disk, &info, 0) == 0 ? info.capacity : 0;
 }
 
-/* Returns the additional space that the copy of a file needs, allowing for a kept file that it reuses. */
+/* Returns the additional space that the copy of a file needs. If the copy reuses an old image that --keep
+ * left behind, that image's data is subtracted. */
 static unsigned long long extra_space_for_copy(const char *path)
 {
     unsigned long long all = allocated_bytes(path), kept = reuse_candidate_data_bytes(path);

@@ -25,14 +25,15 @@
 #include "move/reuse.h"
 
 #define SERVER_MS 10000
-#define SMALL     (8u << 20) /* a pass within this size or SHORT_MS fits in the pause */
-#define SHORT_MS  200
-#define UNDO_MS   15000
-#define POLL_MS   5
-#define LARGE     (UINT64_C(256) << 30)
-#define SPARSE    16          /* a disk is sparse if at most 1/16 of it is data */
-#define L2_MAX    (64u << 20) /* limit for the L2 tables compared during the pause */
-#define X(text)   ((const xmlChar *)(text))
+#define SMALL                                                                                                \
+    (8u << 20) /* the guest can be paused once a pass copies at most this much, or takes at most SHORT_MS */
+#define SHORT_MS 200
+#define UNDO_MS  15000
+#define POLL_MS  5
+#define LARGE    (UINT64_C(256) << 30)
+#define SPARSE   16          /* a disk is sparse if at most 1/16 of it is data */
+#define L2_MAX   (64u << 20) /* limit for the L2 tables compared during the pause */
+#define X(text)  ((const xmlChar *)(text))
 
 struct exact {
     char node[64]; /* QEMU's block node name of the image */
@@ -126,8 +127,9 @@ static bool is_large_and_sparse(const struct mirrors *m, const struct mirror *v)
            copy_allocated_bytes_of_file(&st) < size / SPARSE;
 }
 
-/* Chooses an exact copy for a disk with internal snapshots, a kept file or mostly holes. `keep` also needs
- * one, because a block copy rearranges a qcow2 file, and a move back could then reuse nothing. */
+/* Chooses an exact copy for a disk that has internal snapshots, mostly holes, or an old image that --keep
+ * left at the destination. A qcow2 disk also gets one if the parameter `keep` is set, because a block copy
+ * rearranges the file, and a move back could then reuse nothing. */
 static int choose_copy_method(struct mirrors *m, struct mirror *v, struct err *e)
 {
     struct qcow2 q = {0};
@@ -329,8 +331,8 @@ int exact_finish_copies_while_paused(struct mirrors *m, struct err *e)
     return rc;
 }
 
-/* Removes the overlay with a block commit, because an operator may have resumed the VM on it. The pivot is
- * retried, because libvirt refuses it until the commit is ready. */
+/* Removes the overlay with a block commit, because an operator might have resumed the VM on it. The pivot
+ * is retried, because libvirt refuses it until the commit is ready. */
 static int remove_overlay(struct mirrors *m, const struct mirror *v, struct err *e)
 {
     long until = ocf_now_ms() + UNDO_MS;

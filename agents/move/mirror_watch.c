@@ -18,8 +18,8 @@
 #define NEAR_MS      10
 #define SWITCH_MS    5
 #define PROGRESS_MS  500
-#define HOLE_SPEEDUP 16            /* holes may be copied this many times faster than data */
-#define BURST_MS     1000          /* burst allowance, because QEMU writes in steps */
+#define HOLE_SPEEDUP 16   /* the bandwidth limit is raised up to this factor while holes are copied */
+#define BURST_MS     1000 /* burst allowance, because QEMU writes in steps */
 #define BUFFER       (16ull << 20) /* QEMU copies this much of a disk at a time */
 #define SMALL        (8ull << 20)  /* pause the guest when this little is left to copy */
 
@@ -90,9 +90,10 @@ static void adjust_speed_limit(const struct mirrors *m)
     written = mirrors_total_bytes_written(m);
     fair = limit * (unsigned long long)(ocf_now_ms() - p.began_ms + BURST_MS) / 1000;
     /*
-     * Each increase wakes a throttled job for one more buffer, and QEMU charges that to its next pause. If
-     * the buffer put the copy ahead again, the limit would flap, and that pause would grow without bound. So
-     * a lowered limit stays until there is capacity for those buffers.
+     * Whenever the limit is raised, a throttled job wakes and copies one more buffer, and QEMU lengthens
+     * the job's next sleep to make up for it. If that buffer exceeded the byte budget (`fair`) again, the
+     * limit would flap and the sleep would grow without bound. So a lowered limit stays until the budget
+     * covers one buffer per disk.
      */
     if (written + (p.speed < limit ? BUFFER * m->n : 0) > fair) {
         set_block_copy_bandwidth_limit(m, limit / 2);

@@ -289,7 +289,7 @@ static int add_volume_element(xmlNode *list, const char *path, const char *devic
     if (own == NULL) {
         return err_set(e, RC_NOT_FOUND, "nothing is mounted at '%s'", path);
     }
-    if (mount_table_find_same_device(&s, own) != NULL) { /* it would keep the device busy */
+    if (mount_table_find_same_device(&s, own) != NULL) { /* a second mount would keep the device busy */
         return err_set(e, RC_BUSY, "the file system of '%s' is also mounted at '%.200s'", path,
                        mount_table_find_same_device(&s, own)->point);
     }

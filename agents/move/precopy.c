@@ -91,7 +91,7 @@ int precopy_create_progress_file(struct precopy *p, struct err *e)
     return rc < 0 ? rc : RC_OK;
 }
 
-/* The progress file is not deleted, because the replicator may read it again before this process exits. */
+/* The progress file is not deleted, because the replicator might read it again before this process exits. */
 void precopy_mark_ended(struct precopy *p)
 {
     if (p->progress != NULL) {
@@ -326,8 +326,8 @@ static int adjust_transfer_rate(struct stream *t, struct err *e)
     return rc == RC_OK ? limit_migration_bandwidth(t, e) : rc;
 }
 
-/* Gets the migration status, and fails if an operator has paused the VM. Checking in this order never
- * misses a pause that precedes the switchover. */
+/* Gets the migration status, and fails if an operator has paused the VM. The status is read first, so that
+ * an operator's pause before the switchover is never missed. */
 static int read_migration_status(const struct stream *t, char status[32], struct err *e)
 {
     int rc = run_qmp_command(t->p->dom, "query-migrate", "", status, e);

@@ -49,8 +49,8 @@ struct precopy {
     struct precopy_progress *progress;
 };
 
-/* Creates the shared progress. From then on, replication cycles may capture the disks while QEMU migrates
- * the VM. */
+/* Creates the shared progress. From then on, replication cycles are allowed to capture the disks while
+ * QEMU migrates the VM. */
 int precopy_create_progress_file(struct precopy *p, struct err *e);
 /*
  * Runs the save. On RC_OK the file is complete and synced, and the VM is paused; the caller stops it.
@@ -60,7 +60,7 @@ int precopy_run(struct precopy *p, struct err *e);
 /* Marks the save as ended and unmaps the progress. Call this after precopy_create_progress_file(), even if
  * that failed. */
 void precopy_mark_ended(struct precopy *p);
-/* True if an operator has paused the guest. Nothing may resume it then, at either site. */
+/* True if an operator has paused the guest. Neither site is then allowed to resume it. */
 bool precopy_is_paused_by_operator(virDomainPtr dom);
 /* Cancels a QEMU migration that was started without libvirt. QEMU then resumes the guest if it had paused
  * it. */

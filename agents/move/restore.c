@@ -41,7 +41,7 @@
 
 #define POLL_MS   10
 #define WAIT_MS   100
-#define SILENT_MS 30000 /* the source's sync may take long */
+#define SILENT_MS 30000 /* timeout for new data; long, because the source's sync can be slow */
 #define READ_MS   2000  /* wait for announced data to become readable */
 #define STALL_MS  60000 /* the pipe is not read while libvirt starts QEMU */
 #define PIPE_SIZE (1 << 20)
@@ -263,7 +263,7 @@ static int open_saved_memory_file(struct err *e)
     if (r.data < 0) {
         r.data = files_open(f.tmp, O_RDONLY | O_DIRECT | O_CLOEXEC);
     }
-    if (r.data < 0) { /* the source has already renamed it */
+    if (r.data < 0) { /* the source has already given the file its final name */
         r.data = files_open(f.file, O_RDONLY | O_DIRECT | O_CLOEXEC);
     }
     return r.data >= 0 ? RC_OK : err_set(e, RC_IO, "cannot read '%s': %s", f.tmp, strerror(errno));
@@ -399,7 +399,7 @@ static int receive_memory(struct state *st, struct err *e)
     return rc;
 }
 
-/* Discards a partly received VM. libvirt fails the restore when the pipe ends early, but it may not have
+/* Discards a partly received VM. libvirt fails the restore when the pipe ends early, but it might not have
  * opened the pipe yet, so the end of file is signalled repeatedly. */
 static void discard_received_vm(void)
 {

@@ -32,8 +32,8 @@ static struct offer *find_reuse_candidate(const char *from)
     return NULL;
 }
 
-/* Reports why a kept file is not reused. Only the first reason is reported, because it may cause the
- * others. */
+/* Reports why an old image that --keep left behind (a "kept file") is not reused. Only the first reason is
+ * reported, because later ones might be its consequences. */
 static void report_kept_file_not_reused(const struct origin *kept, const char *obstacle, const char *detail)
 {
     static bool reported;
@@ -101,7 +101,7 @@ void reuse_drop_candidate_file(const char *from, const char *reason)
     }
 }
 
-/* Reuses all kept files or none, because they may be each other's backing files. */
+/* Reuses all kept files or none, because one of them might be the backing file of another. */
 void reuse_drop_all_if_backing_in_use(void)
 {
     static struct base_image bases[OFFERS_MAX];
@@ -149,7 +149,7 @@ static int lock_and_rename_kept_file(const struct offer *o, const char *to)
         return fd;
     }
     report_kept_file_not_reused(&o->kept, "is in use, or cannot be renamed", "");
-    n_offers = 0; /* the other kept files may be its backing files */
+    n_offers = 0; /* reuse none: the other kept files might be this one's backing files */
     if (fd >= 0) {
         (void)close(fd);
     }

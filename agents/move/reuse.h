@@ -25,8 +25,8 @@ uint64_t reuse_candidate_data_bytes(const char *from);
 /* Creates `to` by renaming the kept file, or else as an empty file. Returns its descriptor, or a negative
  * error code. */
 int reuse_or_create_target_file(const char *from, const char *to, bool *reused, struct err *e);
-/* If the parameter `keep` is set, records `from` as the kept file of `to`. Nothing may write to `from` any
- * more. */
+/* If the parameter `keep` is set, records `from` as the kept file of `to`. From then on, `from` must not
+ * be written. */
 void reuse_record_kept_file(const char *from, const char *to);
 /* Deletes the record of the image's kept file. */
 void reuse_delete_origin_record(const char *image);

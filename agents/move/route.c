@@ -17,9 +17,11 @@
 #include "vm/vm.h"
 
 #define ROUTES_MAX 8
-#define ROUTE_MS   15000L /* a booting or swapping host is slow; the VM's lock is held meanwhile */
-#define ANSWER_MS  2000
-#define ANY_PORT   16514 /* libvirt's TLS port; a refusal also counts as an answer */
+#define ROUTE_MS                                                                                             \
+    15000L /* timeout per route: long enough for a booting or swapping host, but limited because the VM's    \
+              lock is held */
+#define ANSWER_MS 2000
+#define ANY_PORT  16514 /* libvirt's TLS port; a refusal also counts as an answer */
 
 /* ---- libvirt: TLS to an IP address, so that no name has to resolve, or SSH ---- */
 
@@ -37,8 +39,8 @@ static unsigned list_tls_routes(const char *addresses, struct route *routes, uns
         (void)snprintf(one, sizeof one, "%.*s", (int)len, at);
         at += len;
         v6 = inet_pton(AF_INET6, one, bytes) == 1;
-        if (v6 ||
-            inet_pton(AF_INET, one, bytes) == 1) { /* corosync allows host names; certificates lack them */
+        if (v6 || inet_pton(AF_INET, one, bytes) ==
+                      1) { /* skip host names, which corosync allows but the certificates do not contain */
             struct route *w = &routes[n++];
 
             (void)snprintf(w->uri, sizeof w->uri, v6 ? "qemu+tls://[%s]/system" : "qemu+tls://%s/system",

@@ -46,7 +46,7 @@
 static struct save_files files;
 
 static struct {
-    virConnectPtr conn; /* handle_failed_save() may replace it */
+    virConnectPtr conn; /* handle_failed_save() can replace this connection */
     virDomainPtr dom;
     struct domain live; /* the live XML, including the backing chains */
     struct state state;
@@ -88,7 +88,7 @@ static void send_result_to_target(bool whole)
 static int report_save_failure_no_restore(enum job_end end, enum virt_state state)
 {
     if (state == VIRT_RUNNING || state == VIRT_PAUSED) {
-        (void)unlink(files.tmp); /* in other states it may be the only copy of the memory */
+        (void)unlink(files.tmp); /* in other VM states, the file might be the only copy of the memory */
     }
     send_result_to_target(false);
     return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s': %s; its state on this host is now %s", vm.name,
@@ -266,7 +266,7 @@ static int handle_failed_save(enum job_end end, time_t since)
     }
     vm_recheck_blockers_after_refusal(s.dom, s.why);
     state = vm_state_afterwards();
-    /* A restarted libvirtd logs another reason after the real one. */
+    /* A restarted libvirtd logs a second reason for QEMU's exit, after the real one. */
     saved = s.warm.complete ||
             ending_was(virDomainGetName(s.dom), s.warm.until != 0 ? "from snapshot" : "saved", since);
     if (state != VIRT_ABSENT || !saved || vm_open(&conn) != OCF_SUCCESS) {
@@ -332,7 +332,7 @@ static int recover_save_after_qemu_exit(void)
 {
     struct err e = ERR_INIT;
 
-    if (was_save_metadata_written()) { /* too late to abort: the target may have all of it */
+    if (was_save_metadata_written()) { /* too late to abort: the target might have the whole state */
         send_result_to_target(true);
         ocf_say("saved: an earlier attempt had already saved the VM before the agent was killed");
         return OCF_SUCCESS;
@@ -343,7 +343,8 @@ static int recover_save_after_qemu_exit(void)
                         "cannot save VM '%s': the agent was killed and left an incomplete saved state: %s",
                         vm.name, e.msg);
     }
-    s.state.was_running = ocf_bool("warm"); /* otherwise the cluster knows, and resumes the VM */
+    s.state.was_running =
+        ocf_bool("warm"); /* after a cold save, the cluster itself knows whether to resume the VM */
     return publish_saved_state();
 }
 
@@ -387,7 +388,7 @@ static int recover_interrupted_save(void)
     enum virt_state state = VIRT_ABSENT;
 
     s.followed = ocf_bool("warm");
-    if (dom != NULL) { /* may be only the temporary definition (S1) */
+    if (dom != NULL) { /* the domain might be just a warm save's temporary definition (S1) */
         abort_libvirt_job(dom);
         state = vm_state_afterwards();
         (void)vm_adopt(dom);
@@ -436,7 +437,8 @@ static int check_free_space(void)
                           files.file, size_text(room).text, size_text(VOLUME_RESERVE).text);
 }
 
-/* Returns true if QEMU may have exited, in which case the file may hold the only copy of the memory. */
+/* Returns true if it is possible that QEMU has exited. The file might then hold the only copy of the
+ * memory. */
 static bool qemu_may_have_exited(void)
 {
     enum virt_state state = virt_state(s.dom);
@@ -557,7 +559,8 @@ static int save_domain(void)
     if (state != VIRT_RUNNING && state != VIRT_PAUSED) {
         return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s' in state %s", vm.name, virt_state_word(state));
     }
-    if (is_precopy_save() && state == VIRT_PAUSED) { /* recovery from a pre-copy would resume it */
+    if (is_precopy_save() &&
+        state == VIRT_PAUSED) { /* refused, because recovery from a failed pre-copy would resume the VM */
         return ocf_fail(OCF_ERR_GENERIC, "cannot move VM '%s' live to the other site: the VM is paused",
                         vm.name);
     }

@@ -20,7 +20,7 @@
 
 #define UNLIMITED_MIB       (INT64_MAX >> 20) /* libvirt's value for unlimited */
 #define MIB                 (1024ull * 1024)
-#define NETWORK_CHANGES_MAX 3    /* a link may flap */
+#define NETWORK_CHANGES_MAX 3    /* limited, because a flapping link would cause endless restarts */
 #define SHORT_MS            1000 /* shorter migrations need no steering */
 #define STOP_TOLD_MAX_MS    1000000
 #define RATE_MS             10000 /* time to measure the rate in the first pass */
@@ -363,7 +363,7 @@ bool steer_running_migration(void *arg, const struct pace *p)
     }
     s->speed = previous_pass_rate(s, p, now);
     left = p->left + (p->pass > 1 ? s->speed * (unsigned long long)since_ms / 2000
-                                  : 0); /* estimate for the pass's start */
+                                  : 0); /* estimates what was left when the pass began */
     s->pass = p->pass;
     gets_on = apply_convergence_steps_for_pass(s, left);
     if (p->pass > 1) {
@@ -386,8 +386,8 @@ unsigned post_copy_resume_flag(void)
     return RESUME_FLAG;
 }
 
-/* Queries libvirt directly, because QEMU may keep sending after libvirt's migration call has failed or was
- * cancelled. */
+/* Queries libvirt directly, because QEMU might still be sending after libvirt's migration call has failed
+ * or was cancelled. */
 bool post_copy_is_stalled(void *steer)
 {
     struct steer *s = steer;
@@ -428,7 +428,7 @@ static int query_post_copy_resume_support(void)
 }
 
 /* Checks whether the libvirt at uri can resume post-copy. Uses a child process, because the link to that
- * host may be down. */
+ * host might be down. */
 static int query_resume_support_in_child(const char *uri)
 {
     CLEANUP(buf_fini) struct buf unused = BUF_INIT;
@@ -459,7 +459,7 @@ bool post_copy_await_resumable(struct steer *s, const char *uri, char *why, size
         ocf_sleep_ms(RETRY_MS);
         here = vm_state_at(ocf_get("hypervisor"));
         if (here != VIRT_CRASHED && here != VIRT_UNKNOWN) {
-            return false; /* never switched, or QEMU finished without libvirt */
+            return false; /* post-copy never began, or QEMU finished without libvirt */
         }
         if (bounded_cancelled() || ocf_now_ms() >= s->until || post_copy_is_stalled(s)) {
             return fail_with_reason(

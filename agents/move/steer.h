@@ -32,7 +32,7 @@ struct steer {
     long until; /* deadline, in ocf_now_ms() time */
     uint32_t stop_ms, stop_max_ms;
     bool may_slow, may_post_copy;
-    bool may_pack; /* may restart with memory compression */
+    bool may_pack; /* a restart with memory compression is allowed */
     /* The migration was aborted because the link is slow, and will restart with compression. */
     bool slow_link;
     bool compresses;
@@ -77,7 +77,8 @@ bool steer_running_migration(void *steer, const struct pace *p);
  * QEMU processes keep their part and wait, so the migration can be resumed for as long as both exist.
  */
 
-/* How long post-copy may send no memory before it counts as stalled. The guest is frozen during that time. */
+/* A post-copy migration counts as stalled after it has sent no memory for this long. The guest is frozen
+ * during that time. */
 #define POST_COPY_STALL_MS 300000
 
 /* Callback for struct job_watch: returns true if post-copy has sent no memory for POST_COPY_STALL_MS. The

@@ -19,8 +19,10 @@
 #include "domain/xml_read.h"
 #include "volume/lvm.h"
 
-#define X(text)   ((const xmlChar *)(text))
-#define EDGE      (UINT64_C(4) << 20) /* partition tables and common signatures are this near an end */
+#define X(text) ((const xmlChar *)(text))
+#define EDGE                                                                                                 \
+    (UINT64_C(4)                                                                                             \
+     << 20) /* partition tables and common signatures are within this many bytes of a disk's start or end */
 #define USERS_MAX (64u << 20)
 
 /* ---- addressing ---- */
@@ -84,7 +86,7 @@ char *target_build_qemu_filename(const char *disk, struct slice part, struct err
     return text;
 }
 
-/* Rewrites qemu-img's error in e, without the locator that qemu-img prints before its reason. */
+/* Rewrites qemu-img's error in e, without the JSON file name that qemu-img prints before its reason. */
 static int fail_qemu_img(const char *verb, const char *disk, struct err *e)
 {
     const char *end = strstr(e->msg, "}': ");

@@ -58,7 +58,8 @@ static int device_remove_disk(const char *disk, struct err *e)
 {
     int rc = lvm_is_volume_path(disk) ? lvm_volume_remove(disk, vm.uuid, e) : RC_NOT_FOUND;
 
-    /* /dev/NAME may be a directory of LUNs. LVM then fails, and a retry would not help. */
+    /* A path /dev/NAME/DISK looks like a logical volume, but /dev/NAME might be a directory of LUNs. LVM
+     * then fails, and a retry would not help. */
     if ((rc == RC_FAILED || rc == RC_NOT_FOUND) && !disk_name_is_generated(disk)) {
         return err_set(e, RC_REFUSED, "the cluster does not delete a block device that it did not create");
     }

@@ -87,7 +87,7 @@ struct transport_facts {
     unsigned long long memory; /* the VM's memory in bytes */
     /* The memory is encrypted, which takes most of a CPU for a single stream. */
     bool tls;
-    /* The migration may need post-copy, which crashes the VM if combined with parallel streams. */
+    /* The migration might need post-copy, which crashes the VM if combined with parallel streams. */
     bool post_copy;
 };
 enum transport transport_choose(const struct transport_facts *f);

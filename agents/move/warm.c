@@ -31,7 +31,9 @@
 
 #define SLOW_MIB_S      32
 #define UNLIMITED_MIB_S ((unsigned long)(INT64_MAX >> 20)) /* libvirt's maximum */
-#define SLOW_MAX_MS     3000                               /* a target of an older release never replies */
+#define SLOW_MAX_MS                                                                                          \
+    3000 /* limit for slowing the save, because a target of an older release never replies                   \
+          */
 
 #if LIBVIR_CHECK_VERSION(8, 9, 0)
 #define UNDEFINE                                                                                             \
@@ -367,8 +369,8 @@ enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *
         return JOB_FAILED;
     }
     open_thread_libvirt_connections(dom);
-    /* An existing log line is stale: libvirtd died after logging it in an earlier save, and QEMU kept
-     * running (S7). */
+    /* If the QEMU log already ends with "from snapshot", that line is stale: libvirtd died after logging
+     * it in an earlier save, and QEMU kept running (S7). */
     if (!ending_was(virDomainGetName(dom), "from snapshot", 0)) {
         t.qemu = bounded_pidfd(qemu_find(vm.uuid));
     }

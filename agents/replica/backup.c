@@ -660,8 +660,8 @@ static void ignore_signal(int sig)
     (void)sig;
 }
 
-/* Survives termination signals. They still stop the qemu-img child, and the incomplete files are then
- * deleted. */
+/* Keeps termination signals from ending this process. They still stop the qemu-img child, and this process
+ * then deletes the incomplete files. */
 static void catch_termination_signals(void)
 {
     static const int ends[] = {SIGINT, SIGTERM, SIGHUP};

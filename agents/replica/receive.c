@@ -21,11 +21,13 @@
 #include "replica/send/tasks.h"
 #include "replica/protocol/wire.h"
 
-#define HELLO_MS   10000  /* for the handshake, and for the first message */
-#define IDLE_MS    300000 /* the source may read its disks this long between two requests */
-#define FRESH_S    10     /* the list of accepted sites is fetched again after this time */
-#define LOCK_TRIES 150    /* attempts while an earlier connection holds the store's lock */
-#define LOCK_MS    100    /* pause between those attempts */
+#define HELLO_MS 10000 /* for the handshake, and for the first message */
+#define IDLE_MS                                                                                              \
+    300000             /* timeout between two requests; long, because the source reads its disks meanwhile   \
+                        */
+#define FRESH_S    10  /* the list of accepted sites is fetched again after this time */
+#define LOCK_TRIES 150 /* attempts while an earlier connection holds the store's lock */
+#define LOCK_MS    100 /* pause between those attempts */
 #define SUMS_MAX   (MESSAGE_DATA_MAX / 16)
 #define SEEKS      15 /* seconds that a poll waits for a failover request */
 #define ALONE_S    10 /* a request is cancelled if its command is silent this long */
@@ -330,7 +332,8 @@ static int answer_failover_report(struct receiver *r, const struct request *q, s
 
 /* ---- receiving deltas and memory ---- */
 
-/* Locks the partial file, because an earlier connection from the same site may not have timed out yet. */
+/* Locks the partial file, because an earlier connection from the same site might still be writing it until
+ * that connection times out. */
 static int lock_partial_file(int fd, const char *path, uint64_t at, struct err *e)
 {
     struct stat st;
@@ -422,8 +425,8 @@ static int store_received_memory(struct receiver *r, const struct request *q, st
     return rc == RC_OK ? wire_send(r->wire, message_new("done"), NULL, e) : rc;
 }
 
-/* Receives a file. The transfer may take hours, so the store stays unlocked meanwhile, for tests and
- * failover. */
+/* Receives a file. The transfer can take hours, so the store stays unlocked meanwhile, to allow boot tests
+ * and failover. */
 static int receive_offered_file(struct receiver *r, const struct request *q, struct err *e)
 {
     struct json_object *from;

@@ -117,7 +117,7 @@ static void pair_new_sites(struct sites *s, int64_t now)
     int64_t next = s->greet;
 
     if (find_task(s, TASK_GREET, NULL) != NULL) {
-        return; /* an earlier attempt may hang */
+        return; /* an earlier pairing task is still running, and might be hung */
     }
     for (unsigned i = 0; i < s->work->sites && now >= s->greet; i++) {
         const struct work_site *site = &s->work->site[i];
@@ -475,7 +475,7 @@ static void handle_finished_task(struct replicator *r, struct task *t)
         if (t->rc != RC_OK && t->rc != RC_BUSY && !ended && strcmp(turn->err.msg, t->news.err.msg) != 0) {
             log_message(LOG_WARNING, "VM '%s': %s", t->name, t->news.err.msg); /* once, not per retry */
         }
-        if (t->rc == RC_OK) { /* a failed cycle may not have the boot test result */
+        if (t->rc == RC_OK) { /* a cycle can fail before it receives the boot test result */
             turn->proven_ms = t->news.proven_ms;
             (void)snprintf(turn->unproven, sizeof turn->unproven, "%s", t->news.unproven);
         }

@@ -28,7 +28,7 @@
 #include "replica/protocol/notes.h"
 #include "replica/store/store_impl.h"
 
-#define REQUEST_MAX (1u << 20) /* may contain a stopped VM's definition */
+#define REQUEST_MAX (1u << 20) /* large enough for a request that contains a stopped VM's definition */
 
 /* ---- the action `look` ---- */
 
@@ -225,8 +225,9 @@ static int take_over_replica(struct json_object *request, struct json_object *re
     if (rc == RC_OK) {
         rc = requested_failover_id(request) != 0
                  ? store_check_vm_handed_over(&s, requested_failover_id(request), err)
-             : s.state == STORE_TAKEN_OVER ? RC_OK
-                                           : store_cancel_failover(&s, err); /* voids any earlier release */
+             : s.state == STORE_TAKEN_OVER
+                 ? RC_OK
+                 : store_cancel_failover(&s, err); /* voids any earlier failover request */
         rc = rc == RC_OK ? store_fail_over_to_point(&s, requested_recovery_point(request), &xml, err) : rc;
         rc = rc == RC_OK ? put_adapted_definition(request, result, xml, false, err) : rc;
         rc = rc == RC_OK ? install_replicated_firmware(&s, message_get_text(result, "xml"), err) : rc;
@@ -383,8 +384,8 @@ static int poll_failover(struct json_object *request, struct json_object *result
     return rc;
 }
 
-/* Withdraws the failover request. Unless the VM was taken over, the primary site may start it again. The
- * request is {"folder", "taken"}. */
+/* Withdraws the failover request. Unless the VM was taken over, the primary site is then allowed to start
+ * it again. The request is {"folder", "taken"}. */
 static int withdraw_failover(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct store s;

@@ -190,7 +190,7 @@ uint64_t delta_extend_running_checksum(uint64_t chain, uint64_t sum)
 
 /* ---- writing ---- */
 
-#define ZSTD_LEVEL 1 /* the fastest zstd level: many VMs may share one CPU core */
+#define ZSTD_LEVEL 1 /* the fastest zstd level, because many VMs might share one CPU core */
 
 struct delta_writer {
     int fd;
@@ -201,7 +201,7 @@ struct delta_writer {
     char *packed; /* buffer for one compressed block */
     size_t packed_size;
     uint64_t records, chain, changed;
-    unsigned disk; /* with offset: the earliest position of the next extent */
+    unsigned disk; /* `disk` and `offset` are the earliest allowed position of the next extent */
     uint64_t offset;
 };
 
@@ -375,7 +375,7 @@ struct delta_reader {
     ZSTD_DCtx *zstd;
     uint8_t *block;
     uint64_t records, chain;
-    unsigned disk; /* with offset: the earliest position of the next extent */
+    unsigned disk; /* `disk` and `offset` are the earliest allowed position of the next extent */
     uint64_t offset;
 };
 

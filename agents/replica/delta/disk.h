@@ -23,7 +23,7 @@ int disk_query_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *zero
 /* Syncs the image and frees d, even after an error. Accepts NULL. */
 int disk_close(struct disk *d, struct err *e);
 
-/* ---- operations on whole images; each may safely be repeated ---- */
+/* ---- operations on whole images; each is safe to repeat ---- */
 
 int image_sync(const char *path, struct err *e);
 /* Creates an empty image. `below` is its backing file, or NULL. */

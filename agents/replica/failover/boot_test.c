@@ -275,8 +275,8 @@ static bool console_shows_login_prompt(const struct copy *c, char last[200])
     return login;
 }
 
-/* True if clusterd has disallowed boot tests twice in a row. A brief wait by another VM does not abort the
- * test. */
+/* True if clusterd has disallowed boot tests in two consecutive polls. One poll is not enough, so that the
+ * test is not aborted when another VM waits only briefly for capacity. */
 static bool must_postpone_boot_test(const struct copy *c, unsigned *times)
 {
     CLEANUP(work_fini) struct work w = {.sites = 0};

@@ -124,7 +124,8 @@ static void read_vm_statistics(const struct work_vm *vm, struct replica_stats *f
     replica_stats_read(f, folder, false);
 }
 
-/* Returns how long the VM has been paused, counted from its newest point, when it was already paused. */
+/* Returns how long the VM has been paused. The time is counted from the VM's newest point, because the VM
+ * was already paused when that point was captured. */
 static int64_t paused_duration_ms(const struct work_vm *vm)
 {
     struct replica_stats f;
@@ -177,7 +178,8 @@ int switchover_report_progress(struct sender *to, bool whole, enum failover_outc
 
     int rc = send_failover_report(to, &g, said, e);
 
-    return rc == RC_BUSY ? RC_OK : rc; /* busy: taking over, or storing the last changes */
+    return rc == RC_BUSY ? RC_OK
+                         : rc; /* RC_BUSY: the replica site is taking over, or storing the last changes */
 }
 
 /* Checks that a cycle completed while the VM was paused for this save. Otherwise the replica site lacks
@@ -254,8 +256,8 @@ static void await_save_end(const struct sender *to)
     }
 }
 
-/* True if the replica site has all disk writes of the paused VM (H1). QEMU may then close its disks at any
- * moment. */
+/* True if the replica site has all disk writes of the paused VM (H1). From then on, QEMU might close its
+ * disks at any moment. */
 static bool has_sent_all_writes(const struct sender *to, const struct precopy_progress *p)
 {
     struct replica_stats f;
@@ -641,7 +643,8 @@ int switchover_prepare_failback(const struct daemon *d, const struct work_site *
         s.limit = site->share;
         rc = s.state == STORE_RECEIVING ? start_seeding_replica(&s, vm, e)
              : was_planned_failover(vm) ? turn_vm_back_into_replica(d, &s, q->name, vm, e)
-                                        : RC_NOT_FOUND; /* the images may hold writes that exist only here */
+                                        : RC_NOT_FOUND; /* after an unplanned failover, the images might hold
+                                                           writes that exist only here */
     }
     return rc;
 }

@@ -99,7 +99,7 @@ unsigned failover_request_list(const char *site, struct failover_request out[FAI
         read_request_file(site, out[i].uuid, now);
         if (now[0] != '\0' && strcmp(now, was[i]) != 0 &&
             sscanf(now, "%" SCNu64 " %d", &out[i].number, &memory) ==
-                2) { /* an unchanged file means a dead command */
+                2) { /* an unchanged file means that the failover command has died */
             out[i].memory = failover_method_from_int(memory);
             out[living++] = out[i];
         }

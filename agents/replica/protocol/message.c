@@ -161,7 +161,7 @@ static uint32_t message_get_uint32(struct json_object *m, const char *key)
     return n <= UINT32_MAX ? (uint32_t)n : UINT32_MAX;
 }
 
-/* Truncation may split a UTF-8 character in r->text. That is harmless, because the text is only displayed. */
+/* Truncation can split a UTF-8 character in r->text. That is harmless, because the text is only displayed. */
 static void read_failover_fields(struct json_object *m, struct request *r)
 {
     (void)snprintf(r->priority, sizeof r->priority, "%s", message_get_text(m, "priority"));

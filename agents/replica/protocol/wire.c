@@ -80,8 +80,8 @@ static int connect_with_timeout(const struct addrinfo *to, long ms)
 }
 
 /*
- * Resolves an address (see split_host_port()) and connects to it. Returns a socket owned by the caller, or -1
- * with the reason in *why. Name resolution may take longer than `ms`.
+ * Resolves an address (see split_host_port()) and connects to it. Returns a socket owned by the caller, or
+ * -1 with the reason in *why. The timeout `ms` does not apply to name resolution.
  */
 static int connect_to_address(const char *address, long ms, const char **why)
 {
@@ -443,7 +443,8 @@ int wire_accept(struct wire **out, const char *pki, int fd, char peer[WIRE_FINGE
     if (rc == RC_OK) {
         rc = verify_peer_and_get_ca((*out)->tls, peer, e);
         if (rc != RC_OK) {
-            (void)wire_send(*out, message_from_error(e), NULL, NULL); /* for the peer's operator */
+            (void)wire_send(*out, message_from_error(e), NULL,
+                            NULL); /* tells the peer's operator why the certificate was refused */
         }
     }
     if (rc != RC_OK) {

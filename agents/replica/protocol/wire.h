@@ -63,7 +63,7 @@ int wire_receive(struct wire *w, struct json_object **message, void *data, size_
 bool wire_has_input(struct wire *w);
 
 /* Starts a thread that sends "busy" every few seconds, so that the peer's wire_receive() keeps waiting for
- * the reply. Nothing else may use `w` until wire_stop_keepalive(). */
+ * the reply. The caller must not use `w` until wire_stop_keepalive(). */
 int wire_start_keepalive(struct wire *w, struct err *e);
 void wire_stop_keepalive(struct wire *w);
 

@@ -420,11 +420,11 @@ static bool has_leftover_files(const struct capture *c)
 
 int capture_clean_up_leftovers(struct capture *c, struct err *e)
 {
-    int rc = lock_capture(c, e); /* else the files could belong to a live capture */
+    int rc = lock_capture(c, e); /* without the lock, the files could belong to a running capture */
 
     if (rc == RC_OK && has_leftover_files(c)) {
-        /* Stop the NBD server only if this QEMU is listening. The socket may be left from an earlier QEMU
-         * process. */
+        /* Stop the NBD server only if this QEMU is listening. The socket might be left from an earlier
+         * QEMU process. */
         c->serving = access(c->socket, F_OK) == 0 && is_socket_listening(c->socket);
         (void)unlink(c->socket);
         c->moment = true;
@@ -481,7 +481,7 @@ static int connect_to_disk_export(struct capture_reader *r, const struct mark_di
         nbd_add_meta_context(r->nbd, context) < 0 || nbd_connect_unix(r->nbd, r->c->socket) < 0) {
         return fail_nbd_read(r, e);
     }
-    /* Without the context, all blocks would appear clean. */
+    /* Without the dirty bitmap's NBD metadata context, all blocks would appear clean. */
     return nbd_can_meta_context(r->nbd, context) == 1
                ? RC_OK
                : err_set(e, RC_FAILED, "QEMU does not report the changed blocks of disk %s", d->name);
@@ -501,7 +501,8 @@ static int on_block_status(void *arg, const char *context, uint64_t offset, uint
     return 0;
 }
 
-/* Aborts the capture if the volume is nearly full or the VM is being migrated, because both take priority. */
+/* Aborts the capture if the volume is nearly full or the VM is being migrated. The VMs' free space and the
+ * migration take priority over the capture. */
 static int check_capture_may_continue(struct capture_reader *r, struct err *e)
 {
     int64_t ms = monotonic_ms();

@@ -113,7 +113,7 @@ static int send_delta_with_retry(struct cycle *c, int fd, bool patient, struct e
 static void record_delta_sent(struct cycle *c)
 {
     if (c->head.point < c->there.newest) {
-        return; /* a leftover in this host's own spool; another host has sent newer points since */
+        return; /* this delta was left in this host's spool, and another host has sent newer points since */
     }
     if (c->head.last) {
         c->there.newest = c->base = c->head.point;
@@ -409,8 +409,9 @@ static int run_bulk_copy_round(struct cycle *c, struct err *e)
     int rc, sent = RC_OK;
 
     restart_reading_at_first_disk(c, mark);
-    rc = build_delta_head(c, allocate_recovery_point_number(c),
-                          e); /* not the mark's number; a later capture completes the point */
+    rc = build_delta_head(
+        c, allocate_recovery_point_number(c),
+        e); /* the point's number differs from the mark's; a later capture completes the point */
     if (rc != RC_OK) {
         return rc;
     }
@@ -493,7 +494,8 @@ static int backup_check_space(struct cycle *c, struct err *e)
     (void)snprintf(path, sizeof path, "%s", c->to->site->folder);
     dir = dirname(path);
     if (stat(dir, &target) < 0 || stat(c->spool.folder, &spool) < 0 || target.st_dev != spool.st_dev) {
-        return RC_OK; /* the spool and the store each keep the reserve of their own file system */
+        return RC_OK; /* on separate file systems, the spool and the store each protect the space reserved for
+                         VMs */
     }
     free_bytes = spool_free_bytes(&c->spool);
     if (c->since == 0 && !has_space_for_backup(c, data, free_bytes)) {
@@ -528,7 +530,8 @@ static int send_leftover_deltas(struct cycle *c, struct err *e)
     return RC_OK;
 }
 
-/* A resize needs a full comparison, because the new area of a device may not be zeros and is in no bitmap. */
+/* A resize needs a full comparison, because the new area of a device might contain non-zero data, and is
+ * in no bitmap. */
 static bool was_any_disk_resized(const struct cycle *c)
 {
     return c->figures.disk_bytes != 0 &&
@@ -536,9 +539,9 @@ static bool was_any_disk_resized(const struct cycle *c)
 }
 
 /*
- * Merges all later marks into that of the replica's newest point, whatever failed before. Sets *copy if a
- * large transfer is needed: that mark is missing, so all blocks must be compared, or the changes are
- * large.
+ * Merges all later marks into the mark of the replica's newest point, which recovers from any earlier
+ * failed cycle. Sets *copy if a large transfer is needed: either that mark is missing, so all blocks must
+ * be compared, or the changes are large.
  */
 static int find_changes_since_replica_point(struct cycle *c, bool *copy, struct err *e)
 {
@@ -640,7 +643,7 @@ static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
     int64_t still;
     int told;
 
-    if (rc == RC_OK) { /* a backup of the other disks is better than none */
+    if (rc == RC_OK) { /* a backup omits shared and LUN disks instead of failing */
         rc = source_check_no_shared_or_lun_disk(c->vm, vm->disks, c->to->backup ? &c->news->omitted : e);
         rc = c->to->backup ? RC_OK : rc;
     }
@@ -651,7 +654,9 @@ static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
         c->vm->disks.disk[i].backup = c->to->backup;
     }
     c->vm->capture.precopy = c->to->precopy;
-    c->vm->agent = c->vm->agent && !c->to->precopy; /* QEMU may pause the guest while it is frozen */
+    c->vm->agent =
+        c->vm->agent &&
+        !c->to->precopy; /* no freeze in a pre-copy: QEMU might pause the guest while it is frozen */
     if (!c->to->backup) {
         set_unsent_bytes_to_report(c);
     }

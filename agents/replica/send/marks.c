@@ -165,8 +165,8 @@ static void append_transaction_action(struct json_object *steps, const char *typ
     append_json(steps, qmp_build_transaction_action(type, data));
 }
 
-/* Returns the disk's mark with this number. Returns NULL if it is missing, or if some later writes may be
- * unrecorded. */
+/* Returns the disk's mark with this number. Returns NULL if it is missing, or if some later writes might
+ * not have been recorded. */
 static const struct mark *find_valid_dirty_bitmap(const struct mark_disk *d, uint64_t number)
 {
     const struct mark *found = NULL;

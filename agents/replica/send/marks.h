@@ -64,8 +64,8 @@ uint64_t marks_dirty_bytes(const struct mark_disks *d, uint64_t since);
  */
 int marks_merge_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, uint64_t keep, struct err *e);
 
-/* True if, according to `d`, `keep` is the newest mark and is recording, so that the next mark may be
- * created. */
+/* True if, according to `d`, `keep` is the newest mark and is recording. Only then is it safe to create
+ * the next mark. */
 bool marks_bitmaps_are_merged(const struct mark_disks *d, uint64_t keep);
 
 /* Builds the name of a mark's bitmap on one disk. */

@@ -47,7 +47,7 @@ int schedule_sync_with_work_list(struct schedule *s, const struct work *w, int64
         if (known != NULL) {
             next[n] = *known;
             if ((w->vm[i].off && !known->off) || w->vm[i].asked != known->asked) {
-                next[n].due = now; /* a failover or a start may be waiting */
+                next[n].due = now; /* a failover or a VM start might be waiting for this task */
             }
             next[n].asked = w->vm[i].asked;
             next[n].off = w->vm[i].off;

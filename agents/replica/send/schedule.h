@@ -8,7 +8,7 @@
 #include "replica/send/cycle.h"
 #include "replica/protocol/work.h"
 
-/* The maximum number of parallel cycles. The same number of full copies may run in addition. */
+/* The maximum number of parallel cycles. Full copies are counted separately, and have the same limit. */
 #define SCHEDULE_PARALLEL 4
 
 /* The scheduling state of one replicated VM that this node owns. Times are monotonic milliseconds. */
@@ -43,11 +43,12 @@ struct schedule {
 /* Adds and removes VMs to match the work. Returns RC_OK or RC_NO_MEMORY. */
 int schedule_sync_with_work_list(struct schedule *s, const struct work *w, int64_t now);
 void schedule_fini(struct schedule *s);
-/* Returns the most overdue VM whose cycle may start now, or NULL. The caller must set its `runs`. */
+/* Returns the most overdue VM whose cycle is allowed to start now, or NULL. The caller must set its
+ * `runs`. */
 struct schedule_entry *schedule_pick_next_due_vm(const struct schedule *s, const struct work *w, int64_t now);
 /* True if the replica site should now be asked whether it has taken the VM over (H1, H2). */
 bool schedule_is_takeover_query_due(const struct schedule_entry *t, const struct work_vm *vm, int64_t now);
-/* True if another full copy may start. */
+/* True if fewer than SCHEDULE_PARALLEL full copies are running, so that another is allowed to start. */
 bool schedule_may_start_full_copy(const struct schedule *s);
 struct schedule_entry *schedule_find_entry(const struct schedule *s, const char *uuid);
 /*

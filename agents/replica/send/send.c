@@ -11,11 +11,12 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 
-#define CONNECT_MS  15000
-#define SUMS_MAX    (MESSAGE_DATA_MAX / 16) /* checksums per request */
-#define PIECE_MAX   (256 * 1024)
-#define PIECE_MIN   1024
-#define PIECES_A_S  4 /* pieces per second under a limit, so the peer does not time out */
+#define CONNECT_MS 15000
+#define SUMS_MAX   (MESSAGE_DATA_MAX / 16) /* checksums per request */
+#define PIECE_MAX  (256 * 1024)
+#define PIECE_MIN  1024
+#define PIECES_A_S                                                                                           \
+    4 /* minimum pieces per second under a bandwidth limit, so that the peer does not time out */
 #define NS_A_SECOND 1000000000LL
 
 void send_init_sender(struct sender *s, const struct work *work, const struct work_vm *vm, const char *pki)

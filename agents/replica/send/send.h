@@ -68,7 +68,7 @@ int send_replica_state_request(struct sender *s, struct replica_state *out, stru
  * delay. */
 int send_failover_poll(struct sender *s, struct failover_request out[FAILOVER_REQUESTS_MAX], unsigned *n,
                        struct err *e);
-/* Reports on a failover request, and gets its state in *said. May be called repeatedly. */
+/* Reports on a failover request, and gets its state in *said. It is safe to call this repeatedly. */
 int send_failover_report(struct sender *s, const struct failover_report *g, enum failover_outcome *said,
                          struct err *e);
 /* Only opens the connection, which pairs the sites. */
