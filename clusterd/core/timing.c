@@ -12,7 +12,7 @@
 void timing_check_no_quorum_timeout(struct timing_constraint *o, int64_t ms, int64_t ring)
 {
     int64_t least = 100 * (ring + NEW_RING_MS) / BEGIN_PERCENT;
-    /* A cluster that detects failures slowly may need as long again to report the new ring's quorum. */
+    /* A cluster that detects failures slowly might need another `ring` ms to report the new ring's quorum. */
     int64_t advised = ring > NEW_RING_MS ? 100 * 2 * ring / BEGIN_PERCENT : least;
 
     *o = (struct timing_constraint){

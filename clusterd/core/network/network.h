@@ -36,7 +36,7 @@ void networks_remove_node(struct state *s, uint32_t node);
 /* ---- choose_network.c ---- */
 
 /* Lists the networks that a live migration between these nodes can use, best first, and returns their
- * number. `more` holds decisions that are not applied yet, and may be NULL. */
+ * number. `more` holds decisions that are not applied yet, or is NULL. */
 unsigned network_list_migration_candidates(const struct state *s, const struct decisions *more, uint32_t from,
                                            uint32_t to, const struct network *way[NETWORKS_KEPT]);
 /* Chooses the network for a JOB_MIGRATE event, and adds the reason to job->why. The event's source and

@@ -64,8 +64,8 @@ int apply_libvirt_hang_timeout(struct apply *a, struct node *n)
 
 /* ---- what prevents fencing ---- */
 
-/* Whether libvirt responds on all other nodes. If not, the cause may be shared, such as a faulty update or
- * hung storage, and fencing would take down one host after another (N6). */
+/* Whether libvirt responds on all other nodes. If not, the hangs might have a common cause, such as a
+ * faulty update or hung storage, and fencing would take down one host after another (N6). */
 static bool other_libvirtds_respond(const struct state *s, const struct node *n, node_set silent,
                                     char why[TEXT_SIZE])
 {
@@ -146,7 +146,8 @@ void decide_hung_libvirt_fencing(struct decide *d, const struct node *n)
     char why[TEXT_SIZE];
     struct event *e;
 
-    d->nodes_wait |= libvirt_hang_exceeds_timeout(d->s, n); /* a change to any VM may allow the fence */
+    d->nodes_wait |=
+        libvirt_hang_exceeds_timeout(d->s, n); /* a change to any VM might make fencing possible */
     /* The report may be old, so the node's heartbeat must confirm that libvirt still does not respond. */
     if (!libvirt_hang_exceeds_timeout(d->s, n) || (d->w->blind & NODE_BIT(n->id)) == 0 ||
         !can_fence_now(d, n, why)) {

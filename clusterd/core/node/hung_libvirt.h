@@ -12,7 +12,8 @@
 
 /* Applies EV_NODE_LIBVIRT, a node's report on the health of its libvirtd. */
 int apply_node_libvirt_health(struct apply *a);
-/* These list and apply DL_LIBVIRT, the timer after which a node with a hung libvirtd may be fenced. */
+/* These list and apply DL_LIBVIRT, the timer that must expire before a node with a hung libvirtd is
+ * fenced. */
 void libvirt_list_hang_deadlines(const struct state *s, const struct node *n,
                                  void (*cb)(void *ctx, const struct deadline *d), void *ctx);
 int apply_libvirt_hang_timeout(struct apply *a, struct node *n);

@@ -7,7 +7,7 @@
 
 /* Records that the node was lost at the time of this entry. */
 void losses_record_node_loss(struct apply *a, struct node *n);
-/* Whether to delay fencing, because the node was lost together with half of the cluster and may rejoin. */
+/* Whether to delay fencing, because the node was lost together with half of the cluster and might rejoin. */
 bool losses_delay_fencing(struct decide *d, const struct node *n);
 int apply_outage_grace_start(struct apply *a);
 /* losses_count_recent() counts the node's losses within unsteady_window_ms. losses_decide_node_unstable()

@@ -43,7 +43,7 @@ bool vm_abandon_import(struct apply *a, struct vm *vm)
     return true;
 }
 
-/* Allows JOB_TAKE_OVER only for an incoming VM, which the external host may still have (H1). */
+/* Allows JOB_TAKE_OVER only for an incoming VM that might still be on the external host (H1). */
 int check_vm_import_job(struct apply *a, const struct vm *vm)
 {
     return vm->abroad == ABROAD_COMES

@@ -2,8 +2,8 @@
 
 #include "core/event.h"
 
-/* A guest may still shut down after its stop job was interrupted. The cluster then assumes that the
- * guest's user wanted it off. So only a stop that an operator requested may be interrupted. */
+/* A guest might still shut down after its stop job was interrupted. The cluster then assumes that the
+ * guest's user wanted it off. So the job is interrupted only if an operator requested the stop. */
 static enum cancel_effect cancel_effect_on_stop_job(const struct op *o, const struct job *j)
 {
     if ((j->flags & EVF_FORCE) != 0) {

@@ -11,7 +11,7 @@ enum cancel_effect {
     /* The guest is shutting down. The job must finish, so that the cluster knows that it requested the
      * shutdown. */
     CANCEL_AWAITS_SHUTDOWN,
-    CANCEL_AWAITS_MEMORY,   /* the job may hold the only copy of the VM's memory (S7) */
+    CANCEL_AWAITS_MEMORY,   /* the job might hold the only copy of the VM's memory (S7) */
     CANCEL_AWAITS_POST_COPY /* The VM already runs on the target (C5). Only the shell can detect this case. */
 };
 

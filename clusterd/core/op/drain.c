@@ -118,8 +118,8 @@ static int begin_requested_drain(struct apply *a)
     if (event_get(a->e, "at_ms") != NULL) {
         return schedule_drain(a, n);
     }
-    /* A drained node may be drained again to make an until-boot drain permanent, or if a VM was started
-     * there manually (L1). */
+    /* Draining a drained node again is allowed to make an until-boot drain permanent, or if a VM was
+     * started there manually (L1). */
     if (n->mode == MODE_DRAINED && (!n->until_boot || until != NULL) &&
         (a->s->level < 2 || !node_holds_vms(a->s, n->id))) {
         return reject(a, RC_REFUSED, "node '%s' is already drained", n->name);
@@ -193,7 +193,7 @@ static void handle_drain_end(struct apply *a, const struct op *o)
     if (n != NULL && (o->flags & EVF_SLEEP) != 0) {
         sleep_handle_drain_end(a, n, o);
     } else if (n != NULL && (o->flags & EVF_LOSS) != 0 &&
-               n->until_boot) { /* otherwise an operator had drained the node before */
+               n->until_boot) { /* until_boot is false if an operator had drained the node before */
         n->mode = MODE_ACTIVE;
         n->until_boot = false;
     }
@@ -234,8 +234,8 @@ int apply_node_drained(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
     struct op *o = n != NULL ? state_op(a->s, n->op) : NULL;
-    /* Stopped VMs may stay assigned to a host that is rebooting. So may VMs that failed after the drain
-     * operation finished. */
+    /* Stopped VMs are allowed to stay assigned to a host that is rebooting. So are VMs that failed after
+     * the drain operation finished. */
     bool down = o != NULL ? o->phase != DRAIN_HOST_STAYS : a->s->level >= 7;
 
     if (n == NULL || n->mode != MODE_DRAINING) {

@@ -31,7 +31,7 @@ enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm)
     if (vm_exclusive(d->s, vm) != NULL && exclusive_drain_can_migrate_live(d, vm)) {
         return OP_LIVE;
     }
-    /* The volume moves between save and restore (D5). */
+    /* An exclusive volume moves between the VM's save and its restore (D5). */
     if (vm_stuck_live(vm) != NULL || vm_exclusive(d->s, vm) != NULL) {
         return vm_moves_saved(d->s, vm) ? OP_QUICK : OP_NONE;
     }
@@ -105,8 +105,8 @@ bool vm_would_stay_off_if_stopped(const struct decide *d, const struct vm *vm)
     return vm->wanted != WANT_STOPPED && (!vm_comes_back(vm) || d->s->disarm.index != 0 || vm->unseen != 0);
 }
 
-/* Whether the drain may shut the VM down. If the host is going down, this includes VMs that would not be
- * restarted, because they would otherwise lose power. */
+/* Whether the drain is allowed to shut the VM down. If the host is going down, this includes VMs that
+ * would not be restarted, because they would otherwise lose power. */
 bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     if (strcmp(drain->blocked, "shutdown") != 0) {
@@ -125,7 +125,7 @@ bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const stru
 }
 
 /* Returns the operation by which the VM should leave, assuming that it can be saved (REQ-F5). Returns
- * OP_NONE if the VM may not move. */
+ * OP_NONE if the VM must not move. */
 static enum op_kind drain_op_kind_if_savable(const struct decide *d, const struct vm *vm,
                                              const struct op *drain)
 {
@@ -456,7 +456,8 @@ void drain_decide_vm_move(struct decide *d, const struct vm *vm, const struct op
     }
     if (vm->claims == 0) {
         if (!vm_comes_back(vm) || d->s->disarm.index != 0 || drain_vm_fails_to_start_anywhere(d, vm, drain) ||
-            place_back(d, vm, vm->owner, 0) == 0) { /* otherwise the VM may have to start on this node */
+            place_back(d, vm, vm->owner, 0) ==
+                0) { /* keep the owner if the VM might have to restart on this node */
             decide_assign(d, vm, NULL, drain->node, 0, drain->id);
         }
         return;

@@ -56,7 +56,7 @@ static bool result_has_value(const struct event *result, const char *key, const 
 }
 
 /* Whether the agent confirms that the migration has failed. A running source is not enough: if the agent
- * died, libvirt may still complete the migration (C5, S6). */
+ * died, libvirt might still complete the migration (C5, S6). */
 static bool migration_certainly_failed(const struct event *result)
 {
     return result->obs == OBS_RUNNING &&

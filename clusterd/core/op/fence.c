@@ -108,7 +108,7 @@ static void handle_fence_op_end(struct apply *a, const struct op *o)
     struct node *n = state_node(a->s, o->node);
 
     if (n != NULL) {
-        n->fence_wanted = false; /* whatever the outcome, the node may now rejoin */
+        n->fence_wanted = false; /* whatever the outcome, the node is now allowed to rejoin */
     }
     if ((o->flags & EVF_LOSS) != 0 && o->state == OPS_FAILED) {
         loss_delay_next_fence(a->s, o->node);

@@ -170,8 +170,8 @@ static unsigned count_late_with_changes(struct leaving_vm *v, unsigned n, const 
     return count_late_vms(v, n, l, within_ms);
 }
 
-/* Lists the VMs that have not begun to move, may use `way`, and would leave sooner with it. Returns their
- * number. */
+/* Lists the VMs that have not begun to move, are allowed to use `way`, and would leave sooner with it.
+ * Returns their number. */
 static unsigned list_faster_method_changes(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
                                            enum exit_method way, struct method_change *c)
 {

@@ -42,7 +42,7 @@ static bool take_start_slot(struct decide *d, const struct vm *vm, uint32_t node
         decide_note(d, "start limit reached: %u in progress on node '%s' (starts_per_node)", d->starts[node],
                     decide_node_name(d, node));
     }
-    /* Hold back other starts, or this VM would starve. */
+    /* If this VM must start alone, hold back other starts on the node, or it would wait forever. */
     d->alone |= vm->nodes_lost_in_start > 0 ? NODE_BIT(node) : 0;
     return may;
 }

@@ -119,7 +119,8 @@ static int check_vm_can_leave_cluster(struct apply *a, const struct vm *vm)
         advise(a, "detach the shared disk first: clusterctl vm edit %s", vm->name);
         return RC_REFUSED;
     }
-    if (vm_guests_rule(vm) != NULL) { /* this migration would neither take turns nor limit its pause (G1) */
+    if (vm_guests_rule(vm) != NULL) { /* A migration to an external host would ignore the guest cluster's
+                                         turns and its pause limit (G1). */
         (void)reject(a, RC_REFUSED, "VM '%s' is a member of a guest cluster (rule %llu)", vm->name,
                      (unsigned long long)vm_guests_rule(vm)->id);
         advise(a, "take the VM out of that rule first: clusterctl rule remove %llu",
@@ -382,8 +383,8 @@ static uint32_t choose_delete_node(const struct decide *d, const struct vm *vm, 
     if (v == NULL) {
         return node;
     }
-    /* That node would have the job rejected (D9). Wait only for a brief delay, because an exclusive volume
-     * does not move there automatically (L2). */
+    /* The node has not verified volume v, so its job would be rejected (D9). Wait only if v will be ready
+     * there shortly, because an exclusive volume does not move there automatically (L2). */
     *soon =
         volume_is_exclusive(v) ? volume_is_being_verified(v, node) : volume_is_missing_briefly(v, node, why);
     return copy_choose_node(d, vm, true);
@@ -397,7 +398,9 @@ static void finish_external_migration(struct decide *d, const struct vm *vm, con
         (int)strcspn(vm->abroad_text, ";"); /* external_record_files_deleted() may have appended text */
     char why[TEXT_SIZE];
 
-    if (vm->copy != NULL && vm->copy->agent_on != 0) { /* keep the VM's record until that agent has exited */
+    if (vm->copy != NULL &&
+        vm->copy->agent_on !=
+            0) { /* Keep the VM's record until the agent that deletes its old files has exited. */
         decide_note(d, "node '%s' may still be deleting the VM's old disk files (D3)",
                     decide_node_name(d, vm->copy->agent_on));
         return;

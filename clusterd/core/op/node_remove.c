@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* Rejects the removal while a VM, a mounted exclusive volume or a job may still be on the node (C1). */
+/* Rejects the removal while a VM, a mounted exclusive volume or a job might still be on the node (C1). */
 static int check_node_is_empty(struct apply *a, const struct node *n)
 {
     for (unsigned i = 0; i < a->s->vms; i++) {
@@ -35,7 +35,8 @@ static int check_node_is_empty(struct apply *a, const struct node *n)
         const struct job *j = &a->s->job[i];
         enum subject about = job_row(j->kind)->subject;
 
-        /* A job may copy a stopped VM's files without a claim (D3). Volume jobs are dropped with the node. */
+        /* Jobs are checked too, because copying a stopped VM's files needs no claim (D3). Volume jobs are
+         * dropped with the node. */
         if (j->to == n->id || (j->node == n->id && about != OF_VOLUME)) {
             (void)reject(a, RC_REFUSED, "node '%s' is still busy with an action: %s '%s'", n->name,
                          job_noun(j->kind), j->subject);

@@ -106,11 +106,11 @@ void external_apply_job_result(struct apply *a, struct vm *vm, const struct job 
 void external_record_leftovers(struct apply *a, struct vm *vm);
 /* Records that the deletion of the VM's old files was attempted (D3). */
 void external_record_files_deleted(struct apply *a, struct vm *vm);
-/* Handles `vm remove` for a VM that may be on the external host: cancels its operation, and leaves the VM
- * to that host. */
+/* Handles `vm remove` for a VM that might be on the external host: cancels its operation, and leaves the
+ * VM to that host. */
 void external_cancel_op_for_removed_vm(struct apply *a, struct vm *vm);
-/* For a VM without an operation that may be on an external host: queries that host again, and returns
- * true. Returns false for any other VM. */
+/* If the VM has no operation and might be on an external host, queries that host again and returns true.
+ * Returns false for any other VM. */
 bool decide_external_host_query(struct decide *d, const struct vm *vm);
 
 /* ---- launch.c: starting or restoring a VM ---- */
@@ -147,7 +147,7 @@ const struct vm *order_find_awaited_dependency(const struct state *s, const stru
 uint32_t order_volume_start_delay_ms(const struct state *s, const struct volume *v);
 /* The time window for start limits. A booting guest is assumed to keep its disks busy for this long. */
 #define BOOT_MS 20000
-/* Returns how many VMs may start from the volume within BOOT_MS, or 0 if there is no limit. */
+/* Returns how many VMs are allowed to start from the volume within BOOT_MS, or 0 if there is no limit. */
 uint32_t order_start_limit(const struct state *s, const struct volume *v);
 /* Returns the new value of v->slow after a write with this latency. */
 uint32_t order_next_start_throttle_level(const struct state *s, const struct volume *v, uint64_t latency_ms);
@@ -197,8 +197,8 @@ enum op_kind migrate_op_kind(const struct state *s, const struct vm *vm, enum mi
 bool op_is_automatic(const struct op *o);
 /* Whether only o->to is acceptable as the target, as when an operator named it or the VM fails back. */
 bool op_has_fixed_target(const struct state *s, const struct op *o);
-/* Returns the target of a migration that may begin now. Otherwise returns 0, after finishing the operation
- * or recording what it waits for. */
+/* Returns the migration's target if the migration can begin now. Otherwise returns 0, after finishing the
+ * operation or recording what it waits for. */
 uint32_t choose_migration_target(struct decide *d, const struct vm *vm, const struct op *o, uint32_t from,
                                  char why[TEXT_SIZE]);
 
@@ -265,7 +265,7 @@ enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm)
 enum op_kind drain_requested_op_kind(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether the drain first tries to migrate the VM live, by preference or because it cannot be saved. */
 bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct op *drain);
-/* These return the operation by which the VM leaves its node, or OP_NONE if it may not move.
+/* These return the operation by which the VM leaves its node, or OP_NONE if it must not move.
  * drain_op_kind_without_deadline() ignores the drain's deadline. */
 enum op_kind drain_op_kind_without_deadline(const struct decide *d, const struct vm *vm,
                                             const struct op *drain);
@@ -276,13 +276,14 @@ node_set drain_failed_targets(const struct decide *d, const struct vm *vm, const
 /* Whether the VM is down for reasons unrelated to this drain, and cannot start on any node. The drain then
  * only reassigns it, like a stopped VM (L2). A VM that the drain itself stopped must run again first (L1). */
 bool drain_vm_fails_to_start_anywhere(const struct decide *d, const struct vm *vm, const struct op *drain);
-/* Whether the drain may shut the VM down, to restart it elsewhere or because the host is going down. */
+/* Whether the drain is allowed to shut the VM down, to restart it elsewhere or because the host is going
+ * down. */
 bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether the VM would not restart automatically after a shutdown. A drain with the option `--blocked
  * shutdown` leaves such a VM running (L1). */
 bool vm_would_stay_off_if_stopped(const struct decide *d, const struct vm *vm);
 /* Returns how a running VM leaves its node now, and its target in *to. For OP_NONE, `why` has the
- * obstacle, and *soon says whether it may be temporary. */
+ * obstacle, and *soon says whether it might be temporary. */
 enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct vm *vm,
                                            const struct op *drain, uint32_t *to, bool *soon,
                                            char why[TEXT_SIZE]);
@@ -316,7 +317,8 @@ void drain_limit_migration_time(struct decide *d, const struct vm *vm, const str
 
 /* ---- slots.c: limits on simultaneous migrations ---- */
 
-/* Returns how many migrations may leave the node simultaneously. The same number may arrive. */
+/* Returns the limit on the node's simultaneous outgoing migrations. Incoming migrations have the same
+ * limit. */
 uint32_t max_parallel_migrations(const struct state *s, uint32_t node);
 /* Takes a migration slot on both nodes. Returns false, with the reason in d->note, if one is not free. */
 bool take_migration_slot(struct decide *d, uint32_t from, uint32_t to);
@@ -329,10 +331,10 @@ const struct node *live_find_disabled_endpoint(const struct state *s, uint32_t f
 /* Returns the first of the two nodes that lacks the certificate required by migration_transport=tls, or
  * NULL. */
 const struct node *live_find_endpoint_without_tls(const struct state *s, uint32_t from, uint32_t to);
-/* Returns the nodes that cannot take part in a live migration, because it is disabled there or because they
- * lack that certificate. */
+/* Returns the nodes that cannot take part in a live migration, because it is disabled there or because
+ * they lack a required TLS certificate. */
 node_set live_excluded_nodes(const struct state *s);
-/* Writes which of these two reasons applies to the node. */
+/* Writes why the node is in live_excluded_nodes(). */
 void live_why_excluded(const struct node *n, char why[TEXT_SIZE]);
 /* Whether no VM can leave the node live, because this node or all other available nodes are excluded. */
 bool live_has_no_target(const struct decide *d, uint32_t from);
@@ -347,7 +349,8 @@ void drain_suggest_remedy(const struct decide *d, const struct vm *vm, char out[
 
 /* ---- resume.c ---- */
 
-/* Lets the node accept VMs again. With keep_homes, the VMs that were drained from it may still fail back. */
+/* Lets the node accept VMs again. With keep_homes, the VMs that were drained from it remain eligible for
+ * failback. */
 void resume_node(const struct apply *a, struct node *n, bool keep_homes);
 /* Whether a failback skips the VM, because it is running and cannot or should not migrate back. */
 bool failback_skips_vm(const struct decide *d, const struct vm *vm);

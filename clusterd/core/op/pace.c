@@ -4,7 +4,7 @@
 
 #define LANES_UNKNOWN 2           /* simultaneous migrations until the bandwidth is measured */
 #define MEASURE_EVERY 10          /* compressed migrations until the link is measured again */
-#define SMALL_KIB     (16 * 1024) /* smaller transfers do not measure the link */
+#define SMALL_KIB     (16 * 1024) /* a smaller transfer is too short to measure the bandwidth */
 
 static void update_average(uint32_t *average, uint64_t seen)
 {

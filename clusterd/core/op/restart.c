@@ -7,8 +7,8 @@
 #include "core/op/op.h"
 #include "core/site/site.h"
 
-/* Whether the VM may exist on another node, host or site. It could then not be started again, so it is not
- * shut down (L1). */
+/* Whether the VM might exist on another node, host or site. It could then not be started again, so it is
+ * not shut down (L1). */
 static bool may_be_elsewhere(const struct vm *vm)
 {
     return vm->unseen != 0 || vm->abroad != ABROAD_NO || vm_may_be_at_site(vm);

@@ -24,7 +24,8 @@ static void revert_wanted_state_after_save(struct vm *vm, bool cancelled)
     }
 }
 
-/* In such a migration QEMU pauses the guest itself, so a pause through libvirt must be an operator's. */
+/* In a live migration to another site, QEMU pauses the guest itself, so a pause through libvirt must be an
+ * operator's. */
 void save_record_operator_suspend(const struct apply *a, struct vm *vm, enum obs_state seen)
 {
     if (a->s->level >= REPLICA_LIVE_LEVEL && vm_is_failing_over_live(a->s, vm) && seen == OBS_PAUSED &&

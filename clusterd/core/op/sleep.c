@@ -159,7 +159,7 @@ int sleep_apply_job_start(struct apply *a, enum job_kind kind)
     struct node *n = state_node(a->s, kind == JOB_POWER_OFF ? a->e->node : a->e->to);
     struct op *o = state_op(a->s, a->e->id);
 
-    /* The node may have become necessary since the job was decided (N7). */
+    /* The cluster might have come to need the node since the job was decided (N7). */
     if (n == NULL || (kind == JOB_POWER_OFF && !may_power_off(a->s, n))) {
         return reject(a, RC_REFUSED,
                       "the node is not powered off, because it is in use or needed for quorum (N7)");
@@ -226,7 +226,7 @@ void sleep_handle_node_up(struct apply *a, struct node *n, bool new_boot)
 {
     const struct op *o = state_op(a->s, n->op);
 
-    /* Without a new boot ID, only clusterd has restarted, and the host may still be shutting down (N7). */
+    /* Without a new boot ID, only clusterd has restarted, and the host might still be shutting down (N7). */
     if (n->sleep.state == SLEEP_AWAKE || !new_boot) {
         return;
     }

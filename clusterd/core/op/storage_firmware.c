@@ -119,7 +119,7 @@ static uint32_t choose_live_migration_target(const struct decide *d, const struc
     return to;
 }
 
-/* Whether all of the VM's disks end up on that volume, so that a hint may suggest --storage. */
+/* Whether all of the VM's disks end up on volume `to`. Only then does a hint suggest --storage. */
 static bool all_disks_go_to(const struct vm *vm, const struct volume *to)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
@@ -244,7 +244,8 @@ static void begin_firmware_move(struct decide *d, const struct vm *vm, const str
     char why[TEXT_SIZE];
     struct firmware_method m;
 
-    if (busy != 0) { /* that agent may be deleting the same directory, left by an earlier migration */
+    if (busy !=
+        0) { /* An agent on node `busy` might be deleting the same directory, left by an earlier migration. */
         text_format(why, sizeof why,
                     FIRMWARE " cannot be moved while node '%s' may still be deleting the VM's old files (D3)",
                     decide_node_name(d, busy));
@@ -262,7 +263,7 @@ static void begin_firmware_move(struct decide *d, const struct vm *vm, const str
         (void)decide_emit_job(d, vm, JOB_SAVE, vm->claim[0].node, m.why);
     } else if (m.soon) {
         decide_note(d, "waiting for a node to which the VM can be live-migrated to move " FIRMWARE " (D4)");
-    } else { /* this is a failure only for a drain, which must empty the old volume */
+    } else { /* firmware state that cannot move fails only a volume drain, which must empty the volume */
         decide_op_end(d, o, o->parent != 0 ? OPS_FAILED : OPS_DONE, m.why);
     }
 }
@@ -360,7 +361,8 @@ bool storage_firmware_record_job_start(struct apply *a, struct vm *vm, struct op
         o->phase |= FIRMWARE_SENT;
         o->limit = 0; /* a limit that suits the disks could keep the migration from converging */
         set_op_note(o, a->e->why);
-    } else if (kind == JOB_SAVE && f != NULL) { /* the old volume may be full */
+    } else if (kind == JOB_SAVE &&
+               f != NULL) { /* Save to the new volume, because the old one might be full. */
         o->phase |= FIRMWARE_SAVED;
         text_format(vm->saved.path, sizeof vm->saved.path, "%s/.clusterd/%s.save",
                     vm_volume(a->s, f->to)->path, vm->uuid);

@@ -207,7 +207,7 @@ static void await_node_able_to_copy(struct decide *d, const struct vm *vm, const
     decide_op_end(d, o, OPS_FAILED, text);
 }
 
-/* Whether an agent may still be changing one of the VM's volume groups on a node that cannot report (D6,
+/* Whether an agent might still be changing one of the VM's volume groups on a node that cannot report (D6,
  * L2). */
 static bool lvm_group_busy_on_silent_node(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
 {
@@ -304,10 +304,10 @@ void storage_decide_migration_step(struct decide *d, const struct vm *vm, const 
     if (storage_firmware_decide_restore(d, vm, o)) {
         return;
     }
-    if (vm->claims != 0 && vm_is_saved(vm)) { /* only a start may use up the saved state (S7) */
+    if (vm->claims != 0 && vm_is_saved(vm)) { /* only a start is allowed to use up the saved state (S7) */
         decide_op_end(d, o, OPS_FAILED, "the VM is being restored; try again when it is running");
     } else if (vm->claims != 0 && vm->claim[0].obs == OBS_PAUSED && !vm->suspended) {
-        /* The definition now names the files that the VM uses, so it may resume (D2). */
+        /* The definition now names the files that the VM uses, so the VM is allowed to resume (D2). */
         if (o->tries >= DRAIN_TRIES) {
             decide_op_failed(d, o, "");
         } else {

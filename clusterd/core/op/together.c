@@ -162,7 +162,7 @@ static int check_group_member(struct apply *a, struct vm *vm, uint32_t to)
     return a->out->rc != 0 ? a->out->rc : check_has_disks(a, vm, to);
 }
 
-/* Checks each VM as if all others were already on the target, because VMs that fit alone may not fit
+/* Checks each VM as if all others were already on the target, because VMs that fit alone might not fit
  * together. *bad receives the VM that was rejected. */
 static int check_group_can_move_to_node(struct apply *a, struct vm **group, unsigned n, uint32_t to,
                                         const struct vm **bad)
@@ -342,7 +342,7 @@ static bool vm_is_busy(const struct decide *d, const struct vm *vm)
         return false;
     }
     if (vm->claims == 0 && vm->wanted == WANT_RUNNING && !vm_cannot_start_now(d, vm)) {
-        return true; /* it is restarted first */
+        return true; /* the VM is restarted before the group moves */
     }
     return vm->op != 0 || vm->job != 0 || vm->claims > 1 || exclusive_vm_must_follow_volume(d, vm) ||
            (vm->claims == 1 && c->obs != OBS_RUNNING && c->obs != OBS_PAUSED);
@@ -509,8 +509,8 @@ static const char *why_vm_stuck(const struct decide *d, const struct vm *vm, cha
     return NULL;
 }
 
-/* Returns a VM of the group that is not on the node, or NULL. `stuck` selects VMs with or without
- * why_vm_stuck(). */
+/* Returns a VM of the group that is not on the node, or NULL. If `stuck` is set, only VMs for which
+ * why_vm_stuck() gives a reason are considered; otherwise only the others are. */
 static const struct vm *find_vm_off_node(const struct decide *d, struct vm *const *group, unsigned n,
                                          uint32_t node, bool stuck, char why[TEXT_SIZE])
 {

@@ -21,7 +21,8 @@ static int volume_remove_begin(struct apply *a)
             return RC_REFUSED;
         }
     }
-    for (unsigned i = 0; i < a->s->vms; i++) { /* a VM with only block devices is saved on another volume */
+    for (unsigned i = 0; i < a->s->vms; i++) { /* A volume can hold a VM's saved state without its disks, if
+                                                  the VM has only block devices. */
         const struct vm *vm = a->s->vm[i];
 
         if (vm_is_saved(vm) && path_is_below(vm->saved.path, v->path)) {
@@ -120,7 +121,8 @@ void volume_fail_removal(struct apply *a, struct volume *v, const char *why)
     finish_removal(a, v, OPS_FAILED, why);
 }
 
-/* Also covers a mount or job that disappeared for another reason, such as fencing. */
+/* Checks all volumes, because a mount or job can also disappear without an unmount, as when its node is
+ * fenced. */
 void volumes_finish_removals(struct apply *a)
 {
     for (unsigned i = 0; i < a->s->volumes;) {

@@ -193,7 +193,7 @@ static void handle_rolling_update_end(struct apply *a, const struct op *o)
         op_finish(a, drain, OPS_CANCELLED, "the update has ended");
     }
     /* A host that was changed stays in maintenance (N8). An unchanged one returns to service, because it
-     * may be needed, for example after another node crashed. */
+     * might be needed, for example after another node crashed. */
     if (n != NULL && n->state == NODE_ONLINE && n->op == 0 && !n->update.changed && !drain_failed) {
         return_to_service(a, n);
     }
@@ -307,7 +307,8 @@ int apply_rolling_step(struct apply *a)
     u->install_ms = e->num == ROLLING_INSTALL ? e->time_ms : u->install_ms;
     u->peer = e->num == ROLLING_CANARY_IN ? e->to : u->peer;
     u->node = e->num == ROLLING_CHECK ? 0 : n->id;
-    state_op(a->s, u->op)->node = u->node; /* not `o`: adding the drain may have reallocated it */
+    state_op(a->s, u->op)->node =
+        u->node; /* `o` might be dangling, because adding the drain can reallocate the operations. */
     enter_step(a, (enum rolling_step)e->num);
     return 0;
 }
@@ -367,7 +368,10 @@ int rolling_apply_job_start(struct apply *a, enum job_kind kind)
     if (!job_matches_step(a, n, kind)) {
         return reject(a, RC_REFUSED, "the update is no longer at the step that this decision follows");
     }
-    if (changes && rolling_host_must_stay_up(a->s, n, why)) { /* the state may have changed (N8) */
+    if (changes &&
+        rolling_host_must_stay_up(
+            a->s, n,
+            why)) { /* Check again, because the state might have changed since the job was decided (N8). */
         return reject(a, RC_REFUSED, "%.300s (N8)", why);
     }
     if (state_add_job(a->s, a->index, kind) == NULL) {

@@ -153,7 +153,8 @@ uint32_t rolling_next_host(const struct state *s, node_set pending)
     return best;
 }
 
-/* Updates differ more than hosts do, so prefer the longest time measured in the current update. */
+/* The duration depends more on the update than on the host, so prefer the longest time measured in the
+ * current update. */
 uint32_t rolling_estimate_host_update_ms(const struct state *s, uint32_t node, bool *guess)
 {
     node_set timed = s->rolling.done & ~s->rolling.skipped;

@@ -13,7 +13,7 @@ struct step_context {
     struct decide *d;
     const struct op *o;
     const struct rolling *u;
-    const struct node *n; /* the host; NULL between two hosts */
+    const struct node *n; /* the host being updated; NULL between two hosts */
 };
 
 static void fail_update(const struct step_context *t, const char *fmt, ...)

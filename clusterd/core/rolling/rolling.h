@@ -34,11 +34,11 @@ struct op *rolling_running_op(const struct state *s);
 node_set rolling_pending_nodes(const struct state *s);
 /* Whether the drain is part of the rolling update. */
 bool rolling_owns_drain(const struct state *s, const struct op *drain);
-/* Whether the update may shut the VM down: its plan listed the VM as unable to leave, and the operator
- * gave --blocked shutdown (N8). */
+/* Whether the update is allowed to shut the VM down: its plan listed the VM as unable to leave, and the
+ * operator gave --blocked shutdown (N8). */
 bool rolling_may_stop_vm(const struct state *s, const struct vm *vm);
 /* Whether the feature level must not rise, because an update is running or has left a host in maintenance.
- * That host may still need its old version (A13). */
+ * That host might still need its old version (A13). */
 bool rolling_blocks_feature_level_raise(const struct state *s);
 
 /* ---- apply.c ---- */
@@ -92,7 +92,7 @@ struct rolling_move {
     /* The target node. If this is 0 and `kind` is OP_STOP, the VM stays off until its host is back. */
     uint32_t to;
     uint32_t end_ms, still_ms;
-    bool soon;    /* the obstacle may be temporary */
+    bool soon;    /* the obstacle might be temporary */
     bool no_room; /* the obstacle is a lack of capacity */
     char why[TEXT_SIZE];
 };

@@ -230,7 +230,7 @@ int cmd_replica_remove(struct apply *a)
     if (r == NULL) {
         return a->out->rc;
     }
-    /* Without the replica, the VM would start automatically. */
+    /* Removing the replica would let the VM start here automatically. */
     if (vm_may_be_at_site(vm) && (a->e->flags & EVF_FORCE) == 0) {
         (void)reject(a, RC_REFUSED, "VM '%s' may be running at site '%s' (H2)", vm->name, r->site);
         advise(

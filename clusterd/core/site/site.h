@@ -27,7 +27,7 @@
 #define REPLICA_LOCAL_SCRATCH "/var/lib/clusterd/volumes/.local"
 
 const char *replica_health_key(uint32_t health); /* new, copying, ok, behind, failed or unproven */
-/* Whether the VM may be running at its replica site (H2). */
+/* Whether the VM might be running at its replica site (H2). */
 bool vm_may_be_at_site(const struct vm *vm);
 
 /* The directory in which this node keeps the temporary files and statistics of the VM's replica and backups.
@@ -38,8 +38,8 @@ uint32_t vm_replicating_node(const struct state *s, const struct vm *vm);
 
 /* Whether the replica site has requested a failover that is neither complete nor cancelled (H1). */
 bool vm_is_failing_over(const struct vm *vm);
-/* Whether that failover sends the VM's memory while the VM runs. Only the agent acts differently; the
- * state changes as for any save. */
+/* Whether the requested failover sends the VM's memory while the VM runs. Only the agent acts differently;
+ * the state changes as for any save. */
 bool vm_is_failing_over_live(const struct state *s, const struct vm *vm);
 
 /* ---- site/apply.c ---- */
@@ -68,7 +68,7 @@ void replicas_mark_unconfirmed(struct apply *a);
 /* Clears the mark of replicas_mark_unconfirmed() if node n has been running since before the mark was set.
  * That shows that not all hosts were off. */
 void replicas_clear_unconfirmed(struct apply *a, const struct node *n);
-/* Rejects `vm start` for a VM that may be running at its replica site, unless --force was given (H2). */
+/* Rejects `vm start` for a VM that might be running at its replica site, unless --force was given (H2). */
 int replica_check_vm_may_start(struct apply *a, struct vm *vm);
 /* Returns true, with the reason in `why`, if the VM must not start because of a possible failover (H2). */
 bool vm_waits_for_site(const struct vm *vm, char why[TEXT_SIZE]);

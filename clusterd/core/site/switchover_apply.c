@@ -65,7 +65,8 @@ int cmd_replica_give(struct apply *a)
     if (runs ? op_row(OP_STOP)->driver->begin(a) != 0 : check_vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }
-    /* From now on the VM may run at the replica site. All writes until it stops here are still replicated. */
+    /* From now on, the VM counts as possibly running at the replica site. All writes until it stops here
+     * are still replicated. */
     r->ran = runs;
     r->wish = a->e->id;
     r->asked = a->index;
@@ -80,7 +81,7 @@ int replica_cancel_failover(struct apply *a, struct vm *vm)
         return a->out->rc;
     }
     if (r->ran) {
-        vm_set_wanted_running(vm); /* even if its stop had failed */
+        vm_set_wanted_running(vm); /* even if the VM's stop for the failover had failed */
     }
     r->wish = 0;
     r->ran = false;

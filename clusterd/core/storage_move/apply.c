@@ -56,7 +56,7 @@ void copy_tidy(const struct state *s, struct vm *vm)
         const char *waste = f->is == COPIED_NOT          ? (c->begun ? f->to : NULL)
                             : f->is == COPIED && c->keep ? NULL
                                                          : f->from;
-        /* Keep a target reserved while a lost agent may still write to it (D12). */
+        /* Keep a target reserved while a lost agent might still write to it (D12). */
         bool reserved =
             f->is == COPIED_NOT && c->agent_on != 0 && disk_is_user_named_device_or_network(f->to);
 
@@ -260,7 +260,7 @@ static void mark_targets_prepared(struct state *s, const struct vm *vm, const st
     }
 }
 
-/* Whether the agent was killed, so that its child process may still create files. The node's next
+/* Whether the agent was killed, so that its child process might still create files. The node's next
  * inventory resolves this (D3). */
 static bool agent_child_may_still_run(const struct apply *a)
 {
@@ -305,7 +305,8 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
         external_record_files_deleted(a, vm);
     }
     if (why == NULL && j->kind == JOB_COPY &&
-        !all_disks_have_moved(vm)) { /* the saved state must not switch either */
+        !all_disks_have_moved(
+            vm)) { /* treat as failed, so that the saved state does not switch to its copy */
         why = WORDING(a->s, "the VM's definition was not updated to use the copied disks",
                       "the definition that names the copies was not committed");
     }

@@ -120,7 +120,7 @@ bool copy_path_is_in_use(const struct state *s, const char *path)
         const struct vm *vm = s->vm[i];
 
         if (vm->abroad == ABROAD_GONE) {
-            continue; /* the VM runs on an external host, on copies */
+            continue; /* the VM now belongs to an external host, and uses copies of these files */
         }
         if (disks_contain_path(vm->disk, vm->disks, path) ||
             (vm_next_counts(vm) && disks_contain_path(vm->next->disk, vm->next->disks, path))) {

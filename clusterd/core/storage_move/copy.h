@@ -45,8 +45,9 @@ const struct vm *copy_find_other_vm_using_disk(const struct state *s, const stru
 bool disks_contain_path(char (*disk)[PATH_SIZE], unsigned disks, const char *path);
 /* Whether any current or pending VM definition contains the path, or a path below it. */
 bool copy_path_is_in_use(const struct state *s, const char *path);
-/* Whether the path is unused and may be deleted. This excludes host-local files and disks that an operator
- * created. An operator's logical volume is included, but the agent only deactivates it. */
+/* Whether the path is unused and the cluster is allowed to delete it. This excludes host-local files and
+ * disks that an operator created. An operator's logical volume is included, but the agent only deactivates
+ * it. */
 bool copy_path_is_deletable(const struct state *s, const char *path);
 /* Whether the VM's block devices are known to be the right ones on that node, because the VM is running or
  * the node has identified them (D1). */
@@ -56,8 +57,8 @@ bool copy_devices_are_identified(const struct state *s, const struct vm *vm, uin
 bool copy_cleanup_is_due(const struct state *s, const struct vm *vm);
 /* Whether any source or target of the copy is on the volume. */
 bool copy_involves_volume(const struct vm_copy *c, const struct volume *v);
-/* Whether the VM's QEMU or an agent may have a file of its storage migration open on that volume and node
- * (D5). */
+/* Whether the VM's QEMU or an agent might have a file of its storage migration open on that volume and
+ * node (D5). */
 bool copy_has_files_open(const struct state *s, const struct vm *vm, const struct volume *v, uint32_t node);
 /* Returns the copy's bandwidth limit in bytes per second, or 0 if it has none. */
 uint64_t copy_bandwidth_limit(const struct state *s, const struct vm_copy *c);
@@ -70,12 +71,12 @@ int volume_check_can_store_files(const struct volume *v, struct err *e);
 bool copy_uses_lvm(const struct state *s, const struct vm_copy *c);
 /* Whether any target is a block device or network disk, which JOB_MAKE_DISKS must create or check. */
 bool copy_needs_non_file_target_disks(const struct state *s, const struct vm_copy *c);
-/* Whether a job of this kind may modify an LVM volume group (D6). */
+/* Whether a job of this kind might modify an LVM volume group (D6). */
 bool copy_job_modifies_volume_groups(enum job_kind kind);
 /* Returns an LVM volume that the storage migrations of both VMs use, or NULL. */
 const struct volume *copy_find_common_lvm_volume(const struct state *s, const struct vm *a,
                                                  const struct vm *b);
-/* Whether another VM's job may be modifying an LVM volume group that this VM's storage migration uses
+/* Whether another VM's job might be modifying an LVM volume group that this VM's storage migration uses
  * (D6). */
 bool copy_volume_group_is_busy(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 

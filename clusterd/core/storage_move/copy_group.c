@@ -75,7 +75,7 @@ const struct volume *copy_find_common_lvm_volume(const struct state *s, const st
     return NULL;
 }
 
-/* Returns the node whose agent may be modifying a volume group for this VM, or 0. */
+/* Returns the node whose agent might be modifying a volume group for this VM, or 0. */
 static uint32_t node_modifying_group(const struct state *s, const struct vm *vm)
 {
     const struct job *j = state_job(s, vm->job);
@@ -138,7 +138,7 @@ int check_takes_disks(struct apply *a, const struct volume *v)
     const char *released = strcmp(v->type, "network") == 0 ? "a server's disks" : volume_has(v);
 
     if (storage_has_capabilities(v, STORAGE_ACTIVATE)) {
-        /* The stored figure may be outdated, so from level 7 on the agent checks the free space. */
+        /* The stored free space might be outdated, so from level 7 on the agent checks it. */
         if (v->free_bytes != 0 || (v->size_bytes != 0 && a->s->level >= TARGETS_LEVEL)) {
             return 0;
         }

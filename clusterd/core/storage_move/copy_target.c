@@ -81,7 +81,7 @@ void copy_for_each_disk_user(const struct state *s, const struct vm *vm, disk_us
     }
     visit_disk_user(&w, s->witness.path, "the quorum witness", NULL);
     for (unsigned i = 0; i < s->fences; i++) {
-        /* A disk fence device lists the disks that it protects, not uses (D7). */
+        /* A disk fence device only protects the disks that it lists, and is not their user (D7). */
         if (!fence_blocks_disks(s, s->fence[i])) {
             visit_fence_device_disks(&w, s->fence[i]);
         }
@@ -193,7 +193,7 @@ int check_named_target(struct apply *a, const struct vm *vm, const struct volume
         return RC_USAGE;
     }
     if (!disk_is_user_named_device_or_network(
-            path)) { /* the cluster would delete such a disk after a failure (D3) */
+            path)) { /* after a failure, the cluster deletes disks with generated names (D3) */
         (void)reject(a, RC_REFUSED, "'%.200s' cannot be a target, because the cluster generates such names",
                      path);
         advise(a, "rename the disk, or name another one");
@@ -207,7 +207,7 @@ int check_named_target(struct apply *a, const struct vm *vm, const struct volume
     return check_targets_unique_and_in_limit(a, path);
 }
 
-/* ---- targets that may hold a partial copy ---- */
+/* ---- targets that might hold a partial copy ---- */
 
 static uint64_t hash_target_path(const char *path)
 {

@@ -95,7 +95,7 @@ int definition_check(struct apply *a, const struct vm_next *d)
                       "clusterctl ops cancel ID");
             return RC_REFUSED;
         }
-        /* A drain moves only existing disks. */
+        /* Refuse a new disk on a draining volume, because the drain moves only existing disks. */
         if (v != NULL && v->drains_to[0] != '\0' &&
             (vm == NULL || !disks_have(vm->disk, vm->disks, d->disk[i]))) {
             (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is on volume '%s', which is being drained",
@@ -191,7 +191,7 @@ static void apply_pending_if_stopped(const struct state *s, struct vm *vm)
     memset(vm->restart, 0, sizeof vm->restart);
     vm->stuck_live = vm->found = false;
     vm_set_runtime_migration_blocker(vm, NULL);
-    /* Only `vm start` clears this for a VM that should run. */
+    /* If the VM should run, only `vm start` clears vm->suspended. */
     vm->suspended = vm->suspended && vm->wanted == WANT_RUNNING;
     if (!due) {
         return;
@@ -199,7 +199,8 @@ static void apply_pending_if_stopped(const struct state *s, struct vm *vm)
     if (vm_next_counts(vm)) {
         definition_take(vm, vm->next);
         vm->next = NULL;
-        vm_host_doubt(vm, vm->lacks); /* those reports were about the old definition */
+        vm_host_doubt(vm,
+                      vm->lacks); /* the reports of missing host resources were about the old definition */
         if (all_disks_are_on_volumes(s, vm->disk, vm->disks)) {
             vm->disk_only_on = 0;
             memset(vm->tied, 0, sizeof vm->tied);
@@ -208,8 +209,8 @@ static void apply_pending_if_stopped(const struct state *s, struct vm *vm)
     drop_pending_definition(vm);
 }
 
-/* Revokes the named targets that a touched VM now uses as disks. Such a disk holds more than a partial
- * copy, even after that VM is gone (D12). */
+/* Revokes the named targets that are now disks of a VM that this entry changed. Such a disk holds more
+ * than a partial copy, even after that VM is gone (D12). */
 static void revoke_used_targets(struct state *s, struct vm *const *vm, unsigned n, unsigned touched)
 {
     for (unsigned i = 0; i < n; i++) {
@@ -239,7 +240,8 @@ void definitions_settle(struct apply *a)
         unsigned listed;
         struct vm *const *with_targets = state_subset(a->s, VMS_TARGETS, &listed);
 
-        /* A VM that got its first target from this entry is not listed yet, but it is touched. */
+        /* A VM that got its first target from this entry is not in VMS_TARGETS yet, so check the changed
+         * VMs too. */
         revoke_used_targets(a->s, a->s->touched_all ? a->s->vm : a->s->touched, n, n);
         revoke_used_targets(a->s, with_targets, listed, n);
     }

@@ -34,8 +34,8 @@ static int set_vm_image_record(struct apply *a, struct vm *vm, const char *text)
     return 0;
 }
 
-/* Whether the record may be sealed with the files' final times, because no QEMU can write to them: the VM
- * is off, or this node has just stopped it. */
+/* Whether it is safe to seal the record with the files' final times, because no QEMU can write to them:
+ * the VM is off, or this node has just stopped it. */
 static bool image_record_may_be_sealed(const struct apply *a, const struct vm *vm)
 {
     const struct job *j = state_job(a->s, vm->job);
@@ -431,7 +431,7 @@ bool images_handle_job_result(struct apply *a, struct vm *vm, const struct job *
         return false;
     }
     if (!o->recovery && o->parent == 0 && !op_row(o->kind)->moves) {
-        vm_set_wanted_running(vm); /* as if the command had been refused */
+        vm_set_wanted_running(vm); /* restore the desired state, as if the command had been refused */
     }
     op_finish(a, o, OPS_FAILED, why);
     return true;

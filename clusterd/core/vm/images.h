@@ -54,7 +54,7 @@ bool images_handle_job_result(struct apply *a, struct vm *vm, const struct job *
 /* Whether the job must leave the VM running if one of its images has been deleted or replaced (D11). */
 bool images_job_needs_last_copy_check(const struct state *s, const struct vm *vm, enum job_kind kind,
                                       uint32_t node);
-/* Appends the disks of other VMs that may be overlays of this VM's disks (IMAGE_OTHER), and neighboring
+/* Appends the disks of other VMs that might be overlays of this VM's disks (IMAGE_OTHER), and neighboring
  * disks that are not (IMAGE_SKIP). vm is NULL for a VM that is not added yet. `thorough` lists more, for
  * an operator's command. */
 void images_list_disks_of_other_vms(const struct state *s, const struct vm *vm, uint32_t node, bool thorough,

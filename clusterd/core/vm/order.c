@@ -118,7 +118,7 @@ void order_forget(struct state *s, const char *name)
 /* ---- waiting for dependencies ---- */
 
 /* Whether the VM is running and its guest agent, if any, has reported. A VM that is being stopped does not
- * count, because a drain may restart it elsewhere. */
+ * count, because a drain might restart it elsewhere. */
 static bool vm_is_running_and_ready(const struct state *s, const struct vm *vm)
 {
     const struct op *o = state_op(s, vm->op);

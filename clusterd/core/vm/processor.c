@@ -394,7 +394,7 @@ int apply_node_host_features_report(struct apply *a)
                       "that node",
                       e->node);
     }
-    /* If the list cannot be kept, no report is better than the outdated one. */
+    /* If the new list cannot be stored, the outdated one is still dropped. */
     p = e->text != NULL ? processor_find_or_add(a->s, e->text, "") : NULL;
     if (p == NULL && e->text != NULL && a->s->processors < PROCESSORS_MAX) {
         return reject(a, RC_NO_MEMORY, "out of memory");
@@ -466,8 +466,9 @@ void processor_reset_for_vm_start(const struct state *s, struct vm *vm)
     }
 }
 
-/* Until its node has reported, only the definition tells. The core has no XML parser, but a false match
- * only restricts the VM until that report. */
+/* Whether the VM might use the host's CPU unchanged. Until its node has reported, this searches the
+ * definition's text, because the core has no XML parser. A false match only restricts the VM until that
+ * report. */
 static bool may_have_host_cpu(const struct vm *vm)
 {
     static const char *const modes[] = {"host-passthrough", "'maximum'", "\"maximum\""};
@@ -483,7 +484,8 @@ static bool may_have_host_cpu(const struct vm *vm)
     return false;
 }
 
-/* A paused VM may have run before it was seen. It has not if its saved state or its source is still valid. */
+/* Whether the guest might have run on the claim's node. A paused VM might have run before it was observed,
+ * unless its saved state or its migration source is still valid. */
 static bool vm_may_have_run_on_claim(const struct vm *vm, const struct claim *c)
 {
     if (c->obs == OBS_PAUSED) {
@@ -603,7 +605,8 @@ node_set vm_cpu_compatible_nodes(const struct state *s, const struct vm *vm)
 
 bool vm_cpu_rules_out_all_targets(const struct state *s, const struct vm *vm, node_set nodes)
 {
-    nodes &= ~vm_claim_set(vm) & ~vm->lacks_feature; /* a restart there would not help */
+    nodes &= ~vm_claim_set(vm) &
+             ~vm->lacks_feature; /* Skip the VM's own nodes, and nodes on which it could not even restart. */
     return nodes != 0 && (nodes & vm_cpu_compatible_nodes(s, vm)) == 0;
 }
 

@@ -59,9 +59,9 @@ void cluster_cpu_flags(const struct state *s, char flags[CPU_FLAGS_SIZE]);
 
 /* The node's host features, as the words of domain/features.h; "" if it has not reported them. */
 const char *node_reported_host_features(const struct state *s, uint32_t node);
-/* The nodes that have, or may have, the machine type of the running VM or of its saved state. */
+/* The nodes that have, or might have, the machine type of the running VM or of its saved state. */
 node_set vm_nodes_with_machine_type(const struct state *s, const struct vm *vm);
-/* True if the node lacks that machine type. `why` may be NULL. */
+/* True if the node lacks the machine type of the running VM or of its saved state. `why` may be NULL. */
 bool vm_machine_type_missing_on_node(const struct state *s, const struct vm *vm, uint32_t node,
                                      char why[TEXT_SIZE]);
 

@@ -57,7 +57,7 @@ bool resume_handle_crashed_guest(struct apply *a, struct vm *vm, const struct jo
     if (o == NULL || o->id != vm->op || o->kind != OP_START) {
         return false; /* other operations notice that the VM has stopped */
     }
-    /* The start would boot the VM regardless of its priority and restart_limit. */
+    /* Fail the start operation, or it would boot the VM regardless of its priority and restart_limit. */
     op_finish(a, o, OPS_FAILED, vm->end.text);
     tally_record_vm_outage_start(a, vm);
     vm->tries = vm->conflicts = 0;

@@ -36,11 +36,11 @@ bool vm_moves_on_storage_loss(const struct state *s, const struct vm *vm);
 /* Whether the VM must now leave the node: the loss has lasted for storage_loss_ms, and other nodes can
  * write to each lost volume. */
 bool vm_must_leave_after_loss(const struct state *s, const struct vm *vm, uint32_t node);
-/* Whether a running node may be fenced: it has a verified device, no other node is failing, and the others
- * keep quorum (D8, N6). Otherwise `why` has the reason. */
+/* Whether it is safe to fence a running node: it has a verified device, no other node is failing, and the
+ * others keep quorum (D8, N6). Otherwise `why` has the reason. */
 bool node_can_be_safely_fenced(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
-/* Whether the node may be drained, so that its stalled VMs restart elsewhere. If `fence` is set, checks
- * whether it may be fenced instead. If not, `why` receives the reason. */
+/* Whether the cluster is allowed to drain the node, so that its stalled VMs restart elsewhere. If `fence`
+ * is set, checks whether fencing is allowed instead. If not, `why` receives the reason. */
 bool loss_allows_evacuation(const struct state *s, const struct node *n, bool fence, char why[TEXT_SIZE]);
 void loss_for_each_deadline(const struct state *s, const struct volume *v,
                             void (*cb)(void *ctx, const struct deadline *d), void *ctx);

@@ -1,6 +1,6 @@
 /*
- * lost_path_apply.c - records which nodes have lost which volumes, and checks what the cluster may do
- * about it (D8).
+ * lost_path_apply.c - records which nodes have lost which volumes, and checks what the cluster is allowed
+ * to do about it (D8).
  */
 #include "core/exclusive/exclusive_move.h"
 #include "core/fence/verify.h"
@@ -28,7 +28,8 @@ void volume_mark_lost(struct apply *a, struct volume *v, uint32_t node)
     if ((v->lost & bit) != 0) {
         return;
     }
-    v->written = 0; /* the others must write again: the storage itself may have failed */
+    v->written =
+        0; /* Require new writes from the other nodes, because the storage itself might have failed. */
     v->lost |= bit;
     v->lost_at[node] = a->index;
     v->lost_ms[node] = a->e->time_ms;
@@ -183,7 +184,7 @@ static bool try_count_restart(struct apply *a, struct vm *vm)
     }
     vm_count_restart(a, vm);
     if (vm->restarts > vm->set.restart_limit) {
-        vm->restarts--; /* the VM stays paused, and may still resume */
+        vm->restarts--; /* the VM stays paused, and might still resume */
         return false;
     }
     return true;

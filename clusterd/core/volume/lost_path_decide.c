@@ -122,7 +122,7 @@ bool decide_vm_after_storage_loss(struct decide *d, const struct vm *vm)
     }
     if (!vm_must_leave_after_loss(d->s, vm, node)) {
         explain_storage_wait(d, vm, v, node);
-        /* A VM that stays is resumed periodically, because the mount may work after all. A VM that is to
+        /* A VM that stays is resumed periodically, because the mount might work after all. A VM that is to
          * move is not, because a QEMU that hangs in the kernel can no longer migrate. */
         return vm->wait || vm_moves_on_storage_loss(d->s, vm);
     }
@@ -376,8 +376,8 @@ static bool evacuation_is_possible(struct decide *d, const struct vm *stuck, con
     return possible;
 }
 
-/* Whether the drain is still unmounting an exclusive volume. VMs that have left may be paused until then,
- * and a failed fence would keep them paused. */
+/* Whether the drain is still unmounting an exclusive volume. VMs that have left might be paused until
+ * then, and a failed fence would keep them paused. */
 static bool node_awaits_exclusive_unmount(const struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
