@@ -300,8 +300,8 @@ enum difference { SAME, DATA, ZEROS };
 void copy_enable_direct_io(int fd)
 {
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-    (void)fcntl(fd, F_SETFL,
-                fcntl(fd, F_GETFL) | O_DIRECT); /* without O_DIRECT, QEMU also uses the page cache */
+    /* Without O_DIRECT, QEMU also uses the page cache. */
+    (void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_DIRECT);
 }
 
 int copy_read_zero_padded(int fd, void *out, size_t len, uint64_t at)

@@ -211,9 +211,8 @@ void inspect_certificates(struct json_object *request, struct json_object *facts
 
 #define OWN_PEM_MAX 65536
 #define REVOKED_MAX 65536
-#define HOUR                                                                                                 \
-    3600 /* a CA replacement older than this is reported as unfinished; it normally takes seconds            \
-          */
+/* A CA replacement older than this is reported as unfinished; it normally takes seconds. */
+#define HOUR              3600
 #define SOON_DAYS         30
 #define AUTHORITY_PERCENT 10
 
@@ -358,8 +357,8 @@ int renew_revoke_and_check_certs(void)
     int rc;
 
     read_revoked_serials_from_stdin(revoked, sizeof revoked);
-    rc = pki_store_revoked_serials(
-        revoked, &e); /* might list this host's serial, if the host was removed and re-added */
+    /* Might list this host's serial, if the host was removed and re-added. */
+    rc = pki_store_revoked_serials(revoked, &e);
     rc = rc == RC_OK ? renew_host_cert(result, &e) : rc;
     rc = rc == RC_OK ? pki_install_revocation_lists(result, &e) : rc;
     if (rc != RC_OK) {

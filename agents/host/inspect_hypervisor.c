@@ -233,8 +233,8 @@ void inspect_libvirt(struct json_object *request, struct json_object *facts)
     struct json_object *qemu = json_object_new_object(), *services = json_object_new_object(),
                        *daemon = json_object_new_object();
     struct bounded_child child;
-    bool is_asked = bounded_begin(&child, print_libvirt_facts,
-                                  LIBVIRT_MS); /* query libvirt in a child, because the query might hang */
+    /* Query libvirt in a child, because the query might hang. */
+    bool is_asked = bounded_begin(&child, print_libvirt_facts, LIBVIRT_MS);
 
     (void)request;
     read_settings_from_file("/etc/libvirt/qemu.conf", of_qemu, qemu);

@@ -83,8 +83,8 @@ static int apply_planned_packages(struct json_object *request, bool download_onl
     if (list == NULL || strcmp(list, get_text(request, "list")) != 0) {
         return err_set(err, RC_NOT_FOUND, "the host no longer has the list of packages for this update");
     }
-    update_remove_state_file(
-        DRY_RUN); /* the dry run's list is used up, even if apt can no longer install it */
+    /* The dry run's list is used up, even if apt can no longer install it. */
+    update_remove_state_file(DRY_RUN);
     rc = apt_list_packages_left_to_install(get_json(planned, "packages"), &remaining, err);
     put_int(result, "packages", (int64_t)list_length(remaining));
     rc = rc != 0 || list_length(remaining) == 0 ? rc : apt_install(remaining, download_only, err);

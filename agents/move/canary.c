@@ -1,5 +1,6 @@
 /*
  * canary.c - tests live migration to and from a host that was just updated (N8).
+ *
  * The first call starts a VM without disks or network, and migrates it to that host. The second call runs
  * on the updated host with the parameter `again`; it migrates the VM back and stops it. The cluster does
  * not manage this VM.

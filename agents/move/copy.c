@@ -185,6 +185,7 @@ static int copy_disk(struct copy_pace *p, const struct domain_disk *k, const cha
 
 /*
  * One file of a stopped VM, and its copy.
+ *
  * During the copy, the original is locked like a QEMU image, so that no VM can start from it unnoticed.
  * Other VMs are still allowed to read a backing file. The copy is locked too, so that nothing deletes or
  * opens it while it is incomplete. These locks are only an extra safeguard (C7), because the VM has no

@@ -422,9 +422,9 @@ static int check_and_move_disks(void)
         return report_move_refused_before_start();
     }
     rc = mirrors_init(&m, true, &why);
-    if (rc == RC_OK &&
-        all_disks_use_new_files()) { /* No disk is left to move. Either the remaining files can only move
-                                        while the VM is off, or an earlier agent crashed after the switch. */
+    /* No disk is left to move. Either the remaining files can only move while the VM is off, or an earlier
+     * agent crashed after the switch. */
+    if (rc == RC_OK && all_disks_use_new_files()) {
         return clean_up_interrupted_move();
     }
     rc = rc == RC_OK ? await_conflicting_jobs() : rc;

@@ -25,8 +25,8 @@
 #include "move/reuse.h"
 
 #define SERVER_MS 10000
-#define SMALL                                                                                                \
-    (8u << 20) /* the guest can be paused once a pass copies at most this much, or takes at most SHORT_MS */
+/* The guest can be paused once a pass copies at most this much, or takes at most SHORT_MS. */
+#define SMALL    (8u << 20)
 #define SHORT_MS 200
 #define UNDO_MS  15000
 #define POLL_MS  5

@@ -128,8 +128,8 @@ static int copy_disks(struct action *a)
     rc = rc == RC_OK ? add_backing_files_to_paths(a) : rc;
     rc = rc == RC_OK ? action_mirror.run(a) : rc;
     for (size_t i = 1; i < a->paths.n; i += 2) {
-        (void)chmod(a->paths.v[i],
-                    0600); /* the original might have been protected only by its directory's mode */
+        /* The original might have been protected only by its directory's mode. */
+        (void)chmod(a->paths.v[i], 0600);
     }
     return rc;
 }

@@ -17,9 +17,9 @@
 #include "vm/vm.h"
 
 #define ROUTES_MAX 8
-#define ROUTE_MS                                                                                             \
-    15000L /* timeout per route: long enough for a booting or swapping host, but limited because the VM's    \
-              lock is held */
+/* Timeout per route: long enough for a booting or swapping host, but limited because the VM's lock is held.
+ */
+#define ROUTE_MS  15000L
 #define ANSWER_MS 2000
 #define ANY_PORT  16514 /* libvirt's TLS port; a refusal also counts as an answer */
 
@@ -39,8 +39,8 @@ static unsigned list_tls_routes(const char *addresses, struct route *routes, uns
         (void)snprintf(one, sizeof one, "%.*s", (int)len, at);
         at += len;
         v6 = inet_pton(AF_INET6, one, bytes) == 1;
-        if (v6 || inet_pton(AF_INET, one, bytes) ==
-                      1) { /* skip host names, which corosync allows but the certificates do not contain */
+        /* Skip host names, which corosync allows but the certificates do not contain. */
+        if (v6 || inet_pton(AF_INET, one, bytes) == 1) {
             struct route *w = &routes[n++];
 
             (void)snprintf(w->uri, sizeof w->uri, v6 ? "qemu+tls://[%s]/system" : "qemu+tls://%s/system",

@@ -343,8 +343,8 @@ static int recover_save_after_qemu_exit(void)
                         "cannot save VM '%s': the agent was killed and left an incomplete saved state: %s",
                         vm.name, e.msg);
     }
-    s.state.was_running =
-        ocf_bool("warm"); /* after a cold save, the cluster itself knows whether to resume the VM */
+    /* After a cold save, the cluster itself knows whether to resume the VM. */
+    s.state.was_running = ocf_bool("warm");
     return publish_saved_state();
 }
 
@@ -559,8 +559,8 @@ static int save_domain(void)
     if (state != VIRT_RUNNING && state != VIRT_PAUSED) {
         return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s' in state %s", vm.name, virt_state_word(state));
     }
-    if (is_precopy_save() &&
-        state == VIRT_PAUSED) { /* refused, because recovery from a failed pre-copy would resume the VM */
+    /* Refused, because recovery from a failed pre-copy would resume the VM. */
+    if (is_precopy_save() && state == VIRT_PAUSED) {
         return ocf_fail(OCF_ERR_GENERIC, "cannot move VM '%s' live to the other site: the VM is paused",
                         vm.name);
     }

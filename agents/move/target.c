@@ -20,9 +20,8 @@
 #include "volume/lvm.h"
 
 #define X(text) ((const xmlChar *)(text))
-#define EDGE                                                                                                 \
-    (UINT64_C(4)                                                                                             \
-     << 20) /* partition tables and common signatures are within this many bytes of a disk's start or end */
+/* Partition tables and common signatures are within this many bytes of a disk's start or end. */
+#define EDGE      (UINT64_C(4) << 20)
 #define USERS_MAX (64u << 20)
 
 /* ---- addressing ---- */

@@ -31,9 +31,8 @@
 
 #define SLOW_MIB_S      32
 #define UNLIMITED_MIB_S ((unsigned long)(INT64_MAX >> 20)) /* libvirt's maximum */
-#define SLOW_MAX_MS                                                                                          \
-    3000 /* limit for slowing the save, because a target of an older release never replies                   \
-          */
+/* Limit for slowing the save, because a target of an older release never replies. */
+#define SLOW_MAX_MS 3000
 
 #if LIBVIR_CHECK_VERSION(8, 9, 0)
 #define UNDEFINE                                                                                             \

@@ -22,9 +22,8 @@
 #include "replica/protocol/wire.h"
 
 #define HELLO_MS 10000 /* for the handshake, and for the first message */
-#define IDLE_MS                                                                                              \
-    300000             /* timeout between two requests; long, because the source reads its disks meanwhile   \
-                        */
+/* Timeout between two requests; long, because the source reads its disks meanwhile. */
+#define IDLE_MS    300000
 #define FRESH_S    10  /* the list of accepted sites is fetched again after this time */
 #define LOCK_TRIES 150 /* attempts while an earlier connection holds the store's lock */
 #define LOCK_MS    100 /* pause between those attempts */

@@ -225,9 +225,9 @@ static int take_over_replica(struct json_object *request, struct json_object *re
     if (rc == RC_OK) {
         rc = requested_failover_id(request) != 0
                  ? store_check_vm_handed_over(&s, requested_failover_id(request), err)
-             : s.state == STORE_TAKEN_OVER
-                 ? RC_OK
-                 : store_cancel_failover(&s, err); /* voids any earlier failover request */
+             : s.state == STORE_TAKEN_OVER ? RC_OK
+                                           /* Voids any earlier failover request. */
+                                           : store_cancel_failover(&s, err);
         rc = rc == RC_OK ? store_fail_over_to_point(&s, requested_recovery_point(request), &xml, err) : rc;
         rc = rc == RC_OK ? put_adapted_definition(request, result, xml, false, err) : rc;
         rc = rc == RC_OK ? install_replicated_firmware(&s, message_get_text(result, "xml"), err) : rc;

@@ -184,8 +184,8 @@ static json_object *run_guest_agent_command(virDomainPtr dom, const char *comman
 
         *failure = make_result(UNKNOWN, "the guest agent did not run the program: %s", virt_why());
         xml = why == GUEST_AGENT_NO_REPLY ? virDomainGetXMLDesc(dom, 0) : NULL;
-        if (xml != NULL &&
-            strstr(xml, GUEST_AGENT_CONNECTED) != NULL) { /* a disconnected guest agent was stopped cleanly */
+        /* A disconnected guest agent was stopped cleanly. */
+        if (xml != NULL && strstr(xml, GUEST_AGENT_CONNECTED) != NULL) {
             *failure = make_result(FAILED, "the guest agent does not respond");
         }
         return NULL;

@@ -92,8 +92,8 @@ static void append_hugepages(const char *root, struct buf *out)
     for (size_t i = 0; i < pools.gl_pathc; i++) {
         const char *pool = pools.gl_pathv[i];
         unsigned long long now = read_hugepage_count(pool, "nr_hugepages");
-        unsigned long long surplus = read_hugepage_count(
-            pool, "surplus_hugepages"); /* included in both nr_hugepages and nr_overcommit_hugepages */
+        /* Included in both nr_hugepages and nr_overcommit_hugepages. */
+        unsigned long long surplus = read_hugepage_count(pool, "surplus_hugepages");
         unsigned long long pages =
             (now > surplus ? now - surplus : 0) + read_hugepage_count(pool, "nr_overcommit_hugepages");
 

@@ -201,8 +201,8 @@ static bool is_device_released(const struct volume *v)
     if (fd >= 0) {
         (void)close(fd);
     }
-    return fd >= 0 || errno == ENOENT || errno == ENXIO ||
-           errno == ENODEV; /* a missing device counts as released */
+    /* A missing device counts as released. */
+    return fd >= 0 || errno == ENOENT || errno == ENXIO || errno == ENODEV;
 }
 
 static int fail_device_in_use(const struct volume *v)
@@ -374,8 +374,8 @@ static int stop_agents(const struct volume *v)
         l.n--;
     }
     code = stop_agent_chain(v, &l, &failed, &e);
-    if (failed != NULL) { /* check for a false alarm: an agent that lacks a program fails to stop, but has
-                             started nothing */
+    /* Check for a false alarm: an agent that lacks a program fails to stop, but has started nothing. */
+    if (failed != NULL) {
         return mounts_at(v->path) == 0 && is_device_released(v)
                    ? OCF_SUCCESS
                    : report_agent_failure(v, failed, "stop", code, &e);

@@ -301,8 +301,8 @@ int volume_id_check_listed_volumes(const char *directory, const char *cluster, c
 
 /* ---- incoming live migrations ---- */
 
-#define HOLDS                                                                                                \
-    "/run/clusterd/arrivals" /* has a file "NONCE CLUSTER ROOT" for each volume that refuses incoming VMs */
+/* Has a file "NONCE CLUSTER ROOT" for each volume that refuses incoming VMs. */
+#define HOLDS    "/run/clusterd/arrivals"
 #define NOT_READ UINT64_MAX
 
 struct hold {

@@ -156,11 +156,8 @@ static unsigned poll_package_lists(const struct update *u, struct errs *all)
             request = client_args("program", cli_value(u->c, "run"), NULL);
             put_int(request, "list", u->list);
             put_bool(request, "dry_run", cli_flag(u->c, "dry-run"));
-            put_bool(
-                request, "replay",
-                i + 1 ==
-                    out_length(
-                        hosts)); /* Only the last host is asked for a replay, because one result is enough. */
+            /* Only the last host is asked for a replay, because one result is enough. */
+            put_bool(request, "replay", i + 1 == out_length(hosts));
             asked[n++] = (struct asked){.host = name, .way = ASK_CLUSTER, .request = request};
         }
     }

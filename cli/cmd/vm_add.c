@@ -403,8 +403,8 @@ static int send_vm_add_request(struct cli *c, struct json_object *args, struct j
 {
     int rc = client_call(c, "vm add", json_object_get(args), answer, err);
 
-    if (rc == RC_USAGE &&
-        out_get(args, "shared") != NULL) { /* retry for an older clusterd, which copies all disks */
+    /* Retry for an older clusterd, which copies all disks. */
+    if (rc == RC_USAGE && out_get(args, "shared") != NULL) {
         json_object_object_del(args, "shared");
         json_object_put(*answer);
         rc = client_call(c, "vm add", json_object_get(args), answer, err);

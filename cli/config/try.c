@@ -62,8 +62,8 @@ static void try_all_changes(struct attempt *a, struct changes *d)
         bool rule = strcmp(x->object, "rule") == 0;
 
         /* Skip a change to an object whose earlier change failed. On a state built from a configuration,
-         * also skip '>' changes and rule removals, because that state has no running VMs and different
-         * rule IDs. */
+         * also skip VM starts, stops and saves and rule removals, because that state has no running VMs and
+         * different rule IDs. */
         if (out_get(a->failed, object.text) != NULL ||
             (!a->real && (x->sign == '>' || (rule && x->sign == '-')))) {
             continue;

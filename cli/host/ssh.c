@@ -27,8 +27,8 @@ extern char **environ;
 /* The directory of the control sockets, ssh's ControlPath option, and the connected hosts. */
 static char folder[] = "/tmp/clusterctl.XXXXXX";
 static char path[sizeof folder + 32];
-static char
-    *open_to[HOSTS_MAX]; /* owned copies, because the callers might free their strings before the logout */
+/* Owned copies, because the callers might free their strings before the logout. */
+static char *open_to[HOSTS_MAX];
 static unsigned opened;
 
 struct login {

@@ -470,8 +470,8 @@ static void import_vm_priorities(struct import *im, const struct guest *all, uns
         if (word != NULL) {
             put_text(out_get(out_get(out_get(im->model, "vms"), vm), "settings"), "priority", word);
         }
-        if (word != NULL &&
-            strcmp(word, "low") == 0) { /* by default, a drain uses quick migration for low-priority VMs */
+        /* By default, a drain uses quick migration for low-priority VMs. */
+        if (word != NULL && strcmp(word, "low") == 0) {
             put_text(out_get(im->model, "options"), "quick_priority", "none");
         }
         if (word == NULL && steps > 3) {

@@ -313,8 +313,8 @@ static void record_node_lost(struct recoveries *r, const struct row *e, const ch
     const char *seconds = NULL, *heard = find_phrase(why, LAST_CONTACT, &seconds);
     char text[RECOVERY_TEXT];
 
-    if (v == NULL || v->how != HOW_OPEN) { /* Start a new recovery, unless one is already open because the
-                                              node's clusterd failed first. */
+    /* Start a new recovery, unless one is already open because the node's clusterd failed first. */
+    if (v == NULL || v->how != HOW_OPEN) {
         v = add_recovery(r, e->node, e);
         v->heard_ms = heard != NULL ? e->ms - (int64_t)(1000 * strtod(seconds, NULL)) : 0;
         add_interrupted_vm_starts(r, v);
@@ -378,9 +378,8 @@ static struct recovery *find_loss_for_fence_result(const struct recoveries *r, c
     const char *of = find_phrase(e->text, FENCED_NODE, NULL);
     char node[NAME_SIZE];
 
-    if (e->node[0] != '\0' &&
-        strcmp(e->node, from) !=
-            0) { /* In older rows, e->node is the node that ran the agent, not the fenced node. */
+    /* In older rows, e->node is the node that ran the agent, not the fenced node. */
+    if (e->node[0] != '\0' && strcmp(e->node, from) != 0) {
         return find_latest_node_loss(r, e->node);
     }
 

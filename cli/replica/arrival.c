@@ -137,8 +137,8 @@ int arrival_add_vm_to_cluster(struct cli *c, const char *name, struct json_objec
     for (size_t i = 0; i < out_length(out_get(result, "adapted")); i++) {
         const char *line = text_at(out_get(result, "adapted"), i);
 
-        if (strstr(line, "is not available on") !=
-            NULL) { /* the VM needs something that some hosts here lack */
+        /* The VM needs something that some hosts here lack. */
+        if (strstr(line, "is not available on") != NULL) {
             cli_note(c, "%s: %s", name, out_clean(line));
         }
     }

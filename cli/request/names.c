@@ -390,9 +390,8 @@ int names_check_arguments_exist(struct cli *c)
         return 0;
     }
     names = names_fetch_existing(c, a->type, &err);
-    if (names == NULL &&
-        strcmp(c->command->name, "vm start") ==
-            0) { /* `vm start` reports a failed query as a single error, as in earlier releases. */
+    /* `vm start` reports a failed query as a single error, as in earlier releases. */
+    if (names == NULL && strcmp(c->command->name, "vm start") == 0) {
         return cli_fail(c, &err, "cannot list the VMs");
     }
     if (cli_flag(c, "dry-run")) {

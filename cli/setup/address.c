@@ -48,8 +48,8 @@ int setup_address_check(const char *given, struct inspection *in, struct err *er
 
     for (unsigned i = 0; i < in->hosts && rc == 0 && address[0] != '\0'; i++) {
         rc = find_host_address(address, &in->host[i], i == 0 ? first : own, err);
-        if (rc == 0 &&
-            strcmp(first, own) == 0) { /* Two hosts have the same address, as in libvirt's default network. */
+        /* Two hosts have the same address, as in libvirt's default network. */
+        if (rc == 0 && strcmp(first, own) == 0) {
             rc = err_set(err, RC_REFUSED,
                          "%s is in a subnet that does not connect the hosts: '%s' and '%s' both have the "
                          "address %s in it",

@@ -7,9 +7,9 @@
 
 #define TOKEN_MS 1000 /* outlasts the stalls of a busy host */
 #define NODE_MS  3    /* allowance for one node to handle the token */
-#define ROTATIONS                                                                                            \
-    5 /* Token rotations per token timeout. With this many, a rotation ends before corosync retransmits the  \
-         token. */
+/* Token rotations per token timeout. With this many, a rotation ends before corosync retransmits the token.
+ */
+#define ROTATIONS 5
 
 #define PING_MS         200
 #define ONLY_LINK_MS    2000

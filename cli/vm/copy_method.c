@@ -26,9 +26,8 @@ static bool has_snapshots(const char *path)
     char header[64];
     bool whole = fd >= 0 && read(fd, header, sizeof header) == (ssize_t)sizeof header;
 
-    (void)posix_fadvise(
-        fd, 0, 0,
-        POSIX_FADV_DONTNEED); /* Drop the cached pages, because another host might write to the file. */
+    /* Drop the cached pages, because another host might write to the file. */
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
     return whole && memcmp(header, "QFI\xfb", 4) == 0 && memcmp(header + 60, "\0\0\0\0", 4) != 0;
 }
 

@@ -380,8 +380,8 @@ struct result_row {
  * own parsers. */
 #define AGENT_RESULTS(X)                                                                                     \
     /* Results of jobs. */                                                                                   \
-    X(behind, .to = TO_JOB,                                                                                  \
-      .repeats = true)                    /* a disk that is unused after its VM moved to an external host */ \
+    /* A disk that is unused after its VM moved to an external host. */                                      \
+    X(behind, .to = TO_JOB, .repeats = true)                                                                 \
     X(size_bytes, .to = TO_JOB)           /* total size of a volume */                                       \
     X(free_bytes, .to = TO_JOB)           /* free space of a volume */                                       \
     X(lock, .to = TO_JOB)                 /* lock test: held, granted or refused (C5) */                     \

@@ -1,6 +1,7 @@
 /*
  * origin.h - the record of the "kept file": the old image that a storage migration with --keep has left on
  * the old volume.
+ *
  * The record is stored beside the new file. It only shows that nobody has changed the kept file, so that
  * it is safe to overwrite. A move back compares every block, and does not rely on the record.
  */

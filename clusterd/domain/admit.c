@@ -351,7 +351,7 @@ static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct
     bool ran = firmware_undo_external_tpm(d); /* true for the live XML of a cluster VM with a TPM */
     int rc = 0;
 
-    if (!in->as_level_6) { /* with as_level_6, d's values are already trimmed */
+    if (!in->as_level_6) { /* releases up to feature level 6 did not make these changes */
         drop_root_namespace_prefix(d, &vm->adapted);
         adapt_trim_whitespace(d, &vm->adapted);
         mac_normalize_notation(d, &vm->adapted);

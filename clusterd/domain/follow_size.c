@@ -81,9 +81,9 @@ static void update_memory_from_live(struct follow_context *c, const struct domai
 {
     const xmlNode *root = xmlDocGetRootElement(c->into->tree), *memory = xml_child(root, "memory", false);
     const xmlNode *current = xml_child(root, "currentMemory", false);
-    uint64_t more =
-        total_memory_modules_mib(c->now) -
-        total_memory_modules_mib(c->was); /* wraps if modules were removed, so adding it subtracts */
+    uint64_t more = total_memory_modules_mib(c->now) -
+                    /* Wraps if modules were removed, so adding it subtracts. */
+                    total_memory_modules_mib(c->was);
     uint64_t had = was->current_mib + more;
     uint64_t has =
         into->current_mib == was->current_mib ? changed_balloon_size_mib(c, had, now->current_mib) : 0;

@@ -123,8 +123,8 @@ static void add_qemu_disk_needs(struct needs_collector *t)
         if (need != NULL) {
             need->format = strcmp(k.format, "raw") == 0 ? "raw" : "";
             need->writable = k.writable;
-            need->any_copy =
-                !k.writable; /* comparing contents would rule out older nodes, which report no checksum */
+            /* Comparing contents would rule out older nodes, which report no checksum. */
+            need->any_copy = !k.writable;
         }
     }
 }

@@ -27,8 +27,8 @@ uint64_t jtime_round_ms(const struct journal *j)
     uint64_t heartbeat = j->config.heartbeat_ms, most = (uint64_t)j->config.commit_ms * 2 / 5;
     uint64_t round = (j->n_view + NODES_PER_HEARTBEAT - 1) / NODES_PER_HEARTBEAT * heartbeat;
 
-    round =
-        round < most ? round : most; /* two intervals must fit into the coordinator's commit deadline (A8) */
+    /* Two intervals must fit into the coordinator's commit deadline (A8). */
+    round = round < most ? round : most;
     return round > heartbeat ? round : heartbeat;
 }
 

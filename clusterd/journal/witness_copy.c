@@ -9,7 +9,7 @@
 
 #include "common/units.h"
 
-#define FOLLOW_MS 1000 /* the longest time that a follower delays writing new entries to its copy */
+#define FOLLOW_MS 1000 /* interval at which a follower writes new entries to its copy */
 
 bool wit_own_copy_is_published(const struct jwitness *w)
 {

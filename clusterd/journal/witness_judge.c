@@ -28,8 +28,8 @@ static bool other_node_leads(const struct journal *j, bool outside)
 {
     for (uint32_t id = 1; id <= WIT_NODES; id++) {
         const struct jpeer *p = journal_peer_find(j, id);
-        bool resigned =
-            jelect_heard(j, p) && p->searching; /* the node's messages are more recent than its header */
+        /* The node's messages are more recent than its header. */
+        bool resigned = jelect_heard(j, p) && p->searching;
 
         if (id != j->config.node && j->wit.peer[id].head.leads && has_heartbeat(j, id) && !resigned &&
             !(outside && journal_in_view(j, id))) {

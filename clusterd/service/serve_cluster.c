@@ -61,8 +61,8 @@ static int handle_quorum_force(struct call *c, struct json_object **result)
 /* ---- signs of life (A16) ---- */
 
 #define LIFE_MS 15000 /* the `host` program finishes sooner, even if storage hangs */
-#define LIFE_IMAGES_BYTES                                                                                    \
-    (EVENT_TEXT_MAX / 2) /* limits the image list; one locked image is enough evidence */
+/* Limits the image list; one locked image is enough evidence. */
+#define LIFE_IMAGES_BYTES (EVENT_TEXT_MAX / 2)
 
 /* Returns true if no reachable node has a claim on the VM. `claimed` selects VMs with a claim on an absent
  * node (true), or VMs without any claim (false). */

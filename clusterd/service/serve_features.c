@@ -89,8 +89,8 @@ int features_resolve_machine_type(struct call *c, struct domain_vm *d)
     if (has_memory || machine_alias(type) == NULL || strlen(d->domain.xml) + NAME_SIZE > ADMIT_XML_MAX) {
         return 0;
     }
-    if (arg_get(c, "saved") !=
-        NULL) { /* a replica or backup keeps its alias, as it might return to its original site */
+    /* A replica or backup keeps its alias, as it might return to its original site. */
+    if (arg_get(c, "saved") != NULL) {
         return machine_is_alias(type) ? 0 : replace_unsupported_machine_type(c, d, &r, type);
     }
     return machine_is_alias(type) ? resolve_machine_type_alias(c, d, &r, type) : 0;

@@ -437,8 +437,8 @@ static uint64_t metric_volume_free(const struct volume *vol, node_set online)
 static uint64_t metric_volume_low_space_threshold(const struct volume *vol, node_set online)
 {
     (void)online;
-    return volume_has_files(vol) ? volume_low_bytes(vol->size_bytes)
-                                 : 0; /* no threshold for devices, which are allocated whole */
+    /* No threshold for devices, which are allocated whole. */
+    return volume_has_files(vol) ? volume_low_bytes(vol->size_bytes) : 0;
 }
 
 static uint64_t metric_volume_verified_node_count(const struct volume *vol, node_set online)

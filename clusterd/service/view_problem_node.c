@@ -28,8 +28,8 @@ static const char *waiting_vms_text(unsigned n, char out[32])
 static void report_lost_node(const struct view *v, const struct node *n, struct json_object *list)
 {
     bool fencing = strcmp(node_state_key(v->s, n), "fencing") == 0;
-    bool failed = n->fence_tries > 0 &&
-                  n->error[0] != '\0'; /* the last failure is also shown while a slow retry runs */
+    /* The last failure is also shown while a slow retry runs. */
+    bool failed = n->fence_tries > 0 && n->error[0] != '\0';
     unsigned waiting = view_vms_on(v->s, n->id);
     char wait[TEXT_SIZE + 128], hint[200], vms[32];
 

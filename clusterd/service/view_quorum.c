@@ -124,9 +124,9 @@ bool view_half_goes_on(const struct view *v)
 static node_set nodes_without_witness(const struct view *v, const struct journal_status *j)
 {
     for (size_t i = 0; i < j->n_peers && v->quorate; i++) {
+        /* This node has begun writing to the witness. */
         if (is_witness(&j->peers[i]) && j->peers[i].member.votes > 0 && j->peers[i].present &&
-            (nodes_writing_to_witness(v) & NODE_BIT(j->node)) !=
-                0) { /* this node has begun writing to the witness */
+            (nodes_writing_to_witness(v) & NODE_BIT(j->node)) != 0) {
             return view_nodes_online(v->s) & v->world.present & ~nodes_writing_to_witness(v);
         }
     }

@@ -403,8 +403,8 @@ void shell_run_pending_work(struct shell *sh)
         digest_resolve_mismatch(&sh->digest);
         pulse_send_heartbeat_if_due(&sh->pulse);
         watchdog_update_feed_deadline(&sh->watchdog); /* arm the watchdog before any VM is started (C2) */
-        fence_probe_query_due_devices(
-            &sh->fence_probe); /* cancels device queries before a fence job starts */
+        /* Cancels device queries before a fence job starts. */
+        fence_probe_query_due_devices(&sh->fence_probe);
         jobs_start(&sh->jobs);
         jobs_cancel(&sh->jobs);
         jobs_update_bandwidth(&sh->jobs);

@@ -178,8 +178,8 @@ int switchover_report_progress(struct sender *to, bool whole, enum failover_outc
 
     int rc = send_failover_report(to, &g, said, e);
 
-    return rc == RC_BUSY ? RC_OK
-                         : rc; /* RC_BUSY: the replica site is taking over, or storing the last changes */
+    /* RC_BUSY: the replica site is taking over, or storing the last changes. */
+    return rc == RC_BUSY ? RC_OK : rc;
 }
 
 /* Checks that a cycle completed while the VM was paused for this save. Otherwise the replica site lacks
@@ -642,9 +642,10 @@ int switchover_prepare_failback(const struct daemon *d, const struct work_site *
     if (rc == RC_OK) {
         s.limit = site->share;
         rc = s.state == STORE_RECEIVING ? start_seeding_replica(&s, vm, e)
-             : was_planned_failover(vm) ? turn_vm_back_into_replica(d, &s, q->name, vm, e)
-                                        : RC_NOT_FOUND; /* after an unplanned failover, the images might hold
-                                                           writes that exist only here */
+             : was_planned_failover(vm)
+                 ? turn_vm_back_into_replica(d, &s, q->name, vm, e)
+                 /* After an unplanned failover, the images might hold writes that exist only here. */
+                 : RC_NOT_FOUND;
     }
     return rc;
 }

@@ -196,8 +196,8 @@ void replica_stats_add_success(struct replica_stats *f, int64_t begin, int64_t n
 void replica_stats_add_failure(struct replica_stats *f, int64_t now, uint32_t every_ms)
 {
     if (f->tried_ms == 0 || now - f->tried_ms > 10 * (int64_t)every_ms) {
-        f->tried_ms =
-            now; /* restart the count: after so long a gap, the VM was stopped or its replication paused */
+        /* Restart the count: after so long a gap, the VM was stopped or its replication paused. */
+        f->tried_ms = now;
     }
     if (every_ms > 0 && now - f->tried_ms >= every_ms) {
         f->cycles_missed++;

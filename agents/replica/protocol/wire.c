@@ -443,8 +443,8 @@ int wire_accept(struct wire **out, const char *pki, int fd, char peer[WIRE_FINGE
     if (rc == RC_OK) {
         rc = verify_peer_and_get_ca((*out)->tls, peer, e);
         if (rc != RC_OK) {
-            (void)wire_send(*out, message_from_error(e), NULL,
-                            NULL); /* tells the peer's operator why the certificate was refused */
+            /* Tells the peer's operator why the certificate was refused. */
+            (void)wire_send(*out, message_from_error(e), NULL, NULL);
         }
     }
     if (rc != RC_OK) {

@@ -411,7 +411,8 @@ static int run_bulk_copy_round(struct cycle *c, struct err *e)
     restart_reading_at_first_disk(c, mark);
     rc = build_delta_head(
         c, allocate_recovery_point_number(c),
-        e); /* the point's number differs from the mark's; a later capture completes the point */
+        /* The point's number differs from the mark's; a later capture completes the point. */
+        e);
     if (rc != RC_OK) {
         return rc;
     }
@@ -494,8 +495,8 @@ static int backup_check_space(struct cycle *c, struct err *e)
     (void)snprintf(path, sizeof path, "%s", c->to->site->folder);
     dir = dirname(path);
     if (stat(dir, &target) < 0 || stat(c->spool.folder, &spool) < 0 || target.st_dev != spool.st_dev) {
-        return RC_OK; /* on separate file systems, the spool and the store each protect the space reserved for
-                         VMs */
+        /* On separate file systems, the spool and the store each protect the space reserved for VMs. */
+        return RC_OK;
     }
     free_bytes = spool_free_bytes(&c->spool);
     if (c->since == 0 && !has_space_for_backup(c, data, free_bytes)) {
@@ -654,9 +655,8 @@ static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
         c->vm->disks.disk[i].backup = c->to->backup;
     }
     c->vm->capture.precopy = c->to->precopy;
-    c->vm->agent =
-        c->vm->agent &&
-        !c->to->precopy; /* no freeze in a pre-copy: QEMU might pause the guest while it is frozen */
+    /* No freeze in a pre-copy: QEMU might pause the guest while it is frozen. */
+    c->vm->agent = c->vm->agent && !c->to->precopy;
     if (!c->to->backup) {
         set_unsent_bytes_to_report(c);
     }

@@ -15,8 +15,8 @@
 #define SUMS_MAX   (MESSAGE_DATA_MAX / 16) /* checksums per request */
 #define PIECE_MAX  (256 * 1024)
 #define PIECE_MIN  1024
-#define PIECES_A_S                                                                                           \
-    4 /* minimum pieces per second under a bandwidth limit, so that the peer does not time out */
+/* Minimum pieces per second under a bandwidth limit, so that the peer does not time out. */
+#define PIECES_A_S  4
 #define NS_A_SECOND 1000000000LL
 
 void send_init_sender(struct sender *s, const struct work *work, const struct work_vm *vm, const char *pki)

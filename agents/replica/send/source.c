@@ -269,8 +269,8 @@ struct offline {
     struct offline_image {
         char path[IMAGE_PATH_SIZE], mark[IMAGE_PATH_SIZE + sizeof IMAGE_OPEN_MARK];
         struct timespec mtime;
-        bool marked; /* false if a killed cycle left the marker file; mtime is then not the time of the VM's
-                        last write */
+        /* False if a killed cycle left the marker file; mtime is then not the time of the VM's last write. */
+        bool marked;
     } image[];
 };
 

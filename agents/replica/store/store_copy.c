@@ -560,8 +560,8 @@ static int copy_directory(const struct store *s, const char *to, struct err *e)
 
     (void)snprintf(there.folder, sizeof there.folder, "%s", to);
     (void)snprintf(all, sizeof all, "%s/.", s->folder);
-    rc = rc == RC_OK ? write_new_location_file(to, s->folder, e)
-                     : rc; /* `to` points to the old directory until the copy is complete */
+    /* `to` points to the old directory until the copy is complete. */
+    rc = rc == RC_OK ? write_new_location_file(to, s->folder, e) : rc;
     rc = rc == RC_OK ? store_check_volume_space(&there, store_dir_bytes(s->folder), e) : rc;
     rc =
         rc == RC_OK ? program_run((const char *const[]){"cp", "-a", "--reflink=auto", all, to, NULL}, e) : rc;

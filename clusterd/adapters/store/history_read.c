@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HISTORY_SKEW_MS                                                                                      \
-    3600000 /* Allowance for timestamps that are out of order: rows are in journal order, but timed by       \
-               different nodes' clocks. */
+/* Allowance for timestamps that are out of order: rows are in journal order, but timed by different nodes'
+ * clocks. */
+#define HISTORY_SKEW_MS 3600000
 
 /*
  * Matches the few rows that describe a recovery (read by cli/recoveries/recoveries.c). The in-memory table

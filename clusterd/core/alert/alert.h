@@ -5,6 +5,7 @@
  * order, with one JOB_ALERT job at a time. The queue is part of the cluster state, so a new coordinator
  * continues the delivery. A notice is sent once, but might be repeated if a node is lost before it reports
  * the program's result.
+ *
  * The set of entries that cause a notice must not change without a new feature level, like any other
  * effect of an event (A13).
  */

@@ -70,8 +70,8 @@ static bool is_suspended_by_admin(const struct apply *a, const struct vm *vm, co
     if (!c->ran || c->half || c->from != 0) {
         return false;
     }
-    if (c->placeholders != PLACEHOLDERS_NONE) { /* D13: to libvirt, a VM that arrived paused on placeholders
-                                                   looks like a suspended one. */
+    /* D13: to libvirt, a VM that arrived paused on placeholders looks like a suspended one. */
+    if (c->placeholders != PLACEHOLDERS_NONE) {
         return false;
     }
     if (c->obs != OBS_RUNNING && (c->obs != OBS_UNKNOWN || c->arrived != 0)) {

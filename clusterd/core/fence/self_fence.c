@@ -1,5 +1,6 @@
 /*
  * self_fence.c - self-fencing by watchdog (W1 to W4).
+ *
  * Each node announces its self-fencing time: the longest time that its watchdog takes to reset it. The
  * node measures that duration on its own clock, so the coordinator adds a margin before it restarts a lost
  * node's VMs.

@@ -15,14 +15,14 @@
 #define GAIN_MIN    (ONE_CPU / 20)
 #define WAITING_MAX 1e9f /* cap, so that the sum of two values cannot overflow */
 #define PAYBACK     2    /* a migration must gain at least this multiple of its cost */
-#define HORIZON_MAX_MS                                                                                       \
-    3600000 /* A shortage is expected to last as long again as it has lasted so far, up to this limit. */
+/* A shortage is expected to last as long again as it has lasted so far, up to this limit. */
+#define HORIZON_MAX_MS   3600000
 #define MARGIN_PERCENT   5    /* the target must end up this much less loaded than the source is */
 #define HEADROOM_PERCENT 20   /* freeing up to this share of the source's CPUs is an extra gain */
 #define HEADROOM_WEIGHT  0.25 /* weight of that extra gain */
 #define CANDIDATES_MAX   256  /* most VMs for which one decision seeks a target */
-#define SPARE_CHECK_VMS                                                                                      \
-    4000 /* limit on the number of failover capacity checks multiplied by the number of VMs */
+/* Limit on the number of failover capacity checks multiplied by the number of VMs. */
+#define SPARE_CHECK_VMS 4000
 
 struct candidate {
     const struct vm *vm;

@@ -11,9 +11,9 @@
 #include "core/op/op.h"
 #include "core/placement/rating.h"
 
-#define WAKE_PERCENT                                                                                         \
-    90 /* Wake a node if the load exceeds this share of the CPUs left after the assumed node failures. The   \
-          rest absorbs load growth while the node boots. */
+/* Wake a node if the load exceeds this share of the CPUs left after the assumed node failures. The rest
+ * absorbs load growth while the node boots. */
+#define WAKE_PERCENT  90
 #define SLEEP_PERCENT 80
 #define CALM_WINDOWS  6 /* balance windows after a wake-up before any node is allowed to sleep */
 

@@ -146,8 +146,8 @@ void decide_hung_libvirt_fencing(struct decide *d, const struct node *n)
     char why[TEXT_SIZE];
     struct event *e;
 
-    d->nodes_wait |=
-        libvirt_hang_exceeds_timeout(d->s, n); /* a change to any VM might make fencing possible */
+    /* A change to any VM might make fencing possible. */
+    d->nodes_wait |= libvirt_hang_exceeds_timeout(d->s, n);
     /* The report may be old, so the node's heartbeat must confirm that libvirt still does not respond. */
     if (!libvirt_hang_exceeds_timeout(d->s, n) || (d->w->blind & NODE_BIT(n->id)) == 0 ||
         !can_fence_now(d, n, why)) {

@@ -168,8 +168,8 @@ void losses_reset(struct node *n)
 void losses_list_deadlines(const struct state *s, const struct node *n,
                            void (*cb)(void *ctx, const struct deadline *d), void *ctx)
 {
-    int64_t gone = s->time_ms - n->lost_ms[0]; /* Measure from the recorded loss, so that a new coordinator
-                                                  does not restart the timer. */
+    /* Measure from the recorded loss, so that a new coordinator does not restart the timer. */
+    int64_t gone = s->time_ms - n->lost_ms[0];
     uint32_t ms = s->opt.unsteady_window_ms;
 
     if (n->patience == PATIENCE_RUNS) {

@@ -76,8 +76,8 @@ int apply_node_confirmed(struct apply *a)
     /* The confirmation also covers VMs that migrated to the node before it was given. */
     n->loss = n->loss > o->id ? n->loss : o->id;
     node_down(a, n, o->recovery);
-    if (n->state == NODE_OFFLINE) { /* If the node is not offline, a VM might have migrated there since the
-                                       confirmation. */
+    /* If the node is not offline, a VM might have migrated there since the confirmation. */
+    if (n->state == NODE_OFFLINE) {
         op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
     }
     if (o->recovery) {

@@ -455,9 +455,9 @@ void drain_decide_vm_move(struct decide *d, const struct vm *vm, const struct op
         return;
     }
     if (vm->claims == 0) {
+        /* Keep the owner if the VM might have to restart on this node. */
         if (!vm_comes_back(vm) || d->s->disarm.index != 0 || drain_vm_fails_to_start_anywhere(d, vm, drain) ||
-            place_back(d, vm, vm->owner, 0) ==
-                0) { /* keep the owner if the VM might have to restart on this node */
+            place_back(d, vm, vm->owner, 0) == 0) {
             decide_assign(d, vm, NULL, drain->node, 0, drain->id);
         }
         return;

@@ -65,8 +65,8 @@ static void handle_fence_test_power_status(struct apply *a, struct op *o, const 
     struct fence_device *f = state_fence(a->s, o->subject);
 
     if (f != NULL && said != POWER_UNKNOWN) {
-        fence_record_status(a, f, j->to, j->id,
-                            said == POWER_ON); /* The answer counts towards the device's verification (N5). */
+        /* The answer counts towards the device's verification (N5). */
+        fence_record_status(a, f, j->to, j->id, said == POWER_ON);
     }
     if (said == POWER_UNKNOWN) {
         fail_fence_test(a, o, j, why);

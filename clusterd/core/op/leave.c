@@ -119,8 +119,8 @@ static int check_vm_can_leave_cluster(struct apply *a, const struct vm *vm)
         advise(a, "detach the shared disk first: clusterctl vm edit %s", vm->name);
         return RC_REFUSED;
     }
-    if (vm_guests_rule(vm) != NULL) { /* A migration to an external host would ignore the guest cluster's
-                                         turns and its pause limit (G1). */
+    /* A migration to an external host would ignore the guest cluster's turns and its pause limit (G1). */
+    if (vm_guests_rule(vm) != NULL) {
         (void)reject(a, RC_REFUSED, "VM '%s' is a member of a guest cluster (rule %llu)", vm->name,
                      (unsigned long long)vm_guests_rule(vm)->id);
         advise(a, "take the VM out of that rule first: clusterctl rule remove %llu",
@@ -398,9 +398,8 @@ static void finish_external_migration(struct decide *d, const struct vm *vm, con
         (int)strcspn(vm->abroad_text, ";"); /* external_record_files_deleted() may have appended text */
     char why[TEXT_SIZE];
 
-    if (vm->copy != NULL &&
-        vm->copy->agent_on !=
-            0) { /* Keep the VM's record until the agent that deletes its old files has exited. */
+    /* Keep the VM's record until the agent that deletes its old files has exited. */
+    if (vm->copy != NULL && vm->copy->agent_on != 0) {
         decide_note(d, "node '%s' may still be deleting the VM's old disk files (D3)",
                     decide_node_name(d, vm->copy->agent_on));
         return;

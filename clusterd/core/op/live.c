@@ -101,11 +101,8 @@ static void emit_live_migration(struct decide *d, const struct vm *vm, const str
                     decide_node_name(d, from), decide_node_name(d, to));
         return;
     }
-    paused =
-        !direct ||
-        !vm_locks_proven(
-            d->s, vm, from,
-            to); /* Even a guest cluster member arrives paused unless image locks are known to work (C5). */
+    /* Even a guest cluster member arrives paused unless image locks are known to work (C5). */
+    paused = !direct || !vm_locks_proven(d->s, vm, from, to);
     if (paused && (o->flags & EVF_LOSS) == 0 && member_pauses_too_long(d->s, vm, why)) {
         decide_op_failed(d, o, why);
         return;

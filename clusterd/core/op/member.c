@@ -66,9 +66,8 @@ void member_purge_node(struct apply *a, struct node *n)
         vm->unseen &= ~NODE_BIT(id);
         vm->owner = vm->owner == id ? 0 : vm->owner;
         vm->home = vm->home == id ? 0 : vm->home;
-        vm->disk_only_on = vm->disk_only_on == id
-                               ? 0
-                               : vm->disk_only_on; /* a disk that only this node had is now on no node */
+        /* A disk that only this node had is now on no node. */
+        vm->disk_only_on = vm->disk_only_on == id ? 0 : vm->disk_only_on;
         vm_host_forget(vm, id);
         copy_node_down(vm, id);
     }

@@ -39,8 +39,8 @@ static const char *why_save_must_pause_vm(const struct decide *d, const struct v
     return warm_save_disabled(d->s)          ? "quick_method=cold"
            : vm_exclusive(d->s, vm) != NULL  ? "only one node at a time can mount the VM's volume"
            : vm->claim[0].obs != OBS_RUNNING ? "the VM was already paused"
-           : vm_stuck_live(vm) != NULL
-               ? vm_stuck_live(vm) /* the VM's cached writes reach the storage late (C4) */
+           /* The VM's cached writes reach the storage late (C4). */
+           : vm_stuck_live(vm) != NULL   ? vm_stuck_live(vm)
            : vm_device(d->s, vm) != NULL ? "the VM has a block device or network disk"
            : target_may_read_stale(d->s, vm, to)
                ? "disk image locks are not known to work between the two nodes, so "

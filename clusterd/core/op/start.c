@@ -36,8 +36,8 @@ static int check_requested_node(struct apply *a, struct vm *vm, uint32_t to)
     uint64_t ran = vm->files_ran;
     node_set lacks = vm->lacks, lacks_feature = vm->lacks_feature;
 
-    if (vm_host_nowhere(a->s, vm)) { /* No node reports having the VM's host resources. The reports might be
-                                        wrong, so let libvirt decide. */
+    /* No node reports having the VM's host resources. The reports might be wrong, so let libvirt decide. */
+    if (vm_host_nowhere(a->s, vm)) {
         vm_host_doubt(vm, NODE_BIT(to));
     }
     if (ran == 0 && vm->claims == 0 && vm_device(a->s, vm) != NULL && vm->files != NULL &&

@@ -244,8 +244,8 @@ static void begin_firmware_move(struct decide *d, const struct vm *vm, const str
     char why[TEXT_SIZE];
     struct firmware_method m;
 
-    if (busy !=
-        0) { /* An agent on node `busy` might be deleting the same directory, left by an earlier migration. */
+    /* An agent on node `busy` might be deleting the same directory, left by an earlier migration. */
+    if (busy != 0) {
         text_format(why, sizeof why,
                     FIRMWARE " cannot be moved while node '%s' may still be deleting the VM's old files (D3)",
                     decide_node_name(d, busy));
@@ -361,8 +361,8 @@ bool storage_firmware_record_job_start(struct apply *a, struct vm *vm, struct op
         o->phase |= FIRMWARE_SENT;
         o->limit = 0; /* a limit that suits the disks could keep the migration from converging */
         set_op_note(o, a->e->why);
-    } else if (kind == JOB_SAVE &&
-               f != NULL) { /* Save to the new volume, because the old one might be full. */
+        /* Save to the new volume, because the old one might be full. */
+    } else if (kind == JOB_SAVE && f != NULL) {
         o->phase |= FIRMWARE_SAVED;
         text_format(vm->saved.path, sizeof vm->saved.path, "%s/.clusterd/%s.save",
                     vm_volume(a->s, f->to)->path, vm->uuid);

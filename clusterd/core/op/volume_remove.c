@@ -21,8 +21,8 @@ static int volume_remove_begin(struct apply *a)
             return RC_REFUSED;
         }
     }
-    for (unsigned i = 0; i < a->s->vms; i++) { /* A volume can hold a VM's saved state without its disks, if
-                                                  the VM has only block devices. */
+    /* A volume can hold a VM's saved state without its disks, if the VM has only block devices. */
+    for (unsigned i = 0; i < a->s->vms; i++) {
         const struct vm *vm = a->s->vm[i];
 
         if (vm_is_saved(vm) && path_is_below(vm->saved.path, v->path)) {

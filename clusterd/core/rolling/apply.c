@@ -307,8 +307,8 @@ int apply_rolling_step(struct apply *a)
     u->install_ms = e->num == ROLLING_INSTALL ? e->time_ms : u->install_ms;
     u->peer = e->num == ROLLING_CANARY_IN ? e->to : u->peer;
     u->node = e->num == ROLLING_CHECK ? 0 : n->id;
-    state_op(a->s, u->op)->node =
-        u->node; /* `o` might be dangling, because adding the drain can reallocate the operations. */
+    /* `o` might be dangling, because adding the drain can reallocate the operations. */
+    state_op(a->s, u->op)->node = u->node;
     enter_step(a, (enum rolling_step)e->num);
     return 0;
 }
@@ -368,10 +368,8 @@ int rolling_apply_job_start(struct apply *a, enum job_kind kind)
     if (!job_matches_step(a, n, kind)) {
         return reject(a, RC_REFUSED, "the update is no longer at the step that this decision follows");
     }
-    if (changes &&
-        rolling_host_must_stay_up(
-            a->s, n,
-            why)) { /* Check again, because the state might have changed since the job was decided (N8). */
+    /* Check again, because the state might have changed since the job was decided (N8). */
+    if (changes && rolling_host_must_stay_up(a->s, n, why)) {
         return reject(a, RC_REFUSED, "%.300s (N8)", why);
     }
     if (state_add_job(a->s, a->index, kind) == NULL) {

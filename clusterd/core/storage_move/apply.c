@@ -304,9 +304,8 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
     if (j->kind == JOB_DELETE) {
         external_record_files_deleted(a, vm);
     }
-    if (why == NULL && j->kind == JOB_COPY &&
-        !all_disks_have_moved(
-            vm)) { /* treat as failed, so that the saved state does not switch to its copy */
+    /* Treat as failed, so that the saved state does not switch to its copy. */
+    if (why == NULL && j->kind == JOB_COPY && !all_disks_have_moved(vm)) {
         why = WORDING(a->s, "the VM's definition was not updated to use the copied disks",
                       "the definition that names the copies was not committed");
     }

@@ -199,8 +199,8 @@ static void apply_pending_if_stopped(const struct state *s, struct vm *vm)
     if (vm_next_counts(vm)) {
         definition_take(vm, vm->next);
         vm->next = NULL;
-        vm_host_doubt(vm,
-                      vm->lacks); /* the reports of missing host resources were about the old definition */
+        /* The reports of missing host resources were about the old definition. */
+        vm_host_doubt(vm, vm->lacks);
         if (all_disks_are_on_volumes(s, vm->disk, vm->disks)) {
             vm->disk_only_on = 0;
             memset(vm->tied, 0, sizeof vm->tied);

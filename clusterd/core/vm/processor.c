@@ -605,8 +605,8 @@ node_set vm_cpu_compatible_nodes(const struct state *s, const struct vm *vm)
 
 bool vm_cpu_rules_out_all_targets(const struct state *s, const struct vm *vm, node_set nodes)
 {
-    nodes &= ~vm_claim_set(vm) &
-             ~vm->lacks_feature; /* Skip the VM's own nodes, and nodes on which it could not even restart. */
+    /* Skip the VM's own nodes, and nodes on which it could not even restart. */
+    nodes &= ~vm_claim_set(vm) & ~vm->lacks_feature;
     return nodes != 0 && (nodes & vm_cpu_compatible_nodes(s, vm)) == 0;
 }
 

@@ -28,8 +28,8 @@ void volume_mark_lost(struct apply *a, struct volume *v, uint32_t node)
     if ((v->lost & bit) != 0) {
         return;
     }
-    v->written =
-        0; /* Require new writes from the other nodes, because the storage itself might have failed. */
+    /* Require new writes from the other nodes, because the storage itself might have failed. */
+    v->written = 0;
     v->lost |= bit;
     v->lost_at[node] = a->index;
     v->lost_ms[node] = a->e->time_ms;

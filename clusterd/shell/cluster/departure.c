@@ -1,9 +1,9 @@
 #include "shell/cluster/departure.h"
 
 #define LEFT_AGAIN_MS 200
-#define LEAVE_LONG_MS                                                                                        \
-    45000 /* The shutdown's time limit while it waits for a migration whose VM arrives paused, or for a new  \
-             corosync ring. systemd waits 60 s. */
+/* The shutdown's time limit while it waits for a migration whose VM arrives paused, or for a new corosync
+ * ring. systemd waits 60 s. */
+#define LEAVE_LONG_MS       45000
 #define ANNOUNCE_RESERVE_MS 3000 /* time reserved to announce EV_NODE_STOPPED while agents still run */
 #define REOPENS_MS          1500 /* a term that corosync interrupts resumes within this time */
 #define ANSWERED_MS         1200 /* all heartbeats in a new ring are answered within this time */

@@ -9,9 +9,9 @@
 #include "core/volume/volume_identity.h"
 #include "shell/run/agent_output.h"
 
-#define RENEW_MS                                                                                             \
-    15000 /* The interval between new nonces. After a total outage, a copy of the storage made since the     \
-             last nonce could be mistaken for the volume. */
+/* The interval between new nonces. After a total outage, a copy of the storage made since the last nonce
+ * could be mistaken for the volume. */
+#define RENEW_MS      15000
 #define RENEW_EACH_MS 2000 /* with many volumes, the interval grows by this much per volume */
 #define RETRY_MS      5000 /* after a failed read */
 #define ANNOUNCE_MS   2000 /* an announcement that was not applied is repeated after this time */
@@ -282,11 +282,11 @@ void volume_checks_on_event_applied(struct volume_checks *vc, const struct event
     } else if (c != NULL && e->num == NONCE_WRITTEN) {
         c->announce_ms = 0;
     } else if (o != NULL && (o->kind == OP_STOP || o->kind == OP_SAVE)) {
-        expedite_checks_of_vm_volumes(
-            vc, o->subject, true); /* a storage copy older than the VM's last write must fail the check */
+        /* A storage copy older than the VM's last write must fail the check. */
+        expedite_checks_of_vm_volumes(vc, o->subject, true);
     } else if (e->kind == EV_JOB && e->num == JOB_MIGRATE && e->to == vc->base->cfg.self && a->rc == 0) {
-        expedite_checks_of_vm_volumes(
-            vc, e->subject, false); /* no agent runs on a live migration's target to verify the volumes */
+        /* No agent runs on a live migration's target to verify the volumes. */
+        expedite_checks_of_vm_volumes(vc, e->subject, false);
     }
 }
 

@@ -8,9 +8,9 @@
 #include "core/fence/verify.h"
 #include "shell/job/fencing.h"
 
-#define FIRST_MS                                                                                             \
-    1000 /* Delay before the first query of a new device. `fence add` tests the device itself, and some      \
-            devices allow only one login at a time. */
+/* Delay before the first query of a new device. `fence add` tests the device itself, and some devices allow
+ * only one login at a time. */
+#define FIRST_MS     1000
 #define PAUSE_MS     2000  /* delay after the first round */
 #define PAUSE_MAX_MS 60000 /* the delay doubles up to this limit */
 

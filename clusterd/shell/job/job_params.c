@@ -113,8 +113,8 @@ static void put_start_params(struct vm_call *c)
     }
     put_nodes_with_stale_locks(c);
     if (c->vm->saved.path[0] != '\0') {
-        params_put(&c->param, VM_PARAM(state_file), "%s",
-                   c->vm->saved.path); /* the saved state is obsolete once the VM runs */
+        /* The saved state is obsolete once the VM runs. */
+        params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path);
     }
 }
 
@@ -188,8 +188,8 @@ static void put_resume_params(struct vm_call *c)
         params_put(&c->param, VM_PARAM(disks_moved), "1");
     }
     if (c->vm->saved.consumed) {
-        params_put(&c->param, VM_PARAM(state_file), "%s",
-                   c->vm->saved.path); /* the saved state is obsolete once the VM runs */
+        /* The saved state is obsolete once the VM runs. */
+        params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path);
         if (job_has_flag(c, EVF_PAUSED)) {
             params_put(&c->param, VM_PARAM(stay_paused), "1");
         }

@@ -15,8 +15,8 @@ void follow_fini(struct follow *d)
 /* Returns a nonzero key for a revision and a definition that are known to match. */
 static uint64_t matched_definition_key(const struct follow *d, uint64_t rev, struct hash xml)
 {
-    uint64_t key =
-        (rev ^ xml.lo) + d->local->st->level; /* a higher feature level might record more details */
+    /* A higher feature level might record more details. */
+    uint64_t key = (rev ^ xml.lo) + d->local->st->level;
 
     return key != 0 ? key : 1;
 }

@@ -58,12 +58,12 @@ static void track_guest(struct guests *g, const struct vm *vm, const struct clai
         v->claim = 0;
     }
     if (v != NULL && v->claim != c->index) {
-        *v = (struct guest_seen){
-            .claim = c->index,
-            .has_agent = strstr(vm->xml, AGENT_CHANNEL) != NULL,
-            .answered = vm->guest != GUEST_UNKNOWN, /* the agent might have answered on another node */
-            .came_ms = g->base->now,
-            .lived_ms = g->base->now};
+        *v = (struct guest_seen){.claim = c->index,
+                                 .has_agent = strstr(vm->xml, AGENT_CHANNEL) != NULL,
+                                 /* The agent might have answered on another node. */
+                                 .answered = vm->guest != GUEST_UNKNOWN,
+                                 .came_ms = g->base->now,
+                                 .lived_ms = g->base->now};
         memcpy(v->uuid, vm->uuid, sizeof v->uuid);
     }
     if (v != NULL) {

@@ -322,8 +322,8 @@ static void places_on_event_applied(void *module, const struct event *e)
 {
     struct places *p = module;
     const struct state *st = p->local->st;
-    const bool all =
-        st->touched_all || st->touched_cluster; /* also finds VMs that came with a journal snapshot */
+    /* Also finds VMs that came with a journal snapshot. */
+    const bool all = st->touched_all || st->touched_cluster;
 
     if (p->began && (e->kind == EV_LEVEL || (e->kind == EV_NODE_OFFERS && e->node == p->base->cfg.self))) {
         queue_all_vms_for_check(p);
