@@ -125,8 +125,8 @@ static void parse_qcow2_backing_info(const char *path, const uint8_t *h, size_t 
 
 /* Builds the header's new backing file name: `below` replaces `was` inside a "json:{…}" name, or else the
  * whole name. Returns its length. */
-static int build_backing_name(const char *word, const char *was, const char *below,
-                              char out[NAME_LEN_MAX + 1])
+static int build_new_backing_file_name(const char *word, const char *was, const char *below,
+                                       char out[NAME_LEN_MAX + 1])
 {
     const char *at = strncmp(word, "json:", 5) == 0 ? strstr(word, was) : NULL;
     int before = at != NULL ? (int)(at - word) : 0;
@@ -146,7 +146,7 @@ static int write_backing_name(int fd, const char *path, const uint8_t *h, const 
     int len;
 
     (void)snprintf(word, sizeof word, "%.*s", (int)size, (const char *)h + at);
-    len = build_backing_name(word, was, below, new);
+    len = build_new_backing_file_name(word, was, below, new);
     if (len > NAME_LEN_MAX || bits > 31 || at + (uint64_t)len > UINT64_C(1) << bits) {
         return err_set(e, RC_REFUSED, "the qcow2 header of '%s' is too small for the backing file name '%s'",
                        path, below);

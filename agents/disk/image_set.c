@@ -208,8 +208,8 @@ static size_t find_writable_disk_in_chain(const struct image_set *files, const c
     return files->n;
 }
 
-static int add_if_overlay(const struct image_set *files, const char *path, bool foreign,
-                          struct image_set *out, struct err *e)
+static int add_image_if_overlay(const struct image_set *files, const char *path, bool foreign,
+                                struct image_set *out, struct err *e)
 {
     struct image_file file = {.entry.kind = IMAGE_OVERLAY, .foreign = foreign};
     struct stat st;
@@ -268,7 +268,7 @@ static int scan_dir_for_overlays(const struct image_set *files, const char *disk
     for (int n = 0; rc == RC_OK && dir != NULL && n < NEIGHBOURS_MAX && (de = readdir(dir)) != NULL; n++) {
         (void)snprintf(path, sizeof path, "%.*s/%s", length, disk, de->d_name);
         if (de->d_name[0] != '.' && bsearch(&key, skip->v, skip->n, sizeof key, compare_paths) == NULL) {
-            rc = add_if_overlay(files, path, false, out, e);
+            rc = add_image_if_overlay(files, path, false, out, e);
         }
     }
     if (dir != NULL) {
@@ -299,7 +299,8 @@ static bool compute_chain_bloom_filter(const char *image, uint64_t *chain)
     return true;
 }
 
-static bool may_be_overlay(const struct image_set *files, const char *image, struct backing_cache *cache)
+static bool image_might_be_overlay(const struct image_set *files, const char *image,
+                                   struct backing_cache *cache)
 {
     uint64_t chain;
 
@@ -332,11 +333,11 @@ int image_set_find_overlays(const struct image_set *files, const struct image_se
         const struct image_entry *entry = &given->v[i].entry;
 
         if (entry->kind < IMAGE_OTHER ||
-            (entry->kind == IMAGE_OTHER && may_be_overlay(files, entry->path, cache))) {
-            rc = add_if_overlay(files, entry->path,
-                                entry->kind == IMAGE_OTHER ||
-                                    image_set_find(given, entry->path, IMAGE_OTHER, IMAGE_OTHER),
-                                out, e);
+            (entry->kind == IMAGE_OTHER && image_might_be_overlay(files, entry->path, cache))) {
+            rc = add_image_if_overlay(files, entry->path,
+                                      entry->kind == IMAGE_OTHER ||
+                                          image_set_find(given, entry->path, IMAGE_OTHER, IMAGE_OTHER),
+                                      out, e);
         }
     }
     for (size_t i = 0; i < files->n && rc == RC_OK && neighbours; i++) {

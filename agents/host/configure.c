@@ -350,7 +350,7 @@ static int install_corosync_key(const char *base64, bool member, bool *changed, 
 }
 
 /* Refuses a host that belongs to another cluster, before anything is changed. */
-static int check_host_may_join_cluster(struct json_object *request, struct err *err)
+static int check_host_can_join_cluster(struct json_object *request, struct err *err)
 {
     const char *cluster = get_text(request, "cluster");
     bool member;
@@ -494,7 +494,7 @@ int configure_host_as_cluster_node(struct json_object *request, struct json_obje
 
     put_json(result, "done", json_object_new_array());
     put_json(result, "notes", json_object_new_array());
-    rc = check_host_may_join_cluster(request, err);
+    rc = check_host_can_join_cluster(request, err);
     rc = rc != RC_OK ? rc : configure_apparmor(result, err);
     rc = rc != RC_OK ? rc : configure_firewall(request, result, err);
     rc = rc != RC_OK ? rc : configure_pki(request, result, err);

@@ -139,7 +139,7 @@ static void limit_downtime_for_guest_heartbeat(struct steer *s, uint32_t heartbe
     s->may_slow = false;
 }
 
-static bool may_use_migration_networks(const struct copying *c)
+static bool migration_networks_are_usable(const struct copying *c)
 {
     return c->data_uri[0] == '\0' && !c->route.tunnelled;
 }
@@ -158,7 +158,7 @@ static void init_convergence_control(struct copying *c, virDomainPtr dom, long u
     }
     c->steer.may_post_copy = wants_post_copy(c) && !method_is_parallel(c->method) && c->method != METHOD_RDMA;
     c->steer.may_pack = c->may_pack;
-    c->steer.may_change_network = may_use_migration_networks(c);
+    c->steer.may_change_network = migration_networks_are_usable(c);
     c->steer.compresses = method_compresses(c->method) && ocf_int("heartbeat_ms") == 0;
     bandwidth_share_init(&c->steer.share, &c->lanes, dom);
     c->limit_mib = c->steer.share.mib;
@@ -203,7 +203,7 @@ static struct method_facts get_supported_copy_methods(const struct copying *c)
                                  .streams = !c->route.tunnelled && !wants_post_copy(c)};
 }
 
-static void use_slow_link_method(struct copying *c)
+static void select_method_for_slow_link(struct copying *c)
 {
     struct method_facts facts = get_supported_copy_methods(c);
 
@@ -219,7 +219,7 @@ static void compress_if_link_is_slow(struct copying *c, virDomainPtr dom)
 
     if (kib_s != 0 && transport_should_compress(
                           kib_s * 1024, virt_memory_stat(dom, VIR_DOMAIN_MEMORY_STAT_RSS) * 1000 / kib_s)) {
-        use_slow_link_method(c);
+        select_method_for_slow_link(c);
         ocf_say("progress: step: compressing memory because the network link is slow (%.1f MiB/s)",
                 (double)kib_s / 1024);
     }
@@ -270,7 +270,7 @@ static bool fall_back_to_pre_copy(struct copying *c)
     return true;
 }
 
-static bool switch_network_if_assigned(struct copying *c)
+static bool switch_to_newly_assigned_network(struct copying *c)
 {
     if (c->steer.changes_network) {
         ocf_say("progress: step: restarting the migration on network '%s', because the available networks "
@@ -289,7 +289,7 @@ static bool prepare_retry(struct copying *c, enum job_end end, long until)
     bool stalled = end == JOB_TIMED_OUT && c->steer.why[0] == '\0' && !c->steer.slow_link;
 
     if (end == JOB_TIMED_OUT && c->steer.slow_link) { /* a new method needs a new migration */
-        use_slow_link_method(c);
+        select_method_for_slow_link(c);
         return true;
     }
     if (end != JOB_FAILED && !stalled) {
@@ -301,7 +301,7 @@ static bool prepare_retry(struct copying *c, enum job_end end, long until)
     if (vm_state_afterwards() != VIRT_RUNNING || vm_state_at(c->route.uri) != VIRT_ABSENT) {
         return false;
     }
-    if (switch_network_if_assigned(c) || fall_back_to_pre_copy(c)) {
+    if (switch_to_newly_assigned_network(c) || fall_back_to_pre_copy(c)) {
         return true;
     }
     if (!stalled && fall_back_to_next_method(c)) {
@@ -360,7 +360,8 @@ enum job_end copying_migrate_with_retries(struct copying *c, virDomainPtr dom, c
     beside = virt_beside(dom);
     pace_await_last(beside);
     choose_memory_copy_method(c, dom);
-    lanes_parse_network_list(&c->lanes, may_use_migration_networks(c) ? ocf_get("migration_networks") : "");
+    lanes_parse_network_list(&c->lanes,
+                             migration_networks_are_usable(c) ? ocf_get("migration_networks") : "");
     lanes_put_reachable_networks_first(&c->lanes);
     do {
         watch.stalled_ms = lanes_have_untried_network(&c->lanes) ? STALLED_MS : 0;

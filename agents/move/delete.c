@@ -56,7 +56,7 @@ static void exclude_candidate_from_deletion(struct delete_candidate *w, int rc, 
 
 /* ---- files that the VM still uses ---- */
 
-static void keep_file(const char *path)
+static void exclude_file_from_deletion(const char *path)
 {
     struct stat st;
 
@@ -83,12 +83,12 @@ static void keep_disk_and_backing_chain(const struct domain_disk *k)
     (void)snprintf(path, sizeof path, "%s", k->source);
     (void)snprintf(format, sizeof format, "%s", image_format(k));
     if (*path != '/') {
-        keep_file(path);
+        exclude_file_from_deletion(path);
     }
     for (int depth = 0; *path == '/' && depth < IMAGE_CHAIN_MAX; depth++) {
-        keep_file(path);
+        exclude_file_from_deletion(path);
         (void)image_read_backing_info(path, format, &b);
-        keep_file(b.data);
+        exclude_file_from_deletion(b.data);
         (void)snprintf(path, sizeof path, "%s", b.backing);
         (void)snprintf(format, sizeof format, "%s", b.format);
     }
@@ -129,7 +129,7 @@ static void keep_files_in_definition(const struct domain *d)
             keep_disk_and_backing_chain(&d->disks[i]);
         }
     }
-    keep_file(firmware_variables_path(d));
+    exclude_file_from_deletion(firmware_variables_path(d));
     keep_firmware_dir(firmware_variables_path(d));
     keep_firmware_dir(tpm != NULL ? tpm->source : "");
 }

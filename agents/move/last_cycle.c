@@ -49,7 +49,7 @@ static void read_cycle_stats(const char *folder, struct cycle_stats *figures)
                                     json_number_or_zero(o, LAST_CYCLE_STILL)};
 }
 
-static bool may_keep_waiting(long until)
+static bool wait_is_not_cancelled_or_expired(long until)
 {
     return !bounded_cancelled() && ocf_now_ms() < until;
 }
@@ -60,7 +60,8 @@ int last_cycle_await_replica_catch_up(const char *folder, long until, struct err
 
     read_cycle_stats(folder, &first);
     figures = first;
-    while (may_keep_waiting(until) && (figures.done == first.done || figures.last_ms > SHORT_MS) &&
+    while (wait_is_not_cancelled_or_expired(until) &&
+           (figures.done == first.done || figures.last_ms > SHORT_MS) &&
            figures.done < first.done + CYCLES_MAX) {
         ocf_sleep_ms(CYCLE_POLL_MS);
         read_cycle_stats(folder, &figures);
@@ -74,7 +75,7 @@ static int await_last_cycle(const char *folder, uint64_t tag, long until, struct
 {
     struct cycle_stats figures;
 
-    for (read_cycle_stats(folder, &figures); figures.still != tag && may_keep_waiting(until);
+    for (read_cycle_stats(folder, &figures); figures.still != tag && wait_is_not_cancelled_or_expired(until);
          read_cycle_stats(folder, &figures)) {
         ocf_sleep_ms(CYCLE_POLL_MS);
     }

@@ -117,7 +117,7 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
                        m.c.why, vm.name, vm.name, target);
     } else {
         (void)snprintf(what, sizeof what, "failed: %s", m.c.why);
-        vm_recheck_blockers_after_refusal(m.dom, m.c.why);
+        vm_recheck_blockers_after_failed_move(m.dom, m.c.why);
     }
     if (end == JOB_TIMED_OUT || end == JOB_CANCELLED) {
         pace_say_tried(&m.c.steer.pace, m.c.link_rate, method_compresses_all_pages(m.c.method));

@@ -245,7 +245,7 @@ static int report_updated_vm_definition(void)
     return rc;
 }
 
-static void add_path_pair_if_both_files(const char **names, size_t *n, const char *from, const char *to)
+static void add_old_and_new_path_if_files(const char **names, size_t *n, const char *from, const char *to)
 {
     if (!disk_is_device_or_network(from) && !disk_is_device_or_network(to)) {
         names[(*n)++] = from;
@@ -263,17 +263,17 @@ static int update_snapshot_image_paths(bool before)
 
     for (size_t i = 0; i < m.n; i++) {
         if (before || m.v[i].switched) {
-            add_path_pair_if_both_files(names, &n, m.v[i].from, m.v[i].to);
+            add_old_and_new_path_if_files(names, &n, m.v[i].from, m.v[i].to);
         }
     }
     for (size_t i = 0; i < m.n && !before; i++) {
         if (!m.v[i].switched) {
-            add_path_pair_if_both_files(names, &n, m.v[i].to, m.v[i].from);
+            add_old_and_new_path_if_files(names, &n, m.v[i].to, m.v[i].from);
         }
     }
     for (size_t i = 0; i < m.backings; i++) {
         if (before || m.backing[i].disk == NULL || m.backing[i].disk->switched) {
-            add_path_pair_if_both_files(names, &n, m.backing[i].from, m.backing[i].to);
+            add_old_and_new_path_if_files(names, &n, m.backing[i].from, m.backing[i].to);
         }
     }
     if (n == 0 || !vm_has_cluster_definition() ||

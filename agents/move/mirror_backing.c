@@ -164,7 +164,8 @@ int backing_copy_all_files(struct mirrors *m, struct err *e)
     return rc;
 }
 
-static bool is_same_chain(const struct domain *before, const struct domain *now, const char *disk)
+static bool is_backing_chain_unchanged(const struct domain *before, const struct domain *now,
+                                       const char *disk)
 {
     const struct domain_disk *a = domain_disk(before, disk), *b = domain_disk(now, disk);
 
@@ -178,7 +179,7 @@ static bool is_same_chain(const struct domain *before, const struct domain *now,
 int backing_check_files_unchanged(const struct mirrors *m, const struct domain *now, struct err *e)
 {
     for (size_t i = 0; i < m->n; i++) {
-        if (!is_same_chain(&m->live, now, m->v[i].disk)) {
+        if (!is_backing_chain_unchanged(&m->live, now, m->v[i].disk)) {
             return err_set(e, RC_FAILED,
                            "a snapshot or block job changed the images of disk %s during the copy",
                            m->v[i].disk);

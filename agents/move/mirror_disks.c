@@ -83,7 +83,7 @@ static bool find_disk(const struct mirrors *m, const char *from, const char *to,
     return false;
 }
 
-static bool is_overlay_for(const struct domain_disk *k, const char *to)
+static bool is_switch_overlay_for_target(const struct domain_disk *k, const char *to)
 {
     return strncmp(k->source, to, strlen(to)) == 0 && strcmp(k->source + strlen(to), SWITCH_SUFFIX) == 0;
 }
@@ -110,7 +110,7 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
             ocf_say("stays: %s", from); /* the guest would notice a media change */
         } else if (m->live.disks[disk].below == 0) {
             rc = add_mirror(m, disk, from, to, all, e);
-        } else if (!all && is_overlay_for(&m->live.disks[disk - 1], to)) {
+        } else if (!all && is_switch_overlay_for_target(&m->live.disks[disk - 1], to)) {
             rc = add_mirror(m, disk - 1, from, to, false, e);
         } else if (!all && is_same_file(m->live.disks[disk].source, to) && m->backings < MIRRORS_MAX) {
             m->backing[m->backings++] = (struct backing_file){.from = from, .to = to};
@@ -204,7 +204,7 @@ static void refresh_block_copy_state(struct mirrors *m, struct mirror *v, const 
 
     v->state = k != NULL ? block_copy_state(k, v) : MIRROR_NONE;
     v->switched = k != NULL && is_same_file(k->source, v->to);
-    v->on_overlay = k != NULL && is_overlay_for(k, v->to);
+    v->on_overlay = k != NULL && is_switch_overlay_for_target(k, v->to);
     if ((v->state == MIRROR_COPIES || v->state == MIRROR_READY) &&
         virDomainGetBlockJobInfo(m->dom, v->disk, &info, 0) == 1) {
         v->done = info.cur;

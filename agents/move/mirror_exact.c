@@ -293,7 +293,7 @@ static int add_overlays(const struct mirrors *m, const struct domain *now, struc
 
 /* Fails if a disk without an exact copy has gained an internal snapshot. libvirt refuses snapshots during
  * a block copy, but that copy starts only after the agent's own copies. */
-static int check_no_snapshots(const struct mirror *v, struct err *e)
+static int check_no_internal_snapshots(const struct mirror *v, struct err *e)
 {
     struct qcow2 q = {0};
     bool qcow2 = strcmp(v->old_format, "qcow2") == 0 && v->from[0] == '/';
@@ -318,7 +318,7 @@ int exact_finish_copies_while_paused(struct mirrors *m, struct err *e)
         if (m->v[i].exact != NULL && mirror_disk_virtual_size(m, &m->v[i]) != m->v[i].exact->size) {
             rc = err_set(e, RC_FAILED, "disk %s was resized during the copy", m->v[i].disk);
         }
-        rc = rc == RC_OK ? check_no_snapshots(&m->v[i], e) : rc;
+        rc = rc == RC_OK ? check_no_internal_snapshots(&m->v[i], e) : rc;
     }
     m->pace.limit = 0;
     rc = rc == RC_OK && has_exact_copies(m) ? add_overlays(m, &now, e) : rc;

@@ -282,7 +282,7 @@ static int check_deadline(const struct stream *t, struct err *e)
                          t->p->live->name);
 }
 
-static int check_transfer_may_continue(const struct stream *t, struct err *e)
+static int check_transfer_abort_conditions(const struct stream *t, struct err *e)
 {
     unsigned long long available = 0;
 
@@ -319,7 +319,7 @@ static int adjust_transfer_rate(struct stream *t, struct err *e)
     t->moved_ms = sent != t->sent ? now : t->moved_ms;
     t->sent = sent;
     t->adjusted_ms = now;
-    rc = check_transfer_may_continue(t, e);
+    rc = check_transfer_abort_conditions(t, e);
     if (rc == RC_OK && fdatasync(t->file) < 0) { /* keeps the sync during the pause short */
         rc = err_set(e, RC_IO, "cannot sync '%s': %s", t->p->file, strerror(errno));
     }

@@ -47,7 +47,7 @@ static void report_kept_file_not_reused(const struct origin *kept, const char *o
 
 /* Returns true if the cluster lists the kept file as in use, or if that list is unavailable. File locks
  * would not reveal a stopped VM. */
-static bool kept_file_may_be_in_use(const struct origin *kept)
+static bool kept_file_is_possibly_in_use(const struct origin *kept)
 {
     CLEANUP(buf_fini) struct buf list = BUF_INIT;
     struct err e = ERR_INIT;
@@ -84,7 +84,7 @@ bool reuse_add_candidate_file(const char *from, const char *to)
         report_kept_file_not_reused(&kept, kept.obstacle, "");
         return false;
     }
-    if (kept_file_may_be_in_use(&kept)) {
+    if (kept_file_is_possibly_in_use(&kept)) {
         return false;
     }
     offers[n_offers++] = (struct offer){from, kept};

@@ -264,7 +264,7 @@ static int handle_failed_save(enum job_end end, time_t since)
         (void)virDomainResume(s.dom);
         (void)virt_note_halt(s.dom, false);
     }
-    vm_recheck_blockers_after_refusal(s.dom, s.why);
+    vm_recheck_blockers_after_failed_move(s.dom, s.why);
     state = vm_state_afterwards();
     /* A restarted libvirtd logs a second reason for QEMU's exit, after the real one. */
     saved = s.warm.complete ||
@@ -439,7 +439,7 @@ static int check_free_space(void)
 
 /* Returns true if it is possible that QEMU has exited. The file might then hold the only copy of the
  * memory. */
-static bool qemu_may_have_exited(void)
+static bool qemu_has_possibly_exited(void)
 {
     enum virt_state state = virt_state(s.dom);
 
@@ -466,7 +466,7 @@ static bool save_memory_while_running(enum job_end *end)
     if (rc == RC_OK) {
         *end = warm_save_running_vm_memory(s.dom, &s.live, &s.warm);
         (void)snprintf(s.why, sizeof s.why, "%s", s.warm.why);
-        if (*end != JOB_FAILED || s.warm.complete || qemu_may_have_exited()) {
+        if (*end != JOB_FAILED || s.warm.complete || qemu_has_possibly_exited()) {
             return true;
         }
         (void)err_set(&e, RC_FAILED, "%s", s.warm.why);

@@ -26,7 +26,7 @@
 #define OPEN_TRIES 10
 #define PAUSE_MS   20
 
-static void set_option(json_object *options, const char *key, const char *value)
+static void set_qemu_block_option(json_object *options, const char *key, const char *value)
 {
     (void)json_object_object_add(options, key, json_object_new_string(value));
 }
@@ -42,8 +42,8 @@ static int file_fill_source_xml(const char *disk, xmlNode *source, struct err *e
 
 static void file_set_qemu_options(const char *disk, json_object *options)
 {
-    set_option(options, "driver", "file");
-    set_option(options, "filename", disk);
+    set_qemu_block_option(options, "driver", "file");
+    set_qemu_block_option(options, "filename", disk);
 }
 
 /* ---- block devices: LUNs and logical volumes ---- */
@@ -136,8 +136,8 @@ static int device_fill_source_xml(const char *disk, xmlNode *source, struct err 
 
 static void device_set_qemu_options(const char *disk, json_object *options)
 {
-    set_option(options, "driver", "host_device");
-    set_option(options, "filename", disk);
+    set_qemu_block_option(options, "driver", "host_device");
+    set_qemu_block_option(options, "filename", disk);
 }
 
 /* ---- NBD exports and iSCSI LUNs ---- */
@@ -201,11 +201,11 @@ static void nbd_set_qemu_options(const char *disk, json_object *options)
     struct net_disk d;
 
     if (net_disk_parse_name(disk, &d)) {
-        set_option(options, "driver", "nbd");
-        set_option(options, "server.type", "inet");
-        set_option(options, "server.host", d.host);
-        set_option(options, "server.port", d.port);
-        set_option(options, "export", d.name);
+        set_qemu_block_option(options, "driver", "nbd");
+        set_qemu_block_option(options, "server.type", "inet");
+        set_qemu_block_option(options, "server.host", d.host);
+        set_qemu_block_option(options, "server.port", d.port);
+        set_qemu_block_option(options, "export", d.name);
     }
 }
 
@@ -227,13 +227,13 @@ static void iscsi_set_qemu_options(const char *disk, json_object *options)
     struct net_disk d;
 
     if (net_disk_parse_name(disk, &d) && strchr(d.name, '/') != NULL) {
-        set_option(options, "driver", "iscsi");
-        set_option(options, "transport", "tcp");
+        set_qemu_block_option(options, "driver", "iscsi");
+        set_qemu_block_option(options, "transport", "tcp");
         (void)snprintf(text, sizeof text, strchr(d.host, ':') != NULL ? "[%s]:%s" : "%s:%s", d.host, d.port);
-        set_option(options, "portal", text);
+        set_qemu_block_option(options, "portal", text);
         (void)snprintf(text, sizeof text, "%.*s", (int)strcspn(d.name, "/"), d.name);
-        set_option(options, "target", text);
-        set_option(options, "lun", strchr(d.name, '/') + 1);
+        set_qemu_block_option(options, "target", text);
+        set_qemu_block_option(options, "lun", strchr(d.name, '/') + 1);
     }
 }
 
@@ -418,13 +418,13 @@ static void rbd_set_qemu_options(const char *disk, json_object *options)
 
     (void)snprintf(name, sizeof name, "%s", disk + strlen(RBD));
     ceph_user_for_tools(disk, user);
-    set_option(options, "driver", "rbd");
-    set_option(options, "user", user);
-    set_option(options, "pool", strsep(&rest, "/"));
+    set_qemu_block_option(options, "driver", "rbd");
+    set_qemu_block_option(options, "user", user);
+    set_qemu_block_option(options, "pool", strsep(&rest, "/"));
     if (rest != NULL && strchr(rest, '/') != NULL) {
-        set_option(options, "namespace", strsep(&rest, "/"));
+        set_qemu_block_option(options, "namespace", strsep(&rest, "/"));
     }
-    set_option(options, "image", rest != NULL ? rest : "");
+    set_qemu_block_option(options, "image", rest != NULL ? rest : "");
 }
 
 /* ---- the driver table; the first matching prefix wins ---- */

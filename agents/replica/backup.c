@@ -74,8 +74,8 @@ int send_replica_state_request(struct sender *s, struct replica_state *out, stru
 }
 
 /* Copies the delta file to `path`, resuming at offset `at`. */
-static int copy_remaining_bytes(const struct sender *s, int from, const char *path, uint64_t at,
-                                uint64_t size, struct err *e)
+static int copy_rest_of_delta_file(const struct sender *s, int from, const char *path, uint64_t at,
+                                   uint64_t size, struct err *e)
 {
     AUTO_CLOSE int to = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     off_t next = (off_t)at;
@@ -110,7 +110,7 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     rc =
         store_prepare_delta_upload(&store, head->point, head->base, head->part, (uint64_t)size, path, &at, e);
     if (rc == RC_OK && at < (uint64_t)size) {
-        rc = copy_remaining_bytes(s, fd, path, at, (uint64_t)size, e);
+        rc = copy_rest_of_delta_file(s, fd, path, at, (uint64_t)size, e);
     }
     rc = rc == RC_OK ? store_commit_delta(&store, head->point, head->part, e) : rc;
     if (rc == RC_OK && store_should_apply_deltas(&store)) {
@@ -238,7 +238,7 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
         err_hint(e, "mount the backup storage first; clusterd does not create this directory");
         return RC_NOT_FOUND;
     }
-    if (b->to.definition != NULL && source_vm_may_start_during_read(b->to.definition)) {
+    if (b->to.definition != NULL && source_vm_might_start_during_read(b->to.definition)) {
         b->vm.changed = message_get_number(request, "off_since");
         b->to.stayed_off = has_vm_stayed_off;
     }

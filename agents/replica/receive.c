@@ -61,7 +61,7 @@ static int refresh_peer_site_lookup(struct receiver *r, struct err *e)
 /* Pairs a site that presents its secret for the first time. From then on, its CA identifies it. */
 static int pair_site(struct receiver *r, const char *secret, struct err *e)
 {
-    const struct work_site *site = work_site_by_secret(&r->work, secret);
+    const struct work_site *site = work_find_unpaired_site_by_secret(&r->work, secret);
     struct json_object *args;
     int rc;
 

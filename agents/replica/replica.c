@@ -358,7 +358,7 @@ static void start_vm_task(struct replicator *r, enum task_kind kind, const struc
     (void)snprintf(t->site, sizeof t->site, "%s", vm->site);
     t->begin = monotonic_ms();
     t->asked = vm->asked;
-    t->news.may_copy = schedule_may_start_full_copy(&r->schedule);
+    t->news.may_copy = schedule_has_free_full_copy_slot(&r->schedule);
     turn->sync = vm->sync;
     turn->changed = kind == TASK_CYCLE ? vm->changed : turn->changed;
     turn->runs = tasks_run_in_child(t, kind == TASK_ASK ? ask_if_site_took_over_vm : run_replication_cycle, r,

@@ -132,7 +132,7 @@ static int execute_action(void)
 
 /* ---- the VM's lock ---- */
 
-void action_record_name_in_lock_file(void)
+void action_record_action_in_lock_file(void)
 {
     lock_note(lock_fd, ocf_action());
 }
@@ -206,7 +206,7 @@ static int check_volumes_and_execute_action(void)
     if (rc != OCF_SUCCESS) {
         return rc;
     }
-    action_record_name_in_lock_file();
+    action_record_action_in_lock_file();
     return execute_action();
 }
 
@@ -247,7 +247,8 @@ static int run_action_under_vm_lock(const struct bounded_last *last)
 /* Reads and checks the action's parameters. Returns like a row's prepare(). */
 static int read_action_parameters(struct action *a)
 {
-    int rc = action_has_requirement(a, NEEDS_IMAGE_GUARD) ? images_refuse_stop_if_deleted() : OCF_SUCCESS;
+    int rc =
+        action_has_requirement(a, NEEDS_IMAGE_GUARD) ? images_refuse_stop_if_image_deleted() : OCF_SUCCESS;
 
     if (rc == OCF_SUCCESS && action_has_requirement(a, NEEDS_DEFINITION)) {
         rc = vm_configure();

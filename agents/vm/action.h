@@ -139,7 +139,7 @@ int action_report_unmet_precondition(struct action *a, enum action_unmet what);
 int action_report_launch_not_possible(struct action *a, enum action_unmet what);
 
 /* Records this action and the current time in the VM's lock file, for NEEDS_NO_PENDING_STOP and cause.h. */
-void action_record_name_in_lock_file(void);
+void action_record_action_in_lock_file(void);
 /* Records that this action has stopped the VM, so that cause.h does not blame an operator. */
 void action_record_stop_in_lock_file(void);
 /* Records that this action has stopped the VM for a cause that cause.h must report. */

@@ -145,12 +145,12 @@ void vm_report_migration_blocker(virDomainPtr dom)
         ocf_say("again: the running domain's XML cannot be read");
     } else if (needs.fixed != NULL || needs.blocker != NULL) {
         ocf_say("blocker: %s", needs.fixed != NULL ? needs.fixed : needs.blocker);
-    } else if (domain_qemu_may_block_migration(&live) || has_custom_monitor_taint()) {
+    } else if (domain_qemu_might_block_migration(&live) || has_custom_monitor_taint()) {
         report_qemu_blocker(dom, &live); /* only for these VMs, because the query taints the domain */
     }
 }
 
-void vm_recheck_blockers_after_refusal(virDomainPtr dom, const char *error)
+void vm_recheck_blockers_after_failed_move(virDomainPtr dom, const char *error)
 {
     struct answer answer;
     char path[PATH_MAX];

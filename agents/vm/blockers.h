@@ -12,6 +12,6 @@ int vm_check_no_migration_blockers(const struct domain *live);
 void vm_report_migration_blocker(virDomainPtr dom);
 /* Call this after a migration or save has failed with libvirt's `error`. If QEMU blocked the operation,
  * the next vm_report_migration_blocker() reports that blocker. */
-void vm_recheck_blockers_after_refusal(virDomainPtr dom, const char *error);
+void vm_recheck_blockers_after_failed_move(virDomainPtr dom, const char *error);
 
 #endif

@@ -164,7 +164,7 @@ bool cpu_read_host(virConnectPtr conn, const char *type, struct cpu *host)
     return host->features.count > 0;
 }
 
-static bool passes_host_through(const char *cpu_xml)
+static bool is_host_passthrough_cpu(const char *cpu_xml)
 {
     return xml_matches_path(cpu_xml, "/cpu/@mode[.='host-passthrough' or .='maximum']");
 }
@@ -210,12 +210,12 @@ static bool uses_host_address_bits(const char *cpu_xml)
     if (xml_matches_path(cpu_xml, "/cpu/maxphysaddr/@mode")) {
         return xml_matches_path(cpu_xml, "/cpu/maxphysaddr/@mode[.='passthrough']");
     }
-    return passes_host_through(cpu_xml);
+    return is_host_passthrough_cpu(cpu_xml);
 }
 
 bool cpu_read_guest(virConnectPtr conn, const struct domain *live, const struct cpu *host, struct cpu *guest)
 {
-    if (passes_host_through(live->cpu_xml)) {
+    if (is_host_passthrough_cpu(live->cpu_xml)) {
         guest->from_host = true;
         add_host_features(live->cpu_xml, host, guest);
     } else if (live->cpu[0] != '\0') {

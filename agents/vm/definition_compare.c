@@ -32,7 +32,7 @@ static uint64_t read_balloon_size_kib(void)
 
 /* Returns true if a recently started guest has all its memory, which suggests that its balloon driver is
  * not loaded yet. */
-static bool balloon_driver_may_be_missing(uint64_t kib)
+static bool balloon_driver_might_be_missing(uint64_t kib)
 {
     char path[PATH_MAX];
     struct stat st;
@@ -48,7 +48,7 @@ static uint64_t settled_balloon_size_kib(void)
 {
     uint64_t now = compared != NULL ? read_balloon_size_kib() : 0; /* the VM may have stopped */
 
-    if (now == 0 || balloon_driver_may_be_missing(now)) {
+    if (now == 0 || balloon_driver_might_be_missing(now)) {
         return 0;
     }
     ocf_sleep_ms(PAUSE_MS);

@@ -446,7 +446,7 @@ static int report_running_vm_images(struct images_scan *c, bool guard)
     return guard ? RC_REFUSED : rc;
 }
 
-static bool image_may_have_changed(const struct image_file *recorded)
+static bool image_might_have_changed(const struct image_file *recorded)
 {
     const struct image_entry *before = &recorded->entry;
     struct image_file now = *recorded;
@@ -472,7 +472,7 @@ static int report_vms_with_changed_images(struct images_scan *c)
 
         if (before->kind == IMAGE_VM) {
             uuid = before->path;
-        } else if (uuid != NULL && image_may_have_changed(&c->given.v[i])) {
+        } else if (uuid != NULL && image_might_have_changed(&c->given.v[i])) {
             ocf_say("changed: %s", uuid);
             uuid = NULL;
         }
@@ -484,14 +484,15 @@ static int report_vms_with_changed_images(struct images_scan *c)
 
 /* Prints the record with the files' final modification times. A file that was replaced keeps its old
  * entry, so that the next start detects it. */
-static int record_stopped_images(struct images_scan *c)
+static int record_images_of_stopped_vm(struct images_scan *c)
 {
     int rc = read_recorded_image_list(c);
 
     for (size_t i = 0; i < c->given.n && rc == RC_OK; i++) {
         const struct image_entry *before = &c->given.v[i].entry;
         struct image_file now = c->given.v[i];
-        int error = image_is_own(before) || before->mtime_ns == 0 ? image_read_inode_and_mtime(&now) : 0;
+        int error =
+            image_was_used_by_vm(before) || before->mtime_ns == 0 ? image_read_inode_and_mtime(&now) : 0;
 
         if (error != 0 && error != ENOENT) {
             rc = err_set(&c->e, RC_IO, "cannot read image '%s': %s", before->path, strerror(error));
@@ -516,7 +517,7 @@ static int run_image_check_action(struct action *a)
         &c, image_check_mode_is("watch")     ? report_vms_with_changed_images(&c)
             : image_check_mode_is("screen")  ? print_vms_with_possible_overlays(&c)
             : image_check_mode_is("running") ? report_running_vm_images(&c, false)
-            : image_check_mode_is("stopped") ? record_stopped_images(&c)
+            : image_check_mode_is("stopped") ? record_images_of_stopped_vm(&c)
                                              : check_images_before_start(&c));
 }
 
@@ -547,11 +548,11 @@ static int detect_lost_images_in_child(void)
     return lost ? OCF_ERR_GENERIC : OCF_SUCCESS;
 }
 
-static int record_stopped_images_in_child(void)
+static int record_stopped_vm_images_in_child(void)
 {
     struct images_scan c = {.e = ERR_INIT};
 
-    (void)record_stopped_images(&c); /* on failure, the cluster retries later */
+    (void)record_images_of_stopped_vm(&c); /* on failure, the cluster retries later */
     return free_scan_and_return_ocf_code(&c, RC_OK);
 }
 
@@ -572,7 +573,7 @@ static int run_in_child(int (*fn)(void))
 
 /* The agent checks again, because the image may have been deleted so recently that the cluster does not
  * know yet (D11). */
-int images_refuse_stop_if_deleted(void)
+int images_refuse_stop_if_image_deleted(void)
 {
     return image_check_mode_is("guard") && run_in_child(detect_lost_images_in_child) == OCF_ERR_GENERIC
                ? ocf_fail(OCF_ERR_GENERIC, "a disk image was deleted or replaced, and its data now exists "
@@ -583,6 +584,6 @@ int images_refuse_stop_if_deleted(void)
 void images_record_after_vm_stop(void)
 {
     if (*ocf_get("images") != '\0') {
-        (void)run_in_child(record_stopped_images_in_child);
+        (void)run_in_child(record_stopped_vm_images_in_child);
     }
 }

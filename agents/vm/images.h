@@ -12,7 +12,7 @@
 int images_check_before_vm_start(void);
 
 /* Before a stop or save, fails if the running VM holds the last copy of a disk (D11). Returns an OCF code. */
-int images_refuse_stop_if_deleted(void);
+int images_refuse_stop_if_image_deleted(void);
 /* After a stop, prints the record with the files' final modification times. */
 void images_record_after_vm_stop(void);
 

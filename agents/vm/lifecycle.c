@@ -382,7 +382,7 @@ static bool shut_down(virDomainPtr dom, long until)
         if (bounded_cancelled() || virt_state(dom) != VIRT_RUNNING) {
             break; /* a paused guest hears nothing, and must not be resumed for it (S7) */
         }
-        action_record_name_in_lock_file();
+        action_record_action_in_lock_file();
         (void)virDomainShutdownFlags(dom, ways[asked++ % 2]); /* a refusal now (a job in the way) may pass */
         if (qemu_wait_end(vm.uuid, left < RESEND_MS ? left : RESEND_MS) == 0) {
             return true;

@@ -15,7 +15,7 @@ void snapshot_list_init(struct snapshot_list *k)
     memset(k, 0, sizeof *k);
 }
 
-static void free_item(struct snapshot_list_item *item)
+static void free_snapshot_or_checkpoint(struct snapshot_list_item *item)
 {
     free(item->name);
     free(item->xml);
@@ -24,15 +24,15 @@ static void free_item(struct snapshot_list_item *item)
 void snapshot_list_fini(struct snapshot_list *k)
 {
     for (size_t i = 0; i < k->n; i++) {
-        free_item(&k->item[i]);
+        free_snapshot_or_checkpoint(&k->item[i]);
     }
     free(k->item);
     snapshot_list_init(k);
 }
 
 /* Appends an item. Takes ownership of name and xml, even on failure. */
-static struct snapshot_list_item *append_item(struct snapshot_list *k, enum snapshot_kind kind, char *name,
-                                              char *xml)
+static struct snapshot_list_item *
+append_snapshot_or_checkpoint(struct snapshot_list *k, enum snapshot_kind kind, char *name, char *xml)
 {
     struct snapshot_list_item item = {.kind = kind, .name = name, .xml = xml}, *more = k->item;
 
@@ -41,7 +41,7 @@ static struct snapshot_list_item *append_item(struct snapshot_list *k, enum snap
         k->item = more ? more : k->item;
     }
     if (!name || !xml || !more || k->n == SNAPSHOT_LIST_MAX) {
-        free_item(&item);
+        free_snapshot_or_checkpoint(&item);
         return NULL;
     }
     k->item[k->n] = item;
@@ -51,7 +51,7 @@ static struct snapshot_list_item *append_item(struct snapshot_list *k, enum snap
 struct snapshot_list_item *snapshot_list_add(struct snapshot_list *k, enum snapshot_kind kind,
                                              const char *name, const char *xml)
 {
-    return append_item(k, kind, strdup(name), strdup(xml));
+    return append_snapshot_or_checkpoint(k, kind, strdup(name), strdup(xml));
 }
 
 struct snapshot_list_item *snapshot_list_find(const struct snapshot_list *k, enum snapshot_kind kind,
@@ -69,7 +69,7 @@ void snapshot_list_remove(struct snapshot_list *k, struct snapshot_list_item *it
 {
     size_t at = (size_t)(item - k->item);
 
-    free_item(item);
+    free_snapshot_or_checkpoint(item);
     memmove(item, item + 1, (k->n - at - 1) * sizeof *item);
     k->n--;
 }
@@ -98,11 +98,11 @@ void snapshot_list_format(const struct snapshot_list *k, struct buf *out)
     }
 }
 
-static bool parse_item(struct rd *r, struct snapshot_list *k)
+static bool parse_snapshot_or_checkpoint(struct rd *r, struct snapshot_list *k)
 {
     unsigned kind = rd_u8(r), flags = rd_u8(r);
     char *name = rd_strdup(r, SNAPSHOT_FILE_MAX), *xml = rd_strdup(r, SNAPSHOT_FILE_MAX);
-    struct snapshot_list_item *item = append_item(k, (enum snapshot_kind)kind, name, xml);
+    struct snapshot_list_item *item = append_snapshot_or_checkpoint(k, (enum snapshot_kind)kind, name, xml);
 
     if (!item) {
         return false;
@@ -129,7 +129,7 @@ int snapshot_list_parse(const void *data, size_t len, struct snapshot_list *k, s
     if (good) {
         rd_init(&r, text + head, len - head);
         for (uint32_t n = rd_u32(&r); good && n > 0; n--) {
-            good = parse_item(&r, k);
+            good = parse_snapshot_or_checkpoint(&r, k);
         }
         good = good && rd_done(&r);
     }

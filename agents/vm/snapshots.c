@@ -40,8 +40,8 @@ static int set_snapshot_listing_error(virDomainPtr dom, struct err *e)
     return virt_is_held(dom) ? RC_BUSY : RC_FAILED;
 }
 
-static int add_snapshot_list_item(struct snapshot_list *k, enum snapshot_kind kind, const char *name,
-                                  char *xml, bool current, struct err *e)
+static int add_snapshot_or_checkpoint(struct snapshot_list *k, enum snapshot_kind kind, const char *name,
+                                      char *xml, bool current, struct err *e)
 {
     struct snapshot_list_item *item = snapshot_list_add(k, kind, name, xml);
     int rc = item ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
@@ -63,8 +63,8 @@ static int read_snapshots(virDomainPtr dom, struct snapshot_list *k, struct err 
         char *xml = rc == RC_OK ? virDomainSnapshotGetXMLDesc(list[i], VIR_DOMAIN_SNAPSHOT_XML_SECURE) : NULL;
 
         if (xml) {
-            rc = add_snapshot_list_item(k, KIND_SNAPSHOT, virDomainSnapshotGetName(list[i]), xml,
-                                        virDomainSnapshotIsCurrent(list[i], 0) == 1, e);
+            rc = add_snapshot_or_checkpoint(k, KIND_SNAPSHOT, virDomainSnapshotGetName(list[i]), xml,
+                                            virDomainSnapshotIsCurrent(list[i], 0) == 1, e);
         } else if (rc == RC_OK) {
             rc = set_snapshot_listing_error(dom, e);
         }
@@ -84,8 +84,8 @@ static int read_checkpoints(virDomainPtr dom, struct snapshot_list *k, struct er
             rc == RC_OK ? virDomainCheckpointGetXMLDesc(list[i], VIR_DOMAIN_CHECKPOINT_XML_SECURE) : NULL;
 
         if (xml) {
-            rc = add_snapshot_list_item(k, KIND_CHECKPOINT, virDomainCheckpointGetName(list[i]), xml, false,
-                                        e);
+            rc = add_snapshot_or_checkpoint(k, KIND_CHECKPOINT, virDomainCheckpointGetName(list[i]), xml,
+                                            false, e);
         } else if (rc == RC_OK) {
             rc = set_snapshot_listing_error(dom, e);
         }
@@ -408,7 +408,7 @@ void snapshots_sync_and_report(virDomainPtr dom)
 
 /* Returns true if the metadata file might need an update. Does not access the volume, because that might
  * hang. Metadata that was not loaded into libvirt yet is still in the file. */
-static bool metadata_may_have_changed(const struct snapshot_sync *s)
+static bool metadata_might_have_changed(const struct snapshot_sync *s)
 {
     return is_metadata_loaded_into_libvirt(s) || count_snapshots_and_checkpoints(s->dom) != 0;
 }
@@ -418,7 +418,7 @@ int snapshots_save_metadata(virDomainPtr dom, struct err *e)
     CLEANUP(sync_fini) struct snapshot_sync s = {.lock = -1};
     int rc = sync_init(&s, dom, e);
 
-    if (rc == RC_OK && metadata_may_have_changed(&s)) {
+    if (rc == RC_OK && metadata_might_have_changed(&s)) {
         rc = take_snapshot_metadata_lock(&s, TAKE_MS, e);
         rc = rc == RC_OK ? sync_file_and_libvirt(&s, e) : rc;
     }
@@ -452,7 +452,7 @@ void snapshots_save_before_stop(virDomainPtr dom)
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
     struct snapshot_sync s;
 
-    if (!tried && sync_init(&s, dom, &e) == RC_OK && metadata_may_have_changed(&s) &&
+    if (!tried && sync_init(&s, dom, &e) == RC_OK && metadata_might_have_changed(&s) &&
         bounded_ask(save_metadata_in_child, LAST_MS, &said) != OCF_SUCCESS) {
         ocf_say("note: cannot save the VM's latest snapshot metadata; a snapshot taken just before the stop "
                 "will be unknown to libvirt at the next start");
@@ -498,7 +498,7 @@ int snapshots_save_and_unload(virDomainPtr dom, struct err *e)
     int rc = sync_init(&moving, dom, e);
 
     rc = rc == RC_OK ? take_snapshot_metadata_lock(&moving, TAKE_MS, e) : rc;
-    if (rc == RC_OK && metadata_may_have_changed(&moving)) {
+    if (rc == RC_OK && metadata_might_have_changed(&moving)) {
         rc = sync_file_and_libvirt(&moving, e);
         taken = rc == RC_OK;
         if (taken) {

@@ -163,7 +163,7 @@ static void create_lvm_group_marker(const char *group)
 }
 
 /* Removes the group's marker file, because the cluster no longer manages the group. */
-static int detach_volume(const struct volume *volume)
+static int remove_lvm_group_marker(const struct volume *volume)
 {
     const char *group = is_drbd_path(volume->location) ? "drbd" : lvm_group_name(volume->location);
     char path[PATH_MAX];
@@ -266,5 +266,5 @@ const struct volume_driver device_driver = {
     .monitor = check_volume_devices_respond,
     .validate = check_volume_devices_respond,
     .mount = check_volume_devices_respond,
-    .detach = detach_volume,
+    .detach = remove_lvm_group_marker,
 };

@@ -268,7 +268,8 @@ static int monitor_agents(const struct volume *v, const struct agent_chain *l, l
  * false for other parameters and file system types, which may need fsck, and after any failure. The caller
  * then runs the agent, which reports the error.
  */
-static bool try_direct_mount(const struct volume *v, const struct agent_chain *l, const struct link *one)
+static bool try_mount_without_agent(const struct volume *v, const struct agent_chain *l,
+                                    const struct link *one)
 {
     const char *device = "", *type = "", *options = "defaults";
     AUTO_CLOSE int fd = -1;
@@ -307,7 +308,7 @@ static int start_agents(const struct volume *v, bool awaited)
     }
     for (unsigned i = 0; rc == OCF_SUCCESS && i < l.n; i++) {
         int code = bounded_cancelled() ? -1
-                   : awaited && i == l.n - 1 && try_direct_mount(v, &l, &l.link[i])
+                   : awaited && i == l.n - 1 && try_mount_without_agent(v, &l, &l.link[i])
                        ? OCF_SUCCESS
                        : run_agent(v, &l, &l.link[i], "start", 0, &e);
 
@@ -348,7 +349,7 @@ static int stop_agent_chain(const struct volume *v, const struct agent_chain *l,
  * the Filesystem agent's stop and monitor actions take 0.2 s. If this returns false, the agent must run to
  * kill processes or remove further mounts.
  */
-static bool try_direct_unmount(const struct volume *v, const struct link *last)
+static bool try_unmount_without_agent(const struct volume *v, const struct link *last)
 {
     const char *const args[] = {"umount", "--", v->path, NULL};
     CLEANUP(mount_table_fini) struct mount_table s = {.n = 0};
@@ -370,7 +371,7 @@ static int stop_agents(const struct volume *v)
     if (rc != OCF_SUCCESS) {
         return rc;
     }
-    if (l.n > 0 && try_direct_unmount(v, &l.link[l.n - 1])) {
+    if (l.n > 0 && try_unmount_without_agent(v, &l.link[l.n - 1])) {
         l.n--;
     }
     code = stop_agent_chain(v, &l, &failed, &e);

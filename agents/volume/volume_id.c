@@ -232,7 +232,7 @@ static size_t format_mount_record(const struct volume_id *v, char path[PATH_MAX]
                                   (unsigned long long)st.st_ino);
 }
 
-void mount_record_identity(const struct volume_id *v)
+void mount_save_root_identity(const struct volume_id *v)
 {
     char path[PATH_MAX], text[TEXT_MAX];
     size_t len = format_mount_record(v, path, text);

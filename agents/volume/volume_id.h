@@ -45,8 +45,8 @@ int owner_write(const struct volume_id *v, const char *cluster_name, struct err 
 void owner_remove_file_if_ours(const struct volume_id *v);
 
 /* Records which directory is mounted at the root. The record lasts until this host reboots. */
-void mount_record_identity(const struct volume_id *v);
-/* Whether the root is known to be a different directory than mount_record_identity() recorded. */
+void mount_save_root_identity(const struct volume_id *v);
+/* Whether the root is known to be a different directory than mount_save_root_identity() recorded. */
 bool mount_has_changed(const struct volume_id *v);
 
 /*

@@ -118,7 +118,7 @@ void verify_record_volume_start(const char *root, bool bound)
         arrivals_record_volume_nonce(&v, nonce);
     }
     if (is_verification_enabled() && bound) {
-        mount_record_identity(&v);
+        mount_save_root_identity(&v);
     }
     if (is_verification_enabled() && (owner_mode_is("check") || owner_mode_is("take")) &&
         owner_write(&v, ocf_get("cluster"), &e) != RC_OK) {

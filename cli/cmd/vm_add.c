@@ -223,7 +223,8 @@ static void print_added_vm_summary(struct cli *c, const struct addition *a, stru
     }
 }
 
-static void report_kept_disks(struct cli *c, const struct addition *a, const char *disks, const char *why)
+static void report_undeleted_source_disks(struct cli *c, const struct addition *a, const char *disks,
+                                          const char *why)
 {
     for (size_t n; *disks != '\0'; disks += n + (disks[n] == '\n')) {
         char line[1024];
@@ -252,23 +253,23 @@ static void delete_source_disks(struct cli *c, const struct addition *a)
         return;
     }
     if (cli_flag(c, "keep") || c->no_wait) {
-        report_kept_disks(c, a, disks,
-                          cli_flag(c, "keep")
-                              ? "old disks are kept because of --keep"
-                              : "the VM's original disks were not deleted, because --no-wait was given");
+        report_undeleted_source_disks(
+            c, a, disks,
+            cli_flag(c, "keep") ? "old disks are kept because of --keep"
+                                : "the VM's original disks were not deleted, because --no-wait was given");
     } else if (a->survey == NULL) {
-        report_kept_disks(
+        report_undeleted_source_disks(
             c, a, disks,
             "the VM's original disks were not deleted, because the check for shared disks could not be run");
     } else if (client_call(c, "vm show", client_args("vm", a->name, NULL), &vm, &err) != 0 ||
                strcmp(out_text(vm, "state"), "running") != 0 || !out_is_null(vm, "abroad")) {
-        report_kept_disks(
+        report_undeleted_source_disks(
             c, a, disks,
             "the VM's original disks were not deleted, because the VM is not running in this cluster yet");
     } else if (!libvirt_delete_old_disks(c, cli_value(c, "from"), a->uuid, disks, host, &kept)) {
-        report_kept_disks(c, a, disks, kept != NULL ? kept : "out of memory");
+        report_undeleted_source_disks(c, a, disks, kept != NULL ? kept : "out of memory");
     } else if (kept != NULL && kept[0] != '\0') {
-        report_kept_disks(c, a, kept, "the other old disks were deleted");
+        report_undeleted_source_disks(c, a, kept, "the other old disks were deleted");
     } else {
         cli_note(c, "%s: the old disks on '%s' were deleted", a->name, cli_value(c, "from"));
     }

@@ -37,7 +37,7 @@ static int fetch_vm_with_xml(struct cli *c, struct json_object **vm)
 
 /* Like fetch_vm_with_xml(), but waits briefly until the VM's pending definition includes the changes made to
  * the running VM. */
-static int fetch_vm_await_pending_xml(struct cli *c, struct json_object **vm)
+static int fetch_vm_once_pending_xml_is_current(struct cli *c, struct json_object **vm)
 {
     int rc = fetch_vm_with_xml(c, vm);
 
@@ -150,7 +150,7 @@ static int report_edit_result(struct cli *c, struct json_object *was, struct jso
         printf("%s: %s\n", c->arg[0], out_clean(text_at(adapted, i)));
     }
     rc = runs ? wait_for_live_vm_update(c, answer) : quiet ? print_vm_document(c) : 0;
-    if (!quiet && !(runs && c->no_wait) && fetch_vm_await_pending_xml(c, &vm) == 0) {
+    if (!quiet && !(runs && c->no_wait) && fetch_vm_once_pending_xml_is_current(c, &vm) == 0) {
         print_definition_changes(c->arg[0], was, vm, runs);
         json_object_put(vm);
     }
@@ -219,7 +219,7 @@ static int confirm_disk_image_replacement(struct cli *c, const char *was, const 
     return rc;
 }
 
-static int check_qemu_disks(struct cli *c, const char *was, const char *is)
+static int refuse_new_writable_qemu_disks(struct cli *c, const char *was, const char *is)
 {
     CLEANUP(domain_fini) struct domain a = {.tree = NULL};
     CLEANUP(domain_fini) struct domain b = {.tree = NULL};
@@ -242,7 +242,7 @@ static int send_edited_definition(struct cli *c, struct json_object *vm, const c
     struct json_object *args, *answer = NULL;
     struct err err = ERR_INIT;
     char hash[33], what[128];
-    int rc = check_qemu_disks(c, was, xml);
+    int rc = refuse_new_writable_qemu_disks(c, was, xml);
 
     *taken = false;
     rc = rc != 0 ? rc : confirm_disk_image_replacement(c, was, xml);

@@ -28,7 +28,8 @@ static struct json_object *witness_report_of_node(const struct asked *a)
     return out_get(a->result, "witness");
 }
 
-static int refuse_dependent_storage(struct cli *c, const struct place *p, const char *node, const char *why)
+static int refuse_storage_that_depends_on_node(struct cli *c, const struct place *p, const char *node,
+                                               const char *why)
 {
     return cli_refuse(
         c, RC_REFUSED, "use a volume or a small LUN on storage that is not hosted by a cluster node",
@@ -69,14 +70,14 @@ static int check_witness_device(struct cli *c, const struct place *p)
         }
         if (is_host_local_device(out_text(f, "kernel_name"))) {
             (void)snprintf(why, sizeof why, "it is the host-local device %s", out_text(f, "kernel_name"));
-            return refuse_dependent_storage(c, p, p->asked[i].host, why);
+            return refuse_storage_that_depends_on_node(c, p, p->asked[i].host, why);
         }
         if (first != NULL &&
             (out_int(f, "size") != out_int(witness_report_of_node(first), "size") ||
              strcmp(out_text(f, "id"), out_text(witness_report_of_node(first), "id")) != 0)) {
             (void)snprintf(why, sizeof why, "it is a different disk (%s) than on node %s (%s)",
                            out_text(f, "id"), first->host, out_text(witness_report_of_node(first), "id"));
-            return refuse_dependent_storage(c, p, p->asked[i].host, why);
+            return refuse_storage_that_depends_on_node(c, p, p->asked[i].host, why);
         }
         first = first != NULL ? first : &p->asked[i];
     }
@@ -99,11 +100,11 @@ static int check_witness_volume(struct cli *c, const struct place *p)
             continue;
         }
         if (out_bool(f, "own")) {
-            return refuse_dependent_storage(c, p, p->asked[i].host,
-                                            "it is a share that the node itself exports");
+            return refuse_storage_that_depends_on_node(c, p, p->asked[i].host,
+                                                       "it is a share that the node itself exports");
         }
         if (network && !out_bool(f, "network")) {
-            return refuse_dependent_storage(
+            return refuse_storage_that_depends_on_node(
                 c, p, p->asked[i].host,
                 "it is that node's own disk, which the other nodes access over the network");
         }

@@ -112,7 +112,7 @@ static void sum_all_location_scores(struct import *im, struct places *p)
     }
 }
 
-static bool vm_may_run_on_node(struct import *im, const struct places *p, const char *vm, const char *node)
+static bool vm_is_allowed_on_node(struct import *im, const struct places *p, const char *vm, const char *node)
 {
     struct json_object *scores = out_get(p->scores, vm), *only = out_get(p->only, vm);
     int64_t score = out_int(scores, node);
@@ -193,7 +193,7 @@ static void add_all_allowed_nodes_rules(struct import *im)
             struct json_object *n = json_object_array_get_idx(nodes, i);
 
             members += !out_bool(n, "remote");
-            if (!out_bool(n, "remote") && vm_may_run_on_node(im, &p, vm, get_text(n, "name"))) {
+            if (!out_bool(n, "remote") && vm_is_allowed_on_node(im, &p, vm, get_text(n, "name"))) {
                 append_json(possible, json_object_get(out_get(n, "name")));
             }
         }

@@ -469,7 +469,7 @@ static void import_file_disk(struct import *im, const char *given, const char *i
 }
 
 /* Whether a parent directory is in `folders`. Both directories then belong to one volume. */
-static bool has_parent_in(struct json_object *folders, const char *folder)
+static bool parent_directory_is_listed(struct json_object *folders, const char *folder)
 {
     JSON_EACH(folders, it)
     {
@@ -504,7 +504,7 @@ void import_volumes(struct import *im, struct json_object *disks)
     {
         const char *folder = json_object_iter_peek_name(&it);
 
-        if (!has_parent_in(folders, folder)) {
+        if (!parent_directory_is_listed(folders, folder)) {
             import_add_remark(
                 im, REMARK_TO_DO, folder,
                 "mount the directory on all hosts, but never mount a single-node file system (ext4, "

@@ -117,7 +117,7 @@ static void add_waiting_vms(struct cli *c, const struct search_request *w, struc
     }
 }
 
-static bool has_enough_rows(const struct rows *rows, const struct search_request *w)
+static bool rows_cover_search_request(const struct rows *rows, const struct search_request *w)
 {
     return rows->before == 0 || rows->pages >= w->pages ||
            (w->since_ms != 0 && oldest_row_time_ms(rows) < w->since_ms);
@@ -134,7 +134,7 @@ static struct json_object *search_recoveries(struct cli *c, const struct search_
         struct recoveries *r;
 
         *rc = fetch_next_event_page(c, w, &rows);
-        enough = *rc != 0 || has_enough_rows(&rows, w);
+        enough = *rc != 0 || rows_cover_search_request(&rows, w);
         if (*rc != 0 || (!enough && (w->since_ms != 0 || (rows.pages & (rows.pages - 1)) != 0))) {
             continue; /* parsing all rows again for every page would be slow */
         }

@@ -124,7 +124,7 @@ static bool lacks_apparmor_rules(struct json_object *facts, char *seen, size_t s
     return out_length(lacks) > 0;
 }
 
-static bool hook_is_not_loaded(struct json_object *facts, char *seen, size_t size)
+static bool libvirt_has_not_loaded_clusterd_hook(struct json_object *facts, char *seen, size_t size)
 {
     (void)snprintf(seen, size,
                    "libvirt has not loaded clusterd's hook yet. VMs with a TPM cannot be live-migrated to "
@@ -151,7 +151,7 @@ static const struct {
      "add each missing rule to its file, then run: systemctl reload apparmor (the cluster setup also does "
      "this)",
      "AppArmor allows VMs to access their files"},
-    {"hook", WARNING, hook_is_not_loaded,
+    {"hook", WARNING, libvirt_has_not_loaded_clusterd_hook,
      "restart libvirtd or virtqemud (VMs keep running): systemctl restart libvirtd; the cluster setup also "
      "does this",
      "libvirt has loaded clusterd's hook: VMs with a TPM can be live-migrated, and no VM can start with a "

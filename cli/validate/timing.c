@@ -301,7 +301,7 @@ static int64_t node_watchdog_reset_ms(const struct inspection *in, const char *n
                                      judge_get_text_or_dash(timing, "watchdog"));
 
             return 1000 * member_as_int(d, "timeout") *
-                   watchdog_expiries(judge_get_text_or_dash(d, "identity"));
+                   watchdog_expiries_until_reset(judge_get_text_or_dash(d, "identity"));
         }
     }
     return 0;

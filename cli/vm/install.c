@@ -73,7 +73,7 @@ static bool install_file_exists(const char *path, char *why, size_t size)
     return false;
 }
 
-static bool has_boot_files(const struct domain *d, char *why, size_t size)
+static bool kernel_and_initrd_exist(const struct domain *d, char *why, size_t size)
 {
     static const char *const names[] = {"kernel", "initrd"};
     bool there = true;
@@ -102,7 +102,7 @@ static bool needs_installation(const struct domain *first, char *why, size_t siz
         cloud = cloud || strstr(k->file, "cloudinit") != NULL || strstr(k->file, "cidata") != NULL;
         disk = disk == NULL && k->writable && k->below == 0 ? k->source : disk;
     }
-    if (!has_boot_files(first, why, size)) {
+    if (!kernel_and_initrd_exist(first, why, size)) {
         return false;
     }
     if (disk == NULL || cloud || is_empty_image(disk)) {

@@ -349,7 +349,7 @@ void storage_print_leftover_files(struct json_object *vm, const char *becomes)
     json_object_put(rows);
 }
 
-static void print_deferred_files(struct json_object *vm)
+static void print_files_awaiting_later_move(struct json_object *vm)
 {
     struct json_object *moving = out_get(vm, "moving_files");
 
@@ -371,7 +371,7 @@ static void print_leftover_files_of_vms(struct cli *c)
 
         if (client_call(c, "vm show", client_args("vm", c->arg[i], NULL), &vm, &err) == 0) {
             storage_print_leftover_files(vm, "could not be deleted yet; clusterd will retry");
-            print_deferred_files(vm);
+            print_files_awaiting_later_move(vm);
         }
     }
 }

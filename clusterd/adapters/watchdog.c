@@ -55,7 +55,7 @@ static bool is_ipmi(const struct watchdog_device *w)
 /* Returns the longest time between the lease's expiry and the host's reset (W2). */
 static uint32_t max_host_reset_delay_ms(const struct watchdog_device *w)
 {
-    return w->timeout_ms * watchdog_expiries(device_identity(w));
+    return w->timeout_ms * watchdog_expiries_until_reset(device_identity(w));
 }
 
 /* ---- the lease file, read after a daemon restart ---- */
@@ -105,7 +105,7 @@ static uint32_t set_device_timeout(const struct watchdog_device *w, uint32_t ms)
 
 static void adjust_device_timeout(struct watchdog_device *w, uint64_t left_ms)
 {
-    uint64_t each_ms = left_ms / watchdog_expiries(device_identity(w));
+    uint64_t each_ms = left_ms / watchdog_expiries_until_reset(device_identity(w));
     uint32_t ms = w->coarse ? w->timeout_ms / 2 : watchdog_wait_ms(w->timeout_ms, each_ms), got;
 
     if (ms == w->wait_ms) {

@@ -58,7 +58,7 @@ void image_list_add_path(struct buf *b, enum image_kind kind, const char *path);
 /* The text of a buffer that was filled by these functions; "" when it is empty. */
 const char *image_list_text(const struct buf *b);
 /* Whether the VM ran on this file. */
-static inline bool image_is_own(const struct image_entry *entry)
+static inline bool image_was_used_by_vm(const struct image_entry *entry)
 {
     return entry->kind <= IMAGE_LOST;
 }

@@ -48,7 +48,7 @@ static bool has_credentials(const char *value)
 }
 
 /* A fence device's per-node parameter, such as "plug.node1", is treated like "plug". */
-static bool param_may_be_shown(enum secret_owner owner, const char *key, size_t len, const char *value)
+static bool param_is_safe_to_show(enum secret_owner owner, const char *key, size_t len, const char *value)
 {
     const char *dot = owner == SECRET_FENCE ? memchr(key, '.', len) : NULL;
 
@@ -59,7 +59,7 @@ static bool param_may_be_shown(enum secret_owner owner, const char *key, size_t 
 
 const char *secret_value_or_mask(enum secret_owner owner, const char *key, const char *value)
 {
-    return param_may_be_shown(owner, key, strlen(key), value) ? value : SECRET_MASK;
+    return param_is_safe_to_show(owner, key, strlen(key), value) ? value : SECRET_MASK;
 }
 
 /* Returns the value in a line of a volume's agents if that value is a secret, otherwise NULL. */
@@ -67,7 +67,7 @@ static char *find_secret_in_agent_line(char *line)
 {
     char *equals = strchr(line, '=');
 
-    return equals == NULL || param_may_be_shown(SECRET_VOLUME, line, (size_t)(equals - line), equals + 1)
+    return equals == NULL || param_is_safe_to_show(SECRET_VOLUME, line, (size_t)(equals - line), equals + 1)
                ? NULL
                : equals + 1;
 }
@@ -122,7 +122,7 @@ static bool starts_with(const char *text, const char *prefix)
 
 /* Whether the word is safe to show: an agent's name, a harmless parameter, or the command's "kind=" or
  * "path=", which follow the secrets. */
-static bool word_may_be_shown(const char *at, size_t len, bool volume)
+static bool word_is_safe_to_show(const char *at, size_t len, bool volume)
 {
     char word[TEXT_MAX];
 
@@ -150,7 +150,7 @@ void secret_mask_command(char *text, size_t size)
         const char *word = at + 1;
         size_t len = strcspn(word, " \n"), key = strcspn(word, "= \n");
 
-        if (word_may_be_shown(word, len, volume)) {
+        if (word_is_safe_to_show(word, len, volume)) {
             hiding = false;
         } else if (hiding) {
             mark_range(marked, (size_t)(at - text), len + 1);
@@ -193,7 +193,7 @@ static void add_secret_and_its_parts(struct buf *list, const char *value)
 
 void secret_collect_from_param(struct buf *list, enum secret_owner owner, const char *key, const char *value)
 {
-    if (!param_may_be_shown(owner, key, strlen(key), value)) {
+    if (!param_is_safe_to_show(owner, key, strlen(key), value)) {
         add_secret_and_its_parts(list, value);
     }
 }

@@ -10,7 +10,7 @@
 #define WATCHDOG_IPMI_PARAMETERS "/sys/module/ipmi_watchdog/parameters/"
 
 /* W2: how many timeouts can pass before the reset. Some boards with iTCO_wdt reset on the second expiry. */
-static inline unsigned watchdog_expiries(const char *identity)
+static inline unsigned watchdog_expiries_until_reset(const char *identity)
 {
     return strcmp(identity, "iTCO_wdt") == 0 ? 2 : 1;
 }

@@ -124,7 +124,8 @@ struct job_row {
     bool brings_up; /* it is to make the VM run */
     bool leaves;    /* when it has ended well there is less on its node */
     bool completes; /* its success is its operation's */
-    bool unready; /* its executor need not be ready (C3): node_may_fence() or alert_may_run() says who may */
+    bool unready;   /* its executor need not be ready (C3): node_may_fence() or alert_node_is_eligible() says
+                       who may */
 };
 
 #define VOLUME_ABSENT 7 /* what a monitor of OCF says of what is not running */

@@ -55,7 +55,7 @@ const char *domain_find_migration_blocker(const struct domain *d)
     return NULL;
 }
 
-bool domain_qemu_may_block_migration(const struct domain *d)
+bool domain_qemu_might_block_migration(const struct domain *d)
 {
     return domain_matches_xpath(
         d, "/domain/*[local-name()='commandline']/*/@value[contains(" DEVICE_OPTIONS ", "

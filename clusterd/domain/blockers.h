@@ -13,6 +13,6 @@
 const char *domain_find_migration_blocker(const struct domain *d);
 
 /* Whether the domain has a device or a QEMU argument that might make QEMU block migration. */
-bool domain_qemu_may_block_migration(const struct domain *d);
+bool domain_qemu_might_block_migration(const struct domain *d);
 
 #endif

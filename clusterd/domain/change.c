@@ -18,7 +18,7 @@
 
 /* ---- comparing elements ---- */
 
-static bool is_named(const xmlNode *n, const char *name)
+static bool element_has_name(const xmlNode *n, const char *name)
 {
     return xmlStrEqual(n->name, X(name));
 }
@@ -59,8 +59,8 @@ static bool attributes_are_subset(const xmlNode *a, const xmlNode *b)
     for (const xmlAttr *at = a->properties; at != NULL && same; at = at->next) {
         xmlChar *x = xmlNodeListGetString(a->doc, at->children, 1), *y = xmlGetNoNsProp(b, at->name);
 
-        same = y != NULL &&
-               (is_named(a, "mac") ? strcasecmp : strcmp)(x ? (const char *)x : "", (const char *)y) == 0;
+        same = y != NULL && (element_has_name(a, "mac") ? strcasecmp : strcmp)(x ? (const char *)x : "",
+                                                                               (const char *)y) == 0;
         xmlFree(x);
         xmlFree(y);
     }
@@ -71,7 +71,7 @@ static bool attributes_are_subset(const xmlNode *a, const xmlNode *b)
  * the same device. */
 static bool is_filled_in_by_libvirt(const xmlNode *n)
 {
-    return is_named(n, "address") || is_named(n, "alias");
+    return element_has_name(n, "address") || element_has_name(n, "alias");
 }
 
 /* Advances *a and *b to the next pair of elements to compare, skipping filled-in elements that only one
@@ -131,9 +131,9 @@ static void get_child_attribute(const xmlNode *n, const char *child, const char 
 static void get_device_identity_key(const xmlNode *n, char key[KEY_SIZE])
 {
     key[0] = '\0';
-    if (is_named(n, "disk") || is_named(n, "filesystem")) {
-        get_child_attribute(n, "target", is_named(n, "disk") ? "dev" : "dir", key);
-    } else if (is_named(n, "interface")) {
+    if (element_has_name(n, "disk") || element_has_name(n, "filesystem")) {
+        get_child_attribute(n, "target", element_has_name(n, "disk") ? "dev" : "dir", key);
+    } else if (element_has_name(n, "interface")) {
         get_child_attribute(n, "mac", "address", key);
     }
 }
@@ -235,7 +235,7 @@ static void add_element_change(struct domain_changes *all, xmlNode *was, xmlNode
     char key[KEY_SIZE];
 
     get_device_identity_key(n, key);
-    if (is_named(n, "os") && was != NULL && is != NULL) {
+    if (element_has_name(n, "os") && was != NULL && is != NULL) {
         char from[OFFER_SIZE], to[OFFER_SIZE];
 
         machine_type_of(was->doc, from);
@@ -245,12 +245,12 @@ static void add_element_change(struct domain_changes *all, xmlNode *was, xmlNode
             return;
         }
     }
-    if (is_named(n, "disk") && was != NULL && is != NULL && is_cdrom_or_floppy(was) &&
+    if (element_has_name(n, "disk") && was != NULL && is != NULL && is_cdrom_or_floppy(was) &&
         is_cdrom_or_floppy(is)) {
         add_change(all, CHANGE_MEDIUM, was, is, "medium in %s changed", key);
-    } else if (is_named(n, "disk")) {
+    } else if (element_has_name(n, "disk")) {
         add_change(all, CHANGE_DISK, was, is, "disk %s %s", key, what);
-    } else if (is_named(n, "interface")) {
+    } else if (element_has_name(n, "interface")) {
         add_change(all, CHANGE_CARD, was, is, "network card %s %s", key, what);
     } else {
         add_change(all, CHANGE_REST, was, is, "<%.40s>%s%s %s", (const char *)n->name, *key ? " " : "", key,
@@ -266,11 +266,11 @@ static bool is_compared_separately(const xmlNode *n, bool resized)
                                         "maxMemory", "vcpu", "vcpus",  "devices"};
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        if (is_named(n, names[i])) {
+        if (element_has_name(n, names[i])) {
             return true;
         }
     }
-    return resized && is_named(n, "cpu");
+    return resized && element_has_name(n, "cpu");
 }
 
 /* Compares the children of two root elements, or of two <devices> elements. */

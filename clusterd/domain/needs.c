@@ -475,7 +475,7 @@ static bool is_on_cluster_volume(const struct domain_need *need, const struct ad
            adapt_find_volume_of_device(need->name, in->volume, in->volumes) != NULL;
 }
 
-static bool is_reported_as_local(const struct domain_need *need)
+static bool need_is_reported_as_host_local(const struct domain_need *need)
 {
     if (need->kind == NEED_SERVED || need->kind == NEED_PARENT || need->kind == NEED_NETDEV ||
         need->kind == NEED_NETWORK) {
@@ -492,7 +492,7 @@ void domain_report_host_dependencies(const struct domain_needs *n, const struct 
         char line[1024];
 
         if (is_on_cluster_volume(need, in) || need_path_is_in_package_dir(need->name) ||
-            !is_reported_as_local(need)) {
+            !need_is_reported_as_host_local(need)) {
             continue;
         }
         (void)snprintf(

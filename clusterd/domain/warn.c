@@ -160,7 +160,7 @@ static void warn_of_disks_shared_with_vm(struct domain_vm *vm, const struct admi
 
 /* Returns true if the XML `other` might name one of this VM's disks in <qemu:commandline>. It only
  * searches the text, because parsing thousands of definitions would block the daemon for seconds. */
-static bool may_share_disk(const struct domain_vm *vm, const char *other)
+static bool other_vm_might_share_disk(const struct domain_vm *vm, const char *other)
 {
     const char *arguments = strstr(other, "commandline");
 
@@ -189,7 +189,8 @@ static void warn_of_qemu_commandline_conflicts(struct domain_vm *vm, const struc
     for (unsigned i = 0; i < in->others; i++) {
         CLEANUP(domain_fini) struct domain other = {.tree = NULL};
 
-        if (may_share_disk(vm, in->other[i]) && parse_other_vm_definition(vm, in->other[i], &other)) {
+        if (other_vm_might_share_disk(vm, in->other[i]) &&
+            parse_other_vm_definition(vm, in->other[i], &other)) {
             warn_of_disks_shared_with_vm(vm, in, &other);
         }
     }

@@ -24,7 +24,7 @@ bool wit_disk_is_usable(const struct journal *j)
 
 /* Whether this node is allowed to use the witness. The members must list this node with the incarnation of
  * its current journal, not that of a journal it has lost (A10). */
-static bool may_use_witness(const struct journal *j)
+static bool is_allowed_to_use_witness(const struct journal *j)
 {
     const struct journal_member *self = jvoters_find(&j->members, j->config.node);
 
@@ -239,7 +239,7 @@ int jwitness_handle_io_completion(struct journal *j, const struct journal_event 
         w->beats = w->written > w->beats ? w->written : w->beats;
     } else if (w->doing == WIT_ENTRIES && w->copy.gen == w->grown.gen) {
         w->copy = w->grown;
-    } else if (w->doing == WIT_LOOK && may_use_witness(j)) {
+    } else if (w->doing == WIT_LOOK && is_allowed_to_use_witness(j)) {
         w->copy_first = j->now_ms >= w->beat_ms;
         wit_evaluate_poll(j, event->done.data);
     } else if (w->doing == WIT_SCAN && w->scan.node != 0) {
@@ -286,7 +286,7 @@ void jwitness_start_due_io(struct journal *j)
         (void)snprintf(w->why, sizeof w->why, "the witness disk is not responding");
         mark_witness_absent(j); /* until the pending I/O returns and a poll succeeds */
     }
-    if (w->size != 0 && !w->busy && may_use_witness(j) && j->now_ms >= w->pause_ms) {
+    if (w->size != 0 && !w->busy && is_allowed_to_use_witness(j) && j->now_ms >= w->pause_ms) {
         start_next_io(j);
     }
 }
@@ -296,7 +296,7 @@ uint64_t jwitness_next_deadline_ms(const struct journal *j)
     const struct jwitness *w = &j->wit;
     uint64_t at = w->look_ms;
 
-    if (w->busy || w->size == 0 || !may_use_witness(j)) {
+    if (w->busy || w->size == 0 || !is_allowed_to_use_witness(j)) {
         return w->here ? w->answered_ms + jtime_allow_disk_ms(j, j->config.commit_ms) + 1 : UINT64_MAX;
     }
     if (wit_disk_is_usable(j) && w->beat_ms < at) {

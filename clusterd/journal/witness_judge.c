@@ -284,7 +284,7 @@ bool journal_witness_favours(const struct journal *j)
     return j->wit.here && wit_disk_is_usable(j) && !other_node_leads(j, true);
 }
 
-static uint64_t slow_ms(const struct journal *j)
+static uint64_t slow_witness_io_duration_ms(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
     uint64_t ms = w->busy ? j->now_ms - w->asked_ms : 0;
@@ -298,7 +298,7 @@ void journal_witness_status(const struct journal *j, struct journal_witness_stat
 {
     memset(s, 0, sizeof *s);
     s->here = j->wit.here && wit_disk_is_usable(j);
-    s->slow_ms = s->here ? slow_ms(j) : 0;
+    s->slow_ms = s->here ? slow_witness_io_duration_ms(j) : 0;
     memcpy(s->why, j->wit.why, sizeof s->why);
     for (uint32_t id = 1; id <= WIT_NODES && j->wit.peer != NULL; id++) {
         s->beat_ms[id] = j->wit.peer[id].head.node != 0 ? j->wit.peer[id].beat_ms : 0;

@@ -51,7 +51,7 @@ void plan_mount_volumes(struct plan *p)
         node_set coming = 0;
 
         for (uint32_t id = 1; id <= NODES_MAX && !volume_is_exclusive(v) && !v->removing; id++) {
-            if (state_node(p->s, id) != NULL && volume_is_missing_briefly(v, id, why)) {
+            if (state_node(p->s, id) != NULL && volume_unavailability_is_temporary(v, id, why)) {
                 coming |= NODE_BIT(id);
             }
         }

@@ -94,7 +94,7 @@ static int check_corosync_addresses(struct call *c)
 
 /* Refuses to add a node while some host could not update its corosync.conf, even if the state shows that
  * host as online (A9). */
-static int check_all_can_update_conf(struct call *c)
+static int check_hosts_can_update_corosync_conf(struct call *c)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(c->view.s, id);
@@ -150,7 +150,7 @@ static int handle_node_add(struct call *c, struct json_object **result)
         return err_set(c->err, RC_USAGE, "the node ID must be from 1 to %d", NODES_MAX);
     }
     rc = check_corosync_addresses(c);
-    rc = rc != 0 ? rc : check_all_can_update_conf(c);
+    rc = rc != 0 ? rc : check_hosts_can_update_corosync_conf(c);
     return rc != 0 ? rc : fill_word(c, "address");
 }
 

@@ -127,7 +127,7 @@ static struct json_object *unexpected_stop_to_json(const struct view *v, const s
 
 /* Adds the VM's status details from feature level 3, such as a needed restart, the guest's state and the
  * last unexpected stop. */
-static void put_vm_notices(const struct view *v, const struct vm *vm, struct json_object *o)
+static void put_vm_status_details(const struct view *v, const struct vm *vm, struct json_object *o)
 {
     char why[TEXT_SIZE], gives[TEXT_SIZE];
     node_set to;
@@ -204,7 +204,7 @@ struct json_object *view_vm(const struct view *v, const struct vm *vm, bool full
     view_put_int(o, "cpus", vm->cpus);
     view_put_id(o, "operation", vm->op);
     view_put_text(o, "error", vm->error);
-    put_vm_notices(v, vm, o);
+    put_vm_status_details(v, vm, o);
     if (full) {
         put_vm_details(v, vm, o);
     }

@@ -105,7 +105,7 @@ static unsigned begin_all(bool copies)
 
     for (; (t = schedule_pick_next_due_vm(&schedule, &work, 0)) != NULL; n++) {
         t->runs = true;
-        t->copies = copies && schedule_may_start_full_copy(&schedule);
+        t->copies = copies && schedule_has_free_full_copy_slot(&schedule);
     }
     return n;
 }
@@ -117,7 +117,7 @@ static void copies_hold_up_nothing(void **state)
     work.vms = 20;
     assert_int_equal(schedule_sync_with_work_list(&schedule, &work, 0), RC_OK);
     assert_int_equal(begin_all(true), 2 * SCHEDULE_PARALLEL);
-    assert_false(schedule_may_start_full_copy(&schedule));
+    assert_false(schedule_has_free_full_copy_slot(&schedule));
     for (unsigned i = 0; i < schedule.turns; i++) {
         if (schedule.turn[i].runs && !schedule.turn[i].copies) {
             finish(&schedule.turn[i], RC_OK, "", 0, 0, 1000);

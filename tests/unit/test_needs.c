@@ -256,7 +256,7 @@ static void qemu_is_queried_only_for_unusual_domains(void **unused)
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_int_equal(domain_load(cases[i].xml, strlen(cases[i].xml), "the XML", &d, NULL), RC_OK);
-        assert_int_equal(domain_qemu_may_block_migration(&d), cases[i].queried);
+        assert_int_equal(domain_qemu_might_block_migration(&d), cases[i].queried);
         domain_fini(&d);
     }
 }

@@ -166,7 +166,7 @@ static void what_is_read_comes_in_one_piece(void **state)
 
     opened(d);
     a.io.len = WITNESS_PIECE + 8192;
-    witness_io(&d->w, &a);
+    witness_start_io(&d->w, &a);
     assert_int_equal(d->len, WITNESS_PIECE);
     data[0] = 1;
     witness_on_io_done(&d->w, data, &well);
@@ -190,7 +190,7 @@ static void a_copy_ends_with_zeros(void **state)
                                .io = {.op = JOURNAL_WITNESS_COPY, .len = SNAPSHOT, .snapshot = 5}};
 
     opened(d);
-    witness_io(&d->w, &a);
+    witness_start_io(&d->w, &a);
     assert_int_equal(d->len, WITNESS_PIECE);
     witness_on_io_done(&d->w, NULL, &well);
     assert_int_equal(d->len, 8192);
@@ -202,7 +202,7 @@ static void a_copy_ends_with_zeros(void **state)
     d->w.news.type = 0;
 
     a.io.snapshot = 6; /* which is not there any more */
-    witness_io(&d->w, &a);
+    witness_start_io(&d->w, &a);
     assert_int_equal(d->writes, 2);
     assert_true(d->w.news.type == JOURNAL_EV_WITNESS_DONE && !d->w.news.done.ok);
 }
@@ -216,12 +216,12 @@ static void a_failure_closes_it(void **state)
                                .io = {.op = JOURNAL_WITNESS_WRITE, .len = sizeof block, .data = block}};
 
     opened(d);
-    witness_io(&d->w, &a);
+    witness_start_io(&d->w, &a);
     witness_on_io_done(&d->w, NULL, &(struct err){.rc = RC_IO, .msg = "Input/output error"});
     assert_int_equal(d->closes, 1);
     assert_int_equal(d->w.news.type, JOURNAL_EV_WITNESS);
     assert_int_equal(d->w.news.witness.size, 0);
-    witness_io(&d->w, &a); /* ordered before the journal has heard of it */
+    witness_start_io(&d->w, &a); /* ordered before the journal has heard of it */
     assert_int_equal(d->writes, 1);
     d->k.sh->base.now = witness_next_wakeup_ms(&d->w);
     witness_open_or_close_as_needed(&d->w);
@@ -242,11 +242,11 @@ static void what_fails_after_each_opening_is_tried_less_and_less_often(void **st
 
     opened(d);
     for (unsigned i = 0; i < 6; i++) {
-        witness_io(&d->w, &look);
+        witness_start_io(&d->w, &look);
         witness_on_io_done(&d->w, block, &well);
         d->w.news.type = 0;
         assert_int_equal(d->w.error.rc, i == 0 ? 0 : RC_IO);
-        witness_io(&d->w, &write);
+        witness_start_io(&d->w, &write);
         witness_on_io_done(&d->w, NULL, &(struct err){.rc = RC_IO, .msg = "No space left on device"});
         assert_true(witness_next_wakeup_ms(&d->w) - d->k.sh->base.now > pause || pause == 5000);
         pause = witness_next_wakeup_ms(&d->w) - d->k.sh->base.now;
@@ -257,7 +257,7 @@ static void what_fails_after_each_opening_is_tried_less_and_less_often(void **st
     }
     assert_int_equal(d->k.alarms, 1); /* said once */
     d->k.sh->base.now += pause;
-    witness_io(&d->w, &look);
+    witness_start_io(&d->w, &look);
     witness_on_io_done(&d->w, block, &well);
     assert_int_equal(d->w.error.rc, 0);
 }
@@ -274,7 +274,7 @@ static void the_journal_that_forgot_hears_of_it_when_nothing_is_under_way(void *
     witness_on_journal_reload(&d->w);
     assert_int_equal(d->w.news.witness.size, JOURNAL_WITNESS_MIN);
     d->w.news.type = 0;
-    witness_io(&d->w, &a);
+    witness_start_io(&d->w, &a);
     witness_on_journal_reload(&d->w);
     assert_int_equal(d->w.news.type, 0);
     witness_on_io_done(&d->w, NULL, &well);

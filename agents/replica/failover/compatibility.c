@@ -26,7 +26,7 @@ static size_t count_devices(const struct domain *d)
 
 /* True if a custom QEMU option could change the virtual hardware. Only monitoring and logging options
  * cannot. */
-static bool qemu_arg_may_change_hardware(const xmlNode *argument)
+static bool qemu_arg_could_change_hardware(const xmlNode *argument)
 {
     static const char *const watch[] = {"-qmp", "-monitor", "-D", "-d", "-trace", "-msg"};
     xmlChar *value = xmlGetNoNsProp(argument, (const xmlChar *)"value");
@@ -47,7 +47,7 @@ static bool has_custom_qemu_args(const struct domain *d)
     for (const xmlNode *n = root->children; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, "commandline") == 0) {
             for (const xmlNode *a = n->children; a != NULL; a = a->next) {
-                has = has || (a->type == XML_ELEMENT_NODE && qemu_arg_may_change_hardware(a));
+                has = has || (a->type == XML_ELEMENT_NODE && qemu_arg_could_change_hardware(a));
             }
         }
     }

@@ -125,7 +125,7 @@ const struct work_site *work_find_site_by_ca_fingerprint(const struct work *w, c
     return NULL;
 }
 
-const struct work_site *work_site_by_secret(const struct work *w, const char *secret)
+const struct work_site *work_find_unpaired_site_by_secret(const struct work *w, const char *secret)
 {
     unsigned char sum[32];
     char hash[WIRE_FINGERPRINT] = "";

@@ -125,6 +125,6 @@ const struct work_site *work_find_site_by_name(const struct work *w, const char 
 /* Returns the site with this CA fingerprint, or NULL. */
 const struct work_site *work_find_site_by_ca_fingerprint(const struct work *w, const char *peer);
 /* Returns the unpaired site whose access key has this secret, or NULL. */
-const struct work_site *work_site_by_secret(const struct work *w, const char *secret);
+const struct work_site *work_find_unpaired_site_by_secret(const struct work *w, const char *secret);
 
 #endif

@@ -503,7 +503,7 @@ static int on_block_status(void *arg, const char *context, uint64_t offset, uint
 
 /* Aborts the capture if the volume is nearly full or the VM is being migrated. The VMs' free space and the
  * migration take priority over the capture. */
-static int check_capture_may_continue(struct capture_reader *r, struct err *e)
+static int check_capture_abort_conditions(struct capture_reader *r, struct err *e)
 {
     int64_t ms = monotonic_ms();
     struct statvfs fs;
@@ -551,7 +551,7 @@ static int read_disk_data_range(struct capture_reader *r, unsigned disk, uint64_
                                        n - i < DELTA_BLOCK ? n - i : DELTA_BLOCK, e);
         }
         at += n;
-        rc = rc == RC_OK ? check_capture_may_continue(r, e) : rc;
+        rc = rc == RC_OK ? check_capture_abort_conditions(r, e) : rc;
     }
     return rc;
 }

@@ -76,7 +76,7 @@ void schedule_fini(struct schedule *s)
     *s = (struct schedule){NULL, 0};
 }
 
-bool schedule_may_start_full_copy(const struct schedule *s)
+bool schedule_has_free_full_copy_slot(const struct schedule *s)
 {
     unsigned n = 0;
 
@@ -88,7 +88,7 @@ bool schedule_may_start_full_copy(const struct schedule *s)
 
 /* During a failover, a stopped VM sends its last changes only while the replica site still requests it
  * (H1). */
-static bool vm_may_send_changes(const struct schedule_entry *t, const struct work_vm *vm)
+static bool vm_is_allowed_to_send_changes(const struct schedule_entry *t, const struct work_vm *vm)
 {
     if (vm->paused) {
         return false;
@@ -106,12 +106,14 @@ static bool is_cycle_due(const struct schedule_entry *t, const struct work *w, i
 {
     const struct work_vm *vm = schedule_find_work_vm(w, t->uuid);
 
-    return !t->runs && vm != NULL && vm_may_send_changes(t, vm) && (t->due <= now || vm->sync != t->sync);
+    return !t->runs && vm != NULL && vm_is_allowed_to_send_changes(t, vm) &&
+           (t->due <= now || vm->sync != t->sync);
 }
 
 bool schedule_is_takeover_query_due(const struct schedule_entry *t, const struct work_vm *vm, int64_t now)
 {
-    return !t->runs && t->due <= now && (t->whole || (vm->asked != 0 && !vm_may_send_changes(t, vm)));
+    return !t->runs && t->due <= now &&
+           (t->whole || (vm->asked != 0 && !vm_is_allowed_to_send_changes(t, vm)));
 }
 
 struct schedule_entry *schedule_pick_next_due_vm(const struct schedule *s, const struct work *w, int64_t now)

@@ -49,7 +49,7 @@ struct schedule_entry *schedule_pick_next_due_vm(const struct schedule *s, const
 /* True if the replica site should now be asked whether it has taken the VM over (H1, H2). */
 bool schedule_is_takeover_query_due(const struct schedule_entry *t, const struct work_vm *vm, int64_t now);
 /* True if fewer than SCHEDULE_PARALLEL full copies are running, so that another is allowed to start. */
-bool schedule_may_start_full_copy(const struct schedule *s);
+bool schedule_has_free_full_copy_slot(const struct schedule *s);
 struct schedule_entry *schedule_find_entry(const struct schedule *s, const char *uuid);
 /*
  * Records the result `rc` of the cycle that started at `begin`. age_ms is the age of the replica's newest

@@ -409,7 +409,7 @@ static int start_paused_helper_domain(virConnectPtr conn, const char *xml, char 
                : err_set(e, RC_BUSY, "cannot open the disks of the stopped VM: %s", virt_why());
 }
 
-bool source_vm_may_start_during_read(const char *definition)
+bool source_vm_might_start_during_read(const char *definition)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
 

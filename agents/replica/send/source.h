@@ -48,7 +48,7 @@ int source_check_no_shared_or_lun_disk(const struct source *s, const char *only,
  */
 
 /* True if no image lock is known to prevent the VM's start, so that the cycle needs sender.stayed_off. */
-bool source_vm_may_start_during_read(const char *definition);
+bool source_vm_might_start_during_read(const char *definition);
 /* Like source_open_running_vm(), for a stopped VM with this definition. Always call source_close(), which
  * stops the helper QEMU. */
 int source_open_stopped_vm(struct source *s, const char *definition, const char *only, const char *folder,

@@ -233,7 +233,7 @@ void spool_remove_sent_delta(const struct spool *s, const struct delta_head *hea
     (void)unlink(path);
 }
 
-static void drop_file(void *ctx, const char *path, uint64_t point, uint32_t part)
+static void delete_spooled_file(void *ctx, const char *path, uint64_t point, uint32_t part)
 {
     (void)ctx;
     (void)point;
@@ -243,7 +243,7 @@ static void drop_file(void *ctx, const char *path, uint64_t point, uint32_t part
 
 void spool_delete_all_deltas(const struct spool *s)
 {
-    for_each_spooled_file(s, drop_file, NULL);
+    for_each_spooled_file(s, delete_spooled_file, NULL);
 }
 
 static void add_file_size(void *ctx, const char *path, uint64_t point, uint32_t part)

@@ -465,7 +465,7 @@ static void put_number(struct json_object *o, const char *name, uint64_t n)
     put_json(o, name, json_object_new_uint64(n));
 }
 
-static void put_if_true(struct json_object *o, const char *name, bool is)
+static void put_flag_if_true(struct json_object *o, const char *name, bool is)
 {
     if (is) {
         put_bool(o, name, true);
@@ -478,8 +478,8 @@ static struct json_object *serialize_layer(const struct layer *l)
 
     put_number(o, "point", l->at.point);
     put_number(o, "time_ms", (uint64_t)l->at.time_ms);
-    put_if_true(o, "quiesced", l->at.quiesced);
-    put_if_true(o, "kept", l->at.kept);
+    put_flag_if_true(o, "quiesced", l->at.quiesced);
+    put_flag_if_true(o, "kept", l->at.kept);
     if (l->coming != 0) {
         put_number(o, "coming", l->coming);
         put_number(o, "parts", l->parts);
@@ -490,7 +490,7 @@ static struct json_object *serialize_layer(const struct layer *l)
         put_text(d, "name", l->disk[i].name);
         put_number(d, "size", l->disk[i].size);
         put_number(d, "image", l->disk[i].image);
-        put_if_true(d, "below", l->disk[i].below);
+        put_flag_if_true(d, "below", l->disk[i].below);
         append_json(disks, d);
     }
     put_json(o, "disks", disks);
@@ -506,7 +506,7 @@ static void write_failover_state(const struct store *s, struct json_object *doc)
         put_text(doc, "wanted", s->wanted == WANTED_GIVEN ? "given" : "yes");
     }
     put_number(doc, "wish", s->wish);
-    put_if_true(doc, "ran", s->ran);
+    put_flag_if_true(doc, "ran", s->ran);
     if (s->memory[0] != '\0') {
         put_number(doc, "still_ms", (uint64_t)s->still_ms);
         put_text(doc, "memory", s->memory);

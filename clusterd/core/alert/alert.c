@@ -93,7 +93,7 @@ uint32_t alert_kind(const char *word, uint32_t *class)
     return kind < EV_COUNT ? kind : 0;
 }
 
-bool alert_may_run(const struct state *s, uint32_t node)
+bool alert_node_is_eligible(const struct state *s, uint32_t node)
 {
     const struct node *n = state_node(s, node);
 

@@ -56,7 +56,7 @@ const struct notice *alert_next_notice(const struct state *s, const struct alert
 /* Returns the alert's running job, or NULL. */
 const struct job *alert_find_running_job(const struct state *s, const struct alert *al);
 /* Whether the node is allowed to run an alert's program. The node need not have reported its VMs yet. */
-bool alert_may_run(const struct state *s, uint32_t node);
+bool alert_node_is_eligible(const struct state *s, uint32_t node);
 
 /* ---- alert/apply.c ---- */
 

@@ -11,7 +11,7 @@ static uint32_t choose_alert_node(const struct decide *d, uint32_t tries)
     uint32_t node[NODES_MAX], n = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if ((d->w->present & ~d->w->unstored & NODE_BIT(id)) != 0 && alert_may_run(d->s, id)) {
+        if ((d->w->present & ~d->w->unstored & NODE_BIT(id)) != 0 && alert_node_is_eligible(d->s, id)) {
             node[n++] = id;
             if (id == d->w->self) {
                 node[n - 1] = node[0];

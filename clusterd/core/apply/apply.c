@@ -162,7 +162,7 @@ int level_raise(struct apply *a, unsigned level)
         a->s->cold = (struct cold_start){a->s->term, a->index};
     }
     a->s->level = level;
-    processor_record_all_vm_host_cpus(a->s);
+    processor_record_host_cpu_for_all_vms(a->s);
     return 0;
 }
 

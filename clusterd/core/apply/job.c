@@ -324,7 +324,7 @@ static int check_copy(struct apply *a, const struct vm *vm)
                       "node '%s' has not confirmed that it sees the shared storage of volume '%s' (D9)",
                       a->s->node[a->e->node].name, v->name);
     }
-    if (!waste && !copy_devices_are_identified(a->s, vm, a->e->node)) {
+    if (!waste && !copy_vm_block_devices_are_identified(a->s, vm, a->e->node)) {
         return reject(a, RC_REFUSED,
                       "disk '%.200s' on node '%s' may not be the same disk that VM '%s' uses (D1)",
                       vm_device(a->s, vm), a->s->node[a->e->node].name, vm->name);
@@ -625,8 +625,8 @@ static bool unready_may(const struct state *s, const struct event *e, const stru
         return n != NULL && (n->state == NODE_ONLINE || n->state == NODE_JOINING) &&
                (e->num == JOB_VOLUME_LOOK || exclusive_may_retry_stop(s, state_volume(s, e->subject), n->id));
     }
-    return row->unready &&
-           (row->subject == OF_ALERT ? alert_may_run(s, e->node) : node_may_fence(s, e->node, e->to));
+    return row->unready && (row->subject == OF_ALERT ? alert_node_is_eligible(s, e->node)
+                                                     : node_may_fence(s, e->node, e->to));
 }
 
 int apply_job(struct apply *a)

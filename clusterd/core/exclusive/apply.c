@@ -15,7 +15,7 @@ void exclusive_assume_held_by_all_nodes(const struct state *s, struct volume *v)
     }
 }
 
-static bool may_use_disks_on_node(const struct state *s, const struct vm *vm, uint32_t node)
+static bool vm_might_be_using_disks_on_node(const struct state *s, const struct vm *vm, uint32_t node)
 {
     const struct job *j = vm->job != 0 ? state_job(s, vm->job) : NULL;
     const struct claim *c = vm_claim(vm, node);
@@ -32,7 +32,7 @@ const struct vm *exclusive_find_vm_using_volume(const struct state *s, const str
         const struct vm *vm = s->vm[i];
 
         if (copy_has_files_open(s, vm, v, node) ||
-            (vm_uses_volume(vm, v) && may_use_disks_on_node(s, vm, node))) {
+            (vm_uses_volume(vm, v) && vm_might_be_using_disks_on_node(s, vm, node))) {
             return vm;
         }
     }

@@ -103,8 +103,8 @@ const struct op *vm_current_migration_op(const struct state *s, const struct vm 
 }
 
 /* Whether the VM's disks have left the group, but its firmware state is still open there (D4). */
-static bool has_files_left_on(const struct state *s, const struct volume_group *g, const struct vm *vm,
-                              uint32_t node)
+static bool has_only_firmware_left_on_group(const struct state *s, const struct volume_group *g,
+                                            const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < g->volumes && vm->copy != NULL && copy_has_postponed_files(vm->copy); i++) {
         if (copy_has_files_open(s, vm, g->volume[i], node)) {
@@ -125,7 +125,7 @@ const struct vm *volume_group_find_staying_vm(const struct state *s, const struc
             (o == NULL || o->from != node || op_is_spent(o))) {
             return vm;
         }
-        if (has_files_left_on(s, g, vm, node)) {
+        if (has_only_firmware_left_on_group(s, g, vm, node)) {
             return vm;
         }
     }

@@ -66,7 +66,7 @@ void exclusive_record_mount_failure(struct apply *a, const struct volume *v, uin
 /* ---- move_decide.c: the volume's destination ---- */
 
 /* Whether any VM with an exclusive volume is migrating or on placeholders. */
-bool exclusive_may_be_moving(const struct state *s);
+bool exclusive_any_vm_is_in_transit(const struct state *s);
 /* Returns the node where VMs on placeholders wait for the group, or 0 if none wait or the group cannot
  * come. */
 uint32_t exclusive_node_awaiting_group(const struct decide *d, const struct volume_group *g);

@@ -10,7 +10,7 @@
 #define MOUNT_TRIES_MIN 3
 #define MOUNT_PAUSE_MS  10000 /* delay between two mount attempts; see deadline.c */
 
-bool exclusive_may_be_moving(const struct state *s)
+bool exclusive_any_vm_is_in_transit(const struct state *s)
 {
     for (unsigned i = 0; i < s->vms && s->level >= EXCLUSIVE_MOVE_LEVEL; i++) {
         const struct vm *vm = s->vm[i];
@@ -141,7 +141,7 @@ static void describe_volume_wait(const struct decide *d, const struct volume *v,
         text_format(why, TEXT_SIZE, "the VM is paused until node '%s' has unmounted volume '%s' (D5)", name,
                     v->name);
     } else if ((v->online & NODE_BIT(node)) != 0) {
-        *stalled = !volume_is_missing_briefly(v, node, why);
+        *stalled = !volume_unavailability_is_temporary(v, node, why);
     } else if (c->mounts_failed > 0) {
         struct volume_group g;
 
@@ -203,7 +203,7 @@ enum placeholder_step decide_step_for_placeholder_vm(struct decide *d, const str
     }
     missing = find_volume_missing_on_node(d->s, &g, vm, c->node);
     if (missing != NULL && !volume_is_exclusive(missing)) {
-        stalled = !volume_is_missing_briefly(missing, c->node, why);
+        stalled = !volume_unavailability_is_temporary(missing, c->node, why);
     } else if (missing != NULL) {
         describe_volume_wait(d, missing, c, &stalled, why);
     } else if (o != NULL) {
@@ -306,7 +306,7 @@ uint32_t exclusive_destination_node(const struct decide *d, const struct volume 
     node_set held = 0;
     uint32_t node;
 
-    if (!exclusive_may_be_moving(d->s)) {
+    if (!exclusive_any_vm_is_in_transit(d->s)) {
         return 0;
     }
     volume_group_collect(d->s, v, &g);

@@ -258,7 +258,8 @@ int apply_node_drained(struct apply *a)
 
 /* Whether the VM is being restarted after going down on the draining node. It returns to that node if no
  * other node can start it (L1). */
-static bool may_restart_on_drained_node(const struct decide *d, const struct vm *vm, const struct op *drain)
+static bool vm_might_restart_on_draining_node(const struct decide *d, const struct vm *vm,
+                                              const struct op *drain)
 {
     const struct op *o = vm->op ? state_op(d->s, vm->op) : NULL;
 
@@ -282,7 +283,7 @@ static bool drain_has_work_left(struct decide *d, const struct node *n, const st
     }
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
-        bool here = vm_claim(vm, n->id) != NULL || may_restart_on_drained_node(d, vm, drain), blocked;
+        bool here = vm_claim(vm, n->id) != NULL || vm_might_restart_on_draining_node(d, vm, drain), blocked;
 
         if (!here && (vm->owner != n->id || drain->phase == DRAIN_HOST_LATE)) {
             continue;

@@ -303,7 +303,7 @@ enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct 
 
 /* Whether the VM is shut down because its host is going down, even if another node cannot report on the
  * VM. */
-static bool stops_with_host(const struct decide *d, const struct vm *vm, const struct op *drain)
+static bool vm_shuts_down_with_host(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     const struct claim *c = vm_claim(vm, drain->node);
 
@@ -321,7 +321,7 @@ bool drain_vm_is_blocked(struct decide *d, const struct vm *vm, const struct op 
     if (vm->op != 0 || vm->job != 0) {
         return false;
     }
-    if (unheard != 0 && stops_with_host(d, vm, drain)) {
+    if (unheard != 0 && vm_shuts_down_with_host(d, vm, drain)) {
         return false;
     }
     if (unheard != 0) {
@@ -352,7 +352,7 @@ void drain_stop_ambiguous_vm(struct decide *d, const struct vm *vm)
     for (unsigned i = 0; i < vm->claims && !vm->wait; i++) {
         const struct op *drain = decide_node_op(d, vm->claim[i].node, OP_DRAIN);
 
-        if (drain != NULL && stops_with_host(d, vm, drain)) {
+        if (drain != NULL && vm_shuts_down_with_host(d, vm, drain)) {
             (void)decide_emit_begin(d, vm, OP_STOP, drain->id, drain->node, 0, HOST_SHUTDOWN_REASON);
             return;
         }

@@ -36,7 +36,7 @@ static void fail_fence_test(struct apply *a, struct op *o, const struct job *j, 
 
 /* Handles the status from a disk fence device, for which ON means that the node can write to the disks
  * (D7). */
-static void handle_key_status(struct apply *a, struct op *o, const struct job *j, enum power said)
+static void handle_disk_fence_status(struct apply *a, struct op *o, const struct job *j, enum power said)
 {
     const struct fence_device *f = state_fence(a->s, o->subject);
 
@@ -73,7 +73,7 @@ static void handle_fence_test_power_status(struct apply *a, struct op *o, const 
     } else if (a->s->level < 2) {
         op_finish(a, o, OPS_DONE, NULL);
     } else if (f != NULL && fence_blocks_disks(a->s, f)) {
-        handle_key_status(a, o, j, said);
+        handle_disk_fence_status(a, o, j, said);
     } else if (said == POWER_OFF && n != NULL && n->state == NODE_ONLINE && node_has_come(a->s, n)) {
         fail_fence_test(
             a, o, j,

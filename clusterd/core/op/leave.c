@@ -385,8 +385,8 @@ static uint32_t choose_delete_node(const struct decide *d, const struct vm *vm, 
     }
     /* The node has not verified volume v, so its job would be rejected (D9). Wait only if v will be ready
      * there shortly, because an exclusive volume does not move there automatically (L2). */
-    *soon =
-        volume_is_exclusive(v) ? volume_is_being_verified(v, node) : volume_is_missing_briefly(v, node, why);
+    *soon = volume_is_exclusive(v) ? volume_is_being_verified(v, node)
+                                   : volume_unavailability_is_temporary(v, node, why);
     return copy_choose_node(d, vm, true);
 }
 

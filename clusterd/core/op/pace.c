@@ -15,7 +15,7 @@ static void update_average(uint32_t *average, uint64_t seen)
 
 /* Updates an average bandwidth. A value below half or above twice the average replaces it, because the
  * link has probably changed. */
-static void update_rate_average(uint32_t *average, uint64_t seen)
+static void update_bandwidth_average(uint32_t *average, uint64_t seen)
 {
     if (seen < *average / 2 || seen / 2 > *average) {
         *average = 0;
@@ -94,10 +94,10 @@ static void update_bandwidth(struct pace *n, uint64_t kib, uint64_t peak, uint64
         update_average(&n->peak_kib_s, peak * (others + 1));
     }
     if (rate != 0) {
-        update_rate_average(&n->line_kib_s, rate * (others + 1));
+        update_bandwidth_average(&n->line_kib_s, rate * (others + 1));
     }
     if (rate != 0 && others == 0) {
-        update_rate_average(&n->one_kib_s, rate);
+        update_bandwidth_average(&n->one_kib_s, rate);
     }
 }
 

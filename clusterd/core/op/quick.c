@@ -28,7 +28,7 @@ static bool warm_save_disabled(const struct state *s)
 
 /* Whether the target might read stale data. With quick_method=auto, a passed image lock test between the
  * two nodes is the evidence that one sees the other's writes immediately (C5). */
-static bool target_may_read_stale(const struct state *s, const struct vm *vm, uint32_t to)
+static bool target_might_read_stale_data(const struct state *s, const struct vm *vm, uint32_t to)
 {
     return s->opt.quick_method != QUICK_WARM && !vm_locks_proven(s, vm, vm->claim[0].node, to);
 }
@@ -42,7 +42,7 @@ static const char *why_save_must_pause_vm(const struct decide *d, const struct v
            /* The VM's cached writes reach the storage late (C4). */
            : vm_stuck_live(vm) != NULL   ? vm_stuck_live(vm)
            : vm_device(d->s, vm) != NULL ? "the VM has a block device or network disk"
-           : target_may_read_stale(d->s, vm, to)
+           : target_might_read_stale_data(d->s, vm, to)
                ? "disk image locks are not known to work between the two nodes, so "
                  "the target node might read outdated disk data"
                : NULL;

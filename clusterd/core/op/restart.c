@@ -9,7 +9,7 @@
 
 /* Whether the VM might exist on another node, host or site. It could then not be started again, so it is
  * not shut down (L1). */
-static bool may_be_elsewhere(const struct vm *vm)
+static bool vm_might_exist_elsewhere(const struct vm *vm)
 {
     return vm->unseen != 0 || vm->abroad != ABROAD_NO || vm_may_be_at_site(vm);
 }
@@ -61,7 +61,7 @@ static void decide_restart_migration_step(struct decide *d, const struct vm *vm,
         decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED, why);
     } else if (op_is_spent(o) || c->obs != OBS_RUNNING) {
         decide_op_failed(d, o, "the VM is paused, so its guest cannot shut down");
-    } else if (may_be_elsewhere(vm)) {
+    } else if (vm_might_exist_elsewhere(vm)) {
         decide_op_failed(d, o,
                          "the VM was not shut down, because it cannot start until another node, host or site "
                          "has reported that it does not run the VM");

@@ -124,7 +124,7 @@ void sleep_handle_drain_end(struct apply *a, struct node *n, const struct op *dr
     }
 }
 
-static bool may_power_off(const struct state *s, const struct node *n)
+static bool node_can_be_powered_off(const struct state *s, const struct node *n)
 {
     return n->sleep.state == SLEEP_EMPTYING && n->mode == MODE_DRAINED && n->op == 0 &&
            !node_holds_vms(s, n->id) && !node_holds_mounts(s, n->id) &&
@@ -139,7 +139,7 @@ void sleep_decide_power_off(struct decide *d, const struct node *n)
         return;
     }
     d->nodes_wait = true;
-    e = may_power_off(d->s, n) && decide_ready(d, n->id) && d->s->disarm.index == 0
+    e = node_can_be_powered_off(d->s, n) && decide_ready(d, n->id) && d->s->disarm.index == 0
             ? decide_emit(d, EV_JOB, "the node is empty, and the other nodes can do without it (N7)")
             : NULL;
     if (e != NULL) {
@@ -160,7 +160,7 @@ int sleep_apply_job_start(struct apply *a, enum job_kind kind)
     struct op *o = state_op(a->s, a->e->id);
 
     /* The cluster might have come to need the node since the job was decided (N7). */
-    if (n == NULL || (kind == JOB_POWER_OFF && !may_power_off(a->s, n))) {
+    if (n == NULL || (kind == JOB_POWER_OFF && !node_can_be_powered_off(a->s, n))) {
         return reject(a, RC_REFUSED,
                       "the node is not powered off, because it is in use or needed for quorum (N7)");
     }

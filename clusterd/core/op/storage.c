@@ -192,7 +192,7 @@ static int check_block_devices_identified(struct apply *a, const struct vm *vm)
     char why[TEXT_SIZE] = "";
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if (state_node(a->s, id) != NULL && copy_devices_are_identified(a->s, vm, id)) {
+        if (state_node(a->s, id) != NULL && copy_vm_block_devices_are_identified(a->s, vm, id)) {
             return 0;
         }
         if (state_node(a->s, id) != NULL && why[0] == '\0') {

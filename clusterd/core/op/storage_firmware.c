@@ -108,7 +108,7 @@ static uint32_t choose_live_migration_target(const struct decide *d, const struc
     while ((to = place_choose(d, vm, &p, soon, why)) != 0 &&
            copy_find_unverified_volume(d->s, vm, to) != NULL) {
         missing = copy_find_unverified_volume(d->s, vm, to);
-        *soon |= volume_is_missing_briefly(missing, to, why);
+        *soon |= volume_unavailability_is_temporary(missing, to, why);
         p.avoid |= NODE_BIT(to);
     }
     if (to == 0 && missing != NULL) {
@@ -120,7 +120,7 @@ static uint32_t choose_live_migration_target(const struct decide *d, const struc
 }
 
 /* Whether all of the VM's disks end up on volume `to`. Only then does a hint suggest --storage. */
-static bool all_disks_go_to(const struct vm *vm, const struct volume *to)
+static bool all_disks_end_up_on_volume(const struct vm *vm, const struct volume *to)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
         bool goes = path_is_below(vm->disk[i], to->path);
@@ -167,7 +167,7 @@ static void choose_firmware_move_method(const struct decide *d, const struct vm 
     }
     if (savable) {
         text_format(remedy, sizeof remedy, "save and restore the VM: clusterctl vm migrate %s %s%s --quick",
-                    vm->name, all_disks_go_to(vm, to) ? "--storage " : "--disk DISK=", to->name);
+                    vm->name, all_disks_end_up_on_volume(vm, to) ? "--storage " : "--disk DISK=", to->name);
     } else {
         text_format(remedy, sizeof remedy, "stop the VM: clusterctl vm stop %s", vm->name);
     }
@@ -213,7 +213,8 @@ static void decide_firmware_live_migration(struct decide *d, const struct vm *vm
 static bool node_can_copy_vm_files(const struct decide *d, const struct vm *vm, uint32_t node)
 {
     return decide_ready(d, node) && core_ailment(d->w, node) == NULL && vm->copy->agent_on == 0 &&
-           copy_find_unverified_volume(d->s, vm, node) == NULL && copy_devices_are_identified(d->s, vm, node);
+           copy_find_unverified_volume(d->s, vm, node) == NULL &&
+           copy_vm_block_devices_are_identified(d->s, vm, node);
 }
 
 /* The copy runs immediately or not at all, because the VM is paused meanwhile. The restore uses the
@@ -301,7 +302,7 @@ static bool decide_return_migration(struct decide *d, const struct vm *vm, const
     return soon;
 }
 
-static bool is_on_other_node(const struct vm *vm, const struct op *o)
+static bool vm_is_off_original_node(const struct vm *vm, const struct op *o)
 {
     return (o->phase & FIRMWARE_SENT) != 0 && vm->claims != 0 && vm->claim[0].node != o->from;
 }
@@ -317,7 +318,7 @@ bool storage_firmware_decide_step(struct decide *d, const struct vm *vm, const s
     }
     if (!begun && !op_is_spent(o)) {
         begin_firmware_move(d, vm, o, f);
-    } else if (is_on_other_node(vm, o) && decide_return_migration(d, vm, o, reason)) {
+    } else if (vm_is_off_original_node(vm, o) && decide_return_migration(d, vm, o, reason)) {
         return true;
     } else if (f != NULL) {
         text_format(why, sizeof why,
@@ -325,7 +326,7 @@ bool storage_firmware_decide_step(struct decide *d, const struct vm *vm, const s
                     " have not (repeat the command to move them): %s",
                     op_failure_reason(o));
         decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED, why);
-    } else if (is_on_other_node(vm, o)) {
+    } else if (vm_is_off_original_node(vm, o)) {
         text_format(
             why, sizeof why,
             "all files have been moved, but the VM did not return from node '%s' to node '%s': %.300s",
@@ -379,7 +380,7 @@ void storage_firmware_handle_op_end(struct apply *a, const struct op *o)
     const struct vm *vm = state_vm(a->s, o->subject);
 
     if (a->s->level >= STORAGE_FIRMWARE_LEVEL && o->state == OPS_DONE && vm != NULL && vm->claims != 0 &&
-        (pending_firmware_dir(a->s, vm) != NULL || is_on_other_node(vm, o))) {
+        (pending_firmware_dir(a->s, vm) != NULL || vm_is_off_original_node(vm, o))) {
         set_op_note(state_op(a->s, o->id), a->e->why);
     }
 }

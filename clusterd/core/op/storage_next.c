@@ -100,7 +100,7 @@ uint32_t copy_choose_node(const struct decide *d, const struct vm *vm, bool dele
         if (!decide_ready(d, id) || core_ailment(d->w, id) != NULL || (there && id != prefer)) {
             continue;
         }
-        if (needs_devices && !copy_devices_are_identified(d->s, vm, id)) {
+        if (needs_devices && !copy_vm_block_devices_are_identified(d->s, vm, id)) {
             continue;
         }
         if (copy_find_unverified_volume(d->s, vm, id) != NULL) {
@@ -138,7 +138,7 @@ static bool volume_ready_soon(const struct decide *d, const struct volume *v, ui
         return true;
     }
     if (!volume_is_exclusive(v) || (v->online & NODE_BIT(node)) != 0) {
-        return volume_is_missing_briefly(v, node, why);
+        return volume_unavailability_is_temporary(v, node, why);
     }
     exclusive_why_unusable(d, v, node, &soon, why);
     return soon && (v->held & v->wait) == 0 && d->s->node[node].mode == MODE_ACTIVE;
@@ -179,7 +179,7 @@ static bool can_copy_soon(const struct decide *d, const struct vm *vm, const str
             return false;
         }
     }
-    return copy_devices_are_identified(d->s, vm, n->id) || !vm_host_lacks(d->s, vm, n->id, why);
+    return copy_vm_block_devices_are_identified(d->s, vm, n->id) || !vm_host_lacks(d->s, vm, n->id, why);
 }
 
 /* Waits for a node that is starting up, or mounting or verifying a volume. Fails the operation if there is

@@ -360,7 +360,8 @@ static void adjust_vm_reservation_on_node(struct decide *d, struct vm *vm, uint3
 
 /* Whether the node can take this VM. A stopped VM needs no capacity, but the node must be able to start
  * it. */
-static bool member_fits(struct decide *d, const struct vm *vm, uint32_t node, bool *soon, char why[TEXT_SIZE])
+static bool group_member_fits_on_node(struct decide *d, const struct vm *vm, uint32_t node, bool *soon,
+                                      char why[TEXT_SIZE])
 {
     const struct place p = {.need_room = vm->claims != 0};
 
@@ -381,7 +382,7 @@ static bool group_fits(struct decide *d, const struct op *o, struct vm **group, 
         adjust_vm_reservation_on_node(d, group[i], node, true);
     }
     for (unsigned i = 0; i < n && fit; i++) {
-        fit = member_fits(d, group[i], node, soon, reason);
+        fit = group_member_fits_on_node(d, group[i], node, soon, reason);
         if (!fit) {
             text_format(why, TEXT_SIZE,
                         "no node can run all VMs of the %s; on node '%s', VM '%s' is blocked: %.200s",

@@ -175,7 +175,7 @@ int check_vm_target_node(struct apply *a, const struct vm *vm, uint32_t id)
                           v->error[0] ? ": " : "", v->error);
         }
         if (v != NULL && (volume_usable_nodes(v) & NODE_BIT(id)) == 0 &&
-            !volume_is_missing_briefly(v, id, why)) {
+            !volume_unavailability_is_temporary(v, id, why)) {
             return reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name, n->name, why);
         }
     }

@@ -204,7 +204,7 @@ static bool awaits_older_drain(const struct state *s, const struct vm *vm, const
 
 /* Whether a temporary obstacle delays the VM's migration. A lasting obstacle returns false, so that the
  * migration is tried and refused instead of awaited (L2). */
-static bool is_temporarily_busy(const struct decide *d, const struct vm *vm, const struct op *drain)
+static bool vm_is_temporarily_busy(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     const struct claim *c = &vm->claim[0];
 
@@ -252,7 +252,7 @@ static void decide_volume_drain_step(struct decide *d, const struct op *o)
         if (vm->stays == o->id) {
             first = first != NULL ? first : vm;
             stay++;
-        } else if (is_temporarily_busy(d, vm, o) || awaits_older_drain(d->s, vm, o)) {
+        } else if (vm_is_temporarily_busy(d, vm, o) || awaits_older_drain(d->s, vm, o)) {
             busy++;
         } else {
             busy++;

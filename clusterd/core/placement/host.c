@@ -185,7 +185,7 @@ static const char *event_text_or_empty(const struct event *e, const char *key)
 }
 
 /* Returns the value that vm->files_ran gets when this report is applied. */
-static uint64_t expected_checksum_after_report(const struct vm *vm, const struct event *e)
+static uint64_t host_files_checksum_after_report(const struct vm *vm, const struct event *e)
 {
     const struct claim *c = vm_claim(vm, e->node);
     uint64_t files = reported_host_files_checksum(e);
@@ -215,7 +215,7 @@ bool vm_host_differs(const struct state *s, const struct vm *vm, const struct ev
         return true;
     }
     return files != reported_host_files_checksum(e) || lacks != (e->num != 0) ||
-           expected_checksum_after_report(vm, e) != vm->files_ran ||
+           host_files_checksum_after_report(vm, e) != vm->files_ran ||
            strncmp(vm_definition_migration_blocker(vm), event_text_or_empty(e, "fixed"),
                    sizeof vm->fixed - 1) != 0;
 }
@@ -299,7 +299,7 @@ int apply_vm_host(struct apply *a)
                       "report is ignored",
                       e->node, vm->name);
     }
-    ran = expected_checksum_after_report(vm, e);
+    ran = host_files_checksum_after_report(vm, e);
     if (set_node_host_files_checksum(vm, e->node, reported_host_files_checksum(e)) != 0) {
         return reject(a, RC_NO_MEMORY, "out of memory");
     }

@@ -154,7 +154,7 @@ static bool is_online(const struct decide *d, const struct vm *vm, const struct 
     if (volume_is_exclusive(v) && (v->online & ~volume_usable_nodes(v) & NODE_BIT(node)) == 0) {
         exclusive_why_unusable(d, v, node, soon, why);
     } else {
-        *soon |= volume_is_missing_briefly(v, node, why);
+        *soon |= volume_unavailability_is_temporary(v, node, why);
     }
     return false;
 }

@@ -260,7 +260,8 @@ static uint32_t vm_current_node(const struct state *s, const struct vm *vm)
     return where != 0 ? where : vm->claims > 0 ? vm->claim[0].node : vm->queued;
 }
 
-static struct failover_item make_failover_item(const struct spare_search *r, struct vm *vm, uint32_t on)
+static struct failover_item describe_vm_for_simulation(const struct spare_search *r, struct vm *vm,
+                                                       uint32_t on)
 {
     return (struct failover_item){.vm = vm,
                                   .mib = place_need_mib(r->d.s, vm),
@@ -273,9 +274,9 @@ static struct failover_item make_failover_item(const struct spare_search *r, str
                                   .on = on};
 }
 
-static void add_failover_item(struct spare_search *r, struct vm *vm, uint32_t on)
+static void add_vm_to_simulation(struct spare_search *r, struct vm *vm, uint32_t on)
 {
-    const struct failover_item it = make_failover_item(r, vm, on);
+    const struct failover_item it = describe_vm_for_simulation(r, vm, on);
 
     if (on != 0 || it.nodes != 0) {
         r->item[r->items++] = it;
@@ -285,9 +286,9 @@ static void add_failover_item(struct spare_search *r, struct vm *vm, uint32_t on
 
 /* Places the VM that the caller wants to start or migrate, before any failure is simulated. Returns false
  * if it does not fit. */
-static bool place_extra_vm(struct spare_search *r, struct vm *more, uint32_t to)
+static bool place_requested_vm(struct spare_search *r, struct vm *more, uint32_t to)
 {
-    struct failover_item it = make_failover_item(r, more, 0);
+    struct failover_item it = describe_vm_for_simulation(r, more, 0);
     uint32_t node;
 
     for (node_set left = vm_claim_set(more) & more->reserved_on; left != 0;
@@ -300,7 +301,7 @@ static bool place_extra_vm(struct spare_search *r, struct vm *more, uint32_t to)
     node = place_vm_on_surviving_node(&r->d, &it, 0);
     more->plan = 0;
     if (more->set.priority != PRIO_NONE) {
-        add_failover_item(r, more, node);
+        add_vm_to_simulation(r, more, node);
     }
     return node != 0;
 }
@@ -357,11 +358,11 @@ int core_spare_if(const struct state *s, const struct world *w, const struct spa
     }
     for (unsigned i = 0; i < s->vms; i++) {
         if (s->vm[i] != more && vm_comes_back(s->vm[i])) {
-            add_failover_item(&r, s->vm[i], vm_current_node(s, s->vm[i]));
+            add_vm_to_simulation(&r, s->vm[i], vm_current_node(s, s->vm[i]));
         }
     }
     if (more != NULL) {
-        room = place_extra_vm(&r, (struct vm *)(uintptr_t)more, what->to);
+        room = place_requested_vm(&r, (struct vm *)(uintptr_t)more, what->to);
     }
     if (room) {
         count_tolerated_node_losses(&r, what->enough);

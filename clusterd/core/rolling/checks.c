@@ -33,7 +33,7 @@ static bool node_lacks_shared_volume(const struct state *s, const struct node *n
         const struct volume *v = s->volume[i];
 
         if (!volume_is_exclusive(v) && !v->removing && (volume_usable_nodes(v) & NODE_BIT(n->id)) == 0) {
-            (void)volume_is_missing_briefly(v, n->id, detail);
+            (void)volume_unavailability_is_temporary(v, n->id, detail);
             text_format(why, TEXT_SIZE, "node '%s': %.300s", n->name, detail);
             return true;
         }

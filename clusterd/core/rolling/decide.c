@@ -250,7 +250,7 @@ static void decide_blocked_step(const struct step_context *t)
 
 /* ---- updating the host ---- */
 
-static void decide_record_step(const struct step_context *t)
+static void decide_record_host_state_step(const struct step_context *t)
 {
     if (t->u->outcome == STEP_OPEN) {
         emit_current_step_job(t, t->n, 0);
@@ -373,11 +373,16 @@ static bool canary_vm_is_on_host(const struct rolling *u)
 void rolling_decide_next_step(struct decide *d, const struct op *o)
 {
     static void (*const steps[ROLLING_STEPS])(const struct step_context *t) = {
-        [ROLLING_CHECK] = decide_check_step,      [ROLLING_PREPARE] = decide_prepare_step,
-        [ROLLING_DRAIN] = decide_drain_step,      [ROLLING_BLOCKED] = decide_blocked_step,
-        [ROLLING_RECORD] = decide_record_step,    [ROLLING_INSTALL] = decide_install_step,
-        [ROLLING_REBOOT] = decide_reboot_step,    [ROLLING_VERIFY] = decide_verify_step,
-        [ROLLING_CANARY_IN] = decide_canary_step, [ROLLING_CANARY_OUT] = decide_canary_step,
+        [ROLLING_CHECK] = decide_check_step,
+        [ROLLING_PREPARE] = decide_prepare_step,
+        [ROLLING_DRAIN] = decide_drain_step,
+        [ROLLING_BLOCKED] = decide_blocked_step,
+        [ROLLING_RECORD] = decide_record_host_state_step,
+        [ROLLING_INSTALL] = decide_install_step,
+        [ROLLING_REBOOT] = decide_reboot_step,
+        [ROLLING_VERIFY] = decide_verify_step,
+        [ROLLING_CANARY_IN] = decide_canary_step,
+        [ROLLING_CANARY_OUT] = decide_canary_step,
         [ROLLING_SETTLE] = decide_settle_step};
     const struct rolling *u = &d->s->rolling;
     const struct step_context t = {d, o, u, state_node(d->s, u->node)};

@@ -159,7 +159,7 @@ static void record_copy_rate(struct apply *a, const struct vm_copy *c)
 
 /* After the disks have moved, updates the status of the other files, such as the firmware directory and
  * the saved state. */
-static void mark_other_files_moved(struct apply *a, struct vm *vm, enum job_kind kind)
+static void update_status_of_remaining_files(struct apply *a, struct vm *vm, enum job_kind kind)
 {
     const char *stays = event_get(a->e, "stays");
 
@@ -201,7 +201,7 @@ void copy_committed(struct apply *a, struct vm *vm)
 
     if (a->s->level >= 7 && j != NULL && j->kind == JOB_COPY && vm->copy != NULL &&
         all_disks_have_moved(vm)) {
-        mark_other_files_moved(a, vm, JOB_COPY);
+        update_status_of_remaining_files(a, vm, JOB_COPY);
     }
 }
 
@@ -262,7 +262,7 @@ static void mark_targets_prepared(struct state *s, const struct vm *vm, const st
 
 /* Whether the agent was killed, so that its child process might still create files. The node's next
  * inventory resolves this (D3). */
-static bool agent_child_may_still_run(const struct apply *a)
+static bool agent_child_might_still_run(const struct apply *a)
 {
     return a->s->level >= 7 && a->e->num != 0 && a->e->obs == OBS_UNKNOWN;
 }
@@ -298,7 +298,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
         }
     }
     if (j->kind == JOB_DELETE ||
-        ((j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS) && !agent_child_may_still_run(a))) {
+        ((j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS) && !agent_child_might_still_run(a))) {
         c->agent_on = 0;
     }
     if (j->kind == JOB_DELETE) {
@@ -322,7 +322,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
     }
     if (j->kind == JOB_COPY || (j->kind != JOB_DELETE && !c->unsettled && all_disks_have_moved(vm))) {
         record_copy_rate(a, c);
-        mark_other_files_moved(a, vm, j->kind);
+        update_status_of_remaining_files(a, vm, j->kind);
     } else if (j->kind == JOB_DELETE) {
         clear_deleted_files(c);
     }

@@ -151,7 +151,7 @@ bool copy_has_files_open(const struct state *s, const struct vm *vm, const struc
             (vm_claim(vm, node) != NULL && (c->unsettled || copy_has_postponed_files(c))));
 }
 
-bool copy_devices_are_identified(const struct state *s, const struct vm *vm, uint32_t node)
+bool copy_vm_block_devices_are_identified(const struct state *s, const struct vm *vm, uint32_t node)
 {
     return vm->claims != 0 || vm_device(s, vm) == NULL ||
            (vm_hosts(vm) & ~vm_hosts_silent(s, vm) & NODE_BIT(node)) != 0;

@@ -51,7 +51,7 @@ bool copy_path_is_in_use(const struct state *s, const char *path);
 bool copy_path_is_deletable(const struct state *s, const char *path);
 /* Whether the VM's block devices are known to be the right ones on that node, because the VM is running or
  * the node has identified them (D1). */
-bool copy_devices_are_identified(const struct state *s, const struct vm *vm, uint32_t node);
+bool copy_vm_block_devices_are_identified(const struct state *s, const struct vm *vm, uint32_t node);
 /* Whether the VM's files need a job although no operation is running. The job finds out which files are in
  * use, deletes old files, or copies postponed ones. */
 bool copy_cleanup_is_due(const struct state *s, const struct vm *vm);

@@ -228,7 +228,7 @@ bool copy_revoke_target(struct vm *vm, const char *path)
     return false;
 }
 
-static void remember_target(struct state *s, struct vm *vm, const char *path, uint64_t id)
+static void record_overwritable_target(struct state *s, struct vm *vm, const char *path, uint64_t id)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         if (copy_revoke_target(s->vm[i], path)) {
@@ -250,7 +250,7 @@ void copy_remember_targets(struct apply *a, struct vm *vm)
 
         if (strcmp(a->e->kv[i].key, "checked") == 0 && colon != NULL) {
             (void)snprintf(id, sizeof id, "%.*s", (int)(colon - value), value);
-            remember_target(a->s, vm, colon + 1, number_of(id, 0));
+            record_overwritable_target(a->s, vm, colon + 1, number_of(id, 0));
         }
     }
 }

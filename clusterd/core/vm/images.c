@@ -175,7 +175,7 @@ void images_clear_records_on_volume(struct state *s, const struct volume *v)
             continue;
         }
         for (; image_list_parse_next_entry(&at, &entry); from = at) {
-            if (!image_is_own(&entry) || vm_volume(s, entry.path) != v) {
+            if (!image_was_used_by_vm(&entry) || vm_volume(s, entry.path) != v) {
                 memmove(end, from, (size_t)(at - from));
                 end += at - from;
             }

@@ -282,7 +282,8 @@ int deadline_expire_start_after_wait(struct apply *a)
 /* ---- start limits per volume ---- */
 
 /* Returns the volume of this disk, or NULL if an earlier disk of the VM is on the same volume. */
-static const struct volume *distinct_volume_of(const struct state *s, const struct vm *vm, unsigned disk)
+static const struct volume *disk_volume_unless_repeated(const struct state *s, const struct vm *vm,
+                                                        unsigned disk)
 {
     const struct volume *v = vm_volume(s, vm->disk[disk]);
 
@@ -302,7 +303,7 @@ static uint32_t count_running_starts(const struct state *s, const struct volume 
         const struct vm *vm = s->job[i].kind == JOB_START ? state_vm(s, s->job[i].subject) : NULL;
 
         for (unsigned k = 0; vm != NULL && k < vm->disks; k++) {
-            n += distinct_volume_of(s, vm, k) == v;
+            n += disk_volume_unless_repeated(s, vm, k) == v;
         }
     }
     return n;
@@ -351,7 +352,7 @@ static void begin_start_count_window(struct apply *a, struct volume *v)
 void order_count_start(struct apply *a, const struct vm *vm)
 {
     for (unsigned i = 0; a->s->level >= 6 && i < vm->disks; i++) {
-        struct volume *v = (struct volume *)(uintptr_t)distinct_volume_of(a->s, vm, i);
+        struct volume *v = (struct volume *)(uintptr_t)disk_volume_unless_repeated(a->s, vm, i);
 
         if (v != NULL && start_window_remaining_ms(a->s, v) == 0) {
             begin_start_count_window(a, v);
@@ -365,7 +366,7 @@ void order_count_start(struct apply *a, const struct vm *vm)
 void order_uncount_start(struct apply *a, const struct vm *vm, const struct job *j)
 {
     for (unsigned i = 0; j->kind == JOB_START && vm->claims == 0 && i < vm->disks; i++) {
-        struct volume *v = (struct volume *)(uintptr_t)distinct_volume_of(a->s, vm, i);
+        struct volume *v = (struct volume *)(uintptr_t)disk_volume_unless_repeated(a->s, vm, i);
 
         if (v != NULL && v->starts > 0 && v->starts_since <= j->id) {
             v->starts--;
@@ -424,7 +425,7 @@ bool order_allows_start(const struct decide *d, const struct vm *vm)
 void order_reserve_start(const struct decide *d, const struct vm *vm)
 {
     for (unsigned i = 0; d->out != NULL && !vm_is_saved(vm) && i < vm->disks; i++) {
-        struct volume *v = (struct volume *)(uintptr_t)distinct_volume_of(d->s, vm, i);
+        struct volume *v = (struct volume *)(uintptr_t)disk_volume_unless_repeated(d->s, vm, i);
 
         if (v != NULL) {
             v->booting++; /* a scratch field, valid only in this round */

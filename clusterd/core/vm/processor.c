@@ -469,7 +469,7 @@ void processor_reset_for_vm_start(const struct state *s, struct vm *vm)
 /* Whether the VM might use the host's CPU unchanged. Until its node has reported, this searches the
  * definition's text, because the core has no XML parser. A false match only restricts the VM until that
  * report. */
-static bool may_have_host_cpu(const struct vm *vm)
+static bool vm_might_use_host_cpu(const struct vm *vm)
 {
     static const char *const modes[] = {"host-passthrough", "'maximum'", "\"maximum\""};
 
@@ -486,7 +486,7 @@ static bool may_have_host_cpu(const struct vm *vm)
 
 /* Whether the guest might have run on the claim's node. A paused VM might have run before it was observed,
  * unless its saved state or its migration source is still valid. */
-static bool vm_may_have_run_on_claim(const struct vm *vm, const struct claim *c)
+static bool vm_might_have_run_on_claim(const struct vm *vm, const struct claim *c)
 {
     if (c->obs == OBS_PAUSED) {
         return vm->claims == 1 && !c->half && !vm_is_saved(vm);
@@ -498,11 +498,11 @@ void processor_record_vm_host_cpu(struct state *s, struct vm *vm, const struct c
 {
     struct node *n = state_node(s, c->node);
 
-    if (s->level < HOST_CPU_LEVEL || n == NULL || !vm_may_have_run_on_claim(vm, c)) {
+    if (s->level < HOST_CPU_LEVEL || n == NULL || !vm_might_have_run_on_claim(vm, c)) {
         return;
     }
     n->has_run_vms = true;
-    if (vm->cpu_claim == c->index || !may_have_host_cpu(vm)) {
+    if (vm->cpu_claim == c->index || !vm_might_use_host_cpu(vm)) {
         return;
     }
     vm->cpu_claim = 0;
@@ -511,7 +511,7 @@ void processor_record_vm_host_cpu(struct state *s, struct vm *vm, const struct c
     }
 }
 
-void processor_record_all_vm_host_cpus(struct state *s)
+void processor_record_host_cpu_for_all_vms(struct state *s)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         for (unsigned k = 0; k < s->vm[i]->claims; k++) {
@@ -590,7 +590,7 @@ bool vm_machine_type_missing_on_node(const struct state *s, const struct vm *vm,
     return true;
 }
 
-static const struct processor *features_in_use(const struct state *s, const struct vm *vm)
+static const struct processor *cpu_features_used_by_vm(const struct state *s, const struct vm *vm)
 {
     return vm->processor != 0 && (vm->claims > 0 || vm_is_saved(vm)) ? processor_find(s, vm->processor)
                                                                      : NULL;
@@ -598,7 +598,7 @@ static const struct processor *features_in_use(const struct state *s, const stru
 
 node_set vm_cpu_compatible_nodes(const struct state *s, const struct vm *vm)
 {
-    const struct processor *p = features_in_use(s, vm);
+    const struct processor *p = cpu_features_used_by_vm(s, vm);
 
     return vm_nodes_with_machine_type(s, vm) & (p != NULL ? p->on : ~(node_set)0);
 }
@@ -613,7 +613,7 @@ bool vm_cpu_rules_out_all_targets(const struct state *s, const struct vm *vm, no
 bool vm_cpu_is_incompatible_with_node(const struct state *s, const struct vm *vm, uint32_t node,
                                       char why[TEXT_SIZE])
 {
-    const struct processor *p = features_in_use(s, vm), *has = NULL;
+    const struct processor *p = cpu_features_used_by_vm(s, vm), *has = NULL;
     char names[TEXT_SIZE / 2] = "";
     unsigned missing;
 

@@ -51,7 +51,7 @@ void processor_reset_for_vm_start(const struct state *s, struct vm *vm);
  * on, so it is assumed to use all of that node's features until the node has reported the exact list. */
 void processor_record_vm_host_cpu(struct state *s, struct vm *vm, const struct claim *c);
 /* Calls processor_record_vm_host_cpu() for the VMs that are running when the feature level rises. */
-void processor_record_all_vm_host_cpus(struct state *s);
+void processor_record_host_cpu_for_all_vms(struct state *s);
 
 /* Writes what cpu=cluster adds to its model: the mitigation flags that all counted nodes have, and their
  * smallest number of physical address bits. */

@@ -38,7 +38,8 @@ static unsigned count_failed_migrations(const struct state *s, const struct vm *
 }
 
 /* Whether a live migration is still worth trying. The attempts are limited (L2). */
-static bool may_move_live(const struct state *s, const struct vm *vm, uint32_t node, node_set *tried)
+static bool live_migration_is_worth_trying(const struct state *s, const struct vm *vm, uint32_t node,
+                                           node_set *tried)
 {
     const struct claim *c = vm_claim(vm, node);
     unsigned tries = count_failed_migrations(s, vm, node, tried);
@@ -129,7 +130,7 @@ bool decide_vm_after_storage_loss(struct decide *d, const struct vm *vm)
     if (decide_paused(d)) {
         return true;
     }
-    if (!may_move_live(d->s, vm, node, &tried)) {
+    if (!live_migration_is_worth_trying(d->s, vm, node, &tried)) {
         (void)vm_requiring_evacuation(d, &d->s->node[node]);
     } else if (vm->wait) {
         decide_note(d, "%s; will retry automatically", vm->error);
@@ -234,7 +235,7 @@ static const struct vm *first_vm_needing_node_fence(const struct state *s, uint3
         const struct job *j = state_job(s, vm->job);
 
         if (vm_claim(vm, node) != NULL && (j == NULL || j->kind == JOB_PROBE) &&
-            vm_must_leave_after_loss(s, vm, node) && !may_move_live(s, vm, node, &tried)) {
+            vm_must_leave_after_loss(s, vm, node) && !live_migration_is_worth_trying(s, vm, node, &tried)) {
             return vm;
         }
     }

@@ -52,7 +52,7 @@ static void adopt_node_storage(struct volume *v, uint32_t node)
     v->error[0] = '\0';
 }
 
-static void record_mount(struct apply *a, struct volume *v, const struct job *j, bool first)
+static void record_successful_mount(struct apply *a, struct volume *v, const struct job *j, bool first)
 {
     bool accepted = identity_job_may_adopt_storage(v, j);
 
@@ -94,7 +94,7 @@ void identity_record_volume_job_result(struct apply *a, struct volume *v, const 
         return;
     }
     if (a->e->num == 0 && (v->online & bit) != 0) {
-        record_mount(a, v, j, first);
+        record_successful_mount(a, v, j, first);
     } else if (j->kind == JOB_VOLUME_START) {
         record_mount_failure(a, v, j);
     } else if ((v->online & bit) == 0) {

@@ -34,7 +34,7 @@ const struct volume *vm_volume_being_verified(const struct state *s, const struc
     return NULL;
 }
 
-bool volume_is_missing_briefly(const struct volume *v, uint32_t node, char why[TEXT_SIZE])
+bool volume_unavailability_is_temporary(const struct volume *v, uint32_t node, char why[TEXT_SIZE])
 {
     if ((v->online & NODE_BIT(node)) == 0) {
         text_format(why, TEXT_SIZE, "volume '%s' is not online on the node%s%s", v->name,

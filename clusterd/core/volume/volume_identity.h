@@ -39,7 +39,7 @@ node_set volume_usable_nodes(const struct volume *v);
 bool volume_is_being_verified(const struct volume *v, uint32_t node);
 /* Writes why the node cannot use the volume. Returns true if waiting helps, because the volume is being
  * mounted or verified there. */
-bool volume_is_missing_briefly(const struct volume *v, uint32_t node, char why[TEXT_SIZE]);
+bool volume_unavailability_is_temporary(const struct volume *v, uint32_t node, char why[TEXT_SIZE]);
 /* Returns the first volume of the VM's storage migration that is not verified on the node, or NULL. */
 const struct volume *copy_find_unverified_volume(const struct state *s, const struct vm *vm, uint32_t node);
 /* Returns the first of the VM's volumes that is being verified on the node, or NULL. */

@@ -297,7 +297,7 @@ void presence_fini(struct presence *p)
 
 /* ---- queries ---- */
 
-bool presence_delivery_is_stuck(const struct presence *p)
+bool presence_corosync_delivery_is_stuck(const struct presence *p)
 {
     uint64_t last = p->peer[p->base->cfg.self].heard_ms;
 

@@ -67,7 +67,7 @@ void presence_note_unhealthy(struct presence *p, uint32_t node, unsigned what);
 void presence_on_event_applied(struct presence *p, const struct event *e, const struct applied *a);
 /* Returns true if corosync claims quorum but delivers no messages, not even this node's own. corosync then
  * keeps forming new rings, which happens when the nodes' node lists differ (A9). */
-bool presence_delivery_is_stuck(const struct presence *p);
+bool presence_corosync_delivery_is_stuck(const struct presence *p);
 /* Returns why a present node's last EV_NODE_UP was rejected, or NULL if it was not. The result is
  * borrowed. */
 const struct err *presence_join_refusal(const struct presence *p, uint32_t node);

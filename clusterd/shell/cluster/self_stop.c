@@ -128,7 +128,7 @@ static void stop_vm(struct self_stop *s, const struct vm *vm)
 }
 
 /* Returns true if an agent is already working on the VM. In the kill stage, only a forced stop counts. */
-static bool has_agent_running(const struct self_stop *s, const struct vm *vm)
+static bool agent_is_working_on_vm(const struct self_stop *s, const struct vm *vm)
 {
     for (const struct run *r = s->runs->first; r != NULL; r = r->next) {
         if (strcmp(r->uuid, vm->uuid) == 0 && !r->cancelled && (r->force || !s->forced)) {
@@ -146,7 +146,7 @@ static bool stop_or_pause_vm(struct self_stop *s, const struct vm *vm, const str
     if (keeps_paused_vms(s) && is_vm_paused(s, list, vm->uuid)) {
         return false;
     }
-    if (has_agent_running(s, vm)) {
+    if (agent_is_working_on_vm(s, vm)) {
         return true;
     }
     if (self_stop_policy(s) == NO_QUORUM_RESET && !s->forced) {
@@ -253,7 +253,7 @@ static void begin_kill_stage(struct self_stop *s)
         memcpy(unknown.uuid, r->uuid, sizeof unknown.uuid);
         memcpy(unknown.name, r->uuid, sizeof r->uuid);
         vm = vm != NULL ? vm : &unknown;
-        if (r->purpose == RUN_SELF_STOP && !has_agent_running(s, vm)) {
+        if (r->purpose == RUN_SELF_STOP && !agent_is_working_on_vm(s, vm)) {
             (void)stop_or_pause_vm(s, vm, NULL);
         }
     }

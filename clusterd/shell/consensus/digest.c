@@ -48,7 +48,7 @@ struct weight {
 };
 
 /* The witness holds no state, so it is not counted. */
-static void add_member_weight(struct weight *t, const struct journal_member *m)
+static void count_member_and_its_votes(struct weight *t, const struct journal_member *m)
 {
     t->votes += m->kind == JOURNAL_NODE ? m->votes : 0;
     t->nodes += m->kind == JOURNAL_NODE && m->incarnation != 0;
@@ -67,15 +67,15 @@ static struct weight count_members_with_same_digest(const struct digest *d, cons
         const struct journal_member *member = &m->v[i];
         const struct digest_report *said;
 
-        add_member_weight(all, member);
+        count_member_and_its_votes(all, member);
         if (member->node > NODES_MAX) {
             continue;
         }
         said = find_digest_report(d, member->node, r->term, r->index);
         if (said == NULL && (d->presence->group & NODE_BIT(member->node)) != 0) {
-            add_member_weight(silent, member);
+            count_member_and_its_votes(silent, member);
         } else if (said != NULL && hash_eq(said->digest, r->digest)) {
-            add_member_weight(&same, member);
+            count_member_and_its_votes(&same, member);
         }
     }
     return same;
@@ -86,7 +86,7 @@ static bool is_majority(struct weight t, struct weight all)
     return 2 * t.votes > all.votes && 2 * t.nodes > all.nodes;
 }
 
-static struct weight sum_weights(struct weight a, struct weight b)
+static struct weight sum_vote_and_node_counts(struct weight a, struct weight b)
 {
     return (struct weight){a.votes + b.votes, a.nodes + b.nodes};
 }
@@ -131,8 +131,8 @@ static void handle_mismatch(struct digest *d, const struct digest_report *own, u
                  "majority's state automatically (A14)",
                  node);
         raise_mismatch_alarm(d, own->index, text);
-    } else if (!is_majority(sum_weights(mine, silent), all) &&
-               !is_majority(sum_weights(theirs, silent), all)) {
+    } else if (!is_majority(sum_vote_and_node_counts(mine, silent), all) &&
+               !is_majority(sum_vote_and_node_counts(theirs, silent), all)) {
         d->disputed = true;
         snprintf(text, sizeof text,
                  "this node and node %u have different versions of the cluster state, and no majority agrees "

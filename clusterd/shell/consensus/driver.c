@@ -199,7 +199,7 @@ static void run_journal_action(struct driver *d, const struct journal_action *a)
         persist_queue_snapshot_part(d->persist, a->read.index, a->read.offset, a->read.len);
         break;
     case JOURNAL_WITNESS_IO:
-        witness_io(d->witness, a);
+        witness_start_io(d->witness, a);
         break;
     case JOURNAL_RELOAD:
         base_log(d->base, LOG_L_WARNING, "reloading the journal from disk: %s", a->text);

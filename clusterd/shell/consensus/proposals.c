@@ -225,7 +225,7 @@ static int put_soft_reboot_count(const struct proposals *q, struct event *e)
 }
 
 /* Fills in EV_NODE_UP. Returns false if out of memory. */
-static bool put_node_facts(struct proposals *q, struct event *e, uint64_t after)
+static bool fill_node_up_event(struct proposals *q, struct event *e, uint64_t after)
 {
     if (event_put(e, "name", q->base->cfg.name) != 0 || event_put(e, "boot", q->base->cfg.boot) != 0) {
         return false;
@@ -272,7 +272,7 @@ static void announce_session(struct proposals *q)
     }
     event_init(&e, EV_NODE_UP);
     e.node = q->base->cfg.self;
-    if (put_node_facts(q, &e, after)) {
+    if (fill_node_up_event(q, &e, after)) {
         if (waits != NULL) {
             e.origin = q->base->cfg.self;
             e.session = q->base->cfg.session;

@@ -6,7 +6,7 @@
 
 /* Returns true if the entry might declare a node lost. While such an entry is stored but not applied, no
  * heartbeat is answered. */
-static bool may_declare_node_lost(const struct journal_entry *entry)
+static bool entry_might_declare_node_lost(const struct journal_entry *entry)
 {
     struct event e;
     bool may;
@@ -20,12 +20,12 @@ static bool may_declare_node_lost(const struct journal_entry *entry)
     return may;
 }
 
-static bool may_have_unapplied_node_loss(const struct pulse *p)
+static bool might_have_unapplied_node_loss(const struct pulse *p)
 {
     const struct journal_entry *entry;
 
     for (uint64_t i = p->local->applied + 1; (entry = journal_entry_at(p->local->j, i)) != NULL; i++) {
-        if (may_declare_node_lost(entry)) {
+        if (entry_might_declare_node_lost(entry)) {
             return true;
         }
     }
@@ -45,7 +45,7 @@ static void select_heartbeats_to_answer(struct pulse *p, uint32_t first, uint32_
 {
     uint64_t until = local_state_is_coordinator(p->local) ? journal_heard_ms(p->local->j) : p->base->now;
 
-    if (p->local->rebuild || !journal_is_voter(p->local->j) || may_have_unapplied_node_loss(p)) {
+    if (p->local->rebuild || !journal_is_voter(p->local->j) || might_have_unapplied_node_loss(p)) {
         return;
     }
     for (uint32_t id = first; id <= last; id++) {

@@ -82,7 +82,7 @@ bool status_has_quorum(const struct status *s, char *why, size_t size)
         snprintf(why, size, "corosync is not responding on this host");
         return false;
     }
-    if (presence_delivery_is_stuck(s->presence)) {
+    if (presence_corosync_delivery_is_stuck(s->presence)) {
         snprintf(why, size,
                  "corosync has quorum but delivers no messages; check that the nodelist in "
                  "/etc/corosync/corosync.conf is the same on all nodes");

@@ -208,7 +208,7 @@ static void start_next_io_chunk(struct witness_link *w)
     }
 }
 
-void witness_io(struct witness_link *w, const struct journal_action *a)
+void witness_start_io(struct witness_link *w, const struct journal_action *a)
 {
     size_t room = (size_t)round_up_to_block(a->io.len);
 

@@ -41,7 +41,7 @@ void witness_fini(struct witness_link *w);
 void witness_open_or_close_as_needed(struct witness_link *w);
 uint64_t witness_next_wakeup_ms(const struct witness_link *w);
 /* Starts a JOURNAL_WITNESS_IO action. */
-void witness_io(struct witness_link *w, const struct journal_action *a);
+void witness_start_io(struct witness_link *w, const struct journal_action *a);
 /* Call after a journal reload, which discards the journal's knowledge of the disk and of its pending
  * request. */
 void witness_on_journal_reload(struct witness_link *w);

@@ -75,7 +75,8 @@ static void check_tls_requirement(const struct certificates *c, const char *seri
     }
 }
 
-static bool status_has_changed(const struct node *self, const char *serials, const char *trouble, bool no_tls)
+static bool certificate_status_has_changed(const struct node *self, const char *serials, const char *trouble,
+                                           bool no_tls)
 {
     if (strcmp(self->certificate, trouble) != 0 || self->no_tls != no_tls) {
         return true;
@@ -120,7 +121,7 @@ static void certificates_on_agent_done(void *module, struct run *r, const struct
         c->look_ms = c->base->now + (trouble[0] == '\0' ? CHECK_MS : RECHECK_MS);
         no_tls = trouble[0] != '\0' && serials[0] == '\0';
     }
-    if (self != NULL && !r->cancelled && status_has_changed(self, serials, trouble, no_tls) &&
+    if (self != NULL && !r->cancelled && certificate_status_has_changed(self, serials, trouble, no_tls) &&
         !propose_certificate_status(c, &e, serials, trouble, no_tls)) {
         base_fail_fatally(c->base, "cannot report the status of this host's certificates to the cluster");
     }

@@ -135,7 +135,7 @@ void volumes_on_storage_poll_done(struct volumes *vs, struct run *r, const struc
 
 /* Returns true if another node has lost the volume. Successful writes from this node show that only that
  * node's path has failed, and not the storage (D8). */
-static bool is_lost_elsewhere(const struct volumes *vs, const struct volume *v)
+static bool volume_is_lost_on_another_node(const struct volumes *vs, const struct volume *v)
 {
     return v->lost != 0 && may_check_volumes(vs) && is_online_here(vs, v);
 }
@@ -148,7 +148,7 @@ static void poll_all_volumes(struct volumes *vs)
         if (waits_for_storage(vs, v)) {
             vs->seek_ms = vs->base->now + POLL_INTERVAL_MS;
             poll_storage(vs, v);
-        } else if (is_lost_elsewhere(vs, v)) {
+        } else if (volume_is_lost_on_another_node(vs, v)) {
             vs->seek_ms = vs->base->now + POLL_INTERVAL_MS;
             start_volume_check(vs, v);
         }
@@ -237,7 +237,7 @@ uint64_t volumes_next_wakeup_ms(const struct volumes *vs)
 
     for (unsigned i = 0; i < vs->local->st->volumes && !some; i++) {
         some = waits_for_storage(vs, vs->local->st->volume[i]) ||
-               is_lost_elsewhere(vs, vs->local->st->volume[i]);
+               volume_is_lost_on_another_node(vs, vs->local->st->volume[i]);
     }
     next = may_check_volumes(vs) ? vs->look_ms : NEVER;
     for (unsigned i = 0; i < vs->local->st->volumes && vs->time_ms < next; i++) {
@@ -283,7 +283,7 @@ void volumes_on_event_applied(struct volumes *vs, const struct event *e, const s
     }
 }
 
-static bool differs_notably(uint64_t known, uint64_t now, uint64_t least)
+static bool measurement_differs_notably(uint64_t known, uint64_t now, uint64_t least)
 {
     uint64_t by = known > now ? known - now : now - known;
 
@@ -297,7 +297,7 @@ static bool free_space_differs(uint64_t known, uint64_t now, uint64_t size)
     uint64_t low = volume_low_bytes(size);
 
     return (now < low && known >= low) ||
-           differs_notably(known, now, now < low || known < low ? low / 64 : size / 1024);
+           measurement_differs_notably(known, now, now < low || known < low ? low / 64 : size / 1024);
 }
 
 /* Returns true if a successful check has something to report. Each node reports its own view of the
@@ -319,7 +319,7 @@ static bool has_changes_to_report(const struct volumes *vs, const struct volume 
            ((event_get(e, "latency_ms") != NULL &&
              order_next_start_throttle_level(vs->local->st, v, event_get_u64(e, "latency_ms", 0)) !=
                  v->slow) ||
-            differs_notably(v->size_bytes, size, size / 1024) ||
+            measurement_differs_notably(v->size_bytes, size, size / 1024) ||
             free_space_differs(v->free_bytes, event_get_u64(e, "free_bytes", v->free_bytes), size));
 }
 

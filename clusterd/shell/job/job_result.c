@@ -22,7 +22,7 @@ static enum obs_state parse_vm_state_from_output(const struct run_result *res)
 }
 
 /* Logs the agent's output, which explains more than its exit code during later troubleshooting. */
-static void log_output(struct jobs *js, const struct run *r, const char *output)
+static void log_agent_output(struct jobs *js, const struct run *r, const char *output)
 {
     const char *line;
     size_t len;
@@ -83,7 +83,7 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
         snprintf(r->reason, sizeof r->reason, "%s", fencing_status_error(res));
     }
     run_collect_results(js->runs, r, res);
-    log_output(js, r, res->output);
+    log_agent_output(js, r, res->output);
     if (r->job.kind == JOB_VOLUME_LOOK && (!res->started || res->timed_out) && js->local->st->level >= 7) {
         base_add_event_field(js->base, &r->result, "unfinished", "yes");
     }

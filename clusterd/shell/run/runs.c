@@ -69,7 +69,7 @@ struct run *run_find_by_vm_uuid(const struct runs *rs, const char *uuid)
     return NULL;
 }
 
-bool runs_may_have_changed_vm(const struct runs *rs, const char *uuid)
+bool runs_might_have_changed_vm(const struct runs *rs, const char *uuid)
 {
     for (unsigned i = 0; i < rs->touches && i < TOUCHED_MAX; i++) {
         if (strcmp(rs->touched[i], uuid) == 0) {

@@ -92,7 +92,7 @@ void run_free(struct runs *rs, struct run *r); /* also removes it from the list 
 struct run *run_find(const struct runs *rs, uint64_t id);
 struct run *run_find_by_vm_uuid(const struct runs *rs, const char *uuid);
 /* Returns true if an agent is working on the VM, or was during the current inventory. */
-bool runs_may_have_changed_vm(const struct runs *rs, const char *uuid);
+bool runs_might_have_changed_vm(const struct runs *rs, const char *uuid);
 /* Kills the program. Its result is still delivered. */
 void run_cancel(struct runs *rs, struct run *r);
 /* Cancels all runs with this purpose. */

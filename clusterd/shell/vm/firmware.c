@@ -34,7 +34,7 @@ bool firmware_copy_is_pending(struct firmware *f, const struct vm *vm)
         noted_get_vm_value(&f->looked, vm->uuid) != 0) {
         return false;
     }
-    r = runs_may_have_changed_vm(f->runs, vm->uuid) ? NULL : run_new(f->runs, RUN_FIRMWARE);
+    r = runs_might_have_changed_vm(f->runs, vm->uuid) ? NULL : run_new(f->runs, RUN_FIRMWARE);
     if (r != NULL) {
         if (run_vm_agent(f->runs, r, vm, "firmware", GATHER_MS, &param) != 0) {
             run_free(f->runs, r);
@@ -44,7 +44,7 @@ bool firmware_copy_is_pending(struct firmware *f, const struct vm *vm)
 }
 
 /* Drops the records of VMs that are no longer new. */
-static void drop_records_of_non_new_vms(struct firmware *f)
+static void drop_records_of_vms_no_longer_new(struct firmware *f)
 {
     for (unsigned i = f->looked.vms; i-- > 0;) {
         const struct vm *vm = state_vm_by_uuid(f->local->st, f->looked.vm[i].uuid);
@@ -63,7 +63,7 @@ void firmware_on_copy_done(struct firmware *f, struct run *r, const struct run_r
                  "volume failed: %s",
                  r->uuid, res->reason);
     } else {
-        drop_records_of_non_new_vms(f);
+        drop_records_of_vms_no_longer_new(f);
         noted_set_vm_value(&f->looked, r->uuid, 1);
     }
     run_free(f->runs, r);

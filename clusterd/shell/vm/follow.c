@@ -293,7 +293,8 @@ static bool comparison_is_outdated(const struct run *r, const struct vm *vm)
 
 /* Reports the VM's migration blocker if it differs from the one in the state. Returns false in that case,
  * so that the VM is checked again, because the report might be rejected. */
-static bool report_blocker(struct follow *d, const struct run *r, const struct vm *vm, const char *output)
+static bool report_migration_blocker(struct follow *d, const struct run *r, const struct vm *vm,
+                                     const char *output)
 {
     const struct event e = {.kind = EV_VM_BLOCKER, .index = r->index};
     char text[TEXT_SIZE] = "";
@@ -325,7 +326,7 @@ void follow_on_comparison_done(struct follow *d, struct run *r, const struct run
     } else if (!ended && comparison_is_outdated(r, vm)) {
         start_definition_comparison(d, vm, r->rev);
     } else if (!ended && follow_report_definition_changes(d, r, res->output) == 0 && done &&
-               report_blocker(d, r, vm, res->output)) {
+               report_migration_blocker(d, r, vm, res->output)) {
         noted_set_vm_value(&d->settled, vm->uuid, matched_definition_key(d, r->rev, r->xml_hash));
     }
     run_free(d->runs, r);

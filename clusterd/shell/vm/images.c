@@ -12,7 +12,8 @@
 #define SOON_MS            200
 #define EXAMINE_AGENTS_MAX 2
 #define NO_VM              "00000000-0000-0000-0000-000000000000"
-#define IMAGES_RETRY       2 /* marks a VM for the next round; real image_recheck_trigger_hash() values are odd */
+#define IMAGES_RETRY                                                                                         \
+    2 /* marks a VM for the next round; real hash_of_reasons_to_recheck_images() values are odd */
 
 static void images_fini(void *module)
 {
@@ -21,7 +22,7 @@ static void images_fini(void *module)
     noted_fini(&im->examined);
 }
 
-static void schedule_check(struct image_watch *im)
+static void schedule_image_check_soon(struct image_watch *im)
 {
     if (im->look_ms > im->base->now + SOON_MS) {
         im->look_ms = im->base->now + SOON_MS;
@@ -55,7 +56,7 @@ static bool must_record_final_image_times(const struct image_watch *im, const st
 
 /* Returns a value that changes whenever the VM must be examined again, or 0 if this node is not
  * responsible for it. */
-static uint64_t image_recheck_trigger_hash(const struct image_watch *im, const struct vm *vm)
+static uint64_t hash_of_reasons_to_recheck_images(const struct image_watch *im, const struct vm *vm)
 {
     uint64_t part[3] = {vm->xml_hash.lo, vm->images.changed, 0};
 
@@ -155,13 +156,13 @@ static bool start_due_image_checks(struct image_watch *im)
     for (unsigned i = im->examined.vms; i-- > 0;) {
         const struct vm *vm = state_vm_by_uuid(st, im->examined.vm[i].uuid);
 
-        if (vm == NULL || image_recheck_trigger_hash(im, vm) == 0) {
+        if (vm == NULL || hash_of_reasons_to_recheck_images(im, vm) == 0) {
             im->examined.vm[i] = im->examined.vm[--im->examined.vms];
         }
     }
     for (unsigned i = 0; i < n && !im->base->failed; i++) {
         const struct vm *vm = candidate[i];
-        uint64_t now = image_recheck_trigger_hash(im, vm),
+        uint64_t now = hash_of_reasons_to_recheck_images(im, vm),
                  before = now != 0 ? noted_get_vm_value(&im->examined, vm->uuid) : 0;
 
         any = any || now != 0;
@@ -212,7 +213,7 @@ static void images_on_event_applied(void *module, const struct event *e)
     struct image_watch *im = module;
 
     (void)e;
-    schedule_check(im);
+    schedule_image_check_soon(im);
 }
 
 /* ---- the agent's output ---- */
@@ -263,7 +264,7 @@ static bool handle_image_record(struct image_watch *im, const struct run *r, con
 void images_on_agent_done(struct image_watch *im, const struct run *r, const struct run_result *res)
 {
     if (r->purpose == RUN_FOLLOW) {
-        schedule_check(im);
+        schedule_image_check_soon(im);
     }
     /* Ignore the record of a failed start, which may not have opened the files. */
     if (r->purpose == RUN_JOB && res->started && im->local->st->level >= IMAGES_LEVEL &&
@@ -299,7 +300,7 @@ static void images_on_check_done(void *module, struct run *r, const struct run_r
             noted_remove_vm(&im->examined, uuid);
         }
     }
-    schedule_check(im);
+    schedule_image_check_soon(im);
     run_free(im->runs, r);
 }
 

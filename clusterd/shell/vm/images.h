@@ -17,9 +17,10 @@ struct image_watch {
     struct proposals *proposals;
     struct runs *runs;
     const struct follow *follow;
-    struct noted examined; /* the value of image_recheck_trigger_hash() when each VM was last examined */
-    uint64_t look_ms;      /* when to look for VMs that are due */
-    uint64_t watch_ms;     /* when to compare all files with their records; NEVER without VMs */
+    struct noted
+        examined;      /* the value of hash_of_reasons_to_recheck_images() when each VM was last examined */
+    uint64_t look_ms;  /* when to look for VMs that are due */
+    uint64_t watch_ms; /* when to compare all files with their records; NEVER without VMs */
 };
 
 extern const struct probe images_probe;

@@ -188,7 +188,7 @@ static bool vm_is_being_worked_on(const struct inventory *inv, const struct vm *
 {
     const struct job *j = vm->job != 0 ? state_job(inv->local->st, vm->job) : NULL;
 
-    return (j != NULL && job_involves_this_node(inv, j)) || runs_may_have_changed_vm(inv->runs, vm->uuid);
+    return (j != NULL && job_involves_this_node(inv, j)) || runs_might_have_changed_vm(inv->runs, vm->uuid);
 }
 
 /* Returns true if the VM's QEMU has exited, but its last writes might still be only in this host's page

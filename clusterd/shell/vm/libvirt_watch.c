@@ -17,7 +17,7 @@ static void report_libvirt_health(struct libvirt_watch *w, enum libvirt_health h
     }
 }
 
-static bool needs_libvirtd_throughout(enum job_kind kind)
+static bool job_needs_libvirtd_until_it_ends(enum job_kind kind)
 {
     const struct job_row *row = job_row(kind);
     bool transfers = (row->time == TIME_MOVE || row->time == TIME_COPY) && row->needs != NEEDS_OFF &&
@@ -36,7 +36,7 @@ static const struct job *find_job_needing_libvirtd(const struct libvirt_watch *w
         const struct job *j = &st->job[i];
 
         if ((j->node == w->base->cfg.self || j->to == w->base->cfg.self) &&
-            needs_libvirtd_throughout(j->kind)) {
+            job_needs_libvirtd_until_it_ends(j->kind)) {
             return j;
         }
     }

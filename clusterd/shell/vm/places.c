@@ -251,7 +251,7 @@ static void init_on_first_call(struct places *p)
     p->began = true;
 }
 
-static bool vm_has_non_feature_host_limits(const struct state *st, const struct vm *vm)
+static bool vm_is_limited_by_more_than_features(const struct state *st, const struct vm *vm)
 {
     node_set to;
     bool tied = vm_is_tied(st, vm, &to, NULL);
@@ -276,7 +276,7 @@ static bool is_due_this_round(const struct places *p, const struct vm *vm)
     if (vm_device(st, vm) == NULL) {
         return vm_takes_of_host(vm) || (slow && (vm->lacks_feature & self) != 0);
     }
-    return slow || (vm_hosts_silent(st, vm) & self) != 0 || vm_has_non_feature_host_limits(st, vm);
+    return slow || (vm_hosts_silent(st, vm) & self) != 0 || vm_is_limited_by_more_than_features(st, vm);
 }
 
 static void on_network_changed(void *arg, const struct vm *vm)
@@ -374,7 +374,7 @@ static bool parse_dependencies_into_event(const struct run_result *res, unsigned
 
 /* Nodes below level 7 word the "fixed" reason differently. This keeps the stored text, or old and new
  * nodes would overwrite each other's in every round. Returns false if memory runs out. */
-static bool keep_stored_immobility_reason(const struct state *st, const struct vm *vm, struct event *e)
+static bool keep_stored_migration_blocker_text(const struct state *st, const struct vm *vm, struct event *e)
 {
     for (unsigned i = 0; st->level < 7 && vm->fixed[0] != '\0' && i < e->kvs; i++) {
         if (strcmp(e->kv[i].key, "fixed") == 0) {
@@ -424,7 +424,7 @@ static void handle_vm_dependency_result(struct places *p, const struct run *r, c
     snprintf(e.subject, sizeof e.subject, "%s", vm->name);
     if (!res->started || res->timed_out || res->code != 0 ||
         !parse_dependencies_into_event(res, p->local->st->level, &e) ||
-        !keep_stored_immobility_reason(p->local->st, vm, &e)) {
+        !keep_stored_migration_blocker_text(p->local->st, vm, &e)) {
         base_log(p->base, LOG_L_WARNING,
                  "cannot check whether this host has the files, devices and networks that VM '%s' needs: %s",
                  vm->name, res->reason);
