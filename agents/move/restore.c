@@ -529,7 +529,7 @@ static int check_state_belongs_to_vm(const struct state *st, struct err *e)
 }
 
 /* Checks that the disks are unchanged and that the state file is intact. The cheaper check comes first. */
-static int check_saved_state_and_disks_intact(const struct state *st, struct err *e)
+static int check_saved_state_and_disks(const struct state *st, struct err *e)
 {
     struct hash sum;
     uint64_t bytes;
@@ -765,7 +765,7 @@ static int run_restore(struct action *a)
     if (rc == OCF_SUCCESS) {
         rc = vm_refuse_other_starters(a->conn);
     }
-    if (rc == OCF_SUCCESS && (known != RC_OK || check_saved_state_and_disks_intact(&st, &e) != RC_OK)) {
+    if (rc == OCF_SUCCESS && (known != RC_OK || check_saved_state_and_disks(&st, &e) != RC_OK)) {
         rc = refuse_restore(e.msg);
     }
     if (rc == OCF_SUCCESS && cpu_check_host_has_features(a->conn, ocf_get("cpu_features"), &e) != RC_OK) {

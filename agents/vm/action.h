@@ -140,7 +140,8 @@ int action_report_launch_not_possible(struct action *a, enum action_unmet what);
 
 /* Records this action and the current time in the VM's lock file, for NEEDS_NO_PENDING_STOP and cause.h. */
 void action_record_action_in_lock_file(void);
-/* Records that this action has stopped the VM, so that cause.h does not blame an operator. */
+/* Records that this action has stopped the VM, so that the stop is not attributed to an operator (cause.h).
+ */
 void action_record_stop_in_lock_file(void);
 /* Records that this action has stopped the VM for a cause that cause.h must report. */
 void action_record_vm_stop_cause(const char *cause);

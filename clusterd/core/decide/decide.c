@@ -30,7 +30,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
     d->w = w;
     d->out = out;
     d->used = s->used;
-    d->live_closed = live_excluded_nodes(s);
+    d->live_closed = live_migration_excluded_nodes(s);
     d->to_update = rolling_pending_nodes(s);
     d->placed = malloc((s->vms + 1) * sizeof(struct vm *));
     if (d->placed == NULL) {

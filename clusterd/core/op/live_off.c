@@ -50,7 +50,7 @@ const struct node *live_find_endpoint_without_tls(const struct state *s, uint32_
     return lacks_tls(s, n) ? n : lacks_tls(s, m) ? m : NULL;
 }
 
-node_set live_excluded_nodes(const struct state *s)
+node_set live_migration_excluded_nodes(const struct state *s)
 {
     node_set set = 0;
 
@@ -62,7 +62,7 @@ node_set live_excluded_nodes(const struct state *s)
     return set;
 }
 
-void live_why_excluded(const struct node *n, char why[TEXT_SIZE])
+void live_migration_explain_exclusion(const struct node *n, char why[TEXT_SIZE])
 {
     if (n->no_live) {
         text_format(

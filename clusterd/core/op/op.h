@@ -333,9 +333,9 @@ const struct node *live_find_disabled_endpoint(const struct state *s, uint32_t f
 const struct node *live_find_endpoint_without_tls(const struct state *s, uint32_t from, uint32_t to);
 /* Returns the nodes that cannot take part in a live migration, because it is disabled there or because
  * they lack a required TLS certificate. */
-node_set live_excluded_nodes(const struct state *s);
-/* Writes why the node is in live_excluded_nodes(). */
-void live_why_excluded(const struct node *n, char why[TEXT_SIZE]);
+node_set live_migration_excluded_nodes(const struct state *s);
+/* Writes why the node is in live_migration_excluded_nodes(). */
+void live_migration_explain_exclusion(const struct node *n, char why[TEXT_SIZE]);
 /* Whether no VM can leave the node live, because this node or all other available nodes are excluded. */
 bool live_has_no_target(const struct decide *d, uint32_t from);
 /* Whether the VM would migrate live, and the node is excluded as a target for that. */

@@ -247,7 +247,7 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
         return false;
     }
     if (live_excludes_target(d, vm, node)) {
-        live_why_excluded(n, why);
+        live_migration_explain_exclusion(n, why);
         return false;
     }
     if ((p->tried & NODE_BIT(node)) != 0) {
