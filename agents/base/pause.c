@@ -11,23 +11,25 @@
  * is VIRT_CRASHED, and waits in the other states. clusterd/core/vm/resume.h limits the attempts.
  */
 static const struct pause_reason reasons[] = {
-    [VIR_DOMAIN_PAUSED_UNKNOWN] = {VIRT_PAUSED, .may_have_moved = true, .unexplained = true},
-    [VIR_DOMAIN_PAUSED_USER] = {VIRT_PAUSED}, /* not resumed if an operator suspended it */
-    [VIR_DOMAIN_PAUSED_MIGRATION] = {VIRT_PAUSED, .may_have_moved = true}, /* VIRT_INCOMING on the target */
-    [VIR_DOMAIN_PAUSED_SAVE] = {VIRT_SAVING, .held = true},
-    [VIR_DOMAIN_PAUSED_DUMP] = {VIRT_PAUSED, .held = true},
-    [VIR_DOMAIN_PAUSED_IOERROR] = {VIRT_PAUSED},
-    [VIR_DOMAIN_PAUSED_WATCHDOG] = {VIRT_PAUSED}, /* its definition asks for a pause or dump, not a reset */
-    [VIR_DOMAIN_PAUSED_FROM_SNAPSHOT] = {VIRT_PAUSED},
-    [VIR_DOMAIN_PAUSED_SHUTTING_DOWN] = {VIRT_STOPPING},
-    [VIR_DOMAIN_PAUSED_SNAPSHOT] = {VIRT_PAUSED, .held = true},
-    [VIR_DOMAIN_PAUSED_CRASHED] = {VIRT_CRASHED},
-    [VIR_DOMAIN_PAUSED_STARTING_UP] = {VIRT_STARTING},
+    [VIR_DOMAIN_PAUSED_UNKNOWN] = {.state = VIRT_PAUSED, .may_have_moved = true, .unexplained = true},
+    [VIR_DOMAIN_PAUSED_USER] = {.state = VIRT_PAUSED}, /* not resumed if an operator suspended it */
+    [VIR_DOMAIN_PAUSED_MIGRATION] = {.state = VIRT_PAUSED,
+                                     .may_have_moved = true}, /* VIRT_INCOMING on the target */
+    [VIR_DOMAIN_PAUSED_SAVE] = {.state = VIRT_SAVING, .held = true},
+    [VIR_DOMAIN_PAUSED_DUMP] = {.state = VIRT_PAUSED, .held = true},
+    [VIR_DOMAIN_PAUSED_IOERROR] = {.state = VIRT_PAUSED},
+    [VIR_DOMAIN_PAUSED_WATCHDOG] =
+        {.state = VIRT_PAUSED}, /* its definition asks for a pause or dump, not a reset */
+    [VIR_DOMAIN_PAUSED_FROM_SNAPSHOT] = {.state = VIRT_PAUSED},
+    [VIR_DOMAIN_PAUSED_SHUTTING_DOWN] = {.state = VIRT_STOPPING},
+    [VIR_DOMAIN_PAUSED_SNAPSHOT] = {.state = VIRT_PAUSED, .held = true},
+    [VIR_DOMAIN_PAUSED_CRASHED] = {.state = VIRT_CRASHED},
+    [VIR_DOMAIN_PAUSED_STARTING_UP] = {.state = VIRT_STARTING},
     /* C5: in post-copy, the guest has continued on the target. */
-    [VIR_DOMAIN_PAUSED_POSTCOPY] = {VIRT_PAUSED, .may_have_moved = true},
-    [VIR_DOMAIN_PAUSED_POSTCOPY_FAILED] = {VIRT_CRASHED, .may_have_moved = true},
+    [VIR_DOMAIN_PAUSED_POSTCOPY] = {.state = VIRT_PAUSED, .may_have_moved = true},
+    [VIR_DOMAIN_PAUSED_POSTCOPY_FAILED] = {.state = VIRT_CRASHED, .may_have_moved = true},
     /* A job such as a migration paused the VM, and could not resume it. */
-    [PAUSED_API_ERROR] = {VIRT_PAUSED, .may_have_moved = true, .unexplained = true},
+    [PAUSED_API_ERROR] = {.state = VIRT_PAUSED, .may_have_moved = true, .unexplained = true},
 };
 
 /*
