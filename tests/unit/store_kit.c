@@ -134,6 +134,20 @@ void model_step(struct model *m, uint8_t **blob)
     p->mark = (struct journal_mark){p->incarnation, p->cluster, p->promise.term, m->last};
 }
 
+/* Not by memcmp(), because the structs have padding. */
+static bool members_equal(const struct journal_members *a, const struct journal_members *b)
+{
+    for (size_t i = 0; i < a->n && i < b->n; i++) {
+        const struct journal_member *x = &a->v[i], *y = &b->v[i];
+
+        if (x->node != y->node || x->incarnation != y->incarnation || x->votes != y->votes ||
+            x->kind != y->kind || x->rests != y->rests) {
+            return false;
+        }
+    }
+    return a->n == b->n;
+}
+
 bool load_equals(const struct model *m, const struct journal_load *l)
 {
     if (l->incarnation != m->p.incarnation || l->cluster.lo != 7 || l->cluster.hi != 9 ||
@@ -144,9 +158,7 @@ bool load_equals(const struct model *m, const struct journal_load *l)
         return false;
     }
     if (m->snap.index && (l->snapshot.term != m->snap.term || l->snapshot.size != m->snap.size ||
-                          l->snapshot.members.n != m->snap.members.n ||
-                          memcmp(l->snapshot.members.v, m->snap.members.v,
-                                 l->snapshot.members.n * sizeof m->snap.members.v[0]) != 0 ||
+                          !members_equal(&l->snapshot.members, &m->snap.members) ||
                           memcmp(l->blob, m->blob, l->snapshot.size) != 0)) {
         return false;
     }
