@@ -176,21 +176,25 @@ static void test_the_newest_common_model_is_one_that_all_can_run(void **state)
     judged_fini(&j);
 }
 
+#define HASWELL_HOST GUESTS("['avx']", "{'Haswell': 50}")
+#define EPYC_HOST(kvm)                                                                                       \
+    "{'processors': {'vendor': 'AuthenticAMD', 'kvm': '" kvm "', 'virtualization': false, "                  \
+    "'guests': {'features': ['avx'], 'models': {'EPYC': 60}}}}"
+
 static void test_processors_without_anything_in_common(void **state)
 {
     struct judged j;
 
     (void)state;
-    judged_init(&j,
-                "{'node1': " GUESTS("['avx']",
-                                    "{'Haswell': 50}") ", 'node2': {'processors': {'vendor': "
-                                                       "'AuthenticAMD', 'kvm': 'absent', 'virtualization': "
-                                                       "false, 'guests': {'features': ['avx'], "
-                                                       "'models': {'EPYC': 60}}}}}",
-                NULL, judge_processors);
+    judged_init(&j, "{'node1': " HASWELL_HOST ", 'node2': " EPYC_HOST("works") "}", NULL, judge_processors);
     assert_string_equal(judged_seen(&j, FAILED, NULL, "vendor"),
                         "GenuineIntel (node1), AuthenticAMD (node2)");
     assert_non_null(judged_seen(&j, FAILED, NULL, "newest common model"));
+    judged_fini(&j);
+
+    /* A host without KVM runs none of the other's VMs, so its models do not count. */
+    judged_init(&j, "{'node1': " HASWELL_HOST ", 'node2': " EPYC_HOST("absent") "}", NULL, judge_processors);
+    assert_string_equal(judged_seen(&j, PASSED, NULL, "newest common model"), "Haswell");
     assert_string_equal(judged_seen(&j, FAILED, "node2", "KVM"),
                         "/dev/kvm does not exist; KVM guests cannot run");
     assert_non_null(strstr(judged_remedy(&j, FAILED, "node2", "KVM"), "firmware"));
