@@ -117,16 +117,15 @@ static void print_host_capabilities(struct host *host)
 {
     CLEANUP(cpu_words_fini) struct cpu_words words = {.count = 0};
     AUTO_FREE char *capabilities = virConnectGetCapabilities(host->conn);
-    AUTO_FREE char *copy = NULL;
-    char *rest = NULL;
+    char word[OFFER_SIZE];
+    const char *at;
 
     if (capabilities != NULL) {
         offers_collect_host_features(capabilities, "", &host->offers);
     }
     buf_u8(&host->offers, 0);
-    copy = host->offers.failed ? NULL : strdup((const char *)host->offers.data);
-    for (char *word = copy != NULL ? strtok_r(copy, " ", &rest) : NULL; word != NULL;
-         word = strtok_r(NULL, " ", &rest)) {
+    at = host->offers.failed ? "" : (const char *)host->offers.data;
+    for (int len = 0; sscanf(at, " %255s%n", word, &len) == 1; at += len) {
         cpu_words_add(word, &words);
     }
     print_sorted_words("offers", &words);
