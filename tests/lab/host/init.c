@@ -344,8 +344,9 @@ int main(int argc, char **argv)
     sigprocmask(SIG_BLOCK, &mask, NULL);
     signal_fd = signalfd(-1, &mask, SFD_CLOEXEC | SFD_NONBLOCK);
     read_services(argv[1]);
-    control_fd = unix_socket(RUN_DIR "/init.sock", SOCK_STREAM);
-    if (signal_fd < 0 || listen(control_fd, 8) < 0)
+    /* The lab connects as soon as init.sock exists, so the socket gets that name only when it listens. */
+    control_fd = unix_socket(RUN_DIR "/init.new", SOCK_STREAM);
+    if (signal_fd < 0 || listen(control_fd, 8) < 0 || rename(RUN_DIR "/init.new", RUN_DIR "/init.sock") < 0)
         die("set up");
     fds[0] = (struct pollfd){.fd = signal_fd, .events = POLLIN};
     fds[1] = (struct pollfd){.fd = control_fd, .events = POLLIN};
