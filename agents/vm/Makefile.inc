@@ -1,4 +1,5 @@
 libagents_a_SOURCES += \
+	clusterd/common/hugepages.c \
 	agents/vm/cause.c agents/vm/cause.h \
 	agents/vm/cpu.c agents/vm/cpu.h \
 	agents/vm/cpu_cluster.c agents/vm/cpu_cluster.h \

@@ -1,15 +1,13 @@
 #include "vm/cpu.h"
 
 #include <libxml/parser.h>
-#include <libxml/xpath.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/rc.h"
 #include "domain/xml_read.h"
-
-#define X(text) ((const xmlChar *)(text))
+#include "domain/xpath.h"
 
 #define REQUIRED_FEATURES "/cpu/feature[not(@policy) or @policy='require' or @policy='force']/@name"
 #define DISABLED_FEATURES "/cpu/feature[@policy='disable' or @policy='forbid']/@name"
@@ -51,12 +49,16 @@ void cpu_fini(struct cpu *cpu)
 
 /* ---- libvirt's XML ---- */
 
+static xmlDoc *parse_xml(const char *xml)
+{
+    return xmlReadMemory(xml, (int)strlen(xml), NULL, NULL, XML_PARSE_NONET | XML_PARSE_NOERROR);
+}
+
 void cpu_for_each_xpath_match(const char *xml, const char *path, void (*each)(const char *text, void *ctx),
                               void *ctx)
 {
-    xmlDoc *doc = xmlReadMemory(xml, (int)strlen(xml), NULL, NULL, XML_PARSE_NONET | XML_PARSE_NOERROR);
-    xmlXPathContext *context = doc != NULL ? xmlXPathNewContext(doc) : NULL;
-    xmlXPathObject *found = context != NULL ? xmlXPathEval(X(path), context) : NULL;
+    AUTO_XML_DOC xmlDoc *doc = parse_xml(xml);
+    AUTO_XPATH xmlXPathObject *found = doc != NULL ? xpath_evaluate(doc, path) : NULL;
 
     for (int i = 0; found != NULL && found->nodesetval != NULL && i < found->nodesetval->nodeNr; i++) {
         xmlChar *text = xmlNodeGetContent(found->nodesetval->nodeTab[i]);
@@ -66,9 +68,6 @@ void cpu_for_each_xpath_match(const char *xml, const char *path, void (*each)(co
         }
         xmlFree(text);
     }
-    xmlXPathFreeObject(found);
-    xmlXPathFreeContext(context);
-    xmlFreeDoc(doc);
 }
 
 struct text_buffer {
@@ -91,10 +90,10 @@ void cpu_get_xpath_text(const char *xml, const char *path, char *out, size_t siz
 
 static bool xml_matches_path(const char *xml, const char *path)
 {
-    char text[2];
+    AUTO_XML_DOC xmlDoc *doc = parse_xml(xml);
+    AUTO_XPATH xmlXPathObject *found = doc != NULL ? xpath_evaluate(doc, path) : NULL;
 
-    cpu_get_xpath_text(xml, path, text, sizeof text);
-    return text[0] != '\0';
+    return found != NULL && xmlXPathCastToBoolean(found);
 }
 
 /* Returns 0 if the XPath selects no plausible number of address bits. */
@@ -146,24 +145,36 @@ static char *extract_cpu_element(const char *xml, const char *start, const char 
 
 /* NOLINTBEGIN(clang-analyzer-unix.Malloc): the analyzer overlooks that CLEANUP() frees the words. */
 
-bool cpu_read_host(virConnectPtr conn, const char *type, struct cpu *host)
+/* Emulated guests need no address bits of the host. */
+static bool is_for_kvm(const char *for_domains)
 {
-    AUTO_FREE char *for_domains = virConnectGetDomainCapabilities(conn, NULL, NULL, NULL, type, 0);
+    return xml_matches_path(for_domains, "/domainCapabilities/domain[.='kvm']");
+}
+
+bool cpu_parse_host(virConnectPtr conn, const char *type, const char *for_domains, const char *capabilities,
+                    struct cpu *host)
+{
     AUTO_FREE char *model = extract_cpu_element(for_domains, "<mode name='host-model'", "<model", "</mode>");
-    AUTO_FREE char *capabilities = NULL;
 
     if (model == NULL) {
         return false;
     }
     cpu_for_each_required_feature(conn, type, model, cpu_words_add, &host->features);
-    if (xml_matches_path(for_domains,
-                         "/domainCapabilities/domain[.='kvm']")) { /* emulation needs no address bits */
-        capabilities = virConnectGetCapabilities(conn);
-    }
-    if (capabilities != NULL) {
+    if (capabilities != NULL && is_for_kvm(for_domains)) {
         host->phys_bits = read_address_bits(capabilities, "/capabilities/host/cpu/maxphysaddr/@bits");
     }
     return host->features.count > 0;
+}
+
+bool cpu_read_host(virConnectPtr conn, const char *type, struct cpu *host)
+{
+    AUTO_FREE char *for_domains = virConnectGetDomainCapabilities(conn, NULL, NULL, NULL, type, 0);
+    AUTO_FREE char *capabilities = NULL;
+
+    if (for_domains != NULL && is_for_kvm(for_domains)) {
+        capabilities = virConnectGetCapabilities(conn);
+    }
+    return cpu_parse_host(conn, type, for_domains, capabilities, host);
 }
 
 static bool is_host_passthrough_cpu(const char *cpu_xml)
@@ -206,15 +217,6 @@ static void add_enabled_host_features(virConnectPtr conn, const struct domain *l
     }
 }
 
-/* QEMU gives a host-passthrough guest its host's address bits, unless the definition sets a number. */
-static bool uses_host_address_bits(const char *cpu_xml)
-{
-    if (xml_matches_path(cpu_xml, "/cpu/maxphysaddr/@mode")) {
-        return xml_matches_path(cpu_xml, "/cpu/maxphysaddr/@mode[.='passthrough']");
-    }
-    return is_host_passthrough_cpu(cpu_xml);
-}
-
 bool cpu_read_guest(virConnectPtr conn, const struct domain *live, const struct cpu *host, struct cpu *guest)
 {
     if (is_host_passthrough_cpu(live->cpu_xml)) {
@@ -223,7 +225,7 @@ bool cpu_read_guest(virConnectPtr conn, const struct domain *live, const struct 
     } else if (live->cpu[0] != '\0') {
         add_enabled_host_features(conn, live, host, guest);
     }
-    if (uses_host_address_bits(live->cpu_xml)) {
+    if (xml_matches_path(live->cpu_xml, "/cpu" CPU_WITH_HOST_ADDRESS_BITS)) {
         unsigned limit = read_address_bits(live->cpu_xml, "/cpu/maxphysaddr/@limit");
 
         guest->from_host = true;

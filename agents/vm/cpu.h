@@ -16,6 +16,11 @@
 #define CPU_WORDS_MAX     1024
 #define CPU_PHYS_BITS     "phys-bits="
 #define CPU_USABLE_MODELS "/domainCapabilities/cpu/mode[@name='custom']/model[@usable='yes']"
+/* XPath predicate on <cpu>. QEMU gives a host-passthrough guest its host's address bits, unless the
+ * definition sets a number. */
+#define CPU_WITH_HOST_ADDRESS_BITS                                                                           \
+    "[maxphysaddr/@mode='passthrough' or "                                                                   \
+    "(not(maxphysaddr/@mode) and (@mode='host-passthrough' or @mode='maximum'))]"
 
 /* A set of names. Initialize it with zeros. */
 struct cpu_words {
@@ -53,6 +58,9 @@ void cpu_add_model_features(virConnectPtr conn, const char *type, const char *mo
 
 /* Reads what the host offers to domains of this type (NULL: the default). False if libvirt does not say. */
 bool cpu_read_host(virConnectPtr conn, const char *type, struct cpu *host);
+/* The same, for a caller that already has libvirt's domain capabilities and capabilities (may be NULL). */
+bool cpu_parse_host(virConnectPtr conn, const char *type, const char *for_domains, const char *capabilities,
+                    struct cpu *host);
 /* Reads what a running guest can see. `live` is its live XML, and `host` the CPU of the host that it runs
  * on. False if libvirt does not say. */
 bool cpu_read_guest(virConnectPtr conn, const struct domain *live, const struct cpu *host, struct cpu *guest);

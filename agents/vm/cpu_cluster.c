@@ -7,6 +7,7 @@
 #include "domain/features.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
+#include "domain/xpath.h"
 
 #define X(text) ((const xmlChar *)(text))
 
@@ -47,12 +48,14 @@ static bool add_feature(xmlNode *cpu, const char *policy, const char *name)
 static bool set_common_address_bits(xmlNode *cpu, const char *common)
 {
     xmlNode *address = xml_child(cpu, "maxphysaddr", true);
-    bool host_cpu = has_attribute(cpu, "mode", "host-passthrough") || has_attribute(cpu, "mode", "maximum");
-    bool host_bits = address != NULL ? has_attribute(address, "mode", "passthrough") : host_cpu;
+    AUTO_XPATH xmlXPathObject *found = xpath_evaluate(cpu->doc, "/domain/cpu" CPU_WITH_HOST_ADDRESS_BITS);
     AUTO_XML_TEXT xmlChar *limit = address != NULL ? xmlGetNoNsProp(address, X("limit")) : NULL;
     char bits[OFFER_SIZE];
 
-    if (!host_bits || !offers_next_value_for_key(&common, "phys-bits", bits)) {
+    if (found == NULL) {
+        return false;
+    }
+    if (!xmlXPathCastToBoolean(found) || !offers_next_value_for_key(&common, "phys-bits", bits)) {
         return true;
     }
     if (limit != NULL && strtoul((const char *)limit, NULL, 10) < strtoul(bits, NULL, 10)) {

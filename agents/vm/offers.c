@@ -1,12 +1,14 @@
 #include "vm/offers.h"
 
 #include <glob.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "common/hugepages.h"
 #include "domain/features.h"
 #include "vm/cpu.h"
 
@@ -69,38 +71,20 @@ static bool has_third_party_libvirt_hook(const char *root)
     return found;
 }
 
-/* Reads a page count, capped at UINT_MAX. The kernel accepts any number as a limit, and sums of such
- * numbers would overflow. */
-static unsigned long long read_hugepage_count(const char *pool, const char *file)
-{
-    char line[OFFER_SIZE];
-    unsigned long long pages = strtoull(read_first_line(pool, file, line), NULL, 10);
-
-    return pages < UINT_MAX ? pages : UINT_MAX;
-}
-
 /* Lists the size of each huge page pool, including pages that the kernel is allowed to allocate on demand. */
 static void append_hugepages(const char *root, struct buf *out)
 {
-    char pattern[PATH_MAX], value[64];
-    glob_t pools;
+    struct hugepage_pool pools[HUGEPAGE_POOLS_MAX];
+    char directory[PATH_MAX], value[64];
+    size_t count;
 
-    (void)snprintf(pattern, sizeof pattern, "%s/sys/kernel/mm/hugepages/hugepages-*kB", root);
-    if (glob(pattern, 0, NULL, &pools) != 0) {
-        return;
-    }
-    for (size_t i = 0; i < pools.gl_pathc; i++) {
-        const char *pool = pools.gl_pathv[i];
-        unsigned long long now = read_hugepage_count(pool, "nr_hugepages");
-        /* Included in both nr_hugepages and nr_overcommit_hugepages. */
-        unsigned long long surplus = read_hugepage_count(pool, "surplus_hugepages");
-        unsigned long long pages =
-            (now > surplus ? now - surplus : 0) + read_hugepage_count(pool, "nr_overcommit_hugepages");
-
-        (void)snprintf(value, sizeof value, "%lu/%llu", strtoul(strrchr(pool, '-') + 1, NULL, 10), pages);
+    (void)snprintf(directory, sizeof directory, "%s" HUGEPAGES_DIRECTORY, root);
+    count = hugepages_read_pools(directory, pools);
+    for (size_t i = 0; i < count; i++) {
+        (void)snprintf(value, sizeof value, "%" PRIu64 "/%" PRIu64, pools[i].page_kib,
+                       pools[i].reserved + pools[i].on_demand);
         append_feature(value, &(struct key){out, "hugepages", NULL});
     }
-    globfree(&pools);
 }
 
 void offers_collect_host_features(const char *capabilities, const char *root, struct buf *out)

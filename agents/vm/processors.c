@@ -20,7 +20,8 @@
 
 struct host {
     virConnectPtr conn;
-    char *capabilities; /* owned; the domain capabilities */
+    char *capabilities; /* owned */
+    char *for_domains;  /* owned; the domain capabilities */
     char type[32];      /* the default domain type */
     struct cpu cpu;
     struct buf offers;
@@ -73,13 +74,13 @@ static void list_usable_models(const struct host *host, struct cpu_words *names)
     char vendor[32], path[256];
 
     if (strcmp(host->type, "kvm") != 0) {
-        cpu_for_each_xpath_match(host->capabilities, MODELS "[not(@vendor='AMD')]", cpu_words_add, names);
+        cpu_for_each_xpath_match(host->for_domains, MODELS "[not(@vendor='AMD')]", cpu_words_add, names);
         return;
     }
-    cpu_get_xpath_text(host->capabilities, "/domainCapabilities/cpu/mode[@name='host-model']/vendor", vendor,
+    cpu_get_xpath_text(host->for_domains, "/domainCapabilities/cpu/mode[@name='host-model']/vendor", vendor,
                        sizeof vendor);
     (void)snprintf(path, sizeof path, MODELS "[not(@vendor) or @vendor='unknown' or @vendor='%s']", vendor);
-    cpu_for_each_xpath_match(host->capabilities, path, cpu_words_add, names);
+    cpu_for_each_xpath_match(host->for_domains, path, cpu_words_add, names);
 }
 
 static void print_usable_cpu_models(const struct host *host)
@@ -103,8 +104,8 @@ static void print_usable_cpu_models(const struct host *host)
 
 static void print_host_cpu_and_models(struct host *host)
 {
-    cpu_get_xpath_text(host->capabilities, "/domainCapabilities/domain", host->type, sizeof host->type);
-    if (cpu_read_host(host->conn, NULL, &host->cpu)) {
+    cpu_get_xpath_text(host->for_domains, "/domainCapabilities/domain", host->type, sizeof host->type);
+    if (cpu_parse_host(host->conn, NULL, host->for_domains, host->capabilities, &host->cpu)) {
         print_cpu_features(&host->cpu);
         print_usable_cpu_models(host);
         (void)puts("host: yes");
@@ -116,12 +117,12 @@ static void print_host_cpu_and_models(struct host *host)
 static void print_host_capabilities(struct host *host)
 {
     CLEANUP(cpu_words_fini) struct cpu_words words = {.count = 0};
-    AUTO_FREE char *capabilities = virConnectGetCapabilities(host->conn);
     char word[OFFER_SIZE];
     const char *at;
 
-    if (capabilities != NULL) {
-        offers_collect_host_features(capabilities, "", &host->offers);
+    host->capabilities = virConnectGetCapabilities(host->conn);
+    if (host->capabilities != NULL) {
+        offers_collect_host_features(host->capabilities, "", &host->offers);
     }
     buf_u8(&host->offers, 0);
     at = host->offers.failed ? "" : (const char *)host->offers.data;
@@ -172,6 +173,7 @@ static void host_fini(struct host *host)
         (void)virConnectClose(host->conn);
     }
     free(host->capabilities);
+    free(host->for_domains);
     cpu_fini(&host->cpu);
     buf_fini(&host->offers);
 }
@@ -187,8 +189,8 @@ static int print_host_and_vm_cpu_report(void)
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
     print_host_capabilities(&host);
-    host.capabilities = virConnectGetDomainCapabilities(host.conn, NULL, NULL, NULL, NULL, 0);
-    if (host.capabilities == NULL) {
+    host.for_domains = virConnectGetDomainCapabilities(host.conn, NULL, NULL, NULL, NULL, 0);
+    if (host.for_domains == NULL) {
         return ocf_fail(OCF_ERR_GENERIC, "cannot get this host's CPU capabilities from libvirt: %s",
                         virt_why());
     }

@@ -1,6 +1,7 @@
 # The adapters, which connect the shell to the system. Linked by the daemon and by the unit tests.
 noinst_LIBRARIES += libadapters.a
 libadapters_a_SOURCES = \
+	clusterd/common/hugepages.c clusterd/common/hugepages.h \
 	clusterd/adapters/conf.c clusterd/adapters/conf.h \
 	clusterd/adapters/conf_text.c clusterd/adapters/conf_text.h \
 	clusterd/adapters/corosync/corosync.c clusterd/adapters/corosync/corosync.h \

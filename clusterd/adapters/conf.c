@@ -1,6 +1,7 @@
 #include "adapters/conf.h"
 
 #include "adapters/conf_text.h"
+#include "common/hugepages.h"
 #include "common/rc.h"
 #include "config.h"
 #include "journal/journal.h"
@@ -274,27 +275,15 @@ static uint64_t host_memory_mib(void)
     return sysinfo(&si) == 0 ? (uint64_t)si.totalram * si.mem_unit >> 20 : 2048;
 }
 
-static uint64_t pool_pages(const char *pool, const char *file)
+/* Pages allocated on demand do not count: the kernel frees them when their VM stops. */
+static uint64_t reserved_huge_mib(const char *directory)
 {
-    g_autofree char *path = g_build_filename(pool, file, NULL);
-    g_autofree char *text = NULL;
-
-    return g_file_get_contents(path, &text, NULL, NULL) ? strtoull(text, NULL, 10) : 0;
-}
-
-/* Surplus pages do not count: the kernel frees them when their VM stops. */
-static uint64_t reserved_huge_mib(const char *pools)
-{
-    g_autoptr(GDir) dir = g_dir_open(pools, 0, NULL);
+    struct hugepage_pool pools[HUGEPAGE_POOLS_MAX];
+    size_t count = hugepages_read_pools(directory, pools);
     uint64_t kib = 0;
 
-    for (const char *name; dir != NULL && (name = g_dir_read_name(dir)) != NULL;) {
-        g_autofree char *pool = g_build_filename(pools, name, NULL);
-        uint64_t pages = pool_pages(pool, "nr_hugepages"), surplus = pool_pages(pool, "surplus_hugepages");
-
-        if (g_str_has_prefix(name, "hugepages-") && pages > surplus) {
-            kib += (pages - surplus) * strtoull(name + strlen("hugepages-"), NULL, 10);
-        }
+    for (size_t i = 0; i < count; i++) {
+        kib += pools[i].reserved * pools[i].page_kib;
     }
     return kib / 1024;
 }
@@ -336,7 +325,7 @@ int conf_load(struct conf *c, const char *path, int missing_ok, struct err *err)
     }
     rc = rc ? rc : check_timings(c, path, err);
     if (rc == 0 && !c->memory_mib) {
-        conf_default_memory(c, host_memory_mib(), "/sys/kernel/mm/hugepages");
+        conf_default_memory(c, host_memory_mib(), HUGEPAGES_DIRECTORY);
     }
     return rc;
 }

@@ -30,5 +30,5 @@ libdomain_a_SOURCES = \
 	clusterd/domain/size.c clusterd/domain/size.h \
 	clusterd/domain/warn.c clusterd/domain/warn.h \
 	clusterd/domain/xml_edit.c clusterd/domain/xml_edit.h \
-	clusterd/domain/xml_read.c clusterd/domain/xml_read.h
+	clusterd/domain/xml_read.c clusterd/domain/xml_read.h clusterd/domain/xpath.h
 libdomain_a_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)

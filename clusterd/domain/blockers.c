@@ -1,11 +1,6 @@
 #include "domain/blockers.h"
 
-#include <libxml/xpath.h>
-
-#include "common/cleanup.h"
-
-DEFINE_CLEANUP(cleanup_xpath_context, xmlXPathContext *, xmlXPathFreeContext)
-DEFINE_CLEANUP(cleanup_xpath_object, xmlXPathObject *, xmlXPathFreeObject)
+#include "domain/xpath.h"
 
 #define WITHOUT_FREQUENCY "/domain[not(clock/timer[@name='tsc']/@frequency > 0)]"
 #define X86_KVM           "[@type='kvm'][not(os/type/@arch[.!='x86_64' and .!='i686'])]"
@@ -38,9 +33,7 @@ static const struct {
 
 static bool domain_matches_xpath(const struct domain *d, const char *path)
 {
-    CLEANUP(cleanup_xpath_context) xmlXPathContext *context = xmlXPathNewContext(d->tree);
-    CLEANUP(cleanup_xpath_object)
-    xmlXPathObject *found = context != NULL ? xmlXPathEval((const xmlChar *)path, context) : NULL;
+    AUTO_XPATH xmlXPathObject *found = xpath_evaluate(d->tree, path);
 
     return found != NULL && xmlXPathCastToBoolean(found);
 }

@@ -1,7 +1,6 @@
 #include "domain/features.h"
 
 #include <inttypes.h>
-#include <libxml/xpath.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,14 +8,12 @@
 #include "domain/machine.h"
 #include "domain/size.h"
 #include "domain/xml_read.h"
+#include "domain/xpath.h"
 
 #define X(text)           ((const xmlChar *)(text))
 #define SET_MAX           16384 /* libvirt's limit for CPU numbers */
 #define BASE_PAGE_KIB_MAX 64
 #define TSC_TOLERANCE     4000 /* KVM and libvirt accept a frequency that differs by one part in this many */
-
-DEFINE_CLEANUP(cleanup_xpath_context, xmlXPathContext *, xmlXPathFreeContext)
-DEFINE_CLEANUP(cleanup_xpath_object, xmlXPathObject *, xmlXPathFreeObject)
 
 /* ---- a host's offers ---- */
 
@@ -338,9 +335,7 @@ static void describe_missing_feature(const struct row *row, const struct request
 bool feature_is_missing(const struct domain *d, enum feature f, const char *offers,
                         struct missing_feature *out)
 {
-    CLEANUP(cleanup_xpath_context) xmlXPathContext *context = xmlXPathNewContext(d->tree);
-    CLEANUP(cleanup_xpath_object)
-    xmlXPathObject *found = context != NULL ? xmlXPathEval(X(rows[f].path), context) : NULL;
+    AUTO_XPATH xmlXPathObject *found = xpath_evaluate(d->tree, rows[f].path);
 
     for (int i = 0; found != NULL && i < xmlXPathNodeSetGetLength(found->nodesetval); i++) {
         struct request r = {.d = d, .offers = offers, .node = found->nodesetval->nodeTab[i]};

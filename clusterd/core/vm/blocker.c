@@ -1,6 +1,7 @@
 #include "core/vm/blocker.h"
 
 #include "core/op/op.h"
+#include "core/vm/processor.h"
 
 const char *vm_definition_migration_blocker(const struct vm *vm)
 {
@@ -25,12 +26,11 @@ int apply_vm_migration_blocker_report(struct apply *a)
 {
     const struct event *e = a->e;
     struct vm *vm = require_vm(a);
-    const struct claim *c = vm != NULL ? vm_claim(vm, e->node) : NULL;
 
     if (vm == NULL) {
         return a->out->rc;
     }
-    if (e->node != e->origin || c == NULL || vm->claims != 1 || e->index < c->index) {
+    if (!vm_report_is_current(e, vm)) {
         return reject(a, RC_REFUSED,
                       "the report of migration blockers is out of date: VM '%s' has stopped or is migrating",
                       vm->name);

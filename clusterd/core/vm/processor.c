@@ -404,8 +404,7 @@ int apply_node_host_features_report(struct apply *a)
     return 0;
 }
 
-/* The VM has not moved or restarted since the node began its check. */
-static bool report_matches_current_claim(const struct event *e, const struct vm *vm)
+bool vm_report_is_current(const struct event *e, const struct vm *vm)
 {
     const struct claim *c = vm_claim(vm, e->node);
 
@@ -419,7 +418,7 @@ int apply_vm_machine_type_report(struct apply *a)
     if (vm == NULL) {
         return a->out->rc;
     }
-    if (!report_matches_current_claim(a->e, vm)) {
+    if (!vm_report_is_current(a->e, vm)) {
         return reject(a, RC_REFUSED,
                       "the machine type report is out of date: VM '%s' is no longer running on node %u",
                       vm->name, a->e->node);
@@ -438,7 +437,7 @@ int apply_vm_cpu_report(struct apply *a)
     if (vm == NULL) {
         return a->out->rc;
     }
-    if (!report_matches_current_claim(e, vm)) {
+    if (!vm_report_is_current(e, vm)) {
         return reject(a, RC_REFUSED, "the CPU report is out of date: VM '%s' is no longer running on node %u",
                       vm->name, e->node);
     }

@@ -41,6 +41,8 @@ void processors_free(struct state *s);
 /* Recomputes each list's compatible nodes, and the model for cpu=cluster. */
 void processors_update_compatibility(struct state *s);
 
+/* True if the VM has not moved or restarted since the reporting node began its check. */
+bool vm_report_is_current(const struct event *e, const struct vm *vm);
 int apply_node_cpu_report(struct apply *a);
 int apply_vm_cpu_report(struct apply *a);
 int apply_node_host_features_report(struct apply *a);

@@ -1,0 +1,50 @@
+#include "common/hugepages.h"
+
+#include <glob.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The kernel accepts any number as a limit. The count is capped, so that sums cannot overflow. */
+static uint64_t read_page_count(const char *pool, const char *file)
+{
+    char path[PATH_MAX], line[32];
+    uint64_t pages;
+    FILE *stream;
+
+    (void)snprintf(path, sizeof path, "%s/%s", pool, file);
+    stream = fopen(path, "re");
+    if (stream == NULL) {
+        return 0;
+    }
+    pages = fgets(line, sizeof line, stream) != NULL ? strtoull(line, NULL, 10) : 0;
+    (void)fclose(stream);
+    return pages < UINT_MAX ? pages : UINT_MAX;
+}
+
+size_t hugepages_read_pools(const char *directory, struct hugepage_pool pools[HUGEPAGE_POOLS_MAX])
+{
+    char pattern[PATH_MAX];
+    size_t count = 0;
+    glob_t found;
+
+    (void)snprintf(pattern, sizeof pattern, "%s/hugepages-*kB", directory);
+    if (glob(pattern, 0, NULL, &found) != 0) {
+        return 0;
+    }
+    for (; count < found.gl_pathc && count < HUGEPAGE_POOLS_MAX; count++) {
+        const char *pool = found.gl_pathv[count];
+        uint64_t allocated = read_page_count(pool, "nr_hugepages");
+        /* The pages in use that were allocated on demand. Both other counts include them. */
+        uint64_t surplus = read_page_count(pool, "surplus_hugepages");
+
+        pools[count] = (struct hugepage_pool){
+            .page_kib = strtoull(strrchr(pool, '-') + 1, NULL, 10),
+            .reserved = allocated > surplus ? allocated - surplus : 0,
+            .on_demand = read_page_count(pool, "nr_overcommit_hugepages"),
+        };
+    }
+    globfree(&found);
+    return count;
+}
