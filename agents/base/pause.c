@@ -14,12 +14,13 @@ static const struct pause_reason reasons[] = {
     [VIR_DOMAIN_PAUSED_UNKNOWN] = {.state = VIRT_PAUSED, .may_have_moved = true, .unexplained = true},
     [VIR_DOMAIN_PAUSED_USER] = {.state = VIRT_PAUSED}, /* not resumed if an operator suspended it */
     [VIR_DOMAIN_PAUSED_MIGRATION] = {.state = VIRT_PAUSED,
-                                     .may_have_moved = true}, /* VIRT_INCOMING on the target */
+                                     .may_have_moved =
+                                         true}, /* on the migration target, reported as VIRT_INCOMING */
     [VIR_DOMAIN_PAUSED_SAVE] = {.state = VIRT_SAVING, .held = true},
     [VIR_DOMAIN_PAUSED_DUMP] = {.state = VIRT_PAUSED, .held = true},
     [VIR_DOMAIN_PAUSED_IOERROR] = {.state = VIRT_PAUSED},
     [VIR_DOMAIN_PAUSED_WATCHDOG] =
-        {.state = VIRT_PAUSED}, /* its definition asks for a pause or dump, not a reset */
+        {.state = VIRT_PAUSED}, /* the VM's <watchdog> action is pause or dump, not reset */
     [VIR_DOMAIN_PAUSED_FROM_SNAPSHOT] = {.state = VIRT_PAUSED},
     [VIR_DOMAIN_PAUSED_SHUTTING_DOWN] = {.state = VIRT_STOPPING},
     [VIR_DOMAIN_PAUSED_SNAPSHOT] = {.state = VIRT_PAUSED, .held = true},
@@ -33,9 +34,9 @@ static const struct pause_reason reasons[] = {
 };
 
 /*
- * Lists every run state of QEMU 7.2 and 10. Only internal-error needs a decision of its own, because
- * libvirt has no pause reason for it. In the other states the guest's memory is kept, and libvirt's state
- * decides.
+ * Lists every run state of QEMU 7.2 and 10. Only internal-error is marked as fatal, because libvirt has no
+ * pause reason that would reveal it. In the other states the guest's memory is kept, and the VM is handled
+ * according to the state that libvirt reports.
  */
 static const struct run_state run_states[] = {
     {"colo", false, "QEMU is taking a COLO checkpoint"},

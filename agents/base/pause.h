@@ -1,4 +1,4 @@
-/* pause.h - the decision for each of libvirt's pause reasons and each of QEMU's run states. */
+/* pause.h - how to treat a paused VM, for each of libvirt's pause reasons and each of QEMU's run states. */
 #ifndef CLUSTERD_AGENTS_PAUSE_H
 #define CLUSTERD_AGENTS_PAUSE_H
 
@@ -8,7 +8,7 @@
 
 struct pause_reason {
     enum virt_state state; /* the VM state that the agents report for this reason */
-    bool held;             /* libvirt resumes the VM when its own job ends */
+    bool held;             /* libvirt paused the VM for a save, dump or snapshot, and ends the pause itself */
     bool may_have_moved;   /* C5: the VM might be running at the other end of a migration */
     bool unexplained;      /* only QEMU's run state shows whether the guest can continue */
 };

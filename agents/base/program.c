@@ -39,7 +39,7 @@ static void exec_child(const char *const *args, char *const *env, int out, int e
         _exit(1);
     }
     (void)signal(SIGPIPE, SIG_DFL);
-    (void)signal(SIGUSR1, SIG_IGN); /* until the program installs its handler */
+    (void)signal(SIGUSR1, SIG_IGN); /* ignore progress requests until the program installs a handler */
     (void)execvpe(args[0], (char *const *)(uintptr_t)args, env);
     _exit(EXIT_NOT_FOUND);
 }
@@ -63,7 +63,8 @@ static void read_stderr(int fd, char said[STDERR_MAX])
     said[len] = '\0';
 }
 
-/* Requests progress reports until the program closes fd, and keeps its latest output in said. */
+/* Sends SIGUSR1 to request progress reports until the program closes fd, the pipe of its standard error.
+ * Passes each report to the callback, and keeps the latest one in `said`. */
 static void poll_program_progress(int fd, pid_t pid, bool (*heard)(const char *said), char said[STDERR_MAX])
 {
     struct pollfd p = {.fd = fd, .events = POLLIN};
@@ -84,9 +85,10 @@ static void poll_program_progress(int fd, pid_t pid, bool (*heard)(const char *s
     }
 }
 
-/* Runs the program and stores its wait status. out is its standard output, or -1 for /dev/null. The callback
- * is as in program_run_with_progress(), or NULL. said gets the start of its standard error or, with a
- * callback, the end. Returns RC_OK, or RC_FAILED if the program could not be started. */
+/* Runs the program and stores its wait status. `out` is its standard output, or -1 for /dev/null. The
+ * callback is as in program_run_with_progress(), or NULL. `said` receives the start of the program's
+ * standard error or, if there is a callback, its last part. Returns RC_OK, or RC_FAILED if the program
+ * could not be started. */
 static int spawn_and_wait(const char *const *args, char *const *env, int out, bool (*heard)(const char *said),
                           char said[STDERR_MAX], int *status, struct err *e)
 {

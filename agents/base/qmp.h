@@ -1,7 +1,8 @@
 /*
  * qmp.h - sends QEMU Machine Protocol (QMP) commands to a VM's QEMU process.
  *
- * libvirt supports incremental backups only for qcow2 images, but QEMU can track the changes of any disk.
+ * Tracking a disk's changed blocks needs QMP: libvirt's API does so only for qcow2 images, whereas QEMU
+ * can do it for any disk.
  */
 #ifndef CLUSTERD_AGENTS_QMP_H
 #define CLUSTERD_AGENTS_QMP_H

@@ -10,11 +10,11 @@
 #include "common/rc.h"
 
 #define NAME        "backing-files"
-#define RECORDS_MAX 262144 /* a larger file is ignored, and replaced */
+#define RECORDS_MAX 262144 /* a cache file with more records is ignored, and replaced */
 
 struct record {
     uint64_t key;   /* hash of the image's path and clusterd's session */
-    uint64_t index; /* the journal index before the image was read */
+    uint64_t index; /* clusterd's journal position just before the image's header was read */
     uint64_t chain;
 };
 
@@ -85,8 +85,8 @@ void backing_cache_put(struct backing_cache *c, const char *image, uint64_t chai
     buf_raw(&c->added, &(struct record){cache_key_for_image(c, image), c->now, chain}, sizeof(struct record));
 }
 
-/* Agents that run at the same time might overwrite each other's records. An image whose record was lost is
- * read again. */
+/* Merges this run's records into the cache file. Agents that run at the same time might overwrite each
+ * other's records, which only means that those images are read again. */
 static void save_records(struct backing_cache *c)
 {
     const struct record *added = (const struct record *)(const void *)c->added.data;

@@ -1,9 +1,9 @@
 /*
- * backing_cache.h - caches the backing files of other VMs' disks between runs of the agent.
+ * backing_cache.h - remembers, between runs of the agent, which backing files other VMs' disks have.
  *
- * Before a start, the agent reads the headers of other VMs' disks (D10). Without a cache, starting n VMs
- * would read n * n headers. A cached result is valid for every start that was requested before the header
- * was read.
+ * Before it starts a VM, the agent reads the headers of other VMs' disks, to check that none of them is an
+ * overlay of this VM's disks (D10). Without a cache, starting n VMs would read n * n headers. A cached
+ * result is valid for every VM start that was requested before the header was read.
  */
 #ifndef CLUSTERD_AGENTS_BACKING_CACHE_H
 #define CLUSTERD_AGENTS_BACKING_CACHE_H
@@ -18,8 +18,9 @@
 struct backing_cache {
     const char *directory; /* borrowed */
     char file[PATH_MAX];   /* "" if caching is disabled */
-    /* From the parameter `images_time`. `session` identifies clusterd's session. New records are stamped
-     * with `now`, and records stamped before `since` are out of date. */
+    /* From the agent parameter `images_time`. `session` identifies the current run of clusterd. `now` and
+     * `since` are journal indexes: new records store `now`, and a record with an index below `since` is
+     * out of date. */
     uint64_t session, now, since;
     /* Arrays of records: `stored` was loaded from the file and is sorted, and `added` holds this run's
      * results. */
@@ -30,11 +31,12 @@ struct backing_cache {
  * bits. */
 uint64_t backing_file_bloom_bits(dev_t dev, uint64_t inode);
 
-/* Loads the cache. times is "SESSION NOW SINCE". With any other text, or if the file cannot be read, the
- * cache is empty. */
+/* Loads the cache from its file in `directory`. `times` holds three numbers, "SESSION NOW SINCE", for the
+ * members of struct backing_cache with those names. With any other text, or if the file cannot be read,
+ * the cache is empty. */
 void backing_cache_open(struct backing_cache *c, const char *directory, const char *times);
-/* Looks up the summary of the image's backing chain. Returns false if the image has not been read since
- * c->since. */
+/* Looks up the Bloom filter of the image's backing files. Returns false if the image has no record, or
+ * only one from before journal index c->since. */
 bool backing_cache_get(const struct backing_cache *c, const char *image, uint64_t *chain);
 void backing_cache_put(struct backing_cache *c, const char *image, uint64_t chain);
 /* Saves the added records, if possible, and frees the cache. */

@@ -27,9 +27,9 @@ struct copy {
     struct copy_pace *pace;
     int from, to;
     const char *from_name, *to_name;
-    char *block;       /* owned buffer; NULL while copy_file_range() works */
+    char *block;       /* owned buffer; allocated only once copy_file_range() has failed */
     off_t behind;      /* offset of the last chunk written, maybe not on disk yet */
-    size_t behind_len; /* its length; 0 if there is none */
+    size_t behind_len; /* length of the chunk at offset `behind`; 0 if there is none */
     struct err *e;
 };
 
@@ -300,7 +300,7 @@ enum difference { SAME, DATA, ZEROS };
 void copy_enable_direct_io(int fd)
 {
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-    /* Without O_DIRECT, QEMU also uses the page cache. */
+    /* Failure is harmless: on a file system without O_DIRECT, QEMU uses the page cache too. */
     (void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_DIRECT);
 }
 
@@ -315,7 +315,7 @@ int copy_read_zero_padded(int fd, void *out, size_t len, uint64_t at)
             return -1;
         }
         got += n > 0 ? (size_t)n : 0;
-        if (n == 0 || got % COPY_ALIGN != 0) { /* only the end of the file is not aligned */
+        if (n == 0 || got % COPY_ALIGN != 0) { /* an unaligned short read means end of file */
             break;
         }
     }

@@ -23,7 +23,7 @@ struct copy_pace {
     uint64_t began_at;    /* the value of `copied` at began_ms */
     long said_ms;
     uint64_t unchanged; /* bytes that already matched on the target */
-    pid_t qemu;         /* if not 0, the copy fails once this process has exited */
+    pid_t qemu;         /* the VM's QEMU process, or 0; the copy fails once it has exited */
 };
 
 #define COPY_ALIGN 4096 /* O_DIRECT alignment of offsets, lengths and buffers */
@@ -49,8 +49,8 @@ int copy_file_contents(struct copy_pace *p, int from, const char *from_name, int
 /* Like copy_file_contents(), but `to` does not have to be empty, and only differing blocks are written.
  * Both descriptors bypass the page cache afterwards. */
 int copy_all_changed_blocks(struct copy_pace *p, const struct copy_pair *f, struct err *e);
-/* Repeats copy_all_changed_blocks() for the bytes from `at` to `end`. Call copy_resize_and_sync_target()
- * after the last range. */
+/* Like copy_all_changed_blocks(), but only for the bytes from `at` to `end`. Call
+ * copy_resize_and_sync_target() after the last range. */
 int copy_changed_blocks_in_range(struct copy_pace *p, const struct copy_pair *f, uint64_t at, uint64_t end,
                                  struct err *e);
 /* Gives the copy the original's size, and syncs it. */

@@ -22,15 +22,15 @@
 #include "base/ocf.h"
 #include "base/qemu.h"
 
-#define STAMPS      "/run/clusterd/stamps" /* per volume, a link to this node's stamp file */
-#define KEEPERS     "/run/clusterd/disks"  /* UUID.lock: held by the VM's keeper */
+#define STAMPS      "/run/clusterd/stamps" /* has one link per volume, to this node's stamp file */
+#define KEEPERS     "/run/clusterd/disks"  /* each keeper locks the file VM_UUID.lock here */
 #define VOLUMES_MAX 64
 
 #define ANSWER_MS     6000 /* the longest that a hung volume delays a start */
-#define WAIT_MS       1500 /* wait for the keeper of a QEMU that just exited */
+#define WAIT_MS       1500 /* time for a stopped VM's keeper to release its locks */
 #define QEMU_START_MS 10000
 #define QEMU_POLL_MS  100
-#define END_MS        500 /* a keeper blocked on a hung volume cannot exit */
+#define END_MS        500 /* time for a keeper to exit; a hung volume can prevent that */
 
 #define DISK_SET_HASH_SIZE 33 /* buffer size for hash_hex() */
 
@@ -55,7 +55,8 @@ static int take_locks_with_retry(const struct disk_locks *l, const char *stamp, 
     return fd;
 }
 
-/* Takes the locks on every usable volume, so that two hosts detect a conflict if they share any volume. */
+/* Takes the disk locks in this node's stamp file on every usable volume. Two hosts then detect that they
+ * use the same disk, as long as they have at least one volume in common. */
 static int lock_disks_on_all_volumes(const struct disk_locks *l, const char *off, struct err *e)
 {
     long until = ocf_now_ms() + WAIT_MS;
@@ -79,8 +80,8 @@ static int lock_disks_on_all_volumes(const struct disk_locks *l, const char *off
     return fd == RC_BUSY ? fd : RC_OK;
 }
 
-/* Releases the locks on volumes that this host is leaving, because an open file prevents unmounting.
- * Returns false if no locks remain. */
+/* Releases the locks on the volumes that were passed to disk_keeper_remove_volume(), because an open file
+ * prevents unmounting. Returns false if no locks remain. */
 static bool release_locks_on_removed_volumes(void)
 {
     bool holds = false;
@@ -130,13 +131,13 @@ static const char *hash_disk_set(const struct disk_locks *l, char out[DISK_SET_H
     return out;
 }
 
-/* The keeper's main function. Writes an error message to `answer` if the disks are in use, and otherwise
- * just closes `answer`. */
+/* The keeper's main function. `answer` is a pipe to the agent: the keeper writes an error message to it if
+ * the disks are in use, and otherwise just closes it. */
 static void __attribute__((noreturn))
 keeper_main(const char *uuid, const struct disk_locks *l, enum disk_use use, const char *off, int answer)
 {
     struct err e = ERR_INIT;
-    long until = use == DISK_RUNS ? 0 : ocf_now_ms() + QEMU_START_MS; /* set before I/O that might hang */
+    long until = use == DISK_RUNS ? 0 : ocf_now_ms() + QEMU_START_MS; /* computed before any I/O can hang */
     char all[DISK_SET_HASH_SIZE];
     sigset_t hup;
     int hangup, own;
@@ -161,7 +162,7 @@ keeper_main(const char *uuid, const struct disk_locks *l, enum disk_use use, con
     }
     (void)close(0);
     if (volumes == 0) {
-        _exit(0); /* no usable volume; a later call may succeed */
+        _exit(0); /* no usable volume; a later disk_keeper_start() tries again */
     }
     wait_for_qemu_exit(uuid, hangup, until);
     _exit(0);

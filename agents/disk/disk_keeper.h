@@ -2,9 +2,9 @@
  * disk_keeper.h - the keeper, a process that holds a VM's disk locks (disk_lock.h) while the VM's QEMU
  * runs.
  *
- * The keeper is detached, so clusterd and libvirt can restart without affecting it. It needs only volumes
- * of type `directory`. A hung or missing keeper never blocks a VM, because safety depends on claims and
- * fencing (C7).
+ * The keeper is detached, so clusterd and libvirt can restart without affecting it. It depends only on the
+ * volumes of type `directory`, which store the locks. A hung or missing keeper never blocks a VM, because
+ * the locks are only an extra safeguard: safety depends on claims and fencing (C7).
  */
 #ifndef CLUSTERD_AGENTS_DISK_KEEPER_H
 #define CLUSTERD_AGENTS_DISK_KEEPER_H
@@ -19,8 +19,9 @@ enum disk_use {
 };
 
 /*
- * Starts a keeper, unless the VM already has one or needs none. For off, see disk_locks_take(). Returns
- * RC_OK, or RC_BUSY with the disk and its holder in e.
+ * Starts a keeper, unless the VM already has one or has no disk to lock. `off` lists the powered-off
+ * nodes, whose locks are ignored (see disk_locks_take()). Returns RC_OK, or RC_BUSY with the disk and its
+ * holder in e.
  */
 int disk_keeper_start(const struct domain *d, enum disk_use use, const char *off, struct err *e);
 /* Returns RC_BUSY, with the holder in e, if a VM on any host has locked the disk. Keeps no lock. */

@@ -51,8 +51,8 @@ static bool get_network_disk_id(const char *path, char id[DISK_ID_SIZE])
     return true;
 }
 
-/* Finds an ID for the disk that is the same on every host, or returns false. LVM identifies inactive
- * logical volumes too. */
+/* Finds an ID for the disk that is the same on every host, or returns false. This works even for an
+ * inactive LVM logical volume. */
 static bool get_shared_disk_id(const char *path, char id[DISK_ID_SIZE])
 {
     struct stat st;

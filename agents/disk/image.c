@@ -12,7 +12,7 @@
 #include "common/rc.h"
 #include "base/program.h"
 
-#define HEADER_MAX     65536 /* the header fits in one cluster (512 bytes or more) */
+#define HEADER_MAX     65536 /* a qcow2 header fits in one qcow2 cluster (512 bytes or more) */
 #define NAME_LEN_MAX   1023  /* qcow2's limit for a backing file name */
 #define EXT_FORMAT     0xe2792acau
 #define EXT_DATA_FILE  0x44415441u
@@ -31,7 +31,7 @@ static ssize_t read_first_bytes_of_image(const char *path, int flags, uint8_t *o
     if (fd >= 0) {
         (void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM); /* no read-ahead */
         n = pread(fd, out, size, 0);
-        (void)posix_fadvise(fd, 0, (off_t)size, POSIX_FADV_DONTNEED); /* does not set errno */
+        (void)posix_fadvise(fd, 0, (off_t)size, POSIX_FADV_DONTNEED); /* keeps the errno of pread() */
     }
     return n;
 }
@@ -123,8 +123,9 @@ static void parse_qcow2_backing_info(const char *path, const uint8_t *h, size_t 
 
 /* ---- changing the backing file ---- */
 
-/* Builds the header's new backing file name: `below` replaces `was` inside a "json:{…}" name, or else the
- * whole name. Returns its length. */
+/* Builds a new backing file name for a qcow2 header from the current one, `word`. If that is a "json:{…}"
+ * specification, the new path `below` replaces the old path `was` inside it. Otherwise the new name is
+ * just `below`. Returns the new name's length. */
 static int build_new_backing_file_name(const char *word, const char *was, const char *below,
                                        char out[NAME_LEN_MAX + 1])
 {
@@ -207,7 +208,8 @@ int image_virtual_size(const char *source, const char *format, uint64_t *bytes, 
 
     buf_u8(&out, 0);
     at = rc == RC_OK && !out.failed ? strstr((const char *)out.data, key) : NULL;
-    /* Since QEMU 8, the sizes of the underlying files come first, and are indented further. */
+    /* Since QEMU 8, the output lists the sizes of the underlying files first. The image's own size is the
+     * least indented one. */
     if (at != NULL && strstr((const char *)out.data, top_level) != NULL) {
         at = strstr(strstr((const char *)out.data, top_level), key);
     }

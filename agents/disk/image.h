@@ -17,7 +17,7 @@ struct image_backing {
     char backing[PATH_MAX];
     char format[32];     /* the backing file's format, or "" if the header names none */
     char data[PATH_MAX]; /* external data file; "" if none */
-    bool whole;          /* a qcow2 image without a backing file */
+    bool whole;          /* true if the image is qcow2 and has no backing file */
     bool by_path;        /* the header names the backing file by a path, not as "json:{…}" */
 };
 
@@ -35,8 +35,9 @@ int image_read_backing_info(const char *path, const char *format, struct image_b
 int image_set_backing_file(const char *path, const char *below, struct err *e);
 
 /*
- * Asks qemu-img for the size that a guest sees. `source` is a path or a URL. Works even while the image is
- * in use. Returns like program_capture_output(); with RC_OK, *known is false if the output has no size.
+ * Asks qemu-img for the disk size that a guest sees. `source` is a path or a URL. Works even while the
+ * image is in use. Returns the same codes as program_capture_output(). After RC_OK, *known is false if
+ * qemu-img printed no size.
  */
 int image_virtual_size(const char *source, const char *format, uint64_t *bytes, bool *known, struct err *e);
 

@@ -97,8 +97,9 @@ struct walk {
     struct err *e;
 };
 
-/* Adds the file if it is on a volume. A disk keeps the path from the definition. A backing file gets its
- * path on the volume, so that the core can compare it with the disks of other VMs. */
+/* Adds the file to the image set if it is on a volume. A disk is recorded under its path in the
+ * definition. A backing file is recorded under its resolved path below the volume's mount point, so that
+ * the core can compare it with the disks of other VMs. */
 static int add_file_if_on_volume(struct walk *w, const char *path, enum image_kind kind)
 {
     struct image_file file = {.entry.kind = kind};
@@ -180,7 +181,9 @@ static size_t find_index_by_inode(const struct image_set *set, dev_t dev, uint64
     return i;
 }
 
-/* Steps from the image in below->backing, which is read as below->format, to its backing file. */
+/* Moves one step down a backing chain: reads the header of the image that *below names, and overwrites
+ * *below with that image's own backing file. Returns false unless that is an existing regular file, which
+ * *st then describes. */
 static bool advance_to_backing_file(struct image_backing *below, struct stat *st)
 {
     char path[PATH_MAX], format[sizeof below->format];
@@ -191,7 +194,8 @@ static bool advance_to_backing_file(struct image_backing *below, struct stat *st
            stat(below->backing, st) == 0 && S_ISREG(st->st_mode);
 }
 
-/* The index of the first writable disk in the backing chain of the image, or files->n. */
+/* Finds the first backing file of `image` that is in `files`. Returns its index if it is a writable disk,
+ * and otherwise files->n. */
 static size_t find_writable_disk_in_chain(const struct image_set *files, const char *image)
 {
     struct image_backing below = {.format = "qcow2"};
@@ -232,7 +236,7 @@ static int compare_paths(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* The paths of selected entries, sorted for binary search because a directory may hold thousands of disks. */
+/* Paths from an image set, sorted for binary search because a directory may hold thousands of disks. */
 struct sorted_paths {
     const char **v; /* owned; NULL: out of memory */
     size_t n;

@@ -1,6 +1,6 @@
 /*
- * image_set.h - backing chains: the image files that a VM's definition refers to on this host, and their
- * overlays.
+ * image_set.h - lists the image files that a VM uses on this host (disks and backing files), and finds
+ * their overlays: other images that have such a file as a backing file.
  *
  * A set holds only files on volumes. host_dependencies.h handles host-local files, block devices and
  * network disks.
@@ -27,7 +27,7 @@ bool image_is_removable_medium(const struct domain_disk *disk);
 struct image_file {
     struct image_entry entry; /* its inode is 0 if the file is missing */
     dev_t dev;                /* on this host */
-    /* For an overlay, the index of its base disk among the VM's files. */
+    /* For an overlay: the index, in the set of the VM's own files, of the disk that backs it. */
     size_t base;
     bool foreign; /* the file is an overlay that another VM uses as a disk */
 };
@@ -38,7 +38,8 @@ struct image_set {
 };
 
 void image_set_fini(struct image_set *set);
-/* Parses an image list into out. Returns RC_OK, RC_BAD_INPUT or RC_NO_MEMORY. */
+/* Parses a text in the format of common/image_list.h into out. Returns RC_OK, RC_BAD_INPUT or
+ * RC_NO_MEMORY. */
 int image_set_parse(const char *text, struct image_set *out, struct err *e);
 /* Returns the entry with this path whose kind is between first and last, or NULL. */
 const struct image_entry *image_set_find(const struct image_set *set, const char *path, enum image_kind first,
@@ -57,9 +58,10 @@ int image_set_collect_from_domain(const struct domain *d, const char *volume_dir
 int image_set_find_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
                             struct backing_cache *cache, struct image_set *out, struct err *e);
 /*
- * Lists the backing files of all images that image_set_find_overlays() would search for the IMAGE_DISK
- * entries of `given`. A disk that is not in the result has no overlay. The entries have no paths. Returns
- * RC_OK or RC_NO_MEMORY.
+ * Prepares a quick test for overlays of many disks. Collects the backing files of the IMAGE_OTHER entries
+ * in `given`, and of all images in the directories of its IMAGE_DISK entries. A disk that is not in the
+ * result has no overlay that image_set_find_overlays() would find. The result has only devices and inodes,
+ * no paths. Returns RC_OK or RC_NO_MEMORY.
  */
 int image_set_find_backing_files(const struct image_set *given, struct image_set *out, struct err *e);
 /* Whether the set has the file at this path, under any name. */
@@ -69,15 +71,16 @@ bool image_set_contains_file(const struct image_set *set, const char *path);
 struct base_image {
     dev_t dev;
     ino_t ino;
-    /* The path of an overlay of this file, or "". Only overlays that are not themselves in the base_image
-     * array count. */
+    /* The path of an overlay of this file, or "". Omits overlays that are themselves among the files
+     * passed to image_scan_volumes_for_overlays(). */
     char above[512];
-    /* If an overlay of this file is itself in the base_image array, its 1-based index there; otherwise 0. */
+    /* If another of the files passed to image_scan_volumes_for_overlays() is an overlay of this one, that
+     * file's index plus 1; otherwise 0. */
     size_t on;
 };
 
-/* Searches all volumes mounted under volume_dir for overlays of the n files in v, and fills in `above` and
- * `on`. Returns RC_OK, or RC_IO if a file could not be read. */
+/* Searches all volumes mounted under volume_dir for overlays of the n files in v, and records them in each
+ * file's members `above` and `on`. Returns RC_OK, or RC_IO if a file could not be read. */
 int image_scan_volumes_for_overlays(struct base_image *v, size_t n, const char *volume_dir, struct err *e);
 
 /*

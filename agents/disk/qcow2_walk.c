@@ -23,11 +23,11 @@
 
 struct pass {
     struct qcow2_walk *w;
-    const struct range *written; /* the written ranges that the walk has yet to reach */
+    const struct range *written; /* the ranges that the guest wrote, from the walk's position onwards */
     size_t left;
     uint64_t cluster;
     unsigned entry_size;  /* bytes per L2 table entry */
-    struct range pending; /* adjacent parts are visited together */
+    struct range pending; /* collects adjacent file ranges for a single call of visit() */
     struct err *e;
 };
 
@@ -95,7 +95,8 @@ static int add_file_range_to_visit(struct pass *p, uint64_t at, uint64_t len)
     return rc;
 }
 
-/* Adds a table of n cluster offsets, and the clusters that it points to. */
+/* Adds to the file ranges to copy again: the table of n qcow2 cluster offsets at offset `at`, and the
+ * clusters that it points to. */
 static int add_table_and_cluster_ranges(struct pass *p, uint64_t at, uint64_t n)
 {
     AUTO_FREE uint8_t *table = NULL;
@@ -190,8 +191,8 @@ static int walk_l1_table(struct pass *p, uint64_t at, size_t n)
 
 /* ---- snapshots and bitmaps ---- */
 
-/* Adds the snapshot table. Fails if the table has changed, because a new snapshot might own clusters that
- * no walk has seen. */
+/* Adds the snapshot table to the file ranges to copy again. Fails if the table has changed since the
+ * previous walk, because a new snapshot might own qcow2 clusters that no walk has seen. */
 static int add_and_verify_snapshot_table(struct pass *p, uint64_t at, uint64_t n)
 {
     struct hash all = {0, 0};
@@ -205,7 +206,8 @@ static int add_and_verify_snapshot_table(struct pass *p, uint64_t at, uint64_t n
             uint64_t size = align_to_8(SNAPSHOT_SIZE + read_big_endian(entry + 12, 2) +
                                        read_big_endian(entry + 14, 2) + read_big_endian(entry + 36, 4));
 
-            all = hash_bytes(all, entry, SNAPSHOT_SIZE - 4); /* includes the L1 offset and timestamp */
+            all = hash_bytes(all, entry,
+                             SNAPSHOT_SIZE - 4); /* the hash covers the snapshot's L1 offset and timestamp */
             rc = add_file_range_to_visit(p, at, size);
             at += size;
         }

@@ -1,13 +1,13 @@
 /*
- * qcow2_walk.h - finds the parts of a qcow2 file that may have changed, given the guest's writes.
+ * qcow2_walk.h - finds the parts of a qcow2 file that might have changed, given the guest's writes.
  *
- * These parts are all metadata, and the data clusters that the guest has written or whose mapping has
- * changed. The clusters of internal snapshots never change. QEMU may be writing the file: a mapping that it
- * has not flushed yet shows up as a change in a later walk. The last walk must be of a file that QEMU has
- * closed for writing.
+ * One walk through the file's tables reports every metadata block, plus each data cluster that the guest
+ * has written or whose mapping has changed. The clusters of internal snapshots never change. A walk is
+ * allowed while QEMU writes the file: a mapping that QEMU has not flushed yet shows up as a change in a
+ * later walk. Before the last walk, QEMU must have stopped writing and closed the file for writing.
  *
- * QEMU cannot track writes to the file itself: with a dirty bitmap on the file, it aborts if an appending
- * write fails.
+ * A dirty bitmap on the file itself would be simpler, but with such a bitmap QEMU aborts if a write that
+ * extends the file fails.
  */
 #ifndef CLUSTERD_AGENTS_QCOW2_WALK_H
 #define CLUSTERD_AGENTS_QCOW2_WALK_H
