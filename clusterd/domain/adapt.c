@@ -72,7 +72,7 @@ unsigned adapt_split_documents(const char *text, size_t len, struct document all
         }
     }
     if (p != end && n > 0 && n <= ADAPT_DOCUMENTS_MAX) {
-        all[n - 1].end = len; /* the parser will report the error */
+        all[n - 1].end = len; /* malformed text: include the rest, so that the parser reports it */
     }
     return n > 0 ? n : 1;
 }
@@ -99,7 +99,8 @@ void adapt_cache_mode(struct domain *d, struct buf *said)
         }
         if (driver == NULL && (driver = xmlNewDocNode(d->tree, NULL, X("driver"), NULL)) != NULL) {
             (void)xmlSetProp(driver, X("name"), X("qemu"));
-            (void)xmlAddPrevSibling(k->node->children, driver); /* <source> exists, so there is a child */
+            (void)xmlAddPrevSibling(k->node->children,
+                                    driver); /* the disk has a <source>, so `children` is not NULL */
         }
         (void)xmlSetProp(driver, X("cache"), X("none"));
         describe_disk(k, name);
@@ -291,8 +292,8 @@ static void set_interface_mac(struct domain *d, xmlNode *nic, const char *addres
     (void)xmlSetProp(mac, X("address"), X(address));
 }
 
-/* Otherwise libvirt would generate a new address at each start, and the guest and DHCP would see a
- * different interface. */
+/* Without a MAC address in the XML, libvirt would generate a new one at each start, and the guest and DHCP
+ * would see a different interface. */
 void adapt_assign_missing_macs(struct domain *d, const char *const *other, unsigned n, const uint32_t *chance,
                                struct buf *said)
 {
@@ -329,7 +330,7 @@ void adapt_assign_missing_macs(struct domain *d, const char *const *other, unsig
 
 /* ---- the XML of a running domain ---- */
 
-/* Removes a device alias that libvirt generated. User-defined aliases begin with "ua-". */
+/* Removes the device's <alias> if libvirt generated it. User-defined aliases begin with "ua-". */
 static void drop_generated_device_alias(xmlNode *device)
 {
     xmlNode *alias = xml_child(device, "alias", true);
@@ -363,8 +364,8 @@ static unsigned drop_generated_security_labels(xmlNode *root)
     return dropped;
 }
 
-/* Removes the <firmware> element, the criteria by which libvirt chose the firmware. libvirt rejects them
- * together with the file that it chose. Returns the number of elements removed. */
+/* Removes <os><firmware>, the criteria by which libvirt chose a firmware file, because libvirt rejects XML
+ * that has both the criteria and the chosen file. Returns the number of elements removed. */
 static unsigned drop_firmware_criteria(xmlNode *os)
 {
     xmlNode *choice =
@@ -376,8 +377,8 @@ static unsigned drop_firmware_criteria(xmlNode *os)
     return choice != NULL;
 }
 
-/* Removes a disk's backing chain. libvirt reads the chain from the image, which stays correct if the chain
- * changes. */
+/* Removes a disk's <backingStore>. libvirt then reads the backing chain from the image at each start, so
+ * the definition cannot become outdated. Returns the number of elements removed. */
 static unsigned drop_backing_chain(xmlNode *disk)
 {
     xmlNode *source = xml_child(disk, "source", true), *chain = xml_child(disk, "backingStore", true);
@@ -430,7 +431,8 @@ void adapt_strip_runtime_data(struct domain *d, struct buf *said)
     }
     (void)xmlUnsetProp(root, X("id"));
     dropped = drop_generated_security_labels(root) + drop_firmware_criteria(xml_child(root, "os", true));
-    if (attribute_equals(cpu, "check", "full")) { /* set by libvirt at run time: demands that exact CPU */
+    if (attribute_equals(cpu, "check",
+                         "full")) { /* set by libvirt at run time; would require an identical CPU */
         (void)xmlUnsetProp(cpu, X("check"));
         dropped++;
     }

@@ -25,12 +25,13 @@ struct domain_volume {
 struct domain_arrival {
     const char *folder; /* the target volume: VOLUME_DIR/NAME */
     uint32_t chance;    /* a random number that makes the disks' file names unique */
-    bool host_cache;    /* the owner accepts the VM's current cache mode */
+    bool host_cache;    /* keep the disks' cache modes, even if they use the host's page cache */
     const struct domain_network {
         const char *from, *to;
     } * network;
     unsigned networks;
-    /* Optional. Returns the cluster volume path of an image that the source host shares, or NULL. */
+    /* May be NULL. If the external host's image is a file that is already on a cluster volume, returns its
+     * path on that volume. Otherwise returns NULL. */
     const char *(*shared)(void *context, const struct domain_disk *image);
     void *context;
 };
@@ -48,13 +49,13 @@ unsigned adapt_split_documents(const char *text, size_t len, struct document all
 #define ADAPT_NEW_PATH                                                                                       \
     "%s now uses the path '%s' instead of '%s', because the new path is valid on every node"
 
-/* Appends one line to `said`. */
+/* Appends one line that describes a change to `said`, the report for the operator. */
 void adapt_report_change(struct buf *said, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Removes white space around names, numbers and paths, which XML formatters add and libvirt does not ignore.
  */
 void adapt_trim_whitespace(struct domain *d, struct buf *said);
-/* Converts a path to the form VOLUME_DIR/NAME/…. Returns false if the file is on no volume, or already has
- * that path. */
+/* Converts a file's host path to its path on a cluster volume, VOLUME_DIR/NAME/…. Returns false if the
+ * file is on no volume, or if the path already has that form. */
 bool adapt_map_path_to_volume(const char *path, const char *volume_dir, const struct domain_volume *volume,
                               unsigned volumes, char out[256]);
 /* Like adapt_disk_paths_to_volumes(), for files other than disks: firmware, kernels, ROMs and shared
@@ -66,33 +67,34 @@ void adapt_cache_mode(struct domain *d, struct buf *said);
 /* Returns the volume of block devices that contains this path, or NULL. */
 const struct domain_volume *adapt_find_volume_of_device(const char *path, const struct domain_volume *volume,
                                                         unsigned volumes);
-/* Returns the volume that contains a network disk, given in the format of net_disk.h, or NULL. Pass only
- * network disks, because a file's name could look the same. */
+/* Returns the volume that contains this network disk, or NULL. `disk` has the format of net_disk.h. Never
+ * pass a file's path, because it could be mistaken for a network disk. */
 const struct domain_volume *
 adapt_find_volume_of_net_disk(const char *disk, const struct domain_volume *volume, unsigned volumes);
-/* Rewrites the path of each image under a volume's source directory to its path on that volume. With
- * nested sources, the innermost volume wins. A path with '..' is left alone, because a symbolic link could
- * change its meaning. A block device that was declared as a file gets type='block'. */
+/* Rewrites each disk path that is under a volume's source directory to the form VOLUME_DIR/NAME/…. If
+ * source directories are nested, the innermost one is used. A path with '..' is left alone, because a
+ * symbolic link could change its meaning. A block device that was declared as a file gets type='block'. */
 void adapt_disk_paths_to_volumes(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
                                  unsigned volumes, struct buf *said);
 /* Gives each writable disk of an arriving VM a path on the target volume, and maps its networks to the
  * cluster's. */
 void adapt_imported_vm_definition(struct domain *d, const char *name, const struct domain_arrival *in,
                                   struct buf *said);
-/* True if adapt_imported_vm_definition() has left this disk in place. */
+/* True if adapt_imported_vm_definition() found the disk with this target name (such as vda) already on a
+ * cluster volume, so that it is not copied. */
 bool adapt_import_disk_is_shared(const struct domain *d, const char *target);
 /* Marks host-local removable media as optional, so that the VM can start on other hosts with an empty
  * drive. Does nothing if the VM has no writable disk. */
 void adapt_make_local_media_optional(struct domain *d, const char *volume_dir, struct buf *said);
 /* Changes on_reboot from 'destroy', which only an installation needs, to 'restart'. */
 void adapt_set_reboot_action_to_restart(struct domain *d, struct buf *said);
-/* Assigns a MAC address to each network interface that has none, avoiding the addresses in the n other
- * domain XMLs. *chance is the random start of the search. If chance is NULL, only reports that addresses
- * will be assigned. */
+/* Assigns a MAC address to each network interface that has none, avoiding the addresses in `other`, the n
+ * domain XMLs of the other VMs. *chance is a random number from which the first candidate address is made.
+ * If chance is NULL, only reports that addresses will be assigned. */
 void adapt_assign_missing_macs(struct domain *d, const char *const *other, unsigned n, const uint32_t *chance,
                                struct buf *said);
-/* If the XML is from a running domain (it has an id), removes the runtime data that would tie the next
- * start to that host and run. The removal of data that libvirt ignores anyway is not always reported. */
+/* If the XML is from a running domain (it has an id), removes the data that is valid only for that run on
+ * that host, such as generated security labels. Trivial removals, such as the id, add no line to `said`. */
 void adapt_strip_runtime_data(struct domain *d, struct buf *said);
 
 #endif

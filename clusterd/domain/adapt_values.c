@@ -72,7 +72,8 @@ static void trim_value(xmlNode *n, const xmlChar *attribute, struct buf *said)
     }
 }
 
-/* Values that the guest sees, such as serial numbers and passwords, are not listed. */
+/* Trims only the elements and attributes listed below. Values that the guest sees, such as serial numbers
+ * and passwords, are deliberately left out. */
 void adapt_trim_whitespace(struct domain *d, struct buf *said)
 {
     static const char elements[] =

@@ -263,8 +263,8 @@ static bool domain_names_differ(const struct domain *a, const struct domain *b)
     return a->name != NULL && b->name != NULL && strcmp(a->name, b->name) != 0;
 }
 
-/* Parses the document to admit, and stores its position in *at. If the text has several documents, all
- * must describe the same VM. */
+/* Parses the XML document that defines the VM, and stores its offsets in *at. If the text has several
+ * documents, all must describe the same VM; the last is used, or the first if in->first is set. */
 static int parse_selected_document(struct domain_vm *vm, const char *xml, size_t len,
                                    const struct admission *in, struct document *at, struct err *err)
 {
@@ -322,7 +322,8 @@ static int read_domain(struct domain_vm *vm, const char *xml, size_t len, const 
     return rc != 0 ? rc : check_domain_type(&vm->domain, err);
 }
 
-/* Reads the tree again if a change was reported since *seen, so that the next step sees the new values. */
+/* Refreshes the parsed fields of vm->domain from its XML tree if the change log vm->adapted has grown
+ * beyond *seen bytes, so that the next step sees the new values. Updates *seen. */
 static int reread_if_changed(struct domain_vm *vm, size_t *seen)
 {
     bool changed = vm->adapted.len != *seen;
@@ -331,7 +332,8 @@ static int reread_if_changed(struct domain_vm *vm, size_t *seen)
     return changed ? domain_renew(&vm->domain) : 0;
 }
 
-/* libvirt accepts <p:domain>, but a path such as /domain/os would find nothing in it. */
+/* libvirt accepts a prefixed root such as <p:domain>, but XPath queries such as /domain/os would not match
+ * it. */
 static void drop_root_namespace_prefix(struct domain *d, struct buf *said)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree);
@@ -348,7 +350,7 @@ static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct
 {
     struct domain *d = &vm->domain;
     size_t seen = vm->adapted.len;
-    bool ran = firmware_undo_external_tpm(d); /* true for the live XML of a cluster VM with a TPM */
+    bool ran = firmware_undo_external_tpm(d); /* true if the XML is from a running cluster VM with a TPM */
     int rc = 0;
 
     if (!in->as_level_6) { /* releases up to feature level 6 did not make these changes */
@@ -373,7 +375,7 @@ static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct
     if (!in->first && !in->has_old_nodes) {
         adapt_make_local_media_optional(d, in->volume_dir, &vm->adapted);
     }
-    if (!in->first) { /* an installation needs its medium, and must stop at the reboot */
+    if (!in->first) { /* a VM being installed needs its medium, and must stop when it reboots */
         adapt_set_reboot_action_to_restart(d, &vm->adapted);
     }
     rc = ran ? domain_renew(d) : reread_if_changed(vm, &seen);
@@ -429,8 +431,8 @@ static int assign_firmware_state_paths(struct domain_vm *vm, const struct admiss
                : err_set(err, RC_NO_MEMORY, "out of memory");
 }
 
-/* Removes runtime data and assigns MAC addresses. Runs only after all checks have passed, because they
- * need the backing chains. */
+/* Removes runtime data and assigns MAC addresses. Runs only after all checks have passed, because the
+ * checks need the disks' <backingStore> elements, which this removes. */
 static int strip_runtime_data_and_assign_macs(struct domain_vm *vm, const struct admission *in,
                                               struct errs *all)
 {

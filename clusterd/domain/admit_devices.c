@@ -26,8 +26,8 @@ static int check_tpm_state_is_persistent(const struct domain_device *tpm, bool r
                       "without it");
         return RC_REFUSED;
     }
-    /* Skip this error if the VM is already refused: the TPM state might be on no volume only because the
-     * VM's disk is on none. */
+    /* Skip this error if the VM is already refused. The TPM state is placed on the volume of the first
+     * disk, so the real cause might be that this disk is on no volume. */
     if (!refused && tpm->source[0] == '\0' && strcmp(tpm->kept, "yes") != 0) {
         (void)admit_refuse(err, RC_REFUSED, tpm->node,
                            "the VM's TPM state is not stored on a volume, so the state and all its keys "

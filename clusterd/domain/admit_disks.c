@@ -63,8 +63,9 @@ static int record_disk_path(struct domain_vm *vm, const xmlNode *where, const ch
     return 0;
 }
 
-/* Returns the length of the directory to suggest as a volume's source, or 0 if there is none. A directory
- * that is named after the VM is skipped, because the volume should also hold other VMs. */
+/* For an error hint, returns the length of the directory prefix of `path` to suggest as a new volume's
+ * source, or 0 if there is none. If the file's directory is named after the VM, suggests its parent,
+ * because the volume should also hold other VMs. */
 static int suggested_volume_source_dir_length(const char *path, const char *vm, const char *volume_dir)
 {
     const char *end = strrchr(path, '/');
@@ -80,8 +81,8 @@ static int suggested_volume_source_dir_length(const char *path, const char *vm, 
     return (int)len;
 }
 
-/* Checks that the path is on a volume, and adds it. `what` describes the file in an error, for example
- * "disk". */
+/* Checks that the path is on a volume, and adds it to the VM's list of disks. `what` describes the file in
+ * an error, for example "disk". */
 static int check_and_record_volume_path(struct domain_vm *vm, const struct admission *in,
                                         const xmlNode *where, const char *what, const char *path,
                                         bool writable, struct err *err)
@@ -124,7 +125,9 @@ static bool disk_server_is_host_local(const struct domain_disk *k)
         if (n->type == XML_ELEMENT_NODE && xmlStrEqual(n->name, (const xmlChar *)"host")) {
             xmlChar *name = xmlGetNoNsProp(n, (const xmlChar *)"name");
 
-            local |= name == NULL || net_host_is_local((const char *)name); /* a socket has no name */
+            local |=
+                name == NULL ||
+                net_host_is_local((const char *)name); /* a <host> without a name is a local Unix socket */
             xmlFree(name);
         }
     }
@@ -165,8 +168,8 @@ static int add_network_disk(struct domain_vm *vm, const struct admission *in, co
     return RC_REFUSED;
 }
 
-/* Checks a <shareable/> disk. Without QEMU's image lock, only an image without metadata or caches stays
- * intact (S8). */
+/* Checks that a <shareable/> disk is raw and bypasses the host's page cache. <shareable/> disables QEMU's
+ * image lock, so concurrent writers would corrupt any other image (S8). */
 static int check_shareable_disk_is_safe(const struct domain_disk *k, const char *path, struct err *err)
 {
     if (!k->shareable || domain_can_share(k)) {
@@ -184,9 +187,9 @@ static int check_shareable_disk_is_safe(const struct domain_disk *k, const char 
 }
 
 /*
- * Checks the disk's cache mode. A VM counts as stopped only when its writes are on the volume (C4). Cached
- * writes are lost in a host crash, and a live migration leaves a stale cache. The owner is allowed to
- * accept these risks, except with mode 'unsafe', which ignores the guest's flushes.
+ * Checks that the disk's cache mode bypasses the host's page cache. Cached writes are lost in a host crash
+ * and can outlast the VM's stop (C4), and a live migration leaves a stale cache. If the owner has
+ * `accepted` these risks, only mode 'unsafe' is refused, because it ignores the guest's flushes.
  */
 static int check_disk_cache_mode(const struct domain_disk *k, bool accepted, const char *path,
                                  struct err *err)
@@ -231,8 +234,8 @@ static bool is_read_only_host_file(const struct admission *in, const struct doma
            (strncmp(path, in->volume_dir, n) != 0 || path[n] != '/');
 }
 
-/* Refuses a block device that is on no volume, and offers both remedies. Suggests /dev/disk/by-id, because
- * a name like /dev/sdb is a different disk on each host. */
+/* Refuses a block device that is on no volume, and advises adding a volume or converting the disk to a
+ * file. Suggests /dev/disk/by-id, because a name like /dev/sdb is a different disk on each host. */
 static int refuse_block_device(const struct domain_disk *k, const char *volume_dir, const char *path,
                                struct err *err)
 {
@@ -370,9 +373,9 @@ void admit_disks(struct domain_vm *vm, const struct admission *in, struct errs *
             (void)errs_keep(all, validate_and_record_backing_file(vm, in, k, errs_next(all)));
         }
     }
-    /* The firmware's files are placed on the first disk's volume, so fixing a refused disk also fixes
-     * their errors. After a disk error, their errors are therefore reported only if the cluster has old
-     * nodes. */
+    /* Errors about the UEFI variables and TPM state usually follow from a refused disk, because these
+     * files are placed on the first disk's volume. So omit them after a disk error, unless nodes with an
+     * older version prevent that automatic placement. */
     causes = all->n - causes;
     for (size_t i = 0; i < 2 && (causes == 0 || in->has_old_nodes); i++) {
         *errs_next(all) = firmware[i];

@@ -53,7 +53,7 @@ static void assign_disk_path(struct domain *d, const struct domain_disk *k, cons
 
     if (snprintf(path, sizeof path, "%s/%s/%s-%08x.%s", in->folder, name, k->target, in->chance, format) >=
         (int)sizeof path) {
-        return; /* the new path is too long; admission later refuses the old one */
+        return; /* the new path is too long; a later check refuses the unchanged one */
     }
     report_source_to_cluster_mapping(said, "the VM's disk", k->source, path);
     source = xmlNewDocNode(d->tree, NULL, X("source"), NULL);
@@ -63,15 +63,15 @@ static void assign_disk_path(struct domain *d, const struct domain_disk *k, cons
     (void)xmlSetProp(source, X("file"), X(path));
     (void)xmlSetProp(k->node, X("type"), X("file"));
     set_disk_format_and_cache(d, k, format, in->host_cache);
-    xml_drop_child(k->node, "backingStore"); /* the copy includes the backing files */
+    xml_drop_child(k->node, "backingStore"); /* the backing files are merged into the copied image */
     xml_drop_child(k->node, "mirror");
     xmlFreeNode(xmlReplaceNode(k->source_node, source));
 }
 
 /* ---- disks that are on a cluster volume already ---- */
 
-/* Finds our element in the definition's <metadata>. It tells the agent which images it must neither create
- * nor delete. */
+/* Finds clusterd's <import> element in the definition's <metadata>, or returns NULL. It lists the disks
+ * that are already on a cluster volume, which the agent must neither create nor delete. */
 static xmlNode *find_import_metadata(const struct domain *d)
 {
     xmlNode *n = xml_child(xmlDocGetRootElement(d->tree), "metadata", true);
@@ -114,8 +114,8 @@ bool adapt_import_disk_is_shared(const struct domain *d, const char *target)
     return false;
 }
 
-/* Points a disk at its shared files on a cluster volume. Returns false if the disk or one of its backing
- * files is not shared, so that the disk must be copied. */
+/* If a disk and all its backing files are already on cluster volumes, rewrites their paths to the
+ * cluster's paths. Otherwise returns false, and the disk must be copied. */
 static bool point_disk_at_shared_files(struct domain *d, const struct domain_disk *top,
                                        const struct domain_arrival *in, struct buf *said)
 {
@@ -173,7 +173,8 @@ void adapt_imported_vm_definition(struct domain *d, const char *name, const stru
     if (earlier != NULL) {
         xml_remove_element(earlier);
     }
-    for (size_t i = d->n_disks; i-- > 0;) { /* backwards, because a disk's backing entries may be freed */
+    for (size_t i = d->n_disks;
+         i-- > 0;) { /* backwards: editing a disk frees the XML of its backing files, which follow it */
         const struct domain_disk *k = &d->disks[i];
 
         if (k->below == 0 && k->writable && k->source_node != NULL &&

@@ -15,14 +15,15 @@ static const struct {
 } blockers[] = {
     {"/domain/features/hyperv[@mode='passthrough']",
      "it uses Hyper-V passthrough (remove mode='passthrough' from <hyperv>, and list the enlightenments)"},
-    /* QEMU saves a VM with reenlightenment and no TSC frequency without an error. But if the guest has
-     * enabled reenlightenment, no QEMU can load the saved state, and there is no way to tell beforehand
-     * whether the guest has done so. */
+    /* QEMU reports no error when it saves a VM that has Hyper-V reenlightenment but no TSC frequency. Yet
+     * if the guest has enabled reenlightenment, no QEMU can load the saved state, and there is no way to
+     * tell beforehand whether it has. */
     {WITHOUT_FREQUENCY "/features/hyperv/reenlightenment[@state='on']",
      "it has Hyper-V reenlightenment without a TSC frequency (remove <reenlightenment>" OR_SET_FREQUENCY},
     {WITHOUT_FREQUENCY "/cpu/" INVTSC "[not(" TURNED_OFF ")]",
      "it has the CPU feature invtsc without a TSC frequency (remove the feature" OR_SET_FREQUENCY},
-    /* With migratable='off', the guest gets the host's invtsc, which every current x86 CPU has. */
+    /* With migratable='off', the guest inherits the host's invtsc (invariant TSC) feature, which blocks
+     * migration. Every current x86 CPU has it. */
     {WITHOUT_FREQUENCY X86_KVM "/cpu[@migratable='off'][not(" INVTSC ")]",
      "its CPU has migratable='off', which enables invtsc (set migratable='on'" OR_SET_FREQUENCY},
     {"/domain/launchSecurity", "its memory is encrypted (remove <launchSecurity>)"},

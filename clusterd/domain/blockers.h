@@ -8,8 +8,8 @@
 
 #include "domain/domain.h"
 
-/* Returns the first such setting and its remedy, or NULL if there is none. The text is static, and can
- * follow the word "because" in a message. */
+/* Returns a description of the first setting that prevents live migration and saving, with its remedy, or
+ * NULL if there is none. The text is static, and can follow the word "because" in a message. */
 const char *domain_find_migration_blocker(const struct domain *d);
 
 /* Whether the domain has a device or a QEMU argument that might make QEMU block migration. */

@@ -74,8 +74,8 @@ static bool is_filled_in_by_libvirt(const xmlNode *n)
     return element_has_name(n, "address") || element_has_name(n, "alias");
 }
 
-/* Advances *a and *b to the next pair of elements to compare, skipping filled-in elements that only one
- * side has. Returns false when both sides are exhausted. */
+/* Advances *a and *b to the next pair of elements to compare. Skips an <address> or <alias> that only one
+ * side has, because libvirt fills those in. Returns false when both sides are exhausted. */
 static bool advance_to_next_element_pair(xmlNode **a, xmlNode **b)
 {
     *a = skip_to_element(*a);
@@ -258,8 +258,8 @@ static void add_element_change(struct domain_changes *all, xmlNode *was, xmlNode
     }
 }
 
-/* Returns true for children of the root that compare_children() skips: sizes and devices are compared
- * separately, and the name and UUID never change. */
+/* Returns true for children of the root that compare_children() skips. Memory, vCPUs and devices are
+ * compared separately, and the name and UUID never change. */
 static bool is_compared_separately(const xmlNode *n, bool resized)
 {
     static const char *const names[] = {"name",      "uuid", "memory", "currentMemory",
@@ -299,7 +299,8 @@ void domain_compare(const struct domain *was, const struct domain *is, struct do
     all->n = all->more = 0;
     compare_memory_and_vcpus(&x, &y, all);
     compare_children(xml_child(a, "devices", true), xml_child(b, "devices", true), false, false, all);
-    /* After a resize, ignore <cpu>, because its topology and NUMA cells change with the sizes. */
+    /* If the maximum memory or vCPU count has changed, ignore <cpu>, because its topology and NUMA cells
+     * change with them. */
     compare_children(a, b, true, x.cpus != y.cpus || x.memory_mib != y.memory_mib, all);
 }
 
@@ -309,8 +310,8 @@ bool domain_has_device(const struct domain *d, const xmlNode *device, bool sourc
         find_matching_element(device, xml_child(xmlDocGetRootElement(d->tree), "devices", true));
     const xmlNode *a = xml_child(device, "source", true), *b = xml_child(n, "source", true);
 
-    /* libvirt adds attributes, such as an index, to a running VM's <source>, so compare in one direction
-     * only. */
+    /* libvirt adds attributes, such as an index, to a running VM's <source>, so allow d's <source> to have
+     * extra attributes. */
     return n != NULL && (!source || (a == NULL ? b == NULL : b != NULL && attributes_are_subset(a, b)));
 }
 
@@ -324,7 +325,7 @@ void change_list_add(struct change_list *list, const char *text, const char *why
                      *why ? " (" : "", CHANGE_LIST_SIZE, why, *why ? ")" : "");
 
     for (char *at = one + (len > 0 ? 2 : 0); (at = strpbrk(at, ";\n")) != NULL;) {
-        *at = ','; /* ';' separates the changes */
+        *at = ','; /* ';' is reserved as the separator between changes */
     }
     if (list->more > 0 || n < 0 || len + (size_t)n >= sizeof list->text - sizeof "; 1000 more") {
         list->more++;

@@ -48,7 +48,8 @@ bool domain_has_device(const struct domain *d, const struct _xmlNode *device, bo
 
 /* Appends a change, with the remark `why`, which may be empty. A zeroed struct is an empty list. */
 void change_list_add(struct change_list *list, const char *text, const char *why);
-/* Finishes the list by appending the number of omitted changes, including `more` others. */
+/* Finishes the list with "N more", where N is the number of changes that did not fit plus `more`. Appends
+ * nothing if N is 0. */
 void change_list_append_omitted_count(struct change_list *list, unsigned more);
 /* Returns true if `list`, the text of a change list or NULL, contains the change `text`. Copies that
  * change's remark to `why`. */

@@ -123,8 +123,9 @@ static bool parse_number_set(const char *text, struct set *set)
     return text[-1] == '\0';
 }
 
-/* Returns true if the host's set lacks at least one wanted number. With `all`, returns true only if it
- * lacks every wanted number. A malformed set is left for libvirt to report. */
+/* Returns true if the host's offer for `key` lacks at least one of the numbers in the set `wanted`. With
+ * `all`, returns true only if it lacks every one of them. Returns false for a malformed set, which libvirt
+ * will report. */
 static bool host_set_lacks_wanted_numbers(const char *offers, const char *key, const char *wanted, bool all)
 {
     struct set want, have;
@@ -149,7 +150,8 @@ struct request {
     const struct domain *d;
     const char *offers;
     const xmlNode *node;
-    char value[OFFER_SIZE]; /* the node's text; a check may replace it with a better one for the message */
+    char value[OFFER_SIZE]; /* the XML node's text; a check can overwrite it with better wording for the
+                               message */
 };
 
 static bool host_runs_guest_type(const struct request *r, const char *type)
@@ -185,8 +187,8 @@ static bool host_lacks_machine_type(struct request *r)
            !offers_contain_key_value(r->offers, "machine", r->value);
 }
 
-/* CPU affinity needs at least one online CPU. A cgroup also refuses any CPU number that the host can never
- * have. */
+/* Pinning fails if none of the listed CPUs is online, or if any of them is a CPU number that the host's
+ * cgroups do not accept. */
 static bool host_lacks_pinned_cpus(struct request *r)
 {
     return host_set_lacks_wanted_numbers(r->offers, "cpus", r->value, true) ||
@@ -210,8 +212,9 @@ static uint64_t page_element_size_kib(const xmlNode *page)
                : 0;
 }
 
-/* Returns true if this element covers all of the VM's memory. That is not so with a memory device, which
- * can have its own page size; virtio-mem also takes pages only on demand. */
+/* Returns true if r->node, a <hugepages> or <page> element, applies to all of the VM's memory. False if
+ * the VM has a memory device, which can have its own page size or, as virtio-mem, take pages only on
+ * demand. */
 static bool hugepages_back_all_memory(const struct request *r)
 {
     const xmlNode *devices = xml_child(xmlDocGetRootElement(r->d->tree), "devices", true);
@@ -221,7 +224,8 @@ static bool hugepages_back_all_memory(const struct request *r)
             (xmlHasProp(r->node, X("nodeset")) == NULL && xmlChildElementCount(r->node->parent) == 1));
 }
 
-/* Compares with the pool's total size, because the number of free pages changes with every start and stop. */
+/* Compares the VM's need with the total size of the host's huge page pool, not with its free pages, which
+ * change with every VM start and stop. */
 static bool host_lacks_hugepages(struct request *r)
 {
     uint64_t kib = page_element_size_kib(r->node), mib = domain_get_memory_and_vcpus(r->d).memory_mib,
@@ -248,7 +252,8 @@ static bool host_lacks_hugepages(struct request *r)
     return offers_contain_key_value(r->offers, "hugepages", NULL) && pool_kib < (all_memory ? mib * 1024 : 1);
 }
 
-/* False if the host has not reported the key, or if either value is not a number. */
+/* Parses the number that the domain requests and the number that the host offers for `key`. Returns false
+ * if the host has not reported the key, or if either value is not a number. */
 static bool parse_wanted_and_offered_numbers(const struct request *r, const char *key, uint64_t *wanted,
                                              uint64_t *offered)
 {
@@ -279,9 +284,9 @@ static bool host_lacks_tsc_frequency(struct request *r)
 static const struct row {
     const char *path; /* XPath of the nodes that request the feature */
     bool (*lacks)(struct request *r);
-    const char *what; /* label before the quoted value; NULL: the value alone */
+    const char *what; /* precedes the quoted value in a message; NULL: print only the value */
     const char *advice;
-    const char *setting; /* argument for `vm set`; NULL: the remedy is `vm edit` */
+    const char *setting; /* argument of the `vm set` command to advise; NULL: advise `vm edit` */
 } rows[FEATURES] = {
     [FEATURE_ARCH] =
         {"/domain/os/type/@arch", host_lacks_architecture, "architecture",

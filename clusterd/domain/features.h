@@ -21,7 +21,7 @@
 
 #include "domain/domain.h"
 
-/* Names of the host's QEMU that only some distributions have. */
+/* Paths of the host's QEMU binary that exist on only some distributions. */
 #define EMULATOR_LINKS "/usr/bin/kvm", "/usr/bin/qemu-kvm", "/usr/libexec/qemu-kvm"
 
 #define OFFER_SIZE 256 /* buffer size for the VALUE of one offer */
@@ -41,7 +41,7 @@ enum feature {
 
 struct missing_feature {
     char what[128];   /* "machine type 'pc-q35-10.0'" */
-    char remedy[224]; /* full advice, including the VM's name */
+    char remedy[224]; /* advice for the operator, ending in a clusterctl command for this VM */
 };
 
 /* Returns true, and fills out, if the domain needs this feature and the host is known not to offer it. */
@@ -50,11 +50,13 @@ bool feature_is_missing(const struct domain *d, enum feature f, const char *offe
 /* Writes the first missing feature and its remedy to why. Returns false if nothing is missing. */
 bool features_describe_first_missing(const struct domain *d, const char *offers, char *why, size_t size);
 
-/* Returns true if the host's list of machine types applies to the QEMU that would run the domain. */
+/* Returns true if the machine types in the offers are valid for this domain: the host has listed some, and
+ * the domain uses the distribution's QEMU and the host's architecture. */
 bool offers_cover_domain_machine_types(const char *offers, const struct domain *d);
 /* Returns true if the offers contain key=value. A NULL value matches any value. */
 bool offers_contain_key_value(const char *offers, const char *key, const char *value);
-/* Copies the key's next value, and advances *at. Returns false if there are no more values. */
+/* Copies the key's next value from the offers text at *at, and advances *at past it. Returns false if
+ * there are no more values. */
 bool offers_next_value_for_key(const char **at, const char *key, char value[OFFER_SIZE]);
 
 #endif

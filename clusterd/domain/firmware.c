@@ -142,7 +142,7 @@ bool firmware_tpm_state_path(const struct domain *running, char out[FIRMWARE_PAT
     xmlChar *path = source != NULL ? xmlGetNoNsProp(source, X("path")) : NULL;
     bool has = tpm != NULL || path != NULL;
 
-    if (path != NULL) { /* an agent has started the emulator */
+    if (path != NULL) { /* an agent, not libvirt, has started the TPM emulator */
         (void)snprintf(out, FIRMWARE_PATH_SIZE, "%s", (const char *)path);
     } else if (has && tpm->source[0] != '\0') {
         (void)snprintf(out, FIRMWARE_PATH_SIZE, "%s", tpm->source);
@@ -192,8 +192,8 @@ bool firmware_choose_dir(const struct domain *d, const char *name, const char *u
            (tpm != NULL && firmware_dir_from_path(tpm->source, out));
 }
 
-/* Reports the new location. The message names only the parent directory, in which the VM's own directory
- * is easy to find. */
+/* Tells the operator that `what` is now stored in the firmware directory `folder`. The message names only
+ * its parent, in which the VM's own directory is easy to find. */
 static void report_new_location(struct buf *said, const char *what, const char *folder)
 {
     char line[2 * FIRMWARE_PATH_SIZE];
@@ -272,7 +272,7 @@ void firmware_assign_paths_in_dir(struct domain *d, const char *name, const char
     }
 }
 
-/* ---- the external TPM that libvirt sees ---- */
+/* ---- presenting the agent's swtpm to libvirt as an external TPM ---- */
 
 int firmware_use_external_tpm(struct domain *d, const char *socket)
 {
@@ -316,7 +316,7 @@ bool firmware_undo_external_tpm(struct domain *d)
     return false;
 }
 
-/* ---- changing the directory ---- */
+/* ---- changing the firmware directory in a definition ---- */
 
 static bool replace_path_dir_prefix(const char *path, const char *from, const char *to,
                                     char out[FIRMWARE_PATH_SIZE])

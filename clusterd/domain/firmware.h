@@ -15,17 +15,19 @@
 
 #include "domain/domain.h"
 
-#define FIRMWARE_LEVEL     3 /* the first feature level that supports this */
+#define FIRMWARE_LEVEL     3 /* the first feature level that stores firmware state on volumes */
 #define FIRMWARE_PATH_SIZE 256
 #define FIRMWARE_FOLDER    "/firmware/" /* relative to a volume */
 #define FIRMWARE_VARIABLES "/variables.fd"
 #define FIRMWARE_TPM       "/tpm"
 
 /*
- * Sets the paths of UEFI variables and TPM state that are not on a volume yet, and appends a line to
- * `said` for each. uuid is "" for a draft. A TPM without a path is changed only if `all` is set, because
- * libvirt manages it for VMs added before the cluster supported TPMs. Does nothing if no disk is on a
- * volume. After a change, the caller must call domain_renew().
+ * Points the UEFI variables and TPM state at the VM's firmware directory, unless they are on a volume
+ * already. Appends a line to `said` for each change, after which the caller must call domain_renew(). uuid
+ * is "" if the VM has none yet. Does nothing if no disk is on a volume.
+ *
+ * A TPM without a state path gets one only if `all` is set, because libvirt keeps the state of VMs that
+ * were added before the cluster supported TPMs.
  */
 void firmware_assign_paths(struct domain *d, const char *name, const char *uuid, const char *volume_dir,
                            bool all, struct buf *said);
@@ -40,9 +42,9 @@ const char *firmware_variables_path(const struct domain *d);
 const struct domain_device *firmware_find_emulated_tpm(const struct domain *d);
 /* Returns true if the emulated TPM has version 2.0. */
 bool firmware_is_tpm2(const struct domain_device *tpm);
-/* Gets the directory for the VM's firmware files and snapshot metadata, on the volume of its first
- * writable disk file. Falls back to the directory that its firmware already uses. Returns false if there
- * is neither. */
+/* Gets the directory for the VM's firmware files and snapshot metadata. It is on the volume of the first
+ * writable disk file or, failing that, is the firmware directory that the definition already names.
+ * Returns false if there is neither. */
 bool firmware_choose_dir(const struct domain *d, const char *name, const char *uuid, const char *volume_dir,
                          char out[FIRMWARE_PATH_SIZE]);
 /* Builds the VM's firmware directory path on the given volume. Returns false if the path would be too

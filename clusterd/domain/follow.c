@@ -117,8 +117,8 @@ void follow_fini(struct follow *f)
     buf_fini(&f->apart);
 }
 
-/* Applies the differences between `was` and `now` to `into`. *text gets the new XML, which the caller
- * frees, or NULL if nothing has changed. */
+/* Applies the differences between the definition `was` and the running VM's XML `now` to the definition
+ * `into`. *text gets the resulting XML, which the caller frees, or NULL if nothing has changed. */
 static int apply_live_changes(const struct domain *into, const struct domain *was, const struct domain *now,
                               struct follow *f, struct buf *said, char **text)
 {

@@ -24,31 +24,34 @@ struct follow {
     bool whole; /* if true, compare the whole domain; if false, only the disk images */
     /* Returns the memory balloon's size, or 0 while the size is changing. May be NULL. */
     uint64_t (*balloon_kib)(void);
-    /* Recognises an image that the VM has open under another path. May be NULL. */
+    /* Tests whether two paths name one file, so that another path to an image is not taken for a change.
+     * May be NULL. */
     domain_same_file *same;
     struct buf changed; /* output: a description of the changes; empty if none */
-    /* If the definition has changed, receives a line "image: PATH" for each disk and a line "below: PATH"
-     * for each backing file. */
+    /* Output, only if the definition has changed: a line "image: PATH" for each disk and firmware file,
+     * and a line "below: PATH" for each backing file. */
     struct buf images;
-    struct buf next_images; /* Receives the lines described for `images`, but for the pending definition. */
+    struct buf next_images; /* output: the same list as `images`, for the pending definition */
     struct buf apart;       /* output: host-local devices, which are not added to the definition */
-    /* For internal use. A disk that was attached to the running VM stays <shareable/> only if this
-     * definition also marks it as shareable (S8). */
+    /* Internal: the pending definition, or NULL. A disk that was attached to the running VM is recorded as
+     * <shareable/> only if the pending definition also marks it as shareable (S8). */
     const struct domain *admitted;
 };
 
 void follow_fini(struct follow *f);
 
 /*
- * Updates the definition d to match `live`, the running VM's XML. `next` is the pending definition,
- * derived from d, or NULL. It gets the same changes, except where it already differs from d. Returns
- * RC_OK, RC_BAD_INPUT or RC_NO_MEMORY. After an error, d and next may only be passed to domain_fini().
+ * Updates the definition d to match `live`, the running VM's XML. `next` is the pending definition (an
+ * edit of d that applies from the next start), or NULL. It gets the same changes, except in the parts
+ * where it already differs from d. Returns RC_OK, RC_BAD_INPUT or RC_NO_MEMORY. After an error, the caller
+ * must not use d or next, except to call domain_fini().
  */
 int domain_update_from_live(struct domain *d, struct domain *next, const char *live, struct follow *f,
                             struct err *e);
 
-/* Appends a stopped VM's images, as far as d names them, in the format of `images` in struct follow.
- * `whole` is as in that struct. */
+/* Appends a line "image: PATH" for each disk and firmware file in the definition d of a stopped VM.
+ * Backing files are omitted unless d names them, and get "below: PATH". With `whole`, read-only disks get
+ * "below: PATH" too. */
 void domain_list_images(const struct domain *d, bool whole, struct buf *images);
 
 #endif

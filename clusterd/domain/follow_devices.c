@@ -1,8 +1,9 @@
 /*
- * follow_devices.c - updates a definition for other devices that were attached or detached.
+ * follow_devices.c - updates a definition for attached or detached devices other than disks and network
+ * interfaces.
  *
- * Few of them have a stable name, so they are counted first. If the running VM has as many of a kind as
- * the definition, they are assumed to be the same devices.
+ * Few of these devices have a stable name, so they are counted first. If the running VM and the definition
+ * have the same number of devices of a kind, those are assumed to be the same devices.
  */
 #include "domain/follow_impl.h"
 
@@ -19,7 +20,7 @@
  * each kind. */
 static const struct kind {
     const char *element, *for_people;
-    const char *key[6]; /* "child@attribute", "@attribute" or "child" */
+    const char *key[6]; /* paths of the identifying values: "child@attribute", "@attribute" or "child" */
 } kinds[] = {
     {"memory", "memory module", {"@model", "target/size", "target/node"}},
     {"redirdev", "redirected USB device", {"@bus", "@type"}},
@@ -120,7 +121,8 @@ static const xmlNode *find_nth_device(const struct domain *d, const struct kind 
     return NULL;
 }
 
-/* Returns the device of d that corresponds to n, or NULL. Stores n's key in `key`. */
+/* Returns the device of d that corresponds to n, a device of another domain XML, or NULL. Stores the text
+ * that identifies n, made of the values in kind->key, in `key`. */
 static const xmlNode *find_matching_device(const struct domain *d, const xmlNode *n, const struct kind *kind,
                                            char key[KEY_SIZE])
 {
@@ -155,7 +157,8 @@ static void add_device_to_definition(struct follow_context *c, const xmlNode *no
     xmlFreeNode(copy);
 }
 
-/* Adds up to `more` live devices of this kind that the definition lacks, starting with the last. */
+/* Adds to the definition up to `more` devices of this kind that only the running VM has, taking the last
+ * in its XML first. */
 static void add_new_devices_to_definition(struct follow_context *c, const struct kind *kind, unsigned more)
 {
     const xmlNode *n = first_device_node(c->now);

@@ -16,7 +16,7 @@ static bool is_cdrom_or_floppy(const struct domain_disk *k)
     return strcmp(k->device, "cdrom") == 0 || strcmp(k->device, "floppy") == 0;
 }
 
-/* ---- images that have moved ---- */
+/* ---- disks whose image or backing files have changed ---- */
 
 /* Returns the path of the image at depth `below` in the disk's chain (0: the disk itself), or NULL if d
  * names none. */
@@ -37,8 +37,9 @@ static bool paths_name_same_image(const struct follow_context *c, const char *wa
     return strcmp(was, is) == 0 || (c->f->same && *was && *is && c->f->same(was, is));
 }
 
-/* Returns true if the disk's chain has changed, as far down as the definition names it. A different path
- * to the same file is not a change. */
+/* Returns true if the running VM's disk has another image or other backing files than the definition's
+ * disk. Compares only the images that the definition names. A different path to the same file is not a
+ * change. */
 static bool backing_chain_has_changed(const struct follow_context *c, const struct domain_disk *disk,
                                       const struct domain_disk *now)
 {
@@ -64,7 +65,8 @@ static void update_disk_source(struct follow_context *c, const struct domain_dis
         xml_edit_set_attribute(&c->edit, disk->node, "type", now->type);
     }
     follow_replace_child(c, disk->node, now->node, "source");
-    follow_replace_child(c, disk->node, now->node, "auth"); /* the older location of the source's <auth> */
+    follow_replace_child(c, disk->node, now->node,
+                         "auth"); /* older XML has <auth> here instead of inside <source> */
     if (xml_child(disk->node, "backingStore", false) != NULL) {
         follow_replace_child(c, disk->node, now->node, "backingStore");
     }
@@ -111,10 +113,10 @@ static void change_medium(struct follow_context *c, const struct domain_disk *dr
     }
 }
 
-/* ---- disks that the definition has ---- */
+/* ---- updating the disks that are already in the definition ---- */
 
-/* Returns true if the disk's changes are ignored: a <transient/> disk's overlay, and media changes when
- * only images are compared. */
+/* Returns true if changes to this disk are not copied to the definition: it is <transient/>, and so runs
+ * on a temporary overlay, or it is a CD-ROM or floppy drive and only disk images are being compared. */
 static bool disk_is_ignored(const struct follow_context *c, const struct domain_disk *disk)
 {
     return disk->transient || (is_cdrom_or_floppy(disk) && !c->f->whole);
@@ -148,8 +150,9 @@ static void update_disk_from_live(struct follow_context *c, const struct domain_
 
 /* ---- newly attached disks ---- */
 
-/* Applies the cluster's rules for cache mode and sharing to the new disk's definition (C4, S8). The
- * running QEMU keeps the old settings until it exits. */
+/* Makes a newly attached disk safe in the definition: sets cache='none' if it is writable and cached (C4),
+ * and removes <shareable/> unless the pending definition has it too (S8). The running QEMU keeps the old
+ * settings until it exits. */
 static void apply_disk_safety_rules(const struct follow_context *c, xmlNode *disk,
                                     const struct domain_disk *now)
 {
@@ -203,8 +206,8 @@ static bool has_scsi_disks(const struct domain *d)
     return false;
 }
 
-/* Also adds the controller that was attached with a SCSI disk, because libvirt's default controller is a
- * different model. */
+/* If a newly attached disk is the definition's first SCSI disk, copies its controller from the running VM
+ * too. Otherwise libvirt would add a default controller of a different model. */
 static void add_scsi_controller_to_definition(struct follow_context *c, const xmlNode *disk)
 {
     const xmlNode *target = xml_child(disk, "target", false), *now;
@@ -272,9 +275,9 @@ static void append_image_path_line(struct buf *images, const char *key, const ch
     }
 }
 
-/* Lists everything that a host needs to start the VM: firmware files, then disks, then backing files. With
- * `whole`, read-only disks are listed like backing files, because each host is allowed to have its own
- * copy. */
+/* Lists the files that a host needs to start the VM: firmware files, then disks, then backing files. With
+ * `whole`, read-only disks get the backing files' key "below:", because each host is allowed to have its
+ * own copy of them. */
 void follow_list_images(const struct domain *d, const struct domain *now, bool whole, struct buf *images)
 {
     const struct domain_device *tpm = firmware_find_emulated_tpm(d);

@@ -8,11 +8,11 @@
 #include <libxml/tree.h>
 #include <stdint.h>
 
-/* One comparison: the changes from the definition `was` to the live XML `now` are applied to `into`, which
- * is `was` itself or derived from it. */
+/* The state of one update of a definition. The differences between the definition `was` and the running
+ * VM's XML `now` are applied to `into`, which is either `was` itself or the pending definition. */
 struct follow_context {
     const struct domain *into, *was, *now;
-    struct xml_edit edit; /* pending edits of into's text */
+    struct xml_edit edit; /* the collected edits to the XML text of `into` */
     struct follow *f;
     struct buf *said; /* a description of the changes, for messages */
 };
@@ -25,11 +25,12 @@ void follow_report_change(struct follow_context *c, const char *fmt, ...)
 xmlNode *follow_copy_without_runtime_data(const xmlNode *of);
 /* Returns the attribute's value, which the caller frees with xmlFree(), or NULL. */
 xmlChar *follow_get_attribute(const xmlNode *n, const char *attribute);
-/* Replaces the device's child element `name` with the one in `now`. Removes the child if `now` is NULL or
- * lacks it. */
+/* In the definition, replaces the child element `name` of `device` with the child of that name in `now`,
+ * the running VM's element. Removes the child if `now` is NULL or has no such child. */
 void follow_replace_child(struct follow_context *c, const xmlNode *device, const xmlNode *now,
                           const char *name);
-/* Appends a device to the definition's <devices>. A NULL device marks the edit as failed. */
+/* Appends a device to the definition's <devices>. A NULL device means that copying it ran out of memory,
+ * and marks the edit as failed. */
 void follow_append_device(struct follow_context *c, const xmlNode *device);
 
 /* Records a host-local device of the running VM, which is not added to the definition. */
@@ -37,13 +38,14 @@ void follow_report_host_local_device(struct follow_context *c, const char *what,
 /* Returns the size of a memory module, a <memory> element under <devices>. */
 uint64_t follow_memory_module_size_mib(const xmlNode *module);
 
-/* Each of these functions compares one part of the domain. */
+/* Each of these functions copies the running VM's changes in one part of the domain XML to the definition. */
 void follow_live_disk_changes(struct follow_context *c);
 void follow_live_interface_changes(struct follow_context *c);
 void follow_live_device_changes(struct follow_context *c);
 void follow_live_firmware_path_changes(struct follow_context *c);
 void follow_live_memory_and_vcpu_changes(struct follow_context *c);
-/* Appends d's images to `images`, in the format of struct follow. The backing files are taken from `now`. */
+/* Appends a line "image: PATH" for each disk and firmware file of the definition d, and "below: PATH" for
+ * each backing file in `now`, the running VM's XML. With `whole`, read-only disks get "below: PATH" too. */
 void follow_list_images(const struct domain *d, const struct domain *now, bool whole, struct buf *images);
 
 #endif

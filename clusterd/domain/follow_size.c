@@ -49,7 +49,8 @@ static void set_element_size_mib(struct follow_context *c, const xmlNode *elemen
     xml_edit_set_content(&c->edit, element, text);
 }
 
-/* Returns the balloon's size if it differs from the definition's, and otherwise 0. */
+/* Returns the memory balloon's size if it has settled at a size other than `was`, the definition's.
+ * Otherwise returns 0. `now` is the size in the running VM's XML. */
 static uint64_t changed_balloon_size_mib(const struct follow_context *c, uint64_t was, uint64_t now)
 {
     uint64_t kib = now != was && c->f->balloon_kib != NULL ? c->f->balloon_kib() : 0;
@@ -82,7 +83,7 @@ static void update_memory_from_live(struct follow_context *c, const struct domai
     const xmlNode *root = xmlDocGetRootElement(c->into->tree), *memory = xml_child(root, "memory", false);
     const xmlNode *current = xml_child(root, "currentMemory", false);
     uint64_t more = total_memory_modules_mib(c->now) -
-                    /* Wraps if modules were removed, so adding it subtracts. */
+                    /* Wraps around if modules were removed; adding it then still gives the right size. */
                     total_memory_modules_mib(c->was);
     uint64_t had = was->current_mib + more;
     uint64_t has =

@@ -42,8 +42,9 @@ bool mac_of_card(const struct domain_device *card, char out[MAC_SIZE])
     return end != NULL && *end == '\0';
 }
 
-/* Finds the next address in a <mac> tag. *in_tag must be false on the first call. Returns the position at
- * which to continue, or NULL. */
+/* Finds the next MAC address inside a <mac> tag in XML text. *in_tag keeps the scan's state between calls,
+ * and must be false on the first. Returns the position at which to continue, or NULL if there are no more
+ * addresses. */
 static const char *next_mac_in_text(const char *at, bool *in_tag, char found[MAC_SIZE])
 {
     while (*in_tag || (at = strstr(at, "<mac")) != NULL) {

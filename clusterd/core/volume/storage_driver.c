@@ -23,7 +23,7 @@ static bool volume_is_copy_source_only(const struct volume *v)
     return v->secret[0] != '\0' || strncmp(v->source, "gluster:", strlen("gluster:")) == 0;
 }
 
-/* The first row that matches counts. The last row matches every volume. */
+/* A volume gets the driver of the first row that matches it. The last row matches every volume. */
 static const struct {
     const char *type;
     bool (*matches)(const struct volume *v);

@@ -15,15 +15,16 @@ enum storage_capability {
     STORAGE_COPY_INTO = 1 << 2, /* an existing disk that the operator names can receive a copy */
     STORAGE_TRACK = 1 << 3,     /* a disk can store a bitmap of its changes while the VM is off */
     STORAGE_TWO_HOSTS = 1 << 4, /* two hosts can have a disk open, as during a live migration */
-    STORAGE_HAND_OVER = 1 << 5, /* one host mounts the volume at a time, and can pass it on (D5) */
-    /* Each host must activate a disk before using it, and only one host at a time is allowed to change the
-     * disks (D6). */
+    STORAGE_HAND_OVER =
+        1 << 5, /* only one host mounts the volume at a time, and the mount can move to another host (D5) */
+    /* The disks are LVM logical volumes: a host must activate a disk before using it, and only one host at
+     * a time is allowed to create or delete disks (D6). */
     STORAGE_ACTIVATE = 1 << 6,
 };
 
 struct storage_driver {
     const char *name;  /* for messages, such as "LVM" */
-    const char *holds; /* for messages, such as "block devices" */
+    const char *holds; /* what the storage contains, for messages, such as "block devices" */
     unsigned capabilities;
 };
 

@@ -1,6 +1,6 @@
 /*
- * volume_accept.c - decides which storage counts as a volume, when a node mounts it or an operator runs
- * `volume accept` (D9).
+ * volume_accept.c - decides which underlying storage is a volume's correct one, when a node mounts the
+ * volume or an operator runs `volume accept` (D9).
  */
 #include "core/volume/volume_identity.h"
 
@@ -58,7 +58,7 @@ static void record_successful_mount(struct apply *a, struct volume *v, const str
 
     identity_clear_node(v, j->node);
     if (volume_is_exclusive(v)) {
-        v->id.different = 0; /* the other nodes are checked at their next mount */
+        v->id.different = 0; /* the other nodes' storage is checked again when they next mount it */
     }
     if (accepted) {
         adopt_node_storage(v, j->node);
@@ -77,7 +77,7 @@ static void record_mount_failure(struct apply *a, struct volume *v, const struct
     node_set bit = NODE_BIT(j->node);
 
     if (identity_job_may_adopt_storage(v, j)) {
-        v->id.accepted &= ~bit; /* the operator's acceptance covers only one attempt */
+        v->id.accepted &= ~bit; /* `volume accept` applies to only one mount attempt */
     }
     v->id.different &= ~bit;
     v->id.different |= event_get(a->e, "different") != NULL ? bit : 0;
@@ -112,7 +112,8 @@ bool identity_event_shows_other_storage(const struct event *e)
 
 /* ---- volume accept ---- */
 
-/* Returns a VM that would lose its disks if that node's storage became the volume, or NULL. */
+/* Returns a VM that would lose its disks if the volume switched to the storage that `node` sees, because
+ * another node runs the VM from the current storage. Returns NULL if there is none. */
 static const struct vm *vm_on_original_storage(const struct state *s, const struct volume *v, uint32_t node)
 {
     for (unsigned i = 0; i < s->vms; i++) {

@@ -97,8 +97,8 @@ bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t nod
     return false;
 }
 
-/* Whether the job's agent opens files of the VM on the volume by path. It would find them on whatever is
- * mounted at that time. */
+/* Whether the job's agent opens the VM's files on this volume by path. If the volume were remounted
+ * meanwhile, the agent would open them on the newly mounted storage. */
 static bool job_opens_files(const struct job *j, const struct vm *vm, const struct volume *v)
 {
     if (j->kind == JOB_START || j->kind == JOB_RESTORE || j->kind == JOB_TAKE_OVER) {
@@ -155,10 +155,11 @@ int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node)
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
         if (v != NULL && volume_is_exclusive(v) && exclusive_moves_with_vm(a, vm)) {
-            continue; /* this volume is checked later, before the VM resumes (D13) */
+            continue; /* this exclusive volume moves with the VM, and is checked before the VM resumes (D13)
+                       */
         }
-        /* On an unverified node, the VM could start from a copy of its disks (D9). Even a node where the
-         * volume has failed might still have a copy mounted. */
+        /* A node that is not verified might have mounted a copy of the storage, and would start the VM
+         * from copied disks (D9). This also holds for a node on which the volume has failed. */
         if (v != NULL &&
             ((v->id.has_nonce ? ~volume_usable_nodes(v) : v->id.different) & NODE_BIT(node)) != 0) {
             return reject(a, RC_REFUSED,

@@ -18,8 +18,9 @@ uint32_t nonce_choose_writer_node(const struct volume *v)
     return v->id.disputed && __builtin_popcountll(mounted) < 2 ? 0 : node_set_first(mounted & ~v->id.unknown);
 }
 
-/* Returns the nodes whose read can still decide the open round. A verified node is awaited even if its
- * last read failed, because otherwise a writer on a copy would confirm its own nonce. */
+/* Returns the nodes that have yet to read the new nonce and confirm or contradict it. A verified node is
+ * included even if its last read failed; otherwise a writer that has mounted a copy of the storage would
+ * confirm its own nonce. */
 static node_set awaited_readers(const struct volume *v)
 {
     node_set readers = volume_verified_nodes(v) | (v->online & v->id.eligible & ~v->id.unknown);
@@ -44,8 +45,8 @@ uint64_t nonce_expected_by_node(const struct volume *v, uint32_t node)
     if (v->id.writer == 0 || v->id.writer == node || !v->id.written) {
         return v->id.current;
     }
-    /* One verified reader is enough unless it disagrees, so a round needs three journal entries in a
-     * cluster of any size. */
+    /* Only one of the verified nodes must find the new nonce; the others are asked only if a node has
+     * missed it. So replacing a nonce takes three journal entries in a cluster of any size. */
     others = volume_usable_nodes(v) & ~NODE_BIT(v->id.writer);
     return (awaited_readers(v) & NODE_BIT(node)) != 0 &&
                    ((others & NODE_BIT(node)) == 0 || node == node_set_first(others) || v->id.dissent != 0)
@@ -104,12 +105,13 @@ void identity_clear_node(struct volume *v, uint32_t node)
     }
 }
 
-/* The volume is not marked as lost on the node: different storage never moves a VM or fences a node. */
+/* Deliberately does not mark the volume as lost on the node: seeing the wrong storage must never move a VM
+ * or fence a node. */
 void identity_mark_different(struct apply *a, struct volume *v, uint32_t node)
 {
     node_set bit = NODE_BIT(node);
 
-    if (volume_is_exclusive(v)) { /* the volume stays mounted, and the node keeps its claim (D5) */
+    if (volume_is_exclusive(v)) { /* the volume stays mounted, and the node stays its only owner (D5) */
         identity_clear_node(v, node);
     } else {
         volume_forget(v, node);
@@ -131,7 +133,8 @@ static void make_pending_nonce_current(struct volume *v)
     close_round(v);
 }
 
-/* Closes the round if no second node has found the written nonce, and no node is left to read it. */
+/* Ends the attempt to replace the nonce, if no second node has found the new nonce and no node is left to
+ * read it. The outcome depends on how many nodes read an older nonce instead. */
 static void close_unconfirmed_round(struct apply *a, struct volume *v)
 {
     uint32_t writer = v->id.writer, dissenter = node_set_first(v->id.dissent);
@@ -183,8 +186,8 @@ static void apply_nonce_read_report(struct apply *a, struct volume *v)
     uint64_t expected = a->e->index, found = a->e->id;
 
     v->id.unknown &= ~bit;
-    /* Compare with `expected`, which was written before the read began. A later nonce might have been
-     * written only after the read. */
+    /* `expected` was on the volume before the read began, so a lower nonce shows the wrong storage. The
+     * current nonce alone proves nothing, because it might have been written after the read. */
     if (found < expected && found < v->id.current) {
         identity_mark_different(a, v, node);
     } else if (found < expected && v->id.written && expected == v->id.pending) {
@@ -213,9 +216,9 @@ static void apply_nonce_written_report(struct apply *a, struct volume *v)
     if (a->e->id < v->id.current) {
         identity_mark_different(a, v, a->e->node);
     } else if (a->e->id > v->id.pending) {
-        /* The storage has nonces that this journal does not know, after a forced quorum or because the
-         * volume was added again. A copy of the storage might have them too, so the next round begins
-         * above them. */
+        /* The storage has a higher nonce than any in this journal, after a forced quorum or because the
+         * volume was added again. A copy of the storage might have that nonce too, so the next nonce must
+         * be higher still. */
         v->id.pending = a->e->id;
         nonce_abandon_round(v);
     } else {
@@ -224,8 +227,8 @@ static void apply_nonce_written_report(struct apply *a, struct volume *v)
     }
 }
 
-/* Without a new nonce, the current one must suffice, so that a full volume does not prevent its VMs from
- * starting. */
+/* Handles a volume that is too full for a new nonce. The waiting nodes count as verified without one, so
+ * that a full volume does not prevent its VMs from starting. */
 static void apply_volume_full_report(struct volume *v)
 {
     v->id.unverified &= v->id.disputed ? ~(node_set)0 : ~v->id.eligible;
