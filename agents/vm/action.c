@@ -148,9 +148,10 @@ void action_record_vm_stop_cause(const char *cause)
 }
 
 /*
- * Before a migration, waits up to a minute for the result of a cancelled stop (S2). The guest might still
- * obey the shutdown request, and the target host would take that for a deliberate shutdown by the VM's
- * owner. Returns OCF_SUCCESS if the VM keeps running, and fails if it has stopped.
+ * Before a migration, waits up to a minute if a cancelled stop has already asked the guest to shut down
+ * (S2). The guest might still do so after the migration, and the target host would take that for a
+ * deliberate shutdown by the VM's owner. Returns OCF_SUCCESS if the VM keeps running, and fails if it has
+ * stopped.
  */
 static int await_pending_stop(void)
 {
@@ -244,7 +245,8 @@ static int run_action_under_vm_lock(const struct bounded_last *last)
 
 /* ---- in the agent's main process ---- */
 
-/* Reads and checks the action's parameters. Returns like a row's prepare(). */
+/* Reads and checks the action's parameters. Returns an OCF code, or a negative code of rc.h with a->error
+ * set. */
 static int read_action_parameters(struct action *a)
 {
     int rc =

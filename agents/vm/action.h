@@ -1,12 +1,12 @@
 /*
  * action.h - the framework that runs the actions of the VirtualMachine agent.
  *
- * An action is a row (struct action_row) and a function. Define the row next to its function, as
- * `const struct action_row action_NAME`, and add NAME to the list in VirtualMachine.c.
+ * An action is a function and a descriptor, called its row (struct action_row). Define the row next to its
+ * function, as `const struct action_row action_NAME`, and add NAME to the list in VirtualMachine.c.
  *
  * The framework takes these steps, as far as the row asks for them, and stops at the first failure:
  *
- *   in the agent   1. the needs up to NEEDS_DEFINITION, `params`, NEEDS_SAFE_DEFINITION and the paths
+ *   in the agent   1. NEEDS_IMAGE_GUARD to NEEDS_DEFINITION, `params`, NEEDS_SAFE_DEFINITION, the paths
  *                  2. prepare()
  *                  3. NEEDS_LAUNCHER, NEEDS_NO_PENDING_STOP and NEEDS_LOCK
  *   in a child     4. the libvirt connection, the domain and its XML, and the remote host; or unmet()
@@ -14,13 +14,14 @@
  *   in the agent   6. finish()
  *
  * The child (bounded.h) keeps a hung libvirtd or storage path from hanging the agent. A row with neither
- * NEEDS_LOCK nor `hangs` gets no child, and must bound its own calls.
+ * NEEDS_LOCK nor `hangs` gets no child, and must limit the duration of its own calls.
  *
  * prepare(), unmet() and run() return either an OCF code, after printing any exit reason themselves, or a
  * negative code of rc.h with a->error set. In that case the framework prints the exit reason.
  *
- * "begun: no" and "there: absent" let the cluster withdraw a claim (C1, H1). What proves them differs between
- * actions, so a failure in step 4 prints neither unless the row's unmet() does.
+ * The report lines "begun: no" (the action did nothing) and "there: absent" (the other host does not have
+ * the VM) let the cluster withdraw a claim (C1, H1). Each action must establish those facts in its own
+ * way, so a failure in step 4 prints neither line unless the row's unmet() does.
  */
 #ifndef CLUSTERD_AGENTS_ACTION_H
 #define CLUSTERD_AGENTS_ACTION_H
@@ -33,7 +34,7 @@
 /* An action's preconditions, in the order in which the framework satisfies them. Some imply an earlier
  * one. */
 enum action_needs {
-    /* Fail if the running VM holds the only copy of one of its images (D11). */
+    /* Fail if the running VM has an image open that was deleted, because a stop would lose its data (D11). */
     NEEDS_IMAGE_GUARD = 1 << 0,
     /* Identify the VM with vm_identify(). */
     NEEDS_UUID = 1 << 1,
@@ -41,7 +42,8 @@ enum action_needs {
     NEEDS_DEFINITION = 1 << 2,
     /* The definition must pass domain_safe() (C4, S8). */
     NEEDS_SAFE_DEFINITION = 1 << 3 | NEEDS_DEFINITION,
-    /* Read a->paths. With NEEDS_PATH_PAIRS, sources and destinations alternate. */
+    /* Read the action's list of file paths into a->paths. With NEEDS_PATH_PAIRS, sources and destinations
+     * alternate. */
     NEEDS_PATHS = 1 << 4,
     NEEDS_PATH_PAIRS = 1 << 5 | NEEDS_PATHS,
     /* The action is cancelled if the process that launched the agent exits. */
@@ -49,8 +51,9 @@ enum action_needs {
     /* Wait for the outcome of a recent shutdown request, and fail if the VM stops (S2). */
     NEEDS_NO_PENDING_STOP = 1 << 7,
     /*
-     * For every action that changes a VM: take its lock (C3) and check its volumes (D9). A child that misses
-     * the deadline keeps running and holds the lock. Without this need it is killed.
+     * For every action that changes a VM: take its lock (C3) and check its volumes (D9). If the action's
+     * child process misses the deadline, it keeps running and holds the lock. Without this flag, such a
+     * child is killed.
      */
     NEEDS_LOCK = 1 << 8,
     /* Connect to libvirt: a->conn. */
@@ -93,13 +96,13 @@ struct action_row {
     const char *params[ACTION_PARAMS_MAX]; /* parameters that must be set */
     const struct action_remote *remote;
 
-    /* The component that the error message blames if the action times out. With NEEDS_LOCK, it is used
-     * only if the child is silent for silence_ms. */
+    /* The name of what the action can hang on, such as "libvirtd", for the timeout message. With
+     * NEEDS_LOCK, it is used only if the child process prints nothing for silence_ms. */
     const char *hangs;
     /* If not 0, the child counts as hung after this long without output. See bounded_by_silence_if_long(). */
     long silence_ms;
-    struct bounded_last last_resort; /* optional, and used only with NEEDS_LOCK */
-    const char *failure;             /* if set, a->error is printed as "VM 'NAME': FAILURE: ERROR" */
+    struct bounded_last last_resort; /* what to try if the child hangs; optional, needs NEEDS_LOCK */
+    const char *failure;             /* optional prefix for a->error: "VM 'NAME': FAILURE: ERROR" */
 
     /* Optional. Checks parameters, and is allowed to adjust a->row. A negative result becomes
      * OCF_ERR_CONFIGURED, and is printed without the `failure` prefix. */
@@ -125,25 +128,27 @@ struct action {
     struct err error;
 };
 
-/* ocf_main() for an agent whose actions are these rows; agent->actions is ignored. */
+/* The agent's main(): like ocf_main(), but takes the actions from `rows` and ignores agent->actions. */
 int action_main(const struct ocf_agent *agent, const struct action_row *const *rows, size_t n, int argc,
                 char **argv);
 
-/* Reports the standard error for a failed precondition. A row's unmet() calls it for the cases that it
- * does not handle itself. */
+/* Reports the default error message for a failed precondition. An action's own unmet() callback calls it
+ * for the cases that it does not handle itself. */
 int action_report_unmet_precondition(struct action *a, enum action_unmet what);
 /*
- * The unmet() for an action that launches a VM. If libvirt is unreachable and the VM has no QEMU process,
- * prints "begun: no", so that the cluster withdraws its claim and tries another node (C1).
+ * The unmet() callback for an action that launches a VM. If libvirt is unreachable and the VM has no QEMU
+ * process, prints "begun: no", so that the cluster withdraws its claim and tries another node (C1).
  */
 int action_report_launch_not_possible(struct action *a, enum action_unmet what);
 
-/* Records this action and the current time in the VM's lock file, for NEEDS_NO_PENDING_STOP and cause.h. */
+/* Records this action and the current time in the VM's lock file. Later agents read that to detect a
+ * pending shutdown (NEEDS_NO_PENDING_STOP) and to tell why the VM stopped (cause.h). */
 void action_record_action_in_lock_file(void);
 /* Records that this action has stopped the VM, so that the stop is not attributed to an operator (cause.h).
  */
 void action_record_stop_in_lock_file(void);
-/* Records that this action has stopped the VM for a cause that cause.h must report. */
+/* Records in the VM's lock file that this action has stopped the VM because of `cause`, a keyword of
+ * cause.h, so that this cause is reported later. */
 void action_record_vm_stop_cause(const char *cause);
 
 #endif

@@ -29,8 +29,8 @@ static bool would_lose_tpm_state(virDomainPtr dom)
     return lose;
 }
 
-/* Makes a transient domain persistent if it would lose its TPM state, until that state is copied to the
- * VM's volume. */
+/* Makes a transient domain persistent if libvirt would otherwise delete its TPM state when it stops. That
+ * protects the state until it is copied to the VM's volume. */
 static void persist_domain_to_keep_tpm(virDomainPtr dom)
 {
     AUTO_FREE char *xml = virDomainIsActive(dom) == 1 && would_lose_tpm_state(dom)

@@ -38,7 +38,7 @@ static struct result make_result(enum verdict verdict, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(r.text, sizeof r.text, fmt, ap);
     va_end(ap);
-    for (char *c = r.text; *c != '\0'; c++) { /* the text may include guest data */
+    for (char *c = r.text; *c != '\0'; c++) { /* guest data could be unprintable */
         *c = (char)(*c >= ' ' && *c <= '~' ? *c : '?');
     }
     return r;
@@ -102,7 +102,8 @@ static struct result probe_address(const struct app_check *check, const char *ad
     fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     error = fd >= 0 && connect(fd, to->ai_addr, to->ai_addrlen) == 0 ? 0 : errno;
     freeaddrinfo(to);
-    if (error != 0 && error != EINPROGRESS && error != ECONNREFUSED) { /* no packet has left this host */
+    if (error != 0 && error != EINPROGRESS &&
+        error != ECONNREFUSED) { /* a local error, not the guest's fault */
         return make_result(UNKNOWN, "this host cannot connect to %s: %s", where, strerror(error));
     }
     error = error == EINPROGRESS ? await_socket(fd, POLLOUT, until) : error;
@@ -184,7 +185,8 @@ static json_object *run_guest_agent_command(virDomainPtr dom, const char *comman
 
         *failure = make_result(UNKNOWN, "the guest agent did not run the program: %s", virt_why());
         xml = why == GUEST_AGENT_NO_REPLY ? virDomainGetXMLDesc(dom, 0) : NULL;
-        /* A disconnected guest agent was stopped cleanly. */
+        /* Count this as a failure only if the guest agent is still connected. A disconnected one was
+         * stopped cleanly. */
         if (xml != NULL && strstr(xml, GUEST_AGENT_CONNECTED) != NULL) {
             *failure = make_result(FAILED, "the guest agent does not respond");
         }
@@ -266,8 +268,8 @@ static struct result probe_vm_application(virConnectPtr *conn, const char *uuid,
                : r;
 }
 
-/* A worker thread that runs checks until none are left. Each thread has its own connection: see
- * virt_beside(). */
+/* A worker thread that runs checks until none are left. Each thread has its own libvirt connection,
+ * because calls on a shared one can hang (see virt_beside()). */
 static void *run_app_check_worker(void *arg)
 {
     static const char *const words[] = {"passed", "failed", "unknown"};
@@ -291,7 +293,7 @@ static void *run_app_check_worker(void *arg)
                                                   : make_result(UNKNOWN, "expected " APP_CHECK_FORMS);
         (void)pthread_mutex_lock(&w->mutex);
         printf("check %s %s %s\n", uuid, words[r.verdict], r.text);
-        (void)fflush(stdout); /* keeps the results so far after a timeout */
+        (void)fflush(stdout); /* so that finished results survive a timeout of the action */
         (void)pthread_mutex_unlock(&w->mutex);
     }
 }

@@ -47,8 +47,9 @@ static void blocker_cache_path(char path[PATH_MAX])
     (void)snprintf(path, PATH_MAX, "%s/%s.blockers", ocf_get("lock_dir"), vm.uuid);
 }
 
-/* True if libvirt has marked the domain as tainted by monitor commands. Those might have added any device,
- * so QEMU must be queried. The query is harmless, because the domain is already tainted. */
+/* True if libvirt has marked the domain as tainted by custom QEMU monitor commands. Those might have added
+ * any device, so only QEMU knows whether the VM can migrate. Querying it taints a domain, which does no
+ * harm to this one. */
 static bool has_custom_monitor_taint(void)
 {
     CLEANUP(buf_fini) struct buf status = BUF_INIT;
@@ -146,7 +147,7 @@ void vm_report_migration_blocker(virDomainPtr dom)
     } else if (needs.fixed != NULL || needs.blocker != NULL) {
         ocf_say("blocker: %s", needs.fixed != NULL ? needs.fixed : needs.blocker);
     } else if (domain_qemu_might_block_migration(&live) || has_custom_monitor_taint()) {
-        report_qemu_blocker(dom, &live); /* only for these VMs, because the query taints the domain */
+        report_qemu_blocker(dom, &live); /* not for all VMs, because the query taints the domain */
     }
 }
 
@@ -158,7 +159,6 @@ void vm_recheck_blockers_after_failed_move(virDomainPtr dom, const char *error)
     if (strstr(error, "cannot migrate domain: ") != NULL) {
         blocker_cache_path(path);
         (void)unlink(path);
-        (void)query_qemu_migration_blockers(dom,
-                                            &answer); /* taints the domain, and so makes clusterd check it */
+        (void)query_qemu_migration_blockers(dom, &answer); /* the taint makes clusterd check the VM again */
     }
 }

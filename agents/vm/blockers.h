@@ -6,9 +6,11 @@
 
 #include "domain/domain.h"
 
-/* Fails the action if the running VM's XML has a blocker. The cluster might not know of that blocker yet. */
+/* Fails the action if the running VM's XML shows that it can be neither live-migrated nor saved. The
+ * cluster might have ordered the action before learning that. */
 int vm_check_no_migration_blockers(const struct domain *live);
-/* Prints the VM's blocker if it has one, or "again" if that cannot be determined now. */
+/* Prints a "blocker:" line if something prevents the VM's migration, or an "again:" line, which asks for a
+ * retry, if that cannot be determined now. */
 void vm_report_migration_blocker(virDomainPtr dom);
 /* Call this after a migration or save has failed with libvirt's `error`. If QEMU blocked the operation,
  * the next vm_report_migration_blocker() reports that blocker. */

@@ -17,7 +17,7 @@
 #include "common/rc.h"
 
 #define GUESTS_LIST "/var/lib/libvirt/libvirt-guests"
-#define GUESTS_S    3600 /* libvirt-guests stops VMs in turn, up to five minutes each */
+#define GUESTS_S    3600 /* max. seconds for libvirt-guests to stop all VMs, at up to 5 minutes each */
 #define LIST_MAX    65536
 #define LINE_SHOWN  160
 
@@ -45,7 +45,7 @@ struct last_run {
     char reason[32];       /* libvirt's shutdown reason */
     int signal;            /* the signal that terminated QEMU; 0: none */
     long pid;              /* the process that sent the signal */
-    char who[64];          /* that process's program, as logged by QEMU */
+    char who[64];          /* the name of the program that sent the signal, as logged by QEMU */
     char last[LINE_SHOWN]; /* QEMU's last message, which may explain its exit */
     char kvm[LINE_SHOWN];  /* the last error from KVM */
 };
@@ -123,7 +123,7 @@ static void set_killed_cause(const struct last_run *life, struct cause *c)
                        "systemd on the host terminated QEMU (signal %d), as happens during a host shutdown",
                        life->signal);
     } else {
-        bool known = life->who[0] != '\0' && life->who[0] != '<'; /* "<…>": the sender had already exited */
+        bool known = life->who[0] != '\0' && life->who[0] != '<'; /* "<…>" if the sender had exited */
 
         (void)snprintf(c->text, sizeof c->text, "process %ld%s%s%s on the host terminated QEMU (signal %d)",
                        life->pid, known ? " (" : "", known ? life->who : "", known ? ")" : "", life->signal);
@@ -208,14 +208,16 @@ static void refine_cause_from_kernel_log(const char *name, time_t ended, struct 
     }
 }
 
-/* Returns true if the lock file's note shows that one of our agents saved or migrated the VM. */
+/* Returns true if the VM was saved or migrated by one of our agents. `note` is the last action that was
+ * recorded in the VM's lock file. */
 static bool stopped_by_our_agent(const char *note, const struct cause *c)
 {
     return (c->kind == CAUSE_SAVED && strstr(note, "(save)") != NULL) ||
            (c->kind == CAUSE_MOVED && strstr(note, "(migrate_to)") != NULL);
 }
 
-/* QEMU logs KVM's error, and then many lines of registers. */
+/* Quotes KVM's error line instead of the log's last line, because QEMU logs many lines of registers after
+ * the error. */
 void cause_describe_kvm_internal_error(const char *log, struct cause *c)
 {
     struct last_run life;
@@ -263,7 +265,7 @@ bool cause_find_why_vm_stopped(const char *lock_dir, const char *uuid, const cha
 #define RECORD_MAX  8192
 #define RECORDS_MAX 100000 /* more than the largest kernel log buffer holds */
 #define SLACK_US    5000000LL
-#define DRIFT       10000 /* the log's clock may drift by 1/10000 of the uptime */
+#define DRIFT       10000 /* allow for a kernel log clock error of uptime / DRIFT */
 
 /* Returns true if a systemd scope such as "machine-qemu\x2d3\x2dweb1.scope" belongs to the domain.
  * Compares only letters and digits, and allows for a truncated name. */

@@ -1,6 +1,7 @@
 /*
  * cause.h - finds out why a VM on this host has stopped. The sources are libvirt's log of the domain
- * (base/qemu.h), the kernel log, and the list that libvirt-guests writes.
+ * (base/qemu.h), the kernel log, and the libvirt-guests service's list of the VMs that it stops at host
+ * shutdown.
  */
 #ifndef CLUSTERD_AGENTS_CAUSE_H
 #define CLUSTERD_AGENTS_CAUSE_H
@@ -11,7 +12,7 @@
 
 /* X(enum name, keyword for programs, message text that can follow "because") */
 #define CAUSES(X)                                                                                            \
-    /* deliberate; libvirt does not record who requested the shutdown */                                     \
+    /* a deliberate shutdown; libvirt does not record who requested it */                                    \
     X(CAUSE_SHUTDOWN, "shutdown",                                                                            \
       "the guest OS shut down, either on its own or at the request of virsh or virt-manager")                \
     X(CAUSE_DESTROYED, "destroyed",                                                                          \
@@ -68,9 +69,9 @@ enum kernlog_verdict {
 };
 
 /*
- * Searches kernel log records for the end of the domain `name`. records has one /dev/kmsg record per line
- * ("PRIORITY,NUMBER,MICROSECONDS,FLAGS;TEXT"). Uses the last match within slack_us of at_us, the exit time
- * on the kernel's clock.
+ * Searches the kernel log for an OOM kill or a fault of the QEMU of the domain `name`. `records` has one
+ * /dev/kmsg record per line ("PRIORITY,NUMBER,MICROSECONDS,FLAGS;TEXT"). Uses the last match within
+ * `slack_us` of `at_us`, the exit time on the kernel's clock.
  *
  * An OOM kill is matched by the cgroup, which libvirt names after the domain. Without such a cgroup, any
  * QEMU killed at that time matches. So does any QEMU fault, because a fault message names only the

@@ -126,8 +126,8 @@ void cpu_add_model_features(virConnectPtr conn, const char *type, const char *mo
     cpu_for_each_required_feature(conn, type, cpu, cpu_words_add, out);
 }
 
-/* Returns a <cpu> element (owned by the caller) with the text from `first` to `end`, inside the element that
- * begins with `start`. NULL if the document has no such text. */
+/* Finds the string `start` in xml, and after it the text from the string `first` up to the string `end`.
+ * Returns that text wrapped in <cpu>…</cpu> (owned by the caller), or NULL if it is not found. */
 static char *extract_cpu_element(const char *xml, const char *start, const char *first, const char *end)
 {
     const char *element = xml != NULL ? strstr(xml, start) : NULL;
@@ -145,7 +145,8 @@ static char *extract_cpu_element(const char *xml, const char *start, const char 
 
 /* NOLINTBEGIN(clang-analyzer-unix.Malloc): the analyzer overlooks that CLEANUP() frees the words. */
 
-/* Emulated guests need no address bits of the host. */
+/* True if the domain capabilities XML is for KVM. The host's physical address width does not limit
+ * emulated guests. */
 static bool is_for_kvm(const char *for_domains)
 {
     return xml_matches_path(for_domains, "/domainCapabilities/domain[.='kvm']");
@@ -200,9 +201,10 @@ static void add_host_features(const char *cpu_xml, const struct cpu *host, struc
 }
 
 /*
- * The live XML lists what QEMU has enabled. That can include features which no host lists, because QEMU
- * enables them only for a model or a topology: topoext on EPYC, and ht. They say nothing about the target,
- * and would keep the guest off identical hosts. libvirt still checks them when the guest arrives.
+ * Adds to `guest` the features that its live XML enables and that `host` also lists. QEMU enables some
+ * features only for a model or a topology (topoext on EPYC, and ht), and no host lists those. Requiring
+ * them would prevent migration even to an identical host. libvirt still checks them when the guest
+ * arrives.
  */
 static void add_enabled_host_features(virConnectPtr conn, const struct domain *live, const struct cpu *host,
                                       struct cpu *guest)
@@ -275,7 +277,7 @@ int cpu_check_host_has_features(virConnectPtr conn, const char *words, struct er
     return err_set(e, RC_REFUSED, "the node's CPU lacks features that the VM uses: %s", missing);
 }
 
-/* If <cpu> has no `check` attribute, libvirt checks the CPU only of KVM domains. */
+/* If <cpu> has no `check` attribute, libvirt checks CPU compatibility only for KVM domains. */
 static bool libvirt_checks_cpu_at_start(const struct domain *d)
 {
     if (xml_matches_path(d->cpu_xml, "/cpu/@check")) {
@@ -296,10 +298,12 @@ static bool is_model_usable(virConnectPtr conn, const struct domain *d)
 }
 
 /*
- * Does not use libvirt's CPU comparison calls. They refuse guests that start and lack nothing, because
- * libvirt defines CPU models differently from QEMU. At a start, libvirt also accepts the features of the
- * physical CPU, such as EPYC's `monitor`. If libvirt does not check the CPU, every model that QEMU calls
- * usable starts, such as qemu64 (with svm) on Intel.
+ * Compares the feature sets itself. libvirt's CPU comparison calls reject some guests that would start
+ * with all their features, because libvirt defines CPU models differently from QEMU.
+ *
+ * To match a real start, two more sets count as available. One is the features of the physical CPU, such
+ * as EPYC's `monitor`. The other, if libvirt does not check the CPU, is the features of the guest's model
+ * if QEMU calls it usable, such as qemu64 (with svm) on Intel.
  */
 bool cpu_prevents_start(virConnectPtr conn, const struct domain *d, char *out, size_t size)
 {

@@ -1,9 +1,10 @@
 /*
- * cpu.h - the CPU features that a host offers to guests and that a guest uses, by libvirt's names (REQ-L9).
+ * cpu.h - the CPU features that a host offers to guests and that a guest uses, by libvirt's names
+ * (REQ-L9).
  *
- * libvirt expands each CPU model into its features. The sets are compared here, because libvirt's comparison
- * cannot answer for a running guest: it ignores host-passthrough, and it rejects an EPYC guest on the guest's
- * own host (see cpu_read_guest()).
+ * libvirt expands each CPU model into its features, but this module compares the sets. libvirt's own
+ * comparison is wrong for a running guest: it ignores host-passthrough, and it rejects an EPYC guest even
+ * on the host that runs it (see cpu_read_guest()).
  */
 #ifndef CLUSTERD_AGENTS_CPU_H
 #define CLUSTERD_AGENTS_CPU_H
@@ -16,8 +17,8 @@
 #define CPU_WORDS_MAX     1024
 #define CPU_PHYS_BITS     "phys-bits="
 #define CPU_USABLE_MODELS "/domainCapabilities/cpu/mode[@name='custom']/model[@usable='yes']"
-/* XPath predicate on <cpu>. QEMU gives a host-passthrough guest its host's address bits, unless the
- * definition sets a number. */
+/* An XPath predicate that matches a <cpu> whose physical address width comes from the host. That includes
+ * host-passthrough, unless the definition sets a width. */
 #define CPU_WITH_HOST_ADDRESS_BITS                                                                           \
     "[maxphysaddr/@mode='passthrough' or "                                                                   \
     "(not(maxphysaddr/@mode) and (@mode='host-passthrough' or @mode='maximum'))]"
@@ -39,7 +40,7 @@ struct cpu {
     /* The number of physical address bits, or 0 if unknown. It is also 0 for a guest whose address bits do
      * not depend on its host. */
     unsigned phys_bits;
-    bool from_host; /* the guest takes its features or address bits from each host that it moves to */
+    bool from_host; /* a guest whose features or address width depend on the host that it is on */
 };
 
 void cpu_fini(struct cpu *cpu);
@@ -56,20 +57,24 @@ void cpu_for_each_required_feature(virConnectPtr conn, const char *type, const c
 /* Adds the features of the named CPU model to `out`. `type` is as for cpu_for_each_required_feature(). */
 void cpu_add_model_features(virConnectPtr conn, const char *type, const char *model, struct cpu_words *out);
 
-/* Reads what the host offers to domains of this type (NULL: the default). False if libvirt does not say. */
+/* Reads the CPU features that the host offers to domains of this type (NULL: the default). Returns false
+ * if libvirt does not report them. */
 bool cpu_read_host(virConnectPtr conn, const char *type, struct cpu *host);
-/* The same, for a caller that already has libvirt's domain capabilities and capabilities (may be NULL). */
+/* Like cpu_read_host(), from XML that the caller has already fetched from libvirt: the domain capabilities
+ * in `for_domains`, and the host capabilities (or NULL) in `capabilities`. */
 bool cpu_parse_host(virConnectPtr conn, const char *type, const char *for_domains, const char *capabilities,
                     struct cpu *host);
-/* Reads what a running guest can see. `live` is its live XML, and `host` the CPU of the host that it runs
- * on. False if libvirt does not say. */
+/* Reads the CPU features that a running guest sees. `live` is its live XML, and `host` the CPU of the host
+ * that it runs on. Returns false if libvirt does not report them. */
 bool cpu_read_guest(virConnectPtr conn, const struct domain *live, const struct cpu *host, struct cpu *guest);
 /* Lists what the guest needs and the host lacks, separated by commas. False if nothing is missing. */
 bool cpu_list_missing_features(const struct cpu *guest, const struct cpu *host, char *out, size_t size);
-/* Compares a guest's CPU, as the words that the action `processors` has reported, with this host's. Returns
- * RC_OK, also if libvirt does not say, or RC_REFUSED. */
+/* Checks that this host has the guest's CPU features. `words` lists them, separated by spaces, as the
+ * action `processors` reports them. Returns RC_REFUSED if any is missing. Returns RC_OK otherwise, and
+ * also if libvirt does not report the host's features. */
 int cpu_check_host_has_features(virConnectPtr conn, const char *words, struct err *e);
-/* Like cpu_list_missing_features(), for a cold start of the definition on this host. */
+/* True if this host lacks CPU features that the definition needs for a cold start. Lists them in `out`,
+ * separated by commas. */
 bool cpu_prevents_start(virConnectPtr conn, const struct domain *d, char *out, size_t size);
 
 #endif

@@ -84,8 +84,8 @@ uint64_t spool_free_bytes(const struct spool *s)
     return statvfs(s->folder, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
 }
 
-/* Limits the size of the next part by the free space. The spool shares a volume with VMs, which pause when
- * it is full. */
+/* Limits the size of the next delta file to half of the free space above the volume's reserve. The spool
+ * shares a volume with VMs, which pause when it is full. */
 static int limit_part_size_to_free_space(struct spool *s, struct err *e)
 {
     uint64_t free_bytes = spool_free_bytes(s);

@@ -1,27 +1,28 @@
 /*
  * spool.h - holds a VM's deltas until they are sent, as VOLUME/.clusterd/replica/UUID/POINT.PART.delta, or
- * as backup.POINT.PART.delta for a backup.
+ * as backup.POINT.PART.delta for a backup. A large delta is split into numbered files, called parts.
  *
- * The spool is disposable. A lost or damaged file costs only another capture, because QEMU keeps the marks
- * until the other site has the point. The files are therefore never synced.
+ * The spool is disposable. If a file is lost or damaged, the changed blocks are just read again, because
+ * QEMU keeps their dirty bitmaps until the other site has the point. The files are therefore never synced.
  */
 #ifndef CLUSTERD_REPLICA_SPOOL_H
 #define CLUSTERD_REPLICA_SPOOL_H
 
 #include "replica/delta/delta.h"
 
-#define SPOOL_PART (64ull << 20) /* a part is closed at this size */
+#define SPOOL_PART (64ull << 20) /* a delta continues in a new file at this size */
 
 struct spool {
     char folder[4096];
-    bool backup;   /* set by the caller to use only the backup's files */
-    uint64_t part; /* the size at which a part is closed; normally SPOOL_PART */
+    bool backup;   /* the caller sets it to use the backup.* files instead of the replica's */
+    uint64_t part; /* the maximum size of one delta file; normally SPOOL_PART */
     /* A second size limit for the open file, derived from the volume's free space. */
     uint64_t fits;
     struct delta_head head;   /* the header of the point that is being written */
     struct delta_writer *out; /* NULL if no file is open */
     int fd;
-    /* The totals from delta_get_written_sizes() for all files that were closed since spool_begin_delta(). */
+    /* Totals for the files that were closed since spool_begin_delta(): `stored` is their size, and
+     * `changed` the bytes of non-zero disk data that they represent. */
     uint64_t stored, changed;
 };
 
@@ -32,10 +33,10 @@ void spool_close(struct spool *s);
 /* Returns the free space of the spool's volume, or UINT64_MAX if unknown. */
 uint64_t spool_free_bytes(const struct spool *s);
 
-/* Starts a new point, beginning with part head->part. */
+/* Starts writing the delta with this header. Its first file gets the part number head->part. */
 void spool_begin_delta(struct spool *s, const struct delta_head *head);
-/* Appends an extent; `data` is NULL for zeros. If the open file is full, first closes it and starts the
- * next part. */
+/* Appends a range of a disk to the delta; `data` is NULL for zeros. If the open file is full, first closes
+ * it and starts the delta's next file. */
 int spool_write_disk_range(struct spool *s, unsigned disk, uint64_t offset, const void *data, uint64_t len,
                            struct err *e);
 /* True if the open file has reached its size limit. */

@@ -44,8 +44,8 @@ void task_reset_hang_timer(void)
     (void)alarm(TASK_SILENT_S);
 }
 
-/* Makes the child die with its parent, and unblocks the signals that the replicator's loop reads from a
- * signalfd. */
+/* Makes the child die with its parent, and unblocks all signals. The parent, the replication daemon,
+ * blocks some in order to read them from a signalfd. */
 static void init_task_child_process(pid_t parent)
 {
     sigset_t none;

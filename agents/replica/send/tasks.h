@@ -1,6 +1,7 @@
 /*
- * tasks.h - runs the replicator's tasks in child processes, so that a hung libvirt, disk or connection
- * blocks nothing else. The number of tasks is limited, and all of them die with the replicator.
+ * tasks.h - runs the tasks of the replication daemon (the replicator) in child processes, so that a hung
+ * libvirt, disk or connection blocks nothing else. The number of tasks is limited, and all of them die
+ * with the replicator.
  */
 #ifndef CLUSTERD_REPLICA_TASKS_H
 #define CLUSTERD_REPLICA_TASKS_H
@@ -21,17 +22,17 @@ enum task_kind { TASK_NONE, TASK_CONNECTION, TASK_CYCLE, TASK_ASK, TASK_GREET, T
 struct task {
     enum task_kind kind;
     pid_t pid;
-    char uuid[40], name[NAME_SIZE]; /* of the task's VM */
+    char uuid[40], name[NAME_SIZE]; /* the UUID and name of the VM that the task works on */
     char site[NAME_SIZE];           /* the task's site */
     int64_t begin;
     int rc;
     struct cycle_status news; /* the cycle's status, if the task is a cycle */
-    bool paired;              /* the other site has accepted our secret */
-    /* Identifies the query that asks whether the other site has taken the VM over (H2). taken_over
-     * receives the answer. */
+    bool paired;              /* the other site has accepted this site's pairing secret */
+    /* `asked` is the number of clusterd's pending query whether the VM has failed over to the other site
+     * (H2), or 0. `taken_over` is true if that site reports that it has. */
     uint64_t asked;
     bool taken_over;
-    bool open; /* the failover request is still pending (H1) */
+    bool open; /* the other site says that its failover request is still pending (H1) */
 };
 
 struct tasks {
@@ -41,13 +42,12 @@ struct tasks {
 int tasks_init_table(struct tasks *t, struct err *e);
 /* Allocates a task of this kind. Returns NULL if the limit is reached. */
 struct task *tasks_allocate_slot(struct tasks *t, enum task_kind kind);
-/* Runs `work` in a child process, which stores the result in t->rc. If that cannot be started, frees the
- * task. */
+/* Runs `work` in a child process, which stores the result in t->rc. If fork() fails, frees the task's
+ * slot. */
 int tasks_run_in_child(struct task *t, int (*work)(struct task *t, void *ctx), void *ctx, struct err *e);
 /* Returns a task that has finished, or NULL. The caller frees it by setting kind to TASK_NONE. */
 struct task *tasks_next_finished(struct tasks *t);
-/* Signals progress from within a task (see struct sender). Without that, the task is killed after
- * TASK_SILENT_S. */
+/* A task calls this whenever it makes progress. It is killed if TASK_SILENT_S seconds pass without a call. */
 void task_reset_hang_timer(void);
 
 #endif

@@ -246,7 +246,8 @@ static bool attribute_is_one_of(const xmlNode *n, const char *name, word_list *l
 
 /* ---- firmware ---- */
 
-/* Files from packages are the same at each site, and are not secret. */
+/* A definition from another site is allowed to name files under /usr/share: they come from packages, so
+ * they are the same at each site and are not secret. */
 static bool is_under_usr_share(const char *path)
 {
     return strncmp(path, "/usr/share/", strlen("/usr/share/")) == 0 && strstr(path, "..") == NULL;
@@ -286,7 +287,7 @@ static bool sanitize_disk(xmlNode *n, const struct placed_disk *disk, unsigned d
 
     get_attribute(xml_child(n, "target", true), "dev", target);
     if (attribute_is_one_of(n, "device", (word_list[]){"cdrom", "floppy", NULL})) {
-        keep_allowed_children(n, of_disk); /* leaves an empty drive */
+        keep_allowed_children(n, of_disk); /* drops <source>, which leaves the drive empty */
         xml_drop_child(n, "driver");
         (void)xmlSetProp(n, X("type"), X("file"));
         return true;
@@ -405,7 +406,7 @@ static void sanitize_domain(xmlNode *domain, const struct placed_disk *disk, uns
         sanitize_os(os);
     }
     if (sysinfo != NULL && !attribute_is_one_of(sysinfo, "type", (word_list[]){"smbios", NULL})) {
-        xml_remove_element(sysinfo); /* other types can name files */
+        xml_remove_element(sysinfo); /* types other than smbios can name host files */
     }
     for (xmlNode *n = devices != NULL ? devices->children : NULL, *next; n != NULL; n = next) {
         next = n->next;

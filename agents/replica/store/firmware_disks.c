@@ -54,7 +54,7 @@ static int add_firmware_file(struct firmware_disks *f, const char *name, const c
         f->disk[f->disks++].name = name;
         rc = to->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
     }
-    return rc == RC_NOT_FOUND ? RC_OK : rc; /* the VM has not started yet, or needs no such file */
+    return rc == RC_NOT_FOUND ? RC_OK : rc; /* a missing file is not needed or not created yet */
 }
 
 static int add_tpm_state_file(struct firmware_disks *f, const struct domain *d, struct err *e)
@@ -143,7 +143,7 @@ static int firmware_disk_unpack(const char *image, const char *path, struct err 
     "This VM was restored and has not started yet. Missing firmware files will be created at its next "      \
     "start.\n"
 
-/* Renames an outdated file to NAME.old, as the agents do. */
+/* Keeps an outdated firmware file as NAME.old, as the VirtualMachine agent does. */
 static void rename_with_old_suffix(const char *folder, const char *name)
 {
     char path[PATH], old[PATH + 4];
@@ -153,7 +153,8 @@ static void rename_with_old_suffix(const char *folder, const char *name)
     (void)rename(path, old);
 }
 
-/* Allows the agents to create the firmware files that were not replicated (agents/vm/firmware.h). */
+/* Writes the marker file `new`, which lets the VM's next start create the firmware files that were not
+ * replicated (agents/vm/firmware.h). */
 static int allow_new_firmware_files(const char *folder, struct err *e)
 {
     char path[PATH];
@@ -187,7 +188,7 @@ int store_restore_firmware(const struct placed_disk *disk, unsigned disks, const
         found++;
     }
     if (rc == RC_OK && found > 0) {
-        rename_with_old_suffix(folder, "snapshots"); /* the snapshots belong to the VM's former disks */
+        rename_with_old_suffix(folder, "snapshots"); /* they match only the disks before the restore */
         rc = found < wanted ? allow_new_firmware_files(folder, e) : files_sync_folder(folder, e);
     }
     return rc;

@@ -31,8 +31,8 @@ struct firmware_disks {
 int firmware_disks_read(struct firmware_disks *f, const char *definition, struct err *e);
 void firmware_disks_fini(struct firmware_disks *f);
 
-/* Returns the file that a firmware disk is restored to, relative to the VM's firmware directory. Returns
- * NULL for an ordinary disk. */
+/* `name` is a disk's name in a delta. For "uefi", "tpm2" and "tpm1", returns the state file that the disk
+ * is restored to, relative to the VM's firmware directory. Returns NULL for an ordinary disk. */
 const char *firmware_disk_state_file_name(const char *name);
 
 /* ---- test copies ---- */

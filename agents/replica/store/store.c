@@ -142,7 +142,7 @@ void store_rebuild_recovery_point_list(struct store *s)
         s->parts = w->last ? 0 : w->part + 1;
     }
     s->newest = last.point;
-    if (h->own != NULL) { /* after a failover, no other point can be used */
+    if (h->own != NULL) { /* after a failover, list only the point that the VM continued from */
         s->points = 0;
         last = h->own->at;
     }
@@ -579,7 +579,7 @@ static int init_store_from_path(struct store *s, const char *folder, struct err 
     }
     if (snprintf(s->site, sizeof s->site, "%.*s", (int)(name - site), site) >= (int)sizeof s->site ||
         !name_valid(s->site)) {
-        s->site[0] = '\0'; /* a backup may be in any directory */
+        s->site[0] = '\0'; /* not a site name: a backup can be in any directory */
     }
     memcpy(s->folder, folder, strlen(folder) + 1);
     memcpy(s->uuid, name + 1 + len - UUID_LENGTH, UUID_LENGTH + 1);
@@ -599,8 +599,8 @@ static int load_store_dir(struct store *s, struct err *e)
 }
 
 /*
- * Child programs that work on the images inherit the lock. If this process is killed, the lock therefore
- * stays held until they have exited.
+ * Locks the replica's directory. Child programs that work on the images inherit the lock, so if this
+ * process is killed, the lock stays held until they have exited.
  */
 static int take_store_lock(struct store *s, struct err *e)
 {
@@ -629,7 +629,7 @@ int store_open(struct store *s, const char *folder, bool make, struct err *e)
     }
     rc = rc == RC_OK ? files_mkdirs(folder, STORE_FOLDER_MODE, e) : rc;
     rc = rc == RC_OK ? take_store_lock(s, e) : rc;
-    if (rc == RC_OK && store_find_moved_dir(folder, there)) { /* moved while we waited for the lock */
+    if (rc == RC_OK && store_find_moved_dir(folder, there)) { /* the replica was moved during the lock wait */
         store_close(s);
         return store_open(s, there, make, e);
     }

@@ -22,7 +22,7 @@
 #include "replica/delta/delta.h"
 
 #define STORE_POINTS_MAX 256
-#define STORE_KEEP_MAX   (STORE_POINTS_MAX - 1) /* the most recovery points, not counting the newest point */
+#define STORE_KEEP_MAX   (STORE_POINTS_MAX - 1) /* limit of `keep`; the newest point is extra */
 /* The maximum size of one delta file. Larger transfers come in parts. */
 #define STORE_DELTA_MAX (1ull << 30)
 
@@ -35,7 +35,7 @@ enum store_state {
 enum store_failover_state {
     WANTED_NOT,
     WANTED,       /* requested; the primary site might still be running the VM */
-    WANTED_GIVEN, /* the primary site has released the VM and sent all its writes */
+    WANTED_GIVEN, /* the primary site has sent all writes and will not start the VM again */
 };
 
 /* The VM's settings at the primary site, so that this site can use the same after a failover. */
@@ -56,26 +56,27 @@ struct store_point {
 struct store {
     char folder[4096], uuid[40], name[64], site[64];
     enum store_state state;
-    struct store_point point[STORE_POINTS_MAX]; /* the available points, oldest first */
+    struct store_point point[STORE_POINTS_MAX]; /* the points that can be recovered, oldest first */
     unsigned points;
     /*
-     * The points that the next delta is allowed to build on, or 0. `newest` is the newest complete point.
-     * `coming` is an incomplete point, of which the first `parts` parts have arrived. If `coming` is not
-     * 0, store_compute_block_checksums() describes that point.
+     * The next delta can be based on either of these points; 0 means none. `newest` is the newest complete
+     * point. `coming` is an incomplete point, of which the first `parts` delta files have arrived. If
+     * `coming` is not 0, store_compute_block_checksums() reads the disks of that incomplete point.
      */
     uint64_t newest, coming;
     uint32_t parts;
     enum store_failover_state wanted;
     uint64_t wish;    /* number of the last failover request; never reused */
-    bool ran;         /* the VM was running before it was released */
-    int64_t still_ms; /* when the VM was paused, by this site's clock */
-    char memory[33];  /* checksum of the memory received for the last failover request, or "" */
+    bool ran;         /* the VM was running before the primary site gave it up */
+    int64_t still_ms; /* when the VM was paused for the failover, by this site's clock */
+    char memory[33];  /* checksum of the VM's memory file for the last failover request, or "" */
     struct store_settings terms;
     uint32_t keep; /* hourly recovery points to keep; the caller is allowed to change it */
     bool each;     /* keep every point, as backups do; set by the caller */
     /* The quota in bytes for all replicas from this site, or 0 for no limit. The caller sets it. */
     uint64_t limit;
-    /* The number of test copies. The layers that they use as backing files are not changed. */
+    /* The number of test copies (temporary VMs on overlays of the replica's images). The images that they
+     * use as backing files are not changed. */
     unsigned tests;
     int lock; /* the descriptor of store.lock, or -1 if the store is read-only */
     struct store_index *has;
@@ -84,17 +85,18 @@ struct store {
 /* A store that is not open. store_close() accepts it, and also a store that failed to open. */
 #define STORE_INIT ((struct store){.lock = -1})
 
-/* Opens and locks a replica. With `make`, creates a missing one. Returns RC_BUSY, naming the lock's
- * holder, or RC_NOT_FOUND if the replica does not exist. */
+/* Opens and locks a replica. With `make`, creates a missing one. Returns RC_NOT_FOUND if the replica does
+ * not exist, or RC_BUSY if another process holds the lock; the error names that process. */
 int store_open(struct store *s, const char *folder, bool make, struct err *e);
 /* Opens a replica read-only, without taking its lock. */
 int store_open_readonly(struct store *s, const char *folder, struct err *e);
 void store_close(struct store *s);
 
 /*
- * Accepts the offer of a delta. With RC_OK, the caller appends the data from offset *at to the file
- * `path`, and then calls store_commit_delta(). If *at equals `bytes`, nothing is missing. Returns RC_REFUSED
- * if the delta has the wrong base, space is short, or the VM has failed over.
+ * Prepares to receive one delta file of `bytes` bytes, resuming an interrupted upload. With RC_OK, the
+ * caller appends the data from offset *at to the file `path`, and then calls store_commit_delta(). If *at
+ * equals `bytes`, nothing is missing. Returns RC_REFUSED if the delta is based on the wrong point, space
+ * is short, or the VM has failed over.
  */
 int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base, uint32_t part, uint64_t bytes,
                                char path[4096], uint64_t *at, struct err *e);
@@ -108,20 +110,21 @@ int store_commit_delta(struct store *s, uint64_t point, uint32_t part, struct er
 bool store_should_apply_deltas(const struct store *s);
 /* Applies the pending deltas, and creates and expires recovery points. Safe to repeat after a crash. */
 int store_apply_deltas_and_prune(struct store *s, struct err *e);
-/* True if the point at time_ms is the first of its hour, and so becomes a recovery point. The source also
- * calls this, to decide when to freeze the guest. */
+/* True if the point at `time_ms` is in another hour than the previous point at `before_ms`. The first
+ * point of each hour becomes a recovery point. The primary site also calls this, to decide when to freeze
+ * the guest's file systems. */
 bool store_times_in_different_hours(int64_t before_ms, int64_t time_ms);
 
 /*
- * Seeds the replica from an offline copy of a disk: a raw file, a device or a qcow2 image. The copy may be
- * old or inconsistent, because the first replication compares it and sends the differences. Returns
- * RC_REFUSED if the replica is already complete.
+ * Fills a disk of a new replica from an offline copy: a raw file, a device or a qcow2 image. An old or
+ * inconsistent copy is fine, because the first replication compares it with the VM's disk and sends the
+ * differences. Returns RC_REFUSED if the replica already has a complete point.
  */
 int store_seed_disk_from_file(struct store *s, const char *disk, const char *file, struct err *e);
 /*
- * Like store_seed_disk_from_file(), for a block device or URL from one of this cluster's definitions, whose
- * format can be trusted (H3). Needs free space for the disk's full size. With a NULL format, behaves as
- * store_seed_disk_from_file().
+ * Like store_seed_disk_from_file(), for a block device or URL that a VM definition of this cluster names.
+ * That definition's `format` is trusted, so the image is not probed (H3). Needs free space for the disk's
+ * full size. With a NULL format, behaves as store_seed_disk_from_file().
  */
 int store_seed_disk_from_trusted_file(struct store *s, const char *disk, const char *file, const char *format,
                                       struct err *e);
@@ -129,10 +132,11 @@ int store_seed_disk_from_trusted_file(struct store *s, const char *disk, const c
 bool store_has_disk(const struct store *s, const char *disk);
 
 /*
- * store_compute_block_checksums() computes the checksums of `n` blocks (DELTA_BLOCK bytes each) from block
- * `first`, in the state that the next delta builds on. A checksum is a 128-bit XXH3. It is zero for a block
- * of zeros, for a block beyond the disk's end, and for a disk that has not arrived yet. A site requests at
- * most 65536 at a time, in order.
+ * The checksum of a disk block (DELTA_BLOCK bytes): a 128-bit XXH3. It is zero for a block of zeros, for a
+ * block beyond the disk's end, and for a disk that has not arrived yet.
+ *
+ * store_compute_block_checksums() computes it for `n` blocks from block `first`, in the disk contents that
+ * the next delta will be applied to. The primary site requests at most 65536 at a time, in order.
  */
 struct block_sum {
     uint64_t lo, hi;
@@ -156,15 +160,16 @@ int store_fail_over_to_point(struct store *s, uint64_t point, char **xml, struct
 /* Records a failover request, unless one is pending (H1). `s->wish` is its number. */
 int store_request_failover(struct store *s, struct err *e);
 struct store_release {
-    bool ran;         /* the VM was running before the request */
+    bool ran;         /* the VM was running before the failover request */
     bool memory;      /* the VM resumes from the memory that was received */
     int64_t still_ms; /* when the VM was paused */
 };
 /* Records that the primary site has released the VM for this failover request: it has sent all writes, and
  * will not start the VM again. Returns RC_REFUSED if the request was cancelled. */
 int store_record_vm_handover(struct store *s, uint64_t wish, const struct store_release *g, struct err *e);
-/* The VM's memory is offered and stored like a delta (see store_prepare_delta_upload()). `sum` is the
- * checksum of the whole file (agents/disk/state.h). */
+/* The VM's memory is uploaded in two steps, like a delta (see store_prepare_delta_upload()). `wish` is the
+ * failover request's number. In the second step, `sum` is the checksum of the whole file
+ * (agents/disk/state.h). */
 int store_prepare_memory_upload(struct store *s, uint64_t wish, uint64_t bytes, char path[4096], uint64_t *at,
                                 struct err *e);
 int store_commit_received_memory(struct store *s, uint64_t wish, const char *sum, struct err *e);
@@ -175,21 +180,22 @@ int store_install_received_memory(struct store *s, const char *xml, uint64_t *ta
 /* Cancels the failover request, so that the primary site is allowed to start the VM again. Returns
  * RC_REFUSED if the VM has already failed over. */
 int store_cancel_failover(struct store *s, struct err *e);
-/* Checks before a takeover that the primary site has released the VM for this request. Otherwise returns
- * RC_REFUSED. */
+/* Call this before a planned failover completes. Returns RC_REFUSED unless the primary site has given up
+ * the VM for the request with the number `wish`, or the VM has already failed over. */
 int store_check_vm_handed_over(const struct store *s, uint64_t wish, struct err *e);
 int store_update_settings(struct store *s, uint32_t keep, const struct store_settings *t, struct err *e);
 
 /*
- * Turns the images back into a replica after the VM has failed back. They serve as the base for a
- * comparison, so only differences are sent. The caller must know that this cluster no longer has the VM.
- * Returns RC_BUSY if the VM is running.
+ * Turns the images back into a replica after the VM has failed back. The next replication compares them
+ * with the VM's disks and sends only the differences. The caller must have checked that this cluster no
+ * longer has the VM. Returns RC_BUSY if the VM is running.
  */
 int store_revert_to_replica(struct store *s, struct err *e);
 
 /*
- * Moves the replica to the volume at the path `volume`. `home` is the replica's directory on the site's
- * configured volume, which keeps a pointer to the new location. Close the store afterwards.
+ * Moves the replica to the volume at the path `volume`. `home` is the replica's directory on the volume
+ * that is configured for replicas from its site; a file in it records the new location. Close the store
+ * afterwards.
  */
 int store_move_to_volume(struct store *s, const char *volume, const char *home, struct err *e);
 
@@ -202,9 +208,8 @@ int store_move_to_volume(struct store *s, const char *volume, const char *home, 
  */
 int store_find_replica_dir(const char *volume, const char *site, const char *name, const char *uuid,
                            char out[4096], struct err *e);
-/* Like store_find_replica_dir(), for ABOVE/NAME-UUID in any directory. Returns RC_BAD_INPUT if the path is
- * too long.
- */
+/* Like store_find_replica_dir(), but looks for the VM's directory NAME-UUID directly in the directory
+ * `above`. Returns RC_BAD_INPUT if the path is too long. */
 int store_find_vm_dir_in_parent(const char *above, const char *name, const char *uuid, char out[4096],
                                 struct err *e);
 

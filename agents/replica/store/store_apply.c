@@ -2,7 +2,8 @@
  * store_apply.c - applies pending deltas to the images, in batches.
  *
  * A crash at any moment loses nothing. A delta is deleted only after replica.json records that the images
- * contain it, and applying it again is harmless. Until then, nothing reads the top layer.
+ * contain it, and applying it again is harmless. Nothing reads the topmost images, which the deltas are
+ * written to, until replica.json has been updated.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -39,7 +40,8 @@ static int close_disks(struct layer_writer *w, struct err *e)
 
 /* ---- choosing the layer for a delta ---- */
 
-/* True if the layer must not be written, because it is a recovery point or backs a test copy. */
+/* True if the layer (one image per disk) must not be written, because it is a recovery point or a test
+ * copy uses it as its backing files. */
 static bool is_layer_immutable(const struct store *s, const struct layer *l)
 {
     for (unsigned i = 0; i < s->tests; i++) {
@@ -69,7 +71,7 @@ static int add_layer(struct layer_writer *w, struct err *e)
     return RC_OK;
 }
 
-/* Drops the layer of an abandoned, incomplete point. */
+/* Drops the top layer of images if it holds a point that the sender did not finish. */
 static int drop_unfinished_layer(struct layer_writer *w, struct err *e)
 {
     int rc = close_disks(w, e);
@@ -176,7 +178,8 @@ static int write_extent(struct layer_writer *w, const struct delta_extent *x, st
                    : disk_write(*d, x->offset, x->data, x->len, e);
 }
 
-/* Records that the layer has reached the delta's point, or has received one more part of it. */
+/* Updates the layer's metadata after a delta file was applied: the layer now holds the delta's point if
+ * this was its last file, and otherwise one more part of that point. */
 static int record_applied_delta(struct store *s, struct layer *l, const struct delta_head *d, struct err *e)
 {
     const char *xml = store_domain_xml_for_layer(s, l);
@@ -258,7 +261,7 @@ int store_flush(struct store *s, struct err *e)
     for (unsigned i = 0; i < h->waitings; i++) {
         bytes += h->waiting[i].bytes;
     }
-    rc = store_check_volume_space(s, bytes, e); /* the quota was checked on arrival */
+    rc = store_check_volume_space(s, bytes, e); /* no quota check: that was done on arrival */
     for (unsigned i = 0; i < h->waitings && rc == RC_OK; i++) {
         rc = apply_pending_delta(&w, &h->waiting[i], e);
     }
@@ -278,9 +281,9 @@ int store_flush(struct store *s, struct err *e)
 /* ---- expired recovery points ---- */
 
 /*
- * A layer whose point is no longer needed is merged with the layer above. The upper blocks are committed
- * into the lower images, which hold most of the data. Meanwhile the upper images hide the lower ones, so
- * every retained point stays readable, and each step is safe to repeat.
+ * When a recovery point expires, its layer of images is merged with the layer above. The upper blocks are
+ * committed into the lower images, which hold most of the data. During the merge, reads still get those
+ * blocks from the upper images, so every retained point stays readable, and each step is safe to repeat.
  */
 
 static unsigned count_recovery_points(const struct store *s)
@@ -306,7 +309,8 @@ static unsigned first_layer_above_test_copies(const struct store *s)
     return 0;
 }
 
-/* Returns the lowest layer that can be merged away, or the number of layers if there is none. */
+/* Returns the index of the lowest layer that is no longer needed and can be merged with the one above, or
+ * the number of layers if there is none. */
 static unsigned next_layer_to_merge(const struct store *s)
 {
     const struct store_index *h = s->has;
@@ -372,7 +376,8 @@ static int merge_layer(struct store *s, unsigned i, struct err *e)
     return store_save_index(s, e);
 }
 
-/* Expires the oldest recovery points beyond `keep`. Saves that in replica.json before their images change. */
+/* Expires the oldest recovery points until only s->keep remain. Saves that in replica.json before their
+ * images change. */
 static int expire_recovery_points(struct store *s, struct err *e)
 {
     unsigned n = count_recovery_points(s), keep = s->keep < STORE_KEEP_MAX ? s->keep : STORE_KEEP_MAX;
@@ -387,7 +392,8 @@ static int expire_recovery_points(struct store *s, struct err *e)
     return store_save_index(s, e);
 }
 
-/* Drops recovery points beyond `keep`, and layers that no test copy needs any more. */
+/* Expires recovery points until only s->keep remain, then merges each layer that neither a recovery point
+ * nor a test copy needs with the layer above. */
 static int prune_layers(struct store *s, struct err *e)
 {
     int rc = expire_recovery_points(s, e);
@@ -406,7 +412,8 @@ static int prune_layers(struct store *s, struct err *e)
 
 /* ---- checksums ---- */
 
-/* A source that has lost track of its changes compares these checksums to find the differing blocks. */
+/* If the primary site has lost track of which blocks have changed, it compares these checksums with those
+ * of the VM's disks to find them. */
 
 struct block_sum compute_block_checksum(const void *data, size_t len)
 {

@@ -1,6 +1,6 @@
 /*
- * store_copy.c - creates images from a replica for a test (H3) or a failover (H2), seeds a replica, and
- * moves it to another volume.
+ * store_copy.c - creates overlays on a replica's images for a test (H3) or a failover (H2). Also fills a
+ * new replica from offline copies of the disks (seeding), and moves a replica to another volume.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -24,8 +24,8 @@
 
 /* ---- the images of a point ---- */
 
-/* Finds the layer of a point, on which a test (H3) or a failover (H2) creates overlays. The point itself
- * stays unchanged. */
+/* Finds the layer (one image per disk) that holds a recovery point; 0 means the newest. A test (H3) or a
+ * failover (H2) creates overlays on it, so the point itself stays unchanged. */
 
 static int find_recovery_point_layer(const struct store *s, uint64_t point, struct layer **l, struct err *e)
 {
@@ -135,7 +135,8 @@ int store_create_test_copy(struct store *s, uint64_t point, const char *folder, 
     if (rc != RC_OK) {
         return rc;
     }
-    /* Record the test before creating its overlays, so that their backing layer is already frozen. */
+    /* Record the test before creating its overlays, so that their backing images are already protected
+     * from changes. */
     t->point = l->at.point;
     memcpy(t->folder, folder, strlen(folder) + 1);
     s->tests++;
@@ -303,8 +304,8 @@ static int recreate_missing_overlays(const struct store *s, const struct layer *
     return rc;
 }
 
-/* The VM's overlays become the layer of an incomplete point. Points newer than the failover's point are
- * dropped. */
+/* The overlays that the VM wrote to after the failover are kept as an incomplete point, which the next
+ * replication completes. Points newer than the one that the VM failed over to are dropped. */
 int store_revert_to_replica(struct store *s, struct err *e)
 {
     struct store_index *h = s->has;
@@ -342,7 +343,8 @@ int store_revert_to_replica(struct store *s, struct err *e)
 
 /* ---- seeding ---- */
 
-/* A seed is an offline copy of a disk. The first replication compares it and sends only the differences. */
+/* A seed is an offline copy of a disk that fills a new replica. The first replication compares it with the
+ * VM's disk and sends only the differences. */
 
 /* Detects the format. Refuses a backing file or external data file, which could name any file on this host
  * (H3). */
@@ -391,7 +393,7 @@ static int copy_image(const struct store *s, const char *file, const char *forma
                                      e);
 }
 
-/* Returns the layer of the incomplete point, and creates it if there is none. */
+/* Returns the top layer of images if its point is still incomplete, and otherwise adds a new top layer. */
 static struct layer *ensure_unfinished_layer(const struct store *s)
 {
     struct layer *l = store_unfinished_layer(s);
@@ -420,7 +422,7 @@ static int add_seeded_disk(struct store *s, const char *name, uint32_t image, ui
     l->disks += i == l->disks;
     l->disk[i] = (struct layer_disk){.size = size, .image = image};
     (void)snprintf(l->disk[i].name, sizeof l->disk[i].name, "%s", name);
-    l->coming++; /* invalidates any transfer that began before the seed */
+    l->coming++; /* a new point number, so that a transfer begun before the seeding is refused */
     l->parts = 1;
     return store_save_index(s, e);
 }
@@ -474,14 +476,14 @@ int store_seed_disk_from_trusted_file(struct store *s, const char *disk, const c
 /* ---- moving to another volume ---- */
 
 /*
- * A move copies the replica's directory to the other volume. The old directory keeps only the file
- * `moved`, which names the new one, so all replicas can still be found from the site's configured volume.
- * A directory that contains `moved` is not a replica.
+ * A move copies the replica's directory to the other volume. The old directory keeps only a file named
+ * `moved`, which holds the new path. Lookups, which start on the volume configured for the site's
+ * replicas, thus still find every replica. A directory that contains `moved` is not a replica.
  */
 
 #define MOVED  "moved"
 #define LOCK   "store.lock" /* not deleted by a move, because a process might be waiting for it */
-#define WISHES ".wishes"    /* see failover_request.h; polled only on the configured volume */
+#define WISHES ".wishes"    /* the directory of failover requests (failover_request.h) */
 
 bool store_find_moved_dir(const char *folder, char out[STORE_PATH])
 {
@@ -503,8 +505,9 @@ static int write_new_location_file(const char *from, const char *to, struct err 
     return files_replace(path, to, strlen(to), 0600, e);
 }
 
-/* Links the new volume's request directory to the one on the site's configured volume. The failover
- * command writes next to the replica, but the replicator polls only the configured volume. */
+/* Makes the failover request directory on the new volume a symlink to the one on the volume configured for
+ * the site's replicas. The failover command writes its request next to the replica, but the replication
+ * daemon polls only the configured volume. */
 static int link_failover_requests_dir(const char *home, const char *to, struct err *e)
 {
     char site[STORE_PATH], there[STORE_PATH + 16], here[STORE_PATH + 16];
@@ -519,7 +522,7 @@ static int link_failover_requests_dir(const char *home, const char *to, struct e
     }
     rc = files_mkdirs(there, 0700, e);
     if (rc == RC_OK && unlink(here) < 0 && errno != ENOENT) {
-        (void)rmdir(here); /* a directory remains if this was once the site's configured volume */
+        (void)rmdir(here); /* it is a real directory if replicas were once configured here */
     }
     return rc == RC_OK && symlink(there, here) < 0
                ? err_set(e, RC_IO, "cannot create '%s': %s", here, strerror(errno))
@@ -560,7 +563,7 @@ static int copy_directory(const struct store *s, const char *to, struct err *e)
 
     (void)snprintf(there.folder, sizeof there.folder, "%s", to);
     (void)snprintf(all, sizeof all, "%s/.", s->folder);
-    /* `to` points to the old directory until the copy is complete. */
+    /* Until the copy is complete, a `moved` file in `to` redirects to the old directory. */
     rc = rc == RC_OK ? write_new_location_file(to, s->folder, e) : rc;
     rc = rc == RC_OK ? store_check_volume_space(&there, store_dir_bytes(s->folder), e) : rc;
     rc =
@@ -611,7 +614,7 @@ int store_move_to_volume(struct store *s, const char *volume, const char *home, 
     rc = rc == RC_OK ? link_failover_requests_dir(home, to, e) : rc;
     if (rc != RC_OK) {
         delete_replica_data_files(to);
-        if (strcmp(to, home) != 0) { /* home must keep pointing to the replica */
+        if (strcmp(to, home) != 0) { /* lookups start in `home`, so its `moved` file must stay */
             remove_emptied_replica_dir(to);
         }
         return rc;

@@ -20,11 +20,11 @@ struct layer_disk {
 
 struct layer {
     struct store_point at;
-    uint64_t coming; /* an incomplete point, of which `parts` parts are applied */
+    uint64_t coming; /* the point still being received, or 0; `parts` of its delta files are applied */
     uint32_t parts;
     unsigned disks;
     struct layer_disk disk[DELTA_DISKS_MAX];
-    char *xml; /* owned; NULL if the same as in the layer below */
+    char *xml; /* the VM's definition (owned); NULL if the same as in the layer below */
 };
 
 /* A delta that has been received but not yet applied to the images. */
@@ -43,7 +43,7 @@ struct test_copy {
 struct store_index {
     struct layer *layer[STORE_LAYERS_MAX]; /* owned; bottom layer first */
     unsigned layers;
-    /* The overlays that the VM writes to after a failover, or NULL; owned. Their member `at` is the point
+    /* The overlays that the VM writes to after a failover, or NULL; owned. own->at is the recovery point
      * that they are based on. */
     struct layer *own;
     uint32_t image; /* the number for the next image file */
@@ -70,7 +70,7 @@ void store_site_dir(const char *folder, char out[STORE_PATH]);
 void store_format_file_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void store_image_path(const struct store *s, const struct layer_disk *d, char out[STORE_PATH]);
-/* Recomputes the list of points, `newest`, `coming` and `parts`. */
+/* Recomputes s->point[], s->newest, s->coming and s->parts from the layers and the pending deltas. */
 void store_rebuild_recovery_point_list(struct store *s);
 /* Returns RC_REFUSED if the VM has failed over or the store is open read-only. */
 int store_check_writable(const struct store *s, struct err *e);
@@ -80,13 +80,13 @@ struct layer *store_unfinished_layer(const struct store *s);
 struct layer *store_find_layer_for_point(const struct store *s, uint64_t point);
 /* Returns the VM's definition at this layer, or NULL if none has been received. */
 const char *store_domain_xml_for_layer(const struct store *s, const struct layer *l);
-/* Deletes the files that are no longer needed. */
+/* Deletes the images, deltas, partial uploads and memory files that the replica no longer needs. */
 void store_delete_unused_files(struct store *s);
 
 /* ---- store_take.c ---- */
 /* True if the name has only lowercase letters and digits, and so is safe in a file name. */
 bool store_is_valid_disk_name(const char *name);
-/* Checks that `bytes` more fit on the volume and within the site's quota. */
+/* Checks that `bytes` additional bytes fit on the volume and within the quota for this site's replicas. */
 int store_check_quota_and_space(const struct store *s, uint64_t bytes, struct err *e);
 /* Like store_check_quota_and_space(), without the quota. */
 int store_check_volume_space(const struct store *s, uint64_t bytes, struct err *e);
@@ -95,8 +95,9 @@ int store_check_volume_space(const struct store *s, uint64_t bytes, struct err *
 uint64_t store_dir_bytes(const char *folder);
 
 /* ---- store_copy.c ---- */
-/* Lists the images of a point for reading or, after a failover, the VM's own overlays. `to` must hold
- * DELTA_DISKS_MAX entries. *xml is the unsanitized definition, owned by the store. */
+/* Gets the image paths of a recovery point, for reading. After a failover, gets the overlays that the VM
+ * writes to instead. `to` must hold DELTA_DISKS_MAX entries. *xml is the unsanitized definition, owned by
+ * the store. */
 int store_get_recovery_point_images(struct store *s, uint64_t point, struct placed_disk *to, unsigned *disks,
                                     const char **xml, struct err *e);
 /* Gets the new location of a replica that has moved out of `folder`. Returns false if it has not moved. */
@@ -109,12 +110,14 @@ int store_flush(struct store *s, struct err *e);
 /* ---- firmware_disks.c ---- */
 struct domain;
 /* Restores the firmware state from these images into the VM's firmware directory on the volume. `d` is the
- * VM's future definition, with its name, its UUID and its disks on that volume. */
+ * definition that the VM will have here: it must already have the VM's name and UUID, and its disks on
+ * that volume. */
 int store_restore_firmware(const struct placed_disk *disk, unsigned disks, const struct domain *d,
                            const char *volume_dir, struct err *e);
 
 /* ---- definition.c ---- */
-/* Sanitizes a definition from another site, and points it at these disks. The caller owns *out. */
+/* Removes all references to host files, devices and programs from a definition that another site has sent,
+ * and makes these images its disks. The caller owns *out. */
 int store_sanitize_definition(const char *xml, const struct placed_disk *disk, unsigned disks, char **out,
                               struct err *e);
 

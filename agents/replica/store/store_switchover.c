@@ -1,6 +1,6 @@
 /*
- * store_switchover.c - the replica's side of a planned failover: the request, then its release or
- * cancellation (H1).
+ * store_switchover.c - the replica site's part of a planned failover (H1). Records the request, and then
+ * either that the primary site has given up the VM or that the request was cancelled.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -22,14 +22,14 @@
 /* ---- the VM's memory ---- */
 
 /*
- * A failover can include the VM's memory (H1). The saved state from the primary site's agents becomes one
- * that this site's agents restore (C6).
+ * A failover can include the VM's memory (H1). The primary site saves it to a file, and this site's agents
+ * restore that file like a state that they had saved themselves (C6).
  *
- * The memory is valid only for one failover request, and for the disks as released for that request.
- * Cancelling the request deletes it.
+ * The memory is valid only for one failover request, and only with the disks as they were when the primary
+ * site gave up the VM. Cancelling the request deletes it.
  */
 
-#define PLACE "/.clusterd" /* where clusterd expects it (core/apply/job.c) */
+#define PLACE "/.clusterd" /* a volume's directory for saved states (see core/apply/job.c) */
 
 /* Returns RC_REFUSED unless the failover request with this number is pending. */
 static int check_request_pending(const struct store *s, uint64_t wish, struct err *e)
@@ -89,7 +89,7 @@ int store_commit_received_memory(struct store *s, uint64_t wish, const char *sum
     return store_save_index(s, e);
 }
 
-/* Deletes the received memory. The caller must save the store. */
+/* Deletes the VM memory file that the primary site has sent. The caller must call store_save_index(). */
 static void delete_received_memory(struct store *s)
 {
     char path[STORE_PATH];
@@ -150,7 +150,8 @@ static int write_saved_state_metadata(const struct state *st, const char *place,
     return b.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : files_replace(path, b.data, b.len, 0600, e);
 }
 
-/* True if an earlier call has installed the saved state and no restore has consumed it. */
+/* True if the received memory is already at `place`, from where the agents restore it, and has not been
+ * restored yet. */
 static bool is_saved_state_installed(const struct store *s, const char *place)
 {
     char path[STORE_PATH + 8];
@@ -215,7 +216,7 @@ int store_request_failover(struct store *s, struct err *e)
     }
     ms = (uint64_t)realtime_ms();
     delete_received_memory(s);
-    s->wish = ms > s->wish ? ms : s->wish + 1; /* numbers are never reused */
+    s->wish = ms > s->wish ? ms : s->wish + 1; /* request numbers must always increase */
     return set_failover_state(s, WANTED, e);
 }
 

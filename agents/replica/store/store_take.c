@@ -27,7 +27,8 @@
 
 /* ---- free space ---- */
 
-/* Two limits apply: the site's quota, and the volume's reserve for the VMs that write to it. */
+/* Two limits apply: the quota for the sending site's replicas, and the free space that the volume must
+ * keep for running VMs. */
 
 /* Summing the file sizes of thousands of replicas is slow. The sum is therefore cached for 100 times as
  * long as it took, which limits this work to 1% of the time. */
@@ -57,7 +58,8 @@ uint64_t store_dir_bytes(const char *folder)
     return directory_size(AT_FDCWD, folder);
 }
 
-/* Returns the cached space used by all of the site's replicas, then adds `more` to the cache. */
+/* Returns the space used by all replicas from this site, from a cache. Then adds `more` bytes, which the
+ * caller is about to write, to the cached value. */
 static uint64_t get_and_increase_site_usage(const struct store *s, uint64_t more)
 {
     static char counted[STORE_PATH];
@@ -133,7 +135,8 @@ static int check_delta_order(const struct store *s, uint64_t point, uint64_t bas
 {
     bool fits = part > 0 ? point == s->coming && part == s->parts
                          : point > s->coming && (base == 0 || base == s->newest || base == s->coming);
-    /* True if the sender began before the replica was seeded, so that its delta would replace the seed. */
+    /* True if the sender began before the replica was filled from an offline copy of the disks, so that
+     * its delta would overwrite that copy. */
     bool unaware = part == 0 && base == 0 && s->newest == 0 && s->coming != 0;
 
     if (fits && !unaware) {
@@ -167,7 +170,7 @@ int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base, u
         return RC_OK;
     }
     if (rc == RC_OK &&
-        s->wanted == WANTED_GIVEN) { /* an operator has forced a start at the primary site (H1) */
+        s->wanted == WANTED_GIVEN) { /* so an operator forced a start at the primary site (H1) */
         rc = store_cancel_failover(s, e);
     }
     if (rc == RC_OK && (bytes == 0 || bytes > STORE_DELTA_MAX)) {
@@ -180,7 +183,7 @@ int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base, u
     if (rc != RC_OK) {
         return rc;
     }
-    if (s->has->waitings == STORE_WAITING_MAX) { /* applying the pending deltas failed earlier, so retry */
+    if (s->has->waitings == STORE_WAITING_MAX) { /* the queue is full, because an earlier apply failed */
         rc = store_flush(s, e);
         if (rc != RC_OK) {
             return rc;
@@ -275,7 +278,8 @@ static int validate_delta(const struct store *s, int fd, uint64_t point, uint32_
 
 /* ---- storing a delta ---- */
 
-/* Deletes the parts of an abandoned point, if the next point starts over from another base. */
+/* Deletes the pending delta files of the incomplete point, if `next` starts a new point that is not based
+ * on it. */
 static void drop_abandoned_delta_parts(struct store *s, const struct pending_delta *next)
 {
     struct store_index *h = s->has;
