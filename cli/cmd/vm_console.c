@@ -39,7 +39,7 @@ static bool has_console(const char *xml)
     bool has = false;
 
     if (domain_load(xml, strlen(xml), "its definition", &d, NULL) != 0) {
-        return true; /* let virsh report the problem */
+        return true; /* the XML cannot be parsed here, so let virsh try and report any problem */
     }
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const xmlNode *devices = xml_child(xmlDocGetRootElement(d.tree), "devices", true);
@@ -100,7 +100,8 @@ static int run_virsh_console(struct cli *c, const char *uri, const char *uuid)
     return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : RC_FAILED; /* virsh printed the error */
 }
 
-/* After the console has closed, reports whether the VM stopped or moved to another node. */
+/* After the console has closed, tells the user if the VM has stopped or has left `node`, where the console
+ * was opened. */
 static void report_vm_location(struct cli *c, const char *node)
 {
     struct json_object *vm = NULL;

@@ -35,8 +35,8 @@ static int fetch_vm_with_xml(struct cli *c, struct json_object **vm)
     return query_get(c, "vm show", args, vm, what);
 }
 
-/* Like fetch_vm_with_xml(), but waits briefly until the VM's pending definition includes the changes made to
- * the running VM. */
+/* Like fetch_vm_with_xml(), but if the VM has changes pending for its next start, retries for up to 2 s
+ * until the daemon also reports the XML for that start ("next_xml"). */
 static int fetch_vm_once_pending_xml_is_current(struct cli *c, struct json_object **vm)
 {
     int rc = fetch_vm_with_xml(c, vm);
@@ -50,8 +50,8 @@ static int fetch_vm_once_pending_xml_is_current(struct cli *c, struct json_objec
     return rc;
 }
 
-/* Returns the definition for the VM's next start. Avoids out_text(), which masks carriage returns and
- * other control characters. */
+/* Returns the definition for the VM's next start. Reads it with get_text(), because out_text() would mask
+ * carriage returns and other control characters. */
 static const char *newest_definition(struct json_object *vm)
 {
     const char *xml = get_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml");
@@ -59,8 +59,8 @@ static const char *newest_definition(struct json_object *vm)
     return xml != NULL ? xml : "";
 }
 
-/* Compares two definitions. The caller frees *all, `a` and `b`; *all points into the trees of `a` and `b`.
- * Returns false if a text is not valid domain XML. */
+/* Parses the domain XML texts `was` and `is` into `a` and `b`, and sets *all to their differences, which
+ * point into `a` and `b`. The caller frees all three. Returns false if a text is not valid domain XML. */
 static bool compare_definitions(const char *was, const char *is, struct domain *a, struct domain *b,
                                 struct domain_changes **all)
 {
@@ -107,7 +107,8 @@ static void print_definition_changes(const char *name, struct json_object *was, 
     free(all);
 }
 
-/* Prints the VM's `vm show` document as JSON or XML, after a command that began no operation. */
+/* Prints the VM's `vm show` document for --json or --xml. Used when the change started no operation whose
+ * result could be printed instead. */
 static int print_vm_document(struct cli *c)
 {
     struct json_object *document = json_object_new_object(), *vm;
@@ -194,8 +195,8 @@ static int run_change_vm_settings(struct cli *c)
 
 /* ---- vm edit ---- */
 
-/* Asks for confirmation before a disk's image is replaced, because an older or mixed-up image lacks the
- * guest's latest writes (S7). */
+/* Asks for confirmation if the new definition gives a disk another image file, because an outdated or
+ * wrong image lacks the guest's latest writes (S7). */
 static int confirm_disk_image_replacement(struct cli *c, const char *was, const char *is)
 {
     struct domain_changes *all;

@@ -47,8 +47,8 @@ int volume_agents_check_parameters(struct cli *c, struct json_object *words)
         const char *value = word != NULL ? strchr(word, '=') : NULL;
         char key[128];
 
-        if (word != NULL &&
-            !ocf_agents_line_is_agent_name(word)) { /* the daemon refuses a word that is not KEY=VALUE */
+        if (word != NULL && !ocf_agents_line_is_agent_name(
+                                word)) { /* a parameter; one without '=' is left for the daemon to refuse */
             (void)snprintf(key, sizeof key, "%.*s", (int)strcspn(word, "="), word);
             put_text(pairs, key, value != NULL ? value + 1 : "");
             continue;

@@ -7,8 +7,8 @@
 
 #include "cli.h"
 
-/* `words` lists each agent's name, followed by its KEY=VALUE parameters. Returns 0, or the code of the
- * printed error. */
+/* Checks the parameters of a volume's OCF agents. `words` is a flat list in which each agent's name is
+ * followed by its KEY=VALUE parameters. Returns 0, or the code of the printed error. */
 int volume_agents_check_parameters(struct cli *c, struct json_object *words);
 
 #endif

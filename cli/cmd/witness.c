@@ -10,7 +10,7 @@
 
 #define POLL_MS    250
 #define WAIT_MS    30000
-#define PROBLEM_MS 5000 /* a problem that lasts this long is not transient */
+#define PROBLEM_MS 5000 /* `quorum witness add` fails once the witness has had a problem for this long */
 
 static const char *witness_location(struct json_object *w)
 {

@@ -1,9 +1,9 @@
 /*
- * witness_place.c - checks from the nodes' reports that the witness's storage is independent of the nodes
- * (A12).
+ * witness_place.c - has each node inspect the storage chosen for the witness, and checks that no cluster
+ * node provides that storage (A12).
  *
- * A node that does not report causes no refusal. The journal marks its witness disk, so it also detects a
- * node that sees a different disk.
+ * A node that does not answer is skipped. If such a node sees a different disk, the journal detects that
+ * later, because it writes a mark on its witness disk.
  */
 #include "host/ask.h"
 #include "config/model.h"
@@ -118,7 +118,7 @@ static int check_witness_volume(struct cli *c, const struct place *p)
     return 0;
 }
 
-/* ---- all nodes ---- */
+/* ---- querying all nodes ---- */
 
 static struct json_object *build_witness_storage_query(const char *where)
 {

@@ -27,7 +27,8 @@ static int fetch_nondefault_options(struct cli *c, struct json_object *model)
     return rc;
 }
 
-/* Copies one field from `listed`, an entry in the reply to `OBJECT list`. */
+/* Copies one field into the configuration object `o` from `listed`, an entry in the daemon's reply to a
+ * command such as `volume list`. */
 static void copy_listed_field(struct json_object *o, const struct field *f, struct json_object *listed)
 {
     const char *name = field_name(f);
@@ -94,7 +95,8 @@ static int fetch_config_section(struct cli *c, struct json_object *model, const 
     return 0;
 }
 
-/* An older daemon reports no witness. */
+/* Adds the witness's location to the configuration, unless the witness is being removed. An older daemon's
+ * reply has no witness. */
 static int fetch_witness_into_model(struct cli *c, struct json_object *model)
 {
     AUTO_JSON struct json_object *result = NULL;
@@ -137,7 +139,7 @@ static int fetch_vm_into_model(struct cli *c, struct json_object *model, const c
     put_bool(args, "xml", true);
     put_bool(args, "brief", true);
     if (client_call(c, "vm show", json_object_get(args), &vm, &err) != 0) {
-        json_object_object_del(args, "brief"); /* an older daemon refuses "brief" */
+        json_object_object_del(args, "brief"); /* retry without "brief", which an older daemon refuses */
         rc = query_get(c, "vm show", json_object_get(args), &vm, WHAT);
     }
     json_object_put(args);

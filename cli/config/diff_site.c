@@ -1,4 +1,7 @@
-/* diff_site.c - computes the commands that take sites and replicas from one configuration to another. */
+/*
+ * diff_site.c - computes the commands that change the current replication sites and replicas into those of
+ * the wanted configuration.
+ */
 #include "config/diff.h"
 
 #include <stdio.h>
@@ -18,8 +21,8 @@ static bool member_differs(struct json_object *a, struct json_object *b, const c
     return strcmp(member_text_or_default(a, key, ""), member_text_or_default(b, key, "")) != 0;
 }
 
-/* Compares one replication direction of a site: receiving (member "volume") or sending (member
- * "addresses"). */
+/* Adds `command` to the changes if a site's settings for one direction of replication differ. `member`
+ * selects the direction: "volume" for receiving, "addresses" for sending. */
 static void diff_site_direction(struct changes *d, const char *name, struct json_object *now,
                                 struct json_object *wanted, const char *member, const char *command)
 {
@@ -62,7 +65,8 @@ void diff_sites(struct changes *d, struct json_object *now, struct json_object *
     }
 }
 
-/* Whether the replica must be recreated, because its site and disks cannot be changed in place. */
+/* Whether the replica's site or disks differ. They cannot be changed in place, so the replica must then be
+ * recreated. */
 static bool replica_needs_recreation(struct json_object *now, struct json_object *wanted)
 {
     return wanted != NULL && (member_differs(now, wanted, "site") || member_differs(now, wanted, "disks"));

@@ -14,7 +14,8 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-/* Canonical XML refuses a namespace name that is not an absolute URI, but libvirt accepts any. */
+/* Turns each namespace name into a "urn:" URI. The comparison uses Canonical XML, which refuses a name
+ * that is not an absolute URI, whereas libvirt accepts any name. */
 static void make_namespace_uris_absolute(xmlNs *ns)
 {
     for (; ns != NULL; ns = ns->next) {
@@ -28,8 +29,8 @@ static void make_namespace_uris_absolute(xmlNs *ns)
     }
 }
 
-/* Removes whitespace-only text between nodes. Earlier releases did not export it, so it must not count as
- * a difference. */
+/* Removes whitespace-only text between nodes. `config export` of earlier releases dropped such text, so it
+ * must not count as a difference. */
 /* NOLINTNEXTLINE(misc-no-recursion): libxml2 limits the depth of a document */
 static void remove_blank_text_nodes(xmlNode *n)
 {
@@ -64,7 +65,7 @@ static xmlDoc *parse_xml_keeping_only_root(const char *text)
     for (xmlNode *n = doc != NULL ? doc->children : NULL, *next; n != NULL; n = next) {
         next = n->next;
         if (n->type == XML_ELEMENT_NODE) {
-            xmlSetNs(n, NULL); /* an export also removes the root's namespace */
+            xmlSetNs(n, NULL); /* `config export` also drops the root's namespace, so ignore it */
             remove_blank_text_nodes(n);
         } else {
             xmlUnlinkNode(n);
@@ -117,7 +118,8 @@ static xmlNode *next_interface(xmlNode *n)
     return n;
 }
 
-/* Ignores a MAC address that only one of two matching interfaces has, because the cluster generated it. */
+/* Pairs the network interfaces of the two domains by position. If only one of a pair has a MAC address,
+ * the cluster generated it, so the <mac> is removed from both. */
 static void drop_generated_macs(xmlDoc *x, xmlDoc *y)
 {
     xmlNode *dx = xml_child(xmlDocGetRootElement(x), "devices", true),

@@ -1,4 +1,7 @@
-/* domain_text.c - moves a domain XML into and out of a configuration file without changing its meaning. */
+/*
+ * domain_text.c - embeds a domain XML in a configuration file, and extracts it again, without changing its
+ * meaning.
+ */
 #include "config/model.h"
 
 #include <stdlib.h>
@@ -12,8 +15,9 @@
 
 #define ADDED_MAX 4096 /* bytes reserved for what `vm add` inserts, such as a UUID and MAC addresses */
 
-/* Whether the element's text is only indentation between child elements. In another program's namespace
- * (`foreign`), whitespace without a line break might be significant, so it does not count as indentation. */
+/* Whether the element's text is only indentation between child elements. `foreign` means that the element
+ * is in a non-libvirt XML namespace. There, whitespace without a line break might be significant, so it
+ * does not count as indentation. */
 static bool text_is_only_indentation(const xmlNode *element, bool foreign)
 {
     bool elements = false;
@@ -57,12 +61,12 @@ xmlNode *config_copy_domain(xmlNode *domain, xmlDoc *to)
     if (copy == NULL) {
         abort();
     }
-    xmlSetNs(copy, NULL); /* `vm add` accepts <x:domain>, but the schema cannot */
+    xmlSetNs(copy, NULL); /* `vm add` accepts <x:domain>, but the configuration schema does not */
     strip_indentation(copy, false);
     return copy;
 }
 
-/* ---- compact output, because libxml2 escapes more than necessary and can lengthen the text ---- */
+/* ---- writing XML compactly, because libxml2's extra escaping can push a domain over the size limit ---- */
 
 static void append_string(struct buf *b, const void *text)
 {
@@ -100,7 +104,7 @@ static void append_qualified_xml_name(struct buf *b, const char *before, const x
 
 static void append_quoted_attribute_value(struct buf *b, const xmlChar *value)
 {
-    int surplus = 0; /* double quotes minus single quotes */
+    int surplus = 0; /* how many more double quotes than single quotes the value contains */
     char quote;
 
     for (const xmlChar *at = value; at != NULL && *at != '\0'; at++) {

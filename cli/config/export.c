@@ -46,7 +46,8 @@ static void add_element_per_name(xmlNode *parent, const char *element, struct js
     }
 }
 
-/* `words` lists each agent's name, followed by its KEY=VALUE parameters. */
+/* Adds an <agent> element for each OCF agent of a volume. `words` is a flat list in which each agent's
+ * name is followed by its KEY=VALUE parameters. */
 static void add_volume_agent_elements(xmlNode *volume, struct json_object *words)
 {
     xmlNode *agent = NULL;

@@ -10,8 +10,8 @@ struct order {
     struct json_object *left, *after, *out; /* left: the VMs not yet sorted into `out` */
 };
 
-/* Appends a VM after its dependencies. The VM is removed from `left` first, so that a cycle stops the
- * recursion. */
+/* Appends a VM to o->out, after first appending the VMs that it starts after. The VM is removed from
+ * o->left beforehand, so that a dependency cycle stops the recursion. */
 static void append_vm_after_dependencies(struct order *o, const char *name)
 {
     const char *at = get_text(o->after, name);

@@ -44,7 +44,8 @@ static bool has_name(const xmlNode *n, const char *name)
     return xmlStrEqual(n->name, X(name));
 }
 
-/* Returns the text of an element's or attribute's children (borrowed). */
+/* Returns the text of an element or attribute (borrowed), given its `children` pointer. Returns "" if it
+ * has none. */
 static const char *text_of(const xmlNode *children)
 {
     return children != NULL && children->content != NULL ? (const char *)children->content : "";
@@ -105,7 +106,8 @@ static bool data_pattern_allows(xmlNode *data, const char *value)
     return fits;
 }
 
-/* Whether the pattern allows the value. Also appends the allowed values to `allowed`, unless that is NULL. */
+/* Whether the RELAX NG pattern allows the attribute value. Also appends the allowed values to `allowed`,
+ * unless that is NULL. */
 /* NOLINTNEXTLINE(misc-no-recursion): the depth is that of the built-in schema */
 static bool pattern_allows(xmlNode *pattern, const char *value, struct json_object *allowed)
 {
@@ -152,8 +154,8 @@ static struct part *find_allowed_attribute_or_element(struct shape *s, const cha
     return NULL;
 }
 
-/* Returns the alternative of a <choice> that the element selects, or NULL. Each alternative begins with
- * the attribute that selects it. */
+/* Returns the alternative of the schema's <choice> that applies to s->element, or NULL. An alternative
+ * applies if the element has a valid value for the alternative's first attribute. */
 static xmlNode *select_alternative(struct shape *s, xmlNode *choice)
 {
     AUTO_JSON struct json_object *names = json_object_new_array();
@@ -309,7 +311,7 @@ static void report_element_violations(struct config_file *f, xmlNode *element, x
             config_fault(f, xmlGetLineNo(n), "", "<%s> must come before <%s>", n->name,
                          pattern_name_attribute(last->pattern));
         }
-        if (p != NULL && !has_name(n, "domain")) { /* a domain may contain anything */
+        if (p != NULL && !has_name(n, "domain")) { /* the schema does not restrict the content of <domain> */
             report_element_violations(f, n, p->pattern);
         }
         last = p != NULL ? p : last;

@@ -1,4 +1,7 @@
-/* try.c - finds the changes that the cluster would refuse, by running them on a private state. */
+/*
+ * try.c - finds the configuration changes that the cluster would refuse, by running them on a trial
+ * cluster state inside clusterctl.
+ */
 #include "config/diff.h"
 
 #include <stdio.h>
@@ -13,11 +16,13 @@
 
 struct attempt {
     struct trial *trial;
-    bool real;                  /* the state is a copy of the cluster's, not built from a configuration */
+    bool real; /* the trial state is a copy of the cluster's state; otherwise it was built from a
+                  configuration */
     struct json_object *failed; /* keyed by the objects whose change failed, e.g. "VM 'web1'" */
 };
 
-/* Whether the error only reports a missing object whose own change has already failed. */
+/* Whether the error merely says that an object does not exist, after the change that adds that object has
+ * failed. */
 static bool is_follow_up_error(const struct attempt *a, const struct err *err)
 {
     const char *end = strstr(err->msg, "' does not exist");
@@ -30,7 +35,7 @@ static bool is_follow_up_error(const struct attempt *a, const struct err *err)
     return false;
 }
 
-/* Runs one change on the private state. Returns false, and records the reason in `x`, if the change is
+/* Runs one change on the trial state. Returns false, and records the reason in `x`, if the change is
  * refused. */
 static bool try_change_on_trial_state(struct attempt *a, struct change *x)
 {
@@ -46,7 +51,8 @@ static bool try_change_on_trial_state(struct attempt *a, struct change *x)
             continue;
         }
         (void)snprintf(x->refusal + len, sizeof x->refusal - len, "%s%s", len > 0 ? "; " : "", all.v[i].msg);
-        /* Omit the hint for a rule conflict, because it names a rule ID that only the private state has. */
+        /* Keep the first error's hint, unless it is about conflicting placement rules: that hint names a
+         * rule ID that only the trial state has. */
         if (len == 0 && (strcmp(x->object, "rule") != 0 || all.v[i].rc != RC_REFUSED)) {
             (void)snprintf(x->hint, sizeof x->hint, "%s", all.v[i].hint);
         }
@@ -61,9 +67,10 @@ static void try_all_changes(struct attempt *a, struct changes *d)
         struct cli_text object = cli_format("%s '%s'", x->object, x->name);
         bool rule = strcmp(x->object, "rule") == 0;
 
-        /* Skip a change to an object whose earlier change failed. On a state built from a configuration,
-         * also skip VM starts, stops and saves and rule removals, because that state has no running VMs and
-         * different rule IDs. */
+        /* Skip a change to an object whose earlier change failed. If the trial state was built from a
+         * configuration, also skip:
+         * - starting, stopping or saving a VM (sign '>'), because that state has no running VMs;
+         * - removing a rule, because that state has different rule IDs. */
         if (out_get(a->failed, object.text) != NULL ||
             (!a->real && (x->sign == '>' || (rule && x->sign == '-')))) {
             continue;
@@ -74,7 +81,8 @@ static void try_all_changes(struct attempt *a, struct changes *d)
     }
 }
 
-/* Runs the changes that lead from an empty cluster to the model, and returns them in d. */
+/* Fills the empty trial state with the configuration `model`, by running the changes that create it.
+ * Returns those changes in `d`. */
 static void build_trial_state(struct attempt *a, struct json_object *model, struct changes *d)
 {
     AUTO_JSON struct json_object *empty = config_new();
@@ -139,7 +147,8 @@ void config_try_alone(struct config_file *f)
 
 /* ---- with a cluster ---- */
 
-/* Returns a shallow copy of the model without the rules that `d` removes. */
+/* Returns a shallow copy of the configuration `now` without the placement rules that the changes `d`
+ * remove. */
 static struct json_object *copy_model_without_removed_rules(struct json_object *now, const struct changes *d)
 {
     struct json_object *model = json_object_new_object(), *rules = json_object_new_object();
@@ -161,8 +170,8 @@ static struct json_object *copy_model_without_removed_rules(struct json_object *
     return model;
 }
 
-/* Builds the private state from the node list and the configuration. This is needed when the daemon is too
- * old to send a copy of its state, or the state is too large for a reply. */
+/* Builds the trial state from the cluster's node list and current configuration. This is needed when the
+ * daemon is too old to send a copy of its state, or the state is too large for a reply. */
 static int build_state_from_cluster(struct cli *c, struct attempt *a, struct json_object *now,
                                     const struct changes *d)
 {

@@ -165,7 +165,8 @@ static void clean_up_query(struct run *r)
     buf_fini(&r->got);
 }
 
-/* Opens the SSH connections to all ASK_SSH hosts. Sets `err` of each host whose login fails. */
+/* Opens SSH connections to those hosts that are queried over SSH (ASK_SSH). Sets `err` of each host whose
+ * login fails. */
 static void login_ssh_hosts(struct asked *asked, unsigned n)
 {
     const char **host = calloc(n, sizeof *host);
@@ -196,7 +197,7 @@ void ask_hosts_in_parallel(const char *action, struct asked *asked, unsigned n, 
     int64_t until, left;
     unsigned open = 0;
 
-    login_ssh_hosts(asked, n); /* a login might prompt for a password, so the timeout starts later */
+    login_ssh_hosts(asked, n); /* first, so that typing a password does not count against the timeout */
     until = client_now_ms() + timeout_ms;
     for (unsigned i = 0; i < n; i++) {
         if (run == NULL || p == NULL) {

@@ -1,6 +1,6 @@
 /*
- * ask.h - runs the program `host` (agents/host/host.h) on several hosts in parallel, and collects the
- * replies.
+ * ask.h - runs an action of clusterd's helper program `host` (agents/host/host.h), such as `inspect`, on
+ * several hosts in parallel, and collects the replies.
  */
 #ifndef CLI_ASK_H
 #define CLI_ASK_H
@@ -9,16 +9,16 @@
 
 enum ask_way {
     ASK_HERE, /* on this host */
-    ASK_SSH,  /* over SSH as root, with an agent, key or password */
+    ASK_SSH,  /* over SSH as root, with ssh-agent, a key or a password */
     /* On a node of this cluster, through clusterd. Allows only some actions, such as `inspect` and
      * `probe`, which must finish within 20 s. */
     ASK_CLUSTER,
 };
 
 struct asked {
-    const char *host; /* in the form that ssh accepts; borrowed */
+    const char *host; /* name or address, as for ssh: [USER@]HOST; borrowed */
     enum ask_way way;
-    const char *program;         /* with ASK_HERE, a program to run instead of `host`; may be NULL */
+    const char *program; /* with ASK_HERE, replaces the helper program named `host`; NULL for the default */
     struct json_object *request; /* borrowed */
     /* The reply, owned by the caller. On failure it is NULL, and `err` has the reason. */
     struct json_object *result;

@@ -18,8 +18,9 @@
 #include "read_file.h"
 #include "common/units.h"
 
-#define DEADLINE_MS     "15000" /* SSH to a slow host takes several seconds */
-#define REACH_MS        "30000" /* allows time to try TLS first and then SSH */
+#define DEADLINE_MS "15000" /* SSH to a slow host takes several seconds */
+#define REACH_MS                                                                                             \
+    "30000" /* time limit for the agent to connect to a node's libvirt, trying TLS and then SSH */
 #define URI_MAX         1024
 #define DISCARD_MS      "60000"
 #define KEPT_MAX        65536
@@ -89,7 +90,8 @@ static int report_dump_failure(struct cli *c, int status, const char *node, cons
                       "cannot read VM '%s' from node '%s': %s", vm, node, why);
 }
 
-/* Checks the result of the action `dump`. Returns 0, or the code of the printed error. */
+/* Checks the exit status and output of the agent's action `dump`, which prints a VM's domain XML. Returns
+ * 0, or the code of the printed error. */
 static int check_dump_result(struct cli *c, int status, const char *xml, size_t len, const char *node,
                              const char *vm, size_t max, int err)
 {
@@ -142,8 +144,9 @@ bool libvirt_is_uri(const char *from)
     return strstr(from, "://") != NULL;
 }
 
-/* Has the agent pick a URI that reaches the node's libvirt: one built from the node's addresses, or the
- * URI already in `how`, which works with all versions. Stores the choice in `how`. */
+/* Has the agent find a URI that reaches the node's libvirt, and stores it as "uri" in `how`. The agent
+ * tries URIs built from the node's addresses, and the "uri" already in `how`, which works with all
+ * clusterd versions. */
 static int choose_reachable_libvirt_uri(struct cli *c, struct json_object *how, const char *node)
 {
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = -1;
@@ -206,7 +209,8 @@ int libvirt_dump_domain_xml(struct cli *c, const char *node, const char *vm, siz
     return rc;
 }
 
-/* Parses the agent's output. Returns the "kept:" lines, and copies the "host:" value to `host`. */
+/* Parses the output of the agent's action `discard`, which deletes an imported VM's old disks. Returns a
+ * line for each disk that was not deleted, and copies the libvirt host's UUID to `host`. */
 static char *parse_discard_output(char *text, char host[40])
 {
     size_t size = strlen(text) + 1, len = 0;
@@ -381,7 +385,7 @@ int libvirt_move_local_vm_disks(struct cli *c, const char *xml, struct json_obje
                             "cannot move the disks of VM '%s': %s", c->arg[0], out_clean(why));
 }
 
-/* ---- actions that print a report ---- */
+/* ---- agent actions that print a JSON report ---- */
 
 static const int cancel_signals[] = {SIGINT, SIGTERM, SIGHUP};
 #define CANCEL_SIGNALS (sizeof cancel_signals / sizeof *cancel_signals)
@@ -408,8 +412,8 @@ static bool set_or_unset_agent_environment(struct json_object *params, bool set)
     return done;
 }
 
-/* Starts the agent in its own session, because Ctrl-C would otherwise kill the ssh processes that the
- * agent needs to clean up. */
+/* Starts the agent in its own process session (setsid). Otherwise Ctrl-C would also kill the agent's ssh
+ * processes, which it still needs in order to undo its work. */
 static int start_agent_in_new_session(const struct libvirt_run *run, int err, int *out, pid_t *pid)
 {
     AUTO_CLOSE int config = run->config != NULL ? pass_text_as_file("OCF_RESKEY_config", run->config) : -1;

@@ -4,11 +4,12 @@
 
 #include "cli.h"
 
-/* Whether --from is the libvirt URI of an external host, rather than a node name. */
+/* Whether the value of the option --from is the libvirt URI of an external host, rather than a node name. */
 bool libvirt_is_uri(const char *from);
 
-/* Finds out how to reach a node's libvirt from this host; a NULL node means this host. Sets *how to
- * {"uri", "agent"}, owned by the caller. Returns 0, or the code of the printed error. */
+/* Finds out how to reach a node's libvirt from this host; a NULL node means this host. Sets *how to a JSON
+ * object, owned by the caller, with the libvirt "uri" and the path of the VM "agent". Returns 0, or the
+ * code of the printed error. */
 int libvirt_find_uri(struct cli *c, const char *node, struct json_object **how);
 
 /* Reads the XML of a running or stopped VM from the libvirt of `node`, which is a node name or a URI. *xml
@@ -19,14 +20,17 @@ int libvirt_dump_domain_xml(struct cli *c, const char *node, const char *vm, siz
 
 /*
  * Deletes the old disks that an imported VM left on the libvirt host `uri`. `disks` has one path per line.
- * If it is empty, the call only stores that host's UUID in `host`, for the later call that deletes.
+ * With empty `disks`, deletes nothing and only stores that host's UUID in `host`. Pass this UUID to the
+ * later call that deletes.
  * On success, returns true, and *kept has a line "PATH: REASON" for each disk that was not deleted. On
  * failure, returns false, and *kept is the reason. The caller frees *kept, which may be NULL.
  */
 bool libvirt_delete_old_disks(struct cli *c, const char *uri, const char *uuid, const char *disks,
                               char host[40], char **kept);
-/* Has the agent check a domain's image files against a list (common/image_list.h). Returns the agent's
- * output, owned by the caller, or NULL on failure. */
+/* Has the agent detect replaced or outdated disk images of the domain `xml`, by comparing them with their
+ * recorded state in `images` (common/image_list.h). `mode` is the agent's parameter image_check. With
+ * `sealed`, any change of a modification time counts, not only an older time. Returns the agent's output,
+ * owned by the caller, or NULL on failure. */
 char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, const char *images, bool sealed);
 /*
  * Has the agent move the disks of a VM that only this host's libvirt manages, and prints the progress.
@@ -35,13 +39,13 @@ char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, con
  */
 int libvirt_move_local_vm_disks(struct cli *c, const char *xml, struct json_object *paths, int64_t limit);
 
-/* Describes an agent action that prints "report: JSON". */
+/* Describes one run of an agent action that prints its result as a line "report: JSON". */
 struct libvirt_run {
     const char *agent, *action;
     struct json_object *params; /* borrowed; the agent's parameters, as text */
     const char *config;         /* the domain XML, or NULL */
-    /* Optional, for a long action: receives all other output lines. If set, Ctrl-C only asks the agent to
-     * cancel. */
+    /* Optional callback for a long action: receives each output line except the "report:" line. If it is
+     * set, Ctrl-C asks the agent to cancel instead of ending clusterctl. */
     void (*line)(void *arg, const char *line);
     void *arg;
 };

@@ -24,10 +24,11 @@
 
 extern char **environ;
 
-/* The directory of the control sockets, ssh's ControlPath option, and the connected hosts. */
+/* `folder` is the directory of the SSH control sockets, and `path` is the -oControlPath option for it. */
 static char folder[] = "/tmp/clusterctl.XXXXXX";
 static char path[sizeof folder + 32];
-/* Owned copies, because the callers might free their strings before the logout. */
+/* The hosts with an open connection. The names are copies, because callers might free theirs before
+ * ssh_logout(). */
 static char *open_to[HOSTS_MAX];
 static unsigned opened;
 
@@ -120,7 +121,7 @@ static void finish_login(struct login *l, const char *host, int64_t until, struc
         open_to[opened] = strdup(host);
         opened += open_to[opened] != NULL;
     } else {
-        read_last_line(l->said, why, sizeof why); /* earlier lines are only warnings */
+        read_last_line(l->said, why, sizeof why); /* ssh prints its error last, after any warnings */
         (void)err_set(err,
                       strstr(why, "Permission denied") != NULL || strstr(why, "verification failed") != NULL
                           ? RC_DENIED

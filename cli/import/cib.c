@@ -1,4 +1,7 @@
-/* cib.c - reads a CIB from standard input, and prints its facts as JSON (cib.h). */
+/*
+ * cib.c - reads a Pacemaker configuration (CIB) from standard input, and prints it as the JSON described
+ * in cib.h.
+ */
 #include "cib.h"
 
 #include <bzlib.h>
@@ -58,7 +61,8 @@ void cib_read_attribute_sets(struct cib *c, const xmlNode *parent, const char *n
     }
 }
 
-/* Pacemaker 2.1.8 added this header and replaced both functions. Pacemaker 3 removed the old ones. */
+/* Pacemaker 2.1.8 added this header, with new functions for evaluating rules and parsing intervals.
+ * Pacemaker 3 removed the old functions, which the #else branch uses. */
 #if __has_include(<crm/common/rules.h>)
 #include <crm/common/rules.h>
 
@@ -172,8 +176,8 @@ static char *decompress_bzip2(char *packed, size_t *len, struct err *err)
 
 /* ---- preparing the XML document ---- */
 
-/* Makes the <cib> element the root and returns it, or NULL. `cibadmin --output-as=xml` wraps that element,
- * and `--scope configuration` omits it. */
+/* Makes the <cib> element the document's root and returns it, or NULL. `cibadmin --output-as=xml` wraps
+ * <cib> in another element, and `cibadmin --scope configuration` prints <configuration> without <cib>. */
 static xmlNode *make_cib_element_root(xmlDoc *doc)
 {
     xmlNode *root = xmlDocGetRootElement(doc), *cib = root;
@@ -218,8 +222,9 @@ static int schema_major_version(const char *schema)
 }
 
 /*
- * Upgrades a CIB with an old schema, using Pacemaker's own style sheets. A schema that is newer than this
- * library is accepted, and its additions are ignored. `crm configure show xml` names no schema.
+ * Upgrades a CIB with an old schema, using Pacemaker's own style sheets. A CIB is left as it is if it
+ * names no schema (as from `crm configure show xml`), or one that is newer than the Pacemaker library; the
+ * newer additions are then ignored.
  */
 static int upgrade_schema(xmlNode **cib, struct err *err)
 {
@@ -292,7 +297,7 @@ static struct json_object *convert_cib_text_to_json(char *text, size_t len, stru
     xmlNode *cib;
     struct json_object *facts;
 
-    crm_xml_init(); /* the library keeps private data in each XML node */
+    crm_xml_init(); /* call before parsing: Pacemaker's library keeps private data in each XML node */
     doc = xml_read(utf8 != NULL ? utf8 : text, len, "file", err);
     free(utf8);
     cib = doc != NULL ? make_cib_element_root(doc) : NULL;

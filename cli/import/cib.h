@@ -53,7 +53,7 @@ struct cib_node {
 struct cib {
     xmlNode *root, *configuration;
     crm_time_t *now;
-    GList *nodes;      /* struct cib_node, sorted by name */
+    GList *nodes;      /* list of struct cib_node, sorted by name */
     GHashTable *by_id; /* maps the ID of each resource, group, clone, template and tag to its element */
     struct json_object *facts;
 };
@@ -65,7 +65,8 @@ struct cib_match {
     regmatch_t part[CIB_MATCH_PARTS];
 };
 
-void cib_put_text_if_set(struct json_object *o, const char *key, const char *text); /* omits a NULL text */
+void cib_put_text_if_set(struct json_object *o, const char *key,
+                         const char *text); /* adds the member to `o` only if `text` is not NULL */
 /* Returns an element's attribute (borrowed), or NULL. */
 const char *cib_attribute(const xmlNode *n, const char *name);
 /* cib_child() returns the first child element with this name, and cib_next_sibling_of_same_name() the next
@@ -75,8 +76,9 @@ xmlNode *cib_next_sibling_of_same_name(const xmlNode *n);
 
 /* Returns an empty hash table that owns its keys and values. */
 GHashTable *cib_table(void);
-/* Adds the name/value pairs from the parent's attribute sets called `name`. Keeps keys that the table
- * already has. `with` may be NULL. */
+/* Adds to `table` the name/value pairs from the parent's child elements called `name`, such as
+ * <meta_attributes>. Keeps keys that the table already has. `with` is the context for evaluating Pacemaker
+ * rules in those elements, or NULL. */
 void cib_read_attribute_sets(struct cib *c, const xmlNode *parent, const char *name,
                              const pe_rule_eval_data_t *with, GHashTable *table);
 /* Evaluates a Pacemaker rule. `attributes` and `match` may be NULL. */
@@ -85,7 +87,8 @@ unsigned cib_interval_ms(const char *text);
 /* Converts a hash table of strings to a JSON object, sorted by key. */
 struct json_object *cib_hash_table_to_json(GHashTable *table);
 
-/* Each of these functions adds its part of the facts. Call them in this order. */
+/* Each cib_read_*() function below adds one part of the CIB to the JSON output, c->facts. Call them in
+ * this order. */
 void cib_read_resources(struct cib *c);
 void cib_read_nodes(struct cib *c);
 void cib_read_constraints(struct cib *c);

@@ -197,7 +197,8 @@ static void append_resource_set_members(struct cib *c, const xmlNode *set, bool 
     }
 }
 
-/* A set's own score applies among its members. The constraint's score applies between consecutive sets. */
+/* Reads a colocation constraint made of <resource_set> elements. A set's own score applies among its
+ * members, and the constraint's `score` between consecutive sets. */
 static void read_resource_set_colocations(struct cib *c, xmlNode *n, const char *score)
 {
     xmlNode *before = NULL;
@@ -346,7 +347,8 @@ static bool fencing_levels_share_target(const xmlNode *a, const xmlNode *b)
 
     if (cib_attribute(a, "target") != NULL || cib_attribute(b, "target") != NULL) {
         return cib_attribute(a, "target") != NULL &&
-               cib_attribute(b, "target") != NULL; /* both name the node */
+               cib_attribute(b, "target") !=
+                   NULL; /* levels that name a node count as having the same target */
     }
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         same = same && g_strcmp0(cib_attribute(a, keys[i]), cib_attribute(b, keys[i])) == 0;
@@ -354,9 +356,9 @@ static bool fencing_levels_share_target(const xmlNode *a, const xmlNode *b)
     return same;
 }
 
-/* Pacemaker uses the levels of one target only: the node's name if a level has it, else one of the matching
- * patterns and attributes (find_topology_for_host() in its fenced_remote.c). Returns a level of that target.
- */
+/* Returns one of the fencing levels that Pacemaker uses for the node, or NULL. Levels can target a node by
+ * name, by pattern or by attribute, but Pacemaker uses only those of a single target: the name if
+ * possible, else one matching pattern or attribute (find_topology_for_host() in its fenced_remote.c). */
 static const xmlNode *find_effective_fencing_level(const xmlNode *all, const struct cib_node *node)
 {
     const xmlNode *first = NULL;

@@ -30,12 +30,12 @@ static xmlNode *find_by_id(struct cib *c, const char *id)
 /* ---- resources ---- */
 
 struct resource {
-    xmlNode *own, *template; /* template: may be NULL */
+    xmlNode *own, *template; /* the resource's own element, and its <template> or NULL */
     pe_rsc_eval_data_t agent;
 };
 
-/* Collects a resource's attribute sets. In order of precedence: the resource, its template, its group, its
- * clone, the defaults. */
+/* Returns the merged name/value pairs of a resource's elements called `sets`, such as <meta_attributes>.
+ * In order of precedence: the resource, its template, its group, its clone, the defaults. */
 static struct json_object *inherited_attributes(struct cib *c, struct resource *r, const char *sets)
 {
     pe_rule_eval_data_t with = {.rsc_data = &r->agent};
@@ -176,7 +176,8 @@ static int compare_nodes_by_name(gconstpointer a, gconstpointer b)
     return strverscmp(((const struct cib_node *)a)->name, ((const struct cib_node *)b)->name);
 }
 
-/* Returns the node with this name, adding it if it is new. `kind` becomes its attribute #kind. */
+/* Returns the node with this name, adding it if it is new. `kind` ("cluster", "remote" or "container") is
+ * stored in Pacemaker's built-in node attribute "#kind". */
 static struct cib_node *add_node(struct cib *c, const char *name, const char *kind)
 {
     struct cib_node wanted = {.name = name}, *node;
@@ -195,7 +196,8 @@ static struct cib_node *add_node(struct cib *c, const char *name, const char *ki
     return node;
 }
 
-/* Transient attributes, which are in the status section, override permanent ones. */
+/* Adds the node of a <node> element, with its attributes. Transient attributes from the CIB's status
+ * section override permanent ones. */
 static void add_configured_node(struct cib *c, const xmlNode *n)
 {
     const char *id = cib_attribute(n, "id"), *name = cib_attribute(n, "uname"), *site;
@@ -219,7 +221,8 @@ static void add_configured_node(struct cib *c, const xmlNode *n)
     set_attribute(node, "#site-name", site != NULL ? site : get_text(c->facts, "name"));
 }
 
-/* A resource defines a node if it connects to a remote host, or if it is a VM with remote-node. */
+/* Adds the node that a resource defines, if any: a remote node for a pacemaker:remote resource, or a guest
+ * node for a resource with the meta attribute remote-node. */
 static void add_remote_or_guest_node(struct cib *c, struct json_object *r)
 {
     const char *guest = get_text(get_json(r, "meta"), "remote-node");

@@ -15,8 +15,8 @@
 
 /* ---- nodes ---- */
 
-/* Adds a device's target to `nodes`. Returns the node's own spelling of the name, or NULL if it is not a
- * cluster node. */
+/* Adds the host `name` to `nodes`, the nodes that the device `id` can fence. Returns the name as spelled
+ * in the CIB's node list (the case can differ), or NULL if the host is not a cluster node. */
 static const char *add_fence_target_node(struct import *im, const char *id, struct json_object *nodes,
                                          const char *name, size_t len)
 {
@@ -114,7 +114,8 @@ static bool is_pacemaker_parameter(const char *key)
     return strncmp(key, "pcmk_", 5) == 0 || strncmp(key, "crm_", 4) == 0 || strncmp(key, "CRM_", 4) == 0;
 }
 
-/* Returns the agent parameter that selects the outlet or machine, or NULL if there is none. */
+/* Returns the name of the fence agent's parameter that selects the outlet or machine to power off, such as
+ * "plug", or NULL if there is none. */
 static const char *target_parameter_name(const char *agent, struct json_object *parameters)
 {
     const char *key = get_text(parameters, "pcmk_host_argument");
@@ -153,7 +154,8 @@ static void copy_parameters(struct json_object *from, struct json_object *to)
     }
 }
 
-/* Passes each node's name as the target if no map gives one, as Pacemaker does. */
+/* For each node without an entry in pcmk_host_map, sets the parameter `key` (such as "plug") to the node's
+ * name, as Pacemaker does. */
 static void use_node_names_as_default_plugs(const char *agent, const char *key, struct json_object *nodes,
                                             struct json_object *pairs)
 {
@@ -175,8 +177,8 @@ static void use_node_names_as_default_plugs(const char *agent, const char *key, 
 
 /* ---- adding devices to the configuration ---- */
 
-/* Returns the parameters without the KEY.NODE entries of nodes outside `nodes`, which the cluster would
- * refuse. */
+/* Returns a copy of the device's parameters without the per-node ones (KEY.NODE) of nodes that are not in
+ * `nodes`, because the cluster would refuse those. */
 static struct json_object *parameters_for_nodes(struct json_object *pairs, struct json_object *nodes)
 {
     struct json_object *own = json_object_new_object();
@@ -261,8 +263,8 @@ static void add_fence_device_to_model(struct import *im, const char *id, const c
     put_json(fences, name, o);
 }
 
-/* Adds one device per level. Pacemaker allows a different level for each node, but a clusterd device has
- * only one. */
+/* Adds a Pacemaker fence device as one clusterd device per fencing level. In Pacemaker a device can have a
+ * different level for each node, but a clusterd device has only one. */
 static void add_fence_device_per_level(struct import *im, const char *id, const char *agent,
                                        struct json_object *nodes, struct json_object *pairs)
 {
@@ -325,7 +327,8 @@ static const char *translate_external_ipmi(const char *type, struct json_object 
     return "fence_ipmilan";
 }
 
-/* Pacemaker's keys stay on the disks. A host that still has such a key could write after it is fenced. */
+/* Adds a remark that a device that fences by SCSI reservation is not imported. Pacemaker's reservation
+ * keys stay on the disks, and a host that still has such a key could write after clusterd has fenced it. */
 static void warn_about_scsi_reservations(struct import *im, const char *id, bool scsi)
 {
     char remedy[400];

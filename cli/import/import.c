@@ -109,8 +109,8 @@ static void record_cloned_resources(struct import *im)
     }
 }
 
-/* Records Pacemaker's nodes and resources, so that `config apply` can check that Pacemaker has released
- * the VMs and their storage. */
+/* Stores Pacemaker's node names and resource IDs in the new configuration, so that `config apply` can
+ * check that Pacemaker no longer manages the VMs and their storage. */
 static void record_pacemaker_origin(struct import *im)
 {
     struct json_object *o = json_object_new_object(), *nodes = json_object_new_array(),
@@ -119,7 +119,7 @@ static void record_pacemaker_origin(struct import *im)
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *n = json_object_array_get_idx(all, i);
 
-        if (get_text(n, "guest") == NULL) { /* a guest node runs no VMs */
+        if (get_text(n, "guest") == NULL) { /* skip Pacemaker's guest nodes: they are VMs, not hosts */
             append_json(nodes, json_object_get(out_get(n, "name")));
         }
     }

@@ -12,7 +12,7 @@
 
 /* The kinds of remark, in the order in which they are printed. */
 enum remark {
-    REMARK_TO_DO,    /* required before the configuration is applied */
+    REMARK_TO_DO,    /* something that the operator must do before applying the configuration */
     REMARK_LEFT_OUT, /* not imported */
     REMARK_DIFFERS,  /* imported, but behaves differently */
     REMARKS,
@@ -22,14 +22,16 @@ struct import {
     const char *root;          /* prefix for the paths of domain XML files (--root), or "" */
     struct json_object *facts; /* borrowed; cib.h */
     struct json_object *model; /* config/model.h */
-    /* Maps a resource ID to its VM's name. The value is null for a resource that is not imported as a VM
-     * but needs no further remark. */
+    /* Maps a Pacemaker resource ID to its VM's name. A null value marks a resource that is not imported as
+     * a VM, but is already dealt with, so that it is not also reported as unsupported. */
     struct json_object *vm_of;
     struct json_object *cloned;     /* the IDs of the resources in clones, as keys with null values */
     struct json_object *refused;    /* {RESOURCE: true}: VMs that are left out because of their storage */
     struct json_object *mounted_at; /* {VOLUME: DIRECTORY}: where Pacemaker mounts each exclusive volume */
-    struct json_object *storage;    /* {RESOURCE: true}: storage that clusterd takes over */
-    struct json_object *remark;     /* {"KIND TEXT": {"kind", "names", "text", "remedy"}} */
+    struct json_object
+        *storage; /* {RESOURCE: true}: Pacemaker storage resources that clusterd's volumes replace */
+    struct json_object
+        *remark; /* the remarks, keyed by kind and text: {"KIND TEXT": {"kind", "names", "text", "remedy"}} */
 };
 
 /* Adds a remark about the object `name`. Identical remarks are merged into one that lists all the names.
@@ -41,7 +43,7 @@ void import_add_remark(struct import *im, enum remark kind, const char *name, co
 struct json_object *import_list_remarks_by_kind(struct import *im);
 
 bool import_json_member_equals(struct json_object *o, const char *key, const char *value);
-/* Whether the member equals one of `values` (NULL-terminated), ignoring case. */
+/* Whether the JSON member `key` of `o` equals one of `values` (NULL-terminated), ignoring case. */
 bool import_json_member_equals_any(struct json_object *o, const char *key, const char *const *values);
 bool import_is_vm(struct json_object *resource);
 /* Whether a volume can have this path as its source. */
@@ -52,39 +54,41 @@ bool import_parse_boolean_member(struct json_object *o, const char *key, bool ot
 int64_t import_parse_duration_ms(const char *text);
 /* Whether the text is valid in a configuration file: it has no control characters, and is not too long. */
 bool import_text_is_valid(const char *text);
-/* Finds a full member of the Pacemaker cluster by name, ignoring case. Returns the node's own spelling, or
- * NULL. */
+/* Finds a node of the Pacemaker cluster by name, ignoring case, and skipping remote and guest nodes.
+ * Returns the name as spelled in the CIB's node list, or NULL. */
 const char *import_find_node(struct import *im, const char *name, size_t len);
 /* Derives a valid clusterd name from `text` that is not yet a key of `taken`. */
 void import_make_unique_name(const char *text, struct json_object *taken, char out[64]);
 
-/* Each of these functions converts one part of the configuration. Call them in this order. */
-void import_vms(struct import *im); /* also the volumes that the VMs need */
+/* Each import_*() function in the block below converts one part of the Pacemaker configuration. Call them
+ * in this order. */
+void import_vms(struct import *im); /* also adds the volumes that the VMs need */
 void import_fences(struct import *im);
 void import_rules(struct import *im);
 void import_vm_start_order(struct import *im);
 void import_alerts(struct import *im);
-void import_options(struct import *im); /* also remarks on nodes and unsupported resources */
+void import_options(struct import *im); /* also adds the remarks about nodes and unsupported resources */
 
 /* Returns the names of the VMs among these resources, without duplicates. The caller owns the list. */
 struct json_object *import_map_resources_to_vms(struct import *im, struct json_object *resources);
-/* Returns {GROUP: [RESOURCE…]}, owned by the caller. */
+/* Returns the resource IDs of each Pacemaker group as {GROUP: [RESOURCE…]}, owned by the caller. */
 struct json_object *import_collect_group_members(struct import *im);
 
-/* Adds the volumes that hold the disks. disks: [{"path", "vm": RESOURCE, "secret": UUID}…]. */
+/* Adds the volumes that hold the VMs' disks to the configuration. `disks` is [{"path", "vm": the VM's
+ * resource ID, "secret": the UUID of the disk's libvirt secret, if any}…]. */
 void import_volumes(struct import *im, struct json_object *disks);
 
-/* Converts the facts (cib.h); never fails. Sets *model and *remarks, both owned by the caller, and the
- * cluster's name. */
+/* Converts a CIB in JSON form (`facts`, see cib.h) to a clusterd configuration; never fails. Sets *model
+ * and *remarks, both owned by the caller, and writes the cluster's name to `name`. */
 void import_model_from_parsed_cib(struct json_object *facts, const char *root, struct json_object **model,
                                   struct json_object **remarks, char name[64]);
 /* Like import_model_from_parsed_cib(), for a CIB file. Returns 0, or the code of the printed error. */
 int import_pacemaker_config(struct cli *c, const char *path, const char *root, struct json_object **model,
                             struct json_object **remarks, char name[64]);
 
-/* Checks that an imported configuration is safe to apply: Pacemaker must no longer manage its VMs. For a
- * host that cannot be queried, the operator must confirm that. Returns 0 (always, if the configuration was
- * not imported), or the code of the printed error. */
+/* Checks that a configuration imported from Pacemaker is safe to apply: Pacemaker must no longer manage
+ * its VMs. If a host cannot be queried, asks the operator to confirm this. Returns 0, or the code of the
+ * printed error. Any other configuration passes without a check. */
 int import_check_pacemaker_released_vms(struct cli *c, struct json_object *model);
 
 #endif

@@ -74,15 +74,16 @@ static void raise_option_to_at_least(struct import *im, const char *key, int64_t
     }
 }
 
-/* Pacemaker 3.0.2 renamed stonith-NAME to fencing-NAME. It still reads the old name if the new one is unset.
- */
+/* Returns `key` if that property is set, else `old_key`. Pacemaker 3.0.2 renamed the properties
+ * stonith-NAME to fencing-NAME, and still reads the old name if the new one is unset. */
 static const char *choose_fencing_property_name(struct json_object *properties, const char *key,
                                                 const char *old_key)
 {
     return get_text(properties, key) != NULL ? key : old_key;
 }
 
-/* Raises fence_timeout_ms to the longest timeout of the Pacemaker cluster or any of its fence devices. */
+/* Raises the option fence_timeout_ms to the longest fencing timeout in Pacemaker, whether cluster-wide or
+ * of one fence device. */
 static void raise_fence_timeout(struct import *im)
 {
     struct json_object *resources = out_get(im->facts, "resources"),

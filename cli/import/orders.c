@@ -59,7 +59,8 @@ static bool add_vm_start_dependency(struct import *im, const char *then, const c
     return false;
 }
 
-/* Imports the start order of two VMs. `order` is the constraint, or NULL for a group. */
+/* Imports the requirement that VM `then` starts after VM `first`. `order` is the order constraint that
+ * requires it, or NULL if a Pacemaker group does. */
 static void import_vm_pair_start_order(struct import *im, const char *id, struct json_object *order,
                                        const char *first, const char *then)
 {
@@ -82,7 +83,8 @@ static void import_vm_pair_start_order(struct import *im, const char *id, struct
     }
 }
 
-/* The VMs of each set start after those of the previous set that has VMs. */
+/* Imports an order constraint: the VMs of each resource set start after those of the nearest earlier set
+ * that contains VMs. */
 static void import_resource_set_start_order(struct import *im, const char *id, struct json_object *order,
                                             struct json_object *sets)
 {

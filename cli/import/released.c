@@ -28,7 +28,8 @@ static enum word classify_host_reply(struct json_object *answer, struct json_obj
                        *vms = out_get(origin, "resources"), *ids;
     enum word word = RELEASED;
 
-    if (out_get(facts, "runs") == NULL) { /* an older clusterd does not report "runs" */
+    if (out_get(facts, "runs") ==
+        NULL) { /* the host did not answer, or its clusterd is too old to report whether Pacemaker runs */
         return UNKNOWN;
     }
     if (!out_bool(facts, "runs") && !out_bool(facts, "boots")) {
@@ -50,8 +51,8 @@ static enum word classify_host_reply(struct json_object *answer, struct json_obj
     return word;
 }
 
-/* Sets *hosts (owned by the caller) to Pacemaker's hosts and the cluster's nodes, as {NAME: is it a
- * clusterd node}. */
+/* Sets *hosts (owned by the caller) to a JSON object whose keys are the names of Pacemaker's hosts and of
+ * clusterd's nodes. The value is true for a clusterd node. */
 static int list_pacemaker_and_cluster_hosts(struct cli *c, struct json_object *origin,
                                             struct json_object **hosts)
 {
@@ -70,8 +71,8 @@ static int list_pacemaker_and_cluster_hosts(struct cli *c, struct json_object *o
     return rc;
 }
 
-/* Queries the nodes. Appends to `managed` those where Pacemaker manages the VMs, and to `unknown` the
- * hosts that could not be checked. */
+/* Asks each of `hosts` that is a clusterd node whether Pacemaker still manages the imported VMs there.
+ * Appends the hosts where it does to `managed`, and the hosts that could not be checked to `unknown`. */
 static void query_pacemaker_state(struct json_object *hosts, struct json_object *origin,
                                   struct json_object *managed, struct json_object *unknown)
 {

@@ -124,7 +124,8 @@ static bool vm_is_allowed_on_node(struct import *im, const struct places *p, con
            (out_get(scores, node) != NULL && score >= 0);
 }
 
-/* Whether the nodes below the best score have different scores, which an owners rule cannot express. */
+/* Whether the nodes in `possible` that score below `best` differ among themselves. An `owners` placement
+ * rule cannot express that, because a node is either preferred or not. */
 static bool has_unequal_lower_scores(struct json_object *possible, struct json_object *scores, int best)
 {
     int other = best;
@@ -140,8 +141,8 @@ static bool has_unequal_lower_scores(struct json_object *possible, struct json_o
     return false;
 }
 
-/* Adds an owners rule that allows the nodes in `possible` and prefers those with the best score. Omits the
- * preference if all scores are equal. */
+/* Adds an `owners` placement rule that allows the VM on the nodes in `possible`, and prefers those with
+ * the best score. Omits the preference if all scores are equal. */
 static void add_allowed_nodes_rule(struct import *im, const char *vm, struct json_object *scores,
                                    struct json_object *possible, size_t members)
 {
@@ -212,7 +213,7 @@ static void add_all_allowed_nodes_rules(struct import *im)
     json_object_put(p.only);
 }
 
-/* ---- together, apart ---- */
+/* ---- `together` and `apart` placement rules ---- */
 
 static struct json_object *list_of_two(struct json_object *a, struct json_object *b)
 {
@@ -295,7 +296,9 @@ static bool has_uncloned_resource(struct import *im, struct json_object *set)
     return false;
 }
 
-/* Adds a together rule for each run of consecutive sets. A set of clones breaks the run. */
+/* Converts a mandatory colocation of resource sets to a `together` placement rule. A set that contains
+ * only clones does not tie its neighbours to one node, so the sets before it and after it get separate
+ * rules. */
 static void add_affinity_rules(struct import *im, struct json_object *sets)
 {
     struct json_object *chain = json_object_new_array();
@@ -398,7 +401,8 @@ struct json_object *import_collect_group_members(struct import *im)
     return groups;
 }
 
-/* Adds a together rule for each Pacemaker group, because a group's members always run on one node. */
+/* Adds a `together` placement rule for the VMs of each Pacemaker group, because a group's members always
+ * run on one node. */
 static void add_group_affinity_rules(struct import *im)
 {
     struct json_object *groups = import_collect_group_members(im);

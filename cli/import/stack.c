@@ -1,6 +1,6 @@
 /*
- * stack.c - finds the Pacemaker resources under a disk or a file system, and checks whether clusterd can
- * take them over.
+ * stack.c - finds the Pacemaker resources that a disk or a file system depends on, and checks whether a
+ * clusterd volume can replace them.
  *
  * A wrong guess could mount a file system on two hosts, so anything that is not understood is refused.
  */
@@ -21,8 +21,9 @@
 static const char *const lvm_agents[] = {"LVM-activate", "LVM", NULL};
 /* These agents provide a block device on one host, and need only the actions start, stop and monitor. */
 static const char *const device_agents[] = {"Raid1", "mdraid", "crypt", "rbd", NULL};
-/* Dependencies with these agents are left out of an exclusive volume's agent list. For iscsi, the reason
- * is that a logout would succeed even while a file system is still mounted. */
+/* When a file system becomes an exclusive volume, the resources it depends on that have these agents are
+ * left out of the volume's agent list. For iscsi, the reason is that a logout would succeed even while a
+ * file system is still mounted. */
 static const char *const unrelated_agents[] = {"iscsi", "IPaddr", "IPaddr2", "Route",
                                                "Dummy", "Delay",  "MailTo",  NULL};
 
@@ -62,8 +63,9 @@ static void add_resource_with_dependencies(struct import *im, struct json_object
     }
 }
 
-/* Adds the resources of the sets before the set that contains `id`. With `all`, adds the clones of all
- * other sets instead. */
+/* Appends to `below` the resources that one constraint makes resource `id` depend on, with their own
+ * dependencies. For an order constraint, these are the members of the `sets` before the one that contains
+ * `id`. For a colocation (`all` is true), they are the clones in all other sets. */
 static void add_constraint_dependencies(struct import *im, struct json_object *sets, const char *id, bool all,
                                         struct json_object *seen, struct json_object *below)
 {
@@ -85,8 +87,9 @@ static void add_constraint_dependencies(struct import *im, struct json_object *s
     }
 }
 
-/* Appends the resources that `r` depends on through groups and constraints. Colocation has no reliable
- * direction, so it counts only for clones, to detect DRBD that has no order constraint. */
+/* Appends to `below` the resources that `r` depends on through groups and constraints. A colocation does
+ * not show reliably which resource depends on which, so only colocated clones count. That detects a DRBD
+ * resource that has no order constraint. */
 static void add_dependencies(struct import *im, struct json_object *r, struct json_object *seen,
                              struct json_object *below)
 {
@@ -114,8 +117,8 @@ static void add_dependencies(struct import *im, struct json_object *r, struct js
     }
 }
 
-/* Returns the resources that Pacemaker starts before `r` (may be NULL), in start order. The caller owns
- * the list. */
+/* Returns the resources that Pacemaker starts before `r`, in start order; an empty list if `r` is NULL.
+ * The caller owns the list. */
 static struct json_object *list_dependencies(struct import *im, struct json_object *r)
 {
     AUTO_JSON struct json_object *seen = json_object_new_object();
@@ -176,8 +179,8 @@ static bool is_device_mapper_path(const char *device)
     return strncmp(device, "/dev/mapper/", 12) == 0;
 }
 
-/* Skips the LVM name at the start of `text`; /dev/mapper doubles its dashes. Returns NULL if the name does
- * not match. */
+/* Returns the rest of `text` after the leading LVM `name`, or NULL if `text` does not begin with it. With
+ * `mapped`, expects each dash of the name to be doubled, as in /dev/mapper paths. */
 static const char *skip_lvm_name(const char *text, const char *name, bool mapped)
 {
     for (; text != NULL && *name != '\0'; name++) {
@@ -272,8 +275,8 @@ int stack_check_device_importable(struct import *im, const char *device, const c
 
 /* ---- single-node file systems ---- */
 
-/* Refuses a file system that shares its device or agents with other storage, because each volume moves
- * between nodes separately. */
+/* Refuses a file system whose device, or an underlying resource in `chain`, is also used by another file
+ * system or by a VM's disk. Each volume moves between nodes separately, so it cannot share them. */
 static int check_mount_storage_not_shared(struct import *im, struct json_object *mount, const char *device,
                                           struct json_object *chain, struct json_object *disks,
                                           struct err *err)
@@ -302,7 +305,8 @@ static int check_mount_storage_not_shared(struct import *im, struct json_object 
             is_other && (strcmp(other, device) == 0 ||
                          (lvm != NULL && is_device_in_volume_group(other, stack_volume_group_name(lvm))));
 
-        /* A file system that is named by UUID or label might be in any volume group that starts before it. */
+        /* The other file system also shares the storage if it depends on a resource in `chain`. For the
+         * volume group this counts only if the other's path reveals no group, as with a UUID or label. */
         for (size_t k = 0; is_other && k < out_length(chain); k++) {
             struct json_object *link = json_object_array_get_idx(chain, k);
 
@@ -316,7 +320,8 @@ static int check_mount_storage_not_shared(struct import *im, struct json_object 
     return 0;
 }
 
-/* Appends to `chain` the mount's dependencies that the volume must start. */
+/* Appends to `chain` the Pacemaker resources, such as LVM or RAID, that an exclusive volume must start
+ * before it mounts this file system. Refuses a dependency that is not understood. */
 static int collect_mount_dependencies(struct import *im, struct json_object *mount, const char *device,
                                       struct json_object *chain, struct err *err)
 {
@@ -345,8 +350,8 @@ static int collect_mount_dependencies(struct import *im, struct json_object *mou
     return 0;
 }
 
-/* Appends the agent's name and its parameters, except `directory`, because clusterd chooses the mount
- * point. */
+/* Appends the resource's agent name and its KEY=VALUE parameters to `words`. Omits the parameter
+ * `directory`, because clusterd chooses the mount point. */
 static void append_agent(struct json_object *r, struct json_object *words)
 {
     char word[OCF_AGENTS_SIZE];

@@ -20,11 +20,13 @@ const char *stack_volume_group_name(struct json_object *lvm);
 /* Whether the block device of a Filesystem resource is DRBD, or depends on it. */
 bool stack_is_mount_on_drbd(struct import *im, struct json_object *mount);
 
-/* Returns 0 if a block device of the VM resource `vm` can be on a volume of type device. */
+/* Returns 0 if `device`, a disk of the VM resource `vm`, can be imported into a volume of type `device`.
+ * Otherwise sets `err`. */
 int stack_check_device_importable(struct import *im, const char *device, const char *vm, struct err *err);
-/* Returns 0 if the file system can become an exclusive volume. `chain` then has the resources that the
- * volume replaces, and `words` has the volume's agents. `disks` is as for import_volumes(). Error messages
- * call the file system "it". */
+/* Returns 0 if the Filesystem resource `mount` can become an exclusive volume. `chain` then has the
+ * Pacemaker resources that the volume replaces, and `words` has their agents, each followed by its
+ * KEY=VALUE parameters. `disks` lists all VMs' disks, as for import_volumes(). The message in `err` calls
+ * the file system "it", so the caller must name it first. */
 int stack_build_exclusive_agent_list(struct import *im, struct json_object *mount, struct json_object *disks,
                                      struct json_object *chain, struct json_object *words, struct err *err);
 

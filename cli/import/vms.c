@@ -26,7 +26,8 @@ struct guest {
 
 /* ---- which resources are VMs ---- */
 
-/* Also matches site-specific agents whose names contain "VirtualDomain", which are copies of that agent. */
+/* Whether the Pacemaker resource is a VM. Any agent whose name contains "VirtualDomain" counts, because
+ * administrators use renamed copies of that agent. */
 bool import_is_vm(struct json_object *r)
 {
     const char *type = get_text(r, "type");
@@ -50,7 +51,8 @@ static void remark_on_unsupported_guest(struct import *im, struct json_object *r
                               "convert the guest to a libvirt/QEMU VM, or run it inside such a VM",
                               "the resource is a %s guest, and clusterd runs only libvirt/QEMU VMs",
                               others[i]);
-            put_json(im->vm_of, get_text(r, "id"), NULL); /* prevents a second remark */
+            put_json(im->vm_of, get_text(r, "id"),
+                     NULL); /* so that it is not also reported as an unsupported resource */
         }
     }
 }
@@ -371,7 +373,8 @@ static void add_vm_to_config(struct import *im, const struct guest *g, const str
     put_text(im->vm_of, g->id, d->name);
 }
 
-/* Returns the VM's first writable disk that is already in `owners`, or NULL. */
+/* Returns the path of the VM's first writable disk that an already imported VM also writes to, or NULL.
+ * `owners` maps such paths to VM names. */
 static const char *find_disk_used_by_other_vm(const struct domain_vm *d, struct json_object *owners)
 {
     for (unsigned i = 0; i < d->disks; i++) {
@@ -470,7 +473,8 @@ static void import_vm_priorities(struct import *im, const struct guest *all, uns
         if (word != NULL) {
             put_text(out_get(out_get(out_get(im->model, "vms"), vm), "settings"), "priority", word);
         }
-        /* By default, a drain uses quick migration for low-priority VMs. */
+        /* By default, a drain uses quick migration for low-priority VMs. Disable that, so that the
+         * imported priority does not change how a VM migrates. */
         if (word != NULL && strcmp(word, "low") == 0) {
             put_text(out_get(im->model, "options"), "quick_priority", "none");
         }
@@ -486,7 +490,8 @@ static void import_vm_priorities(struct import *im, const struct guest *all, uns
 
 /* ---- importing all VMs ---- */
 
-/* libvirt accepts <auth> in <source> or in <disk>. */
+/* If the disk `k` authenticates with a libvirt secret, adds that secret's UUID to `disk`. libvirt accepts
+ * <auth> in <source> or in <disk>. */
 static void put_disk_secret_uuid(const struct domain_disk *k, struct json_object *disk)
 {
     xmlNode *auth = xml_child(k->source_node, "auth", true);
