@@ -37,8 +37,9 @@ static const char *json_member_text_or_empty(struct json_object *o, const char *
     return text != NULL ? text : "";
 }
 
-/* Masks only agent output, which is a whole "error" value or the part of a message after the first colon.
- * The rest is clusterd's known wording, where a mask would reveal the secret. */
+/* Masks the known secrets only in agent output, which is a whole "error" value or the part of a message
+ * after the first colon. The rest is clusterd's fixed wording: if a secret equals a word in it, a reader
+ * could tell from the mask which word that is. */
 static void mask_secrets_in_message(struct json_object *o, const char *key, const struct buf *list,
                                     char text[MESSAGE_SIZE])
 {
@@ -71,7 +72,7 @@ static void mask_secrets_in_each_line(struct json_object *o, const char *key, co
     buf_fini(&masked);
 }
 
-/* Returns true if masking might have changed the member. */
+/* Masks the secrets in the string o[key]. Returns true if that might have changed the string. */
 static bool mask_secrets_in_json_member(struct json_object *o, const char *key, const struct buf *list)
 {
     char text[MESSAGE_SIZE];
@@ -120,7 +121,8 @@ static bool json_member_describes_vms(struct json_object *o, const char *key)
            (strcmp(key, "blockers") == 0 && json_member_text_or_empty(o, "vm")[0] != '\0');
 }
 
-/* Masks a JSON value recursively. Returns false if the value must be removed from its array. */
+/* Masks the secrets in a JSON value recursively. Returns false if the value must be removed from its
+ * array, because it is an event that no longer matches `search` after masking. */
 /* NOLINTNEXTLINE(misc-no-recursion): as deep as our own answers */
 static bool mask_and_filter_json_tree(struct json_object *value, const struct buf *list, const char *search)
 {

@@ -1,4 +1,4 @@
-/* view_site.c - builds the JSON documents and problems for other sites and for replicas. */
+/* view_site.c - builds the JSON documents for other sites and for replicas, and reports their problems. */
 #include "service/view_impl.h"
 
 #include <stdio.h>
@@ -6,7 +6,8 @@
 
 #include "core/site/site.h"
 
-/* Adds the number of VMs replicated to the site, and the oldest time of their last successful boot tests. */
+/* Adds the number of VMs replicated to the site. Also adds the time since which all their replicas have
+ * passed a boot test: the oldest of their latest passes. */
 static void put_outgoing_replica_summary(const struct view *v, const struct site *site, struct json_object *o)
 {
     int64_t proven_ms = INT64_MAX;
@@ -30,7 +31,7 @@ struct json_object *view_site(const struct view *v, const struct site *site)
     const struct volume *vol = state_volume(v->s, site->volume);
 
     view_put_text(o, "name", site->name);
-    view_put_text(o, "authority", site->peer); /* once known, the site needs no pairing key */
+    view_put_text(o, "authority", site->peer); /* a known CA replaces the pairing key */
     view_put_text(o, "addresses", site->addresses);
     view_put_text(o, "volume", site->volume);
     view_put_text(o, "folder", vol != NULL ? vol->path : NULL);

@@ -5,7 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Formats the first VMs that would have no node, such as "web1, web2, …". */
+/* Formats the names of the first few VMs that no node could take after one node loss too many, such as
+ * "web1, web2, …". */
 static const char *unplaced_vm_names(const struct spare *sp, char *out, size_t size)
 {
     size_t len = 0;
@@ -20,7 +21,8 @@ static const char *unplaced_vm_names(const struct spare *sp, char *out, size_t s
     return out;
 }
 
-/* Describes which VMs could not restart after one more node loss. The text is empty if none are known. */
+/* Describes which VMs could not restart if one more node failed than the cluster has capacity for. The
+ * text is empty if none are known. */
 static void describe_unplaced_vms(const struct view *v, const struct spare *sp, char *out, size_t size)
 {
     char vms[SPARE_NAMED * (NAME_SIZE + 2) + 8], nodes[400];

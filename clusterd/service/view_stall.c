@@ -12,9 +12,9 @@
 #include "core/op/cancel.h"
 #include "shell/base/progress.h"
 
-#define JOB_STALL_MS  60000  /* threshold while an agent is running */
-#define WAIT_STALL_MS 300000 /* threshold while no agent is running */
-#define SILENT_MIB_S  50     /* assumed rate of saved state I/O, which reports no progress */
+#define JOB_STALL_MS  60000  /* time without progress until a running job counts as stalled */
+#define WAIT_STALL_MS 300000 /* time without progress until an operation with no VM job is stalled */
+#define SILENT_MIB_S  50     /* assumed MiB/s of a save or restore, which reports no progress */
 #define STALLS_MAX    20     /* maximum number of stalls listed; the rest are only counted */
 
 static int64_t later_time(int64_t a, int64_t b)
@@ -48,8 +48,8 @@ static void copy_deadline_if_matching(void *ctx, const struct deadline *d)
     }
 }
 
-/* Formats the job's deadline on the coordinator: "by 12:00:00", or "within 40 s" if the job's start time
- * is not recorded. */
+/* Formats when the coordinator will time the job out: "by 12:00:00", or "within 40 s" if the job's start
+ * time is not recorded. */
 static void format_job_deadline(const struct state *s, const struct op *op, const struct job *j, char out[48])
 {
     struct deadline d = {.kind = DL_JOB, .id = j->id, .ms = j->timeout_ms};
@@ -124,10 +124,10 @@ void view_put_cancelling(const struct view *v, const struct op *op, struct json_
 
 /* ---- stalled operations ---- */
 
-/* Values computed once for all operations. */
+/* Times that are computed once per search for stalled operations, and used for each operation. */
 struct scan {
     int64_t now_ms;
-    int64_t turn_ms; /* the last time that other work could have delayed a queued operation */
+    int64_t turn_ms; /* since when no other work can explain that an operation is still queued */
 };
 
 static struct scan begin_stall_scan(const struct state *s)
@@ -154,7 +154,7 @@ static int64_t stall_threshold_ms(const struct state *s, const struct job *j)
     const struct vm *vm = state_vm(s, j->subject);
 
     if (j->kind == JOB_STOP && (j->flags & EVF_FORCE) == 0) {
-        return later_time(JOB_STALL_MS, j->timeout_ms); /* the guest has this time to shut down */
+        return later_time(JOB_STALL_MS, j->timeout_ms); /* a shutdown may use its whole timeout */
     }
     if (vm != NULL && (j->kind == JOB_SAVE || j->kind == JOB_RESTORE)) {
         return JOB_STALL_MS + (int64_t)(vm->memory_mib * 1000 / SILENT_MIB_S);

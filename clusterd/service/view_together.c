@@ -4,8 +4,8 @@
 #include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
 
-/* Lists the waiting VMs, with the reasons. A VM in its retry delay is omitted, because its operation shows
- * the error. */
+/* Lists the group's VMs that wait to move, with the reasons. A VM that only waits to retry after a failure
+ * is omitted, because its own operation shows the error. */
 static struct json_object *list_waiting_vms(const struct view *v, struct vm *const *group, unsigned n)
 {
     struct waits *waits = core_waits_new(v->s, &v->world);

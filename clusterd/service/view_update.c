@@ -22,8 +22,8 @@ static node_set nodes_held_by_update(const struct state *s)
     return set;
 }
 
-/* Formats the hint: the command that continues with the remaining hosts, and the command that abandons the
- * update. */
+/* Formats the hint for a rolling update that has stopped: the command that continues with the remaining
+ * hosts, and the command that abandons the update. */
 static void format_update_remedy(const struct view *v, char out[HINT_SIZE])
 {
     static const char *const reboot[] = {"", " --reboot always", " --reboot never"};
@@ -65,7 +65,7 @@ void view_update_problem(const struct view *v, struct json_object *list)
         untouched != 0 ? view_names_text(v, untouched, rest, sizeof rest) : "none");
 }
 
-/* Lists the VM operations of the update's drains. */
+/* Lists the VM operations, such as migrations, that the rolling update started by draining hosts. */
 static struct json_object *list_vm_operations_of_update(const struct view *v, const struct op *op)
 {
     struct json_object *list = json_object_new_array();

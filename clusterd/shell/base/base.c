@@ -3,7 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define STALL_MS 5000 /* after such a gap, other nodes' silence proves nothing */
+#define STALL_MS 5000 /* a gap this long between clock readings means that this daemon was stalled */
 
 void base_log(struct base *b, enum log_level level, const char *fmt, ...)
 {

@@ -130,7 +130,7 @@ void local_state_count_vm_adds(struct local_state *r, const struct event *e)
         r->additions = r->base->now < r->added_ms + ADDITIONS_GAP_MS ? r->additions + 1 : 1;
         r->added_ms = r->base->now;
     } else if (event_who(e->kind) == 'C') {
-        r->additions = 0; /* end the batch: the command might be a start, which waits for VM checks */
+        r->additions = 0; /* end the bulk add, or a start command would wait for the postponed VM checks */
     }
 }
 

@@ -11,7 +11,7 @@
 /* Callbacks that notify the higher shell modules of journal changes. */
 struct state_listener {
     void *ctx;
-    /* An entry was applied, or rejected (a->rc). */
+    /* Called after an entry was applied; a->rc is nonzero if the core rejected its event. */
     void (*applied)(void *ctx, const struct event *e, const struct applied *a);
     /* The state was replaced by a snapshot or by an empty state. */
     void (*renewed)(void *ctx);
@@ -46,17 +46,20 @@ struct local_state {
 };
 
 void local_state_fini(struct local_state *r);
-/* Returns this node's entry in the state, or NULL if the state does not have this daemon's session yet. */
+/* Returns this node's record in the state, or NULL if the state has not yet recorded the start of this
+ * daemon (its session). */
 const struct node *local_state_self(const struct local_state *r);
-/* Returns true if jobs are allowed to start (C2): the term is open, the coordinator was in contact within
- * the election timeout, and all entries known to be committed are applied. */
+/* Returns true if the state is up to date, so that jobs are allowed to start (C2): the term's OPEN entry
+ * is committed, the coordinator was in contact within the election timeout, and all entries known to be
+ * committed are applied. */
 bool local_state_is_current(const struct local_state *r);
-/* Returns true if a term is open and its coordinator was in contact very recently. This is stricter than
- * the journal, which on slow disks tolerates a hung coordinator for longer than S2 allows. */
+/* Returns true if the term's OPEN entry is committed and its coordinator was in contact within about
+ * COORDINATOR_FRESH_MS. The journal's own timeout is not used, because on slow disks it tolerates a hung
+ * coordinator for longer than S2 allows. */
 bool local_state_has_coordinator(const struct local_state *r);
-/* Returns true if this node is the coordinator, and its term is open and applied. */
+/* Returns true if this node is the coordinator, and its term's OPEN entry is committed and applied. */
 bool local_state_is_coordinator(const struct local_state *r);
-/* Tracks bulk additions of VMs. Call it for each applied entry. */
+/* Counts consecutive `vm add` commands, for local_state_bulk_add_end_ms(). Call it for each applied entry. */
 void local_state_count_vm_adds(struct local_state *r, const struct event *e);
 /* While many VMs are being added, returns the time when the batch counts as complete; otherwise 0. Checks
  * of new VMs wait until then, so that a node does not run its agents once per VM. */
@@ -67,21 +70,24 @@ const char *local_state_node_name(const struct local_state *r, uint32_t node);
 bool local_state_has_member(const struct local_state *r, uint32_t node);
 /* Returns true if an operator has removed this node and has not added it again. */
 bool local_state_self_is_removed(const struct local_state *r);
-/* Returns the votes of the members in `nodes`, and stores the total in *all (A9). The witness's vote is
- * included if `nodes` is not empty, the witness is usable, and no node outside this partition is known to
- * lead with that vote (A12). */
+/* Returns the votes of the members in `nodes`, and stores the votes of all members in *all (A9). The
+ * witness's vote is included if `nodes` is not empty, the witness is usable, and no node outside this
+ * partition is known to be coordinator with the help of that vote (A12). */
 unsigned local_state_count_votes(const struct local_state *r, node_set nodes, unsigned *all);
-/* Replaces the state with `fresh`, the state after entry `index`, and takes ownership. NULL means out of
- * memory: the shell fails and false is returned. */
+/* Replaces the state with `fresh`, the state after entry `index`, and takes ownership. If `fresh` is NULL
+ * because its allocation failed, calls base_fail_fatally() and returns false. */
 bool local_state_replace(struct local_state *r, struct state *fresh, uint64_t index);
-/* Takes ownership of the old state, and keeps it as r->known if it is newer than `fresh`. */
+/* Takes ownership of the state `old`, which `fresh` replaces. Keeps it as r->known if it has applied more
+ * entries than `fresh` and no state is kept yet; otherwise frees it. */
 void local_state_keep_old_if_newer(struct local_state *r, struct state *old, const struct state *fresh);
 /*
- * Returns the newest state that this node has had, to look up its VMs and no_quorum_timeout_ms. After its
- * journal is set aside, a node starts with an empty state while its VMs keep running.
+ * Returns the newest state that this node has had, which can be one from before a reset. Self-fencing
+ * looks up this node's VMs and no_quorum_timeout_ms in it, because a node whose journal was set aside
+ * continues with an empty state while its VMs keep running.
  */
 const struct state *local_state_last_known(const struct local_state *r);
-/* Frees r->known once the applied state has caught up with it, or with the majority. */
+/* Frees r->known, the state from before a reset, once the new state has caught up with it or is up to date
+ * with the coordinator. */
 void local_state_drop_last_known(struct local_state *r);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "common/hash.h"
 
-#define LOST_MS 60000 /* a message still in flight after this time is repeated anyway */
+#define LOST_MS 60000 /* a message undelivered this long no longer suppresses an identical one */
 
 struct outgoing {
     struct outgoing *next;

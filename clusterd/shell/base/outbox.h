@@ -8,19 +8,20 @@
  * SHELL_BYTES and the types after it. */
 enum shell_message_type {
     SHELL_PROPOSE = 64, /* u8 format, u32 to (the coordinator), blob event */
-    SHELL_PROGRESS,     /* u8 format, u64 op, u32 millionths */
+    SHELL_PROGRESS,     /* u8 format, u64 op, u32 fraction of the operation done, in millionths */
     SHELL_DIGEST,       /* u8 format, u64 term, u64 index, hash of the state after that entry (A14) */
     SHELL_OBSERVE,      /* u8 format: the sender is in observer mode (A15) */
     SHELL_AILS,         /* u8 format, u8 bits of enum health_problem: the sender's health problems */
     SHELL_BYTES,        /* u8 format, u64 op, u64 remaining, u64 total: bytes to copy */
-    SHELL_ASK,          /* u8 format, u32 to, u64 id, u32 ms, str action, str request (remote.h) */
-    SHELL_TELL,         /* u8 format, u32 to, u64 id, u8 enum remote_reply_kind, u32 number, blob */
-    SHELL_STORAGE,      /* u8 format, str volume: the sender now has its storage, so retry the mount */
-    SHELL_PULSE,        /* u8 format, u64 session, u64 time, u8 leads, u64 hash of the members, then for each
-                           answered node u32 id, u64 session, u64 time (pulse.h) */
-    SHELL_PASS,         /* u8 format, u64 op, u64 dirty, u32 pass: live migration progress (progress.h) */
-    SHELL_LOAD, /* u8 format, struct node_sample (core/load/load.h): four u32, then for each VM u64 and six
-                   u32 */
+    SHELL_ASK,          /* u8 format, u32 to, u64 id, u32 timeout ms, str action, str request (remote.h) */
+    SHELL_TELL,    /* reply to SHELL_ASK: u8 format, u32 to, u64 id, u8 remote_reply_kind, u32 number, blob */
+    SHELL_STORAGE, /* u8 format, str volume: the sender can reach its storage again, so retry the mount */
+    SHELL_PULSE, /* heartbeat (pulse.h): u8 format, u64 session, u64 send time, u8 sender is coordinator, u64
+                    hash of the members, then for each answered heartbeat u32 node, u64 session, u64 send time
+                  */
+    SHELL_PASS,  /* u8 format, u64 op, u64 dirty bytes per second, u32 memory pass of a live migration */
+    SHELL_LOAD,  /* u8 format, struct node_sample (core/load/load.h): four u32, then for each VM u64 and six
+                    u32 */
 };
 #define SHELL_MESSAGE_FORMAT 1
 
@@ -39,7 +40,7 @@ struct outbox {
         uint64_t hash, sent_ms;
     } in_flight[IN_FLIGHT_MAX];
     unsigned oldest, in_flights;
-    uint64_t transit_ms; /* round trip time of the last returned message */
+    uint64_t transit_ms; /* how long this node's last delivered message took to come back to it */
 };
 
 void outbox_init(struct outbox *out, struct base *base);
@@ -54,8 +55,8 @@ void outbox_flush(struct outbox *out);
 /* Records the delivery of this node's own message. Returns the round trip time, or 0 if the message was
  * not tracked. */
 uint64_t outbox_note_delivered(struct outbox *out, const void *data, size_t len);
-/* Stops tracking the messages in flight. Call it after a membership change, because they might have been
- * lost, or delayed by a dead host. */
+/* Forgets the messages that were sent but not yet delivered, so that they can be sent again. Call it after
+ * a membership change, because they might have been lost, or delayed by a dead host. */
 void outbox_reset_tracking(struct outbox *out);
 
 #endif

@@ -7,15 +7,15 @@
 #define UNHEALTHY_MS                                                                                         \
     5000                /* a problem counts after this time, and expires this long after its last report     \
                          */
-#define LATE_MS   30000 /* wait for an inventory, which normally arrives within a second */
-#define BACK_MS   5000  /* shorter wait for a lost node that returns, because its VMs might be down */
-#define SILENT_MS 60000 /* longer than a disk hang and reset can block a daemon */
+#define LATE_MS   30000 /* time allowed for a present node to report its VMs; normally it takes a second */
+#define BACK_MS   5000  /* like LATE_MS, for a lost node that returns: shorter, as its VMs might be down */
+#define SILENT_MS 60000 /* silence until a daemon counts as absent; longer than a disk hang and reset */
 #define HELD_MS   1500  /* a longer gap in this node's own messages means that a ring is forming */
-#define PROOF_MS  250   /* after a gap, the next message is sent this soon to confirm the ring (S2) */
-#define DEAF_MS   3000  /* extra silence until delivery counts as stuck; reports are sent every second */
-#define BEAT_MS   2000  /* nodes write their witness heartbeat several times a second */
-#define LAST_MS   500   /* a dead host's last heartbeat is read within this time after it leaves the ring */
-#define ALONE_MS  2000  /* corosync's quorum flag lags behind each ring change */
+#define PROOF_MS  250   /* after a gap in own messages, delay of the next one, which tests the ring (S2) */
+#define DEAF_MS   3000  /* silence beyond corosync's ring timeout until its delivery counts as stuck */
+#define BEAT_MS   2000  /* maximum age of a live node's witness heartbeat, written several times a second */
+#define LAST_MS   500   /* a witness heartbeat read this long after a node left the ring shows it is alive */
+#define ALONE_MS  2000  /* shortest quorum loss that counts, as corosync's flag lags behind ring changes */
 
 /* ---- this node ---- */
 
@@ -36,7 +36,8 @@ static void send_health_report(struct presence *p, bool blind, bool unstored)
     if (condition_has_lasted(p, &p->unstored_ms, unstored)) {
         text[2] |= 1u << AIL_UNSTORED;
     }
-    /* Without coordinator traffic, send the report anyway to test whether corosync delivers messages (S2). */
+    /* If no coordinator is in contact, send the report even without a problem. Its delivery shows that
+     * corosync still works (S2). */
     if (text[2] != 0 || !local_state_has_coordinator(p->local)) {
         outbox_send_unless_in_flight(p->outbox, text, sizeof text);
     }
@@ -76,8 +77,8 @@ static bool inventory_is_overdue(struct presence *p, uint32_t node)
     return unsaid && p->base->now >= *since + (lost ? BACK_MS : LATE_MS);
 }
 
-/* Returns the nodes not seen since quorum was regained, during the grace period. Their switch port or host
- * might just be slower. */
+/* Returns the nodes that have not been in corosync's ring since quorum was regained, or none once
+ * restart_grace_ms has passed. Their switch port or host might just be slower to come back. */
 static node_set nodes_expected_back(const struct presence *p)
 {
     uint64_t since = p->gathered_ms;
@@ -148,7 +149,7 @@ static void compute_presence_and_health(struct presence *p, struct world *w)
         w->blind |= has_reported_problem(p, id, AIL_BLIND) ? bit : 0;
         w->unstored |= has_reported_problem(p, id, AIL_UNSTORED) ? bit : 0;
         if (has_reported_problem(p, id, AIL_OBSERVING)) {
-            w->observing |= bit; /* an observer does not count as present */
+            w->observing |= bit; /* a daemon in observer mode does not count as present */
         } else if (!node_daemon_is_silent(p, id)) {
             w->present |= bit;
         }
@@ -194,7 +195,7 @@ bool presence_refresh_if_due(struct presence *p, bool blind, bool unstored)
         p->said_ms = p->base->now;
         send_health_report(p, blind, unstored);
     }
-    p->look_ms = p->said_ms + CHECK_INTERVAL_MS; /* an extra check does not delay the next report */
+    p->look_ms = p->said_ms + CHECK_INTERVAL_MS; /* a check between reports does not delay the next */
     compute_presence_and_health(p, &w);
     if (worlds_are_equal(&w, &p->world)) {
         return false;
@@ -230,7 +231,7 @@ void presence_on_membership(struct presence *p, node_set group, node_set ring, b
     p->quorate = quorate;
     p->formed_ms = p->base->now;
     p->look_ms = 0;
-    if (!journal_is_large(p->local->j)) { /* a large cluster can have many changes in a row */
+    if (!journal_is_large(p->local->j)) { /* a large cluster would send too many reports */
         p->said_ms = 0;                   /* report immediately in a new ring */
     }
 }

@@ -27,28 +27,28 @@ struct presence {
     node_set group, ring;
     bool quorate;       /* the ring has quorum */
     uint64_t formed_ms; /* when corosync reported this ring */
-    uint64_t steady_ms; /* since when this node's own messages have returned without a gap */
+    uint64_t steady_ms; /* since when corosync has delivered this node's own messages without a gap */
     /* `alone_ms` is when corosync last lost quorum. `gathered_ms` is when it last regained quorum after an
      * outage of at least ALONE_MS. */
     uint64_t alone_ms, gathered_ms;
     node_set seen;    /* nodes seen in the ring since gathered_ms */
     uint64_t word_ms; /* when the last message arrived from any node, including this one */
 
-    /* Derived from the above. */
-    struct world
-        world; /* lacks the journal's members, which presence_get_cluster_health() adds to its copy */
+    /* Computed from corosync's reports and the nodes' messages. */
+    struct world world; /* `members` is unset here; see presence_get_cluster_health() */
     struct {
-        uint64_t came_ms;                  /* when the node joined the group */
+        uint64_t came_ms;                  /* when the node's clusterd joined corosync's cpg group */
         uint64_t heard_ms;                 /* when its last message arrived */
         uint64_t said_ms[HEALTH_PROBLEMS]; /* when its current daemon last reported each problem, or 0 */
         /* Since when the node has been present without reporting its VMs, or 0. */
         uint64_t unsaid_ms;
         uint64_t gone_ms;     /* when it left the ring; 0 while it is in the ring */
-        int64_t gone_wall_ms; /* the same in wall clock time, for display */
+        int64_t gone_wall_ms; /* gone_ms in wall clock time, for display */
         struct err *refusal;  /* owned; why its last EV_NODE_UP was rejected, or NULL */
     } peer[NODES_MAX + 1];
     node_set writing; /* nodes whose heartbeat on the witness advances (A12) */
-    /* When the next check is due, and when this node last reported its health. */
+    /* `look_ms` is when the world is next recomputed. `said_ms` is when this node last reported its
+     * health. */
     uint64_t look_ms, said_ms;
     /* Since when libvirt has been unresponsive, and since when the journal has been unwritable. Each is 0
      * while this node does not have that problem. */

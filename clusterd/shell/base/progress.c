@@ -50,7 +50,7 @@ void progress_record_fraction(struct progress *p, uint64_t op, double fraction, 
     if (tell && p->last[slot].ms != 0 && p->base->now < p->last[slot].ms + PROGRESS_MS && fraction < 1) {
         return;
     }
-    /* This node's own multicast returns a rounded value, which does not count as a change. */
+    /* A tiny difference is not progress: this node also receives its own multicast, with a rounded value. */
     record_time_if_progressed(p, slot, fabs(fraction - p->last[slot].fraction) > 1e-5);
     p->last[slot].fraction = fraction;
     p->last[slot].ms = p->base->now;
@@ -153,8 +153,9 @@ const struct progress_live *progress_get_live_migration(const struct progress *p
     return NULL;
 }
 
-/* An operation without a slot might have lost it to another operation. Its last report then predates the
- * update of the oldest slot, so the time of that update is returned. */
+/* Returns when the operation last made progress. If the operation has no slot, another operation might
+ * have taken it. Its last report would then be older than every slot, so the update time of the oldest
+ * slot is returned as an upper bound. */
 int64_t progress_last_advance_ms(const struct progress *p, uint64_t op)
 {
     uint64_t oldest = UINT64_MAX;

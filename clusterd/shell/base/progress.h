@@ -1,6 +1,6 @@
 /*
- * progress.h - tracks the progress of operations. It is multicast periodically, and never stored in the
- * journal.
+ * progress.h - tracks the progress of operations. Progress is multicast periodically, and never stored in
+ * the journal.
  */
 #ifndef CLUSTERD_SHELL_PROGRESS_H
 #define CLUSTERD_SHELL_PROGRESS_H
@@ -9,7 +9,7 @@
 
 #define PROGRESS_MAX  64 /* number of operations tracked */
 #define PROGRESS_STEP 280
-#define STEPS_MAX     8 /* newest migration steps kept per operation */
+#define STEPS_MAX     8 /* how many of a migration's latest convergence steps are kept */
 
 /* The amount of data that an operation copies, if its agent reports that. */
 struct progress_bytes {
@@ -54,15 +54,15 @@ struct progress_bytes progress_get_bytes(const struct progress *p, uint64_t op);
 /* Like progress_record_fraction(), for a live migration's memory pass and dirty rate. */
 void progress_record_migration_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_t pass,
                                     bool tell);
-/* Records a committed migration step (EV_VM_STEP). It is not multicast, because every node applies the
- * entry. */
+/* Records a step that was taken to make a live migration converge, from a committed EV_VM_STEP. It is not
+ * multicast, because every node applies the entry. */
 void progress_record_migration_step(struct progress *p, uint64_t op, const char *text);
 /* Returns NULL if no pass or step of the migration is known. */
 const struct progress_live *progress_get_live_migration(const struct progress *p, uint64_t op);
 /* Returns the wall clock time of the operation's last known progress, or 0 if it has reported none. */
 int64_t progress_last_advance_ms(const struct progress *p, uint64_t op);
 
-/* live may be NULL. */
+/* Returns true if the migration has switched to post-copy. `live` can be NULL. */
 static inline bool progress_is_post_copy(const struct progress_live *live)
 {
     return live != NULL && live->post_copy;

@@ -9,9 +9,9 @@
 #include "shell/job/fencing.h"
 
 #define CHECK_INTERVAL_MS 200   /* long enough to learn the peers' journal positions, or for an election */
-#define TURN_MS           3000  /* delay before the next node of this half tries too */
+#define TURN_MS           3000  /* delay between the tie-break attempts of successive nodes of one half */
 #define AGAIN_MS          10000 /* delay before all devices are retried after they all failed */
-#define AGAIN_MAX_MS      60000 /* the delay doubles up to this limit */
+#define AGAIN_MAX_MS      60000 /* AGAIN_MS doubles with each failed round, up to this limit */
 
 static node_set voting_nodes(const struct arbiter *ar)
 {
@@ -42,7 +42,8 @@ static const char *why_tie_break_is_blocked(const struct arbiter *ar)
         return "the quorum device cannot break the tie: a change of the voting nodes was in progress, so the "
                "unreachable nodes may have quorum without this node";
     }
-    /* If a coordinator committed this daemon's session, no other half can have continued without it (A11). */
+    /* Once the state records this daemon's start, the other half cannot have continued without this node
+     * (A11). */
     if (local_state_self(ar->local) == NULL) {
         return "the quorum device cannot break the tie: this node has just started, and the absent nodes may "
                "have newer cluster state";
@@ -60,7 +61,8 @@ static const char *why_tie_break_is_blocked(const struct arbiter *ar)
                : NULL;
 }
 
-/* Returns true if another node of this half has a newer journal. That node must then force quorum. */
+/* Returns true if another node of this half has a newer journal. Quorum must then be forced by that node
+ * instead of this one. */
 static bool peer_has_newer_journal(const struct arbiter *ar)
 {
     struct journal_status *status = malloc(sizeof *status);
@@ -87,8 +89,9 @@ static uint64_t own_tie_break_start_ms(const struct arbiter *ar)
 
 /* ---- powering off the absent nodes ---- */
 
-/* Returns the time until which fence devices are only queried. If several nodes are absent, a failed
- * switch is more likely than several dead hosts. A single absent node is powered off immediately. */
+/* Returns the time until which fence devices are only asked for the power state, instead of powering nodes
+ * off. If several nodes are absent, a failed network switch is more likely than several dead hosts.
+ * Returns 0 for a single absent node, which is powered off immediately. */
 static uint64_t outage_grace_end_ms(const struct arbiter *ar)
 {
     return __builtin_popcountll(ar->absent) > 1 ? ar->presence->formed_ms + ar->local->st->opt.outage_grace_ms
@@ -174,8 +177,8 @@ static void start_power_off(struct arbiter *ar, uint32_t node)
     }
 }
 
-/* Repeats a failed `off` once, in case the device was only slow. An OFF report after a failed `off` does
- * not count (N5). */
+/* Repeats a failed `off` action once, in case the device was only slow; after that, the fencing level has
+ * failed. Even if the device then reports OFF, that does not prove that the node is off (N5). */
 static void handle_power_off_failure(struct arbiter *ar, struct run *r, const struct fence_device *f,
                                      const struct run_result *res)
 {
@@ -188,8 +191,9 @@ static void handle_power_off_failure(struct arbiter *ar, struct run *r, const st
     run_free(ar->runs, r);
 }
 
-/* A node counts as off only if all devices of a level report OFF after the last one has cut the power
- * (S3). Disk fencing is not used here, because it leaves the node's daemon running (D7). */
+/* Continues powering off an absent node after a fence agent has exited. The node counts as off only if all
+ * devices of a fencing level report OFF after the last one has cut the power (S3). Disk fencing is not
+ * used here, because it leaves the node's daemon running (D7). */
 void arbiter_on_fence_agent_done(struct arbiter *ar, struct run *r, const struct run_result *res)
 {
     const struct state *st = ar->local->st;

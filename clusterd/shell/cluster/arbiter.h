@@ -25,7 +25,7 @@ struct arbiter {
     struct status *status;
     struct members *members;
     node_set absent; /* the voters that must be powered off */
-    node_set off;    /* those that their fence devices have reported as off */
+    node_set off;    /* the nodes in `absent` that their fence devices have reported as off */
     struct {
         unsigned device; /* the next device to try, as an index for fence_device_after() */
         unsigned tries;

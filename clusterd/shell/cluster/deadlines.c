@@ -26,8 +26,8 @@ static struct volume_backoff *find_volume_backoff(const struct deadlines *dl, ui
     return NULL;
 }
 
-/* Returns true if the deadline's volume is gone or being removed. A removal gets no backoff, because an
- * operator is waiting for it. */
+/* Returns true if the volume of the DL_VOLUME deadline `id` is gone or being removed. A removal is retried
+ * without backoff, because an operator is waiting for it. */
 static bool volume_is_being_removed(const struct deadlines *dl, uint64_t id)
 {
     const struct state *s = dl->local->st;
@@ -40,7 +40,8 @@ static bool volume_is_being_removed(const struct deadlines *dl, uint64_t id)
     return true;
 }
 
-/* Returns true if paused VMs are waiting for this volume, in which case there is no backoff (D13). */
+/* Returns true if VMs have migrated ahead of the volume of deadline `id`, and stay paused until it is
+ * mounted. The mount is then retried without backoff (D13). */
 static bool volume_has_waiting_vms(const struct deadlines *dl, uint64_t id)
 {
     const struct state *s = dl->local->st;
@@ -135,7 +136,7 @@ static void collect_deadline(void *ctx, const struct deadline *d)
 
     if ((d->kind == DL_ARM || d->kind == DL_STEADY || d->kind == DL_SCHEDULE) &&
         c->dl->local->st->index == c->dl->local->opened) {
-        return; /* the state's time is stale until this term's next entry */
+        return; /* these depend on the state's wall clock time, which an OPEN entry does not update */
     }
     if (c->n == c->cap) {
         unsigned cap = c->cap ? 2 * c->cap : 16;
@@ -148,8 +149,8 @@ static void collect_deadline(void *ctx, const struct deadline *d)
         c->v = more;
         c->cap = cap;
     }
-    /* The startup grace period counts from the term's start, even if its option changes. It is measured on
-     * the local clock, because the hosts' wall clocks differ. */
+    /* The startup grace period counts from the term's start, even if startup_grace_ms is changed later. It
+     * is measured on the local clock, because the hosts' wall clocks differ. */
     from = d->kind == DL_STARTUP ? c->dl->term_ms : c->dl->base->now;
     c->v[c->n++] = (struct deadline_timer){
         .kind = d->kind, .id = d->id, .n = d->n, .due_ms = from + deadline_duration_with_backoff(c->dl, d)};
@@ -206,8 +207,9 @@ bool deadlines_propose_expired(struct deadlines *dl)
         uint64_t index;
 
         if (w->kind == DL_GRACE && ((world.observing | world.unstored) & NODE_BIT(w->id)) != 0) {
-            /* Keep extending the grace period, so that a crash loop, a full disk or the restart that ends
-             * them does not get the host fenced (A15). */
+            /* The node is in observer mode or cannot write its journal. Keep extending its grace period,
+             * so that the host is not fenced for a crash loop, a full disk, or the daemon restart that
+             * fixes them (A15). */
             w->due_ms = dl->base->now + dl->local->st->opt.restart_grace_ms;
             continue;
         }

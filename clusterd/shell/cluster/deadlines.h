@@ -14,7 +14,7 @@ struct deadlines {
     struct lease *lease;
     struct driver *driver;
     struct digest *digest;
-    struct deadline_timer { /* a timer, started when this term first saw the deadline (W2) */
+    struct deadline_timer { /* starts when this term's coordinator first sees the deadline (W2) */
         enum deadline_kind kind;
         uint64_t id, n;
         uint64_t due_ms;
@@ -27,13 +27,14 @@ struct deadlines {
     } * retried; /* owned */
     unsigned retries;
     uint64_t index, term; /* the applied index and the term when the timers were last rebuilt */
-    uint64_t term_ms;     /* when this node began timing in that term */
+    uint64_t term_ms;     /* when this node first built the timers in `term` */
 };
 
 void deadlines_fini(struct deadlines *dl);
 /* Returns true if an expired deadline was proposed. */
 bool deadlines_propose_expired(struct deadlines *dl);
-/* Expires the volume's retry timer for the node, which has reported that the storage is available again. */
+/* Makes the node retry the volume now, by expiring its retry timer. The node has reported that the
+ * volume's storage is available again. */
 void deadlines_retry_volume_now(struct deadlines *dl, uint32_t node, const char *volume);
 uint64_t deadlines_next_wakeup_ms(const struct deadlines *dl);
 

@@ -5,12 +5,13 @@
 
 #include "core/load/optimize.h"
 
-/* The delay after a round whose decisions were all rejected. It doubles up to 26 s, because each attempt
- * adds a journal entry. */
+/* The delay before deciding again after the core rejected all decisions of a round. It doubles up to 26 s,
+ * because each attempt adds a journal entry. */
 #define DECIDE_PAUSE_MS  200u
 #define DECIDE_DOUBLINGS 7
 
-/* Appends the time since the last message from the lost node, which the core does not know. */
+/* Appends to the reason of an EV_NODE_LOST how long ago the node's last message arrived, which the core
+ * does not know. */
 static void append_last_contact(const struct decider *dc, struct event *e)
 {
     uint64_t heard = e->node <= NODES_MAX ? dc->presence->peer[e->node].heard_ms : 0;
@@ -54,7 +55,8 @@ static bool may_decide(const struct decider *dc)
            dc->local->applied >= dc->decided && !dc->digest->disputed;
 }
 
-/* Optimization waits until all other decisions are applied, so that it never delays a recovery. */
+/* Returns when core_decide_optimizations() is due, or NEVER while other decisions are not yet made or
+ * applied. Optimization thus never delays a recovery. */
 static uint64_t next_optimization_ms(const struct decider *dc)
 {
     return may_decide(dc) && !dc->dirty && !dc->base->leaving && dc->local->st->level >= LOAD_LEVEL

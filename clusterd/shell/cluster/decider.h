@@ -14,8 +14,8 @@ struct decider {
     uint64_t decided;     /* journal index of the last proposed decision */
     uint64_t decide_ms;   /* earliest time of the next round, after rejected decisions */
     uint64_t optimize_ms; /* when core_decide_optimizations() is due */
-    /* Since the last round, `moved` is set if an entry took effect, and `refused` if a decision was
-     * rejected before any entry took effect. */
+    /* Both are cleared when a round of decisions begins. `moved` is set when an entry is accepted.
+     * `refused` is set when one of this node's decisions is rejected before any entry was accepted. */
     bool moved, refused;
     unsigned rounds_without_effect; /* consecutive rounds that changed nothing */
 };
@@ -23,8 +23,8 @@ struct decider {
 /* Returns true if any decision was made. */
 bool decider_make_due_decisions(struct decider *dc);
 uint64_t decider_next_wakeup_ms(const struct decider *dc);
-/* Requests a new round immediately, after a change outside the state. Decisions that were rejected might
- * be accepted now. */
+/* Requests a new round of decisions without delay, after a change outside the state. Decisions that were
+ * rejected might be accepted now. */
 void decider_wake(struct decider *dc);
 void decider_on_event_applied(struct decider *dc, const struct event *e, const struct applied *a);
 

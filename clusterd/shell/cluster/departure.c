@@ -4,8 +4,8 @@
 /* The shutdown's time limit while it waits for a migration whose VM arrives paused, or for a new corosync
  * ring. systemd waits 60 s. */
 #define LEAVE_LONG_MS       45000
-#define ANNOUNCE_RESERVE_MS 3000 /* time reserved to announce EV_NODE_STOPPED while agents still run */
-#define REOPENS_MS          1500 /* a term that corosync interrupts resumes within this time */
+#define ANNOUNCE_RESERVE_MS 3000 /* announce the stop this long before the deadline, even if agents run */
+#define REOPENS_MS          1500 /* after a ring change, a coordinator is active again within this time */
 #define ANSWERED_MS         1200 /* all heartbeats in a new ring are answered within this time */
 
 /* Returns true if this node is migrating a VM that arrives paused. The target resumes the VM only after
@@ -67,10 +67,10 @@ static bool own_vote_is_needed(const struct departure *dp)
     return others > 0 && 2 * others <= all && 2 * (others + own) > all;
 }
 
-/* Returns how long to wait for an interrupted term to reopen, or 0 if it is open or will not reopen in
- * time. A term is interrupted when corosync reloads its node list or removes a dead host (A9), or when the
- * coordinator has also left and disks are slow. Leaving without an announcement would take this node's
- * vote from the others. */
+/* Returns the time until which the shutdown waits for an active coordinator, or 0 if there is one or the
+ * wait would be too long. Without one, this node cannot announce that it is leaving, and the others would
+ * lose its vote. The coordinator is briefly missing when corosync reloads its node list or removes a dead
+ * host (A9), or when the coordinator has also left and disks are slow. */
 static uint64_t term_reopen_wait_ms(const struct departure *dp)
 {
     uint32_t ring = dp->presence->quorate ? dp->base->p.msg.ring_ms(dp->base->p.msg.ctx) : 0;
@@ -83,9 +83,9 @@ static uint64_t term_reopen_wait_ms(const struct departure *dp)
     return !journal_is_open(dp->local->j) && dp->local->st->term != 0 && until < dp->last_ms ? until : 0;
 }
 
-/* Extends the shutdown deadline if the term is open but no messages arrive. After slow messages, a term
- * can stay open like that for a long time. corosync might be removing a dead host, so the node waits for
- * the new ring, as in term_reopen_wait_ms() (A9). */
+/* Extends the shutdown deadline if the coordinator still counts as active but its messages have stopped,
+ * which can last long if earlier messages were slow. corosync might be removing a dead host, so the node
+ * waits for the new ring, as in term_reopen_wait_ms() (A9). */
 static void delay_shutdown_for_ring_change(struct departure *dp)
 {
     uint64_t until =
@@ -97,8 +97,9 @@ static void delay_shutdown_for_ring_change(struct departure *dp)
     }
 }
 
-/* Returns when the heartbeats of the current ring have been answered. Leaving causes another ring change,
- * and two changes without an answer in between would outlast the other nodes' watchdog leases (W1). */
+/* Returns the time by which watchdog heartbeats will have been answered in corosync's current ring, or 0
+ * if no node sends any. This node must not exit earlier: that causes another ring change, and two changes
+ * without an answer in between would outlast the other nodes' watchdog leases (W1). */
 static uint64_t heartbeats_answered_ms(const struct departure *dp)
 {
     return dp->lease->pulse->asked_ms != 0 ? dp->presence->formed_ms + ANSWERED_MS : 0;
@@ -106,7 +107,7 @@ static uint64_t heartbeats_answered_ms(const struct departure *dp)
 
 void departure_advance_shutdown(struct departure *dp)
 {
-    bool said = dp->said_ms != 0 && !is_online_or_joining(dp); /* the announcement is committed */
+    bool said = dp->said_ms != 0 && !is_online_or_joining(dp); /* the departure event is committed */
     bool late;
     struct event e;
 
@@ -136,7 +137,8 @@ void departure_advance_shutdown(struct departure *dp)
                 (word == EV_NODE_LEFT && inventory_has_unseen_vms(dp->inventory))) {
                 return;
             }
-            /* The announcement is repeated, because it is rejected while this node has a job in flight. */
+            /* The departure event is proposed repeatedly, because it is rejected while this node has a job
+             * in flight. */
             dp->said_ms = dp->base->now + LEFT_AGAIN_MS;
             event_init(&e, word);
             e.node = dp->base->cfg.self;
@@ -147,7 +149,7 @@ void departure_advance_shutdown(struct departure *dp)
         }
     }
     if (said && dp->base->now < dp->base->leave_ms && heartbeats_answered_ms(dp) > dp->base->now) {
-        return; /* the announcement was committed in a new ring, so wait (W1) */
+        return; /* corosync's ring has just changed, so let watchdog heartbeats be answered first (W1) */
     }
     driver_resign_as_coordinator(dp->driver);
     dp->may_exit = true;

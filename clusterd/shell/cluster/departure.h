@@ -18,7 +18,7 @@ struct departure {
     struct inventory *inventory;
     /* The latest time to which waiting for a new corosync ring can postpone the shutdown. */
     uint64_t last_ms;
-    uint64_t said_ms; /* earliest time to repeat the announcement; 0 if not sent yet */
+    uint64_t said_ms; /* earliest time to propose the departure event again; 0 if not proposed yet */
     bool may_exit;
 };
 

@@ -6,12 +6,12 @@
 #define MEMBERS_RETRY_MS 200
 #define LISTS_RETRY_MS   10000 /* retry delay if writing or reporting corosync's node list fails */
 #define ARBITER_LEVEL    6
-#define EXPECT_MS        600 /* corosync may report a new ring's quorum a little late */
+#define EXPECT_MS        600 /* wait before lowering expected votes, as corosync can report quorum late */
 
 /* ---- the journal's members ---- */
 
-/* Restores the suspended vote of an absent node, after another node's planned reboot (A9). Returns true if
- * a change was started. */
+/* Restores the vote of an absent node that was suspended to keep quorum during another node's planned
+ * reboot (A9). Returns true if a change was started. */
 static bool restore_suspended_vote(struct members *ms)
 {
     const struct journal_members *m = journal_members(ms->local->j);
@@ -73,8 +73,9 @@ static void fail_node_removal_operation(struct members *ms, const struct op *o, 
     event_fini(&e);
 }
 
-/* Suspends the vote of a node that an operator wants fenced, even across a coordinator change. Restores
- * the vote if the node was not fenced or the command was refused (A9). */
+/* Suspends the vote of each node that an operator has asked to fence, so that the others keep quorum. A
+ * new coordinator repeats this from the state. Restores the vote if the node was not fenced or the command
+ * was refused (A9). */
 static void suspend_votes_for_fence(struct members *ms)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -128,7 +129,8 @@ static void sync_arbiter_member(struct members *ms)
     }
 }
 
-/* Requests at most one member change. The next one follows after it is committed. */
+/* Asks the journal for the next change of its members, such as adding or removing a node. Only one change
+ * is made at a time: the next one follows after it is committed. */
 static void request_member_change(struct members *ms)
 {
     suspend_votes_for_fence(ms);
@@ -196,12 +198,12 @@ static unsigned build_corosync_nodelist(const struct members *ms, struct member_
 }
 
 /*
- * Returns true if corosync should count the witness (A12). As in the journal, that is while the number of
- * voting nodes, including suspended votes, is even. Quorum then needs the same number of votes with or
- * without the witness, so the change is harmless.
+ * Returns true if corosync should count the witness's vote (A12). As in the journal, that is while the
+ * number of voting nodes, including those with suspended votes, is even. Quorum then needs the same number
+ * of votes with or without the witness, so starting or ceasing to count it is harmless.
  *
- * corosync also counts it while it still has a vote in the journal, because a coordinator that needs that
- * vote to remove it also needs corosync's quorum.
+ * corosync also counts the witness while it still has a vote in the journal. A coordinator might need that
+ * vote to commit the witness's removal, and it needs corosync's quorum too.
  */
 static bool corosync_counts_witness(const struct members *ms)
 {
@@ -326,8 +328,8 @@ static void lower_expected_votes(struct members *ms)
     }
 }
 
-/* Passes the witness's vote to corosync's adapter on every call, because a ring change needs it
- * immediately (A12). */
+/* Tells the corosync adapter whether the witness counts, and whether this node has its vote. This is done
+ * on every call, because the adapter needs the answer as soon as the ring changes (A12). */
 static void update_witness_vote(const struct members *ms)
 {
     const struct member_port *p = &ms->base->p.member;
@@ -357,7 +359,7 @@ uint64_t members_next_wakeup_ms(const struct members *ms)
 {
     uint64_t next;
 
-    if (!journal_is_open(ms->local->j)) { /* in an open term, other events trigger the checks */
+    if (!journal_is_open(ms->local->j)) { /* with an active coordinator, other events trigger the sync */
         return expected_votes_too_high(ms) ? ms->expect_ms : NEVER;
     }
     next = ms->change_ms > ms->base->now ? ms->change_ms : NEVER;

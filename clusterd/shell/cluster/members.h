@@ -1,6 +1,7 @@
 /*
  * members.h - manages the cluster's members: cluster creation (A10), adding and removing nodes (A9), and
- * forced quorum (A16). The journal's member list follows the state, and corosync's node list follows both.
+ * forced quorum (A16). The journal's member list is updated to match the cluster state, and corosync's
+ * node list to match both.
  */
 #ifndef CLUSTERD_SHELL_MEMBERS_H
 #define CLUSTERD_SHELL_MEMBERS_H
@@ -19,11 +20,11 @@ struct members {
     struct intake *intake;
     struct proposals *proposals;
     struct status *status;
-    uint64_t change_ms;     /* earliest time to request the next change from the journal */
+    uint64_t change_ms;     /* earliest time to ask the journal for the next change of its members */
     uint64_t expect_ms;     /* earliest time to set corosync's expected votes */
-    struct hash told;       /* hash of the node list last passed to the port */
-    uint64_t seen;          /* the applied index when that list was last checked */
-    uint64_t lists_ms;      /* when to retry writing the list, or NEVER */
+    struct hash told;       /* hash of the node list last written to corosync.conf */
+    uint64_t seen;          /* the applied index when corosync's node list was last checked */
+    uint64_t lists_ms;      /* when to retry writing corosync's node list, or NEVER */
     node_set admitted;      /* the nodes that are allowed to get a vote in the journal (A16) */
     uint64_t admitted_term; /* the term in which `admitted` was passed to the journal */
 };
@@ -36,9 +37,9 @@ uint64_t members_next_wakeup_ms(const struct members *ms);
 /* members_order.c: operator commands that need no coordinator. They return 0, or set err. */
 /* Creates the cluster although some configured nodes are absent. */
 int members_create_cluster(struct members *ms, struct err *err);
-/* Forces quorum without the nodes in `down`, which `by` has confirmed to be powered off. `off` means that
- * their fence devices reported that (A11). `alive` are those that show signs of life, and do not count as
- * off. */
+/* Forces quorum without the nodes in `down`. `by` names who has confirmed that they are powered off. `off`
+ * is true if their fence devices reported them off (A11). `alive` has the nodes that still show signs of
+ * life; these do not count as powered off. */
 int members_force_quorum(struct members *ms, node_set down, node_set alive, const char *by, bool off,
                          struct err *err);
 

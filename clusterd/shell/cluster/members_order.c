@@ -118,7 +118,8 @@ static int explain_uncounted_voter(const struct members *ms, const struct journa
     return rc;
 }
 
-/* Checks that quorum can be forced from this node, and adds the absent members to *given. */
+/* Checks that quorum can be forced from this node. `down` has the nodes confirmed to be powered off. The
+ * absent members, which will be evicted, are added to *given. */
 static int check_can_force_quorum(const struct members *ms, const struct journal_status *s, node_set down,
                                   node_set *given, struct err *err)
 {
@@ -141,10 +142,10 @@ static int check_can_force_quorum(const struct members *ms, const struct journal
         node_set bit = p->member.kind == JOURNAL_NODE ? NODE_BIT(id) : 0;
 
         if (bit == 0) {
-            continue; /* an absent witness decides nothing, because no node can use it (A12) */
+            continue; /* an absent witness does not matter: no node can use its vote (A12) */
         }
         if (p->present && p->member.votes == 0 && (s->voter || !p->counted || !p->ahead)) {
-            continue; /* non-voters are compared only if no voter survives */
+            continue; /* a non-voter's newer journal matters only if no voter survives */
         }
         if (!p->present && (ms->presence->ring & bit) != 0) {
             (void)err_set(err, RC_REFUSED, "%s is still running corosync, so it cannot be evicted (N3)",
@@ -154,8 +155,8 @@ static int check_can_force_quorum(const struct members *ms, const struct journal
         }
         if (!p->present) {
             if ((down & bit) == 0) {
-                /* Absent non-voters need confirmation too, because the absent nodes might have given one
-                 * of them a vote in the meantime (A9). */
+                /* Absent non-voters must also be confirmed as powered off, because the absent voters might
+                 * have given one of them a vote in the meantime (A9). */
                 (void)err_set(err, RC_REFUSED, "%s is absent, but you did not confirm that it is powered off",
                               status_node_name(ms->status, id, name));
                 err_hint(err, "run clusterctl quorum force, and type the name of each absent node to confirm "

@@ -7,9 +7,11 @@
 #include "core/timing.h"
 #include "shell/run/agent_output.h"
 
-#define UUID_LEN             36
-#define SHUTDOWN_END_PERCENT 95  /* the agent's timeout; it kills the VM itself at about FORCE_PERCENT */
-#define LATE_PERCENT         300 /* until then, libvirt might still complete a killed agent's request */
+#define UUID_LEN 36
+#define SHUTDOWN_END_PERCENT                                                                                 \
+    95                   /* agent timeout in % of no_quorum_timeout_ms; it kills near FORCE_PERCENT          \
+                          */
+#define LATE_PERCENT 300 /* % of the timeout until which a killed agent's request might still run */
 
 static uint32_t agent_timeout_ms(const struct self_stop *s, unsigned percent, uint32_t least)
 {
@@ -57,7 +59,8 @@ static bool was_seen_paused(const struct buf *paused, const char *uuid)
     return false;
 }
 
-/* Uses this inventory, or the last known state if the inventory cannot tell. */
+/* Returns true if `list` shows the VM as paused. If `list` is NULL or cannot tell, returns whether the VM
+ * was seen paused earlier. */
 static bool is_vm_paused(const struct self_stop *s, const struct listing *list, const char *uuid)
 {
     enum obs_state obs = list != NULL && list->reachable ? listing_obs(list, uuid) : OBS_UNKNOWN;
@@ -127,7 +130,8 @@ static void stop_vm(struct self_stop *s, const struct vm *vm)
     }
 }
 
-/* Returns true if an agent is already working on the VM. In the kill stage, only a forced stop counts. */
+/* Returns true if an agent is already working on the VM. Once this node has begun to kill its VMs, only a
+ * forced stop counts. */
 static bool agent_is_working_on_vm(const struct self_stop *s, const struct vm *vm)
 {
     for (const struct run *r = s->runs->first; r != NULL; r = r->next) {
@@ -181,8 +185,8 @@ static bool stop_unlisted_vms(struct self_stop *s, const struct state *st, const
     return any;
 }
 
-/* Returns true if the VM might exist on this node. If libvirt does not respond, the kill stage uses the
- * state's claims and the QEMU processes found. */
+/* Returns true if the VM might exist on this node. If libvirt does not respond, returns false until this
+ * node begins to kill its VMs, and then relies on the state's claims and the QEMU processes found. */
 static bool vm_may_be_on_this_node(const struct self_stop *s, const struct listing *list, const struct vm *vm)
 {
     const struct claim *c = vm_claim(vm, s->base->cfg.self);
@@ -226,8 +230,8 @@ void self_stop_on_inventory(struct self_stop *s, const struct listing *list)
         open = stop_or_pause_vm(s, vm, list) || open;
     }
     any = ((told || (list != NULL && s->forced)) && stop_unlisted_vms(s, st, list, &open)) || any;
-    /* Exclusive mounts also keep the watchdog armed, because other nodes mount them after the reset time
-     * (W1, D5). */
+    /* A node that has mounted an exclusive volume must still be reset by its watchdog, because other nodes
+     * mount the volume once that reset is due (W1, D5). */
     s->ended = told && !any && !any_vm_agent_runs(s) && !node_holds_mounts(st, s->base->cfg.self);
     pause = pause < 1000 ? pause : 1000;
     open = open || s->runs->first != NULL ||
@@ -235,8 +239,9 @@ void self_stop_on_inventory(struct self_stop *s, const struct listing *list)
     s->look_ms = s->base->now + (open ? pause : st->opt.monitor_interval_ms);
 }
 
-/* Begins the kill stage. Cancels running agents, such as a slow shutdown or a start. Without waiting for
- * an inventory, kills the VMs that the state places here and those already asked to shut down. */
+/* Begins the last stage of self-fencing, in which VMs are killed. Cancels running agents, such as a slow
+ * shutdown or a start. Without waiting for an inventory, kills the VMs that the state places here and
+ * those already asked to shut down. */
 static void begin_kill_stage(struct self_stop *s)
 {
     s->forced = true;

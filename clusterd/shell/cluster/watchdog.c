@@ -11,7 +11,8 @@ static const struct watchdog_port *get_watchdog_port(const struct watchdog *w)
     return &w->base->p.watchdog;
 }
 
-/* Returns this node's entry in the state if it describes the current boot, even from an earlier daemon. */
+/* Returns this node's record in the state if it was made during the host's current boot, even by an
+ * earlier daemon process; otherwise NULL. */
 static const struct node *own_node_if_same_boot(const struct watchdog *w)
 {
     const struct node *n = state_node(local_state_last_known(w->local), w->base->cfg.self);
@@ -36,8 +37,8 @@ static uint64_t max_feed_time_after_heartbeat(const struct watchdog *w)
     return bound;
 }
 
-/* Returns the self-fencing time to announce: 0 if there is no trusted watchdog (W4, W6) or the cluster is
- * disarmed (N4). */
+/* Returns the self-fencing time to announce: how long after its last answered heartbeat this node is
+ * certain to be reset. It is 0 if there is no trusted watchdog (W4, W6) or the cluster is disarmed (N4). */
 static uint32_t wanted_self_fence_ms(const struct watchdog *w)
 {
     const struct state *s = w->local->st;
@@ -62,7 +63,7 @@ static bool must_announce_self_fence_time(const struct watchdog *w, const struct
     if (proposal_waits(w->proposals, EV_NODE_ARMED) || !local_state_is_current(w->local)) {
         return false;
     }
-    /* Until a heartbeat is answered, the previous announcement stays. */
+    /* A nonzero time is announced only after a majority has answered one of this daemon's heartbeats. */
     return wanted == 0 || w->pulse->held_ms != 0;
 }
 
@@ -100,8 +101,8 @@ static void log_feeding_change(struct watchdog *w, bool starved)
     w->starved = starved;
 }
 
-/* Disarms the watchdog, which is allowed only after the withdrawal is committed (W3). This happens when
- * the daemon shuts down, or clusterd.conf no longer names the watchdog. */
+/* Disarms the watchdog when the daemon shuts down, or when clusterd.conf no longer names the watchdog.
+ * That is allowed only after the journal has committed that other nodes must no longer rely on it (W3). */
 static void release_watchdog(struct watchdog *w)
 {
     if (!w->released) {

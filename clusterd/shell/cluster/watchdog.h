@@ -1,12 +1,13 @@
 /*
- * watchdog.h - computes how long this node's watchdog may be fed, and announces the node's self-fencing
- * time (W1 to W3).
+ * watchdog.h - computes how long this node is allowed to feed its watchdog, and announces the node's
+ * self-fencing time (W1 to W3): how long after its last answered heartbeat the node is certain to be
+ * reset.
  *
  * The lease starts at the newest heartbeat that a majority has answered (pulse.h), and lasts as long as S2
  * allows for stopping the VMs. A node without VMs keeps feeding after that, because it starts none (C4).
  *
- * The node is bound by the self-fencing time in the state, and by any that it has proposed. A longer time
- * applies only once it is committed; a shorter one applies as soon as it is proposed.
+ * The node must honor both the self-fencing time in the state and any that it has proposed. A longer time
+ * thus applies only once it is committed; a shorter one applies as soon as it is proposed.
  */
 #ifndef CLUSTERD_SHELL_WATCHDOG_H
 #define CLUSTERD_SHELL_WATCHDOG_H
@@ -22,7 +23,7 @@ struct watchdog {
     struct proposals *proposals;
     struct self_stop *self_stop;
     uint32_t asked_ms; /* the self-fencing time that was last proposed */
-    uint64_t again_ms; /* earliest time of the next proposal */
+    uint64_t again_ms; /* earliest time to propose a self-fencing time again */
     uint64_t until_ms; /* the watchdog is fed until then */
     /* This daemon's session has appeared in the state. The state therefore includes every self-fencing
      * time that earlier daemons on this node announced. */

@@ -14,9 +14,11 @@ struct counts {
     struct tally begin; /* the state's tally when the current term began */
 };
 
-/* Call after each applied entry and each change of coordinator. */
+/* Starts or stops counting when this node becomes or ceases to be the coordinator. Call it after each
+ * applied entry and each change of coordinator. */
 void counts_track_coordinator_role(struct counts *c);
-/* Call when the state is replaced. */
+/* Stops counting, because the new state's tally is unrelated to `begin`. Call it when the state is
+ * replaced. */
 void counts_on_state_replaced(struct counts *c);
 void counts_get_event_totals(const struct counts *c, struct tally *out);
 

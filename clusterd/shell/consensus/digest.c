@@ -4,14 +4,15 @@
 #include <string.h>
 
 /*
- * A digest reads the whole state, so the interval grows with the number of VMs. Each interval is a
- * multiple of the shorter ones. Two nodes thus share digest points even if their states differ in size, or
- * if one runs a release that stays at EVERY_LARGE. A digest is also sent whenever a daemon joins.
+ * The number of journal entries between two digests. Computing a digest reads the whole state, so the
+ * interval grows with the number of VMs. Each interval is a multiple of the shorter ones. Two nodes thus
+ * still compute some digests at the same entries if their states differ in size, or if one runs an older
+ * release that never exceeds EVERY_LARGE. A digest is also sent whenever a daemon joins.
  */
 #define EVERY_SMALL 64
 #define EVERY_LARGE 1024
 #define LARGE_VMS   512
-#define AGAIN_MS    2000 /* repeat interval during a mismatch, as a node may have resynchronized */
+#define AGAIN_MS    2000 /* resend interval during a mismatch, to notice when a node has resynchronized */
 
 static bool digest_is_due_after_event(const struct state *st, const struct event *e)
 {
@@ -106,9 +107,9 @@ static void handle_mismatch(struct digest *d, const struct digest_report *own, u
                                theirs = count_members_with_same_digest(d, other, &silent, &all);
     char text[JOURNAL_TEXT_MAX];
 
-    /* While votes are suspended, the restoration of one might be in progress, possibly of this node's
-     * vote. Discarding the journal could then leave the cluster without a majority, so check again first
-     * (A9). */
+    /* Some nodes' votes are suspended, and one of them, possibly this node's, might just be being
+     * restored. If this node discarded its journal now, the cluster could be left without a majority. So
+     * compare the digests again later, before discarding it (A9). */
     if (is_majority(theirs, all) && all.votes < all.nodes &&
         (d->doubt_ms == 0 || d->base->now < d->doubt_ms)) {
         d->disputed = true;
@@ -193,8 +194,8 @@ static void send_digest(struct digest *d)
     compare_digests(d, r.term, r.index);
 }
 
-/* Returns true if a later committed entry is also a join. When many daemons start together, one digest
- * after the last join checks them all. */
+/* Returns true if a later committed entry also records a daemon's start (EV_NODE_UP). When many daemons
+ * start together, one digest after the last start checks them all. */
 static bool another_join_follows(const struct local_state *r)
 {
     const struct journal_entry *entry;

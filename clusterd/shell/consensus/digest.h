@@ -30,7 +30,7 @@ struct digest {
     /* This node's own report, if a majority contradicts it while some nodes' votes are suspended. The
      * digests are compared again at doubt_ms. */
     struct digest_report doubt;
-    uint64_t doubt_ms; /* when that report is judged again, or 0 */
+    uint64_t doubt_ms; /* when `doubt` is compared with the other nodes' reports again, or 0 */
     uint64_t again_ms;
     char why[JOURNAL_TEXT_MAX]; /* the alarm text; empty while all nodes agree */
 };

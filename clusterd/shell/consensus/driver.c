@@ -13,8 +13,8 @@ static void apply_event(struct driver *d, const struct event *e, const struct jo
     trail_begin_history_row(d->trail, e, &row);
     core_apply(d->local->st, e, entry->term, entry->index, &a);
     if (a.rc == RC_NO_MEMORY) {
-        /* Only this node rejected the entry, so its state would diverge (S5). After a restart, it replays
-         * the journal. */
+        /* Only this node failed to apply the entry, so continuing would make its state diverge (S5). The
+         * restarted daemon replays the journal. */
         base_fail_fatally(d->base, "out of memory");
         return;
     }
@@ -38,8 +38,8 @@ static unsigned required_feature_level(const struct event *e)
     return e->kind == EV_LEVEL && e->num > event_level(e->kind) ? (unsigned)e->num : event_level(e->kind);
 }
 
-/* Applies a term's first entry. Its payload is the journal's header (node and session), followed by the
- * coordinator's open_data. */
+/* Applies a term's OPEN entry. Its payload is the coordinator's node ID and session, followed by an
+ * encoded EV_OPEN event (driver.open_data). */
 static void apply_term_opening_entry(struct driver *d, const struct journal_entry *entry)
 {
     struct event e;
@@ -135,7 +135,8 @@ static void on_role_change(struct driver *d, const struct journal_action *a, boo
              a->role.node, (unsigned long long)a->role.term, a->text[0] ? ": " : "", a->text);
 }
 
-/* Handles this node's entry into a cluster. Job IDs are valid only within one cluster. */
+/* Handles this node's joining a cluster. If it is a different cluster than before, forgets which jobs were
+ * started, because job IDs are valid only within one cluster. */
 static void on_cluster_joined(struct driver *d, const struct journal_action *a)
 {
     struct journal_status *status = malloc(sizeof *status);

@@ -17,17 +17,17 @@ struct driver {
     struct persist *persist;
     struct witness_link *witness;
     struct buf open_data;        /* payload of this node's OPEN entries */
-    uint64_t journal_ms;         /* when the journal needs its next tick */
-    bool unsettled;              /* received or proposed entries await a tick, which writes them */
-    struct journal_uuid cluster; /* the cluster to which the job IDs belong */
+    uint64_t journal_ms;         /* when the journal's timers must next run */
+    bool unsettled;              /* new entries are unwritten until driver_run_journal_timers() runs */
+    struct journal_uuid cluster; /* the cluster in which local->job_mark is valid */
     const char *broken;          /* the first inconsistency found in the state, logged once; or NULL */
 };
 
-/* Creates the journal of this node's local state. */
+/* Creates this node's journal, d->local->j. */
 int driver_init(struct driver *d, struct err *err);
 void driver_fini(struct driver *d);
-/* Passes one event to the journal and carries out its actions. Their results are queued in `persist` until
- * driver_deliver_io_results(). */
+/* Passes one event to the journal, and carries out the actions that the journal returns. The results of
+ * disk I/O are queued in `persist` until driver_deliver_io_results(). */
 int driver_feed(struct driver *d, struct journal_event *ev, struct journal_actions *out);
 /* Passes the queued disk and witness results to the journal. */
 void driver_deliver_io_results(struct driver *d);

@@ -23,9 +23,10 @@ static bool is_next_in_sequence(const struct intake *in, const struct event *e, 
     return e->seq == last.seq + 1;
 }
 
-/* Delays a node's leave announcement, or a command to fence it, until the other nodes have quorum without
- * its vote (A9). The sender repeats the proposal until then. EVF_FORCE skips the wait: a stopping daemon
- * with running VMs uses it when time is nearly up, because its host would otherwise be fenced. */
+/* Returns false to delay a node's leave announcement, or a command to fence it, until the other nodes have
+ * quorum without its vote (A9). The sender repeats the proposal until then. EVF_FORCE skips the wait: a
+ * stopping daemon with running VMs uses it when time is nearly up, because its host would otherwise be
+ * fenced. */
 static bool quorum_allows_proposal(struct intake *in, const struct event *e)
 {
     struct journal_event ev = {.type = JOURNAL_EV_MEMBER_LEAVES, .member = {e->node}};
@@ -57,7 +58,7 @@ bool intake_accept_proposal(struct intake *in, uint32_t from, const void *data, 
     if (e.origin == from && e.session != 0 && (who == 'C' || (who == 'F' && e.node == from)) &&
         is_next_in_sequence(in, &e, &repeat) && quorum_allows_proposal(in, &e)) {
         e.time_ms = in->base->p.clock.wall_ms(in->base->p.clock.ctx);
-        in->taken[from] = (struct taken){e.session, e.seq}; /* set before the entry is applied */
+        in->taken[from] = (struct taken){e.session, e.seq}; /* first, as proposing can apply the entry */
         taken = driver_propose_event(in->driver, &e, &index) == 0;
         if (!taken) {
             in->taken[from] = (struct taken){e.session, e.seq - 1};

@@ -13,10 +13,10 @@ struct intake {
     struct driver *driver;
     /* Each node's last proposal that was appended in this term, to detect repeats. */
     struct taken {
-        uint64_t session, seq; /* if session is 0, the node's session and seq in the state apply instead */
+        uint64_t session, seq; /* if session is 0, use the session and seq in the state's node record */
     } taken[NODES_MAX + 1];
     node_set ordered;    /* nodes whose votes are suspended for a fence command (A9) */
-    uint64_t ordered_ms; /* time by which that fence command is expected to be applied or refused */
+    uint64_t ordered_ms; /* time by which the latest fence command should be applied or refused */
 };
 
 /* Appends a node's encoded proposal. Returns true if it was appended now or earlier. */
