@@ -18,13 +18,14 @@ struct validation {
     char here[256]; /* this host's name */
 };
 
-/* Inspects the named hosts, which may include this one. The names are borrowed until validate_fini().
- * Without names, inspects the nodes of this host's cluster, or else only this host. */
+/* Collects the facts of the named hosts, which may include this one. The names are borrowed until
+ * validate_fini(). Without names, inspects the nodes of this host's cluster, or only this host if it is
+ * not in a cluster. */
 void validate_inspect_hosts(struct cli *c, struct validation *v, char *const *host, unsigned hosts);
-/* Like validate_inspect_hosts(), for this node and a host that joins its cluster. */
+/* Like validate_inspect_hosts(). host[0] is this node, and host[1] is the host that will join its cluster. */
 void validate_inspect_hosts_for_join(struct cli *c, struct validation *v, char *const host[2]);
-/* Inspects over SSH the nodes that did not reply through clusterd. Used by `cluster setup`, which starts
- * clusterd. */
+/* Retries over SSH the inspection of each node that did not reply through clusterd. `cluster setup` needs
+ * this, because clusterd may not be running there yet. */
 void validate_retry_inspection_over_ssh(struct validation *v);
 void validate_probe_hosts_and_cluster(struct cli *c, struct validation *v);
 /* The part of validate_probe_hosts_and_cluster() that queries clusterd and tests the fence devices. */

@@ -46,7 +46,7 @@ void metrics_write(FILE *out, struct json_object *families)
         for (size_t k = 0; k < out_length(samples); k++) {
             struct json_object *s = json_object_array_get_idx(samples, k);
 
-            /* "part" is the name suffix of a histogram's series. */
+            /* For a histogram, "part" is the suffix of the series name, such as "_bucket". */
             (void)fprintf(out, "%s%s", name, out_is_null(s, "part") ? "" : out_text(s, "part"));
             write_labels(out, out_get(s, "labels"));
             (void)fprintf(out, " %s\n", json_object_to_json_string(out_get(s, "value")));

@@ -7,7 +7,7 @@
 /* `plan` is the reply to `update plan`, with the members that cmd/update.c adds. `by_host` has each host's
  * package list. */
 void update_print_plan(struct json_object *plan, struct json_object *by_host);
-/* Compares a completed update with its plan. */
+/* Prints the planned and the actual duration, migrations and downtime of a completed update. */
 void update_print_outcome(struct json_object *op);
 
 #endif

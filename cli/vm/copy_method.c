@@ -14,10 +14,11 @@
 
 #define ANSWER_MS 5000
 
-/* Smaller than PIPE_BUF, so that it is read in one piece. */
+/* The prediction for one file, which the child process sends through a pipe. It is smaller than PIPE_BUF,
+ * so that it is read in one piece. */
 struct finding {
     char method[1400], kept_file[1024];
-    int64_t kept_bytes; /* -1 if no file is reused */
+    int64_t kept_bytes; /* allocated size of `kept_file`; -1 if no file is reused */
 };
 
 static bool has_snapshots(const char *path)

@@ -8,9 +8,11 @@
 struct json_object;
 
 /*
- * Sets "method" for each file in a plan's row that has internal snapshots, or for which --keep left a file
- * on the target volume. The latter case also sets "kept_file", and "kept_bytes" if that file can be
- * reused.
+ * Predicts the copy method for the files in `row`, which is one VM's part of the plan. Sets a file's
+ * "method" only in two cases:
+ * - the file has internal snapshots;
+ * - an earlier move with --keep left an old copy on the target volume. Then it also sets "kept_file", and
+ *   "kept_bytes" if that copy can be reused.
  */
 void copy_method_predict_for_plan_row(struct json_object *row);
 

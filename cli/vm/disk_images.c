@@ -13,9 +13,9 @@
 #include "output/output.h"
 #include "request/query.h"
 
-#define SCREEN_MIN  16 /* fewer VMs are checked one by one */
+#define SCREEN_MIN  16 /* the minimum number of VMs for a bulk check */
 #define PROGRESS_MS 5000
-#define KNOWN_MAX   4000 /* bytes; must fit in one value of an event */
+#define KNOWN_MAX   4000 /* max. bytes of a `vm add` request's "images"; must fit in an event */
 
 static void rewrite_to_volume_paths(struct domain *d, struct json_object *all)
 {
@@ -54,7 +54,7 @@ static void add_reason(struct json_object *reasons, const char *text)
     append_text(reasons, out_clean(text));
 }
 
-/* Whether one of the agent's reasons already names both files. */
+/* Whether one of the warnings in `reasons` already contains both paths. */
 static bool is_already_reported(struct json_object *reasons, const char *a, const char *b)
 {
     for (size_t i = 0; i < out_length(reasons); i++) {
@@ -135,7 +135,7 @@ struct json_object *images_collect_staleness_warnings(struct cli *c, struct json
     if (domain_load(xml, strlen(xml), "the definition", &d, NULL) != 0) {
         return reasons;
     }
-    /* An older daemon does not know this request, and has recorded nothing. */
+    /* An older daemon rejects this request. It has recorded no images, so the check is skipped. */
     if (client_call(c, "vm images", client_args("uuid", d.uuid, NULL), &last, &err) == 0 &&
         images_use_volume_paths(c, &d) == 0 && domain_renew(&d) == 0) {
         output = libvirt_check_images(c, "add", d.xml, get_text(last, "images"), out_bool(last, "sealed"));
@@ -155,7 +155,7 @@ struct json_object *images_collect_staleness_warnings(struct cli *c, struct json
 /* Data that is the same for all VMs, and is fetched once. */
 struct screening {
     struct json_object *volumes;
-    struct json_object *others; /* the disks of the cluster's VMs; NULL until the first new VM */
+    struct json_object *others; /* the disks of the VMs already in the cluster; NULL until fetched */
 };
 
 static struct json_object *build_vm_images_request(const struct screening *s, const char *uuid)

@@ -53,7 +53,8 @@ static void set_network_mapping(struct cli *c, const char *old, const char *new)
     }
 }
 
-/* Returns one of the available names, or NULL if the operator chooses none. */
+/* Asks which network should replace `old`. Returns a name from `available`, or NULL if the operator skips
+ * the question. */
 static const char *prompt_for_network(const char *vm, const char *old, struct json_object *available)
 {
     char answer[128];
@@ -104,7 +105,7 @@ bool external_prompt_network_mapping(struct cli *c, const char *vm, struct json_
     return complete;
 }
 
-/* ---- the survey ---- */
+/* ---- checking the hosts before the migration ---- */
 
 /* Returns the reply (owned by the caller), or NULL if the request fails. */
 static struct json_object *try_request(struct cli *c, const char *command, struct json_object *args)
@@ -119,8 +120,9 @@ static struct json_object *try_request(struct cli *c, const char *command, struc
     return result;
 }
 
-/* Runs the agent's action `survey`, and takes ownership of `params`. Without "hypervisor" in `params`, the
- * VM's destination is this node. */
+/* Runs the agent's action `survey`, which checks whether the destination can take the VM, and prompts for
+ * missing networks. Takes ownership of `params`. Without "hypervisor" in `params`, the destination is this
+ * node. */
 static struct json_object *survey_migration_destination(struct cli *c, const char *vm, const char *xml,
                                                         struct json_object *params)
 {

@@ -16,14 +16,15 @@ bool external_prompt_network_mapping(struct cli *c, const char *vm, struct json_
 /* The next two functions print no errors. If a host cannot be queried from here, the cluster's own checks
  * still apply. */
 
-/* Asks about networks that the target of `vm migrate --to-host` lacks. */
+/* Before `vm migrate --to-host`, asks the operator to choose a replacement for each network that the
+ * target host lacks. */
 void external_prepare_outgoing_migration(struct cli *c);
-/* Surveys the source host for `vm add --from URI`. Returns the report of the agent's action `survey`
- * (owned by the caller), or NULL. */
+/* Before `vm add --from URI`, checks the VM's disks and networks with the agent's action `survey`, and
+ * prompts for missing networks. Returns the agent's report (owned by the caller), or NULL. */
 struct json_object *external_prepare_incoming_migration(struct cli *c, const char *xml);
 
-/* Refuses the import if the survey could not determine whether a disk is shared (D1). Returns 0, or the
- * code of the printed error. */
+/* `survey` is the report from external_prepare_incoming_migration(). Refuses the import if the agent could
+ * not determine whether a disk is on shared storage (D1). Returns 0, or the code of the printed error. */
 int external_refuse_on_survey_errors(struct cli *c, struct json_object *survey);
 
 #endif

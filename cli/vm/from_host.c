@@ -53,7 +53,7 @@ static int check_from_host_options(struct cli *c)
 
 struct display {
     struct progress progress;
-    struct json_object *op; /* a stand-in operation for progress.h */
+    struct json_object *op; /* a fake operation, because progress_draw() expects one */
 };
 
 static void show_progress(void *arg, const char *line)
@@ -160,7 +160,8 @@ static void print_notes(struct cli *c, struct json_object *notes)
     }
 }
 
-/* Prints the failure. The notes name what was left behind, so they are printed with --json too. */
+/* Prints the error, and then the agent's notes. The notes name what the failed migration left behind, so
+ * they are printed with --json too. */
 static int report_failure(struct cli *c, struct json_object *report, struct err *err)
 {
     struct json_object *errors = out_get(report, "errors");

@@ -11,7 +11,7 @@
 #include "domain/adapt.h"
 #include "domain/xml_read.h"
 
-#define CHECKED_BYTES (1u << 20) /* a partition table or file system begins within this range */
+#define CHECKED_BYTES (1u << 20) /* bytes at an image's start that must be zero if it is empty */
 
 static uint64_t decode_big_endian_integer(const unsigned char *p, unsigned bytes)
 {
@@ -60,7 +60,8 @@ static bool is_empty_image(const char *path)
     return empty;
 }
 
-/* Whether an installation file is readable on this host. An empty path passes. */
+/* Whether a file that the installation needs, such as an ISO image, is readable on this host. Returns true
+ * for an empty path. */
 static bool install_file_exists(const char *path, char *why, size_t size)
 {
     if (*path == '\0' || access(path, R_OK) == 0) {

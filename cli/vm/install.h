@@ -11,9 +11,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Whether the VM's first start should use the first document: its disk is empty or it has a cloud-init
- * drive, and all installation files exist. Otherwise `why` has the reason, which is empty if there is only
- * one document. */
+/* Whether the VM's first start should use the installation XML, the first of the two documents in `xml`.
+ * It should if all installation files exist, and the VM has an empty disk or a cloud-init drive. Otherwise
+ * `why` has the reason, which is empty if there is only one document. */
 bool install_is_needed(const char *xml, size_t len, char *why, size_t size);
 
 #endif

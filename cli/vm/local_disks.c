@@ -20,7 +20,7 @@
 
 struct plan {
     struct json_object *volumes; /* the reply to `volume list`; owned */
-    struct admission in;         /* its list of volumes is owned */
+    struct admission in;         /* input for domain_admit(); the plan owns `in.volume` */
     struct domain before;        /* the domain as libvirt has it now */
     struct domain after;         /* the domain with the disks' new paths */
     struct json_object *paths;   /* old and new path of each disk that moves; owned */

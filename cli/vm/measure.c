@@ -14,7 +14,7 @@
 #include "common/net_disk.h"
 
 #define ANSWER_MS  5000  /* for each file */
-#define PIECES_MAX 65536 /* with more extents, the allocated size is used */
+#define PIECES_MAX 65536 /* max. extents to sum; beyond that, st_blocks gives the size */
 #define DEPTH_MAX  3     /* directory nesting; a TPM's state has one subdirectory */
 
 /* Returns the size of a file's data extents. Holes and merely preallocated space do not count. */
@@ -90,7 +90,8 @@ static int64_t path_data_bytes(const char *path)
     return bytes == MEASURE_ABSENT && disk_is_device_or_network(path) ? MEASURE_UNKNOWN : bytes;
 }
 
-/* Requires a mounted file system, because an empty mount point would report the host's own disk. */
+/* Returns MEASURE_UNKNOWN unless a file system is mounted at `path`, because statvfs() would otherwise
+ * report the free space of the host's own disk. */
 static int64_t mount_free_bytes(const char *path)
 {
     struct statvfs fs;

@@ -15,7 +15,7 @@
 #include "request/wait.h"
 #include "common/units.h"
 
-#define FILES_MAX 128 /* per VM; more than the cluster can move */
+#define FILES_MAX 128 /* files measured per VM; exceeds the cluster's limit for a move */
 
 /* ---- adding local measurements to the plan ---- */
 
@@ -36,7 +36,7 @@ static void drop_absent_files_from_list(struct json_object *files, const int64_t
     }
 }
 
-/* Sets "data_bytes" for each file of each row, or null if this host cannot measure it. */
+/* Sets "data_bytes" for each file of each VM in the plan, or null if this host cannot measure it. */
 static void add_file_sizes_to_plan(struct json_object *plan)
 {
     for (size_t i = 0; i < out_length(plan); i++) {
@@ -71,8 +71,8 @@ static int64_t min_nonzero(int64_t a, int64_t b)
     return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
-/* Adds to *sum the data that a row copies to one volume, and to *space the additional space needed there.
- * Returns false if a file's size is unknown. */
+/* `row` is one VM's part of the plan. Adds to *sum the bytes that it copies to `volume`, and to *space the
+ * additional space needed there. Returns false if a file's size is unknown. */
 static bool sum_bytes_copied_to_volume(struct json_object *row, const char *volume, int64_t *sum,
                                        int64_t *space)
 {
@@ -399,8 +399,8 @@ static struct json_object *find_volumes_lacking_space(struct cli *c, const char 
     for (size_t i = 0; i < out_length(room); i++) {
         struct json_object *v = json_object_array_get_idx(room, i);
 
-        /* Report only a shortage just measured here, because the cluster compares with its older value.
-         * The agent checks the space again in any case. */
+        /* Report a shortage only if this host could measure the free space just now, because the cluster's
+         * value may be outdated. The agent checks the space again in any case. */
         if (refresh_volume_free_space(v) && lacks_space(v)) {
             put_text(needs, out_text(v, "volume"), out_text(v, "needed_bytes"));
         }

@@ -4,8 +4,8 @@
 
 #include "cli.h"
 
-/* The next two functions take ownership of `options`, which has the members of the `vm migrate` request.
- * The VMs are the command line's arguments. */
+/* The next two functions take ownership of `options`, a JSON object with the options for the `vm migrate`
+ * request. They act on the VMs named on the command line. */
 
 /* Prints which files would move where, the space that they need, and the estimated time. Returns
  * RC_REFUSED if a VM cannot move or space is short, otherwise 0 or the code of the printed error. */

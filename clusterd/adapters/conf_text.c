@@ -30,7 +30,8 @@ static gunichar peek_char(char *at)
     return next_char(&at);
 }
 
-/* This includes non-breaking spaces, and invisible characters such as the byte order mark. */
+/* Whether `c` is white space, including non-breaking spaces and invisible characters such as the byte
+ * order mark. */
 static bool is_blank(gunichar c)
 {
     return g_unichar_isspace(c) || c == '\v' || g_unichar_type(c) == G_UNICODE_FORMAT;
@@ -62,7 +63,8 @@ static char *trim_whitespace(char *text)
     return start != NULL ? start : text;
 }
 
-/* An operator cannot see these characters, so the error names them. */
+/* Rejects control characters and, outside quotes, unusual white space. The error gives the code point,
+ * because the operator cannot see the character. */
 static int reject_invisible_characters(char *text, bool quoted, struct err *err)
 {
     for (char *at = text; *at != '\0';) {

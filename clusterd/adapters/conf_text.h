@@ -14,7 +14,7 @@ struct conf_line {
     unsigned number;
     const char *key;   /* in lower case, with underscores instead of dashes */
     const char *value; /* without quotes and comment */
-    bool cut;          /* the value stops at a '#' that might have been meant as part of it */
+    bool cut;          /* an adjacent '#' ended the value, but may be meant as part of it */
 };
 
 typedef int conf_line_fn(void *ctx, const struct conf_line *line, struct err *err);

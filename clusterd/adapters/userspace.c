@@ -1,6 +1,6 @@
 /*
- * userspace.c - asks systemd for the number of soft reboots. It is separate from host.c, because few
- * programs need to link systemd's library.
+ * userspace.c - asks systemd for the number of soft reboots. It is separate from host.c, so that only the
+ * few programs that need this number have to link libsystemd.
  */
 #include "adapters/host.h"
 

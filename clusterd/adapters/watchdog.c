@@ -20,7 +20,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define RECORD            "watchdog" /* the lease file, in the run directory */
+#define RECORD            "watchdog" /* the file in run_dir that stores the lease across restarts */
 #define TIMEOUT_MS        10000
 #define FEEDS_PER_TIMEOUT 5 /* keepalives per timeout period */
 #define SOFTDOG           "Software Watchdog"
@@ -30,11 +30,11 @@ struct watchdog_device {
     int fd, record;
     char path[CONF_TEXT_SIZE], boot[40];
     struct clock_port clock;
-    struct watchdog_info info; /* for a FIFO, describes its simulated behavior */
+    struct watchdog_info info; /* from the driver; synthetic if a FIFO stands in for the device */
     bool fifo, trusted, retired;
-    uint32_t timeout_ms; /* the device's timeout; the node announces max_host_reset_delay_ms() */
-    uint32_t wait_ms;    /* the device's current setting (watchdog_wait_ms()) */
-    bool coarse;         /* the device supports few timeouts, so it stays set to half of timeout_ms */
+    uint32_t timeout_ms; /* full timeout; other nodes are told max_host_reset_delay_ms() */
+    uint32_t wait_ms;    /* the timeout now set on the device: timeout_ms or half of it */
+    bool coarse;         /* the device rejected or rounded up a timeout, so it stays at timeout_ms / 2 */
     uint64_t held_ms, span_ms;
     _Atomic uint64_t until_ms;
     atomic_bool ends;
@@ -223,8 +223,8 @@ static int open_device(struct watchdog_device *w, struct err *err)
     return rc;
 }
 
-/* Finds a timeout whose half the device supports, as watchdog_wait_ms() needs. The result may be longer
- * than configured if the device supports only a few values. */
+/* Chooses w->timeout_ms so that the device supports half of it, because the timeout is halved near the end
+ * of the lease. The result may be longer than configured if the device supports only a few values. */
 static int negotiate_timeout(struct watchdog_device *w, struct err *err)
 {
     uint32_t wanted = (w->timeout_ms + 999) / 1000 * 1000, got = 0;
@@ -265,7 +265,8 @@ static const char *read_sysfs_line(const char *file, char *out, int size)
     return out;
 }
 
-/* Returns true if the driver cannot be disarmed. /dev/watchdog is an alias of watchdog0. */
+/* Returns true if the driver has `nowayout` set. For /dev/watchdog, reads the setting of watchdog0, which
+ * is the same device. */
 static bool driver_cannot_be_disarmed(const struct watchdog_device *w)
 {
     char path[PATH_MAX], file[PATH_MAX + sizeof CLASS + 16], value[8];
@@ -368,7 +369,7 @@ struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot,
     w->record = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     held = read_lease_record(w->record, boot, &old) && old.until_ms != 0;
     w->retired = held && strcmp(old.path, conf->watchdog) != 0;
-    w->timeout_ms = held                        ? old.timeout_ms /* keep the announced timeout (W3) */
+    w->timeout_ms = held                        ? old.timeout_ms /* other nodes rely on it (W3) */
                     : conf->watchdog_timeout_ms ? conf->watchdog_timeout_ms
                                                 : TIMEOUT_MS;
     w->held_ms = held ? old.until_ms : 0;

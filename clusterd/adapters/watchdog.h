@@ -17,9 +17,9 @@
 struct watchdog_device;
 
 /* Returns the timeout to set on the device when the lease has left_ms remaining. The kernel feeds a
- * watchdog once more when its holder exits or crashes, possibly after the lease has expired. Near the end
- * of the lease the timeout is therefore halved, so that the reset still happens within the announced time
- * (W1). */
+ * watchdog once more when the process that has it open exits or crashes, possibly after the lease has
+ * expired. Near the end of the lease the timeout is therefore halved, so that the reset still happens
+ * within the time that the other nodes expect (W1). */
 static inline uint32_t watchdog_wait_ms(uint32_t timeout_ms, uint64_t left_ms)
 {
     return left_ms >= timeout_ms ? timeout_ms : timeout_ms / 2;
@@ -28,9 +28,10 @@ static inline uint32_t watchdog_wait_ms(uint32_t timeout_ms, uint64_t left_ms)
 /* Returns NULL if the host has no watchdog (err->rc is 0) or the device is unusable (err says why). `boot`
  * is this host's boot ID. */
 struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot, struct err *err);
-/* Fills in the port. Leaves the port unchanged if w is NULL. */
+/* Fills `out` with this watchdog's callbacks and settings. Leaves it unchanged if w is NULL. */
 void watchdog_init_port_callbacks(struct watchdog_device *w, struct watchdog_port *out);
-/* Stops feeding the watchdog. Unless it was released, it resets the host if no new daemon starts in time. */
+/* Stops feeding the watchdog. Unless it was disarmed before, it resets the host if no new daemon starts in
+ * time. */
 void watchdog_close(struct watchdog_device *w);
 
 #endif

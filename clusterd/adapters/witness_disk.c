@@ -56,7 +56,7 @@ static void disk_close(void *ctx)
         (void)g_source_remove(d->source);
     }
     if (d->talk >= 0) {
-        (void)close(d->talk); /* the helper exits when its I/O returns */
+        (void)close(d->talk); /* the helper sees EOF and exits, once any pending I/O returns */
     }
     if (d->data) {
         (void)munmap(d->data, WITNESS_PIECE);
@@ -94,7 +94,7 @@ static gboolean on_io_helper_reply(gint fd, GIOCondition cond, gpointer ctx)
     return n == sizeof r ? G_SOURCE_CONTINUE : G_SOURCE_REMOVE;
 }
 
-/* ---- the port ---- */
+/* ---- the functions of struct witness_port ---- */
 
 static int disk_open(void *ctx, const char *path, bool device, struct err *err)
 {

@@ -16,7 +16,8 @@ struct witness_disk;
 
 struct witness_disk_config {
     const char *program; /* borrowed; the helper's path (clusterd/witness.c) */
-    /* Called like shell_witness_opened() and shell_witness_done(). */
+    /* opened() reports the result of opening the disk, and done() the result of a read or write. For the
+     * arguments, see shell_witness_opened() and shell_witness_done(). */
     void (*opened)(void *ctx, uint64_t size, const struct err *err);
     void (*done)(void *ctx, const uint8_t *data, const struct err *err);
     void *ctx;
@@ -35,7 +36,7 @@ void witness_disk_init_port_callbacks(struct witness_disk *d, struct witness_por
 struct witness_io_request {
     uint64_t offset;
     uint32_t len;
-    uint32_t write; /* 0 for a read */
+    uint32_t write; /* nonzero for a write, 0 for a read */
 };
 struct witness_reply {
     uint64_t size; /* the disk's size in bytes */

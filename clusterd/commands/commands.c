@@ -25,8 +25,8 @@ const struct command *command_find(const char *name)
     return found;
 }
 
-/* Lists the command's arguments, expanding each field table entry into its fields. The caller must zero
- * the list. */
+/* Lists the command's arguments. An entry with `fields` refers to an object's table of fields, and is
+ * replaced by the fields that this command accepts. The caller must zero the list. */
 static void list_args(const struct command *command, const struct command_arg *list[COMMAND_ARGS_MAX])
 {
     unsigned n = 0;

@@ -1,7 +1,9 @@
 /*
- * table.h - the rows of each command group. There is one file for each topic of `clusterctl --help`.
+ * table.h - declares the tables that define clusterctl's commands. There is one table_*.c file for each
+ * topic of `clusterctl --help`.
  *
- * The rows are formatted by hand: an argument's members go on one line, and a long help text on the next.
+ * The tables are formatted by hand: an argument's members go on one line, and a long help text on the
+ * next.
  */
 #ifndef CLUSTERD_COMMANDS_TABLE_H
 #define CLUSTERD_COMMANDS_TABLE_H

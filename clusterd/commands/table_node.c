@@ -37,7 +37,7 @@ const struct command node_commands[] = {
              {.option = "at", .value = "TIME", .type = ARG_FUTURE, .key = "at_ms",
               .help = "start at this time, such as 22:00 or 'Sat 22:00', and return immediately"},
              {.option = "dry-run", .help = "only show where each VM would go"},
-             /* set by --live, --quick and --until-boot: */
+             /* request members that clusterctl derives from --live, --quick and --until-boot: */
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
              {.key = "until", .type = ARG_WORD, .choices = "boot"}}},
     {.name = "node resume",
@@ -135,7 +135,7 @@ const struct command update_commands[] = {
               .help = "do not start a host that would not be finished by this time, such as 04:00"},
              {.option = "dry-run", .help = "only show the plan; the next update installs the listed packages"},
              {.key = "until_ms", .type = ARG_NUMBER},
-             /* taken from the plan: */
+             /* request members that clusterctl copies from the update's plan: */
              {.key = "nodes", .type = ARG_NODES},
              {.key = "vms", .type = ARG_VMS},
              {.key = "list", .type = ARG_NUMBER},

@@ -17,7 +17,8 @@ const struct command site_commands[] = {
                 "--moves. See docs/replicas.md.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "site", .needed = ALWAYS},
              {.fields = &site_type},
-             /* the hash of the key generated on this host, or the peer's CA from a configuration file: */
+             /* Request members that clusterctl fills in. "hash" is the hash of the key that it generated
+              * for the other site. "peer" is the fingerprint of that site's CA, from a configuration file. */
              {.key = "hash", .type = ARG_TEXT},
              {.key = "peer", .type = ARG_TEXT}}},
     {.name = "site add",

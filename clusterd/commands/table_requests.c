@@ -10,11 +10,11 @@ const struct command command_requests[] = {
      .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST},
              {.key = "action", .type = ARG_WORD, .choices = "inspect|probe|packages", .needed = IN_REQUEST},
              {.key = "request", .type = ARG_FILE, .needed = IN_REQUEST}}}, /* see agents/host/host.h */
-    {.name = "quorum life"}, /* runs the action `life` (agents/host/host.h) */
+    {.name = "quorum life"}, /* checks the shared volumes for activity by absent nodes */
     {.name = "node libvirt", .arg = {{.key = "node", .type = ARG_NODE}}},
     {.name = "vm images",
      .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}, /* see cli/vm/disk_images.h */
-             {.key = "own", .type = ARG_FLAG}}}, /* omit the other VMs' disks */
+             {.key = "own", .type = ARG_FLAG}}}, /* return only this VM's images, not other VMs' disks */
     {.name = "balance plan", .look = true},
     {.name = "update plan",
      .arg = {{.key = "nodes", .type = ARG_NODES},

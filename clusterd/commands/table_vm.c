@@ -64,11 +64,11 @@ const struct command vm_commands[] = {
                       "a host crash loses writes that the guest has not flushed"},
              {.option = "start", .key = "start", .help = "start the VM after adding it"},
              {.key = "from_uri", .type = ARG_TEXT}, /* set by --from */
-             {.key = "shared", .type = ARG_PAIRS}, /* source images that are already on a volume */
-             {.key = "saved", .type = ARG_NUMBER}, /* saved memory received from another site */
-             {.key = "images", .type = ARG_TEXT}, /* overlays that the operator confirmed */
-             {.key = "install", .type = ARG_FLAG}, /* the XML has both of virt-install's documents */
-             /* set by --priority and --host-cache: */
+             {.key = "shared", .type = ARG_PAIRS}, /* images of an imported VM that are already on a volume */
+             {.key = "saved", .type = ARG_NUMBER}, /* ID of the VM's saved memory, sent by another site */
+             {.key = "images", .type = ARG_TEXT}, /* overlay images that the operator has accepted (D10) */
+             {.key = "install", .type = ARG_FLAG}, /* the XML has an installation and a final definition */
+             /* the VM settings that clusterctl derives from --priority and --host-cache: */
              {.key = "set", .type = ARG_SETTINGS}}},
     {.name = "vm remove",
      .summary = "remove a stopped VM from the cluster",
@@ -111,7 +111,7 @@ const struct command vm_commands[] = {
                 "is the backing file of a newer image or of another VM's disk.",
      .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST},
              {.option = "all", .help = "start all stopped VMs"},
-             {.key = "confirm_images", .type = ARG_FLAG}, /* the operator confirmed the disks */
+             {.key = "confirm_images", .type = ARG_FLAG}, /* start even if the disks may be outdated */
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
               .help = "start on this node (default: chosen by the cluster)"},
              {.option = "use-spare", .key = "use_spare",
@@ -200,7 +200,7 @@ const struct command vm_commands[] = {
              {.option = "dry-run",
               .help = "only show the plan; when moving disks, also show the required space and the estimated "
                       "time"},
-             /* set by --live and --quick: */
+             /* the request member that clusterctl derives from --live and --quick: */
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
              /* the space needed on each target volume, so that the move can be refused early */
              {.key = "bytes", .type = ARG_PAIRS},

@@ -1,8 +1,9 @@
 /*
  * agent_protocol.h - the parameters that clusterd passes to its agents, and the results that they print.
  *
- * Both sides are generated from these lists. In the shell an unlisted name does not compile; tests/protocol
- * finds unlisted names in the other sources. docs/dev/extending.md shows how to add one.
+ * The code of both clusterd and the agents is generated from these lists. In clusterd/shell, using an
+ * unlisted name is a compile error; tests/protocol finds unlisted names in the other sources.
+ * docs/dev/extending.md shows how to add a name.
  */
 #ifndef CLUSTERD_COMMON_AGENT_PROTOCOL_H
 #define CLUSTERD_COMMON_AGENT_PROTOCOL_H
@@ -321,10 +322,11 @@
 /* X(name): OCF's own meta attributes, passed as CRM_meta_NAME. */
 #define META_PARAMS(X) X(timeout) X(migrate_source) X(migrate_target)
 
-/* X(job kind, cluster option, parameter): options that VirtualMachine receives as text. */
+/* X(job kind, cluster option, parameter): cluster options that are passed to the VirtualMachine agent as a
+ * text parameter, for jobs of that kind. */
 #define OPTION_PARAMS(X) X(JOB_MIGRATE, migration_transport, migrate_transport)
 
-/* These constants exist only for the check below. */
+/* These constants exist only so that VM_PARAM() and its siblings can check names at compile time. */
 #define REPEATED(key, ...)
 #define X(key, ...) VM_PARAM_##key,
 enum { VM_AGENT_PARAMS(X, REPEATED) };
@@ -344,17 +346,19 @@ enum { META_PARAMS(X) };
 
 /* ---- results: lines "key: value" on standard output ---- */
 
-/* Ends each definition in the file `config` of the action needs-many. XML cannot contain this character. */
+/* Terminates each domain XML in the input file (`config`) of the action `needs-many`. XML cannot contain
+ * this character. */
 #define DEFINITION_END  '\f'
-#define DEFINITIONS_MAX 128 /* the most definitions in that file */
+#define DEFINITIONS_MAX 128 /* the maximum number of domain XMLs in the input file of `needs-many` */
 
 /* The value of the result `machine` if the host has reported no features for the VM's emulator. */
 #define MACHINE_UNCHECKED "unchecked"
 
-/* Where clusterd sends an agent's result. The last three routes copy it into a journal entry. */
+/* What clusterd does with an agent's result. TO_JOB, TO_HOST and TO_DEFINITION copy it into a journal
+ * entry. */
 enum result_route {
     TO_LOG = 0,   /* logged, but not interpreted */
-    TO_SHELL = 1, /* read by the shell, as RESULT_key */
+    TO_SHELL = 1, /* read by code in shell/, which refers to it as RESULT_<key> */
     TO_JOB = 2,   /* Copied into EV_JOB_RESULT and EV_VOLUME_SEEN, in the order of AGENT_RESULTS. */
     TO_HOST = 4,  /* Copied into EV_VM_HOST, in the order of AGENT_RESULTS. */
     /* Every line with this key is copied, in the agent's order, into the entry that records a VM's changed
@@ -366,7 +370,7 @@ struct result_row {
     const char *key;
     unsigned to;           /* bits of enum result_route */
     const char *stored_as; /* the key in the journal; NULL: same as `key` */
-    /* For TO_JOB and TO_HOST: */
+    /* The remaining members apply only to results with TO_JOB or TO_HOST. */
     unsigned level; /* the result is dropped below this feature level (A13) */
     /* Maximum size of the value in bytes, including the NUL. Longer values are dropped. If this is 0, the
      * limit is TEXT_SIZE. */
@@ -376,60 +380,59 @@ struct result_row {
     bool repeats;
 };
 
-/* X(key, members of struct result_row). The tables of `inventory`, `guests`, `checks` and `load` have their
- * own parsers. */
+/* All results: X(key, initializers for struct result_row). The actions `inventory`, `guests`, `checks` and
+ * `load` are not covered, because they print tables that have their own parsers. */
 #define AGENT_RESULTS(X)                                                                                     \
     /* Results of jobs. */                                                                                   \
     /* A disk that is unused after its VM moved to an external host. */                                      \
     X(behind, .to = TO_JOB, .repeats = true)                                                                 \
     X(size_bytes, .to = TO_JOB)           /* total size of a volume */                                       \
     X(free_bytes, .to = TO_JOB)           /* free space of a volume */                                       \
-    X(lock, .to = TO_JOB)                 /* lock test: held, granted or refused (C5) */                     \
-    X(conflict, .to = TO_JOB)             /* C7: image-lock, disk-lock or io-error */                        \
+    X(lock, .to = TO_JOB)                 /* C5: test of a volume's file locks: held, granted or refused */  \
+    X(conflict, .to = TO_JOB)             /* C7: disk access failed: image-lock, disk-lock or io-error */    \
     X(begun, .to = TO_JOB | TO_SHELL)     /* C1: "no" if the action has changed nothing */                   \
     X(switched, .to = TO_JOB)             /* C5: "no" if the VM never ran on the target */                   \
-    X(left, .to = TO_JOB | TO_DEFINITION) /* changes that wait for the next start */                         \
+    X(left, .to = TO_JOB | TO_DEFINITION) /* definition changes that wait for the VM's next start */         \
     X(copied, .to = TO_JOB)               /* statistics of a disk copy */                                    \
     X(stays, .to = TO_JOB)                /* a file that was not moved or deleted, and why */                \
     X(there, .to = TO_JOB)                /* H1: state of the VM on the external host */                     \
-    /* The external host's UUID. In the output of `processors`, it marks the preceding lists as those of     \
-     * this host. */                                                                                         \
+    /* In a job: the external host's UUID. From `processors`: the preceding CPU lists describe this host. */ \
     X(host, .to = TO_JOB | TO_SHELL)                                                                         \
-    X(abroad, .to = TO_JOB)                  /* H1: whether the VM has left the external host */             \
-    X(settled, .to = TO_JOB)                 /* D2: whether it is known which files the VM uses */           \
+    X(abroad, .to = TO_JOB)                  /* H1: import outcome: "no" (VM left the host) or "there" */    \
+    X(settled, .to = TO_JOB)                 /* D2: "yes" if the VM's files are known after a disk move */   \
     X(luns, .to = TO_JOB)                    /* world wide names of a volume's disks */                      \
-    X(dead, .to = TO_JOB)                    /* D8: no write reaches the storage any more */                 \
+    X(dead, .to = TO_JOB)                    /* D8: writes here can no longer reach the storage */           \
     X(network, .to = TO_JOB | TO_DEFINITION) /* the network that a migration used, or a network of the VM */ \
     X(passed, .to = TO_JOB)                  /* why a migration skipped other networks */                    \
     X(migrated, .to = TO_JOB)                /* statistics of a live migration */                            \
     X(tried, .to = TO_JOB)                   /* statistics of a failed live migration */                     \
     X(saved, .to = TO_JOB)                   /* statistics of a save */                                      \
     X(restored, .to = TO_JOB)                /* statistics of a restore */                                   \
-    X(different, .to = TO_JOB)               /* D9: the node sees different storage */                       \
+    X(different, .to = TO_JOB)               /* D9: this node sees other storage than the cluster */         \
     X(owner, .to = TO_JOB)                   /* D9: the other cluster that owns the storage */               \
     X(has_nonce, .to = TO_JOB)               /* D9: the volume can store a nonce */                          \
     X(storage_id, .to = TO_JOB)              /* D9: LVM UUID or Ceph fsid */                                 \
     X(busy, .to = TO_JOB, .level = 6, .size = 8) /* a live migration did not converge */                     \
     X(stayed, .to = TO_JOB, .level = 7)          /* the migration failed; the VM runs on the source */       \
-    X(checked, .to = TO_JOB, .level = 7, .repeats = true) /* D12: ID:PATH of an empty target disk */         \
+    X(checked, .to = TO_JOB, .level = 7, .repeats = true) /* D12: ID:PATH of a target disk found empty */    \
     X(unfinished, .to = TO_JOB, .level = 7)               /* the volume check did not finish */              \
     X(latency_ms, .to = TO_JOB, .level = 7)               /* latency of a synced write to a volume */        \
     X(update, .to = TO_JOB, .level = 7) /* N8: "none" (no updates), or "reboot" (required) */                \
     X(state, .to = TO_SHELL)            /* the VM's state after the action */                                \
-    X(cold, .to = TO_SHELL)             /* why a warm save was not possible */                               \
-    X(progress, .to = TO_SHELL)         /* read while the action runs */                                     \
+    X(cold, .to = TO_SHELL)             /* why memory was not saved with the guest running */                \
+    X(progress, .to = TO_SHELL)         /* progress; clusterd reads it while the action runs */              \
     X(note, .to = TO_SHELL)             /* logged as a warning */                                            \
     /* Results of `needs`: the host resources that a VM depends on (D1). */                                  \
-    X(files, .to = TO_HOST) /* checksum of the VM's host-local files */                                      \
-    X(own, .to = TO_HOST)   /* the first host-local file */                                                  \
+    X(files, .to = TO_HOST) /* checksum of the VM's dependencies outside the volumes */                      \
+    X(own, .to = TO_HOST)   /* describes the VM's first dependency outside the volumes */                    \
     X(fixed, .to = TO_HOST) /* why the VM can neither migrate live nor be saved */                           \
-    /* Like `fixed`, but for the reasons in domain/blockers.h. `disks` prints it for the running VM. */      \
+    /* Like `fixed`, for the reasons in domain/blockers.h. The action `disks` prints it for a running VM. */ \
     X(blocker, .to = TO_HOST | TO_SHELL, .level = 8, .stored_as = "fixed")                                   \
-    X(unnamed, .to = TO_HOST)             /* the VM runs on a deleted file */                                \
+    X(unnamed, .to = TO_HOST)             /* a file that the VM has open was deleted or replaced */          \
     X(lacks, .to = TO_SHELL)              /* the resource that the host lacks */                             \
-    X(feature, .to = TO_HOST, .level = 7) /* the host lacks a feature of domain/features.h */                \
+    X(feature, .to = TO_HOST, .level = 7) /* the host lacks a hardware or QEMU feature that the VM needs */  \
     X(needs, .to = TO_SHELL)              /* marks the output as complete */                                 \
-    /* Results of `disks`, and of each action that may change the definition. */                             \
+    /* Results of the action `disks`, and of each action that may change the VM's definition. */             \
     X(image, .to = TO_DEFINITION, .stored_as = "disk")                                                       \
     X(below, .to = TO_DEFINITION)    /* a backing file */                                                    \
     X(shared, .to = TO_DEFINITION)   /* a <shareable/> disk */                                               \
@@ -446,17 +449,17 @@ struct result_row {
     X(event, .to = TO_SHELL)           /* a snapshot or checkpoint that was lost, and why */                 \
     X(again, .to = TO_SHELL)           /* the action must be repeated */                                     \
     /* Results of `images` (D10, D11). */                                                                    \
-    X(record, .to = TO_SHELL)   /* a piece of the record of image files */                                   \
+    X(record, .to = TO_SHELL)   /* a piece of the VM's image list (common/image_list.h) */                   \
     X(recorded, .to = TO_SHELL) /* ends the record */                                                        \
-    X(changed, .to = TO_SHELL)  /* a VM whose files differ from its record */                                \
+    X(changed, .to = TO_SHELL)  /* a VM whose image files may differ from its recorded list */               \
     /* Results of `processors`. */                                                                           \
     X(features, .to = TO_SHELL)                                                                              \
-    X(host_cpu, .to = TO_SHELL) /* the VM gets the CPU of each host that it moves to */                      \
+    X(host_cpu, .to = TO_SHELL) /* the VM's CPU model is copied from whichever host it moves to */           \
     X(models, .to = TO_SHELL)                                                                                \
     X(offers, .to = TO_SHELL)  /* host features, as in domain/features.h */                                  \
-    X(machine, .to = TO_SHELL) /* "UUID TYPE" of a running VM */                                             \
-    X(vm, .to = TO_SHELL)      /* the VM that the preceding lists describe */                                \
-    X(end, .to = TO_SHELL)     /* ends one group of lists */                                                 \
+    X(machine, .to = TO_SHELL) /* a running VM's UUID and QEMU machine type */                               \
+    X(vm, .to = TO_SHELL)      /* UUID of the VM that the preceding CPU features belong to */                \
+    X(end, .to = TO_SHELL)     /* ends the CPU or feature lists of the host, or of one VM */                 \
     /* Results of SharedVolume's `verify` (D9). */                                                           \
     X(nonce, .to = TO_SHELL)                                                                                 \
     X(full, .to = TO_SHELL)      /* there is no space for the next nonce */                                  \
@@ -466,7 +469,7 @@ struct result_row {
     X(trouble, .to = TO_SHELL)                                                                               \
     /* Results of `host check-libvirtd` and `host restart-libvirtd`, which also print `trouble`. */          \
     X(libvirtd, .to = TO_SHELL)                                                                              \
-    /* For the log, for clusterctl, and for people who run an agent. */                                      \
+    /* Results that clusterd only logs. They are meant for clusterctl, and for people who run an agent. */   \
     X(copies, .to = TO_LOG)                                                                                  \
     X(deleted, .to = TO_LOG)                                                                                 \
     X(kept, .to = TO_LOG)                                                                                    \
@@ -478,9 +481,10 @@ struct result_row {
     X(waits, .to = TO_LOG)
 
 /*
- * X(key, job kind, operation kinds, feature level, size): results of a VM's job that go TO_JOB and are then
- * stored in its operation, as op->key. Operations of these kinds show them. Snapshots have them in this
- * order, so add a row at the end, with a level that is not released yet.
+ * X(key, job kind, operation kinds, feature level, size): results of a VM's job that are copied into
+ * EV_JOB_RESULT and then stored in the job's operation, as op->key. Clients see them for the listed
+ * operation kinds. State snapshots encode them in this order, so add a row only at the end, with a feature
+ * level that is not released yet.
  */
 #define OPERATION_RESULTS(X)                                                                                 \
     /* how the VM's memory was sent: tls, plain or ssh */                                                    \

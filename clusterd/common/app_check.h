@@ -9,7 +9,7 @@
 
 #define APP_CHECK_SIZE  256 /* size of the setting's text, including the NUL */
 #define APP_CHECK_FORMS "tcp:[ADDRESS:]PORT, http:[ADDRESS:]PORT[/PATH] or agent:PROGRAM [ARGUMENT...]"
-#define APP_CHECK_MS    5000 /* timeout of one probe */
+#define APP_CHECK_MS    5000 /* timeout of one check of the application */
 
 enum app_check_kind { APP_CHECK_TCP, APP_CHECK_HTTP, APP_CHECK_AGENT };
 

@@ -100,8 +100,9 @@ static int try_connect(struct client *client)
     return -rc;
 }
 
-/* When users other than root hold too many connections, clusterd closes a new one without an answer. If it
- * has exited instead, the next attempt is refused. */
+/* Whether a connection error might mean that clusterd has too many clients. When users other than root
+ * hold too many connections, clusterd closes a new one without an answer. An exiting daemon causes the
+ * same errors, but then the retry fails with a different one. */
 static bool error_means_daemon_busy(int error)
 {
     return error == EAGAIN || error == ENOTCONN || error == ECONNRESET || error == EPIPE;

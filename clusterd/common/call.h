@@ -18,7 +18,7 @@ struct client;
  */
 int call_clusterd(struct client **client, const char *command, struct json_object *args,
                   struct json_object **result, struct err *err);
-/* The two halves of call_clusterd(), for a caller with several connections. */
+/* The send and receive steps of call_clusterd(), for a caller that uses several connections in parallel. */
 int call_send_request(struct client **client, const char *command, struct json_object *args, struct err *err);
 int call_receive_reply(struct client *client, struct json_object **result, struct err *err);
 /* Disconnects until the next call, because clusterd accepts only a limited number of clients. */

@@ -164,8 +164,9 @@ static int read_nodes(cmap_handle_t h, struct corosync_info *out, struct err *er
 /*
  * Sets out->odd_quorum if corosync's quorum is not simply a majority of its node list. Cluster creation
  * relies on corosync's quorum alone (A10): with a lower expected_votes, both halves could have quorum and
- * each create a cluster. wait_for_all applies after every loss of quorum, not only at startup. Source:
- * votequorum_readconfig() and are_we_quorate() in corosync.
+ * each create a cluster. wait_for_all is reported too, because it makes corosync wait for all nodes after
+ * every loss of quorum, not only at startup. Source: votequorum_readconfig() and are_we_quorate() in
+ * corosync.
  */
 static void check_expected_votes(cmap_handle_t h, struct corosync_info *out)
 {

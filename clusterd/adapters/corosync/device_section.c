@@ -14,10 +14,10 @@
 /* The parser's state between lines. */
 struct edit {
     struct buf *out;
-    struct buf block;   /* the current device section, buffered until its owner is known */
-    bool wanted, found; /* our device is wanted; the `quorum` section was found */
+    struct buf block;   /* the current device section, held until its `model` is known */
+    bool wanted, found; /* clusterd's device is to be present; `quorum {` was seen */
     bool in_quorum, in_device;
-    bool ours, there, other; /* current device is ours; ours exists; another device exists */
+    bool ours, there, other; /* clusterd's device: is being read, was seen; another was seen */
 };
 
 static void finish_device_section(struct edit *e)

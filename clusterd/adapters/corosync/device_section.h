@@ -11,12 +11,12 @@
 #include "common/buf.h"
 #include "common/err.h"
 
-#define QUORUM_DEVICE "clusterd" /* the device's model, and the name it registers under */
+#define QUORUM_DEVICE "clusterd" /* the quorum device's `model` and registered name */
 
 /*
- * Appends `text` to `out`, with clusterd's device section added (`wanted`) or removed. An existing section
- * of clusterd's is kept unchanged. Returns RC_BAD_INPUT if the braces are unbalanced or the `quorum`
- * section is missing, RC_REFUSED if another device is configured, or RC_NO_MEMORY.
+ * Appends the corosync.conf in `text` to `out`. If `wanted`, adds clusterd's device section unless it
+ * exists; otherwise removes it. Returns RC_BAD_INPUT if the braces are unbalanced or the `quorum` section
+ * is missing, RC_REFUSED if another device is configured, or RC_NO_MEMORY.
  */
 int device_section_set_disk_witness(const char *text, bool wanted, struct buf *out, struct err *err);
 

@@ -9,12 +9,12 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#define POLL_MS   300  /* well below the device's timeout in corosync.conf */
-#define RETRY_MS  1000 /* while corosync is down or has not reloaded its configuration */
+#define POLL_MS   300  /* interval between votes; well below `timeout` in corosync.conf */
+#define RETRY_MS  1000 /* retry interval while corosync is down or lacks the device */
 #define FINISH_MS 300  /* maximum wait for corosync at shutdown */
 
 struct quorum_device {
-    GMutex lock; /* protects `there` through `refusal` */
+    GMutex lock; /* protects the members from `there` to `refusal` */
     GCond over;
     bool there, vote, ends, ended;
     gint64 told_us;
@@ -26,7 +26,7 @@ struct quorum_device {
     bool connected, registered, ring_known;
     votequorum_ring_id_t ring;
     /* Used only by the main loop. */
-    cs_error_t logged; /* the refusal that was last logged */
+    cs_error_t logged; /* the value of `refusal` that was last logged */
 };
 
 /* ---- the thread ---- */

@@ -32,8 +32,8 @@ static bool format_address_if_in_subnet(const struct subnet *net, const struct s
 }
 
 /* Finds this host's address in the subnet. If there are several, prefers one whose link is up, then the
- * address passed in, then the first. Addresses added for a floating service come later in the kernel's
- * list. */
+ * one already in `address`, then the first in the kernel's list, where other software's floating addresses
+ * come later. */
 static bool find_host_address(void *ctx, const char *subnet, char address[SUBNET_ADDRESS], bool *up)
 {
     const unsigned carries = IFF_UP | IFF_RUNNING;

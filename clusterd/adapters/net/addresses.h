@@ -1,6 +1,6 @@
 /*
- * addresses.h - implements the network port: looks up this host's addresses in the cluster's networks, and
- * the state of its VM networks.
+ * addresses.h - implements `struct network_port`: looks up this host's addresses in the cluster's
+ * networks, and the state of its VM networks.
  */
 #ifndef CLUSTERD_ADAPTERS_ADDRESSES_H
 #define CLUSTERD_ADAPTERS_ADDRESSES_H

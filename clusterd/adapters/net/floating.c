@@ -8,17 +8,18 @@
 #include "common/netlink.h"
 #include "common/rc.h"
 
-/* For this long after taking the address, every renewal is announced. This outlasts the address on a
- * previous holder, in case the probe for duplicates missed that host. */
+/* For this long after taking the address, this host announces it to the network at every renewal. By then
+ * the address has expired on its previous holder, even if the check for duplicates missed that host. */
 #define ANNOUNCE_FIRST_S (CLUSTER_ADDRESS_LIFETIME_S + 4)
-/* Later announcements reach machines that were disconnected when the address moved. */
+/* The interval of the later announcements, which reach machines that were disconnected when the address
+ * moved. */
 #define ANNOUNCE_EVERY_S 30
 
 struct floating {
     const char *host;
     GThread *thread; /* started by the first request */
 
-    GMutex lock; /* for the following members */
+    GMutex lock; /* protects the members up to `err` */
     GCond changed;
     char wanted[SUBNET_ADDRESS]; /* empty if no address is wanted */
     bool requested, stopping;
@@ -53,7 +54,8 @@ static void remove_held_address(struct floating *f)
     f->held[0] = '\0';
 }
 
-/* Finds the interface for the address, and whether the address is assigned to it. */
+/* Finds the interface whose subnet contains the floating address, and whether the address is already
+ * assigned to it. */
 static int find_address_interface(const struct floating *f, const char *address, unsigned *interface,
                                   bool *assigned, struct err *err)
 {

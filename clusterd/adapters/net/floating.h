@@ -1,8 +1,9 @@
 /*
  * floating.h - holds the cluster's floating address on this host.
  *
- * A thread does the work, because probes take time and a network driver can block netlink requests. It renews
- * the address only on request, so the address also expires if only the main loop hangs.
+ * A thread does the work, because checking for a duplicate address takes time and a network driver can
+ * block netlink requests. The address has a limited lifetime, and the thread renews it only when the main
+ * loop asks. So it also expires if only the main loop hangs.
  */
 #ifndef CLUSTERD_ADAPTERS_FLOATING_H
 #define CLUSTERD_ADAPTERS_FLOATING_H

@@ -18,7 +18,7 @@
 #define PROBES   3
 #define PROBE_MS 200
 
-/* A solicitation has the same layout as an advertisement. */
+/* An IPv6 neighbor advertisement, or a neighbor solicitation, which has the same layout. */
 struct discovery {
     struct nd_neighbor_advert head;
     struct nd_opt_hdr option;
@@ -28,7 +28,7 @@ struct discovery {
 struct channel {
     const struct link *link;
     bool six;
-    struct in6_addr address; /* IPv4: the first 4 bytes */
+    struct in6_addr address; /* an IPv4 address uses only the first 4 bytes */
     int fd;
 };
 
@@ -94,7 +94,7 @@ static bool send_arp(const struct channel *c, bool announce)
 
     memcpy(p.arp_sha, &c->link->mac, sizeof p.arp_sha);
     memcpy(p.arp_tpa, &c->address, sizeof p.arp_tpa);
-    if (announce) { /* a probe comes from 0.0.0.0, so that it changes no cache */
+    if (announce) { /* a probe's sender is 0.0.0.0, so that it changes no ARP cache */
         memcpy(p.arp_spa, &c->address, sizeof p.arp_spa);
     }
     return sendto(c->fd, &p, sizeof p, 0, (const struct sockaddr *)&to, sizeof to) >= 0;

@@ -18,11 +18,12 @@ struct link {
 
 /* Each function returns 0 on success, or an error code with details in err. */
 
-/* Fails unless the interface is Ethernet and has a carrier. */
+/* Gets the interface's name and MAC address. Fails unless the interface is Ethernet and has a carrier. */
 int neighbors_query_interface(unsigned index, struct link *out, struct err *err);
 /* Fails if another machine has the address. Blocks for up to 0.6 s. */
 int neighbors_check_address_unused(const struct link *link, const char *address, struct err *err);
-/* Makes the other machines update their caches to this link's MAC address. */
+/* Announces that this link has the address, so that the other machines update their ARP or neighbor
+ * caches. */
 int neighbors_announce_address(const struct link *link, const char *address, struct err *err);
 
 #endif

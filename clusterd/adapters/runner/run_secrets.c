@@ -3,8 +3,8 @@
 #include <glib.h>
 #include <string.h>
 
-/* Returns true for a parameter that clusterd adds to describe the event or job, which is not a secret. The
- * exception is an alert program's recipient, which may be a secret such as a webhook URL. */
+/* Returns true for a parameter that clusterd adds to describe the event or job, and that is therefore not
+ * a secret. Returns false for an alert's recipient, which may be a secret such as a webhook URL. */
 static bool is_public_clusterd_parameter(const struct run_spec *spec, const char *key)
 {
     if (strcmp(key, "CLUSTERD_RECIPIENT") == 0 && spec->program != NULL) {

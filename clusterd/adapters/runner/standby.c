@@ -4,7 +4,7 @@
 
 struct standby {
     const char *keeper, *lock_path;
-    GQueue waiting; /* of struct waiter, the oldest first */
+    GQueue waiting; /* the waiting agents (struct waiter), oldest first */
 };
 
 struct waiter {

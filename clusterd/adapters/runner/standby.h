@@ -11,8 +11,8 @@
 #include "adapters/runner/program.h"
 
 #define STANDBY_MAX 8 /* maximum number of waiting agents */
-/* How long an unused agent is kept waiting. Fencing may be delayed, because a lost daemon is given
- * restart_grace_ms to return. */
+/* How long an unused agent is kept waiting. The wait can be long, because a lost daemon is given
+ * restart_grace_ms to return before its node is fenced. */
 #define STANDBY_MS 30000
 
 /* Keeps a Python agent's deprecation warnings from being mistaken for the reason of its failure. */
@@ -27,8 +27,8 @@ void standby_free(struct standby *sb);
 void standby_prestart_fence_agents(struct standby *sb, const char *path, unsigned count);
 /* Terminates all waiting agents. */
 void standby_stop_all_agents(struct standby *sb);
-/* Sends `input` to a waiting agent and transfers ownership to the caller (program.h). Returns NULL if no
- * such agent is waiting. */
+/* Sends `input` to a waiting instance of the agent at `path`, and returns that program (program.h), which
+ * the caller then owns. Returns NULL if no instance is waiting. */
 struct program *standby_take_and_run_agent(struct standby *sb, const char *path, const char *input,
                                            void (*line)(void *ctx, const char *line),
                                            void (*end)(void *ctx, const struct run_result *res, bool gone),

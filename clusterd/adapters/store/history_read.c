@@ -12,9 +12,10 @@
 #define HISTORY_SKEW_MS 3600000
 
 /*
- * Matches the few rows that describe a recovery (read by cli/recoveries/recoveries.c). The in-memory table
- * `told` indexes these rows: new rows as they are inserted, and older rows in batches on demand. The index
- * is complete for all row IDs above the one in table `listed`.
+ * An SQL condition that matches the few rows about a recovery from a failure (read by
+ * cli/recoveries/recoveries.c). Two in-memory tables index these rows. Table `told` has their IDs: new
+ * rows are added as they are inserted, and older rows in batches on demand. Table `listed` has one row ID,
+ * above which `told` is complete.
  */
 #define IS_RECOVERY_ROW(row)                                                                                 \
     "(" row "kind IN ('node-lost', 'node-fence', 'node-up', 'node-confirmed-down', 'vm-ended', 'vm-stop',"   \
@@ -39,7 +40,8 @@ int history_list(struct history *h)
     return db_exec(&h->db, sql);
 }
 
-/* Indexes the next batch of older recovery rows. One batch takes a few milliseconds. */
+/* Adds to the in-memory index the next batch of older rows that describe a recovery, from row ID `listed`
+ * downwards. One batch takes a few milliseconds. */
 static int index_older_recoveries(struct history *h, int64_t listed)
 {
     char sql[1024];
@@ -100,8 +102,8 @@ static int prepare_history_query(struct history *h, const struct history_filter 
     return code;
 }
 
-/* Prepares a query for the recovery rows indexed so far, newest first. The query covers the row IDs above
- * *from. */
+/* Prepares a query for the rows that describe a recovery, newest first. It covers only the rows that are
+ * in the in-memory index so far, and sets *from so that these are the rows with a higher ID. */
 static int prepare_recovery_rows_query(struct history *h, const struct history_filter *f, sqlite3_stmt **stmt,
                                        int64_t *from)
 {
@@ -132,8 +134,8 @@ static int prepare_recovery_rows_query(struct history *h, const struct history_f
     return sqlite3_prepare_v2(h->db.h, sql, -1, stmt, NULL);
 }
 
-/* Sets *index to the `before_index` value that continues with the rows up to `id`, or to 0 if there are no
- * such rows. */
+/* Computes where the next, older page starts: sets *index to the `before_index` filter value that selects
+ * the rows with IDs up to `id`, or to 0 if there are no such rows. */
 static int next_page_index(struct history *h, int64_t id, uint64_t *index)
 {
     char sql[256];
@@ -160,7 +162,7 @@ struct page {
 
 static bool row_contains_text(sqlite3_stmt *stmt, const char *text)
 {
-    for (int column = 4; column <= 8; column++) { /* kind, node, vm, text, why */
+    for (int column = 4; column <= 8; column++) { /* the text columns: kind, node, vm, text, why */
         const unsigned char *value = sqlite3_column_text(stmt, column);
 
         if (value && strcasestr((const char *)value, text)) {
