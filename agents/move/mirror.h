@@ -27,17 +27,17 @@ enum mirror_state {
     MIRROR_ENDS,  /* the job is pivoting or aborting */
 };
 
-/* One disk that moves. */
+/* The state of one disk during a live storage migration. */
 struct mirror {
-    char disk[64]; /* the target name, such as "vda" */
+    char disk[64]; /* the disk's <target dev> name, such as "vda" */
     const char *from, *to;
     const char *format, *old_format;
     /* The copy's backing file and its format. If `below` is NULL, the whole backing chain is flattened
      * into the copy. */
     const char *below, *below_format;
     bool made;   /* this process created the new file */
-    bool device; /* the target is an existing block device or network disk */
-    /* The part of the target that holds the disk, if the target is larger than the disk. */
+    bool device; /* `to` is an existing block device or network disk */
+    /* The byte range of the destination device that holds the disk, if the device is larger than the disk. */
     struct slice part;
     bool switched; /* the VM uses the new file */
     enum mirror_state state;
@@ -45,10 +45,11 @@ struct mirror {
     /* The new image as a <disk> element. Only mirror_disks_to_prepared_targets() uses it. */
     char *xml;
     bool can_be_exact;
-    /* The state of the agent's own exact copy; owned. NULL if QEMU's block copy copies the data. */
+    /* The state of the byte-for-byte copy that the agent makes itself (mirror_exact.c); owned. NULL if
+     * QEMU's block copy copies the data. */
     struct exact *exact;
-    /* The path of the temporary overlay that the VM uses while it switches to an exact copy. It is "" if
-     * the target is not a file. */
+    /* The path of the temporary overlay that the VM uses while it switches to a byte-for-byte copy made by
+     * the agent (mirror_exact.c). It is "" if the destination is not a file. */
     char overlay[PATH_MAX];
     bool on_overlay;
 };
@@ -73,13 +74,14 @@ struct mirrors {
     size_t n;
     struct backing_file backing[MIRRORS_MAX]; /* the backing files that move */
     size_t backings;
-    struct copy_pace pace; /* for the files that the agent copies itself */
+    struct copy_pace pace; /* bandwidth limit and progress of the agent's own file copies */
 };
 
 /*
- * Reads the parameter `paths` and finds those disks in the running VM, by the files that QEMU has open
- * (D1). `paths` can also list the firmware directory (domain/firmware.h). If `all` is false, disks that
- * have already moved are accepted. Call mirrors_fini() even after a failure.
+ * Reads the source and destination pairs in the parameter `paths`, and finds those disks in the running VM
+ * by the files that QEMU has open (D1). An entry for the firmware directory (domain/firmware.h) is
+ * skipped. `all` is true to start a move: every listed image must then be in use, and the copies are
+ * planned. It is false to clean up after an interrupted move. Call mirrors_fini() even after a failure.
  */
 int mirrors_init(struct mirrors *m, bool all, struct err *e);
 void mirrors_fini(struct mirrors *m);
@@ -88,8 +90,8 @@ void mirrors_fini(struct mirrors *m);
 char *mirror_build_target_disk_xml(const struct mirrors *m, const struct mirror *v, struct err *e);
 /* Returns the disk's virtual size, or 0 if libvirt does not report it. */
 unsigned long long mirror_disk_virtual_size(const struct mirrors *m, const struct mirror *v);
-/* Refreshes state, switched, done and total from libvirt's block jobs. Waits for libvirtd if it is
- * restarting. Returns RC_OK, or sets e. */
+/* Updates each disk's `state`, `switched`, `done` and `total` from libvirt's block jobs. Waits for
+ * libvirtd if it is restarting. Returns RC_OK, or sets e. */
 int mirrors_refresh_job_states(struct mirrors *m, struct err *e);
 
 struct action;
@@ -101,13 +103,15 @@ int mirror_disks_to_prepared_targets(struct action *a, const struct mirror *copi
 /* ---- mirror_watch.c ---- */
 
 /*
- * Waits until the VM can be paused or, if it is already paused (`still`), until its disks can switch.
- * Prints progress. Returns RC_OK, or sets e if a copy fails or stalls, or the action is cancelled.
+ * Waits until the block copies are so nearly done that the VM can be paused. If `still` is true, the VM is
+ * already paused, and the wait lasts until all copies are in sync. Prints progress. Returns RC_OK, or sets
+ * e if a copy fails or stalls, or the action is cancelled.
  */
 int mirrors_wait_until_copies_ready(struct mirrors *m, bool still, struct err *e);
 /* Removes the bandwidth limit, to keep the guest's pause short. */
 void mirrors_remove_bandwidth_limit(const struct mirrors *m);
-/* Sets and returns the error for a guest that writes too fast. */
+/* Sets e to say that the guest writes too fast for the copy, with `left` bytes still to copy. Returns
+ * RC_TIMED_OUT. */
 int mirrors_fail_guest_writes_too_fast(unsigned long long left, struct err *e);
 
 /* ---- mirror_backing.c ---- */
@@ -117,34 +121,37 @@ void backing_plan_file_copies(struct mirrors *m, const struct domain_disk *disk,
 int backing_copy_all_files(struct mirrors *m, struct err *e);
 /* Fails if a backing file, or the chain of a moving disk, has changed. `now` is the VM's current domain. */
 int backing_check_files_unchanged(const struct mirrors *m, const struct domain *now, struct err *e);
-/* Opens an image, if it is the file that QEMU has open (D1). Returns its descriptor, or a negative code. */
+/* Opens the image at `path` for reading, and fails unless it is the file that QEMU has open (D1). Returns
+ * its descriptor, or a negative code. */
 int mirror_open_source_image(const struct mirrors *m, const char *path, struct stat *st, struct err *e);
 
 /* ---- mirror_exact.c, in calling order ---- */
 
-/* Chooses the disks that get an exact copy, and starts to track their writes. */
+/* Chooses the disks that the agent copies byte for byte instead of using QEMU's block copy, and starts to
+ * track the guest's writes to them. */
 int exact_choose_disks_to_byte_copy(struct mirrors *m, struct err *e);
 bool has_exact_copies(const struct mirrors *m);
 int exact_run_initial_image_copy(struct mirrors *m, struct err *e);
-/* Copies the guest's writes until few are left. */
+/* Repeatedly copies the blocks that the guest has written since the previous pass, until few are left. */
 int exact_copy_changes_until_caught_up(struct mirrors *m, struct err *e);
-/* Adds the overlays and copies the remaining writes, while the VM is paused. The caller then starts the
- * block copies of the overlays. */
+/* While the VM is paused, puts a temporary overlay on each disk that the agent copies itself, and copies
+ * the remaining writes. The caller then starts block copies of the overlays, which let libvirt switch
+ * files. */
 int exact_finish_copies_while_paused(struct mirrors *m, struct err *e);
-/* Removes the overlays and bitmaps, including those of a crashed agent. Call this after all block copies
- * have ended. */
+/* Removes the temporary overlays and dirty bitmaps that mirror_exact.c adds, including those of a crashed
+ * agent. Call this after all block copies have ended. */
 int exact_remove_overlays(struct mirrors *m, struct err *e);
 void exact_free_all_copy_state(struct mirrors *m);
 
 /* ---- mirror_bitmap.c (`node` is QEMU's block node name of an image) ---- */
 
 int bitmap_start_tracking_writes(const struct mirrors *m, const char *node, struct err *e);
-/* Appends the sorted `struct range`s that the guest has written since the previous call. Waits up to
- * wait_ms if a backup is using QEMU's NBD server. */
+/* Appends to `written`, in sorted order, a `struct range` for each part of the disk that the guest has
+ * written since the previous call. Waits up to wait_ms if a backup is using QEMU's NBD server. */
 int bitmap_collect_writes(const struct mirrors *m, const char *node, long wait_ms, struct buf *written,
                           struct err *e);
-/* Fails if QEMU is using the disk's overlay. QEMU itself is asked, because libvirtd might have crashed
- * before it recorded the overlay (D2). */
+/* Fails if QEMU is using the disk's temporary overlay (v->overlay). QEMU itself is asked, because libvirtd
+ * might have crashed before it recorded the overlay (D2). */
 int overlay_check_unused(const struct mirrors *m, const struct mirror *v, struct err *e);
 /* Removes all dirty bitmaps of storage migrations, including those of a crashed agent. */
 void bitmaps_remove(const struct mirrors *m);
@@ -156,8 +163,9 @@ int mirrors_create_target_files(struct mirrors *m, struct err *e);
 /* Returns the bytes that the block copies occupy on their volumes. For targets that are not files, counts
  * the bytes copied. */
 unsigned long long mirrors_total_bytes_written(const struct mirrors *m);
-/* Flushes this host's cached data of the old and new files, which would otherwise lengthen the pause.
- * Waits at most stall_ms, because a volume might hang. */
+/* Flushes this host's cached data of the old and new files, which would otherwise lengthen the guest's
+ * pause at the switch. Waits at most for the time in the parameter `stall_ms`, because a volume might
+ * hang. */
 void mirrors_sync_files_with_timeout(const struct mirrors *m);
 /* Returns true if the volume of the disk's new file is full. */
 bool mirror_volume_is_full(const struct mirror *v);

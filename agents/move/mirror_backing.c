@@ -1,4 +1,7 @@
-/* mirror_backing.c - the backing files of a running VM. QEMU only reads them, so they are copied as files. */
+/*
+ * mirror_backing.c - copies the backing files of a running VM during a storage migration. QEMU only reads
+ * them, so a plain file copy is enough.
+ */
 #include "move/mirror.h"
 
 #include <fcntl.h>
@@ -42,8 +45,8 @@ static const char *new_path_of_image(const struct mirrors *m, const char *image)
     return NULL;
 }
 
-/* Returns true if the image's header says everything that the live XML says about the image. After the
- * switch, libvirt has only the headers. */
+/* Returns true if the image's own header gives everything that the live XML says about it, such as its
+ * backing file. After the VM switches to the copies, libvirt can learn this only from the headers. */
 static bool header_matches_xml(const struct mirrors *m, const struct domain_disk *k)
 {
     const struct domain_disk *below = backing_file_of_image(&m->live, k);
@@ -94,13 +97,13 @@ void backing_plan_file_copies(struct mirrors *m, const struct domain_disk *disk,
 
     if (first != NULL && new_path_of_image(m, first->source) != NULL &&
         strcmp(new_path_of_image(m, first->source), v->to) == 0) {
-        return; /* the backing file has the disk's destination, so the chain is flattened */
+        return; /* same destination as the disk itself: flatten the chain */
     }
     for (const struct domain_disk *k = first; k != NULL; k = backing_file_of_image(&m->live, k)) {
         const char *to = new_path_of_image(m, k->source);
 
-        if (to !=
-            NULL) { /* Every image above this one must move too, or it would keep its old backing file. */
+        if (to != NULL) { /* Every image between the disk and this backing file must move too, or it would
+                             keep its old backing file. */
             copyable = copyable && ++moving == k->below && !disk_is_device_or_network(to) &&
                        header_matches_xml(m, k);
         }

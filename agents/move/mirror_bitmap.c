@@ -1,6 +1,6 @@
 /*
- * mirror_bitmap.c - tracks the guest's writes during an exact copy with a dirty bitmap, read through
- * QEMU's NBD server.
+ * mirror_bitmap.c - tracks the guest's writes while the agent copies an image itself (mirror_exact.c). It
+ * uses a dirty bitmap, which it reads through QEMU's NBD server.
  */
 #include "move/mirror.h"
 
@@ -16,18 +16,20 @@
 #include "disk/qcow2_walk.h"
 #include "vm/vm.h"
 
-#define RECORDING          "storage-migration"
-#define READING            "storage-migration-pass"
-#define CONTEXT            "qemu:dirty-bitmap:" READING
-#define SOCKETS            "/run/clusterd/replica" /* AppArmor lets QEMU create sockets here */
-#define PATH_SIZE          100
-#define STATUS_REQUEST_MAX 0xffff0000u /* NBD's limit, aligned; each request prolongs the pause */
-#define RETRY_MS           100
+#define RECORDING "storage-migration"
+#define READING   "storage-migration-pass"
+#define CONTEXT   "qemu:dirty-bitmap:" READING
+#define SOCKETS   "/run/clusterd/replica" /* AppArmor lets QEMU create sockets here */
+#define PATH_SIZE 100
+#define STATUS_REQUEST_MAX                                                                                   \
+    0xffff0000u /* NBD's maximum, aligned; more requests would pause the guest longer */
+#define RETRY_MS 100
 
 DEFINE_CLEANUP(cleanup_nbd, struct nbd_handle *, nbd_close)
 
-/* Builds the path of the VM's run directory (name "") or of a file in it. The directory exists for as long
- * as QEMU might still have our bitmaps. The socket exists while we use QEMU's NBD server. */
+/* Builds the path of the VM's directory under SOCKETS (`name` is ""), or of the NBD socket in it ("/nbd").
+ * The directory exists for as long as QEMU might still have our bitmaps. The socket exists while we use
+ * QEMU's NBD server. */
 static const char *build_vm_runtime_dir_path(const char *name, char out[PATH_SIZE])
 {
     (void)snprintf(out, PATH_SIZE, SOCKETS "/move-%.40s%.8s", vm.uuid, name);
@@ -64,8 +66,8 @@ int bitmap_start_tracking_writes(const struct mirrors *m, const char *node, stru
                        : rc;
 }
 
-/* Starts QEMU's NBD server, waiting up to wait_ms if it is busy. A replication cycle releases the server
- * soon after it sees the VM's lock. */
+/* Starts QEMU's NBD server, waiting up to wait_ms if it is already in use. A replication cycle that uses
+ * it stops it soon after noticing that this agent holds the VM's lock. */
 static int start_qemu_nbd_server(const struct mirrors *m, long wait_ms, struct err *e)
 {
     long until = ocf_now_ms() + wait_ms;
@@ -97,12 +99,13 @@ static void stop_qemu_nbd_server(const struct mirrors *m)
 
     if (access(build_vm_runtime_dir_path("/nbd", path), F_OK) == 0 &&
         send_qmp_command(m, "nbd-server-stop", NULL, NULL, NULL) ==
-            RC_OK) { /* this also removes the export */
+            RC_OK) { /* this also removes the NBD export */
         (void)unlink(path);
     }
 }
 
-/* Atomically moves the recorded writes to a second bitmap. */
+/* Atomically moves the dirty bits from the RECORDING bitmap to a new READING bitmap, which stays constant
+ * while it is read. */
 static int move_writes_to_second_bitmap(const struct mirrors *m, const char *node, struct err *e)
 {
     struct json_object *steps = json_object_new_array(), *sources = json_object_new_array();

@@ -35,8 +35,8 @@
 #define X(text)    ((const xmlChar *)(text))
 #define FULL       (1ull << 20)
 
-/* Compares by name as well as by inode, because a path might no longer lead to the file that QEMU opened
- * (D1). */
+/* Returns true if the paths are equal or lead to the same inode. Equal paths suffice, because a path might
+ * no longer lead to the file that QEMU opened (D1). */
 static bool is_same_file(const char *a, const char *b)
 {
     return strcmp(a, b) == 0 || files_same(a, b);
@@ -107,7 +107,7 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
                                "cannot move image '%s', because the running VM no longer uses it", from)
                      : RC_OK;
         } else if (image_is_removable_medium(&m->live.disks[disk])) {
-            ocf_say("stays: %s", from); /* the guest would notice a media change */
+            ocf_say("stays: %s", from); /* removable media do not move: the guest would see a media change */
         } else if (m->live.disks[disk].below == 0) {
             rc = add_mirror(m, disk, from, to, all, e);
         } else if (!all && is_switch_overlay_for_target(&m->live.disks[disk - 1], to)) {
@@ -178,8 +178,9 @@ static bool source_element_refers_to(const xmlNode *source, const char *name)
            strcmp(text, name) == 0;
 }
 
-/* Derives the block copy's state from the live XML. Just before a job ends, libvirt shows it without type
- * and state, and still shows the old file. */
+/* Derives the block copy's state from the disk's <mirror> element in the live XML. Just before a job ends,
+ * libvirt shows that element without a job type or ready state, while the disk still names the old file;
+ * that counts as MIRROR_ENDS. */
 static enum mirror_state block_copy_state(const struct domain_disk *k, const struct mirror *v)
 {
     const xmlNode *job = xml_child(k->node, "mirror", false), *source = xml_child(job, "source", false);
@@ -343,8 +344,8 @@ static unsigned long long space_needed_for_disk(const struct mirrors *m, const s
     return sum;
 }
 
-/* Checks the free space on the target volume of `first`, because a full volume pauses every VM that writes
- * to it. */
+/* Checks that the destination volume of disk `first` has space for all disks that move to it, because a
+ * full volume pauses every VM that writes to it. */
 static int check_free_space(const struct mirrors *m, const struct mirror *first, struct err *e)
 {
     char folder[PATH_MAX], other[PATH_MAX];
@@ -392,8 +393,9 @@ static int init_qcow2_file(const struct mirror *v, struct err *e)
     return rc == RC_OK ? qcow2_create_image(v->to, &q, v->below, v->below_format, e) : rc;
 }
 
-/* Activates and opens a target that is not a file. An earlier job has created or checked the target (D6,
- * D12). A larger target gets a slice, because QEMU copies only between disks of equal size. */
+/* Activates and opens a destination that is a block device or network disk. An earlier job has created or
+ * checked it (D6, D12). If it is larger than the disk, only the range v->part is used, because QEMU copies
+ * only between disks of equal size. */
 static int open_non_file_target(const struct mirrors *m, struct mirror *v, struct err *e)
 {
     unsigned long long size = mirror_disk_virtual_size(m, v);
@@ -469,7 +471,7 @@ static void sync_file(const char *path)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 
     if (fd >= 0) {
-        (void)fdatasync(fd); /* QEMU syncs again and sees any error */
+        (void)fdatasync(fd); /* errors are ignored: QEMU syncs again and sees them */
         (void)close(fd);
     }
 }

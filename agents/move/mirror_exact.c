@@ -25,14 +25,15 @@
 #include "move/reuse.h"
 
 #define SERVER_MS 10000
-/* The guest can be paused once a pass copies at most this much, or takes at most SHORT_MS. */
+/* The guest can be paused once one round of copying its recent writes covers at most this many bytes, or
+ * takes at most SHORT_MS. */
 #define SMALL    (8u << 20)
 #define SHORT_MS 200
 #define UNDO_MS  15000
 #define POLL_MS  5
 #define LARGE    (UINT64_C(256) << 30)
 #define SPARSE   16          /* a disk is sparse if at most 1/16 of it is data */
-#define L2_MAX   (64u << 20) /* limit for the L2 tables compared during the pause */
+#define L2_MAX   (64u << 20) /* most bytes of qcow2 L2 tables to compare while the guest is paused */
 #define X(text)  ((const xmlChar *)(text))
 
 struct exact {
@@ -87,7 +88,8 @@ static int start_tracking_guest_writes(const struct mirrors *m, struct mirror *v
     return bitmap_start_tracking_writes(m, x->node, e);
 }
 
-/* Sets up an exact copy and tries each step of a pass, so that problems show before anything is copied. */
+/* Sets up an exact copy, and tries out reading the dirty bitmap and the qcow2 tables, so that problems
+ * show before anything is copied. */
 static int prepare_exact_copy(struct mirrors *m, struct mirror *v, uint64_t most_l2_bytes, struct err *e)
 {
     CLEANUP(buf_fini) struct buf written = BUF_INIT;
@@ -115,8 +117,9 @@ static int prepare_exact_copy(struct mirrors *m, struct mirror *v, uint64_t most
 }
 
 /*
- * Returns true if a block copy would be wasteful. Without a backing file, it writes zeros over the whole
- * disk. Its time grows with the disk's size, and a qcow2 copy gets 128 MiB of tables per TiB.
+ * Returns true if the disk is large and sparse and its copy has no backing file. A block copy would then
+ * be wasteful: it writes zeros over the whole disk, its time grows with the disk's size, and a qcow2 copy
+ * gets 128 MiB of tables per TiB.
  */
 static bool is_large_and_sparse(const struct mirrors *m, const struct mirror *v)
 {
@@ -291,8 +294,9 @@ static int add_overlays(const struct mirrors *m, const struct domain *now, struc
     return RC_OK;
 }
 
-/* Fails if a disk without an exact copy has gained an internal snapshot. libvirt refuses snapshots during
- * a block copy, but that copy starts only after the agent's own copies. */
+/* Fails if a disk that QEMU's block copy moves has gained an internal snapshot, which the copy would lose.
+ * libvirt refuses snapshots during a block copy, but block copies start only after the agent has copied
+ * the other files itself. */
 static int check_no_internal_snapshots(const struct mirror *v, struct err *e)
 {
     struct qcow2 q = {0};
@@ -331,8 +335,9 @@ int exact_finish_copies_while_paused(struct mirrors *m, struct err *e)
     return rc;
 }
 
-/* Removes the overlay with a block commit, because an operator might have resumed the VM on it. The pivot
- * is retried, because libvirt refuses it until the commit is ready. */
+/* Removes the disk's temporary overlay. A block commit is used, because an operator might have resumed the
+ * VM, which then wrote to the overlay. The pivot is retried, because libvirt refuses it until the commit
+ * is ready. */
 static int remove_overlay(struct mirrors *m, const struct mirror *v, struct err *e)
 {
     long until = ocf_now_ms() + UNDO_MS;

@@ -18,20 +18,21 @@
 #define NEAR_MS      10
 #define SWITCH_MS    5
 #define PROGRESS_MS  500
-#define HOLE_SPEEDUP 16   /* the bandwidth limit is raised up to this factor while holes are copied */
-#define BURST_MS     1000 /* burst allowance, because QEMU writes in steps */
+#define HOLE_SPEEDUP 16   /* while holes are copied, the bandwidth limit can be multiplied by up to this */
+#define BURST_MS     1000 /* the copy can run this far ahead of the limit, as QEMU writes in bursts */
 #define BUFFER       (16ull << 20) /* QEMU copies this much of a disk at a time */
 #define SMALL        (8ull << 20)  /* pause the guest when this little is left to copy */
 
 /* The progress of all block copies, in bytes and milliseconds. */
 static struct {
     unsigned long long left, total;
-    unsigned long long first;       /* size of the first pass */
+    unsigned long long first;       /* `total` when the block copies began */
     unsigned long long least, done; /* the lowest `left` so far; bytes copied at that time */
     long better_ms;
-    double fraction; /* progress to report; never decreases */
+    double fraction; /* progress to report, from 0 to 1; never decreases */
     long said_ms;
-    /* QEMU's current limit; bytes copied and bytes allocated in the new files when it was last adjusted */
+    /* `speed` is QEMU's current bandwidth limit. `steered` is the bytes copied, and `written` the bytes
+     * allocated in the new files, when that limit was last adjusted. */
     unsigned long long speed, steered, written;
     long began_ms;
 } p;
@@ -43,7 +44,8 @@ static void update_progress(const struct mirrors *m)
 
     p.left = p.total = 0;
     for (size_t i = 0; i < m->n; i++) {
-        if (m->v[i].exact == NULL) { /* libvirt reports one byte for the copy of an empty overlay */
+        if (m->v[i].exact == NULL) { /* Skip disks that the agent copies itself: their block job copies only
+                                        an empty overlay, which libvirt reports as one byte. */
             p.left += m->v[i].total - m->v[i].done;
             p.total += m->v[i].total;
         }
@@ -77,8 +79,8 @@ static void set_block_copy_bandwidth_limit(const struct mirrors *m, unsigned lon
 
 /*
  * Adjusts QEMU's bandwidth limit. QEMU counts holes like data, so the limit is raised while the new files
- * do not grow. A sparse disk then takes little longer than its data alone. Any excess when data resumes is
- * compensated by a lower limit.
+ * do not grow. A sparse disk then takes little longer than its data alone. If too much is written when the
+ * copy reaches data again, the limit is lowered to compensate.
  */
 static void adjust_speed_limit(const struct mirrors *m)
 {
@@ -90,10 +92,10 @@ static void adjust_speed_limit(const struct mirrors *m)
     written = mirrors_total_bytes_written(m);
     fair = limit * (unsigned long long)(ocf_now_ms() - p.began_ms + BURST_MS) / 1000;
     /*
-     * Whenever the limit is raised, a throttled job wakes and copies one more buffer, and QEMU lengthens
-     * the job's next sleep to make up for it. If that buffer exceeded the byte budget (`fair`) again, the
-     * limit would flap and the sleep would grow without bound. So a lowered limit stays until the budget
-     * covers one buffer per disk.
+     * `fair` is the number of bytes that the configured limit allows so far. After QEMU's limit was
+     * lowered, raise it only when `fair` covers one more BUFFER per disk. Each raise wakes a throttled
+     * job, which copies one more buffer and then sleeps longer to make up for it. If that buffer exceeded
+     * `fair` again, the limit would flap and the sleep would grow without bound.
      */
     if (written + (p.speed < limit ? BUFFER * m->n : 0) > fair) {
         set_block_copy_bandwidth_limit(m, limit / 2);
@@ -106,7 +108,8 @@ static void adjust_speed_limit(const struct mirrors *m)
     p.steered = done;
 }
 
-/* An exact copy gets its block copy only at the switch. */
+/* Returns true if the disk should have a block job now. A disk that the agent copies itself
+ * (mirror_exact.c) gets one only at the end, once it is on its temporary overlay. */
 static bool mirror_needs_block_job(const struct mirror *v)
 {
     return !v->switched && (v->exact == NULL || v->on_overlay);
@@ -159,7 +162,8 @@ static int set_copy_stalled_error(struct err *e)
                    duration_text(ocf_int("stall_ms")).text, size_text(p.left).text);
 }
 
-/* Returns true if the wait is over. If the guest is paused (`still`), all copies must be in sync. */
+/* Returns true if the copies are far enough along to pause the guest or, if it is already paused
+ * (`still`), if all copies are in sync. */
 static bool copies_are_ready_for_switch(const struct mirrors *m, bool still)
 {
     if (!still && ocf_bool("quick") && p.first > 0 && p.total - p.left >= p.first) {

@@ -25,9 +25,9 @@ struct device_facts {
  * page cache. */
 int placeholder_probe_device(const char *device, struct device_facts *out, struct err *e);
 /*
- * Checks that the volumes in the parameter `exclusive_volumes` can move with all their VMs, because a VM
- * that has arrived cannot return. *xml gets the domain XML for the target, which the caller frees, or NULL
- * if the parameter is empty.
+ * Builds the domain XML for the target, with the list of placeholders to create. First checks that each
+ * volume in the parameter `exclusive_volumes` can move with all of its VMs, because a VM that has reached
+ * the target cannot migrate back. The caller frees *xml, which is NULL if the parameter is empty.
  */
 int placeholder_build_migration_xml(virDomainPtr dom, char **xml, struct err *e);
 

@@ -115,9 +115,9 @@ static int check_mount_point_unused(const char *path, struct err *e)
 }
 
 /*
- * Checks that the programs that an OCF agent needs are installed. The agent's parameters are unknown here
- * and underlying devices are inactive, so other validate-all errors are ignored. All agents of
- * resource-agents report a missing program with the same message.
+ * Checks that the programs that an OCF agent needs are installed, by running its validate-all action. Only
+ * the "couldn't find command" error counts, which all agents of the resource-agents package share. Other
+ * errors are ignored, because the agent's parameters are unknown here and underlying devices are inactive.
  */
 static int check_agent_programs_installed(const char *agent, const xmlNode *volume, struct err *e)
 {
@@ -154,8 +154,8 @@ static int check_volume_agents_installed(const xmlNode *volume, struct err *e)
     return rc;
 }
 
-/* Checks everything that could prevent the mount, because a VM that has arrived loses its memory if the
- * mount fails. */
+/* Checks everything that could prevent this host from mounting the volume, because a VM that has already
+ * migrated here loses its memory if the mount fails. */
 static int check_volume_mountable(const xmlNode *volume, struct err *e)
 {
     int rc = check_device_matches_source(volume, e);
@@ -180,7 +180,8 @@ static bool make_parent_dirs(int root, const char *name)
     return true;
 }
 
-/* Returns the placeholder's file mode: read-only where possible, so that a premature resume fails. */
+/* Returns the placeholder's file mode: read-only where possible, so that resuming the VM fails until the
+ * real volume is mounted. */
 static mode_t placeholder_mode(const xmlNode *image)
 {
     unsigned long version = 0;

@@ -25,7 +25,7 @@
 #include "volume/volume.h"
 
 #define X(text)       ((const xmlChar *)(text))
-#define USERS_WAIT_MS 3000 /* the cluster's own checks open files briefly */
+#define USERS_WAIT_MS 3000 /* wait for the volume's users: the cluster's own checks open files briefly */
 #define USERS_POLL_MS 200
 
 /* Offsets in a qcow2 header. */
@@ -94,7 +94,8 @@ static bool put_number_attribute(xmlNode *n, const char *name, unsigned long lon
     return xmlNewProp(n, X(name), X(text)) != NULL;
 }
 
-/* Returns false if out of memory. */
+/* Adds an <image> element to `list` that describes the placeholder for disk image k. Returns false if out
+ * of memory. */
 static bool add_image_element(xmlNode *list, const struct domain_disk *k, const char *volume,
                               unsigned long long bytes, ino_t inode)
 {
@@ -109,7 +110,8 @@ static bool add_image_element(xmlNode *list, const struct domain_disk *k, const 
            xmlNewProp(n, X("writable"), X(k->writable ? "yes" : "")) != NULL;
 }
 
-/* Checks the domain's images on the volume, and adds them to the list unless that is NULL. */
+/* Checks that each of the domain's images on the volume can have a placeholder and is the file that QEMU
+ * has open. Adds an <image> element for each to `list`, unless that is NULL. */
 static int check_and_list_volume_images(const struct domain *d, const char *volume, pid_t qemu, xmlNode *list,
                                         struct err *e)
 {
@@ -176,8 +178,8 @@ static bool find_open_non_disk_file(pid_t qemu, const char *volume, const struct
     return false;
 }
 
-/* Checks that a VM that uses the volume can migrate too. Otherwise the VMs that have already arrived would
- * wait for it. */
+/* If the VM of process q has files open on the volume, checks that it can migrate with the volume too.
+ * Otherwise the VMs that have already reached the target would keep waiting for the volume. */
 static int check_volume_user_can_migrate(virConnectPtr conn, const struct qemu *q, const char *volume,
                                          struct err *e)
 {
@@ -191,7 +193,7 @@ static int check_volume_user_can_migrate(virConnectPtr conn, const struct qemu *
     if (virt_find(conn, q->uuid, &dom) <= 0 || vm_parse_live(dom, &d, NULL) != RC_OK ||
         !virt_is_marked(dom)) {
         return qemu_find(q->uuid) == 0
-                   ? RC_OK /* the VM has just left */
+                   ? RC_OK /* the VM's QEMU has just exited */
                    : err_set(e, RC_BUSY, "VM '%s' uses '%.200s', and is not managed by the cluster", q->name,
                              file);
     }
@@ -260,7 +262,7 @@ static void flush_volume(const char *volume)
 
 /* ---- the domain XML for the target ---- */
 
-/* Returns false if out of memory. */
+/* Sets the attributes of a <volume> element. Returns false if out of memory. */
 static bool put_volume_attributes(xmlNode *n, const char *path, const char *device,
                                   const struct device_facts *facts, const char *fstype, const char *agents)
 {
@@ -316,9 +318,9 @@ static xmlNode *add_placeholders_element(const struct domain *d)
 }
 
 /*
- * Copies the backing chains from the live XML into d. The migratable XML omits backing files that libvirt
- * found in the image headers. The target would find none in the placeholders, and the guest would read
- * zeros.
+ * Copies the backing chains from the live XML into d, the migratable XML, which omits backing files that
+ * libvirt found in the image headers. Without them, the target would read the placeholders' headers, find
+ * no backing files, and the guest would read zeros.
  */
 static int add_backing_chains(virDomainPtr dom, struct domain *d, struct err *e)
 {

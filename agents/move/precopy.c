@@ -27,18 +27,19 @@
 #include "volume/volume.h"
 
 #define PROGRESS_DIR "/run/clusterd/precopy"
-#define SOCKET_PATH  "/run/clusterd/replica/%s/memory" /* the replicator creates this directory for QEMU */
-#define POLL_MS      10
-#define STATUS_MS    50
-#define ADJUST_MS    1000
-#define CONNECT_MS   10000
-#define CANCEL_MS    3000
-#define STALL_MS     60000
-#define DOWNTIME_MS  300        /* QEMU's default */
-#define RATE_MIN     (2u << 20) /* bytes per second */
-#define PASSES_MAX   3          /* limit for the file, in multiples of the VM's memory */
+#define SOCKET_PATH                                                                                          \
+    "/run/clusterd/replica/%s/memory" /* in a directory that replica.c's service creates for QEMU */
+#define POLL_MS     10
+#define STATUS_MS   50
+#define ADJUST_MS   1000
+#define CONNECT_MS  10000
+#define CANCEL_MS   3000
+#define STALL_MS    60000
+#define DOWNTIME_MS 300        /* QEMU's default */
+#define RATE_MIN    (2u << 20) /* bytes per second */
+#define PASSES_MAX  3          /* maximum save file size, in multiples of the VM's memory */
 
-/* ---- shared progress ---- */
+/* ---- the progress file, shared with the replication service ---- */
 
 static void progress_path(const char *uuid, char out[PATH_MAX])
 {
@@ -87,11 +88,12 @@ int precopy_create_progress_file(struct precopy *p, struct err *e)
     }
     (void)snprintf(p->progress->file, sizeof p->progress->file, "%s", p->file);
     p->progress->tag = p->tag;
-    rc = lock_take(PROGRESS_DIR, p->live->uuid, 0, e); /* held until this process exits */
+    rc = lock_take(PROGRESS_DIR, p->live->uuid, 0, e); /* the lock is held until this process exits */
     return rc < 0 ? rc : RC_OK;
 }
 
-/* The progress file is not deleted, because the replicator might read it again before this process exits. */
+/* The progress file is not deleted, because the replication service might read it again before this
+ * process exits. */
 void precopy_mark_ended(struct precopy *p)
 {
     if (p->progress != NULL) {
@@ -145,8 +147,8 @@ static bool migration_has_ended(const char *status)
            strcmp(status, "cancelled") == 0 || strcmp(status, "none") == 0;
 }
 
-/* libvirt reports QEMU's own pause at the switchover with a different reason, so that pause does not
- * count. */
+/* QEMU's own pause at the end of the migration does not count: libvirt reports it with a different pause
+ * reason. */
 bool precopy_is_paused_by_operator(virDomainPtr dom)
 {
     int state, reason;
@@ -168,7 +170,7 @@ void precopy_cancel(virDomainPtr dom)
     (void)set_pause_before_switchover(dom, false, NULL);
 }
 
-/* ---- the stream ---- */
+/* ---- copying QEMU's migration stream to the save file ---- */
 
 struct stream {
     struct precopy *p;
@@ -177,12 +179,12 @@ struct stream {
     struct growing_sum *sum;
     uint8_t *chunk;
     uint64_t limit;      /* maximum file size */
-    uint64_t rate, sent; /* link rate in bytes per second; progress.sent at adjusted_ms */
+    uint64_t rate, sent; /* bytes per second to the other site; bytes sent as of adjusted_ms */
     long adjusted_ms, moved_ms;
 };
 
-/* Limits QEMU to twice the link's measured rate. That lets the rate grow, and keeps QEMU's downtime
- * estimate realistic. */
+/* Limits QEMU's migration to twice the measured transfer rate to the other site. That lets the rate grow,
+ * and keeps QEMU's downtime estimate realistic. */
 static int limit_migration_bandwidth(const struct stream *t, struct err *e)
 {
     char arguments[100];
@@ -207,8 +209,8 @@ static int append_to_save_file(struct stream *t, const uint8_t *data, size_t len
     return RC_OK;
 }
 
-/* Creates the file and writes libvirt's save header, with the XML that libvirt would save. The cookie
- * holds the guest's actual CPU features. */
+/* Creates the save file and writes libvirt's save header, with the XML that libvirt would save. The
+ * header's extra XML (libvirt's "cookie") holds the guest's actual CPU features. */
 static int write_save_header(struct stream *t, struct err *e)
 {
     AUTO_FREE char *xml = virDomainGetXMLDesc(t->p->dom, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_INACTIVE |
@@ -232,7 +234,7 @@ static int start_migration(struct stream *t, struct err *e)
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     AUTO_CLOSE int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     struct pollfd incoming = {listener, POLLIN, 0};
-    mode_t mask = umask(0); /* only QEMU's user can enter the directory */
+    mode_t mask = umask(0); /* an open socket mode is safe: only QEMU's user can enter its directory */
     char uri[sizeof address.sun_path + 32];
     int rc = RC_OK;
 
@@ -306,8 +308,9 @@ static int check_transfer_abort_conditions(const struct stream *t, struct err *e
     return check_deadline(t, e);
 }
 
-/* Updates the link's rate, checks the limits and adjusts QEMU's speed. The estimate falls only gradually,
- * because the link carries no memory during a disk cycle. */
+/* Measures the transfer rate to the other site, fails if the save must be aborted, and adjusts QEMU's
+ * speed. The estimated rate falls only gradually, because no memory is sent while a replication cycle
+ * sends the disks. */
 static int adjust_transfer_rate(struct stream *t, struct err *e)
 {
     uint64_t sent = t->p->progress->sent;
@@ -320,7 +323,8 @@ static int adjust_transfer_rate(struct stream *t, struct err *e)
     t->sent = sent;
     t->adjusted_ms = now;
     rc = check_transfer_abort_conditions(t, e);
-    if (rc == RC_OK && fdatasync(t->file) < 0) { /* keeps the sync during the pause short */
+    if (rc == RC_OK &&
+        fdatasync(t->file) < 0) { /* sync now, so that the final sync, with the guest paused, is short */
         rc = err_set(e, RC_IO, "cannot sync '%s': %s", t->p->file, strerror(errno));
     }
     return rc == RC_OK ? limit_migration_bandwidth(t, e) : rc;
@@ -337,7 +341,8 @@ static int read_migration_status(const struct stream *t, char status[32], struct
                : rc;
 }
 
-/* Copies memory until QEMU has paused the guest. The file stays at most half a second ahead of the link. */
+/* Copies memory to the save file until QEMU has paused the guest. Reading from QEMU is throttled so that
+ * at most half a second's worth of data waits to be sent to the other site. */
 static int copy_memory_until_guest_paused(struct stream *t, struct err *e)
 {
     const struct precopy_progress *progress = t->p->progress;
@@ -373,7 +378,9 @@ static int copy_remaining_memory(struct stream *t, struct err *e)
     int rc;
 
     t->p->stopped = ocf_now_ms();
-    (void)virt_note_halt(t->p->dom, true); /* so that the VM is resumed if this process dies (W5) */
+    (void)virt_note_halt(
+        t->p->dom,
+        true); /* Record the pause as clusterd's own, so that the VM is resumed if this process dies (W5). */
     t->p->progress->paused = true;
     rc = t->p->flush_disks(e);
     rc = rc == RC_OK ? run_qmp_command(t->p->dom, "migrate-continue", "\"state\":\"pre-switchover\"", NULL, e)

@@ -1,9 +1,11 @@
 /*
- * precopy.h - saves the memory of a running VM no faster than the replicator sends it to another site (H1).
+ * precopy.h - saves the memory of a running VM no faster than the replicator (the replication service,
+ * replica/replica.c) sends it to another site (H1).
  *
  * QEMU migrates the VM into a socket, and the agent appends the stream to a libvirt save file. When little
  * is left, QEMU pauses the guest and waits with its disks still open, so that the last disk writes can be
- * replicated. libvirt cannot drive this: its saves neither wait at that point nor follow a slow reader.
+ * replicated. libvirt's own save cannot be used: it neither waits at that point nor slows down for a slow
+ * reader.
  */
 #ifndef CLUSTERD_AGENTS_PRECOPY_H
 #define CLUSTERD_AGENTS_PRECOPY_H
@@ -18,19 +20,20 @@
 #include "common/hash.h"
 #include "domain/domain.h"
 
-/* Shared memory of the agent and the replicator, which run on the same host. */
+/* The progress of a save, in a file mapped by both the agent and the replicator (replica/replica.c), which
+ * run on the same host. */
 struct precopy_progress {
     char file[PATH_MAX];
     uint64_t tag;             /* identifies the save */
-    _Atomic uint64_t written; /* bytes in the file */
-    _Atomic uint64_t sent;    /* set by the replicator: bytes the other site has received */
-    atomic_bool cancelled;    /* set by the replicator: the other site refuses the VM */
+    _Atomic uint64_t written; /* bytes in the save file */
+    _Atomic uint64_t sent;    /* bytes the other site has received; set by replica.c's service */
+    atomic_bool cancelled;    /* the other site refuses the VM; set by replica.c's service */
     atomic_bool paused;       /* QEMU has paused the guest */
     atomic_bool ended;        /* the agent has stopped writing */
 };
 
-/* Maps the shared progress, for the replicator. Returns NULL if no agent is running a pre-copy save of the
- * VM. */
+/* Maps the VM's progress file into the replication service's process. Returns NULL if no agent is running
+ * a pre-copy save of the VM. */
 struct precopy_progress *precopy_map_progress_file(const char *uuid);
 void precopy_unmap_progress_file(struct precopy_progress *progress);
 
@@ -49,8 +52,8 @@ struct precopy {
     struct precopy_progress *progress;
 };
 
-/* Creates the shared progress. From then on, replication cycles are allowed to capture the disks while
- * QEMU migrates the VM. */
+/* Creates and maps the progress file that the replication service reads. From then on, replication cycles
+ * are allowed to capture the disks while QEMU migrates the VM. */
 int precopy_create_progress_file(struct precopy *p, struct err *e);
 /*
  * Runs the save. On RC_OK the file is complete and synced, and the VM is paused; the caller stops it.

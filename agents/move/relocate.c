@@ -74,7 +74,8 @@ static int check_vm_relocatable(struct action *a)
     return rc;
 }
 
-/* libvirt updates a disk in the persistent definition only if the running VM has the same source. */
+/* This check is needed because, when a disk switches to its copy, libvirt updates the persistent
+ * definition only if that names the same source file as the running VM. */
 int relocate_check_disks_match_config(struct action *a)
 {
     AUTO_FREE char *xml = virDomainGetXMLDesc(a->dom, VIR_DOMAIN_XML_INACTIVE);
@@ -97,8 +98,9 @@ int relocate_check_disks_match_config(struct action *a)
 }
 
 /*
- * Replaces the parameter `paths` with a list that includes the backing files, so that each copy gets their
- * data too. Only an active VM's XML names them.
+ * Rewrites the parameter `paths` so that each backing file is listed with the destination of its disk,
+ * which flattens the chain into the copy. The VM must be active, because only the live XML names the
+ * backing files.
  */
 static int add_backing_files_to_paths(struct action *a)
 {
@@ -128,7 +130,8 @@ static int copy_disks(struct action *a)
     rc = rc == RC_OK ? add_backing_files_to_paths(a) : rc;
     rc = rc == RC_OK ? action_mirror.run(a) : rc;
     for (size_t i = 1; i < a->paths.n; i += 2) {
-        /* The original might have been protected only by its directory's mode. */
+        /* Make the copy private, because the original might have been protected only by its directory's
+         * mode. */
         (void)chmod(a->paths.v[i], 0600);
     }
     return rc;

@@ -1,6 +1,6 @@
 /*
- * restore.c - the target's side of a quick migration (C6, S7): the actions `receive` and `restore` load
- * the state that save.c wrote into a paused VM.
+ * restore.c - the target's side of a quick migration (C6, S7). The actions `receive` and `restore` read
+ * the state that save.c has saved, and create a paused VM from it.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -42,8 +42,8 @@
 #define POLL_MS   10
 #define WAIT_MS   100
 #define SILENT_MS 30000 /* timeout for new data; long, because the source's sync can be slow */
-#define READ_MS   2000  /* wait for announced data to become readable */
-#define STALL_MS  60000 /* the pipe is not read while libvirt starts QEMU */
+#define READ_MS   2000  /* how long data that the source reports as written can stay unreadable */
+#define STALL_MS  60000 /* timeout for libvirt to read the pipe; long, as it starts QEMU first */
 #define PIPE_SIZE (1 << 20)
 #define FAILED    "failed: "
 
@@ -55,15 +55,15 @@ static int init_save_file_paths(struct action *a)
     return save_files_init(&f);
 }
 
-/* ---- receiving a live save ---- */
+/* ---- receiving a save that the source writes while the guest runs (warm.h) ---- */
 
 /*
- * The state of the action `receive`, the target's side of warm.h. It loads the memory into a paused VM
- * while the source is still writing the file.
+ * The state of the action `receive`, which loads the memory into a paused VM while the source is still
+ * writing the save file (warm.h).
  *
- * QEMU gets the end of the memory only after all of it is verified and the source's QEMU has exited (C4),
- * so it cannot open the disks earlier. The VM is never resumed here: `restore` accepts it as the saved
- * state (C6), or it is destroyed (C5).
+ * QEMU gets the last chunk of memory only after all of it is verified and the source's QEMU has exited
+ * (C4), so it cannot open the disks earlier. The VM is never resumed here: either the action `restore`
+ * later keeps it instead of loading the file again (C6), or it is destroyed (C5).
  */
 
 static struct {
@@ -72,9 +72,9 @@ static struct {
     int data, out;
     struct growing_sum *sum;
     uint8_t *chunk;
-    uint64_t at;      /* bytes of the file read so far */
+    uint64_t at;      /* bytes of the save file read so far */
     struct buf head;  /* libvirt's save header, as far as it was read */
-    size_t head_size; /* the full size of that header */
+    size_t head_size; /* the full size of libvirt's save header */
     pthread_t restorer;
     bool begun, replied;
     atomic_int restored; /* libvirt's restore: 0 running, 1 done, -1 failed */
@@ -96,8 +96,8 @@ static void format_memory_receipt(const struct state *st, int pid, char out[512]
     (void)snprintf(out, 512, "%s %s %d\n", st->tag, sum, pid);
 }
 
-/* Returns true if this host's QEMU process for the VM has loaded all of this state. Otherwise prints why
- * `receive` failed, if that is known. The caller must check that the VM is paused. */
+/* Returns true if this host's QEMU process for the VM has loaded all of the saved state `st`. Otherwise
+ * prints why the action `receive` failed, if that is known. The caller must check that the VM is paused. */
 static bool qemu_has_loaded_state(const struct state *st)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -116,7 +116,7 @@ static bool qemu_has_loaded_state(const struct state *st)
     return is;
 }
 
-/* ---- feeding libvirt through the pipe ---- */
+/* ---- passing the saved memory to libvirt through a FIFO ---- */
 
 static void *restore_from_pipe(void *unused)
 {
@@ -194,9 +194,10 @@ static bool poll_pipe_was_opened(int watch)
 }
 
 /*
- * Starts libvirt's restore in a thread, and sends the header each time libvirt opens the pipe: once before
- * libvirt 11.2, twice since. libvirt then creates the domain and passes the open pipe to QEMU. The thread
- * has r.conn to itself, because calls that share a connection can hang (see virt_beside()).
+ * Starts libvirt's restore in a thread, and writes the save header to the pipe each time libvirt opens it:
+ * once before libvirt 11.2, twice in later versions. libvirt then creates the domain and passes the open
+ * pipe to QEMU. Only that thread uses r.conn, because calls that share a connection can hang (see
+ * virt_beside()).
  */
 static int begin_restore(struct err *e)
 {
@@ -243,7 +244,8 @@ static int feed_memory_to_libvirt(const uint8_t *data, size_t len, struct err *e
     return rc == RC_OK ? write_pipe(data + n, len - n, e) : rc;
 }
 
-/* Waits until QEMU has drained the pipe. A small state fits into the pipe before QEMU reads any of it. */
+/* Waits until QEMU has read everything in the pipe. This is needed because a small saved state can be
+ * written to the pipe in full before QEMU starts to read. */
 static int await_empty_pipe(struct err *e)
 {
     long began = ocf_now_ms();
@@ -256,7 +258,7 @@ static int await_empty_pipe(struct err *e)
     return rc;
 }
 
-/* ---- reading the growing file ---- */
+/* ---- reading the save file while the source is still writing it ---- */
 
 static int open_saved_memory_file(struct err *e)
 {
@@ -306,8 +308,8 @@ static int verify_saved_memory_checksum(const struct growing *g, struct err *e)
                          "source node wrote");
 }
 
-/* Reads the file as far as g announces, and passes the data to libvirt. Holds back the last chunk of a
- * complete file in r.chunk, and stores its length in *last. */
+/* Reads the save file up to the size that the source has reported in g, and passes the data to libvirt. If
+ * the file is complete, its last chunk is not passed on: it stays in r.chunk, and *last gets its length. */
 static int feed_available_memory_to_libvirt(const struct growing *g, ssize_t *last, struct err *e)
 {
     int rc = r.at < g->bytes ? open_saved_memory_file(e) : RC_OK;
@@ -421,8 +423,8 @@ static void discard_received_vm(void)
     }
 }
 
-/* Records which state was received or, if `why` is set, the failure. Only `restore` can report that
- * failure to the operator. */
+/* Writes a file that records which saved state was received or, if `why` is set, why receiving failed. The
+ * action `restore` reads it, because only that action can report the failure to the operator. */
 static int write_memory_receipt(const struct state *st, const char *why, struct err *e)
 {
     char path[PATH_MAX], text[512];
@@ -491,7 +493,8 @@ static int prepare_receive_memory_action(struct action *a)
     return rc;
 }
 
-/* NEEDS_LAUNCHER: if clusterd exits, nothing would use the received VM. */
+/* The action requires clusterd to stay running (NEEDS_LAUNCHER), because otherwise nothing would use the
+ * received VM. */
 const struct action_row action_receive = {
     .name = "receive",
     .timeout_s = 600,
@@ -549,9 +552,10 @@ static int check_saved_state_and_disks(const struct state *st, struct err *e)
 }
 
 /*
- * With the parameter `warm`, returns true if the paused domain holds this state, loaded by `receive` (C6).
- * Any other domain that is not running was loaded incompletely and never ran. It is destroyed and *found
- * is set to 0, so that the VM is restored from the file.
+ * Deals with a domain that already exists when `restore` runs. Returns true if it is paused and the action
+ * `receive` has loaded state `st` into it (C6). A running domain is left alone. Any other was loaded
+ * incompletely and never ran, so it is destroyed and *found is set to 0; the VM is then restored from the
+ * file. Does nothing unless the parameter `warm` is set.
  */
 static bool keep_preloaded_vm_or_destroy(virDomainPtr dom, const struct state *st, int *found)
 {
@@ -586,7 +590,7 @@ static int check_vm_absent_or_preloaded(virConnectPtr conn, const struct state *
     if (*received) {
         return OCF_SUCCESS;
     }
-    tpm_stop_if_unused(vm.uuid); /* left over from an aborted start */
+    tpm_stop_if_unused(vm.uuid); /* an aborted start might have left the TPM emulator running */
     if (found > 0 || qemu_find(vm.uuid) != 0) {
         return ocf_fail(OCF_ERR_GENERIC,
                         "cannot restore VM '%s': it already exists on this host; stop it first", vm.name);
@@ -626,8 +630,9 @@ static void lock_images(virConnectPtr conn, const struct state *st)
     }
 }
 
-/* Copies the saved state's <cpu> element into the VM's definition. A state from another site names that
- * site's files, so the local definition is used (H1). But libvirt requires exactly the saved <cpu>. */
+/* Copies the saved state's <cpu> element into the VM's local definition. A state from another site is
+ * restored with the local definition, because its own XML names that site's files (H1). But libvirt
+ * requires the <cpu> to be exactly as saved. */
 static int copy_saved_cpu(const char *saved)
 {
     xmlNode *root = xmlDocGetRootElement(vm.domain.tree), *old = xml_child(root, "cpu", true), *cpu;

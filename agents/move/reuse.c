@@ -45,8 +45,8 @@ static void report_kept_file_not_reused(const struct origin *kept, const char *o
     reported = true;
 }
 
-/* Returns true if the cluster lists the kept file as in use, or if that list is unavailable. File locks
- * would not reveal a stopped VM. */
+/* Returns true if the cluster's list of images in use (the parameter `disk_users`) names the kept file, or
+ * if that list is unavailable. File locks alone would not reveal that a stopped VM uses the file. */
 static bool kept_file_is_possibly_in_use(const struct origin *kept)
 {
     CLEANUP(buf_fini) struct buf list = BUF_INIT;
@@ -101,7 +101,7 @@ void reuse_drop_candidate_file(const char *from, const char *reason)
     }
 }
 
-/* Reuses all kept files or none, because one of them might be the backing file of another. */
+/* If one kept file cannot be reused, none is, because one of them might be the backing file of another. */
 void reuse_drop_all_if_backing_in_use(void)
 {
     static struct base_image bases[OFFERS_MAX];
@@ -130,8 +130,9 @@ uint64_t reuse_candidate_data_bytes(const char *from)
     return o != NULL ? copy_allocated_bytes_of_file(&o->kept.st) : 0;
 }
 
-/* Locks the file that an earlier migration kept, and renames it to `to`. Returns its descriptor, or -1. The
- * file is checked again, because copying the VM's other disks may have taken hours. */
+/* Locks the file that an earlier migration kept, and renames it to `to`. Returns its descriptor, or -1.
+ * Fails if the file has changed since it was chosen, because copying the VM's other disks might have taken
+ * hours. */
 static int lock_and_rename_kept_file(const struct offer *o, const char *to)
 {
     const char *path = o->kept.path;

@@ -2,8 +2,9 @@
  * reuse.h - when a disk moves back to its old volume, updates the file that --keep left there
  * (common/origin.h) instead of copying everything.
  *
- * The kept file is first renamed to the copy's new name, and only if it could also be deleted (D3). If it
- * cannot be reused, the action's exit reason says why.
+ * The kept file is first renamed to the copy's new name. That destroys its old contents, so it is done
+ * only if deleting the file would be safe too (D3). If the file cannot be reused, the action's exit reason
+ * says why.
  */
 #ifndef CLUSTERD_AGENTS_REUSE_H
 #define CLUSTERD_AGENTS_REUSE_H
@@ -13,11 +14,11 @@
 
 #include "common/err.h"
 
-/* Registers the kept file of the image `from` as a candidate for reuse. Returns false if there is no
- * usable kept file. */
+/* Looks on the volume of `to` for an old copy of the image `from` that --keep left behind, and registers
+ * it as a candidate for reuse. Returns false if there is no usable one. */
 bool reuse_add_candidate_file(const char *from, const char *to);
 void reuse_drop_candidate_file(const char *from, const char *reason);
-/* Drops all candidates if another image uses one as its backing file. Call this after all
+/* Gives up reusing all kept files if any of them is the backing file of another image. Call this after all
  * reuse_add_candidate_file() calls and before reuse_or_create_target_file(). */
 void reuse_drop_all_if_backing_in_use(void);
 /* Returns the space that the copy of this image saves by reusing its kept file. */
@@ -28,7 +29,7 @@ int reuse_or_create_target_file(const char *from, const char *to, bool *reused, 
 /* If the parameter `keep` is set, records `from` as the kept file of `to`. From then on, `from` must not
  * be written. */
 void reuse_record_kept_file(const char *from, const char *to);
-/* Deletes the record of the image's kept file. */
+/* Deletes the file next to `image` that records which old copy --keep left behind (common/origin.h). */
 void reuse_delete_origin_record(const char *image);
 
 #endif

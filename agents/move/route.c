@@ -17,13 +17,15 @@
 #include "vm/vm.h"
 
 #define ROUTES_MAX 8
-/* Timeout per route: long enough for a booting or swapping host, but limited because the VM's lock is held.
- */
+/* Timeout for each attempt to reach another node's libvirt. It is long enough for a booting or swapping
+ * host, but limited because the VM's lock is held. */
 #define ROUTE_MS  15000L
 #define ANSWER_MS 2000
-#define ANY_PORT  16514 /* libvirt's TLS port; a refusal also counts as an answer */
+#define ANY_PORT                                                                                             \
+    16514 /* libvirt's TLS port, to probe a network; a refused connection counts as reachable                \
+           */
 
-/* ---- libvirt: TLS to an IP address, so that no name has to resolve, or SSH ---- */
+/* ---- reaching another node's libvirt: by TLS to an IP address (no name lookup), or by SSH ---- */
 
 /* Adds a TLS route for each IP address in the comma-separated list. Returns their number. */
 static unsigned list_tls_routes(const char *addresses, struct route *routes, unsigned max)
@@ -61,7 +63,8 @@ static const char *explain_tls_error(const char *why)
                : why;
 }
 
-/* Lists the allowed routes, best first, and returns their number. If that is 0, err has the reason. */
+/* Lists the routes to the other node's libvirt that `channel` (the migration_transport setting) allows,
+ * best first. Returns their number. If that is 0, err has the reason. */
 static unsigned list_allowed_routes(enum channel channel, const char *addresses, const char *uri,
                                     struct route routes[ROUTES_MAX], struct err *err)
 {
@@ -147,7 +150,7 @@ const struct action_row action_reach = {
 
 /* ---- migration networks ---- */
 
-/* Parses one network, "NAME=ADDRESS/MIB". */
+/* Parses one network, "NAME=ADDRESS/MIB", where MIB is the bandwidth limit in MiB/s. */
 static bool parse_migration_network(const char *text, size_t len, struct lane *out)
 {
     char word[160], *address, *mib;

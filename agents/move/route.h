@@ -12,12 +12,12 @@
 #include "move/transport.h"
 
 /*
- * Finds a working route to a node's libvirt within ms. addresses is the node's comma-separated IP
- * addresses, or "". Tries TLS to each address if this host has a certificate, and then `uri`, as far as
- * the channel allows. A route is tested by querying the state of this agent's VM, which is stored in
- * *state.
+ * Finds a working route to a node's libvirt within `ms` milliseconds. `addresses` is the node's
+ * comma-separated IP addresses, or "". Tries TLS to each address if this host has a certificate, and then
+ * `uri`; `channel` (the migration_transport setting) can rule out either. A route is tested by querying
+ * the state of this agent's VM on that node, which is stored in *state.
  *
- * Returns RC_OK, RC_REFUSED if the channel allows no route, or RC_UNREACHABLE with each route's error in
+ * Returns RC_OK, RC_REFUSED if `channel` allows no route, or RC_UNREACHABLE with each route's error in
  * err.
  */
 int route_find_reachable(enum channel channel, const char *addresses, const char *uri, long ms,
@@ -37,24 +37,24 @@ struct lane {
 struct lanes {
     struct lane lane[LANES_MAX]; /* in order of preference */
     unsigned n, at;              /* the number of networks, and the index of the network in use */
-    char assigned[64];           /* the name of the first network in clusterd's list */
+    char assigned[64];           /* the name of the network that clusterd chose, the first in its list */
     unsigned changes;            /* number of lanes_replace_network_list() calls */
     char passed[300];            /* why earlier networks were skipped or failed, or "" */
 };
 
-/* Parses a list of networks, "NAME=ADDRESS/MIB NAME=ADDRESS/MIB". The route used to reach libvirt is
- * always appended as the last entry. */
+/* Parses a list of networks, "NAME=ADDRESS/MIB NAME=ADDRESS/MIB", where MIB is the bandwidth limit in
+ * MiB/s. The route used to reach libvirt is always appended as the last entry. */
 void lanes_parse_network_list(struct lanes *l, const char *text);
-/* Probes the networks, and moves those on which the other node does not answer promptly behind those on
- * which it does. */
+/* Probes the networks, and reorders them so that those on which the other node answers promptly come
+ * first. */
 void lanes_put_reachable_networks_first(struct lanes *l);
 const struct lane *lanes_current_network(const struct lanes *l);
-/* Builds the URI for the memory on the current network. Returns false if the current entry is libvirt's
- * own route. */
+/* Builds the URI to which QEMU sends the VM's memory on the current network. Returns false if the current
+ * entry is not a migration network but the route used to reach libvirt. */
 bool lanes_format_current_network_uri(const struct lanes *l, char *out, size_t size);
-/* Adds the TLS destination name to a migration's parameters, if needed. QEMU checks the address that it
- * connects to against the peer's certificate, which has the address used for libvirt but may lack this
- * network's. Returns 0 or -1. */
+/* Adds VIR_MIGRATE_PARAM_TLS_DESTINATION to a migration's parameters if it uses TLS on a migration
+ * network. Otherwise QEMU would check the peer's certificate against that network's address, which the
+ * certificate might lack; it does contain the address used to reach libvirt. Returns 0 or -1. */
 int lanes_add_tls_destination(const struct lanes *l, const struct route *route, virTypedParameterPtr *params,
                               int *n, int *max);
 bool lanes_have_untried_network(const struct lanes *l); /* true if untried networks remain */

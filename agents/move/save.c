@@ -51,11 +51,11 @@ static struct {
     struct domain live; /* the live XML, including the backing chains */
     struct state state;
     struct warm warm;
-    bool followed; /* the target reads the memory during the save */
+    bool followed; /* the target reads the file during the save, and awaits the result */
     long save_ms, fsync_ms, checksum_ms;
     char why[512];
     bool stored;        /* commit_saved_state_files() has run */
-    const char *failed; /* the file that has the memory, if commit_saved_state_files() failed */
+    const char *failed; /* if commit_saved_state_files() failed: the path of the memory file */
     struct err error;
 } s;
 
@@ -84,7 +84,8 @@ static void send_result_to_target(bool whole)
     s.followed = false;
 }
 
-/* Reports a failed save after which no restore is needed, normally because the VM was resumed. */
+/* Reports a failed save without restoring the VM from the save file. Normally the VM still exists and has
+ * been resumed. */
 static int report_save_failure_no_restore(enum job_end end, enum virt_state state)
 {
     if (state == VIRT_RUNNING || state == VIRT_PAUSED) {
@@ -108,7 +109,8 @@ static bool resume_vm(void)
            !(is_precopy_save() && precopy_is_paused_by_operator(dom)) && virDomainResume(dom) == 0;
 }
 
-/* Clears the mark that the cluster paused the VM, so that a later pause is not taken for ours (W5). */
+/* Clears the note in the domain that says clusterd paused the VM, so that a later pause by someone else is
+ * not mistaken for clusterd's (W5). */
 static void clear_paused_by_cluster_mark(void)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
@@ -132,8 +134,8 @@ static bool invalidate_saved_state(void)
  * Handles a failure after QEMU has exited: restores the VM on this host from the file just written, under
  * the same lock and claim. The file is then deleted, so the state is restored only once.
  *
- * The VM is resumed only if the save was not cancelled, because the node may have lost quorum (S2).
- * Otherwise the VM stays paused until the cluster decides to resume it.
+ * If the save was cancelled, the node might have lost quorum (S2), so the VM stays paused until the
+ * cluster decides to resume it. Otherwise it is resumed if it was running.
  */
 static int restore_vm_after_failed_save(const struct err *e, const char *file)
 {
@@ -165,7 +167,8 @@ static int check_not_cancelled(struct err *e)
     return bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled or timed out") : RC_OK;
 }
 
-/* Syncs and checksums the temporary file, waits for QEMU to exit, and records the disks' fingerprints. */
+/* Syncs and checksums the temporary save file, and waits for QEMU to exit. Then records a fingerprint of
+ * each disk, with which `restore` detects later changes to it. */
 static int sync_save_and_fingerprint_disks(struct err *e)
 {
     long t = ocf_now_ms();
@@ -173,7 +176,7 @@ static int sync_save_and_fingerprint_disks(struct err *e)
 
     s.fsync_ms = ocf_now_ms() - t;
     t = ocf_now_ms();
-    if (s.warm.summed) { /* computed while the file was written */
+    if (s.warm.summed) { /* the checksum was computed during the save */
         s.state.bytes = s.warm.bytes;
         s.state.checksum = s.warm.sum;
     } else if (rc == RC_OK) {
@@ -231,7 +234,8 @@ static void commit_saved_state_files(void)
     s.fsync_ms += ocf_now_ms() - t;
 }
 
-/* Stores the state and reports the result, after libvirt has finished with the VM. */
+/* After libvirt has finished with the VM, commits the save files and prints the result. If the commit
+ * fails, restores the VM on this host. */
 static int publish_saved_state(void)
 {
     char still[40];
@@ -249,9 +253,9 @@ static int publish_saved_state(void)
 }
 
 /*
- * Handles a save for which libvirt did not report success. libvirt may have completed it anyway (see
- * vm_state_afterwards()). If the QEMU log ends with the save, the VM has not run since, and the state is
- * valid (S7).
+ * Handles a save for which libvirt did not report success. libvirt might have completed it anyway (see
+ * vm_state_afterwards()). If the QEMU log gives the save as the reason for QEMU's last exit, the VM has
+ * not run since, and the saved state is valid (S7).
  */
 static int handle_failed_save(enum job_end end, time_t since)
 {
@@ -266,7 +270,8 @@ static int handle_failed_save(enum job_end end, time_t since)
     }
     vm_recheck_blockers_after_failed_move(s.dom, s.why);
     state = vm_state_afterwards();
-    /* A restarted libvirtd logs a second reason for QEMU's exit, after the real one. */
+    /* Trust s.warm.complete before the QEMU log, because a restarted libvirtd logs a second exit reason
+     * after the real one. */
     saved = s.warm.complete ||
             ending_was(virDomainGetName(s.dom), s.warm.until != 0 ? "from snapshot" : "saved", since);
     if (state != VIRT_ABSENT || !saved || vm_open(&conn) != OCF_SUCCESS) {
@@ -275,7 +280,7 @@ static int handle_failed_save(enum job_end end, time_t since)
     (void)virConnectClose(s.conn);
     s.conn = conn;
     defined = virDomainLookupByUUIDString(conn, vm.uuid);
-    if (defined != NULL) { /* remove a warm save's temporary definition (S1) */
+    if (defined != NULL) { /* undefine the domain: warm.c defines it only temporarily (S1) */
         (void)vm_adopt(defined);
     }
     return publish_saved_state();
@@ -307,15 +312,15 @@ static bool was_save_completed(void)
                : ending_was(s.live.name, "from snapshot", 0) || ending_was(s.live.name, "saved", 0);
 }
 
-/* Reads the domain XML from the saved file, and checks that the save completed. libvirt refuses to read an
- * incomplete file, and logs why QEMU exited. */
+/* Reads the domain XML from the save file into s.live, and checks that the save completed. Two things show
+ * that: libvirt refuses to read an incomplete file, and the QEMU log says why QEMU exited. */
 static int read_saved_xml(struct err *e)
 {
     AUTO_FREE char *xml = NULL;
     int rc;
 
     if (access(files.tmp, F_OK) < 0) {
-        (void)rename(files.file, files.tmp); /* renamed, but the .meta file is missing */
+        (void)rename(files.file, files.tmp); /* undo the rename by a run that wrote no .meta file */
     }
     xml = virDomainSaveImageGetXMLDesc(s.conn, files.tmp, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
     if (xml == NULL) {
@@ -332,7 +337,7 @@ static int recover_save_after_qemu_exit(void)
 {
     struct err e = ERR_INIT;
 
-    if (was_save_metadata_written()) { /* too late to abort: the target might have the whole state */
+    if (was_save_metadata_written()) { /* too late to abort: the target might have loaded it all */
         send_result_to_target(true);
         ocf_say("saved: an earlier attempt had already saved the VM before the agent was killed");
         return OCF_SUCCESS;
@@ -343,7 +348,8 @@ static int recover_save_after_qemu_exit(void)
                         "cannot save VM '%s': the agent was killed and left an incomplete saved state: %s",
                         vm.name, e.msg);
     }
-    /* After a cold save, the cluster itself knows whether to resume the VM. */
+    /* Only a save with the parameter `warm` is known to have begun with a running VM. After any other
+     * save, clusterd decides whether to resume the VM. */
     s.state.was_running = ocf_bool("warm");
     return publish_saved_state();
 }
@@ -358,12 +364,13 @@ static void abort_libvirt_job(virDomainPtr dom)
         (void)virDomainAbortJob(dom);
         ocf_sleep_ms(POLL_MS);
     }
-    if (is_precopy_save()) { /* last, because a libvirt job blocks monitor commands */
+    if (is_precopy_save()) { /* done last, because a libvirt job blocks QMP commands */
         precopy_cancel(dom);
     }
 }
 
-/* Recovers when the VM still exists: deletes the save's files, and resumes the VM after a warm save. */
+/* Recovers from an interrupted save when the VM still exists: deletes the save's files, and resumes the VM
+ * if the parameter `warm` (save while the guest runs) is set. */
 static int abandon_interrupted_save(enum virt_state state)
 {
     bool runs = invalidate_saved_state() &&
@@ -381,14 +388,14 @@ static int abandon_interrupted_save(enum virt_state state)
 }
 
 /* Recovers a save that libvirt continued after the agent was killed. If the VM still exists, the save is
- * abandoned. Otherwise the saved state is published. */
+ * abandoned. Otherwise its files are committed and the save is reported as successful. */
 static int recover_interrupted_save(void)
 {
     AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(s.conn, vm.uuid);
     enum virt_state state = VIRT_ABSENT;
 
     s.followed = ocf_bool("warm");
-    if (dom != NULL) { /* the domain might be just a warm save's temporary definition (S1) */
+    if (dom != NULL) { /* this might be just the temporary definition that warm.c creates (S1) */
         abort_libvirt_job(dom);
         state = vm_state_afterwards();
         (void)vm_adopt(dom);
@@ -413,8 +420,8 @@ static unsigned long long vm_memory_bytes(void)
     return used != 0 ? used : virDomainGetMaxMemory(s.dom) * 1024ull;
 }
 
-/* Checks the free space, because a full volume pauses every VM that writes to it. Returns true if the free
- * space is unknown. */
+/* Returns true if the save file's volume has `need` bytes free, or if its free space is unknown. *room
+ * gets the free bytes. A full volume would pause every VM that writes to it. */
 static bool has_free_space(unsigned long long need, unsigned long long *room)
 {
     char folder[PATH_MAX];
@@ -457,7 +464,7 @@ static bool save_memory_while_running(enum job_end *end)
     int rc = warm_check_live_save_possible(&s.live, &e);
 
     s.warm = (struct warm){.file = files.tmp, .most = used + used / 2, .saved = commit_saved_state_files};
-    s.warm.until = ocf_now_ms() + ocf_left_ms() / 2; /* leaves time for a cold save */
+    s.warm.until = ocf_now_ms() + ocf_left_ms() / 2; /* leaves time for a save with the VM paused */
     if (rc == RC_OK && !has_free_space(s.warm.most, &room)) {
         rc = err_set(&e, RC_REFUSED,
                      "the VM must be paused while its memory is saved, because the volume has too little "
@@ -472,14 +479,15 @@ static bool save_memory_while_running(enum job_end *end)
         (void)err_set(&e, RC_FAILED, "%s", s.warm.why);
     }
     ocf_say("cold: %s", e.msg);
-    s.warm.until = 0; /* handle_failed_save() must look for the log line of a cold save */
+    s.warm.until = 0; /* makes handle_failed_save() expect the log line of an ordinary, paused save */
     send_result_to_target(false);
     (void)unlink(files.tmp);
     return false;
 }
 
 /* Deletes old state files, because a running VM has no saved state (S7). Creates the progress file with
- * this job's tag, so that a retry after a killed agent can identify the files. */
+ * this save's ID (the parameter `tag`), so that a retry after a killed agent can tell that the files
+ * belong to this save. */
 static void reset_save_files(void)
 {
     (void)unlink(files.tmp); /* left over from a host crash */
@@ -502,7 +510,7 @@ static int run_precopy(struct precopy *p, struct err *e)
 
     rc = rc == RC_OK ? last_cycle_await_replica_catch_up(folder, ocf_now_ms() + ocf_left_ms() / 3, e) : rc;
     rc = rc == RC_OK ? last_cycle_write_request_file(folder, "0", e)
-                     : rc; /* only QEMU's own pause is final (H1) */
+                     : rc; /* tag "0": only QEMU's own pause can trigger the last cycle (H1) */
     rc = rc == RC_OK ? precopy_run(p, e) : rc;
     if (rc != RC_OK) {
         return rc;
@@ -559,13 +567,14 @@ static int save_domain(void)
     if (state != VIRT_RUNNING && state != VIRT_PAUSED) {
         return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s' in state %s", vm.name, virt_state_word(state));
     }
-    /* Refused, because recovery from a failed pre-copy would resume the VM. */
+    /* A pre-copy save of a paused VM is refused, because recovery from a failed one would resume the VM. */
     if (is_precopy_save() && state == VIRT_PAUSED) {
         return ocf_fail(OCF_ERR_GENERIC, "cannot move VM '%s' live to the other site: the VM is paused",
                         vm.name);
     }
     s.state.was_running = state == VIRT_RUNNING;
-    /* Fingerprint the disks now, so that an unsuitable disk is found before the VM stops. */
+    /* Record the disks' fingerprints (state.h) now, so that a disk for which that is impossible is found
+     * before the VM stops. */
     if (vm_parse_live(s.dom, &s.live, &e) != RC_OK || state_look_at_disks(&s.live, &s.state, &e) != RC_OK ||
         snapshots_save_metadata(s.dom, &e) != RC_OK) {
         err_wrap(&e, "cannot save VM '%s'", vm.name);
@@ -594,7 +603,8 @@ static int save_domain(void)
     return end == JOB_DONE ? publish_saved_state() : handle_failed_save(end, since);
 }
 
-/* Deletes the progress file after a failure, unless the target of a warm save still needs to read it. */
+/* Deletes the progress file after a failure, unless the target node is reading the save as it is written
+ * (warm.h) and must still learn of the failure. */
 static void drop_progress_file(void)
 {
     if (!ocf_bool("warm") || is_precopy_save()) {
@@ -610,7 +620,7 @@ static int start_or_recover_save(struct action *a)
     if (a->dom == NULL) {
         return action_report_unmet_precondition(a, UNMET_RUNNING);
     }
-    if (ocf_bool("again")) { /* a job starts at most once (C2) */
+    if (ocf_bool("again")) { /* a rerun must not start the save (C2) */
         return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s': the agent was killed before the save started",
                         vm.name);
     }
@@ -687,8 +697,9 @@ static int prepare_save(struct action *a)
     return save_files_init(&files);
 }
 
-/* NEEDS_LAUNCHER: if clusterd exits, the save is cancelled and the VM keeps running, because an unreported
- * state would never be restored (S7). */
+/* The action requires clusterd to stay running (NEEDS_LAUNCHER). If clusterd exits, the save is cancelled
+ * and the VM keeps running, because a saved state that clusterd never learns of would never be restored
+ * (S7). */
 const struct action_row action_save = {
     .name = "save",
     .timeout_s = 600,

@@ -27,6 +27,6 @@ int save_files_init(struct save_files *f)
                         "invalid parameter 'state_file' ('%.100s'): expected an absolute path",
                         ocf_get("state_file"));
     }
-    files_look_anew(f->file); /* refresh NFS's cache before libvirt opens it */
+    files_look_anew(f->file); /* drop NFS's cached "no such file" before libvirt opens the file */
     return OCF_SUCCESS;
 }

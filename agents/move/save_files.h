@@ -13,7 +13,7 @@
 struct save_files {
     const char *tag; /* identifies the save */
     char file[PATH_MAX], meta[PATH_MAX];
-    char tmp[PATH_MAX]; /* the memory file until it is complete */
+    char tmp[PATH_MAX]; /* the memory file's temporary name, used until it is complete */
     char told[PATH_MAX];
 };
 

@@ -20,10 +20,10 @@
 
 #define UNLIMITED_MIB       (INT64_MAX >> 20) /* libvirt's value for unlimited */
 #define MIB                 (1024ull * 1024)
-#define NETWORK_CHANGES_MAX 3    /* limited, because a flapping link would cause endless restarts */
-#define SHORT_MS            1000 /* shorter migrations need no steering */
+#define NETWORK_CHANGES_MAX 3    /* few restarts on another network, because a link might flap */
+#define SHORT_MS            1000 /* a migration is left alone for this long at its start */
 #define STOP_TOLD_MAX_MS    1000000
-#define RATE_MS             10000 /* time to measure the rate in the first pass */
+#define RATE_MS             10000 /* how long the first pass runs before its rate is judged */
 #define RETRY_MS            1000
 #define ASK_MS              10000
 
@@ -42,8 +42,8 @@ static bool set_migration_bandwidth(virDomainPtr dom, unsigned long mib)
     return true;
 }
 
-/* Reads clusterd's latest list of networks. Returns false if clusterd has sent none since the migration
- * began. */
+/* Reads the list of migration networks from the file in the parameter `told`, which clusterd updates
+ * during a migration. Returns false if clusterd has sent no list since the migration began. */
 static bool read_network_update(struct lanes *told)
 {
     AUTO_CLOSE int fd = open(ocf_get("told"), O_RDONLY | O_CLOEXEC);
@@ -75,9 +75,9 @@ static unsigned long read_bandwidth_limit(const struct lanes *l)
     return (latest != NULL ? latest : lanes_current_network(l))->mib;
 }
 
-/* Returns true if the migration should restart on a newly assigned network (REQ-L12). QEMU cannot change
- * its connection, so this is worthwhile only in the first half of the first pass, or if the current
- * network has failed. */
+/* Returns true if the migration should restart on a newly assigned network (REQ-L12). QEMU cannot move a
+ * running migration to another connection, so a restart is worthwhile only in the first half of the first
+ * pass over the memory, or if the current network has failed. */
 static bool should_change_network(struct steer *s, const struct pace *p)
 {
     const struct lanes *l = s->share.lanes;
@@ -103,7 +103,7 @@ static void update_bandwidth_share(struct share *s, virDomainPtr dom)
 {
     unsigned long mib = read_bandwidth_limit(s->lanes);
 
-    if (mib != s->mib && set_migration_bandwidth(dom, mib)) { /* otherwise the next call retries */
+    if (mib != s->mib && set_migration_bandwidth(dom, mib)) { /* after a failure, the next call retries */
         s->mib = mib;
     }
 }
@@ -161,9 +161,9 @@ bool steer_qemu_has_capability(virDomainPtr dom, const char *capability)
 }
 
 /*
- * Measures the guest's dirty rate over one second: the first call starts the measurement, and later calls
- * fetch it. libvirt's figure counts each page once per pass, so it underestimates a guest that keeps
- * rewriting the same memory.
+ * Has QEMU measure the guest's dirty rate over one second: the first call starts the measurement, and
+ * later calls fetch the result. libvirt's own figure is not used, because it counts each page once per
+ * pass, and so underestimates a guest that keeps rewriting the same memory.
  */
 static void measure_dirty_rate(struct steer *s)
 {
@@ -197,7 +197,8 @@ static bool throttle_vcpus(struct steer *s, uint32_t percent)
 
 /* ---- convergence steps ---- */
 
-/* Applies one decision. Returns false if the migration is to be aborted. */
+/* Applies one decision of converge_decide_next_step(), such as throttling the vCPUs. Returns false if the
+ * migration is to be aborted. */
 static bool apply_converge_step(struct steer *s, const struct converge_next *next)
 {
     switch (next->step) {
@@ -240,9 +241,10 @@ static bool apply_converge_step(struct steer *s, const struct converge_next *nex
 }
 
 /*
- * Returns the previous pass's rate in bytes of guest memory per second. Zero or compressed pages make it
- * higher than the link's rate. Short passes appear slower than they are, because they are sampled only
- * twice a second. The result is therefore at least half the previous rate.
+ * Returns the rate of the pass over the memory that has just ended, in bytes of guest memory per second.
+ * Zero or compressed pages make it higher than the network's rate. Short passes appear slower than they
+ * are, because they are sampled only twice a second. The result is therefore never less than half the rate
+ * of the pass before (s->speed).
  */
 static unsigned long long previous_pass_rate(const struct steer *s, const struct pace *p, long now)
 {
@@ -290,8 +292,8 @@ static struct converge_facts collect_converge_facts(const struct steer *s, unsig
                                    .may_post_copy = s->may_post_copy};
 }
 
-/* Decides and applies the steps for a new pass, which has `left` bytes to copy. Returns false to abort the
- * migration. */
+/* When QEMU begins a new pass over the memory, with `left` bytes to copy, decides and applies the measures
+ * that help the migration converge. Returns false to abort the migration. */
 static bool apply_convergence_steps_for_pass(struct steer *s, unsigned long long left)
 {
     struct converge_next next;
@@ -386,8 +388,8 @@ unsigned post_copy_resume_flag(void)
     return RESUME_FLAG;
 }
 
-/* Queries libvirt directly, because QEMU might still be sending after libvirt's migration call has failed
- * or was cancelled. */
+/* Asks libvirt for the bytes sent instead of relying on the last statistics, because QEMU might still be
+ * sending after libvirt's migration call has failed or was cancelled. */
 bool post_copy_is_stalled(void *steer)
 {
     struct steer *s = steer;
@@ -446,9 +448,9 @@ static bool fail_with_reason(char *why, size_t size, const char *reason)
 }
 
 /*
- * Resuming is safe (C5): only the pages that the target lacks are sent, and the source never runs again.
- * The agent keeps the VM's lock meanwhile, so both claims stay. clusterd terminates the agent if the
- * target is lost.
+ * Resuming the migration is safe (C5): only the pages that the target lacks are sent, and the guest never
+ * runs on the source again. The agent keeps the VM's lock while it waits, so the claims on both nodes
+ * remain. clusterd terminates the agent if the target node is lost.
  */
 bool post_copy_await_resumable(struct steer *s, const char *uri, char *why, size_t size)
 {

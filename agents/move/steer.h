@@ -1,8 +1,8 @@
 /*
  * steer.h - controls a running live migration: applies the decisions of converge.h, and reports each step.
  *
- * A step is printed twice: as "progress: step: TEXT", which clusterd reports immediately, and as "step:
- * TEXT", which is stored with the job's result.
+ * A step is one such decision, such as throttling the vCPUs. It is printed twice: as "progress: step:
+ * TEXT", which clusterd reports immediately, and as "step: TEXT", which is stored with the job's result.
  */
 #ifndef CLUSTERD_AGENTS_STEER_H
 #define CLUSTERD_AGENTS_STEER_H
@@ -36,7 +36,7 @@ struct steer {
     /* The migration was aborted because the link is slow, and will restart with compression. */
     bool slow_link;
     bool compresses;
-    bool may_change_network; /* clusterd chooses the network */
+    bool may_change_network; /* clusterd is allowed to assign another network */
     bool changes_network;    /* aborted because clusterd assigned another network */
     struct lanes told;       /* clusterd's latest list of networks */
     struct share share;      /* bandwidth share */
@@ -45,14 +45,15 @@ struct steer {
      * ocf_now_ms() time. */
     long began, pass_began, looked;
     struct pace pace;
-    /* `pass` is the last copy pass for which converge_decide_next_step() was called. slow_since is the pass
-     * in which QEMU reached the requested throttling or, until then, the pass in which it was requested. */
+    /* `pass` is the last pass over the memory for which converge_decide_next_step() was called.
+     * `slow_since` is the pass in which QEMU reached the requested vCPU throttling. Until QEMU has reached
+     * it, it is the pass in which it was requested. */
     unsigned pass, slow_since;
     /* `left` is the number of bytes to copy at the start of the current pass. `speed` is the transfer rate
      * of the previous pass, in bytes per second. */
     unsigned long long left, speed;
     unsigned long long rate_max;     /* peak rate on the network link */
-    unsigned long long stop_told_ms; /* the downtime last set in QEMU */
+    unsigned long long stop_told_ms; /* the downtime limit last set in QEMU */
     uint32_t slow;
     /* `slowed` is set once QEMU has reached the requested throttling, and `switched` once the migration
      * has switched to post-copy. */
@@ -67,7 +68,8 @@ struct steer {
 /* Whether the VM's QEMU lists this migration capability. */
 bool steer_qemu_has_capability(virDomainPtr dom, const char *capability);
 
-/* Callback for struct job_watch: acts on the latest statistics. Returns false to abort the migration. */
+/* Callback for struct job_watch: given the migration's latest statistics, adjusts its bandwidth limit and
+ * helps it converge. Returns false to abort the migration. */
 bool steer_running_migration(void *steer, const struct pace *p);
 
 /*

@@ -20,7 +20,8 @@
 #include "volume/lvm.h"
 
 #define X(text) ((const xmlChar *)(text))
-/* Partition tables and common signatures are within this many bytes of a disk's start or end. */
+/* Partition tables and the usual file system, RAID and LVM signatures are within this many bytes of a
+ * disk's start or end. */
 #define EDGE      (UINT64_C(4) << 20)
 #define USERS_MAX (64u << 20)
 
@@ -166,7 +167,7 @@ void target_deactivate_logical_volume(const char *disk, bool activated)
     }
 }
 
-/* ---- named targets (D12) ---- */
+/* ---- existing disks that the operator named as the destination of a copy (D12) ---- */
 
 static int check_target_disk_unused(const struct target_driver *driver, const char *disk, struct err *e)
 {
@@ -224,8 +225,8 @@ static int check_or_zero_disk_ends(const char *disk, uint64_t size, bool write, 
     return RC_OK;
 }
 
-/* Returns true if the cluster has recorded that this disk was empty when it was chosen as this VM's
- * target. */
+/* Returns true if the cluster has recorded (in the parameter `checked`) that the disk with this ID was
+ * empty when it was chosen as the destination for this VM. */
 static bool was_disk_verified_empty(uint64_t id)
 {
     const char *at = ocf_get("checked");
@@ -250,7 +251,9 @@ static int check_target_large_enough(const char *disk, uint64_t bytes, uint64_t 
     return rc;
 }
 
-/* Checks a named target's users, identity and size, but not its contents. */
+/* Checks an existing disk that the operator named as the destination: that nothing else uses it, that it
+ * can be identified, and that it holds at least `bytes`. Its contents are not checked. Sets *size to its
+ * size, and *id to a hash of its name and identity. */
 static int check_user_chosen_target_disk(const char *disk, uint64_t bytes, uint64_t *size, uint64_t *id,
                                          struct err *e)
 {
@@ -276,7 +279,7 @@ static int prepare_user_chosen_target_disk(const char *disk, uint64_t bytes, str
 
     rc = rc == RC_OK ? check_user_chosen_target_disk(disk, bytes, &size, &id, e) : rc;
     rc = rc == RC_OK ? check_or_zero_disk_ends(disk, size, was_disk_verified_empty(id), e)
-                     : rc; /* erases this VM's partial copy */
+                     : rc; /* a disk verified earlier holds only this VM's partial copy, so it is zeroed */
     target_deactivate_logical_volume(disk, activated);
     if (rc == RC_OK) {
         ocf_say("checked: %" PRIu64 ":%s", id, disk);
@@ -284,13 +287,13 @@ static int prepare_user_chosen_target_disk(const char *disk, uint64_t bytes, str
     return rc;
 }
 
-/* ---- all targets ---- */
+/* ---- all destination disks, whether created here or named by the operator ---- */
 
 int target_prepare_disk_for_copy(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
 {
     const struct target_driver *driver = target_find_driver_for_disk(disk);
     xmlNode *described =
-        target_build_disk_xml(disk, (struct slice){0, 0}, e); /* fail before the copy, not after */
+        target_build_disk_xml(disk, (struct slice){0, 0}, e); /* checks that libvirt can use the disk */
     int rc;
 
     if (described == NULL) {
