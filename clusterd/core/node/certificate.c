@@ -7,7 +7,7 @@ void certificate_revoke(struct state *s, const struct node *n)
     char *all = s->revoked;
     size_t more = strlen(n->serials) + 1, drop = 0;
 
-    /* The list is full: drop the oldest, which have expired by now. */
+    /* The list of revoked serial numbers is full: drop the oldest, whose certificates have expired by now. */
     while (strlen(all + drop) + more >= sizeof s->revoked) {
         drop += strcspn(all + drop, " ");
         drop += strspn(all + drop, " ");

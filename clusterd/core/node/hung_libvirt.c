@@ -25,7 +25,8 @@ int apply_node_libvirt_health(struct apply *a)
     return 0;
 }
 
-/* Includes a joining node, because a node never gets online if clusterd restarts while libvirtd hangs. */
+/* Whether the node has reported that its libvirtd hangs despite a restart. A joining node counts too,
+ * because a node never gets online if clusterd restarts while libvirtd hangs. */
 static bool libvirt_is_hung(const struct node *n)
 {
     return n->libvirt.health == LIBVIRT_HUNG && (n->state == NODE_ONLINE || n->state == NODE_JOINING);
@@ -125,8 +126,8 @@ bool libvirt_hang_allows_fencing(const struct state *s, const struct node *n, ch
     return libvirt_hang_exceeds_timeout(s, n) && state_allows_fence(s, n, 0, why);
 }
 
-/* Whether the VM needs capacity on another node before the fence. A VM on an exclusive volume is exempt,
- * because no other node can use that volume until then. */
+/* Whether another node must have capacity for the VM before the VM's node is fenced. A VM on an exclusive
+ * volume is exempt, because no other node can use that volume before the fence. */
 static bool vm_needs_failover_capacity(const struct state *s, const struct vm *vm, uint32_t node)
 {
     (void)node;
@@ -146,7 +147,7 @@ void decide_hung_libvirt_fencing(struct decide *d, const struct node *n)
     char why[TEXT_SIZE];
     struct event *e;
 
-    /* A change to any VM might make fencing possible. */
+    /* Check the node again after each event about a VM, because that might make fencing possible. */
     d->nodes_wait |= libvirt_hang_exceeds_timeout(d->s, n);
     /* The report may be old, so the node's heartbeat must confirm that libvirt still does not respond. */
     if (!libvirt_hang_exceeds_timeout(d->s, n) || (d->w->blind & NODE_BIT(n->id)) == 0 ||

@@ -17,7 +17,8 @@ int apply_node_libvirt_health(struct apply *a);
 void libvirt_list_hang_deadlines(const struct state *s, const struct node *n,
                                  void (*cb)(void *ctx, const struct deadline *d), void *ctx);
 int apply_libvirt_hang_timeout(struct apply *a, struct node *n);
-/* Whether the state allows fencing the node for its libvirtd. If not, `why` gets the reason. */
+/* Whether the cluster state allows fencing the node because its libvirtd hangs. If not, `why` gets the
+ * reason. */
 bool libvirt_hang_allows_fencing(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
 
 void decide_hung_libvirt_fencing(struct decide *d, const struct node *n);

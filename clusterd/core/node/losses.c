@@ -56,7 +56,8 @@ int apply_outage_grace_start(struct apply *a)
     return 0;
 }
 
-/* Queries the node's fence devices, once per loss. A node that is powered off needs no grace period (L1). */
+/* Asks the node's fence devices, once per loss, whether it is powered off. If it is, the cluster need not
+ * wait for it to rejoin (L1). */
 static void query_power_status(struct decide *d, const struct node *n)
 {
     struct event *e;
@@ -78,8 +79,9 @@ static void query_power_status(struct decide *d, const struct node *n)
     }
 }
 
-/* Starts the node's grace period if it qualifies, and returns whether it does. Under `explain`, emits
- * nothing. */
+/* Gives the node outage_grace_ms to rejoin if it was lost together with half of the nodes, and has not
+ * been given that time yet. Returns whether this applies, even for `clusterctl explain`, where no event is
+ * emitted. */
 static bool start_outage_grace(struct decide *d, const struct node *n)
 {
     unsigned lost, of;

@@ -46,7 +46,8 @@ enum arg_type {
 /* Where an argument is mandatory: on the command line, in the request, or both. */
 enum arg_needed { ON_LINE = 1, IN_REQUEST = 2, ALWAYS = ON_LINE | IN_REQUEST };
 
-/* An argument of the command line (`word` or `option`), of the request (`key`), or of both. */
+/* One argument of a command. It appears on the command line (if `word` or `option` is set), in the request
+ * to the daemon (if `key` is set), or in both. */
 struct command_arg {
     /* The name of a positional argument in the usage text. It is "" if the previous argument's name
      * already covers this argument. */
@@ -65,7 +66,8 @@ struct command_arg {
     bool among;
     unsigned needed; /* enum arg_needed */
     bool secret;     /* only root may send this argument */
-    /* If set, this entry of a command stands for all arguments in the type's field table (field.h). */
+    /* If set, this entry is not an argument itself: it stands for all of the command's arguments in this
+     * object type's field table (field.h). */
     const struct object_type *fields;
 };
 

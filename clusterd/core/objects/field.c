@@ -114,8 +114,8 @@ void fields_set_from_event(const struct object_type *type, const char *command, 
 {
     EACH_FIELD(type, f)
     {
-        /* Below its feature level, a field is ignored rather than rejected, because older nodes ignore it
-         * too (S5). */
+        /* If the cluster is below the field's feature level, the field is ignored rather than rejected,
+         * because older nodes ignore it too (S5). */
         if ((f->use & IN_EVENT) != 0 && f->level <= level && field_is_argument(type, f, command)) {
             set_field(f, event_get(e, f->arg.key), object);
         }

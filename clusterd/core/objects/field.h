@@ -24,8 +24,8 @@ struct codec;
 
 enum field_storage { STORED_NOT, STORED_BOOL, STORED_32, STORED_64, STORED_TEXT };
 
-/* The places where generic code handles a field. Elsewhere the field is absent, or handled by the type's
- * own code. */
+/* Flags that say where table-driven code handles a field. Where a flag is not set, the field is either
+ * absent or handled by code specific to the object type. */
 enum field_use {
     /* The field is copied from the request to the event, and from the event to the object. Its key is
      * arg.key. */
@@ -36,7 +36,7 @@ enum field_use {
 };
 
 struct field {
-    /* These three come from MEMBER(). */
+    /* MEMBER() sets storage, offset and size. */
     enum field_storage storage;
     uint32_t offset, size;
     /* The feature level that added the field (A13), or 0 if the object type has always had it. */
@@ -56,7 +56,8 @@ struct field {
     struct command_arg arg; /* arg.type also selects the JSON representation */
 };
 
-/* The member of `struct type` that holds a field. An unsupported C type does not compile. */
+/* Initializes a struct field's storage, offset and size from the member of `struct type` that holds its
+ * value. A member of an unsupported C type does not compile. */
 /* clang-format off */
 #define MEMBER(type, member)                                                                                 \
     .offset = offsetof(struct type, member), .size = sizeof(((struct type *)0)->member),                     \

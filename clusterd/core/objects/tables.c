@@ -48,7 +48,7 @@ static void serialize_params(struct codec *c, unsigned *params, struct kv **para
         }
     }
     for (unsigned i = 0; i < *params; i++) {
-        serialize_heap_string(c, &(*param)[i].key, 2 * NAME_SIZE); /* a renamed node may have a longer name */
+        serialize_heap_string(c, &(*param)[i].key, 2 * NAME_SIZE); /* room for KEY.NODE after a node rename */
         serialize_heap_string(c, &(*param)[i].value, EVENT_VALUE_MAX);
     }
 }
@@ -108,7 +108,8 @@ static const struct field volume_fields[] = {
              .key = "type", .dflt = "directory", .needed = IN_REQUEST,
              .help = "directory (shared files, the default), device (block devices), network (network "
                      "disks) or exclusive (mounted on one node at a time)"}},
-    /* Not a stored field: the option's values are merged with the positional arguments into `agents`. */
+    /* Not a stored field: the values of --agent and the positional arguments are merged into the field
+     * `agents`. */
     {.arg = {.option = "agent", .value = "AGENT", .type = ARG_TEXT, .among = true,
              .help = "OCF agent that mounts the volume, followed by its parameters: "
                      "ocf:heartbeat:Filesystem fstype=xfs"}},
@@ -181,7 +182,7 @@ static const struct field fence_fields[] = {
     {MEMBER(fence_device, nodes), .use = SETTING, .element = "node",
      .arg = {.option = "nodes", .value = "NODE,…", .type = ARG_NODES, .key = "nodes", .needed = ALWAYS,
              .help = "the nodes that the device can fence"}},
-    {MEMBER(fence_device, level), .use = IN_JSON | IN_CONFIG, /* passed in the event's num */
+    {MEMBER(fence_device, level), .use = IN_JSON | IN_CONFIG, /* `fence add` passes it in event.num */
      .arg = {.option = "level", .value = "L", .type = ARG_NUMBER, .key = "level",
              .help = "fencing level, 1 to 9 (default: 1); lower levels are tried first, and all devices of "
                      "a level are used together"}},
@@ -204,7 +205,7 @@ const struct object_type fence_type = {"fence add", fence_fields, sizeof fence_f
 
 static const struct field alert_fields[] = {
     {MEMBER(alert, name), .use = IN_JSON, .name = "name"},
-    {.use = IN_CONFIG, /* stored as a recipient without a program */
+    {.use = IN_CONFIG, /* --mail is stored in `recipient`, with an empty `program` */
      .arg = {.option = "mail", .value = "ADDRESS", .type = ARG_TEXT, .key = "mail",
              .help = "send mail to this address, using the host's sendmail"}},
     {MEMBER(alert, program), .use = SETTING,
@@ -213,7 +214,7 @@ static const struct field alert_fields[] = {
     {MEMBER(alert, recipient), .use = IN_CONFIG, /* view_alert() masks it */
      .arg = {.option = "recipient", .value = "TEXT", .type = ARG_TEXT, .key = "recipient",
              .help = "recipient to pass to the program, in the format that it expects"}},
-    {.use = IN_CONFIG, .element = "kind", /* stored as classes and events */
+    {.use = IN_CONFIG, .element = "kind", /* --kind is stored in the members `classes` and `events` */
      .arg = {.option = "kind", .value = "KIND,…", .type = ARG_TEXT, .many = true, .key = "kinds",
              .help = "the kinds of events to report (default: problem)"}},
     {.codec = serialize_alert_params, .use = IN_CONFIG, .name = "parameters", .element = "parameter",

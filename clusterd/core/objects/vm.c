@@ -73,7 +73,7 @@ static void serialize_vm_definition(struct codec *c, void *object)
     serialize_network_names(c, &vm->networks, &vm->network);
 }
 
-/* Codes the VM's claims: the nodes where it may exist (C1). */
+/* Encodes or decodes the VM's claims: the nodes where it may exist (C1). */
 static void serialize_claims(struct codec *c, void *object)
 {
     struct vm *vm = object;
@@ -108,8 +108,8 @@ static void serialize_claims(struct codec *c, void *object)
     serialize_u64(c, &vm->unseen);
 }
 
-/* Codes whether an optional structure exists. Returns the structure, newly allocated when decoding, or
- * NULL. */
+/* Encodes or decodes a flag that says whether an optional structure exists. Returns the structure, newly
+ * allocated when decoding, or NULL if it does not exist. */
 static void *serialize_presence_flag(struct codec *c, void *structure, size_t size)
 {
     bool exists = structure != NULL;
@@ -141,7 +141,7 @@ static void serialize_pending_definition(struct codec *c, void *object)
     }
 }
 
-/* Codes the per-node checksums of the VM's host-local files, omitting nodes that have none. */
+/* Encodes or decodes the per-node checksums of the VM's host-local files, omitting nodes that have none. */
 static void serialize_host_file_checksums(struct codec *c, void *object)
 {
     struct vm *vm = object;

@@ -65,9 +65,9 @@ void apply_vm_import_result(struct apply *a, struct vm *vm)
         vm->abroad_limit = 0;
         memset(vm->abroad_uri, 0, sizeof vm->abroad_uri);
         memset(vm->abroad_text, 0, sizeof vm->abroad_text);
-        vm_reset_failures(vm); /* reset the failures of the migration attempts */
+        vm_reset_failures(vm); /* forget the failed attempts to fetch the VM */
         if (a->s->level >= 7) {
-            external_record_leftovers(a, vm); /* schedule the agent's receipt file for deletion (D3) */
+            external_record_leftovers(a, vm); /* schedule deletion of the agent's list of images (D3) */
         }
         if (o != NULL && o->kind == OP_ARRIVE) {
             o->tries = 0;
@@ -107,7 +107,7 @@ static void handle_import_end(struct apply *a, const struct op *o)
         state_remove_vm(a->s, vm);
     } else if (vm != NULL && vm->abroad == ABROAD_COMES && vm->claims == 1 &&
                vm->claim[0].obs == OBS_RUNNING) {
-        vm->abroad = ABROAD_NO; /* the "external" host was a node of this cluster */
+        vm->abroad = ABROAD_NO; /* the source host turned out to be a node of this cluster */
     }
 }
 

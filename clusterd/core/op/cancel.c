@@ -2,8 +2,9 @@
 
 #include "core/event.h"
 
-/* A guest might still shut down after its stop job was interrupted. The cluster then assumes that the
- * guest's user wanted it off. So the job is interrupted only if an operator requested the stop. */
+/* A guest might still shut down after its stop job was interrupted. The cluster would mistake that for a
+ * shutdown by the guest's user, and leave the VM off. So the job is interrupted only if an operator
+ * requested the stop. */
 static enum cancel_effect cancel_effect_on_stop_job(const struct op *o, const struct job *j)
 {
     if ((j->flags & EVF_FORCE) != 0) {

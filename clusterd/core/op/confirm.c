@@ -50,7 +50,8 @@ static int begin_automatic_power_check(struct apply *a)
     return 0;
 }
 
-/* A confirmation applies only to the loss for which it was given (N1, S3). */
+/* Whether operation o can still confirm that the node is off. A confirmation is void once the node has
+ * rejoined, even if it is then lost again (N1, S3). */
 static bool confirmation_is_current(const struct state *s, const struct node *n, const struct op *o)
 {
     if (o->kind != OP_CONFIRM || o->node != n->id || o->state >= OPS_DONE) {
@@ -73,10 +74,12 @@ int apply_node_confirmed(struct apply *a)
                       "the confirmation that node %u is powered off is out of date, and is ignored",
                       a->e->node);
     }
-    /* The confirmation also covers VMs that migrated to the node before it was given. */
+    /* Advance n->loss to the confirmation, so that node_down() also releases the claims of VMs that
+     * migrated to the node after its loss but before the confirmation. */
     n->loss = n->loss > o->id ? n->loss : o->id;
     node_down(a, n, o->recovery);
-    /* If the node is not offline, a VM might have migrated there since the confirmation. */
+    /* End any fence operation, unless node_down() left the node lost because a VM might have migrated
+     * there since the confirmation. */
     if (n->state == NODE_OFFLINE) {
         op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
     }
@@ -132,7 +135,7 @@ static void handle_power_status_result(struct apply *a, struct op *o, const stru
 
     if (said == POWER_UNKNOWN) {
         record_device_answer(a, o, j, 0, why);
-    } else if (said == POWER_ON) { /* a sign of life (N3) */
+    } else if (said == POWER_ON) { /* evidence that the node is not down (N3) */
         text_format(text, sizeof text,
                     WORDING(a->s, "fence device '%s' reports that node '%s' is powered on",
                             "fence device '%s' says that node '%s' is on"),

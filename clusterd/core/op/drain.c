@@ -32,8 +32,8 @@ void drain_start(struct apply *a, struct node *n, const struct op *o, bool until
     /* A node in maintenance must not be woken automatically. */
     n->sleep.state = until_boot ? n->sleep.state : SLEEP_AWAKE;
     n->op = o->id;
-    /* An operator's drain survives a reboot, even though the host's shutdown drains the node again with
-     * until_boot. */
+    /* A host's shutdown drains its node only until the next boot. That must not turn an operator's
+     * earlier, permanent drain into a temporary one. */
     n->until_boot = until_boot && (n->mode == MODE_ACTIVE || n->until_boot);
     n->mode = MODE_DRAINING;
     for (unsigned i = 0; i < a->s->vms; i++) {
@@ -118,8 +118,8 @@ static int begin_requested_drain(struct apply *a)
     if (event_get(a->e, "at_ms") != NULL) {
         return schedule_drain(a, n);
     }
-    /* Draining a drained node again is allowed to make an until-boot drain permanent, or if a VM was
-     * started there manually (L1). */
+    /* A drained node can be drained again in only two cases: to make a drain with --until-boot permanent,
+     * or if a VM was started there manually (L1). */
     if (n->mode == MODE_DRAINED && (!n->until_boot || until != NULL) &&
         (a->s->level < 2 || !node_holds_vms(a->s, n->id))) {
         return reject(a, RC_REFUSED, "node '%s' is already drained", n->name);
@@ -129,7 +129,7 @@ static int begin_requested_drain(struct apply *a)
         (old->kind == OP_DRAIN || old->kind == OP_RESUME)) {
         op_finish(a, old, OPS_CANCELLED,
                   WORDING(a->s, "the node's host is shutting down",
-                          "the node's host goes down")); /* a shutdown cannot wait */
+                          "the node's host goes down")); /* the host's shutdown cannot wait */
     }
     if (n->op != 0) {
         (void)reject(a, RC_REFUSED, "node '%s' is busy with operation %llu", n->name,
@@ -152,8 +152,9 @@ static int begin_requested_drain(struct apply *a)
     return 0;
 }
 
-/* Begins a drain that the cluster has decided on: for power saving, or after storage loss. In the latter
- * case only fencing can release the stalled VMs, so all other VMs leave first (D8). */
+/* Begins a drain that the cluster has decided on: for power saving, or after storage loss. VMs that hang
+ * on lost storage can only be recovered by fencing their node, so the drain first moves all other VMs away
+ * (D8). */
 static int begin_automatic_drain(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
@@ -193,7 +194,7 @@ static void handle_drain_end(struct apply *a, const struct op *o)
     if (n != NULL && (o->flags & EVF_SLEEP) != 0) {
         sleep_handle_drain_end(a, n, o);
     } else if (n != NULL && (o->flags & EVF_LOSS) != 0 &&
-               n->until_boot) { /* until_boot is false if an operator had drained the node before */
+               n->until_boot) { /* reactivate the node, unless an operator had drained it before */
         n->mode = MODE_ACTIVE;
         n->until_boot = false;
     }
@@ -234,8 +235,8 @@ int apply_node_drained(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
     struct op *o = n != NULL ? state_op(a->s, n->op) : NULL;
-    /* Stopped VMs are allowed to stay assigned to a host that is rebooting. So are VMs that failed after
-     * the drain operation finished. */
+    /* Whether stopped VMs can stay assigned to the node. They can if its host is going down. They also can
+     * if the drain operation has already finished, because such VMs have failed since. */
     bool down = o != NULL ? o->phase != DRAIN_HOST_STAYS : a->s->level >= 7;
 
     if (n == NULL || n->mode != MODE_DRAINING) {
@@ -331,7 +332,7 @@ static void decide_drain_step(struct decide *d, const struct op *o)
         return;
     }
     if (o->phase == DRAIN_HOST_DOWN && node_holds_mounts(d->s, n->id)) {
-        return; /* wait for the unmount, so that the host can leave without being fenced (D5) */
+        return; /* a host can leave without being fenced only after unmounting exclusive volumes (D5) */
     }
     drain_describe_outcome(d->s, o, times);
     e = decide_emit(d, EV_NODE_DRAINED, "no VMs remain on node '%s'%.300s", n->name, times);

@@ -105,8 +105,8 @@ static const struct rule *sole_blocking_rule(const struct decide *d, const struc
     return only;
 }
 
-/* Suggests remedies if no node can take the VM: removing a rule, or freeing memory on the node that lacks
- * least. */
+/* Suggests remedies if no node can take the VM: removing a rule, or freeing memory on the node that is
+ * closest to having enough. */
 static void suggest_placement_remedies(const struct decide *d, const struct vm *vm, char out[TEXT_SIZE])
 {
     const struct place p = {.avoid = NODE_BIT(vm->claim[0].node)};

@@ -9,7 +9,9 @@
 #include <string.h>
 
 #define QUICK_MORE_MS 1000 /* overhead of a quick migration, beyond writing and reading the memory */
-#define LATE_PERCENT  10   /* a running drain changes methods only if it is this much too late */
+#define LATE_PERCENT                                                                                         \
+    10 /* Once VMs are moving, a drain switches to faster methods only if it would exceed its allowed time   \
+          by more than this percentage. */
 
 /* ---- estimates for one VM ---- */
 
@@ -25,8 +27,8 @@ static enum exit_method exit_method_of(enum op_kind kind)
     return kind == OP_LIVE ? WAY_LIVE : kind == OP_QUICK ? WAY_QUICK : kind == OP_STOP ? WAY_STOP : WAY_STAY;
 }
 
-/* Estimates a quick migration. A cold save writes and then reads the memory while the VM is paused. A warm
- * save does both in parallel while the VM runs. */
+/* Estimates the duration and downtime of a quick migration. Either the memory is written and then read
+ * while the VM is paused, or both happen in parallel while the VM keeps running. */
 static void estimate_quick_migration(const struct decide *d, const struct vm *vm, const struct pace *p,
                                      struct leaving_vm *v)
 {
@@ -145,8 +147,8 @@ static void forecast_drain(struct decide *d, const struct op *drain, struct vm *
     }
 }
 
-/* Whether to compute a forecast for the drain. Without a deadline, only the first round of migrations gets
- * one. */
+/* Whether to compute a forecast for the drain. A drain without a deadline gets one only until its first
+ * VMs have begun to move. */
 static bool needs_forecast(const struct state *s, const struct op *drain)
 {
     return s->level >= 6 && drain->phase == DRAIN_HOST_STAYS && (drain->flags & EVF_LOSS) == 0 &&

@@ -31,7 +31,8 @@ enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm)
     if (vm_exclusive(d->s, vm) != NULL && exclusive_drain_can_migrate_live(d, vm)) {
         return OP_LIVE;
     }
-    /* An exclusive volume moves between the VM's save and its restore (D5). */
+    /* Such a VM can leave only by quick migration. An exclusive volume then moves to the target between
+     * the VM's save and its restore (D5). */
     if (vm_stuck_live(vm) != NULL || vm_exclusive(d->s, vm) != NULL) {
         return vm_moves_saved(d->s, vm) ? OP_QUICK : OP_NONE;
     }
@@ -60,7 +61,8 @@ enum op_kind drain_requested_op_kind(const struct decide *d, const struct vm *vm
     return drain->mode == MIG_QUICK ? OP_QUICK : OP_LIVE;
 }
 
-/* A VM that cannot be saved moves live instead, if nothing rules that out. */
+/* Whether the VM migrates live instead of by quick migration, because it cannot be saved and nothing rules
+ * out a live migration. */
 static bool live_replaces_quick(const struct decide *d, const struct vm *vm)
 {
     return !vm_moves_saved(d->s, vm) && vm->claim[0].obs == OBS_RUNNING && vm_stuck_live(vm) == NULL &&
@@ -75,8 +77,8 @@ bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct 
     return way == OP_LIVE || (way == OP_QUICK && live_replaces_quick(d, vm));
 }
 
-/* Whether this drain has already saved the VM and had to restore it on the same node. That is not
- * repeated. */
+/* Whether this drain has already saved the VM and had to restore it on the same node. The drain does not
+ * try to migrate such a VM again. */
 static bool was_restored_on_source(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     for (unsigned i = 0; vm->tries > 0 && i < d->s->ops; i++) {
@@ -152,7 +154,8 @@ enum op_kind drain_op_kind_without_deadline(const struct decide *d, const struct
     enum op_kind kind = drain_op_kind_if_savable(d, vm, drain);
 
     if ((drain->flags & EVF_LOSS) != 0 && vm_find_volume_lost_on_node(d->s, vm, drain->node) != NULL) {
-        return OP_NONE; /* this VM stays; the drain evacuates the others before fencing (D8) */
+        return OP_NONE; /* its volume is lost: it stays until the node is fenced, while the others leave (D8)
+                         */
     }
     if (kind != OP_QUICK || vm_moves_saved(d->s, vm)) {
         return kind;
@@ -246,8 +249,9 @@ static const char *why_vm_cannot_leave_node(const struct decide *d, const struct
                            : "the VM's migrations were cancelled";
 }
 
-/* Whether the VM can leave soon, because a VM in its 'together' rule is being shut down and will no longer
- * hold it. If the host is going down, a shutdown that begins in this round counts too. */
+/* Whether another VM of this VM's 'together' rule is being shut down, so that the rule will soon stop
+ * tying this VM to the node. If the host is going down, a shutdown that begins in this round of decisions
+ * counts too. */
 static bool partner_is_stopping(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     struct vm *group[RULE_VMS_MAX];
@@ -301,8 +305,8 @@ enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct 
                : OP_NONE;
 }
 
-/* Whether the VM is shut down because its host is going down, even if another node cannot report on the
- * VM. */
+/* Whether the drain shuts the VM down because its host is going down. This applies even while another node
+ * cannot report whether it has a copy of the VM. */
 static bool vm_shuts_down_with_host(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     const struct claim *c = vm_claim(vm, drain->node);
@@ -395,8 +399,8 @@ static const char *migration_method_reason(const struct decide *d, const struct 
                                          : "because of the VM's migration setting";
 }
 
-/* Whether o is this drain, or an unfinished drain of the same node that the host's shutdown replaced with
- * it. */
+/* Whether `o` is `drain` itself, or an earlier drain of the same node that was cancelled in favor of
+ * `drain` when the host began to shut down. */
 static bool is_same_or_replaced_drain(const struct op *o, const struct op *drain)
 {
     return o != NULL && (o->id == drain->id || (o->kind == OP_DRAIN && o->node == drain->node &&
@@ -455,7 +459,7 @@ void drain_decide_vm_move(struct decide *d, const struct vm *vm, const struct op
         return;
     }
     if (vm->claims == 0) {
-        /* Keep the owner if the VM might have to restart on this node. */
+        /* Assign the stopped VM to another node, unless it might have to restart on the draining node. */
         if (!vm_comes_back(vm) || d->s->disarm.index != 0 || drain_vm_fails_to_start_anywhere(d, vm, drain) ||
             place_back(d, vm, vm->owner, 0) == 0) {
             decide_assign(d, vm, NULL, drain->node, 0, drain->id);
@@ -478,7 +482,7 @@ void drain_decide_vm_move(struct decide *d, const struct vm *vm, const struct op
     }
     if (kind == OP_STOP) {
         if (to != 0) {
-            place_take(d, vm, to); /* reserve the capacity, so that no other VM is stopped for it (L1) */
+            place_take(d, vm, to); /* so that no other VM is stopped for the same capacity (L1) */
         }
         drain_add_forecast_to_event(
             d, vm, drain,

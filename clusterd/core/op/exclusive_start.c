@@ -2,7 +2,8 @@
 #include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
 
-/* Returns the node that a VM of the group is already migrating to, including this round's decisions, or 0. */
+/* Returns the node to which a VM on one of the exclusive volumes in g is already migrating, or 0.
+ * Migrations decided in the current round count too. */
 static uint32_t group_migration_target(const struct decide *d, const struct volume_group *g, uint32_t from)
 {
     for (unsigned i = 0; i < d->s->vms; i++) {
@@ -26,8 +27,9 @@ static uint32_t group_migration_target(const struct decide *d, const struct volu
     return 0;
 }
 
-/* Like choose_migration_target(), but ignores migrations_per_node, because the VMs that have already arrived
- * stay paused until the last one has left. Fails the operation if the target is not `to`. */
+/* Like choose_migration_target(), but ignores migrations_per_node: the VMs of an exclusive volume stay
+ * paused on the target until the last one has left the source, so none should wait. Fails the operation if
+ * the chosen node is not `to`. */
 static uint32_t choose_target_ignoring_slot_limit(struct decide *d, const struct vm *vm, const struct op *o,
                                                   uint32_t to, char why[TEXT_SIZE])
 {
@@ -45,7 +47,8 @@ static uint32_t choose_target_ignoring_slot_limit(struct decide *d, const struct
     return chosen == to ? to : 0;
 }
 
-/* Returns true, with the reason in `why`, if the group's volumes and VMs cannot leave the node live. */
+/* Returns true, with the reason in `why`, if the exclusive volumes in g and their VMs cannot leave the
+ * node by live migration. `begun` means that one of the VMs is already migrating. */
 static bool group_cannot_leave_live(const struct decide *d, const struct volume_group *g, const struct vm *vm,
                                     bool begun, char why[TEXT_SIZE])
 {
@@ -67,8 +70,8 @@ static bool group_cannot_leave_live(const struct decide *d, const struct volume_
     return exclusive_prevents_live_migration(d->s, vm, MIG_LIVE, why);
 }
 
-/* Checks that the target can take all VMs of the group before the first one leaves. Otherwise fails the
- * operation. */
+/* Checks, before the first VM leaves, that node `to` can take all VMs on the exclusive volumes in g. If it
+ * cannot, fails the operation and returns false. */
 static bool group_fits_target(struct decide *d, const struct volume_group *g, const struct op *o, uint32_t to)
 {
     const struct place p = {.need_room = false};
@@ -171,7 +174,8 @@ bool exclusive_drain_can_migrate_live(const struct decide *d, const struct vm *v
         if (vm_claim(one, from) == NULL || !volume_group_is_used_by_vm(&g, one)) {
             continue;
         }
-        /* After a failure, use quick migration for all VMs, because it can be undone if it fails too. */
+        /* If any VM of the volume has failed to move or cannot move live, all use quick migration, which
+         * can be undone if it fails too. */
         if (one->tries > 0 || one->wait || one->fixed[0] != '\0' || one->set.migration == MIG_NONE ||
             (one->op != 0 && state_op(d->s, one->op)->kind != OP_LIVE)) {
             return false;

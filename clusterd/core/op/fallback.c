@@ -4,9 +4,12 @@
 
 #include <string.h>
 
-#define FALLBACK_LEVEL 7 /* below this level, only a busy VM falls back */
+#define FALLBACK_LEVEL                                                                                       \
+    7 /* Below this feature level, only a VM that dirties its memory too fast falls back to quick migration. \
+       */
 
-/* Returns the most specific setting or option that requests the fallback, or NULL. */
+/* Returns the name of the most specific setting or option that requests quick migration after a failed
+ * live migration, or NULL. `busy` means that the guest dirties its memory too fast. */
 static const char *setting_requesting_fallback(const struct state *s, const struct vm *vm,
                                                const struct op *parent, bool busy)
 {
@@ -55,8 +58,8 @@ static bool result_has_value(const struct event *result, const char *key, const 
     return said != NULL && strcmp(said, value) == 0;
 }
 
-/* Whether the agent confirms that the migration has failed. A running source is not enough: if the agent
- * died, libvirt might still complete the migration (C5, S6). */
+/* Whether the agent confirms that the migration has failed. It is not enough that the VM still runs on the
+ * source: if the agent died, libvirt might still complete the migration (C5, S6). */
 static bool migration_certainly_failed(const struct event *result)
 {
     return result->obs == OBS_RUNNING &&
@@ -73,7 +76,7 @@ bool fallback_try_quick_migration(struct apply *a, const struct vm *vm, const st
     if (cause == NULL || !(busy || migration_certainly_failed(a->e))) {
         return false;
     }
-    o->kind = OP_QUICK; /* the save waits until the target's claim is gone (S1) */
+    o->kind = OP_QUICK; /* the save waits until the VM's claim on the target is released (S1) */
     o->to = o->to != 0 ? o->to : j->to;
     if (a->s->level >= FALLBACK_LEVEL) {
         text_format(o->why, sizeof o->why, "live migration failed, so quick migration is used (%s): %.300s",

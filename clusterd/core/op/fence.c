@@ -23,8 +23,8 @@ static int start_fence_op(struct apply *a, struct node *n)
     return 0;
 }
 
-/* Rejects fencing without a verified device: the node would count as lost, and nothing could confirm that
- * it is off (N5). */
+/* Rejects fencing because no fence device is verified to control the node. The node would count as lost,
+ * and nothing could confirm that it is off (N5). */
 static int reject_unverified_fencing(struct apply *a, const struct node *n)
 {
     char why[TEXT_SIZE];
@@ -57,7 +57,7 @@ static int begin_requested_fence(struct apply *a)
     if (!fence_is_possible(a->s, n->id)) {
         return reject_unverified_fencing(a, n);
     }
-    if (!node_has_others(a->s, n->id)) { /* the node and its VMs would stay lost forever (L2) */
+    if (!node_has_others(a->s, n->id)) { /* nobody could fence it, so it would stay lost forever (L2) */
         (void)reject(a, RC_REFUSED, "no other node is online to fence node '%s'", n->name);
         advise(a, "stop the node's VMs, then power off the host manually");
         return RC_REFUSED;
@@ -77,7 +77,7 @@ static int begin_fence_for_hung_libvirt(struct apply *a, struct node *n)
 }
 
 /* Begins a fence that the cluster has decided on: for a hung libvirtd (N6), or after storage loss, once
- * only the stalled VMs remain on the node (D8). */
+ * the node has only VMs that hang on the lost storage (D8). */
 static int begin_automatic_fence(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);

@@ -56,8 +56,8 @@ static void handle_disk_fence_status(struct apply *a, struct op *o, const struct
     }
 }
 
-/* Handles one status report. If the device reports an online node as OFF, it controls another machine
- * (S1). */
+/* Handles a fence device's answer about one node. A device that reports an online node as OFF must be
+ * connected to the wrong machine, so the test fails (S1). */
 static void handle_fence_test_power_status(struct apply *a, struct op *o, const struct job *j,
                                            enum power said, const char *why)
 {

@@ -14,8 +14,9 @@ struct active_move {
     uint64_t kib; /* remaining memory to transfer */
 };
 
-/* Returns the net progress of one migration among `sending`, in KiB/s. This is at least a tenth of its
- * bandwidth share, because a guest that dirties memory too fast is throttled. */
+/* Returns the net progress of one of `sending` simultaneous migrations, in KiB/s: its share of the
+ * bandwidth minus the VM's dirty page rate. This is at least a tenth of the share, because a guest that
+ * dirties memory too fast is throttled. */
 static uint64_t net_rate_kib_s(const struct exit_capacity *l, const struct leaving_vm *v, unsigned sending)
 {
     uint64_t share = l->kib_s / (sending > 0 ? sending : 1), least;
@@ -191,8 +192,8 @@ static unsigned list_faster_method_changes(struct leaving_vm *v, unsigned n, con
     return changes;
 }
 
-/* Applies the shortest prefix of the changes that helps as much as all of them. Returns how many VMs are
- * late. */
+/* Switches VMs to faster methods, using only as many of the sorted changes in `c` as are needed to make as
+ * few VMs late as all changes would. Returns how many VMs are late. */
 static unsigned apply_fewest_changes(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
                                      uint32_t within_ms, struct method_change *c, unsigned changes)
 {

@@ -44,8 +44,8 @@ uint32_t forecast_end_times(struct leaving_vm *v, unsigned n, const struct exit_
  */
 unsigned forecast_fit_methods_to_deadline(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
                                           uint32_t within_ms);
-/* Returns the number of simultaneous migrations that empties a node of such VMs soonest. Prefers fewer if
- * the difference is small. */
+/* Returns the number of simultaneous migrations that empties a node soonest if all its VMs are like
+ * `typical`. Prefers fewer migrations if the difference is small. */
 uint32_t forecast_best_parallelism(const struct leaving_vm *typical, const struct exit_capacity *l);
 
 #endif

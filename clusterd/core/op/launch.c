@@ -28,7 +28,7 @@ static bool take_start_slot(struct decide *d, const struct vm *vm, uint32_t node
         d->starts[node]++;
         order_reserve_start(d, vm);
     } else if (has_free_start_slot(d, vm, node) && order_note_why_start_waits(d, vm)) {
-        return false; /* a VM that waits for its start order does not block the node */
+        return false; /* a VM waiting for another VM or a volume must not hold back other starts */
     } else if (vm->nodes_lost_in_start > 0) {
         decide_note(
             d, "%s; as a precaution, the VM starts only after all other starts on node '%s' have finished",
@@ -42,7 +42,8 @@ static bool take_start_slot(struct decide *d, const struct vm *vm, uint32_t node
         decide_note(d, "start limit reached: %u in progress on node '%s' (starts_per_node)", d->starts[node],
                     decide_node_name(d, node));
     }
-    /* If this VM must start alone, hold back other starts on the node, or it would wait forever. */
+    /* A VM must start alone if a node went down during its last start. Hold back other starts on the node,
+     * or this VM would wait forever. */
     d->alone |= vm->nodes_lost_in_start > 0 ? NODE_BIT(node) : 0;
     return may;
 }
@@ -93,7 +94,7 @@ static void launch_inactive_vm(struct decide *d, const struct vm *vm, const stru
 {
     const struct place p = {.tried = o->tried, .prefer = o->to, .need_room = true};
     char why[TEXT_SIZE];
-    uint32_t node, back = o->from != 0 ? o->from : vm->owner; /* the last start made its node the owner */
+    uint32_t node, back = o->from != 0 ? o->from : vm->owner; /* the original node, as a last resort */
     bool soon = false;
 
     if (vm->saved.tag != 0 && vm->saved.consumed) {
@@ -126,7 +127,7 @@ static void launch_inactive_vm(struct decide *d, const struct vm *vm, const stru
     if (node != 0) {
         decide_launch_on_node(d, vm, node, node == o->to && op_is_automatic(o) ? o->why : why);
     } else if ((o->tries > 0 || !soon) &&
-               place_back(d, vm, back, o->tried) != 0) { /* the VM is down, so do not wait for another node */
+               place_back(d, vm, back, o->tried) != 0) { /* the VM is down, so use its original node */
         if (decide_ready(d, back)) {
             decide_launch_on_node(d, vm, back, NO_OTHER ", so it is started on its original node");
         } else {
@@ -162,7 +163,7 @@ void decide_step_to_get_vm_running(struct decide *d, const struct vm *vm, const 
     char why[TEXT_SIZE];
 
     if ((vm->claims == 0 || c->obs != OBS_RUNNING) && vm_waits_for_site(vm, why)) {
-        decide_op_failed(d, o, why); /* the replica site may never answer (L2) */
+        decide_op_failed(d, o, why); /* do not wait: the site may never say whether it runs the VM (L2) */
     } else if (vm->claims == 0) {
         launch_inactive_vm(d, vm, o);
     } else if (c->obs == OBS_RUNNING) {

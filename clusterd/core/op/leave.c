@@ -23,11 +23,13 @@
 
 #include "common/net_disk.h"
 
-#define QUERY_ATTEMPTS 4 /* attempts in an operator's operation; an automatic one makes only one */
+#define QUERY_ATTEMPTS                                                                                       \
+    4 /* Attempts to contact the external host in an operation that an operator began. An automatic          \
+         operation makes only one. */
 
 /* Bits of op->phase. */
 #define RELEASED 1u /* the external host has resumed the VM */
-#define DELETED  2u /* deletion of the old files was attempted; leftovers block nothing */
+#define DELETED  2u /* deleting the old files was attempted; the operation can end even if some remain */
 
 /* Whether the disk is a block device or network disk that the cluster did not create and so never deletes
  * (D3). */
@@ -119,7 +121,8 @@ static int check_vm_can_leave_cluster(struct apply *a, const struct vm *vm)
         advise(a, "detach the shared disk first: clusterctl vm edit %s", vm->name);
         return RC_REFUSED;
     }
-    /* A migration to an external host would ignore the guest cluster's turns and its pause limit (G1). */
+    /* A migration to an external host would not respect that guest cluster members move one at a time, nor
+     * the limit on their downtime (G1). */
     if (vm_guests_rule(vm) != NULL) {
         (void)reject(a, RC_REFUSED, "VM '%s' is a member of a guest cluster (rule %llu)", vm->name,
                      (unsigned long long)vm_guests_rule(vm)->id);
@@ -128,7 +131,7 @@ static int check_vm_can_leave_cluster(struct apply *a, const struct vm *vm)
         return RC_REFUSED;
     }
     if (a->s->level < TARGETS_LEVEL &&
-        vm_device(a->s, vm) != NULL) { /* an older agent would copy the device unchecked (A13) */
+        vm_device(a->s, vm) != NULL) { /* an older agent would not check a non-file disk (A13) */
         (void)reject(a, RC_REFUSED,
                      "disk '%.200s' of VM '%s' is not an image file, and only image files can be migrated to "
                      "a host outside the cluster",
@@ -200,7 +203,7 @@ int check_external_job(struct apply *a, const struct vm *vm)
 
 void external_record_job_start(struct apply *a, struct vm *vm, enum job_kind kind)
 {
-    if (kind == JOB_HAND_OVER && !vm->away->check) { /* committed before the agent starts (H1) */
+    if (kind == JOB_HAND_OVER && !vm->away->check) { /* recorded before the agent starts (H1) */
         vm->abroad = ABROAD_GOES;
         vm->away->tag = a->index;
         text_copy(vm->away->host, sizeof vm->away->host, "");
@@ -240,8 +243,8 @@ static bool is_file_to_delete(const struct state *s, const struct kv *kv)
     return strcmp(kv->key, "behind") == 0 && !is_undeletable_disk(s, kv->value);
 }
 
-/* Schedules the files that the result lists as "behind" for deletion. Only copied files are listed; a file
- * on storage that both sides share now belongs to the external host (D3). */
+/* Schedules the deletion of the old files that the job's result lists under the key "behind". Only copied
+ * files are listed; a file on storage that both sides share now belongs to the external host (D3). */
 void external_record_leftovers(struct apply *a, struct vm *vm)
 {
     struct vm_copied *file;
@@ -327,8 +330,8 @@ void external_apply_job_result(struct apply *a, struct vm *vm, const struct job 
 
 /* ---- the next step ---- */
 
-/* Returns the node that contacts the external host, or 0. Alternates between the VM's last node and
- * another ready node, because any node may be able to reach that host. */
+/* Returns the node that should contact the external host, or 0. Attempts alternate between the VM's last
+ * node and another ready node, in case only one of them can reach that host. */
 static uint32_t choose_contact_node(const struct decide *d, const struct vm *vm)
 {
     uint32_t first = vm->claims != 0 ? vm->claim[0].node : vm->owner;
@@ -364,7 +367,7 @@ static void emit_external_job(struct decide *d, const struct vm *vm, const struc
     } else {
         e = decide_emit_job(d, vm, kind, node, why);
         if (e != NULL && kind == JOB_ASK) {
-            e->flags = EVF_FORCE; /* stop a copy that never ran there */
+            e->flags = EVF_FORCE; /* also stop the VM on that host if it never ran there */
         }
     }
 }
@@ -383,8 +386,9 @@ static uint32_t choose_delete_node(const struct decide *d, const struct vm *vm, 
     if (v == NULL) {
         return node;
     }
-    /* The node has not verified volume v, so its job would be rejected (D9). Wait only if v will be ready
-     * there shortly, because an exclusive volume does not move there automatically (L2). */
+    /* The node has not verified that volume v is the right storage, so a job there would be rejected (D9).
+     * Set *soon only if v will be usable there shortly. Do not wait for an exclusive volume that is
+     * mounted elsewhere, because it does not move automatically (L2). */
     *soon = volume_is_exclusive(v) ? volume_is_being_verified(v, node)
                                    : volume_unavailability_is_temporary(v, node, why);
     return copy_choose_node(d, vm, true);
@@ -394,8 +398,7 @@ static void finish_external_migration(struct decide *d, const struct vm *vm, con
 {
     bool waste = copy_list_deletable(d->s, vm, NULL) > 0, soon = false;
     uint32_t node = waste ? choose_delete_node(d, vm, &soon) : 0;
-    int state_length =
-        (int)strcspn(vm->abroad_text, ";"); /* external_record_files_deleted() may have appended text */
+    int state_length = (int)strcspn(vm->abroad_text, ";"); /* without any appended "; not deleted: ..." */
     char why[TEXT_SIZE];
 
     /* Keep the VM's record until the agent that deletes its old files has exited. */
@@ -534,7 +537,7 @@ int cmd_vm_reclaim(struct apply *a)
                           "an operator has said that the VM is not there"));
     }
     clear_external_state(vm);
-    copy_tidy(a->s, vm); /* keep its disks, but still delete leftovers of earlier migrations (D3) */
+    copy_tidy(a->s, vm); /* keep the VM's disks, but delete leftovers of earlier migrations (D3) */
     vm_reset_failures(vm);
     vm->changed = a->index;
     return 0;

@@ -9,7 +9,8 @@
 
 #include <string.h>
 
-/* Whether the image lock test between nodes x and y is pending or running for the VM's volumes. */
+/* Whether the cluster has yet to finish testing that disk image locks on the VM's volumes work between
+ * nodes x and y. */
 static bool lock_test_pending(const struct decide *d, const struct vm *vm, uint32_t x, uint32_t y)
 {
     node_set both = NODE_BIT(x) | NODE_BIT(y);
@@ -67,7 +68,8 @@ static bool migrate_after_storage_loss(struct decide *d, const struct vm *vm, co
     return true;
 }
 
-/* Migrates a VM together with its exclusive volume. The VM arrives paused, on placeholders (D13). */
+/* Emits the live migration of a VM whose exclusive volume moves to the target too. The VM arrives paused,
+ * with empty placeholder files in place of its disk images until the volume is mounted there (D13). */
 static void emit_migration_with_volume(struct decide *d, const struct vm *vm, const struct op *o)
 {
     char why[TEXT_SIZE];
@@ -85,8 +87,8 @@ static void emit_migration_with_volume(struct decide *d, const struct vm *vm, co
 static void emit_live_migration(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct rule *guests = vm_guests_rule(vm);
-    /* If the firmware state moves too, the VM arrives paused, so that its new definition is committed
-     * before it resumes (D4). */
+    /* If the VM's UEFI variables and TPM state move to another volume with this migration, the VM arrives
+     * paused, so that its new definition is committed before it resumes (D4). */
     bool follows = vm->copy != NULL && copy_has_postponed_files(vm->copy), paused;
     bool direct = !follows && d->s->opt.live_arrival == ARRIVE_DIRECT;
     char why[TEXT_SIZE];
@@ -101,7 +103,8 @@ static void emit_live_migration(struct decide *d, const struct vm *vm, const str
                     decide_node_name(d, from), decide_node_name(d, to));
         return;
     }
-    /* Even a guest cluster member arrives paused unless image locks are known to work (C5). */
+    /* Unless disk image locks are known to work between the two nodes, the VM arrives paused. That applies
+     * even to a guest cluster member (C5). */
     paused = !direct || !vm_locks_proven(d->s, vm, from, to);
     if (paused && (o->flags & EVF_LOSS) == 0 && member_pauses_too_long(d->s, vm, why)) {
         decide_op_failed(d, o, why);
@@ -139,7 +142,7 @@ static void decide_live_migration_step(struct decide *d, const struct vm *vm, co
                                       o); /* the only copy is paused, on the target or the source (C5) */
     } else if (c->node != o->from) {
         decide_op_end(d, o, OPS_DONE, "the VM is running on the target node");
-    } else if (vm_stuck_live(vm) != NULL) { /* discovered after the operation began */
+    } else if (vm_stuck_live(vm) != NULL) { /* an obstacle found after the operation began */
         text_format(why, sizeof why, STUCK, WHY_STUCK(vm));
         decide_op_failed(d, o, why);
     } else if (op_is_spent(o)) {

@@ -87,7 +87,7 @@ bool live_excludes_target(const struct decide *d, const struct vm *vm, uint32_t 
     if ((d->live_closed & NODE_BIT(node)) == 0 || vm->claims != 1 || vm_claim(vm, node) != NULL) {
         return false;
     }
-    if (o != NULL && o->kind == OP_STORAGE) { /* an automatic live migration moves the firmware state (D4) */
+    if (o != NULL && o->kind == OP_STORAGE) { /* it may migrate live to move the firmware state (D4) */
         return o->to == 0 || o->to == o->from;
     }
     drain = state_op(d->s, d->s->node[vm->claim[0].node].op);

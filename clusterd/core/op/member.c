@@ -1,4 +1,7 @@
-/* member.c - helpers for adding and removing a node. The journal changes its own membership (A9). */
+/*
+ * member.c - helpers for adding a node to the cluster state and removing it. The journal code changes its
+ * own list of members separately (A9).
+ */
 #include "core/node/certificate.h"
 #include "core/fence/disk_fence.h"
 #include "core/network/network.h"
@@ -31,7 +34,8 @@ struct op *member_find_active_node_op(struct apply *a, const struct node *n, enu
     return o != NULL && o->kind == kind && o->state < OPS_DONE ? o : NULL;
 }
 
-/* Other nodes that are being removed do not count as possible owners either. */
+/* Rejects removing the node if an 'owners' rule would leave its VM no node to run on. Other nodes that are
+ * being removed count as gone. */
 int member_check_removal_against_rules(struct apply *a, const struct node *n)
 {
     node_set leaving = NODE_BIT(n->id) | state_leaving(a->s);

@@ -59,8 +59,9 @@ enum op_kind migrate_op_kind(const struct state *s, const struct vm *vm, enum mi
     return migrate_choose_method(s, vm, mode, to).kind;
 }
 
-/* Whether migration by restart is possible. It moves only a single running VM; a group or an exclusive
- * volume needs a drain with --blocked shutdown. */
+/* Whether the VM can be moved by shutting it down and starting it on the target. This works only for a
+ * single running VM. VMs that must move together, or that use an exclusive volume, need a drain with
+ * --blocked shutdown. */
 static bool may_migrate_by_restart(const struct apply *a, const struct vm *vm)
 {
     return a->s->level >= op_row(OP_RESTART)->since && migrate_requested_mode(a->e) == MIG_AUTO &&
@@ -233,8 +234,8 @@ static bool vm_move_is_forbidden(const struct vm *vm, const struct op *o)
             (op_is_automatic(o) && vm->set.migration == MIG_NONE && vm->claim[0].obs == OBS_RUNNING));
 }
 
-/* Whether this round has failed another part of the same move-together operation. The state does not show
- * that yet. */
+/* Whether the current round of decisions has ended another VM's migration in the same OP_TOGETHER
+ * operation without success. The state does not show that yet. */
 static bool sibling_op_failed_this_round(const struct decide *d, const struct op *part)
 {
     for (unsigned i = 0; d->out != NULL && op_is_part_of_group_migration(d->s, part) && i < d->out->n; i++) {
@@ -274,8 +275,8 @@ uint32_t choose_migration_target(struct decide *d, const struct vm *vm, const st
         bool says;
 
         to = place_fits(d, vm, o->to, &p, &soon, reason) ? o->to : 0;
-        /* Keep the operation's reason if it names the VM that this one follows, or explains a fallback to
-         * quick migration. */
+        /* Whether to include o->why in the explanation. It is included if it names the VM that this VM
+         * must move with, or explains a fallback to quick migration. */
         says = to != 0 && (op_is_part_of_group_migration(d->s, o) ||
                            (!op_is_automatic(o) && o->why[0] != '\0' && o->state == OPS_RUNNING));
         text_format(why, TEXT_SIZE, "%.240s%snode '%s': %.250s", says ? o->why : "", says ? "; " : "",

@@ -11,7 +11,7 @@ void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, ui
     uint32_t to;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        /* Count this round's assignments, or all VMs would go to one node. */
+        /* Count the memory of stopped VMs assigned earlier in this round, or all would go to one node. */
         d->used.mib[id] += d->off_mib[id];
     }
     to = place_choose(d, vm, &p, &soon, why);

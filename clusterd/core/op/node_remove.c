@@ -35,8 +35,8 @@ static int check_node_is_empty(struct apply *a, const struct node *n)
         const struct job *j = &a->s->job[i];
         enum subject about = job_row(j->kind)->subject;
 
-        /* Jobs are checked too, because copying a stopped VM's files needs no claim (D3). Volume jobs are
-         * dropped with the node. */
+        /* Check jobs as well as claims, because a node can copy a stopped VM's files without a claim (D3).
+         * Jobs on volumes do not count, because they are discarded when the node is removed. */
         if (j->to == n->id || (j->node == n->id && about != OF_VOLUME)) {
             (void)reject(a, RC_REFUSED, "node '%s' is still busy with an action: %s '%s'", n->name,
                          job_noun(j->kind), j->subject);
@@ -54,7 +54,8 @@ static int node_remove_begin(struct apply *a)
     struct op *o;
 
     if (n == NULL && a->e->node != 0 && a->e->subject[0] != '\0') {
-        /* An initial member that never joined is known only to the journal. */
+        /* A node of the initial configuration that never joined is a member of the journal, but is missing
+         * from the state. Create it, so that it can be removed. */
         return member_create_node(a, OP_NODE_REMOVE) != NULL ? 0 : a->out->rc;
     }
     if (n == NULL) {

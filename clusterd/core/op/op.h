@@ -24,7 +24,7 @@ struct op_driver {
      * it. */
     enum event_kind command;
     int (*begin)(struct apply *a);
-    /* Additional checks for this kind, if several kinds share a command. */
+    /* Checks specific to this kind of operation, for a command that can begin several kinds. */
     int (*check)(struct apply *a, const struct vm *vm);
     /* Begins an operation that the cluster has decided on (EV_OP_BEGIN). If this is NULL, the generic code
      * for VM operations is used. */
@@ -32,8 +32,8 @@ struct op_driver {
     /* Called when a scheduled operation has become OPS_RUNNING. `missed` is why it should not run, or
      * NULL. */
     void (*due)(struct apply *a, struct op *o, const char *missed);
-    /* Called when an operator cancels the operation. Unless this finishes it, the generic cancellation
-     * follows. */
+    /* Called when an operator cancels the operation. Unless this callback refuses or finishes the
+     * operation, the generic cancellation code runs next. */
     int (*cancel)(struct apply *a, struct op *o);
     /* Called if the operation did not reach its goal. `cancelled` is true if an operator cancelled it.
      * Sets the VM's desired state to the actual one, so that the cluster does not retry automatically. */
@@ -47,7 +47,8 @@ struct op_driver {
     /* ---- run on the coordinator (decide.h): emit the next step, or finish the operation ---- */
 
     void (*next)(struct decide *d, const struct op *o);
-    /* Used instead of next() for a VM's operation, once the VM's claims are unambiguous. */
+    /* Used instead of next() for a VM's operation. It is normally called only once the VM is known to
+     * exist on at most one node, in a known state. */
     void (*next_of_vm)(struct decide *d, const struct vm *vm, const struct op *o);
 };
 
@@ -80,8 +81,8 @@ void vm_set_wanted_running(struct vm *vm);
 /* start.c: begins a start operation, preferably on node `to` (0: any node). */
 int vm_begin_start_op(struct apply *a, struct vm *vm, uint32_t to);
 
-/* save.c: records that an operator has paused the VM, if a job finds it paused during a live migration to
- * another site. */
+/* save.c: marks the VM as suspended by an operator, if a job's result shows that it was paused through
+ * libvirt during a live migration to another site. */
 void save_record_operator_suspend(const struct apply *a, struct vm *vm, enum obs_state seen);
 
 /* ---- arrive.c: migration from an external host (H1) ---- */
@@ -102,7 +103,7 @@ void apply_vm_import_result(struct apply *a, struct vm *vm);
 int check_external_job(struct apply *a, const struct vm *vm);
 void external_record_job_start(struct apply *a, struct vm *vm, enum job_kind kind);
 void external_apply_job_result(struct apply *a, struct vm *vm, const struct job *j);
-/* Schedules the files that the job's result lists as "behind" for deletion (D3). */
+/* Schedules the deletion of the old files that the job's result lists under the key "behind" (D3). */
 void external_record_leftovers(struct apply *a, struct vm *vm);
 /* Records that the deletion of the VM's old files was attempted (D3). */
 void external_record_files_deleted(struct apply *a, struct vm *vm);
@@ -116,12 +117,13 @@ bool decide_external_host_query(struct decide *d, const struct vm *vm);
 /* ---- launch.c: starting or restoring a VM ---- */
 
 /*
- * Whether the node has a free start slot for the VM. If a node crashed during the VM's last start, the VM
- * starts alone, so that another crash can be attributed to it (L1).
+ * Whether the VM can start on the node now, given the limits on simultaneous starts and its start_after
+ * setting. If a node crashed during the VM's last start, the VM starts alone, so that another crash can be
+ * attributed to it (L1).
  */
 bool decide_may_start(const struct decide *d, const struct vm *vm, uint32_t node);
-/* Starts or restores the VM on the node if a start slot is free. Reserves the VM's capacity there in any
- * case. */
+/* Starts or restores the VM on the node if decide_may_start() allows it. Reserves the VM's capacity there
+ * in any case. */
 void decide_launch_on_node(struct decide *d, const struct vm *vm, uint32_t node, const char *why);
 /* Whether the VM is down and cannot be started now, so that no operation should wait for it (L2). */
 bool vm_cannot_start_now(const struct decide *d, const struct vm *vm);
@@ -136,32 +138,35 @@ int order_check_start_after_list(struct apply *a, const char *vm, const char *li
 void order_count_start(struct apply *a, const struct vm *vm);
 /* Reverses order_count_start() for a start that left no QEMU running, so that it delays no other VM (L1). */
 void order_uncount_start(struct apply *a, const struct vm *vm, const struct job *j);
-/* These apply the timers DL_ORDER and DL_BOOT. */
+/* These apply the timers DL_ORDER (a VM has waited long enough for the VMs in its start_after setting) and
+ * DL_BOOT (a volume's time window for counting starts has ended). */
 int deadline_expire_start_after_wait(struct apply *a);
 int deadline_renew_volume_start_window(struct apply *a);
 /* Returns the first VM that this VM must wait for before it starts, or NULL. d is NULL outside a round of
  * decisions. */
 const struct vm *order_find_awaited_dependency(const struct state *s, const struct decide *d,
                                                const struct vm *vm);
-/* Returns how long the volume allows no further start, or 0 if it allows one now. */
+/* Returns the time until the volume's start limit allows another VM start, or 0 if it allows one now. */
 uint32_t order_volume_start_delay_ms(const struct state *s, const struct volume *v);
 /* The time window for start limits. A booting guest is assumed to keep its disks busy for this long. */
 #define BOOT_MS 20000
 /* Returns how many VMs are allowed to start from the volume within BOOT_MS, or 0 if there is no limit. */
 uint32_t order_start_limit(const struct state *s, const struct volume *v);
-/* Returns the new value of v->slow after a write with this latency. */
+/* Returns the new value of v->slow, the number of times that the volume's start limit is halved, after a
+ * write with this latency. */
 uint32_t order_next_start_throttle_level(const struct state *s, const struct volume *v, uint64_t latency_ms);
 /* Counts the VMs that are booting from each volume, at the start of a round of decisions. */
 void order_count_booting_vms_per_volume(const struct state *s);
-/* order_allows_start() says whether the VM may start now, and order_reserve_start() counts its start.
- * order_note_why_start_waits() records what the VM waits for, and returns whether it waits. */
+/* order_allows_start() says whether start_after and the volumes' start limits allow the VM to start now.
+ * order_reserve_start() counts its start against those limits. order_note_why_start_waits() records what
+ * the VM waits for, and returns whether it waits. */
 bool order_allows_start(const struct decide *d, const struct vm *vm);
 void order_reserve_start(const struct decide *d, const struct vm *vm);
 bool order_note_why_start_waits(struct decide *d, const struct vm *vm);
 /* Appends a remark to `why` if the VM starts although a VM in its start_after list is not running. */
 void order_append_skipped_wait_reason(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
-/* For one round of decisions, order_inherit_priorities() raises the priority of the VMs that these VMs must
- * start after. order_reset_priorities() undoes that. */
+/* order_inherit_priorities() passes the start priority of each of the n VMs on to the VMs in its
+ * start_after setting, for one round of decisions. order_reset_priorities() undoes that. */
 void order_inherit_priorities(const struct state *s, struct vm *const *vm, unsigned n);
 void order_reset_priorities(const struct state *s, struct vm *const *vm, unsigned n);
 /* order_priority() returns the VM's start priority, which may be inherited. order_append_priority_reason()
@@ -176,8 +181,9 @@ const struct vm *order_find_dependent_to_stop_first(const struct decide *d, cons
 
 /* Applies EV_CMD_VM_MIGRATE. */
 int migrate_begin(struct apply *a);
-/* migrate_check_vm_can_move() validates the command for any target, and returns the kind of operation in
- * *kind. migrate_record_method() stores the requested mode and method in the operation. */
+/* migrate_check_vm_can_move() makes the checks of `vm migrate` that do not depend on the target's
+ * capacity, and returns the kind of operation in *kind. migrate_record_method() stores the requested mode
+ * and method in the operation. */
 int migrate_check_vm_can_move(struct apply *a, const struct vm *vm, enum op_kind *kind);
 void migrate_record_method(const struct apply *a, struct op *o);
 /* How `vm migrate` would move a VM to node `to` (0: any node). The strings are static, or borrowed from
@@ -208,19 +214,20 @@ uint32_t choose_migration_target(struct decide *d, const struct vm *vm, const st
  * VMs too. together_begin_group_migration() begins that operation, or joins a running one. */
 bool together_vm_needs_group_move(const struct state *s, struct vm *vm, uint32_t to);
 int together_begin_group_migration(struct apply *a, struct vm *vm);
-/* Returns the unfinished move-together operation that includes the VM, or NULL. */
+/* Returns the unfinished group migration (OP_TOGETHER) that includes the VM, or NULL. */
 struct op *together_running_op(const struct state *s, const struct vm *vm);
-/* Lists the VMs of a move-together operation, the named one first, and returns their number. */
+/* Lists the VMs of a group migration (OP_TOGETHER), beginning with the VM that the command named. Returns
+ * their number. */
 unsigned together_list_vms(const struct state *s, const struct op *o, struct vm *out[RULE_VMS_MAX]);
-/* Whether the VM is in a move-together operation that also moves exclusive volumes. */
+/* Whether the VM is in a group migration (OP_TOGETHER) that also moves exclusive volumes. */
 bool together_op_moves_volume(const struct state *s, const struct vm *vm);
-/* Called when an operation's target is unusable. If it is part of a move-together operation, the group
- * moves back without a retry. */
+/* Called when the target of migration `part` is unusable. If that migration belongs to a group migration
+ * (OP_TOGETHER), all VMs of the group move back without a retry. */
 void together_abort_group_migration(const struct state *s, const struct op *part);
-/* Whether the operation is part of a move-together operation. */
+/* Whether the operation is one VM's migration within a group migration (OP_TOGETHER). */
 bool op_is_part_of_group_migration(const struct state *s, const struct op *o);
-/* Whether the VM must stay on its source until the group's next attempt, because another VM stays or has
- * failed. */
+/* Whether the VM must stay on its source node until the group migration's next attempt, because another VM
+ * of the group is not migrating or has failed to. */
 bool together_child_op_must_not_start(const struct state *s, const struct vm *vm, const struct op *part);
 void together_handle_child_op_start(struct op *o, struct op *part);
 void together_handle_child_op_end(struct apply *a, const struct op *part, enum op_state st,
@@ -236,8 +243,9 @@ const char *fallback_enabling_setting(const struct state *s, const struct vm *vm
  * quick migration. */
 bool fallback_try_quick_migration(struct apply *a, const struct vm *vm, const struct job *j, const char *why);
 
-/* move.c: assigns a stopped VM to another node. `o` is its own move operation, or NULL in a drain; `op` is
- * the ID of the operation that the assignment serves. */
+/* move.c: assigns a stopped VM to another node. `o` is the VM's OP_MOVE, which fails if no node fits; it
+ * is NULL in a drain. `op` is the ID of the operation that the assignment belongs to: that OP_MOVE or the
+ * drain. */
 void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, uint32_t avoid, uint32_t prefer,
                    uint64_t op);
 
@@ -260,8 +268,8 @@ void drain_start(struct apply *a, struct node *n, const struct op *o, bool until
 /* Returns how the VM moves according to its own settings, assuming that it can be saved. Returns OP_NONE
  * if it cannot move while it runs. */
 enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm);
-/* Like vm_preferred_move_kind(), but also considers the drain's mode. Ignores whether any node can take the
- * VM. */
+/* Like vm_preferred_move_kind(), but also considers whether the drain asks for live or quick migration.
+ * Ignores whether any node can take the VM. */
 enum op_kind drain_requested_op_kind(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether the drain first tries to migrate the VM live, by preference or because it cannot be saved. */
 bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct op *drain);
@@ -270,8 +278,8 @@ bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct 
 enum op_kind drain_op_kind_without_deadline(const struct decide *d, const struct vm *vm,
                                             const struct op *drain);
 enum op_kind drain_choose_op_kind(const struct decide *d, const struct vm *vm, const struct op *drain);
-/* Returns the targets on which this drain has failed for the VM, or the empty set if no other target
- * remains. */
+/* Returns the nodes to which this drain has failed to move the VM, so that they are avoided. Returns the
+ * empty set if no other node could take the VM, so that they are tried again. */
 node_set drain_failed_targets(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether the VM is down for reasons unrelated to this drain, and cannot start on any node. The drain then
  * only reassigns it, like a stopped VM (L2). A VM that the drain itself stopped must run again first (L1). */
@@ -287,21 +295,23 @@ bool vm_would_stay_off_if_stopped(const struct decide *d, const struct vm *vm);
 enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct vm *vm,
                                            const struct op *drain, uint32_t *to, bool *soon,
                                            char why[TEXT_SIZE]);
-/* These decide the VM's next step in a drain. drain_stop_ambiguous_vm() handles a VM whose state on some node
- * is unknown. */
+/* drain_decide_vm_move() decides the VM's next step in a drain. drain_stop_ambiguous_vm() shuts the VM
+ * down on a host that is going down, although another node cannot report whether it has a copy. */
 void drain_decide_vm_move(struct decide *d, const struct vm *vm, const struct op *drain);
 void drain_stop_ambiguous_vm(struct decide *d, const struct vm *vm);
 /* Whether the VM blocks the drain until an operator intervenes. If so, d->note says why. */
 bool drain_vm_is_blocked(struct decide *d, const struct vm *vm, const struct op *drain);
-/* Whether a migration leftover of the VM cannot be stopped, or its state cannot be determined, despite
- * repeated attempts. Operations do not wait for such a VM (L2). */
+/* Whether repeated attempts have failed to determine the VM's state, or to stop a QEMU process that a
+ * migration left behind. Operations do not wait for such a VM (L2). */
 bool vm_state_stays_unresolved(const struct vm *vm);
 
 /* ---- drain_time.c: drain forecasts ---- */
 
-/* Computes vm->leaves for all VMs on draining nodes, at the start of a round of decisions. */
+/* Forecasts how and when each VM will leave its draining node, and stores that in vm->leaves. Called at
+ * the start of a round of decisions. */
 void drain_update_forecasts(struct decide *d);
-/* Adds the VM's forecast to `begins`, the event that begins its part of the drain. `begins` may be NULL. */
+/* Adds the VM's forecast to `begins`, the event that begins the VM's migration or shutdown in the drain.
+ * `begins` can be NULL. */
 void drain_add_forecast_to_event(struct decide *d, const struct vm *vm, const struct op *drain,
                                  struct event *begins);
 /* Writes a summary such as "; the drain took 12 s (deadline: 20 s, estimate: 14 s); …", or "" if the drain
@@ -320,7 +330,8 @@ void drain_limit_migration_time(struct decide *d, const struct vm *vm, const str
 /* Returns the limit on the node's simultaneous outgoing migrations. Incoming migrations have the same
  * limit. */
 uint32_t max_parallel_migrations(const struct state *s, uint32_t node);
-/* Takes a migration slot on both nodes. Returns false, with the reason in d->note, if one is not free. */
+/* Counts a new migration against the limits of both nodes (migrations_per_node). Returns false, with the
+ * reason in d->note, if either has reached its limit. */
 bool take_migration_slot(struct decide *d, uint32_t from, uint32_t to);
 
 /* ---- live_off.c: nodes without live migration ---- */
@@ -336,9 +347,11 @@ const struct node *live_find_endpoint_without_tls(const struct state *s, uint32_
 node_set live_migration_excluded_nodes(const struct state *s);
 /* Writes why the node is in live_migration_excluded_nodes(). */
 void live_migration_explain_exclusion(const struct node *n, char why[TEXT_SIZE]);
-/* Whether no VM can leave the node live, because this node or all other available nodes are excluded. */
+/* Whether no VM can leave the node by live migration, because this node or all other available nodes are
+ * in live_migration_excluded_nodes(). */
 bool live_has_no_target(const struct decide *d, uint32_t from);
-/* Whether the VM would migrate live, and the node is excluded as a target for that. */
+/* Whether the VM would move by live migration, but cannot move to this node because the node is in
+ * live_migration_excluded_nodes(). */
 bool live_excludes_target(const struct decide *d, const struct vm *vm, uint32_t node);
 
 /* ---- drain_remedy.c ---- */
@@ -366,7 +379,7 @@ bool sleep_can_wake(const struct state *s, const struct node *n);
 /* Whether the running nodes would keep quorum after spare_nodes failures (at least one). The nodes in
  * `with` count as running, and those in `without` do not. */
 bool sleep_keeps_quorum(const struct state *s, node_set with, node_set without);
-/* These handle the start and the completion of a drain with EVF_SLEEP. */
+/* These handle the start and the end of a drain that empties a node to power it off (EVF_SLEEP). */
 int sleep_begin_node_drain(struct apply *a);
 void sleep_handle_drain_end(struct apply *a, struct node *n, const struct op *drain);
 /* Powers the node off once it is drained. */
@@ -387,11 +400,12 @@ int sleep_set_wake_method(struct apply *a, struct node *n, const char *value);
 
 /* Whether the VM's current or pending definition has a file on the volume. */
 bool vm_uses_volume(const struct vm *vm, const struct volume *v);
-/* Turns the rejection of a VM's storage migration in a volume drain into a recorded error, so that the
- * drain does not retry forever (L2). Returns 0 if it did, and otherwise the rejection's code. */
+/* Called when a volume drain's request to move a VM's disks is rejected. Stores the reason in vm->error
+ * and makes the drain skip the VM, so that it does not retry forever (L2). Returns 0 if it did so, and
+ * otherwise the rejection's code. */
 int volume_drain_record_vm_refusal(struct apply *a);
-/* Called when a VM's part of a volume drain finishes. If the VM still has files on the volume, the drain
- * leaves them there. */
+/* Called when an operation that a volume drain began for the VM has finished. If the VM still has files on
+ * the volume, the drain does not try again to move them. */
 void volume_drain_handle_child_op_end(const struct state *s, struct vm *vm, const struct op *part,
                                       enum op_state st);
 
@@ -399,17 +413,20 @@ void volume_drain_handle_child_op_end(const struct state *s, struct vm *vm, cons
 
 /* The op_driver's next_of_vm. */
 void storage_decide_migration_step(struct decide *d, const struct vm *vm, const struct op *o);
-/* If it is unknown which files the VM's QEMU uses, schedules or awaits JOB_SETTLE, and returns true (D2). */
+/* If it is unknown whether the VM's QEMU uses its old or its new disk files, schedules or awaits
+ * JOB_SETTLE to find out, and returns true (D2). */
 bool storage_decide_disks_in_use_check(struct decide *d, const struct vm *vm);
 /* Schedules the cleanup after a storage migration: deleting old files, or copying a stopped VM's firmware
  * state. Returns whether it scheduled a job. */
 bool storage_decide_cleanup(struct decide *d, const struct vm *vm);
-/* Returns a node that has all volumes of the files in vm->copy, or 0. `deletes` is set for JOB_DELETE. */
+/* Chooses a node to copy the files in vm->copy or, if `deletes` is set, to delete them. The node must have
+ * all their volumes. Returns 0 if no node qualifies. */
 uint32_t copy_choose_node(const struct decide *d, const struct vm *vm, bool deletes);
 
 /* ---- volume_remove.c ---- */
 
-/* Counts a failed unmount on this node against the volume's removal, if there is one. */
+/* If the volume is being removed, counts a failed unmount on this node towards the removal's limit of
+ * attempts. */
 void volume_record_unmount_failure(struct apply *a, const struct volume *v, uint32_t node);
 /* Fails the volume's removal for this reason, and keeps the volume. */
 void volume_fail_removal(struct apply *a, struct volume *v, const char *why);
@@ -418,12 +435,13 @@ void volumes_finish_removals(struct apply *a);
 
 /* ---- member.c: helpers for adding and removing a node (A9) ---- */
 
-/* Creates the node that the command names in its free slot, and begins an operation of this kind on it.
- * After a rejection, returns NULL and leaves the slot free. */
+/* Creates the node that the command names, in the unused entry of s->node for its ID, and begins an
+ * operation of this kind on it. After a rejection, returns NULL and leaves the entry unused. */
 struct node *member_create_node(struct apply *a, enum op_kind kind);
 /* Returns the node's unfinished operation if it has this kind, otherwise NULL. n may be NULL. */
 struct op *member_find_active_node_op(struct apply *a, const struct node *n, enum op_kind kind);
-/* Rejects removing a VM's last possible owner, because an empty set in RULE_OWNERS means any node. */
+/* Rejects removing the last node that an 'owners' rule allows for its VM, because the rule's empty set
+ * would then mean any node. */
 int member_check_removal_against_rules(struct apply *a, const struct node *n);
 /* Deletes the node and every reference to it, because its ID may be reused. */
 void member_purge_node(struct apply *a, struct node *n);
