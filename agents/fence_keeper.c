@@ -11,8 +11,8 @@
  * a socket whose other end the agent itself also holds. No process exit can then cause end of file; only
  * shutdown() does.
  *
- * After passing on the parameters, the keeper waits for the agent and exits with its status. An agent that
- * exited early did not wait for its input, and is started again.
+ * After passing on the parameters, the keeper waits for the agent and exits with its status. If the agent
+ * has exited before the parameters arrive, the keeper starts it again with them.
  */
 #include <errno.h>
 #include <limits.h>
@@ -118,11 +118,11 @@ int main(int argc, char **argv)
     pid_t agent;
     ssize_t len;
 
-    (void)setpgid(0, 0); /* own process group, as when clusterd starts it */
+    (void)setpgid(0, 0); /* become a process group leader, even if clusterd is not the parent */
     if (argc != 2 || socketpair(AF_UNIX, SOCK_STREAM, 0, way) < 0) {
         return NOT_STARTED;
     }
-    (void)signal(SIGTERM, SIG_IGN); /* SIGTERM goes to the whole group; outlive the agent */
+    (void)signal(SIGTERM, SIG_IGN); /* the agent gets it too; stay to report its exit status */
     (void)signal(SIGPIPE, SIG_IGN);
     agent = start_agent(argv[1], way[0]);
     (void)close(way[0]);
@@ -135,7 +135,7 @@ int main(int argc, char **argv)
     } else if (write_all(way[1], input, (size_t)len)) {
         (void)shutdown(way[1], SHUT_WR);
     } else {
-        (void)kill(agent, SIGKILL); /* the agent exited or got partial input */
+        (void)kill(agent, SIGKILL); /* the write failed; it must not act on partial input */
     }
     return agent < 0 ? NOT_STARTED : wait_and_propagate_agent_exit(agent);
 }

@@ -23,7 +23,7 @@
 
 /* ---- fence agents ---- */
 
-#define DEADLINE_S 20 /* for an agent to print its metadata; most need 1 s */
+#define DEADLINE_S 20 /* time limit for an agent to print its metadata; most need 1 s */
 
 static int list_fence_agents(stonith_t *pacemaker, struct json_object *result, struct err *err)
 {
@@ -32,7 +32,7 @@ static int list_fence_agents(stonith_t *pacemaker, struct json_object *result, s
     int n = pacemaker->cmds->list_agents(pacemaker, 0, NULL, &all, DEADLINE_S);
 
     for (const stonith_key_value_t *a = all; a != NULL; a = a->next) {
-        if (strncmp(a->value, "fence_", 6) == 0) { /* clusterd supports only these */
+        if (strncmp(a->value, "fence_", 6) == 0) { /* clusterd supports only fence_* agents */
             append_text(names, a->value);
         }
     }

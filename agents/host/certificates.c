@@ -211,7 +211,7 @@ void inspect_certificates(struct json_object *request, struct json_object *facts
 
 #define OWN_PEM_MAX 65536
 #define REVOKED_MAX 65536
-/* A CA replacement older than this is reported as unfinished; it normally takes seconds. */
+/* A replacement of the CA normally takes seconds. After this many seconds, it is reported as unfinished. */
 #define HOUR              3600
 #define SOON_DAYS         30
 #define AUTHORITY_PERCENT 10
@@ -327,8 +327,9 @@ static void read_revoked_serials_from_stdin(char *out, size_t size)
     out[strcspn(out, "\n")] = '\0';
 }
 
-/* Warns if the CA expires soon or its replacement is unfinished. All certificates expire with the CA, and
- * an operator must install a new CA on all hosts. */
+/* Writes a warning to `out`, unless that already holds one, if the cluster's CA expires soon or its
+ * replacement is unfinished. All certificates expire with the CA, so an operator must install a new CA on
+ * all hosts in time. */
 static void describe_pending_ca_replacement(char *out, size_t size)
 {
     CLEANUP(buf_fini) struct buf ca = BUF_INIT;
@@ -357,7 +358,8 @@ int renew_revoke_and_check_certs(void)
     int rc;
 
     read_revoked_serials_from_stdin(revoked, sizeof revoked);
-    /* Might list this host's serial, if the host was removed and re-added. */
+    /* The list might include this host's own certificate, if the host was removed and re-added. Store it
+     * before the renewal. */
     rc = pki_store_revoked_serials(revoked, &e);
     rc = rc == RC_OK ? renew_host_cert(result, &e) : rc;
     rc = rc == RC_OK ? pki_install_revocation_lists(result, &e) : rc;
@@ -378,8 +380,8 @@ int renew_revoke_and_check_certs(void)
 
 /* ---- the action `issue` ---- */
 
-/* Issues the credentials that a cluster's hosts share: the corosync key, and certificates from the
- * cluster's CA. */
+/* The action creates the credentials that a cluster's hosts need: the corosync key, and certificates from
+ * the cluster's CA. */
 
 #define KEY_SIZE  256 /* the size that corosync-keygen uses */
 #define NAMES_MAX 16  /* addresses per host, besides its name */
@@ -477,7 +479,8 @@ int issue_credentials(struct json_object *request, struct json_object *result, s
 
 /* ---- the action `site-key` ---- */
 
-/* Returns the CA fingerprint that identifies this cluster to another site, and a secret for pairing. */
+/* The action returns the CA fingerprint that identifies this cluster to another site, and a secret with
+ * which the two sites pair for replication. */
 
 #define SECRET_BYTES 16
 #define HASH_BYTES   32
@@ -492,7 +495,8 @@ static void put_hex(struct json_object *o, const char *key, const unsigned char 
     put_text(o, key, text);
 }
 
-/* Generates a pairing secret and its hash. The cluster stores only the hash. */
+/* Generates the secret with which another site pairs with this cluster, and its hash. The cluster stores
+ * only the hash. */
 static int generate_site_pairing_secret(struct json_object *result, struct err *err)
 {
     unsigned char made[SECRET_BYTES], hash[HASH_BYTES];

@@ -65,7 +65,7 @@ bool configure_query_command_succeeds(const char *program, const char *verb, con
 #define RULES_MAX (1 << 20)
 
 const struct apparmor_rule apparmor_rules[] = {
-    /* libvirt builds a VM's profile before it knows the names of the VM's images */
+    /* virt-aa-helper, which builds a VM's profile, must be able to read the VM's images on the volumes */
     {FOLDER "usr.lib.libvirt.virt-aa-helper", FOLDER "local/usr.lib.libvirt.virt-aa-helper",
      "/var/lib/clusterd/volumes/** r,"},
     {FOLDER "usr.sbin.libvirtd", FOLDER "local/abstractions/libvirt-qemu", "/run/clusterd/tpm/*.sock rw,"},
@@ -141,7 +141,7 @@ static int configure_apparmor(struct json_object *result, struct err *err)
 /* The ports that ufw or firewalld must open for the other hosts of the cluster. */
 
 static const struct {
-    const char *protocol, *from, *to, *what; /* to is "" for a single port */
+    const char *protocol, *from, *to, *what; /* from..to is a port range; to is "" for one port */
 } openings[] = {
     {"udp", "5405", "5412", "corosync"},
     {"tcp", "16514", "", "libvirt"},
@@ -209,9 +209,9 @@ static const uint8_t *address_bytes(const struct sockaddr *a, int family)
                              : (const uint8_t *)&((const struct sockaddr_in6 *)(const void *)a)->sin6_addr;
 }
 
-/* Gets the local subnet that contains `address`, or the address itself if there is none. Opening the whole
- * subnet also admits hosts that join later, and is safe because all three services authenticate their
- * peers. */
+/* Gets the local subnet that contains `address`, or the address itself if there is none. The firewall is
+ * opened to that whole subnet, which also admits hosts that join later. This is safe because corosync,
+ * libvirt and QEMU authenticate their peers. */
 static bool subnet_of_address(const char *address, char *out, size_t size)
 {
     int family = strchr(address, ':') != NULL ? AF_INET6 : AF_INET;
@@ -374,7 +374,7 @@ static int configure_corosync(struct json_object *request, struct json_object *r
     if (rc == RC_OK && *changed) {
         configure_log_change(result, "installed the cluster's corosync key as " COROSYNC_KEY);
     }
-    if (rc == RC_OK && conf != NULL && !member) { /* clusterd and the operator own a member's file */
+    if (rc == RC_OK && conf != NULL && !member) { /* never overwrite a cluster member's corosync.conf */
         rc = files_replace(COROSYNC_CONF, conf, strlen(conf), 0644, err);
         *changed = true;
         if (rc == RC_OK) {
@@ -423,8 +423,8 @@ static int disable_libvirt_guests(struct json_object *result, struct err *err)
     return rc;
 }
 
-/* An interrupted setup can write the configuration and leave corosync running with the distribution's sample.
- */
+/* True if the running corosync has a different cluster name. An interrupted setup can write the new
+ * corosync.conf but leave corosync running with the distribution's sample configuration. */
 static bool corosync_runs_other_cluster(const char *cluster)
 {
     AUTO_FREE char *name = NULL;
@@ -486,7 +486,8 @@ static int configure_services(struct json_object *result, bool changed, struct e
 /* ---- the action ---- */
 
 /* The corosync configuration is written last, just before the services start, so a host becomes a member
- * only when it is fully configured. A member without its certificate would migrate over SSH. */
+ * only when it is fully configured. Otherwise a member that still lacked its certificate would migrate VMs
+ * over SSH instead of TLS. */
 int configure_host_as_cluster_node(struct json_object *request, struct json_object *result, struct err *err)
 {
     bool changed = false;

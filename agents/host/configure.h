@@ -1,11 +1,14 @@
 /*
- * configure.h - the action `configure`. Each step changes only what is not yet configured and records what
- * it changed, so an interrupted setup can simply be repeated.
+ * configure.h - the action `configure`, which sets a host up as a cluster node. Each step changes only
+ * what is not yet configured and records what it changed, so an interrupted setup can simply be repeated.
  *
  * The request is {"cluster": NAME, "corosync_conf": TEXT, "authkey": BASE64, "pki": {…}, "peers":
- * [{"name", "addresses": […]}…], "trust": PEM}. Omitted members leave that part unchanged. "trust" is a
- * second CA that the host trusts until a request sets it to "". The host can then switch to a "pki" from
- * that CA without ever rejecting hosts that have not switched yet.
+ * [{"name", "addresses": […]}…], "trust": PEM}. Omitted members leave that part unchanged. "pki" holds the
+ * host's certificate, the CA and their keys.
+ *
+ * "trust" serves to replace the CA. It is a second CA that the host trusts until a request sets it to "".
+ * The host can then switch to a "pki" from that CA without ever rejecting hosts that have not switched
+ * yet.
  */
 #ifndef CLUSTERD_AGENTS_HOST_CONFIGURE_H
 #define CLUSTERD_AGENTS_HOST_CONFIGURE_H
@@ -15,8 +18,8 @@
 #include "host/host.h"
 #include "pki/pki.h"
 
-/* Installs this host's certificate for libvirt and QEMU, unless they already have certificates from
- * elsewhere. */
+/* Installs this host's certificate for libvirt and QEMU, unless they already have certificates that
+ * clusterd did not issue. */
 int configure_pki(struct json_object *request, struct json_object *result, struct err *err);
 
 /* Add a message to the result: a change that was made, or a task that is left for the operator. */
@@ -62,8 +65,8 @@ int pki_renew_host_cert(const char *name, const char *const *addresses, unsigned
 int pki_store_revoked_serials(const char *list, struct err *err);
 /* Makes libvirt and QEMU reject the revoked certificates, unless they already do. */
 int pki_install_revocation_lists(struct json_object *result, struct err *err);
-/* Starts libvirt's TLS socket if it is inactive. If that is not possible and `trouble` is empty, writes
- * the remedy to `trouble`. */
+/* Starts libvirt's TLS socket if it is inactive. If that is not possible, writes a message with the
+ * commands for the operator to the buffer `trouble`, unless that already holds a message. */
 void pki_ensure_tls_socket(struct json_object *result, char *trouble, size_t size);
 
 #endif

@@ -20,7 +20,7 @@
 #define QEMU_DIR      "/etc/pki/qemu"
 #define PEM_MAX       (1 << 20) /* a revocation list can be long */
 #define OTHER         PKI_OTHER_CA
-#define RENEW_PERCENT 50 /* of the lifetime remaining; leaves years to fix a failed renewal */
+#define RENEW_PERCENT 50 /* renew when less of the lifetime remains; leaves years to fix a failure */
 
 /* ---- libvirt's TLS listener ---- */
 
@@ -41,9 +41,9 @@ static int run_systemctl(const char *const *words, struct err *err)
 #define SYSTEMCTL(err, ...) run_systemctl((const char *const[]){__VA_ARGS__, NULL}, err)
 
 /*
- * Enables and starts the daemon's TLS socket. systemd cannot add a socket to a running service, and any
- * client would restart the service immediately, so its other sockets are stopped briefly too. VMs are not
- * affected.
+ * Enables and starts the TLS socket of a libvirt daemon. systemd cannot add a socket to a running service,
+ * so the service is stopped briefly. Its local socket is stopped too, because any client would otherwise
+ * restart the service immediately. VMs are not affected.
  */
 static int start_tls_socket(const char *daemon, struct err *err)
 {
@@ -110,8 +110,8 @@ void pki_ensure_tls_socket(struct json_object *result, char *trouble, size_t siz
     if (configure_query_command_succeeds("systemctl", "is-active", tls)) {
         return;
     }
-    /* Starting the socket restarts libvirt. Do not do that during a job, or if the operator has disabled
-     * the socket or stopped libvirt. */
+    /* Starting the socket restarts libvirt. Do not do that while libvirt starts, saves or migrates a VM,
+     * or if the operator has disabled the socket or stopped libvirt. */
     if (configure_query_command_succeeds("systemctl", "is-enabled", tls) &&
         (configure_query_command_succeeds("systemctl", "is-failed", tls) ||
          configure_query_command_succeeds("systemctl", "is-active", service)) &&
@@ -200,12 +200,12 @@ static int enable_libvirt_tls(const char *cert, bool changed, struct json_object
     return rc;
 }
 
-/* ---- the files ---- */
+/* ---- certificate and key files ---- */
 
 enum kind { CA, CERT, KEY };
 
-/* The default paths of libvirt and QEMU; a running libvirtd reloads only these. Each key must follow its
- * certificate in this table. */
+/* The default certificate paths of libvirt and QEMU; a running libvirtd reloads only these. Each key must
+ * directly follow its certificate in this table, because is_file_not_from_clusterd() relies on that order. */
 static const struct cert_location {
     const char *folder, *file;
     enum pki_part part;
@@ -234,7 +234,8 @@ static char *read_pem(const char *folder, const char *file)
     return files_read(path, PEM_MAX, &b, NULL) == RC_OK ? strdup((const char *)b.data) : NULL;
 }
 
-/* True if the key matches clusterd's own copy. This identifies a key that has no certificate next to it. */
+/* True if the private key `text` equals this host's key in clusterd's own directory. This recognizes a key
+ * file whose certificate file is missing. */
 static bool is_key_from_clusterd(const char *text, enum pki_part part)
 {
     char *all = read_pem(PKI_DIR, "host.key"), *own = all != NULL ? pki_extract_pem_part(all, part) : NULL;
@@ -245,8 +246,9 @@ static bool is_key_from_clusterd(const char *text, enum pki_part part)
     return is;
 }
 
-/* True if the file exists and is not from clusterd. *certified carries over whether the previous table
- * entry was an existing certificate. */
+/* True if the certificate or key file exists and is not from clusterd. Call this for the entries of
+ * places[] in order: *certified tells the next call whether this entry is an existing certificate. A key
+ * that follows one is accepted, because that certificate has been checked. */
 static bool is_file_not_from_clusterd(const struct cert_location *p, bool *certified)
 {
     char path[256], *text = read_pem(p->folder, p->file);
@@ -393,8 +395,8 @@ static void read_host_cert_and_key(struct pki_pair *host)
     *host = (struct pki_pair){read_pem(PKI_DIR, "host.pem"), read_pem(PKI_DIR, "host.key")};
 }
 
-/* If the second trusted CA becomes the cluster's CA, keeps trusting the old CA until all hosts have
- * switched. */
+/* Handles the switch to the new CA during a CA replacement. If `ca` is so far only the additional trusted
+ * CA, stores the old CA in its place, so that the old one stays trusted until all hosts have switched. */
 static int keep_old_ca_as_second_ca(const char *ca, bool *changed, struct err *err)
 {
     char *own = read_pem(PKI_DIR, "ca.pem"), *other = read_pem(PKI_DIR, OTHER);
@@ -407,8 +409,9 @@ static int keep_old_ca_as_second_ca(const char *ca, bool *changed, struct err *e
     return rc;
 }
 
-/* Installs all files. host.pem is written last, because its presence makes this host use TLS, so libvirt
- * must have loaded the certificate by then. */
+/* Installs the CA, the host's certificate and their keys for clusterd, libvirt and QEMU. clusterd's
+ * host.pem is written last, because its presence makes this host use TLS, so libvirt must have loaded the
+ * certificate by then. */
 static int install_all_cert_and_key_files(const struct pki_pair *ca, const struct pki_pair *host, bool fresh,
                                           const char *done, struct json_object *result, struct err *err)
 {
@@ -518,8 +521,8 @@ static bool is_cert_still_usable(const char *ca, const struct pki_pair *own, con
 
 /*
  * Installs the host's certificate and makes libvirt use it. Keeps an existing certificate from the same CA
- * if it covers the same names and at least half of its lifetime remains. If certificates from elsewhere
- * exist, changes nothing and adds a note. ca->key may be NULL.
+ * if it covers the same names and at least half of its lifetime remains. If libvirt or QEMU has
+ * certificates that clusterd did not issue, changes nothing and adds a note. ca->key may be NULL.
  */
 static int pki_install_host_cert(const struct pki_pair *ca, const struct pki_pair *offered,
                                  struct json_object *result, struct err *err)
@@ -559,8 +562,8 @@ int pki_renew_host_cert(const char *name, const char *const *addresses, unsigned
         rc = err_set(err, RC_NOT_FOUND, "'" PKI_DIR "/ca.%s' is missing", ca.cert == NULL ? "pem" : "key");
         err_hint(err, "copy the file from another node of the cluster, and make it readable only by root");
     }
-    /* Skip the renewal if the clock is off by years, as after a dead battery, because expiry cannot be
-     * judged. */
+    /* Skip the renewal if the time is outside the CA's validity period or in its last 1 %. The clock is
+     * then probably off by years, as after a dead battery, so expiry cannot be judged. */
     if (rc == RC_OK && own.cert != NULL && pki_validity_left_percent(ca.cert) >= 1 &&
         pki_validity_left_percent(ca.cert) <= 100) {
         rc = pki_issue_host_certificate(&ca, name, addresses, n, &fresh, err);
@@ -574,9 +577,9 @@ int pki_renew_host_cert(const char *name, const char *const *addresses, unsigned
     return rc;
 }
 
-/* Trusts the CA `other` in addition to the cluster's. With "", trusts only the cluster's CA again. The
- * second CA's file is then overwritten first and deleted last, so an interrupted run still shows as
- * unfinished. */
+/* Trusts the CA `other` in addition to the cluster's. If `other` is "", trusts only the cluster's CA
+ * again. In that case the file PKI_OTHER_CA is first overwritten with the cluster's CA and deleted only at
+ * the end, so that an interrupted run still shows as an unfinished CA replacement. */
 static int set_additional_trusted_ca(const char *other, struct json_object *result, struct err *err)
 {
     struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), NULL}, own;
@@ -595,7 +598,7 @@ static int set_additional_trusted_ca(const char *other, struct json_object *resu
                                result, err)
                          : rc;
         rc = rc == RC_OK ? pki_install_revocation_lists(result, err)
-                         : rc; /* signs the list with the current CA */
+                         : rc; /* signs the revocation list with the current CA */
         if (rc == RC_OK && one && unlink(PKI_DIR "/" OTHER) != 0) {
             rc = err_set(err, RC_IO, "cannot remove '" PKI_DIR "/" OTHER "': %s", strerror(errno));
         }

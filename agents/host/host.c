@@ -17,9 +17,10 @@
 #define LOCK_WAIT_S  30
 #define LOCK_TRIES_S 10 /* per second */
 
-/* The actions and their locks. `configure` keeps running on a host after `cluster setup` was interrupted,
- * so a repeated setup must wait for it. A probe listens on corosync's port, so a corosync that started
- * meanwhile would run without any link. */
+/* The actions, and the lock that each takes on LOCK_FILE. `configure` locks exclusively for two reasons.
+ * It keeps running on a host after `cluster setup` was interrupted, so a repeated setup must wait for it.
+ * And it must not start corosync while `probe` listens on corosync's port, because corosync would then run
+ * without any link. */
 static const struct action {
     const char *name;
     int (*run)(struct json_object *request, struct json_object *result, struct err *err);
@@ -41,7 +42,7 @@ static int run_action(const struct action *a, struct json_object *request, struc
                       struct err *err)
 {
     AUTO_CLOSE int fd = a->lock != F_UNLCK ? open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600) : -1;
-    struct flock lock = {.l_type = a->lock}; /* unlike flock(), not inherited by a child, which might hang */
+    struct flock lock = {.l_type = a->lock}; /* fcntl(), not flock(): a hung child must not inherit it */
 
     for (unsigned tries = 0; fd >= 0 && fcntl(fd, F_SETLK, &lock) != 0; tries++) {
         if (tries == LOCK_WAIT_S * LOCK_TRIES_S) {

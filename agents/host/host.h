@@ -33,8 +33,8 @@ int configure_host_as_cluster_node(struct json_object *request, struct json_obje
  * Without new_key or new_ca, this host's existing corosync key or CA is used.
  */
 int issue_credentials(struct json_object *request, struct json_object *result, struct err *err);
-/* List or describe agents, as for `clusterctl fence`. The request {} returns {"agents": [NAME…]}, and
- * {"agent": NAME} returns {"metadata": XML} in the OCF format. */
+/* List or describe this host's fence agents or OCF agents, for commands such as `clusterctl fence`. The
+ * request {} returns {"agents": [NAME…]}, and {"agent": NAME} returns {"metadata": XML} in the OCF format. */
 int query_fence_agents(struct json_object *request, struct json_object *result, struct err *err);
 int query_ocf_agents(struct json_object *request, struct json_object *result, struct err *err);
 /* Returns {"authority": HEX, "secret", "hash": HEX, "firewalls": […]}: the CA fingerprint that identifies
@@ -45,6 +45,9 @@ int make_site_key(struct json_object *request, struct json_object *result, struc
  * - Request: {"nodes": [NAME…], "volumes": [{"name", "source", "images": [PATH below the source…]}…]}
  * - Result: {"signs": [{"kind": "stamp"|"disk-lock", "node", "volume"} or {"kind": "image-lock", "image",
  *   "volume"}…], "unread": [VOLUME…]}
+ *
+ * The kinds mean that the node has rewritten its stamp file, that it holds a lock on that file, and that
+ * some process has locked the image for writing. "unread" lists the volumes that could not be read.
  */
 int find_node_activity_on_volumes(struct json_object *request, struct json_object *result, struct err *err);
 /* `host renew` renews this host's certificate at each start of clusterd. It reads no request and prints
@@ -52,16 +55,17 @@ int find_node_activity_on_volumes(struct json_object *request, struct json_objec
 int renew_host_cert_at_startup(void);
 /*
  * clusterd runs `host certificates` periodically. It renews this host's certificate if that is due, and
- * revokes the serial numbers in the first line of stdin. Like an agent, it prints key-value lines:
- * `serials: …` for this host's serial numbers, and `trouble: …` for the first problem.
+ * revokes the certificates whose serial numbers are in the first line of stdin. Like an agent, it prints
+ * key-value lines: `serials: …` for the serial numbers of this host's certificates, and `trouble: …` for
+ * the first problem.
  */
 int renew_revoke_and_check_certs(void);
 /*
  * clusterd runs `host check-libvirtd` and `host restart-libvirtd` while it cannot list the VMs. Both print
  * `trouble: …` for the operator, and `libvirtd: VERDICT`:
  * - ok: libvirtd responds;
- * - left: a restart cannot help, or is not wanted;
- * - hung: a restart may help (only from check-libvirtd);
+ * - left: libvirtd does not respond but was left alone, because a restart cannot help or is not wanted;
+ * - hung: libvirtd does not respond, and a restart might help (only from check-libvirtd);
  * - restarted: libvirtd responds after a restart;
  * - failed: libvirtd still does not respond after a restart.
  */
@@ -88,9 +92,9 @@ void inspect_witness(struct json_object *request, struct json_object *facts);
 void inspect_cluster_timeouts(struct json_object *request, struct json_object *facts);
 void inspect_available_storage(struct json_object *request, struct json_object *facts);
 
-/* Counts the images in a directory tree that other users can read, grouped by cause: {"mode" or "owner":
- * {"files": COUNT, "example": PATH, "uid": the example's owner}}. The search stops after 2 s. The caller
- * owns the result. */
+/* Counts the images in a directory tree that users other than root, QEMU and swtpm can read. Groups them
+ * by whether the file's mode or its owner allows this: {"mode" or "owner": {"files": COUNT, "example":
+ * PATH, "uid": the example's owner}}. The search stops after 2 s. The caller owns the result. */
 struct json_object *inspect_volume_image_permissions(const char *volume);
 
 /* True if an installed update needs a reboot. `kernel` is the release of the running kernel. */
@@ -102,8 +106,8 @@ void copy_all_json_members(struct json_object *o, struct json_object *from);
 /* Lists the active firewalls, out of "firewalld", "ufw", "nftables" and "iptables". */
 struct json_object *network_list_active_firewalls(void);
 
-/* Prints the value on standard output, for read_child_json(), and releases it. Returns the child's exit
- * status. */
+/* In a child process, prints the value on standard output for the parent's read_child_json(), and releases
+ * the value. Returns the status that the child should exit with. */
 int print_json(struct json_object *value);
 
 #endif

@@ -64,7 +64,8 @@ static void put_qemu_version(struct json_object *facts, const char *architecture
                         "--version");
 }
 
-/* /vmlinuz is a link to the newest installed kernel. */
+/* True if /run/reboot-required exists, or if the newest installed kernel, which /vmlinuz links to, is
+ * newer than the running release `kernel`. */
 bool is_reboot_due(const char *kernel)
 {
     char to[512];
@@ -139,7 +140,8 @@ static void inspect_operating_system(struct json_object *request, struct json_ob
 
 #define NAME_BYTES 256
 
-/* Returns the name that libvirt gives a migration source, following libvirt's virGetHostname(). */
+/* Returns the host name that libvirt on this host tells the source of an incoming migration to connect to.
+ * Follows the logic of libvirt's virGetHostname(). */
 static const char *host_name_used_by_libvirt(const char *name, const struct addrinfo *found)
 {
     bool whole = strncmp(name, "localhost", strlen("localhost")) == 0 || strchr(name, '.') != NULL;
@@ -168,7 +170,8 @@ static void inspect_host_name_resolution(struct json_object *request, struct jso
         }
     }
     put_json(facts, "addresses", addresses);
-    /* With a certificate, migrations use the address instead of the name. */
+    /* Report whether the host has a cluster certificate: migrations then use its address, so the name does
+     * not have to resolve. */
     put_bool(facts, "certificate", access(PKI_DIR "/host.pem", F_OK) == 0);
     if (found != NULL) {
         freeaddrinfo(found);
@@ -209,8 +212,8 @@ static void put_sysfs_value(struct json_object *o, const char *directory, const 
     put_text(o, key, read_first_line_of_file(path, line, sizeof line) ? line : NULL);
 }
 
-/* Adds a legacy watchdog. /dev/watchdog is normally an alias of watchdog0, unless a driver outside the
- * watchdog class took the name first. */
+/* Adds /dev/watchdog to the list if it belongs to a legacy driver, one that is not listed in
+ * /sys/class/watchdog. Normally /dev/watchdog is just an alias of watchdog0. */
 static void add_legacy_watchdog(struct json_object *devices)
 {
     struct json_object *o;
@@ -243,7 +246,7 @@ static void add_watchdog_device(struct json_object *devices, const char *name)
     append_json(devices, o);
 }
 
-/* The first device in the list is /dev/watchdog. */
+/* Lists the host's watchdog devices. The first one in the list is the one that /dev/watchdog opens. */
 static void inspect_watchdog(struct json_object *request, struct json_object *facts)
 {
     struct json_object *devices = json_object_new_array();
@@ -262,7 +265,7 @@ static void inspect_watchdog(struct json_object *request, struct json_object *fa
     put_json(facts, "devices", devices);
 }
 
-/* ---- resources for a new cluster ---- */
+/* ---- existing storage, BMC and VMs that a new cluster could use ---- */
 
 /* Lists the mounted network file systems. `cluster setup` suggests using them when it finishes. */
 
@@ -325,8 +328,8 @@ static void inspect_mounts_bmc_and_vms(struct json_object *request, struct json_
 
 /* ---- all topics ---- */
 
-#define TOPIC_MS    15000 /* limit for a hung libvirtd or storage; clusterd waits 20 s */
-#define PROGRAMS_MS 12000 /* limit for a topic's programs, so its other facts arrive in time */
+#define TOPIC_MS    15000 /* per topic, in case libvirtd or storage hangs; clusterd waits 20 s */
+#define PROGRAMS_MS 12000 /* for the programs that a topic runs; leaves time to send other facts */
 #define FACTS_BYTES (1024 * 1024)
 
 static const struct topic {

@@ -1,9 +1,10 @@
 /*
- * inspect_available.c - storage that this host sees and the cluster does not use, for `volume list
- * --available`.
+ * inspect_available.c - finds storage that this host sees and the cluster does not use, for the command
+ * `volume list --available`.
  *
- * The request has "used": the sources of the volumes and the witness. The facts are
- * {"storage": [{"id", "kind", "path", "from", "size"}…]}. Hosts that report the same id see the same storage.
+ * The request's member "used" lists the paths that the volumes and the witness already use. The facts are
+ * {"storage": [{"id", "kind", "path", "from", "size"}…]}. Hosts that report the same id see the same
+ * storage.
  */
 #include <limits.h>
 #include <mntent.h>
@@ -21,7 +22,7 @@
 #define SIZE_MS 1000
 
 struct search {
-    struct json_object *used;   /* borrowed from the request */
+    struct json_object *used;   /* the paths that the cluster uses; borrowed from the request */
     struct json_object *groups; /* the rows of `vgs`, one for each physical volume */
     struct json_object *found;
 };
@@ -100,7 +101,8 @@ static void find_unused_shared_mounts(struct search *s)
     while (in != NULL && (m = getmntent(in)) != NULL) {
         if (netmount_is(m->mnt_type) && strncmp(m->mnt_dir, VOLUMES, strlen(VOLUMES)) != 0 &&
             !is_used_by_cluster(s, m->mnt_dir, true)) {
-            /* A cluster file system's device might have a different name on each host. */
+            /* Identify a cluster file system by its type, because its device might have a different name
+             * on each host. */
             const char *identity = m->mnt_fsname[0] == '/' ? m->mnt_type : m->mnt_fsname;
 
             put_text(
@@ -157,7 +159,7 @@ static void find_unused_volume_groups(struct search *s, struct json_object *devi
     }
 }
 
-/* Only a disk without partitions or a known signature is offered. */
+/* Adds the disk to the available storage, but only if it has no partitions and no known signature. */
 static void add_disk_if_blank(struct search *s, struct json_object *disk, const char *wwn)
 {
     struct json_object *children = get_json(disk, "children"),
@@ -190,7 +192,7 @@ void inspect_available_storage(struct json_object *request, struct json_object *
     struct json_object *disks, *reports;
 
     if (s.used == NULL) {
-        return; /* validation requests all topics, but does not need this one */
+        return; /* no "used" list: validation requests all topics, but does not need this one */
     }
     s.found = json_object_new_array();
     find_unused_shared_mounts(&s);

@@ -24,7 +24,7 @@
 #include "host/read.h"
 #include "pki/pki.h"
 
-#define MARK_BLOCK 4096 /* slot size in clusterd/adapters/store/mark.c */
+#define MARK_BLOCK 4096 /* size of each copy of the record in clusterd.mark (adapters/store/mark.c) */
 
 /* ---- addresses ---- */
 
@@ -170,7 +170,8 @@ static void put_ca_cluster_name(struct json_object *facts)
     gnutls_x509_crt_deinit(ca);
 }
 
-/* Stores the ID of the cluster whose journal this host has, from the newer slot of clusterd.mark. */
+/* Stores the ID of the cluster whose journal this host has. Reads it from the file clusterd.mark, which
+ * holds the journal's identity in two copies; the newer copy counts. */
 static void put_journal_cluster_id(struct json_object *facts)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -217,8 +218,8 @@ void inspect_membership(struct json_object *request, struct json_object *facts)
 /* ---- Pacemaker ---- */
 
 /*
- * Reports whether Pacemaker is running or starts at boot, and its resources. Only files are read, because
- * a query to Pacemaker might hang.
+ * The topic reports whether Pacemaker is running or starts at boot, and its resources. Only files are
+ * read, because a query to Pacemaker might hang.
  */
 
 #define CIB     "/var/lib/pacemaker/cib/cib.xml"
@@ -260,7 +261,8 @@ static void collect_resource_ids(xmlNode *n, struct json_object *ids)
     }
 }
 
-/* Lists the resources in the local copy of the CIB. The member is omitted if the CIB cannot be read. */
+/* Lists the resources in the local copy of Pacemaker's configuration (the CIB) as the fact "resources".
+ * Omits that fact if the CIB cannot be read. */
 static void put_pacemaker_resource_ids(struct json_object *facts)
 {
     AUTO_FCLOSE FILE *f = fopen(CIB, "re");

@@ -10,7 +10,7 @@
 #include "host/read.h"
 
 #define WALK_US       2000000
-#define IMAGE_MIN     (128 * 1024) /* smaller than an empty qcow2; also in a hint in judge_volumes.c */
+#define IMAGE_MIN     (128 * 1024) /* smaller files are not images; judge_volumes.c repeats this size */
 #define OPEN_MAX_DIRS 16
 
 static struct {
@@ -46,7 +46,8 @@ static bool has_untrusted_members(gid_t gid)
     return others;
 }
 
-/* Returns why an untrusted user has this permission, "owner" or "mode", or NULL if none has it. */
+/* Tests the permission `other_bit` (S_IROTH or S_IXOTH) for users other than root, QEMU and swtpm. Returns
+ * "owner" if such a user owns the file, "mode" if the mode gives one the permission, and otherwise NULL. */
 static const char *reason_untrusted_user_has_access(const struct stat *st, mode_t other_bit)
 {
     const struct passwd *owner = getpwuid(st->st_uid);
@@ -73,8 +74,8 @@ static void count_exposed_file(const char *why, const char *path, uid_t owner)
     put_int(found, "files", json_object_get_int64(get_json(found, "files")) + 1);
 }
 
-/* Skips hidden directories, which hold clusterd's own files and NAS snapshots. Also skips installation
- * media, which are public. */
+/* The nftw() callback that counts the images that untrusted users can read. Skips hidden directories,
+ * which hold clusterd's own files and NAS snapshots. Also skips installation media, which are public. */
 static int count_entry_if_exposed_image(const char *path, const struct stat *st, int type, struct FTW *at)
 {
     const char *suffix = strrchr(path + at->base, '.'), *why;

@@ -29,7 +29,8 @@
 
 /* ---- libvirt ---- */
 
-/* Covers the settings of libvirt and QEMU, and services other than the cluster that start or stop VMs. */
+/* The topic `libvirt` covers the settings of libvirt and QEMU, and services other than the cluster that
+ * start or stop VMs. */
 
 #define LIBVIRT_MS 11000
 
@@ -56,7 +57,7 @@ static void put_host_uuid_and_security_model(virConnectPtr conn, struct json_obj
         put_text(o, "uuid", text);
     }
     if (security != NULL) {
-        first_element_text(security, "model", text, sizeof text); /* the first model confines QEMU */
+        first_element_text(security, "model", text, sizeof text); /* QEMU uses the first <secmodel> */
         put_text(o, "security", text);
     }
 }
@@ -146,7 +147,7 @@ static const char *swtpm_status(void)
     case RC_FAILED:
         return "installed, but 'swtpm --version' fails";
     default:
-        return "there"; /* read_put_slow_program_names() reports a timeout */
+        return "there"; /* also after a timeout, which read_put_slow_program_names() reports */
     }
 }
 
@@ -407,9 +408,10 @@ void inspect_memory(struct json_object *request, struct json_object *facts)
 
 /* ---- KVM ---- */
 
-/* /dev/kvm may exist and still fail or hang, for example inside a VM. */
+/* KVM is tested by running a minimal VM, because /dev/kvm can exist and still fail or hang, for example
+ * inside a VM. */
 
-#define TRY_MS 9000 /* a busy host needs seconds, mostly for startup */
+#define TRY_MS 9000 /* limit for the KVM test; a busy host needs seconds, mostly for startup */
 
 static int print_kvm_error(const char *what)
 {
@@ -503,11 +505,11 @@ static void test_kvm(char *out, size_t size)
 
 /* ---- CPU features, as libvirt and KVM report them ---- */
 
-/* Timeout for the KVM test and libvirt together. A freshly started libvirt first probes QEMU's
- * capabilities. */
+/* Timeout for the KVM test and the query of libvirt's CPU models together. It is long because a freshly
+ * started libvirt first probes QEMU's capabilities. */
 #define LOOK_MS 14000
 
-/* Inherited by the child process that queries libvirt. */
+/* Whether the KVM test succeeded. Global, so that the child process that queries libvirt inherits it. */
 static bool has_kvm;
 
 static void append_text_to_json_list(const char *text, void *list)
@@ -517,7 +519,7 @@ static void append_text_to_json_list(const char *text, void *list)
 
 struct models {
     virConnectPtr conn;
-    struct json_object *found; /* {"NAME": number of its features} */
+    struct json_object *found; /* {"CPU MODEL NAME": number of its features} */
 };
 
 static void put_cpu_model_feature_count(const char *name, void *x)

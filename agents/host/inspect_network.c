@@ -286,8 +286,8 @@ static const char *format_cmap_key(const char *fmt, ...)
     return name;
 }
 
-/* True if the node is in corosync's membership. With plain UDP instead of knet, no link status is
- * available. */
+/* True if the node is in corosync's membership. This stands in for the link status, which is not available
+ * if corosync uses plain UDP instead of knet. */
 static bool is_corosync_member(cmap_handle_t h, uint32_t id)
 {
     AUTO_FREE char *status = NULL;
@@ -374,7 +374,7 @@ static struct json_object *list_corosync_links(void)
     return list;
 }
 
-/* ---- the topic ---- */
+/* ---- the inspection topic `network` ---- */
 
 void inspect_network(struct json_object *request, struct json_object *facts)
 {
