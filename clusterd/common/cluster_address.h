@@ -21,10 +21,12 @@ struct host_address {
     bool floating;      /* True if clusterd assigned this address as the cluster's floating address. */
 };
 
-/* Writes the canonical form, which is empty for "none" and "". Returns 0 or RC_USAGE. */
+/* Validates the text of a floating address, and writes its canonical form, which is empty for "none" and
+ * "". Returns 0 or RC_USAGE. */
 int cluster_address_parse(const char *text, char out[SUBNET_ADDRESS], struct err *err);
-/* Returns the host's own address in the smallest subnet that contains `address`, which must be canonical.
- * Returns NULL and sets err if the host cannot hold the address. */
+/* `list` has the host's n addresses. Returns the one with the smallest subnet that contains the floating
+ * `address`, which must be canonical. Returns NULL and sets err if the host cannot hold the floating
+ * address. */
 const struct host_address *cluster_address_find_subnet(const char *address, const char *host,
                                                        const struct host_address *list, unsigned n,
                                                        struct err *err);

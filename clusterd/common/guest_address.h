@@ -22,7 +22,8 @@ struct guest_address {
 /* Parses the list item at *at and advances *at. Returns false at the end of the list, or at an invalid
  * item (*at then still points to that item). */
 bool guest_address_parse_next_item(const char **at, struct guest_address *out);
-/* Whether all items are valid, and at least one of them is a GUEST_ADDRESS. */
+/* Whether all items are valid, and at least one is the guest's own address rather than a gateway or DNS
+ * server. */
 bool guest_address_list_is_valid(const char *text);
 
 #endif

@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The kernel accepts any number as a limit. The count is capped, so that sums cannot overflow. */
+/* Reads a page count from a pool's sysfs file; 0 if that fails. The count is capped so that sums cannot
+ * overflow, because the kernel accepts any number as the overcommit limit. */
 static uint64_t read_page_count(const char *pool, const char *file)
 {
     char path[PATH_MAX], line[32];
@@ -36,7 +37,8 @@ size_t hugepages_read_pools(const char *directory, struct hugepage_pool pools[HU
     for (; count < found.gl_pathc && count < HUGEPAGE_POOLS_MAX; count++) {
         const char *pool = found.gl_pathv[count];
         uint64_t allocated = read_page_count(pool, "nr_hugepages");
-        /* The pages in use that were allocated on demand. Both other counts include them. */
+        /* The pages that the kernel allocated on demand. They count towards both nr_hugepages and
+         * nr_overcommit_hugepages. */
         uint64_t surplus = read_page_count(pool, "surplus_hugepages");
 
         pools[count] = (struct hugepage_pool){

@@ -13,7 +13,7 @@ static int hex_digit_value(char c)
     return c >= '0' && c <= '9' ? c - '0' : c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
-/* Reads up to the next separator, which stays unread. */
+/* Decodes a field with %XX escapes into `out`, and leaves *at at the separator that ends it. */
 static bool read_percent_encoded_text(const char **at, char *out, size_t size)
 {
     size_t n = 0;

@@ -17,7 +17,7 @@
 /* The size limit for a path. It ensures that an escaped entry fits in one line of agent output. */
 #define IMAGE_PATH_SIZE  300
 #define IMAGE_RECORD_MAX (32 * 1024) /* bytes recorded for one VM */
-#define IMAGE_RULE       " (D10)"    /* suffix of a start error that an operator can override */
+#define IMAGE_RULE       " (D10)"    /* ends the error of a start that was refused for outdated images */
 /* Suffix of the marker file that exists while a backup or replication has the image open. */
 #define IMAGE_OPEN_MARK ".clusterd-open"
 
@@ -31,7 +31,7 @@ enum image_kind {
     /* A file that might be an overlay of one of the VM's disks. It is not reported, and never blocks a
      * start. */
     IMAGE_KNOWN,
-    /* Only given to the agent, never recorded: */
+    /* The remaining kinds appear only in input for the agent, never in a VM's stored list: */
     IMAGE_OTHER, /* a disk of another VM, which might be an overlay */
     IMAGE_SKIP,  /* a disk of another VM that is known not to be an overlay */
     IMAGE_VM,    /* the next entries belong to the VM whose UUID is PATH */
@@ -57,12 +57,14 @@ void image_list_add(struct buf *b, const struct image_entry *entry);
 void image_list_add_path(struct buf *b, enum image_kind kind, const char *path);
 /* The text of a buffer that was filled by these functions; "" when it is empty. */
 const char *image_list_text(const struct buf *b);
-/* Whether the VM ran on this file. */
+/* Whether the entry is one of the VM's own disks or backing files, including one that was deleted or
+ * replaced. */
 static inline bool image_was_used_by_vm(const struct image_entry *entry)
 {
     return entry->kind <= IMAGE_LOST;
 }
-/* Whether the reason of a failed start ends with IMAGE_RULE. */
+/* Whether a start failed because of images that might be outdated, which the operator can override. Such a
+ * reason ends with IMAGE_RULE. */
 bool image_error_needs_confirmation(const char *reason);
 
 #endif

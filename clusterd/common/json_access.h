@@ -59,8 +59,8 @@ static inline struct json_object *get_typed(struct json_object *o, const char *k
     return json_object_is_type(value, type) ? value : NULL;
 }
 
-/* These convert a member of another type, as json-c does. They return NULL or false if the member is
- * missing. */
+/* These getters convert a member of another JSON type to a string or bool, as json-c does. They return
+ * NULL or false if the member is missing. */
 static inline const char *get_text(struct json_object *o, const char *key)
 {
     return json_object_get_string(get_json(o, key));

@@ -3,7 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* `parts` is the number of path components that follow the server in a source. */
+/* The supported protocols. `parts` is how many path components after the server belong to the volume (such
+ * as an iSCSI target), rather than to one disk. */
 static const struct protocol {
     const char *name, *port;
     unsigned parts;

@@ -30,13 +30,14 @@ bool net_disk_format_name(const char *protocol, const char *host, const char *po
                           char out[NET_DISK_SIZE]);
 /* Parses a disk's name. Returns false if the protocol is unknown, or the server is missing or invalid. */
 bool net_disk_parse_name(const char *text, struct net_disk *out);
-/* Extracts the source from a disk's name. Returns false if the name is invalid. */
+/* Extracts the part of a disk's name that identifies its pool, server, target or volume, such as
+ * "rbd:POOL". Returns false if the name is invalid. */
 bool net_disk_derive_volume_source(const char *disk, char out[NET_DISK_SIZE]);
 /* Converts a disk's name to the URL that QEMU's tools accept. Returns false if the name is invalid. */
 bool net_disk_format_url(const char *disk, char out[NET_DISK_SIZE + 8]);
 
-/* Converts a source given by an operator to its canonical form. Returns NULL, or why the source is
- * invalid. */
+/* Converts a network volume's source, such as "rbd:POOL", from the operator's spelling to its canonical
+ * form. Returns NULL, or why the source is invalid. */
 const char *net_source_normalize(const char *text, char out[NET_DISK_SIZE]);
 
 /* Whether the disk is a block device or a network disk, rather than a file. */
@@ -45,7 +46,8 @@ bool disk_is_device_or_network(const char *disk);
 /* Whether the name has the form that the cluster gives to block devices and network disks that it creates:
  * vm-NAME.mTERM-INDEX (D3). */
 bool disk_name_is_generated(const char *disk);
-/* Whether this target of a copy is an existing block device or network disk that an operator named (D12). */
+/* Whether `disk`, the destination of a disk copy, is a block device or network disk that an operator
+ * supplied, rather than one that the cluster creates (D12). */
 bool disk_is_user_named_device_or_network(const char *disk);
 
 /* Whether the name, such as localhost, refers to a different server on each host (D1). */

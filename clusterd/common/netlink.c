@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define REPLY_BYTES 32768 /* the largest message of a dump */
+#define REPLY_BYTES 32768 /* the maximum size of one message in a netlink dump */
 #define DUMP_TRIES  3
 
 struct request {
@@ -116,7 +116,8 @@ int netlink_list_host_addresses(struct host_address **list, unsigned *n)
     struct dump all = {.interrupted = true};
     int rc = 0;
 
-    /* Each VM that starts or stops changes the list, because its interfaces have link-local addresses. */
+    /* Retry if the address list changed during the dump. That happens whenever a VM starts or stops,
+     * because its interfaces have link-local addresses. */
     for (unsigned i = 0; i < DUMP_TRIES && rc == 0 && all.interrupted; i++) {
         all = (struct dump){.list = all.list};
         rc = send_request(&r, &all);
@@ -146,7 +147,7 @@ int netlink_add_floating_address(const char *address, unsigned interface, bool r
     struct request r =
         make_request(RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | (renew ? NLM_F_REPLACE : NLM_F_EXCL));
     const struct ifa_cacheinfo times = {.ifa_valid = CLUSTER_ADDRESS_LIFETIME_S};
-    /* The caller has checked for duplicates. */
+    /* Skip IPv6 duplicate address detection, because the caller has checked for duplicates. */
     const uint32_t flags = IFA_F_NOPREFIXROUTE | (strchr(address, ':') != NULL ? IFA_F_NODAD : 0);
 
     put_attribute(&r, IFA_CACHEINFO, &times, sizeof times);
@@ -183,7 +184,8 @@ bool netlink_is_floating_address(const struct ifaddrs *entry)
                     sizeof text, NULL, 0, NI_NUMERICHOST) != 0) {
         return false;
     }
-    /* An address that has disappeared since getifaddrs() is not the host's own either. */
+    /* An address that has disappeared since getifaddrs() also counts as floating, so that it is not
+     * mistaken for one of the host's permanent addresses. */
     floating = netlink_list_host_addresses(&list, &n) == 0;
     for (unsigned i = 0; i < n; i++) {
         floating = floating && (list[i].floating || strcmp(list[i].address, text) != 0);

@@ -1,8 +1,9 @@
 /*
  * netlink.h - reads and changes this host's IP addresses. It does I/O, so it is not part of libcommon.a.
  *
- * The cluster's floating address is a /32 or /128 that is deprecated and expires within seconds. The kernel
- * does not choose such an address as a source, and these properties distinguish it from the host's own.
+ * The cluster's floating address is a /32 or /128 with a preferred lifetime of 0 ("deprecated") and a
+ * valid lifetime of a few seconds. The kernel does not choose such an address as a source, and these
+ * properties distinguish it from the host's own addresses.
  */
 #ifndef CLUSTERD_COMMON_NETLINK_H
 #define CLUSTERD_COMMON_NETLINK_H

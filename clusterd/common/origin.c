@@ -24,7 +24,8 @@ static bool read_origin_record(const char *image, char out[ORIGIN_SIZE])
     return n > 0;
 }
 
-/* Opens the file, because that makes NFS refresh its attributes. */
+/* Returns why the old image left by --keep cannot be reused, or NULL if it still matches `record`. Opens
+ * the file instead of using stat(), because that makes NFS refresh its attributes. */
 static const char *why_kept_file_unusable(struct origin *o, const char *record)
 {
     AUTO_CLOSE int fd = open(o->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);

@@ -19,7 +19,8 @@
  * no limit. A number without a unit is in bytes per second. Returns false, and leaves *out unchanged, if
  * the text is invalid or the rate is outside RATE_MIN to RATE_MAX.
  *
- * core_apply() calls this function, so all releases must accept the same texts.
+ * All releases must accept the same texts, because core_apply() calls this function, and every node must
+ * compute the same state.
  */
 bool rate_parse(const char *text, uint64_t *out);
 /* Formats a rate, such as "100 MiB/s", or "none" for 0. */

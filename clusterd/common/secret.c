@@ -5,8 +5,8 @@
 
 #include "common/ocf_agents.h"
 
-#define SCRUB_MIN 3    /* a shorter value cannot be distinguished from ordinary text */
-#define CUT_MIN   4    /* shortest prefix of a value that is masked at the end of a truncated text */
+#define SCRUB_MIN 3    /* shorter secrets are not masked, as they would match ordinary text */
+#define CUT_MIN   4    /* a secret cut off at the text's end is masked if this many bytes remain */
 #define TEXT_MAX  1024 /* longer texts are truncated when they are masked */
 
 /* Names of harmless parameters, each with a space on both sides. Free-form options, scripts and their
@@ -62,7 +62,8 @@ const char *secret_value_or_mask(enum secret_owner owner, const char *key, const
     return param_is_safe_to_show(owner, key, strlen(key), value) ? value : SECRET_MASK;
 }
 
-/* Returns the value in a line of a volume's agents if that value is a secret, otherwise NULL. */
+/* `line` is from a volume's list of OCF agents. If it is "NAME=VALUE" and the value is a secret, returns a
+ * pointer to the value; otherwise NULL. */
 static char *find_secret_in_agent_line(char *line)
 {
     char *equals = strchr(line, '=');
@@ -120,8 +121,8 @@ static bool starts_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* Whether the word is safe to show: an agent's name, a harmless parameter, or the command's "kind=" or
- * "path=", which follow the secrets. */
+/* Whether a word in the text of a `volume add` or `alert add` command is safe to show: an OCF agent's
+ * name, a harmless parameter, or the "kind=" or "path=" argument that comes after the secrets. */
 static bool word_is_safe_to_show(const char *at, size_t len, bool volume)
 {
     char word[TEXT_MAX];
@@ -173,8 +174,8 @@ static void add_secret(struct buf *list, const char *value, size_t len)
     }
 }
 
-/* A program that prints a command line escapes quotes and backslashes, so the parts of the value between
- * these characters are listed too. */
+/* Adds the value to the list of secrets, and also its parts between quotes and backslashes. A program that
+ * prints a command line escapes these characters, so the whole value would not match. */
 static void add_secret_and_its_parts(struct buf *list, const char *value)
 {
     static const char escaped[] = "'\"\\";

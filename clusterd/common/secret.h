@@ -14,14 +14,16 @@
 
 #define SECRET_MASK "********"
 
-/* The object that has the parameter. The same name can mean something else to another kind of program. */
+/* The kind of object that a parameter belongs to. Each kind has its own list of harmless parameter names. */
 enum secret_owner { SECRET_FENCE, SECRET_ALERT, SECRET_VOLUME };
 
 /* The value if it is known to be harmless, else SECRET_MASK. */
 const char *secret_value_or_mask(enum secret_owner owner, const char *key, const char *value);
-/* Masks the value in one line of a volume's agents (common/ocf_agents.h), in place. */
+/* Masks the value, in place, if this line of a volume's list of OCF agents (common/ocf_agents.h) is a
+ * secret parameter. */
 void secret_mask_agent_line(char *line, size_t size);
-/* Masks the recipient or the agents' parameters in core_describe()'s text of a command, in place. */
+/* Masks secrets, in place, in the text that core_describe() gives for a command: the recipient of `alert
+ * add`, and the OCF agent parameters of `volume add`. */
 void secret_mask_command(char *text, size_t size);
 
 /* Adds a parameter's value to a list for secret_mask_listed_values(), unless it is harmless. */

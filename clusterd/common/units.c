@@ -171,7 +171,8 @@ bool duration_parse(const char *text, int64_t *ms)
 
     do {
         text = read_quantity(text, &n, &unit);
-        if (text == NULL || text[-1] == 'M' || /* systemd reads "M" as months */
+        if (text == NULL ||
+            text[-1] == 'M' || /* reject "M", which is ambiguous: systemd reads it as months */
             !scale_by_unit(n, duration_unit_ms(unit.text), DURATION_MAX - sum, &part)) {
             return false;
         }

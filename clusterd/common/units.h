@@ -23,7 +23,8 @@ bool duration_parse(const char *text, int64_t *ms);
 /* Parses a size such as "4G", "1.5 GiB" (binary) or "500GB" (decimal), ignoring case. A number without a
  * unit is multiplied by `bare`. Returns false if the text is invalid or the size exceeds max. */
 bool size_parse(const char *text, uint64_t bare, uint64_t max, uint64_t *bytes);
-/* Reads "12.5" or "12,5" in thousandths. Returns the rest of the text, or NULL if there is no number. */
+/* Parses a decimal number into thousandths: "12.5" or "12,5" gives 12500. Returns the rest of the text, or
+ * NULL if there is no number. */
 const char *decimal_parse(const char *text, uint64_t *thousandths);
 
 #endif

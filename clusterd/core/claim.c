@@ -22,8 +22,9 @@ static void claim_drop(struct vm *vm, uint32_t node)
 }
 
 /*
- * Records that `source` can no longer migrate the VM anywhere: it has reported the VM's state with no job
- * running, or its QEMU is gone. Earlier reports from the migration's target are now outdated (C1, C5).
+ * Records that the node `source` can no longer migrate the VM anywhere, because it has reported the VM's
+ * state with no job running, or its QEMU is gone. `runs` says whether the VM still runs there. Earlier
+ * reports from the migration's target are now outdated (C1, C5).
  */
 static void record_migration_source_resolved(struct apply *a, struct vm *vm, uint32_t source, bool runs)
 {
@@ -38,15 +39,15 @@ static void record_migration_source_resolved(struct apply *a, struct vm *vm, uin
         c->obs = OBS_UNKNOWN;
         vm->changed = a->index;
         if (n == NULL || n->state != NODE_OFFLINE) {
-            /* The target might have rebooted and then received the VM, without the journal knowing yet
-             * (N1). */
+            /* Note that the VM may have arrived now: the target might have rebooted and then received the
+             * VM, without the journal knowing yet (N1). */
             c->arrived = !runs && a->s->level >= 7 ? a->index : c->arrived;
             continue; /* the target's next report, or its fencing, resolves the claim */
         }
         if (runs) {
             claim_drop(vm, c->node); /* the target is off, and the VM stayed on the source */
         } else {
-            node_lose_again(a, n); /* the target might have booted and received the VM */
+            node_lose_again(a, n); /* treat it as lost: it might have booted and received the VM */
         }
     }
 }
@@ -82,9 +83,11 @@ bool claim_saved_from(const struct vm *vm, uint32_t node, uint64_t save)
 }
 
 /*
- * Any report that the VM is running discards its saved state, because the disks are changing (S7). This
- * holds even if the state was not marked as used, and for inventories and probes too: the result of the
- * resume job is lost if its clusterd dies.
+ * Records `obs`, the VM's observed state on the claim's node.
+ *
+ * Any report that the VM is running discards its saved memory, because the disks are changing (S7). This
+ * holds even if the saved memory was not marked as used. It also holds for inventories and probes, because
+ * the result of the resume job is lost if its clusterd dies.
  */
 void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state obs)
 {
@@ -93,21 +96,22 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
      * have restarted elsewhere (D7). */
     bool dead = (obs == OBS_RUNNING || obs == OBS_PAUSED) && vm_is_disk_fenced(a->s, vm, node);
 
-    /* If the VM was resumed on placeholders, its memory no longer matches its disks (D13). */
+    /* If the VM ran with empty placeholder files instead of its images, its memory no longer matches its
+     * disks (D13). */
     dead = dead || (obs == OBS_RUNNING && c->placeholders == PLACEHOLDERS_OPEN);
-    /* Only the resume job can verify that the VM uses its real images. Record the VM as paused, so that
-     * the job is repeated (D13). */
+    /* If the VM was switching from placeholder files to its real images, only the resume job can verify
+     * that it did. Record the VM as paused, so that the job is repeated (D13). */
     obs = dead || (obs == OBS_RUNNING && c->placeholders == PLACEHOLDERS_REPLACING) ? OBS_PAUSED : obs;
     c->obs = obs;
     c->half = c->half || dead;
     if (obs != OBS_UNKNOWN && vm->unclear_looks != 0) {
         vm->unclear_looks = 0;
-        vm->wait = false; /* the delay was only for the next probe */
+        vm->wait = false; /* the state is known now, so stop waiting to probe it again */
     }
     if (obs == OBS_RUNNING) {
         vm->nodes_lost_in_start = 0;
         memset(&vm->saved, 0, sizeof vm->saved);
-        c->half = false; /* a running copy is the current one */
+        c->half = false; /* a running copy cannot have outdated memory */
         vm->suspended = vm->told_down = false;
         c->ran = true;
         c->halted = false;
@@ -148,8 +152,9 @@ static void reset_failure_counters(const struct state *s, struct vm *vm)
     vm->restarts = vm->restarts < vm->set.restart_limit ? vm->restarts : vm->set.restart_limit;
 }
 
-/* Releases the VM's claim on a node that was fenced or has rebooted. The claim stays if a migration might
- * still bring the VM there, or has done so after entry `since`. Returns true in the latter case. */
+/* Releases the VM's claim on a node that was fenced or has rebooted. The claim stays in two cases: a
+ * migration might still bring the VM there, or a migration that ended after journal entry `since` may have
+ * done so. Returns true only in the second case. */
 static bool release_claim_of_down_node(struct apply *a, struct vm *vm, uint32_t node, uint64_t since)
 {
     struct claim *c = vm_claim(vm, node);

@@ -18,8 +18,8 @@
 #define ALERTS_MAX 32
 /* Maximum length of the queue. If it overflows, the oldest notice is dropped and counted as missed. */
 #define NOTICES_MAX 100
-/* Attempts to send one notice; with the delays between them, they take two hours. After that, each notice
- * gets only one attempt, until a delivery succeeds. */
+/* The maximum number of attempts to send one notice; with the delays between them, they take two hours.
+ * Once that many have failed, each further notice gets only one attempt, until a delivery succeeds. */
 #define ALERT_TRIES    20
 #define ALERT_PAUSE_MS 600000 /* longest delay between two attempts */
 

@@ -148,7 +148,8 @@ static void fill_node_notice(const struct apply *a, const struct notice_baseline
     }
 }
 
-/* Reports on rolling updates and scheduled drains, because these might run unattended. */
+/* Fills the notice for progress in a rolling update or a scheduled drain. These get notices because they
+ * might run unattended. */
 static void fill_planned_work_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     const struct event *e = a->e;
@@ -221,8 +222,8 @@ static void fill_vm_op_notice(const struct apply *a, struct vm *vm, const struct
     }
 }
 
-/* Describes the outcome of a move-together operation in one notice, instead of one for each VM and
- * attempt. */
+/* Describes the outcome of migrating the VMs of a `together` rule in one notice, instead of one for each
+ * VM and attempt. */
 static void fill_group_migration_notice(const struct apply *a, const struct op *o, struct notice *n)
 {
     set_notice_node(a->s, n, o->state == OPS_DONE ? o->to : o->from);
@@ -233,7 +234,8 @@ static void fill_group_migration_notice(const struct apply *a, const struct op *
         o->state == OPS_FAILED ? ": " : op_state_key(o->state), o->state == OPS_FAILED ? o->error : "");
 }
 
-/* Describes a report of the replication service. No comparison is needed, because it reports only changes. */
+/* Describes the replication service's report on the VM's replica. The service reports only changes, so no
+ * comparison with the earlier state is needed. */
 static void fill_replica_notice(const struct event *e, const struct vm *vm, struct notice *n)
 {
     const struct vm_replica *r = vm->replica;

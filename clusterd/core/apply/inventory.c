@@ -32,8 +32,8 @@ void vm_count_restart(struct apply *a, struct vm *vm)
 
 /*
  * Handles a VM that stopped unexpectedly although it should be running, and counts the restart. The
- * restart is not counted if the inventory is the node's first of the term, or has EVF_FORCE: the node
- * might have stopped its VMs because it lost quorum (S2).
+ * restart is not counted if the node might have stopped its VMs because it lost quorum (S2). That is the
+ * case if the inventory is the node's first of the term, or has EVF_FORCE.
  */
 static void handle_unexpected_vm_stop(struct apply *a, const struct node *n, struct vm *vm, const char *how)
 {
@@ -70,7 +70,8 @@ static bool is_suspended_by_admin(const struct apply *a, const struct vm *vm, co
     if (!c->ran || c->half || c->from != 0) {
         return false;
     }
-    /* D13: to libvirt, a VM that arrived paused on placeholders looks like a suspended one. */
+    /* D13: a VM that migrated ahead of its exclusive volume waits paused, with placeholder files for its
+     * images. To libvirt it looks like a suspended one. */
     if (c->placeholders != PLACEHOLDERS_NONE) {
         return false;
     }
@@ -93,8 +94,8 @@ static bool is_paused_for_quorum(const char *how)
     return strcmp(how, "halted") == 0;
 }
 
-/* Converts a VM's state in an inventory to enum obs_state. Two words refine "paused": "suspended" by an
- * administrator (from level 3), and "halted" because quorum was lost (from level 6). */
+/* Converts a VM's state in an inventory to enum obs_state. Two more words count as paused: "suspended" by
+ * an administrator (from feature level 3), and "halted" because quorum was lost (from feature level 6). */
 static enum obs_state parse_reported_state(const char *how)
 {
     return strcmp(how, "suspended") == 0 || is_paused_for_quorum(how) ? OBS_PAUSED : obs_from_key(how);
@@ -125,11 +126,12 @@ static void update_claim_from_inventory(struct apply *a, struct node *n, struct 
         if (ran) {
             handle_unexpected_vm_stop(a, n, vm, how);
         } else if (a->s->level >= 2 && strcmp(how, "shutdown") == 0) {
-            /* The guest shut down while its state was unknown. */
+            /* The guest shut itself down before the cluster had seen it running. */
             (void)vm_shut_down(vm, vm_move_waits(a->s, vm));
         }
     } else if (obs == OBS_RUNNING) {
-        /* Keep vm->tries on a draining node, because the drain needs it to limit its attempts (L2). */
+        /* Keep the count of failed attempts on a draining node, because the drain needs it to limit its
+         * attempts (L2). */
         if (a->s->level < 2 || n->mode != MODE_DRAINING) {
             vm->tries = vm->conflicts = 0;
             vm->error[0] = '\0';
@@ -137,8 +139,8 @@ static void update_claim_from_inventory(struct apply *a, struct node *n, struct 
     }
 }
 
-/* Raises an alarm for a VM found on a node without a claim. This is expected if fencing blocked the node's
- * disk access, and the cluster then just stops that copy (D7). */
+/* Raises an alarm for a VM found on a node without a claim. Raises none if fencing has blocked the node's
+ * disk access: such a leftover copy is expected, and the cluster just stops it (D7). */
 static void raise_unexpected_vm_alarm(struct apply *a, const struct node *n, const struct vm *vm,
                                       const char *how)
 {
@@ -183,13 +185,13 @@ static void claim_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, 
     if (a->s->level >= 3 && obs == OBS_RUNNING) {
         vm->error[0] = '\0'; /* the VM left its old node, but did not fail */
     }
-    a->s->room++; /* placements planned for this node may no longer fit */
+    a->s->room++; /* makes waiting VMs be placed again, as this node now has less capacity */
     c = &vm->claim[vm->claims++];
     c->node = n->id;
     c->index = a->index;
     c->halted = is_paused_for_quorum(how);
-    /* C5, W5: the VM might have run elsewhere since this copy was paused, for example by a failed
-     * migration. */
+    /* C5, W5: mark a paused copy as never to be resumed. The VM might have run elsewhere since the copy
+     * was paused, for example by a failed migration. */
     c->half = !taken && (c->halted || (obs == OBS_PAUSED && vm->abroad == ABROAD_NO && a->s->level >= 7));
     claim_seen(a, vm, c, obs);
     vm->changed = a->index;
@@ -285,8 +287,8 @@ int apply_vm_ended(struct apply *a)
                       "current cluster state",
                       vm->name, e->node);
     }
-    /* A deliberate stop: the guest was shut down, or an administrator saved it to a private file, which a
-     * restart would invalidate. */
+    /* These causes count as a deliberate stop, not a crash: the guest was shut down, or an administrator
+     * saved the VM to a file outside the cluster's control, which a restart would invalidate. */
     wished = strcmp(cause, "shutdown") == 0 || strcmp(cause, "saved") == 0;
     update_claim_from_inventory(a, n, vm, c, wished ? "shutdown" : "absent");
     vm_note_end(a, vm, cause, e->text);
@@ -325,12 +327,13 @@ int apply_inventory(struct apply *a)
         }
         copy_heard(a, n);
         n->inventory_term = e->num;
-        /* The node is back, so its fence devices need no further query. */
+        /* The node is back, so cancel the delay after a failed fence attempt. */
         n->fence_wait = n->fence_wait && !node_has_come(a->s, n);
         node_drop_orphans(a, n->id, n->session);
         node_try_online(a, n);
         if (a->s->level >= 2) {
-            /* After a new election, nodes that joined earlier only send an inventory. */
+            /* Check here too whether all nodes have arrived after a cluster start. After a new election,
+             * nodes that joined earlier send only an inventory. */
             startup_try_end(a->s);
         }
     } else if (a->s->level >= 2) {

@@ -22,7 +22,8 @@ static uint32_t job_duration_ms(const struct apply *a, const struct op *o)
     return ms < 0 ? 0 : ms > INT32_MAX ? INT32_MAX : (uint32_t)ms;
 }
 
-/* Records the fencing time only for a first attempt without delay, because only that predicts a failover. */
+/* Records how long it took to fence the lost node. Only a first attempt that was not delayed counts,
+ * because only that predicts the duration of a failover. */
 void pace_learn_fence(struct apply *a, struct node *n)
 {
     int64_t ms = a->e->time_ms - n->lost_ms[0];
@@ -71,7 +72,8 @@ void pace_learn(struct apply *a, struct vm *vm, const struct job *j)
     } else if (j->kind != JOB_RESUME) {
         return;
     }
-    /* The whole job counts as downtime, unless a save reports a shorter pause. */
+    /* In a quick migration, each job's whole duration counts as downtime, unless the save job reports that
+     * the guest was paused for less. */
     if (o != NULL && o->kind == OP_QUICK) {
         uint64_t still = j->kind == JOB_SAVE ? pace_parse_number(event_get(a->e, "saved"), "still_ms") : 0;
         uint32_t took = job_duration_ms(a, o);

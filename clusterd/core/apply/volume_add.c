@@ -88,9 +88,10 @@ static int check_exclusive_source(struct apply *a, const char *source, char out[
 static const struct type {
     const char *word;
     unsigned level;    /* the feature level that this type needs */
-    const char *alone; /* a parameter that no other type has */
+    const char *alone; /* the event key that only this volume type accepts, or NULL */
     const char *refuse;
-    int (*check)(struct apply *a, const char *source, char out[PATH_SIZE]); /* out: the canonical source */
+    int (*check)(struct apply *a, const char *source,
+                 char out[PATH_SIZE]); /* `out` gets the canonical source */
 } types[] = {
     {"directory", 0, NULL, NULL, check_directory_source},
     {"device", 6, NULL, NULL, check_device_source},
@@ -116,8 +117,8 @@ static int check_volume_type_and_source(struct apply *a, const char *word, const
         return RC_REFUSED;
     }
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
-        /* Reject another type's parameter. Below that type's feature level, ignore it as older versions do
-         * (S5). */
+        /* Reject a parameter that belongs to another volume type. If the cluster's feature level is too
+         * low for that type, ignore the parameter, as older versions do (S5). */
         if (&types[i] != type && a->s->level >= types[i].level && types[i].alone != NULL &&
             event_get(a->e, types[i].alone) != NULL) {
             return reject(a, RC_USAGE, "%s", types[i].refuse);

@@ -22,17 +22,19 @@ void serialize_u64(struct codec *c, uint64_t *v);
 void serialize_i64(struct codec *c, int64_t *v);
 void serialize_u32(struct codec *c, uint32_t *v);
 void serialize_bool(struct codec *c, bool *v);
-/* Codes a number below `count` and returns it. Decoding a larger number marks the input as corrupt. */
+/* Encodes `v` or decodes a number, and returns it. Decoding a number that is not below `count` marks the
+ * input as corrupt. */
 unsigned serialize_bounded_uint(struct codec *c, unsigned v, unsigned count);
 void serialize_string(struct codec *c, char *s, size_t size);
-/* Codes a string of up to `max` bytes. Decoding allocates the string. */
+/* Encodes or decodes a string of up to `max` bytes. Decoding allocates the string. */
 void serialize_heap_string(struct codec *c, char **s, size_t max);
 void serialize_node_id(struct codec *c, uint32_t *id);
-/* Codes an option that exists from feature level `level` on. Below that level, *v keeps its default. */
+/* Encodes or decodes an option that exists from feature level `level` on. Below that level, *v keeps its
+ * default. */
 void serialize_u32_since_level(struct codec *c, uint32_t *v, unsigned level);
 /* Allocates a zeroed array for decoding. If memory runs out, marks the input as bad and returns NULL. */
 void *codec_alloc_array(struct codec *c, size_t n, size_t size);
-/* Codes those fields in the object's table that exist at the codec's feature level. */
+/* Encodes or decodes those fields in the type's field table that exist at the codec's feature level. */
 void c_fields(struct codec *c, const struct object_type *type, void *object);
 
 #define C_ENUM(c, field, type, count)                                                                        \
@@ -43,7 +45,7 @@ void c_fields(struct codec *c, const struct object_type *type, void *object);
 void serialize_removed_vms(struct codec *c, struct state *s);
 
 /* ---- codec/object.c ---- */
-/* Codes the cluster-wide values, such as the term, the witness and the options, and all nodes. */
+/* Encodes or decodes all nodes, and the cluster-wide values such as the term, the witness and the options. */
 void serialize_cluster_wide_state(struct codec *c, struct state *s);
 void serialize_op(struct codec *c, struct op *o);
 void serialize_job(struct codec *c, struct job *j);

@@ -126,8 +126,9 @@ static void serialize_field(struct codec *c, const struct field *f, void *object
     }
 }
 
-/* Fast path of serialize_field() for a number, a flag or an empty string. Most fields are of these types, and
- * every digest encodes all fields. Returns false for any other field, or if the buffer has to grow. */
+/* Fast path of serialize_field() for encoding a number, a flag or an empty string. It matters because most
+ * fields are of these types, and each state digest encodes all fields. Returns false for any other field,
+ * or if the buffer has to grow. */
 static bool encode_field_fast(struct buf *b, const struct field *f, const void *object)
 {
     const void *at = (const char *)object + f->offset;

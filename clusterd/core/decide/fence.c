@@ -12,8 +12,8 @@
 
 /* ---- choosing the fence device ---- */
 
-/* Finds the node's lowest fence level, from `level` upwards, that still has work to do. Returns that
- * level's first device by name, or NULL. */
+/* Finds the node's lowest fence level, from `level` upwards, that has not already blocked the node's disk
+ * access. Returns that level's first device by name, or NULL. */
 static const struct fence_device *first_pending_level_device(const struct state *s, uint32_t node,
                                                              uint64_t level)
 {
@@ -92,7 +92,7 @@ uint32_t fence_executor(const struct decide *d, const struct fence_device *f, ui
         }
         if (d->s->node[id].state != NODE_ONLINE) {
             if (d->s->node[id].inventory_term == d->s->term || core_ailment(d->w, id) != NULL) {
-                joining[m++] = id; /* skip a node that has only just joined */
+                joining[m++] = id; /* only if it has reported its VMs or is unhealthy */
             }
             continue;
         }
@@ -190,7 +190,8 @@ static bool fence_must_wait(struct decide *d, const struct node *n)
     if (!n->fence_wanted && decide_paused(d)) {
         return true;
     }
-    /* An operator's fence with no attempts left is about to fail. */
+    /* Wait during the delay after a failed attempt. Also wait if an operator's fence request has no
+     * attempts left, because it is about to fail. */
     if (n->fence_wait || (n->fence_wanted && fence_is_spent(d->s, n))) {
         decide_note(d, "%s; will retry automatically", n->error);
         return true;

@@ -73,7 +73,7 @@ int check_exclusive_job(struct apply *a, const struct volume *v)
     switch (a->e->num) {
     case JOB_VOLUME_START:
         return check_volume_start(a, v);
-    case JOB_VOLUME_STOP: /* the OCF agents might kill any process that has a file open on the volume */
+    case JOB_VOLUME_STOP: /* unmounting might kill any process that has a file open on the volume */
         return user != NULL
                    ? reject(a, RC_REFUSED, "VM '%s' may still be using volume '%s' on node '%s' (D5)",
                             user->name, v->name, a->s->node[a->e->node].name)
@@ -128,11 +128,11 @@ static void record_unmounted(struct volume *v, uint32_t node)
     v->held &= others;
     v->unsure &= others;
     v->online &= others;
-    v->wait &= others | v->failed; /* keep the retry delay where the mount failed */
+    v->wait &= others | v->failed; /* keep the retry delay only if the volume failed on this node */
 }
 
-/* Whether to repeat a status check that gave no result. This is pointless if the volume must leave the
- * node. */
+/* Whether to repeat a check of the mount that timed out or did not finish. This is pointless if the volume
+ * is being removed or the node is drained. */
 static bool should_repeat_mount_check(const struct apply *a, const struct volume *v, const struct job *j)
 {
     return a->s->level >= 7 && j->kind == JOB_VOLUME_LOOK && !v->removing &&
@@ -156,7 +156,7 @@ void exclusive_apply_job_result(struct apply *a, struct volume *v, const struct 
     } else if (code == 0) {
         record_mounted(a, v, j->node);
     } else {
-        v->failed |= should_repeat_mount_check(a, v, j) ? 0 : bit; /* a failed volume is unmounted next */
+        v->failed |= should_repeat_mount_check(a, v, j) ? 0 : bit; /* marking it failed causes an unmount */
         v->wait |= bit;
         text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, why);

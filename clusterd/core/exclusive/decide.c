@@ -45,8 +45,9 @@ static unsigned count_fitting_vms(const struct decide *d, const struct volume *v
     return n;
 }
 
-/* Returns the node that fits the most of the volume's VMs, with free memory breaking ties, or 0 if `nodes`
- * is empty. Avoids unstable nodes and those where the volume failed. *most of *all VMs fit on that node. */
+/* Returns the node that can run the most of the volume's VMs, with free memory breaking ties, or 0 if
+ * `nodes` is empty. Avoids nodes that were lost repeatedly, and those where the volume failed. *all
+ * receives the number of VMs that should run, and *most the number that fit on that node. */
 static uint32_t choose_best_node_for_volume(const struct decide *d, const struct volume *v, node_set nodes,
                                             unsigned *most, unsigned *all)
 {
@@ -125,8 +126,8 @@ static uint32_t drain_target_node(const struct decide *d, const struct volume *v
     return most == all ? to : 0;
 }
 
-/* Returns a volume of v's group that has not yet reached the group's destination, or NULL. *to receives
- * the destination, or 0. */
+/* v's group is the set of exclusive volumes that must move with it. Returns one that is not yet mounted on
+ * the group's destination node, or NULL. *to receives the destination, or 0. */
 static const struct volume *find_group_volume_in_transit(const struct decide *d, const struct volume *v,
                                                          uint32_t *to)
 {
@@ -147,7 +148,7 @@ node_set exclusive_usable_nodes(const struct decide *d, const struct vm *vm, con
     if (from != 0 && (o == NULL || o->parent == d->s->node[from].op)) {
         return to != 0 ? v->online | NODE_BIT(to) : v->online;
     }
-    if (vm->claims == 0 && vm->wanted == WANT_RUNNING) { /* a start on the old node would block the move */
+    if (vm->claims == 0 && vm->wanted == WANT_RUNNING) { /* a start now would block the volume's move */
         return find_group_volume_in_transit(d, v, &to) != NULL ? 0 : v->online;
     }
     return v->online | exclusive_allowed_target_nodes(d, vm, v);
@@ -160,7 +161,8 @@ void exclusive_why_unusable(const struct decide *d, const struct volume *v, uint
     uint32_t to;
     const struct volume *moving = find_group_volume_in_transit(d, v, &to);
     uint32_t holder = node_set_first(moving != NULL ? moving->held : v->held);
-    /* Do not wait for a node that might never report (L2). */
+    /* Whether the node that may have the volume mounted can still report. If not, the obstacle does not
+     * count as temporary (L2). */
     bool answers = holder == 0 || decide_unheard(d, holder) == NULL;
     const struct vm *stays = NULL;
 
@@ -213,8 +215,9 @@ static bool can_report_mounts(const struct decide *d, uint32_t node)
            (d->w->present & ~d->w->unstored & NODE_BIT(node)) != 0;
 }
 
-/* Handles a node that might have the volume mounted, but does not have it online. Repeats an unconfirmed
- * unmount, and unmounts a failed volume immediately. Otherwise checks whether the volume is mounted. */
+/* Handles a node that might have the volume mounted, but has not confirmed that the mount works. Repeats
+ * an unconfirmed unmount, and unmounts a failed volume immediately. Otherwise checks whether the volume is
+ * mounted. */
 static void resolve_uncertain_mount(struct decide *d, const struct volume *v, uint32_t node)
 {
     node_set bit = NODE_BIT(node);
@@ -248,7 +251,7 @@ static void collect_failed_and_holding_nodes(const struct volume_group *g, node_
     }
 }
 
-/* Returns why the volume must leave the node because of its VMs, or NULL. A group's volumes leave
+/* Returns why the volume must leave the node because of its VMs, or NULL. Volumes that share a VM leave
  * together. */
 static const char *why_volume_must_leave_node(const struct decide *d, const struct volume *v, uint32_t node)
 {
@@ -286,14 +289,15 @@ static const char *why_volume_must_unmount(const struct decide *d, const struct 
         return "the volume is being removed";
     }
     if (exclusive_destination_node(d, v) == node) {
-        return NULL; /* a VM on placeholders cannot leave before it has resumed (D13) */
+        return NULL; /* VMs that migrated here need the volume before they can resume or leave (D13) */
     }
     return d->s->node[node].mode != MODE_ACTIVE && (drain == NULL || goes_down || d->open != 0)
                ? "the node is being drained, and no VM on it uses the volume any longer"
                : why_volume_must_leave_node(d, v, node);
 }
 
-/* Narrows `nodes`, where possible, to those that keep the volume together with the rest of its group. */
+/* Narrows `nodes` to those that suit the exclusive volumes which share a VM with v: nodes where none of
+ * them failed, and of these, nodes that may have one mounted. Skips a step that would leave no node. */
 static node_set prefer_group_nodes(const struct decide *d, const struct volume *v, node_set nodes)
 {
     struct volume_group g;

@@ -102,7 +102,8 @@ const struct op *vm_current_migration_op(const struct state *s, const struct vm 
     return o != NULL && op_row(o->kind)->moves ? o : NULL;
 }
 
-/* Whether the VM's disks have left the group, but its firmware state is still open there (D4). */
+/* Whether a storage migration has moved the VM's disks off the group's volumes, while its UEFI or TPM
+ * state is still open on one of them (D4). */
 static bool has_only_firmware_left_on_group(const struct state *s, const struct volume_group *g,
                                             const struct vm *vm, uint32_t node)
 {
@@ -152,8 +153,9 @@ bool exclusive_move_is_futile(const struct state *s, const struct vm *vm, uint32
 
 /* ---- what rules out live migration ---- */
 
-/* Such a VM needs its volume on the target too early for a live migration: QEMU writes the UEFI variables
- * as the VM arrives, and the TPM emulator locks its state before that. */
+/* Whether the VM stores UEFI variables or TPM state on an exclusive volume. That rules out live migration,
+ * because the target would need the volume before it can be mounted there: QEMU writes the UEFI variables
+ * as the VM arrives, and the TPM emulator locks its state even earlier. */
 static bool has_firmware_on_exclusive_volume(const struct state *s, const struct vm *vm)
 {
     for (unsigned i = 0; i < vm->disks; i++) {

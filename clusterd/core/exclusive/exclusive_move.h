@@ -1,9 +1,10 @@
 /*
  * exclusive_move.h - an exclusive volume moves to another node with its VMs (D5, D13).
  *
- * Each VM leaves the source by its own operation: it is saved, or it migrates live and arrives paused, with
- * placeholder files in place of its images. When no VM uses the volume on the source, it is unmounted there
- * and mounted on the target. The VMs are then restored, or reopen their images and resume.
+ * Each VM leaves the source by its own operation: it is saved, or it migrates live and arrives paused,
+ * with empty placeholder files instead of its images ("on placeholders"). When no VM uses the volume on
+ * the source, it is unmounted there and mounted on the target. The VMs are then restored, or reopen their
+ * images and resume.
  *
  * QEMU can neither save nor migrate a VM that is on placeholders. So once one VM has arrived, the others
  * must follow, by quick migration if necessary.
@@ -37,7 +38,7 @@ const struct volume *volume_group_find_unmounted(const struct volume_group *g, u
 unsigned exclusive_list_vms_moving_with(const struct state *s, struct vm *vm, struct vm *out[RULE_VMS_MAX]);
 /* Returns the VM's unfinished migration, or NULL. */
 const struct op *vm_current_migration_op(const struct state *s, const struct vm *vm);
-/* Returns a VM of the group that exists on the node and is not migrating away, or NULL. */
+/* Returns a VM that uses the group's volumes, exists on the node and is not migrating away, or NULL. */
 const struct vm *volume_group_find_staying_vm(const struct state *s, const struct volume_group *g,
                                               uint32_t node);
 /* Whether the VM's only copy arrived by live migration and has not yet run on its real images (D13). */
@@ -46,7 +47,8 @@ bool vm_is_on_placeholders(const struct vm *vm);
  * `why` may be NULL. */
 bool exclusive_prevents_live_migration(const struct state *s, const struct vm *vm, enum migration_mode mode,
                                        char *why);
-/* Whether to abort the VM's live migration, because another VM stays behind and no VM has arrived yet. */
+/* Whether to abort the VM's live migration, because its exclusive volume cannot follow: another of the
+ * volume's VMs stays on `source`. Always false once one of them has arrived on the target. */
 bool exclusive_move_is_futile(const struct state *s, const struct vm *vm, uint32_t source);
 
 /* ---- move_apply.c ---- */
@@ -55,46 +57,51 @@ bool exclusive_move_is_futile(const struct state *s, const struct vm *vm, uint32
 int exclusive_check_migrate_command(struct apply *a, const struct vm *vm, enum migration_mode mode);
 /* Whether the event is a command or job that moves the VM's exclusive volumes along with the VM. */
 bool exclusive_moves_with_vm(const struct apply *a, const struct vm *vm);
-/* Rejects a job that would run a VM on placeholders, or leave it stuck on them (D13). */
+/* Rejects a job that would resume a VM while it has placeholder files instead of its images, or that would
+ * leave it unable to get its images (D13). */
 int placeholders_check_job(struct apply *a, const struct vm *vm, enum job_kind kind);
 void placeholders_record_job_start(const struct apply *a, struct vm *vm, enum job_kind kind);
-/* Rejects cancelling a live migration whose VM is on placeholders. Used as the op_driver's `cancel`. */
+/* Rejects cancelling a live migration once the VM has arrived and waits for its exclusive volume. Used as
+ * the op_driver's `cancel`. */
 int placeholders_check_op_cancel(struct apply *a, struct op *o);
 /* Records a failed mount in the migrations that wait for it. */
 void exclusive_record_mount_failure(struct apply *a, const struct volume *v, uint32_t node);
 
 /* ---- move_decide.c: the volume's destination ---- */
 
-/* Whether any VM with an exclusive volume is migrating or on placeholders. */
+/* Whether any VM with an exclusive volume is migrating, or has arrived and not yet resumed. */
 bool exclusive_any_vm_is_in_transit(const struct state *s);
-/* Returns the node where VMs on placeholders wait for the group, or 0 if none wait or the group cannot
- * come. */
+/* Returns the node where migrated VMs wait, paused, for the group's volumes. Returns 0 if none wait, or if
+ * the volumes can no longer be mounted there. */
 uint32_t exclusive_node_awaiting_group(const struct decide *d, const struct volume_group *g);
 /* Returns the node that the volume is moving to, or 0. */
 uint32_t exclusive_destination_node(const struct decide *d, const struct volume *v);
 /* Returns the nodes to which the VM's migration can move the volume. Drains are handled separately. */
 node_set exclusive_allowed_target_nodes(const struct decide *d, const struct vm *vm, const struct volume *v);
-/* Whether the VM must be saved, because it still uses a volume that a VM on placeholders waits for. */
+/* Whether the VM must leave by quick migration, because it still uses an exclusive volume that an already
+ * migrated VM waits for. */
 bool exclusive_vm_must_follow_volume(const struct decide *d, const struct vm *vm);
 /* Begins a quick migration for each VM that must follow the volume. */
 void decide_vms_following_volume(struct decide *d, const struct volume *v);
 
 enum placeholder_step {
-    PLACEHOLDERS_PROCEED, /* decide as for any VM */
+    PLACEHOLDERS_PROCEED, /* no special handling; continue with the usual decisions */
     PLACEHOLDERS_HANDLED,
     PLACEHOLDERS_ABANDON /* the volume will not arrive: stop the VM, for the reason in `why` */
 };
-/* Decides the next step of a VM that might be on placeholders. Its claims must be unambiguous. o may be
- * NULL. */
+/* Decides the next step of a VM that might be waiting for its exclusive volume after a live migration. The
+ * VM must have no claim, or a single claim whose state is known. `o` is its operation, or NULL. */
 enum placeholder_step decide_step_for_placeholder_vm(struct decide *d, const struct vm *vm,
                                                      const struct op *o, char why[TEXT_SIZE]);
 
 /* ---- op/exclusive_start.c: starting the VMs' migrations ---- */
 
-/* choose_migration_target() for the live migration of a VM on an exclusive volume. */
+/* Like choose_migration_target(), for the live migration of a VM on an exclusive volume: returns the
+ * target node if the migration can begin now, otherwise 0. */
 uint32_t exclusive_choose_live_target(struct decide *d, const struct vm *vm, const struct op *o,
                                       char why[TEXT_SIZE]);
-/* choose_migration_target() for the quick migration of a VM on an exclusive volume. */
+/* Like choose_migration_target(), for the quick migration of a VM on an exclusive volume: returns the
+ * target node if the migration can begin now, otherwise 0. */
 uint32_t exclusive_choose_quick_target(struct decide *d, const struct vm *vm, const struct op *o,
                                        char why[TEXT_SIZE]);
 /* Whether a drain migrates all running VMs of this VM's exclusive volume live (REQ-F5). */

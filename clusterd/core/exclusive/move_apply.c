@@ -101,7 +101,8 @@ int placeholders_check_job(struct apply *a, const struct vm *vm, enum job_kind k
         return check_vm_volumes_mounted(a, vm, c->node) != 0 ? a->out->rc
                                                              : check_volumes_verified(a, vm, c->node);
     }
-    /* QEMU aborts if it is saved or migrated before its first resume. */
+    /* Allow only jobs that neither save nor migrate the VM, because QEMU aborts if that happens before its
+     * first resume. */
     return kind == JOB_STOP || kind == JOB_PROBE || job_row(kind)->needs == NEEDS_ANY
                ? 0
                : reject(a, RC_REFUSED, "VM '%s' has not reopened its disk images on node '%s' yet (D13)",
