@@ -3,12 +3,12 @@
 #include "core/timing.h"
 
 #define RING_MS      2000 /* time for a new ring's quorum and first messages to arrive */
-#define HUNG_MS      1500 /* checks normally run every second (presence_next_wakeup_ms) */
-#define LISTEN_MS    1500 /* enough for an election, and less than half the minimum timeout */
-#define FORMED_MS    1200 /* the part of LISTEN_MS available for forming a ring */
-#define SPARED_MS    2000 /* how long ring evidence stays valid; health reports renew it every second */
-#define STEADY_MS    200  /* the first messages after a gap are old, and a ring change may follow */
-#define LATE_PERCENT 20   /* ring evidence is backdated by this, as messages can predate a partition */
+#define HUNG_MS      1500 /* a longer gap between lease checks means a hang; they run every second */
+#define LISTEN_MS    1500 /* wait after a hang; fits an election, below half the minimum timeout */
+#define FORMED_MS    1200 /* the part of LISTEN_MS that corosync can use to form a new ring */
+#define SPARED_MS    2000 /* validity of proof of a majority ring; health reports renew it each second */
+#define STEADY_MS    200  /* own messages prove nothing this soon after a gap: the ring might change */
+#define LATE_PERCENT 20   /* % of the timeout to backdate ring contact; messages can predate a split */
 
 static uint64_t percent_of_no_quorum_timeout(const struct lease *l, unsigned percent)
 {
@@ -28,12 +28,12 @@ uint64_t lease_catch_up_end_ms(const struct lease *l)
 }
 
 /*
- * Returns the last moment when this node was known to be in a majority ring, or 0. Such a ring has quorum
- * by both corosync's and the journal's votes. The evidence is the ring's formation, or the delivery of one
- * of this node's own messages.
+ * Returns the last moment when this node was known to be in a corosync ring that has a majority, by both
+ * corosync's and the journal's votes; otherwise 0. The proof is the ring's formation, or the delivery of
+ * one of this node's own messages.
  *
- * While that holds, no other node can take over this node's VMs, even if a full disk, slow disks or
- * stopped daemons prevent an open term.
+ * While this node is in such a ring, no other node can take over its VMs, even if a full disk, slow disks
+ * or stopped daemons prevent the election of a coordinator.
  */
 static uint64_t last_time_in_majority_ring(const struct lease *l)
 {
@@ -58,8 +58,9 @@ bool lease_is_held_by_ring(const struct lease *l)
     return !journal_is_open(l->local->j) && l->base->now <= last_time_in_majority_ring(l) + SPARED_MS;
 }
 
-/* Combines the last time in an open term with the last time in a majority ring (S2). It uses the current
- * no_quorum_timeout_ms, which might just have changed. */
+/* Returns the later of two contacts with a majority (S2): `open`, the last contact in a term with an
+ * active coordinator, and `gathered`, the last moment in a corosync ring with a majority. The latter is
+ * backdated by LATE_PERCENT of the current no_quorum_timeout_ms, which might just have changed. */
 static uint64_t combine_term_and_ring_contact(const struct lease *l, uint64_t open, uint64_t gathered)
 {
     uint64_t late = percent_of_no_quorum_timeout(l, LATE_PERCENT);
@@ -74,7 +75,8 @@ static uint64_t last_open_term_ms(const struct lease *l)
     return open > l->open_ms ? open : l->open_ms;
 }
 
-/* Uses the ring evidence from the last check, but queries the open term again. */
+/* Returns the last contact with a majority. The last moment in a majority ring is taken from the last
+ * update_last_contact(), but the last contact with the coordinator is read from the journal again. */
 uint64_t lease_last_contact_ms(const struct lease *l)
 {
     uint64_t heard = combine_term_and_ring_contact(l, last_open_term_ms(l), l->gathered_ms),
@@ -102,7 +104,7 @@ uint32_t lease_ring_timeout_if_too_slow(const struct lease *l)
 
     return slow_ring_extension_ms(l) > 0 && ring > RING_MS
                ? ring
-               : 0; /* with a fast corosync, the cause is a short no_quorum_timeout_ms */
+               : 0; /* corosync is fast, so only a short no_quorum_timeout_ms causes the extension */
 }
 
 uint64_t lease_time_at_timeout_percent(const struct lease *l, unsigned percent)
@@ -123,8 +125,9 @@ uint32_t lease_duration_ms(const struct lease *l)
 }
 
 /*
- * Self-fencing also waits for corosync to finish removing a dead host. Ring evidence is backdated
- * (combine_term_and_ring_contact()), so the guests' shutdown could otherwise begin during that removal.
+ * While corosync has quorum and no node relies on this node's watchdog, self-fencing also waits as long as
+ * corosync can take to remove a dead host. The guests' shutdown could otherwise begin during that removal,
+ * because combine_term_and_ring_contact() backdates the last contact in a ring.
  */
 uint64_t lease_self_fencing_due_ms(const struct lease *l)
 {
@@ -134,8 +137,8 @@ uint64_t lease_self_fencing_due_ms(const struct lease *l)
     return l->presence->quorate && !l->pulse->bound && ring > begin ? ring : begin;
 }
 
-/* Returns the end of the waiting period after a hang. It covers corosync's time to remove a dead host,
- * unless corosync reports that quorum is lost. */
+/* Returns until when self-fencing waits after this daemon hung. The wait covers corosync's time to remove
+ * a dead host, unless corosync reports that quorum is lost. */
 static uint64_t hang_grace_end_ms(const struct lease *l)
 {
     uint64_t ring =
@@ -151,8 +154,8 @@ uint64_t lease_end_ms(const struct lease *l)
     return begin > listen ? begin : listen;
 }
 
-/* Depends only on the last contact, because the journal's timeout for a silent coordinator is a local
- * setting. */
+/* Expiry depends only on the time of the last contact, not on whether the journal still counts the
+ * coordinator as active. The journal's timeout for that is a local setting. */
 bool lease_is_expired(const struct lease *l)
 {
     return l->base->now >= lease_end_ms(l);
@@ -172,9 +175,9 @@ static bool update_last_contact(struct lease *l)
 }
 
 /*
- * Starts a waiting period after this daemon hung, for example on its disk. The cluster might be healthy,
- * with messages queued or an election pending. The period is repeated only once if the daemon hangs again,
- * because a disk can hang any number of times.
+ * Postpones self-fencing after this daemon hung, for example on its disk, because the cluster might be
+ * healthy, with messages queued or an election pending. If the daemon hangs again during that wait, the
+ * wait restarts only once, because a disk can hang any number of times.
  */
 static void update_hang_grace(struct lease *l, bool news)
 {

@@ -1,10 +1,10 @@
 /*
- * lease.h - computes how long this node's VMs may run without contact with a majority (S2).
+ * lease.h - computes how long this node's VMs are allowed to run without contact with a majority (S2).
  *
- * The lease starts at the last moment when the node was in an open term, or in a corosync ring with a
- * majority of the voters. No other node starts its VMs before the lease expires. If the other nodes rely
- * on this node's watchdog, only answered heartbeats count (W1), and the watchdog fires soon after the
- * expiry.
+ * The lease starts at the last moment when the node was in contact with an active coordinator, or in a
+ * corosync ring with a majority of the voters. No other node starts its VMs before the lease expires. If
+ * the other nodes rely on this node's watchdog, only answered heartbeats count (W1), and the watchdog
+ * fires soon after the expiry.
  *
  * The lease is longer if corosync is slow, because silence while corosync removes a dead host does not
  * mean that this node is isolated.
@@ -21,12 +21,12 @@ struct lease {
     struct presence *presence;
     struct pulse *pulse;
     uint64_t woke_ms;     /* when this daemon last resumed after hanging */
-    uint64_t open_ms;     /* the last moment in an open term */
+    uint64_t open_ms;     /* the last contact with an active coordinator, or as one with a majority */
     uint64_t gathered_ms; /* the last moment in a ring with a majority of the voters, or 0 */
     /* `looked_ms` is the time of the last check. After a hang, this daemon reads its queued messages until
      * listen_ms, and stops no VM before then. */
     uint64_t looked_ms, listen_ms;
-    unsigned listened; /* how often listen_ms was set since the last contact with other nodes */
+    unsigned listened; /* how often a hang has postponed self-fencing since the last contact */
 };
 
 /* Updates the lease from the latest contact with other nodes. */
@@ -35,10 +35,10 @@ void lease_update_contact_and_grace(struct lease *l);
 uint64_t lease_last_contact_ms(const struct lease *l);
 /* Returns the time when this percentage of no_quorum_timeout_ms has passed since the start of the lease. */
 uint64_t lease_time_at_timeout_percent(const struct lease *l, unsigned percent);
-/* Returns how long ago the whole timeout expired, at most AGENT_LOOK_MS. The next attempt to stop a VM is
- * given this much time. Otherwise every attempt on a slow host would time out like the previous one. */
+/* Returns how long ago no_quorum_timeout_ms ran out, at most AGENT_LOOK_MS. The next attempt to stop a VM
+ * gets at least this much time, so that attempts on a slow host do not all time out. */
 uint32_t lease_overdue_ms(const struct lease *l);
-/* Returns the time from the last answered heartbeat until all VMs are stopped. */
+/* Returns the longest time from the last answered heartbeat until this node has stopped all its VMs. */
 uint32_t lease_duration_ms(const struct lease *l);
 /* lease_self_fencing_due_ms() returns when self-fencing is due. lease_end_ms() returns when it actually
  * starts, which is later if this daemon hung and must first read its queued messages. */
@@ -46,8 +46,8 @@ uint64_t lease_self_fencing_due_ms(const struct lease *l);
 uint64_t lease_end_ms(const struct lease *l);
 /* Returns true if the lease has expired: self-fencing is in progress (S2), and VMs must not start. */
 bool lease_is_expired(const struct lease *l);
-/* Returns true if no term is open but this node's ring has a majority of the voters. No other node can
- * then take over its VMs, so they keep running. */
+/* Returns true if there is no active coordinator, but this node's corosync ring has a majority of the
+ * voters. No other node can then take over its VMs, so they keep running. */
 bool lease_is_held_by_ring(const struct lease *l);
 /* Returns true if this daemon has hung since the last check, usually on disk I/O. */
 bool lease_daemon_was_hung(const struct lease *l);

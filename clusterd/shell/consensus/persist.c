@@ -6,7 +6,7 @@
 
 #define RELOAD_MS     1000
 #define RELOAD_MAX_MS 10000
-#define HEAR_MS       3000 /* minimum delay after a reload that hung, to renew the lease (S2) */
+#define HEAR_MS       3000 /* minimum delay of a reload after a hang, so the lease can be renewed (S2) */
 
 void persist_answer_fini(struct journal_event *ev)
 {
@@ -41,7 +41,7 @@ static void queue_io_result_for_journal(struct persist *ps, const struct journal
 
 /* ---- writing ---- */
 
-/* Decodes a snapshot. On failure, fails the shell and returns NULL. */
+/* Decodes a snapshot. On failure, calls base_fail_on_unreadable_journal() and returns NULL. */
 static struct state *decode_snapshot(struct persist *ps, const struct journal_snapshot *s,
                                      const uint8_t *blob)
 {
@@ -174,7 +174,7 @@ static int load_into_journal(struct persist *ps, const struct journal_load *load
 {
     struct journal_event ev = {.type = JOURNAL_EV_START};
     struct state *fresh = NULL;
-    uint64_t applied = ps->local->rebuild ? 0 : ps->local->applied; /* within the stored journal */
+    uint64_t applied = ps->local->rebuild ? 0 : ps->local->applied; /* 0 if the state is obsolete */
     int rc = journal_load(ps->local->j, load);
 
     if (rc != 0) {
@@ -225,7 +225,8 @@ static void schedule_retry_after_disk_error(struct persist *ps, const char *what
     persist_schedule_reload(ps, ps->reload_pause_ms);
 }
 
-/* Remembers the last forced term, which would be lost when the journal is set aside (A16). */
+/* Remembers the term of the journal's last forced quorum, which would be lost when the journal is set
+ * aside (A16). */
 static void remember_forced_term(struct persist *ps)
 {
     uint64_t forced = journal_members(ps->local->j)->forced;

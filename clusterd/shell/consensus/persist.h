@@ -38,7 +38,7 @@ void persist_reload_journal_if_due(struct persist *ps);
 /* Moves a wrong or obsolete journal aside. Returns false on failure; the move is then retried before the
  * next reload. */
 bool persist_move_journal_aside(struct persist *ps, const char *why);
-/* Frees the data owned by a queued result. */
+/* Frees the data owned by an I/O result in persist.answer. */
 void persist_answer_fini(struct journal_event *ev);
 
 #endif

@@ -11,10 +11,11 @@
 #define WINDOW         64    /* maximum number of proposals in flight */
 #define RESEND_MS      300   /* proposals are resent after this time without progress */
 #define COMMAND_MS     10000 /* a command that is not committed within this time fails */
-#define COMMAND_MAX_MS 25000 /* the upper limit while messages are slow; clients wait 30 s */
+#define COMMAND_MAX_MS 25000 /* longest command timeout, used if messages are slow; clients wait 30 s */
 
-/* A commit takes four messages. Timeouts use only the current message delay, because a leaving node must
- * repeat its last proposal within seconds once a delay is over (A9). */
+/* The number of message delays that a commit takes; timeouts are extended by that many. Only the latest
+ * measured delay is used, because a leaving node must resend its last proposal within seconds once
+ * messages are fast again (A9). */
 #define COMMIT_STEPS 4
 
 /* The delay after a rejected EV_NODE_UP. It doubles up to 16 s, because each attempt adds a journal entry. */
@@ -355,8 +356,8 @@ bool proposals_flush(struct proposals *q)
     }
     for (struct proposal *p = q->queue; p != NULL && (p->seq < q->queue->seq + WINDOW || !known);
          p = p->next) {
-        /* The coordinator accepts nothing from an unknown session before its EV_NODE_UP, so that event is
-         * allowed to bypass a full window. */
+        /* Only the oldest WINDOW proposals are sent, except for EV_NODE_UP: the coordinator accepts
+         * nothing from an unknown session before that event. */
         if (p->seq <= q->sent_seq || (p->seq >= q->queue->seq + WINDOW && p->kind != EV_NODE_UP)) {
             continue;
         }
@@ -367,16 +368,16 @@ bool proposals_flush(struct proposals *q)
         }
         if (own) {
             if (!intake_accept_proposal(q->intake, q->base->cfg.self, p->data, p->len)) {
-                continue; /* retried later; a later EV_NODE_UP may still be accepted */
+                continue; /* retried later; keep going, as an EV_NODE_UP behind it might be accepted */
             }
-            q->sent_seq = p->seq; /* p is still valid, because the disk result is queued (persist.h) */
+            q->sent_seq = p->seq; /* p is not freed yet: the commit waits for a queued disk result */
             q->sent_ms = q->base->now;
             done = true;
             continue;
         }
         send_proposal(q, p);
         q->sent_seq = p->seq;
-        if (p == q->queue) { /* new proposals must not delay resending a lost one */
+        if (p == q->queue) { /* only the oldest proposal restarts the resend timer */
             q->sent_ms = q->base->now;
         }
         done = true;

@@ -33,8 +33,8 @@ struct proposals {
     uint64_t sent_ms;             /* when a proposal was last sent or acknowledged */
     uint64_t up_ms;               /* earliest time to propose EV_NODE_UP again */
     unsigned up_refused;          /* consecutive rejections of EV_NODE_UP */
-    uint64_t up_after;            /* the previous session that the queued EV_NODE_UP names (N1) */
-    bool announced;               /* the applied state has contained this session */
+    uint64_t up_after;            /* the previous daemon's session, as given in the queued EV_NODE_UP (N1) */
+    bool announced;               /* the state has recorded this daemon's session at least once */
 };
 
 void proposals_init(struct proposals *q, struct base *base, struct local_state *local, struct outbox *outbox,

@@ -1,6 +1,6 @@
 #include "shell/consensus/pulse.h"
 
-#define ASKED_MS 5000 /* a node that falls silent is still answered for this long */
+#define ASKED_MS 5000 /* how long a node's last heartbeat is still echoed after it arrived */
 
 /* ---- answering other nodes ---- */
 
@@ -39,8 +39,9 @@ static bool node_may_be_answered(const struct pulse *p, uint32_t id)
     return n != NULL && n->state != NODE_UNCLEAN && n->state != NODE_OFFLINE;
 }
 
-/* Selects the heartbeats to answer. A coordinator answers only those received before a majority last
- * acknowledged it, because no other coordinator can have existed then. */
+/* Selects which heartbeats of the nodes `first` to `last` are answered in the next message. A coordinator
+ * answers only those that arrived before a majority last acknowledged its journal messages, because no
+ * other coordinator can have existed until then. */
 static void select_heartbeats_to_answer(struct pulse *p, uint32_t first, uint32_t last)
 {
     uint64_t until = local_state_is_coordinator(p->local) ? journal_heard_ms(p->local->j) : p->base->now;
@@ -57,8 +58,8 @@ static void select_heartbeats_to_answer(struct pulse *p, uint32_t first, uint32_
 
 /* ---- answers to this node ---- */
 
-/* Answers count only from voters with the same member list. Two majorities of one list, or of two
- * consecutive lists, always share a voter (A9). */
+/* Hashes the journal's member list. An answer to a heartbeat counts only if its voter has the same list,
+ * because two majorities of one list, or of two consecutive lists, always share a voter (A9). */
 static uint64_t members_hash(const struct pulse *p)
 {
     const struct journal_members *m = journal_members(p->local->j);
@@ -71,8 +72,8 @@ static uint64_t members_hash(const struct pulse *p)
     return h;
 }
 
-/* Returns the newest send time such that a majority of the votes has answered that heartbeat or a later
- * one. */
+/* Returns the send time of this node's newest heartbeat that a majority of the votes has answered, or 0.
+ * An answer to a later heartbeat also counts for the earlier ones. */
 static uint64_t majority_answered_ms(const struct pulse *p)
 {
     const struct journal_members *m = journal_members(p->local->j);
@@ -144,7 +145,7 @@ void pulse_send_heartbeat_if_due(struct pulse *p)
         return;
     }
     if (local_state_is_coordinator(p->local) &&
-        node_may_be_answered(p, p->base->cfg.self)) { /* not if an operator has ordered its fencing */
+        node_may_be_answered(p, p->base->cfg.self)) { /* not if this coordinator is to be fenced */
         advance_answered_time(p, journal_heard_ms(p->local->j));
     }
     if (p->base->now >= p->next_ms) {
@@ -178,7 +179,7 @@ bool pulse_on_message(struct pulse *p, uint32_t from, struct rd *r)
     }
     if (beat.sent_ms != 0) {
         select_heartbeats_to_answer(
-            p, from, from); /* let a coordinator answer the previous heartbeat before it is overwritten */
+            p, from, from); /* a coordinator can answer only older heartbeats, so do that first */
         p->heard[from] = beat;
         p->asked_ms = p->base->now;
     }

@@ -3,13 +3,15 @@
  * (W1).
  *
  * A node with a watchdog multicasts a heartbeat twice a second, with the send time on its own clock. Each
- * voter echoes the newest heartbeat in its own next message, until it stores an entry that declares the
- * node lost. Once that entry is committed, no majority can answer a later heartbeat. The lease counts from
- * the heartbeat's send time, so delayed answers are harmless.
+ * voter answers by echoing the newest heartbeat in its own next message, until it stores an entry that
+ * declares the node lost. Once that entry is committed, no majority can answer a later heartbeat. The
+ * lease counts from the heartbeat's send time, so delayed answers are harmless.
  *
- * Two other proofs count like a majority's answer: the coordinator's own journal acknowledgements, and the
- * coordinator's answer to a heartbeat that it received before a majority last acknowledged it. This lets
- * the disk witness count, although it receives no messages.
+ * The disk witness cannot answer heartbeats, but it does acknowledge the coordinator's journal. So that
+ * its vote counts, two things are treated like a majority's answer:
+ * - on the coordinator, a majority's acknowledgement of its journal messages;
+ * - on other nodes, the coordinator's answer to a heartbeat that it received before such an
+ *   acknowledgement.
  */
 #ifndef CLUSTERD_SHELL_PULSE_H
 #define CLUSTERD_SHELL_PULSE_H
@@ -25,9 +27,9 @@ struct pulse {
     struct local_state *local;
     struct outbox *outbox;
     bool wanted;       /* this node has a watchdog */
-    bool bound;        /* the other nodes rely on that watchdog (watchdog.h) */
+    bool bound;        /* the other nodes rely on this node's watchdog (watchdog.h) */
     uint64_t next_ms;  /* when to send the next message */
-    uint64_t asked_ms; /* when any node last requested an answer, or 0 */
+    uint64_t asked_ms; /* when a heartbeat that needs an answer last arrived from any node, or 0 */
     uint64_t since_ms; /* when this daemon started */
     uint64_t held_ms;  /* send time of the newest heartbeat that a majority has answered, or 0 */
     struct beat {
@@ -37,14 +39,14 @@ struct pulse {
     } heard[NODES_MAX + 1], answered[NODES_MAX + 1];
     struct {
         uint64_t members; /* hash of the member list that the voter answered with */
-        uint64_t sent_ms; /* this node's newest heartbeat that the voter has answered */
+        uint64_t sent_ms; /* send time of this node's newest heartbeat that the voter has answered */
     } voter[NODES_MAX + 1];
 };
 
 /* Writes the header of a SHELL_PULSE message. */
 void pulse_write_header(struct buf *b, uint64_t session, uint64_t sent_ms, bool leads, uint64_t members);
-/* Parses a SHELL_PULSE. If a coordinator sent it, returns the newest heartbeat of this node and session
- * that it answers; otherwise 0. */
+/* Parses a SHELL_PULSE message. If a coordinator sent it, returns the send time of the newest heartbeat of
+ * node `self` and `session` that it answers; otherwise 0. */
 uint64_t pulse_parse_coordinator_answer(struct rd *r, uint32_t self, uint64_t session);
 /* Sends this node's heartbeat and answers when they are due. */
 void pulse_send_heartbeat_if_due(struct pulse *p);

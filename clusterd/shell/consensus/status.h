@@ -13,13 +13,14 @@ struct status {
     struct presence *presence;
     struct lease *lease;
     struct persist *persist;
-    uint64_t look_ms;           /* when to check the reason again */
-    char why[JOURNAL_TEXT_MAX]; /* the reason that was last logged */
+    uint64_t look_ms;           /* when to check again why there is no quorum */
+    char why[JOURNAL_TEXT_MAX]; /* the last logged reason for having no quorum */
     bool spared;                /* status_log_disk_failure() has raised its alarm */
     char arbiter[TEXT_SIZE];    /* why qnetd cannot break the tie; may be empty */
 };
 
-/* Returns true if a term is open, so that commands are accepted. Otherwise writes the reason to `why`. */
+/* Returns true if the cluster has an active coordinator, so that commands are accepted. Otherwise writes
+ * the reason to `why`. */
 bool status_has_quorum(const struct status *s, char *why, size_t size);
 /* Returns the node's name, or "node 3" (written to `out`) if it is unknown. */
 const char *status_node_name(const struct status *s, uint32_t id, char out[NAME_SIZE]);

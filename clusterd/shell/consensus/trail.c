@@ -7,7 +7,7 @@
 #include "core/state_edit.h"
 
 #define TRIM_MS      (10 * 60 * 1000)
-#define TRIM_SOON_MS 1000 /* while more rows remain to be deleted */
+#define TRIM_SOON_MS 1000 /* delay between deletions of old history rows while more remain */
 
 void trail_init(struct trail *t, struct base *base, struct local_state *local)
 {
@@ -37,7 +37,7 @@ static void append_node_detail_to_text(const struct state *st, const struct even
     size_t len = strlen(text);
 
     if (job != NULL && job->kind == JOB_FENCE && state_node(st, job->to) != NULL) {
-        /* name the node, because one device may fence several at a time */
+        /* name the target, because one fence device can fence several nodes at a time */
         snprintf(text + len, size - len, " (of node '%s')", st->node[job->to].name);
     } else if (e->kind == EV_NODE_UP && n != NULL && boot != NULL) {
         snprintf(text + len, size - len, strcmp(n->boot, boot) == 0 ? " again" : " after a boot");
@@ -121,7 +121,7 @@ void trail_write_history_row(struct trail *t, const struct event *e, const struc
     if (a->rc != 0) {
         snprintf(row->text + len, sizeof row->text - len, " - rejected: %s", a->err.msg);
     }
-    why = strstr(row->text, row->why) == NULL ? row->why : ""; /* avoid repeating the reason */
+    why = strstr(row->text, row->why) == NULL ? row->why : ""; /* omit a reason that is in the text */
     base_log(t->base, level, "%s%s%s%s", row->text, why[0] ? " (" : "", why, why[0] ? ")" : "");
     if (a->alarm && level == LOG_L_NOTICE) {
         base_log(t->base, LOG_L_ERROR, "alarm: %s", a->err.msg);

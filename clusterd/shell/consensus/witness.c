@@ -170,7 +170,8 @@ static void finish_io(struct witness_link *w, bool ok)
     }
 }
 
-/* Reads the next piece of the stored snapshot, padded with zeros. */
+/* Reads the next piece of this node's stored snapshot into w->io.data, to copy it to the witness. The rest
+ * of the piece is filled with zeros. */
 static bool read_next_snapshot_chunk(struct witness_link *w)
 {
     uint64_t left = w->io.len - w->io.done;

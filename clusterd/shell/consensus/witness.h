@@ -2,7 +2,7 @@
  * witness.h - opens the witness disk (A12), retries while it is unreachable, and does the I/O that the
  * journal requests. The journal alone interprets the disk's contents.
  *
- * After a power failure, a node may need the witness's vote before any term is open, and so before the
+ * After a power failure, a node might need the witness's vote to elect a coordinator, and so before the
  * cluster has mounted its volumes. A witness file is therefore opened in the volume's source directory,
  * which the host mounts itself.
  */
@@ -19,16 +19,16 @@ struct witness_link {
     enum { WITNESS_CLOSED, WITNESS_OPENING, WITNESS_OPEN } phase;
     uint64_t size;     /* size of the open disk */
     uint64_t open_ms;  /* when the disk was opened */
-    uint64_t retry_ms; /* earliest time of the next attempt to open it */
+    uint64_t retry_ms; /* earliest time of the next attempt to open the witness disk */
     uint32_t pause_ms; /* current retry delay */
     struct err error;  /* the last failure; rc 0 if the disk works or is untested */
     struct {
         bool busy;      /* a request is in progress */
-        bool forgotten; /* the journal no longer needs its result */
+        bool forgotten; /* the journal was reloaded, and no longer needs this request's result */
         uint64_t seq, offset, len, snapshot;
         enum journal_witness_op op;
         uint64_t done; /* bytes completed */
-        size_t piece;  /* bytes in the piece in progress */
+        size_t piece;  /* size in bytes of the part that is being read or written now */
         /* Buffer for the data to read or write (owned). When a snapshot is copied, it holds only the
          * current piece. */
         uint8_t *data;
@@ -37,7 +37,7 @@ struct witness_link {
 };
 
 void witness_fini(struct witness_link *w);
-/* Opens or closes the disk to match the state. */
+/* Opens or closes the witness disk, so that the witness configured in the cluster state is the one in use. */
 void witness_open_or_close_as_needed(struct witness_link *w);
 uint64_t witness_next_wakeup_ms(const struct witness_link *w);
 /* Starts a JOURNAL_WITNESS_IO action. */

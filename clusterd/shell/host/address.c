@@ -6,12 +6,12 @@
 
 #define RENEW_MS   (CLUSTER_ADDRESS_LIFETIME_S * 1000 / 3)
 #define PENDING_MS 250
-#define GAP_MS     500 /* corosync reports a new membership's quorum slightly later */
-/* Failures are not reported for this long after a takeover, because a hung previous coordinator keeps the
- * address until it expires. */
+#define GAP_MS     500 /* the address is kept this long without quorum, which lags behind a ring change */
+/* A new coordinator does not report failures to take the address for this long, because a hung previous
+ * coordinator keeps the address until its lifetime expires. */
 #define TAKEOVER_MS (CLUSTER_ADDRESS_LIFETIME_S * 1000 + 3 * RENEW_MS)
 
-/* Reports the address's state to the cluster. `error` is empty if this node holds the address. */
+/* Reports to the cluster whether this node holds the floating address. `error` is empty if it does. */
 static void report_address_state(struct address *a, const char *error)
 {
     const struct address_report *known = address_current_report(a->local->st);
@@ -30,8 +30,8 @@ static void report_address_state(struct address *a, const char *error)
     event_fini(&e);
 }
 
-/* Returns true during a short gap in quorum, in which the address is kept. Otherwise it would be
- * interrupted whenever a node joins or leaves. */
+/* Returns true during the first GAP_MS after this coordinator has lost quorum. The address is kept for
+ * that time, because it would otherwise disappear briefly whenever a node joins or leaves. */
 static bool is_in_short_quorum_gap(struct address *a)
 {
     const struct journal *j = a->local->j;

@@ -13,11 +13,11 @@ struct address {
     struct base *base;
     struct local_state *local;
     struct proposals *proposals;
-    char wanted[SUBNET_ADDRESS]; /* the address last requested from the port; may be empty */
+    char wanted[SUBNET_ADDRESS]; /* the floating address that this node tries to hold, or "" */
     uint64_t renew_ms;
     uint64_t leads_ms; /* since when this node is the coordinator, or 0 */
-    /* While this coordinator has no open term, it keeps the address until this time. The value is 0 at all
-     * other times. */
+    /* If this coordinator has just lost quorum, it keeps the address until this time. The value is 0 at
+     * all other times. */
     uint64_t gap_ends_ms;
 };
 

@@ -49,7 +49,8 @@ static struct vm_nic *list_vm_nics(const struct state *st, unsigned *n)
     return all;
 }
 
-/* Searches the sorted list from *at onwards, so names must be queried in ascending order. */
+/* Returns true if the network was missing at the previous check. The sorted b->missing is searched from
+ * index *at, which is advanced, so names must be queried in ascending order. */
 static bool network_was_missing(const struct bridges *b, unsigned *at, const char *name)
 {
     while (*at < b->missings && strcmp(b->missing[*at], name) < 0) {
@@ -58,7 +59,7 @@ static bool network_was_missing(const struct bridges *b, unsigned *at, const cha
     return *at < b->missings && strcmp(b->missing[*at], name) == 0;
 }
 
-/* Returns false if memory runs out; the next check then tries again. */
+/* Appends the name to b->missing. Returns false if memory runs out; the next check then tries again. */
 static bool record_missing_network(struct bridges *b, const char *name)
 {
     char(*more)[NAME_SIZE] = realloc(b->missing, (b->missings + 1) * sizeof *more);

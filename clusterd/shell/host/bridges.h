@@ -11,7 +11,7 @@
 
 struct bridges {
     uint64_t look_ms;
-    char (*missing)[NAME_SIZE]; /* owned; sorted names of missing networks, as in struct vm */
+    char (*missing)[NAME_SIZE]; /* owned; sorted names of missing networks, such as "bridge:br0" */
     unsigned missings;
 };
 

@@ -5,7 +5,7 @@
 
 #include "shell/run/agent_output.h"
 
-#define CHECK_MS         300000 /* libvirt's TLS socket can fail at any time */
+#define CHECK_MS         300000 /* check interval; libvirt's TLS socket can fail at any time */
 #define RECHECK_MS       20000  /* shorter interval while an operator must still fix the TLS setup */
 #define CHECK_TIMEOUT_MS 60000  /* timeout of one check; libvirt may hang */
 
@@ -55,7 +55,8 @@ static uint64_t certificates_next_wakeup_ms(const void *module)
     return certificate_check_is_due(c) ? c->base->now : c->look_ms;
 }
 
-/* Reports a setup that conflicts with migration_transport=tls, before a migration fails on it. */
+/* Writes a message to `trouble` if this host's setup conflicts with migration_transport=tls, so that the
+ * operator learns of it before a migration fails. `serials` is empty if the host has no certificate. */
 static void check_tls_requirement(const struct certificates *c, const char *serials, char trouble[TEXT_SIZE])
 {
     const char *uri = c->base->cfg.migration_uri != NULL ? c->base->cfg.migration_uri : "";

@@ -51,7 +51,8 @@ static uint32_t clamp_to_u32(double value)
     return value < UINT32_MAX ? (uint32_t)value : UINT32_MAX;
 }
 
-/* Returns 0 if the counter has decreased, as it does when a vCPU or network interface is unplugged. */
+/* Returns the counter's increase multiplied by `factor`. Returns 0 if the counter has decreased, as it
+ * does when a vCPU or network interface is unplugged. */
 static uint32_t counter_rate(uint64_t before, uint64_t now, double factor)
 {
     return now > before ? clamp_to_u32((double)(now - before) * factor) : 0;

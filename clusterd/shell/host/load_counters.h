@@ -10,15 +10,15 @@ struct vm_counters {
 };
 
 struct load_counters {
-    uint64_t time_us; /* 0 if there is no reading */
+    uint64_t time_us; /* when the counters were read; 0 if there is no reading */
     uint64_t cpu_us, stall_us, available_kib;
     struct vm_counters *vm; /* owned, sorted by uuid */
     unsigned vms;
 };
 
 void load_counters_fini(struct load_counters *c);
-/* Returns false if the output is incomplete or memory runs out. Call load_counters_fini() on *c in any
- * case. */
+/* Parses the output of the agent action `load` into *c. Returns false if it is incomplete or memory runs
+ * out. Call load_counters_fini() on *c in any case. */
 bool load_counters_parse(const char *output, struct load_counters *c);
 /* Computes the rates between two readings, for the host and for the VMs with a claim on `node`. Returns
  * false if `before` is empty or not older than `now`. */

@@ -11,8 +11,8 @@ static bool has_networks_to_check(const struct networks *n)
     return n->base->cfg.networks.find != NULL && n->local->st->networks > 0;
 }
 
-/* Returns true if a link that was reported as down has been up for BACK_MS. The slot is reset when a
- * different network takes its index. */
+/* Returns true if a link that was reported as down has been up for BACK_MS. `place` is the network's index
+ * in the state; the timing restarts when a different network gets that index. */
 static bool link_has_stayed_up(struct networks *n, unsigned place, const struct network *net, bool up)
 {
     if (strcmp(n->up_of[place], net->name) != 0) {
@@ -33,7 +33,7 @@ static void add_network_change_to_event(struct networks *n, unsigned place, stru
     bool up = false, told = (net->told & self) != 0, was = (net->up & self) != 0;
 
     if (known[0] != '\0') {
-        (void)snprintf(address, sizeof address, "%s", known); /* prefer the known address among several */
+        (void)snprintf(address, sizeof address, "%s", known); /* keep it if the host has several */
     }
     if (!n->base->cfg.networks.find(n->base->cfg.networks.ctx, net->subnet, address, &up)) {
         return;

@@ -9,7 +9,8 @@ bool probe_may_run(const struct probe *p, const struct runs *rs)
 
 void probe_run_if_allowed(const struct probe *p, struct runs *rs, void *module)
 {
-    /* The daemon's exit waits for every program, and a program may hang on storage (N2). */
+    /* Cancel the probe's programs during a shutdown, because the daemon's exit waits for every program,
+     * and one might hang on storage (N2). */
     if (rs->base->leaving && p->done != NULL) {
         runs_cancel_by_purpose(rs, p->purpose);
     }

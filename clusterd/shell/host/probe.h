@@ -10,12 +10,13 @@
 #include "shell/consensus/proposals.h"
 #include "shell/run/runs.h"
 
-/* `module` is the probe's own struct. Only consider and next_ms are required. */
+/* A probe's settings and callbacks. `module` points to the probe's own data. Of the callbacks, only
+ * consider and next_ms are required. */
 struct probe {
     /* The kind of event that the probe proposes. The probe runs only once the cluster's feature level
      * supports that kind (A13). */
     enum event_kind fact;
-    enum run_purpose purpose; /* the run purpose of the probe's programs; used only if `done` is set */
+    enum run_purpose purpose; /* identifies the probe's programs (runs.h); used only if `done` is set */
     bool one_at_a_time;       /* the probe is not called while one of its programs runs */
 
     /* consider() does the work that is due, and next_ms() returns when more is due. Both are called only

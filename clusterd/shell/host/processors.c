@@ -9,9 +9,9 @@
 #include "shell/run/agent_output.h"
 
 #define HOST_CHECK_MS 3600000 /* the host is checked this often, in case QEMU was updated */
-#define RETRY_MS      60000   /* the last check failed, or its result keeps a VM off this node */
+#define RETRY_MS      60000   /* interval after a failed check, or while a VM cannot run on this host */
 #define SOON_MS       1000    /* delay of a check, so that it covers VMs that arrive together */
-#define TIMEOUT_MS    60000   /* libvirt probes a new QEMU before it answers */
+#define TIMEOUT_MS    60000   /* long, because libvirt probes a new QEMU before it answers */
 #define ASKED_MAX     64      /* VMs in one check */
 #define UUID_SIZE     37
 #define WORDS_SIZE    EVENT_VALUE_MAX
@@ -46,7 +46,8 @@ static void schedule_full_check_within(struct processors *p, uint64_t ms)
     p->whole_ms = p->whole_ms < p->base->now + ms ? p->whole_ms : p->base->now + ms;
 }
 
-/* A report that keeps a VM off this node is renewed often, so that a repaired host is soon used again. */
+/* Returns true if this host's reported CPU features or machine types keep some VM from running here. The
+ * host is then checked often, so that it is soon used again once it is repaired. */
 static bool host_lacks_features_for_a_vm(const struct processors *p)
 {
     const struct state *st = p->local->st;
@@ -62,7 +63,8 @@ static bool host_lacks_features_for_a_vm(const struct processors *p)
     return false;
 }
 
-/* Writes the UUIDs of the unreported VMs that have changed since `index`. Returns their number. */
+/* Writes the UUIDs of this node's VMs whose machine type or CPU features are unknown, and that have
+ * changed since journal entry `index`. Returns their number. */
 static unsigned list_unreported_vm_uuids(const struct processors *p, uint64_t index, char *out, size_t size)
 {
     unsigned n = 0, vms;
@@ -70,7 +72,8 @@ static unsigned list_unreported_vm_uuids(const struct processors *p, uint64_t in
     size_t at = 0;
 
     out[0] = '\0';
-    /* Machine types first: some VMs never report CPU features, and would fill the list every time. */
+    /* List the VMs with an unknown machine type first. Some VMs never report CPU features, and would
+     * otherwise fill the list every time. */
     for (unsigned i = 0; i < 2 * vms && n < ASKED_MAX; i++) {
         const struct vm *vm = here[i < vms ? i : i - vms];
         bool machine = has_unknown_machine_type(p, vm);
@@ -147,7 +150,8 @@ static void processors_on_event_applied(void *module, const struct event *e)
 
 /* ---- the agent's output ---- */
 
-/* The agent prints each list on several lines, which are joined until the line `end`. */
+/* The word lists being collected from the agent's output. The agent prints each list on several lines,
+ * which are joined until the line `end`. */
 struct lists {
     char features[FEATURES_SIZE], models[WORDS_SIZE], offers[WORDS_SIZE];
     bool host_cpu;
@@ -202,7 +206,7 @@ static void report_host_capabilities(struct processors *p, const char *offers)
     const struct state *st = p->local->st;
     struct event e;
 
-    if (strlen(offers) == WORDS_SIZE - 1) { /* the truncated words would count as missing */
+    if (strlen(offers) == WORDS_SIZE - 1) { /* the list was truncated; cut features would count as missing */
         base_log(p->base, LOG_L_WARNING,
                  "this host's list of machine types and features is too long to report");
         offers = "";
@@ -241,8 +245,8 @@ static void append_space_separated(char *to, size_t size, const char *words)
     (void)snprintf(to + at, size - at, "%s%s", at > 0 ? " " : "", words);
 }
 
-/* Below HOST_CPU_LEVEL, omits words of the form name=number, because other nodes would mistake them for
- * missing features (A13). */
+/* Appends `words` to l->features. Below feature level HOST_CPU_LEVEL, omits words of the form name=number,
+ * because other nodes would mistake them for missing features (A13). */
 static void append_cpu_features(const struct processors *p, struct lists *l, const char *words)
 {
     char word[NAME_SIZE];

@@ -14,7 +14,7 @@ struct processors {
     struct local_state *local;
     struct proposals *proposals;
     struct runs *runs;
-    uint64_t whole_ms; /* next check of the host and of all unreported VMs */
+    uint64_t whole_ms; /* next check of the host, and of all VMs with unknown CPU or machine type */
     uint64_t look_ms;  /* next check of the VMs that arrived since the last check */
     uint64_t index;    /* last applied entry when the last check began */
     bool more;         /* the last check could not include all VMs */

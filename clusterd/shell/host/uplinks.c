@@ -66,7 +66,7 @@ static void uplinks_check_if_due(void *module)
     u->next_ms = u->base->now + INTERVAL_MS;
     bridges_for_each_vm_network(u->local->st, record_network_uplink_state, &s);
     if (strcmp(s.lost, s.self->uplinks.lost) != 0) {
-        /* If this fails, the next survey reports it. */
+        /* If the proposal fails, the next check reports the change again. */
         (void)propose_event_about_subject(u->proposals, "", &(struct event){.kind = EV_NODE_UPLINKS},
                                           s.lost[0] != '\0' ? s.lost : NULL);
     }

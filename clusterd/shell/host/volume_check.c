@@ -9,12 +9,12 @@
 #include "core/volume/volume_identity.h"
 #include "shell/run/agent_output.h"
 
-/* The interval between new nonces. After a total outage, a copy of the storage made since the last nonce
- * could be mistaken for the volume. */
+/* The interval at which a new nonce is written to each volume. It is short because, after an outage of all
+ * nodes, a copy of the storage made since the last nonce could be mistaken for the volume. */
 #define RENEW_MS      15000
-#define RENEW_EACH_MS 2000 /* with many volumes, the interval grows by this much per volume */
-#define RETRY_MS      5000 /* after a failed read */
-#define ANNOUNCE_MS   2000 /* an announcement that was not applied is repeated after this time */
+#define RENEW_EACH_MS 2000 /* the interval is at least this times the number of volumes */
+#define RETRY_MS      5000 /* delay before a failed nonce read is repeated */
+#define ANNOUNCE_MS   2000 /* delay before a new nonce is announced again if it was not applied */
 #define VERIFY_MS     10000
 
 void volume_checks_fini(struct volume_checks *vc)
@@ -49,7 +49,8 @@ void volume_checks_put_params(struct volume_checks *vc, const struct volume *v, 
     }
     params_put(param, VOLUME_PARAM(nonce), "%llu", (unsigned long long)v->id.current);
     params_put(param, VOLUME_PARAM(storage_id), "%s", v->id.storage);
-    /* An arriving VM would otherwise open its disks before this node has verified the new mount (D9). */
+    /* Make incoming migrations wait. An arriving VM would otherwise open its disks before this node has
+     * verified the new mount (D9). */
     if (volume_has_vm_migrating_to_node(vc->local->st, v, vc->base->cfg.self)) {
         params_put(param, VOLUME_PARAM(hold_arrivals), "1");
     }
@@ -117,9 +118,9 @@ static uint64_t nonce_renewal_period_ms(const struct volume_checks *vc)
     return ms > RENEW_MS ? ms : RENEW_MS;
 }
 
-/* Runs the agent to write (NONCE_WRITTEN) or read (NONCE_READ) a nonce. `key` is the agent parameter that
- * carries the nonce. It is NULL if this node has read the nonce before, so that the agent does not wait
- * for it. */
+/* Runs the agent to write (NONCE_WRITTEN) or read (NONCE_READ) a nonce. `key` names the agent parameter
+ * that carries the nonce to write or to wait for. `key` is NULL if this node has read that nonce before:
+ * the agent then just reads the volume's current nonce. */
 static void run_verify_agent(struct volume_checks *vc, const struct volume *v, enum nonce_step step,
                              uint64_t nonce, const char *key)
 {
@@ -255,7 +256,8 @@ uint64_t volume_checks_next_wakeup_ms(const struct volume_checks *vc)
     return vc->checks > 0 && local_state_is_current(vc->local) ? vc->next_ms : NEVER;
 }
 
-/* Makes the next round (`round`) or the next read due immediately, for each volume of the VM. */
+/* For each volume of the VM `name`, makes a check due now: the announcement of a new nonce if `round` is
+ * true, otherwise a read of the current nonce. */
 static void expedite_checks_of_vm_volumes(struct volume_checks *vc, const char *name, bool round)
 {
     const struct state *st = vc->local->st;
@@ -282,10 +284,12 @@ void volume_checks_on_event_applied(struct volume_checks *vc, const struct event
     } else if (c != NULL && e->num == NONCE_WRITTEN) {
         c->announce_ms = 0;
     } else if (o != NULL && (o->kind == OP_STOP || o->kind == OP_SAVE)) {
-        /* A storage copy older than the VM's last write must fail the check. */
+        /* The VM has stopped writing. Renew the nonce, so that a copy of the storage that lacks the VM's
+         * last writes fails the check. */
         expedite_checks_of_vm_volumes(vc, o->subject, true);
     } else if (e->kind == EV_JOB && e->num == JOB_MIGRATE && e->to == vc->base->cfg.self && a->rc == 0) {
-        /* No agent runs on a live migration's target to verify the volumes. */
+        /* A VM is migrating to this node. Read its volumes' nonces now, because no agent of the migration
+         * runs here to verify them. */
         expedite_checks_of_vm_volumes(vc, e->subject, false);
     }
 }
@@ -314,7 +318,7 @@ static bool parse_nonce_result_into_event(struct volume_checks *vc, const struct
         e->id = number_of(value, 0);
         return wrote || nonce_read_changes_state(v, vc->base->cfg.self, e->index, e->id);
     } else {
-        e->num = NONCE_UNKNOWN; /* never counts as different or lost storage (D9) */
+        e->num = NONCE_UNKNOWN; /* a failed check never counts as different or lost storage (D9) */
         (void)event_set_text(e, res->reason);
         return wrote || (v->id.unknown & NODE_BIT(vc->base->cfg.self)) == 0;
     }
@@ -330,7 +334,7 @@ void volume_checks_on_agent_done(struct volume_checks *vc, struct run *r, const 
         if (parse_nonce_result_into_event(vc, v, res, &r->result)) {
             report_nonce_step(vc, v, &r->result);
         }
-        if (r->result.num == NONCE_REMOUNTED) { /* retry: a busy volume rejects this report */
+        if (r->result.num == NONCE_REMOUNTED) { /* recheck, as the report is rejected during a volume job */
             c->read_ms = vc->base->now + RETRY_MS;
         }
     }

@@ -16,7 +16,7 @@ struct volume_check {
     uint64_t written;     /* the last nonce that a write was started for */
     uint64_t read_ms;     /* when to read again, even without a new nonce */
     uint64_t renew_ms;    /* when the next periodic nonce announcement is due */
-    uint64_t announce_ms; /* earliest time of the next announcement */
+    uint64_t announce_ms; /* earliest time at which this node announces a new nonce */
 };
 
 struct volume_checks {

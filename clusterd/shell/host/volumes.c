@@ -12,8 +12,8 @@
 #define POLL_INTERVAL_MS    10000
 #define POLL_TIMEOUT_MS     20000 /* timeout of one poll, which may have to mount the storage */
 #define LATENCY_INTERVAL_MS 2000  /* interval of latency measurements */
-#define TIMED_STARTS        4     /* fewer simultaneous starts do not count as a boot storm */
-#define STAMP_MS            2000  /* well within the period that agents/host/inspect_storage.c observes */
+#define TIMED_STARTS        4     /* number of simultaneous VM starts at which latency checks begin */
+#define STAMP_MS            2000  /* liveness stamp interval; agents/host/inspect_storage.c watches longer */
 
 static bool is_online_here(const struct volumes *vs, const struct volume *v)
 {
@@ -32,9 +32,9 @@ static bool volume_has_running_agent(const struct volumes *vs, const struct volu
 }
 
 /*
- * Runs the monitor action without the `source` parameter, so that a remounted source does not count as a
- * failure. The volume's own mount might still work then, and a restart of the volume could not replace
- * that mount while VMs use it.
+ * Runs the monitor action. The `source` parameter (the directory that the volume is mounted from) is
+ * omitted, so that a remount of that directory does not count as a failure. The volume's own mount might
+ * still work then, and a restart of the volume could not replace that mount while VMs use it.
  */
 static int run_volume_monitor_action(struct volumes *vs, struct run *r, const struct volume *v)
 {
@@ -69,8 +69,9 @@ static bool may_check_volumes(const struct volumes *vs)
     return !vs->base->leaving && local_state_self(vs->local) != NULL && local_state_is_current(vs->local);
 }
 
-/* Returns true if the volume failed to start here and awaits a retry, or holds a witness that cannot be
- * opened. The witness's vote may be needed to open a term. */
+/* Returns true if this node should poll the volume's storage: the volume failed to start here and awaits a
+ * retry, or it holds a witness that cannot be opened. The witness's vote might be needed to elect a
+ * coordinator. */
 static bool waits_for_storage(const struct volumes *vs, const struct volume *v)
 {
     return !vs->base->leaving && !v->removing && !volume_is_exclusive(v) &&
@@ -97,7 +98,8 @@ static void poll_storage(struct volumes *vs, const struct volume *v)
     }
 }
 
-/* Returns the slot that holds this hash, or NULL. */
+/* Returns the element of vs->missing that holds this hash of a volume name, or NULL. A hash of 0 finds a
+ * free one. */
 static uint64_t *find_missing_volume_slot(struct volumes *vs, uint64_t hash)
 {
     for (unsigned i = 0; i < VOLUMES_MISSING_MAX; i++) {
@@ -108,8 +110,8 @@ static uint64_t *find_missing_volume_slot(struct volumes *vs, uint64_t hash)
     return NULL;
 }
 
-/* Notifies the coordinator only if the storage was seen missing before. Otherwise the start failed for
- * another reason, and a successful mount proves nothing. */
+/* Tells the coordinator that a volume's storage is back, but only if an earlier poll found it missing.
+ * Otherwise the volume failed to start for another reason, and a successful poll proves nothing. */
 void volumes_on_storage_poll_done(struct volumes *vs, struct run *r, const struct run_result *res)
 {
     const struct volume *v = state_volume(vs->local->st, r->job.subject);
@@ -155,9 +157,9 @@ static void poll_all_volumes(struct volumes *vs)
     }
 }
 
-/* Returns the volume on which to write a liveness stamp while a node is absent, or NULL. The absent node
- * might be running in another partition, and `quorum force` there sees from the stamp that this node is
- * alive (A16). */
+/* Returns the volume that this node writes to as a sign of life while another node is absent, or NULL. The
+ * absent node might be running in another partition, and `quorum force` there sees from these writes that
+ * this node is alive (A16). */
 static const struct volume *volume_for_liveness_stamp(const struct volumes *vs)
 {
     const struct state *st = vs->local->st;
@@ -171,8 +173,8 @@ static const struct volume *volume_for_liveness_stamp(const struct volumes *vs)
     return v;
 }
 
-/* Returns true if this is the lowest node that has the volume. All nodes see the same free space and
- * latency, so only that node reports them. */
+/* Returns true if this node has the lowest ID of those where the volume is online. All nodes see the same
+ * free space and latency, so only that node reports them. */
 static bool is_reporting_node(const struct volumes *vs, const struct volume *v)
 {
     return (v->online & (NODE_BIT(vs->base->cfg.self) - 1)) == 0;
@@ -300,8 +302,8 @@ static bool free_space_differs(uint64_t known, uint64_t now, uint64_t size)
            measurement_differs_notably(known, now, now < low || known < low ? low / 64 : size / 1024);
 }
 
-/* Returns true if a successful check has something to report. Each node reports its own view of the
- * volume's LUNs (D7). */
+/* Returns true if a successful volume check has found something that the state does not have yet. Every
+ * node reports the LUNs that it sees for the volume (D7), but only one reports free space and latency. */
 static bool has_changes_to_report(const struct volumes *vs, const struct volume *v, const struct event *e)
 {
     uint64_t size = event_get_u64(e, "size_bytes", v->size_bytes);
@@ -344,7 +346,7 @@ void volumes_on_monitor_done(struct volumes *vs, struct run *r, const struct run
 
     if (is_online_here(vs, v) && res->started && !r->cancelled) {
         if (!works && !r->monitor_repeated &&
-            !(res->timed_out && vs->local->st->level >= 6)) { /* a timeout is not retried */
+            !(res->timed_out && vs->local->st->level >= 6)) { /* a timed-out check is not repeated */
             r->monitor_repeated = true;
             if (run_volume_monitor_action(vs, r, v) == 0) {
                 return;

@@ -29,8 +29,8 @@ struct volumes {
     struct volume_checks *checks;
     uint64_t look_ms; /* next regular check of all volumes */
     uint64_t seek_ms; /* next poll for missing storage */
-    /* While a node is absent, this node periodically writes a liveness stamp to one volume. This is when
-     * the next stamp is due. */
+    /* While another node is absent, this node periodically writes to one volume to show that it is alive
+     * (A16). This is when the next write is due. */
     uint64_t stamp_ms;
     uint64_t time_ms;                      /* next latency check of volumes that VMs are booting from */
     uint64_t missing[VOLUMES_MISSING_MAX]; /* name hashes of volumes with missing storage; 0 is a free slot */

@@ -24,7 +24,8 @@ static void put_timestamp_vars(struct params *param, int64_t ms)
     params_put(param, "CRM_alert_timestamp_usec", "%06d", (int)(ms % 1000) * 1000);
 }
 
-/* Adds Pacemaker's variables for a resource alert, which is used for VMs and volumes. */
+/* Adds the variables of a Pacemaker "resource" alert, which is how notifications about VMs and volumes are
+ * presented. */
 static void put_pacemaker_resource_vars(struct params *param, const struct notice *n)
 {
     params_put(param, "CRM_alert_rsc", "%s", n->subject);

@@ -18,8 +18,9 @@ bool cancel_should_interrupt_agent(const struct jobs *js, const struct run *r)
     return cancel_effect_on_job(s, &r->job) == CANCEL_INTERRUPTS;
 }
 
-/* Stopping the preload is safe because the saved state is committed, so the VM can be restored from its
- * file (S7). Otherwise every later agent for the VM on this node would queue behind the preload. */
+/* A preload reads a VM's memory on the target node while the source is still saving it. Stopping it is
+ * safe once the saved state is committed, because the VM can then be restored from its file (S7). If it
+ * kept running, every later agent for the VM on this node would wait behind it. */
 bool cancel_should_stop_preload(const struct jobs *js, const struct run *r)
 {
     const struct vm *vm = state_vm(js->local->st, r->job.subject);

@@ -6,8 +6,8 @@
 
 /* Returns true if the run belongs to a cancelled operation and should be interrupted. */
 bool cancel_should_interrupt_agent(const struct jobs *js, const struct run *r);
-/* Returns true if the run is preloading a VM's memory, the save has completed, and the operation no longer
- * needs the preload. */
+/* For a run that loads a VM's memory ahead of its restore: returns true if the save has completed, and the
+ * operation has ended or was cancelled, so that the run is no longer needed. */
 bool cancel_should_stop_preload(const struct jobs *js, const struct run *r);
 
 #endif

@@ -2,11 +2,12 @@
 
 #include "core/decide/decide.h"
 
-#define QUIET_MS    200 /* two default heartbeat intervals (silence_threshold_ms()) */
+#define QUIET_MS    200 /* shortest silence that raises suspicion: two default heartbeat intervals */
 #define PROOF_MS    50  /* extra time to read messages that queued while this daemon was busy */
 #define AGENTS_EACH 2   /* one for "off", one for "status" (fencing.c) */
 
-/* Returns two heartbeat intervals, which clusterd.conf may have lengthened. */
+/* Returns how long no messages must arrive until nodes are suspected: two heartbeat intervals, which
+ * clusterd.conf can lengthen. */
 static uint64_t silence_threshold_ms(const struct fence_prestart *d)
 {
     uint64_t two = 2 * (uint64_t)d->base->cfg.heartbeat_ms;
@@ -14,7 +15,8 @@ static uint64_t silence_threshold_ms(const struct fence_prestart *d)
     return two > QUIET_MS ? two : QUIET_MS;
 }
 
-/* Returns true if no messages arrive, not even this node's own, although a term is open. */
+/* Returns true if messages have stopped arriving, even this node's own, although a coordinator was active
+ * just before. */
 static bool cluster_is_silent(struct fence_prestart *d)
 {
     uint64_t now = d->base->now;

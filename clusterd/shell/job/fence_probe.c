@@ -11,8 +11,8 @@
 /* Delay before the first query of a new device. `fence add` tests the device itself, and some devices allow
  * only one login at a time. */
 #define FIRST_MS     1000
-#define PAUSE_MS     2000  /* delay after the first round */
-#define PAUSE_MAX_MS 60000 /* the delay doubles up to this limit */
+#define PAUSE_MS     2000  /* delay between the first and the second round of queries */
+#define PAUSE_MAX_MS 60000 /* PAUSE_MS doubles with each round, up to this limit */
 
 static bool may_probe(const struct jobs *js)
 {
@@ -35,8 +35,8 @@ static bool job_needs_device(const struct state *s, const struct fence_device *f
     return false;
 }
 
-/* Returns the running nodes for which a query could verify the device. A disk fencing key is verified when
- * it is registered instead (D7). */
+/* Returns the running nodes for which the device has not yet reported power ON, and so is not verified.
+ * Returns none for disk fencing, where a node's key is verified when it is registered (D7). */
 static node_set unverified_nodes(const struct jobs *js, const struct fence_device *f)
 {
     const struct state *s = js->local->st;
@@ -68,7 +68,7 @@ static void begin_device_query_round(const struct jobs *js, struct fence_pending
                                      const struct fence_device *f)
 {
     uint64_t pause = (uint64_t)PAUSE_MS << (p->rounds < 8 ? p->rounds : 8);
-    bool idle = p->todo == 0; /* finish the last round first, or a hung plug would starve the others */
+    bool idle = p->todo == 0; /* finish the last round, or one hanging query would starve the rest */
 
     for (uint32_t id = 1; id <= NODES_MAX && idle; id++) {
         if ((p->missing & NODE_BIT(id)) != 0 && querying_node(js, f, id, p->rounds) == js->base->cfg.self) {
@@ -106,7 +106,8 @@ static void query_next_node_power_state(struct jobs *js, struct fence_pending *p
     }
 }
 
-/* Finds or creates the device's schedule. If memory runs out, fails the shell and returns NULL. */
+/* Finds or creates the device's query schedule. If memory runs out, calls base_fail_fatally() and returns
+ * NULL. */
 static struct fence_pending *find_or_create_probe_schedule(struct fence_probe *fp,
                                                            const struct fence_device *f)
 {
@@ -152,7 +153,8 @@ static void probe_device(struct fence_probe *fp, const struct fence_device *f)
     }
 }
 
-/* Frees the schedules that are no longer needed, or all of them. */
+/* Frees the query schedules of devices that have no unverified nodes left, or every schedule if `all` is
+ * true. */
 static void free_unneeded_probe_schedules(struct fence_probe *fp, bool all)
 {
     for (struct fence_pending **at = &fp->first; *at != NULL;) {

@@ -1,9 +1,10 @@
 /*
- * fence_probe.h - queries each fence device until it is verified for all of its running nodes (N5). This
- * node also refutes a device that has reported it as off (core/fence/verify.h).
+ * fence_probe.h - queries each fence device until it is verified: it has reported power ON for each of its
+ * running nodes (N5). If a device has reported this running node as off, this node tells the cluster that
+ * the device is wrong (core/fence/verify.h).
  *
  * All nodes follow the same schedule with growing delays, and take turns, because one node's route to a
- * device may be broken. An answer is proposed only if it changes the state.
+ * device might be broken. An answer is proposed only if it changes the cluster state.
  */
 #ifndef CLUSTERD_SHELL_FENCE_PROBE_H
 #define CLUSTERD_SHELL_FENCE_PROBE_H
@@ -20,7 +21,7 @@ struct fence_pending {
     /* The nodes for which the device is unverified. The schedule restarts when a node is added to this
      * set. */
     node_set missing;
-    node_set todo; /* nodes that this node still has to query, one at a time */
+    node_set todo; /* nodes whose power state this node has yet to query, one at a time */
     unsigned rounds;
     uint64_t next_ms; /* time of the next round */
 };

@@ -77,7 +77,7 @@ int fencing_run_agent_action(struct jobs *js, struct run *r, const char *action)
         return RC_NOT_FOUND;
     }
     if (fence_is_message(f->agent)) {
-        return RC_USAGE; /* never trusted, at any feature level (N5) */
+        return RC_USAGE; /* SBD only leaves a message, so it is never trusted at any feature level (N5) */
     }
     target = r->purpose == RUN_OWN_KEY ? js->base->cfg.self : r->job.to;
     if (!put_fence_params(f, local_state_node_name(js->local, target), &param) &&
@@ -130,9 +130,10 @@ void fencing_on_own_key_check_done(struct jobs *js, struct run *r, const struct 
     fencing_finish_job_as_failed(js, r, why);
 }
 
-/* Once the loss is resolved, the node is back or about to be repaired. The agent might still reach a BMC
- * that was unreachable, and power off a host that has just returned (N1). A stopping daemon cannot
- * announce that it is idle while an agent runs, so it leaves the fencing to other nodes (N2). */
+/* Cancels fencing in two cases. If the target has rejoined or is known to be down, a late agent could
+ * reach a BMC that was unreachable, and power off a host that has just returned (N1). If this daemon is
+ * stopping, it cannot announce its departure while an agent runs, so it leaves the fencing to other nodes
+ * (N2). */
 void fencing_cancel_if_obsolete(struct jobs *js, struct run *r)
 {
     const struct node *to = state_node(js->local->st, r->job.to);
@@ -225,8 +226,9 @@ static void continue_with_next_device(struct jobs *js, struct run *r)
 }
 
 /*
- * Repeats `off` once if it failed although the status is OFF (N5). If the device was only slow, the second
- * `off` succeeds. If the device no longer knows the plug (fence_virt), it fails again.
+ * Repeats the `off` action once if it failed although the device then reports OFF (N5). If the device was
+ * only slow, the second `off` succeeds. If the device reports OFF only because it no longer knows the node
+ * (fence_virt), `off` fails again.
  */
 static void retry_power_off_once(struct jobs *js, struct run *r)
 {
@@ -234,7 +236,7 @@ static void retry_power_off_once(struct jobs *js, struct run *r)
     char why[TEXT_SIZE];
 
     if (!r->off_repeated && job != NULL && !job->orphan &&
-        js->presence->quorate) { /* as for starting a job (C2) */
+        js->presence->quorate) { /* `off` needs quorum, like the start of a job (C2) */
         r->off_repeated = true;
         r->purpose = RUN_OFF;
         if (fencing_run_agent_action(js, r, "off") == 0) {

@@ -17,7 +17,8 @@ int fencing_run_agent_action(struct jobs *js, struct run *r, const char *action)
  */
 int fencing_start_power_off(struct jobs *js, struct run *r);
 void fencing_on_own_key_check_done(struct jobs *js, struct run *r, const struct run_result *res);
-/* Cancels the run if its node loss is resolved, or this daemon is shutting down. */
+/* Cancels the fence agent if its target has rejoined or is known to be down, or if this daemon is about to
+ * exit. */
 void fencing_cancel_if_obsolete(struct jobs *js, struct run *r);
 /* Returns true if a status query reported that the node is off. */
 bool fencing_reports_off(const struct run_result *res);

@@ -10,11 +10,11 @@ bool job_is_launch(enum job_kind k)
     return job_row(k)->needs == NEEDS_NOWHERE;
 }
 
-/* A launch requires that the VM exists nowhere. If it did nothing, reporting the VM as absent releases its
- * claim, so that another node can be tried (C1). */
+/* A job that starts or restores a VM runs only if the VM exists on no node. If such a job did nothing,
+ * reporting the VM as absent releases its claim, so that another node can be tried (C1). */
 enum obs_state job_vm_state_if_not_started(const struct job *j)
 {
-    /* A QEMU that preloaded the VM's memory might still exist (C6). */
+    /* With EVF_WARM, a QEMU that loaded the VM's memory in advance might still exist here (C6). */
     return job_is_launch(j->kind) && (j->flags & EVF_WARM) == 0 ? OBS_ABSENT : OBS_UNKNOWN;
 }
 
@@ -71,7 +71,7 @@ void job_finish(struct jobs *js, struct run *r, uint64_t num, enum obs_state obs
         base_add_event_field(js->base, e, "memory", "%s", r->job.kind == JOB_SAVE ? "saved" : "arrived");
     }
     if (r->told && (r->job.kind == JOB_MIRROR || r->job.kind == JOB_SETTLE ||
-                    (r->job.flags & EVF_FOLLOWS) != 0)) { /* report which disk files are in use (D2) */
+                    (r->job.flags & EVF_FOLLOWS) != 0)) { /* report which disk files the VM now uses (D2) */
         char hash[33];
 
         hash_hex(r->xml_hash, hash);

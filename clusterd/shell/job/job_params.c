@@ -73,8 +73,9 @@ static void put_host_files_checksum(struct vm_call *c)
     }
 }
 
-/* Returns true if the node's locks on the VM's disks are stale (C7). A node that left cleanly might still
- * be powered on. */
+/* Returns true if any locks that the node still has on the VM's disks are stale, because it is known to be
+ * off or was cut off from those disks (C7). A node that merely left cleanly does not count, because it
+ * might still be powered on. */
 static bool node_locks_are_stale(const struct state *s, const struct vm *vm, const struct node *n)
 {
     return n->state == NODE_OFFLINE
@@ -113,7 +114,7 @@ static void put_start_params(struct vm_call *c)
     }
     put_nodes_with_stale_locks(c);
     if (c->vm->saved.path[0] != '\0') {
-        /* The saved state is obsolete once the VM runs. */
+        /* The agent deletes the file with the saved memory, which is obsolete once the VM runs. */
         params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path);
     }
 }
@@ -145,8 +146,8 @@ static void put_save_params(struct vm_call *c)
     put_final_replication_params(c);
 }
 
-/* Returns the tag of the saved state to restore (S7). If the save's result never arrived, the tag is the
- * index of this node's claim, which the save job created. */
+/* Returns the tag of the saved state to restore, which is the ID of the job that saved it (S7). If the
+ * save's result never arrived, that ID is taken from this node's claim, which the save job created. */
 static uint64_t saved_state_tag(const struct jobs *js, const struct vm *vm)
 {
     const struct claim *c = vm_claim(vm, js->base->cfg.self);
@@ -188,7 +189,7 @@ static void put_resume_params(struct vm_call *c)
         params_put(&c->param, VM_PARAM(disks_moved), "1");
     }
     if (c->vm->saved.consumed) {
-        /* The saved state is obsolete once the VM runs. */
+        /* The agent deletes the file with the saved memory, which is obsolete once the VM runs. */
         params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path);
         if (job_has_flag(c, EVF_PAUSED)) {
             params_put(&c->param, VM_PARAM(stay_paused), "1");
@@ -224,10 +225,10 @@ static void put_migration_method(struct vm_call *c)
 }
 
 /* Lists the networks that the migration is allowed to use, with their bandwidth shares. Returns false if
- * the list is empty or the agent already has it. */
+ * the list is empty or is the same as the one last sent to the agent. */
 static bool list_migration_networks(const struct state *st, struct run *r, char out[WAYS_SIZE])
 {
-    const struct job *current = state_job(st, r->job.id); /* the job's network can change */
+    const struct job *current = state_job(st, r->job.id); /* r->job may have an old network */
     struct hash now;
 
     network_format_candidates(st, current != NULL ? current : &r->job, out, WAYS_SIZE);
@@ -315,9 +316,10 @@ static void put_migrate_params(struct vm_call *c)
     }
     if (vm_storage_is_shared(c->st, c->vm, j->node, j->to) || !job_has_flag(c, EVF_PAUSED) ||
         job_has_flag(c, EVF_LOSS | EVF_VOLUME)) {
-        /* libvirt recognizes only a few file systems as shared, so its check is disabled. Both nodes have
-         * read the same nonce (D9), or verified image locks show that the storage is shared (C5). After a
-         * storage loss, the alternative is a cold start on the same disk (D8). */
+        /* Disable libvirt's check that the disks are on shared storage, because it recognizes only a few
+         * file systems. clusterd has its own proof: both nodes have read the same nonce (D9), or each has
+         * seen the other's image locks (C5). After a storage loss, the alternative would be a cold start
+         * on the same disk anyway (D8). */
         params_put(&c->param, VM_PARAM(migrate_unsafe), "1");
     }
     if (job_has_flag(c, EVF_VOLUME)) {
@@ -403,7 +405,7 @@ static void put_target_disk_access_params(struct vm_call *c)
 static void put_disk_delete_params(struct vm_call *c)
 {
     put_target_disk_access_params(c);
-    if (c->vm->abroad == ABROAD_GONE) { /* handed over (H1), so delete its disks too (D3) */
+    if (c->vm->abroad == ABROAD_GONE) { /* VM moved to an external host (H1): delete its disks (D3) */
         params_put(&c->param, VM_PARAM(gone), "1");
     }
 }
@@ -495,7 +497,7 @@ static bool list_images_to_check(const struct jobs *js, const struct run *r, con
 
 /* ---- running the agent ---- */
 
-/* The parameters that only one kind of job has. */
+/* For each kind of job, the function that adds the agent parameters specific to it. */
 static void (*const put_by_kind[JOB_KINDS])(struct vm_call *c) = {
     [JOB_START] = put_start_params,
     [JOB_STOP] = put_stop_params,
