@@ -30,7 +30,7 @@ static xmlNode *ensure_child(xmlNode *parent, const char *name)
     return child != NULL ? child : xmlNewChild(parent, NULL, X(name), NULL);
 }
 
-/* The definition's own policy for a feature takes precedence. */
+/* Adds a <feature> to <cpu>, unless the definition already has one of that name, whose policy then stays. */
 static bool add_feature(xmlNode *cpu, const char *policy, const char *name)
 {
     xmlNode *feature;
@@ -44,7 +44,8 @@ static bool add_feature(xmlNode *cpu, const char *policy, const char *name)
     return set_attribute(feature, "policy", policy) && set_attribute(feature, "name", name);
 }
 
-/* A guest that would take its host's address bits gets the number that all nodes have. */
+/* If the guest's physical address width would come from its host, sets it to the width that all nodes
+ * support: "phys-bits" in `common`. */
 static bool set_common_address_bits(xmlNode *cpu, const char *common)
 {
     xmlNode *address = xml_child(cpu, "maxphysaddr", true);
@@ -59,14 +60,15 @@ static bool set_common_address_bits(xmlNode *cpu, const char *common)
         return true;
     }
     if (limit != NULL && strtoul((const char *)limit, NULL, 10) < strtoul(bits, NULL, 10)) {
-        return true; /* every node has at least `limit` address bits */
+        return true; /* the definition's own limit already fits every node */
     }
     address = ensure_child(cpu, "maxphysaddr");
     (void)xmlUnsetProp(address, X("limit"));
     return set_attribute(address, "mode", "emulate") && set_attribute(address, "bits", bits);
 }
 
-/* Removes the settings that libvirt accepts only with host-passthrough, or that belong to the old model. */
+/* Removes the <cpu> settings that libvirt accepts only with host-passthrough, and the vendor of the CPU
+ * model that is being replaced. */
 static void remove_old_cpu_mode_settings(xmlNode *cpu)
 {
     xmlNode *cache = xml_child(cpu, "cache", true);
@@ -81,7 +83,8 @@ static void remove_old_cpu_mode_settings(xmlNode *cpu)
     }
 }
 
-/* With check='partial', a host that lacks one of the VM's own features refuses to start it. */
+/* Sets the CPU model. Also sets check='partial', so that a host refuses to start the VM if it lacks a
+ * feature that the definition requires. */
 static bool set_model(xmlNode *cpu, const char *model)
 {
     xmlNode *element = ensure_child(cpu, "model");
@@ -95,8 +98,9 @@ static bool set_model(xmlNode *cpu, const char *model)
            set_attribute(cpu, "check", "partial");
 }
 
-/* libvirt's idea of a model can have features that QEMU's lacks, such as svm in qemu64 and mpx in
- * Icelake-Server. Its check would then refuse a model that QEMU reports as usable. */
+/* Disables the CPU model's features that this host lacks. libvirt's definition of a model can have
+ * features that QEMU's lacks, such as svm in qemu64 and mpx in Icelake-Server. libvirt's CPU check would
+ * then refuse a model that QEMU reports as usable. */
 static bool disable_absent_features(xmlNode *cpu, const struct cpu_words *model, const struct cpu *host)
 {
     for (size_t i = 0; i < model->count; i++) {
@@ -108,8 +112,9 @@ static bool disable_absent_features(xmlNode *cpu, const struct cpu_words *model,
     return true;
 }
 
-/* Adds only the flags that this host has, so that the VM can also start on a node whose flags were not
- * considered for `common`. */
+/* Requires the CPU vulnerability mitigation flags that `common` lists for the cluster. Skips those that
+ * this host lacks, so that the VM can also start on a node that was not counted when the list was
+ * computed. */
 static bool require_mitigation_features(xmlNode *cpu, const char *common, const struct cpu *host)
 {
     char flag[64];

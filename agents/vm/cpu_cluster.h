@@ -7,9 +7,9 @@
 #include "vm/cpu.h"
 
 /*
- * Rewrites the domain's <cpu> to use the model. `common` has the words of cluster_cpu_flags(): the
- * mitigation flags of all nodes, and their smallest number of address bits. The VM keeps its own features,
- * topology and other settings. Returns RC_OK or RC_NO_MEMORY.
+ * Rewrites the domain's <cpu> to use the CPU model `model`. `common` is the list from cluster_cpu_flags():
+ * the vulnerability mitigation flags that all nodes have, and their smallest physical address width. The
+ * VM keeps its own features, topology and other settings. Returns RC_OK or RC_NO_MEMORY.
  */
 int cpu_use_cluster_model(virConnectPtr conn, struct domain *d, const char *model, const char *common);
 

@@ -22,7 +22,7 @@
 /* The domain being compared, or NULL if only its XML is available. */
 static virDomainPtr compared;
 
-#define FULL_S   300 /* time for a new guest to load its balloon driver */
+#define FULL_S   300 /* seconds that a newly started guest gets to load its balloon driver */
 #define PAUSE_MS 150
 
 static uint64_t read_balloon_size_kib(void)
@@ -46,7 +46,7 @@ static bool balloon_driver_might_be_missing(uint64_t kib)
  * file when the balloon settles, which triggers another comparison. */
 static uint64_t settled_balloon_size_kib(void)
 {
-    uint64_t now = compared != NULL ? read_balloon_size_kib() : 0; /* the VM may have stopped */
+    uint64_t now = compared != NULL ? read_balloon_size_kib() : 0; /* NULL: the VM might have stopped */
 
     if (now == 0 || balloon_driver_might_be_missing(now)) {
         return 0;
@@ -58,7 +58,7 @@ static uint64_t settled_balloon_size_kib(void)
 /* ---- the comparison ---- */
 
 /* Prints why the VM needs a restart to match definition d, and whether live migration is blocked until
- * then. */
+ * then. `apart` lists the host-local devices that the running VM has but d lacks. */
 static int report_restart_reasons(const struct domain *d, const char *live, const struct buf *apart,
                                   struct err *e)
 {
@@ -91,7 +91,8 @@ static int report_restart_reasons(const struct domain *d, const char *live, cons
 }
 
 /* Compares the live XML with the definition, and prints the result. `live` is NULL if libvirt failed to
- * return it. `runs` is true if the guest might be writing to a temporary overlay (SWITCH_SUFFIX). */
+ * return it. `runs` is true if the guest is running on the temporary overlay of a storage migration
+ * (SWITCH_SUFFIX), and so might have written to it. */
 static int report_live_xml_differences(const char *live, bool runs, struct err *e)
 {
     CLEANUP(follow_fini)
@@ -106,7 +107,7 @@ static int report_live_xml_differences(const char *live, bool runs, struct err *
     }
     rc = definition_load(&d, &next, e);
     if (rc == RC_OK && !runs && strstr(live, SWITCH_SUFFIX) != NULL && strstr(d.xml, SWITCH_SUFFIX) == NULL) {
-        ocf_say("again: the VM is switching to new disk files"); /* the old files have every write (D2) */
+        ocf_say("again: the VM is switching to new disk files"); /* nothing was written to the overlay (D2) */
         return RC_OK;
     }
     d.host_cache = ocf_bool("host_cache");
@@ -130,7 +131,7 @@ int vm_report_changes(virDomainPtr dom, struct err *e)
     AUTO_FREE char *live = virDomainGetXMLDesc(dom, 0);
     bool runs = live != NULL && strstr(live, SWITCH_SUFFIX) != NULL && virt_state(dom) == VIRT_RUNNING;
 
-    if (runs) { /* reread the XML: an operator resumed the VM, or the switch to the copies just finished */
+    if (runs) { /* reread the XML: either an operator resumed the VM, or its storage migration just ended */
         free(live);
         live = virDomainGetXMLDesc(dom, 0);
     }

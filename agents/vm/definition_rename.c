@@ -1,8 +1,9 @@
 /*
- * definition_rename.c - updates a VM's definition and snapshot metadata to name the copies of its files.
+ * definition_rename.c - after a storage migration has copied a VM's files, puts their new paths into the
+ * VM's definition and snapshot metadata.
  *
  * The new snapshot metadata goes to a separate ".moved" file, which becomes valid once the VM's definition
- * names a copy.
+ * has one of the new paths.
  */
 #include <errno.h>
 #include <limits.h>
@@ -40,9 +41,9 @@ static void format_moved_metadata_path(const char *path, char out[PATH_MAX])
     (void)snprintf(out, PATH_MAX, "%.4000s.moved", path);
 }
 
-/* Reads the ".moved" file into b. Its first line is the path of a copy, and the rest is in the format of
- * snapshot_list.h. *rest points to that rest, or is NULL if the file is missing or d does not name the copy.
- */
+/* Reads PATH.moved, the snapshot metadata with the new paths of a storage migration, into b. Its first
+ * line is the new path of one disk, and the metadata follows (snapshot_list.h). *rest points to that
+ * metadata, or is NULL if the file is missing or d does not have that disk yet. */
 static int read_moved_snapshot_metadata(const char *path, const struct domain *d, struct buf *b,
                                         const char **rest, struct err *e)
 {
@@ -116,7 +117,8 @@ static int rename_paths_in_snapshots(struct snapshot_list *k, const char *const 
     return RC_OK;
 }
 
-/* Writes the ".moved" file. `copy` is a copied image that only the new definition names. */
+/* Writes the snapshot metadata k to PATH.moved. That file becomes valid once the VM's definition has the
+ * disk `copy`, which is the new path of a copied image. */
 static int write_moved_snapshot_metadata(const char *path, const char *copy, const struct snapshot_list *k,
                                          struct err *e)
 {
@@ -146,7 +148,8 @@ static bool snapshots_file_path(const struct domain *d, char out[PATH_MAX])
     return has;
 }
 
-/* Returns the path of a copy that `next` names as a disk, or NULL if there is none. */
+/* Returns the first TO path in the FROM, TO `pairs` that is a disk in the definition `next`, or NULL if
+ * there is none. */
 static const char *find_copied_disk_path(const struct domain *next, const char *const *pairs, size_t n)
 {
     for (size_t i = 1; i < n; i += 2) {
@@ -174,7 +177,7 @@ static int write_snapshot_metadata_for_copies(const struct domain *next, const c
     }
     rc = snapshots_file_path(&vm.domain, from) ? snapshots_read_metadata(from, &vm.domain, &k, e) : RC_OK;
     rc = rc == RC_OK ? rename_paths_in_snapshots(&k, pairs, n, e) : rc;
-    if (rc == RC_OK && (k.n > 0 || access(to, F_OK) == 0)) { /* an existing file may be outdated */
+    if (rc == RC_OK && (k.n > 0 || access(to, F_OK) == 0)) { /* an empty list must replace a stale file */
         rc = write_moved_snapshot_metadata(to, copy, &k, e);
     }
     return rc;

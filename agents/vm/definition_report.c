@@ -14,8 +14,8 @@
 #include "vm/definition.h"
 #include "vm/vm.h"
 
-#define LEFT_SIZE 380 /* the cluster stores this much of the "left:" text */
-#define CHUNK     900 /* clusterd cuts lines at 1 KiB */
+#define LEFT_SIZE 380 /* the cluster stores this many bytes of the summary of pending changes */
+#define CHUNK     900 /* bytes of XML per output line; clusterd cuts lines at 1 KiB */
 
 static void print_lines(const struct buf *b)
 {
@@ -88,8 +88,8 @@ static void print_definition(const struct domain *d, const struct buf *images, c
     ocf_say("%s: %zu bytes", end, strlen(d->xml)); /* end marker: the output is complete */
 }
 
-/* A pending edit has received the same updates as the definition. If the running VM already matches the
- * edit, nothing is pending any more, and the edit becomes the definition. */
+/* `next`, the operator's pending edit, has been updated from the running VM just like the definition d. If
+ * the two no longer differ, nothing is pending any more, and `next` is reported as the definition. */
 void definition_report(const struct domain *d, const struct domain *next, const struct follow *f)
 {
     static struct domain_changes changes;

@@ -28,7 +28,8 @@ bool guest_has_failed(virDomainPtr dom)
            pause_reason_find(reason)->unexplained && guest_run_state(dom)->fatal;
 }
 
-/* D11: if an image was deleted or replaced, only this QEMU still has its data. */
+/* Fails if one of the VM's images was deleted or replaced, because only this QEMU process still has its
+ * data (D11). */
 static int check_disk_images_still_exist(virDomainPtr dom)
 {
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
@@ -55,7 +56,8 @@ static int check_disk_images_still_exist(virDomainPtr dom)
     return OCF_SUCCESS;
 }
 
-/* A reset would keep the failed KVM state and host devices, and would not count against restart_limit. */
+/* Stops QEMU instead of resetting the guest. A reset would keep the broken state of KVM and of host
+ * devices, and would not count against restart_limit. */
 int failed_guest_stop(virDomainPtr dom)
 {
     if (check_disk_images_still_exist(dom) != OCF_SUCCESS) {

@@ -1,8 +1,9 @@
 /*
- * failed_guest.h - a guest that QEMU can never continue, as after a KVM internal error.
+ * failed_guest.h - detects and stops a guest that QEMU can never resume, as after a KVM internal error.
  *
  * libvirt shows such a guest as paused for an unknown reason, so only QEMU's monitor can identify it. The
- * inventory never asks the monitor: one QEMU that hangs would hide all VMs of the host.
+ * listing of a host's VMs never queries the monitor, because one hung QEMU would then block the whole
+ * list.
  */
 #ifndef CLUSTERD_AGENTS_FAILED_GUEST_H
 #define CLUSTERD_AGENTS_FAILED_GUEST_H
@@ -17,7 +18,8 @@ const struct run_state *guest_run_state(virDomainPtr dom);
 /* Returns true if the guest can never continue. Asks QEMU only if libvirt cannot explain why the VM is
  * paused. */
 bool guest_has_failed(virDomainPtr dom);
-/* Stops the QEMU of a failed guest, so that the cluster restarts the VM. Returns the action's failure. */
+/* Stops the QEMU of a failed guest, so that the cluster restarts the VM. Always returns an OCF error code,
+ * with which the calling action must fail. */
 int failed_guest_stop(virDomainPtr dom);
 
 #endif

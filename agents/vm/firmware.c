@@ -88,8 +88,8 @@ static int copy_uefi_variables(const char *from, const char *to, struct err *e)
     return rc;
 }
 
-/* Copies `state`, the permanent TPM state file in directory `from`. Volatile state is skipped, because it
- * is useless after a restart. */
+/* Copies the permanent TPM state file `state`, which is in the directory `from`, into the directory `to`.
+ * Volatile state is skipped, because it is useless after a restart. */
 static int copy_tpm_state(const char *from, const char *state, const char *to, struct err *e)
 {
     char path[PATH_MAX];
@@ -134,8 +134,9 @@ void firmware_repair_dir_permissions(const char *folder)
     make_directory_searchable(folder);
 }
 
-/* Creates the directory together with its `new` marker, by renaming a temporary directory. Otherwise
- * another host could see it without the marker and treat it as in use. */
+/* Creates the VM's firmware directory with the marker file `new` in it, which means that the VM has not
+ * started from it yet. Renames a temporary directory, so that another host never sees the directory
+ * without the marker. */
 static int create_firmware_dir(const char *folder, struct err *e)
 {
     char own[PATH_MAX], word[PATH_MAX], host[65] = "";
@@ -152,13 +153,13 @@ static int create_firmware_dir(const char *folder, struct err *e)
     if (rc == RC_OK && rename(own, folder) < 0 && errno != EEXIST && errno != ENOTEMPTY) {
         rc = err_set(e, RC_IO, "cannot create directory '%s': %s", folder, strerror(errno));
     }
-    (void)unlink(word); /* the temporary directory remains if another host won the race */
+    (void)unlink(word); /* clean up, in case another host created the directory first */
     (void)rmdir(own);
     return rc == RC_OK ? files_sync_folder(folder, e) : rc;
 }
 
-/* Locks the directory's `new` marker, and sets *fd to hold the lock. *fd is -1 if there is no marker, so
- * the directory is already in use. */
+/* Locks the marker file `new`, which exists until the VM first starts from this firmware directory. *fd
+ * holds the lock, or is -1 if there is no marker. */
 static int lock_unused_dir_marker(const char *folder, int *fd, struct err *e)
 {
     long until = ocf_now_ms() + LOCK_MS;
@@ -197,8 +198,8 @@ static int copy_newer_firmware_files(const struct domain *d, const char *variabl
     return rc;
 }
 
-/* Returns true if the directory's volume is mounted here. Otherwise the path would lead to the host's own
- * disk. */
+/* Returns true if the volume of this firmware directory is mounted here. Otherwise the path would lead to
+ * the host's own disk. */
 static bool is_firmware_volume_mounted(const char *folder)
 {
     char volume[FIRMWARE_PATH_SIZE];
@@ -222,7 +223,8 @@ static void find_host_firmware(const struct domain *d, struct host_firmware *f)
     f->tpm = firmware_find_emulated_tpm(d) != NULL && find_libvirt_tpm_state(d, f->dir, f->state);
 }
 
-/* Copies this host's files into the directory. The caller holds the lock on the `new` marker. */
+/* Copies this host's firmware files into the VM's firmware directory, where they are newer. The caller
+ * must hold the lock from lock_unused_dir_marker(). */
 static int import_host_firmware(const char *folder, const struct host_firmware *f, struct err *e)
 {
     char word[PATH_MAX];
@@ -231,8 +233,8 @@ static int import_host_firmware(const char *folder, const struct host_firmware *
         return copy_newer_firmware_files(&vm.domain, f->variables ? f->from : NULL, f->tpm ? f->dir : NULL,
                                          f->state, e);
     }
-    /* A running VM's files are copied after it stops. Remove the marker, so that no other host creates a
-     * new TPM meanwhile (D4). */
+    /* A running VM's files are copied only after it stops. Remove the marker file that allows missing
+     * files to be created, so that no other host creates a new TPM meanwhile (D4). */
     (void)snprintf(word, sizeof word, "%s/new", folder);
     return unlink(word) == 0 ? RC_OK : err_set(e, RC_IO, "cannot remove '%s': %s", word, strerror(errno));
 }
@@ -340,9 +342,10 @@ static int check_libvirt_tpm_state(const struct domain *d, struct err *e)
     return RC_REFUSED;
 }
 
-static char started_from[FIRMWARE_PATH_SIZE]; /* the firmware directory; "" if none */
+static char started_from[FIRMWARE_PATH_SIZE]; /* the firmware directory of the VM being started, or "" */
 
-/* Renames a file or directory to NAME.old. It is outdated, because the VM has since run elsewhere. */
+/* Keeps an outdated firmware file or directory on the volume as NAME.old, before this host's newer one
+ * replaces it. */
 static void rename_to_old(const char *path)
 {
     char old[PATH_MAX];
@@ -570,7 +573,7 @@ void firmware_mark_started(void)
 
 #define FDS 8
 
-/* The files in the directory that QEMU and swtpm use. */
+/* The files in a VM's firmware directory that QEMU and swtpm use. */
 static const char *const state_files[] = {"variables.fd", "tpm/tpm2-00.permall", "tpm/tpm-00.permall"};
 
 bool firmware_dir_is_of_vm(const char *path)
@@ -613,7 +616,7 @@ int firmware_dir_copy(const char *from, const char *to, struct err *e)
 /* Global state for the nftw() callbacks, which take no context argument. */
 static char in_the_way[PATH_MAX];
 static int why_not_known;
-static bool in_part; /* keep the snapshot metadata */
+static bool in_part; /* true: delete everything except the snapshot metadata */
 
 /* nftw() callback. Returns 0 if the file is unused, 1 if it is in use, or 2 on error, with errno in
  * why_not_known. */
@@ -683,7 +686,8 @@ static int copy_file_for_migration_target(const char *from, const char *to, cons
     rc = files_mkdirs(folder, 0700, e);
     rc = rc == RC_OK ? files_copy(source, target, FILE_MAX, e) : rc;
     firmware_enable_synchronous_writes(target);
-    /* Copy the owner too. The user IDs of swtpm and QEMU may differ between hosts. */
+    /* Give the TPM copy the original's owner, because the user IDs of swtpm and QEMU can differ between
+     * hosts. */
     if (rc == RC_OK && strcmp(folder, to) != 0 &&
         (chown(folder, st.st_uid, st.st_gid) < 0 || chown(target, st.st_uid, st.st_gid) < 0)) {
         rc = err_set(e, RC_IO, "'%s': %s", target, strerror(errno));
@@ -748,8 +752,8 @@ int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e)
     return rc;
 }
 
-/* The file is overwritten in place, because the target's QEMU has it open. The target's swtpm has already
- * written the TPM state. */
+/* Overwrites the UEFI variables file in place, because the target's QEMU has it open. The TPM state needs
+ * no second copy, because the target's swtpm has already written it. */
 int firmware_move_finish(struct err *e)
 {
     CLEANUP(buf_fini) struct buf data = BUF_INIT;

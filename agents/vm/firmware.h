@@ -22,20 +22,20 @@
  */
 int firmware_prepare_start(struct domain *d);
 /*
- * Like firmware_prepare_start(), but before a restore, which takes the domain XML from the saved state. The
- * saved memory includes the UEFI variables and TPM state, and QEMU writes both back, so neither needs a
- * fingerprint.
+ * Like firmware_prepare_start(), but before a restore, which takes the domain XML from the saved state.
+ * There is no need to check that the firmware files are unchanged since the save: the saved memory
+ * includes the UEFI variables and TPM state, and QEMU writes both back.
  */
 int firmware_prepare_restore(const struct domain *d);
 /*
- * Adapts the XML for a restore to the firmware directory in the VM's definition, which may have moved
- * since the save (D4). *xml, which the caller owns, replaces the XML in the saved state `file`; NULL means
- * no replacement. Returns an OCF code.
+ * Before a restore, puts the VM's current firmware directory into the saved state's domain XML, because
+ * the directory might have moved since the save (D4). On input and output, *xml is the XML to use instead
+ * of the one in the saved state `file`, or NULL for none. The caller owns it. Returns an OCF code.
  */
 int firmware_build_restore_xml(virConnectPtr conn, const char *file, char **xml);
 /*
- * QEMU and swtpm run as other users, and must be able to enter a VM's directory and VOLUME/firmware. Earlier
- * releases created both with mode 0700 when they stored a snapshot list.
+ * Lets QEMU and swtpm, which run as other users, enter the VM's firmware directory and its parent
+ * VOLUME/firmware. Earlier releases created both with mode 0700 when they stored a snapshot list.
  */
 void firmware_repair_dir_permissions(const char *folder);
 /* Returns true if the definition has UEFI variables or TPM state in a host-local directory. */
@@ -47,8 +47,8 @@ void firmware_copy_after_stop(const char *live);
 /* Marks the UEFI variables file for synchronous writes, if the file system supports that. Otherwise a host
  * crash would lose the last half minute of changes. */
 void firmware_enable_synchronous_writes(const char *path);
-/* Removes the `new` marker after a successful start. After a failed start, call tpm_stop_if_unused() instead.
- */
+/* After a successful start, removes the marker file `new`, so that missing firmware files are no longer
+ * created. After a failed start, call tpm_stop_if_unused() instead. */
 void firmware_mark_started(void);
 
 /* ---- the VM's firmware directory, which moves with the VM's first disk ---- */
@@ -61,17 +61,17 @@ bool firmware_dir_is_of_vm(const char *path);
  */
 int firmware_dir_copy(const char *from, const char *to, struct err *e);
 /*
- * Deletes the directory and its contents, unless one of its files is in use. On the volume of the VM's
- * first disk, the snapshot metadata is kept. Returns RC_OK (also if the directory is missing), RC_BUSY or
- * RC_IO.
+ * Deletes a firmware directory and its contents, unless one of its files is in use. On the volume of the
+ * VM's first disk, the snapshot metadata is kept. Returns RC_OK (also if the directory is missing),
+ * RC_BUSY or RC_IO.
  */
 int firmware_dir_delete(const char *path, struct err *e);
 
 /*
  * ---- live migration to another volume (D4) ----
  *
- * A running VM's firmware files can follow its disks only in a live migration. QEMU has them open, and
- * rewrites them completely on the target.
+ * A running VM's firmware files can move to another volume only during a live migration: QEMU keeps them
+ * open, and only the new QEMU on the target host opens the new files and rewrites them completely.
  */
 
 /*
@@ -81,9 +81,9 @@ int firmware_dir_delete(const char *path, struct err *e);
  */
 int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e);
 /*
- * Copies the UEFI variables again while the VM is paused on the target, before the definition names the
- * new file. QEMU writes them there only when the VM resumes, so changes made during the migration would be
- * missing.
+ * Copies the UEFI variables to the new directory once more. Call this while the VM is paused on the
+ * target, before the definition names the new file. The target's QEMU writes that file only when the VM
+ * resumes, so until then it would lack the changes made during the migration.
  */
 int firmware_move_finish(struct err *e);
 /* Deletes the copies from firmware_move_begin() after a failed migration. */

@@ -71,11 +71,12 @@ static uint64_t screen_checksum(virConnectPtr conn, virDomainPtr dom)
     return h.lo;
 }
 
-/* Pings the guest agent. Returns "answers" (also for a refusal), "silent" if the guest has the channel
- * open but does not reply, "closed" if the channel is not open, or NULL if unknown. */
+/* Pings the guest agent. Returns "answers" if it replies, even with an error; "silent" if the guest has
+ * the channel open but does not reply; "closed" if the channel is not open; or NULL if unknown. */
 static const char *ping_guest_agent(virDomainPtr dom)
 {
-    /* libvirt's typed calls, such as virDomainGetTime(), wait forever once the agent has answered before. */
+    /* Send a raw agent command, which takes a timeout. libvirt's dedicated calls, such as
+     * virDomainGetTime(), wait forever for a hung agent that has answered before. */
     AUTO_FREE char *reply = virDomainQemuAgentCommand(dom, "{\"execute\":\"guest-ping\"}", ANSWER_S, 0);
     AUTO_FREE char *xml = NULL;
 
@@ -107,13 +108,13 @@ static void ping_guest_and_print_status(struct ping_queue *a, virConnectPtr conn
     if (word != NULL) {
         (void)pthread_mutex_lock(&a->mutex);
         printf("guest %s %s %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", uuid, word, disks, sent, picture);
-        (void)fflush(stdout); /* keeps the results so far after a timeout */
+        (void)fflush(stdout); /* so that finished results survive a timeout of the action */
         (void)pthread_mutex_unlock(&a->mutex);
     }
 }
 
-/* Pings guests until the list is empty. Each thread has its own connection: see virt_beside(). Returns
- * false if libvirtd is unreachable. */
+/* Pings guests until the list is empty. Each thread has its own libvirt connection, because calls on a
+ * shared one can hang (see virt_beside()). Returns false if libvirtd is unreachable. */
 static bool ping_queued_guests(struct ping_queue *a)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
@@ -142,7 +143,8 @@ static void *run_ping_thread(void *asking)
 }
 
 /* Runs in a child process, and prints "guest UUID answers|silent|closed DISKS SENT PICTURE" for each
- * guest. */
+ * guest. For a silent guest, the last three are its disk requests, its sent packets and a checksum of its
+ * screen; otherwise they are 0. */
 static int ping_all_guests(void)
 {
     struct ping_queue a = {.at = ocf_get("guests"), .mutex = PTHREAD_MUTEX_INITIALIZER};

@@ -36,7 +36,7 @@
 struct dependency_check {
     struct host_dependencies *out;
     struct mount_table mounts;
-    struct buf known, used; /* checksum cache: lines "DEV INODE SIZE MTIME CTIME SUM" */
+    struct buf known, used; /* old and new checksum cache: lines "DEV INODE SIZE MTIME CTIME SUM" */
     int running;
     struct err *e;
 };
@@ -119,8 +119,8 @@ static struct hash checksum_host_name(void)
     return hash_bytes(zero, host.nodename, strlen(host.nodename));
 }
 
-/* Returns a checksum of the host name and inode. A file that the guest writes to never equals another
- * host's file of the same name. */
+/* Returns a checksum of the host name, device and inode. It is used instead of the contents for a file
+ * that the guest writes to, which must never match another host's file of the same name. */
 static struct hash checksum_file_identity(const struct stat *st)
 {
     uint64_t part[2] = {st->st_dev, st->st_ino};
@@ -160,8 +160,8 @@ static bool record_block_device_identity(struct dependency_check *l, const struc
 
 /* ---- network disks ---- */
 
-/* Records a network disk by its server and name. For Ceph without monitors, this host's configuration
- * selects the cluster. */
+/* Records a network disk by its server and name. If a Ceph disk lists no monitors, this host's Ceph
+ * configuration decides which Ceph cluster it is in, so that cluster's ID is recorded too. */
 static void record_network_disk_identity(struct dependency_check *l, const struct domain_need *need)
 {
     bool of_host = need->bare && strncmp(need->name, "rbd:", 4) == 0;
@@ -292,7 +292,7 @@ static bool host_has_ip_address(const char *address)
     bool found = false;
 
     if (getifaddrs(&all) < 0) {
-        return true; /* unknown; if the address is missing, QEMU reports that */
+        return true; /* cannot check; QEMU will report a missing address itself */
     }
     for (const struct ifaddrs *a = all; a != NULL && !found; a = a->ifa_next) {
         int family = a->ifa_addr != NULL ? a->ifa_addr->sa_family : 0;

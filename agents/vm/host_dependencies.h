@@ -18,7 +18,7 @@ struct host_dependencies {
      * there is none. */
     char own[512];
     char lacks[512];   /* the first missing dependency, or "" */
-    bool unnamed;      /* the VM has a file open that its path no longer leads to */
+    bool unnamed;      /* an image was replaced while QEMU still has the old file open */
     const char *fixed; /* why a backing file's format prevents migration, or NULL */
     size_t looked;     /* number of dependencies checked */
 };

@@ -19,7 +19,8 @@
 #define GUARD_MS    5000                 /* the longest that hung storage delays a stop */
 #define REASON_SIZE 340
 
-/* The cluster's record of the images (given), and the files and overlays found on the volumes now. */
+/* The state of one check of a VM's images. `given` is the cluster's record of them; `files` and `overlays`
+ * are what is on the volumes now. */
 struct images_scan {
     struct image_set given, files, overlays;
     struct buf record; /* the new record */
@@ -123,8 +124,8 @@ static const char *path_tail(const char *path)
     return len > 100 ? path + len - 100 : path;
 }
 
-/* Returns true if a marker file shows that a backup or replication has opened the stopped VM's image. They
- * write their bitmaps to it. */
+/* Returns true if a marker file shows that a backup or replication has opened the stopped VM's image. Both
+ * write dirty bitmaps to the image, which changes its modification time. */
 static bool has_backup_marker(const char *path)
 {
     char mark[PATH_MAX];
@@ -135,13 +136,16 @@ static bool has_backup_marker(const char *path)
     return fd >= 0 && close(fd) == 0;
 }
 
-/* Returns true if the image's modification time changed unexpectedly. A backup restores that time before
- * it removes its marker, so the time is read again after the marker check. */
+/* Returns true if the image's modification time changed unexpectedly. A backup changes that time
+ * temporarily, and resets it before it removes its marker file. The time is therefore read again after
+ * looking for the marker. */
 static bool is_image_unexpectedly_modified(const struct image_file *file, const struct image_entry *before)
 {
     struct image_file again = *file;
 
-    /* Other members of a guest cluster write to a shared disk while this VM is off. */
+    /* If the record has the final time from the VM's last stop (images_sealed), any change counts.
+     * Otherwise only an older time counts. The same goes for a shared disk, which other members of a guest
+     * cluster write to while this VM is off. */
     return (ocf_bool("images_sealed") && !domain_shares(&vm.domain, file->entry.path)
                 ? file->entry.mtime_ns != before->mtime_ns
                 : is_image_older_than_recorded(&file->entry, before)) &&
@@ -177,9 +181,9 @@ static bool image_differs_from_record(const struct images_scan *c, const struct 
     return false;
 }
 
-/* Returns true if the record lists the overlay as obsolete, because the VM has since run on its backing
- * file, as after a block commit. The time is compared too, because the next snapshot may get the same name
- * and inode. */
+/* Returns true if the cluster's record lists the overlay as obsolete, which means that the VM has since
+ * run on its backing file, as after a block commit. The modification time must match too, because the next
+ * snapshot might get the same name and inode. */
 static bool overlay_is_obsolete(const struct images_scan *c, const struct image_file *overlay)
 {
     const struct image_entry *known =
@@ -225,8 +229,9 @@ static unsigned print_stale_images(const struct images_scan *c, char first[REASO
     return n;
 }
 
-/* Checks the images before a start. Mode "first" does not search the disks' directories, because an older
- * version ran the VM and did not record the overlays that its block commits left. */
+/* Checks the images before a start. With image_check=first, does not search the disks' directories for
+ * overlays: the VM last ran under an older clusterd, which did not record the harmless overlays that block
+ * commits leave behind. */
 static int check_images_before_start(struct images_scan *c)
 {
     char first[REASON_SIZE], more[32] = "";
@@ -261,8 +266,8 @@ int images_check_before_vm_start(void)
                                            : free_scan_and_return_ocf_code(&c, check_images_before_start(&c));
 }
 
-/* Before many VMs are added, prints those whose disks might have an overlay. Only those VMs need the check
- * with image_check=add. */
+/* A quick first pass before many VMs are added to the cluster: prints the VMs whose disks might have an
+ * overlay. Only those need the full check (image_check=add). */
 static int print_vms_with_possible_overlays(struct images_scan *c)
 {
     const char *name = NULL;
@@ -292,8 +297,9 @@ enum open_state {
     OPEN_UNNAMED /* QEMU's open file was deleted or replaced at this path */
 };
 
-/* Whether an open file is the image. `st` is NULL if the file's status is unknown; `named` says whether it
- * has the image's path. */
+/* True if a file that QEMU has open is the image `file`. `st` is the open file's status, or NULL if
+ * unknown. `named` is true if the open file has the image's path. `inode_before` is the image's inode in
+ * the cluster's record, or 0. */
 static bool is_same_image(const struct stat *st, bool named, const struct image_file *file,
                           uint64_t inode_before)
 {
@@ -352,7 +358,8 @@ static enum open_state image_open_state_in_qemu(int pid, const struct image_file
     return held == NOT_OPEN && unnamed ? OPEN_UNNAMED : held;
 }
 
-/* Keeps the recorded backing files of a lost image, because its header cannot be read. */
+/* Copies the backing files of the disk `target` from the old record to the new one. Its image was deleted
+ * or replaced, so they cannot be read from its header. */
 static void record_old_backing_files(struct images_scan *c, const char *target)
 {
     for (size_t i = 0; i < c->given.n; i++) {
@@ -365,8 +372,8 @@ static void record_old_backing_files(struct images_scan *c, const char *target)
     }
 }
 
-/* Removes a backup's marker file. Since the VM writes to the image, the marker was left by a killed
- * backup. */
+/* Removes the marker file which shows that a backup has the image open. Call this when the VM has the
+ * image open for writing: the marker can then only be left over from a killed backup. */
 static void remove_backup_marker(const char *path)
 {
     char mark[PATH_MAX];
@@ -395,7 +402,7 @@ static int record_open_files(struct images_scan *c, int pid, const char **lost)
             record_old_backing_files(c, now.target);
         } else if (held != NOT_OPEN) {
             if (before != NULL && before->inode == now.inode && before->mtime_ns < now.mtime_ns) {
-                now.mtime_ns = before->mtime_ns; /* the guest's writes do not change the record */
+                now.mtime_ns = before->mtime_ns; /* keep the old time; the guest's writes are expected */
             }
             add_image_to_record(c, &now, now.kind);
         } else if (now.kind == IMAGE_DISK) {
@@ -405,9 +412,10 @@ static int record_open_files(struct images_scan *c, int pid, const char **lost)
     return *lost != NULL ? RC_OK : rc;
 }
 
-/* Records obsolete overlays (D10). An overlay is obsolete only if QEMU writes to its backing file;
- * otherwise it is a new snapshot that the definition does not name yet. A clone that another VM uses is
- * not added, so a start still needs confirmation. */
+/* Records the overlays that are obsolete, and so do not block a start (D10). An overlay is obsolete only
+ * if QEMU writes to its backing file; otherwise it is a new snapshot that the definition does not name
+ * yet. An overlay that is another VM's disk is not added, so the next start still needs the operator's
+ * confirmation. */
 static void record_obsolete_overlays(struct images_scan *c, int pid)
 {
     for (size_t i = 0; i < c->overlays.n; i++) {
@@ -426,8 +434,8 @@ static void record_obsolete_overlays(struct images_scan *c, int pid)
     }
 }
 
-/* Prints the record of a running VM's images. With `guard`, does so only if an image is lost, and then
- * returns RC_REFUSED. */
+/* Prints the record of a running VM's images. With `guard` (the check before a stop), does so only if an
+ * open image was deleted or replaced, and then returns RC_REFUSED. */
 static int report_running_vm_images(struct images_scan *c, bool guard)
 {
     int pid = qemu_find(vm.uuid), rc = pid > 0 ? load_recorded_and_current_images(c)
@@ -571,8 +579,8 @@ static int run_in_child(int (*fn)(void))
     return rc;
 }
 
-/* The agent checks again, because the image may have been deleted so recently that the cluster does not
- * know yet (D11). */
+/* The cluster also checks for deleted images before it orders a stop, but might not know of a very recent
+ * deletion yet (D11). */
 int images_refuse_stop_if_image_deleted(void)
 {
     return image_check_mode_is("guard") && run_in_child(detect_lost_images_in_child) == OCF_ERR_GENERIC

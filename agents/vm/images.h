@@ -8,12 +8,15 @@
 #ifndef CLUSTERD_AGENTS_IMAGES_H
 #define CLUSTERD_AGENTS_IMAGES_H
 
-/* Before a launch, fails if a disk is not the VM's newest state (D10). Returns an OCF code. */
+/* Before a start, fails if an image might not hold the VM's latest data, because it was replaced or
+ * modified, or has a newer overlay (D10). Returns an OCF code. */
 int images_check_before_vm_start(void);
 
-/* Before a stop or save, fails if the running VM holds the last copy of a disk (D11). Returns an OCF code. */
+/* Before a stop or save, fails if an image was deleted or replaced, so that only the running QEMU still
+ * has its data (D11). Returns an OCF code. */
 int images_refuse_stop_if_image_deleted(void);
-/* After a stop, prints the record with the files' final modification times. */
+/* After a stop, prints a new record of the VM's images for the cluster, with their final modification
+ * times. */
 void images_record_after_vm_stop(void);
 
 #endif

@@ -18,7 +18,7 @@
 #include "vm/action.h"
 
 #define FILE_MAX   (16u << 20)
-#define PF_KTHREAD 0x00200000 /* among the flags in /proc/PID/stat */
+#define PF_KTHREAD 0x00200000 /* the kernel thread bit in the flags of /proc/PID/stat */
 
 /* Reads the file whose path is given printf-style. The text is valid until b is reused, and is "" if the
  * file cannot be read. */
@@ -121,8 +121,9 @@ static int compare_pids(const void *a, const void *b)
 }
 
 /*
- * Before Linux 6.4, vhost's workers are kernel threads named "vhost-PID", and their time is not in QEMU's.
- * Adds that time to ticks[i] for list[i], in one pass over all processes. The list is sorted by pid.
+ * Before Linux 6.4, vhost's workers are kernel threads named "vhost-PID", so their CPU time is not counted
+ * in the QEMU process. Adds that time to ticks[i] for the QEMU list[i], in one pass over all processes.
+ * The list must be sorted by pid.
  */
 static void add_vhost_ticks(struct buf *b, const struct qemu *list, size_t n, uint64_t *ticks)
 {

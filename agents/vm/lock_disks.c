@@ -40,7 +40,7 @@ int vm_lock_disks(void)
 {
     int rc;
 
-    disk_keeper_stop(vm.uuid); /* left from the VM's previous run here */
+    disk_keeper_stop(vm.uuid); /* a lock holder might be left from the VM's previous run here */
     rc = lock_disks(DISK_STARTS);
     if (rc == OCF_SUCCESS && *ocf_get("nodes_off") != '\0') {
         break_stale_ceph_locks();

@@ -119,7 +119,7 @@ void offers_collect_host_features(const char *capabilities, const char *root, st
     }
     append_feature(read_first_line(root, "sys/devices/system/node/online", line),
                    &(struct key){out, "numa", NULL});
-    if (!has_third_party_libvirt_hook(root)) { /* hooks often allocate huge pages just before a start */
+    if (!has_third_party_libvirt_hook(root)) { /* a hook might allocate huge pages only at the start */
         append_hugepages(root, out);
     }
 }

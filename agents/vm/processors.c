@@ -1,8 +1,10 @@
 /*
- * processors.c - the action `processors`: reports this host's CPU features, CPU models and other offers
- * (domain/features.h), and the CPU features and machine type of each VM in the parameter `vms`.
+ * processors.c - the action `processors`: reports this host's CPU features, CPU models and other hardware
+ * and QEMU features (domain/features.h), and the CPU features and machine type of each VM in the parameter
+ * `vms`.
  *
- * A list is printed on several lines, followed by a line that names its owner, and by `end`.
+ * A list of CPU features can span several lines. It is followed by a "host:" or "vm:" line that says whose
+ * it is, and then by an "end:" line.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,7 +34,7 @@ static int compare_words(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-/* The core expects sorted lists. */
+/* Prints the words on one or more "KEY: WORD…" lines. Sorts them, because clusterd's core expects that. */
 static void print_sorted_words(const char *key, struct cpu_words *words)
 {
     size_t len = 0;
@@ -67,8 +69,9 @@ static void print_cpu_features(const struct cpu *cpu)
 
 /* ---- the host ---- */
 
-/* With KVM, another vendor's models are left out, even if QEMU could imitate them. Without KVM, AMD's are
- * left out, because QEMU 7.2 loses such guests in a migration. */
+/* Lists the CPU models that this host can run. With KVM, another vendor's models are left out, even if
+ * QEMU could imitate them. Without KVM, AMD's are left out, because such guests do not survive a migration
+ * with QEMU 7.2. */
 static void list_usable_models(const struct host *host, struct cpu_words *names)
 {
     char vendor[32], path[256];
@@ -113,7 +116,8 @@ static void print_host_cpu_and_models(struct host *host)
     (void)puts("end: yes");
 }
 
-/* Also leaves the words in host->offers, as one string. */
+/* Prints this host's hardware and QEMU features as "key=value" words. Also stores them in host->offers, as
+ * one string. */
 static void print_host_capabilities(struct host *host)
 {
     CLEANUP(cpu_words_fini) struct cpu_words words = {.count = 0};
@@ -145,7 +149,8 @@ static void print_vm_machine_type(const struct host *host, const char *uuid, con
            type[0] != '\0' && offers_cover_domain_machine_types(offers, live) ? type : MACHINE_UNCHECKED);
 }
 
-/* An emulated guest on a KVM host does not use the host's CPU features, so its list is empty. */
+/* Prints a running VM's machine type and CPU features. An emulated guest on a KVM host does not use the
+ * host's CPU features, so its list is empty. */
 static void print_vm_machine_and_cpu(const struct host *host, const char *uuid)
 {
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};

@@ -13,10 +13,10 @@
 #include "common/rc.h"
 
 #define XML(text) ((const xmlChar *)(text))
-#define ANSWER_S  "10"   /* timeout, because Ceph may be unreachable too */
-#define BLOCKED_S "3600" /* the same duration as Ceph's own blocklisting */
+#define ANSWER_S  "10"   /* seconds until a Ceph command times out; Ceph might be unreachable */
+#define BLOCKED_S "3600" /* seconds on the blocklist; the same as when Ceph adds a client itself */
 #define RBD       "rbd:"
-#define AUTO      "auto " /* prefix of QEMU's automatic locks; others are left alone */
+#define AUTO      "auto " /* ID prefix of the locks that QEMU takes; other locks are ignored */
 
 /* Gets the Ceph user from the disk's <auth username='…'>. The default is "admin", as in Ceph's tools. */
 static void get_ceph_user(const struct domain_disk *k, char out[128])
@@ -72,7 +72,8 @@ static const char *json_string_or_empty(json_object *lock, const char *key)
                : "";
 }
 
-/* Appends the lock's client if the lock is automatic. Returns false if the lock has no ID or address. */
+/* Appends the address of the lock's holder to `clients` if it is an automatic lock, the kind that QEMU
+ * takes on an RBD image. Returns false if the lock has no ID or address. */
 static bool append_automatic_lock_holder(const char *id, json_object *lock, struct buf *clients)
 {
     const char *client = json_string_or_empty(lock, "address");
@@ -130,7 +131,7 @@ static int blocklist_disk_lock_holders(const struct domain_disk *k, const char *
 
 static void add_ceph_hint(const char *user, int rc, struct err *e)
 {
-    static const char failed[] = "' failed: "; /* strip the prefix, which names `timeout` */
+    static const char failed[] = "' failed: "; /* drop the text up to here, which blames timeout(1) */
     const char *said = strstr(e->msg, failed);
     char why[sizeof e->msg];
 

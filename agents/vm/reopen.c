@@ -19,7 +19,8 @@
 
 #define RESUMED_EARLY "somebody tried to resume it before its disk images were reopened"
 
-/* QEMU locks these bytes of an active image, to show that it writes to the image or forbids other writers. */
+/* The byte offsets that QEMU locks in an image file while it is in use, to show that it writes to the
+ * image and that it forbids other writers. */
 enum { LOCK_WRITES = 101, LOCK_NO_WRITERS = 201 };
 
 DEFINE_CLEANUP(cleanup_object, struct json_object *, json_object_put)
@@ -58,7 +59,7 @@ static int check_and_chown_image(const xmlNode *image, pid_t qemu, struct err *e
     if (st.st_ino != strtoull(placeholder_attribute(image, "inode"), NULL, 10)) {
         return err_set(e, RC_REFUSED, "image '%s' is not the file that the VM used on the source node", path);
     }
-    /* The source's libvirt has returned the file to its former owner. */
+    /* The source host's libvirt has changed the file's owner back from QEMU's user. */
     if (qemu_user(qemu, &uid, &gid) == RC_OK && st.st_uid != uid &&
         (writable || (st.st_mode & S_IROTH) == 0) && chown(path, uid, gid) < 0) {
         return err_set(e, RC_DENIED, "cannot give image '%s' to the QEMU user: %s", path, strerror(errno));
@@ -66,7 +67,8 @@ static int check_and_chown_image(const xmlNode *image, pid_t qemu, struct err *e
     return RC_OK;
 }
 
-/* Returns 1 if QEMU's descriptor fd holds a lock of an active image, 0 if not, or -1 if unknown. */
+/* Returns 1 if QEMU's descriptor `fd` holds one of the byte locks that QEMU takes when it begins to use
+ * (activates) an image, 0 if not, or -1 if unknown. */
 static int fd_holds_active_image_lock(pid_t qemu, const char *fd)
 {
     AUTO_FCLOSE FILE *f = NULL;
@@ -92,9 +94,10 @@ static int fd_holds_active_image_lock(pid_t qemu, const char *fd)
 }
 
 /*
- * Fails if QEMU has activated the image. Even a failed resume activates some images, and QEMU then keeps
- * the placeholder's empty qcow2 tables. The locks reveal that, and survive reopening. Other VMs may lock
- * the same file, so only this QEMU's locks count.
+ * Fails if QEMU has activated the image, that is, begun to use it. Even a failed resume activates some
+ * images, and QEMU then keeps the empty qcow2 tables that it read from the placeholder file. QEMU's byte
+ * locks on the image show the activation, even after a reopen. Other VMs might lock the same file, so only
+ * this QEMU's locks count.
  */
 static int check_image_inactive(pid_t qemu, const struct stat *image, struct err *e)
 {
@@ -186,10 +189,12 @@ static int read_blockdev_options(pid_t qemu, struct json_object *nodes, struct e
 }
 
 /*
- * With QEMU 10, libvirt activates the images of a VM that has arrived paused, so QEMU has read the
- * placeholders' qcow2 tables. It reads the tables of an inactive image again when the VM resumes. The
- * activation may have stopped halfway, so each node is deactivated, parents first: they come last on the
- * command line.
+ * Makes QEMU forget the qcow2 tables of the placeholder files: it rereads the tables of an inactive image
+ * when the VM resumes. With QEMU 10, libvirt activates the images even of a VM that has arrived paused, so
+ * QEMU has already read those tables.
+ *
+ * The activation might have stopped halfway, so each node is deactivated separately. Parents go first;
+ * they come last on the command line.
  */
 static int deactivate_block_nodes(const struct qmp *q, struct json_object *nodes, struct err *e)
 {
@@ -204,8 +209,8 @@ static int deactivate_block_nodes(const struct qmp *q, struct json_object *nodes
     return rc == RC_USAGE ? RC_OK : rc; /* older QEMU versions do not activate the images */
 }
 
-/* Fails if the guest has made any disk request since it arrived. After deactivate_block_nodes(), the locks no
- * longer reveal a manual resume. */
+/* Fails if the guest has made any disk request since it arrived. That detects that somebody resumed the VM
+ * too early, which QEMU's image locks no longer show after deactivate_block_nodes(). */
 static int check_no_guest_io(virDomainPtr dom, struct err *e)
 {
     virDomainBlockStatsStruct all;
@@ -264,7 +269,7 @@ static int reopen_listed_images(virDomainPtr dom, xmlNode *list, struct err *e)
     rc = rc == RC_OK ? check_no_guest_io(dom, e) : rc;
     rc = rc == RC_OK ? reopen_with_direct_io_toggled(&q, list, nodes, e) : rc;
     rc = rc == RC_OK ? reopen_with_direct_io_toggled(&q, list, nodes, e)
-                     : rc; /* restores the VM's own cache mode (C4) */
+                     : rc; /* the second toggle restores the cache mode (C4) */
     return rc == RC_OK ? verify_images_reopened(list, qemu, e) : rc;
 }
 

@@ -1,5 +1,6 @@
 /*
- * reopen.h - a VM that arrived on placeholders switches to its real images (D13).
+ * reopen.h - makes a VM open its real images after a migration on an exclusive volume (D13). Until that
+ * volume is mounted on the target, the target's QEMU has empty placeholder files open instead.
  *
  * The source node describes the images in the metadata of the domain XML that it sends:
  *

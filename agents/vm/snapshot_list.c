@@ -6,7 +6,7 @@
 #include "common/hash.h"
 #include "common/rc.h"
 
-#define MAGIC   "clusterd-snapshots 1\n" /* readable, for anyone who inspects the file */
+#define MAGIC   "clusterd-snapshots 1\n" /* plain text, so that a person can identify the file */
 #define CURRENT 1u
 #define REFUSED 2u
 

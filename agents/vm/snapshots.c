@@ -168,7 +168,8 @@ static int redefine_snapshots_with_new_paths(const struct snapshot_sync *s, cons
     return rc == RC_CORRUPT ? RC_OK : rc; /* read_snapshot_metadata_file() reports that */
 }
 
-/* Switches the metadata to the new paths after the VM's files have been copied. */
+/* After a storage migration, makes the snapshot metadata use the new disk paths, both in libvirt and in
+ * the metadata file. */
 static int switch_to_moved_metadata(struct snapshot_sync *s, const struct domain *d, struct err *e)
 {
     int rc = take_snapshot_metadata_lock(s, TAKE_MS, e);
@@ -253,8 +254,8 @@ static int read_snapshot_metadata_file(struct snapshot_sync *s, struct err *e)
     return rc;
 }
 
-/* Writes libvirt's metadata to the file, plus the items that libvirt has rejected. Deletes the file if
- * that list is empty. */
+/* Writes libvirt's snapshot metadata to the file. Also keeps the file's snapshots that libvirt refused to
+ * redefine. Deletes the file if there is nothing to store. */
 static int write_snapshot_metadata_file(struct snapshot_sync *s, struct err *e)
 {
     char folder[PATH_MAX];
@@ -406,8 +407,9 @@ void snapshots_sync_and_report(virDomainPtr dom)
     }
 }
 
-/* Returns true if the metadata file might need an update. Does not access the volume, because that might
- * hang. Metadata that was not loaded into libvirt yet is still in the file. */
+/* Returns true if libvirt's snapshot metadata might be newer than the file on the volume. That is
+ * impossible if the file was not loaded into libvirt yet and libvirt has none. Does not access the volume,
+ * because that might hang. */
 static bool metadata_might_have_changed(const struct snapshot_sync *s)
 {
     return is_metadata_loaded_into_libvirt(s) || count_snapshots_and_checkpoints(s->dom) != 0;
@@ -462,12 +464,13 @@ void snapshots_save_before_stop(virDomainPtr dom)
 
 /* ---- live migration ---- */
 
-/* The lock is held until this process exits, so that no other agent reloads the metadata during the
- * migration. */
+/* The snapshot state of the VM that is migrating. Its lock is held until this process exits or the
+ * migration fails, so that no other agent loads the metadata back into libvirt meanwhile. */
 static struct snapshot_sync moving = {.lock = -1};
 static bool taken;
 
-/* Deletes libvirt's snapshot metadata, children first, so that libvirt does not have to rewrite them. */
+/* Deletes libvirt's snapshot metadata. Deletes children first, because libvirt would otherwise rewrite
+ * each child when its parent is deleted. */
 static int delete_snapshot_metadata(virDomainPtr dom)
 {
     AUTO_FREE virDomainSnapshotPtr *list = NULL;
@@ -502,7 +505,7 @@ int snapshots_save_and_unload(virDomainPtr dom, struct err *e)
         rc = sync_file_and_libvirt(&moving, e);
         taken = rc == RC_OK;
         if (taken) {
-            lock_note(moving.lock, "they are in the file"); /* so that the next sync reloads the metadata */
+            lock_note(moving.lock, "they are in the file"); /* clears the "loaded into libvirt" note */
         }
         if (taken && (delete_snapshot_metadata(dom) < 0 || delete_checkpoint_metadata(dom) < 0)) {
             rc = err_set(e, RC_FAILED, "cannot remove the VM's snapshot metadata from libvirt: %s",

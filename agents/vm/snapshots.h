@@ -19,9 +19,10 @@
 #include "common/err.h"
 
 /*
- * Synchronises libvirt's metadata and the file. Prints "event: …" lines for a checkpoint that is dropped
- * because its bitmap is damaged, and for a snapshot that libvirt rejects. Returns RC_OK, RC_BUSY if
- * another agent is synchronising, or another error with e set.
+ * Loads the snapshot metadata file on the VM's volume into libvirt, once per QEMU process, and then saves
+ * libvirt's metadata to that file. Prints "event: …" lines for a checkpoint that is dropped because its
+ * bitmap is damaged, and for a snapshot that libvirt rejects. Returns RC_OK, RC_BUSY if another agent is
+ * doing the same, or another error with e set.
  */
 int snapshots_sync_metadata(virDomainPtr dom, struct err *e);
 /* Calls snapshots_sync_metadata(), and on failure prints "again: …" so that clusterd retries. */
@@ -29,8 +30,9 @@ void snapshots_sync_and_report(virDomainPtr dom);
 /* Saves libvirt's metadata to the file before the domain stops. Returns RC_OK, or sets e. */
 int snapshots_save_metadata(virDomainPtr dom, struct err *e);
 /*
- * Prepares the metadata before a running VM switches to copies of its images. names holds n paths in FROM,
- * TO pairs. The snapshots name the copies as soon as the definition does. Returns RC_OK, or sets e.
+ * Before a running VM switches to copies of its images, saves the snapshot metadata and prepares a version
+ * with the new paths. That version takes effect as soon as the VM's definition has those paths. `names`
+ * holds n paths in FROM, TO pairs. Returns RC_OK, or sets e.
  */
 int snapshots_save_and_rename_paths(virDomainPtr dom, const char *const *names, size_t n, struct err *e);
 /* Like snapshots_save_metadata(), but with a timeout, because a stop must not wait for a hung volume (S2). */

@@ -31,7 +31,7 @@
 #define EMULATOR     "swtpm"
 #define SETUP        "swtpm_setup"
 #define END_MS       2000
-#define QEMU_START_S 30 /* wait for an incoming VM's QEMU; usually takes 1-2 s */
+#define QEMU_START_S 30 /* seconds to wait for an incoming VM's QEMU; it usually takes 1-2 */
 
 void tpm_socket_path(const char *uuid, char out[TPM_SOCKET_SIZE])
 {
@@ -93,7 +93,8 @@ static void add_arg(const char **args, size_t *n, const char *arg)
     }
 }
 
-/* Gives the descriptors their final numbers, and closes all higher ones. */
+/* In the child: makes `null` stdin, `log` stdout, stderr and LOG_FD, and `ctrl` (unless -1) CTRL_FD.
+ * Closes all higher descriptors. */
 static bool redirect_descriptors(int null, int ctrl, int log)
 {
     if (dup2(null, 0) < 0 || dup2(log, 1) < 0 || dup2(log, 2) < 0) {
@@ -115,7 +116,8 @@ static void exec_as_user(const char *const *args, struct owner who, int ctrl, in
 {
     int null = open("/dev/null", O_RDWR);
 
-    /* First move both descriptors above the numbers that they will get. */
+    /* First move both descriptors to 10 or above, so that the dup2() calls that follow cannot overwrite
+     * them. */
     ctrl = ctrl >= 0 ? fcntl(ctrl, F_DUPFD, 10) : -1;
     log = fcntl(log, F_DUPFD, 10);
     if (!redirect_descriptors(null, ctrl, log) || chdir("/") < 0 || !switch_user(who)) {
@@ -267,8 +269,8 @@ static int launch_emulator(const struct domain *d, const char *state, struct own
     return log >= 0 ? spawn_detached(args, who, ctrl, log, e) : RC_IO;
 }
 
-/* Starts a detached process that terminates the emulator if no QEMU appears, because the migration failed
- * early. */
+/* For an incoming migration, starts a detached process that terminates the TPM emulator if the VM's QEMU
+ * does not appear in time. That happens if the migration fails early. */
 static int spawn_emulator_reaper(const char *uuid, struct err *e)
 {
     pid_t pid = fork();
@@ -310,9 +312,9 @@ int tpm_start(const struct domain *d, const char *state, bool comes, struct err 
         return err_set(e, RC_NOT_FOUND, "'%s': %s", state, strerror(errno));
     }
     /*
-     * The state belongs to the source until the guest pauses there (C5). The source's emulator holds the
-     * lock until it exits, but ours needs a lock when the VM arrives. So remove the lock file, and let
-     * ours create a new one.
+     * The source host's emulator holds swtpm's lock on the TPM state until it exits, but ours must take
+     * the lock earlier, when the VM arrives. So remove the lock file, and let ours create a new one. Ours
+     * does not touch the state until the guest has paused on the source (C5).
      */
     (void)snprintf(lock, sizeof lock, "%s/.lock", state);
     (void)unlink(lock);

@@ -2,8 +2,8 @@
  * tpm.h - runs swtpm, the emulator of a VM's TPM.
  *
  * swtpm keeps its state on the VM's volume, and listens at TPM_DIR/UUID.sock for the VM's QEMU. It exits
- * when QEMU closes the connection. The VM counts as stopped only then (C4), because qemu.h treats an
- * emulator without a QEMU as a remnant of the VM.
+ * when QEMU closes the connection. The VM counts as stopped only once swtpm has exited too (C4): qemu.h
+ * counts a remaining emulator as a process of the VM.
  *
  * Only one emulator writes the state at a time, because a VM has one claim (C1). In a live migration, the
  * target's emulator does not touch the state until the guest has paused on the source. swtpm's own lock on
@@ -18,7 +18,7 @@
 #include "domain/domain.h"
 
 #define TPM_DIR         "/run/clusterd/tpm"
-#define TPM_SOCKET_SIZE 108 /* as in struct sockaddr_un */
+#define TPM_SOCKET_SIZE 108 /* the size of sun_path in struct sockaddr_un */
 
 /* Gets the path of the socket on which the VM's emulator listens. */
 void tpm_socket_path(const char *uuid, char out[TPM_SOCKET_SIZE]);

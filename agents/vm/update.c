@@ -13,7 +13,7 @@
 #include "vm/action.h"
 
 #define GONE_MS    100
-#define SPARE_MS   3000 /* time reserved for other changes and the report */
+#define SPARE_MS   3000 /* stop waiting for a hot-unplug this long before the action's deadline */
 #define KIB_OF_MIB 1024
 
 /* The pending definition, and its differences from the current one. */
@@ -29,8 +29,9 @@ struct live_change {
 
 /* ---- devices ---- */
 
-/* Returns true if the running VM has the device; with `source`, its source must match too. If the live XML
- * is unreadable, returns the answer that makes the caller attempt the attach or detach. */
+/* Returns true if the running VM has the device. With `source`, the device's source must match too. If the
+ * live XML is unreadable, returns false with `source` (before an attach) and true without (before a
+ * detach), so that the caller attempts the change. */
 static bool vm_has_device(virDomainPtr dom, const xmlNode *device, bool source)
 {
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
@@ -77,7 +78,7 @@ static bool apply_live_device_change(struct live_change *l)
         return detach_device(l);
     }
     if (l->c->was == NULL) {
-        /* QEMU refuses an image that another QEMU has open (S8). */
+        /* Attaching is safe, because QEMU refuses an image that another QEMU has open (S8). */
         return vm_has_device(l->dom, l->c->is, true) ||
                call_device_api(l, l->c->is, virDomainAttachDeviceFlags);
     }

@@ -18,7 +18,7 @@
 struct luns {
     char name[LUNS_MAX][LUN_SIZE];
     unsigned n;
-    bool any; /* accept all WWN types, not only NAA, which fence devices use */
+    bool any; /* accept every type of WWN; if false, only NAA, the type that fence devices use */
 };
 
 /* Reads the first line of a sysfs file. The result is "" if the file cannot be read. */
@@ -41,8 +41,9 @@ static bool is_globally_unique_id(const char *text)
     return strncmp(text, "naa.", 4) == 0 || strncmp(text, "eui.", 4) == 0 || strncmp(text, "uuid.", 5) == 0;
 }
 
-/* Reads a disk's WWN. For SCSI disks and their paths, the WWN has the form "naa.600140...", which udev
- * calls wwn-0x600140... */
+/* Reads a disk's world wide name (WWN) from its sysfs directory. A SCSI disk's has the form
+ * "naa.600140...", which udev calls wwn-0x600140... Unless `any` is set, accepts only that type, and
+ * strips "naa.". */
 static bool read_wwn(const char *dir, bool any, char name[LUN_SIZE])
 {
     char text[256];
@@ -62,7 +63,8 @@ static bool read_wwn(const char *dir, bool any, char name[LUN_SIZE])
     return true;
 }
 
-/* Skips a duplicate, because several paths can lead to one disk. Returns false if the list is full. */
+/* Adds a LUN's name to the list, unless it is there already: several paths can lead to one disk. Returns
+ * false if the list is full. */
 static bool add_lun(struct luns *l, const char *name)
 {
     for (unsigned i = 0; i < l->n; i++) {

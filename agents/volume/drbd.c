@@ -59,11 +59,12 @@ static bool token_is(const struct reader *r, const char *word)
 
 struct resource {
     char name[WORD_SIZE], volume[WORD_SIZE], address[ADDRESSES_MAX][WORD_SIZE];
-    unsigned n, depth, volume_depth; /* brace nesting; volume_depth is 0 outside a volume */
+    unsigned n, depth, volume_depth; /* address count; brace depth now and of the current volume (or 0) */
     bool found, here, fenced;
 };
 
-/* Skips duplicates, because each connection lists the addresses of both ends. */
+/* Adds a host address to the DRBD resource. Skips duplicates, because each connection lists the addresses
+ * of both ends. */
 static bool add_address(struct resource *x, const char *address)
 {
     for (unsigned i = 0; i < x->n; i++) {
