@@ -105,6 +105,6 @@ void observer_fini(struct observer *o)
 {
     if (o->crashes_path[0]) {
         crashes_end(o->crashes_path,
-                    o->timer != 0); /* a stop in observer mode implies that an operator has intervened */
+                    o->timer != 0); /* only an operator stops an observer, so forget the past crashes */
     }
 }

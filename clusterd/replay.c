@@ -79,7 +79,8 @@ static int decode_entry_into_event(const struct state *s, const struct journal_e
     return rc;
 }
 
-/* The decisions of one round are consecutive entries, so the core decides only before the first of them. */
+/* Applies each entry, and prints what the core would decide after it. Skips that step between consecutive
+ * decision entries, because the coordinator made those decisions together. */
 static int replay_entries(struct state *s, const struct journal_load *load, struct err *err)
 {
     bool line_open = false, after_decision = false;

@@ -7,7 +7,8 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-/* The first matching row wins. The prefix "pc-" is for types from before QEMU 1.4. */
+/* The families of machine types. A type belongs to the first row whose alias or prefix it matches. The
+ * prefix "pc-" is for types from before QEMU 1.4. */
 static const struct family {
     const char *alias, *prefix;
 } families[] = {

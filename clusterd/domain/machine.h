@@ -1,6 +1,6 @@
 /*
- * machine.h - QEMU's machine types. An alias, such as 'q35', means the newest type of its family that the
- * starting host has. A VM can migrate only to hosts that have exactly that type.
+ * machine.h - QEMU's machine types. An alias, such as 'q35', stands for the newest type of that family on
+ * the host that starts the VM. The VM can then migrate only to hosts that have exactly that type.
  */
 #ifndef CLUSTERD_DOMAIN_MACHINE_H
 #define CLUSTERD_DOMAIN_MACHINE_H
@@ -14,15 +14,16 @@ void machine_type_of(const struct _xmlDoc *domain, char type[OFFER_SIZE]);
  * unknown family. */
 const char *machine_alias(const char *type);
 bool machine_is_alias(const char *type);
-/* Finds the newest type of the alias's family that all these hosts offer. Skips hosts whose machine types
- * do not apply to the domain. Returns false if there is no such type. */
+/* Finds the newest machine type of the alias's family that all these hosts offer. Ignores a host whose
+ * list of machine types is missing, or is for another architecture or QEMU binary than the domain's.
+ * Returns false if there is no such type. */
 bool machine_find_newest_common_type(const struct domain *d, const char *alias, const char *const *offers,
                                      unsigned hosts, char type[OFFER_SIZE]);
-/* Sets the machine type in the XML tree only. Returns false if there is no <os><type>, or if out of
- * memory. */
+/* Sets the machine type in the XML tree, without updating any struct domain read from it. Returns false if
+ * there is no <os><type>, or if out of memory. */
 bool machine_set_domain_type(struct _xmlDoc *domain, const char *type);
-/* If `given` uses an alias, replaces it with the type of that family in `stored`, so that the two can be
- * compared. */
+/* If the machine type in `given` is an alias such as "q35", and `stored` has a versioned type of that
+ * family, copies that type to `given`, so that the two definitions do not differ in it. */
 void machine_resolve_alias(struct _xmlDoc *given, const struct _xmlDoc *stored);
 
 #endif

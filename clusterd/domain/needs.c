@@ -87,7 +87,7 @@ static struct domain_need *add_need(struct needs_collector *t, xmlNode *node, en
 
 static void add_disk_needs(struct needs_collector *t)
 {
-    bool optional = false; /* the current disk's setting; also for its backing files */
+    bool optional = false; /* whether the current disk, with its backing files, may be missing */
 
     for (size_t i = 0; i < t->d->n_disks; i++) {
         const struct domain_disk *k = &t->d->disks[i];
@@ -123,7 +123,8 @@ static void add_qemu_disk_needs(struct needs_collector *t)
         if (need != NULL) {
             need->format = strcmp(k.format, "raw") == 0 ? "raw" : "";
             need->writable = k.writable;
-            /* Comparing contents would rule out older nodes, which report no checksum. */
+            /* Do not require identical read-only images on all hosts: nodes with an older version report
+             * no checksum of them, and could then never run the VM. */
             need->any_copy = !k.writable;
         }
     }
@@ -145,7 +146,8 @@ static void add_os_needs(struct needs_collector *t)
     (void)add_need(t, root, NEED_EMULATOR, "the VM's emulator", t->d->emulator);
 }
 
-/* Older nodes report no checksum of these files, so comparing contents would rule those nodes out. */
+/* Adds a data file whose contents are allowed to differ between hosts. Nodes with an older version report
+ * no checksum of such files, so requiring identical contents would exclude those nodes. */
 static void add_data_file_need(struct needs_collector *t, xmlNode *n, const char *what, const char *path)
 {
     struct domain_need *need = path[0] == '/' ? add_need(t, n, NEED_FILE, what, path) : NULL;
@@ -203,7 +205,8 @@ static void add_qemu_file_needs(struct needs_collector *t, xmlNode *commandline)
     }
 }
 
-/* Adds the files that the firmware passes to the guest, such as an Ignition configuration. */
+/* Adds the data files that QEMU passes to the guest (fw_cfg, ACPI and SMBIOS), such as an Ignition
+ * configuration. */
 static void add_data_file_needs(struct needs_collector *t)
 {
     xmlNode *root = xmlDocGetRootElement(t->d->tree);
@@ -226,7 +229,8 @@ static void add_data_file_needs(struct needs_collector *t)
 #define FIXED_RESERVATIONS "it uses SCSI reservations, which QEMU does not transfer to another host"
 #define FIXED_DEVICE       "it uses a passthrough device of its host"
 
-/* The devices that name a host resource. `type` must match the device's type; "" matches any type. */
+/* The devices that depend on a host resource. A row applies if `device` is the element's name and `type`
+ * is its type ("" matches any type). `at` is the path of the value that names the resource. */
 static const struct row {
     const char *device, *type, *at;
     enum need_kind kind;
@@ -352,8 +356,8 @@ static void add_pci_need(struct needs_collector *t, xmlNode *n)
     t->out->fixed = t->out->fixed != NULL ? t->out->fixed : FIXED_DEVICE;
 }
 
-/* A USB device that is named by its bus address cannot be checked, because the address changes whenever it
- * is plugged in again. */
+/* Adds a passed-through USB device. If the XML names it by bus address instead of vendor and product,
+ * hosts cannot be checked for it, because that address changes whenever the device is plugged in again. */
 static void add_usb_need(struct needs_collector *t, xmlNode *n)
 {
     const char *vendor = value_at_path(t, n, "source/vendor@id"),

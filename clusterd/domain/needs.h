@@ -2,8 +2,8 @@
  * needs.h - lists a domain's host dependencies: the files, directories, devices and addresses that it
  * names.
  *
- * The XML has only names. Each node resolves them itself (agents/vm/host_dependencies.c), because the same
- * name may mean different files on two hosts (D1).
+ * The XML has only names. Each node looks them up on its own host (agents/vm/host_dependencies.c), because
+ * the same name can refer to different files on two hosts (D1).
  */
 #ifndef CLUSTERD_DOMAIN_NEEDS_H
 #define CLUSTERD_DOMAIN_NEEDS_H
@@ -36,7 +36,7 @@ struct domain_need {
     bool ends;          /* the XML lists the image's backing chain */
     bool optional;      /* the VM can start without it */
     bool writable;      /* the guest writes to it */
-    bool any_copy;      /* the hosts' files need not be identical */
+    bool any_copy;      /* the file's contents are allowed to differ between hosts */
     bool bare;          /* a network disk without a <host> element */
 };
 
@@ -44,8 +44,8 @@ struct domain_need {
 struct domain_needs {
     struct domain_need *v; /* owned */
     size_t n;
-    const char *fixed;   /* why the VM can be neither live-migrated nor saved, or NULL */
-    const char *blocker; /* a second reason like `fixed`, found by domain_find_migration_blocker(), or NULL */
+    const char *fixed;   /* which disk or host device prevents live migration and saving, or NULL */
+    const char *blocker; /* which other setting prevents them (domain_find_migration_blocker()), or NULL */
 };
 
 /* Initialises out and lists the domain's dependencies. Returns RC_OK or RC_NO_MEMORY; call
@@ -57,8 +57,8 @@ void domain_needs_fini(struct domain_needs *n);
  * firmware. */
 bool need_path_is_in_package_dir(const char *path);
 
-/* Appends a line, with a remedy, for each dependency that restricts the VM to certain hosts. Files on
- * volumes do not. */
+/* Appends to `said` a line, with a remedy, for each dependency that restricts the VM to certain hosts or
+ * prevents its migration. Files on volumes are not reported, because every node has them. */
 void domain_report_host_dependencies(const struct domain_needs *n, const struct admission *in,
                                      struct buf *said);
 

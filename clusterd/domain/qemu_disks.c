@@ -17,7 +17,7 @@ static bool is_one_of(const char *word, const char *words)
            strstr(words, padded) != NULL;
 }
 
-/* ---- the value of -drive and -blockdev ---- */
+/* ---- parsing the arguments of QEMU's -drive and -blockdev options ---- */
 
 struct property {
     char key[64], value[QEMU_DISK_PATH_SIZE];
@@ -28,7 +28,7 @@ static void apply_disk_property(struct qemu_disk *k, const struct property *p, b
 {
     bool driver = strcmp(p->key, "driver") == 0;
 
-    /* In -blockdev, file= refers to another -blockdev argument. */
+    /* file= is a path only in -drive; in -blockdev it refers to another -blockdev argument. */
     if (strcmp(p->key, "filename") == 0 || (drive && !p->nested && strcmp(p->key, "file") == 0) ||
         (driver && is_one_of(p->value, " nbd rbd iscsi iser gluster ssh nfs nvme vvfat "))) {
         if (k->path[0] == '\0') {
@@ -123,7 +123,8 @@ static void parse_disk_json_options(struct qemu_disk *k, const char *at)
 
 /* ---- arguments ---- */
 
-/* Returns false if the option adds no disk. QEMU accepts one or two dashes. */
+/* Fills k from a QEMU option, such as -drive or -hda, and its value. Returns false if the option adds no
+ * disk. The option can begin with one or two dashes. */
 static bool parse_qemu_disk_option(struct qemu_disk *k, const char *option, const char *value)
 {
     option += strncmp(option, "--", 2) == 0;

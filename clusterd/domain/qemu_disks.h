@@ -23,9 +23,9 @@ struct qemu_disk {
 bool qemu_disk_next(const struct domain *d, struct qemu_disk *k);
 
 /*
- * Adds an error for each writable disk that `old`, the VM's previous definition or NULL, does not have.
- * Returns 0 or RC_REFUSED. The daemon does not call this, because configuration documents and replicas of
- * existing VMs must still be accepted.
+ * Adds an error for each writable <qemu:commandline> disk that `old`, the VM's previous definition or
+ * NULL, does not have. Returns 0 or RC_REFUSED. Only clients call this: the daemon must still accept
+ * existing VMs with such disks, from configuration documents and replicas.
  */
 int qemu_disks_refuse_new_writable(const struct domain *d, const struct domain *old, struct errs *all);
 

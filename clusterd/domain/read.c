@@ -100,8 +100,8 @@ static const char *read_source_location(struct reader *r, const xmlNode *source)
     return "";
 }
 
-/* Returns a network disk's name in the format of net_disk.h, or "" if it has none. A UNIX socket is not a
- * server that other hosts can reach. */
+/* Returns a network disk's name in the format of net_disk.h, or "" if it has none. A UNIX socket is left
+ * out of the name, because other hosts cannot reach it. */
 static const char *network_disk_name(struct reader *r, const xmlNode *source)
 {
     const xmlNode *host = find_child(r, source, "host");

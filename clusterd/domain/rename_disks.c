@@ -13,8 +13,8 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-/* Returns the <disk> element for the disk's raw copy, or NULL if the disk was only renamed or has not
- * moved. */
+/* If the disk was converted to a raw copy when it moved, returns the <disk> element in `described` that
+ * describes the copy. Returns NULL if only its path has changed, or if it has not moved. */
 static const xmlNode *find_raw_copy_disk_element(const struct domain_disk *k, const char *const *names,
                                                  size_t n, xmlNode *const *described)
 {

@@ -138,7 +138,8 @@ static void set_element_size_mib(xmlNode *n, uint64_t mib)
     }
 }
 
-/* Returns the root's child element `name`. If it is missing, creates it after the element `before`. */
+/* Returns the root's child element `name`. If it is missing, creates it as the next sibling of `before`,
+ * or as the last child if `before` is NULL. */
 static xmlNode *get_or_create_child(struct domain *d, const char *name, xmlNode *before)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *n = xml_child(root, name, true);
@@ -202,8 +203,8 @@ int domain_set_memory(struct domain *d, uint64_t mib, struct err *err)
 
 /* ---- vCPUs ---- */
 
-/* Adjusts the number of cores, because operating systems are licensed per socket. If the vCPUs do not
- * divide evenly, all become cores of one socket. */
+/* Fits <topology> to the vCPU count by changing the cores rather than the sockets, because operating
+ * systems are licensed per socket. If the vCPUs do not divide evenly, all become cores of one socket. */
 static void fit_topology_to_vcpu_count(xmlNode *topology, uint32_t cpus)
 {
     static const char *const others[] = {"sockets", "dies", "threads"};
@@ -238,7 +239,7 @@ static void update_cpu_layout(struct domain *d, uint32_t cpus, xmlNode *cell)
         (void)snprintf(range, sizeof range, cpus > 1 ? "0-%u" : "%u", cpus - 1);
         (void)xmlSetProp(cell, X("cpus"), X(range));
     }
-    if (each != NULL) { /* libvirt regenerates the <vcpus> list */
+    if (each != NULL) { /* remove the outdated <vcpus> list; libvirt regenerates it */
         xmlUnlinkNode(each);
         xmlFreeNode(each);
     }

@@ -9,7 +9,7 @@
 #define SIZE_MEMORY_MIB_MAX (UINT64_C(64) << 20) /* 64 TiB; anything larger is a typo */
 #define SIZE_CPUS_MAX       4096
 
-/* The maximum and current amounts, as libvirt defines them. */
+/* A VM's memory and vCPUs: the maximum (memory_mib, cpus) and the amount in use (current_*). */
 struct domain_size {
     uint64_t memory_mib, current_mib; /* rounded up */
     uint32_t cpus, current_cpus;
@@ -23,12 +23,13 @@ uint64_t size_bytes_per_unit(const char *unit);
  * it is invalid. */
 bool size_parse_memory(const char *text, uint64_t *mib);
 
-/* Returns the sizes of a domain that has passed domain_admit(). */
+/* Returns the memory size and vCPU count of a domain that has passed domain_admit(). */
 struct domain_size domain_get_memory_and_vcpus(const struct domain *d);
 /*
- * Set the domain's memory size or vCPU count. The maximum changes only if it is too small, or if it equals
- * the current amount. Related elements are kept consistent: <currentMemory>, <maxMemory>, the NUMA cell
- * and the topology. Both return 0, or RC_REFUSED with a hint. The caller must then call domain_renew().
+ * These two functions set the domain's current memory size or vCPU count. The maximum changes too, but
+ * only if it is too small or was equal to the old current amount. Related elements are kept consistent:
+ * <currentMemory>, <maxMemory>, the NUMA cell and the topology. Both return 0, or RC_REFUSED with a hint.
+ * The caller must then call domain_renew().
  */
 int domain_set_memory(struct domain *d, uint64_t mib, struct err *err);
 int domain_set_cpus(struct domain *d, uint32_t cpus, struct err *err);

@@ -1,7 +1,8 @@
 /*
- * warn.h - problems in a domain that the cluster accepts, because the VM can still run.
+ * warn.h - warns about problems in a domain XML that do not make the cluster refuse it, because the VM can
+ * still run.
  *
- * Each warning is a line that is appended to `said`, and includes the remedy.
+ * Each warning is one line for the operator, and includes the remedy.
  */
 #ifndef CLUSTERD_DOMAIN_WARN_H
 #define CLUSTERD_DOMAIN_WARN_H
@@ -14,8 +15,8 @@ const char *format_migration_blocker_reason(const char *format);
  * blocks migration, or NULL. */
 const char *domain_disk_format_blocker_reason(const struct domain *d);
 
-/* Warns about image formats, disks in <qemu:commandline>, and MAC addresses or disks that the VM shares with
- * one of in->other. */
+/* Appends warnings to vm->adapted about image formats that block migration, disks in <qemu:commandline>,
+ * and MAC addresses or disks that the VM shares with the other VMs in in->other. */
 void domain_collect_warnings(struct domain_vm *vm, const struct admission *in);
 /* Appends the warning about a MAC address that the VM named `other` also has. */
 void domain_warn_duplicate_mac(const char *vm, const char *mac, const char *other, struct buf *said);

@@ -285,7 +285,7 @@ void xml_edit_append(struct xml_edit *e, const xmlNode *parent, const xmlNode *c
         return;
     }
     append_string(b, open ? "" : ">");
-    first = at + 1; /* the parent's first child, if it has one */
+    first = at + 1; /* the parent's first child, if it has one; its indentation is copied */
     if (first < e->place + e->places && first->begin < at->close) {
         blanks = whitespace_start(e, first->begin);
         buf_raw(b, e->text + blanks, first->begin - blanks);
@@ -374,7 +374,7 @@ char *xml_edit_apply(struct xml_edit *e)
         const struct xml_change *c = &e->change[i];
 
         if (c->from < at) {
-            continue; /* inside a range that an earlier edit replaced */
+            continue; /* skip an edit inside a range that an earlier edit replaced */
         }
         buf_raw(&b, e->text + at, c->from - at);
         buf_raw(&b, c->with.data, c->with.len);

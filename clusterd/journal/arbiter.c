@@ -7,10 +7,11 @@
  *
  * No committed entry is lost as long as every commit needs a node of the chosen half. With an even number
  * of votes, a majority always includes a node of each half. But if a vote were removed from this half or
- * added to the other, the other half could commit alone before this half learned of the change. The
- * arbiter is therefore a member without a vote, whose presence means that a half may continue. Votes
- * change only after a set of members without the arbiter is committed. A majority has stored that set, and
- * so has a node of each half.
+ * added to the other, the other half could commit alone before this half learned of the change.
+ *
+ * To prevent that, the journal's member list includes the arbiter as a member without a vote, and a half
+ * is allowed to continue only while its list includes the arbiter. Before any vote changes, a list without
+ * the arbiter is committed. A majority, and thus a node of each half, has then stored that list.
  */
 #include "journal/internal.h"
 
@@ -26,7 +27,7 @@ bool jarbiter_bars(const struct journal *j, const struct journal_members *m, str
     size_t at;
 
     if (!has_arbiter(&j->members) || !has_arbiter(m)) {
-        return false; /* the change that removes the arbiter leaves the votes unchanged */
+        return false; /* the change is safe unless both member lists include the arbiter */
     }
     *first = j->members;
     at = (size_t)(jvoters_find(first, JOURNAL_ARBITER_ID) - first->v);

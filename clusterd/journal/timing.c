@@ -13,12 +13,12 @@
        */
 
 #define DISK_WAIT_MAX                                                                                        \
-    5 /* limit of the latency allowance, in election timeouts; a slower disk might be hung */
+    5 /* longest disk wait, in election timeouts, to allow for; a slower disk might be hung */
 #define DISK_WAIT_KEPT_MS 10000 /* the disk latency estimate expires after this long without a write */
 
-#define DELAYS_ALLOWED 4 /* one for each step of an election (STAND, VOTE, APPEND), and one to spare */
+#define DELAYS_ALLOWED 4 /* message delays that a timeout allows for: STAND, VOTE, APPEND and one spare */
 #define DELAY_MAX_MS   15000
-#define DELAY_HALF_MS  10000 /* half-life of a delay that does not recur */
+#define DELAY_HALF_MS  10000 /* half-life of the message delay estimate, unless the delay recurs */
 
 /* ---- intervals ---- */
 
@@ -51,7 +51,8 @@ uint64_t jtime_delay_ms(const struct journal *j)
     return halvings < 64 ? j->delay.ms >> halvings : 0;
 }
 
-/* A commit waits for two writes in a row: the coordinator's, then a follower's. */
+/* Extends the timeout `ms` by twice the recent disk latency, because a commit waits for two writes in a
+ * row: the coordinator's, then a follower's. */
 uint64_t jtime_allow_disk_ms(const struct journal *j, uint64_t ms)
 {
     return j->now_ms > j->stood_at_ms + DISK_WAIT_KEPT_MS ? ms : ms + 2 * j->stood_ms;
@@ -63,12 +64,14 @@ uint64_t journal_allow_ms(const struct journal *j, uint64_t ms)
 }
 
 /*
- * The commit deadline is extended after a host crash, because corosync delivers nothing until it has
- * formed a new membership. No other node can be elected in that time, so resigning would only add an
- * election to the failover.
+ * Returns the commit deadline: how long the coordinator waits for a majority before it resigns.
  *
- * The extension does not apply while a node is leaving. The deadlines of its departure would expire in the
- * meantime, and the node would leave before its vote is suspended (A9).
+ * The deadline is extended after a host crash, because corosync delivers nothing until it has formed a new
+ * membership. No other node can be elected in that time, so resigning would only add an election to the
+ * failover.
+ *
+ * The extension does not apply while a node is leaving. That node's shutdown would time out in the
+ * meantime, and it would leave before its vote is suspended (A9).
  */
 uint64_t jtime_commit_ms(const struct journal *j)
 {
@@ -89,8 +92,9 @@ static void track_message_stall(struct journal *j, const struct journal_event *e
 }
 
 /*
- * One incident raises the estimate only once, and by a bounded factor. Otherwise a single long freeze would
- * keep a hung coordinator in place for a minute.
+ * Raises the estimate of message delays, which extends the timeouts, after a delay of `ms`. All delays
+ * that stem from one stall together raise it by only a bounded factor. Otherwise, after a single long
+ * freeze, it would take a minute to replace a hung coordinator.
  */
 void jtime_note_delay(struct journal *j, uint64_t ms)
 {
@@ -111,9 +115,10 @@ void jtime_note_delay(struct journal *j, uint64_t ms)
 }
 
 /*
- * Discounts the time that this node waited for its own disk. The caller may block on the disk in its only
- * thread, with incoming messages queued meanwhile, so that time must not count as the other nodes'
- * silence. The latency estimate decays over the next few writes, or expires without any.
+ * Postpones the election timeouts by the time that this node waited for its own disk. The daemon's only
+ * thread might have blocked on the disk while incoming messages queued up, so that time must not count as
+ * the other nodes' silence. Also updates the disk latency estimate, which decays over the next few writes,
+ * or expires if there are none.
  */
 static void discount_disk_wait(struct journal *j, const struct journal_event *event)
 {

@@ -22,8 +22,8 @@ bool wit_disk_is_usable(const struct journal *j)
     return m != NULL && j->wit.label.incarnation != 0 && j->wit.label.incarnation == m->incarnation;
 }
 
-/* Whether this node is allowed to use the witness. The members must list this node with the incarnation of
- * its current journal, not that of a journal it has lost (A10). */
+/* Whether this node is allowed to use the witness. The journal's member list must have this node with its
+ * current incarnation, not with that of a journal store that it has lost (A10). */
 static bool is_allowed_to_use_witness(const struct journal *j)
 {
     const struct journal_member *self = jvoters_find(&j->members, j->config.node);
@@ -127,8 +127,9 @@ static void poll_headers(struct journal *j)
     (void)wit_begin_io(j, WIT_LOOK, JOURNAL_WITNESS_READ, 0, (1 + 2 * (uint64_t)w->looked_at) * WIT_BLOCK);
 }
 
-/* Whether the coordinator must initialize the disk, which then joins as a new witness (A10). This applies
- * to a blank disk, a label with another incarnation, or a label with too few areas. */
+/* Whether the coordinator must write a new label to the witness disk, which then joins as a new witness
+ * (A10). This applies if the disk is blank, if its incarnation is not the one in the member list, or if it
+ * has no area for some node. */
 static bool format_is_due(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
@@ -262,7 +263,7 @@ static void start_next_io(struct journal *j)
     struct jwitness *w = &j->wit;
 
     if (w->scan.node != 0 && j->role != (w->scan.take ? JOURNAL_SEARCH : JOURNAL_CANDIDATE)) {
-        w->scan.node = 0; /* the role has changed, so abandon the scan */
+        w->scan.node = 0; /* this node's Raft role has changed, so stop reading the journal copy */
     }
     if (w->scan.node != 0) {
         wit_continue_scan(j);
@@ -284,7 +285,7 @@ void jwitness_start_due_io(struct journal *j)
 
     if (w->here && j->now_ms > w->answered_ms + jtime_allow_disk_ms(j, j->config.commit_ms)) {
         (void)snprintf(w->why, sizeof w->why, "the witness disk is not responding");
-        mark_witness_absent(j); /* until the pending I/O returns and a poll succeeds */
+        mark_witness_absent(j); /* until the hung I/O returns and the headers are read again */
     }
     if (w->size != 0 && !w->busy && is_allowed_to_use_witness(j) && j->now_ms >= w->pause_ms) {
         start_next_io(j);

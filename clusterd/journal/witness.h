@@ -38,19 +38,20 @@ struct jlog;
 struct wit_label {
     struct journal_uuid cluster;
     uint64_t incarnation; /* changes at each initialization; 0 if the disk has no usable label */
-    uint32_t slots;       /* The number of areas on the disk. A node with a higher ID has no area. */
-    /* The size of half an area in bytes. The label stores it, because nodes might see different disk
-     * sizes. */
+    uint32_t
+        slots; /* The number of per-node areas for journal copies. A node with a higher ID has no area. */
+    /* The size in bytes of each half of a node's area. The label stores it, because nodes might see
+     * different disk sizes. */
     uint64_t half;
 };
 
 struct wit_copy {
-    /* The generation number that identifies this copy, or 0 if there is no copy. Each batch repeats this
-     * number. */
+    /* The generation number that identifies this journal copy, or 0 if there is no copy. Each batch of
+     * entries on the disk repeats this number. */
     uint64_t gen;
     uint8_t half;
     struct journal_snapshot snapshot; /* the snapshot that the copy begins with */
-    uint64_t end;                     /* bytes used in the half */
+    uint64_t end;                     /* bytes that the copy uses in its half of the node's area */
     /* Index and term of the last entry in the first `end` bytes. The disk might hold more batches after
      * those bytes. */
     uint64_t last, last_term;
@@ -62,8 +63,8 @@ struct wit_head {
     uint32_t node;        /* the node that wrote the header, or 0 if there is no valid header */
     uint64_t session;     /* session of the node's clusterd */
     uint64_t beat;        /* heartbeat, incremented with each write */
-    uint64_t promise;     /* the highest term for which the node has requested the vote */
-    bool leads;           /* the node is the coordinator of that term */
+    uint64_t promise;     /* the highest term in which the node requested the witness's vote */
+    bool leads;           /* the node is the coordinator in term `promise` */
     struct wit_copy copy;
 };
 
@@ -89,11 +90,11 @@ void wit_encode_header(struct buf *b, const struct wit_head *h);
 /* Decodes the newer of the node's two header blocks that is intact and has this incarnation. Returns false
  * if neither is. */
 bool wit_decode_newest_header(const uint8_t *blocks, uint64_t incarnation, uint32_t node, struct wit_head *h);
-/* Encodes the log entries after the copy's last one as a batch of about WIT_PIECE bytes at most. Returns
- * the index of the batch's last entry. */
+/* Encodes, as one batch, the entries of `log` that the journal copy c does not have yet. Stops once the
+ * batch reaches WIT_PIECE bytes. Returns the index of the batch's last entry. */
 uint64_t wit_encode_entry_batch(struct buf *b, const struct wit_copy *c, const struct jlog *log);
-/* The result of wit_decode_entry_batch(): no batch of this copy, a batch that needs more data, or a complete
- * batch. */
+/* The result of wit_decode_entry_batch(): the data is not a batch of this journal copy, more data is
+ * needed, or a complete batch was decoded. */
 enum wit_batch_status { WIT_NOTHING, WIT_MORE, WIT_BATCH };
 enum wit_batch_status wit_decode_entry_batch(const uint8_t *data, size_t len, uint64_t gen,
                                              struct wit_batch *out);
@@ -112,17 +113,18 @@ enum wit_io_kind {
 struct wit_peer {
     struct wit_head head;
     uint64_t beat_ms; /* when the node's heartbeat was last seen to change */
-    /* True if head.copy is known to name the last entry that the node's copy had at the last poll. */
+    /* True if head.copy is known to include the last entry of the node's journal copy, as of the last read
+     * of the headers. A header can lag behind its copy, whose end must then be found by reading it. */
     bool scanned;
     bool bad; /* the node's copy is unusable */
 };
 
 struct jwitness {
     uint64_t size; /* the disk's size; 0: no usable disk is open */
-    bool busy;     /* an I/O is in progress, described by the next members */
+    bool busy;     /* an I/O is in progress; the fields from `doing` to `asked_ms` describe it */
     enum wit_io_kind doing;
     uint64_t seq, len, asked_ms;
-    uint64_t took_ms;  /* duration of the last poll (WIT_LOOK) */
+    uint64_t took_ms;  /* duration of the last read of the label and headers */
     uint64_t wrote_ms; /* duration of the last write */
     uint64_t pause_ms; /* After an I/O has failed, no new I/O starts before this time. */
     uint64_t answered_ms;
@@ -131,30 +133,31 @@ struct jwitness {
 
     struct wit_label label;
     bool strange; /* the disk holds foreign data */
-    /* The incarnation in which the disk was found to have lost written data, or 0. A label with this
-     * incarnation is not used. */
+    /* The disk's incarnation when it was found to have lost written data, or 0. The disk is not used while
+     * its label has this incarnation. */
     uint64_t forgetful;
     /* The incarnation that this node gave the disk when it last initialized it, or 0 if it has not done so
      * since opening the disk. */
     uint64_t formatted;
     /* This node's header as it is stored on the disk. own.node is 0 until the header has been read. */
     struct wit_head own;
-    uint64_t beats;        /* the highest beat that is certainly on the disk */
-    uint64_t written;      /* the beat that is being written */
-    struct wit_copy copy;  /* The copy that this clusterd session writes. copy.gen is 0 if there is none. */
+    uint64_t beats;   /* this node's highest heartbeat number known to be on the disk */
+    uint64_t written; /* the heartbeat number in the header that is being written */
+    struct wit_copy
+        copy; /* The journal copy that this run of the daemon writes. copy.gen is 0 if there is none. */
     struct wit_copy grown; /* The value that `copy` gets once the current batch has been written. */
     uint64_t gens;
-    /* The last entry of this node's copy when the last poll began. It is 0 if this node's header did not
-     * refer to that copy yet. */
+    /* The index of the last entry in this node's journal copy when the last read of the headers began. It
+     * is 0 if this node's header did not refer to that copy yet. */
     uint64_t wrote;
-    bool look_due; /* something was written since the last poll */
-    /* True if the disk is so slow that a header was already due when the last poll finished. The copy is
-     * then written before the header. */
+    bool look_due; /* the headers must be read again, because something was written */
+    /* True if the disk is so slow that the next heartbeat was already due when the last read of the
+     * headers finished. New entries are then written before that heartbeat, so that they are not starved. */
     bool copy_first;
-    /* When this node began to delay loading a copy because it has voted for another node, or 0 if there is
-     * no delay. */
+    /* When this node began to postpone loading a newer journal copy, to await the election of a node that
+     * it has voted for. 0 if it is not waiting. */
     uint64_t kept_ms;
-    uint32_t looked_at; /* the last poll read the headers up to this node ID */
+    uint32_t looked_at; /* the highest node ID whose header the last read covered */
     /* When the next header write, the next poll, and a follower's next batch of entries are due. */
     uint64_t beat_ms, look_ms, follow_ms;
     struct wit_peer *peer; /* owned array, indexed by node ID */
@@ -181,22 +184,24 @@ int jwitness_handle_io_completion(struct journal *j, const struct journal_event 
 /* Starts the next I/O, if one is due. */
 void jwitness_start_due_io(struct journal *j);
 uint64_t jwitness_next_deadline_ms(const struct journal *j);
-/* Whether the disk's label has the incarnation that is a member of the journal. */
+/* Whether the disk is the current witness: its label has the incarnation that the journal's member list
+ * records for the witness. */
 bool wit_disk_is_usable(const struct journal *j);
 /* Returns the highest node ID among the members. */
 uint32_t wit_highest_node_id(const struct journal *j);
 /* Returns the disk offset of position `at` in one half of a node's area. */
 uint64_t wit_area_offset(const struct jwitness *w, uint32_t node, uint8_t half, uint64_t at);
-/* These start an I/O. wit_begin_buffer_write() writes the buffer `out`. */
+/* These start an I/O on the witness disk. wit_begin_buffer_write() writes the contents of j->wit.out. */
 struct journal_action *wit_begin_io(struct journal *j, enum wit_io_kind doing, enum journal_witness_op op,
                                     uint64_t offset, uint64_t len);
 void wit_begin_buffer_write(struct journal *j, enum wit_io_kind doing, uint64_t offset);
 void wit_write_own_header(struct journal *j);
 
 /* ---- witness_judge.c: evaluating a poll of the label and headers ---- */
-/* Whether the nodes in the current view need the witness's vote for a majority. */
+/* Whether the nodes that this node can currently reach need the witness's vote for a majority. */
 bool jwitness_is_needed_for_majority(const struct journal *j);
-/* Evaluates a poll. `data` holds the label and all headers. */
+/* Acts on a completed read of the label and all headers, which are in `data`: updates the nodes'
+ * heartbeats, the witness's vote, and the entries that it acknowledges. */
 void wit_evaluate_poll(struct journal *j, const uint8_t *data);
 void wit_evaluate_vote(struct journal *j);
 bool wit_may_load_copy(const struct journal *j);
@@ -206,7 +211,8 @@ bool wit_may_load_copy(const struct journal *j);
  * jwitness_discard_copy() abandons the copy, so that a new one is written. */
 void jwitness_truncate_journal_copy(struct journal *j, uint64_t from);
 void jwitness_discard_copy(struct journal *j);
-/* Whether this node's header on the disk refers to the copy that is being written. */
+/* Whether this node's header on the disk already points to its current journal copy, so that other nodes
+ * can find that copy. */
 bool wit_own_copy_is_published(const struct jwitness *w);
 /* Whether this node is allowed to replace its old copy on the witness with its current log. */
 bool wit_may_write_journal_copy(const struct journal *j);
@@ -224,8 +230,8 @@ uint32_t wit_node_with_newest_copy(const struct journal *j);
 /* Whether loading the copy needs its snapshot, because this node's log does not contain the snapshot's
  * last entry. */
 bool wit_needs_snapshot(const struct journal *j, const struct wit_copy *c);
-/* Loads the copy from the completely read scan.snapshot and scan.data. Returns false if they are
- * inconsistent, or contradict committed entries. */
+/* Loads the journal copy c into this node's log, once it has been read completely into j->wit.scan.
+ * Returns false if the data is inconsistent, or contradicts committed entries. */
 bool wit_load_copy(struct journal *j, const struct wit_copy *c);
 
 #endif

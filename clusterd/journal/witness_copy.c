@@ -17,9 +17,9 @@ bool wit_own_copy_is_published(const struct jwitness *w)
 }
 
 /*
- * The old copy might hold entries that were committed with the witness's vote and that this node's log
- * lacks, so only a log with all such entries is allowed to replace it. That is true of the log of the
- * coordinator, or of a follower in an opened term (A5, A6).
+ * This node's old copy on the witness might hold entries that were committed with the witness's vote, so
+ * only a log with all such entries is allowed to replace it. The coordinator's log has them, and so has a
+ * follower's once an entry of the current term is committed (A5, A6).
  */
 bool wit_may_write_journal_copy(const struct journal *j)
 {
@@ -69,7 +69,7 @@ static void write_entries(struct journal *j)
     w->grown.end += w->out.len;
     (void)jlog_describe(&j->log, w->grown.last, &w->grown.last_term, &w->grown.last_chain);
     if (w->grown.end > w->label.half) {
-        jwitness_discard_copy(j); /* the half is full: begin a new copy from a newer snapshot */
+        jwitness_discard_copy(j); /* this half of the area is full: begin a new copy from a newer snapshot */
         return;
     }
     wit_begin_buffer_write(j, WIT_ENTRIES, wit_area_offset(w, j->config.node, w->copy.half, w->copy.end));
@@ -118,7 +118,7 @@ void wit_continue_copy(struct journal *j)
     w->copy_first = false;
     if (w->copy.gen != 0 &&
         (!jlog_describe(&j->log, w->copy.last, &term, &chain) || !hash_eq(chain, w->copy.last_chain))) {
-        w->copy.gen = 0; /* the copy no longer connects to this node's log */
+        w->copy.gen = 0; /* this node's log no longer has the copy's last entry: start a new copy */
     }
     if (w->copy.gen == 0) {
         begin_new_journal_copy(j);
@@ -127,14 +127,14 @@ void wit_continue_copy(struct journal *j)
         write_entries(j);
     }
     if (!w->busy && w->copy.gen != 0 && !wit_own_copy_is_published(w)) {
-        wit_write_own_header(j); /* the copy is complete, so publish it */
+        wit_write_own_header(j); /* the copy is complete, so make the header point to it */
     }
 }
 
 static void truncate_copy(const struct journal *j, struct wit_copy *c, uint64_t from)
 {
     if (c->last >= from && jlog_describe(&j->log, from - 1, &c->last_term, &c->last_chain)) {
-        c->last = from - 1; /* the next batch follows that entry, and replaces the later ones */
+        c->last = from - 1; /* the next batch written replaces the entries after this one */
     }
 }
 

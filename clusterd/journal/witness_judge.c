@@ -1,19 +1,19 @@
 /*
- * witness_judge.c - evaluates a poll of the disk witness (A12): whether the disk belongs to this cluster,
- * which nodes have a heartbeat, whether the witness votes for this node, and which entries it
- * acknowledges.
+ * witness_judge.c - evaluates each read of the disk witness's label and headers (A12): whether the disk
+ * belongs to this cluster, which nodes have a heartbeat, whether the witness votes for this node, and
+ * which entries it acknowledges.
  */
 #include "journal/internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define SLOW_MS 1000 /* slower I/O is reported, because a lone node needs several I/Os in a row */
+#define SLOW_MS 1000 /* report slower I/O, because a sole surviving node needs several I/Os in a row */
 
 /* ---- finding the coordinator in the headers ---- */
 
-/* Whether the node's heartbeat has changed recently. The limit allows for that node's write and for this
- * node's read. */
+/* Whether the heartbeat in the node's header has changed recently. The time limit is extended by the time
+ * that the node needs to write its header, and that this node needs to read it. */
 static bool has_heartbeat(const struct journal *j, uint32_t node)
 {
     const struct wit_peer *p = &j->wit.peer[node];
@@ -22,13 +22,13 @@ static bool has_heartbeat(const struct journal *j, uint32_t node)
            j->now_ms <= p->beat_ms + jtime_allow_disk_ms(j, j->config.election_ms) + 2 * j->wit.took_ms;
 }
 
-/* Whether the headers show another node as a live coordinator. With `outside`, only nodes outside this
- * node's view count. */
+/* Whether the headers show another node as a live coordinator. With `outside`, counts only nodes that this
+ * node cannot reach over the network. */
 static bool other_node_leads(const struct journal *j, bool outside)
 {
     for (uint32_t id = 1; id <= WIT_NODES; id++) {
         const struct jpeer *p = journal_peer_find(j, id);
-        /* The node's messages are more recent than its header. */
+        /* If the node's messages say that it is looking for a coordinator, its header is outdated. */
         bool resigned = jelect_heard(j, p) && p->searching;
 
         if (id != j->config.node && j->wit.peer[id].head.leads && has_heartbeat(j, id) && !resigned &&
@@ -87,7 +87,8 @@ static bool read_label(struct journal *j, const uint8_t *data)
 
 /*
  * Checks that this node's own header is as recent as its last write. Otherwise the disk was rolled back,
- * for example to a storage snapshot, and has lost its promises. It must then join as a new witness.
+ * for example to a storage snapshot, and has forgotten the votes that it gave. It must then be initialized
+ * again, and join as a new witness.
  */
 static bool check_own_header_not_rolled_back(struct journal *j, const struct wit_head *h)
 {
@@ -122,7 +123,8 @@ static bool read_headers(struct journal *j, const uint8_t *data)
             p->beat_ms = j->now_ms;
             p->bad = false;
         }
-        /* Keep what a scan of the same copy found beyond the end that the header records. */
+        /* A header can lag behind its journal copy. If reading the same copy has already found a later
+         * end, keep that. */
         if (h.copy.gen == p->head.copy.gen && h.copy.end < p->head.copy.end) {
             h.copy = p->head.copy;
         }
@@ -153,8 +155,8 @@ static void update_witness_peer(struct journal *j)
 
 /* ---- the witness's vote ---- */
 
-/* Whether the witness has a vote. If not, a majority of the nodes has all committed entries, and elects a
- * coordinator faster than the disk could be read. */
+/* Whether the witness has a vote. If not, elections do not read its journal copies: a majority of the
+ * nodes then has all committed entries, and elects a coordinator faster than the disk could be read. */
 static bool witness_has_vote(const struct journal *j)
 {
     const struct journal_member *m = jvoters_find(&j->members, JOURNAL_WITNESS_ID);
@@ -162,16 +164,17 @@ static bool witness_has_vote(const struct journal *j)
     return m != NULL && m->votes > 0;
 }
 
-/* A copy is loaded only if no coordinator could send the missing entries, and this node has not voted for
- * another candidate on the basis of its current log (A3). */
+/* Loading a journal copy from the witness is allowed only if there is no coordinator to send the missing
+ * entries. It is also forbidden after a vote for another candidate, because that vote relied on this
+ * node's current log (A3). */
 bool wit_may_load_copy(const struct journal *j)
 {
     return j->role == JOURNAL_SEARCH && !other_node_leads(j, false) &&
            (j->promise.node == 0 || j->promise.node == j->config.node);
 }
 
-/* Grants the witness's vote if this node's term is on the disk, all other headers have lower terms, and no
- * copy is newer than this node's log (A3). */
+/* Grants this candidate the witness's vote if its own header holds its current term, all other headers
+ * have lower terms, and no journal copy on the witness is newer than its log (A3). */
 void wit_evaluate_vote(struct journal *j)
 {
     struct jwitness *w = &j->wit;
@@ -217,8 +220,8 @@ static void start_loading_newer_copy_if_allowed(struct journal *j)
     }
 }
 
-/* Acknowledges the entries that the copy held when the poll began, because no node has requested a later
- * term since (A6, W1). */
+/* Counts as acknowledged by the witness the entries that were in this node's journal copy when the read of
+ * the headers began. This is safe because that read showed no later term (A6, W1). */
 static void acknowledge_copied_entries(struct journal *j)
 {
     struct jwitness *w = &j->wit;
@@ -251,7 +254,7 @@ void wit_evaluate_poll(struct journal *j, const uint8_t *data)
         return;
     }
     if (highest_other_term(j) > j->promise.term && !witness_has_vote(j)) {
-        ; /* if the witness has no vote, a higher term only prevents acknowledging entries */
+        ; /* ignore the higher term, since the witness has no vote, but acknowledge nothing */
     } else if ((j->role == JOURNAL_LEADER || j->role == JOURNAL_CANDIDATE) &&
                highest_other_term(j) > j->promise.term) {
         jelect_adopt(j, highest_other_term(j));

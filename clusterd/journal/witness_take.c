@@ -170,8 +170,8 @@ void wit_continue_scan(struct journal *j)
                        wit_area_offset(w, w->scan.node, c->half, w->scan.at), len < most ? len : most);
 }
 
-/* Parses the batches that have been read so far. Returns true if the disk might hold more batches of this
- * copy. */
+/* Parses the batches of entries that have been read so far, and advances c's end and last entry. Returns
+ * true if the disk might hold more batches of this copy. */
 static bool parse_batches(struct jwitness *w, struct wit_copy *c)
 {
     const struct buf *data = &w->scan.data;

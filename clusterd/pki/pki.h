@@ -41,7 +41,8 @@ void pki_fini(struct pki_pair *pair);
  * memory. */
 char *pki_dh_params(void);
 
-/* Returns a copy of one part of a PEM text, or NULL if the part is missing. The caller frees it. */
+/* Returns a copy of the libvirt or the QEMU block of a two-block PEM text, or NULL if that block is
+ * missing. The caller frees it. */
 char *pki_extract_pem_part(const char *pem, enum pki_part part);
 /* Checks that both of a host's certificates were issued by the CAs in `ca`, are valid by this host's
  * clock, and match their private keys. Returns RC_BAD_INPUT with the reason otherwise. */

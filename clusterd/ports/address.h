@@ -11,11 +11,12 @@ enum address_state { ADDRESS_PENDING, ADDRESS_HELD, ADDRESS_FAILED };
 /* The functions are NULL if the environment has no network to configure. */
 struct address_port {
     void *ctx;
-    /* Assigns the address in the background, or renews it once, and releases any other. Returns the result of
-     * the last completed attempt for this address. After ADDRESS_FAILED, err says why. */
+    /* Asks, without blocking, to assign the address to this host in place of any earlier floating address.
+     * The address expires unless this call is repeated. Returns the result of the last completed attempt
+     * for this address. After ADDRESS_FAILED, err says why. */
     enum address_state (*hold)(void *ctx, const char *address, struct err *err);
     void (*release)(void *ctx);
-    /* Returns 0 if the address fits this host's subnets. */
+    /* Returns 0 if the address is in one of this host's subnets, so that it could be assigned here. */
     int (*check)(void *ctx, const char *address, struct err *err);
 };
 

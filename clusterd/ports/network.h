@@ -12,13 +12,13 @@ enum uplink { UPLINK_NONE, UPLINK_DOWN, UPLINK_UP };
 struct network_port {
     void *ctx;
     /* Sets `address` to the host's address in a subnet ("10.9.0.0/24"), or to "" if it has none, and *up
-     * to the link's state. Among several addresses, prefers the one passed in. Returns false if the lookup
-     * failed. */
+     * to the link's state. If the host has several addresses there, prefers the one that `address` holds
+     * on entry. Returns false if the lookup failed. */
     bool (*find)(void *ctx, const char *subnet, char address[SUBNET_ADDRESS], bool *up);
     /* Returns true if a VM network ("bridge:br0" or "network:default") exists on this host and is active. */
     bool (*has)(void *ctx, const char *name);
-    /* Returns whether the network's bridge has an uplink (a port that is not a VM's), and whether one has
-     * a carrier. */
+    /* Returns UPLINK_NONE if the network's bridge has no uplink (a port that is not a VM's), UPLINK_UP if
+     * an uplink has a carrier, and otherwise UPLINK_DOWN. */
     enum uplink (*uplink)(void *ctx, const char *name);
 };
 

@@ -8,7 +8,8 @@
 
 /* Refuses an `option set` whose address is outside this host's subnets. The core cannot check this. */
 int address_check_request(struct call *c);
-/* Adds "address" and "address_node". */
+/* Adds the floating address ("address") and the node that holds it ("address_node") to the cluster's JSON
+ * object. */
 void view_put_address(const struct view *v, struct json_object *cluster);
 void view_add_cluster_address_problem(const struct view *v, struct json_object *list);
 

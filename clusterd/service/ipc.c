@@ -31,14 +31,14 @@ struct client {
     GQueue out; /* of GBytes: response fragments waiting to be sent */
     guint retry;
     unsigned retries;
-    guint drop; /* idle source of a pending disconnect, or 0 */
+    guint drop; /* ID of the GLib idle callback that will disconnect the client, or 0 */
 };
 
 struct ipc {
     struct ipc_config c;
     qb_ipcs_service_t *service;
     GHashTable *polls;   /* descriptor -> struct poll_fd */
-    int polled;          /* the most recently added descriptor */
+    int polled;          /* the descriptor that libqb most recently asked to watch */
     int ready;           /* the descriptor that libqb is dispatching */
     bool looks;          /* the most recently accepted client is read-only */
     GHashTable *pending; /* request -> struct client */
@@ -46,7 +46,7 @@ struct ipc {
     uint64_t requests;
 };
 
-/* ---- libqb on the GLib loop; these callbacks have no context, so a process has one server ---- */
+/* ---- running libqb on the GLib loop; its callbacks get no context, so only one server can exist ---- */
 
 static struct ipc *the_ipc;
 
@@ -201,7 +201,7 @@ static void on_connection_created(qb_ipcs_connection_t *c)
 
     cl->ipc = the_ipc;
     cl->c = c;
-    cl->setup = the_ipc->polled; /* libqb 2 adds this socket last */
+    cl->setup = the_ipc->polled; /* the client's setup socket is the last one that libqb 2 asked to watch */
     cl->looks = the_ipc->looks;  /* set by the preceding on_connection_accept() */
     if (!cl->looks) {
         login_get_process_user_name(get_peer_credentials(cl->setup).pid, cl->user);
@@ -377,7 +377,7 @@ static int32_t on_client_request(qb_ipcs_connection_t *c, void *data, size_t siz
     if (size < sizeof *head || head->id != IPC_REQUEST_ID || head->size < (int32_t)sizeof *head ||
         (size_t)head->size > size || cl->flight >= (cl->looks ? 1 : IPC_PENDING_MAX)) {
         log_info("disconnected a client that sent an invalid request or too many requests at a time");
-        schedule_disconnect(cl); /* a negative return value would only make libqb retry */
+        schedule_disconnect(cl); /* rather than return an error, which would only make libqb retry */
         return 0;
     }
     request = g_new(uint64_t, 1);

@@ -1,9 +1,10 @@
 /*
- * keep_times.c - refuses an option change that would break the required order of timeouts (core/timing.h).
+ * keep_times.c - refuses an option change that would violate a constraint between timeouts, where one must
+ * be longer than another (core/timing.h).
  *
- * An order that is already broken does not block the change; `clusterctl validate --timing` reports it. A
- * VM's shutdown timeout (its owner's choice) and the duration of fencing (measured, and variable) are also
- * only reported there.
+ * A constraint that is already violated does not block the change; `clusterctl validate --timing` reports
+ * it. Constraints on a VM's shutdown timeout (its owner's choice) and on the duration of fencing
+ * (measured, and variable) are also only reported there.
  */
 #include "core/timing.h"
 #include "service/handler.h"

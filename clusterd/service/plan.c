@@ -9,7 +9,9 @@
 #include "core/op/op.h"
 #include "core/volume/volume_identity.h"
 
-#define ROUNDS_MAX 8 /* a drain creates its migrations in one round and places them in the next */
+#define ROUNDS_MAX                                                                                           \
+    8 /* limit on simulated decision passes; a drain creates its migrations in one, and chooses their        \
+         targets in the next */
 
 int plan_init(struct plan *p, const struct view *v, struct err *err)
 {
@@ -26,8 +28,9 @@ int plan_init(struct plan *p, const struct view *v, struct err *err)
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
     p->first_index = p->s->index + 1;
-    p->s->shows_all = true;                        /* include migrations that would be queued */
-    for (unsigned i = 0; i < p->s->volumes; i++) { /* assume that image locks are verified (C5) */
+    p->s->shows_all = true; /* include migrations that would be queued */
+    for (unsigned i = 0; i < p->s->volumes;
+         i++) { /* assume that all nodes have verified that image locks work (C5) */
         for (uint32_t id = 1; id <= NODES_MAX; id++) {
             p->s->volume[i]->proven[id] = ~(node_set)0;
         }
@@ -81,7 +84,8 @@ static void add_migration_forecast_to_row(const struct plan *p, const char *name
              known && drain != NULL && drain->by_ms != 0 && drain->started_ms + o->ends_ms > drain->by_ms);
 }
 
-/* `hint` says how to let a blocked VM move, and may be NULL. */
+/* Adds a VM's row to the dry run's result. `how` is the kind of move, or NULL if the VM cannot move.
+ * `hint` tells the operator how to unblock it, and may be NULL. */
 static void add_vm_row_with_hint(struct plan *p, const char *vm, uint32_t from, uint32_t to, const char *how,
                                  const char *why, const char *hint)
 {
@@ -121,7 +125,7 @@ static int apply_event_to_state_copy(struct plan *p, struct event *e, struct app
 {
     const struct node *self = state_node(p->s, p->world.self);
 
-    if (event_who(e->kind) == 'C' && self != NULL) { /* pose as this node's next request */
+    if (event_who(e->kind) == 'C' && self != NULL) { /* make the command look like this node's next request */
         e->origin = self->id;
         e->session = self->session;
         e->seq = self->seq + 1;
@@ -138,7 +142,8 @@ int plan_command(struct plan *p, struct event *e, struct err *err)
     if (e->kind == EV_CMD_VM_MIGRATE) {
         p->migrates = true;
         p->mode = migrate_requested_mode(e);
-        text_copy(e->by, sizeof e->by, "dry run"); /* pose as an operator, whose --to is binding */
+        text_copy(e->by, sizeof e->by,
+                  "dry run"); /* mark it as an operator's command, so that its --to is binding */
         if (event_put(e, "restart", "yes") != 0) {
             return err_set(err, RC_NO_MEMORY, "out of memory");
         }
@@ -154,8 +159,9 @@ void plan_refused(struct plan *p, const char *vm, const char *why)
     add_vm_row(p, vm, 0, 0, NULL, why);
 }
 
-/* Adds a row for a migration's first job. The job's reason explains the choice of target. It explains the
- * migration method only in a drain, so for `vm migrate` this function adds that explanation. */
+/* Adds a VM's row for e, the decision that starts its migration. e->why always explains the choice of
+ * target, but explains the migration method only in a drain. For `vm migrate`, this function adds the
+ * reason for the method. */
 static void add_migration_row(struct plan *p, const struct vm *vm, const struct event *e, enum op_kind kind)
 {
     const struct op *o = state_op(p->s, vm->op);

@@ -72,8 +72,8 @@ static const char *describe_target_disk_creation(const struct vm_copied *f, cons
     return out;
 }
 
-/* Describes how a running VM's firmware directory moves, since QEMU cannot reopen its files (D4). Returns
- * NULL if `f` is not such a directory. */
+/* Describes how and when a running VM's firmware directory moves. It cannot be copied like a disk, because
+ * QEMU keeps its files open (D4). Returns NULL if `f` is not such a directory. */
 static const char *describe_firmware_move_method(const struct plan *p, const struct vm *vm,
                                                  const struct op *o, const struct vm_copied *f,
                                                  char out[TEXT_SIZE])
