@@ -62,8 +62,8 @@ static const char *find_volume(struct import *im, const char *source)
     return NULL;
 }
 
-/* Adds a volume named after the last path component of `label`. Returns NULL if the source already has a
- * volume. */
+/* Adds a volume to the configuration, named after the last path component of `label`, and returns it.
+ * Returns NULL if the source already has a volume. */
 static struct json_object *add_volume_if_new(struct import *im, const char *type, const char *source,
                                              const char *label)
 {
@@ -82,8 +82,8 @@ static struct json_object *add_volume_if_new(struct import *im, const char *type
     return o;
 }
 
-/* Marks a resource as storage that clusterd takes over. `config apply` checks that Pacemaker has released
- * it. */
+/* Marks a Pacemaker storage resource as replaced by a clusterd volume. `config apply` checks that
+ * Pacemaker no longer manages it. */
 static void mark_storage_taken_over(struct import *im, struct json_object *r)
 {
     put_json(im->vm_of, out_text(r, "id"), NULL);
@@ -92,7 +92,8 @@ static void mark_storage_taken_over(struct import *im, struct json_object *r)
 
 /* ---- network disks ---- */
 
-/* Adds the volume for a network disk. A disk that gets no volume is reported when its VM is checked. */
+/* Adds the volume for a network disk, such as a Ceph RBD image. If the disk's address is unusable, adds
+ * nothing; the later check of the VM's domain XML reports that disk. */
 static void import_network_disk(struct import *im, struct json_object *disk)
 {
     char text[NET_DISK_SIZE], source[NET_DISK_SIZE];
@@ -167,8 +168,8 @@ static void remark_on_drbd(struct import *im, const char *path)
         "fence-peer handler; otherwise a VM could start from outdated data");
 }
 
-/* Returns the length of the path's directory prefix that becomes the volume. Returns 0 and sets *remedy if
- * the path is unusable. */
+/* Returns the length of the directory part of a device path, such as /dev/mapper, that becomes the
+ * volume's source. Returns 0, and sets *remedy to advice for the operator, if the path cannot be imported. */
 static size_t device_directory_length(const char *path, const char **remedy)
 {
     const char *slash = strchr(path + (strncmp(path, "/dev/disk/", 10) == 0 ? 10 : 5), '/');
@@ -251,8 +252,8 @@ static void import_block_disk(struct import *im, const char *path, const char *v
 
 /* ---- files ---- */
 
-/* Returns the Filesystem resource that contains the path, and writes its directory to `out`. *rival is set
- * if another resource mounts the same directory. */
+/* Returns the Filesystem resource whose mount point is the closest parent of `path`, or NULL, and writes
+ * that mount point to `out`. If a second resource has the same mount point, sets *rival to it. */
 static struct json_object *find_mount(struct import *im, const char *path, char out[PATH_MAX],
                                       struct json_object **rival)
 {
@@ -296,14 +297,15 @@ static bool mount_has_shared_fs_type(struct json_object *mount)
     if (import_json_member_equals_any(p, "fstype", local) || strstr(options, "lock_nolock") != NULL) {
         return false;
     }
-    /* Without force_clones, the agent refuses to clone a single-node file system. */
+    /* A clone proves that the file system is shared, because Pacemaker's Filesystem agent refuses to clone
+     * a single-node file system, unless force_clones is set. */
     return import_json_member_equals_any(p, "fstype", clustered) ||
            (!stack_get_mount_device_path(mount, device) && !is_image) ||
            (get_text(mount, "clone") != NULL && !import_parse_boolean_member(p, "force_clones", false));
 }
 
-/* Like mount_has_shared_fs_type(), but follows bind mounts, which are shared only if the underlying file
- * system is. */
+/* Whether all hosts can safely mount the file system simultaneously. Unlike mount_has_shared_fs_type(),
+ * follows bind mounts, which are safe only if the underlying file system is. */
 static bool mount_is_shared(struct import *im, struct json_object *mount)
 {
     char path[PATH_MAX], above[PATH_MAX];
@@ -375,7 +377,8 @@ static bool find_local_mount_point(const char *path, char out[PATH_MAX])
     return false;
 }
 
-/* A disk that gets no volume is reported when its VM is checked. */
+/* Adds a volume of type `directory`. If the path is not a valid source, adds nothing; the later check of
+ * each VM's domain XML reports the disks in that directory. */
 static void add_directory_volume(struct import *im, const char *directory)
 {
     if (import_source_path_is_valid(directory)) {
@@ -468,7 +471,7 @@ static void import_file_disk(struct import *im, const char *given, const char *i
     }
 }
 
-/* Whether a parent directory is in `folders`. Both directories then belong to one volume. */
+/* Whether `folders` contains a parent directory of `folder`. The parent's volume then covers `folder` too. */
 static bool parent_directory_is_listed(struct json_object *folders, const char *folder)
 {
     JSON_EACH(folders, it)
@@ -484,8 +487,9 @@ void import_volumes(struct import *im, struct json_object *disks)
 {
     AUTO_JSON struct json_object *folders = json_object_new_object();
 
-    /* Import disks that are files last, because they can create exclusive volumes: the cluster refuses a
-     * device volume /dev/mapper once /dev/mapper/lun7 is an exclusive volume. */
+    /* Two passes: first block devices and network disks, then image files. The file system of an image
+     * file can become an exclusive volume, and order matters: once /dev/mapper/lun7 is an exclusive
+     * volume, the cluster refuses to add /dev/mapper as a device volume. */
     for (int files = 0; files <= 1; files++) {
         for (size_t i = 0; i < out_length(disks); i++) {
             struct json_object *disk = json_object_array_get_idx(disks, i);

@@ -41,7 +41,8 @@ static int report_error(struct cli *c, const struct err *err, const char *msg)
     return err->rc;
 }
 
-/* Avoids repeating the object: "cannot remove VM 'web1': VM 'web1' is running" becomes "…: it is running". */
+/* Appends ": " and `reason` to `msg`, without repeating the object's name: "cannot remove VM 'web1': VM
+ * 'web1' is running" becomes "…: it is running". */
 void cli_reason(char *msg, size_t size, const char *reason)
 {
     size_t len = strlen(msg), subject = strcspn(reason, "'");
@@ -85,7 +86,8 @@ static struct json_object *join_error_and_cause(const char *what, const char *wh
     return joined;
 }
 
-/* Text output lists each cause on its own line. JSON and XML have them in the member "causes". */
+/* Reports a failure that can have several causes. Text output lists each cause on its own line; JSON and
+ * XML have them in the member "causes". */
 int cli_fail_all(struct cli *c, const struct err *err, struct json_object *causes, const char *what)
 {
     struct json_object *text, *document, *error;
@@ -185,7 +187,8 @@ static int fail_without_terminal(struct cli *c, const struct err *err, const cha
     return err->rc;
 }
 
-/* The question is never truncated, because the user must see every object that it names. */
+/* Asks the user to confirm, unless --yes was given. The question is never truncated, because the user must
+ * see every object that it names. */
 int cli_confirm(struct cli *c, const char *fmt, ...)
 {
     struct err err = {.rc = RC_REFUSED, .hint = "add --yes to confirm without a prompt"};

@@ -11,7 +11,7 @@ const char *find_word_of(const struct command_group *g, const struct command *co
     return g->name ? command->name + strlen(g->name) + 1 : command->name;
 }
 
-/* Commands of pcs and crm whose equivalent is in another group. */
+/* Commands that users of Pacemaker's tools pcs and crm might type, each with its clusterctl equivalent. */
 static const struct {
     const char *theirs, *ours;
 } phrases[] = {
@@ -21,7 +21,8 @@ static const struct {
 
 #define WORDS_MAX 64
 
-/* Lists the subcommands of a group, or the first words of all commands if `group` is NULL. */
+/* Fills `known` with the subcommands of a command group such as `vm`, or with the first words of all
+ * commands if `group` is NULL. Returns their number. */
 static unsigned list_command_words(const char *group, const char *known[WORDS_MAX])
 {
     unsigned n = 0;
@@ -46,11 +47,12 @@ static const char *find_command_synonym(const char *group, const char *word)
     return names_find_known_synonym(word, known, list_command_words(group, known));
 }
 
-/* Suggests a replacement for an unknown word, or "" if nothing is similar. `typed` is the group and the
- * word together. */
+/* Returns the command to suggest for the unknown `word`, or "" if nothing is similar. `group` is the
+ * command group typed before it, such as "vm", or NULL. `typed` is both together. */
 static struct cli_text suggest_command(const char *group, const char *word, const char *typed)
 {
-    static const char *const implied[] = {"vm", "node"}; /* groups to try, since virsh and qm have none */
+    static const char *const implied[] = {"vm", "node"}; /* command groups to try, because users of virsh or
+                                                            Proxmox's qm type `start` for `vm start` */
     const char *known[WORDS_MAX], *near = find_command_synonym(group, word);
 
     for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++) {

@@ -24,7 +24,8 @@ static const char *const exit_codes[] = {
     "8 timed out, the operation continues",
 };
 
-/* Asserts that the text fits. All texts come from the tables, and tests/cli/man prints them all. */
+/* Appends formatted text to `out`, and asserts that it fits. That is safe, because all help texts come
+ * from static tables, and the test tests/cli/man prints every one. */
 static void append_format(char *out, size_t size, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 static void append_format(char *out, size_t size, const char *fmt, ...)
 {
@@ -84,8 +85,9 @@ static size_t utf8_width(const char *text, size_t len)
     return shown;
 }
 
-/* Prints one word-wrapped paragraph, starting at `column`. Continued lines end with `mark`. Returns the
- * paragraph's end. */
+/* Prints the first paragraph of `text`, word-wrapped. The cursor is at `column`, and further lines begin
+ * at `indent`. Each line but the last ends with `mark`. Returns a pointer to the paragraph's end in
+ * `text`. */
 static const char *print_wrapped(const char *text, size_t indent, size_t column, const char *mark)
 {
     for (bool first = true; *text != '\0' && *text != '\n'; first = false) {
@@ -197,7 +199,8 @@ static void print_options(const char *title, const struct command *command, size
     }
 }
 
-/* Prints a group in the main help. A named group gets one entry that lists its subcommands. */
+/* Prints a command group's part of the main help. A group with a name, such as `vm`, gets one entry that
+ * lists its subcommands. In a group without a name, each command gets its own entry. */
 static void print_group_overview(const struct command_group *g)
 {
     char label[COMMAND_LINE_SIZE] = "", text[COMMAND_LINE_SIZE] = "";
@@ -244,7 +247,8 @@ void help_group(const struct command_group *g)
     printf("\nShow the help for a command: clusterctl %s COMMAND --help\n", g->name);
 }
 
-/* An example is indented, and wrapped so that it can be pasted into a shell. */
+/* Prints a command's long description. A paragraph that begins with "clusterctl " is an example: it is
+ * indented, and wrapped with backslashes so that it can be pasted into a shell. */
 static void print_command_details(const char *text)
 {
     while (text != NULL && *text != '\0') {
@@ -256,7 +260,7 @@ static void print_command_details(const char *text)
     }
 }
 
-/* `quorum` is both a command and a group. */
+/* Lists the subcommands of a command that is also the name of a command group, such as `quorum`. */
 static void print_subcommands(const struct command *m)
 {
     for (const struct command_group *g = command_groups; g->commands != NULL; g++) {

@@ -123,7 +123,7 @@ static int refuse_unknown_option(struct cli *c, const char *dashes, const char *
                       name);
 }
 
-/* Stores an option's value, after its earlier ones if `append` is set. */
+/* Stores an option's value. With `append`, adds it to the option's earlier values, separated by a comma. */
 static int store_option_value(struct cli *c, const struct command_arg *o, const char *value, bool append)
 {
     char **stored = &c->value[command_arg_index(c->command, o)], *text;
@@ -244,8 +244,8 @@ int line_begin(struct cli *c, struct line *l, char **word, unsigned n)
     return 0;
 }
 
-/* Returns the option's value if it also counts as a positional argument (`among`), or NULL. `used` is the
- * number of words that the option consumed. */
+/* Returns the value of the option at word[0] if the command table says (flag `among`) that this value also
+ * counts as a positional argument, or else NULL. `used` is the number of words that the option consumed. */
 static char *positional_option_value(const struct cli *c, char **word, unsigned used)
 {
     const char *name = word[0] + 2;

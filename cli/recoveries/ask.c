@@ -1,6 +1,6 @@
 /*
- * ask.c - fetches the data about recoveries from clusterd: audit trail rows, and the VMs that are still
- * waiting.
+ * ask.c - fetches from clusterd the data about recoveries (restarts of VMs after a failure): audit trail
+ * rows, and the VMs that have not been restarted yet.
  */
 #include "recoveries/recoveries.h"
 
@@ -10,19 +10,20 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PAGES_MAX    1000 /* a page has up to 500 rows */
-#define PAGES_LATELY 8    /* page limit for the one-line summary */
-#define SHOWN        10   /* recoveries to find if no start time was given */
+#define PAGES_MAX    1000 /* most pages of the audit trail to fetch; a page has up to 500 rows */
+#define PAGES_LATELY 8    /* most audit trail pages to fetch for the summary of the latest recovery */
+#define SHOWN        10   /* how many recoveries to look for if no start time was given */
 #define WAITS_MAX    50   /* maximum number of VMs to run `explain vm` for */
 
 /* The audit trail rows about recoveries, newest page first. */
 struct rows {
     struct json_object *page[PAGES_MAX];
     unsigned pages;
-    int64_t before; /* index at which older rows continue; 0 if there are none */
+    int64_t
+        before; /* audit trail index before which the next page is fetched; 0 if there are no older rows */
 };
 
-/* The parameters of a search. */
+/* The parameters of a search for recoveries in the audit trail. */
 struct search_request {
     int64_t since_ms;
     const char *node, *vm;
@@ -77,7 +78,8 @@ static struct recoveries *build_recoveries_from_rows(const struct rows *rows)
     return r;
 }
 
-/* Records why a VM is waiting, taken from the "waits:" line of `explain vm`. */
+/* Adds a VM that is waiting to be started to the recoveries, with the reason from the "waits:" line of
+ * `explain vm`. */
 static void record_wait_reason(struct cli *c, struct recoveries *r, struct json_object *vm)
 {
     AUTO_JSON struct json_object *result = NULL;
@@ -136,7 +138,7 @@ static struct json_object *search_recoveries(struct cli *c, const struct search_
         *rc = fetch_next_event_page(c, w, &rows);
         enough = *rc != 0 || rows_cover_search_request(&rows, w);
         if (*rc != 0 || (!enough && (w->since_ms != 0 || (rows.pages & (rows.pages - 1)) != 0))) {
-            continue; /* parsing all rows again for every page would be slow */
+            continue; /* rebuilding the recoveries from all rows is slow, so skip it for most pages */
         }
         r = build_recoveries_from_rows(&rows);
         json_object_put(document);

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <time.h>
 
-#define HINT_MIN_MS 1000 /* a shorter step gets no hint */
+#define HINT_MIN_MS 1000 /* a recovery step shorter than this gets no hint on how to speed it up */
 
 static const char *confirmation_method_json_name(enum recovery_how how)
 {
@@ -49,11 +49,13 @@ static void put_time(struct json_object *o, const char *key, int64_t ms)
 
 enum part { DETECT, CONFIRM, PLACE, TURN, START, GUEST, PARTS };
 
-/* If detection took this long, the token timeout was not the cause. The node had a grace period
- * (restart_grace_ms), for example after a loss of quorum, or its clusterd hung. */
+/* If detecting a lost node took at least this long, corosync's token timeout was not the cause. Either the
+ * cluster waited for the node's grace period (restart_grace_ms), for example after a loss of quorum, or
+ * the node's clusterd hung. */
 #define GRACE_PERIOD_MS 15000
 
-/* Returns a hint on how to shorten this step, or NULL if there is no obvious one. */
+/* Returns a hint on how to shorten the recovery step `part`, or NULL if there is no obvious one. `last` is
+ * the VM that came up last. */
 static const char *speed_up_hint(const struct recovery *v, const struct recovered *last, enum part part)
 {
     switch (part) {

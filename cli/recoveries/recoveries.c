@@ -8,11 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LATE_MS     900000 /* a start this long after an event is not attributed to it */
-#define BEGIN_INDEX 10     /* a complete audit trail has its first node rows by this index */
-#define TOGETHER_MS 5000   /* VMs started within this time are assumed to share a cause */
+#define LATE_MS                                                                                              \
+    900000 /* a VM start or a guest's boot this long after an event is treated as unrelated to it */
+#define BEGIN_INDEX 10 /* an audit trail whose first row has a higher index lacks its beginning */
+#define TOGETHER_MS                                                                                          \
+    5000 /* VMs restarted within this time are assumed to have stopped for the same reason                   \
+          */
 
-/* Facts that can only be recognized from a row's text or reason. */
+/* What the parser can recognize only by a phrase in an audit trail row's text or reason. */
 enum phrase {
     REJECTED,
     LAST_CONTACT,
@@ -36,7 +39,8 @@ enum phrase {
 
 #define WORDINGS 2
 
-/* Histories outlive upgrades: add a new wording, and never remove an old one. */
+/* The audit trail keeps rows that earlier releases wrote. So when a message changes, add the new wording
+ * and never remove the old one. */
 /* released wording */
 static const char *const phrases[PHRASES][WORDINGS] = {
     /* clusterd/shell/consensus/trail.c */
@@ -70,13 +74,14 @@ struct known_vm {
     struct recovery *in; /* the VM's last recovery; its entry there is in->of[part] */
     unsigned part;
     int64_t up_ms, ended_ms;
-    uint64_t index; /* of the row that reports the VM's stop */
+    uint64_t index; /* audit trail index of the row that reports the VM's stop */
     char why[RECOVERY_TEXT];
 };
 
 struct known_node {
     char node[NAME_SIZE];
-    int64_t up_ms, down_ms; /* when the node last joined after a boot, and was last known to be off */
+    int64_t up_ms,
+        down_ms; /* up_ms: when the node last joined after a boot; down_ms: when it was last confirmed off */
     enum recovery_how how;
 };
 
@@ -145,7 +150,8 @@ static bool starts_with_phrase(const char *text, enum phrase phrase)
     return false;
 }
 
-/* Returns the length of a leading rule citation such as " (S3)" or " (C5, S6)" that closes a clause, or 0. */
+/* If `text` begins with a safety rule citation such as " (S3)" or " (C5, S6)", followed by ';' or the end
+ * of the text, returns the citation's length. Otherwise returns 0. */
 static size_t rule_citation_length(const char *text)
 {
     const char *at = text;
@@ -157,7 +163,8 @@ static size_t rule_citation_length(const char *text)
     return at != text && at[0] == ')' && (at[1] == '\0' || at[1] == ';') ? (size_t)(at + 1 - text) : 0;
 }
 
-/* Copies a reason without its rule numbers: "text (S3)", or "S3: text" from older versions. */
+/* Copies a reason without its safety rule numbers, which appear as "text (S3)", or as "S3: text" in older
+ * versions. */
 static void copy_without_rule_citations(char *out, size_t size, const char *why)
 {
     size_t n = 0;
@@ -286,8 +293,9 @@ static struct recovered *pending_recovered_vm(struct recoveries *r, const char *
 
 /* ---- node loss and fencing ---- */
 
-/* Adds the VMs that were starting on the lost node to its recovery, because their starts continue
- * elsewhere. The rows do not say which other VMs were on the node. */
+/* Adds the VMs that were starting on the lost node to that node's recovery `v`, because their starts
+ * continue elsewhere. The node's other VMs cannot be added yet, because the audit trail does not list
+ * them. */
 static void add_interrupted_vm_starts(struct recoveries *r, struct recovery *v)
 {
     for (unsigned i = 0; i < r->vms; i++) {
@@ -370,15 +378,17 @@ static void record_fencing_begin(struct recoveries *r, const struct row *e)
     }
 }
 
-/* Returns the loss that a fencing result belongs to. Rows of older versions name only the device and the
- * node that ran it; the oldest matching loss is then assumed. */
+/* Returns the recovery of the lost node that a fencing result belongs to, or NULL. `by` is the fence
+ * device, and `from` is the node that ran its agent. Rows of older versions name only these two, so the
+ * oldest unconfirmed loss that matches both is chosen. */
 static struct recovery *find_loss_for_fence_result(const struct recoveries *r, const struct row *e,
                                                    const char *by, const char *from)
 {
     const char *of = find_phrase(e->text, FENCED_NODE, NULL);
     char node[NAME_SIZE];
 
-    /* In older rows, e->node is the node that ran the agent, not the fenced node. */
+    /* Use e->node only if it differs from `from`: in rows of older versions, it is the node that ran the
+     * fence agent, not the fenced node. */
     if (e->node[0] != '\0' && strcmp(e->node, from) != 0) {
         return find_latest_node_loss(r, e->node);
     }
@@ -405,7 +415,8 @@ static void record_fencing_result(struct recoveries *r, const struct row *e)
     copy_quoted_name(e->text, 0, by);
     copy_quoted_name(e->text, 1, from);
     v = find_loss_for_fence_result(r, e, by, from);
-    if (v == NULL || v->how != HOW_OPEN || strcmp(v->by, by) != 0) { /* the result is for an earlier loss */
+    if (v == NULL || v->how != HOW_OPEN ||
+        strcmp(v->by, by) != 0) { /* ignore a result that belongs to an earlier loss of the node */
         return;
     }
     v->by[0] = '\0';
@@ -452,8 +463,8 @@ static struct recovery *add_undetected_loss_recovery(struct recoveries *r, const
     return v;
 }
 
-/* Returns the recovery for VMs whose stop was not observed. VMs that are restarted at about the same time
- * share one, with the reason `why`. */
+/* Returns a recovery for VMs whose stop the cluster did not observe, creating it with the reason `why` if
+ * needed. VMs of one node that are restarted at about the same time share a recovery. */
 static struct recovery *find_or_add_unseen_stop_recovery(struct recoveries *r, const struct row *e,
                                                          const char *why)
 {
@@ -542,7 +553,8 @@ static void record_job_begin(struct recoveries *r, const struct row *e)
     p->decided_ms = p->decided_ms ? p->decided_ms : e->ms;
     p->started_ms = p->started_ms ? p->started_ms : e->ms;
     copy_text(p->to, NAME_SIZE, e->node);
-    if (!has_phrase(e->why, NOT_RUNNING)) { /* NOT_RUNNING marks a retry on the same node */
+    if (!has_phrase(e->why, NOT_RUNNING)) { /* keep the reason why the node was chosen, unless this job has a
+                                               new one; NOT_RUNNING is only a retry on the same node */
         copy_without_rule_citations(p->place, sizeof p->place, e->why);
     }
 }
@@ -567,7 +579,7 @@ static void record_job_result(struct recoveries *r, const struct row *e)
         p->up_ms = e->ms;
         p->state = RECOVERED_UP;
     } else if (has_phrase(e->text, JOB_FAILED)) {
-        p->state = RECOVERED_FAILED; /* until the next attempt */
+        p->state = RECOVERED_FAILED; /* a later start attempt overwrites this state */
         (void)snprintf(p->error, sizeof p->error, "node '%s': %.300s", e->node,
                        reason != NULL ? reason + strcspn(reason, " ") + 1 : "no reason given");
     }
@@ -596,8 +608,8 @@ static void close_vm_recovery(struct recoveries *r, const struct row *e, const c
     }
 }
 
-/* Records the guest agent's first response, if the guest has an agent. A much later response does not mark
- * the end of the boot. */
+/* Records when the guest agent first responded, as the end of the guest's boot. Ignores a response that
+ * comes LATE_MS or more after the VM started. */
 static void record_guest_agent_response(struct recoveries *r, const struct row *e)
 {
     const struct known_vm *known = find_or_add_known_vm(r, e->vm);
@@ -703,7 +715,8 @@ void recoveries_add_waiting_vm(struct recoveries *r, const char *vm, const char 
     }
     if (p != NULL) {
         p->state = p->state == RECOVERED_FAILED ? p->state : RECOVERED_WAITING;
-        p->closed = starts_with_phrase(why, NO_RESTART); /* priority=none: it is meant to stay down */
+        p->closed = starts_with_phrase(
+            why, NO_RESTART); /* a VM with priority=none is never restarted automatically */
         copy_without_rule_citations(p->error, sizeof p->error, why);
     }
 }

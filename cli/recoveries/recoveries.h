@@ -1,10 +1,10 @@
 /*
- * recoveries.h - reconstructs recoveries from the audit trail: when a node was lost, when it was confirmed
- * off, and how each of its VMs came up again.
+ * recoveries.h - reconstructs recoveries from the audit trail. A recovery is the cluster's response to one
+ * failure: when a node was lost, when it was confirmed off, and how each of its VMs came up again.
  *
  * The parser does no I/O. It takes rows oldest first, in the form that `events` prints. If a row's kind,
- * node, VM and operation do not suffice, the parser matches phrases in the row's text, in the wording of
- * every release.
+ * node, VM and operation do not suffice, the parser matches phrases in the row's text, and accepts the
+ * wordings of all releases.
  */
 #ifndef CLI_RECOVERIES_H
 #define CLI_RECOVERIES_H
@@ -16,7 +16,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define RECOVERY_TEXT 384 /* the size of the audit trail's texts */
+#define RECOVERY_TEXT 384 /* buffer size for a text from the audit trail */
 
 /* How the cluster learned that the VMs no longer run on the node. HOW_OPEN: it does not know yet. */
 enum recovery_how { HOW_OPEN, HOW_FENCED, HOW_OFF, HOW_OPERATOR, HOW_RETURNED, HOW_ENDED };
@@ -39,22 +39,24 @@ struct recovered {
 
 struct recovery {
     char node[NAME_SIZE];
-    /* The VM that stopped unexpectedly, or empty if the recovery concerns the whole node. In that case the
-     * node was lost or, with HOW_ENDED, its VMs stopped for an unrecorded reason. */
+    /* The name of the VM, if a single VM stopped unexpectedly. Empty if the recovery concerns a whole
+     * node: either the node was lost, or (`how` is HOW_ENDED) its VMs stopped for an unrecorded reason. */
     char vm[NAME_SIZE];
     char why[RECOVERY_TEXT];
     uint64_t index;   /* index of the recovery's first row in the audit trail */
     int64_t lost_ms;  /* when the cluster detected the failure */
-    int64_t heard_ms; /* the last contact with the node before that */
-    /* The cluster did not detect the failure when it happened, so lost_ms is when it found out. */
+    int64_t heard_ms; /* the last contact with the node before it was lost */
+    /* The failure went unnoticed when it happened, as in a power outage of all nodes. lost_ms is then the
+     * later time when the cluster found out. */
     bool unseen;
     int64_t confirmed_ms;
     int64_t back_ms; /* when the node rejoined */
     enum recovery_how how;
     unsigned fences;           /* fencing attempts */
-    int64_t fence_ms;          /* when the last attempt began */
-    char error[RECOVERY_TEXT]; /* the last failed attempt's error */
-    /* The fence device of the attempt in progress, and the node that runs its agent. */
+    int64_t fence_ms;          /* when the last fencing attempt began */
+    char error[RECOVERY_TEXT]; /* the error of the last failed fencing attempt */
+    /* `by` is the fence device of the fencing attempt in progress, and `from` is the node that runs its
+     * agent. */
     char by[NAME_SIZE], from[NAME_SIZE];
     struct recovered *of;
     unsigned vms;
@@ -62,12 +64,14 @@ struct recovery {
 
 struct recoveries;
 
-/* `cut` means that older rows were not read. Recoveries whose beginning is missing are then omitted. */
+/* Creates an empty set of recoveries. `cut` means that the caller skips the oldest rows of the audit
+ * trail; recoveries that began in those rows are then omitted. */
 struct recoveries *recoveries_new(bool cut);
 void recoveries_free(struct recoveries *r);
 /* Processes the next row of the audit trail. */
 void recoveries_add_row(struct recoveries *r, struct json_object *event);
-/* Records that a VM should be running but is still down, which no row reports. */
+/* Records that a VM should be running but is still down. The audit trail has no row for that, so the
+ * caller takes it from the cluster's current state. */
 void recoveries_add_waiting_vm(struct recoveries *r, const char *vm, const char *owner, const char *why);
 /* Returns the n-th recovery, oldest first, or NULL after the last. The pointer is valid until the next row
  * is processed. */
@@ -86,7 +90,7 @@ struct json_object *recoveries_fetch(struct cli *c, int64_t since_ms, const char
  * recent one. The caller frees it. */
 char *recoveries_fetch_latest_summary(struct cli *c, const char *node, const char *vm);
 
-/* Prints the document as text, oldest first (recoveries/text.c). */
+/* Prints a document from recoveries_to_json() as text, oldest recovery first (recoveries/text.c). */
 void recoveries_print(struct json_object *document);
 /* Returns a one-line summary of the document's newest recovery, or NULL if it has none. Includes the
  * outcome for `vm`, unless that is NULL. The caller frees the result. */

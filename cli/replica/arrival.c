@@ -17,7 +17,8 @@ static int refuse_unknown_replica(struct cli *c, const char *name)
     char hint[400] = "to list the replicas, run this command on a node that has their volume mounted: "
                      "clusterctl replica list";
 
-    if (strcmp(out_text(sent, "state"), "taken-over") == 0) { /* the user wants a failback */
+    if (strcmp(out_text(sent, "state"), "taken-over") ==
+        0) { /* this site's VM was failed over, so the user is trying to fail back */
         (void)snprintf(hint, sizeof hint,
                        "the VM was failed over to site '%s', which must first replicate it back here; at "
                        "that site, run: clusterctl replica add %s --to THIS_SITE",
@@ -27,8 +28,8 @@ static int refuse_unknown_replica(struct cli *c, const char *name)
     return cli_refuse(c, RC_NOT_FOUND, hint, "this site has no replica of VM '%s'", name);
 }
 
-/* Selects the only replica with this name. Returns 0 and sets *found (borrowed), or the code of the
- * printed error. */
+/* Finds the replica of the VM `name` in `received`. If several sites replicate a VM of that name, --from
+ * must select one. Returns 0 and sets *found (borrowed), or returns the code of the printed error. */
 static int choose_replica(struct cli *c, const char *name, struct json_object *received,
                           struct json_object **found)
 {
@@ -128,7 +129,8 @@ int arrival_add_vm_to_cluster(struct cli *c, const char *name, struct json_objec
     if (out_get(answer, "saved") != NULL) { /* the VM resumes from saved memory */
         put_json(args, "saved", json_object_get(out_get(answer, "saved")));
     } else {
-        put_int(args, "saved", 0); /* shows the daemon that the VM is not new */
+        put_int(args, "saved",
+                0); /* "saved" being present tells the daemon that the VM comes from a replica or backup */
     }
     rc = client_call(c, "vm add", args, &result, &err);
     if (rc != 0) {
@@ -137,7 +139,8 @@ int arrival_add_vm_to_cluster(struct cli *c, const char *name, struct json_objec
     for (size_t i = 0; i < out_length(out_get(result, "adapted")); i++) {
         const char *line = text_at(out_get(result, "adapted"), i);
 
-        /* The VM needs something that some hosts here lack. */
+        /* Of the daemon's notes about the new VM, show only those about something that the VM needs and
+         * that some hosts lack. */
         if (strstr(line, "is not available on") != NULL) {
             cli_note(c, "%s: %s", name, out_clean(line));
         }

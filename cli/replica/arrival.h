@@ -23,7 +23,8 @@ struct json_object *arrival_build_point_request(struct json_object *replica, str
 
 /* Returns the VM's `vm show` document (owned by the caller), or NULL if the query fails. */
 struct json_object *arrival_fetch_cluster_vm(struct cli *c, const char *name);
-/* Adds the VM with the definition in `answer`. `settings` is in the form of `vm show`, or NULL. */
+/* Adds a VM that comes from a replica or backup to this cluster. `answer` has its domain "xml", and
+ * "saved" if it resumes from saved memory. `settings` is in the form of `vm show`, or NULL. */
 int arrival_add_vm_to_cluster(struct cli *c, const char *name, struct json_object *answer,
                               struct json_object *settings);
 /* Sends `vm start` or `vm stop`, and waits for the operation. */

@@ -19,8 +19,8 @@ int replicas_run_local_action(const char *action, struct json_object *request, l
     return asked.result != NULL ? 0 : err->rc;
 }
 
-/* Returns a volume's request in `volumes`, which is {PATH: {"volume", "vms", "sites"}}. Creates the
- * request if needed. */
+/* Returns the request for the program `replicas` to read the volume at `path`, creating it if needed.
+ * `volumes` holds one such request per volume: {PATH: {"volume", "vms", "sites"}}. */
 static struct json_object *find_or_add_volume_request(struct json_object *volumes, const char *path)
 {
     struct json_object *o = out_get(volumes, path);

@@ -19,7 +19,8 @@
 
 extern char **environ;
 
-/* The action "go" connects to the other site, so the replicator program runs it. */
+/* Returns the program that implements the action. That is `replicas`, except for "go" (migrate a VM to
+ * another site), which belongs to the replicator because it connects to that site. */
 static const char *program_path_for_action(const char *action)
 {
     if (strcmp(action, "go") == 0) {

@@ -9,7 +9,9 @@
 #include "request/query.h"
 #include "received.h"
 
-#define MOVE_MS 86400000 /* one day, for copying terabytes to a slow volume */
+#define MOVE_MS                                                                                              \
+    86400000 /* time limit for moving a replica: one day, enough for terabytes on a slow volume              \
+              */
 
 /* Returns the reply to `site list` (owned by the caller), or NULL if the query fails. */
 static struct json_object *list_sites(struct cli *c)
@@ -38,7 +40,8 @@ bool replica_storage_move_is_requested(struct cli *c)
     return is;
 }
 
-/* Writes the replica's default directory, on the volume that receives its site's replicas. */
+/* Writes to `out` the directory where the replica is stored by default: on the volume that is configured
+ * to receive the replicas of its primary site. */
 static void default_replica_directory(struct cli *c, struct json_object *replica, char *out, size_t size)
 {
     struct json_object *result = list_sites(c), *sites = out_get(result, "sites");

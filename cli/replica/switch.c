@@ -9,11 +9,13 @@
 #include "received.h"
 #include "common/units.h"
 
-#define CALL_MS        1800000 /* includes applying received data that is not in the images yet */
-#define BUSY_MS        120000  /* how long to wait for an update that is being received */
-#define BEAT_MS        400     /* poll interval; shorter than FAILOVER_REFRESH_MS */
-#define FIRST_REPLY_MS 20000   /* time for the primary site's first response */
-#define SILENT_MS      600000  /* longest allowed gap between its later responses */
+#define CALL_MS                                                                                              \
+    1800000 /* time limit for one action of `replicas`, which might first have to write received changes     \
+               into the disk images */
+#define BUSY_MS        120000 /* how long to retry while the replica is busy, for example receiving an update */
+#define BEAT_MS        400    /* poll interval; shorter than FAILOVER_REFRESH_MS */
+#define FIRST_REPLY_MS 20000  /* how long to wait for the primary site's first response */
+#define SILENT_MS      600000 /* how long the primary site is allowed to be silent after its first response */
 
 int switch_run_action_retry_if_busy(struct cli *c, const char *action, struct json_object *request,
                                     struct json_object **result, struct err *err)
@@ -48,8 +50,9 @@ static int report_handover_timeout(struct handover_request *a, const char *why)
         "%s: site '%s' %s", a->name, a->site, why);
 }
 
-/* Evaluates the primary site's latest response. Returns 1 to poll again, 0 when done, or the code of the
- * printed error. *out is filled only if the VM was handed over. */
+/* Evaluates the primary site's latest response. Returns 1 to poll again, or the code of the printed error.
+ * Returns 0 if the VM was handed over, and fills *out. Also returns 0, without filling *out, if the site
+ * has not responded at all within FIRST_REPLY_MS. */
 static int check_handover_reply(struct handover_request *a, struct json_object *answer,
                                 struct switch_handover *out)
 {

@@ -12,17 +12,20 @@
 /* The result of a handover. In the functions below, `replica` is an entry from
  * replicas_read_state_from_volumes(). */
 struct switch_handover {
-    int64_t wish; /* ID of the granted request; 0 if the primary site did not respond */
-    bool ran;     /* the VM was running before the handover */
+    int64_t
+        wish; /* ID of the handover request that the primary site granted; 0 if that site did not respond */
+    bool ran; /* the VM was running before the handover */
     /* In a live failover, when the VM was paused (ms since 1970). It is 0 if the VM must boot instead of
      * resuming. */
     int64_t still_ms;
 };
 
-/* Checks that the VM could resume here from its memory. Returns 0, or the code of the printed error. */
+/* Before a live failover, checks that the VM could resume at this site from its saved memory. Returns 0,
+ * or the code of the printed error. */
 int switch_check_failover_possible(struct cli *c, struct json_object *replica);
-/* Requests the VM and waits for the handover. Returns 0, or the code of the printed error; the VM then
- * stays at its site. */
+/* Asks the primary site to hand the VM over, and waits until it has. Returns 0, with out->wish = 0 if that
+ * site never responded. Otherwise returns the code of the printed error, and the VM stays at the primary
+ * site. */
 int switch_request_vm_handover(struct cli *c, struct json_object *replica, struct switch_handover *out);
 /* Closes the handover request. If `taken` is true, the VM now belongs to this site. Otherwise the primary
  * site is allowed to start the VM again. */

@@ -10,11 +10,14 @@
 #include "received.h"
 #include "replica_runner.h"
 
-#define POLL_MS        1000
-#define OUTCOME_MS     120000
-#define HANDOVER_S     5            /* seconds to send the last changes and start the VM at the other site */
-#define LOAD_RATE      (500u << 20) /* assumed bytes per second for loading the memory at that site */
-#define NOTHING_TO_ASK 2 /* result of check_replica_ready(): a dry run for a VM without a replica */
+#define POLL_MS    1000
+#define OUTCOME_MS 120000
+#define HANDOVER_S 5 /* seconds to send the last changes and start the VM at the other site */
+#define LOAD_RATE                                                                                            \
+    (500u << 20) /* assumed bytes per second at which the other site loads the VM's saved memory */
+#define NOTHING_TO_ASK                                                                                       \
+    2 /* returned by check_replica_ready() for a dry run on a VM that has no replica yet                     \
+       */
 
 /* A VM that is being migrated to another site. */
 struct site_move {
@@ -58,7 +61,7 @@ static struct json_object *read_replica_statistics(struct json_object *replica)
     return out_get(replica, "figures");
 }
 
-/* Prints the progress of the initial copy if it has changed. */
+/* Prints the progress of the replica's initial disk copy, unless it is the same as last time. */
 static void print_copy_progress(struct site_move *l, struct json_object *replica)
 {
     struct json_object *figures = read_replica_statistics(replica);
@@ -91,7 +94,8 @@ static void print_live_downtime_estimate(const struct site_move *l, int64_t memo
     }
 }
 
-/* Prints the estimated downtime. Only the memory has to be transferred while the VM is paused. */
+/* Prints the estimated downtime. It depends on the VM's memory only, because the disks are already
+ * replicated when the VM is paused. */
 static void print_downtime_estimate(const struct site_move *l, struct json_object *vm)
 {
     int64_t memory = out_int(vm, "memory_mib") << 20;
@@ -179,7 +183,7 @@ static int wait_until_replica_ready(struct site_move *l)
     return rc;
 }
 
-/* Also returns false if the query fails. */
+/* Asks the daemon whether the VM's replica is in this state. Returns false if the query fails. */
 static bool replica_state_is(const struct site_move *l, const char *state)
 {
     AUTO_JSON struct json_object *replica = NULL;
@@ -190,9 +194,9 @@ static bool replica_state_is(const struct site_move *l, const char *state)
 }
 
 /*
- * Finds out the result after an interrupt or a lost connection. Once the VM is handed over, the other site
- * finishes the migration without this command (H1). Returns 0 and sets *result if that happened, otherwise
- * the code in `err`.
+ * After an interrupt or a lost connection, waits to learn whether the other site has taken the VM over.
+ * Once the VM is handed over, that site finishes the migration without this command (H1). Returns 0 and
+ * sets *result if the site took the VM over, and otherwise returns err->rc.
  */
 static int await_site_migration_outcome(const struct site_move *l, struct json_object **result,
                                         struct err *err)

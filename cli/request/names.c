@@ -14,8 +14,8 @@
 
 #define DIGITS "0123456789"
 
-/* For each type: the query that lists its objects, the list's key in the reply, and the member with the
- * name. */
+/* For each argument type: the query that lists its objects, the list's key in the reply, the member that
+ * has an object's name, and the noun for messages. */
 static const struct source {
     const char *query, *list, *member, *noun;
 } sources[] = {
@@ -59,8 +59,8 @@ struct json_object *names_fetch_existing(struct cli *c, enum arg_type type, stru
 
 /* ---- suggestions ---- */
 
-/* Equivalents of words from pcs, crm, virsh and qm. Spelling alone would mislead: "move" is close to
- * "remove". */
+/* clusterctl's equivalents for words of other tools (pcs, crm, virsh and qm). A suggestion based on
+ * spelling alone would mislead: "move" is close to "remove". */
 static const struct {
     const char *ours, *theirs;
 } synonyms[] = {
@@ -79,7 +79,8 @@ static const struct {
     {"fence", "stonith"},
     {"rule", "constraint"},
     {"option", "property"},
-    {"", "restart|reboot|reset|stop"}, /* not typos of start, set or setup */
+    {"", "restart|reboot|reset|stop"}, /* no equivalent; listed so that they are not taken for typos of start,
+                                          set or setup */
     /* options */
     {"live", "online"},
     {"to", "target|node"},
@@ -121,7 +122,8 @@ const char *names_find_known_synonym(const char *word, const char *const *known,
 
 bool names_is_synonym_or_opposite(const char *word)
 {
-    bool foreign = strncasecmp(word, "un", 2) == 0; /* "unfence" is the opposite of "fence" */
+    bool foreign = strncasecmp(word, "un", 2) ==
+                   0; /* "un…" is an opposite, not a typo: never suggest "fence" for "unfence" */
 
     for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++) {
         foreign = foreign || word_is_in_synonym_row(i, word);
@@ -140,8 +142,9 @@ static bool have_same_digits(const char *a, const char *b)
     }
 }
 
-/* Returns the existing name that the word probably means, or NULL. node4 is not treated as a typo of
- * node1, nor b of a, because a wrong suggestion could make an operator fence or stop the wrong object. */
+/* Returns the existing name that the word probably means, or NULL. A name with other digits (node1 for
+ * node4) is never suggested, and a word of up to 3 characters is not treated as a typo, because a wrong
+ * suggestion could make an operator fence or stop the wrong object. */
 static const char *similar_name(struct json_object *names, const char *word)
 {
     const char **known = calloc(out_length(names) + 1, sizeof *known), *found;
@@ -159,7 +162,8 @@ static const char *similar_name(struct json_object *names, const char *word)
     return found;
 }
 
-/* Returns the command line with `--option name` in place of the misplaced word. */
+/* Returns the user's command line, corrected for a hint: without the positional argument `word`, and with
+ * `--option name` added. */
 static struct cli_text corrected_command_line(const struct cli *c, const char *word, const char *option,
                                               const char *name)
 {
@@ -184,7 +188,8 @@ static struct cli_text corrected_command_line(const struct cli *c, const char *w
     return strlen(t.text) < 300 ? t : cli_format("--%s %s", option, name);
 }
 
-/* Returns the existing object of the option's type that the word names, or "". */
+/* Returns the name of the existing object that `word` names, among the objects that the option `a`
+ * accepts, or "". */
 static struct cli_text find_object_named_by_word(struct cli *c, const struct command_arg *a, const char *word)
 {
     bool has_names = name_source_for_arg_type(a->type)->noun != NULL;
@@ -195,8 +200,8 @@ static struct cli_text find_object_named_by_word(struct cli *c, const struct com
     return cli_format("%s", name != NULL && nearest_is_same(word, name) ? name : "");
 }
 
-/* Suggests a fix if the word belongs to one of the command's options, as in `vm migrate web1 node2` or
- * `--possible node1 node2`. */
+/* Sets a hint in `err`, and returns true, if the positional argument `word` was probably meant as an
+ * option's value, as node2 is in `vm migrate web1 node2` or `--possible node1 node2`. */
 static bool suggest_option(struct cli *c, const char *word, struct err *err)
 {
     struct cli_text name;
@@ -234,7 +239,9 @@ static void suggest_name(struct cli *c, const struct command_arg *a, struct json
     }
 }
 
-/* Suggests a similar key. The error message quotes the key as value_put_setting() normalized it. */
+/* Adds a hint with a similar key to an error about an unknown VM setting (`of_vm`) or cluster option.
+ * Takes the unknown key from the start of the error message, which quotes it as value_put_setting()
+ * normalized it. */
 static void suggest_similar_setting_key(const struct cli *c, bool of_vm, struct err *err)
 {
     unsigned n;
@@ -267,7 +274,8 @@ static void suggest_list_command_or_syntax(const struct command_arg *a, const ch
     }
 }
 
-/* `text` is one name or a comma-separated list. */
+/* Adds a hint to `err` if the error says that a name in this argument is invalid or does not exist. `text`
+ * is the argument's value: one name or a comma-separated list. */
 static void add_hint_for_argument(struct cli *c, const struct command_arg *a, const char *text,
                                   struct err *err)
 {
@@ -333,8 +341,9 @@ static void describe_unknown_name(struct cli *c, const struct command_arg *a, st
     }
 }
 
-/* Reports one error per unknown name, as the command itself would. If `names` is NULL, *err says why the
- * query failed. */
+/* Reports an error for each name on the command line that is not among the existing `names`, in the format
+ * that the command itself would use. If `names` is NULL, they could not be fetched, and *err is reported
+ * for each name. */
 static int refuse_unknown_names(struct cli *c, const struct command_arg *a, struct json_object *names,
                                 struct err *err)
 {
@@ -361,7 +370,8 @@ static int refuse_unknown_names(struct cli *c, const struct command_arg *a, stru
     return rc;
 }
 
-/* Only warns about unknown names, because a dry run still prints its plan, with a row for each unknown VM. */
+/* For a dry run, warns about unknown names instead of refusing them, so that the plan is still printed,
+ * with a row for each unknown VM. */
 static void warn_about_unknown_names(struct cli *c, const struct command_arg *a, struct json_object *names,
                                      struct err *err)
 {
@@ -390,7 +400,8 @@ int names_check_arguments_exist(struct cli *c)
         return 0;
     }
     names = names_fetch_existing(c, a->type, &err);
-    /* `vm start` reports a failed query as a single error, as in earlier releases. */
+    /* If the VMs cannot be listed, `vm start` reports one error instead of one per name, as it did in
+     * earlier releases. */
     if (names == NULL && strcmp(c->command->name, "vm start") == 0) {
         return cli_fail(c, &err, "cannot list the VMs");
     }

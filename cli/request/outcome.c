@@ -1,4 +1,7 @@
-/* outcome.c - reports the results of a batch: its errors, and the final document or text. */
+/*
+ * outcome.c - reports the results of a batch of operations (wait.h): its errors, and the final document or
+ * text.
+ */
 #include "outcome.h"
 
 #include <stdio.h>

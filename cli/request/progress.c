@@ -10,7 +10,7 @@
 #include "output/output.h"
 
 #define BAR_WIDTH         30
-#define WAITS_MS          1500 /* shorter waits are not reported */
+#define WAITS_MS          1500 /* why an operation waits is printed only once it has waited this long */
 #define PRINT_INTERVAL_MS 30000
 
 bool progress_operation_has_ended(struct json_object *op)
@@ -120,7 +120,8 @@ static void draw_bar(struct progress *p, struct json_object *op)
     (void)fflush(stdout);
     if (out_is_null(op, "progress")) {
         (void)fprintf(stderr, "\r\033[K%.60s  %s  %s", what, out_text(op, "state"), lasted);
-    } else if (progress_format_copied_bytes(op, copied)[0] != '\0') { /* too long to add a bar */
+    } else if (progress_format_copied_bytes(op, copied)[0] !=
+               '\0') { /* the byte counts leave no space on the line for a bar */
         (void)fprintf(stderr, "\r\033[K%.40s %3.0f %%  %s", what, part * 100, copied);
     } else {
         (void)fprintf(stderr, "\r\033[K%.60s  [%s] %3.0f %%  %s", what, bar, part * 100, lasted);
@@ -145,7 +146,8 @@ static bool is_repeated_failure(struct progress *p, struct json_object *op)
     return false;
 }
 
-/* Prints, once each, that an operation is running (unless there is a bar) and that it has finished. */
+/* Prints a line when an operation starts running, unless a progress bar shows that, and a line when it has
+ * finished. Prints each line only once. */
 static void print_state_change(struct progress *p, struct json_object *op, const char *indent)
 {
     const char *id = out_text(op, "id");
@@ -169,7 +171,8 @@ static void print_state_change(struct progress *p, struct json_object *op, const
     (void)fflush(stdout);
 }
 
-/* Prints a message once, and only after the condition has lasted for after_ms. */
+/* Prints "who: what: text" only once, and not before after_ms have passed since the first call with this
+ * message. */
 static void print_message_once(struct progress *p, const char *indent, const char *who, const char *what,
                                const char *text, int64_t after_ms)
 {
@@ -203,8 +206,9 @@ static void print_migration_steps(struct progress *p, struct json_object *op, co
 {
     struct json_object *list = out_get(op, "steps");
     const char *kind = out_text(op, "kind");
-    /* These kinds get a note with their reason, because they might surprise the operator: a quick
-     * migration is not live, and a hand-over can leave disks behind. */
+    /* For these kinds of operation, also print the operation's reason as a note, because they might
+     * surprise the operator: a quick migration is not live, and a migration to an external host can leave
+     * disks behind. */
     bool surprising = strcmp(kind, "quick-migrate") == 0 || strcmp(kind, "hand-over") == 0;
 
     for (size_t i = 0; i < out_length(list); i++) {
@@ -218,8 +222,8 @@ static void print_migration_steps(struct progress *p, struct json_object *op, co
 static void print_blocked_vms(struct progress *p, struct json_object *op)
 {
     struct json_object *list = out_get(op, "blocked");
-    bool stay =
-        strcmp(out_text(op, "kind"), "volume-drain") == 0; /* a volume drain does not retry these VMs */
+    bool stay = strcmp(out_text(op, "kind"), "volume-drain") ==
+                0; /* a volume drain skips blocked VMs instead of waiting for them */
 
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);

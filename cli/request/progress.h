@@ -22,7 +22,8 @@ struct progress {
 
 void progress_init(struct progress *p, bool quiet);
 void progress_fini(struct progress *p);
-/* Prints any news about an operation and its sub-operations, including what they wait for. */
+/* Prints what has changed since the last call for an operation and its sub-operations: starts, steps,
+ * results, and what they wait for. */
 void progress_print_operation_changes(struct progress *p, struct json_object *op);
 /* Prints that a request is waiting because the VM has another operation in progress. */
 void progress_report_vm_busy(struct progress *p, const char *vm);

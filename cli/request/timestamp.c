@@ -21,7 +21,7 @@ static bool parse_relative_time(const char *text, time_t now, enum tense tense, 
         text += 3;
         len -= 3;
     } else if (*text == '-' || *text == '+') {
-        tense = *text == '-' ? TENSE_PAST : tense; /* "--since +2h" has always meant two hours ago */
+        tense = *text == '-' ? TENSE_PAST : tense; /* "+" keeps the tense: "--since +2h" is 2 hours ago */
         text++;
         len--;
     }
@@ -101,7 +101,7 @@ static time_t zoned_time_to_epoch(struct tm tm, const char *zone)
 bool timestamp_parse(const char *text, time_t now, enum tense tense, int64_t *ms)
 {
     const char *after_day, *zone;
-    int repeats_days; /* 0 if the text has a date */
+    int repeats_days; /* 1 for a bare time of day, 7 for a weekday, 0 if the text has a date */
     struct tm tm;
     time_t t;
 
@@ -121,10 +121,10 @@ bool timestamp_parse(const char *text, time_t now, enum tense tense, int64_t *ms
     } else if ((*after_day == 'T' || *after_day == ' ') && strchr(after_day, ':') != NULL) {
         zone = parse_time_of_day(after_day + 1, &tm);
     } else {
-        zone = *after_day == '-' ? NULL : after_day; /* "2026-01-31-08" is not an offset from UTC */
+        zone = *after_day == '-' ? NULL : after_day; /* do not read the -08 of "2026-01-31-08" as a zone */
     }
     t = zone != NULL ? zoned_time_to_epoch(tm, zone) : -1;
-    if (t >= 0 && repeats_days != 0) { /* find the nearest such time in the past or future */
+    if (t >= 0 && repeats_days != 0) { /* no date given: find the nearest match in the direction of `tense` */
         for (tm.tm_mday -= tense * repeats_days;
              t = zoned_time_to_epoch(tm, zone), tense == TENSE_PAST ? t > now : t <= now;) {
             tm.tm_mday += tense * repeats_days;

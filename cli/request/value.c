@@ -95,7 +95,8 @@ static bool parse_byte_rate_with_hours(const char *text, int64_t *bytes_s)
     return rate_hours_parse(text, (uint64_t *)bytes_s, hours);
 }
 
-/* Earlier releases parsed sizes as rates, so those spellings and bounds still apply. */
+/* Parses a size in bytes. Also accepts the spellings of a transfer rate, and applies a rate's limits,
+ * because earlier releases parsed sizes as rates. */
 static bool parse_byte_size(const char *text, int64_t *bytes)
 {
     return parse_byte_rate(text, bytes) ||

@@ -19,10 +19,10 @@
 #define POLL_MIN_MS     5
 #define POLL_MAX_MS     500
 #define LOST_MAX_MS     60000 /* how long to wait for a restarting daemon */
-#define AGAIN_MS        500   /* interval for checking busy VMs */
+#define AGAIN_MS        500   /* how often to check whether a busy VM can take its refused request */
 #define SENT_MAX        64    /* requests between polls; the daemon keeps only 256 finished operations */
 #define GROUPS_PAUSE_MS 30000
-#define SENT_IN_A_ROW   8  /* requests sent before the daemon's main loop gets a turn */
+#define SENT_IN_A_ROW   8  /* after this many requests, let the daemon do its other work */
 #define POLLED_MAX      64 /* maximum number of unfinished operations to query per poll */
 
 static volatile sig_atomic_t interrupted;
@@ -38,9 +38,9 @@ struct watch {
     struct progress progress;
     int64_t begin_ms, deadline_ms, lost_ms, again_ms;
     unsigned sent;                        /* requests sent since the last poll */
-    unsigned unfinished;                  /* operations that were unfinished at that poll */
-    size_t next;                          /* the operation that the next poll begins with */
-    struct json_object *along;            /* owned; keyed by the VMs that the operations already include */
+    unsigned unfinished;                  /* number of operations that were unfinished at the last poll */
+    size_t next;                          /* index of the operation that the next poll begins with */
+    struct json_object *along;            /* owned; keys: the VMs that this batch's operations already move */
     struct client *line[BATCH_GROUP_MAX]; /* owned; connections for batch_send_group() */
     int64_t groups_ms;    /* after a refused connection, send requests singly until this time */
     struct sigaction old; /* the previous SIGINT handler */
@@ -69,7 +69,8 @@ void batch_init(struct batch *b, struct cli *c, const char *verb)
     (void)sigaction(SIGINT, &act, &b->watch->old);
 }
 
-/* Closes the extra connections, because clusterd accepts only a limited number of clients. */
+/* Closes the extra connections that batch_send_group() opened, because clusterd accepts only a limited
+ * number of clients. */
 static void close_connections(struct watch *w)
 {
     for (unsigned i = 0; i < BATCH_GROUP_MAX; i++) {
@@ -131,7 +132,7 @@ static bool vm_matches_outcome(struct json_object *op, struct json_object *vm)
         return strcmp(state, "stopped") == 0 || strcmp(state, "saved") == 0;
     }
     if (strcmp(kind, "update") == 0) {
-        return true; /* unapplied changes are in the VM's pending definition */
+        return true; /* an update cannot get lost: what was not applied stays pending for the next start */
     }
     return !out_is_null(op, "to") && strcmp(out_text(vm, "owner"), out_text(op, "to")) == 0;
 }
@@ -153,7 +154,7 @@ static int infer_dropped_operation_result(struct watch *w, struct json_object *o
         return rc;
     }
     if (w->lost_ms != 0) {
-        return 0; /* the next poll retries */
+        return 0; /* the daemon is unreachable; the next poll retries */
     }
     done = vm != NULL ? vm_matches_outcome(op, vm) : strcmp(out_text(op, "kind"), "hand-over") == 0;
     (void)snprintf(why, sizeof why,
@@ -183,7 +184,8 @@ static int refresh_operation(struct watch *w, size_t i, struct err *err)
         return infer_dropped_operation_result(w, op, err);
     }
     if (result != NULL && strcmp(out_text(op, "kind"), "node-remove") == 0) {
-        /* Once the node is removed, the daemon knows only its number. */
+        /* Keep the node's name from the earlier reply, because the daemon knows only the ID of a removed
+         * node. */
         put_json(result, "node", json_object_get(out_get(op, "node")));
     }
     if (result != NULL) {
@@ -274,8 +276,9 @@ static bool can_obtain_confirmation(const struct batch *b)
 }
 
 /*
- * True if the refusal only asks for confirmation of a restart, and the operator gives it. --yes does not
- * count: existing scripts pass it, and rely on `vm migrate` never shutting a VM down.
+ * If the daemon's refusal `err` says that the VM can move only by being shut down and restarted, asks the
+ * operator, and returns true if they agree. --yes does not count: existing scripts pass it, and rely on
+ * `vm migrate` never shutting a VM down.
  */
 static bool confirm_restart(struct batch *b, const struct err *err)
 {
@@ -349,9 +352,9 @@ int batch_send(struct batch *b, const char *command, const char *name, struct js
     return send_batch_request(b, command, name, args, b->wants != NULL && !b->c->no_wait);
 }
 
-/* Sends a cheap query to wait for one iteration of the daemon's main loop. The daemon would otherwise
- * store a whole group, one fsync at a time, without reading the other nodes' messages, and could lose
- * quorum. */
+/* Sends a cheap query, in order to wait for one iteration of the daemon's main loop. Without such pauses,
+ * the daemon would write a whole group of requests to its journal, one fsync each, without reading the
+ * other nodes' messages, and could lose quorum. */
 static void yield_to_daemon(struct cli *c)
 {
     AUTO_JSON struct json_object *ignored = NULL;
@@ -360,8 +363,8 @@ static void yield_to_daemon(struct cli *c)
     (void)client_call(c, "node libvirt", NULL, &ignored, &err);
 }
 
-/* Returns the number of requests sent. Stops at the first that cannot be sent, for example because the
- * daemon has no free connection. */
+/* Sends each request on its own connection, without waiting for the replies. Stops at the first that
+ * cannot be sent, for example because the daemon has no free connection. Returns the number sent. */
 static unsigned send_request_group(struct batch *b, struct batch_request *r, unsigned n, struct err *err)
 {
     for (unsigned i = 0; i < n; i++) {
@@ -514,8 +517,8 @@ static int watch_operations(struct watch *w)
     }
 }
 
-/* Asks the user to confirm each start that was refused because of a disk image, and then repeats that
- * start (D10). Returns true if any start was repeated. */
+/* Asks the user to confirm each VM start that was refused because a disk image was replaced or is
+ * outdated, and then repeats that start (D10). Returns true if any start was repeated. */
 static bool confirm_and_retry_vm_starts(struct batch *b)
 {
     bool asks = can_obtain_confirmation(b), again = false;
@@ -530,7 +533,7 @@ static bool confirm_and_retry_vm_starts(struct batch *b)
         }
         args = client_args("vm", out_text(op, "vm"), "node", get_text(op, "to"), NULL);
         put_bool(args, "confirm_images", true);
-        put_bool(args, "use_spare", true); /* the refused start had already chosen this node */
+        put_bool(args, "use_spare", true); /* the refused start had passed the spare capacity check */
         if (b->c->yes) {
             cli_note(b->c, "warning: VM '%s': %s", out_text(op, "vm"), out_text(op, "error"));
         }

@@ -48,7 +48,8 @@ int setup_address_check(const char *given, struct inspection *in, struct err *er
 
     for (unsigned i = 0; i < in->hosts && rc == 0 && address[0] != '\0'; i++) {
         rc = find_host_address(address, &in->host[i], i == 0 ? first : own, err);
-        /* Two hosts have the same address, as in libvirt's default network. */
+        /* If two hosts have the same address in this subnet, the subnet is local to each host, as
+         * libvirt's default network is. */
         if (rc == 0 && strcmp(first, own) == 0) {
             rc = err_set(err, RC_REFUSED,
                          "%s is in a subnet that does not connect the hosts: '%s' and '%s' both have the "

@@ -7,7 +7,8 @@
 #include "cli.h"
 #include "validate/judge.h"
 
-/* Parses the address into in->new_address, and checks that every host could hold it. `given` may be NULL. */
+/* Parses the cluster's floating address `given` into in->new_address, and checks that every host is in
+ * that address's subnet. Does nothing if `given` is NULL. */
 int setup_address_check(const char *given, struct inspection *in, struct err *err);
 /* Sets the option `address` if --address was given, and waits until a node holds the address. Prints any
  * error. */

@@ -102,14 +102,15 @@ static void check_all_cluster_nodes_listed(const struct inspection *in, unsigned
     }
 }
 
-/* Returns the hint for a host that belongs to another cluster. */
+/* Returns the hint for the error that a host belongs to another cluster. `here` is true if clusterctl runs
+ * on that host. */
 static const char *other_cluster_hint(struct json_object *membership, bool here)
 {
     struct json_object *nodes = out_get(out_get(membership, "corosync"), "nodes");
 
     if (out_is_null(membership, "journal")) {
-        /* Without a clusterd journal, the corosync configuration might belong to another cluster manager
-         * that is running. */
+        /* The host has no clusterd journal, so its corosync configuration might be in use by another
+         * cluster manager. Therefore do not simply advise deleting it. */
         return "run the command without that host. If an unfinished setup left its corosync configuration "
                "behind, repeat that setup, or remove /etc/corosync/corosync.conf on that host";
     }
@@ -129,8 +130,9 @@ static void check_host_not_in_other_cluster(const struct inspection *in, unsigne
     const char *host = in->host[i].host;
     struct json_object *own = membership_facts(in, i), *mine = membership_facts(in, here),
                        *conf = host_corosync_conf(in, i);
-    /* After an interrupted setup, the cluster can form after the local host was inspected but before host
-     * i was. */
+    /* Host i can have a journal that the local host seems to lack: after an interrupted setup, the cluster
+     * can start running between the inspections of the two hosts. The same corosync key shows that this is
+     * our cluster. */
     bool formed_meanwhile =
         conf != NULL && members_have_same_text(own, mine, "key") && out_is_null(mine, "journal");
 

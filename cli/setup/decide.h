@@ -25,10 +25,10 @@ struct setup_node {
 
 struct setup_plan {
     char cluster[NAME_SIZE];
-    bool exists; /* this host has a corosync.conf and key, which the others receive */
-    bool has_ca; /* this host has the cluster's CA */
+    bool exists; /* the local host already has a corosync.conf and key, to copy to the others */
+    bool has_ca; /* the local host has the cluster's certificate authority (CA) */
     bool renews; /* the CA is being replaced; set by setup_plan_ca_renewal() */
-    bool two;    /* some host still trusts two CAs from the last replacement */
+    bool two;    /* some host still trusts both the old and the new CA after a CA replacement */
     bool empty;  /* no host has a journal, so the cluster has never run */
     unsigned links, nodes;
     struct setup_node node[SETUP_NODES];
@@ -36,10 +36,12 @@ struct setup_plan {
 };
 
 /*
- * Plans a new cluster, the rest of an interrupted setup, or missing certificates. Refuses a host that
- * belongs to another cluster. in->host[here] is this host. `networks` is "10.0.0.0/24,…" in the order of
- * corosync's links. If it is NULL, networks that all hosts share are chosen, preferring the one used to
- * reach them. Returns 0, or the first error's code with all errors in `all`.
+ * Plans what `cluster setup` must do: create a new cluster, finish an interrupted setup, or issue missing
+ * certificates. Refuses a host that belongs to another cluster.
+ * - in->host[here] is the local host.
+ * - `networks` is "10.0.0.0/24,…", in the order of corosync's links. If it is NULL, networks that all
+ *   hosts share are chosen, preferring the one through which clusterctl reached the hosts.
+ * Returns 0, or the first error's code with all errors in `all`.
  */
 int setup_plan_cluster(const char *cluster, const char *networks, const struct inspection *in, unsigned here,
                        struct setup_plan *plan, struct errs *all);
@@ -59,7 +61,8 @@ bool setup_plan_ca_renewal(struct setup_plan *plan);
 int setup_plan_host_join(const char *address, const struct inspection *in, struct setup_plan *plan,
                          struct errs *all);
 
-/* Fills plan->network from the probes of the plan's links. */
+/* Fills plan->network with a summary of the network measurements that the inspection made on the plan's
+ * corosync links. */
 void setup_measure_network(struct setup_plan *plan, const struct inspection *in);
 
 /* Writes the corosync.conf of a new cluster. */
