@@ -1,8 +1,10 @@
 /*
- * target.h - disks that are not files, as the source or target of a copy.
+ * target.h - disks that are not files (block devices, Ceph, NBD and iSCSI), as the source or target of a
+ * copy.
  *
- * Each kind of storage has a row in target_drivers.c. The live copy, the offline copy and the cleanup use
- * only the functions below, so a new row gets all of them. Copies to such targets are raw.
+ * Each kind of storage has an entry in the driver table in target_drivers.c. The live copy, the offline
+ * copy and the cleanup use only the functions below, so all three work with any driver that is added.
+ * Copies to such disks are in raw format.
  */
 #ifndef CLUSTERD_AGENTS_TARGET_H
 #define CLUSTERD_AGENTS_TARGET_H
@@ -21,13 +23,14 @@
 struct target_driver {
     const char *prefix;   /* prefix of the disk names that the driver handles */
     const char *xml_type; /* libvirt's <disk type> */
-    /* Optional. Creates a disk of `bytes` bytes for this VM, of which `data` will be written. */
+    /* Optional. Creates a disk of `bytes` bytes for this VM. `data` is how many bytes the copy will write
+     * to it. */
     int (*create)(const char *disk, uint64_t bytes, uint64_t data, struct err *e);
     /* Optional. Deletes the disk. Returns RC_OK if it is already gone, and RC_REFUSED if it was not
      * created for this VM (D3). */
     int (*remove)(const char *disk, struct err *e);
-    /* Refuses an existing disk that cannot be a target on this host (D12). Sets id, which is the same on
-     * every host. */
+    /* Checks that an existing disk can be the destination of a copy on this host (D12). Sets `id` to an
+     * identifier of the disk that is the same on every host. */
     int (*check)(const char *disk, char id[DISK_ID_SIZE], struct err *e);
     /* Optional. Returns true if `other`, a different name, refers to the same or overlapping storage. */
     bool (*is_alias)(const char *disk, const char *other);
@@ -59,16 +62,17 @@ int target_get_virtual_size(const char *disk, struct slice part, const char *for
 int target_activate_logical_volume(const char *disk, bool *activated, struct err *e);
 void target_deactivate_logical_volume(const char *disk, bool activated);
 
-/* Creates the target before a copy. For an existing disk that the operator named, checks it instead (D12)
- * and prints "checked". */
+/* Creates the destination disk before a copy; `bytes` is its size, and `data` how much will be written. An
+ * existing disk that the operator named is checked instead (D12), and reported in a "checked:" line. */
 int target_prepare_disk_for_copy(const char *disk, uint64_t bytes, uint64_t data, struct err *e);
 /*
- * Checks an activated target immediately before the first write, repeating the checks of a named target.
- * If the target is larger than `bytes`, *part gets the slice that keeps the guest's disk size unchanged.
+ * Checks the destination disk immediately before the first write; a logical volume must already be active.
+ * For an existing disk that the operator named, repeats the checks of target_prepare_disk_for_copy(). If
+ * the disk is larger than `bytes`, *part gets the slice that keeps the guest's disk size unchanged.
  */
 int target_verify_disk_before_copy(const char *disk, uint64_t bytes, struct slice *part, struct err *e);
-/* Returns a <disk> element with the type and <source> of a target, which may be a file. The caller frees
- * it. On failure, returns NULL and sets e. */
+/* Returns a <disk> element with the type and <source> of a copy's destination, which can also be a plain
+ * file. The caller frees it. On failure, returns NULL and sets e. */
 xmlNode *target_build_disk_xml(const char *disk, struct slice part, struct err *e);
 /* Deletes the disk through its driver's remove(). */
 int target_delete_disk(const char *disk, struct err *e);

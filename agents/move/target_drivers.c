@@ -31,7 +31,7 @@ static void set_qemu_block_option(json_object *options, const char *key, const c
     (void)json_object_object_add(options, key, json_object_new_string(value));
 }
 
-/* ---- files; copy.c and mirror_disks.c create them in the format of the original ---- */
+/* ---- image files, which are created not here but by copy.c and mirror_disks.c ---- */
 
 static int file_fill_source_xml(const char *disk, xmlNode *source, struct err *e)
 {
@@ -58,16 +58,17 @@ static int device_remove_disk(const char *disk, struct err *e)
 {
     int rc = lvm_is_volume_path(disk) ? lvm_volume_remove(disk, vm.uuid, e) : RC_NOT_FOUND;
 
-    /* A path /dev/NAME/DISK looks like a logical volume, but /dev/NAME might be a directory of LUNs. LVM
-     * then fails, and a retry would not help. */
+    /* A path /dev/NAME/DISK looks like a logical volume, but /dev/NAME might be a directory of LUNs, and
+     * LVM then fails. So if the cluster did not generate the name, refuse instead of failing: a retry
+     * would not help. */
     if ((rc == RC_FAILED || rc == RC_NOT_FOUND) && !disk_name_is_generated(disk)) {
         return err_set(e, RC_REFUSED, "the cluster does not delete a block device that it did not create");
     }
     return rc;
 }
 
-/* Checks that the kernel is not using the device, by opening it with O_EXCL. Retries, because the volume's
- * monitor also holds the device briefly. */
+/* Checks that the kernel is not using the device, by opening it with O_EXCL. Retries, because the
+ * cluster's periodic check of a volume also opens the device briefly. */
 static int check_device_not_in_use(const char *disk, struct err *e)
 {
     for (int i = 0; i < OPEN_TRIES; i++) {
@@ -185,7 +186,8 @@ static bool is_same_host(const char *a, const char *b)
     return same;
 }
 
-/* iSCSI disks match regardless of the portal, because a target's name is globally unique. */
+/* iSCSI disks are compared without their server address (portal), because an iSCSI target name is globally
+ * unique. */
 static bool network_disk_is_same_disk(const char *disk, const char *other)
 {
     struct net_disk a, b;
@@ -209,7 +211,8 @@ static void nbd_set_qemu_options(const char *disk, json_object *options)
     }
 }
 
-/* Requires a plain LUN number. libvirt would report "01" as "1", and the copy would not be recognized. */
+/* Refuses a LUN number that is not in canonical form. libvirt would report "01" as "1", and the agent
+ * would then not recognize its own block copy. */
 static int iscsi_check_and_get_id(const char *disk, char id[DISK_ID_SIZE], struct err *e)
 {
     const char *lun = strrchr(disk, '/') + 1;
@@ -243,7 +246,7 @@ static void iscsi_set_qemu_options(const char *disk, json_object *options)
 #define CLIENT    "client."
 #define USER_SIZE 128
 #define CREATE_S  30
-#define REMOVE_S  "240" /* seconds; a later attempt continues the removal */
+#define REMOVE_S  "240" /* timeout for `rbd rm`, in seconds; a later attempt continues the removal */
 
 /* Gets the UUID of the libvirt secret for the disk's volume, or "" if it has none. */
 static void find_disk_secret_uuid(const char *disk, char uuid[VIR_UUID_STRING_BUFLEN])
@@ -260,8 +263,8 @@ static void find_disk_secret_uuid(const char *disk, char uuid[VIR_UUID_STRING_BU
     }
 }
 
-/* Gets the Ceph user from a libvirt secret, because the volume names only the secret. By convention, the
- * secret's usage name is "client.NAME". */
+/* Gets the Ceph user from a libvirt secret, because a Ceph volume's configuration names only the secret
+ * and not the user. By convention, the secret's usage name is "client.NAME". */
 static int ceph_user_from_secret(const char *uuid, char user[USER_SIZE], struct err *e)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;

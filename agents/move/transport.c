@@ -8,11 +8,11 @@
 #include "base/virt.h"
 
 #define MIB            (1024ull * 1024)
-#define SLOW_LINK_RATE (40 * MIB)   /* about what one CPU compresses per second */
-#define WORTH_MS       5000         /* a shorter remaining time is not worth a restart */
-#define LARGE          (4096 * MIB) /* below this size, parallel streams are slower */
+#define SLOW_LINK_RATE (40 * MIB)   /* bytes per second; about what one CPU can compress */
+#define WORTH_MS       5000         /* restart with compression only if more time than this is left */
+#define LARGE          (4096 * MIB) /* with less VM memory than this, parallel streams are slower */
 #define STREAMS        4
-#define CACHE          (256 * MIB) /* xbzrle's cache of sent pages */
+#define CACHE          (256 * MIB) /* size of xbzrle's cache of sent pages */
 #define PACK_LEVEL     1
 #define PACK_THREAD    4
 
@@ -181,7 +181,7 @@ int transport_check_rdma_usable(virDomainPtr dom, const char *there, struct err 
     return RC_OK;
 }
 
-/* ---- libvirt's flags and parameters ---- */
+/* ---- migration methods, and libvirt's flags and parameters for them ---- */
 
 enum method method_for_transport(enum transport t)
 {
@@ -235,8 +235,8 @@ const char *method_text(enum method m)
 
 bool method_error_is_unsupported(int code, const char *message)
 {
-    /* QEMU's refusals have no error code of their own, so match its command names, which are never
-     * translated. */
+    /* When QEMU rejects an option, libvirt has no specific error code. So look for the QMP command's name
+     * in the message; that name is never translated. */
     return code == VIR_ERR_ARGUMENT_UNSUPPORTED || code == VIR_ERR_OPERATION_UNSUPPORTED ||
            code == VIR_ERR_INVALID_ARG || strstr(message, "migrate-set-capabilities") != NULL ||
            strstr(message, "migrate-set-parameters") != NULL;
@@ -248,7 +248,7 @@ static int add_compression_params(enum method m, virTypedParameterPtr *params, i
                                      m == METHOD_ZSTD ? "zstd" : "xbzrle");
 
     if (m == METHOD_ZSTD) {
-        return rc; /* the default level is the fastest */
+        return rc; /* zstd needs no level parameter: the default is the fastest */
     }
     rc = rc == 0 ? virTypedParamsAddULLong(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION_XBZRLE_CACHE, CACHE)
                  : rc;

@@ -9,14 +9,14 @@
 
 #include "common/err.h"
 
-/* ---- the option migration_transport: encryption ---- */
+/* ---- enum channel: the option migration_transport, which selects the encryption ---- */
 
 /* How this host reaches another node (route.h). */
 struct route {
     char uri[512]; /* libvirt's URI */
     /* The URI for the memory transfer. If it is "", libvirt chooses one. */
     char data_uri[80];
-    /* The route uses TLS with the cluster's certificates, which QEMU has too. */
+    /* The route uses TLS with the cluster's certificates, so QEMU can encrypt the memory with them too. */
     bool tls;
     bool tunnelled; /* the memory goes through libvirt's own connection */
 };
@@ -38,28 +38,28 @@ enum channel {
 #define CHANNEL_WORDS "auto, tls, plain or ssh"
 #define CHANNEL_ANY   "clusterctl option set migration_transport=auto"
 
-/* Parses a value of the option. Returns CHANNEL_COUNT if it is invalid. */
+/* Parses a value of the option migration_transport. Returns CHANNEL_COUNT if it is invalid. */
 enum channel channel_parse(const char *word);
 
 /*
- * Decides which routes to try. Sets *tls for TLS to the other host's addresses, which needs a local
- * certificate, and *other for `uri`. Returns RC_OK, or RC_REFUSED with a hint in e if the channel allows
- * no route.
+ * Decides which routes to the other host's libvirt the migration_transport setting `c` allows. *tls says
+ * whether to try TLS to that host's addresses, which needs a local certificate. *other says whether to try
+ * `uri`. Returns RC_OK, or RC_REFUSED with a hint in e if neither is allowed.
  */
 int channel_get_allowed_route_kinds(enum channel c, bool has_certificate, bool has_addresses, const char *uri,
                                     bool *tls, bool *other, struct err *e);
 
-/* Sets the route's `tls` and `tunnelled` fields as the channel requires. */
+/* Sets the route's `tls` and `tunnelled` fields as the migration_transport setting `c` requires. */
 void channel_apply_to_route(enum channel c, struct route *route);
 
-/* Checks that the channel allows RDMA or parallel streams, if requested. Returns RC_OK, or RC_REFUSED with
- * a hint in e. */
+/* Checks that the migration_transport setting `c` allows RDMA or parallel streams, if requested. Returns
+ * RC_OK, or RC_REFUSED with a hint in e. */
 int channel_check_supports_method(enum channel c, bool rdma, bool parallel, struct err *e);
 
 /* Returns the transport that the memory actually used: "tls", "plain" or "ssh". */
 const char *channel_name_for_route(const struct route *route, bool rdma);
 
-/* ---- the option migration_method ---- */
+/* ---- enum transport: the option migration_method, which selects streams and compression ---- */
 
 /* X(name, word): each word is a value of the option migration_method. */
 #define TRANSPORTS(X)                                                                                        \
@@ -79,10 +79,10 @@ enum transport {
 
 #define TRANSPORT_WORDS "auto, single, parallel, compressed or rdma"
 
-/* Parses a value of the option. Returns TRANSPORT_COUNT if it is invalid. */
+/* Parses a value of the option migration_method. Returns TRANSPORT_COUNT if it is invalid. */
 enum transport transport_parse(const char *word);
 
-/* The inputs from which transport_choose() resolves `auto`. */
+/* The inputs from which transport_choose() picks one stream or several, if migration_method is `auto`. */
 struct transport_facts {
     unsigned long long memory; /* the VM's memory in bytes */
     /* The memory is encrypted, which takes most of a CPU for a single stream. */
@@ -102,11 +102,12 @@ bool transport_should_compress(unsigned long long link_rate, unsigned long long 
  * target's libvirt URI. On failure, e says what is missing. */
 int transport_check_rdma_usable(virDomainPtr dom, const char *there, struct err *e);
 
-/* ---- libvirt's flags and parameters ---- */
+/* ---- migration methods, and libvirt's flags and parameters for them ---- */
 
-/* The ways to send memory. If one is refused, method_fallback_after() chooses the fallback. */
+/* The ways to send a VM's memory. If libvirt or QEMU rejects one, method_fallback_after() chooses the
+ * next. */
 enum method {
-    METHOD_MT,     /* compresses all memory; removed in QEMU 9.1 */
+    METHOD_MT,     /* multithreaded compression of all memory; removed in QEMU 9.1 */
     METHOD_ZSTD,   /* compresses all memory in parallel streams; needs libvirt 9.4 */
     METHOD_XBZRLE, /* resends only the changed parts of a page */
     METHOD_RDMA,
@@ -121,10 +122,10 @@ struct method_facts {
     bool streams;
 };
 
-/* Returns the method for a transport other than `auto`. */
+/* Returns the method that implements the migration_method setting `t`, which must not be `auto`. */
 enum method method_for_transport(enum transport t);
-/* Returns the best method for a slow link. It does not always compress all memory: see
- * method_compresses_all_pages(). */
+/* Returns the best available method for a slow network link. That might be one that compresses only resent
+ * pages: see method_compresses_all_pages(). */
 enum method method_for_slow_link(const struct method_facts *f);
 /* Returns the method to try when m is refused. METHOD_SINGLE is the last resort. */
 enum method method_fallback_after(enum method m, const struct method_facts *f);

@@ -27,11 +27,12 @@
 #define PAUSE_MS  100   /* initial downtime limit */
 #define SLOWER_MS 10000 /* double the downtime limit after this long */
 #define PAUSE_MAX 1000
-#define EXIT_MS   2000 /* wait for a QEMU that libvirtd signalled before it died */
+#define EXIT_MS   2000 /* how long to wait for QEMU to exit if libvirtd died after signalling it */
 
 #define SLOW_MIB_S      32
 #define UNLIMITED_MIB_S ((unsigned long)(INT64_MAX >> 20)) /* libvirt's maximum */
-/* Limit for slowing the save, because a target of an older release never replies. */
+/* The save is slowed for at most this long while it waits for the target's reply, because a target that
+ * runs an older release never replies. */
 #define SLOW_MAX_MS 3000
 
 #if LIBVIR_CHECK_VERSION(8, 9, 0)
@@ -45,7 +46,7 @@
 #endif
 
 static struct {
-    virDomainPtr dom, beside, undefined; /* one connection per thread; see virt_beside() */
+    virDomainPtr dom, beside, undefined; /* the domain, on one connection per thread (virt_beside()) */
     struct warm *w;
     char *xml; /* the snapshot's XML */
     atomic_bool begun, ended;
@@ -53,14 +54,14 @@ static struct {
     struct growing g;
     struct growing_sum *sum;
     uint8_t *chunk;
-    uint8_t head[GROWING_BLOCK]; /* the file's first block, as checksummed */
-    bool failed;                 /* progress reports failed; the save continues */
+    uint8_t head[GROWING_BLOCK]; /* the file's first block, as it was added to the checksum */
+    bool failed;                 /* reporting progress to the target failed; the save continues */
     bool suspended;
-    atomic_long stopped; /* ocf_now_ms(); 0: the guest runs */
+    atomic_long stopped; /* ocf_now_ms() when the guest paused; 0: it runs */
     uint64_t seen;
     long began, pause_ms;
     atomic_bool copying; /* QEMU has begun to write the memory */
-    long slowed_at;      /* ocf_now_ms(); 0: not yet */
+    long slowed_at;      /* ocf_now_ms() when the save was slowed for the target; 0: not yet */
     bool slow, replied, target_loads;
     int qemu; /* a pidfd */
 } t = {.file = -1, .told = -1, .qemu = -1};
@@ -107,8 +108,8 @@ static bool checksum_save_file_up_to(uint64_t upto)
     return true;
 }
 
-/* Syncs the file and adds its new data to the checksum. Unless `whole` is set, holds back the last
- * GROWING_HELD bytes. Returns false on failure. */
+/* Syncs the save file and adds its new data to the checksum. Unless the file is complete (`whole`), leaves
+ * out its last GROWING_HELD bytes, so that the target does not load them yet. Returns false on failure. */
 static bool sync_and_checksum_save_file(bool whole)
 {
     uint64_t upto;
@@ -198,9 +199,9 @@ static void remove_speed_limit(void)
 }
 
 /*
- * Slows the save until the target replies. Otherwise a small VM is saved before the target has started
- * QEMU, and waits for it while paused. The limit is set only after the copy has begun, because libvirt
- * clears any earlier limit.
+ * Slows the save until the target reports that its QEMU is loading the memory. Otherwise a small VM would
+ * be saved before the target has started QEMU, and would stay paused until it has. The speed limit is set
+ * only after the copy has begun, because libvirt clears any earlier limit.
  */
 static void throttle_until_target_ready(void)
 {
@@ -219,7 +220,8 @@ static void throttle_until_target_ready(void)
     }
 }
 
-/* Waits up to ms for QEMU to exit. Returns true, only once, if QEMU has exited after a complete save. */
+/* Waits up to `ms` milliseconds for QEMU to exit. Returns true if it has exited after a complete save;
+ * later calls then return false. */
 static bool await_save_completion(int ms)
 {
     struct pollfd p = {t.qemu, POLLIN, 0};
@@ -229,7 +231,8 @@ static bool await_save_completion(int ms)
     }
     (void)close(t.qemu);
     t.qemu = -1;
-    /* libvirt logs this reason only if the file is complete and the guest has not run since (S7). */
+    /* libvirt logs the exit reason "from snapshot" only if the file is complete and the guest has not run
+     * since (S7). */
     t.w->complete = ending_was(virDomainGetName(t.dom), "from snapshot", 0);
     return t.w->complete;
 }
@@ -292,8 +295,9 @@ static int take_memory_snapshot(void *unused)
 }
 
 /*
- * A thread that removes the temporary definition (S1). libvirt queues the call until the snapshot ends,
- * and then runs it even if the caller has died. The call times out after 30 s, so it is repeated.
+ * A thread that undefines the domain, which was defined only so that the snapshot could start (S1).
+ * libvirt queues the call until the snapshot ends, and then runs it even if the caller has died. The call
+ * times out after 30 s, so it is repeated.
  */
 static void *run_undefine_domain_thread(void *unused)
 {
@@ -368,8 +372,9 @@ enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *
         return JOB_FAILED;
     }
     open_thread_libvirt_connections(dom);
-    /* If the QEMU log already ends with "from snapshot", that line is stale: libvirtd died after logging
-     * it in an earlier save, and QEMU kept running (S7). */
+    /* Watch for QEMU's exit, unless the QEMU log already ends with "from snapshot". Such a line is stale
+     * and would be mistaken for this save's: libvirtd died after logging it in an earlier save, and QEMU
+     * kept running (S7). */
     if (!ending_was(virDomainGetName(dom), "from snapshot", 0)) {
         t.qemu = bounded_pidfd(qemu_find(vm.uuid));
     }

@@ -2,8 +2,9 @@
  * warm.h - a warm (live) save: writes a VM's memory to its volume while the guest runs. The target reads
  * the file at the same time (restore.c), so the guest is paused only for the last changes.
  *
- * libvirt does this as a live memory snapshot that stops the VM. That requires a persistent definition.
- * The VM has one only during the save, because anyone could start the VM from it on this host (S1).
+ * libvirt does this as a live memory snapshot that stops the VM, which requires a persistent definition.
+ * The VM is defined only for the duration of the save, because a definition would let anyone start the VM
+ * on this host (S1).
  */
 #ifndef CLUSTERD_AGENTS_WARM_H
 #define CLUSTERD_AGENTS_WARM_H
@@ -24,15 +25,16 @@ struct warm {
     long until;       /* deadline, in ocf_now_ms() time */
     /*
      * If the target is loading the memory, this is called as soon as QEMU has exited and the file is
-     * complete. That saves time, because libvirt returns only 200 ms after signalling QEMU. It runs in
-     * another thread and must not call libvirt; warm_save_running_vm_memory() waits for it.
+     * complete. That saves time, because libvirt's call does not return until 200 ms after it has
+     * signalled QEMU. The callback runs in another thread and must not call libvirt;
+     * warm_save_running_vm_memory() waits for it.
      */
     void (*saved)(void);
     /* Results. */
     char why[512];
     bool complete; /* QEMU has exited and the file has all memory, even if libvirtd died afterwards */
     long stopped;  /* ocf_now_ms() when the guest paused; 0: unknown */
-    bool summed;   /* bytes and sum are valid */
+    bool summed;   /* `bytes` and `sum` hold the file's size and checksum */
     uint64_t bytes;
     struct hash sum;
 };

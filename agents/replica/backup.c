@@ -41,7 +41,7 @@
 #include "replica/store/store_impl.h"
 #include "volume/volume.h"
 
-/* ---- the interface of send.h, implemented on the backup directory ---- */
+/* ---- send.h's functions, which here write to the backup directory instead of another site ---- */
 
 #define COPY_CHUNK (4u << 20)
 
@@ -73,7 +73,7 @@ int send_replica_state_request(struct sender *s, struct replica_state *out, stru
     return rc == RC_NOT_FOUND ? RC_OK : rc;
 }
 
-/* Copies the delta file to `path`, resuming at offset `at`. */
+/* Copies the delta file open as `from` to `path`, resuming at offset `at`. */
 static int copy_rest_of_delta_file(const struct sender *s, int from, const char *path, uint64_t at,
                                    uint64_t size, struct err *e)
 {
@@ -131,7 +131,7 @@ int send_block_checksums_request(struct sender *s, const char *disk, uint64_t fi
 #define LOCKS   "/run/clusterd/backups"
 #define AGAIN_S 2
 #define BAR_MS  500   /* progress update interval on a terminal */
-#define LINE_MS 30000 /* progress update interval otherwise */
+#define LINE_MS 30000 /* progress update interval if stderr is not a terminal */
 
 /* ---- progress output ---- */
 
@@ -140,7 +140,7 @@ static struct {
     const char *name;
     bool quiet, drawn;
     int64_t said_ms;
-} now; /* global, because sender.alive() takes no argument */
+} now; /* global, because the callback sender.alive() that prints it takes no argument */
 
 static void clear_progress_line(void)
 {
@@ -190,7 +190,8 @@ static void copy_string_member(char *out, size_t size, struct json_object *o, co
     (void)snprintf(out, size, "%s", message_get_text(o, key));
 }
 
-/* True if clusterd confirms that the VM is stopped, and that nothing has acted on it since the request. */
+/* True if clusterd confirms that the VM is stopped, and that nothing has acted on it since the backup was
+ * requested. */
 static bool has_vm_stayed_off(const struct sender *to)
 {
     struct json_object *args = json_object_new_object();
@@ -245,8 +246,8 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
     return store_find_vm_dir_in_parent(dir, b->vm.name, b->vm.uuid, b->site.folder, e);
 }
 
-/* Runs the backup cycle, and retries while another operation uses the VM. Any progress restarts the
- * timeout. */
+/* Runs the backup cycle, and retries for up to b->wait_ms while another operation uses the VM. That time
+ * starts again whenever an attempt has read some data. */
 static int run_backup_cycle(struct backup *b, struct err *e)
 {
     char said[512] = "";
@@ -303,11 +304,11 @@ int backup_create(struct json_object *request, struct json_object *result, struc
     int rc = b != NULL ? parse_backup_request(b, request, e) : err_set(e, RC_NO_MEMORY, "out of memory"),
         lock;
 
-    if (b != NULL && rc == RC_OK) { /* two backups would disturb each other's change tracking */
+    if (b != NULL && rc == RC_OK) { /* lock: two backups of one VM would disturb each other's dirty bitmaps */
         lock = lock_take(LOCKS, b->vm.uuid, b->wait_ms, e);
         rc = lock >= 0 ? run_backup_cycle(b, e) : lock;
         rc = rc == RC_OK ? finish_backup(b, result, e) : rc;
-        /* Only the current settings are stored, not one set per recovery point. */
+        /* The backup keeps only the VM's current cluster settings, not one set per recovery point. */
         rc = rc == RC_OK ? notes_save_vm_settings(b->site.folder, get_json(request, "settings"), e) : rc;
         if (lock >= 0) {
             (void)close(lock);
@@ -447,7 +448,8 @@ static void set_child_element_text(xmlNode *root, const char *name, const char *
     }
 }
 
-/* Gives a copy its own identity: sets a new UUID and removes the MAC addresses. */
+/* Gives a VM that is restored beside its original its own identity: sets a new UUID and removes the MAC
+ * addresses. */
 static int assign_new_uuid_and_drop_macs(struct domain *d, struct err *e)
 {
     CLEANUP(buf_fini) struct buf uuid = BUF_INIT;
@@ -486,7 +488,8 @@ static void drop_disks_not_in_backup(struct restore *r)
     }
 }
 
-/* Removes <auth>, because a network disk is restored as a file. */
+/* Removes the disks' <auth> elements, because a network disk is restored as a file and needs no
+ * credentials. */
 static void drop_disk_auth_elements(const struct restore *r)
 {
     for (size_t i = 0; i < r->domain.n_disks; i++) {
@@ -621,7 +624,7 @@ int backup_open_for_reading(struct store *s, const char *folder, struct err *e)
     bool sealed = access(folder, W_OK) < 0 && errno == EROFS;
     int rc = sealed ? store_open_readonly(s, folder, e) : store_open(s, folder, false, e);
 
-    s->each = true; /* any pending deltas are then applied as for a backup */
+    s->each = true; /* keep every recovery point when pending deltas are applied */
     return rc;
 }
 
@@ -651,7 +654,7 @@ static void delete_restored_files(const struct restore *r)
         (void)snprintf(path, sizeof path, "%s", text_at(r->files, i));
         (void)unlink(path);
         *strrchr(path, '/') = '\0';
-        (void)rmdir(path); /* the VM's directory, if it is empty */
+        (void)rmdir(path); /* removes the VM's directory, if it is now empty */
     }
 }
 

@@ -21,27 +21,31 @@
 /*
  * Backs up a VM. The request has "name", "uuid", "settings", "quiet" and:
  * - "volume": the volume for the spool;
- * - "dir": the parent directory DIR;
- * - "keep": the number of recovery points, or 0 for no change;
+ * - "dir": the directory in which the backup's own directory is created;
+ * - "keep": the number of recovery points to keep, or 0 for no change;
  * - "definition": the domain XML, if the VM is stopped;
- * - "off_since": from clusterd's answer to `replica scratch`;
+ * - "off_since": the value of that name in clusterd's answer to `replica scratch`; it changes if the
+ *   stopped VM is started or modified;
  * - "wait_ms": how long to wait for other operations on the VM.
  *
- * The result is {"folder", "time_ms", "quiesced", "copied": the whole disks were read, "points"}.
+ * The result has "folder", "time_ms", "quiesced", "points" (their number), and "copied", which is true if
+ * the disks were read in full.
  */
 int backup_create(struct json_object *request, struct json_object *result, struct err *e);
-/* Lists the backup in the request's "dir", or else all backups in its subdirectories. The result is
- * {"backups": [{"vm", "uuid", "folder", "points": [{"point", "time_ms", "quiesced", "images"}…]}…]}. */
+/* If the request's "dir" is itself a backup, lists that one; otherwise lists all backups in its
+ * subdirectories. The result is {"backups": [{"vm", "uuid", "folder", "disk", "points": [{"point",
+ * "time_ms", "quiesced", "images"}…]}…]}. */
 int backup_list(struct json_object *request, struct json_object *result, struct err *e);
 /*
  * Restores a recovery point to new files. Never overwrites an existing file.
- * - Request: {"folder", "point", "name", "volume": its path, "copy": the original VM still exists,
- *   "quiet"}
- * - Result: {"xml", "settings", "files": [created PATH…], "said": [MESSAGE…]}
+ * - Request: "folder" (the backup), "point", "name" (of the restored VM), "volume" (the destination's
+ *   path), "quiet", and "copy", which is true if the original VM still exists.
+ * - Result: "xml", "settings", "files" (the paths created) and "said" (messages for the operator).
  */
 int backup_restore(struct json_object *request, struct json_object *result, struct err *e);
 
-/* Opens the store that a backup cycle writes to, which is the directory of s->site. */
+/* Opens the store that a backup cycle writes to, in the backup's directory (s->site->folder). With `make`,
+ * creates it if it is missing. */
 int backup_open_store(const struct sender *s, bool make, struct store *store, struct err *e);
 /* Opens a backup to read its recovery points. Also works on a read-only file system. */
 int backup_open_for_reading(struct store *s, const char *folder, struct err *e);

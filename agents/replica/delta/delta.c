@@ -194,14 +194,14 @@ uint64_t delta_extend_running_checksum(uint64_t chain, uint64_t sum)
 
 struct delta_writer {
     int fd;
-    off_t head_at, at; /* file offsets of the header and of the next chunk */
+    off_t head_at, at; /* file offsets of the header, and of the next buffered write */
     struct delta_head head;
     struct buf out; /* buffered output */
     ZSTD_CCtx *zstd;
     char *packed; /* buffer for one compressed block */
     size_t packed_size;
     uint64_t records, chain, changed;
-    unsigned disk; /* `disk` and `offset` are the earliest allowed position of the next extent */
+    unsigned disk; /* extents are sorted: the next cannot start before `disk` and `offset` */
     uint64_t offset;
 };
 
@@ -369,13 +369,13 @@ int delta_finish_writer(struct delta_writer *w, bool last, struct err *e)
 struct delta_reader {
     int fd;
     struct delta_head head;
-    uint8_t *in; /* CHUNK bytes, of which [from, to) are unread */
+    uint8_t *in; /* input buffer of CHUNK bytes; those from `from` up to `to` are unread */
     size_t from, to;
-    off_t at; /* file offset of the next chunk */
+    off_t at; /* file offset of the next read into the buffer */
     ZSTD_DCtx *zstd;
     uint8_t *block;
     uint64_t records, chain;
-    unsigned disk; /* `disk` and `offset` are the earliest allowed position of the next extent */
+    unsigned disk; /* extents are sorted: the next cannot start before `disk` and `offset` */
     uint64_t offset;
 };
 
@@ -385,8 +385,8 @@ static int fail_damaged(const struct delta_reader *r, const char *how, struct er
                    (unsigned long long)r->records);
 }
 
-/* Buffers `want` bytes at r->in + r->from. *have is the number available, which is less only at the end of
- * the file. */
+/* Reads until at least `want` unread bytes are buffered at r->in + r->from. *have gets the number
+ * available, which is less than `want` only at the end of the file. */
 static int fill_buffer(struct delta_reader *r, size_t want, size_t *have, struct err *e)
 {
     if (r->to - r->from < want) {

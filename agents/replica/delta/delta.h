@@ -36,11 +36,11 @@ struct delta_head {
     uint64_t base;
     int64_t time_ms;
     uint32_t part; /* 0, 1, … */
-    bool last;     /* this is the last part */
+    bool last;     /* this file is the last part of its delta */
     bool quiesced; /* the guest's file systems were frozen */
     unsigned disks;
     struct delta_disk disk[DELTA_DISKS_MAX];
-    char xml[DELTA_XML_MAX]; /* the VM's definition, or "" if unchanged since the base */
+    char xml[DELTA_XML_MAX]; /* the VM's definition, or "" if unchanged since point `base` */
 };
 
 struct delta_extent {
@@ -65,9 +65,11 @@ int delta_write_block(struct delta_writer *w, unsigned disk, uint64_t offset, co
                       struct err *e);
 int delta_write_zero_range(struct delta_writer *w, unsigned disk, uint64_t offset, uint64_t len,
                            struct err *e);
-/* Gets the file size so far (*stored), and the non-zero disk data that it represents (*changed). */
+/* Gets the size of the delta written so far (*stored), and the uncompressed size of the non-zero disk data
+ * in it (*changed). */
 void delta_get_written_sizes(const struct delta_writer *w, uint64_t *stored, uint64_t *changed);
-/* Writes the trailer and the header. `last` marks the last part. Frees w, even after an error. */
+/* Writes the trailer and the header. `last` is true if this file is the last part of its delta. Frees w,
+ * even after an error. */
 int delta_finish_writer(struct delta_writer *w, bool last, struct err *e);
 void delta_discard_writer(struct delta_writer *w);
 

@@ -12,7 +12,7 @@
 
 #define DELTA_MAGIC   "clsdelta"
 #define DELTA_VERSION 1
-#define DELTA_PREFIX  16 /* bytes for the magic, the version and the remaining header length */
+#define DELTA_PREFIX  16 /* size of the header's first fields: magic, version and length of the rest */
 /* The size of the checksum that ends the header: a 128-bit XXH3 of all preceding bytes. */
 #define DELTA_SUM 16
 #define DELTA_HEAD_MAX                                                                                       \
@@ -37,7 +37,8 @@ struct delta_record {
     uint64_t sum; /* XXH3 of the preceding fields and of the data */
 };
 
-/* Encodes the header. Its length depends only on the strings in it. */
+/* Encodes the header. Its length depends only on the disk names and the XML, so space for it can be
+ * reserved before the other fields are final. */
 void delta_encode_header(struct buf *b, const struct delta_head *head);
 
 /* Encodes a record and its r->stored bytes of data. Computes and returns the checksum; r->sum is ignored. */

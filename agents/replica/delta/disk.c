@@ -40,9 +40,10 @@ static int fail_nbd(const struct disk *d, const char *what, struct err *e)
 }
 
 /*
- * qemu-nbd must die with this process. Otherwise, if this process died before connecting, qemu-nbd would
- * wait forever and hold the lock on the images. $0 is our pid: the test covers our death before setpriv
- * took effect.
+ * A shell command that runs qemu-nbd only if its parent is still this process, whose pid is passed as $0.
+ * qemu-nbd must die with this process: if this process died before connecting, qemu-nbd would wait forever
+ * and hold the lock on the images. `setpriv --pdeathsig` ensures that, and this test covers the case that
+ * this process died before setpriv took effect.
  */
 #define EXEC_IF_PARENT_ALIVE "[ \"$PPID\" = \"$0\" ] && exec \"$@\""
 
@@ -131,7 +132,8 @@ uint64_t disk_size(const struct disk *d)
     return d->size;
 }
 
-/* Keeps only the first extent of a reply, because the next query starts where it ends. */
+/* libnbd's callback for a block status reply. Keeps only the first extent, because the next query starts
+ * where it ends. */
 static int on_block_status(void *arg, const char *context, uint64_t offset, uint32_t *entries, size_t n,
                            int *error)
 {
@@ -187,7 +189,7 @@ int disk_close(struct disk *d, struct err *e)
 
 /* ---- whole images ---- */
 
-#define CLUSTER_BITS  16 /* matches DELTA_BLOCK, so writes need no read-modify-write */
+#define CLUSTER_BITS  16 /* 64 KiB, like DELTA_BLOCK, so writes need no read-modify-write */
 #define REFCOUNT_BITS 16
 
 /* Syncs the file explicitly, so that durability does not depend on qemu-img's cache mode. */
@@ -205,7 +207,7 @@ int image_create(const char *path, uint64_t size, const char *below, struct err 
         .size = size, .version = 3, .cluster_bits = CLUSTER_BITS, .refcount_bits = REFCOUNT_BITS};
     int fd, rc;
 
-    (void)unlink(path); /* left by an interrupted attempt */
+    (void)unlink(path); /* an interrupted attempt might have left the file */
     fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));

@@ -29,8 +29,8 @@ int image_sync(const char *path, struct err *e);
 /* Creates an empty image. `below` is its backing file, or NULL. */
 int image_create(const char *path, uint64_t size, const char *below, struct err *e);
 int image_resize(const char *path, uint64_t size, struct err *e);
-/* Commits the image's data into its backing file. An interruption is harmless, because the image still
- * hides those blocks. */
+/* Commits the image's data into its backing file. An interruption is harmless, because the image keeps its
+ * data, so reads through it never see the partly updated blocks of the backing file. */
 int image_commit_to_backing_file(const char *path, struct err *e);
 /* Changes the image's backing file to `below`, which must have the same contents as the old one. */
 int image_rebase(const char *path, const char *below, struct err *e);

@@ -40,7 +40,8 @@ static void append_format(struct text *t, const char *fmt, ...)
     va_end(ap);
 }
 
-/* Appends all entries of one kind as a netplan list. */
+/* Appends the entries of one kind in `address`, such as its DNS servers, as a YAML list for netplan.
+ * `head` is written first, unless there are none. */
 static void append_netplan_list(struct text *t, const char *address, enum guest_address_kind kind,
                                 const char *head, const char *indent)
 {
@@ -97,7 +98,7 @@ static int make_cloud_init_image(const char *path, const char *mac, const char *
     return rc;
 }
 
-/* ---- the definition ---- */
+/* ---- adding the cloud-init disk to the VM's definition ---- */
 
 static xmlNode *first_child_named(const xmlNode *devices, const char *name)
 {
@@ -218,7 +219,7 @@ static void put_boot_sector(uint8_t *s, const char *label)
     put_little_endian(s + 510, 2, 0xaa55);
 }
 
-/* Sets a cluster's 12-bit entry in both FATs. */
+/* Records that `next` follows `cluster` in its file, by setting the cluster's 12-bit entry in both FATs. */
 static void set_next_fat_cluster(const struct fat *f, unsigned cluster, unsigned next)
 {
     for (unsigned table = 0; table < 2; table++) {
@@ -239,7 +240,8 @@ static uint8_t *add_fat_directory_entry(struct fat *f)
     return f->out + ROOT * FAT_SECTOR + ENTRY * f->entries++;
 }
 
-/* Writes the long name entries, which precede the file's own entry in reverse order. */
+/* Writes the directory entries that hold a file's long name. They come before the file's own entry, with
+ * the last part of the name first. */
 static void put_fat_long_name(struct fat *f, const char *name, const uint8_t alias[11])
 {
     static const uint8_t places[PER_PART] = {1, 3, 5, 7, 9, 14, 16, 18, 20, 22, 24, 28, 30};
@@ -271,7 +273,7 @@ static void add_file_to_fat_image(struct fat *f, const struct fat_file *file, un
     char alias[12];
     uint8_t *e;
 
-    (void)snprintf(alias, sizeof alias, "FILE%u      ", number % 10); /* the unused 8.3 short name */
+    (void)snprintf(alias, sizeof alias, "FILE%u      ", number % 10); /* the 8.3 name, which guests ignore */
     put_fat_long_name(f, file->name, (const uint8_t *)alias);
     e = add_fat_directory_entry(f);
     memcpy(e, alias, 11);

@@ -19,7 +19,8 @@ char *address_add_cloud_init_disk(const char *xml, const char *address, const ch
 
 /* ---- FAT images ---- */
 
-/* Builds a FAT file system with a few small files. Every guest can read FAT. */
+/* fat_build_image() builds a FAT file system with a few small files. FAT is used because every guest can
+ * read it. */
 
 #define FAT_SECTOR    512
 #define FAT_SECTORS   2880 /* a 1.44 MB floppy, whose geometry every driver supports */
@@ -28,7 +29,7 @@ char *address_add_cloud_init_disk(const char *xml, const char *address, const ch
 #define FAT_NAME_MAX  26
 
 struct fat_file {
-    const char *name; /* letters, digits, '.' and '-'; at most FAT_NAME_MAX */
+    const char *name; /* letters, digits, '.' and '-'; at most FAT_NAME_MAX characters */
     const char *text;
 };
 

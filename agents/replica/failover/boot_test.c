@@ -22,21 +22,22 @@
 
 #define UUID_LENGTH 36
 #define CONSOLE     "console.log"
-#define CONSOLE_MAX (4u << 20) /* virtlogd rotates the log before this size */
-#define END_LOOKS   60         /* checks while waiting for the test VM to stop */
+#define CONSOLE_MAX (4u << 20) /* most bytes of console log to read; virtlogd rotates it earlier */
+#define END_LOOKS   60         /* most attempts to remove the test VM, and then its files */
 #define PATH        4096
 
-/* A test copy and the replica that it is made from. */
+/* One boot test: the replica, and the temporary copy of it that is started. */
 struct copy {
     const struct boot_tester *p;
     const struct work_site *site;
     char replica[PATH], folder[PATH];
-    char name[NAME_SIZE]; /* of the test VM */
+    char name[NAME_SIZE]; /* the name of the test VM */
 };
 
 /* ---- choosing a replica ---- */
 
-/* Fills `c` for the replica directory `entry`, which is named NAME-UUID. Returns false for other names. */
+/* Fills `c` for the replica whose directory is named `entry`. Returns false if that name does not have the
+ * form NAME-UUID. */
 static bool init_test_copy(struct copy *c, const struct boot_tester *p, const struct work_site *site,
                            const char *entry)
 {
@@ -169,7 +170,7 @@ static int remove_test_vm(const struct copy *c, struct err *e)
     int rc = RC_OK;
 
     put_bool(args, "force", true);
-    if (vm != NULL) { /* harmlessly refused if the VM is already stopped */
+    if (vm != NULL) { /* the stop is refused, harmlessly, if the VM is already stopped */
         (void)run_command_on_test_vm(c, "vm stop", json_object_get(args), NULL, NULL);
     }
     for (unsigned i = 0; vm != NULL && i < END_LOOKS; i++) {
@@ -265,7 +266,7 @@ static bool console_shows_login_prompt(const struct copy *c, char last[200])
         for (size_t i = 0; i < b.len; i++) {
             bool end = b.data[i] == '\n' || b.data[i] == '\r';
 
-            n = end && i + 1 < b.len && b.data[i + 1] >= ' ' ? 0 : n; /* a new line begins */
+            n = end && i + 1 < b.len && b.data[i + 1] >= ' ' ? 0 : n; /* start over if another line follows */
             if (b.data[i] >= ' ' && b.data[i] < 0x7f && n < 199) {
                 last[n++] = (char)b.data[i];
                 last[n] = '\0';
@@ -275,8 +276,9 @@ static bool console_shows_login_prompt(const struct copy *c, char last[200])
     return login;
 }
 
-/* True if clusterd has disallowed boot tests in two consecutive polls. One poll is not enough, so that the
- * test is not aborted when another VM waits only briefly for capacity. */
+/* Asks clusterd whether boot tests are still allowed, and counts consecutive refusals in *times. Returns
+ * true from the second refusal on. One is not enough, so that the test is not aborted when another VM
+ * waits only briefly for capacity. */
 static bool must_postpone_boot_test(const struct copy *c, unsigned *times)
 {
     CLEANUP(work_fini) struct work w = {.sites = 0};
@@ -376,7 +378,7 @@ static void run_boot_test(const struct copy *c, struct boot_test_result *proof)
     proof->by[0] = proof->waits[0] = '\0';
     if (rc == RC_OK) {
         rc = run_command_on_test_vm(c, "vm start", json_object_new_object(), NULL, &e);
-        if (rc != RC_OK) { /* the cluster has no spare capacity */
+        if (rc != RC_OK) { /* postpone the test: the cluster has no spare capacity */
             (void)snprintf(proof->waits, sizeof proof->waits, "%s", e.msg);
         } else {
             watch_boot(c, proof);
@@ -429,7 +431,7 @@ static void report_test_results(const struct boot_tester *p, const struct work_s
     message_put_number(args, "proven", (uint64_t)proven_ms);
     put_text(args, "text", text);
     (void)daemon_run_command(p->daemon, "site report", args,
-                             NULL); /* if this fails, the next test reports again */
+                             NULL); /* if this fails, the results are sent again after the next test */
 }
 
 int boot_test_run_next_due(const struct boot_tester *p, const struct work_site *site, struct err *e)

@@ -24,8 +24,8 @@ static size_t count_devices(const struct domain *d)
     return n;
 }
 
-/* True if a custom QEMU option could change the virtual hardware. Only monitoring and logging options
- * cannot. */
+/* True if a custom QEMU option could change the virtual hardware. That is assumed for every option except
+ * those for QEMU's monitor and logging. */
 static bool qemu_arg_could_change_hardware(const xmlNode *argument)
 {
     static const char *const watch[] = {"-qmp", "-monitor", "-D", "-d", "-trace", "-msg"};
@@ -54,8 +54,8 @@ static bool has_custom_qemu_args(const struct domain *d)
     return has;
 }
 
-/* Adds an error if a device or custom argument is not replicated, because QEMU could then not load the
- * saved memory. */
+/* Adds an error if the replica's definition (`is`) lacks a device of the original (`was`), or if the
+ * original has custom QEMU arguments, which are not replicated. QEMU could then not load the saved memory. */
 static void check_all_devices_replicated(const struct domain *was, const struct domain *is, struct errs *all)
 {
     const char *lost = has_custom_qemu_args(was) ? "custom QEMU arguments" : "";

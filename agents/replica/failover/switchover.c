@@ -28,8 +28,8 @@
 
 /* ---- planned failover: the primary site ---- */
 
-/* The most recently handled failover requests. The replica site lists each request again while it is
- * pending. */
+/* The numbers of the most recently handled failover requests. They are remembered because the replica site
+ * repeats each request in every poll while it is pending. */
 struct handled_requests {
     uint64_t wish[FAILOVER_REQUESTS_MAX];
     unsigned next;
@@ -66,8 +66,8 @@ static int send_failover_refusal(struct sender *to, const struct failover_reques
     return rc;
 }
 
-/* False for a temporary error, such as lost quorum. The request then stays unanswered, so that this or
- * another node can handle it later. */
+/* Returns false if `rc` is a temporary error, such as lost quorum. The failover request then stays
+ * unanswered, so that this or another node can handle it later. */
 static bool is_non_transient_result(int rc)
 {
     return rc != RC_NO_QUORUM && rc != RC_UNREACHABLE && rc != RC_TIMED_OUT && rc != RC_BUSY;
@@ -178,7 +178,8 @@ int switchover_report_progress(struct sender *to, bool whole, enum failover_outc
 
     int rc = send_failover_report(to, &g, said, e);
 
-    /* RC_BUSY: the replica site is taking over, or storing the last changes. */
+    /* RC_BUSY is not an error here: it means that the replica site is busy taking the VM over, or storing
+     * its last changes. */
     return rc == RC_BUSY ? RC_OK : rc;
 }
 
@@ -229,7 +230,7 @@ void switchover_delete_saved_memory(const struct work_vm *vm)
         (void)unlink(path);
     }
     for (size_t i = 0; i < sizeof unfinished / sizeof *unfinished;
-         i++) { /* left if the host crashed during the save */
+         i++) { /* a host crash during the save can leave these files */
         (void)snprintf(path, sizeof path, "%.4096s/.clusterd/%s.save%s", vm->folder, vm->uuid, unfinished[i]);
         (void)unlink(path);
     }
@@ -237,11 +238,12 @@ void switchover_delete_saved_memory(const struct work_vm *vm)
 
 /* ---- sending the memory of a running VM ---- */
 
-#define PRECOPY_TURN_MS 3000 /* between disk cycles, which keep the final pause short */
+#define PRECOPY_TURN_MS 3000 /* send memory this long, then the disks, so the final pause is short */
 #define PRECOPY_POLL_MS 10
 #define SAVE_END_MS     10000
 
-/* Waits until the save's result is committed. Before that, a cycle would only report that the VM is gone. */
+/* Waits until clusterd has committed the result of the VM's save. A replication cycle that ran before then
+ * would only fail because the VM is gone. */
 static void await_save_end(const struct sender *to)
 {
     int64_t until = monotonic_ms() + SAVE_END_MS;
@@ -266,7 +268,9 @@ static bool has_sent_all_writes(const struct sender *to, const struct precopy_pr
     return (uint64_t)f.still == p->tag;
 }
 
-/* Sends the save file as the agent writes it, until the disks need a cycle or the agent has finished. */
+/* Sends the save file as the agent writes it. Returns when the agent has finished, or when a replication
+ * cycle is due: after PRECOPY_TURN_MS, or once the guest is paused with disk writes still unsent
+ * (`flushed` is false). */
 static int send_growing_save_file(struct sender *to, struct precopy_progress *p, int fd, bool flushed,
                                   struct err *e)
 {
@@ -316,10 +320,10 @@ int switchover_run_precopy_or_cycle(struct sender *to, struct cycle_status *news
     return rc;
 }
 
-/* ---- migration started at the primary site: the primary site ---- */
+/* ---- migrating a VM to the replica site on the primary site's request: the sending side ---- */
 
 static bool is_quiet;
-static struct json_object *transcript; /* all output of the replica site */
+static struct json_object *transcript; /* all output received from the replica site */
 
 static void print_and_record_output(const char *text)
 {
@@ -373,7 +377,7 @@ int switchover_move_main(void)
     return rc == RC_OK ? 0 : 1;
 }
 
-/* ---- migration started at the primary site: the replica site ---- */
+/* ---- migrating a VM to the replica site on the primary site's request: the receiving side ---- */
 
 #define BEAT_MS   1000 /* keepalive interval, so the connection does not time out */
 #define LINE_SIZE 1024
@@ -441,7 +445,8 @@ static int send_command_output(struct wire *wire, const char *text, bool came, s
     return wire_send(wire, m, NULL, e);
 }
 
-/* Forwards each complete line of the command's output, and keeps error lines for the final reply. */
+/* Forwards each complete line of the command's output to the primary site. An error message is instead
+ * stored in c->error for the final reply. */
 static int forward_command_output_lines(struct command *c, struct wire *wire, struct err *e)
 {
     char *end;
@@ -549,13 +554,13 @@ static bool was_planned_failover(struct json_object *vm)
     return message_get_bool(get_json(vm, "replica"), "planned");
 }
 
-/* Turns the images back into a replica. First removes the VM from this cluster, so that nothing can start
- * it from images that are being written. */
+/* For a failback: turns the images of a VM that ran here after a failover back into a replica. First
+ * removes the VM from this cluster, so that nothing can start it from images that are being written. */
 static int turn_vm_back_into_replica(const struct daemon *d, struct store *s, const char *name,
                                      struct json_object *vm, struct err *e)
 {
     struct json_object *args;
-    int rc = notes_save_vm_settings(s->folder, get_json(vm, "settings"), e); /* for the next failover */
+    int rc = notes_save_vm_settings(s->folder, get_json(vm, "settings"), e); /* keep for the next failover */
 
     if (rc != RC_OK) {
         return rc;
@@ -566,7 +571,8 @@ static int turn_vm_back_into_replica(const struct daemon *d, struct store *s, co
     return rc == RC_OK ? store_revert_to_replica(s, e) : rc;
 }
 
-/* Copies an old disk into the replica. Errors are ignored, because the disk is then sent in full. */
+/* For a failback: copies a disk that the VM used at this site into the new replica, so that only
+ * differences need to be sent. Errors are ignored, because the disk is then sent in full. */
 static void seed_replica_from_old_disk(struct store *s, const struct domain_disk *disk)
 {
     const char *format = disk->format[0] != '\0' ? disk->format : "raw";
@@ -604,8 +610,9 @@ static void seed_replica_from_old_disks(struct store *s, const char *xml)
 }
 
 /*
- * Starts copying the old disks. That can take hours, so it runs in a child process, which holds the
- * replica's lock; the other site retries meanwhile. A marker file records completion.
+ * For a failback: starts copying the disks that the VM used at this site into the new replica. That can
+ * take hours, so it runs in a child process, which holds the replica's lock. Returns RC_BUSY, so that the
+ * other site retries, until a marker file shows that the copy has ended.
  */
 static int start_seeding_replica(struct store *s, struct json_object *vm, struct err *e)
 {
@@ -642,10 +649,10 @@ int switchover_prepare_failback(const struct daemon *d, const struct work_site *
     if (rc == RC_OK) {
         s.limit = site->share;
         rc = s.state == STORE_RECEIVING ? start_seeding_replica(&s, vm, e)
-             : was_planned_failover(vm)
-                 ? turn_vm_back_into_replica(d, &s, q->name, vm, e)
-                 /* After an unplanned failover, the images might hold writes that exist only here. */
-                 : RC_NOT_FOUND;
+             : was_planned_failover(vm) ? turn_vm_back_into_replica(d, &s, q->name, vm, e)
+                                        /* After an unplanned failover, do not reuse the images: they might
+                                         * hold writes that exist only here. */
+                                        : RC_NOT_FOUND;
     }
     return rc;
 }

@@ -1,4 +1,4 @@
-/* clock.h - the two clocks of the replicator, in milliseconds. */
+/* clock.h - the monotonic clock and the wall clock, in milliseconds, for the replication code. */
 #ifndef CLUSTERD_REPLICA_CLOCK_H
 #define CLUSTERD_REPLICA_CLOCK_H
 
@@ -13,7 +13,7 @@ static inline int64_t clock_ms(clockid_t clock)
     return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
 }
 
-/* For deadlines and intervals. */
+/* Monotonic time, for deadlines and intervals. */
 static inline int64_t monotonic_ms(void)
 {
     return clock_ms(CLOCK_MONOTONIC);

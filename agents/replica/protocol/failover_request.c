@@ -20,7 +20,7 @@
 #define FILE_MODE   0600
 #define SEEK_MS     (2 * FAILOVER_REFRESH_MS)
 #define UUID_LENGTH 36
-#define TEXT        64 /* size of the contents, "NUMBER MEMORY TIMESTAMP" */
+#define TEXT        64 /* buffer size for a request's file, which holds "NUMBER METHOD TIMESTAMP" */
 
 static void requests_dir(const char *site, char out[4096])
 {
@@ -32,7 +32,7 @@ static void request_file_path(const char *site, const char *uuid, const char *en
     (void)snprintf(out, 4096, "%.3900s" FOLDER "/%.40s%s", site, uuid, end);
 }
 
-/* ---- used by the failover command ---- */
+/* ---- used by the operator's command, `clusterctl replica failover` ---- */
 
 int failover_request_write_heartbeat(const char *site, const struct failover_request *w, struct err *e)
 {
@@ -61,7 +61,7 @@ void failover_request_remove(const char *site, const char *uuid)
 
 /* ---- used by the node that is connected to the primary site ---- */
 
-/* Reads the request's file. The result is "" if the file does not exist. */
+/* Reads the file of the VM's failover request into `text`, which is "" if the file does not exist. */
 static void read_request_file(const char *site, const char *uuid, char text[TEXT])
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -99,7 +99,7 @@ unsigned failover_request_list(const char *site, struct failover_request out[FAI
         read_request_file(site, out[i].uuid, now);
         if (now[0] != '\0' && strcmp(now, was[i]) != 0 &&
             sscanf(now, "%" SCNu64 " %d", &out[i].number, &memory) ==
-                2) { /* an unchanged file means that the failover command has died */
+                2) { /* only a rewritten file shows that the failover command is still alive */
             out[i].memory = failover_method_from_int(memory);
             out[living++] = out[i];
         }

@@ -1,10 +1,11 @@
 /*
- * failover_request.h - passes a failover request (H1) between the operator's command and the node that has
- * the connection to the primary site.
+ * failover_request.h - at the replica site, passes a failover request (H1) between the operator's command
+ * and the node that has the connection to the primary site.
  *
- * Both use the directory VOLUME/replicas/SITE/.wishes. The command keeps rewriting the file UUID while it
- * waits, and UUID.said holds the primary site's progress reports. Neither file is authoritative: the
- * request itself is recorded in replica.json (store_request_failover()).
+ * Both use the directory VOLUME/replicas/SITE/.wishes. While the command waits, it keeps rewriting a file
+ * there that is named after the VM's UUID. A second file, UUID.said, holds the primary site's progress
+ * reports. Neither file is authoritative: the request itself is recorded in replica.json
+ * (store_request_failover()).
  */
 #ifndef CLUSTERD_REPLICA_FAILOVER_REQUEST_H
 #define CLUSTERD_REPLICA_FAILOVER_REQUEST_H
@@ -15,11 +16,12 @@
 
 #include "common/err.h"
 
-#define FAILOVER_REQUESTS_MAX 64 /* maximum requests reported to a site at a time */
+#define FAILOVER_REQUESTS_MAX 64 /* most failover requests in one reply to the primary site's poll */
 #define FAILOVER_STATUS_SIZE  400
 #define FAILOVER_REFRESH_MS   500 /* the command rewrites its file at least this often */
 
-/* How a running VM is moved. Older versions read FAILOVER_PRECOPY as FAILOVER_MEMORY. */
+/* How a planned failover moves a running VM. Older versions of clusterd treat FAILOVER_PRECOPY as
+ * FAILOVER_MEMORY. */
 enum failover_method {
     FAILOVER_SHUTDOWN,
     FAILOVER_MEMORY,  /* paused, then sent with its memory */
@@ -37,17 +39,19 @@ struct failover_request {
     enum failover_method memory;
 };
 
-/* Rewrites the request's file, to show that the command is still waiting. `site` is the directory
- * …/replicas/SITE. */
+/* Rewrites the request's file, to show that the operator's failover command is still waiting. `site` is
+ * the directory …/replicas/SITE. */
 int failover_request_write_heartbeat(const char *site, const struct failover_request *w, struct err *e);
 void failover_request_remove(const char *site, const char *uuid);
-/* Lists the requests whose command is still waiting. Watches the files for about a second. */
+/* Lists the failover requests whose command is still waiting, and returns their number. Blocks for about a
+ * second, to see which files are still being rewritten. */
 unsigned failover_request_list(const char *site, struct failover_request out[FAILOVER_REQUESTS_MAX]);
-/* True if the VM's failover command is still waiting. Watches its file for up to `ms`. */
+/* True if the VM's failover command is still waiting, that is, if it rewrites its request file within `ms`
+ * milliseconds. */
 bool failover_request_is_active(const char *site, const char *uuid, long ms);
 
-/* Stores a progress report from the primary site. With NULL, only records that the site is still
- * connected. */
+/* Stores a progress report from the primary site. If `text` is NULL, only updates the last report's time,
+ * to show that the site is still connected. */
 void failover_request_set_status(const char *site, const char *uuid, const char *text);
 /* Gets the primary site's last progress report and returns its time, or 0 if there is none yet. */
 int64_t failover_request_read_status(const char *site, const char *uuid, char text[FAILOVER_STATUS_SIZE]);

@@ -115,7 +115,7 @@ int message_parse(const void *text, size_t len, struct json_object **m, size_t *
 
 static const struct kind_row {
     const char *type;
-    bool vm, disk; /* whether the request must name a VM, or a disk */
+    bool vm, disk; /* whether the request must name a VM, and whether it must name a disk */
 } kinds[] = {
     [REQUEST_HELLO] = {"hello", false, false},
     [REQUEST_STATE] = {"state", true, false},

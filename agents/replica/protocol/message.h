@@ -19,7 +19,7 @@
 
 #define MESSAGE_HEAD     4             /* size of the length prefix */
 #define MESSAGE_MAX      65536         /* maximum size of the JSON */
-#define MESSAGE_DATA_MAX (1024 * 1024) /* maximum size of the data after the JSON */
+#define MESSAGE_DATA_MAX (1024 * 1024) /* maximum size of the binary payload after the JSON */
 
 /* Returns {"type": TYPE}, owned by the caller, or NULL if out of memory. */
 struct json_object *message_new(const char *type);
@@ -37,7 +37,8 @@ bool message_has_type(struct json_object *m, const char *type);
 
 /* Decodes a length prefix. Returns RC_BAD_INPUT if the length is invalid. */
 int message_decode_length(const uint8_t head[MESSAGE_HEAD], size_t *len, struct err *e);
-/* Parses a message's JSON into *m, owned by the caller. *data is the number of data bytes that follow. */
+/* Parses a message's JSON into *m, owned by the caller. *data gets the size of the binary payload that
+ * follows the JSON. */
 int message_parse(const void *text, size_t len, struct json_object **m, size_t *data, struct err *e);
 
 /* The requests that the primary site sends to the replica site. */
@@ -50,8 +51,9 @@ enum request_kind {
     REQUEST_WISHES, /* polls for failover requests (H1) */
     REQUEST_GIVE,   /* reports the progress of a failover */
     REQUEST_MEMORY, /* offers the VM's saved memory */
-    REQUEST_COME,   /* an operator at the primary site migrates the VM */
-    /* Like REQUEST_COME, with pre-copy. It is a separate type so that an older site refuses it. */
+    REQUEST_COME,   /* asks to migrate the VM, for an operator at the primary site */
+    /* Like REQUEST_COME, but the memory is sent while the VM runs. It is a separate type so that a site
+     * with an older version refuses it. */
     REQUEST_COME_LIVE,
     REQUEST_MEMORY_PART /* offers the memory saved so far, while the VM runs */
 };
@@ -65,20 +67,21 @@ struct request {
     char priority[16];
     uint32_t every_ms;
     uint64_t limit;
-    /* For a failover (H1):
+    /* The primary site's report on a planned failover (H1):
      * - `wish`: the number of the failover request;
      * - `whole`: all data is sent, and the primary site will not start the VM again;
-     * - `refused`: the VM stays at the primary site (`text` has the reason, or else the progress);
-     * - `ran`: the VM was running before. */
+     * - `refused`: the VM stays at the primary site;
+     * - `ran`: the VM was running before the request.
+     * `text` has the reason for a refusal, and otherwise describes the progress. */
     uint64_t wish;
     bool whole, refused, ran;
     bool memory;        /* the VM is to resume from the memory that was sent */
-    char sum[33];       /* checksum of the memory */
+    char sum[33];       /* checksum of the VM's saved memory, in hex */
     int64_t still_ms;   /* how long the VM has been paused */
     bool dry;           /* only check whether the VM could migrate */
     char networks[400]; /* "OLD=NEW,…": replacements for the VM's networks */
     char text[400];
-    int64_t pending;                  /* bytes not yet sent to this site; -1 if unknown */
+    int64_t pending;                  /* bytes of disk changes still to be sent; -1 if unknown */
     char address[GUEST_ADDRESS_SIZE]; /* the guest's IP address at the replica site */
 };
 

@@ -131,8 +131,8 @@ void source_report_write(const struct source_report *w, const char *folder)
 /* ---- statistics ---- */
 
 #define STATE   "state.json"
-#define LARGE   (4u << 20) /* bytes; smaller cycles do not measure the network's speed */
-#define MEAN_OF 100        /* cycles; the moving averages follow recent changes */
+#define LARGE   (4u << 20) /* a cycle must send this many bytes to give a useful network speed */
+#define MEAN_OF 100        /* a moving average covers about this many cycles, so that it follows changes */
 
 static const struct {
     const char *name;
@@ -196,7 +196,8 @@ void replica_stats_add_success(struct replica_stats *f, int64_t begin, int64_t n
 void replica_stats_add_failure(struct replica_stats *f, int64_t now, uint32_t every_ms)
 {
     if (f->tried_ms == 0 || now - f->tried_ms > 10 * (int64_t)every_ms) {
-        /* Restart the count: after so long a gap, the VM was stopped or its replication paused. */
+        /* Count missed cycles from now on. This is the first attempt, or the gap is so long that the VM
+         * must have been stopped or its replication paused. */
         f->tried_ms = now;
     }
     if (every_ms > 0 && now - f->tried_ms >= every_ms) {

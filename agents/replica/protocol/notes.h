@@ -22,19 +22,20 @@ int notes_save_vm_settings(const char *folder, struct json_object *settings, str
 struct boot_test_result { /* the last boot test; times are ms since 1970, or 0 for never */
     int64_t proven_ms, tried_ms;
     int64_t took_ms; /* time from the test's start until the guest had booted */
-    char by[32];     /* how the boot was detected */
+    char by[32];     /* what showed that it had booted: "its guest agent" or "its console" */
     char error[512]; /* why the last test failed; "" if it passed */
     char waits[512]; /* why the last test could not run; "" if it ran */
 };
 
 struct source_report {
     int64_t heard_ms;
-    int64_t since_ms;                 /* time of the newest point when the report arrived */
-    int64_t pending_bytes;            /* bytes written since that point; -1 if unknown */
+    int64_t since_ms;                 /* time of the replica's newest point when this report arrived */
+    int64_t pending_bytes;            /* bytes that the guest has written since `since_ms`; -1 if unknown */
     char address[GUEST_ADDRESS_SIZE]; /* the guest's IP address at this site; "" to keep its own */
 };
 
-/* A missing or damaged file gives empty values. */
+/* These read the status file in the replica's directory `folder`. A missing or damaged file gives empty
+ * values. */
 void boot_test_result_read(struct boot_test_result *p, const char *folder);
 void source_report_read(struct source_report *w, const char *folder);
 /* Write errors are ignored, because these files are only informational. */
@@ -60,22 +61,24 @@ struct replica_stats {
     /* The bytes sent and the duration, for the last cycle and as a mean per cycle. */
     int64_t last_bytes, last_ms, mean_bytes, mean_ms;
     int64_t pending_bytes;
-    int64_t tried_ms;                 /* missed cycles are counted up to this time */
-    int64_t disk_bytes;               /* total size of the disks at the newest point; 0 if unknown */
-    int64_t line_rate;                /* bytes per second in the last large cycle; 0 if none yet */
-    int64_t copied_bytes, copy_bytes; /* progress of a full copy */
-    /* If the VM was paused for a save when a cycle captured its disks, the tag of that save (H1). 0 if
-     * there was no such cycle. */
+    int64_t tried_ms;   /* missed cycles are counted up to this time */
+    int64_t disk_bytes; /* total size of the disks at the newest point; 0 if unknown */
+    int64_t line_rate;  /* bytes per second in the last cycle that sent 4 MiB or more; 0: none yet */
+    int64_t copied_bytes, copy_bytes; /* during a full copy of the disks: bytes done, and bytes in all */
+    /* The ID (tag) of the memory save for which the VM was paused when a cycle captured its disks. It
+     * shows that the replica site has all disk writes for that save (H1). 0 if there was no such cycle. */
     int64_t still;
 };
 
-/* Reads a replica's statistics or, with `backup`, those in `backup.json`. Missing or damaged values are 0. */
+/* Reads a VM's replication statistics or, if `backup` is set, its backup statistics (`backup.json`).
+ * Missing or damaged values are 0. */
 void replica_stats_read(struct replica_stats *f, const char *folder, bool backup);
 /* Write errors are ignored, because only statistics are lost. */
 void replica_stats_write(const struct replica_stats *f, const char *folder, bool backup);
 /* Records a successful cycle that ran from `begin` until `now`. */
 void replica_stats_add_success(struct replica_stats *f, int64_t begin, int64_t now, uint64_t bytes);
-/* Records a failed cycle. A cycle counts as missed once per full interval, however often it was retried. */
+/* Records a failed cycle. One missed cycle is counted for each replication interval (`every_ms`) that
+ * passes, however many retries fail within it. */
 void replica_stats_add_failure(struct replica_stats *f, int64_t now, uint32_t every_ms);
 
 #endif

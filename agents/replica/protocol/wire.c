@@ -108,7 +108,8 @@ static int connect_to_address(const char *address, long ms, const char **why)
 
 /* ---- this host's certificate ---- */
 
-/* Returns libvirt's part of a certificate or key file, owned by the caller. */
+/* Reads a certificate or key file, which holds one PEM block for libvirt and one for QEMU, and returns
+ * libvirt's block. The caller frees it. */
 static char *read_libvirt_pem(const char *pki, const char *name, struct err *e)
 {
     char path[4200];
@@ -131,7 +132,8 @@ static char *read_libvirt_pem(const char *pki, const char *name, struct err *e)
     return part;
 }
 
-/* Installs the chain without verifying it, so that the peer can report a mismatch. */
+/* Sets the certificate chain and key without checking that the chain is consistent. If it is not, the peer
+ * then reports that. */
 static int set_tls_credentials(gnutls_certificate_credentials_t cred, const char *chain, const char *secret)
 {
     gnutls_datum_t c = {(unsigned char *)(uintptr_t)chain, (unsigned)strlen(chain)};
@@ -223,9 +225,9 @@ static int verify_peer_cert(gnutls_x509_crt_t host, gnutls_x509_crt_t ca, struct
 }
 
 /*
- * Verifies the peer's certificate after the handshake, and gets its CA's fingerprint. Returns RC_DENIED if
- * the peer presented no certificate, if it is not valid by this host's clock, or if that CA did not issue
- * it.
+ * Verifies the peer's certificate after the handshake, and gets the fingerprint of the CA certificate that
+ * came with it. Returns RC_DENIED if the peer presented no certificate, if it is not valid by this host's
+ * clock, or if that CA did not issue it.
  */
 static int verify_peer_and_get_ca(gnutls_session_t tls, char authority[PKI_FINGERPRINT], struct err *e)
 {
@@ -260,7 +262,8 @@ static int verify_peer_and_get_ca(gnutls_session_t tls, char authority[PKI_FINGE
 
 /* ---- TLS connections ---- */
 
-/* Only TLS 1.3: it also encrypts the certificates, and both peers run this program. */
+/* Allow only TLS 1.3, which encrypts the certificates too. Older versions are not needed, because both
+ * peers run this program. */
 #define PRIORITY  "NORMAL:-VERS-ALL:+VERS-TLS1.3"
 #define BUSY_S    (WIRE_SILENT_MS / 1000 / 4)
 #define BUSY_MAX  (600 / BUSY_S) /* a peer that is busy for longer counts as hung */
@@ -275,7 +278,7 @@ struct wire {
     pthread_t busy;
     pthread_mutex_t mutex;
     pthread_cond_t idle;
-    bool is_busy, answers; /* answers is true on the server side */
+    bool is_busy, answers; /* is_busy: the keepalive thread runs; answers: this is the server */
 };
 
 /* ---- waiting for I/O ---- */
@@ -295,7 +298,8 @@ static int wait_for_socket(int fd, short events, int64_t until)
     return rc > 0 || (rc < 0 && errno == EINTR) ? RC_OK : rc == 0 ? RC_TIMED_OUT : RC_IO;
 }
 
-/* Handles a GnuTLS call that did not complete. Returns RC_OK if the call should be retried. */
+/* Handles the result `rc` of a GnuTLS call that did not complete, and waits for the socket if necessary.
+ * Returns RC_OK if the call should be retried. */
 static int wait_before_retry(struct wire *w, ssize_t rc, int64_t until, struct err *e)
 {
     int waited;
@@ -534,7 +538,8 @@ int wire_send(struct wire *w, struct json_object *message, const void *data, str
     return send_all(w, w->out, MESSAGE_HEAD + len + bytes, e);
 }
 
-/* Receives exactly `len` bytes: the first within `first` ms, and each further one within WIRE_SILENT_MS. */
+/* Receives exactly `len` bytes. `first` is the timeout in milliseconds for the first byte; after that, the
+ * peer can be silent for at most WIRE_SILENT_MS at a time. */
 static int receive_all(struct wire *w, void *to, size_t len, int64_t first, struct err *e)
 {
     uint8_t *data = to;
@@ -621,7 +626,7 @@ static void *keepalive_thread(void *arg)
         while (w->is_busy && pthread_cond_timedwait(&w->idle, &w->mutex, &until) == 0) {
         }
         if (w->is_busy && wire_send(w, message_new("busy"), NULL, NULL) != RC_OK) {
-            break; /* the reply will fail too, and report the error */
+            break; /* sending the reply will fail too, and that error is reported */
         }
     }
     (void)pthread_mutex_unlock(&w->mutex);
