@@ -23,12 +23,12 @@ bool exclusive_any_vm_is_in_transit(const struct state *s)
     return false;
 }
 
-/* ---- VMs on placeholders ---- */
+/* ---- VMs that have migrated and wait for their volume ---- */
 
 /*
- * Returns the limit on failed mounts on the target, after which the waiting VMs are restarted from their
- * disks. The attempts last longer than a multipath failover. The limit grows with the group, because a
- * claim counts the failures of all its volumes.
+ * Returns how many mounts may fail on the target before the VMs that wait there are restarted from their
+ * disks. The limit is high enough to outlast a multipath failover. It is multiplied by the number of
+ * volumes, because each VM has one failure counter for all of them.
  */
 static unsigned max_mount_attempts(const struct state *s, const struct volume_group *g)
 {
@@ -68,7 +68,8 @@ static bool vm_can_follow_volume(const struct state *s, const struct vm *vm, uin
             count_failed_saves(s, vm, since) < DRAIN_TRIES && !vm_state_stays_unresolved(vm));
 }
 
-/* Returns true, with the reason in `why`, if the group can no longer be mounted on the claim's node. */
+/* `c` is the claim of a migrated VM that waits for the group's volumes. Returns true, with the reason in
+ * `why`, if they can no longer be mounted on that node. */
 static bool group_cannot_arrive(const struct decide *d, const struct volume_group *g, const struct claim *c,
                                 char why[TEXT_SIZE])
 {
@@ -117,8 +118,8 @@ uint32_t exclusive_node_awaiting_group(const struct decide *d, const struct volu
     return 0;
 }
 
-/* Writes what the VM waits for. Sets *stalled if the wait might never finish, so that the operation fails
- * (L2). */
+/* Writes why a migrated VM is still paused, waiting for volume v. Sets *stalled if the wait might never
+ * finish, so that the operation fails (L2). */
 static void describe_volume_wait(const struct decide *d, const struct volume *v, const struct claim *c,
                                  bool *stalled, char why[TEXT_SIZE])
 {
@@ -157,8 +158,9 @@ static void describe_volume_wait(const struct decide *d, const struct volume *v,
     }
 }
 
-/* Returns a volume that the VM still needs on the node, or NULL. The first resume waits for the whole
- * group, because a running VM would prevent its part of the group from moving back. */
+/* Returns a volume that the VM still needs on the node, or NULL. Before its first resume, the VM waits for
+ * all volumes of the group, even those it does not use. Once it runs, its own volumes could not move back
+ * if another one failed to mount. */
 static const struct volume *find_volume_missing_on_node(const struct state *s, const struct volume_group *g,
                                                         const struct vm *vm, uint32_t node)
 {
@@ -209,7 +211,8 @@ enum placeholder_step decide_step_for_placeholder_vm(struct decide *d, const str
     } else if (o != NULL) {
         return PLACEHOLDERS_PROCEED;
     } else {
-        /* Resume the VM before any other step, because a drain cannot save a VM that is on placeholders. */
+        /* Resume the VM before any other step, because a drain cannot save it while it has placeholder
+         * files instead of its images. */
         if (!decide_note_if_resume_abandoned(d, vm) && !vm->wait && !decide_paused(d)) {
             (void)decide_emit_begin(d, vm, OP_START, 0, c->node, c->node,
                                     "the VM's exclusive volume has arrived, so the VM can resume (D13)");
@@ -223,9 +226,10 @@ enum placeholder_step decide_step_for_placeholder_vm(struct decide *d, const str
     return PLACEHOLDERS_HANDLED;
 }
 
-/* ---- VMs that are left behind ---- */
+/* ---- VMs that are still on the source node ---- */
 
-/* Returns `node` if the VM must and can follow its volume there now, otherwise 0. */
+/* Returns `node` if the VM still uses the group's volumes elsewhere, and can begin a quick migration to
+ * `node` now. Otherwise returns 0. */
 static uint32_t target_for_following_volume(const struct decide *d, const struct volume_group *g,
                                             uint32_t node, const struct vm *vm)
 {

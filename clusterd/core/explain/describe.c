@@ -53,8 +53,9 @@ static const char *node_name(const struct state *s, uint32_t id)
     return n != NULL ? n->name : "?";
 }
 
-/* Returns the verb phrase that precedes a job's subject. Starts, restores and fences keep the job's own
- * word, because cli/recoveries/recoveries.c parses their lines. */
+/* Returns the phrase that precedes a job's subject in the log, such as "activate volume". For start,
+ * restore and fence jobs it is the job kind's name, because cli/recoveries/recoveries.c parses those
+ * lines. */
 static const char *job_verb_phrase(enum job_kind kind)
 {
     static const char *const phrases[JOB_KINDS] = {
@@ -219,8 +220,8 @@ static void describe_job_result(const struct state *s, const struct event *e, ch
     }
 }
 
-/* Whether the VM has no claim. A new definition then comes from an offline disk copy, not from a live
- * change. */
+/* Whether the VM has no claim, so that it is off. A change to its definition then comes from an offline
+ * disk copy, not from a change to a running VM. */
 static bool vm_has_no_claim(const struct state *s, const char *name)
 {
     const struct vm *vm = state_vm(s, name);

@@ -1,8 +1,9 @@
 /*
  * explain.h - `clusterctl explain`: why a VM or a node is in its state.
  *
- * A single call reports each blocker or verdict. It both writes the text and calls the listener, so the
- * text and the structured output cannot disagree.
+ * The output is text, and optionally also structured data through the callbacks in struct
+ * explain_listener. Each obstacle, and each verdict on a node, is reported by one call that produces both,
+ * so that the two cannot disagree.
  */
 #ifndef CLUSTERD_CORE_EXPLAIN_H
 #define CLUSTERD_CORE_EXPLAIN_H
@@ -25,8 +26,8 @@ struct verdict_reasons {
     unsigned n;
 };
 
-/* The callbacks borrow their arguments for the duration of the call. `hint` and `waits` are empty if there
- * is nothing to report. */
+/* Callbacks that receive an explanation as structured data. They borrow their arguments for the duration
+ * of the call. `hint` (a remedy) and `waits` (what a VM waits for) may be empty. */
 struct explain_listener {
     void (*blocker)(void *ctx, const char *reason, const char *hint);
     /* When explaining a VM: called once for each node. */

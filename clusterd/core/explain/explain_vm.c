@@ -104,7 +104,8 @@ static void explain_guest_cluster(const struct explanation *e, const struct deci
     }
 }
 
-/* Describes the host resources that the VM depends on. The node verdicts show which nodes have them. */
+/* Describes the host resources that the VM depends on, and why it cannot be live-migrated or saved.
+ * explain_node_suitability() shows which nodes have those resources. */
 static void explain_host_dependencies(const struct explanation *e, const struct vm *vm)
 {
     if (vm->tied[0] != '\0') {
@@ -117,8 +118,9 @@ static void explain_host_dependencies(const struct explanation *e, const struct 
 
 /* ---- a verdict for each node ---- */
 
-/* Whether the operation only failed to move the VM off this node, which says nothing against the node.
- * This is false once the VM was saved, because the node may then have failed to restore it. */
+/* Whether the operation's only failure on this node was to move the VM away, which does not make the node
+ * unsuitable. Returns false once the operation has saved the VM, because the node may then have failed to
+ * restore it. */
 static bool op_only_failed_to_leave_node(const struct vm *vm, const struct op *o, uint32_t node)
 {
     return op_row(o->kind)->moves && o->from == node && vm->saved.tag < o->id;
@@ -149,9 +151,9 @@ static const struct op *recent_failure_on_node(const struct state *s, const stru
     return NULL;
 }
 
-/* Describes the operation's failure on node n. An operation stores only its last error, so an earlier
- * failure refers to the event history. A failed migration names both nodes, because either may be at
- * fault. */
+/* Describes the operation's failure on node n. An operation stores only its last error, so for an earlier
+ * failure the text points to `clusterctl events`. The text for a failed migration also names the source
+ * node, because either node may be at fault. */
 static void describe_op_failure_on_node(const struct state *s, const struct node *n, const struct op *o,
                                         char *out, size_t size)
 {

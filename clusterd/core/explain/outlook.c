@@ -85,18 +85,19 @@ uint32_t outlook_estimate_fence_ms(const struct state *s, const struct node *n)
     if (count_power_fences(s, n->id) == 0 || !fence_is_possible(s, n->id)) {
         return n->armed_ms != 0 ? core_takeover_ms(s, n) : FENCE_NEVER;
     }
-    for (uint32_t id = 1; id <= NODES_MAX && ms == 0; id++) { /* hosts tend to have the same kind of BMC */
+    for (uint32_t id = 1; id <= NODES_MAX && ms == 0;
+         id++) { /* else use another node's time: BMCs tend to be alike */
         ms = s->node[id].id != 0 ? s->node[id].pace.fence_ms : 0;
     }
     return ms != 0 ? ms : GUESS_FENCE_MS;
 }
 
-/* Simulated start queues. A node starts starts_per_node VMs at a time, and a volume allows a limited
- * number of starts in each BOOT_MS interval. */
+/* Simulates how long VMs wait to start after a failover. A node starts starts_per_node VMs at a time, and
+ * a volume allows a limited number of starts in each BOOT_MS interval. */
 struct queues {
     uint64_t work_ms[NODES_MAX + 1];
     unsigned starts[NODES_MAX + 1];
-    unsigned *on_volume; /* owned; in the order of s->volume */
+    unsigned *on_volume; /* owned; starts so far on each volume, indexed like s->volume */
 };
 
 static uint64_t queue_start_and_estimate_delay_ms(const struct state *s, struct queues *q,
@@ -174,7 +175,7 @@ int outlook_predict_node_failover(struct state *copy, const struct world *w, uin
     (void)place_plan(&d, lost, n);
     d.rc = lost == NULL || q.on_volume == NULL ? RC_NO_MEMORY : d.rc;
     for (unsigned unit = 1; unit <= d.units + 1 && d.rc == 0;
-         unit++) { /* the last pass handles the VMs that are in no unit */
+         unit++) { /* in start order; the last pass takes VMs that were not placed */
         for (unsigned i = 0; i < n; i++) {
             struct vm_failover f = {.vm = lost[i]};
 

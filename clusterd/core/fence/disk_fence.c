@@ -132,7 +132,8 @@ bool fence_covers_disk(const struct state *s, const struct fence_device *f, cons
     return false;
 }
 
-/* Whether some device has blocked the node's access to the LUN or, with `could`, is able to block it. */
+/* Whether some fence device has blocked the node's access to the LUN. If `could` is set, returns instead
+ * whether a device that uses reservation keys would be able to block it. */
 static bool lun_is_fenced(const struct state *s, uint32_t node, const char *lun, size_t len, bool could)
 {
     for (unsigned i = 0; i < s->fences; i++) {
@@ -152,7 +153,7 @@ bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32
     size_t len;
 
     if (v->luns[0] == '\0' || (v->on_luns & NODE_BIT(node)) == 0) {
-        return false; /* the node knows no LUNs for this volume, as with NFS */
+        return false; /* the node has not reported this volume's LUNs; NFS has none */
     }
     while ((lun = next_lun(&at, &len)) != NULL) {
         if (!lun_is_fenced(s, node, lun, len, could)) {
@@ -165,7 +166,7 @@ bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32
 bool vm_is_disk_fenced(const struct state *s, const struct vm *vm, uint32_t node)
 {
     if (!node_is_disk_fenced(s, node) || vm->copy != NULL || vm->disks == 0) {
-        return false; /* during a storage migration, the files are in two places */
+        return false; /* a storage migration spreads the files over more volumes */
     }
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);

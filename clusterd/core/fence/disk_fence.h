@@ -25,7 +25,8 @@ bool fence_blocks_disks(const struct state *s, const struct fence_device *f);
 bool fence_has_keys(const struct state *s, const struct fence_device *f);
 /* Counts the fence devices that can power the node off. */
 unsigned count_power_fences(const struct state *s, uint32_t node);
-/* Like state_fence_next(), but returns only devices that cut the power. */
+/* Returns the node's next device in this fence level that cuts the power, in name order after `after` (""
+ * for the first), or NULL. */
 const struct fence_device *fence_next_power_device(const struct state *s, uint32_t node, uint32_t level,
                                                    const char *after);
 /* Returns the nodes that can run the agents of f's fence level. An agent that uses reservation keys can
@@ -48,14 +49,16 @@ bool fence_covers_volume(const struct state *s, const struct fence_device *f, co
 /* Whether the device controls the node's access to a volume of the VM. */
 bool vm_uses_fenced_lun(const struct state *s, const struct vm *vm, const struct fence_device *f,
                         uint32_t node);
-/* Whether the device registers keys on this block device, as far as its path or its volume shows. */
+/* Whether the fence device places SCSI reservations on the disk at `path`. The disk's LUN is taken from
+ * the path if it names one, and otherwise from the disk's volume. */
 bool fence_covers_disk(const struct state *s, const struct fence_device *f, const char *path);
 /* Records the LUNs that the node reports for the volume. NULL or "" means that it knows none. */
 void volume_record_luns(struct volume *v, uint32_t node, const char *luns);
 /* Whether volume_record_luns() would change anything. */
 bool volume_luns_differ(const struct volume *v, uint32_t node, const char *luns);
 
-/* Returns the device's nodes that have not tried to register their keys since they booted. */
+/* Returns the device's nodes that have not tried to register their SCSI reservation keys since they
+ * booted. */
 node_set fence_nodes_awaiting_key(const struct state *s, const struct fence_device *f);
 /* Whether the node still has to register a key for some device. Until then, the disks might reject its
  * writes. */
@@ -63,12 +66,14 @@ bool node_awaits_key_registration(const struct state *s, uint32_t node);
 /* Returns a device whose key the node must register before it can run the VM, or NULL. */
 const struct fence_device *vm_find_fence_lacking_node_key(const struct state *s, const struct vm *vm,
                                                           uint32_t node);
-/* Returns the nodes that lack a key which the VM needs. */
+/* Returns the nodes that cannot run the VM yet, because they have not registered a SCSI reservation key
+ * that its disks may require. */
 node_set vm_nodes_lacking_fence_key(const struct state *s, const struct vm *vm);
 
 /* ---- applying events (disk_fence_apply.c) ---- */
 
-/* Called when a fence job begins. The target's keys no longer count as registered. */
+/* Called when a fence job begins against `node`. Its reservation keys for the devices in f's fence level
+ * no longer count as registered. */
 void disk_fence_mark_keys_unregistered(struct state *s, const struct fence_device *f, uint32_t node);
 /* Applies a successful fence job. Returns false if the job cut the power, which the caller must record;
  * true if the job only concerned disk access. */
@@ -87,7 +92,8 @@ int apply_key_retry_timeout(struct apply *a);
 void disk_fence_record_keys_lost(struct apply *a, const char *device);
 /*
  * Checks the addition of device f and the removal of device `old`; either may be NULL. Rejects a new
- * device whose first key would lock out running VMs, and the removal of a device that still blocks a node.
+ * device if VMs are running on its disks, because the first registered key would block the other nodes'
+ * writes. Rejects the removal of a device that still blocks a node.
  */
 int check_disk_fence_device_change(struct apply *a, const struct fence_device *f,
                                    const struct fence_device *old);

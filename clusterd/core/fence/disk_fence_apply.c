@@ -62,7 +62,7 @@ bool disk_fence_apply_job_result(struct apply *a, struct node *n, const struct j
          k = state_fence_next(a->s, n->id, f->level, k->name)) {
         state_fence(a->s, k->name)->cut |= NODE_BIT(n->id);
     }
-    n->fence_tries = 0; /* the remaining fence levels get a fresh count */
+    n->fence_tries = 0; /* the remaining fence levels get their full number of attempts */
     n->fence_wait = false;
     text_format(n->error, sizeof n->error,
                 WORDING(a->s,
@@ -103,8 +103,8 @@ void disk_fence_reset_joined_node(struct state *s, uint32_t node, bool new_boot)
         f->failed &= ~NODE_BIT(node);
         f->keyed &= new_boot ? ~NODE_BIT(node) : ~(node_set)0;
         f->cut &= new_boot ? ~NODE_BIT(node) : ~(node_set)0;
-        /* If the node has rebooted, the device's earlier OFF report might have been correct, so forget it
-         * (N5). */
+        /* Forget that the device reported the node as OFF: if the node has rebooted, that report might
+         * have been correct (N5). */
         f->said_off &= new_boot ? ~NODE_BIT(node) : ~(node_set)0;
     }
 }
@@ -158,8 +158,7 @@ void apply_key_registration_result(struct apply *a, const struct job *j, const c
         f->busy &= ~bit;
         f->failed &= ~bit;
         f->keyed |= bit;
-        fence_record_status(a, f, j->node, j->id,
-                            true); /* `on` succeeds only once the disks list the key (N5) */
+        fence_record_status(a, f, j->node, j->id, true); /* a registered key counts as an ON report (N5) */
         if (f->failed == 0) {
             fence_note(a, f->name, "");
         }

@@ -34,7 +34,8 @@ void core_takeover_parts(const struct state *s, const struct node *n, char *out,
                    duration_text(clock_drift_margin_ms(n)).text);
 }
 
-/* core_takeover_parts() in the wording that the state must use up to feature level 6 (A13). */
+/* Lists the parts of the self-fencing time, like core_takeover_parts(), but in the old wording. The text
+ * is stored in the cluster state, so it must not change up to feature level 6 (A13). */
 static void format_legacy_takeover_delay(const struct node *n, char *out, size_t size)
 {
     /* released wording */

@@ -25,7 +25,8 @@ node_set fence_unverified_nodes(const struct state *s, const struct fence_device
     return found;
 }
 
-/* If the level has a power device, its disk devices need no verification: a powered-off host cannot write. */
+/* If the fence level has a device that cuts the power, its devices that block disk access need no
+ * verification, because a powered-off host cannot write. */
 const struct fence_device *fence_find_unverified_in_level(const struct state *s, uint32_t node,
                                                           uint32_t level)
 {
@@ -123,8 +124,9 @@ void fence_record_status(struct apply *a, struct fence_device *f, uint32_t node,
         f->said_off &= ~NODE_BIT(node);
         f->refuted &= ~NODE_BIT(node);
     } else if (!fence_has_keys(a->s, f) && ((f->cut | f->refuted) & NODE_BIT(node)) == 0) {
-        /* Excludes disk fencing, which correctly reports a running node as OFF if its key is missing or
-         * its port is closed (D7). */
+        /* Record that the device reported a running node as OFF. The condition excludes devices that block
+         * disk access: they correctly report OFF if the node's key is missing or its storage port is
+         * closed (D7). */
         f->said_off |= NODE_BIT(node);
         f->said_off_at = a->index;
     }
@@ -153,8 +155,9 @@ int apply_fence_status_report(struct apply *a)
     return 0;
 }
 
-/* The node has applied the entry with the OFF report, so it was running after that report (N5). If the
- * node had rebooted in between, said_off would already be clear. */
+/* Applies a node's statement that it is running although a fence device reported it as OFF, and revokes
+ * the device's verification (N5). The node has applied the entry with the OFF report, so it was running
+ * after that report. If it had rebooted in between, said_off would already be clear. */
 int apply_false_power_off_report(struct apply *a)
 {
     const struct event *e = a->e;
@@ -182,7 +185,8 @@ void fence_revoke_verification(struct state *s, uint32_t node)
     }
 }
 
-/* A registered key is the only ON report that older versions recorded. All other devices must be queried. */
+/* Marks a device as verified for each node that has registered a reservation key with it. Older versions
+ * recorded no other evidence that a device works, so all other devices must be queried. */
 void fence_init_verified_from_keys(struct state *s)
 {
     for (unsigned i = 0; i < s->fences; i++) {

@@ -6,9 +6,9 @@
  * is part of the cluster state, and lasts until the settings for that node change.
  *
  * An OFF report for a running node revokes the verification, but not immediately: a node that counts as
- * online may just have lost power, and its device is then needed most. So the report is only recorded
- * (said_off). The node itself refutes it, which it can do only if it has not rebooted since. A failed
- * query changes nothing.
+ * online may just have lost power, and its device is then needed most. So the report is at first only
+ * recorded (said_off). The verification is revoked when the node itself replies that it is still running
+ * and has not rebooted since. A failed query changes nothing.
  */
 #ifndef CLUSTERD_CORE_FENCE_VERIFY_H
 #define CLUSTERD_CORE_FENCE_VERIFY_H
@@ -17,7 +17,8 @@
 
 #define FENCE_VERIFY_LEVEL 7
 
-/* Below FENCE_VERIFY_LEVEL every device counts as verified. */
+/* Whether the device's OFF report can be trusted for this node. Below feature level FENCE_VERIFY_LEVEL,
+ * every device counts as verified. */
 bool fence_is_verified(const struct state *s, const struct fence_device *f, uint32_t node);
 /* Returns the device's nodes for which its OFF report does not count. */
 node_set fence_unverified_nodes(const struct state *s, const struct fence_device *f);

@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-#define TOGETHER_MS 60000 /* failures that begin within this time probably have a common cause */
+#define TOGETHER_MS 60000 /* VMs whose checks fail within this time likely share a cause */
 
 /* The delay between a failure report and the reaction, so that failures of other VMs with the same cause
  * can be reported first. */

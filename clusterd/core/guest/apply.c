@@ -48,7 +48,7 @@ int apply_vm_guest(struct apply *a)
                       "changed since the check",
                       vm->name);
     }
-    a->s->room += vm->guest != e->num; /* reconsider the VMs that start after this one, and their groups */
+    a->s->room += vm->guest != e->num; /* on a change, reconsider VMs that wait for this one to boot */
     vm->guest_ms = vm->guest == e->num ? vm->guest_ms : e->time_ms;
     vm->guest = (uint32_t)e->num;
     vm->has_agent = vm->has_agent || e->num == GUEST_ANSWERS;

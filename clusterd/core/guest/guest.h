@@ -12,7 +12,7 @@
 
 /* ---- members.c: where the members of a guest cluster run, and the limit on their pauses ---- */
 
-#define HEARTBEAT_MS     1000 /* default heartbeat of a `guests` rule */
+#define HEARTBEAT_MS     1000 /* default heartbeat interval of a guest cluster (a `guests` rule) */
 #define HEARTBEAT_MIN_MS 200
 #define HEARTBEAT_MAX_MS 600000
 
@@ -22,17 +22,18 @@ const struct rule *vm_guests_rule(const struct vm *vm);
 node_set member_least_crowded_nodes(const struct vm *vm, node_set nodes);
 /* Returns the nodes that host no more other members of the VM's guest cluster than `node` does. */
 node_set member_no_more_crowded_nodes(const struct vm *vm, uint32_t node);
-/* Begins a migration for each rule that has several members on a node, if another node has fewer. */
+/* For each guest cluster that has several members on one node, begins migrating one of them if another
+ * node has fewer. */
 void members_spread_across_nodes(struct decide *d);
 
 /* Returns the downtime limit that QEMU gets for the live migration of a member. */
 uint32_t member_max_downtime_ms(const struct rule *r);
 /* Returns why any live migration would make the VM miss a heartbeat (a static string), or NULL. */
 const char *member_live_migration_obstacle(const struct state *s, const struct vm *vm);
-/* Returns true if the VM would miss a heartbeat because it arrives paused after a migration. `why` then
- * receives the remedy. */
+/* For a migration in which the VM arrives paused and is resumed afterwards: returns true if that pause
+ * would exceed its guest cluster's heartbeat. `why` then receives the reason and the remedy. */
 bool member_pauses_too_long(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
-/* Whether the VM is a running member, which would miss heartbeats if it were saved. */
+/* Whether the VM is a running member of a guest cluster, and so would miss heartbeats if it were saved. */
 bool member_must_not_pause(const struct vm *vm);
 /* These reject a command that would pause a member for too long. `what` names the action in the error
  * message, such as "saved". */
@@ -53,9 +54,11 @@ bool turn_awaits_agent(const struct vm *vm);
 void turn_list_deadlines(const struct vm *vm, void (*cb)(void *ctx, const struct deadline *d), void *ctx);
 int apply_member_turn_timeout(struct apply *a);
 
-/* ---- shared_disk.c: the exception to S8 ---- */
+/* ---- shared_disk.c: disks that several running VMs may use (the exception to S8) ---- */
 
-/* Sets d->shared and d->reserved from the event's keys PREFIXshared and PREFIXreserved. */
+/* Reads which disks of the definition d are <shareable/>, and which use SCSI reservations, into the bit
+ * masks d->shared and d->reserved. The event lists them under the keys "shared" and "reserved", preceded
+ * by `prefix`. */
 void shared_disks_parse(const struct event *e, const char *prefix, struct vm_next *d);
 bool vm_shares_disk(const struct vm *vm, const char *path);
 /* Whether the VM shares the disk now, or will after a pending edit. */
@@ -83,7 +86,8 @@ const char *app_check_find_host_fault(const struct state *s, const struct vm *vm
 /* Returns why a failed check causes no action (a static string), or NULL if on_check_failed applies. */
 const char *app_check_why_no_action(const struct state *s, const struct vm *vm);
 void app_checks_decide_recovery(struct decide *d);
-/* Validates and records an EV_OP_BEGIN with EVF_CHECK. Returns 0, or rejects the event. */
+/* Validates and records the start of a reset or shutdown that is caused by a failed application check
+ * (EV_OP_BEGIN with EVF_CHECK). Returns 0, or rejects the event. */
 int app_check_begin_recovery(struct apply *a, struct vm *vm);
 
 /* ---- uplink.c: a VM's network has no connection on one node ---- */
@@ -91,7 +95,8 @@ int app_check_begin_recovery(struct apply *a, struct vm *vm);
 int apply_node_uplinks(struct apply *a);
 /* Formats a newline-separated list of networks for display, such as "bridge 'br0', network 'lan'". */
 void uplinks_format_list(const char *list, char out[TEXT_SIZE]);
-/* `network` has the form "network:NAME" or "bridge:NAME". */
+/* Whether the node has reported that the VM network has no working physical link. `network` has the form
+ * "network:NAME" or "bridge:NAME". */
 bool uplink_is_lost(const struct node *n, const char *network);
 /* Returns the first of the VM's networks that has no uplink on the node, or NULL. */
 const char *vm_find_network_without_uplink(const struct state *s, const struct vm *vm, uint32_t node);

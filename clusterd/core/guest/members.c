@@ -8,11 +8,12 @@
 #include "core/load/optimize.h"
 #include "core/placement/impl.h"
 
-/* Downtime that a migration adds to QEMU's own limit. docs/guest-clusters.md quotes these figures. */
+/* Downtime that a migration adds to QEMU's own limit: SWITCH_MS, and PAUSED_ARRIVAL_MS on top if the VM
+ * arrives paused and is resumed afterwards. docs/guest-clusters.md quotes these figures. */
 #define SWITCH_MS         100
 #define PAUSED_ARRIVAL_MS 400
 
-#define RETRY_MS 600000 /* delay before a failed spreading migration is retried */
+#define RETRY_MS 600000 /* delay before retrying a failed move of a member to another node */
 
 const struct rule *vm_guests_rule(const struct vm *vm)
 {
@@ -142,8 +143,9 @@ static uint32_t paused_arrival_downtime_ms(const struct rule *r)
     return member_max_downtime_ms(r) + SWITCH_MS + PAUSED_ARRIVAL_MS;
 }
 
-/* Whether every live migration leaves the VM paused on the target. This applies to shared disks, block
- * devices and network disks, because the image lock test does not cover them (C5). */
+/* Whether every live migration leaves the VM paused on the target, until a separate job resumes it. That
+ * is so for a VM with shared disks, block devices or network disks, because the cluster's test of image
+ * locking does not cover them (C5). */
 static bool always_arrives_paused(const struct state *s, const struct vm *vm)
 {
     return vm->shared != 0 || vm_device(s, vm) != NULL;

@@ -1,6 +1,7 @@
 /*
- * shared_disk.c - <shareable/> disks, the only exception to S8. QEMU does not lock them, so the cluster lets
- * several VMs run on one only if they are in the same `guests` rule.
+ * shared_disk.c - <shareable/> disks, the only exception to the rule that a disk belongs to one VM (S8).
+ * QEMU does not lock them, so the cluster lets several VMs run on one only if they are in the same
+ * `guests` rule.
  */
 #include "core/fence/disk_fence.h"
 #include "core/guest/guest.h"
@@ -50,8 +51,8 @@ bool vm_shares_or_will_share_disk(const struct vm *vm, const char *path)
 
 /* ---- conflicts between VMs ---- */
 
-/* Returns the first of the disks selected by the bit mask `which` that `vm` also shares, now or after an
- * edit. Returns NULL if there is none. */
+/* Of the paths in `disk` that the bit mask `which` selects, returns the first that `vm` also has as a
+ * shared disk, now or after a pending edit. Returns NULL if there is none. */
 static const char *first_common_disk(char (*disk)[PATH_SIZE], unsigned disks, uint64_t which,
                                      const struct vm *vm)
 {
@@ -97,7 +98,7 @@ static struct disk_conflict find_disk_conflict(const struct state *s, const stru
     return (struct disk_conflict){NULL, NULL};
 }
 
-/* Enforces S8 for shared disks. */
+/* Whether a VM outside this VM's guest cluster might be running on one of its shared disks (S8). */
 bool shared_disk_has_conflict(const struct state *s, const struct vm *vm, char *why)
 {
     struct disk_conflict r = find_disk_conflict(s, vm, vm->disk, vm->disks, vm->shared, false);
@@ -159,7 +160,8 @@ static int check_lun_reservation_conflict(struct apply *a, const char *vm, char 
     return 0;
 }
 
-/* Checks the new definition of an active VM, which would get the shared disks immediately. */
+/* Checks an edited definition of a VM that is running or should be running. Such a VM would get the new
+ * shared disks immediately, so they must not conflict with other VMs (S8, G2). */
 static int check_active_vm_edit(struct apply *a, const struct vm *vm, const struct vm_next *d)
 {
     const struct rule *r = vm_guests_rule(vm);

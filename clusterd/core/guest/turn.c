@@ -56,8 +56,9 @@ static uint32_t settle_time_ms(const struct vm *vm)
 
 /* ---- the timer ---- */
 
-/* Fills in the VM's timer, and returns false if none is needed. The timer's number changes with each
- * change of the VM's status, which restarts the timer. */
+/* Fills in the timer that ends the VM's turn once it has been responsive for long enough, or else marks
+ * the turn as overdue. Returns false if no timer is needed. For a responsive VM, the timer's number
+ * changes with each new status report, which restarts the timer. */
 static bool get_turn_timer(const struct vm *vm, struct deadline *out)
 {
     bool rests = why_unresponsive(vm) == NULL;
@@ -142,8 +143,8 @@ bool turn_allows_migration(struct decide *d, const struct vm *vm, const struct o
     const char *state;
     char why[TEXT_SIZE];
 
-    /* These VMs do not wait: one that has lost its disks is already stalled (D8), and one on an exclusive
-     * volume must move with that volume (D13). */
+    /* Two kinds of member do not wait for their turn: one that has lost access to its disks is already
+     * stalled (D8), and one on an exclusive volume must move with that volume (D13). */
     if (r == NULL || d->s->shows_all || (o->flags & EVF_LOSS) != 0 || vm_exclusive(d->s, vm) != NULL) {
         return true;
     }

@@ -1,4 +1,7 @@
-/* uplink.c - VMs avoid a node whose bridge has lost its uplink, and leave it with network_loss=move. */
+/*
+ * uplink.c - keeps VMs off a node whose bridge has lost its physical link (uplink). A VM with
+ * network_loss=move is also migrated away from such a node.
+ */
 #include "core/guest/guest.h"
 #include "core/load/optimize.h"
 

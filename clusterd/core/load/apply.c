@@ -26,7 +26,7 @@ void balance_record_migration_end(struct apply *a, struct vm *vm, const struct o
     if (a->s->level < LOAD_LEVEL || !op_row(o->kind)->moves) {
         return;
     }
-    vm->moved_ms = a->e->time_ms; /* includes manual migrations, which the balancer must not undo */
+    vm->moved_ms = a->e->time_ms; /* also for manual migrations, so the balancer won't undo them */
     if ((o->flags & EVF_BALANCE) == 0 || n == NULL) {
         return;
     }

@@ -1,7 +1,9 @@
 /*
- * balance.c - finds the live migration that removes the most waiting time (REQ-P2).
+ * balance.c - finds the live migration that most reduces the time that VMs wait for CPU or memory
+ * (REQ-P2).
  *
- * Gains and costs are in the same unit, CPU seconds that VMs wait. Uneven load alone does not justify a move.
+ * Gains and costs are in the same unit, CPU seconds that VMs wait. Uneven load alone does not justify a
+ * move.
  */
 #include "core/load/optimize.h"
 
@@ -13,15 +15,17 @@
 #include "core/state_edit.h"
 
 #define GAIN_MIN    (ONE_CPU / 20)
-#define WAITING_MAX 1e9f /* cap, so that the sum of two values cannot overflow */
+#define WAITING_MAX 1e9f /* cap on waiting vCPUs, so that adding two cannot overflow */
 #define PAYBACK     2    /* a migration must gain at least this multiple of its cost */
-/* A shortage is expected to last as long again as it has lasted so far, up to this limit. */
+/* A node's CPU or memory shortage is assumed to continue for as long as it has already lasted, but at most
+ * this long. */
 #define HORIZON_MAX_MS   3600000
 #define MARGIN_PERCENT   5    /* the target must end up this much less loaded than the source is */
-#define HEADROOM_PERCENT 20   /* freeing up to this share of the source's CPUs is an extra gain */
-#define HEADROOM_WEIGHT  0.25 /* weight of that extra gain */
-#define CANDIDATES_MAX   256  /* most VMs for which one decision seeks a target */
-/* Limit on the number of failover capacity checks multiplied by the number of VMs. */
+#define HEADROOM_PERCENT 20   /* CPUs freed on the source earn a bonus, up to this share of them */
+#define HEADROOM_WEIGHT  0.25 /* weight of that bonus, relative to the waiting time removed */
+#define CANDIDATES_MAX   256  /* maximum number of VMs for which one decision seeks a target */
+/* Bounds the work of one decision: it makes about this number, divided by the number of VMs, of failover
+ * capacity checks. */
 #define SPARE_CHECK_VMS 4000
 
 struct candidate {
@@ -29,14 +33,14 @@ struct candidate {
     enum shortage of;
     uint32_t demand, gain; /* in thousandths of a CPU */
     uint32_t takes_ms, still_ms;
-    double worth; /* the gain over the horizon, less the cost */
+    double worth; /* the gain over the shortage's expected duration, minus the cost */
 };
 
 struct search {
     struct decide d;
     bool on_request;
     node_set suffering; /* nodes whose VMs wait for CPU or memory */
-    node_set busy;      /* nodes with a migration that is running or not yet measured */
+    node_set busy;      /* nodes in a migration, or whose last one's effect is not measured yet */
     struct candidate *candidate;
     unsigned candidates;
 };
@@ -148,8 +152,9 @@ static bool estimate_migration(const struct state *s, struct candidate *c)
     return ms < vm->set.migrate_timeout_ms;
 }
 
-/* Estimates the waiting that the migration removes. Uses the lower of the last sample, which reflects an
- * earlier migration, and the average, which ignores spikes. */
+/* Estimates by how much the migration reduces the node's waiting vCPUs, in thousandths. For the current
+ * waiting, it uses the lower of two values: the last sample, which already shows the effect of earlier
+ * migrations, and the average, which ignores spikes. */
 static uint32_t estimate_migration_gain(const struct load_series *node, const struct candidate *c)
 {
     float last = waiting_vcpus(&node->last, c->of), usual = waiting_vcpus(&node->window, c->of);
@@ -160,8 +165,8 @@ static uint32_t estimate_migration_gain(const struct load_series *node, const st
     return (uint32_t)(part < WAITING_MAX ? part : WAITING_MAX);
 }
 
-/* Returns the CPUs that the migration frees beyond its gain. If two VMs would both remove the waiting,
- * this favors the one that leaves the node headroom for peaks. */
+/* Returns how many CPUs the migration frees on the source beyond those needed to end the waiting there. If
+ * two VMs would both end the waiting, this favors the one that leaves the node more headroom for peaks. */
 static double cpus_freed_beyond_gain(const struct decide *d, const struct candidate *c)
 {
     double most = (double)d->s->node[c->vm->claim[0].node].cpus * ONE_CPU * HEADROOM_PERCENT / 100;
@@ -243,7 +248,8 @@ static bool has_capacity(const struct search *se, const struct candidate *c, uin
     const struct node_load *n = current_node_load(&se->d, node);
     uint32_t cpus = se->d.s->node[node].cpus;
     struct rating r = rating_of_node_for_vm(&se->d, c->vm, node);
-    /* With a CPU for each vCPU, the VMs can use the node fully without waiting for each other. */
+    /* If the node has a physical CPU for each vCPU, its VMs can use it fully without waiting for each
+     * other. */
     bool has_own_cpus =
         se->d.used.cpus[node] + c->vm->cpus <= cpus && n->other_cpu <= (float)cpus * ONE_CPU / 4;
 

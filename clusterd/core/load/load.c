@@ -11,12 +11,12 @@
 #define SLOTS_MAX          (1u << 17)
 #define KEPT_MS            (UINT64_C(7) * 86400000) /* a stopped or removed VM is remembered this long */
 
-/* A shortage begins when VMs spend SHORT_FROM of their time waiting. Once it has lasted for a window, it
- * continues until the share falls below SHORT_UNTIL. */
+/* A shortage begins when VMs spend the share SHORT_FROM of their time waiting for CPU or memory. Once it
+ * has lasted for balance_window_ms, it continues until the share falls below SHORT_UNTIL. */
 #define SHORT_FROM  0.05f
 #define SHORT_UNTIL 0.02f
-/* If all of a node's CPUs are busy, even a small share of waiting indicates overload, so it is weighted
- * up. */
+/* If the share SATURATED of a node's CPUs is busy, even a little waiting indicates overload. The share of
+ * time spent waiting is then multiplied by SATURATED_WEIGHT. */
 #define SATURATED        0.97f
 #define SATURATED_WEIGHT 25
 /* Waiting below this amount is ignored: nearly idle VMs spend a high share of their time waiting, but lose
@@ -32,7 +32,7 @@ uint32_t load_sample_interval_ms(const struct options *opt)
 
 uint64_t load_table_key_for_vm(const struct vm *vm)
 {
-    return name_hash(vm->uuid) | 1; /* 0 marks a free slot */
+    return name_hash(vm->uuid) | 1; /* never 0, because 0 marks a free slot */
 }
 
 /* ---- the table of VMs ---- */
@@ -105,7 +105,8 @@ static void blend_into_average(struct load *average, const struct load *sample, 
     }
 }
 
-/* The first samples count equally, so that a new average does not start from zero. */
+/* Returns the weight of a new sample in a moving average that spans `windows` times balance_window_ms.
+ * Until that span is filled, all samples count equally, so that a new average does not start from zero. */
 static float new_sample_weight(const struct load_series *series, const struct options *opt, unsigned windows)
 {
     uint32_t span = windows * (opt->balance_window_ms / load_sample_interval_ms(opt));
@@ -153,7 +154,7 @@ static void track_shortage(const struct loads *l, const struct options *opt, uin
     }
 }
 
-/* Adds the VMs' samples to their series. Returns their sum. */
+/* Adds each VM's sample to its series, and XORs the VM's key into *keys. Returns the sum of the samples. */
 static struct load add_vm_samples(struct loads *l, const struct options *opt,
                                   const struct node_sample *sample, uint64_t *keys)
 {

@@ -14,10 +14,12 @@
 #define LOAD_DAY_STEPS 48
 #define LOAD_STEP_MS   1800000
 #define LOAD_VMS_MAX   1024 /* most VMs in one sample */
-/* The long-term average spans this many times balance_window_ms, which is an hour by default. */
+/* The long-term average spans this many times balance_window_ms. With the default window, that is one
+ * hour. */
 #define LONG_WINDOWS 12
 
-/* X(figure, JSON key, sample units per JSON unit). Sample messages list the figures in this order. */
+/* The measured quantities: X(enum name, JSON key, divisor from a sample's value to the JSON value). The
+ * nodes' sample messages have them in this order. */
 #define LOAD_LIST(X)                                                                                         \
     X(LOAD_CPU, "cpu", 1000)            /* CPUs in use */                                                    \
     X(LOAD_READY, "cpu_ready", 1000)    /* vCPUs that are ready to run, but wait for a CPU */                \
@@ -61,10 +63,10 @@ struct node_load {
     /* LOAD_CPU and LOAD_STALL are measured for the whole host. The other figures are sums over the node's
      * VMs. */
     struct load_series series;
-    float other_cpu; /* CPU use outside of VMs, averaged over the window */
+    float other_cpu; /* CPU use outside of VMs, averaged over balance_window_ms */
     uint32_t available_mib;
     uint64_t since_ms; /* start of the current unbroken series of samples */
-    uint64_t vms;      /* the keys of the VMs in its last sample, combined by XOR */
+    uint64_t vms;      /* identifies the set of VMs in the last sample: their keys XORed */
     bool steady;       /* the previous sample had the same VMs */
     /* When each kind of shortage began, or 0 if the last sample did not show that shortage. */
     uint64_t short_since_ms[SHORTAGES];
@@ -102,7 +104,8 @@ const struct load_series *load_of_vm(const struct loads *l, const struct vm *vm)
 /* Returns the CPU that the VM would use if it never had to wait, in thousandths of a CPU. Uses the larger
  * of the short and the long average. */
 uint32_t load_vm_cpu_demand(const struct loads *l, const struct vm *vm);
-/* Returns the mean of the half hour `steps` half hours ago, or NULL if it has no samples. */
+/* Returns the mean load during a past half hour, or NULL if it has no samples. `steps` counts half hours
+ * back; 0 is the current one. */
 const struct load *load_mean_at_past_step(const struct loads *l, const struct load_series *series,
                                           unsigned steps);
 

@@ -63,7 +63,8 @@ node_set optimize_acceptable_nodes(const struct decide *d, const struct vm *vm)
     return member_no_more_crowded_nodes(vm, vm->claim[0].node) & ~vm_nodes_without_uplink(d, vm);
 }
 
-/* If the wall clock was set back by more than span_ms, the time does not count as recent. */
+/* Whether the wall clock time since_ms is less than span_ms ago. A future time, which occurs after the
+ * clock was set back, also counts if it is less than span_ms ahead. */
 bool optimize_time_is_within_span(const struct decide *d, int64_t since_ms, int64_t span_ms)
 {
     int64_t ms = d->w->loads->wall_ms - since_ms;
@@ -95,8 +96,9 @@ static void emit_advised_operation(struct decide *d, const struct advice *advice
     }
 }
 
-/* Reacts to failed application checks, lost uplinks and crowded guest clusters, which take priority over
- * optimization. Decides only one kind per call, because two kinds might choose the same VM. */
+/* Reacts to failed application checks, lost uplinks and guest cluster members that share a node. These
+ * take priority over load balancing and power saving. Handles only one of the three per call, because two
+ * might choose the same VM. */
 static int decide_guest_repairs(const struct state *s, const struct world *w, struct decisions *out)
 {
     unsigned before = out->n;
@@ -132,7 +134,7 @@ int core_decide_optimizations(const struct state *s, const struct world *w, stru
         balance_recommend_migration(s, w, false, &advice);
     }
     decide_init(&d, s, w, out);
-    if (advice.kind != ADVICE_WAKE) { /* the next migration would distort the result of the last one */
+    if (advice.kind != ADVICE_WAKE) { /* report first: a new migration would distort the measurement */
         balance_report_migration_effects(&d);
     }
     if (advice.kind != ADVICE_NONE && out->n == before) {

@@ -1,6 +1,7 @@
 /*
  * optimize.h - decisions based on the measured load: balancing (balance.c) and power saving (power.c). The
- * delayed reactions in guest/guest.h are triggered from here as well.
+ * reactions to failed application checks, lost uplinks and guest cluster members that share a node
+ * (guest/guest.h) are triggered from here as well.
  *
  * core_decide() reacts to each change of the state. These decisions depend on time and load instead, so
  * the coordinator runs them periodically, and only while core_decide() has nothing to do.
@@ -55,12 +56,14 @@ void balance_recommend_migration(const struct state *s, const struct world *w, b
                                  struct advice *out);
 /* Turns an EV_OP_BEGIN or EV_CMD_VM_MIGRATE into the advised migration. */
 int balance_fill_migration_event(const struct advice *advice, struct event *e);
-/* Records what a finished migration has gained, once that is measured. */
+/* Emits EV_BALANCE_RESULT for each finished balancing migration, once its effect on the load is measured
+ * or the wait for that has timed out. */
 void balance_report_migration_effects(struct decide *d);
 
 /* ---- apply.c ---- */
 
-/* Records a new migration in its source node, if the balancer chose it. */
+/* If the balancer chose this migration, records it in the source node's state, so that its effect can be
+ * measured later. */
 void balance_record_migration_start(struct apply *a, struct op *o);
 void balance_record_migration_end(struct apply *a, struct vm *vm, const struct op *o);
 int apply_balance_result(struct apply *a);

@@ -11,11 +11,11 @@
 #include "core/op/op.h"
 #include "core/placement/rating.h"
 
-/* Wake a node if the load exceeds this share of the CPUs left after the assumed node failures. The rest
- * absorbs load growth while the node boots. */
+/* Wake a node if the load exceeds this share of the CPUs that would remain after
+ * optimize_required_spare_nodes() node failures. The rest absorbs load growth while the node boots. */
 #define WAKE_PERCENT  90
 #define SLEEP_PERCENT 80
-#define CALM_WINDOWS  6 /* balance windows after a wake-up before any node is allowed to sleep */
+#define CALM_WINDOWS  6 /* no node sleeps for this many balance_window_ms after a wake-up */
 
 struct resources {
     uint64_t cpu, mib;
@@ -71,8 +71,8 @@ static struct resources required_resources(const struct decide *d)
     return need;
 }
 
-/* Names the resource that `nodes` would lack after the assumed failures, if their CPU use is limited to
- * `percent`. Returns NULL if they lack nothing. */
+/* Names the resource that `nodes` would lack after optimize_required_spare_nodes() of them fail, if at
+ * most `percent` of their CPUs may be used. Returns NULL if they lack nothing. */
 static const char *lacking_resource(const struct state *s, struct resources need, node_set nodes,
                                     unsigned percent)
 {
@@ -81,7 +81,8 @@ static const char *lacking_resource(const struct state *s, struct resources need
                                                                                              : NULL;
 }
 
-/* Simulates the failovers without these nodes, because the sums ignore rules, volumes and individual VM
+/* Whether the cluster survives the required number of node failures if the nodes in `without` are off. It
+ * simulates the failovers, because total CPU and memory say nothing about rules, volumes and individual VM
  * sizes. */
 static bool tolerates_failures(const struct decide *d, node_set without)
 {
@@ -117,7 +118,8 @@ static bool down_vm_needs_sleeping_node(const struct decide *d, uint32_t node)
     return false;
 }
 
-/* A node that has just woken has joined the cluster, but might still be mounting volumes. */
+/* Whether the node woke less than one load sample interval ago. It has then joined the cluster, but might
+ * still be mounting volumes. */
 static bool has_just_woken(const struct decide *d, uint32_t id)
 {
     const struct node *n = &d->s->node[id];

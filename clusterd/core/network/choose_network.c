@@ -27,7 +27,7 @@ static unsigned count_migrations(const struct state *s, const struct decisions *
 
 /* ---- bandwidth limits ---- */
 
-/* Converts a limit to whole MiB, at least 1. Keeps 0, which means no limit. */
+/* Converts a bandwidth limit from bytes/s to whole MiB/s, at least 1. Keeps 0, which means no limit. */
 static unsigned limit_to_mib(uint64_t bytes)
 {
     uint64_t mib = bytes / NETWORK_LIMIT_MIN;
@@ -97,7 +97,8 @@ unsigned network_list_migration_candidates(const struct state *s, const struct d
     return n;
 }
 
-/* Returns the first migration network by order and then by name, or NULL if there is none. */
+/* Returns the migration network with the lowest --order, and among those the first by name. Returns NULL
+ * if there is none. */
 static const struct network *preferred_network(const struct state *s)
 {
     const struct network *best = NULL;

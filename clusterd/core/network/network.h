@@ -42,7 +42,7 @@ unsigned network_list_migration_candidates(const struct state *s, const struct d
 /* Chooses the network for a JOB_MIGRATE event, and adds the reason to job->why. The event's source and
  * target must already be set. */
 void network_choose_for_migration(struct decide *d, struct event *job);
-/* Reassigns the running migrations after a network has appeared or failed (REQ-L12). */
+/* Chooses the network of each running migration again, after a network has appeared or failed (REQ-L12). */
 void networks_reassign_migrations(struct state *s);
 /* Records the network that the operation's migration uses; "" means corosync's addresses. */
 void network_record_on_op(struct state *s, uint64_t op, const char *network);
