@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#define LANES_UNKNOWN 2           /* simultaneous migrations until the bandwidth is measured */
-#define MEASURE_EVERY 10          /* compressed migrations until the link is measured again */
+#define LANES_UNKNOWN 2           /* migrations to run in parallel while the bandwidth is unknown */
+#define MEASURE_EVERY 10          /* measure the link's bandwidth at least once in this many migrations */
 #define SMALL_KIB     (16 * 1024) /* a smaller transfer is too short to measure the bandwidth */
 
 static void update_average(uint32_t *average, uint64_t seen)
@@ -58,8 +58,8 @@ uint64_t pace_parse_number(const char *said, const char *key)
     return parse_thousandths(find_number_after_key(said, key)) / 1000;
 }
 
-/* Returns the "bytes" figure in KiB. pace_parse_number() truncates values above 1.67 TiB; below level 7 it
- * must still be used, so that all nodes compute the same state. */
+/* Returns the agent's "bytes" figure in KiB. pace_parse_number() truncates values above 1.67 TiB. Below
+ * feature level 7 it must still be used, so that all nodes compute the same state. */
 static uint64_t parse_sent_kib(const char *said, unsigned level)
 {
     const char *at = find_number_after_key(said, "bytes");
@@ -116,7 +116,7 @@ void pace_record_migration(struct pace *n, struct vm_pace *vm, const char *said,
     if (kib == 0 || rate == 0) {
         return;
     }
-    if (packed) { /* compressed: count what the link could have carried in that time */
+    if (packed) { /* compressed: use the amount that the link could have sent in that time */
         bandwidth = n->line_kib_s != 0 ? n->line_kib_s : peak * (others + 1);
         kib = bandwidth != 0 ? sent_ms * bandwidth / (others + 1) / 1000 : kib;
         rate = bandwidth / (others + 1);

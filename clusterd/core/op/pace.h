@@ -46,14 +46,15 @@ struct vm_pace {
 /*
  * Records a successful live migration. `said` is the agent's statistics ("total_ms=… bytes=… rate_mib_s=…
  * dirty_mib_s=… downtime_ms=…"); figures may be missing. took_ms is the job's duration, `others` the
- * number of simultaneous migrations from the node, and `level` the cluster's feature level.
+ * number of other migrations that left the node at the same time, and `level` the cluster's feature level.
  */
 void pace_record_migration(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms,
                            unsigned others, unsigned level);
 /* Records the bandwidth of an aborted live migration. `said` is "bytes=… rate_mib_s=… …". */
 void pace_record_aborted_migration(struct pace *n, const char *said, unsigned others, unsigned level);
-/* These record a save ("bytes=… save_ms=… fsync_ms=… checksum_ms=…") and a restore ("checksum_ms=…
- * restore_ms=…"). A restore's size is taken from the VM's statistics. */
+/* These update the statistics from the agent's figures for a save ("bytes=… save_ms=… fsync_ms=…
+ * checksum_ms=…") and for a restore ("checksum_ms=… restore_ms=…"). A restore reports no size, so vm->kib
+ * is used. */
 void pace_record_save(struct pace *n, struct vm_pace *vm, const char *said, unsigned level);
 void pace_record_restore(struct pace *n, const struct vm_pace *vm, const char *said);
 /* Returns the number after "KEY=" in an agent's statistics, or 0 if the key is missing. */

@@ -19,27 +19,28 @@ static int check_quick_migration_allowed(struct apply *a, const struct vm *vm)
                         a->s->node[(uint32_t)__builtin_ctzll(vm->unseen) + 1].name, vm->name);
 }
 
-/* Whether warm saves are disabled. They need QUICK_WARM_LEVEL, because older nodes ignore the target's
- * claim. */
+/* Whether saving a VM while it keeps running (a warm save) is disabled. It needs QUICK_WARM_LEVEL, because
+ * older nodes ignore the claim that such a save creates on the target node. */
 static bool warm_save_disabled(const struct state *s)
 {
     return s->opt.quick_method == QUICK_COLD || s->level < QUICK_WARM_LEVEL;
 }
 
-/* Whether the target might read stale data. With quick_method=auto, a passed image lock test between the
- * two nodes is the evidence that one sees the other's writes immediately (C5). */
+/* Whether the target node might read outdated disk data after a save during which the VM kept running.
+ * With quick_method=auto, the target is trusted to see the source's writes immediately only if disk image
+ * locks were shown to work between the two nodes (C5). */
 static bool target_might_read_stale_data(const struct state *s, const struct vm *vm, uint32_t to)
 {
     return s->opt.quick_method != QUICK_WARM && !vm_locks_proven(s, vm, vm->claim[0].node, to);
 }
 
-/* Returns why the VM must be paused for the whole save, or NULL if a warm save is possible. */
+/* Returns why the VM must be paused for the whole save, or NULL if it can keep running while it is saved. */
 static const char *why_save_must_pause_vm(const struct decide *d, const struct vm *vm, uint32_t to)
 {
     return warm_save_disabled(d->s)          ? "quick_method=cold"
            : vm_exclusive(d->s, vm) != NULL  ? "only one node at a time can mount the VM's volume"
            : vm->claim[0].obs != OBS_RUNNING ? "the VM was already paused"
-           /* The VM's cached writes reach the storage late (C4). */
+           /* Such a VM's writes might stay in the host's page cache, unseen by the target (C4). */
            : vm_stuck_live(vm) != NULL   ? vm_stuck_live(vm)
            : vm_device(d->s, vm) != NULL ? "the VM has a block device or network disk"
            : target_might_read_stale_data(d->s, vm, to)
@@ -60,8 +61,8 @@ bool quick_can_save_while_running(const struct decide *d, const struct vm *vm)
     return false;
 }
 
-/* Schedules the save. For a warm save, the target gets a claim and reads the memory while it is written
- * (C1). */
+/* Schedules the save. If the VM keeps running meanwhile, the target node gets a claim and reads the save
+ * file while it is being written (C1). */
 static void emit_save_job(struct decide *d, const struct vm *vm, uint32_t to, const char *why)
 {
     const char *cold = why_save_must_pause_vm(d, vm, to);
@@ -99,7 +100,7 @@ static void decide_quick_migration_step(struct decide *d, const struct vm *vm, c
                                   "restore it on the target node, which may have all of its memory (S7)");
         if (e != NULL) {
             e->flags = EVF_WARM;
-            d->starts[c->node]++; /* exempt from starts_per_node, but counted for later starts */
+            d->starts[c->node]++; /* ignores starts_per_node, but counts towards it */
         }
         return;
     }
@@ -112,7 +113,7 @@ static void decide_quick_migration_step(struct decide *d, const struct vm *vm, c
         decide_step_to_get_vm_running(d, vm, o);
         return;
     }
-    if (o->to == o->from) { /* no other node could restore the VM */
+    if (o->to == o->from) { /* the VM is back on its source: no other node could restore it */
         decide_op_failed(d, o, "the VM was restored on its source node");
         return;
     }

@@ -14,8 +14,8 @@ static bool vm_might_exist_elsewhere(const struct vm *vm)
     return vm->unseen != 0 || vm->abroad != ABROAD_NO || vm_may_be_at_site(vm);
 }
 
-/* Requires --restart. This runs after all other checks, so the operator is asked to confirm only a restart
- * that can happen. */
+/* Rejects the command unless the operator has confirmed the restart with --restart. This runs after all
+ * other checks, so the operator is asked to confirm only a restart that can happen. */
 static int check_restart_confirmed(struct apply *a, const struct vm *vm)
 {
     const struct node *to = state_node(a->s, a->e->to);

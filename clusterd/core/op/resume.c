@@ -70,7 +70,8 @@ static int begin_node_resume(struct apply *a)
         losses_reset(n);
         return 0;
     }
-    /* A reboot ends an until-boot drain, but failback is still allowed. */
+    /* An active node can be resumed only to fail its VMs back, as after a reboot has ended a drain with
+     * --until-boot. */
     if (n->mode == MODE_ACTIVE && ((!now && !later) || n->op != 0 || !has_vms_to_fail_back(a->s, n))) {
         return reject(a, RC_REFUSED, "node '%s' is already active", n->name);
     }
@@ -127,8 +128,9 @@ static int begin_deferred_failback(struct apply *a)
     return 0;
 }
 
-/* Drops the failback of the VMs that have not returned. If the cluster itself cancelled the operation, as
- * when the host shuts down, they can still fail back later. */
+/* Cancels the pending failback of the VMs that have not returned to the node. The exception is an
+ * operation that the cluster itself cancelled, as when the host shuts down: those VMs can still fail back
+ * later. */
 static void handle_node_resume_end(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);

@@ -24,8 +24,8 @@ static void revert_wanted_state_after_save(struct vm *vm, bool cancelled)
     }
 }
 
-/* In a live migration to another site, QEMU pauses the guest itself, so a pause through libvirt must be an
- * operator's. */
+/* Marks the VM as suspended by an operator if a job finds it paused through libvirt during a live
+ * migration to another site. That migration pauses the guest from within QEMU, so it cannot be the cause. */
 void save_record_operator_suspend(const struct apply *a, struct vm *vm, enum obs_state seen)
 {
     if (a->s->level >= REPLICA_LIVE_LEVEL && vm_is_failing_over_live(a->s, vm) && seen == OBS_PAUSED &&
@@ -49,7 +49,7 @@ static void decide_vm_save_step(struct decide *d, const struct vm *vm, const str
             return;
         }
         decide_op_failed(d, o, "");
-    } else if (!vm_savable(d->s, vm)) { /* discovered after the operation began (L2) */
+    } else if (!vm_savable(d->s, vm)) { /* an obstacle found after the operation began (L2) */
         char why[TEXT_SIZE];
 
         text_format(why, sizeof why, "the VM cannot be saved%s%s", vm->fixed[0] != '\0' ? ": " : "",

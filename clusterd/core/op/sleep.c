@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-#define WAKE_PAUSE_MS 15000 /* retry interval; powering on has no effect during a shutdown */
+#define WAKE_PAUSE_MS 15000 /* between power-on attempts, which a host ignores while shutting down */
 #define WAKE_PAUSED   1u    /* in op->phase: waiting for WAKE_PAUSE_MS */
 #define WAKE_SENT     2u    /* in op->phase: a power-on job has succeeded */
 
@@ -180,7 +180,8 @@ void sleep_handle_job_end(struct apply *a, const struct job *j, const char *fail
     struct op *o = state_op(a->s, j->op);
     struct node *n = state_node(a->s, j->node);
 
-    /* The shutdown may have begun despite a failure, so the node stays drained until it is woken (N7). */
+    /* The host might be shutting down even though the power-off job failed, so the node stays drained
+     * until it is woken (N7). */
     if (j->kind == JOB_POWER_OFF && failure != NULL && n != NULL) {
         n->sleep.verified = false;
         text_format(n->error, sizeof n->error, "cannot shut the host down to save power: %.300s", failure);
@@ -232,11 +233,11 @@ void sleep_handle_node_up(struct apply *a, struct node *n, bool new_boot)
     }
     n->sleep.verified = n->sleep.verified || (o != NULL && o->kind == OP_WAKE && (o->phase & WAKE_SENT) != 0);
     op_end_of_node(a, n->id, OP_WAKE, OPS_DONE, NULL);
-    set_sleep_state(a, n, SLEEP_AWAKE); /* the reboot ends its until_boot drain */
+    set_sleep_state(a, n, SLEEP_AWAKE); /* its drain lasts only until this boot, so it ends too */
 }
 
-/* Handles a wake-up that failed or was cancelled. A host that is still running after all attempts never
- * shut down, and returns to service. */
+/* Handles a wake-up that failed or was cancelled. If it failed and the node is not offline, the host never
+ * shut down, so the node is made active again. */
 static void handle_node_wake_end(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);

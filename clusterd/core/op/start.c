@@ -36,7 +36,8 @@ static int check_requested_node(struct apply *a, struct vm *vm, uint32_t to)
     uint64_t ran = vm->files_ran;
     node_set lacks = vm->lacks, lacks_feature = vm->lacks_feature;
 
-    /* No node reports having the VM's host resources. The reports might be wrong, so let libvirt decide. */
+    /* If no node reports having the host features that the VM needs, the reports might be wrong. Ignore
+     * this node's report, and let libvirt decide. */
     if (vm_host_nowhere(a->s, vm)) {
         vm_host_doubt(vm, NODE_BIT(to));
     }

@@ -3,7 +3,8 @@
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
 
-/* Whether the VM was restored but is still paused. Its saved state is already marked as used (S7). */
+/* Whether the VM was restored from its saved state but has not resumed. That state is already marked so
+ * that it is never restored again (S7). */
 static bool is_restored_but_paused(const struct vm *vm)
 {
     return vm->saved.tag != 0 && vm->saved.consumed && vm->claims == 1 && vm->claim[0].obs == OBS_PAUSED;
@@ -25,8 +26,8 @@ static int check_vm_stop_allowed(struct apply *a, const struct vm *vm)
     return 0;
 }
 
-/* Whether this stop cancels a running start. The start's job finishes first, so that it is known what to
- * stop (C1). */
+/* Whether this stop command cancels start operation `o`, whose job is running. That job finishes first, so
+ * that the cluster knows whether there is a VM to stop (C1). */
 static bool stop_cancels_running_start(const struct apply *a, const struct vm *vm, const struct op *o)
 {
     return a->s->level >= 3 && o->kind == OP_START && vm->job != 0 && (a->e->flags & EVF_SAVE) == 0;
@@ -55,8 +56,8 @@ static int begin_vm_stop(struct apply *a)
     }
     usable = vm_is_saved(vm);
     old = state_op(a->s, vm->op);
-    /* A migration that is queued in a drain or failback gives way. Cancelling it manually would not help,
-     * because its parent would begin it again. */
+    /* The stop replaces a migration that a drain or failback has queued. Asking the operator to cancel
+     * that migration would not help, because the drain or failback would begin it again. */
     turn = old != NULL && old->parent != 0 && vm_move_waits(a->s, vm) != 0;
     /* A VM that is only waiting to start can be stopped immediately. */
     if (old != NULL && !stop_cancels_running_start(a, vm, old) &&

@@ -40,7 +40,8 @@ static const char *requested_volume_for_file(const struct event *e, const char *
     return named ? all : volume;
 }
 
-/* Returns the existing disk that a `target` pair directly after the `volume` pair kv[i] names, or NULL. */
+/* The event's key=value pair kv[i] names a target volume. If the next pair has the key "target", returns
+ * its value: an existing disk on that volume to copy into. Otherwise returns NULL. */
 static const char *target_disk_after_volume_arg(const struct apply *a, unsigned i)
 {
     const struct event *e = a->e;
@@ -50,8 +51,8 @@ static const char *target_disk_after_volume_arg(const struct apply *a, unsigned 
                : NULL;
 }
 
-/* Returns the existing disk that the command names as this file's target, or NULL. A disk's backing files
- * share its target. */
+/* Returns the existing disk into which the command asks to copy this file, or NULL. A disk's backing files
+ * have the same target as the disk. */
 static const char *requested_target_disk_for_file(const struct apply *a, const char *path)
 {
     const char *target = NULL;
@@ -105,8 +106,8 @@ static int check_target_volume(struct apply *a, const struct vm *vm, const char 
     return 0;
 }
 
-/* Checks that the volumes and disks in the command exist, and that each volume has enough free space. A
- * `bytes` pair gives the amount of data for the preceding volume. */
+/* Checks that the volumes and disks in the command exist, and that each volume has enough free space. In
+ * the event, a `bytes=N` after a `volume=V` gives the amount of data to be copied to V. */
 static int check_requested_targets(struct apply *a, const struct vm *vm)
 {
     const struct event *e = a->e;
@@ -186,7 +187,8 @@ static int check_vm_disks_can_move(struct apply *a, const struct vm *vm)
     return 0;
 }
 
-/* Checks that at least one node has identified the VM's block devices, so that it can copy them (D1). */
+/* Checks that at least one node has confirmed the identity (WWID or UUID) of the VM's block devices, so
+ * that this node can copy them (D1). */
 static int check_block_devices_identified(struct apply *a, const struct vm *vm)
 {
     char why[TEXT_SIZE] = "";
@@ -249,7 +251,8 @@ static const struct volume *find_firmware_dir(const struct state *s, const struc
         }
     }
     for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
-        /* An open CD-ROM image also moves later, but it is not the firmware directory. */
+        /* Use the firmware directory whose move an earlier migration postponed. An open CD-ROM image is
+         * postponed in the same way, so skip entries that are among the VM's disks. */
         if (vm->copy->file[i].is == COPIED_LATER &&
             (s->level < STORAGE_FIRMWARE_LEVEL || !disks_have(vm->disk, vm->disks, vm->copy->file[i].from))) {
             text_copy(folder, PATH_SIZE, vm->copy->file[i].from);
@@ -272,7 +275,8 @@ static struct vm_copied *add_file_to_copy_plan(struct vm_copy *c, const char *fr
     return f;
 }
 
-/* Adds the files that an earlier storage migration left to be deleted. */
+/* Adds the old files that an earlier storage migration has not deleted yet to the plan c, so that this one
+ * deletes them. */
 static void carry_over_undeleted_files(const struct state *s, const struct vm *vm, struct vm_copy *c)
 {
     struct buf b = BUF_INIT;
@@ -293,10 +297,10 @@ static void carry_over_undeleted_files(const struct state *s, const struct vm *v
     buf_fini(&b);
 }
 
-/* Names a copy whose source or target is not a file. The name derives from the VM's name, because a
- * device's name may be meaningless or unsuitable for a file. The prefix "vm-" avoids names that LVM
- * reserves, such as "snapshot…". If the disk cannot be tagged, the VM's UUID in the name identifies its
- * owner (D3). */
+/* Builds the path of a disk's copy if the source or the target is not a file. The name derives from the
+ * VM's name, because a device's name may be meaningless or unsuitable for a file. The prefix "vm-" avoids
+ * names that LVM reserves, such as "snapshot…". If the storage cannot record a disk's owner in a tag, as
+ * LVM can, the name includes the VM's UUID instead (D3). */
 static bool generate_disk_copy_name(const struct vm *vm, const struct volume *to, const char *tag,
                                     char out[PATH_SIZE])
 {
@@ -369,7 +373,7 @@ static int add_disk_to_copy_plan(struct apply *a, const struct vm *vm, struct vm
         return RC_REFUSED;
     }
     if (other != NULL) {
-        return 0; /* a shared template stays, as the copy's backing file */
+        return 0; /* an image that other VMs use stays, as the copy's backing file */
     }
     f = add_file_to_copy_plan(c, path);
     if (f != NULL && target != NULL) {
@@ -380,14 +384,15 @@ static int add_disk_to_copy_plan(struct apply *a, const struct vm *vm, struct vm
     return 0;
 }
 
-/* Adds the VM's firmware directory and saved state, which follow its first disk (D4, C6). */
+/* Adds the VM's firmware directory and saved state to the plan c. They move to the same volume as its
+ * first disk (D4, C6). */
 static int add_firmware_and_saved_state(struct apply *a, const struct vm *vm, struct vm_copy *c,
                                         const struct volume *to, const char *folder)
 {
     const struct volume *from = vm_volume(a->s, vm->saved.path);
     struct vm_copied *f;
 
-    if (vm_is_saved(vm) && from != NULL) { /* a saved state refers to the disks, so it is always rewritten */
+    if (vm_is_saved(vm) && from != NULL) { /* always copied: it holds the disks' paths */
         f = add_file_to_copy_plan(c, vm->saved.path);
         if (f == NULL || !assign_unique_copy_name(a->s, vm, c, f, from, to)) {
             return reject_path_too_long(a, WORDING(a->s, "the VM's saved state", "its saved state"), to);
@@ -558,9 +563,10 @@ static int begin_requested_storage_migration(struct apply *a)
 }
 
 /*
- * Begins a storage migration for a volume drain. The event has the same pairs as the command, but no
- * target node and no `bytes`. A refusal is stored in vm->error, so every message that
- * begin_storage_migration() can produce here needs WORDING (A13).
+ * Begins a storage migration for a volume drain. The event has the same key=value pairs as the operator's
+ * command, but no target node and no `bytes`. A refusal is stored in vm->error, which must be identical on
+ * all versions, so every message that begin_storage_migration() can produce here must use the WORDING()
+ * macro (A13).
  */
 static int begin_storage_migration_for_drain(struct apply *a)
 {

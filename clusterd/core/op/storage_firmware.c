@@ -11,16 +11,16 @@
 
 #define FIRMWARE "the UEFI variables and TPM state"
 
-/* ---- the method ---- */
+/* ---- choosing how to move the firmware state ---- */
 
 struct firmware_method {
     enum { METHOD_NONE, METHOD_LIVE, METHOD_SAVE } kind;
     uint32_t to;
-    bool soon; /* METHOD_NONE: the obstacle is temporary */
+    bool soon; /* with METHOD_NONE: whether a method should become possible soon */
     char why[TEXT_SIZE];
 };
 
-/* Returns the entry for the VM's firmware directory if it still has to move, otherwise NULL. */
+/* Returns the entry of vm->copy for the VM's firmware directory if that still has to move, otherwise NULL. */
 static const struct vm_copied *pending_firmware_dir(const struct state *s, const struct vm *vm)
 {
     for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
@@ -36,7 +36,8 @@ static const struct vm_copied *pending_firmware_dir(const struct state *s, const
     return NULL;
 }
 
-/* Returns why the VM must keep its current QEMU process, or NULL. */
+/* Returns why the VM must not get a new QEMU process, by live migration or by save and restore. Returns
+ * NULL if it can. */
 static const char *why_vm_must_keep_qemu_process(const struct state *s, const struct vm *vm)
 {
     char why[TEXT_SIZE], hint[TEXT_SIZE];
@@ -104,7 +105,8 @@ static uint32_t choose_live_migration_target(const struct decide *d, const struc
         text_copy(why, TEXT_SIZE, never);
         return 0;
     }
-    /* Placement knows only the volumes in the definition, which a dry run has not changed. */
+    /* Placement checks only the volumes in the VM's definition, which in a dry run still names the old
+     * ones. So skip nodes that have not verified the new volumes. */
     while ((to = place_choose(d, vm, &p, soon, why)) != 0 &&
            copy_find_unverified_volume(d->s, vm, to) != NULL) {
         missing = copy_find_unverified_volume(d->s, vm, to);
@@ -119,7 +121,8 @@ static uint32_t choose_live_migration_target(const struct decide *d, const struc
     return to;
 }
 
-/* Whether all of the VM's disks end up on volume `to`. Only then does a hint suggest --storage. */
+/* Whether all of the VM's disks end up on volume `to`. Only then can a hint to the operator suggest
+ * --storage, which moves all disks, instead of --disk. */
 static bool all_disks_end_up_on_volume(const struct vm *vm, const struct volume *to)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
@@ -171,7 +174,7 @@ static void choose_firmware_move_method(const struct decide *d, const struct vm 
     } else {
         text_format(remedy, sizeof remedy, "stop the VM: clusterctl vm stop %s", vm->name);
     }
-    /* A long reason is shortened, so that the command stays complete. */
+    /* Truncate a long reason, so that the suggested command at the end of the text is not cut off. */
     text_format(m->why, TEXT_SIZE, "%s%.*s; to move them, %s", stay,
                 (int)(TEXT_SIZE - sizeof stay - sizeof "; to move them, " - strlen(remedy)), reason, remedy);
 }
@@ -189,7 +192,8 @@ void storage_firmware_explain_method(const struct decide *d, const struct vm *vm
 
 /* ---- the steps ---- */
 
-/* Returns a copy of the operation that the migration code treats as automatic, with this route and reason. */
+/* Returns a copy of the operation with this source, target and reason. The copy names no operator, so the
+ * migration code treats it as begun by the cluster. */
 static struct op copy_op_as_automatic_move(const struct op *o, uint32_t from, uint32_t to, const char *why)
 {
     struct op step = *o;
@@ -217,8 +221,9 @@ static bool node_can_copy_vm_files(const struct decide *d, const struct vm *vm, 
            copy_vm_block_devices_are_identified(d->s, vm, node);
 }
 
-/* The copy runs immediately or not at all, because the VM is paused meanwhile. The restore uses the
- * directory that the definition names, whether or not the copy has succeeded. */
+/* Copies the saved VM's firmware state, then restores the VM. The copy is skipped unless it can run
+ * immediately, because the VM is down meanwhile. The restore uses the firmware directory that the
+ * definition names, whether or not the copy has succeeded. */
 bool storage_firmware_decide_restore(struct decide *d, const struct vm *vm, const struct op *o)
 {
     struct op step;
@@ -245,7 +250,8 @@ static void begin_firmware_move(struct decide *d, const struct vm *vm, const str
     char why[TEXT_SIZE];
     struct firmware_method m;
 
-    /* An agent on node `busy` might be deleting the same directory, left by an earlier migration. */
+    /* An agent on node `busy` might still be deleting an earlier migration's old files, which can include
+     * the directory that the firmware state would move to. */
     if (busy != 0) {
         text_format(why, sizeof why,
                     FIRMWARE " cannot be moved while node '%s' may still be deleting the VM's old files (D3)",
@@ -264,7 +270,7 @@ static void begin_firmware_move(struct decide *d, const struct vm *vm, const str
         (void)decide_emit_job(d, vm, JOB_SAVE, vm->claim[0].node, m.why);
     } else if (m.soon) {
         decide_note(d, "waiting for a node to which the VM can be live-migrated to move " FIRMWARE " (D4)");
-    } else { /* firmware state that cannot move fails only a volume drain, which must empty the volume */
+    } else { /* the firmware state stays; this is a failure only in a volume drain */
         decide_op_end(d, o, o->parent != 0 ? OPS_FAILED : OPS_DONE, m.why);
     }
 }
@@ -354,13 +360,13 @@ bool storage_firmware_record_job_start(struct apply *a, struct vm *vm, struct op
         return false;
     }
     if (kind == JOB_COPY || (a->e->flags & EVF_FOLLOWS) != 0) {
-        o->phase &= ~STORAGE_DELETED; /* the old directory is deleted before the operation ends */
+        o->phase &= ~STORAGE_DELETED; /* run the deletion step again, for the old firmware directory */
     }
     if (kind == JOB_MIGRATE && (o->phase & FIRMWARE_SENT) != 0) {
         o->phase |= FIRMWARE_RETURNED;
     } else if (kind == JOB_MIGRATE && (o->to == 0 || o->to == a->e->node)) {
         o->phase |= FIRMWARE_SENT;
-        o->limit = 0; /* a limit that suits the disks could keep the migration from converging */
+        o->limit = 0; /* the disks' rate limit might keep the memory from converging */
         set_op_note(o, a->e->why);
         /* Save to the new volume, because the old one might be full. */
     } else if (kind == JOB_SAVE && f != NULL) {

@@ -20,7 +20,8 @@
 #define FIRMWARE_COPIED   0x800u  /* the copy while the VM is saved */
 #define FIRMWARE_NOTED    0x1000u /* op->why is a note for the operator */
 
-/* Writes which method would move the firmware state now, and why. */
+/* Writes a message that says whether the firmware state would now move by live migration, by save and
+ * restore, or not at all, and why. */
 void storage_firmware_explain_method(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE]);
 /* Decides the next step while the VM has a saved state from this operation. Returns false if it has none. */
 bool storage_firmware_decide_restore(struct decide *d, const struct vm *vm, const struct op *o);
@@ -28,8 +29,8 @@ bool storage_firmware_decide_restore(struct decide *d, const struct vm *vm, cons
  * the firmware state needs no step. */
 bool storage_firmware_decide_step(struct decide *d, const struct vm *vm, const struct op *o);
 
-/* Records the start of a job of an OP_STORAGE. Returns true for a firmware step, which leaves op->to
- * unchanged. */
+/* Records the start of a job of an OP_STORAGE. Returns true once the operation has begun to move the
+ * firmware state; the caller must then leave op->to unchanged. */
 bool storage_firmware_record_job_start(struct apply *a, struct vm *vm, struct op *o, enum job_kind kind);
 void storage_firmware_handle_op_end(struct apply *a, const struct op *o);
 

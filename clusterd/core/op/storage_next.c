@@ -9,7 +9,8 @@
 
 #include <string.h>
 
-/* Whether a job on node `at` copies disks on `node` or, if v is set, from or to volume v on any node. */
+/* Whether a job copies a VM's disks and counts against a limit. If v is NULL, it counts if the node that
+ * runs it (`at`) is `node`. Otherwise it counts if it copies from or to volume v. */
 static bool is_matching_copy_job(const struct state *s, uint64_t kind, const char *name, uint32_t at,
                                  uint32_t node, const struct volume *v)
 {
@@ -88,8 +89,10 @@ static unsigned rank_copy_node(const struct decide *d, uint32_t node, uint32_t p
     return (d->s->node[node].mode != MODE_DRAINED ? 2 : 0) + (node == prefer ? 1 : 0);
 }
 
-/* A running VM's logical volumes are active only on its node, so the job must run there. Deleting other
- * disks need not wait until the nodes have identified the VM's new devices. */
+/* Chooses the node that copies or deletes the files of a storage migration, or returns 0. If LVM is
+ * involved and the VM is running, only its own node qualifies, because its logical volumes are active only
+ * there. The node must have confirmed the identity of the VM's block devices, unless it only deletes disks
+ * outside LVM. */
 uint32_t copy_choose_node(const struct decide *d, const struct vm *vm, bool deletes)
 {
     uint32_t prefer = vm->claims ? vm->claim[0].node : vm->owner, best = 0;
@@ -128,7 +131,8 @@ static void await_inventory(struct decide *d, const struct op *o, uint32_t node)
     decide_op_end(d, o, OPS_FAILED, why);
 }
 
-/* Whether the node has verified the volume, or will shortly. Otherwise `why` has the reason. */
+/* Whether the node has verified that it sees the volume's shared storage, or will shortly. Otherwise `why`
+ * has the reason. */
 static bool volume_ready_soon(const struct decide *d, const struct volume *v, uint32_t node,
                               char why[TEXT_SIZE])
 {
@@ -182,8 +186,8 @@ static bool can_copy_soon(const struct decide *d, const struct vm *vm, const str
     return copy_vm_block_devices_are_identified(d->s, vm, n->id) || !vm_host_lacks(d->s, vm, n->id, why);
 }
 
-/* Waits for a node that is starting up, or mounting or verifying a volume. Fails the operation if there is
- * none (L2). */
+/* Called when no node can copy the VM's disks now. Waits if some node soon can, because it is starting up,
+ * or mounting or verifying a volume. Otherwise fails the operation (L2). */
 static void await_node_able_to_copy(struct decide *d, const struct vm *vm, const struct op *o)
 {
     char text[TEXT_SIZE] = "no node can copy the VM's disks", why[TEXT_SIZE];
@@ -238,7 +242,7 @@ static void decide_disk_copy(struct decide *d, const struct vm *vm, const struct
         decide_op_failed(
             d, o, "the VM stopped while its disks were being copied; it will start from the old disks");
     } else if (vm->copy->begun && (o->phase & STORAGE_MADE) == 0) {
-        /* A retry would need new file names (D3). */
+        /* The copy was interrupted. Fail instead of retrying, because a retry needs new file names (D3). */
         decide_op_failed(d, o,
                          "the storage migration was interrupted, because contact with clusterd on the "
                          "copying node was lost; start the migration again");
@@ -304,7 +308,7 @@ void storage_decide_migration_step(struct decide *d, const struct vm *vm, const 
     if (storage_firmware_decide_restore(d, vm, o)) {
         return;
     }
-    if (vm->claims != 0 && vm_is_saved(vm)) { /* only a start is allowed to use up the saved state (S7) */
+    if (vm->claims != 0 && vm_is_saved(vm)) { /* only a start is allowed to resume it (S7) */
         decide_op_end(d, o, OPS_FAILED, "the VM is being restored; try again when it is running");
     } else if (vm->claims != 0 && vm->claim[0].obs == OBS_PAUSED && !vm->suspended) {
         /* The definition now names the files that the VM uses, so the VM is allowed to resume (D2). */
@@ -347,7 +351,7 @@ bool storage_decide_cleanup(struct decide *d, const struct vm *vm)
     bool starts = vm->wanted == WANT_RUNNING && vm_comes_back(vm) && (vm->unit == 0 || vm->plan != 0);
     bool as_wanted =
         vm->claims == 0 ? !starts : vm->claim[0].obs == OBS_RUNNING && vm->wanted == WANT_RUNNING;
-    bool stands = vm->wait || vm->suspended || resume_is_abandoned(vm); /* no other job is due now */
+    bool stands = vm->wait || vm->suspended || resume_is_abandoned(vm); /* it will not start or resume now */
     bool later;
     uint32_t node;
 

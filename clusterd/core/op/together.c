@@ -13,10 +13,11 @@
 
 #include <string.h>
 
-/* Attempts to move the VMs back to the source, in addition to the attempts in the operation's row
- * (kinds.h). */
+/* Attempts to move the VMs back to the source node, after the attempts to reach the target (see kinds.h)
+ * are used up. */
 #define TRIES_BACK DRAIN_TRIES
-/* In op->phase: the current attempt has failed. It counts once, however many of its parts fail. */
+/* In op->phase: the current attempt has failed. It counts as one attempt, however many VMs fail to migrate
+ * in it. */
 #define TRY_FAILED 1u
 
 static uint32_t current_node(const struct vm *vm)
@@ -116,15 +117,15 @@ bool together_vm_needs_group_move(const struct state *s, struct vm *vm, uint32_t
     for (unsigned i = 1; i < n; i++) {
         uint32_t at = current_node(group[i]);
 
-        if (to != 0 ? at != to : at == current_node(vm)) { /* otherwise the VM just joins the others */
+        if (to != 0 ? at != to : at == current_node(vm)) { /* this VM has to move too */
             return true;
         }
     }
     return false;
 }
 
-/* Lets a command share the group's running operation if it asks for the same target, as when one command
- * names several of the VMs. Otherwise rejects it. */
+/* Handles a migrate command for a VM whose group is already migrating. If it names the same target or
+ * none, it shares operation `o`, as when one command names several of the VMs. Otherwise it is rejected. */
 static int join_running_move(struct apply *a, const struct vm *vm, const struct op *o)
 {
     if (o->cancel || (a->e->to != 0 && a->e->to != o->to)) {
@@ -234,7 +235,7 @@ int together_begin_group_migration(struct apply *a, struct vm *vm)
     return 0;
 }
 
-/* Uses up the attempts to reach the target, so that the VMs move back. */
+/* Makes the group's VMs move back to the source, by marking all attempts to reach the target as used. */
 static void start_moving_back(struct op *o)
 {
     uint32_t tries = op_row(OP_TOGETHER)->tries;
@@ -253,7 +254,7 @@ void together_abort_group_migration(const struct state *s, const struct op *part
     }
 }
 
-/* Cancels the parts that are in progress. VMs that have already moved migrate back. */
+/* Cancels the VMs' migrations that are in progress. VMs that have already moved migrate back. */
 static int cancel_group_migration(struct apply *a, struct op *o)
 {
     o->cancel = true;
@@ -268,7 +269,7 @@ static int cancel_group_migration(struct apply *a, struct op *o)
     return 0;
 }
 
-/* ---- applying the parts ---- */
+/* ---- the start and end of each VM's migration ---- */
 
 void together_handle_child_op_start(struct op *o, struct op *part)
 {
@@ -281,8 +282,8 @@ void together_handle_child_op_start(struct op *o, struct op *part)
     }
 }
 
-/* Whether a running VM of the group is neither on the target nor migrating there, because another
- * operation took it first. */
+/* Whether a running VM of the group is neither on the target node nor migrating there, because an
+ * unrelated operation began on it first. */
 static bool member_stays_behind(const struct state *s, const struct op *part)
 {
     struct vm *group[RULE_VMS_MAX];
@@ -316,7 +317,7 @@ void together_handle_child_op_end(struct apply *a, const struct op *part, enum o
         text_format(o->error, sizeof o->error, "VM '%s': %.300s", part->subject, error != NULL ? error : "");
     }
     if (st == OPS_CANCELLED && part->cancel && !op_is_spent(o)) {
-        start_moving_back(o); /* an operator cancelled this part, so the whole group stays */
+        start_moving_back(o); /* an operator cancelled one VM's migration, so all VMs move back */
         for (unsigned i = 0; i < a->s->ops; i++) {
             if (a->s->op[i].parent == o->id && a->s->op[i].state == OPS_QUEUED) {
                 state_touch(a->s, state_vm(a->s, a->s->op[i].subject));
@@ -333,7 +334,8 @@ void together_handle_child_op_end(struct apply *a, const struct op *part, enum o
 
 /* ---- deciding the next step ---- */
 
-/* Whether the VM has work in progress, or an unclear state that will be resolved first. */
+/* Whether the group must wait for the VM: it has an operation or job, is about to restart, or is in an
+ * unknown state that the cluster can still determine. */
 static bool vm_is_busy(const struct decide *d, const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
@@ -406,7 +408,7 @@ static uint32_t choose_group_target(struct decide *d, const struct op *o, struct
 
     text_copy(why, TEXT_SIZE, "no other node is available");
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        bool is_open = (d->open & NODE_BIT(id)) != 0; /* an available node's obstacle is more informative */
+        bool is_open = (d->open & NODE_BIT(id)) != 0; /* for `why`, prefer an available node */
 
         if (d->s->node[id].id == 0 || id == o->from) {
             continue;
@@ -449,8 +451,8 @@ static void begin_member_move(struct decide *d, const struct vm *vm, const struc
     (void)decide_emit_begin(d, vm, migrate_op_kind(d->s, vm, o->mode, to), o->id, vm->claim[0].node, to, why);
 }
 
-/* Finishes the operation. `apart` is a VM that is separated from its group, and `trouble` is an obstacle
- * that arose meanwhile; each may be NULL. */
+/* Finishes the group migration. `apart` is a VM that ended up on a different node than its group.
+ * `trouble` is an obstacle that stopped the move, such as an unavailable target node. Each can be NULL. */
 static void finish_group_move(struct decide *d, const struct op *o, const struct vm *apart,
                               const char *trouble)
 {
@@ -510,8 +512,8 @@ static const char *why_vm_stuck(const struct decide *d, const struct vm *vm, cha
     return NULL;
 }
 
-/* Returns a VM of the group that is not on the node, or NULL. If `stuck` is set, only VMs for which
- * why_vm_stuck() gives a reason are considered; otherwise only the others are. */
+/* Returns a VM of the group that is not on the node, or NULL. With `stuck`, searches only the VMs whose
+ * state cannot be determined, and writes the reason to `why`. Without it, searches only the other VMs. */
 static const struct vm *find_vm_off_node(const struct decide *d, struct vm *const *group, unsigned n,
                                          uint32_t node, bool stuck, char why[TEXT_SIZE])
 {
@@ -523,7 +525,8 @@ static const struct vm *find_vm_off_node(const struct decide *d, struct vm *cons
     return NULL;
 }
 
-/* Begins a part for each VM that can move and is not on `to` yet. `back` means that `to` is the source. */
+/* Begins to move each VM of the group that can move and is not on node `to` yet. `back` means that the VMs
+ * return to their source node. */
 static void begin_member_moves(struct decide *d, const struct op *o, struct vm *const *group, unsigned n,
                                uint32_t to, bool back)
 {
@@ -542,8 +545,8 @@ static void begin_member_moves(struct decide *d, const struct op *o, struct vm *
     }
 }
 
-/* Fails the operation if a VM is still on placeholders after its migration, because it can neither resume
- * nor return (D13). Returns true if any VM is on placeholders. */
+/* Fails the operation if a migrated VM still has placeholder files instead of its disk images, because it
+ * can then neither resume nor return (D13). Returns true if any VM has such files. */
 static bool fail_if_on_placeholders(struct decide *d, const struct op *o, struct vm *const *group, unsigned n)
 {
     char why[TEXT_SIZE];
@@ -595,7 +598,7 @@ static void decide_group_migration_step(struct decide *d, const struct op *o)
 
     for (unsigned i = 0; i < n; i++) {
         if (vm_is_busy(d, group[i])) {
-            return; /* wait for the running parts */
+            return; /* a VM of the group is still migrating or otherwise busy */
         }
     }
     if (fail_if_on_placeholders(d, o, group, n)) {

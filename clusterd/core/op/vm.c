@@ -21,7 +21,8 @@ int check_vm_not_busy(struct apply *a, const struct vm *vm)
     const struct op *o = state_op(a->s, vm->op);
 
     if (o != NULL) {
-        /* This text needs WORDING, because volume_drain_record_vm_refusal() stores it in the state. */
+        /* volume_drain_record_vm_refusal() stores this text in the state, which must be identical on all
+         * versions. So WORDING() keeps the old text at older feature levels. */
         (void)reject(a, RC_REFUSED,
                      WORDING(a->s, "VM '%s' is busy with a '%s' operation (ID %llu)",
                              "VM '%s' is busy: %s since operation %llu"),
@@ -34,8 +35,8 @@ int check_vm_not_busy(struct apply *a, const struct vm *vm)
     return 0;
 }
 
-/* Computes node usage as level 1 did, without queued operations. All versions must reach the same result
- * (A13). */
+/* Computes the memory in use on each node as feature level 1 did, ignoring what queued operations have
+ * reserved. All versions must reach the same result (A13). */
 static void compute_usage_as_feature_level_1(const struct state *s, struct usage *u)
 {
     *u = s->used;

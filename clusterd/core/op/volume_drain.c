@@ -127,7 +127,7 @@ void volume_drain_handle_child_op_end(const struct state *s, struct vm *vm, cons
     bool goes_on = part->kind == OP_STORAGE && st == OPS_DONE && vm->claims != 0;
 
     if (v != NULL && vm_uses_volume(vm, v) && !(goes_on && only_firmware_remains(s, vm, v))) {
-        vm->stays = drain->id; /* the drain tries each VM only once (L2) */
+        vm->stays = drain->id; /* skip the VM from now on: each is tried only once (L2) */
     }
 }
 
@@ -174,15 +174,15 @@ static void begin_moving_vm_off_volume(struct decide *d, const struct vm *vm, co
     }
 }
 
-/* Whether the stopped VM's firmware state will be copied without an operation; see copy_cleanup_is_due()
- * (D4). */
+/* Whether the cleanup after a storage migration, which runs outside any operation, has yet to copy the
+ * stopped VM's firmware state; see copy_cleanup_is_due() (D4). */
 static bool firmware_copy_is_pending(const struct vm *vm)
 {
     return vm->claims == 0 && vm->wanted == WANT_STOPPED && vm->saved.tag == 0 &&
            copy_has_postponed_files(vm->copy);
 }
 
-/* Whether the VM has an unrelated job on a node that cannot report the result (L2). */
+/* Whether the VM has a job from outside this drain, on a node that cannot report the job's result (L2). */
 static bool has_unrelated_job_on_silent_node(const struct decide *d, const struct vm *vm,
                                              const struct op *drain)
 {
@@ -192,8 +192,8 @@ static bool has_unrelated_job_on_silent_node(const struct decide *d, const struc
     return j != NULL && decide_unheard(d, j->node) != NULL && (part == NULL || part->parent != drain->id);
 }
 
-/* Whether an older drain has already marked the VM as staying. A VM records only one such drain, so two
- * drains would alternate forever; the newer one waits instead (L2). */
+/* Whether an older, unfinished volume drain has given up on the VM. vm->stays records only one such drain,
+ * so two drains would overwrite each other's record and retry forever. The newer one waits instead (L2). */
 static bool awaits_older_drain(const struct state *s, const struct vm *vm, const struct op *drain)
 {
     const struct op *other = state_op(s, vm->stays);
@@ -202,8 +202,8 @@ static bool awaits_older_drain(const struct state *s, const struct vm *vm, const
            other->id < drain->id;
 }
 
-/* Whether a temporary obstacle delays the VM's migration. A lasting obstacle returns false, so that the
- * migration is tried and refused instead of awaited (L2). */
+/* Whether the VM's storage migration should wait for a temporary obstacle. For a lasting obstacle it
+ * returns false, so that the migration is attempted and refused, and the drain does not wait forever (L2). */
 static bool vm_is_temporarily_busy(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     const struct claim *c = &vm->claim[0];

@@ -91,7 +91,8 @@ void volume_record_unmount_failure(struct apply *a, const struct volume *v, uint
     node_set bit = NODE_BIT(node);
 
     if (o != NULL) {
-        /* Simultaneous failures on several nodes count once. */
+        /* Count a new attempt only for the first failure, or when a node fails again, so that one failure
+         * on each of several nodes counts once. */
         o->tries += o->tried == 0 || (o->tried & bit) != 0;
         o->tried = (o->tried & bit) != 0 ? bit : o->tried | bit;
     }
@@ -142,7 +143,7 @@ static void handle_volume_remove_end(struct apply *a, const struct op *o)
     struct volume *v = state_volume(a->s, o->subject);
 
     if (v != NULL) {
-        abandon_removal(v); /* after a success, the caller deletes the volume next */
+        abandon_removal(v); /* harmless after a success: the volume is deleted next */
     }
 }
 
@@ -161,7 +162,7 @@ static void decide_volume_remove_step(struct decide *d, const struct op *o)
             return;
         }
     }
-    if (v != NULL && op_is_spent(o)) { /* fail, so that the other nodes get the volume back (L2) */
+    if (v != NULL && op_is_spent(o)) { /* fail, so that the other nodes mount it again (L2) */
         decide_op_end(d, o, OPS_FAILED, v->error);
     }
 }

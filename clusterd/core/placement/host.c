@@ -21,8 +21,8 @@ bool vm_takes_of_host(const struct vm *vm)
            vm_definition_migration_blocker(vm)[0] != '\0';
 }
 
-/* Returns the checksum that a node's files must have: that of the node where the VM last ran, or else the
- * one that all reporting nodes agree on. Returns 0 if they disagree. */
+/* Returns the checksum that the VM's host-local files must have on a node: that of the node where the VM
+ * last ran, or else the one that all reporting nodes agree on. Returns 0 if they disagree. */
 static uint64_t expected_host_files_checksum(const struct vm *vm)
 {
     uint64_t one = 0;
@@ -66,9 +66,10 @@ node_set vm_hosts_silent(const struct state *s, const struct vm *vm)
     return silent;
 }
 
-/* Returns true, with the reason, if the node reports a different block device than the one the VM uses. A
- * device name is local to its host, unless the storage or LVM provides an identity. The texts need
- * WORDING, because volume_drain_record_vm_refusal() stores them in the state (A13). */
+/* Returns true, with the reason, if the node reports a different block device than the one the VM uses.
+ * The same device name can mean different disks on different hosts, unless the storage or LVM provides an
+ * identity. The texts must use the WORDING() macro, because volume_drain_record_vm_refusal() stores them
+ * in the state (A13). */
 static bool node_block_device_differs(const struct state *s, const struct vm *vm, uint32_t node,
                                       char why[TEXT_SIZE])
 {
@@ -92,7 +93,8 @@ static bool node_block_device_differs(const struct state *s, const struct vm *vm
     return true;
 }
 
-/* Returns what the node lacks. Below level 7, only the last reason that any node gave is stored. */
+/* Returns the text that says which of the VM's host resources the node lacks. Below feature level 7, only
+ * the last text that any node reported is stored. */
 static const char *missing_resource_reason(const struct vm *vm, uint32_t node)
 {
     const char *why = vm->lacks_why != NULL ? vm->lacks_why[node] : NULL;
@@ -184,18 +186,19 @@ static const char *event_text_or_empty(const struct event *e, const char *key)
     return text != NULL ? text : "";
 }
 
-/* Returns the value that vm->files_ran gets when this report is applied. */
+/* Returns the checksum of the host-local files that the VM last ran with (vm->files_ran), as it will be
+ * once this report is applied. */
 static uint64_t host_files_checksum_after_report(const struct vm *vm, const struct event *e)
 {
     const struct claim *c = vm_claim(vm, e->node);
     uint64_t files = reported_host_files_checksum(e);
-    /* Deleted files on volumes are left to the image record, where an operator can confirm a replacement
-     * (D10). */
+    /* Whether the VM runs on a deleted file. A deleted file on a volume does not count here: the record of
+     * the VM's disk images (vm/images.h) tracks it, and lets an operator confirm a replacement (D10). */
     bool unnamed = event_get(e, "unnamed") != NULL && (files != 0 || !vm->images.learned);
 
     if (c != NULL && vm->claims == 1 &&
         (c->obs == OBS_RUNNING || (c->obs == OBS_PAUSED && c->ran &&
-                                   !c->half))) { /* the files that the VM runs on are authoritative */
+                                   !c->half))) { /* the VM runs there, so take that node's checksum */
         return unnamed                                                 ? FILE_DELETED
                : files != 0 || vm->files != NULL || vm->files_ran != 0 ? (files != 0 ? files : NO_HOST_FILES)
                                                                        : 0;
@@ -243,7 +246,8 @@ static int set_node_host_files_checksum(struct vm *vm, uint32_t node, uint64_t f
     return 0;
 }
 
-/* Records what the node lacks, with a reason per node (level 7). Returns false if memory runs out. */
+/* Records that the node lacks a host resource of the VM, with `text` as that node's reason (feature level
+ * 7). `feature` means that it lacks only a hardware or QEMU feature. Returns false if memory runs out. */
 static bool record_missing_resource(struct vm *vm, uint32_t node, const char *text, bool feature)
 {
     char why[TEXT_SIZE], *copy;

@@ -12,7 +12,7 @@
 #define OVERLOAD_PERCENT 95
 
 struct rating {
-    bool overloaded; /* the node is short of memory, or the VM would push it above OVERLOAD_PERCENT */
+    bool overloaded; /* memory is short, or the VM would push the CPU load above OVERLOAD_PERCENT */
     /* How many batches of VMs would start on the node before this VM. A batch has starts_per_node VMs. */
     uint32_t start_turns;
     /* The CPU load in coarse steps, so that small differences do not count. The class is 0 below 50 %, and
@@ -20,7 +20,7 @@ struct rating {
     uint32_t load_class;
     uint64_t free_mib;
     /* For display only. */
-    uint32_t cpu_percent; /* the expected load with the VM */
+    uint32_t cpu_percent; /* the node's expected CPU load, including the VM */
     uint32_t starts;      /* starts that are queued or in progress */
     bool measured, short_of_memory;
 };

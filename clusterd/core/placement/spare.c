@@ -17,9 +17,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WORK_MAX  200000 /* work limit per set size, in VMs examined: about a millisecond */
-#define SET_COST  64     /* cost of one set, in the same unit */
-#define DOWN_COST 16     /* cost of a VM that is already down, which every set must place */
+#define WORK_MAX  200000 /* limit for simulating all losses of n nodes, in VMs examined: about 1 ms */
+#define SET_COST  64     /* fixed cost of simulating one set of lost nodes, in WORK_MAX's unit */
+#define DOWN_COST 16     /* cost of a VM that is already down, which every simulation must place */
 
 /* A VM that would have to restart elsewhere. Its frequently read values are cached here, because thousands
  * of struct vm are scattered in memory. */
@@ -27,15 +27,16 @@ struct failover_item {
     struct vm *vm;
     uint64_t mib, huge_mib;
     uint32_t cpus, priority;
-    unsigned at;    /* position in name order, to break ties */
-    bool ruled;     /* the VM is in a rule; otherwise `vm` is not accessed */
+    unsigned at;    /* the VM's position in name order, to break ties in sorting */
+    bool ruled;     /* a placement rule names the VM; if none does, `vm` need not be read */
     node_set nodes; /* nodes that could take the VM */
-    uint32_t on;    /* the VM's node; 0: already down, and placed wherever it fits */
-    unsigned next;  /* index of the next item with the same `on`, or round.items */
+    uint32_t on;    /* the node that the VM is on, or 0 if the VM is already down */
+    unsigned next;  /* index of the next item on the same node; spare_search.items if none */
 };
 
-/* For the bound: the capacity that each node is certain to fill before any VM fails to fit, and what its
- * own VMs need. Both are in MiB, with a vCPU counted as vcpu_mib. */
+/* Data for the conservative estimate that replaces the simulation in large clusters. `takes` is how much
+ * each node is certain to accept before any VM fails to fit. `needs` is what the node's own VMs need. Both
+ * are in MiB, with a vCPU counted as vcpu_mib. */
 struct bound {
     uint64_t takes[NODES_MAX + 1], needs[NODES_MAX + 1], vcpu_mib;
 };
@@ -44,8 +45,8 @@ struct spare_search {
     struct decide d;
     struct failover_item *item;    /* owned; in placement order */
     unsigned items, down;          /* down: how many of the items are already down */
-    unsigned first[NODES_MAX + 1]; /* the first item of each node's list */
-    node_set alive, lost;          /* nodes that could fail; nodes that already have */
+    unsigned first[NODES_MAX + 1]; /* by node: index of its first item; [0]: VMs that are down */
+    node_set alive, lost;          /* alive: nodes whose loss is simulated; lost: nodes already lost */
     struct bound bound;            /* computed on first use */
     bool bounded;
     struct spare *out;
@@ -105,7 +106,8 @@ static uint32_t place_vm_on_surviving_node(struct decide *d, const struct failov
     return node;
 }
 
-/* Merges n lists of items: returns the next one in the order of placement, or NULL. */
+/* Returns the next VM to place, from n linked lists of items that are each in placement order. list[i] is
+ * the index of the head of list i, and is advanced. Returns NULL when all lists are empty. */
 static const struct failover_item *take_next_vm_to_place(const struct spare_search *r, unsigned *list,
                                                          unsigned n)
 {
@@ -207,8 +209,8 @@ static void compute_capacity_bound(struct spare_search *r)
     }
 }
 
-/* Whether the bound guarantees capacity after the loss of any n nodes. *worst receives the n most costly
- * nodes. */
+/* Whether the conservative estimate (struct bound) shows that all VMs still fit after the loss of any n
+ * nodes. *worst receives the n nodes whose loss costs the most capacity. */
 static bool bound_guarantees_capacity(struct spare_search *r, unsigned n, node_set *worst)
 {
     const struct bound *b = &r->bound;
@@ -248,7 +250,7 @@ static bool tolerates_n_node_losses(struct spare_search *r, unsigned n)
     if (bound_guarantees_capacity(r, n, &worst)) {
         return true;
     }
-    (void)simulate_loss_of_nodes(r, worst); /* to name the VMs that would not fit */
+    (void)simulate_loss_of_nodes(r, worst); /* only to list the VMs that would not fit */
     return false;
 }
 
@@ -292,7 +294,7 @@ static bool place_requested_vm(struct spare_search *r, struct vm *more, uint32_t
     uint32_t node;
 
     for (node_set left = vm_claim_set(more) & more->reserved_on; left != 0;
-         left &= left - 1) { /* a migration frees the source */
+         left &= left - 1) { /* a migration frees its capacity on the source node */
         r->d.used.mib[node_set_first(left)] -= more->reserved_mib;
         r->d.used.huge_mib[node_set_first(left)] -= more->reserved_huge_mib;
         r->d.used.cpus[node_set_first(left)] -= more->reserved_cpus;

@@ -165,7 +165,8 @@ static int begin_rolling_update(struct apply *a)
     return 0;
 }
 
-/* Only lifts a pause. A job is never interrupted, so decide.c finishes the cancellation. */
+/* Handles `ops cancel` by only unpausing the update. decide.c then ends the update once no job is running,
+ * because an update's jobs are never interrupted. */
 static int unpause_update_for_cancel(struct apply *a, struct op *o)
 {
     (void)o;
@@ -192,8 +193,8 @@ static void handle_rolling_update_end(struct apply *a, const struct op *o)
     if (rolling_owns_drain(a->s, drain)) {
         op_finish(a, drain, OPS_CANCELLED, "the update has ended");
     }
-    /* A host that was changed stays in maintenance (N8). An unchanged one returns to service, because it
-     * might be needed, for example after another node crashed. */
+    /* A host on which an installation or reboot has begun stays drained (N8). An untouched host is
+     * resumed, because it might be needed, for example after another node crashed. */
     if (n != NULL && n->state == NODE_ONLINE && n->op == 0 && !n->update.changed && !drain_failed) {
         return_to_service(a, n);
     }
@@ -262,7 +263,7 @@ static int begin_drain(struct apply *a, struct node *n)
     o->parent = u->op;
     text_copy(o->blocked, sizeof o->blocked, u->blocked[0] != '\0' ? u->blocked : "wait");
     drain_start(a, n, o, false);
-    n->update.held = n->update.held || in_service; /* an operator's own drain outlasts the update */
+    n->update.held = n->update.held || in_service; /* resume it later, unless already drained */
     return 0;
 }
 
@@ -399,7 +400,8 @@ void rolling_handle_job_end(struct apply *a, const struct job *j, const char *fa
 
 /* ---- timeouts (L2) ---- */
 
-/* Whether the step needs its own timer. Jobs, drains and wake-ups have their own deadlines. */
+/* Whether the current step needs the update's timer to limit its wait. It does not while a job, drain or
+ * wake-up is running, because those have their own deadlines. */
 static bool step_needs_timer(const struct state *s)
 {
     const struct rolling *u = &s->rolling;

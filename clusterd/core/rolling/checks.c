@@ -108,7 +108,7 @@ bool rolling_cluster_is_unfit(const struct decide *d, bool may_sleep, char why[T
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(s, id);
-        bool for_votes; /* drained by an operator: needed only for its vote, not its volumes */
+        bool for_votes; /* an operator drained the node, so it must be up to vote, but needs no volumes */
 
         if (n == NULL || (may_sleep && n->sleep.state == SLEEP_OFF)) {
             continue;
@@ -131,9 +131,9 @@ static unsigned count_vms_on(const struct state *s, uint32_t node)
     return n;
 }
 
-/* Ranks the hosts; the lowest is updated first. A host that an earlier update left in maintenance comes
- * first, so that only one is out of service. The coordinator comes last, so that it changes only once. The
- * others go by their number of VMs, because the first host's VMs move twice. */
+/* Ranks the hosts; the lowest is updated first. A host that an earlier update left drained comes first, so
+ * that only one is out of service. The coordinator comes last, so that a new one is elected only once.
+ * Among the others, fewer VMs come first, because the first host's VMs move twice. */
 static uint64_t host_update_order_rank(const struct state *s, uint32_t id)
 {
     return s->node[id].update.held ? 0
@@ -153,8 +153,8 @@ uint32_t rolling_next_host(const struct state *s, node_set pending)
     return best;
 }
 
-/* The duration depends more on the update than on the host, so prefer the longest time measured in the
- * current update. */
+/* The duration depends more on what is installed than on the host, so prefer the longest time that any
+ * host has taken in the current update. */
 uint32_t rolling_estimate_host_update_ms(const struct state *s, uint32_t node, bool *guess)
 {
     node_set timed = s->rolling.done & ~s->rolling.skipped;

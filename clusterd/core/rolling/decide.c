@@ -124,7 +124,8 @@ static void collect_predicted_move(void *ctx, const struct rolling_move *m)
     }
 }
 
-/* True if a VM could not leave one of these nodes; the update then waits or fails. */
+/* Predicts the drain of each of these nodes, and stores the longest duration in *drain_ms. If a VM could
+ * not leave its node, makes the update wait or fail, and returns true. */
 static bool wait_or_fail_if_drain_blocked(const struct step_context *t, node_set nodes, uint32_t *drain_ms)
 {
     struct drain_prediction out = {.u = t->u};
@@ -142,8 +143,8 @@ static bool wait_or_fail_if_drain_blocked(const struct step_context *t, node_set
     return out.obstacle[0] != '\0' || t->d->rc != 0;
 }
 
-/* Whether the cluster passes its health checks, and this round has made no decision that could change
- * that. */
+/* Whether the cluster passes its health checks, and the current round of decisions has emitted no event
+ * that could change that. If a check fails, makes the update wait or time out. */
 static bool cluster_is_ready(const struct step_context *t)
 {
     char why[TEXT_SIZE];
@@ -203,7 +204,7 @@ static void decide_check_step(const struct step_context *t)
     if (wake_sleeping_nodes(t) || !cluster_is_ready(t)) {
         return;
     }
-    /* The VMs of all hosts are checked before the first host is touched. */
+    /* Before updating the first host, check that the VMs of every host could be drained. */
     if (t->u->done == 0 && wait_or_fail_if_drain_blocked(t, pending, &drain_ms)) {
         return;
     }
@@ -321,7 +322,8 @@ static void decide_verify_step(const struct step_context *t)
     char why[TEXT_SIZE];
     struct event *e;
 
-    /* A node that the operator had drained need not have its volumes; only its vote is needed. */
+    /* The host must have its volumes only if the update will resume it. If an operator had drained it,
+     * only its vote is needed. */
     if ((t->n->update.held && rolling_host_is_unfit(t->d, t->n, why)) ||
         rolling_any_node_is_not_ready(t->d, why)) {
         wait_or_time_out(t, why);
