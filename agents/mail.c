@@ -16,7 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define WORD_BYTES 42 /* input bytes per encoded word (75 characters at most) */
+#define WORD_BYTES 42 /* input bytes per RFC 2047 encoded word, which must fit in 75 characters */
 
 static char *getenv_or_empty(const char *name)
 {
@@ -71,7 +71,8 @@ static void write_rfc2047_encoded_text(FILE *f, const char *text)
     }
 }
 
-/* An address must not be encoded (RFC 2047, section 5); it stays UTF-8 (RFC 6532). */
+/* Writes one header line, encoded if it is not plain ASCII. An email address is never encoded (RFC 2047,
+ * section 5); it stays UTF-8 (RFC 6532). */
 static void write_mail_header(FILE *f, const char *name, char *value, bool address)
 {
     bool plain = strstr(value, "=?") == NULL && strlen(value) < 900;

@@ -32,20 +32,20 @@
 /* ---- volumes ---- */
 
 /*
- * Covers the mounted volumes, other shared storage, and their entries in /etc/fstab. Each mount is
- * inspected in its own child process, so that one hung mount does not hide the others.
+ * The topic `volumes` covers the mounted volumes, other shared storage, and their entries in /etc/fstab.
+ * Each mount is inspected in its own child process, so that one hung mount does not hide the others.
  */
 
 #define VOLUMES     "/var/lib/clusterd/volumes/"
 #define LOOK_MS     8000
 #define MOUNTS_MAX  64
-#define WRITES      20 /* timed test writes; fewer if they exceed WRITES_US */
+#define WRITES      20 /* number of timed test writes; fewer if they take longer than WRITES_US */
 #define WRITES_US   1500000
 #define WRITE_BYTES 4096
 #define STAMP_MAX   400
 
 struct mount_inspection {
-    struct json_object *facts; /* of a mount; borrowed */
+    struct json_object *facts; /* the JSON object that describes this mount; borrowed */
     struct bounded_child child;
     bool begun;
 };
@@ -94,7 +94,8 @@ static void test_mount_is_writable(struct json_object *facts)
     measure_synced_write_latency(fd, facts);
 }
 
-/* Reads a stamp file, "NODE SECONDS.…", which each node's clusterd rewrites about once a minute. */
+/* Reads one node's stamp file, and adds its time to `stamps` under the node's name. The file begins with
+ * the node's name and a time in seconds; that node's clusterd rewrites it about once a minute. */
 static void read_node_timestamp_file(int dir, const char *name, struct json_object *stamps)
 {
     AUTO_CLOSE int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -156,7 +157,8 @@ static int print_reason_source_is_missing(const char *why)
     return print_json(facts);
 }
 
-/* An unused mount point is a directory too, but only the volume's storage contains .clusterd. */
+/* Inspects the directory that a volume would be mounted from. That it exists is not enough, because an
+ * unused mount point is a directory too: only the volume's real storage contains .clusterd. */
 static int inspect_directory_source(void)
 {
     char marker[PATH_MAX + 16];
@@ -172,7 +174,8 @@ static int inspect_directory_source(void)
     return inspect_mount();
 }
 
-/* A volume group has no directory in /dev while its logical volumes are inactive. */
+/* Checks that a volume's block device or LVM volume group exists. Asks LVM too, because a volume group has
+ * no directory in /dev while its logical volumes are inactive. */
 static int inspect_device_source(void)
 {
     CLEANUP(lvm_group_fini) struct lvm_group group = {.size_bytes = 0};
@@ -288,9 +291,9 @@ void inspect_volumes(struct json_object *request, struct json_object *facts)
 /* ---- the disk witness ---- */
 
 /*
- * Describes the requested witness location, {"path": a device or directory}, as this host sees it. The
- * witness must not be on a host's own storage (A12), which clusterctl can judge only from all hosts'
- * reports.
+ * The topic `witness` describes the requested witness location, {"path": a device or directory}, as this
+ * host sees it. The witness must not be on a host's own storage (A12), which clusterctl can judge only
+ * from all hosts' reports.
  */
 
 /* ---- a witness on a block device ---- */
@@ -404,15 +407,16 @@ void inspect_witness(struct json_object *request, struct json_object *facts)
 
 /* ---- the action `life` ---- */
 
-/* Searches the shared volumes for signs that nodes outside the membership are alive (A16). */
+/* The action searches the shared volumes for signs that nodes outside the cluster's membership are alive
+ * (A16). */
 
-#define WATCH_MS  6000  /* a quorate node writes its stamp every 2 s while a node is absent */
-#define VOLUME_MS 12000 /* limit for hung storage */
+#define WATCH_MS  6000  /* time to watch; a quorate node rewrites its stamp every 2 s if one is absent */
+#define VOLUME_MS 12000 /* time limit per volume, in case its storage hangs */
 #define POLL_MS   200
 #define NODES     64
 
 struct stamp {
-    char text[STAMP_MAX]; /* the first contents read; empty before that */
+    char text[STAMP_MAX]; /* the stamp file's contents when first read; empty before that */
     bool alive;
 };
 
@@ -440,7 +444,8 @@ static void add_node_activity_evidence(struct json_object *signs, const char *ki
     append_json(signs, o);
 }
 
-/* Stops at the first locked image. A lock does not name its holder, so further locks add no information. */
+/* Adds the first of the volume's images that is locked for writing to `signs`. A lock does not name its
+ * holder, so further locks would add no information. */
 static void report_first_locked_image(struct json_object *signs)
 {
     struct json_object *images = get_json(volume, "images");
@@ -457,9 +462,9 @@ static void report_first_locked_image(struct json_object *signs)
 }
 
 /*
- * Checks whether a node's stamp has changed or is locked. Only the contents are compared, so clocks need
- * not agree. Reopening the file each time makes an NFS client query its server. VMs on block devices hold
- * their locks on this file (disk_lock.h).
+ * Checks whether a node is alive, because its stamp file has changed or is locked. Only the contents are
+ * compared, so clocks need not agree. The file is reopened each time, which makes an NFS client query its
+ * server. A lock shows that the node runs a VM on a block device (disk_lock.h).
  */
 static void check_stamp_file_for_activity(const char *node, struct stamp *s, struct json_object *signs)
 {

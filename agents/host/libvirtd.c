@@ -20,12 +20,12 @@
 #include "host/read.h"
 
 #define ANSWER_MS 10000
-#define START_MS  60000 /* libvirtd reconnects to each QEMU before it responds */
+#define START_MS  60000 /* time for libvirtd to start; it first reconnects to each QEMU */
 #define RETRY_MS  500
 #define SAMPLES   10 /* a thread is stuck if it is blocked in every sample */
 #define SAMPLE_MS 100
 
-#define ACTIVE_SAMPLES 3  /* activity in fewer samples can be just a timer or a new connection */
+#define ACTIVE_SAMPLES 3  /* samples that must show activity; fewer might be a timer or a new client */
 #define LOOP_PERCENT   75 /* of one CPU */
 
 struct daemon {
@@ -50,8 +50,8 @@ static int print_verdict(const char *verdict, const char *fmt, ...)
 
 /* ---- checking for a response ---- */
 
-/* Makes the same first request as the VM inventory. It needs a worker thread of the daemon, but no reply
- * from QEMU. */
+/* Tests whether libvirt responds, with the request that clusterd makes first when it lists the VMs. That
+ * request needs a worker thread of the daemon, but no reply from QEMU. */
 static int query_domain_states(void)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
@@ -125,7 +125,8 @@ static bool process_has_thread_in_state(pid_t pid, const char *states)
     return found;
 }
 
-/* Also checks the child processes, because libvirt uses one to open files on NFS and to set their owner. */
+/* Like process_has_thread_in_state(), but also checks the child processes, because libvirt uses one to
+ * open files on NFS and to set their owner. */
 static bool process_tree_has_thread_in_state(pid_t pid, const char *states)
 {
     char pattern[64], children[512];
@@ -148,13 +149,13 @@ static bool process_tree_has_thread_in_state(pid_t pid, const char *states)
     return found;
 }
 
-/* Uninterruptible sleep, as on hung storage. */
+/* True if a thread of the process or of a child is in uninterruptible sleep, as on hung storage. */
 static bool process_tree_waits_in_kernel(pid_t pid)
 {
     return process_tree_has_thread_in_state(pid, "D");
 }
 
-/* 0 if the process is gone. */
+/* Returns the user and system CPU time that the process has used, or 0 if the process is gone. */
 static long process_cpu_time_ms(pid_t pid)
 {
     char path[64], line[512];
@@ -171,8 +172,9 @@ static long process_cpu_time_ms(pid_t pid)
 }
 
 /*
- * A slow daemon has threads or children that work, or that wait for a CPU or a disk. In a deadlock they all
- * sleep, and in an endless loop the daemon itself gets most of a CPU.
+ * Tells a slow daemon from a hung one. A slow daemon has threads or children that run, or that wait for a
+ * CPU or a disk. In a deadlock they all sleep, and in an endless loop the daemon itself uses most of a
+ * CPU.
  */
 static bool is_daemon_slow_but_working(pid_t pid)
 {
@@ -228,8 +230,8 @@ static bool service_property_is(const struct daemon *d, const char *property, co
            memcmp(out.data, value, len) == 0;
 }
 
-/* A stop that times out also leaves the service failed, but is not a crash. A start that times out is not
- * counted either, because systemd retries it. */
+/* True if systemd shows the service as failed for a reason other than a timeout. A stop that times out is
+ * not a crash, and systemd retries a start that times out. */
 static bool daemon_has_crashed(const struct daemon *d)
 {
     return service_property_is(d, "ActiveState", "failed") && !service_property_is(d, "Result", "timeout");
@@ -319,7 +321,8 @@ static int restart_daemon(const struct daemon *d, struct err *err)
         return RC_OK;
     }
     (void)snprintf(socket, sizeof socket, "%s.socket", d->name);
-    /* This clears systemd's start limit. The sockets stay open, so clients wait instead of failing. */
+    /* Clear systemd's start limit. Only the service is then restarted: its sockets stay open, so clients
+     * wait instead of failing. */
     (void)configure_run_program((const char *const[]){"systemctl", "reset-failed", socket, d->service, NULL},
                                 NULL);
     return configure_run_program(

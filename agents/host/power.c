@@ -24,7 +24,7 @@ static int fail_with_reason(const char *why)
     return 1;
 }
 
-/* systemd then stops clusterd, which leaves the cluster cleanly (N2). */
+/* Asks systemd to power off. systemd first stops clusterd, which leaves the cluster cleanly (N2). */
 int power_off_this_host(void)
 {
     static const char *const args[] = {"systemctl", "--no-block", "poweroff", NULL};
@@ -33,7 +33,8 @@ int power_off_this_host(void)
     return program_run(args, &err) == RC_OK ? 0 : fail_with_reason(err.msg);
 }
 
-/* Sends only on interfaces with an IP address, which excludes those of VMs. */
+/* Broadcasts the Wake-on-LAN packet, but only if the interface has an IP address, which excludes the
+ * interfaces of VMs. */
 static bool broadcast_on_interface(int fd, const struct ifaddrs *interface, const void *packet, size_t len)
 {
     const unsigned wanted = IFF_UP | IFF_BROADCAST;

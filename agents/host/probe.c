@@ -24,7 +24,7 @@
 #define SECONDS     6
 #define SECONDS_MAX 30
 #define STACK_SIZE  (256L * 1024)
-#define TRIES       4 /* tests per path: the pings and each port */
+#define TRIES       4 /* tests per peer address: one for the pings, and one for each port */
 
 static const char *const port_name[PROBE_PORTS] = {"corosync", "libvirt", "migration"};
 
@@ -51,10 +51,11 @@ int64_t probe_wall_clock_us(void)
 #define NAMES_MAX (PROBE_PEERS * 2)
 #define ADDRESS   64
 
-/* Must be in static storage, because an unfinished lookup might still write to it. */
+/* The asynchronous lookups of the peers' host names. Must be in static storage, because an unfinished
+ * lookup might still write to it. */
 struct names {
     struct gaicb ask[NAMES_MAX], *list[NAMES_MAX];
-    const char *host[NAMES_MAX]; /* the peers' names; borrowed, like the names to resolve */
+    const char *host[NAMES_MAX]; /* the peer that each lookup is for; borrowed */
     int n;
 };
 
@@ -131,16 +132,17 @@ static struct json_object *collect_name_lookups(struct names *all, int64_t until
 #define LISTEN_SOCKETS   (OWN * PROBE_PORTS)
 #define PEER_CONNECTIONS (PROBE_PEERS * PROBE_ADDRESSES)
 #define BACKLOG          64
-#define TURN_MS          100 /* poll interval for noticing that this host has finished */
+#define TURN_MS          100 /* how often the listener checks whether our own tests are done */
 
-/* fd[] holds the listening sockets (`doors`), followed by the peers' control connections (`guests`). */
+/* The server that answers the peers' tests. fd[] holds `doors` listening sockets, followed by `guests`
+ * accepted connections. A peer keeps such a connection open until its own tests are done. */
 struct listener {
     const struct probe *p;
     struct pollfd fd[LISTEN_SOCKETS + PEER_CONNECTIONS];
     enum probe_port port[LISTEN_SOCKETS];
     union address from[PEER_CONNECTIONS];
     unsigned doors, guests;
-    bool *left; /* owned; per path, true if its peer has finished */
+    bool *left; /* owned; for each tested address, true if that peer has finished its tests */
 };
 
 static void open_listen_socket(struct listener *l, const union address *own, enum probe_port port)
@@ -153,7 +155,7 @@ static void open_listen_socket(struct listener *l, const union address *own, enu
     if (fd < 0) {
         return;
     }
-    if (!udp) { /* bind despite an earlier probe's connections; an active listener still blocks */
+    if (!udp) { /* allow an earlier probe's lingering connections; a live listener still fails bind() */
         (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
     }
     if (bind(fd, &at.any, address_size(&at)) != 0 || (!udp && listen(fd, BACKLOG) != 0)) {
@@ -219,7 +221,8 @@ static void accept_peer(struct listener *l, int door, enum probe_port port)
     }
 }
 
-/* Closes a control connection. Its peer has finished, so all paths to that peer are marked as done. */
+/* Closes the connection that a peer kept open during its tests. That peer has finished, so all its
+ * addresses are marked as done. */
 static void mark_peer_finished(struct listener *l, unsigned guest)
 {
     const struct probe *p = l->p;
@@ -281,11 +284,11 @@ static void listener_close(struct listener *l)
 
 /* ---- the action ---- */
 
-/* One test of one path. */
+/* One test, of the pings or of one port, against one address of a peer. */
 struct path_test {
     const struct probe *p;
     struct path *path;
-    unsigned what; /* a port, or PROBE_PORTS for the pings */
+    unsigned what; /* an enum probe_port to test, or PROBE_PORTS for the pings */
     pthread_t thread;
     bool runs;
 };
@@ -320,7 +323,7 @@ static bool start_thread(pthread_t *thread, void *(*run)(void *), void *data)
     return ok;
 }
 
-/* Runs all tests in parallel. The control connections are closed last, because that signals to the peers
+/* Runs all tests in parallel. Afterwards closes the connections in path.control, which tells the peers
  * that this host has finished. */
 static void run_all_network_path_tests(struct probe *p)
 {
@@ -353,7 +356,7 @@ static size_t capped_json_array_length(struct json_object *list, size_t max)
     return n < max ? n : max;
 }
 
-/* Creates a path for each address of each peer. */
+/* Creates a struct path, which holds the test results, for each address of each peer. */
 static int create_paths_to_peer_addresses(struct probe *p, struct json_object *peers, struct err *err)
 {
     p->path = calloc(capped_json_array_length(peers, PROBE_PEERS) * PROBE_ADDRESSES + 1, sizeof *p->path);

@@ -20,7 +20,8 @@
 
 /*
  * The tested ports: corosync's first link, libvirt's TLS port, and the last port of the migration range.
- * libvirt allocates that range from the start, so the test does not disturb a migration.
+ * libvirt allocates migration ports from the low end of that range, so the test does not disturb a
+ * migration.
  */
 enum probe_port { PORT_COROSYNC, PORT_LIBVIRT, PORT_MIGRATION, PROBE_PORTS };
 
@@ -67,7 +68,7 @@ struct probe {
     int64_t until_ms;
     struct path *path; /* owned */
     unsigned paths;
-    _Atomic bool ended; /* this host has finished */
+    _Atomic bool ended; /* this host has finished its own tests */
 };
 
 /* The payload of a test request and of its reply. */

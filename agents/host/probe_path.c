@@ -76,7 +76,8 @@ static void find_interface_by_local_address(struct path *path, const union addre
     freeifaddrs(all);
 }
 
-/* Connecting a UDP socket sends nothing, but selects the local address for this peer. */
+/* Finds the local interface that routes to the peer. Connecting a UDP socket sends nothing, but makes the
+ * kernel select the local address. */
 void path_find_interface(struct path *path)
 {
     union address to = address_with_port(&path->to, PORT_COROSYNC), own = {0};
@@ -96,7 +97,7 @@ void path_find_interface(struct path *path)
 #define LAST_MS     1000 /* final wait for late replies */
 #define SMALL_BYTES 64
 #define WARM_UP     (SMALL + FULL) /* sequence number of the uncounted first ping */
-#define WARM_UP_MS  2200           /* allows for two lost ARP requests */
+#define WARM_UP_MS  2200           /* limit for the first reply; allows for two lost ARP requests */
 #define BYTES_MAX   65536
 #define IP6_HEADER  40
 
@@ -254,7 +255,8 @@ void probe_path_with_pings(const struct probe *p, struct path *path)
     struct ping_round r = {.fd = open_ping_socket(&path->to, v6), .v6 = v6, .packet = calloc(1, full)};
     int64_t next;
 
-    /* Use a unique ID: until it is connected, the socket also receives the replies for other threads. */
+    /* Give this thread's pings a unique ID: before its connect(), the raw socket also received the replies
+     * to other threads' pings. */
     r.id = p->id ^ (uint64_t)(uintptr_t)path;
     if (r.fd < 0 || r.packet == NULL) {
         path->pings.error = r.fd < 0 ? errno : ENOMEM;
@@ -279,7 +281,7 @@ void probe_path_with_pings(const struct probe *p, struct path *path)
 /* ---- ports: each side listens while the other one connects ---- */
 
 #define AGAIN_MS 150
-#define ANSWERS  4 /* the fastest reply gives the clock offset */
+#define ANSWERS  4 /* UDP replies to collect; the fastest one gives the clock offset */
 
 static bool wait_for_fd(int fd, short events, int64_t until_ms)
 {
@@ -292,7 +294,7 @@ static bool wait_for_fd(int fd, short events, int64_t until_ms)
 /* Estimates the peer's clock offset, assuming that the peer read its clock halfway through the round trip. */
 static void update_clock_offset(struct path *path, int64_t asked_us, const struct probe_message *n)
 {
-    static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* the UDP and TCP tests share a path */
+    static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* the UDP and TCP threads both update path */
     int64_t delay = probe_wall_clock_us() - asked_us + 1;
 
     (void)pthread_mutex_lock(&mutex);

@@ -15,7 +15,7 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 
-#define OUTPUT_MS    6000 /* a busy host can be slow to load a program */
+#define OUTPUT_MS    6000 /* time limit per program; a busy host can be slow to load one */
 #define SETTINGS_MAX (1 << 20)
 
 struct json_object *read_child_json(struct bounded_child *child)
@@ -64,7 +64,7 @@ static int exec_program(void)
     return 127;
 }
 
-static long until; /* deadline by ocf_now_ms(); 0 for no overall limit */
+static long until; /* ocf_now_ms() after which no program runs; 0 for no limit */
 
 void read_set_program_time_limit(long ms)
 {

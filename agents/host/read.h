@@ -23,7 +23,8 @@ bool read_is_program_installed(const char *name);
  * caller frees it. Returns RC_OK, RC_NOT_FOUND (not installed), RC_TIMED_OUT or RC_FAILED.
  */
 int read_program_output_and_status(const char *const *args, struct buf *out);
-/* Adds "slow_programs" if any have timed out: the other facts may then be incomplete. */
+/* If programs have timed out, lists their names as the fact "slow_programs", because the other facts might
+ * then be incomplete. */
 void read_put_slow_program_names(struct json_object *facts);
 /* Whether read_program_output_and_status() returns RC_OK. */
 bool read_program_output(const char *const *args, struct buf *out);

@@ -12,12 +12,12 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 
-#define DRY_RUN   "dry-run" /* file names in UPDATE_DIR */
+#define DRY_RUN   "dry-run" /* DRY_RUN and PLANNED name the package lists stored in UPDATE_DIR */
 #define PLANNED   "planned"
-#define ANSWER_MS 12000              /* clusterd gives the action `packages` 24 s */
+#define ANSWER_MS 12000 /* wait for the package list; clusterd gives the action `packages` 24 s */
 #define STEP_MS   (115L * 60 * 1000) /* slightly less than clusterd's timeout for a step */
 
-/* ---- the tasks ---- */
+/* ---- the tasks, which run in a separate process (update_task.c) ---- */
 
 static int check_program_is_executable(const char *program, struct err *err)
 {
@@ -66,7 +66,7 @@ static int list_upgradable_packages(struct json_object *request, struct json_obj
         }
     }
     if (!dry_run && list_length(list) == 0) {
-        update_remove_state_file(DRY_RUN); /* no update step will run on this host */
+        update_remove_state_file(DRY_RUN); /* nothing to install, so no later step would remove it */
     }
     put_text(stored, "list", get_text(request, "list"));
     return update_save_state_file(dry_run ? DRY_RUN : PLANNED, stored, err);
@@ -83,7 +83,8 @@ static int apply_planned_packages(struct json_object *request, bool download_onl
     if (list == NULL || strcmp(list, get_text(request, "list")) != 0) {
         return err_set(err, RC_NOT_FOUND, "the host no longer has the list of packages for this update");
     }
-    /* The dry run's list is used up, even if apt can no longer install it. */
+    /* Delete the package list of the dry run now, so that the next update makes a new list even if apt can
+     * no longer install this one. */
     update_remove_state_file(DRY_RUN);
     rc = apt_list_packages_left_to_install(get_json(planned, "packages"), &remaining, err);
     put_int(result, "packages", (int64_t)list_length(remaining));
@@ -140,7 +141,7 @@ struct step {
     char id[64];
     bool changed;
     long patience_ms;
-    struct json_object *request; /* for a task: "list" and "program" */
+    struct json_object *request; /* for the background task: {"list", "program"} */
 };
 
 static int run_download_step(const struct step *s, struct err *err)
@@ -174,7 +175,7 @@ static int run_install_step(const struct step *s, struct err *err)
     return rc;
 }
 
-/* systemd then stops clusterd, which leaves the cluster cleanly (N2). */
+/* Asks systemd to reboot. systemd first stops clusterd, which leaves the cluster cleanly (N2). */
 static int run_reboot_step(const struct step *s, struct err *err)
 {
     (void)s;

@@ -25,14 +25,15 @@
  * - Request: {"list": NUMBER, "dry_run": BOOL, "replay": BOOL, "program": optional PATH}
  * - Result: {"packages": [{"name", "from", "to"}…], "needs_reboot", "dry_run_ms", "newer", "replay"}
  *
- * A dry run stores its list. A real run keeps that stored list, or a new one, for the update with this
- * number.
+ * A dry run stores the packages that it has found. A real run reuses those if they exist, and otherwise
+ * lists them again. It stores them as the plan, which the later steps refer to by the number in "list".
  */
 int update_list_planned_packages(struct json_object *request, struct json_object *result, struct err *err);
 /*
  * clusterd runs `host update-STEP` as a job. It reads one line, "ID LIST CHANGED PATIENCE_MS [PROGRAM]".
  * ID identifies the update, and LIST its package list. CHANGED is 1 if an installation has begun on this
- * host and was not verified. Returns the exit status.
+ * host and was not verified. PATIENCE_MS is how long the verification retries. PROGRAM is run instead of
+ * apt. Returns the exit status.
  */
 int update_run_named_step(const char *step);
 /* `host update-task NAME`, the process that task_start_and_await_result() starts. Returns the exit status. */
@@ -48,8 +49,9 @@ int update_save_state_file(const char *name, struct json_object *value, struct e
 void update_remove_state_file(const char *name);
 
 /*
- * Starts the task, unless it was already started with this id, and adds its result to `result`. Returns
- * RC_BUSY if it is still running after wait_ms. An interrupted task fails; it never runs twice.
+ * Starts the task `name` ("list", "download" or "install") in a separate process, unless it was already
+ * started with this id, and adds its result to `result`. Returns RC_BUSY if it is still running after
+ * wait_ms. An interrupted task fails; it never runs twice.
  */
 int task_start_and_await_result(const char *name, const char *id, struct json_object *request, long wait_ms,
                                 struct json_object *result, struct err *err);
@@ -68,7 +70,8 @@ bool apt_list_has_package(struct json_object *list, struct json_object *package)
 
 /* Lists the packages that an upgrade would install. With `refresh`, first downloads the package indexes. */
 int apt_list_upgrades(bool refresh, struct json_object **list, struct err *err);
-/* Lists the packages of `list` that are not yet installed. Fails if they would need an unlisted package. */
+/* Lists the packages of `list` that are not yet installed. Fails if apt would also have to install a
+ * package that is not in `list`. */
 int apt_list_packages_left_to_install(struct json_object *list, struct json_object **remaining,
                                       struct err *err);
 int apt_install(struct json_object *list, bool download_only, struct err *err);
@@ -84,11 +87,11 @@ struct json_object *replay_journal_and_compare_versions(const char *version);
 
 /* ---- update_verify.c ---- */
 
-/* Records the host's state before an update. With `keep`, an existing record is not replaced, because the
- * host has not passed its checks since that record was made. */
+/* Records the host's state before an update. With `keep`, an existing record is not replaced: an earlier
+ * installation was never verified, so the current state might already be broken. */
 int verify_save_pre_update_state(bool keep, struct err *err);
-/* Compares the host with the record. Retries for up to patience_ms, because a host needs time to settle
- * after a boot. */
+/* Compares the host with the state that verify_save_pre_update_state() has recorded. Retries for up to
+ * patience_ms, because a host needs time to settle after a boot. */
 int verify_host_has_not_regressed(long patience_ms, struct err *err);
 
 #endif

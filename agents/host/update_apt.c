@@ -17,7 +17,7 @@ static void set_noninteractive_apt_environment(void)
     (void)setenv("DEBIAN_FRONTEND", "noninteractive", 1);
     (void)setenv("APT_LISTCHANGES_FRONTEND", "none", 1);
     (void)setenv("UCF_FORCE_CONFFOLD", "1", 1);
-    (void)setenv("NEEDRESTART_MODE", "l", 1); /* only list services; the host is rebooted instead */
+    (void)setenv("NEEDRESTART_MODE", "l", 1); /* do not restart services; the host is rebooted instead */
 }
 
 static int run_apt_simulation(const char *const *args, struct json_object **list, struct err *err)
@@ -34,9 +34,9 @@ static int run_apt_simulation(const char *const *args, struct json_object **list
 }
 
 /*
- * Runs `apt-get install` for the listed versions. If `simulated` is not NULL, it receives the packages
- * that would be installed. New packages are pulled in as dependencies, so that apt marks them as
- * automatically installed.
+ * Runs `apt-get install` with the option `mode`, for the listed package versions. If `simulated` is not
+ * NULL, it receives the packages that would be installed. Only upgrades are named on the command line: apt
+ * pulls in the new packages as dependencies, and so marks them as automatically installed.
  */
 static int run_apt_install(struct json_object *list, const char *mode, struct json_object **simulated,
                            struct err *err)

@@ -5,7 +5,8 @@
 #include "common/cleanup.h"
 #include "host/update.h"
 
-/* Debian Policy 5.6.1 and 5.6.12; a name may end with ":ARCHITECTURE". */
+/* scanf() formats for a package's name and version, after Debian Policy 5.6.1 and 5.6.12. A name may end
+ * with ":ARCHITECTURE". */
 #define NAME    "%127[a-z0-9+.:-]"
 #define VERSION "%127[A-Za-z0-9+.:~-]"
 

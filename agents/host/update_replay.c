@@ -85,7 +85,7 @@ static void put_differing_lines(struct json_object *result, const char *a, const
         a += a_len + (a[a_len] == '\n');
         b += b_len + (b[b_len] == '\n');
     }
-    put_int(result, "entries", lines - 1); /* the last line is the digest */
+    put_int(result, "entries", lines - 1); /* the last line is a hash of the state, not an entry */
     put_int(result, "differing", differing);
     put_json(result, "differences", list);
 }

@@ -1,9 +1,10 @@
 /*
- * update_task.c - runs long tasks in a separate process, so that a restart of clusterd neither kills nor
- * repeats them.
+ * update_task.c - runs the long tasks of an update (list, download, install) in a separate process, so
+ * that a restart of clusterd neither kills nor repeats them.
  *
- * NAME.json first holds the task's id and request, then a "started" flag, and finally the result. It is
- * written only under the lock NAME.lock, which the task holds while it runs.
+ * Each task has a state file, UPDATE_DIR/TASK.json. It first holds the task's id and request, then also a
+ * "started" flag, and finally the result. It is written only under the lock TASK.lock, which the task
+ * holds while it runs.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -72,8 +73,8 @@ static int start_task_process(const char *name, struct err *err)
     return program_run(access("/run/systemd/system", F_OK) == 0 ? by_systemd : detached, err);
 }
 
-/* Reads the task's result, or registers the task if its id is new. The caller holds the lock. Returns
- * RC_NOT_FOUND if the task has not started yet. */
+/* Reads the task's result from its state file. If that file is not for this id, replaces it with the id
+ * and the request. The caller holds the task's lock. Returns RC_NOT_FOUND if the task has not started yet. */
 static int poll_task_state(const char *name, const char *id, struct json_object *request,
                            struct json_object *result, struct err *err)
 {

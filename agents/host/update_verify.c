@@ -21,8 +21,8 @@ static const struct {
     const char *key, *what;
 } lists[] = {{"bridges", "bridges"}, {"features", "CPU features"}, {"machines", "machine types"}};
 
-/* True for a warning that every update causes: versions differ between the hosts, or a reboot was not
- * allowed. */
+/* True for a validation warning that a rolling update normally causes: versions differ between the hosts,
+ * or a reboot is still due because the operator did not allow it. */
 static bool is_expected_warning(const char *topic, struct json_object *test)
 {
     static const char *const tests[] = {"distribution", "kernel", "corosync", "libvirt", "qemu", "reboot"};
@@ -35,7 +35,8 @@ static bool is_expected_warning(const char *topic, struct json_object *test)
     return false;
 }
 
-/* Groups findings by test, host and result. Only their numbers are compared, because the texts contain
+/* Adds a test that has not passed to `findings`, grouped by test, host and result. Only the number of
+ * findings in each group is compared before and after the update, because their texts contain
  * measurements. */
 static void add_validation_finding(struct json_object *findings, const char *topic, struct json_object *test)
 {

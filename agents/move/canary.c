@@ -92,7 +92,7 @@ static int run_canary_test(struct action *a)
     rc = route_find_reachable(c.channel, ocf_get("node_addresses"), uri, ocf_left_ms() / 3, &c.route, &there,
                               &a->error);
     if (rc == RC_OK) {
-        if (there != VIRT_ABSENT) { /* left over from an interrupted update */
+        if (there != VIRT_ABSENT) { /* a canary is left over from an interrupted update */
             stop_remote_canary(c.route.uri);
         }
         rc = migrate_canary(a, &c, target);

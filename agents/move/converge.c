@@ -6,8 +6,8 @@
 #include "common/units.h"
 
 #define MIB                1048576.0
-#define CONVERGING_PERCENT 70 /* converging if a pass is below this percentage of the previous one */
-#define SLOW_PASSES        3  /* QEMU throttles only after two slow passes */
+#define CONVERGING_PERCENT 70 /* a pass must copy less than this % of the previous one to converge */
+#define SLOW_PASSES        3  /* passes to wait for throttling; QEMU starts it after two slow ones */
 
 static const uint32_t slower[] = {50, 80, 95, 99}; /* throttling steps, in percent */
 #define THROTTLE_MAX 99
@@ -36,7 +36,7 @@ static uint64_t expected_downtime_ms(const struct converge_facts *f)
 static bool is_converging(const struct converge_facts *f)
 {
     if (f->pass == 1 || (f->pass == 2 && f->dirty == 0)) {
-        return true; /* too early to judge: pass 2 is always shorter */
+        return true; /* too early to judge: pass 2 is shorter than pass 1 even without convergence */
     }
     return f->left * 100 < f->was * CONVERGING_PERCENT &&
            (f->pass > 2 || f->dirty * 100 < f->rate * CONVERGING_PERCENT);
@@ -48,7 +48,8 @@ static bool throttle_is_pending(const struct converge_facts *f)
     return f->slow != 0 && f->pass < f->slow_since + (f->slowed ? 1 : SLOW_PASSES);
 }
 
-/* Returns the next downtime to allow: doubled until the remaining memory fits, up to stop_max_ms. */
+/* Returns the next downtime limit: the current one, doubled until it is long enough to copy the remaining
+ * memory, but at most stop_max_ms. */
 static uint32_t next_downtime_ms(const struct converge_facts *f)
 {
     uint64_t stop = f->stop_ms;
@@ -77,7 +78,7 @@ struct converge_next converge_decide_next_step(const struct converge_facts *f)
     uint64_t need = expected_downtime_ms(f);
     char why[200];
 
-    if (need > f->time_ms) { /* also rules out post-copy, which cannot be aborted */
+    if (need > f->time_ms) { /* not even post-copy is tried, as it cannot be aborted */
         return make_decision(
             CONVERGE_GIVE_UP, 0,
             "copying the remaining %s of memory would take %s at %.1f MiB/s, which exceeds the "

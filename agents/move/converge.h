@@ -37,8 +37,8 @@ struct converge_facts {
     uint32_t stop_max_ms; /* the upper limit for stop_ms */
     uint32_t slow;        /* requested throttling in percent; 0: none yet */
     bool slowed;          /* QEMU has reached the requested throttling */
-    /* The pass in which QEMU reached the requested throttling. Until then, the pass in which the
-     * throttling was requested. */
+    /* The number of the copy pass in which QEMU reached the requested throttling. If it has not done so
+     * yet, the pass in which the throttling was requested. */
     unsigned slow_since;
     bool may_slow, may_post_copy;
 };

@@ -1,6 +1,7 @@
 /*
- * copy.c - the actions `copy` and `prepare_target_disks_and_report`. `copy` copies a stopped VM's files to
- * other volumes and reports the updated definition (D2).
+ * copy.c - the actions `copy` and `make_disks`. `copy` copies a stopped VM's files to other volumes and
+ * reports the updated definition (D2). `make_disks` prepares the targets that are block devices or network
+ * disks.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -41,9 +42,11 @@
 /* ---- disks that are not files ---- */
 
 /*
- * State for the progress callback of `qemu-img convert`. That program copies a disk if the source or
- * target is a block device, logical volume or network disk. The copy is always raw. A stopped VM's logical
- * volumes are inactive, so they are activated for the duration of the copy.
+ * A disk is copied with `qemu-img convert` if its source or target is a block device, logical volume or
+ * network disk. The copy is always raw. A stopped VM's logical volumes are inactive, so they are activated
+ * for the duration of the copy.
+ *
+ * This struct holds the state for the progress callback of that program.
  */
 
 static struct {
@@ -147,9 +150,9 @@ static int run_qemu_img_convert(const struct domain_disk *k, const char *to, str
 }
 
 /*
- * Copies a whole disk with qemu-img, which takes QEMU's image locks itself. `to` is a prepared target or a
- * new, empty file. *described gets the copy's <disk> element, which the caller owns. Returns RC_REFUSED if
- * `to` is not suitable.
+ * Copies a whole disk with qemu-img, which takes QEMU's image locks itself. `to` is a device or network
+ * disk that the action `make_disks` has prepared, or a new, empty file. *described gets the copy's <disk>
+ * element, which the caller owns. Returns RC_REFUSED if `to` is not suitable.
  */
 static int copy_disk(struct copy_pace *p, const struct domain_disk *k, const char *to, xmlNode **described,
                      struct err *e)
@@ -166,8 +169,9 @@ static int copy_disk(struct copy_pace *p, const struct domain_disk *k, const cha
                                            : check_free_space(to, now.bytes, e);
     }
     if (rc == RC_OK) {
-        /* A new logical volume is larger than the disk only through rounding. It gets no slice, so that
-         * lvextend is enough to enlarge the disk. */
+        /* Only a target that the operator named gets a <slice> that hides its excess size. A logical
+         * volume that the cluster created is larger than the disk only through rounding, and without a
+         * slice, lvextend is enough to enlarge the disk. */
         *described = target_build_disk_xml(
             to, disk_is_user_named_device_or_network(to) ? part : (struct slice){0, 0}, e);
         rc = *described != NULL ? run_qemu_img_convert(k, to, e) : e->rc;
@@ -193,21 +197,21 @@ static int copy_disk(struct copy_pace *p, const struct domain_disk *k, const cha
  */
 
 struct copy_file {
-    const char *from, *to;          /* borrowed */
-    int in, out;                    /* descriptors; -1 if not open */
-    struct stat st;                 /* of the original */
-    bool folder;                    /* the VM's firmware directory */
-    bool image;                     /* a disk image or backing file */
-    bool below;                     /* a backing file, which other VMs are allowed to read */
-    bool made;                      /* this process created the copy */
-    bool bare;                      /* the source or target is not a file: see copy_disk() */
-    const struct domain_disk *disk; /* if bare: its disk; NULL for a backing file, which gets merged */
+    const char *from, *to; /* borrowed */
+    int in, out;           /* descriptors; -1 if not open */
+    struct stat st;        /* of the original */
+    bool folder;           /* this entry is the VM's firmware directory, not a file */
+    bool image;            /* a disk image or backing file */
+    bool below;            /* a backing file, which other VMs are allowed to read */
+    bool made;             /* this process created the copy */
+    bool bare;             /* the source or target is a block device or network disk: see copy_disk() */
+    const struct domain_disk *disk; /* if `bare`: the disk to copy; NULL for a backing file (merged) */
     char leads_to[4096];            /* qcow2: the copy's backing file; "" if none */
 };
 
 struct copy_files {
     struct copy_file *v; /* owned */
-    xmlNode **described; /* owned; one per file, see rename_moved_disks_in_xml() */
+    xmlNode **described; /* owned; per entry of v, the copy's <disk> element from copy_disk(), or NULL */
     size_t n;
     struct copy_pace pace;
 };
@@ -253,8 +257,8 @@ static int open_original_file(struct copy_file *f, struct err *e)
                          f->from);
 }
 
-/* Checks the destination. A file name must be new (D3). The volume must be mounted, or the copy would go
- * to the host's own disk. */
+/* Checks that the copy's destination does not exist yet (D3), and that its volume is mounted, because the
+ * copy would otherwise go to the host's own disk. */
 static int check_destination(const struct copy_file *f, struct err *e)
 {
     char volume[PATH_MAX];
@@ -363,7 +367,8 @@ static int set_file_in_use_error(const char *path, struct err *e)
 }
 
 /* Locks the original like a QEMU image. Fails if a disk is open elsewhere, even read-only, because it
- * might be another VM's template. If the file system has no locks, the claims alone protect the file. */
+ * might be another VM's backing file. If the file system has no locks, only the cluster's claims keep VMs
+ * from using the file. */
 static int lock_original_file(const struct copy_file *f, struct err *e)
 {
     int got = f->below ? 0 : imagelock_take(f->in);
@@ -525,10 +530,11 @@ static void copy_files_fini(struct copy_files *c)
 /* ---- the saved state ---- */
 
 /*
- * The saved state of the VM, which must remain restorable with the copied disks (C6, S7).
+ * The VM's saved memory state, which must remain restorable with the copied disks (C6, S7).
  *
- * The state file is copied byte for byte, so its checksum stays valid. Its .meta file is rewritten with
- * the copies' fingerprints, and with the names under which the saved domain XML refers to them.
+ * The state file is copied byte for byte, so its checksum stays valid. Its .meta file lists the disks that
+ * belong to the state. That file is rewritten to identify the copies, and to keep the names under which
+ * the saved domain XML refers to them.
  */
 
 struct copy_state {
@@ -536,7 +542,8 @@ struct copy_state {
     char to[PATH_MAX]; /* the copy's .meta file; "" if the VM has no saved state */
 };
 
-/* Sets *is if `path` has a .meta file, which marks it as a saved state, and then reads that file. */
+/* Sets *is to whether the file `path` is a saved memory state, which a file PATH.meta indicates. If so,
+ * reads that .meta file into s. */
 static int read_saved_state_meta_file(struct copy_state *s, const char *path, bool *is, struct err *e)
 {
     char beside[PATH_MAX];
@@ -672,9 +679,9 @@ const struct action_row action_copy = {
     .run = copy_files_of_stopped_vm,
 };
 
-/* ---- the action `prepare_target_disks_and_report` ---- */
+/* ---- the action `make_disks` ---- */
 
-/* `prepare_target_disks_and_report` creates or checks the targets that are not files (D6, D12). It copies
+/* `make_disks` creates or checks the targets that are block devices or network disks (D6, D12). It copies
  * nothing. */
 
 /* Gets the disk's virtual size. For a running VM this asks libvirt, because QEMU's image might differ from
@@ -732,8 +739,8 @@ static int check_target_disks_distinct(const struct paths *names, const char *to
     return RC_OK;
 }
 
-/* Prepares a target for each disk that moves. Backing files get no target, because they are merged into
- * the copy. */
+/* Prepares the target of each disk that moves to a block device or network disk. Backing files get no
+ * target, because they are merged into the copy. */
 static int prepare_all_target_disks(struct action *a, const struct domain *d)
 {
     int rc = RC_OK;

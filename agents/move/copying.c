@@ -13,7 +13,7 @@
 
 #define DEFAULT_DOWNTIME_MS 300   /* QEMU's default downtime */
 #define STALLED_MS          15000 /* after this long without data, try another network */
-#define FINAL_STATS_MS      500   /* wait for the final statistics */
+#define FINAL_STATS_MS      500   /* time to wait for the migration's final statistics */
 #define BUSY_PERCENT        40
 
 /* Enables auto-converge, which QEMU accepts only at the start of a migration. Throttling starts at one
@@ -40,7 +40,8 @@ static unsigned migration_flags(const struct copying *c)
     unsigned flags = VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER;
 
     flags |= c->stands_still ? 0 : VIR_MIGRATE_ABORT_ON_ERROR;
-    flags |= ocf_bool("migrate_paused") ? VIR_MIGRATE_PAUSED : 0; /* resumed after the commit (C5) */
+    flags |=
+        ocf_bool("migrate_paused") ? VIR_MIGRATE_PAUSED : 0; /* resumed once the move is committed (C5) */
     flags |= ocf_bool("migrate_unsafe") ? VIR_MIGRATE_UNSAFE
                                         : 0; /* the cluster knows that the storage is shared */
     flags |= c->steer.may_slow ? VIR_MIGRATE_AUTO_CONVERGE : 0;
@@ -122,8 +123,9 @@ static int call_libvirt_migrate(void *arg)
     return rc;
 }
 
-/* Post-copy is ruled out if the VM must arrive paused, because such a VM must not run on the target before
- * all its memory is there (C5). libvirt also does not support post-copy through a tunnel. */
+/* True if post-copy is enabled and possible. It is ruled out if the VM must arrive paused, because such a
+ * VM must not run on the target before all its memory is there (C5). libvirt also does not support
+ * post-copy through a tunnel. */
 static bool wants_post_copy(const struct copying *c)
 {
     return ocf_bool("migrate_post_copy") && !c->no_post_copy && !ocf_bool("migrate_paused") &&
@@ -195,8 +197,8 @@ static bool cpus_are_busy(void)
     return percent > BUSY_PERCENT;
 }
 
-/* Lists what the source supports. The target's QEMU is not running yet, so only a failed attempt reveals
- * what it lacks. */
+/* Lists the ways of transferring memory that the source supports, such as compression threads and parallel
+ * streams. The target's QEMU is not running yet, so only a failed attempt reveals what it lacks. */
 static struct method_facts get_supported_copy_methods(const struct copying *c)
 {
     return (struct method_facts){.mt = steer_qemu_has_capability(c->dom, "compress"),
@@ -256,8 +258,8 @@ static bool fall_back_to_next_method(struct copying *c)
     return true;
 }
 
-/* Disables post-copy and returns true if the target refused it. By default, Linux lets only root use
- * userfaultfd. */
+/* If the target has refused post-copy, disables it for the next attempt and returns true. This is common,
+ * because post-copy needs userfaultfd, which Linux by default allows only root to use. */
 static bool fall_back_to_pre_copy(struct copying *c)
 {
     if (!c->steer.may_post_copy || strstr(c->why, "Postcopy is not supported") == NULL) {
@@ -281,14 +283,14 @@ static bool switch_to_newly_assigned_network(struct copying *c)
     return c->steer.changes_network;
 }
 
-/* Returns true if another attempt should follow: without post-copy, with another method, or on another
- * network. After a failure, the VM must not have switched over, must run here, and must be absent on the
- * target (C5). */
+/* Prepares another attempt, if there should be one, and then returns true. It runs without post-copy, with
+ * another transfer method, or on another network. A failed attempt is retried only if it has not switched
+ * to post-copy, and the VM is running here and absent on the target (C5). */
 static bool prepare_retry(struct copying *c, enum job_end end, long until)
 {
     bool stalled = end == JOB_TIMED_OUT && c->steer.why[0] == '\0' && !c->steer.slow_link;
 
-    if (end == JOB_TIMED_OUT && c->steer.slow_link) { /* a new method needs a new migration */
+    if (end == JOB_TIMED_OUT && c->steer.slow_link) { /* restart the migration to change the method */
         select_method_for_slow_link(c);
         return true;
     }
@@ -385,8 +387,8 @@ static void destroy_vm_if_crashed(virConnectPtr conn)
 
 /*
  * After an unrecoverable post-copy failure, each side lacks part of the memory or has memory older than
- * the disks. Both sides are destroyed, so that the VM is restarted (C5). If the target does not respond,
- * its claim stays until it is fenced.
+ * the disks. The VM is destroyed on both hosts, so that the cluster restarts it (C5). If the target does
+ * not respond, it keeps its claim on the VM until it is fenced.
  */
 void copying_destroy_vm_on_both_hosts(struct copying *c)
 {

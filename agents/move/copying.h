@@ -15,7 +15,7 @@
 
 struct copying {
     enum channel channel;
-    struct route route; /* the route to the target's libvirt */
+    struct route route; /* the URIs and TLS settings with which the target is reached */
     /* The URI that the operator set for the memory transfer. If it is "", the route's URI is used. */
     char data_uri[512];
     const char *xml;   /* domain XML for the target; NULL: unchanged */
@@ -30,9 +30,9 @@ struct copying {
     virDomainPtr dom;
     const char *target;
     enum transport transport; /* the value of the option migration_method */
-    enum method method;       /* the method of the current attempt */
-    /* If the link is slow, the migration is allowed to restart with the method from
-     * method_for_slow_link(). */
+    enum method method;       /* how the current attempt transfers the memory, such as compressed */
+    /* If the link turns out to be slow, the migration is allowed to restart with compression (see
+     * method_for_slow_link()). */
     bool may_pack;
     bool resumes;      /* this attempt resumes an interrupted post-copy */
     bool no_post_copy; /* the target's kernel does not allow post-copy */
@@ -43,10 +43,11 @@ struct copying {
 /* Expands the %s in the URI parameter `param` to the node's name. Returns an OCF code. Defined in
  * migrate.c. */
 int migrate_fill_uri(const char *param, const char *node, char *out, size_t size);
-/* Checks that the parameter `migrate_choose_method` can be used. Call it before
- * copying_migrate_with_retries(). */
+/* Checks that the agent parameter `migrate_method` is valid and usable for this VM and route. Call it
+ * before copying_migrate_with_retries(). */
 int copying_check_migration_settings(struct copying *c, virDomainPtr dom, struct err *e);
-/* Migrates the VM, with the deadline `until`. Returns like job_run_watched(). */
+/* Live-migrates the VM to the node `target`, with the deadline `until`. Returns how the last attempt
+ * ended. *remaining gets the bytes that were still to be copied, or -1 if unknown. */
 enum job_end copying_migrate_with_retries(struct copying *c, virDomainPtr dom, const char *target, long until,
                                           long long *remaining);
 /* Stops both copies of the VM after a failed post-copy migration (C5). */

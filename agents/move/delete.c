@@ -22,7 +22,7 @@
 #include "vm/firmware.h"
 #include "vm/vm.h"
 
-#define SILENT_MS 300000 /* deleting a large file is slow and prints nothing */
+#define SILENT_MS 300000 /* limit for a child without output; deleting a large file is slow */
 #define STATE_MS  1000
 
 /* A file, directory or disk to delete. */
@@ -94,7 +94,8 @@ static void keep_disk_and_backing_chain(const struct domain_disk *k)
     }
 }
 
-/* Keeps a firmware directory if it contains `path`, a file that the definition names. */
+/* Excludes a firmware directory from deletion if it contains `path`, a file that the VM's definition
+ * names. */
 static void keep_firmware_dir(const char *path)
 {
     for (size_t i = 0; i < n_waste; i++) {
@@ -108,8 +109,9 @@ static void keep_firmware_dir(const char *path)
     }
 }
 
-/* Returns true if the VM has moved to an external host permanently and uses a copy of this disk there
- * (H1). Disks that both hosts share are not listed for deletion, so they and their backing files are kept. */
+/* True if `k` is the obsolete original of a disk: the VM has moved to an external host permanently, and
+ * uses a copy there (H1). Such a disk is deleted although the definition names it. Disks that both hosts
+ * share are not listed for deletion, so they and their backing files are kept. */
 static bool is_disk_left_after_vm_export(const struct domain_disk *k)
 {
     for (size_t i = 0; ocf_bool("gone") && i < n_waste; i++) {
@@ -261,8 +263,8 @@ static void print_state_if_running(void)
     }
 }
 
-/* Fills `waste` from paths. Also adds the overlay that is left beside a copy if the host crashed while
- * switching the VM to that copy. */
+/* Fills `candidates` from `paths`. Also adds each temporary overlay (PATH + SWITCH_SUFFIX) that remains if
+ * the host crashed while switching the VM to a disk's copy. */
 static void list_deletion_candidates(const struct paths *paths)
 {
     static char *overlays[PATHS_MAX];
@@ -291,7 +293,7 @@ static int delete_files(struct action *a)
         bases[i] = (struct base_image){.dev = candidates[i].st.st_dev, .ino = candidates[i].st.st_ino};
     }
     keep_files_in_definition(&vm.domain);
-    if (has_files) { /* the scan reads the header of every file on every volume */
+    if (has_files) { /* skip it if possible: it reads the header of every file on every volume */
         keep_backing_files();
     }
     for (size_t i = 0; i < n_waste; i++) {
@@ -308,7 +310,7 @@ static int delete_files(struct action *a)
     }
     if (first == NULL || first->why.rc == RC_REFUSED) {
         print_state_if_running();
-        return OCF_SUCCESS; /* a retry would not change the result */
+        return OCF_SUCCESS; /* all deleted, or kept for a reason that a retry cannot change */
     }
     return ocf_fail(OCF_ERR_GENERIC, "VM '%s': %zu old file%s could not be deleted: '%s': %s", vm.name, n,
                     n == 1 ? "" : "s", first->path, first->why.msg);

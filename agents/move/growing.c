@@ -56,7 +56,7 @@ int growing_parse_progress(const uint8_t block[GROWING_BLOCK], struct growing *g
         }
         g->is++;
     }
-    growing_format_progress(g, again); /* recomputes the block's own checksum */
+    growing_format_progress(g, again); /* reformat, so that the comparison verifies the checksum */
     return memcmp(again, block, GROWING_BLOCK) == 0 ? RC_OK : RC_CORRUPT;
 }
 

@@ -1,10 +1,10 @@
 /*
  * growing.h - lets one host read a VM's save file while another host is still writing it.
  *
- * A separate progress file holds a block with the number of bytes that have reached the storage, and their
- * checksum. The reader never reads further, because NFS writes pages in any order and a hole would read as
- * zeros. Both hosts bypass their page caches, which may be stale. A second block holds the reader's reply,
- * which affects only speed.
+ * In a separate progress file, the writer keeps a block with the number of bytes that have reached the
+ * storage, and their checksum. The reader never reads further, because NFS writes pages in any order and a
+ * hole would read as zeros. Both hosts bypass their page caches, which might be stale. In a second block,
+ * the reader replies whether it is loading the memory. That reply affects only speed, not correctness.
  */
 #ifndef CLUSTERD_AGENTS_GROWING_H
 #define CLUSTERD_AGENTS_GROWING_H
@@ -20,8 +20,9 @@
 #define GROWING_BLOCK 4096
 #define GROWING_CHUNK (1u << 20)
 /*
- * The last GROWING_HELD bytes of the file are announced only after the whole save has succeeded. They
- * contain QEMU's end-of-stream marker, so the reader's QEMU cannot open the VM's disks earlier.
+ * The reader is allowed to read the last GROWING_HELD bytes of the file only after the whole save has
+ * succeeded. They contain QEMU's end-of-stream marker, so the reader's QEMU cannot open the VM's disks
+ * earlier.
  */
 #define GROWING_HELD (4u << 20)
 
@@ -49,7 +50,8 @@ int growing_write_progress(int fd, const struct growing *g, struct err *e);
 /* Reads the progress block. Returns RC_OK, RC_NOT_FOUND, RC_IO, or RC_CORRUPT, which may occur briefly
  * during a write. */
 int growing_read_progress(const char *path, struct growing *g, struct err *e);
-/* The reader reports that its QEMU is loading the memory (GROWING_ON), or never will. Errors are ignored. */
+/* Called by the reader, to tell the writer through the progress file that its QEMU is loading the memory
+ * (GROWING_ON), or never will. Errors are ignored. */
 void growing_write_reader_reply(const char *path, const char *tag, enum growing_status is);
 /* Reads the reply through the descriptor from growing_create_progress_file(). Returns false if this save has
  * no reply yet. */

@@ -18,7 +18,7 @@
 #define STATS_FILE_MAX 65536
 #define CYCLE_POLL_MS  50
 #define SHORT_MS       2000  /* a cycle this short is an acceptable downtime */
-#define CYCLES_MAX     8     /* stop waiting for a short cycle after this many */
+#define CYCLES_MAX     8     /* stop waiting for a short cycle after this many cycles */
 #define PAUSE_MAX_MS   60000 /* the longest pause of a VM while its last changes are sent */
 
 struct cycle_stats {

@@ -4,10 +4,11 @@
  * When a VM moves to another site with its memory (H1), all its disk writes must reach that site before
  * the save, and it must write nothing afterwards.
  *
- * The replication service (agents/replica) runs cycles continuously. Once the cycles are short, the VM is
- * paused, and the marker file `still` in the replication directory holds the save's tag. A cycle that
- * finds the marker and a paused VM transfers all writes, and reports the tag in its statistics. In a live
- * migration, QEMU chooses when to pause the VM (precopy.h).
+ * The replication service (agents/replica) runs cycles continuously. Once the cycles are short, this
+ * module requests the last cycle and pauses the VM. The request is a marker file, `still`, in the VM's
+ * replication directory. It holds a tag, a number that identifies the save. A cycle that finds the marker
+ * and a paused VM transfers all writes, and reports the tag in its statistics. In a live migration, QEMU
+ * chooses when to pause the VM (precopy.h).
  */
 #ifndef CLUSTERD_AGENTS_LAST_CYCLE_H
 #define CLUSTERD_AGENTS_LAST_CYCLE_H
@@ -16,21 +17,23 @@
 
 #include "common/err.h"
 
-/* The name of the marker file. The statistics report the save's tag under the same key. */
+/* The name of the marker file that requests the last cycle, and holds the number that identifies the save.
+ * After that cycle, the replication statistics report the number under the same name. */
 #define LAST_CYCLE_STILL "still"
 
-/* Runs all steps. On RC_OK the VM is paused and the other site has all its writes. After a failure the VM
- * runs as before. */
+/* Waits until the replication cycles are short, pauses the VM, and waits for the last cycle. On RC_OK the
+ * VM is paused and the other site has all its writes. After a failure the VM runs as before. */
 int last_cycle_pause_vm_and_replicate(virDomainPtr dom, const char *folder, const char *tag, struct err *e);
 
-/* The separate steps, for a live migration. */
+/* The steps of last_cycle_pause_vm_and_replicate() as separate functions, for a live migration, in which
+ * QEMU pauses the VM. */
 
 /* Waits, while the VM runs, until the cycles are short. */
 int last_cycle_await_replica_catch_up(const char *folder, long until, struct err *e);
-/* Writes the marker file. A cycle that finds the marker and a paused VM transfers all remaining disk
- * writes. */
+/* Requests the last cycle, by writing `tag` to the marker file LAST_CYCLE_STILL. A cycle that finds the
+ * marker and a paused VM transfers all remaining disk writes. */
 int last_cycle_write_request_file(const char *folder, const char *tag, struct err *e);
-/* Writes the marker for a VM that is already paused, and waits for the last cycle. */
+/* Requests the last cycle for a VM that is already paused, and waits until that cycle has finished. */
 int last_cycle_request_and_await(const char *folder, const char *tag, struct err *e);
 
 #endif

@@ -1,4 +1,7 @@
-/* mirror.c - the actions `mirror` and `settle`, which move a running VM's disks to other files (D2). */
+/*
+ * mirror.c - the action `mirror` moves a running VM's disks to other files (D2). The action `settle`
+ * cleans up after an interrupted `mirror`.
+ */
 #include "move/mirror.h"
 
 #include <inttypes.h>
@@ -18,10 +21,10 @@
 
 #define POLL_MS   100
 #define SWITCH_MS 5
-#define OTHERS_MS 30000 /* wait for another tool's job to finish */
-#define SILENT_MS 90000 /* exceeds a libvirtd restart plus the waits for jobs to end */
-#define END_MS    15000 /* wait for a job to pivot or abort */
-#define NAMES_MAX 64    /* retries for node names already used in QEMU */
+#define OTHERS_MS 30000 /* time to wait for another tool's libvirt job on the VM to finish */
+#define SILENT_MS 90000 /* allowed on top of stall_ms: a libvirtd restart, and waits for jobs to end */
+#define END_MS    15000 /* time to wait for a block job to pivot or abort */
+#define NAMES_MAX 64    /* retries if QEMU already uses the block node name that libvirt picks */
 
 static struct mirrors m;
 static struct err why; /* the error that the action reports */
@@ -74,8 +77,8 @@ static int await_conflicting_jobs(void)
 /* ---- starting the block copies ---- */
 
 /*
- * Calls virDomainBlockCopy(). If libvirtd crashed while starting a copy, it has forgotten the node names
- * that it used in QEMU, and reuses them. Each retry makes it try the next name.
+ * Calls virDomainBlockCopy(). If libvirtd crashed while starting a copy, it has forgotten which QEMU block
+ * node names it used, and QEMU rejects them as duplicates. Each retry makes libvirt try the next name.
  */
 static int block_copy_with_retry(const struct mirror *v, const char *xml, virTypedParameterPtr params, int n,
                                  unsigned int flags)
@@ -179,8 +182,8 @@ static bool poll_jobs_while(bool (*is)(void), long pause_ms)
     return rc == RC_OK && !is();
 }
 
-/* Aborts the block copies; disks that have not switched keep their old files. Returns false if a job or an
- * overlay remains. */
+/* Aborts the block copies; disks that have not switched keep their old files. Returns false if a block job
+ * remains, or one of the temporary overlays of mirror_exact.c. */
 static bool abort_block_copies(void)
 {
     if (mirrors_refresh_job_states(&m, &why) != RC_OK) {
@@ -230,8 +233,8 @@ static bool vm_has_cluster_definition(void)
     return vm.domain.tree != NULL;
 }
 
-/* Reports the updated definition, using only the live XML, because a paused guest cannot answer balloon
- * queries. */
+/* Reports the VM's updated definition. Reads only the live XML, and does not query the memory balloon,
+ * because a paused guest cannot answer. */
 static int report_updated_vm_definition(void)
 {
     struct err e = ERR_INIT;
@@ -253,8 +256,9 @@ static void add_old_and_new_path_if_files(const char **names, size_t *n, const c
     }
 }
 
-/* Updates the image paths in the VM's snapshot metadata. `before` is true when all disks are about to
- * switch, and false after only some of them have switched. */
+/* Updates the image paths in the VM's snapshot metadata. With `before`, just before the switch, sets all
+ * of them to the new files. Without it, after only some disks have switched, sets the other disks' paths
+ * back to their old files. */
 static int update_snapshot_image_paths(bool before)
 {
     const char *names[4 * MIRRORS_MAX];
@@ -467,7 +471,7 @@ int mirror_disks_to_prepared_targets(struct action *a, const struct mirror *copi
 {
     for (m.n = 0; m.n < n; m.n++) {
         m.v[m.n] = copies[m.n];
-        m.v[m.n].device = true; /* not a file on this host */
+        m.v[m.n].device = true; /* not necessarily a file that this host can open */
     }
     return call_with_mirror_context(a, move_disks);
 }
@@ -485,15 +489,16 @@ static int report_unmet_precondition(struct action *a, enum action_unmet what)
                                  : action_report_unmet_precondition(a, what);
 }
 
-/* Sets how long the child process is allowed to stay silent before its parent times it out. The child
- * cannot check stall_ms while libvirt or the storage blocks it (L2). */
+/* Sets the action's timeout for a child process that prints nothing. The child normally detects a stalled
+ * copy itself, after stall_ms, but cannot do so while libvirt or the storage blocks it (L2). */
 static int set_mirror_stall_timeout(struct action *a)
 {
     a->row.silence_ms = ocf_int("stall_ms") + SILENT_MS;
     return OCF_SUCCESS;
 }
 
-/* NEEDS_LAUNCHER: if clusterd exits, nothing would record the new files, so the VM keeps the old ones. */
+/* NEEDS_LAUNCHER cancels the action if clusterd exits, because nothing would then record the new files.
+ * The VM keeps the old ones. */
 const struct action_row action_mirror = {
     .name = "mirror",
     .timeout_s = 604800,
