@@ -31,7 +31,7 @@
 #define BLOCK     4096
 #define SIZE_MOST (UINT64_C(1) << 30) /* maximum size of a witness file */
 #define FLAGS     (O_RDWR | O_DIRECT | O_DSYNC | O_CLOEXEC)
-#define TAKE_MS   1000 /* wait for the previous helper, which exits once its socket closes */
+#define TAKE_MS   1000 /* time to wait for the previous helper process to exit and release its lock */
 
 struct disk {
     const char *path;
@@ -50,8 +50,9 @@ static int set_disk_error_from_errno(const struct disk *d, const char *what, str
 /* ---- one helper per disk on each host ---- */
 
 /*
- * Locks the disk by binding an abstract socket address, which is held until the process exits, even if its
- * I/O hangs. A file lock on a shared volume would also exclude the other nodes.
+ * Ensures that only one helper on this host uses the disk. The lock is an abstract socket address, which
+ * stays bound until the process exits, even if its I/O hangs. A file lock is not used, because on a shared
+ * volume it would also exclude the other nodes.
  */
 static int lock_disk(const struct disk *d, const struct stat *st, struct err *err)
 {
@@ -181,8 +182,9 @@ static int open_device(struct disk *d, uint8_t *data, struct err *err)
 
 /* ---- files ---- */
 
-/* Opens the file's directory, and checks for the .clusterd directory that a volume's first start creates.
- * An empty mount point would give each host its own witness, and each of those would vote. */
+/* Opens the witness file's directory, and checks that the volume is mounted there: it must contain the
+ * .clusterd directory that a volume's first start creates. In an empty mount point, each host would create
+ * its own witness file and get a vote from it. */
 static int open_volume_dir(const struct disk *d, struct err *err)
 {
     char path[PATH_MAX];
@@ -199,8 +201,8 @@ static int open_volume_dir(const struct disk *d, struct err *err)
     return dir;
 }
 
-/* Sizes a new file to the largest power of two that fits, so that two nodes creating it simultaneously
- * choose the same size. */
+/* Sizes a new witness file to the largest power of two, up to SIZE_MOST, that fits in the volume's free
+ * space. Two nodes that create the file simultaneously thus choose the same size. */
 static int set_new_witness_file_size(struct disk *d, struct err *err)
 {
     struct statvfs fs;

@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#define TURNS_MAX 1000 /* loop iterations per call; the rest waits for the next call */
+#define TURNS_MAX 1000 /* most passes of shell_run_pending_work(); further work waits for its next call */
 
 /* ---- probes ---- */
 
@@ -403,7 +403,7 @@ void shell_run_pending_work(struct shell *sh)
         digest_resolve_mismatch(&sh->digest);
         pulse_send_heartbeat_if_due(&sh->pulse);
         watchdog_update_feed_deadline(&sh->watchdog); /* arm the watchdog before any VM is started (C2) */
-        /* Cancels device queries before a fence job starts. */
+        /* This must precede jobs_start(), because it cancels queries to devices that a fence job needs. */
         fence_probe_query_due_devices(&sh->fence_probe);
         jobs_start(&sh->jobs);
         jobs_cancel(&sh->jobs);

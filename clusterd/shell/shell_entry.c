@@ -71,7 +71,7 @@ static bool dispatch_shell_message(struct shell *sh, uint32_t from, uint8_t type
         if (!rd_done(r) || remaining > total) {
             return false;
         }
-        if (from != sh->base.cfg.self) { /* the sender has already recorded this progress */
+        if (from != sh->base.cfg.self) { /* this node recorded its own progress before sending */
             progress_record_bytes(&sh->progress, op, remaining, total, false);
         }
         return true;
@@ -106,7 +106,7 @@ static bool dispatch_shell_message(struct shell *sh, uint32_t from, uint8_t type
     case SHELL_TELL:
         return remote_on_reply(&sh->remote, from, r);
     case SHELL_LOAD:
-        sh->decider.dirty = true; /* a migration that waits for a slot might now prefer another target */
+        sh->decider.dirty = true; /* new load figures might change a queued migration's target */
         return load_on_message(&sh->load, from, r);
     case SHELL_DIGEST:
         return digest_on_message(&sh->digest, from, r);
@@ -187,7 +187,8 @@ void shell_message(struct shell *sh, uint32_t from, const void *data, size_t len
     } else {
         handle_shell_message(sh, from, data, len);
     }
-    /* Update the lease after every message, because the next one might end the term (S2). */
+    /* Update the lease after every message, not just in the main loop, because the next message might end
+     * the term (S2). */
     self_stop_enforce_lease(&sh->self_stop);
     if (sh->persist.answers > 0) { /* pending disk results must be handled before the next message */
         shell_run_pending_work(sh);
@@ -199,8 +200,8 @@ void shell_message(struct shell *sh, uint32_t from, const void *data, size_t len
 
 /* ---- programs ---- */
 
-/* Without quorum, the inventory also determines which VMs to stop (S2). It is reported to the cluster
- * afterwards. */
+/* Handles a finished inventory. Without quorum, it first determines which VMs self-fencing must stop (S2).
+ * It is then reported to the cluster, if that is possible. */
 static void handle_inventory_result(struct shell *sh, const struct run_result *res)
 {
     struct listing found = {0};

@@ -88,7 +88,7 @@ struct shell {
     struct members members;
     struct arbiter arbiter;
     struct departure departure;
-    bool busy;        /* inside an entry point; a port must not call back then */
+    bool busy;        /* a shell_*() call is running; ports must not call the shell meanwhile */
     uint64_t dropped; /* number of malformed messages */
     bool newer_said;  /* the alarm about a newer message format was logged (A13) */
 };

@@ -15,7 +15,8 @@ int job_run_volume_agent(struct jobs *js, struct run *r);
 /* Determines the VM's state with the agent's inventory action (C3), which also detects leftover agents
  * that hold the VM's lock. */
 int job_run_state_check(struct jobs *js, struct run *r, const struct vm *vm);
-/* Preloads a VM's memory on this node while r->job saves it on another node. */
+/* Starts reading a VM's memory into a new QEMU on this node while r->job is still saving it on another
+ * node. */
 int job_run_memory_preload(struct jobs *js, struct run *r, const struct vm *vm);
 /* Notifies running migration agents when their share of a network's bandwidth limit changes. */
 void jobs_update_bandwidth(struct jobs *js);

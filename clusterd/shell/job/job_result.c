@@ -38,9 +38,9 @@ static void log_agent_output(struct jobs *js, const struct run *r, const char *o
 }
 
 /*
- * Starts a second agent if a save's agent was killed (S6, S7). libvirt continues the save, and would stop
- * the VM with its memory in a temporary file. The second agent only finishes or cancels that save, and
- * starts no new one (C2). Returns true if it was started.
+ * Starts a second agent if the agent that was saving a VM was killed (S6, S7). Without one, libvirt would
+ * finish the save and stop the VM, leaving its memory in a temporary file. The second agent only completes
+ * or cancels that save, and starts no new one (C2). Returns true if it was started.
  */
 static bool take_over_killed_save(struct jobs *js, struct run *r, const struct run_result *res)
 {
@@ -104,8 +104,8 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
         return; /* the job finishes after the state check */
     }
     if (r->job.kind == JOB_FENCE) {
-        /* Only a status query proves that the node is off (S3). It also follows a failed `off`; see
-         * retry_power_off_once(). */
+        /* Only a status query proves that the node is off (S3). The query is made even after a failed
+         * `off`; see retry_power_off_once(). */
         r->purpose = RUN_STATUS;
         if (fencing_run_agent_action(js, r, "status") == 0) {
             return;
@@ -157,7 +157,7 @@ static void handle_vm_state_check_result(struct jobs *js, struct run *r, const s
     }
     if (r->job.kind == JOB_PROBE) {
         if (js->local->st->level < 2 && vm != NULL && vm->changed > r->job.id) {
-            obs = OBS_UNKNOWN; /* the result might be stale, which feature level 1 does not detect (C1) */
+            obs = OBS_UNKNOWN; /* the VM changed meanwhile; at feature level 1 the core misses that (C1) */
         }
         r->code = obs == OBS_UNKNOWN ? 1 : 0;
         snprintf(r->reason, sizeof r->reason, "%s",
@@ -175,7 +175,7 @@ void jobs_on_agent_done(struct jobs *js, struct run *r, const struct run_result 
                                          : "fencing was cancelled because it is no longer needed: the node "
                                            "has rejoined or is known to be down");
     } else if (js->base->leaving && job_is_of_rolling(r->job.kind) && (r->cancelled || res->code != 0)) {
-        run_free(js->runs, r); /* the next daemon repeats the job; a package installation keeps running */
+        run_free(js->runs, r); /* the next daemon repeats this update step; a package install continues */
     } else if (r->job.kind == JOB_ALERT) {
         alerting_on_program_done(js, r, res);
     } else if (r->purpose == RUN_LAST_SYNC) {

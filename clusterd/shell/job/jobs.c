@@ -79,7 +79,7 @@ static void start_job(struct jobs *js, const struct job *job)
     r->clears_up = o != NULL && o->cancel;
     base_log(js->base, LOG_L_INFO, "started job %llu (%s '%s') on this node as one step of an operation",
              (unsigned long long)job->id, job_row(job->kind)->word, job->subject);
-    /* The agent would hang too if libvirt is not responding. */
+    /* Fail a start or restore while libvirt is not responding, because the agent would hang too. */
     if (job_is_launch(job->kind) && js->inventory->failed) {
         job_finish(js, r, CODE_NOT_STARTED, job_vm_state_if_not_started(job), "libvirt is not responding");
         return;
@@ -102,8 +102,8 @@ static void refuse_job(struct jobs *js, const struct job *job, const char *why)
 }
 
 /*
- * Preloads a VM's memory while another node saves it, if the save job created a claim here (C1). No job
- * waits for the preload; the restore job checks what was loaded.
+ * Starts reading a VM's memory on this node while job `j` is still saving it on another node, if that job
+ * created a claim here (C1). No job waits for this preload; the restore job checks what was loaded.
  */
 static void start_preload(struct jobs *js, const struct job *j)
 {
@@ -139,14 +139,14 @@ void jobs_start(struct jobs *js)
             j->session != js->base->cfg.session) {
             continue;
         }
-        if (j->orphan) { /* do not fence for an earlier loss (N1) */
+        if (j->orphan) { /* a fence job from before this node lost contact; it must not run now (N1) */
             refuse_job(js, j,
                        "the action was not started because the node that was to run it had lost contact with "
                        "the cluster");
         } else if (!js->base->leaving) {
             start_job(js, j);
         } else if (job_is_of_rolling(j->kind)) {
-            continue; /* the job is repeated for the next daemon */
+            continue; /* the next daemon on this node repeats this rolling update step */
         } else if (job_row(j->kind)->subject != OF_VM || job_is_launch(j->kind)) {
             /* A pending job would keep this node from leaving cleanly (N2). */
             refuse_job(js, j, "clusterd is stopping on the node that was to perform this action");
@@ -157,9 +157,10 @@ void jobs_start(struct jobs *js)
 
 /* ---- cancelling ---- */
 
-/* Cancels a run whose job is no longer in the state, for example because this node was lost for a while.
- * Its result would be ignored: a saved state would be discarded, and a paused arrival treated as
- * incomplete. After the cancellation, the VM keeps running here (S6, S7). Returns true if the job is gone. */
+/* Cancels a save, migration or copy whose job is no longer in the state, for example because this node was
+ * lost for a while. Its result would be ignored: saved memory would be discarded, and a VM that arrived
+ * paused on the target would count as incomplete. After the cancellation, the VM keeps running here (S6,
+ * S7). Returns true if the job is gone. */
 static bool cancel_if_job_is_gone(struct jobs *js, struct run *r)
 {
     if (!local_state_is_current(js->local) || state_job(js->local->st, r->job.id) != NULL) {
@@ -174,8 +175,9 @@ static bool cancel_if_job_is_gone(struct jobs *js, struct run *r)
     return true;
 }
 
-/* Cancels a preload whose save has failed, or which is no longer needed. While the source's state is
- * unknown, the save might still have succeeded (S7). */
+/* Cancels the agent that reads a VM's memory during its save, if the save has failed or the memory is no
+ * longer needed here. While the VM's state on the source node is unknown, the save does not count as
+ * failed, because it might have succeeded (S7). */
 static void cancel_preload_if_unneeded(struct jobs *js, struct run *r)
 {
     const struct vm *vm = state_vm(js->local->st, r->job.subject);
@@ -214,8 +216,9 @@ static bool sends_to_lost_node(const struct run *r, const struct node *to)
     return to != NULL && (to->state == NODE_UNCLEAN || to->state == NODE_OFFLINE);
 }
 
-/* A migration to a lost node, or a cancelled one, would otherwise run until its timeout. Cancelling it
- * lets the VM continue on the source (S6). The VM's state is checked afterwards as usual. */
+/* Cancels running jobs that cannot succeed or are no longer needed. For example, a migration whose target
+ * is lost or whose operation was cancelled would otherwise run until its timeout. Cancelling it lets the
+ * VM continue on the source (S6). The VM's state is checked afterwards as usual. */
 void jobs_cancel(struct jobs *js)
 {
     for (struct run *r = js->runs->first; r != NULL; r = r->next) {

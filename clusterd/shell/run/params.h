@@ -5,7 +5,7 @@
 #include "common/agent_protocol.h"
 #include "core/event.h"
 
-/* {0} is the empty list. */
+/* A program's parameters, as key-value pairs. {0} is the empty list. */
 struct params {
     struct kv *kv; /* owned */
     unsigned n;

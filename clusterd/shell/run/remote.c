@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ANSWER_MAX (1024 * 1024) /* far more than the runner's output limit */
+#define ANSWER_MAX (1024 * 1024) /* largest reply accepted; far more than a program can output */
 
 struct outgoing_request {
     struct outgoing_request *next;
@@ -74,7 +74,8 @@ static void fail_request(struct remote *rm, struct outgoing_request *q, const st
     send_client_error(rm, request, err);
 }
 
-/* Checks for errors that are known without contacting the node. */
+/* Checks for errors that are known without contacting the node: its clusterd is absent, or the request is
+ * too long. */
 static int check_request_can_be_sent(const struct remote *rm, uint32_t node, const char *text,
                                      struct err *err)
 {
@@ -315,7 +316,7 @@ void remote_on_program_done(struct remote *rm, struct run *r, const struct run_r
     }
     e->run = 0;
     if (res->started && !res->timed_out &&
-        res->output[0] != '\0') { /* the output also carries the program's errors */
+        res->output[0] != '\0') { /* even after a failure: the output describes it */
         buf_raw(&e->answer, res->output, strlen(res->output));
     }
     if (e->answer.len == 0 || e->answer.failed) {
@@ -353,7 +354,7 @@ static bool request_has_expired(const struct remote *rm, const struct outgoing_r
 
 void remote_expire_requests(struct remote *rm)
 {
-    if (rm->base->leaving) { /* the daemon's exit waits for all programs (N2) */
+    if (rm->base->leaving) { /* cancel, because the daemon's exit waits for all programs (N2) */
         runs_cancel_by_purpose(rm->runs, RUN_HOST);
     }
     for (struct outgoing_request *q = rm->asked, *next; q != NULL; q = next) {
@@ -364,7 +365,7 @@ void remote_expire_requests(struct remote *rm)
     }
     for (struct incoming_request *e = rm->errands, *next; e != NULL; e = next) {
         next = e->next;
-        if (e->run == 0 && rm->base->now >= e->until_ms) { /* a piece was lost */
+        if (e->run == 0 && rm->base->now >= e->until_ms) { /* a piece of the reply was lost: give up */
             free_incoming_request(rm, e);
         }
     }

@@ -11,7 +11,7 @@
 #include "shell/base/presence.h"
 #include "shell/run/runs.h"
 
-#define REMOTE_HEARD_MS  5000             /* timeout for the acknowledgement */
+#define REMOTE_HEARD_MS  5000             /* time for the other node to acknowledge a request */
 #define REMOTE_TRAVEL_MS 4000             /* time allowed for the reply, on top of the program's timeout */
 #define REMOTE_MAX_MS    (10 * 60 * 1000) /* upper limit of the program's timeout */
 #define REMOTE_PIECE     (16 * 1024)

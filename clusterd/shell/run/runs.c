@@ -32,7 +32,8 @@ void run_free(struct runs *rs, struct run *r)
         }
     }
     if (r->uuid[0] != '\0' && rs->inventory) {
-        /* The run overlapped the inventory, which might show an older state for this VM (C3). */
+        /* This run finished during an inventory, which might therefore show an older state for its VM
+         * (C3). */
         if (rs->touches < TOUCHED_MAX) {
             snprintf(rs->touched[rs->touches], sizeof rs->touched[0], "%s", r->uuid);
         }
@@ -157,8 +158,9 @@ int run_vm_agent_with_spec(struct runs *rs, struct run *r, const struct vm *vm, 
                            struct params *param)
 {
     spec->agent = "VirtualMachine";
-    /* A kill must not queue behind the agent that it overrides (S2). The VM's lock file keeps the two
-     * apart, and the kill can proceed without the lock. */
+    /* Agents for one VM run one after another, but a forced stop must not wait for the agent that it
+     * overrides (S2). The VM's lock file keeps the two apart, and the forced stop can proceed without that
+     * lock. */
     spec->serial = r->force ? NULL : vm->uuid;
     spec->urgent = spec->urgent || r->force;
     spec->xml_uuid = vm->uuid;
@@ -197,7 +199,8 @@ int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, con
 {
     struct run_spec spec = {.agent = "SharedVolume", .action = action, .timeout_ms = timeout_ms};
 
-    /* VM starts wait for `verify`, so it must not queue behind a lock test. */
+    /* Agents for one volume run one after another, except for `verify`: VM starts wait for it, so it must
+     * not be delayed by a test of the volume's file locks. */
     spec.serial = r->purpose == RUN_VERIFY ? NULL : v->path;
     params_put(param, VOLUME_PARAM(name), "%s", v->name);
     params_put(param, VOLUME_PARAM(path), "%s", v->path);

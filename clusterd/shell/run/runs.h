@@ -19,17 +19,17 @@ enum run_purpose {
     RUN_OFF,          /* powers a node off with the next fence device, or retries a failed `off` */
     RUN_ARBITER,      /* powers off an absent voter, without quorum (A11) */
     RUN_FENCE_PROBE,  /* verifies that a fence device reports ON for a running node (N5) */
-    RUN_OWN_KEY,      /* checks that this node's key is registered before disk fencing (D7) */
+    RUN_OWN_KEY,      /* before disk fencing, checks that this node's SCSI key is registered (D7) */
     RUN_INVENTORY,    /* lists this host's VMs (C3) */
     RUN_SELF_STOP,    /* stops or pauses a VM after loss of quorum (S2) */
     RUN_RECEIVE,      /* preloads a VM's memory while another node saves it (C1) */
-    RUN_ADOPT,        /* takes over a cluster VM that libvirt has without the cluster's mark */
+    RUN_ADOPT,        /* takes control of a cluster VM that libvirt runs or defines on its own */
     RUN_FOLLOW,       /* compares a running VM with its definition */
     RUN_IMAGES,       /* records a VM's image files (D10, D11) */
     RUN_FIRMWARE,     /* copies a new VM's UEFI variables and TPM state to its volume */
     RUN_PLACES,       /* checks a VM's host dependencies */
     RUN_SYNC,         /* flushes a stopped VM's last writes to its volumes (C4) */
-    RUN_LAST_SYNC,    /* the same, before a job's result is reported */
+    RUN_LAST_SYNC,    /* like RUN_SYNC, but a job's result is reported only afterwards */
     RUN_VOLUME,       /* checks that a mounted volume still works */
     RUN_VERIFY,       /* checks that a volume is the same storage as on other nodes (D9) */
     RUN_SEEK,         /* polls for the missing storage of a volume */
@@ -45,16 +45,16 @@ enum run_purpose {
 /* A program that the shell has started. */
 struct run {
     struct run *next;
-    uint64_t id; /* its ID in the runner */
+    uint64_t id; /* identifies the program to the runner port (ports.h) */
     enum run_purpose purpose;
     bool force;     /* RUN_SELF_STOP: the VM is killed, not shut down */
     bool cancelled; /* run_cancel() was called */
     bool clears_up; /* started after its operation was cancelled, so it is a cleanup step */
     struct job job; /* a copy, because the state may drop the job meanwhile */
-    char uuid[40];  /* the VM that it works on; may be empty */
+    char uuid[40];  /* UUID of the VM that the program works on; may be empty */
     /* The fence device in use. The devices of one fencing level run one after another. */
     char device[NAME_SIZE];
-    bool status_only;      /* fencing: the devices are only queried */
+    bool status_only;      /* fencing: only query the power state, do not power off */
     bool monitor_repeated; /* RUN_VOLUME: the monitor has failed once, and runs a second time */
     /* For JOB_SAVE, set if the first agent was killed and a second agent has taken over. */
     bool save_taken_over;
@@ -62,13 +62,13 @@ struct run {
     int code;          /* the main action's exit code, kept while follow-up programs run */
     char reason[TEXT_SIZE];
     uint64_t created_ms;
-    uint64_t index; /* the applied index when the run began */
-    uint64_t rev;   /* RUN_FOLLOW: the VM's revision in the inventory */
+    uint64_t index; /* index of the last applied journal entry when the run began */
+    uint64_t rev;   /* RUN_FOLLOW: listed_vm.rev of the VM when the comparison began */
     /* Hash of the VM definition that was given to the agent. Once `told` is set, it is the hash of the
      * definition that the agent reported. */
     struct hash xml_hash;
     bool told;             /* the agent has reported which definition the VM has */
-    struct hash next_hash; /* hash of the VM's next definition, as given to the agent */
+    struct hash next_hash; /* hash of the VM's pending edit, as given to the agent */
     struct hash ways;      /* for JOB_MIGRATE, hash of the network list last given to the agent */
     struct event result;   /* the future EV_JOB_RESULT, which collects the agent's results */
 };
@@ -78,17 +78,17 @@ struct runs {
     struct local_state *local;
     struct run *first;
     uint64_t last_id;
-    /* While an inventory runs, the VMs whose runs finish are recorded, because the inventory may show an
-     * older state for them (C3). */
+    /* Set while an inventory runs. The VMs whose agents finish during that time are recorded in `touched`,
+     * because the inventory might show an older state for them (C3). */
     bool inventory;
     unsigned touches;
-    char touched[TOUCHED_MAX][40]; /* UUIDs of the first TOUCHED_MAX of those VMs */
+    char touched[TOUCHED_MAX][40]; /* UUIDs of VMs whose agents finished during the inventory */
 };
 
 void runs_fini(struct runs *rs);
-/* If memory runs out, fails the shell and returns NULL. */
+/* Allocates a run and adds it to the list. If memory runs out, calls base_fail_fatally() and returns NULL. */
 struct run *run_new(struct runs *rs, enum run_purpose purpose);
-void run_free(struct runs *rs, struct run *r); /* also removes it from the list */
+void run_free(struct runs *rs, struct run *r); /* unlinks the run and frees it */
 struct run *run_find(const struct runs *rs, uint64_t id);
 struct run *run_find_by_vm_uuid(const struct runs *rs, const char *uuid);
 /* Returns true if an agent is working on the VM, or was during the current inventory. */
@@ -100,16 +100,18 @@ void runs_cancel_by_purpose(struct runs *rs, enum run_purpose purpose);
 /* Returns true if a run with this purpose exists. */
 bool runs_any_with_purpose(const struct runs *rs, enum run_purpose purpose);
 
-/* Passes the program to the runner under a new ID. This and the following functions free `param`. */
+/* Starts the program through the runner port, and gives the run a new ID. This and all following functions
+ * that start a program free `param`. */
 int run_program(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param);
-/* Runs the VirtualMachine agent described by spec, adding the common parameters. */
+/* Runs the VirtualMachine agent as described by spec, and adds the parameters hypervisor, lock_dir and
+ * volume_dir. */
 int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param);
-/* Returns the edit that takes effect at the VM's next start, or NULL if there is none or the VM is being
- * installed. */
+/* Returns the edited definition that takes effect at the VM's next start, or NULL if there is none or the
+ * VM is being installed. */
 const struct vm_next *run_get_pending_vm_edit(const struct vm *vm);
-/* Adds the parameters that make the agent compare the whole VM with its definition (follow.h). If the VM
- * has a pending edit, the agent also receives that edit, so that it can apply the changes it finds to the
- * edit too. */
+/* Adds the parameters that make the agent compare the running VM with its stored definition (follow.h). If
+ * an edited definition awaits the VM's next start, the agent receives that too, so that it can apply the
+ * differences that it finds to both. */
 void run_put_xml_comparison_params(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
                                    struct params *param);
 /* Runs the VirtualMachine agent for one VM, and sets r->uuid and r->id. */
@@ -125,7 +127,8 @@ void run_read_only_vm_agent(struct runs *rs, struct run *r, const struct vm *vm,
 /* Runs the SharedVolume agent for a volume. */
 int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, const char *action,
                      uint32_t timeout_ms, struct params *param);
-/* Adds the agent's TO_JOB results (common/agent_protocol.h) to r->result. */
+/* Copies those `key: value` results of the agent that belong in a job's result event (TO_JOB in
+ * common/agent_protocol.h) to r->result. */
 void run_collect_results(struct runs *rs, struct run *r, const struct run_result *res);
 
 #endif

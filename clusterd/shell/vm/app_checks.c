@@ -11,7 +11,7 @@
 #define PROBED_MAX 64    /* maximum VMs per run of the agent */
 #define RUN_MS     90000 /* the agent's timeout; it probes 16 VMs at a time */
 #define SOON_MS    1000
-#define AWAITED_MS 2000 /* the interval while other members of a guest cluster wait for the VM */
+#define AWAITED_MS 2000 /* check interval while other members of a guest cluster wait for this VM */
 
 static void app_checks_fini(void *module)
 {
@@ -43,7 +43,8 @@ static void begin_check_grace_period(const struct app_checks *c, struct checked_
     v->failures = 0;
 }
 
-/* Adds or updates the VM's record. If memory runs out, the VM is not checked. */
+/* Adds or updates the record that tracks the VM's application check. If memory runs out, the VM is not
+ * checked. */
 static void track_vm(struct app_checks *c, const struct vm *vm)
 {
     struct checked_vm *v = find_checked_vm(c, vm->uuid), *more;
@@ -212,7 +213,8 @@ static void handle_failed_app_check(struct app_checks *c, struct checked_vm *v, 
     if (v->failures++ == 0) {
         v->doubted = vm->disks < 64 ? (UINT64_C(1) << vm->disks) - 1 : UINT64_MAX;
     }
-    /* A hung volume is not known to be lost until its own check times out, so check it now (G3). */
+    /* The failure might be caused by a hung volume, which counts as lost only once its own check has timed
+     * out. So check the VM's volumes now (G3). */
     if (v->doubted != 0) {
         volumes_check_for_vm(c->volumes, vm);
     }

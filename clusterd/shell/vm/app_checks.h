@@ -2,8 +2,8 @@
  * app_checks.h - runs the application checks of this node's VMs, and reports when a check passes or fails
  * (G3).
  *
- * A failure is reported only after the grace period, and only if the VM's volumes have been seen to work
- * since the failures began. core/guest/app_check.c decides on the action.
+ * A failure is reported only after the VM's check_grace_ms have passed, and only if the VM's volumes have
+ * been seen to work since the failures began. core/guest/app_check.c decides on the action.
  */
 #ifndef CLUSTERD_SHELL_APP_CHECKS_H
 #define CLUSTERD_SHELL_APP_CHECKS_H
@@ -16,15 +16,16 @@ struct checked_vm {
     /* The index of the VM's claim, and the hash of its `check` setting. If either changes, this record is
      * reset. */
     uint64_t claim, check;
-    uint64_t changed;   /* vm->changed when the grace period began */
-    uint64_t grace_ms;  /* when the grace period ends */
-    uint64_t probed_ms; /* when the last probe began, or 0 */
+    uint64_t changed;   /* copy of vm->changed; when that differs, the grace period restarts */
+    uint64_t grace_ms;  /* until when failed checks are ignored */
+    uint64_t probed_ms; /* when the VM's last application check began, or 0 */
     bool probing;
     unsigned failures; /* consecutive failures */
-    /* One bit per disk. The first failure sets all bits, and a bit is cleared when the disk's volume is
-     * seen to work. */
+    /* The disks whose storage might be causing the failures, one bit per disk. The first failed check sets
+     * all bits, and a bit is cleared when the disk's volume is seen to work. */
     uint64_t doubted;
-    /* All of the VM's volumes had been seen to work again before the running probe began. */
+    /* Set if all of the VM's volumes were seen to work after the first failure and before the current
+     * check began. Storage then does not explain a failure of this check. */
     bool storage_worked;
 };
 
@@ -37,7 +38,7 @@ struct app_checks {
     struct checked_vm *vm; /* owned */
     unsigned n;
     uint64_t next_ms;
-    uint64_t index; /* the applied index when the running probes began */
+    uint64_t index; /* index of the last applied journal entry when the current checks began */
 };
 
 extern const struct probe app_checks_probe;

@@ -11,7 +11,8 @@ void firmware_fini(struct firmware *f)
     noted_fini(&f->looked);
 }
 
-/* Returns true if the VM has a firmware directory, which is recognized by the UUID in its path. */
+/* Returns true if the VM has a directory for its UEFI variables and TPM state: one of its paths contains
+ * "/firmware/" and its UUID. */
 static bool has_firmware_dir(const struct vm *vm)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
@@ -43,7 +44,8 @@ bool firmware_copy_is_pending(struct firmware *f, const struct vm *vm)
     return true;
 }
 
-/* Drops the records of VMs that are no longer new. */
+/* Forgets which VMs' firmware state was copied, for VMs that were removed or that this node has since
+ * reported on. */
 static void drop_records_of_vms_no_longer_new(struct firmware *f)
 {
     for (unsigned i = f->looked.vms; i-- > 0;) {

@@ -15,7 +15,7 @@ struct firmware {
     struct base *base;
     struct local_state *local;
     struct runs *runs;
-    struct noted looked; /* the new VMs that this node has handled */
+    struct noted looked; /* the new VMs whose firmware state this node has finished copying */
 };
 
 void firmware_fini(struct firmware *f);

@@ -12,10 +12,12 @@ void follow_fini(struct follow *d)
     noted_fini(&d->settled);
 }
 
-/* Returns a nonzero key for a revision and a definition that are known to match. */
+/* Combines a running VM's revision (from the inventory) and the hash of its definition into a nonzero key.
+ * The VM need not be compared with its definition again while this key stays the same. */
 static uint64_t matched_definition_key(const struct follow *d, uint64_t rev, struct hash xml)
 {
-    /* A higher feature level might record more details. */
+    /* The feature level is included so that VMs are compared again at a higher level, which might record
+     * more details. */
     uint64_t key = (rev ^ xml.lo) + d->local->st->level;
 
     return key != 0 ? key : 1;
@@ -99,11 +101,11 @@ static bool append_percent_decoded(struct buf *b, const char *text, size_t len)
     return true;
 }
 
-/* Moves the collected XML into the event. `value` is the size that the agent reported, which detects
- * truncation. Size 0 leaves the event's text NULL. */
+/* Moves the collected XML into the event. `value` is the XML's size in bytes as the agent reported it; a
+ * different size means truncation and returns RC_CORRUPT. Size 0 leaves the event's text NULL. */
 static int move_collected_xml_to_event(struct event *e, struct buf *xml, const char *value)
 {
-    size_t size = strtoul(value, NULL, 10); /* 0 for the value "as defined" */
+    size_t size = strtoul(value, NULL, 10); /* 0 if the agent printed "as defined" (no change) */
     int rc = xml->len != size ? RC_CORRUPT : 0;
 
     if (rc == 0 && size > 0) {
@@ -122,7 +124,7 @@ static int move_collected_xml_to_event(struct event *e, struct buf *xml, const c
 static int parse_definitions_from_output(const char *output, struct event *e, struct event *next)
 {
     struct buf xml = BUF_INIT;
-    struct event *of = e; /* the event that receives the following pairs */
+    struct event *of = e; /* the event that receives the next `key: value` lines */
     const char *line, *value;
     bool told = false;
     size_t len;
@@ -133,7 +135,7 @@ static int parse_definitions_from_output(const char *output, struct event *e, st
             rc = append_percent_decoded(&xml, value, len) ? 0 : RC_BAD_INPUT;
         } else if ((value = line_value_for_key(line, &len, RESULT_moved)) != NULL) {
             snprintf(e->why, sizeof e->why, "%.*s", (int)len, value);
-            of = e; /* a stop reports again, for files moved after QEMU exited (D4) */
+            of = e; /* a stop prints a second report if files moved after QEMU exited (D4) */
         } else if ((value = line_value_for_key(line, &len, RESULT_disks)) != NULL) {
             rc = move_collected_xml_to_event(e, &xml, value);
             of = next;
@@ -149,7 +151,8 @@ static int parse_definitions_from_output(const char *output, struct event *e, st
     return rc;
 }
 
-/* Returns true if the need for a restart differs from the state, or the VM has never been compared. */
+/* Returns true if `e` and the state disagree on whether and why the VM needs a restart to match its
+ * definition, or if the VM has never been compared with its definition. */
 static bool restart_status_changed(const struct vm *vm, const struct event *e)
 {
     const char *restart = event_get(e, "restart");
@@ -158,7 +161,8 @@ static bool restart_status_changed(const struct vm *vm, const struct event *e)
            (event_get_u64(e, "stuck_live", 0) == 1) != vm->stuck_live;
 }
 
-/* Copies the unchanged definition into an event that only updates the need for a restart. */
+/* Fills `e` with the VM's stored definition. This is used when the definition is unchanged, and the event
+ * only updates whether the VM needs a restart. */
 static int copy_definition_to_event(struct event *e, const struct vm *vm)
 {
     int rc = event_set_text(e, vm->xml);
@@ -173,8 +177,9 @@ static int copy_definition_to_event(struct event *e, const struct vm *vm)
     return rc == 0 ? event_putf(e, "cpus", "%u", vm->cpus) : rc;
 }
 
-/* Proposes the updated pending edit. It is proposed before the current definition, so that the edit always
- * has every change that the definition has. */
+/* Proposes the VM's pending edit (its definition for the next start), updated with the changes found in
+ * the running VM. It is proposed before the current definition, so that the edit always has every change
+ * that the definition has. */
 static int propose_pending_edit(struct follow *d, const struct run *r, const struct vm *vm,
                                 struct event *next)
 {
@@ -188,7 +193,8 @@ static int propose_pending_edit(struct follow *d, const struct run *r, const str
     return rc == 0 && vm->next != NULL ? propose_event(d->proposals, next, 0) : rc;
 }
 
-/* Proposes the changes, if there are any. */
+/* Proposes the VM's changed definition (`e`) and its changed pending edit (`next`), if there are any
+ * changes. */
 static int propose_definition_changes(struct follow *d, struct run *r, const struct vm *vm, struct event *e,
                                       struct event *next)
 {
@@ -291,8 +297,9 @@ static bool comparison_is_outdated(const struct run *r, const struct vm *vm)
     return !hash_eq(r->xml_hash, vm->xml_hash) || (edit != NULL && !hash_eq(r->next_hash, edit->xml_hash));
 }
 
-/* Reports the VM's migration blocker if it differs from the one in the state. Returns false in that case,
- * so that the VM is checked again, because the report might be rejected. */
+/* Reports why the VM cannot migrate (its blocker), if that differs from the state. Returns true if the
+ * state is already correct. Otherwise returns false, so that the VM is checked again, because the report
+ * might be rejected. */
 static bool report_migration_blocker(struct follow *d, const struct run *r, const struct vm *vm,
                                      const char *output)
 {

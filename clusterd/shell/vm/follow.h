@@ -21,12 +21,14 @@ struct follow {
     struct local_state *local;
     struct proposals *proposals;
     struct runs *runs;
-    /* For each VM that matches its definition: a key made of its revision and that definition's hash. */
+    /* For each VM that was found to match its definition: the result of matched_definition_key() at that
+     * time. The VM is compared again when that key changes. */
     struct noted settled;
 };
 
 void follow_fini(struct follow *d);
-/* Starts a comparison for each VM whose revision in the inventory has changed. */
+/* Starts comparing each running VM with its stored definition, if either might have changed since they
+ * last matched. */
 void follow_compare_changed_vms(struct follow *d, const struct listing *list);
 /* Proposes the definition changes in an agent's output. Returns 0, RC_NOT_FOUND if the output does not
  * describe the definition, or another error. */

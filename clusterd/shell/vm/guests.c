@@ -11,10 +11,10 @@
 #include "shell/run/agent_output.h"
 
 #define AGENT_CHANNEL "org.qemu.guest_agent." /* the channel's name in the domain XML */
-#define FRESH_MS      300000 /* a guest boots within this time, so its agent is polled often */
+#define FRESH_MS      300000 /* for this long after a VM arrives, poll often until its agent answers */
 #define OFTEN_MS      2000
 #define SOON_MS       1000  /* delay after an entry that may have brought a VM here */
-#define SILENT_CHECKS 3     /* a hang requires this many silent checks in a row, and guest_hang_ms */
+#define SILENT_CHECKS 3     /* a guest is hung after this many silent checks in a row, and guest_hang_ms */
 #define ASKED_MAX     64    /* maximum guests per run of the agent */
 #define ASK_MS        90000 /* the run's timeout; libvirt allows 5 s per guest, five at a time */
 #define IDLE_PACKETS_PER_S                                                                                   \
@@ -60,7 +60,7 @@ static void track_guest(struct guests *g, const struct vm *vm, const struct clai
     if (v != NULL && v->claim != c->index) {
         *v = (struct guest_seen){.claim = c->index,
                                  .has_agent = strstr(vm->xml, AGENT_CHANNEL) != NULL,
-                                 /* The agent might have answered on another node. */
+                                 /* The guest agent might have answered on the VM's previous node. */
                                  .answered = vm->guest != GUEST_UNKNOWN,
                                  .came_ms = g->base->now,
                                  .lived_ms = g->base->now};
@@ -185,7 +185,8 @@ static void guests_on_event_applied(void *module, const struct event *e)
 
 /* ---- results ---- */
 
-/* One guest's line in the agent's output. */
+/* One guest's line in the output of the `guests` action: whether its guest agent answers, its disk request
+ * and sent packet counts, and a checksum of its screen. */
 struct guest_sample {
     char word[16];
     uint64_t done, sent, picture;

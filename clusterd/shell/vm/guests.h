@@ -17,14 +17,14 @@ struct guest_seen {
     bool answered;     /* the agent has answered since the VM started */
     bool closed;       /* the agent's channel was closed at the last check */
     bool answers;      /* the agent answered at the last check */
-    bool awaited;      /* other members of its guest cluster wait for an answer */
+    bool awaited;      /* other members of its guest cluster wait for its guest agent to answer */
     unsigned silent;   /* consecutive checks without an answer or any activity */
     uint64_t came_ms;  /* when the VM was first seen here */
     uint64_t asked_ms; /* the last check, or 0 */
     uint64_t lived_ms; /* the last activity, or the last operation on the VM */
-    uint64_t done;     /* disk request count at the last silent check */
-    uint64_t sent;     /* sent packet count at that check */
-    uint64_t sent_ms;  /* time of that check */
+    uint64_t done;     /* disk request count at the last check without a guest agent answer */
+    uint64_t sent;     /* sent packet count at the last check without a guest agent answer */
+    uint64_t sent_ms;  /* when `done` and `sent` were read */
     /* Checksums of the last two distinct screens. Two are kept so that a blinking cursor does not count as
      * activity. */
     uint64_t picture[2];
@@ -38,7 +38,7 @@ struct guests {
     struct guest_seen *seen; /* owned; one for each VM that runs here */
     unsigned n;
     uint64_t look_ms; /* when to look for guests that are due */
-    uint64_t index;   /* the applied index when the running check began */
+    uint64_t index;   /* index of the last applied journal entry when the current check began */
 };
 
 extern const struct probe guests_probe;

@@ -7,13 +7,14 @@
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 
-#define WATCH_MS           15000 /* finds a lost image within a minute, even if one run times out (D11) */
+#define WATCH_MS           15000 /* interval to find a lost image within a minute, despite a timeout (D11) */
 #define AGENT_MS           20000
 #define SOON_MS            200
 #define EXAMINE_AGENTS_MAX 2
 #define NO_VM              "00000000-0000-0000-0000-000000000000"
 #define IMAGES_RETRY                                                                                         \
-    2 /* marks a VM for the next round; real hash_of_reasons_to_recheck_images() values are odd */
+    2 /* in `examined`: retry the VM at the next periodic check; real hashes there are odd                   \
+       */
 
 static void images_fini(void *module)
 {
@@ -40,8 +41,9 @@ static bool vm_runs_on_this_node(const struct image_watch *im, const struct vm *
            (vm_nodes_with_volumes_online(im->local->st, vm) & NODE_BIT(c->node)) != 0;
 }
 
-/* Returns true if this node must record the final file times of a VM that stopped without a stop job and
- * stays off. The lowest node with the VM's volumes does that. */
+/* Returns true if this node must record the final modification times of a VM's images, because the VM
+ * stopped without a stop job and stays off. That is the task of the lowest-numbered node on which the VM's
+ * volumes are online. */
 static bool must_record_final_image_times(const struct image_watch *im, const struct vm *vm)
 {
     node_set nodes;
@@ -54,8 +56,8 @@ static bool must_record_final_image_times(const struct image_watch *im, const st
     return (nodes & (~nodes + 1)) == NODE_BIT(im->base->cfg.self);
 }
 
-/* Returns a value that changes whenever the VM must be examined again, or 0 if this node is not
- * responsible for it. */
+/* Returns a value that changes whenever the VM's images must be examined again, or 0 if this node is not
+ * responsible for examining them. */
 static uint64_t hash_of_reasons_to_recheck_images(const struct image_watch *im, const struct vm *vm)
 {
     uint64_t part[3] = {vm->xml_hash.lo, vm->images.changed, 0};
@@ -232,8 +234,8 @@ static void report_image_record(struct image_watch *im, const struct run *r, con
     }
 }
 
-/* Proposes the image record in the output. Returns false if the record is incomplete, or the VM has
- * changed since the agent started. */
+/* Proposes the list of the VM's image files (its image record) that the agent printed. Returns false if
+ * the list is incomplete, or the VM has changed since the agent started. */
 static bool handle_image_record(struct image_watch *im, const struct run *r, const char *output)
 {
     const struct vm *vm = state_vm(im->local->st, r->job.subject);
@@ -266,7 +268,7 @@ void images_on_agent_done(struct image_watch *im, const struct run *r, const str
     if (r->purpose == RUN_FOLLOW) {
         schedule_image_check_soon(im);
     }
-    /* Ignore the record of a failed start, which may not have opened the files. */
+    /* Ignore the image list that a failed start printed, because QEMU might not have opened those files. */
     if (r->purpose == RUN_JOB && res->started && im->local->st->level >= IMAGES_LEVEL &&
         (!job_row(r->job.kind)->brings_up || (res->code == 0 && !res->timed_out))) {
         (void)handle_image_record(im, r, res->output);

@@ -20,13 +20,13 @@ struct image_watch {
     struct noted
         examined;      /* the value of hash_of_reasons_to_recheck_images() when each VM was last examined */
     uint64_t look_ms;  /* when to look for VMs that are due */
-    uint64_t watch_ms; /* when to compare all files with their records; NEVER without VMs */
+    uint64_t watch_ms; /* when to compare all image files with their records; NEVER without VMs */
 };
 
 extern const struct probe images_probe;
 
-/* Call when any agent exits. Proposes the image record that a job's agent printed, before the job's
- * result. */
+/* Call when any agent exits, before its job's result is reported. If a job's agent printed a list of the
+ * VM's image files, proposes that list. */
 void images_on_agent_done(struct image_watch *im, const struct run *r, const struct run_result *res);
 /* Adds the parameter that tells the agent how recent its cached data about other VMs' disks must be. The
  * agent reads those disks again if it last did so before journal entry `since` (D10). */

@@ -6,7 +6,7 @@
 #include "core/state_edit.h"
 
 #define MIN_INTERVAL_MS 100  /* minimum interval of requested inventories */
-#define BUSY_DELAY_MS   1000 /* delay while jobs run, because their results report most changes */
+#define BUSY_DELAY_MS   1000 /* delay of an inventory while VM jobs run; their results report most changes */
 #define HANGS_MS        2000 /* an inventory that takes this long is blocked in libvirt */
 #define PAUSE_MIN_MS    1000
 #define PAUSE_MAX_MS    10000
@@ -57,7 +57,8 @@ void inventory_request_refresh(struct inventory *inv, bool at_once)
     inv->again = true;
 }
 
-/* A new VM cannot start until each node has reported whether it runs there (C1). */
+/* Requests an inventory, because a new VM cannot start until each node has reported whether it runs there
+ * (C1). While many VMs are being added, the inventory waits for the last of them. */
 static void request_inventory_for_new_vm(struct inventory *inv, bool at_once)
 {
     if (local_state_bulk_add_end_ms(inv->local) != 0) {
@@ -151,8 +152,9 @@ static bool may_start_inventory(const struct inventory *inv)
            !proposal_waits(inv->proposals, EV_NODE_UP);
 }
 
-/* Cancels checks during shutdown if this node has no VMs (N2). The exit waits for all programs, so a hung
- * libvirt would delay it until the host powers off and counts as lost. */
+/* During this daemon's shutdown, cancels definition comparisons and a hung inventory, if this node has no
+ * VMs (N2). The exit waits for all programs, so a hung libvirt would delay it until the host powers off
+ * and counts as lost. */
 static void cancel_checks_for_exit(struct inventory *inv)
 {
     if (node_holds_vms(inv->local->st, inv->base->cfg.self) || inventory_has_unseen_vms(inv) ||
@@ -219,8 +221,8 @@ static void flush_writes_if_vm_stopped(struct inventory *inv, const struct listi
     }
 }
 
-/* Returns true if the VM stopped unexpectedly and the cause is needed. Below feature level 3, it is needed
- * only if it determines the cluster's response. */
+/* Returns true if the VM has stopped unexpectedly and the agent must be asked why. Below feature level 3,
+ * it is asked only if the answer determines how the cluster reacts. */
 static bool stop_cause_is_needed(const struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
     const struct claim *c = vm_claim(vm, inv->base->cfg.self);
@@ -231,8 +233,8 @@ static bool stop_cause_is_needed(const struct inventory *inv, const struct listi
              vm->set.on_guest_shutdown == 0));
 }
 
-/* Records the VMs whose cause of stopping the next inventory must query. Returns false if this inventory
- * has already queried them all. */
+/* Stores in inv->ended the VMs for which the next inventory must ask why they stopped. Returns false if
+ * this inventory has already asked about all of them. */
 static bool request_stop_causes(struct inventory *inv, const struct listing *list)
 {
     char all[sizeof inv->ended] = "";
@@ -244,8 +246,8 @@ static bool request_stop_causes(struct inventory *inv, const struct listing *lis
     for (unsigned i = 0; i < n; i++) {
         const struct vm *vm = here[i];
 
-        /* VMs that do not fit in the list are omitted. That is acceptable, because so many simultaneous
-         * stops are not guest shutdowns. */
+        /* VMs that do not fit in the list are omitted. The cause mainly serves to recognize a guest's own
+         * shutdown, and so many guests do not shut down simultaneously. */
         if (len + sizeof vm->uuid + sizeof vm->name < sizeof all && stop_cause_is_needed(inv, list, vm)) {
             new = new || strstr(inv->ended, vm->uuid) == NULL;
             len += (size_t)snprintf(all + len, sizeof all - len, "%s %s ", vm->uuid, vm->name);
@@ -362,10 +364,10 @@ static int collect_vm_states(struct inventory *inv, const struct listing *list, 
                 inv, true); /* the VM changed meanwhile, and its start waits for this report (C1) */
         } else if (obs == OBS_UNKNOWN) {
             *open = true;
-        } else if (copies || /* an agent that outlived its job has exited (D3) */
+        } else if (copies || /* a disk copy agent that outlived its job has exited (D3) */
                    obs != (c != NULL ? c->obs : OBS_ABSENT) ||
                    (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0 ||
-                   (c != NULL && c->arrived != 0)) { /* only this report can confirm the arrival (L1) */
+                   (c != NULL && c->arrived != 0)) { /* a migration here needs confirming (L1) */
             *differs = true;
         }
     }
@@ -408,9 +410,9 @@ static void propose_inventory(struct inventory *inv, const struct listing *list)
 }
 
 /*
- * Reports that an earlier daemon's fence agent has exited, because a returning node waits for that (N1).
- * This must work even if libvirt never responds, so it sends an incomplete inventory, which says nothing
- * about VMs.
+ * Reports that a fence agent left over from an earlier daemon on this node has exited, because its target
+ * cannot rejoin until then (N1). This must work even if libvirt never responds, so the report is an
+ * EV_INVENTORY without EVF_COMPLETE, which says nothing about VMs.
  */
 static void report_orphan_fence_exit(struct inventory *inv)
 {

@@ -19,7 +19,7 @@ struct inventory {
     struct firmware *firmware;
     struct writes *writes;
     bool again;        /* another inventory is requested */
-    bool deferred;     /* an inventory is requested for when a bulk addition of VMs ends */
+    bool deferred;     /* an inventory is requested, but waits while many VMs are being added */
     bool failed;       /* the last inventory failed, as when libvirt does not respond */
     uint64_t asked_ms; /* when the pending inventory was requested, or 0 if it must run immediately */
     uint64_t index, term, due_ms, last_ms;

@@ -6,7 +6,7 @@
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 
-#define CHECK_TIMEOUT_MS 120000 /* includes the wait for a restarted libvirtd */
+#define CHECK_TIMEOUT_MS 120000 /* one check's timeout, including the wait for a restarted libvirtd */
 
 static void report_libvirt_health(struct libvirt_watch *w, enum libvirt_health health, const char *text)
 {
@@ -75,7 +75,7 @@ static void libvirt_watch_check_if_due(void *module)
             !proposal_waits(w->proposals, EV_NODE_LIBVIRT)) {
             report_libvirt_health(w, LIBVIRT_OK, NULL);
         }
-    } else if (w->check_ms == 0) { /* an upgrade restarts libvirtd too, so one failure means little */
+    } else if (w->check_ms == 0) { /* wait first: libvirtd might just be restarting for an upgrade */
         w->check_ms = w->base->now + w->local->st->opt.monitor_interval_ms;
     } else if (w->base->now >= w->check_ms) {
         start_libvirtd_health_check(w);
@@ -101,7 +101,7 @@ static enum libvirt_health health_from_verdict(const struct libvirt_watch *w, co
         text_format(text, TEXT_SIZE, "libvirtd is hung, but is not restarted while %.200s", w->held);
         return LIBVIRT_LEFT_ALONE;
     }
-    if (strcmp(verdict, "hung") == 0 && !w->restarted) { /* no fencing without a restart first (N6) */
+    if (strcmp(verdict, "hung") == 0 && !w->restarted) { /* no fencing before a libvirtd restart (N6) */
         text_format(text, TEXT_SIZE,
                     "libvirtd is hung; an attempt to restart it gave no result and is repeated");
         return LIBVIRT_LEFT_ALONE;

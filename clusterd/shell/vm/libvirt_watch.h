@@ -17,8 +17,8 @@ struct libvirt_watch {
     struct runs *runs;
     struct inventory *inventory;
     uint64_t check_ms;    /* time of the next check; 0 if the last inventory succeeded */
-    uint64_t restart_ms;  /* earliest time of the next restart */
-    bool restarted;       /* the check that set restart_ms is known to have restarted libvirtd */
+    uint64_t restart_ms;  /* earliest time at which libvirtd is restarted again */
+    bool restarted;       /* the last attempt is known to have restarted libvirtd */
     bool may_restart;     /* the running check is allowed to restart libvirtd */
     char held[TEXT_SIZE]; /* why the running check must not restart libvirtd; may be empty */
 };

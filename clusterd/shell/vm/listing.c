@@ -150,7 +150,7 @@ static bool parse_state(const char *w, size_t len, enum obs_state *obs)
             return true;
         }
     }
-    *obs = OBS_PAUSED; /* a crashed guest whose QEMU was kept has memory, but does not run */
+    *obs = OBS_PAUSED; /* "crashed" counts as paused: QEMU still has the guest's memory */
     return word_equals(w, len, "crashed");
 }
 
@@ -296,7 +296,7 @@ static bool parse_line(struct listing *list, unsigned *cap, const char *line, co
         *cap = more;
     }
     memset(&list->vm[list->n], 0, sizeof list->vm[0]);
-    /* The VM is counted even on failure, so that its text is freed. */
+    /* list->n is incremented even if parsing fails, so that listing_fini() frees the entry's `why` text. */
     return parse_vm_line(line + 3, end, &list->vm[list->n++], no_memory);
 }
 

@@ -8,7 +8,7 @@
 struct listed_vm {
     char uuid[40];
     enum obs_state obs; /* OBS_UNKNOWN if an agent holds the VM's lock (C3) */
-    uint64_t rev;       /* changes whenever the VM may have changed; 0 if not listed */
+    uint64_t rev;       /* revision: changes whenever the VM might have changed; 0 if not reported */
     /* The VM was started by clusterd. The agent reports this only on request (S2). */
     bool marked;
     /* The VM is absent because its guest shut down. The agent reports this only on request. */
@@ -21,7 +21,7 @@ struct listed_vm {
     /* Why an absent VM stopped; listed only on request. Empty if the cause is unknown or a cluster job
      * stopped it. */
     char cause[NAME_SIZE];
-    char *why; /* owned; NULL if there is no cause */
+    char *why; /* owned; a description of `cause` for people, or NULL */
 };
 
 struct listing {
@@ -35,7 +35,7 @@ struct listing {
 int listing_parse(const char *text, struct listing *out, struct err *err);
 void listing_fini(struct listing *list);
 bool listing_has_vm(const struct listing *list, const char *uuid);
-/* Returns OBS_ABSENT for a VM that is not listed. */
+/* Returns the VM's observed state, or OBS_ABSENT if the VM is not listed. */
 enum obs_state listing_obs(const struct listing *list, const char *uuid);
 /* Returns true if the VM is absent because its guest shut down. */
 bool listing_vm_was_shut_down(const struct listing *list, const char *uuid);

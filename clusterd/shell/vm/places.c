@@ -10,9 +10,9 @@
 #define CHECK_INTERVAL_MS 60000
 #define HASH_MS           600000 /* the agent's timeout, long enough to checksum a large file */
 #define BATCH_MIN         8
-#define BATCH_MS          60000 /* a batch's timeout; slower VMs are then checked singly */
-#define HUNG_MS           60000 /* an agent that runs longer no longer delays other checks */
-#define BATCH_UUID        "00000000-0000-0000-0000-%012u" /* names the file that holds a batch's definitions */
+#define BATCH_MS          60000 /* timeout of one agent that checks many VMs; the rest then get one each */
+#define HUNG_MS           60000 /* an agent running this long no longer counts against PLACES_AT_ONCE */
+#define BATCH_UUID        "00000000-0000-0000-0000-%012u" /* fake VM UUID naming a batch's XML file */
 #define AGENTS_MAX        8                               /* including hung agents */
 #define SLOW_ROUNDS       10
 #define FORGOTTEN         2 /* marks a deleted slot in `known`, whose real keys are odd */
@@ -81,8 +81,8 @@ static void mark_definition_checked(struct places *p, const struct vm *vm)
     }
 }
 
-/* Removes a definition from the set. A VM's definition might change back to this one, and the state no
- * longer has the nodes' reports for it. */
+/* Removes a definition from the set of checked ones. If a VM later gets this definition again, it must be
+ * checked again, because the state no longer has the nodes' reports for it. */
 static void unmark_definition_checked(struct places *p, struct hash definition)
 {
     uint64_t *known = p->known_cap > 0 ? find_checked_definition_slot(p, definition.lo | 1) : NULL;
@@ -98,14 +98,14 @@ static void unmark_definition_checked(struct places *p, struct hash definition)
 static void append_vm_to_check_queue(struct places *p, const struct vm *vm)
 {
     if (vm->abroad == ABROAD_COMES) {
-        return; /* its disks have not arrived yet */
+        return; /* the VM is arriving from an external host, and its disks are not here yet */
     }
     if (p->dues == p->cap) {
         unsigned cap = p->cap > 0 ? 2 * p->cap : 16;
         char(*due)[40] = realloc(p->due, cap * sizeof *due);
 
         if (due == NULL) {
-            return; /* the VM's next start reports anything missing */
+            return; /* skip the check; the VM's next start reports anything missing */
         }
         p->due = due;
         p->cap = cap;
@@ -123,8 +123,8 @@ static void queue_vm_check_if_not_queued(struct places *p, const struct vm *vm)
     append_vm_to_check_queue(p, vm);
 }
 
-/* Queues all VMs. Those that a missing feature keeps off this node are appended last, so that they are
- * checked first. */
+/* Queues all VMs for a check. The queue is processed from its end, so the VMs that cannot run here for
+ * lack of a host feature are appended last, to be checked first. */
 static void queue_all_vms_for_check(struct places *p)
 {
     const struct state *st = p->local->st;
@@ -225,8 +225,9 @@ static void start_next_dependency_check(struct places *p)
     }
 }
 
-/* An agent can hang on a host file for up to HASH_MS. Other VMs must not wait that long for their check
- * (L1). */
+/* Returns true if another check is allowed to start. Agents that have run for HUNG_MS count only against
+ * AGENTS_MAX, because one can hang on a host file for up to HASH_MS, and other VMs must not wait that long
+ * for their check (L1). */
 static bool may_start_agent(const struct places *p)
 {
     unsigned all = 0, recent = 0;
@@ -264,9 +265,10 @@ static bool vm_is_limited_by_more_than_features(const struct state *st, const st
     return false;
 }
 
-/* Returns true if the VM is due in this periodic round. Two cases can affect thousands of VMs, and are
- * checked rarely: block devices that are the same on all hosts (checked at each start anyway), and missing
- * features (checked whenever this host's features change). */
+/* Returns true if the VM's host dependencies are due in this periodic check. Two cases can affect
+ * thousands of VMs, and are checked only every SLOW_ROUNDS times: block devices that are the same on all
+ * hosts (also checked at each start), and missing host features (also checked whenever this host's
+ * features change). */
 static bool is_due_this_round(const struct places *p, const struct vm *vm)
 {
     const struct state *st = p->local->st;
@@ -322,7 +324,8 @@ static void places_on_event_applied(void *module, const struct event *e)
 {
     struct places *p = module;
     const struct state *st = p->local->st;
-    /* Also finds VMs that came with a journal snapshot. */
+    /* If the entry might affect any VM, examine them all. This also finds VMs that were loaded from a
+     * journal snapshot. */
     const bool all = st->touched_all || st->touched_cluster;
 
     if (p->began && (e->kind == EV_LEVEL || (e->kind == EV_NODE_OFFERS && e->node == p->base->cfg.self))) {
@@ -372,8 +375,9 @@ static bool parse_dependencies_into_event(const struct run_result *res, unsigned
     return whole && rc == 0 && output_copy(res->output, TO_HOST, level, e) == 0;
 }
 
-/* Nodes below level 7 word the "fixed" reason differently. This keeps the stored text, or old and new
- * nodes would overwrite each other's in every round. Returns false if memory runs out. */
+/* Replaces the event's "fixed" text (why the VM can neither migrate live nor be saved) with the stored
+ * one, while the feature level is below 7. Older nodes word it differently, so old and new nodes would
+ * otherwise overwrite each other's text at every check. Returns false if memory runs out. */
 static bool keep_stored_migration_blocker_text(const struct state *st, const struct vm *vm, struct event *e)
 {
     for (unsigned i = 0; st->level < 7 && vm->fixed[0] != '\0' && i < e->kvs; i++) {
@@ -409,7 +413,8 @@ static void report_check_failure(struct places *p, const struct vm *vm, const ch
     }
 }
 
-/* `xml_hash` identifies the definition that the agent checked. */
+/* Reports the result of one VM's dependency check, if it differs from the state. `xml_hash` identifies the
+ * definition that the agent checked. */
 static void handle_vm_dependency_result(struct places *p, const struct run *r, const struct vm *vm,
                                         struct hash xml_hash, const struct run_result *res)
 {

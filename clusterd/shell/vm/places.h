@@ -15,7 +15,7 @@
 /* Maximum number of agents that run these checks simultaneously. They do not block other work. */
 #define PLACES_AT_ONCE 2
 
-/* The VMs that one agent checks, when many are due. */
+/* A batch: VMs whose host dependencies a single agent checks, which is done when many VMs are due. */
 struct places_batch {
     const struct run *run; /* NULL if this batch is unused */
     unsigned n;
