@@ -1,7 +1,8 @@
 /*
- * drbd.h - DRBD disks, of which two or more hosts each hold their own copy (D6).
+ * drbd.h - identifies and checks DRBD disks, and changes their role (D6).
  *
- * An outdated copy has the same name and size as a current one, and can be read like any other disk.
+ * Two or more hosts each hold their own copy of such a disk. The check is needed because an outdated copy
+ * has the same name and size as a current one, and can be read like any other disk.
  */
 #ifndef CLUSTERD_AGENTS_DRBD_H
 #define CLUSTERD_AGENTS_DRBD_H
@@ -21,15 +22,16 @@
 bool drbd_find_resource_by_minor(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fenced);
 
 /*
- * Returns whether `dev` is a DRBD device. If so, `id` receives an ID that is the same on all hosts, or "".
- * *rc is then RC_OK, RC_REFUSED if VMs must not start on this host's copy, or RC_FAILED if drbdsetup
- * failed. `e` has the reason.
+ * Returns whether `dev` is a DRBD device. If it is, also checks it. `id` then receives an ID that is the
+ * same on all hosts, or "" if none was found. *rc is set to RC_OK, to RC_REFUSED if VMs must not start on
+ * this host's copy, or to RC_FAILED if drbdsetup failed; `e` has the reason.
  */
 bool drbd_check_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e);
 
 /*
- * Makes a device "primary" or "secondary". DRBD 9 has one role for each resource and needs its name. DRBD 8.4
- * has one for each volume, and names only a resource without volumes.
+ * Makes a device "primary" or "secondary". In DRBD 9 the role belongs to the whole resource, so the
+ * resource's name is looked up and used. In DRBD 8.4 each volume has its own role. The lookup then
+ * succeeds only for a resource without volumes; otherwise the device's minor number is used.
  */
 int drbd_set_role(unsigned minor, const char *role);
 

@@ -1,5 +1,6 @@
 /*
- * driver.h - the parts of the SharedVolume agent: one driver for each type of volume, and what they share.
+ * driver.h - the interface of the SharedVolume agent's drivers, one for each type of volume, and the
+ * helpers that they share.
  *
  * Functions that return int return an OCF code, and have printed the reason for a failure.
  */
@@ -17,14 +18,14 @@ struct volume {
     /* The OCF agents that mount the volume (common/ocf_agents.h). Saved here, because running these agents
      * clears SharedVolume's own parameters. */
     const char *agents;
-    /* Where a volume without a mount is located. This is the source or, if that is empty, the parameter
-     * `path`. */
+    /* For a volume that is not mounted (type device or network): its device directory or server address.
+     * This is `source` or, if that is empty, the agent parameter `path`. */
     const char *location;
     char path[PATH_MAX]; /* the mount point */
     char node[256];
-    char stamp[PATH_MAX + 300]; /* this node's stamp file */
-    /* VMs on block devices keep lock files open on a directory volume. These callbacks make the VMs open
-     * and close those files. */
+    char stamp[PATH_MAX + 300]; /* the file that this node writes to test the volume */
+    /* VMs on block devices keep lock files open on a directory volume. join_locks() makes this host's VMs
+     * open those files on the named volume, and leave_locks() makes them close the files. */
     void (*join_locks)(const char *name, const char *stamp);
     void (*leave_locks)(const char *name);
 };
@@ -34,8 +35,8 @@ typedef int volume_operation(const struct volume *v);
 struct volume_driver {
     const char *type;
     bool remote;       /* the source is a server address, and the volume has no path */
-    bool needs_source; /* monitor and stop also need the source */
-    /* What happens to a start, monitor or stop that is still running at the deadline. */
+    bool needs_source; /* the parameter `source` is required even for monitor and stop */
+    /* Whether a start, monitor or stop that is still running at the deadline is killed or left to finish. */
     enum bounded_late late;
 
     /* These operations can hang on failed storage, so they run in a child process. All except `validate`
@@ -66,20 +67,24 @@ int filesystem_try_test_lock(const struct volume *v);
 /* These functions verify the identity of a volume's storage (D9). They read the agent's parameters, and do
  * nothing without `cluster_id`. `root` is the storage's top directory. */
 
-/* Fails, and prints `different: yes`, if the storage is a copy or belongs to another cluster. */
+/* Fails, and prints `different: yes`, if the storage at `root` is only a copy of the volume, or belongs to
+ * another cluster. */
 int verify_storage(const char *root);
 /* Like verify_storage(), for storage without a file system, which is identified by `id`. */
 int verify_storage_id(const char *id);
-/* Call before bind-mounting the volume at `root`. */
+/* Call before bind-mounting the volume at `root`. If the agent parameter `hold_arrivals` is set, blocks
+ * incoming live migrations until this node has verified the storage. */
 int verify_prepare_volume_start(const char *root);
-/* Call after a successful start. `bound` means that `root` is a bind mount that the start created or
- * checked. */
+/* Call after a successful start. Records what later checks compare with: the storage's nonce, the cluster
+ * that owns it and, with `bound`, which directory is mounted. `bound` means that `root` is a bind mount. */
 void verify_record_volume_start(const char *root, bool bound);
 /* Reports to the daemon that the volume supports the action `verify`. */
 void verify_print_nonce_support(void);
-/* Call before unmounting the volume. */
+/* Call before unmounting the volume. If the agent parameter `owner` is "release", deletes the file that
+ * marks the storage as this cluster's. */
 void verify_release_owner_on_stop(const char *root);
-/* Implements the action `verify`. */
+/* Implements the action `verify`: prints the storage's nonce. Depending on the agent's parameters, first
+ * writes a new nonce, or waits for one that another node has written. */
 int verify_nonce(const char *root);
 
 #endif

@@ -81,7 +81,8 @@ static bool device_responds(int fd)
     return good;
 }
 
-/* Whether the device is not yet counted and still fits in the list. Several names can lead to one device. */
+/* Whether the device is missing from the list of probed devices, and that list is not full. Several names
+ * can lead to one device. */
 static bool is_uncounted_device(dev_t dev)
 {
     for (unsigned i = 0; i < v.n; i++) {
@@ -92,8 +93,9 @@ static bool is_uncounted_device(dev_t dev)
     return v.n < DEVICES_MAX;
 }
 
-/* Counts a block device and checks that it responds. With O_EXCL in `flags`, skips devices that the host
- * itself has mounted or uses otherwise, because /dev/disk also lists the host's own disks. */
+/* Adds a block device and its size to the volume's totals, and checks that it responds. With O_EXCL in
+ * `flags`, skips a device that this host has mounted or otherwise uses, because /dev/disk also lists the
+ * host's own disks. */
 static void count_and_probe_device(const char *path, int flags)
 {
     struct stat st;
@@ -118,8 +120,8 @@ static void count_and_probe_device(const char *path, int flags)
     }
 }
 
-/* Fails if no device responded. Otherwise prints the sizes, and the LUNs that a fence device must block to
- * keep this host from the volume (D7). */
+/* Fails if no device responded. Otherwise prints the volume's total and free space, and the LUNs that a
+ * fence device must block to cut this host off from the volume (D7). */
 static int report_capacity_and_luns(uint64_t size_bytes, uint64_t free_bytes)
 {
     char luns[240], why[PATH_MAX + 100];
@@ -162,7 +164,8 @@ static void create_lvm_group_marker(const char *group)
     }
 }
 
-/* Removes the group's marker file, because the cluster no longer manages the group. */
+/* Removes the marker file that makes libvirt's hook activate this LVM group's disks, because the cluster
+ * no longer manages the group. */
 static int remove_lvm_group_marker(const struct volume *volume)
 {
     const char *group = is_drbd_path(volume->location) ? "drbd" : lvm_group_name(volume->location);
@@ -188,7 +191,7 @@ static int check_lvm_group(const struct lvm_group *g)
         count_and_probe_device(disk, 0);
     }
     if (v.answer < v.n) {
-        v.answer = 0; /* all must respond: a logical volume can be on any of them */
+        v.answer = 0; /* fail if any disk is down: a logical volume could be on it */
     }
     if (g->by_itself) {
         ocf_say("note: volume '%s': LVM group '%s' is activated on every host at boot, but only the cluster "
@@ -221,13 +224,15 @@ static bool scan_device_directory(const char *folder, bool deep)
     return n >= 0;
 }
 
-/* `lvm` is LVM's reason why the source is not a volume group, or "" if the path cannot name a group. */
+/* Checks a source that is a directory of block devices, not an LVM volume group. `lvm` is the error from
+ * looking it up as a group, which is added to a failure message, or "" if it was not looked up. */
 static int check_device_directory(const char *lvm)
 {
     char why[PATH_MAX + 600];
     bool read = true;
 
-    /* Retry, because a concurrent check also opens the devices exclusively. */
+    /* Retry if no device was found: a concurrent check might have had them all open with O_EXCL, which
+     * makes the scan skip them. */
     for (int i = 0; i < TRIES && read && v.n == 0; i++) {
         ocf_sleep_ms(i > 0 ? PAUSE_MS : 0);
         read = scan_device_directory(v.source, is_drbd_path(v.source));

@@ -52,8 +52,9 @@ static int fail_mount_in_use(const struct volume *v, const char *what)
 }
 
 /*
- * Checks that the source is the volume's storage. A mount point is a writable directory even while its
- * storage is not mounted, but only the storage has the .clusterd directory from the volume's first start.
+ * Checks that the source directory is the volume's storage, and not an empty mount point whose storage is
+ * not mounted. Both are writable directories, but only the storage has the .clusterd directory from the
+ * volume's first start.
  */
 static int check_storage_identity(const struct volume *v)
 {
@@ -111,8 +112,8 @@ static int check_source_is_writable_dir(const struct volume *v)
                                : check_storage_identity(v);
 }
 
-/* Mounts the source if necessary, then calls check_source_is_writable_dir(). The storage may come up later
- * than this host. */
+/* Mounts the source from /etc/fstab if necessary, because the storage might have come up after this host
+ * booted. Then calls check_source_is_writable_dir(). */
 static int mount_and_check_source(const struct volume *v)
 {
     struct err e = ERR_INIT;
@@ -156,7 +157,7 @@ static int unmount(const struct volume *v)
     return rc;
 }
 
-/* Whether the mount only works again after a remount: GlusterFS's client crashed, or the NFS handle is
+/* Whether the mount is broken until it is remounted: GlusterFS's client crashed, or the NFS handle is
  * stale. */
 static bool is_mount_dead(const struct volume *v)
 {
@@ -166,8 +167,9 @@ static bool is_mount_dead(const struct volume *v)
 }
 
 /*
- * Keeps the existing mount if it is the source. Otherwise unmounts it if it is dead, or if it has this
- * node's stamp file, which means that the source was remounted after an earlier start.
+ * Handles an existing mount at the volume's path. Keeps it if it is the source. Otherwise unmounts it if
+ * it is broken, or if it is our own bind mount from before the source was remounted; the test file that
+ * this node writes to the volume (v->stamp) shows that. Fails for any other mount.
  */
 static int keep_mount_or_unmount_stale(const struct volume *v, int *mounted)
 {
@@ -197,7 +199,8 @@ static int keep_mount_or_unmount_stale(const struct volume *v, int *mounted)
     return *mounted == 0 ? OCF_SUCCESS : fail_foreign_mount(v);
 }
 
-/* Checks the mounted volume, then lets VMs on block devices take their lock files on it. */
+/* Checks that the mounted volume is writable. Then makes this host's VMs on block devices open their lock
+ * files on it (disk_keeper.h). */
 static int check_volume_and_join_disk_locks(const struct volume *v)
 {
     int rc = filesystem_check_writable(v);

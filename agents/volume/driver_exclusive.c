@@ -31,12 +31,13 @@
 #define PREFIX             "OCF_RESKEY_"
 #define FILESYSTEM         "ocf:heartbeat:Filesystem"
 #define WORDS_MAX          128
-#define RELEASE_MS         3000 /* udev briefly opens a device that was just released */
+#define RELEASE_MS         3000 /* wait for the device to be free; udev briefly opens it after an unmount */
 #define RELEASE_TRY        10
 #define EXIT_NOT_INSTALLED 127 /* exit code from program.c: the agent is not installed */
 #define TIMED_OUT          124 /* from timeout(1) */
 
-/* One OCF agent in the volume's chain. Its parameters are links.text[from] up to, but excluding, [to]. */
+/* One of the OCF agents that mount the volume. Its parameters are text[from] to text[to - 1] of struct
+ * agent_chain. */
 struct link {
     const char *name; /* "ocf:heartbeat:Filesystem" */
     unsigned from, to;
@@ -213,8 +214,8 @@ static int fail_device_in_use(const struct volume *v)
                     v->name, v->node, v->source, v->source);
 }
 
-/* Runs an agent's monitor action with a deadline, which is safe because a monitor changes nothing. An
- * agent that is too slow counts as running. */
+/* Runs an OCF agent's `monitor` action, and kills it at the deadline `until`. That is safe because
+ * `monitor` changes nothing. An agent that is too slow counts as running. */
 static int monitor_agent_with_deadline(const struct volume *v, const struct agent_chain *l,
                                        const struct link *one, long until, struct err *e)
 {
@@ -228,8 +229,8 @@ static int monitor_agent_with_deadline(const struct volume *v, const struct agen
     return OCF_SUCCESS;
 }
 
-/* Monitors all agents. Returns OCF_NOT_RUNNING only if the volume is completely released on this host. If
- * `until` is 0, the agents have no deadline. */
+/* Runs the `monitor` action of each of the volume's OCF agents. Returns OCF_NOT_RUNNING only if the volume
+ * is completely released on this host. If `until` is 0, the agents have no deadline. */
 static int monitor_agents(const struct volume *v, const struct agent_chain *l, long until)
 {
     unsigned running = 0;
@@ -264,9 +265,10 @@ static int monitor_agents(const struct volume *v, const struct agent_chain *l, l
 }
 
 /*
- * Mounts the volume as the Filesystem agent would, without that agent's 0.1 s of overhead (D13). Returns
- * false for other parameters and file system types, which may need fsck, and after any failure. The caller
- * then runs the agent, which reports the error.
+ * Mounts the volume as the Filesystem agent would, without that agent's 0.1 s of overhead (D13). Handles
+ * only ext4 and XFS, because other types might need fsck, and only the parameters device, fstype and
+ * options. Returns false otherwise, and after any failure. The caller then runs the agent, which reports
+ * any error.
  */
 static bool try_mount_without_agent(const struct volume *v, const struct agent_chain *l,
                                     const struct link *one)
@@ -290,13 +292,16 @@ static bool try_mount_without_agent(const struct volume *v, const struct agent_c
         return false;
     }
     fd = open(device, O_RDONLY | O_CLOEXEC);
-    /* This host may have cached blocks that another host has changed since. */
+    /* Flush the device's cache first: this host might have cached blocks that another host has changed
+     * since. */
     return fd >= 0 && ioctl(fd, BLKFLSBUF, 0) == 0 &&
            program_run((const char *const[]){"mount", "-t", type, "-o", options, "--", device, v->path, NULL},
                        NULL) == RC_OK;
 }
 
-/* `awaited` means that paused VMs wait for the volume; their migration has already checked this host. */
+/* Starts the volume's OCF agents in order. `awaited` means that paused VMs are waiting for the volume. The
+ * mount then bypasses the Filesystem agent if possible, because their migration has already checked this
+ * host. */
 static int start_agents(const struct volume *v, bool awaited)
 {
     struct agent_chain l;
@@ -375,7 +380,8 @@ static int stop_agents(const struct volume *v)
         l.n--;
     }
     code = stop_agent_chain(v, &l, &failed, &e);
-    /* Check for a false alarm: an agent that lacks a program fails to stop, but has started nothing. */
+    /* A failed stop is harmless if the volume is released anyway. For example, an agent that lacks a
+     * program that it needs fails to stop, but has never started anything. */
     if (failed != NULL) {
         return mounts_at(v->path) == 0 && is_device_released(v)
                    ? OCF_SUCCESS
@@ -394,7 +400,7 @@ static int stop_agents(const struct volume *v)
 /* Does not clean up after a failure: the cluster stops the volume here before another node starts it. */
 static int start_exclusive_volume(const struct volume *v)
 {
-    bool awaited = placeholders_remove(v->path); /* D13: the mount would hide the placeholders */
+    bool awaited = placeholders_remove(v->path); /* D13: the mount would hide these files */
     int rc = start_agents(v, awaited);
 
     rc = rc == OCF_SUCCESS ? verify_storage(v->path) : rc;
@@ -407,8 +413,9 @@ static int start_exclusive_volume(const struct volume *v)
 
 static int monitor_exclusive_volume(const struct volume *v)
 {
-    /* If the volume is mounted, the write test suffices, so the agents get a deadline. Otherwise wait for
-     * them, because only they can confirm that the volume is released (D5). */
+    /* If the volume is mounted, the write test below shows that it works, so slow OCF agents are cut short
+     * at a deadline. Otherwise wait for them, because only they can confirm that the volume is released
+     * (D5). */
     long until = mounts_at(v->path) == 1 ? ocf_now_ms() + ocf_left_ms() / 2 : 0;
     struct agent_chain l;
     int rc = parse_agent_chain(v, &l);

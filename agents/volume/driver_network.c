@@ -43,8 +43,8 @@ static bool any_ceph_monitor_responds(long ms, char why[256])
     return false;
 }
 
-/* Verifies the Ceph cluster's fsid (D9). Without an fsid the check is skipped, because the monitors in
- * ceph.conf may differ between hosts. */
+/* Verifies the Ceph cluster's fsid (D9). The check is skipped if ceph.conf has no fsid. The list of
+ * monitors cannot serve as an ID instead, because it can differ between hosts. */
 static int verify_ceph_cluster_id(void)
 {
     char fsid[40], id[NAME_SIZE];

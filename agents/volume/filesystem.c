@@ -40,8 +40,8 @@ int filesystem_fail_reading_mountinfo(const struct volume *v)
 }
 
 /*
- * Overwrites the stamp file in place, so that the write also succeeds on a full volume. VMs with fully
- * allocated images keep running on such a volume. Returns 0 or errno.
+ * Overwrites this node's write test file (v->stamp) in place. That needs no new space, so the test passes
+ * on a full volume, where VMs with fully allocated images keep running. Returns 0 or errno.
  */
 static int overwrite_stamp_file_in_place(const struct volume *v, const char *text, size_t len)
 {
@@ -59,8 +59,8 @@ static int overwrite_stamp_file_in_place(const struct volume *v, const char *tex
     return why;
 }
 
-/* Writes this node's stamp file durably and reads it back, because being mounted does not mean that a
- * volume works. */
+/* Tests the volume by writing this node's own file (v->stamp) durably and reading it back. Being mounted
+ * does not mean that a volume works. */
 static int write_and_verify_stamp_file(const struct volume *v)
 {
     char folder[PATH_MAX + 16], text[400];
@@ -107,7 +107,7 @@ static int print_free_and_total_space(const struct volume *v)
     return OCF_SUCCESS;
 }
 
-/* Prints the LUNs that a fence device must block to keep this host from the volume (D7). */
+/* Prints the LUNs that a fence device must block to cut this host off from the volume (D7). */
 static void print_luns(const struct volume *v)
 {
     char luns[240];
@@ -135,11 +135,12 @@ int filesystem_check_writable(const struct volume *v)
 /* ---- image locks ---- */
 
 /*
- * Opens the file used to test whether QEMU's image locks work between two nodes.
+ * Opens the file used to test whether QEMU's image locks work between two nodes. Until they are known to
+ * work, a live migration must leave the VM paused on the target (C5).
  *
- * Live migration without arriving paused needs verified image locks (C5). One node holds the file's lock
- * (lock-hold), and the other must be refused (lock-try). After the release, the other node must get the
- * lock. The test runs in both directions. The agent's parameters give the file name and the duration.
+ * One node holds the file's lock (the action lock-hold), and the other must be refused it (lock-try).
+ * After the release, the other node must get the lock. The test runs in both directions. The agent's
+ * parameters give the file name and the duration.
  */
 
 static int open_lock_test_file(const struct volume *v, int *fd)

@@ -140,8 +140,8 @@ static bool add_physical_disk_ids(struct disks *d, const char *sys, char *parts)
     return true;
 }
 
-/* Combines the volume's UUID with its disks' IDs, because hosts installed from one image have identical
- * LVM UUIDs. */
+/* Writes an ID from the logical volume's UUID and its disks' IDs. The UUID alone is not enough, because
+ * hosts installed from one image have identical LVM UUIDs. */
 static bool format_volume_id(struct disks *d, const char *uuid, char out[DISK_ID_SIZE])
 {
     (void)snprintf(out, DISK_ID_SIZE, "LVM %s", uuid);
@@ -241,7 +241,8 @@ int lvm_volume_create(const char *path, const char *vm_uuid, uint64_t bytes, str
     (void)snprintf(tag, sizeof tag, TAG "%.40s", vm_uuid);
     rc = check_free_space(group, bytes, e);
     if (rc == RC_OK) {
-        /* A full copy overwrites the volume, so skip zeroing and the prompt about old signatures. */
+        /* The caller overwrites the whole logical volume with a copy of a disk, so skip zeroing and the
+         * prompt about old signatures. */
         const char *const args[] = {"lvcreate",
                                     "--yes",
                                     "--type",

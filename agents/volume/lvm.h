@@ -27,8 +27,8 @@ const char *lvm_group_name(const char *path);
  * lvm_group_fini() afterwards. */
 int lvm_group_read(const char *name, struct lvm_group *out, struct err *e);
 void lvm_group_fini(struct lvm_group *g);
-/* Returns the argument for `lvchange --activate`. With lvmlockd, "y" is exclusive and would prevent live
- * migration. */
+/* Returns the argument for `lvchange --activate`: "sy" (shared) if lvmlockd manages the group, and
+ * otherwise "y". With lvmlockd, "y" is exclusive and would prevent live migration. */
 const char *lvm_group_activation_mode(const char *name);
 
 /*
@@ -47,8 +47,10 @@ int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struc
 /*
  * The cluster creates and removes logical volumes for its VMs' disks (D3, D6). These volumes are linear
  * and have autoactivation disabled. Each is tagged with its VM's UUID, and the cluster never removes a
- * volume without that tag. LVM does not know that other hosts see the group, so the caller must be the
- * only one changing the group, which a committed job guarantees.
+ * volume without that tag.
+ *
+ * LVM does not know that other hosts see the group, so no other host must change the group at the same
+ * time. Call these functions only from a job committed to the journal, which guarantees that.
  */
 
 /* Whether the path has the form /dev/GROUP/NAME. The volume need not exist or be active. */

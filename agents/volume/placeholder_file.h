@@ -2,7 +2,8 @@
  * placeholder_file.h - empty files that stand in for disk images under the mount point of an exclusive
  * volume, while another node has the volume mounted (D13).
  *
- * Placeholders and their directories have the sticky bit, which means nothing else for a file on Linux.
+ * Placeholders and their directories are marked with the sticky bit. Linux gives that bit no meaning of
+ * its own on a regular file.
  */
 #ifndef CLUSTERD_AGENTS_PLACEHOLDER_FILE_H
 #define CLUSTERD_AGENTS_PLACEHOLDER_FILE_H

@@ -15,8 +15,8 @@
 
 #define DIRECTORY_MODE 0711
 
-/* Whether a relative path escapes from its starting directory. libvirt writes "web1/../base" for an image
- * whose backing file is "../base". */
+/* Whether a relative path leads out of its starting directory. A ".." alone does not mean that: libvirt
+ * writes "web1/../base" for an image whose backing file is "../base". */
 static bool path_escapes_directory(const char *path)
 {
     int depth = 0;
@@ -113,7 +113,7 @@ static bool parse_mountinfo_line(char *line, struct mount_table_entry *m)
     m->dev = next_mountinfo_field(&line);
     m->root = next_mountinfo_field(&line);
     m->point = next_mountinfo_field(&line);
-    do { /* optional fields end with a dash */
+    do { /* skip the optional fields, up to the "-" that ends them */
         word = next_mountinfo_field(&line);
     } while (word != NULL && strcmp(word, "-") != 0);
     word = next_mountinfo_field(&line);

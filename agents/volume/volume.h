@@ -13,7 +13,8 @@
 
 /* Writes the mount point of the volume that contains `path`. Returns false if the path is on no volume. */
 bool volume_root_of_path(const char *path, char out[PATH_MAX]);
-/* If the volume is not mounted, files below its path are on the host's own file system. */
+/* True if something is mounted at the path `volume`. Otherwise files below that path are on the host's own
+ * file system. */
 bool volume_is_mounted(const char *volume);
 /*
  * Checks that the file system of `path` can take `need` bytes and still keep VOLUME_RESERVE. Returns RC_OK or

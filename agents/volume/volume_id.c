@@ -219,8 +219,8 @@ void owner_remove_file_if_ours(const struct volume_id *v)
 
 /* ---- the mount on this host ---- */
 
-/* Fills in the path of the mount record, and its text: the root's device and inode. Returns the text's
- * length, or 0 if stat() fails. */
+/* Gets the path and the text of the file in /run that records which directory is mounted as the volume.
+ * The text is that directory's device and inode. Returns the text's length, or 0 if stat() fails. */
 static size_t format_mount_record(const struct volume_id *v, char path[PATH_MAX], char text[TEXT_MAX])
 {
     struct stat st;
@@ -239,7 +239,7 @@ void mount_save_root_identity(const struct volume_id *v)
 
     if (len == 0 || files_mkdirs(MOUNTS, 0755, NULL) != RC_OK ||
         files_replace(path, text, len, 0600, NULL) != RC_OK) {
-        (void)unlink(path); /* the nonce check still detects a copy, one round later */
+        (void)unlink(path); /* not fatal: the next nonce check still detects wrong storage */
     }
 }
 
@@ -301,7 +301,9 @@ int volume_id_check_listed_volumes(const char *directory, const char *cluster, c
 
 /* ---- incoming live migrations ---- */
 
-/* Has a file "NONCE CLUSTER ROOT" for each volume that refuses incoming VMs. */
+/* This directory has one file for each volume on which incoming live migrations are blocked until it is
+ * verified. The file contains "NONCE CLUSTER ROOT": the first nonce read after the mount, the cluster's ID
+ * and the mount point. */
 #define HOLDS    "/run/clusterd/arrivals"
 #define NOT_READ UINT64_MAX
 

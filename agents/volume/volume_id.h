@@ -1,10 +1,10 @@
 /*
  * volume_id.h - the files in a volume's `.clusterd` directory that identify its storage (D9).
  *
- * `CLUSTER-VOLUME.nonce` has two blocks for each node that has written a nonce (the verification marker).
- * The storage's nonce is the highest valid one in the file. A node writes only its own blocks, and never
- * the block with its higher nonce, so neither a late nor a torn write can lower the storage's nonce. The
- * file `owner` names the cluster that added the volume.
+ * `CLUSTER-VOLUME.nonce` has two blocks for each node that has written a nonce. The storage's nonce is the
+ * highest valid one in the file. A node overwrites only the older of its own two blocks, so neither a late
+ * nor a torn write can lower the storage's nonce. The file `owner` names the cluster that added the
+ * volume.
  */
 #ifndef CLUSTERD_AGENTS_VOLUME_ID_H
 #define CLUSTERD_AGENTS_VOLUME_ID_H
@@ -38,15 +38,18 @@ int nonce_read(const struct volume_id *v, uint64_t *nonce, struct err *e);
 int nonce_write(const struct volume_id *v, unsigned node, uint64_t nonce, bool *full, struct err *e);
 
 bool owner_decode(const char *text, struct volume_owner *out);
-/* Returns RC_OK, RC_NOT_FOUND if the storage has no valid owner file, or RC_IO. */
+/* Reads the file that names the cluster which owns the storage. Returns RC_OK, RC_NOT_FOUND if that file
+ * is missing or invalid, or RC_IO. */
 int owner_read(const struct volume_id *v, struct volume_owner *out, struct err *e);
 int owner_write(const struct volume_id *v, const char *cluster_name, struct err *e);
 /* Deletes the owner file if it names this cluster. */
 void owner_remove_file_if_ours(const struct volume_id *v);
 
-/* Records which directory is mounted at the root. The record lasts until this host reboots. */
+/* Records the device and inode of the directory that is mounted at v->root. The record lasts until this
+ * host reboots. */
 void mount_save_root_identity(const struct volume_id *v);
-/* Whether the root is known to be a different directory than mount_save_root_identity() recorded. */
+/* True if v->root is now a different directory than mount_save_root_identity() recorded. False if it is
+ * the same, or if that cannot be determined. */
 bool mount_has_changed(const struct volume_id *v);
 
 /*
@@ -59,11 +62,12 @@ int volume_id_check_listed_volumes(const char *directory, const char *cluster, c
 /* ---- incoming live migrations ---- */
 
 /*
- * These functions keep a late live migration off a volume that this node has not verified yet (D9).
+ * These functions keep a delayed live migration off a volume that this node has not verified yet (D9).
  *
  * An interrupted migration can remain pending in the source's libvirt, and deliver the VM after the target
- * has rebooted and mounted the volume again. No agent runs on the target then, only libvirt's hook. The
- * hook admits a VM once the volume's nonce has advanced since the mount, which never happens on a copy.
+ * has rebooted and mounted the volume again. No cluster job checks the storage on the target then; only
+ * libvirt's hook runs. The hook admits a VM once the volume's nonce has increased since the mount, which
+ * never happens if the mounted storage is only a copy of the volume.
  */
 
 /* Starts refusing all incoming VMs that use the volume. Call before mounting the volume. */

@@ -7,7 +7,7 @@
 #include "volume/driver.h"
 #include "volume/volume_id.h"
 
-#define AWAIT_MS 3000 /* GlusterFS caches attributes for 1 s in the kernel, and again in its client */
+#define AWAIT_MS 3000 /* wait for another node's nonce; two GlusterFS caches delay it by 1 s each */
 #define POLL_MS  100
 
 static struct volume_id volume_id_at(const char *root)

@@ -78,8 +78,8 @@ static struct json_object *fetch_alert(struct cli *c)
     return found;
 }
 
-/* The test event has been delivered once the alert's queue is empty, because earlier events are sent
- * first. */
+/* `alert test`: queues a test event and waits until the alert's queue is empty. Events are sent in order,
+ * so the test event has then been delivered. */
 static int run_alert_test(struct cli *c)
 {
     const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};

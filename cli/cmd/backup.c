@@ -79,8 +79,8 @@ static bool is_vm_stopped_and_idle(struct json_object *vm)
            out_is_null(vm, "abroad") && strcmp(out_text(vm, "wanted"), "running") != 0;
 }
 
-/* Polled during an offline backup, which must release the disks as soon as the VM should start. If the
- * daemon does not reply, the VM counts as off, because nothing can start it. */
+/* Polled during the backup of a stopped VM, which must release the disks as soon as somebody starts the
+ * VM. If the daemon does not reply, the VM counts as stopped, because nothing can start it. */
 static bool is_vm_still_stopped(struct cli *c)
 {
     AUTO_JSON struct json_object *vm = NULL;
@@ -349,8 +349,9 @@ static void delete_restored_files(struct json_object *files)
     }
 }
 
-/* Adds the restored VM. Unless it is a copy, the VM keeps its settings except start_after, because those
- * VMs may not exist in this cluster. */
+/* Adds the restored VM to the cluster. `copy` means that the original VM still exists, so the new one gets
+ * default settings. Otherwise it keeps its settings except start_after, which names VMs that might not
+ * exist in this cluster. */
 static int add_restored_vm(struct cli *c, const char *name, bool copy, struct json_object *answer)
 {
     struct json_object *settings = copy ? NULL : out_get(answer, "settings");

@@ -2,7 +2,8 @@
 
 #include <string.h>
 
-/* Returns the key that identifies the elements of this list, or NULL if the member is compared as a whole. */
+/* For a list in the status document, such as "vms", returns the field that identifies its elements.
+ * Returns NULL for any other member, which is compared as a whole. */
 static const char *list_element_key_name(const char *member)
 {
     static const struct {
@@ -27,8 +28,9 @@ static struct json_object *diff_whole_member(struct json_object *known, const ch
     return json_object_get(now);
 }
 
-/* Compares a keyed list with its known state. Returns {"set": […], "gone": […]}, or NULL if nothing
- * changed. */
+/* Compares the status list `name` (such as "vms") with its previous contents in `known`, and updates
+ * those. Returns {"set": [new and changed elements], "gone": [keys of removed ones]}, or NULL if nothing
+ * changed. With `some`, `now` is only part of the list, so nothing counts as removed. */
 static struct json_object *diff_keyed_list(struct json_object *known, const char *name,
                                            struct json_object *now, bool some)
 {

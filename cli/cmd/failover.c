@@ -76,7 +76,7 @@ static void format_data_loss(struct json_object *replica, int64_t point_ms, int6
         (void)snprintf(out, size, " (%s unsent at the last contact, %s ago)",
                        size_text((uint64_t)pending).text, duration_text(now_ms() - heard).text);
     } else if (since > 0 && heard > since &&
-               now_ms() > point_ms) { /* a newer point arrived after the report: assume the same write rate */
+               now_ms() > point_ms) { /* the report predates the point: extrapolate its write rate */
         (void)snprintf(
             out, size, " (about %s, estimated from the VM's earlier write rate)",
             size_text((uint64_t)((double)pending / (double)(heard - since) * (double)(now_ms() - point_ms)))
@@ -117,7 +117,8 @@ static int confirm_data_loss(struct failover *f, struct json_object *replica, st
 
 /*
  * Asks the primary site to hand over the VM with all its writes (H1). If that site does not respond, or an
- * older recovery point was chosen, the operator must confirm instead.
+ * older recovery point was chosen, the operator must instead accept the data loss and confirm that the VM
+ * is off there.
  */
 static int request_handover_from_primary(struct failover *f, struct json_object *replica,
                                          struct json_object *point, struct switch_handover *got)
@@ -173,8 +174,9 @@ static struct json_object *choose_failover_vm_settings(struct json_object *repli
                          : client_args("priority", priority[0] != '\0' ? priority : NULL, NULL);
 }
 
-/* Ignores signals while `hold` is true, because an interrupt would leave a VM that belongs to this site
- * but runs nowhere. Waiting for the VM's start handles Ctrl-C again (wait.c). */
+/* With `hold`, ignores SIGINT, SIGTERM, SIGHUP and SIGPIPE; otherwise restores their defaults. An
+ * interrupt during a failover would leave a VM that belongs to this site but runs nowhere. The later wait
+ * for the VM's start installs its own Ctrl-C handler (wait.c). */
 static void ignore_signals(bool hold)
 {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
@@ -184,8 +186,8 @@ static void ignore_signals(bool hold)
     }
 }
 
-/* Reports that the VM now runs from the replica's images, because the other site's devices and storage
- * servers are not valid here (H3). */
+/* Tells the operator that the VM's disks are now the replica's image files. The block devices and storage
+ * servers that it used at the other site are not valid here (H3). */
 static void report_new_disk_location(struct cli *c, const char *name, const char *folder)
 {
     cli_note(c,
@@ -194,7 +196,9 @@ static void report_new_disk_location(struct cli *c, const char *name, const char
              name, folder, name);
 }
 
-/* `old` is this cluster's existing VM of the same name, or NULL. */
+/* Fails the replica over to this site, and adds its VM to this cluster. `got` is the primary site's
+ * handover, if there was one. `old` is this cluster's existing VM of the same name, which is removed, or
+ * NULL. */
 static int take_over_vm_from_replica(struct cli *c, struct json_object *replica, struct json_object *point,
                                      const struct switch_handover *got, struct json_object *old)
 {
@@ -285,8 +289,8 @@ static int fail_over_vm(struct failover *f, const char *name, bool *start)
     return rc;
 }
 
-/* Reverses the replication. Call this after starting the VM, because replication reads a stopped VM's
- * disks directly. */
+/* After a planned failover, starts replicating the VM back to the site that it came from. Call this after
+ * starting the VM: while the VM is stopped, replication opens its disks itself. */
 static void reverse_replication(struct failover *f)
 {
     if (f->back != NULL) {
@@ -368,7 +372,7 @@ static int list_site_replicas(struct cli *c, struct json_object **list)
 }
 
 /* Fails over the VMs one at a time, highest priority first, so that each VM is down only during its own
- * switch. */
+ * failover. */
 static int fail_over_site(struct failover *f)
 {
     AUTO_JSON struct json_object *list = NULL;
@@ -399,8 +403,8 @@ static int fail_over_site(struct failover *f)
     return f->rc != 0 ? f->rc : rc;
 }
 
-/* Whether restoring the VM's saved memory failed at this site. A VM that only waits for capacity has no
- * error. */
+/* Whether the VM failed to resume from its saved memory at this site: it still has the saved state, and
+ * has an error. A VM that is only waiting for capacity has no error. */
 static bool saved_state_restore_failed(struct cli *c, const char *name)
 {
     AUTO_JSON struct json_object *vm = arrival_fetch_cluster_vm(c, name);

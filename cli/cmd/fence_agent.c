@@ -112,7 +112,8 @@ struct json_object *fence_agent_parse_metadata(const char *metadata)
 
 /* ---- querying this host's agents ---- */
 
-/* OCF resource agents have metadata in the same format as fence agents. */
+/* True for the name of an OCF resource agent. This file handles those too, because their metadata has the
+ * same format as a fence agent's. */
 static bool is_ocf_agent(const char *agent)
 {
     return agent != NULL && strncmp(agent, "ocf:", 4) == 0;
@@ -138,7 +139,7 @@ struct json_object *fence_agent_describe(const char *agent, struct err *err)
         read = fence_agent_parse_metadata(out_text(answer, "metadata"));
         if (read == NULL) {
             (void)err_set(err, RC_FAILED, "agent '%.63s' returned invalid metadata", agent);
-        } else { /* an agent with aliases reports only one of its names */
+        } else { /* keep the requested name: an alias's metadata can have another one */
             put_text(read, "agent", agent);
         }
     }

@@ -83,7 +83,7 @@ static int run_print_metrics(struct cli *c)
         metrics_write(stdout, out_get(o, "metrics"));
         written = fflush(stdout) == 0 ? 0 : RC_IO;
     }
-    if (rc != 0) { /* the document is still valid, so report the error separately */
+    if (rc != 0) { /* the output above is valid (clusterd_up is 0), so the error goes to stderr */
         (void)fprintf(stderr, "clusterctl: %s\n", err.msg);
         return rc;
     }

@@ -8,7 +8,8 @@
 #include "output/output.h"
 #include "request/query.h"
 
-/* Lists the nodes that have the network (`there`) or lack it, such as "node1, node2 (down)". */
+/* Lists the nodes that have the network if `there` is true, and otherwise those that lack it. Example:
+ * "node1, node2 (down)". */
 static const char *format_node_names(struct json_object *nodes, bool there, char *out, size_t size)
 {
     size_t len = 0;

@@ -6,8 +6,8 @@
 
 #include "cli.h"
 
-/* Collects the KEY=VALUE arguments after the name, and each --from-file KEY=FILE, in the object *pairs
- * (owned by the caller). Returns 0, or the code of the printed error. */
+/* Collects the KEY=VALUE arguments that follow the fence device's or alert's name, and each --from-file
+ * KEY=FILE, in the object *pairs (owned by the caller). Returns 0, or the code of the printed error. */
 int parameters_read(struct cli *c, struct json_object **pairs);
 
 #endif

@@ -48,7 +48,7 @@ static void print_outgoing_replicas(struct json_object *list)
     table_cell(t, "DETAILS");
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i), *figures = out_get(o, "figures");
-        const char *state = out_text(o, "state"); /* a new replica has not measured its pending data yet */
+        const char *state = out_text(o, "state"); /* "new": the unsent bytes are not measured yet */
         bool sends = figures != NULL && strcmp(state, "taken-over") != 0 && strcmp(state, "new") != 0;
 
         table_cell(t, "%s", out_text(o, "vm"));

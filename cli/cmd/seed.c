@@ -84,8 +84,8 @@ static int run_replica_seed(struct cli *c)
     return rc;
 }
 
-/* Refuses if the VM still exists in this cluster. Receiving into a replica that the VM runs from would
- * destroy both. */
+/* Refuses if the VM still exists in this cluster. After a failover the VM runs from the replica's images,
+ * so receiving new data into them would destroy both the VM's disks and the replica. */
 static int check_vm_is_removed(struct cli *c)
 {
     AUTO_JSON struct json_object *vm = NULL;

@@ -11,7 +11,7 @@
 #include "request/query.h"
 
 #define KEY_MS          20000
-#define FINGERPRINT_LEN 64 /* length of the CA's fingerprint in a key, FINGERPRINT-SECRET */
+#define FINGERPRINT_LEN 64 /* a pairing key is FINGERPRINT-SECRET; this is the CA fingerprint's length */
 #define DEFAULT_PORT    5414
 
 static void print_site_list(struct json_object *document)
@@ -66,7 +66,8 @@ static void print_open_port_instructions(struct json_object *firewalls, int port
     }
 }
 
-/* Writes a list such as "10.0.0.1,10.0.0.2". Adds the port to each address unless it is the default. */
+/* Writes this site's addresses as a list such as "10.0.0.1,10.0.0.2". Appends the port to each address
+ * unless it is the default port. */
 static void join_addresses(struct json_object *here, char *out, size_t size)
 {
     struct json_object *list = out_get(here, "addresses");
@@ -86,8 +87,9 @@ static void join_addresses(struct json_object *here, char *out, size_t size)
     }
 }
 
-/* `key` is {"authority", "secret", "firewalls"}. The parameter `secret` says whether to print the key; it
- * is false for a site that is already paired. */
+/* Prints the `site add` command to run at the other site, and how to open the firewall. `here` describes
+ * this site. `key` is {"authority", "secret", "firewalls"}. The bool `secret` says whether to print the
+ * pairing key; it is false for a site that is already paired. */
 static void print_site_pairing_instructions(struct cli *c, struct json_object *here, struct json_object *key,
                                             bool secret)
 {
@@ -111,7 +113,7 @@ static void print_site_pairing_instructions(struct cli *c, struct json_object *h
     }
 }
 
-/* Whether the site's CA is already known, in which case the site needs no key. */
+/* Whether the site's certificate authority is already known, in which case the site needs no pairing key. */
 static bool is_site_paired(struct json_object *sites, const char *name)
 {
     for (size_t i = 0; i < out_length(sites); i++) {

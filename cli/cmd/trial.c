@@ -9,9 +9,10 @@
 #include "request/query.h"
 #include "replica/received.h"
 
-#define COPY_MS 1800000 /* includes applying received data that is not in the images yet */
+#define COPY_MS 1800000 /* timeout to create a test copy, including applying pending deltas */
 
-/* Writes the test copy's directory, which is on the replica's volume, next to the directory `replicas`. */
+/* Writes the path of the test copy's directory to `out`: VOLUME/replica-tests/NAME, on the replica's
+ * volume. */
 static void format_test_copy_directory(struct json_object *replica, const char *name, char *out, size_t size)
 {
     const char *folder = out_text(replica, "folder"), *end = strstr(folder, "/replicas/");

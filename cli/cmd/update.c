@@ -15,13 +15,13 @@
 #include "request/wait.h"
 
 #define ASK_MS    40000
-#define LIST_MS   (15 * 60000) /* for all hosts to refresh and list their packages */
+#define LIST_MS   (15 * 60000) /* timeout for all hosts to refresh and list their packages */
 #define HOSTS_MAX 64
 
 struct update {
     struct cli *c;
-    int64_t list;                 /* ID that the hosts store their package lists under */
-    int64_t start_ms, until_ms;   /* wall clock; until_ms is 0 without a window */
+    int64_t list;                 /* random ID under which the hosts store this update's package lists */
+    int64_t start_ms, until_ms;   /* wall clock; until_ms is 0 without --until */
     struct json_object *plan;     /* owned */
     struct json_object *packages; /* owned; each host's reply, keyed by host name */
 };
@@ -156,7 +156,8 @@ static unsigned poll_package_lists(const struct update *u, struct errs *all)
             request = client_args("program", cli_value(u->c, "run"), NULL);
             put_int(request, "list", u->list);
             put_bool(request, "dry_run", cli_flag(u->c, "dry-run"));
-            /* Only the last host is asked for a replay, because one result is enough. */
+            /* Only the last host is asked to replay the journal with the old and the new clusterd and
+             * compare their decisions, because one result is enough. */
             put_bool(request, "replay", i + 1 == out_length(hosts));
             asked[n++] = (struct asked){.host = name, .way = ASK_CLUSTER, .request = request};
         }

@@ -32,10 +32,10 @@ struct addition {
     size_t len;
     char name[NAME_SIZE];       /* set by check_domain_locally() */
     bool runs;                  /* the XML describes a running VM */
-    bool install;               /* the first of two XML documents is for the installation */
-    char why_not[512];          /* why the installation is skipped; "" if there is only one document */
+    bool install;               /* the XML has two documents, and the first boot uses the installer's */
+    char why_not[512];          /* why the installer's XML is not used; "" if there is only one document */
     struct errs seen;           /* problems found locally, without the daemon */
-    struct errs qemu_disks;     /* problems that the daemon does not check for */
+    struct errs qemu_disks;     /* disks in <qemu:commandline>, which only the CLI checks for */
     struct buf old;             /* imported VM: paths of its disks on the source host, one per line */
     char uuid[40], host[40];    /* imported VM: its UUID, and the source host's UUID */
     struct json_object *survey; /* owned; from external_prepare_incoming_migration() */
@@ -84,7 +84,7 @@ static bool check_domain_locally(struct cli *c, struct addition *a)
     }
     memcpy(a->name, d->name, NAME_SIZE);
     a->runs = d->runs;
-    if (is_external_import(c)) { /* an import changes paths and networks, so only the daemon can check */
+    if (is_external_import(c)) { /* ignore local findings: the import changes paths and networks */
         memset(&a->seen, 0, sizeof a->seen);
         memcpy(a->uuid, d->domain.uuid, sizeof a->uuid);
         record_source_disks(a, &d->domain);
@@ -95,8 +95,8 @@ static bool check_domain_locally(struct cli *c, struct addition *a)
     return is_xml;
 }
 
-/* Prints why the VM was not added. The daemon's errors take precedence, because it knows the volumes and
- * the other VMs. If the daemon did not check the XML, prints the problems found locally. */
+/* Prints why the VM was not added. The daemon's errors take precedence over the CLI's own checks, because
+ * the daemon knows the volumes and the other VMs. If it did not check the XML, prints the CLI's findings. */
 static int report_add_failure(struct cli *c, const struct addition *a, const struct err *err,
                               struct json_object *causes)
 {
@@ -174,8 +174,9 @@ static int put_import_options(struct cli *c, const struct addition *a, struct js
 }
 
 /*
- * Returns the VM's current description (owned by the caller), or NULL if the query fails. For a running
- * VM, first waits until the cluster has taken the VM over and compared it with its definition.
+ * Returns the VM's current description (owned by the caller), or NULL if the query fails. If the VM was
+ * already running on a node, first waits until the cluster has adopted it and compared it with its
+ * definition.
  */
 static struct json_object *wait_for_takeover(struct cli *c, const struct addition *a)
 {
@@ -277,8 +278,8 @@ static void delete_source_disks(struct cli *c, const struct addition *a)
     json_object_put(vm);
 }
 
-/* Lists the source host's images that were not deleted. An image that the cluster might share is never
- * deleted, even if it was copied. */
+/* Lists the images on the source host that were kept because the cluster might see the same files through
+ * shared storage. Such an image is never deleted, even if it was copied. */
 static void report_shared_images(struct cli *c, const struct addition *a)
 {
     struct json_object *keep = out_get(a->survey, "keep");
@@ -329,7 +330,7 @@ static bool is_disk_image(const char *path)
         {0, "conectix"},   {0, "vhdxfile"}, {0, "LUKS\xba"}, {64, "\x7f\x10\xda\xbe"}, /* VDI */
         {510, "\x55\xaa"},                                                             /* a partition table */
     };
-    static const char zeros[512]; /* an empty image, a file system or an ISO image */
+    static const char zeros[512]; /* also the start of an empty image, a file system or an ISO image */
     char head[sizeof zeros] = "";
     struct stat st;
     int fd = stat(path, &st) == 0 && (S_ISREG(st.st_mode) || S_ISBLK(st.st_mode))
@@ -404,7 +405,7 @@ static int send_vm_add_request(struct cli *c, struct json_object *args, struct j
 {
     int rc = client_call(c, "vm add", json_object_get(args), answer, err);
 
-    /* Retry for an older clusterd, which copies all disks. */
+    /* An older clusterd rejects the member "shared". Retry without it; all disks are then copied. */
     if (rc == RC_USAGE && out_get(args, "shared") != NULL) {
         json_object_object_del(args, "shared");
         json_object_put(*answer);
