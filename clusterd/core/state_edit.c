@@ -66,7 +66,8 @@ int fence_rename(struct fence_device *f, const char *node, const char *name)
 
 /* ---- lists ---- */
 
-/* Ensures capacity for one more element in an array of n pointers. The capacity doubles at powers of two. */
+/* Ensures capacity for one more element in an array of n pointers. The capacity is not stored: the array
+ * is doubled whenever n is a power of two. */
 int list_reserve(void ***array, unsigned n)
 {
     void **grown;
@@ -82,7 +83,7 @@ int list_reserve(void ***array, unsigned n)
     return 0;
 }
 
-/* Inserts object into a sorted array of pointers. */
+/* Inserts `object` into an array of n pointers that is sorted by the string at `offset` in each object. */
 int list_insert(void ***array, unsigned n, size_t offset, void *object)
 {
     bool found;
@@ -268,7 +269,7 @@ static void drop_oldest_finished_ops(struct state *s)
     for (; dropped < excess && end < s->ops; end++) {
         dropped += s->op[end].state >= OPS_DONE;
     }
-    for (to = end; end-- > 0;) { /* shift the unfinished ones up, each only once */
+    for (to = end; end-- > 0;) { /* move the unfinished ones over the dropped ones */
         if (s->op[end].state < OPS_DONE) {
             memmove(&s->op[--to], &s->op[end], sizeof *s->op);
         }
@@ -341,7 +342,7 @@ void state_remove_job(struct state *s, struct job *j)
 {
     size_t at = (size_t)(j - s->job);
 
-    s->room += job_row(j->kind)->leaves; /* VMs that wait for capacity are reconsidered */
+    s->room += job_row(j->kind)->leaves; /* so that VMs waiting for capacity are tried again */
     memmove(j, j + 1, (s->jobs - at - 1) * sizeof *j);
     s->jobs--;
 }

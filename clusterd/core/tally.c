@@ -20,7 +20,8 @@ void tally_add_difference(struct tally *sum, const struct tally *more, const str
     }
 }
 
-/* A VM that was still starting on the node keeps its earlier down_ms. */
+/* Counts the node's loss, and records the start of an outage for each VM that ran there. A VM that was
+ * still starting keeps the start time of its earlier outage (down_ms). */
 void tally_record_node_loss(struct apply *a, const struct node *n)
 {
     a->s->tally.losses++;
@@ -53,8 +54,8 @@ static void record_recovery(struct tally_times *t, int64_t ms)
     }
 }
 
-/* Counts the operation. A successful start also finishes the VM's outage, and records a recovery's
- * duration. */
+/* Counts the operation. A successful start also ends the VM's outage; if the start was an automatic
+ * recovery, the outage's duration is recorded. */
 void tally_count_finished_op(struct apply *a, const struct op *o)
 {
     struct vm *vm = state_vm(a->s, o->subject);

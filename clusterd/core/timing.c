@@ -6,13 +6,14 @@
 #include "common/rc.h"
 #include "common/units.h"
 
-#define NEW_RING_MS 2000 /* for a new membership to report quorum and exchange first messages */
-#define RESTART_MS  5000 /* for clusterd to restart during an upgrade */
+#define NEW_RING_MS 2000 /* time for corosync's new membership to get quorum and first messages */
+#define RESTART_MS  5000 /* time that clusterd needs to restart during an upgrade */
 
 void timing_check_no_quorum_timeout(struct timing_constraint *o, int64_t ms, int64_t ring)
 {
     int64_t least = 100 * (ring + NEW_RING_MS) / BEGIN_PERCENT;
-    /* A cluster that detects failures slowly might need another `ring` ms to report the new ring's quorum. */
+    /* The value to recommend. If corosync is slow to remove a dead host (`ring` ms), it might need as long
+     * again to report that the new membership has quorum. */
     int64_t advised = ring > NEW_RING_MS ? 100 * 2 * ring / BEGIN_PERCENT : least;
 
     *o = (struct timing_constraint){

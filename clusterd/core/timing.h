@@ -1,6 +1,6 @@
 /*
- * timing.h - constraints between timeouts, which prevent premature action. `clusterctl validate --timing`
- * reports them, and a new option value must satisfy them.
+ * timing.h - minimum values for timeouts, so that the cluster does not stop VMs or fence a node too early.
+ * `clusterctl validate --timing` reports these constraints, and a new option value must satisfy them.
  */
 #ifndef CLUSTERD_CORE_TIMING_H
 #define CLUSTERD_CORE_TIMING_H
@@ -19,7 +19,7 @@ struct timing_constraint {
     char name[80]; /* the timeout's name */
     int64_t ms;
     bool holds;
-    char bound[80];   /* such as "at least 8.4 s" */
+    char bound[80];   /* the limit as text for messages, such as "at least 8.4 s" */
     const char *why;  /* static string */
     char remedy[120]; /* the command that fixes a violation */
 };

@@ -37,8 +37,8 @@ bool rolling_owns_drain(const struct state *s, const struct op *drain);
 /* Whether the update is allowed to shut the VM down: its plan listed the VM as unable to leave, and the
  * operator gave --blocked shutdown (N8). */
 bool rolling_may_stop_vm(const struct state *s, const struct vm *vm);
-/* Whether the feature level must not rise, because an update is running or has left a host in maintenance.
- * That host might still need its old version (A13). */
+/* Whether the feature level must not rise, because an update is running or has left a host drained. That
+ * host might still need its old version (A13). */
 bool rolling_blocks_feature_level_raise(const struct state *s);
 
 /* ---- apply.c ---- */
@@ -69,20 +69,21 @@ void rolling_describe_wait_reason(const struct state *s, const struct world *w, 
 
 /* The next four functions return true if the check fails, and write the reason to `why`. */
 
-/* The host must not be changed or rebooted now (N8). */
+/* Whether it is unsafe to install on the host or reboot it now, because it is not empty or another node is
+ * not online (N8). */
 bool rolling_host_must_stay_up(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
-/* Some node is offline, unhealthy or not ready. */
+/* Whether any node is offline, unhealthy or not ready to run jobs. */
 bool rolling_any_node_is_not_ready(const struct decide *d, char why[TEXT_SIZE]);
-/* The cluster is not healthy enough to take a host out of service. If may_sleep is set, sleeping nodes are
- * ignored. */
+/* Whether the cluster is not healthy enough to take a host out of service. If may_sleep is set, nodes that
+ * are powered off to save energy are ignored. */
 bool rolling_cluster_is_unfit(const struct decide *d, bool may_sleep, char why[TEXT_SIZE]);
-/* The node is offline, unhealthy or not ready, or lacks a volume. */
+/* Whether the node is offline, unhealthy or not ready to run jobs, or cannot use a shared volume. */
 bool rolling_host_is_unfit(const struct decide *d, const struct node *n, char why[TEXT_SIZE]);
 
 /* Returns the host in `pending` that is updated next. */
 uint32_t rolling_next_host(const struct state *s, node_set pending);
-/* Estimates the time from the start of the installation until the host has settled. Sets *guess if no
- * update has been timed yet. */
+/* Estimates the time from the start of the installation until the host has passed its checks and stayed
+ * healthy for settle_ms. Sets *guess if a default is used, because no update has been timed yet. */
 uint32_t rolling_estimate_host_update_ms(const struct state *s, uint32_t node, bool *guess);
 
 /* What a drain of the node would do with one of its running VMs. */
@@ -96,8 +97,8 @@ struct rolling_move {
     bool no_room; /* the obstacle is a lack of capacity */
     char why[TEXT_SIZE];
 };
-/* Predicts a drain of the node, and calls cb for each running VM. Writes to the VMs' scratch fields, like
- * core_waits_new(). Returns 0 or RC_NO_MEMORY. */
+/* Predicts a drain of the node, and calls cb for each running VM. Although `s` is const, this overwrites
+ * the VMs' temporary placement fields, as core_waits_new() does. Returns 0 or RC_NO_MEMORY. */
 int rolling_predict_drain(const struct state *s, const struct world *w, uint32_t node,
                           void (*cb)(void *ctx, const struct rolling_move *m), void *ctx);
 

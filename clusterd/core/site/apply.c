@@ -66,8 +66,9 @@ static struct site *find_or_add_site(struct apply *a)
 }
 
 /*
- * Checks that the CA fingerprint `peer` matches the site `known` (NULL for a new site) and belongs to no
- * other site. `peer` may be NULL, for a site that is already paired or will present its CA later.
+ * Checks that `peer`, the fingerprint of another cluster's certificate authority (CA), matches the one
+ * stored for site `known` (NULL for a new site) and belongs to no other site. A NULL `peer` passes: the
+ * site is then already paired, or will present its CA later.
  */
 static int check_ca_fingerprint(struct apply *a, const struct site *known, const char *peer)
 {

@@ -21,8 +21,8 @@ bool vm_may_be_at_site(const struct vm *vm)
     return vm->replica != NULL && (vm->replica->asked != 0 || vm->replica->taken_over);
 }
 
-/* Whether the volume can hold temporary replication files. An exclusive volume cannot, because an open
- * file of a slow transfer would prevent its unmount (D5). */
+/* Whether the volume can hold temporary replication files. An exclusive volume cannot, because a slow
+ * transfer would keep a file open, so that the volume could not be unmounted (D5). */
 static bool volume_can_hold_scratch_files(const struct volume *v)
 {
     return v != NULL && storage_has_capabilities(v, STORAGE_FILES | STORAGE_TWO_HOSTS);
@@ -67,7 +67,7 @@ uint32_t vm_replicating_node(const struct state *s, const struct vm *vm)
     }
     for (uint32_t id = 1; id <= NODES_MAX && able != 0; id++) {
         if ((able & NODE_BIT(id)) != 0 && node_id_is_online(s, id)) {
-            return id; /* such as the node with the stopped VM's exclusive volume (D5) */
+            return id; /* the usual node lacks a volume of the stopped VM, such as an exclusive one (D5) */
         }
     }
     return usual;
@@ -85,7 +85,8 @@ struct vm_replica *find_replica_or_reject(struct apply *a, struct vm **vm)
     return *vm != NULL ? (*vm)->replica : NULL;
 }
 
-/* An empty address is valid: the guest then keeps its own. */
+/* Validates the IP addresses that the guest gets at the replica site. An empty value is valid: the guest
+ * then keeps its addresses. */
 static bool guest_address_is_empty_or_valid(const char *address)
 {
     return address == NULL || address[0] == '\0' || guest_address_list_is_valid(address);
@@ -230,7 +231,7 @@ int cmd_replica_remove(struct apply *a)
     if (r == NULL) {
         return a->out->rc;
     }
-    /* Removing the replica would let the VM start here automatically. */
+    /* Without its replica record, the VM could start here automatically while it runs at the other site. */
     if (vm_may_be_at_site(vm) && (a->e->flags & EVF_FORCE) == 0) {
         (void)reject(a, RC_REFUSED, "VM '%s' may be running at site '%s' (H2)", vm->name, r->site);
         advise(
@@ -314,7 +315,7 @@ int cmd_replica_report(struct apply *a)
     return 0;
 }
 
-/* ---- possible failovers after a cold start (H2) ---- */
+/* ---- after all hosts were off: VMs that may have failed over meanwhile (H2) ---- */
 
 void replicas_mark_unconfirmed(struct apply *a)
 {

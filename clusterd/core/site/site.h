@@ -21,9 +21,9 @@
 #define REPLICA_EVERY_MS       300000 /* default replication interval */
 #define REPLICA_POINTS_MAX     500
 #define REPLICA_ANY_DISK_LEVEL 7 /* below this level, only files on shared file systems are replicated */
-#define REPLICA_LIVE_LEVEL     7 /* older nodes would pause the VM while its memory is sent */
-/* A directory on the host's own disk. No volume can have this name, but the AppArmor rules for volumes
- * match it. */
+#define REPLICA_LIVE_LEVEL     7 /* the level for live failover; older nodes would pause the VM */
+/* The directory for temporary replication files on the host's own disk, used if no volume is suitable. No
+ * volume can have this path, but the AppArmor rules for volumes match it. */
 #define REPLICA_LOCAL_SCRATCH "/var/lib/clusterd/volumes/.local"
 
 const char *replica_health_key(uint32_t health); /* new, copying, ok, behind, failed or unproven */
@@ -38,8 +38,8 @@ uint32_t vm_replicating_node(const struct state *s, const struct vm *vm);
 
 /* Whether the replica site has requested a failover that is neither complete nor cancelled (H1). */
 bool vm_is_failing_over(const struct vm *vm);
-/* Whether the requested failover sends the VM's memory while the VM runs. Only the agent acts differently;
- * the state changes as for any save. */
+/* Whether the requested failover sends the VM's memory to the replica site while the VM keeps running.
+ * Only the agent acts differently for that; the cluster state changes as for any save of the VM. */
 bool vm_is_failing_over_live(const struct state *s, const struct vm *vm);
 
 /* ---- site/apply.c ---- */
@@ -62,8 +62,8 @@ int cmd_replica_report(struct apply *a);
  * rejection. */
 struct vm_replica *find_replica_or_reject(struct apply *a, struct vm **vm);
 
-/* Marks all replicated VMs as possibly failed over. Called when the coordinator has just booted, and must
- * assume that all hosts were off (H2). */
+/* Marks all replicated VMs as possibly running at their replica site. Called when the coordinator has just
+ * booted, and must assume that all hosts were off, so that somebody might have started the replicas (H2). */
 void replicas_mark_unconfirmed(struct apply *a);
 /* Clears the mark of replicas_mark_unconfirmed() if node n has been running since before the mark was set.
  * That shows that not all hosts were off. */

@@ -61,7 +61,8 @@ int cmd_replica_give(struct apply *a)
         return 0;
     }
     runs = vm->wanted == WANT_RUNNING || vm->claims != 0;
-    /* With EVF_SAVE the VM is saved instead of shut down, so that its memory can be sent too. */
+    /* Stop the VM. If the event has EVF_SAVE, the VM is saved instead of shut down, so that its memory can
+     * be sent to the replica site too. */
     if (runs ? op_row(OP_STOP)->driver->begin(a) != 0 : check_vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }

@@ -27,7 +27,7 @@ static bool definition_has_path(const struct vm *vm, const char *path)
 void copy_follow(struct vm *vm)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
-        (void)copy_revoke_target(vm, vm->disk[i]); /* the disk now holds the VM's real data (D12) */
+        (void)copy_revoke_target(vm, vm->disk[i]); /* now in use, so never overwrite it (D12) */
     }
     for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
         struct vm_copied *f = &vm->copy->file[i];
@@ -56,7 +56,8 @@ void copy_tidy(const struct state *s, struct vm *vm)
         const char *waste = f->is == COPIED_NOT          ? (c->begun ? f->to : NULL)
                             : f->is == COPIED && c->keep ? NULL
                                                          : f->from;
-        /* Keep a target reserved while a lost agent might still write to it (D12). */
+        /* Keep the entry of an existing disk that the operator named as the target, so that nothing else
+         * uses that disk while an agent on a lost node might still write to it (D12). */
         bool reserved =
             f->is == COPIED_NOT && c->agent_on != 0 && disk_is_user_named_device_or_network(f->to);
 
@@ -124,7 +125,7 @@ void copy_begins(struct apply *a, struct vm *vm, enum job_kind kind)
     }
     c->begun = c->begun || kind == JOB_MIRROR || kind == JOB_COPY || kind == JOB_MAKE_DISKS;
     if (kind == JOB_MIRROR) {
-        c->unsettled = true; /* until the job reports which files the VM uses (D2) */
+        c->unsettled = true; /* until the job reports whether the VM uses its old or new files (D2) */
     } else if (kind == JOB_DELETE || kind == JOB_COPY || kind == JOB_MAKE_DISKS) {
         c->agent_on = a->e->node;
     }
@@ -144,7 +145,7 @@ static uint64_t parse_number_after_key(const char *said, const char *key)
     return n;
 }
 
-/* Records the copy's speed in the target volume, for estimates of later copies. */
+/* Stores the measured speed of the copy in the target's struct volume, to estimate later copies. */
 static void record_copy_rate(struct apply *a, const struct vm_copy *c)
 {
     const char *said = event_get(a->e, "copied");
@@ -192,9 +193,10 @@ static bool all_disks_have_moved(const struct vm *vm)
     return true;
 }
 
-/* The agent reports the new definition only after it has copied everything. The saved state must switch
- * now too, because the old one names the old disks, and the job may still fail or its result be lost (D2,
- * C6). */
+/* Called when a new definition of the VM is committed. If it names the copies of a JOB_COPY, marks all
+ * files as copied, because the agent reports that definition only after it has copied everything. The VM
+ * must switch to the copy of its saved state now, not when the job ends: the old saved state names the old
+ * disks, and the job might still fail or its result be lost (D2, C6). */
 void copy_committed(struct apply *a, struct vm *vm)
 {
     const struct job *j = state_job(a->s, vm->job);
@@ -261,7 +263,7 @@ static void mark_targets_prepared(struct state *s, const struct vm *vm, const st
 }
 
 /* Whether the agent was killed, so that its child process might still create files. The node's next
- * inventory resolves this (D3). */
+ * inventory shows whether that process is gone (D3). */
 static bool agent_child_might_still_run(const struct apply *a)
 {
     return a->s->level >= 7 && a->e->num != 0 && a->e->obs == OBS_UNKNOWN;
@@ -273,8 +275,8 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
     const char *begun = event_get(a->e, "begun"), *why = NULL;
 
     if (c != NULL && j->kind == JOB_MIGRATE && (j->flags & EVF_FOLLOWS) != 0 && a->e->num == 0) {
-        /* The VM is paused on the target with new firmware files, which its definition must name first
-         * (D2, D4). */
+        /* The VM is paused on the target node, with new firmware files. Keep it paused until its committed
+         * definition names those files (D2, D4). */
         c->unsettled = vm->claims != 0 && !reported_definition_is_committed(a, vm);
     }
     if (j->kind != JOB_MIRROR && j->kind != JOB_SETTLE && j->kind != JOB_COPY && j->kind != JOB_DELETE &&
@@ -304,7 +306,8 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
     if (j->kind == JOB_DELETE) {
         external_record_files_deleted(a, vm);
     }
-    /* Treat as failed, so that the saved state does not switch to its copy. */
+    /* If the definition still names the old disks, treat the copy as failed, so that the VM does not
+     * switch to the copy of its saved state. */
     if (why == NULL && j->kind == JOB_COPY && !all_disks_have_moved(vm)) {
         why = WORDING(a->s, "the VM's definition was not updated to use the copied disks",
                       "the definition that names the copies was not committed");

@@ -7,8 +7,8 @@
 #include "core/state_edit.h"
 #include "core/volume/storage_driver.h"
 
-/* Returns the length of the name without the tag of an earlier migration, such as ".m4-123" or
- * ".m4-123-5". */
+/* Returns the length of a file name without the suffix that an earlier storage migration added, such as
+ * ".m4-123" or ".m4-123-5". */
 static size_t length_without_tag(const char *name, size_t len)
 {
     size_t n = len;
@@ -37,7 +37,7 @@ bool copy_build_target_path(const char *from, const char *volume, const char *to
     int n;
 
     if (dot != NULL && length_without_tag(name, strlen(name)) <= stem) {
-        dot = NULL; /* the dot belongs to the tag: the name has no extension */
+        dot = NULL; /* this dot begins the migration suffix, not an extension */
     }
     memset(out, 0, PATH_SIZE);
     n = snprintf(out, PATH_SIZE, "%s%.*s.m%s%s", to_volume, (int)(name - inner + (ptrdiff_t)stem), inner, tag,
@@ -120,7 +120,7 @@ bool copy_path_is_in_use(const struct state *s, const char *path)
         const struct vm *vm = s->vm[i];
 
         if (vm->abroad == ABROAD_GONE) {
-            continue; /* the VM now belongs to an external host, and uses copies of these files */
+            continue; /* the VM has left for an external host and no longer needs these files */
         }
         if (disks_contain_path(vm->disk, vm->disks, path) ||
             (vm_next_counts(vm) && disks_contain_path(vm->next->disk, vm->next->disks, path))) {

@@ -9,12 +9,12 @@
 #include "core/state.h"
 
 #define COPY_TAG_SIZE 64
-#define TARGETS_LEVEL 7 /* the first feature level at which disks can move to Ceph and to named targets */
+#define TARGETS_LEVEL 7 /* from this level on, disks can move to Ceph and into existing disks */
 
 /*
- * Formats the tag that makes a copy's name unique: the term and index of the command (D3). The term is
- * needed because indices repeat after a forced quorum (A16). `again` numbers files that would otherwise
- * get the same name, starting at 0.
+ * Formats the tag that makes a copy's name unique: the journal term and index of the command (D3). The
+ * term is needed because indices repeat after a forced quorum (A16). If `again` is not 0, it is appended,
+ * to tell apart files that would otherwise get the same name.
  */
 void copy_format_migration_tag(uint64_t term, uint64_t index, unsigned again, char out[COPY_TAG_SIZE]);
 /*
@@ -32,7 +32,7 @@ bool copy_build_firmware_dir_path(const struct vm *vm, const char *volume, char 
  * JOB_MIRROR and JOB_MAKE_DISKS get the files that have not moved yet. JOB_COPY and JOB_MIGRATE also get
  * the postponed ones (COPIED_LATER), and JOB_SETTLE also those that have moved. */
 void copy_list_path_pairs_for_job(const struct vm_copy *c, enum job_kind kind, struct buf *b);
-/* Whether every file has been copied or postponed. */
+/* Whether every file has been copied, or postponed until the VM gets a new QEMU process. */
 bool copy_is_done(const struct vm_copy *c);
 /* Whether any file is postponed until the VM gets a new QEMU process (COPIED_LATER). */
 bool copy_has_postponed_files(const struct vm_copy *c);
@@ -45,15 +45,16 @@ const struct vm *copy_find_other_vm_using_disk(const struct state *s, const stru
 bool disks_contain_path(char (*disk)[PATH_SIZE], unsigned disks, const char *path);
 /* Whether any current or pending VM definition contains the path, or a path below it. */
 bool copy_path_is_in_use(const struct state *s, const char *path);
-/* Whether the path is unused and the cluster is allowed to delete it. This excludes host-local files and
- * disks that an operator created. An operator's logical volume is included, but the agent only deactivates
- * it. */
+/* Whether no VM uses the path and the cluster is allowed to delete it. It is not allowed to delete
+ * host-local files, or block devices and network disks that an operator created. An operator's LVM logical
+ * volume does count as deletable, but the agent only deactivates it. */
 bool copy_path_is_deletable(const struct state *s, const char *path);
 /* Whether the VM's block devices are known to be the right ones on that node, because the VM is running or
  * the node has identified them (D1). */
 bool copy_vm_block_devices_are_identified(const struct state *s, const struct vm *vm, uint32_t node);
-/* Whether the VM's files need a job although no operation is running. The job finds out which files are in
- * use, deletes old files, or copies postponed ones. */
+/* Whether a storage migration has left work for a job: finding out whether the VM uses its old or new
+ * files, deleting old files, or copying files that had to wait until the VM stopped. Only the first is due
+ * while the VM has an operation. */
 bool copy_cleanup_is_due(const struct state *s, const struct vm *vm);
 /* Whether any source or target of the copy is on the volume. */
 bool copy_involves_volume(const struct vm_copy *c, const struct volume *v);
@@ -82,15 +83,18 @@ bool copy_volume_group_is_busy(const struct state *s, const struct vm *vm, char 
 
 /* ---- copy_target.c ---- */
 
-/* `user` describes the disk's user for messages, such as "VM 'web1'". */
+/* The callback of copy_for_each_disk_user(). `user` names what uses the disk, for messages, such as "VM
+ * 'web1'". */
 typedef void disk_user_fn(void *ctx, const char *path, const char *user);
-/* Visits each block device and network disk that the cluster uses, except the VM's own targets, and each
- * file in use on a volume of the VM's storage migration (D3, D12). */
+/* Calls `visit` for each disk in use that the VM's storage migration must not overwrite or delete (D3,
+ * D12). These are all block devices and network disks in the cluster, except this migration's own targets,
+ * and the files on the migration's volumes. */
 void copy_for_each_disk_user(const struct state *s, const struct vm *vm, disk_user_fn *visit, void *ctx);
-/* Whether one of the VM's named targets has come into use since the command (D12). */
+/* Whether an existing disk that the operator named as a target of the VM's storage migration has come into
+ * use since the command (D12). */
 bool copy_target_is_used(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
-/* Withdraws the permission to overwrite a partial copy on that target (D12). Returns false if the VM did
- * not have it. */
+/* A VM is allowed to overwrite a target disk that holds a partial copy from its failed storage migration.
+ * This withdraws that permission for `path` (D12). Returns false if the VM did not have it. */
 bool copy_revoke_target(struct vm *vm, const char *path);
 
 #endif

@@ -132,13 +132,16 @@ static int refuse_full_volume_group(struct apply *a, const struct volume *v)
     return RC_REFUSED;
 }
 
-/* These refusals need WORDING, because volume_drain_record_vm_refusal() stores them in the state (A13). */
+/* Rejects a volume on which the cluster cannot create disks. The messages must use the WORDING() macro,
+ * because volume_drain_record_vm_refusal() stores them in the state, which must be identical on all
+ * versions (A13). */
 int check_takes_disks(struct apply *a, const struct volume *v)
 {
     const char *released = strcmp(v->type, "network") == 0 ? "a server's disks" : volume_has(v);
 
     if (storage_has_capabilities(v, STORAGE_ACTIVATE)) {
-        /* The stored free space might be outdated, so from level 7 on the agent checks it. */
+        /* The stored free space might be outdated, so from feature level 7 on a volume group that seems
+         * full is accepted, and the agent checks the space. */
         if (v->free_bytes != 0 || (v->size_bytes != 0 && a->s->level >= TARGETS_LEVEL)) {
             return 0;
         }

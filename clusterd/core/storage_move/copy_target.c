@@ -1,8 +1,9 @@
 /*
  * copy_target.c - existing disks that an operator names as the target of a storage migration (D12).
  *
- * The core refuses a target that anything uses under the same name. The node's agent gets the same list of
- * users, and also compares identities, the size and the contents.
+ * The core refuses a target if a VM, volume, witness or fence device uses the same path. The node's agent
+ * gets the same list of disks in use. It also detects the same disk under another path, and checks the
+ * target's size and contents.
  */
 #include "core/storage_move/copy.h"
 #include "core/fence/disk_fence.h"
@@ -54,7 +55,7 @@ static void visit_disks_used_by_vm(const struct user_search *w, const struct vm 
     }
 }
 
-/* A parameter may list several devices. */
+/* Visits each /dev path in the fence device's parameters. One parameter can list several paths. */
 static void visit_fence_device_disks(const struct user_search *w, const struct fence_device *f)
 {
     for (unsigned i = 0; i < f->params; i++) {
@@ -81,7 +82,8 @@ void copy_for_each_disk_user(const struct state *s, const struct vm *vm, disk_us
     }
     visit_disk_user(&w, s->witness.path, "the quorum witness", NULL);
     for (unsigned i = 0; i < s->fences; i++) {
-        /* A disk fence device only protects the disks that it lists, and is not their user (D7). */
+        /* A fence device that blocks disk access lists the disks that it protects. That does not count as
+         * using them (D7). */
         if (!fence_blocks_disks(s, s->fence[i])) {
             visit_fence_device_disks(&w, s->fence[i]);
         }
@@ -193,7 +195,7 @@ int check_named_target(struct apply *a, const struct vm *vm, const struct volume
         return RC_USAGE;
     }
     if (!disk_is_user_named_device_or_network(
-            path)) { /* after a failure, the cluster deletes disks with generated names (D3) */
+            path)) { /* the cluster would delete a disk with such a name after a failure (D3) */
         (void)reject(a, RC_REFUSED, "'%.200s' cannot be a target, because the cluster generates such names",
                      path);
         advise(a, "rename the disk, or name another one");

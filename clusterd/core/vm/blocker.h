@@ -9,10 +9,11 @@
 
 #include "core/apply/apply.h"
 
-/* Returns the reason that was found in the VM's definition, or "" if there is none. */
+/* Returns what in the VM's definition prevents both live migration and saving, or "" if nothing does. */
 const char *vm_definition_migration_blocker(const struct vm *vm);
 void vm_set_definition_migration_blocker(struct vm *vm, const char *text);
-/* Records the reason that was found in the running VM. `text` is NULL or "" if there is none. */
+/* Records what in the running VM prevents both live migration and saving. `text` is NULL or "" if nothing
+ * does. */
 void vm_set_runtime_migration_blocker(struct vm *vm, const char *text);
 
 int apply_vm_migration_blocker_report(struct apply *a);

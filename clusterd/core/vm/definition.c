@@ -1,8 +1,8 @@
 /*
  * definition.c - a VM's definition: the domain XML that its next cold start uses.
  *
- * An operator sets the definition with `vm add` or `vm edit`, and it also tracks changes to the running
- * VM. An edit that cannot apply yet is stored as the pending definition, vm->next.
+ * An operator sets the definition with `vm add` or `vm edit`. The cluster also updates it when the running
+ * VM is changed. An edit that cannot apply yet is stored as the pending definition, vm->next.
  */
 #include "core/storage_move/copy.h"
 #include "core/guest/guest.h"
@@ -117,8 +117,9 @@ int definition_check(struct apply *a, const struct vm_next *d)
     return shared_disk_check_vm_definition(a, vm, d);
 }
 
-/* Whether list `of` has a block device or network disk that list `disk` lacks. The nodes must then
- * identify the devices again (D1). Either list may be NULL. */
+/* Whether the n paths in `of` include a block device or network disk that is missing from the paths in
+ * `disk`. The nodes must then confirm the identity of the VM's devices again (D1). Either list may be
+ * NULL. */
 static bool list_lacks_non_file_disk(char (*disk)[PATH_SIZE], unsigned disks, char (*of)[PATH_SIZE],
                                      unsigned n)
 {
@@ -191,7 +192,8 @@ static void apply_pending_if_stopped(const struct state *s, struct vm *vm)
     memset(vm->restart, 0, sizeof vm->restart);
     vm->stuck_live = vm->found = false;
     vm_set_runtime_migration_blocker(vm, NULL);
-    /* If the VM should run, only `vm start` clears vm->suspended. */
+    /* Clear the mark that an operator suspended the VM, unless the VM should run: then only `vm start`
+     * clears it. */
     vm->suspended = vm->suspended && vm->wanted == WANT_RUNNING;
     if (!due) {
         return;
@@ -209,8 +211,9 @@ static void apply_pending_if_stopped(const struct state *s, struct vm *vm)
     drop_pending_definition(vm);
 }
 
-/* Revokes the named targets that are now disks of a VM that this entry changed. Such a disk holds more
- * than a partial copy, even after that VM is gone (D12). */
+/* Each of the n VMs might be allowed to overwrite target disks that hold its partial copies. Withdraws
+ * that permission for disks that now belong to one of the `touched` VMs that this journal entry changed.
+ * Such a disk holds real data, even after that VM is gone (D12). */
 static void revoke_used_targets(struct state *s, struct vm *const *vm, unsigned n, unsigned touched)
 {
     for (unsigned i = 0; i < n; i++) {
@@ -240,8 +243,8 @@ void definitions_settle(struct apply *a)
         unsigned listed;
         struct vm *const *with_targets = state_subset(a->s, VMS_TARGETS, &listed);
 
-        /* A VM that got its first target from this entry is not in VMS_TARGETS yet, so check the changed
-         * VMs too. */
+        /* Check the changed VMs as well as VMS_TARGETS, because a VM that got its first target disk from
+         * this journal entry is not in that list yet. */
         revoke_used_targets(a->s, a->s->touched_all ? a->s->vm : a->s->touched, n, n);
         revoke_used_targets(a->s, with_targets, listed, n);
     }
@@ -300,8 +303,8 @@ void definition_left(struct vm *vm, const char *left)
         text_copy(vm->next->left, sizeof vm->next->left, left);
         return;
     }
-    /* The current definition may already have been updated from the running VM, and then has these changes
-     * (S6). */
+    /* All pending changes were applied to the running VM. Make the pending definition current, unless a
+     * report from the running VM has already updated the current one (S6). */
     if (vm_next_counts(vm)) {
         definition_take(vm, vm->next);
         vm->next = NULL;
@@ -312,9 +315,10 @@ void definition_left(struct vm *vm, const char *left)
 /* ---- changes to the running VM ---- */
 
 /*
- * Whether the pair names a file for the VM's list of disks. An unknown backing file outside all volumes is
- * skipped, as a template that every node has. Only a file that was placed there while the VM ran ties the
- * VM to its node.
+ * Whether this key=value pair of a node's report names a file that belongs in the VM's list of disks. A
+ * backing file (key "below") is skipped if it is outside all volumes and not in the list yet: it is taken
+ * to be a template that every node has. So only a file that was put outside the volumes while the VM ran
+ * ties the VM to its node.
  */
 static bool is_tracked_disk(const struct state *s, const struct vm *vm, const struct kv *kv)
 {
@@ -349,8 +353,9 @@ static int keep_non_disk_fields(const struct vm *vm, struct vm_next *d)
     return 0;
 }
 
-/* Rebases the pending definition on the VM's new definition `now`. If the devices differ, the pending
- * changes are abandoned with an alarm, because they would undo the device changes. */
+/* Keeps the pending definition valid when the current one is replaced by `now`, which reflects the running
+ * VM. If `now` has other disks or networks, the pending changes are abandoned with an alarm instead,
+ * because they would undo those device changes. */
 static void rebase_pending_definition(struct apply *a, struct vm *vm, const struct vm_next *now)
 {
     struct vm_next *next = vm->next;
@@ -390,7 +395,8 @@ static void read_disks_from_event(struct apply *a, const struct vm *vm, struct v
     shared_disks_parse(a->e, "", d);
 }
 
-/* Whether the event refers to the VM's current pending definition. */
+/* Whether the event carries the hash of the VM's present pending definition, rather than of an earlier
+ * one. */
 static bool event_refers_to_pending_definition(const struct event *e, const struct vm *vm)
 {
     const char *next = event_get(e, "next");
@@ -403,8 +409,9 @@ static bool event_refers_to_pending_definition(const struct event *e, const stru
     return strcmp(next, hash) == 0;
 }
 
-/* Replaces the pending definition with one that includes the changes to the running VM. It is valid once
- * the definition that it is based on is current (S6). */
+/* Replaces the pending definition with a version that also includes the changes made to the running VM.
+ * That version is valid only once the definition from which the node derived it has become the current one
+ * (S6). */
 static int update_pending_from_report(struct apply *a, struct vm *vm)
 {
     struct vm_next *d = event_refers_to_pending_definition(a->e, vm) ? definition_read(a) : NULL;
@@ -466,8 +473,9 @@ static bool is_from_offline_copy(const struct apply *a, const struct vm *vm)
 /*
  * Updates the definition after the running VM was changed, for example by a snapshot, a block copy, a
  * block commit or an attached device. The next cold start must use the new images, because newer writes
- * exist only there. So the report is accepted even if the change is unwelcome, but not from a migration
- * leftover that may not be the current VM.
+ * exist only there. So the report is accepted even if a command to make that change would be refused. It
+ * is ignored if it describes a QEMU process that a migration left behind, which might not be the current
+ * VM.
  */
 int apply_vm_disks(struct apply *a)
 {
@@ -502,7 +510,7 @@ int apply_vm_disks(struct apply *a)
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
         char why[TEXT_SIZE];
 
-        if (v != NULL && v->removing) { /* otherwise the VM could not start once the volume is gone (L1) */
+        if (v != NULL && v->removing) { /* stop the removal, or the VM could not start later (L1) */
             text_format(
                 why, sizeof why,
                 WORDING(a->s,

@@ -5,7 +5,7 @@
 
 #include "core/op/op.h"
 
-/* ---- the record ---- */
+/* ---- the record of the image files that a VM last ran on ---- */
 
 static bool find_image_entry_of_kind(const char *record, enum image_kind kind, struct image_entry *out)
 {
@@ -34,8 +34,8 @@ static int set_vm_image_record(struct apply *a, struct vm *vm, const char *text)
     return 0;
 }
 
-/* Whether it is safe to seal the record with the files' final times, because no QEMU can write to them:
- * the VM is off, or this node has just stopped it. */
+/* Whether the files' modification times can be recorded as final ("sealed"), because no QEMU can write to
+ * the files: the VM is off, or the reporting node has just stopped it. */
 static bool image_record_may_be_sealed(const struct apply *a, const struct vm *vm)
 {
     const struct job *j = state_job(a->s, vm->job);
@@ -132,8 +132,8 @@ void images_free_removed_vm_records(struct state *s)
     }
 }
 
-/* A file that the VM no longer uses, as after a block commit, becomes IMAGE_KNOWN, so that it is not
- * mistaken for a newer overlay (D10). */
+/* A file that the VM no longer uses, as after a block commit, stays in the record as IMAGE_KNOWN.
+ * Otherwise it could be mistaken for an overlay with newer data, and block the next start (D10). */
 int images_sync_with_definition(struct apply *a, struct vm *vm)
 {
     const char *at = vm->images.record;
@@ -207,7 +207,7 @@ node_set vm_nodes_with_volumes_online(const struct state *s, const struct vm *vm
 
         nodes &= v != NULL ? v->online : nodes;
     }
-    for (unsigned i = 0; i < vm->claims; i++) { /* a deleted placeholder is not a lost image (D13) */
+    for (unsigned i = 0; i < vm->claims; i++) { /* placeholders would be mistaken for lost images (D13) */
         nodes &= vm->claim[i].placeholders != PLACEHOLDERS_NONE ? ~NODE_BIT(vm->claim[i].node) : nodes;
     }
     return nodes;
@@ -220,7 +220,7 @@ static bool vm_has_backing_file_of_vm(const struct vm *other, const struct vm *v
     const char *at = other->images.record;
     struct image_entry entry;
 
-    /* Fast check, because each start runs this for every VM. */
+    /* Search the text before parsing it, because each VM start runs this function for every other VM. */
     if (at == NULL || strstr(at, "backing,") == NULL) {
         return false;
     }
@@ -248,7 +248,8 @@ static bool has_disk_in_same_dir_or_volume(const struct state *s, const struct v
     return false;
 }
 
-/* An automatic start trusts the records, because reading every image's header would slow down a recovery. */
+/* Without `thorough`, as in an automatic start, the stored image records say which disks of other VMs
+ * might be overlays, because reading every image's header would slow down a recovery. */
 void images_list_disks_of_other_vms(const struct state *s, const struct vm *vm, uint32_t node, bool thorough,
                                     struct buf *out)
 {
@@ -288,7 +289,7 @@ bool vm_holds_last_copy_of_image(const struct state *s, const struct vm *vm, str
         return false;
     }
     v = vm_volume(s, lost->path);
-    /* On a dead mount, QEMU has lost the data too (D8). */
+    /* If the volume's mount on that node is stale, QEMU cannot read the data any more either (D8). */
     return v == NULL || (v->dead & NODE_BIT(c->node)) == 0;
 }
 
@@ -390,9 +391,9 @@ void images_count_vm_launch(const struct apply *a, struct vm *vm, enum job_kind 
     }
 }
 
-/* Records whether the agent refused a launch because of an image (D10). An operator's start then fails,
- * and this returns true. An automatic start is retried as usual, so the VM starts as soon as the right
- * file is back. */
+/* Records whether the agent refused to start or restore the VM because its image files seem outdated
+ * (D10). An operator's start then fails, and this returns true. An automatic start is retried as usual, so
+ * the VM starts as soon as the right file is back. */
 static bool handle_launch_result(struct apply *a, struct vm *vm, struct op *o)
 {
     const char *begun = event_get(a->e, "begun"), *why = a->e->text != NULL ? a->e->text : "";

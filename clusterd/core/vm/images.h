@@ -17,12 +17,12 @@
 struct apply;
 struct decide;
 
-/* ---- the record ---- */
+/* ---- the record of the image files that a VM last ran on ---- */
 
 int apply_vm_images_report(struct apply *a);
 void images_describe_report_event(const struct event *e, char *out, size_t size);
-/* Initializes the record of a new VM; the event may list overlays that an operator has confirmed. Returns
- * 0, or rejects the event. */
+/* Initializes the image record of a new VM. The event can list files that look like overlays of the VM's
+ * disks, but that an operator has confirmed as harmless. Returns 0, or rejects the event. */
 int images_init_record_of_added_vm(struct apply *a, struct vm *vm);
 /* Keeps the definition and record of a VM that is being removed, in case it is added again with older
  * disks. */
@@ -32,8 +32,8 @@ const struct removed_vm *images_find_removed_vm_record(const struct state *s, co
 /* Updates the record after the VM's definition has switched to other disk files. Returns 0, or rejects the
  * event. */
 int images_sync_with_definition(struct apply *a, struct vm *vm);
-/* Drops the recorded images on a restored volume that an operator has accepted (D9), except those of
- * running VMs. */
+/* Called when an operator accepts a volume's storage as it is, as after a restore from backup (D9).
+ * Removes the files on that volume from the image records, except from those of running VMs. */
 void images_clear_records_on_volume(struct state *s, const struct volume *v);
 /* Appends the VM's record to the image list in `out`. */
 void images_list_recorded_files(const struct vm *vm, struct buf *out);
@@ -44,19 +44,20 @@ void images_free_removed_vm_records(struct state *s);
 
 /* ---- jobs ---- */
 
-/* Called when a job of the VM is committed; counts the launches since the last record. */
+/* Called when a job of the VM is committed. Counts the starts and restores since the image record was last
+ * reported, because each might have changed the files. */
 void images_count_vm_launch(const struct apply *a, struct vm *vm, enum job_kind kind);
 /* Rejects a job that would destroy the last copy of a disk (D11). */
 int images_check_job_keeps_last_copy(struct apply *a, const struct vm *vm, enum job_kind kind);
-/* Handles a finished job of the VM. Returns true if the agent refused it because of an image, and the
- * operation has therefore finished. */
+/* Handles a finished job of the VM. Returns true if the agent refused the job because an image file is
+ * outdated or deleted, and the operation has therefore failed. */
 bool images_handle_job_result(struct apply *a, struct vm *vm, const struct job *j);
 /* Whether the job must leave the VM running if one of its images has been deleted or replaced (D11). */
 bool images_job_needs_last_copy_check(const struct state *s, const struct vm *vm, enum job_kind kind,
                                       uint32_t node);
-/* Appends the disks of other VMs that might be overlays of this VM's disks (IMAGE_OTHER), and neighboring
- * disks that are not (IMAGE_SKIP). vm is NULL for a VM that is not added yet. `thorough` lists more, for
- * an operator's command. */
+/* Appends the disks of other VMs that might be overlays of this VM's disks (IMAGE_OTHER), and disks in the
+ * same directories that are known not to be (IMAGE_SKIP). vm is NULL for a VM that is not added yet. With
+ * `thorough`, used for an operator's command, the disks of all stopped VMs count as possible overlays. */
 void images_list_disks_of_other_vms(const struct state *s, const struct vm *vm, uint32_t node, bool thorough,
                                     struct buf *out);
 

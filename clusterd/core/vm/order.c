@@ -35,11 +35,11 @@ struct dependency_path {
     const char *goal;
     struct vm *vm[CHAIN_MAX + 1];
     unsigned n;
-    uint64_t mark; /* marks visited VMs from which the goal cannot be reached */
+    uint64_t mark; /* stored in vm->walked for VMs that do not lead to `goal` */
 };
 
-/* Whether the dependencies in `list` lead to w->goal, which is a cycle, or form a chain longer than
- * CHAIN_MAX. */
+/* Whether following the start_after dependencies in `list` leads back to the VM w->goal (a cycle), or
+ * forms a chain longer than CHAIN_MAX. */
 static bool has_cycle_or_long_chain(const struct state *s, struct dependency_path *w, const char *list)
 {
     char name[NAME_SIZE];
@@ -134,7 +134,8 @@ static bool vm_is_running_and_ready(const struct state *s, const struct vm *vm)
     return false;
 }
 
-/* Whether the VM is running or expected to start, judging only by the state. */
+/* Whether the VM is running or expected to start. Uses only the cluster state, and ignores whether a node
+ * can take the VM now. */
 static bool is_expected_to_run(const struct state *s, const struct vm *vm)
 {
     const struct op *o = state_op(s, vm->op);
@@ -293,8 +294,8 @@ static const struct volume *disk_volume_unless_repeated(const struct state *s, c
     return v;
 }
 
-/* Counts the running start jobs on the volume. They carry over into the next window, so slow storage
- * delays later starts automatically. */
+/* Counts the running start jobs of VMs on the volume. They also count against the start limit of the next
+ * time window, so slow storage delays later starts automatically. */
 static uint32_t count_running_starts(const struct state *s, const struct volume *v)
 {
     uint32_t n = 0;
@@ -309,7 +310,8 @@ static uint32_t count_running_starts(const struct state *s, const struct volume 
     return n;
 }
 
-/* Returns starts_per_volume, or 0 for no limit. Levels below 6 do not count starts (A13). */
+/* Returns starts_per_volume, or 0 for no limit. There is no limit below feature level 6, where starts are
+ * not counted (A13). */
 static uint32_t configured_start_limit(const struct state *s)
 {
     return s->level >= 6 ? s->opt.starts_per_volume : 0;
@@ -323,7 +325,9 @@ uint32_t order_start_limit(const struct state *s, const struct volume *v)
     return most != 0 && throttled == 0 ? 1 : throttled;
 }
 
-/* Changes v->slow by one step at most, and with hysteresis, so that a single slow write has little effect. */
+/* Returns the new value of v->slow, the number of times that the volume's start limit is halved. It
+ * changes by one at most, and falls only if the latency is at most half of start_latency_ms, so that a
+ * single write has little effect. */
 uint32_t order_next_start_throttle_level(const struct state *s, const struct volume *v, uint64_t latency_ms)
 {
     uint32_t limit_ms = s->level >= 7 && configured_start_limit(s) != 0 ? s->opt.start_latency_ms : 0;
@@ -341,7 +345,8 @@ static int64_t start_window_remaining_ms(const struct state *s, const struct vol
     return v->starts > 0 && gone >= 0 && gone < BOOT_MS ? BOOT_MS - gone : 0;
 }
 
-/* Begins a new window for counting starts at this entry. */
+/* Begins a new time window (BOOT_MS) for counting VM starts from the volume, at the time of this journal
+ * entry. */
 static void begin_start_count_window(struct apply *a, struct volume *v)
 {
     v->starts = count_running_starts(a->s, v);
@@ -428,7 +433,7 @@ void order_reserve_start(const struct decide *d, const struct vm *vm)
         struct volume *v = (struct volume *)(uintptr_t)disk_volume_unless_repeated(d->s, vm, i);
 
         if (v != NULL) {
-            v->booting++; /* a scratch field, valid only in this round */
+            v->booting++; /* not stored: recounted in each round of decisions */
         }
     }
 }

@@ -2,8 +2,8 @@
  * pending_definition.c - the two cases in which `vm add` creates a pending definition.
  *
  * If the VM is already running with a different definition, the one given to `vm add` applies from the
- * next start. If the VM is installed first, as by virt-install, the second XML document applies after the
- * installation.
+ * next start. If `vm add` gets two definitions, as from virt-install, the first is used to install the
+ * guest's operating system, and the second applies after the installation.
  */
 #include "core/guest/guest.h"
 #include "core/op/op.h"
@@ -77,15 +77,15 @@ void given_compare(struct apply *a, struct vm *vm, struct vm_next *running)
     }
 }
 
-/* ---- a VM that is installed first ---- */
+/* ---- a VM whose operating system is installed first ---- */
 
 bool given_has_key(const char *key)
 {
     return strncmp(key, PREFIX, sizeof PREFIX - 1) == 0;
 }
 
-/* Joins the XML from its "next.xml" pairs, because it is too long for one value. Returns an allocated
- * string, or NULL. */
+/* Returns the XML of the post-installation definition as an allocated string, or NULL. The event splits it
+ * over several "next.xml" pairs, because it is too long for one value. */
 static char *join_xml_parts_from_event(const struct event *e)
 {
     struct buf b = BUF_INIT;

@@ -8,7 +8,7 @@
 
 #define NAMED_MAX 8 /* missing features that one message names; the others are counted */
 
-/* ---- lists of words ---- */
+/* ---- parsing lists of CPU features, each a word "NAME" or "NAME=NUMBER" ---- */
 
 #define SEPARATORS " ,"
 
@@ -61,8 +61,8 @@ static int compare_feature_names(const char *a, const char *b)
     return order != 0 ? order : (a_len > b_len) - (a_len < b_len);
 }
 
-/* `offered` is the host's word of the same name, or NULL. A number that a host does not report is unknown,
- * not missing. */
+/* Whether the host fails to provide the feature `used`. `offered` is the host's feature of the same name,
+ * or NULL. A numeric feature (NAME=N) that the host does not report counts as unknown, not as missing. */
 static bool feature_is_unsatisfied(const char *used, const char *offered)
 {
     if (offered == NULL) {
@@ -96,14 +96,14 @@ static unsigned count_missing_features(const char *used, const char *offered, ch
     return missing;
 }
 
-/* ---- stored lists ---- */
+/* ---- the feature lists stored in the state ---- */
 
 uint64_t processor_hash_features_and_models(const char *features, const char *models)
 {
     const struct hash zero = {0, 0};
     struct hash h = hash_bytes(zero, features, strlen(features) + 1);
 
-    return hash_bytes(h, models, strlen(models)).lo | 1; /* 0 means no list */
+    return hash_bytes(h, models, strlen(models)).lo | 1; /* never 0, which means "no list" */
 }
 
 const struct processor *processor_find(const struct state *s, uint64_t id)
@@ -208,18 +208,21 @@ const struct processor *processor_find_or_add(struct state *s, const char *featu
 
 /* ---- the CPU of cpu=cluster ---- */
 
-/* The CPU lists of the nodes that count for cpu=cluster, without duplicates, by ascending node ID. */
+/* The distinct CPUs of the nodes from which the CPU model for cpu=cluster is derived, by ascending node
+ * ID. */
 struct counted_cpus {
     const struct processor *cpu[NODES_MAX];
     unsigned count;
 };
 
-/* How likely a node is to run VMs. Only the nodes of the highest rank in the cluster count. */
+/* Ranks how likely a node is to run VMs. The CPU model for cpu=cluster is derived only from the nodes with
+ * the highest rank. */
 static unsigned node_vm_hosting_rank(const struct state *s, const struct node *n)
 {
     const char *offers = node_reported_host_features(s, n->id);
     bool lacks_kvm = strstr(offers, "guest=") != NULL && strstr(offers, "/kvm") == NULL;
-    /* A node that is drained for maintenance counts, so that VMs can return to it. */
+    /* A drained node that has run VMs before keeps its rank, so that VMs can return to it after
+     * maintenance. */
     bool only_votes = n->mode == MODE_DRAINED && !n->has_run_vms;
 
     if (s->level < HOST_CPU_LEVEL) {
@@ -269,7 +272,8 @@ static bool all_cpus_support_model(const struct counted_cpus *counted, const cha
     return true;
 }
 
-/* Chooses the common model with the most features; "" if there is none. */
+/* Chooses the CPU model with the most features among those that all nodes likely to run VMs support.
+ * Writes "" if there is none. */
 static void choose_best_common_cpu_model(const struct state *s, char model[NAME_SIZE])
 {
     struct counted_cpus counted;
@@ -315,7 +319,8 @@ static bool is_security_mitigation_flag(const char *word, size_t len)
     return len > 3 && memcmp(word + len - 3, "-no", 3) == 0;
 }
 
-/* The counted nodes' word of this name that has the lowest number; NULL if one of them lacks it. */
+/* Finds the feature with the same name as `word` in each of these CPUs, and returns the word with the
+ * lowest number. Returns NULL if any of the CPUs lacks the feature. */
 static const char *lowest_common_feature_value(const struct counted_cpus *counted, const char *word)
 {
     for (unsigned i = 0; i < counted->count; i++) {
@@ -394,7 +399,8 @@ int apply_node_host_features_report(struct apply *a)
                       "that node",
                       e->node);
     }
-    /* If the new list cannot be stored, the outdated one is still dropped. */
+    /* If too many lists are stored to add the new one, the node's host features become unknown rather than
+     * stay outdated. */
     p = e->text != NULL ? processor_find_or_add(a->s, e->text, "") : NULL;
     if (p == NULL && e->text != NULL && a->s->processors < PROCESSORS_MAX) {
         return reject(a, RC_NO_MEMORY, "out of memory");
@@ -483,8 +489,9 @@ static bool vm_might_use_host_cpu(const struct vm *vm)
     return false;
 }
 
-/* Whether the guest might have run on the claim's node. A paused VM might have run before it was observed,
- * unless its saved state or its migration source is still valid. */
+/* Whether the guest might have run on the claim's node. A paused VM counts too, because it might have run
+ * before it was observed. The exceptions are a restored VM whose saved state is still valid, and a copy
+ * from an unfinished or failed migration. */
 static bool vm_might_have_run_on_claim(const struct vm *vm, const struct claim *c)
 {
     if (c->obs == OBS_PAUSED) {
@@ -528,14 +535,16 @@ const char *node_reported_host_features(const struct state *s, uint32_t node)
     return p != NULL ? p->features : "";
 }
 
-/* Whether the VM's memory depends on a machine type that is known. */
+/* Whether the VM is running or saved with a known machine type, which any node that takes its memory must
+ * support. */
 static bool vm_is_tied_to_machine_type(const struct vm *vm)
 {
     return vm->machine[0] != '\0' && strcmp(vm->machine, MACHINE_UNCHECKED) != 0 &&
            (vm->claims != 0 || vm_is_saved(vm));
 }
 
-/* False also if the node has listed no machine types. */
+/* Whether the host's features list machine types, but not this one. A host that lists none is assumed to
+ * have it. */
 static bool offers_lack_machine_type(const char *offers, const char *type)
 {
     static const char key[] = "machine=";
@@ -554,7 +563,7 @@ node_set vm_nodes_with_machine_type(const struct state *s, const struct vm *vm)
 {
     node_set nodes = ~(node_set)0;
 
-    /* Most nodes share one of a few lists, so each list is searched once. */
+    /* Most nodes share one of a few lists of host features, so search each list only once. */
     for (node_set left = vm_is_tied_to_machine_type(vm) ? nodes : 0; left != 0;) {
         uint32_t first = (uint32_t)__builtin_ctzll(left) + 1;
         node_set same = NODE_BIT(first);

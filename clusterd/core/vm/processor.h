@@ -10,8 +10,8 @@
 
 #include "core/apply/apply.h"
 
-/* The most feature lists that are stored. If a VM's list does not fit, only the target's QEMU checks its
- * features. */
+/* The maximum number of stored feature lists. If a VM's list cannot be stored, the cluster does not check
+ * CPU compatibility for it; only QEMU on the migration's target does. */
 #define PROCESSORS_MAX 256
 #define CPU_FLAGS_SIZE 1024
 /* This feature level changes three things. A host-passthrough VM's features are reported again after each
@@ -31,17 +31,19 @@ struct processor {
 };
 
 uint64_t processor_hash_features_and_models(const char *features, const char *models);
-/* Returns NULL if no list has this ID. */
+/* Returns the stored list of CPU features with this ID, or NULL. */
 const struct processor *processor_find(const struct state *s, uint64_t id);
 /* Finds or adds the list. Returns NULL if memory is exhausted or there are too many lists. */
 const struct processor *processor_find_or_add(struct state *s, const char *features, const char *models);
-/* S5: adds a list without dropping unused ones, so that a snapshot is read back unchanged. */
+/* Like processor_find_or_add(), but always adds the list and never drops unused ones, so that a snapshot
+ * is read back unchanged (S5). */
 const struct processor *processor_add(struct state *s, const char *features, const char *models);
 void processors_free(struct state *s);
 /* Recomputes each list's compatible nodes, and the model for cpu=cluster. */
 void processors_update_compatibility(struct state *s);
 
-/* True if the VM has not moved or restarted since the reporting node began its check. */
+/* Whether a node's report still describes the VM, because the VM has not moved or restarted since that
+ * node began its check. */
 bool vm_report_is_current(const struct event *e, const struct vm *vm);
 int apply_node_cpu_report(struct apply *a);
 int apply_vm_cpu_report(struct apply *a);
@@ -55,8 +57,8 @@ void processor_record_vm_host_cpu(struct state *s, struct vm *vm, const struct c
 /* Calls processor_record_vm_host_cpu() for the VMs that are running when the feature level rises. */
 void processor_record_host_cpu_for_all_vms(struct state *s);
 
-/* Writes what cpu=cluster adds to its model: the mitigation flags that all counted nodes have, and their
- * smallest number of physical address bits. */
+/* Writes the flags that cpu=cluster adds to its CPU model: the security mitigation flags that all nodes
+ * likely to run VMs have, and their smallest number of physical address bits. */
 void cluster_cpu_flags(const struct state *s, char flags[CPU_FLAGS_SIZE]);
 
 /* The node's host features, as the words of domain/features.h; "" if it has not reported them. */
@@ -67,9 +69,11 @@ node_set vm_nodes_with_machine_type(const struct state *s, const struct vm *vm);
 bool vm_machine_type_missing_on_node(const struct state *s, const struct vm *vm, uint32_t node,
                                      char why[TEXT_SIZE]);
 
-/* The nodes that can take the VM's memory: all nodes if the VM is stopped, or if its CPU is unknown. */
+/* Returns the nodes whose CPU and machine types allow the running or saved VM to move there. A stopped VM
+ * can use all nodes, and a CPU that is unknown excludes none. */
 node_set vm_cpu_compatible_nodes(const struct state *s, const struct vm *vm);
-/* True if the VM could restart on one of these nodes, but cannot migrate to any of them. */
+/* True if the VM could restart on one of these nodes, but cannot migrate to any of them, because they lack
+ * its CPU features or machine type. */
 bool vm_cpu_rules_out_all_targets(const struct state *s, const struct vm *vm, node_set nodes);
 /* True if the node lacks CPU features or the machine type of the VM. `why` names them, and may be NULL. */
 bool vm_cpu_is_incompatible_with_node(const struct state *s, const struct vm *vm, uint32_t node,

@@ -55,7 +55,7 @@ bool resume_handle_crashed_guest(struct apply *a, struct vm *vm, const struct jo
     }
     vm_count_restart(a, vm);
     if (o == NULL || o->id != vm->op || o->kind != OP_START) {
-        return false; /* other operations notice that the VM has stopped */
+        return false; /* other kinds of operation see the stopped VM in their next step */
     }
     /* Fail the start operation, or it would boot the VM regardless of its priority and restart_limit. */
     op_finish(a, o, OPS_FAILED, vm->end.text);

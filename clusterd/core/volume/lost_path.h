@@ -18,10 +18,11 @@
 void volume_mark_lost(struct apply *a, struct volume *v, uint32_t node);
 void volume_mark_regained(struct apply *a, struct volume *v, uint32_t node);
 void loss_clear_for_down_node(struct state *s, uint32_t node);
-/* Records that the storage is reachable again but the node's mount is stale. VMs with open files prevent a
- * new mount. */
+/* Records that the storage is reachable again but the node's mount is stale. The volume cannot be mounted
+ * again while VMs have files open on the stale mount. */
 void volume_mark_stale_mount(struct apply *a, struct volume *v, uint32_t node);
-/* Counts a resume that failed with an I/O error. The agent reports whether the storage worked meanwhile. */
+/* Handles a resume that failed with an I/O error. Counts it towards vm_has_stale_files() if the agent
+ * reports that the storage worked meanwhile, and otherwise resets that count. */
 void loss_record_failed_resume(struct apply *a, struct vm *vm, uint32_t node);
 /* Whether I/O on the VM's open files fails although the storage works, as after an expired NFS lease. */
 bool vm_has_stale_files(const struct vm *vm);
@@ -36,11 +37,12 @@ bool vm_moves_on_storage_loss(const struct state *s, const struct vm *vm);
 /* Whether the VM must now leave the node: the loss has lasted for storage_loss_ms, and other nodes can
  * write to each lost volume. */
 bool vm_must_leave_after_loss(const struct state *s, const struct vm *vm, uint32_t node);
-/* Whether it is safe to fence a running node: it has a verified device, no other node is failing, and the
- * others keep quorum (D8, N6). Otherwise `why` has the reason. */
+/* Whether it is safe to fence a running node: a fence device is verified for it, no other node is failing,
+ * and the others keep quorum (D8, N6). Otherwise `why` has the reason. */
 bool node_can_be_safely_fenced(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
-/* Whether the cluster is allowed to drain the node, so that its stalled VMs restart elsewhere. If `fence`
- * is set, checks whether fencing is allowed instead. If not, `why` receives the reason. */
+/* After a node has lost a volume, its other VMs are drained and it is then fenced, so that the VMs on that
+ * volume can restart elsewhere. Returns whether the drain is allowed now or, if `fence` is set, whether
+ * the fence is. If not, `why` receives the reason. */
 bool loss_allows_evacuation(const struct state *s, const struct node *n, bool fence, char why[TEXT_SIZE]);
 void loss_for_each_deadline(const struct state *s, const struct volume *v,
                             void (*cb)(void *ctx, const struct deadline *d), void *ctx);
@@ -66,16 +68,18 @@ bool decide_vm_with_stale_files(struct decide *d, const struct vm *vm);
 /* Whether the reachable journal members are still a majority without the node (S2). Otherwise `why` has
  * the reason. */
 bool quorum_holds_without_node(const struct decide *d, uint32_t node, char why[TEXT_SIZE]);
-/* vms_fit_elsewhere() says whether all VMs of the node that `leaves` selects would fit on other nodes
- * after a fence (L1). `alone` is as in struct place. */
+/* vms_fit_elsewhere() says whether all VMs of the node for which `leaves` returns true would fit on other
+ * nodes after a fence (L1). With `alone`, each VM is placed as for a restart on its own, ignoring
+ * 'together' rules and the CPU features that it uses now. */
 typedef bool (*vm_filter)(const struct state *s, const struct vm *vm, uint32_t node);
 bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool alone, char why[TEXT_SIZE]);
-/* Begins a drain, followed by fencing, if stalled VMs cannot leave the node by live migration. */
+/* If VMs that have lost their storage cannot leave the node by live migration, begins to drain the node's
+ * other VMs. The node is fenced afterwards. */
 void decide_node_drain_on_storage_loss(struct decide *d, const struct node *n);
 /* Decides the next step of a drain that decide_node_drain_on_storage_loss() began. */
 void loss_decide_next_drain_step(struct decide *d, const struct op *drain);
-/* For status output: whether a VM can leave the node only through fencing, which is prevented for the
- * reason in `why`. */
+/* For status output: whether a VM that has lost its storage can leave the node only if the node is fenced,
+ * but something prevents the fence. `why` then says what. */
 bool loss_fence_is_blocked(const struct state *s, const struct world *w, const struct node *n,
                            char why[TEXT_SIZE]);
 

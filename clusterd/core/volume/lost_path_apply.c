@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define STALE_RESUMES 2      /* the first resume may have failed just before the storage came back */
+#define STALE_RESUMES 2      /* two failures, as the first may predate the storage's recovery */
 #define VMS_NAMED     3      /* VMs named in a message; the others are only counted */
 #define RETRY_MAX_MS  600000 /* longest delay between two fence attempts for one loss */
 
@@ -28,7 +28,8 @@ void volume_mark_lost(struct apply *a, struct volume *v, uint32_t node)
     if ((v->lost & bit) != 0) {
         return;
     }
-    /* Require new writes from the other nodes, because the storage itself might have failed. */
+    /* Forget which nodes have written to the volume. Only new writes show that the storage itself has not
+     * failed. */
     v->written = 0;
     v->lost |= bit;
     v->lost_at[node] = a->index;
@@ -53,8 +54,8 @@ static void clear_loss(struct volume *v, uint32_t node)
     v->written = v->lost != 0 ? v->written : 0;
 }
 
-/* Cancels the retry delays of the node's VMs on the volume: of all, or only of those with
- * storage_loss=move. */
+/* Lets the node's VMs that use the volume retry immediately, and resets their failure counts. Without
+ * `all`, this applies only to VMs with storage_loss=move. */
 static void cancel_retry_delays(struct apply *a, const struct volume *v, uint32_t node, bool all)
 {
     for (unsigned i = 0; i < a->s->vms; i++) {
@@ -100,7 +101,7 @@ void volume_mark_stale_mount(struct apply *a, struct volume *v, uint32_t node)
         struct claim *c = vm_claim(a->s->vm[i], node);
 
         if (c != NULL && all_disks_on_volume(a->s, a->s->vm[i], v)) {
-            c->unflushed = false; /* the kernel dropped its unwritten data with the mount */
+            c->unflushed = false; /* the VM's unwritten data was discarded with the stale mount */
         }
     }
 }
@@ -164,7 +165,7 @@ int deadline_mark_storage_loss_long(struct apply *a)
 
             if ((name_hash(v->name) ^ id) == a->e->id && v->lost_at[id] == a->e->index) {
                 v->lost_long |= NODE_BIT(id);
-                v->written = 0; /* only a new write shows that just this node is affected (D8) */
+                v->written = 0; /* other nodes must write again to show that the storage works (D8) */
                 cancel_retry_delays(a, v, id, false);
                 return 0;
             }
@@ -174,7 +175,7 @@ int deadline_mark_storage_loss_long(struct apply *a)
                   "the timer is obsolete, because the node has regained access to the volume or is down");
 }
 
-/* ---- open files that fail on storage that works ---- */
+/* ---- VMs whose open files give I/O errors although the storage works ---- */
 
 /* Counts one restart, unless that would exceed restart_limit within restart_window_ms (L2). */
 static bool try_count_restart(struct apply *a, struct vm *vm)
@@ -184,7 +185,7 @@ static bool try_count_restart(struct apply *a, struct vm *vm)
     }
     vm_count_restart(a, vm);
     if (vm->restarts > vm->set.restart_limit) {
-        vm->restarts--; /* the VM stays paused, and might still resume */
+        vm->restarts--; /* no restart: the VM stays paused, and might still resume */
         return false;
     }
     return true;
@@ -252,7 +253,7 @@ bool vm_must_leave_after_loss(const struct state *s, const struct vm *vm, uint32
     bool leaves = false;
 
     if (vm_holds_last_copy_of_image(s, vm, NULL)) {
-        return false; /* the VM cannot migrate, and fencing would destroy its disk (D11) */
+        return false; /* only its QEMU has a deleted image's data, so it must not move or be fenced (D11) */
     }
     for (unsigned i = 0; i < s->volumes; i++) {
         const struct volume *v = s->volume[i];
@@ -313,8 +314,8 @@ static bool quorum_survives_without_node(const struct state *s, const struct nod
     return 2 * left > all;
 }
 
-/* Whether this VM prevents the evacuation: it is to wait for its volume or, with `fence`, it is a healthy
- * VM that has not left yet. */
+/* Whether this VM prevents draining and fencing its node after storage loss. It does if it must wait there
+ * for its volume to return. If `fence` is set, so does a VM with working storage that has not left yet. */
 static bool vm_blocks_evacuation(const struct state *s, const struct vm *vm, const struct node *n, bool fence,
                                  char why[TEXT_SIZE])
 {

@@ -13,7 +13,7 @@
 
 #include "common/units.h"
 
-#define LIVE_TRIES 2 /* each attempt prefers a different target */
+#define LIVE_TRIES 2 /* live migrations to try per loss; each prefers a different target */
 
 /* ---- decisions for one VM ---- */
 
@@ -49,7 +49,7 @@ static bool live_migration_is_worth_trying(const struct state *s, const struct v
         return false;
     }
     if (s->level >= EXCLUSIVE_MOVE_LEVEL && vm_exclusive(s, vm) != NULL) {
-        return false; /* a stalled VM cannot take its exclusive volume along (D13) */
+        return false; /* without its storage, it cannot migrate with an exclusive volume (D13) */
     }
     return c->obs != OBS_UNKNOWN || (tries == 0 && vm->unclear_looks < UNCLEAR_LOOKS_STOP);
 }
@@ -123,8 +123,9 @@ bool decide_vm_after_storage_loss(struct decide *d, const struct vm *vm)
     }
     if (!vm_must_leave_after_loss(d->s, vm, node)) {
         explain_storage_wait(d, vm, v, node);
-        /* A VM that stays is resumed periodically, because the mount might work after all. A VM that is to
-         * move is not, because a QEMU that hangs in the kernel can no longer migrate. */
+        /* Return false to let the caller resume the VM periodically, because the mount might work after
+         * all. Do not resume a VM with storage_loss=move, because its QEMU could hang in the kernel and
+         * then no longer migrate. */
         return vm->wait || vm_moves_on_storage_loss(d->s, vm);
     }
     if (decide_paused(d)) {
@@ -141,8 +142,8 @@ bool decide_vm_after_storage_loss(struct decide *d, const struct vm *vm)
 }
 
 /*
- * Applies if a resume has failed since the storage came back. QEMU can then neither read nor write through
- * its open files, and they prevent a new mount of the volume.
+ * Stops and restarts a paused VM on a stale mount, once a resume has failed after the storage came back.
+ * QEMU can then neither read nor write through its open files, and they prevent a new mount of the volume.
  */
 bool decide_vm_on_dead_mount(struct decide *d, const struct vm *vm)
 {
@@ -173,9 +174,9 @@ bool decide_vm_on_dead_mount(struct decide *d, const struct vm *vm)
 }
 
 /*
- * After an expired lease, the NFS client marks QEMU's locks as lost, and all I/O through its open files
- * fails from then on (D8). The volume works, so only a new QEMU process helps. It starts as usual, once
- * the old one is known to be gone (C1).
+ * Handles a VM that gets I/O errors although its volume works. After an expired lease, the NFS client
+ * marks QEMU's locks as lost, and all I/O through its open files fails from then on (D8). Only a new QEMU
+ * process helps, so the VM is stopped. It starts as usual once the old process is known to be gone (C1).
  */
 bool decide_vm_with_stale_files(struct decide *d, const struct vm *vm)
 {
@@ -189,7 +190,7 @@ bool decide_vm_with_stale_files(struct decide *d, const struct vm *vm)
     }
     if (!vm_comes_back(vm) || (!vm_has_stale_files(vm) && vm->restarts >= vm->set.restart_limit)) {
         if (!vm->wait || decide_node_op(d, c->node, OP_DRAIN) != NULL) {
-            return false; /* the resume is tried again */
+            return false; /* let the caller try to resume the VM again */
         }
         decide_note(
             d,
@@ -281,7 +282,7 @@ bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool a
     bool fit = true, soon = false;
     char reason[TEXT_SIZE];
 
-    d->live_closed = 0; /* after the fence they cold-start, which needs no live migration */
+    d->live_closed = 0; /* the VMs restart after the fence, so ignore live migration limits */
     for (unsigned i = 0; i < d->s->vms && fit; i++) {
         const struct vm *vm = d->s->vm[i];
         uint32_t to;
@@ -305,7 +306,8 @@ bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool a
     return fit;
 }
 
-/* Whether the VM cannot leave the node, because a stalled VM keeps their exclusive volume there (D5). */
+/* Whether the VM cannot leave the node, because it shares an exclusive volume with a VM that has lost its
+ * storage and so keeps that volume there (D5). */
 static bool vm_is_tied_to_stalled_vm(const struct state *s, const struct vm *vm, uint32_t node,
                                      char why[TEXT_SIZE])
 {
@@ -326,8 +328,8 @@ static bool vm_is_tied_to_stalled_vm(const struct state *s, const struct vm *vm,
     return false;
 }
 
-/* Whether all VMs that are not stalled can leave the node in this running or assumed drain. *rest says
- * whether any such VM remains. */
+/* Whether this drain, real or hypothetical, can move all VMs off the node except those that have lost
+ * their storage and await the fence. *rest says whether any such movable VM is still there. */
 static bool unstalled_vms_can_leave_node(struct decide *d, const struct op *drain, bool *rest,
                                          char why[TEXT_SIZE])
 {
@@ -368,7 +370,8 @@ static bool evacuation_is_possible(struct decide *d, const struct vm *stuck, con
         !loss_allows_evacuation(d->s, n, false, why)) {
         return false;
     }
-    /* Placement offers an exclusive volume on another node only during a drain. */
+    /* Pretend that the node is being drained, because only then does placement allow an exclusive volume
+     * to move to another node. */
     d->assumed = volumes_move ? &fence : NULL;
     possible = vms_fit_elsewhere(d, n->id, vm_must_leave_after_loss, false, why);
     d->assumed = volumes_move ? drain : NULL;
@@ -377,8 +380,8 @@ static bool evacuation_is_possible(struct decide *d, const struct vm *stuck, con
     return possible;
 }
 
-/* Whether the drain is still unmounting an exclusive volume. VMs that have left might be paused until
- * then, and a failed fence would keep them paused. */
+/* Whether the drain is still unmounting an exclusive volume on the node. The fence waits for that: VMs
+ * that have left might be paused until the volume follows them, and would stay paused if the fence failed. */
 static bool node_awaits_exclusive_unmount(const struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
@@ -413,7 +416,8 @@ static struct op make_storage_loss_drain_op(uint32_t node)
     return (struct op){.kind = OP_DRAIN, .node = node, .blocked = "wait", .flags = EVF_LOSS};
 }
 
-/* Returns the stalled VM for which the node must be drained now, or NULL. Records any obstacle in d->note. */
+/* Returns a VM that has lost its storage and can leave only by fencing, if the node's drain for that
+ * should begin now. Otherwise returns NULL, and records any obstacle in d->note. */
 static const struct vm *vm_requiring_evacuation(struct decide *d, const struct node *n)
 {
     const struct op would = make_storage_loss_drain_op(n->id);
