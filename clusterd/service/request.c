@@ -63,7 +63,7 @@ struct json_object *request_errors(const struct errs *all)
     return o;
 }
 
-/* ---- notes on adapted input, kept from a request until its response ---- */
+/* ---- notes on corrections made to a request's input, kept until its response is sent ---- */
 
 static void store_adaptation_notes(struct request_ctx *ctx, uint64_t request_id, struct json_object *adapted)
 {
@@ -76,7 +76,8 @@ static void store_adaptation_notes(struct request_ctx *ctx, uint64_t request_id,
     }
 }
 
-/* Removes and returns the request's notes, or NULL if there are none. The caller owns them. */
+/* Removes and returns the notes that tell the client which corrections were made to its input, such as to
+ * a domain XML. Returns NULL if there are none. The caller owns them. */
 static struct json_object *take_adaptation_notes(struct request_ctx *ctx, uint64_t request_id)
 {
     struct json_object *adapted = NULL;
@@ -177,7 +178,8 @@ static int check_permission(struct call *c)
     return RC_DENIED;
 }
 
-/* Passes the event to the shell, which takes ownership. */
+/* Passes the command's event, c->event, to the shell, which takes ownership and proposes it to the
+ * journal. */
 static int send_event(struct call *c, uint64_t request_id)
 {
     (void)snprintf(c->event.by, sizeof c->event.by, "%s", c->ctx->by);

@@ -14,7 +14,7 @@
 #include "core/volume/default_volume.h"
 #include "core/volume/storage_driver.h"
 
-#define SHARED_LEVEL 7 /* older agents cannot import a disk in place */
+#define SHARED_LEVEL 7 /* the first feature level that imports a disk without copying it */
 
 /* Extracts HOST from a URI such as "qemu+ssh://user@HOST:22/system". */
 static void extract_host_from_uri(const char *uri, char out[NAME_SIZE])
@@ -76,8 +76,9 @@ static int read_network_mappings(struct arriving *from, struct call *c)
     return 0;
 }
 
-/* The request lists shared images as {"vda.0": PATH, "vda.1": PATH of its backing file}. The node that
- * imports the VM verifies them. */
+/* Returns the path on a cluster volume that the client gave for an image of the imported VM, or NULL if
+ * the image must be copied. The request's "shared" argument has the form {"vda.0": PATH, "vda.1": PATH of
+ * its backing file}. The node that imports the VM verifies these paths. */
 static const char *find_shared_image_path(void *call, const struct domain_disk *image)
 {
     struct call *c = call;

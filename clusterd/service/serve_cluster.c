@@ -58,14 +58,15 @@ static int handle_quorum_force(struct call *c, struct json_object **result)
     return rc;
 }
 
-/* ---- signs of life (A16) ---- */
+/* ---- checking whether unreachable nodes still use the volumes, before quorum is forced (A16) ---- */
 
-#define LIFE_MS 15000 /* the `host` program finishes sooner, even if storage hangs */
-/* Limits the image list; one locked image is enough evidence. */
+#define LIFE_MS 15000 /* timeout for `host life`, which finishes sooner even if storage hangs */
+/* Limits the size of the list of images to test for locks. One locked image is enough to show that an
+ * unreachable node is still running. */
 #define LIFE_IMAGES_BYTES (EVENT_TEXT_MAX / 2)
 
-/* Returns true if no reachable node has a claim on the VM. `claimed` selects VMs with a claim on an absent
- * node (true), or VMs without any claim (false). */
+/* Returns true if no reachable node has a claim on the VM, and in addition: if `claimed` is set, an
+ * unreachable node has one; otherwise, no node has one. */
 static bool has_no_reachable_claim(const struct view *v, const struct vm *vm, bool claimed)
 {
     for (unsigned i = 0; i < vm->claims; i++) {
@@ -76,7 +77,9 @@ static bool has_no_reachable_claim(const struct view *v, const struct vm *vm, bo
     return (vm->claims > 0) == claimed;
 }
 
-/* Adds the images on the volume that only absent nodes can have open, as paths relative to the volume. */
+/* Adds to `images` the VM images on the volume that no reachable node can have open, as paths relative to
+ * the volume. `claimed` selects the VMs that have a claim, or those that have none. *left is the remaining
+ * size limit in bytes. */
 static void add_images_of_unreachable_vms(const struct view *v, const struct volume *vol, bool claimed,
                                           size_t *left, struct json_object *images)
 {
@@ -94,7 +97,8 @@ static void add_images_of_unreachable_vms(const struct view *v, const struct vol
     }
 }
 
-/* Builds the request for `host life` (agents/host/host.h). The caller owns it. */
+/* Builds the request for the agent action `host life`, which looks for activity of the unreachable nodes
+ * on the volumes (agents/host/host.c). The caller owns it. */
 static struct json_object *build_signs_of_life_request(const struct view *v)
 {
     struct json_object *request = json_object_new_object(), *nodes = json_object_new_array();

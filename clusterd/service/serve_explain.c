@@ -14,10 +14,11 @@
 struct answer {
     const struct view *v;
     struct buf text;
-    struct json_object *blockers, *list; /* list: the nodes of a VM, or the VMs of a node */
+    struct json_object *blockers, *list; /* list: candidate nodes for a VM, or a node's VMs */
 };
 
-/* Returns only the first line, because multi-line text would not become an attribute in XML output. */
+/* Returns the text's first line as a JSON string, or NULL if the text is empty. Further lines are dropped,
+ * because clusterctl's XML output makes attributes only of single-line values. */
 static struct json_object *first_line(const char *text)
 {
     return text[0] != '\0' ? view_text(text, strcspn(text, "\n")) : NULL;
@@ -78,7 +79,8 @@ static struct explanation begin_explanation_answer(struct answer *a, const struc
     return e;
 }
 
-/* Moves the collected parts into `o`, and returns `o` in *result. Frees `o` on failure. */
+/* Moves the explanation's text, blockers and list (under `list_key`) from `a` into the JSON object `o`,
+ * and returns `o` in *result. Frees `o` on failure. */
 static int finish_explanation_answer(struct call *c, struct answer *a, struct json_object *o,
                                      const char *list_key, struct json_object **result)
 {

@@ -43,7 +43,7 @@ static int resolve_machine_type_alias(struct call *c, struct domain_vm *d, const
     if (!machine_find_newest_common_type(&d->domain, alias, r->offers, NODES_MAX, type)) {
         return 0;
     }
-    if (r->reported != r->nodes) { /* a chosen type might be too new for nodes that have not reported */
+    if (r->reported != r->nodes) { /* the type might be too new for nodes that have not reported */
         adapt_report_change(
             &d->adapted,
             "machine type '%s' stays an alias, because the machine types of %s are not known yet; "
@@ -89,7 +89,8 @@ int features_resolve_machine_type(struct call *c, struct domain_vm *d)
     if (has_memory || machine_alias(type) == NULL || strlen(d->domain.xml) + NAME_SIZE > ADMIT_XML_MAX) {
         return 0;
     }
-    /* A replica or backup keeps its alias, as it might return to its original site. */
+    /* A VM from a replica or backup (the request has "saved") keeps a machine type alias such as 'q35',
+     * because it might return to its original site. */
     if (arg_get(c, "saved") != NULL) {
         return machine_is_alias(type) ? 0 : replace_unsupported_machine_type(c, d, &r, type);
     }

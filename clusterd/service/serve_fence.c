@@ -16,8 +16,9 @@ static int handle_fence_list(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* Requires --level for a node's second fence device, because only the operator knows whether both devices
- * are needed. Treating two required devices as alternatives would leave the node running (S3). */
+/* Requires --level for a node's second fence device. Devices on the same level must all succeed, while
+ * different levels are alternatives, and only the operator knows which is right. If two required devices,
+ * such as two power supplies, were treated as alternatives, fencing would leave the node running (S3). */
 static int require_level_for_second_device(struct call *c)
 {
     const struct state *s = c->view.s;

@@ -134,8 +134,8 @@ static int handle_node_sleep(struct call *c, struct json_object **result)
     if (s->level < LOAD_LEVEL) { /* an older node would treat `node sleep` as a plain drain (A13) */
         return refuse_level(c->err, "node sleep", LOAD_LEVEL, s->level);
     }
-    /* Check only an online, active node while there is quorum and power saving is enabled. The core
-     * refuses all other cases, with more specific errors. */
+    /* Test whether the node can be powered off only if it is online and active, there is quorum, and power
+     * saving is enabled. The core refuses all other cases, with more specific errors. */
     if (c->view.quorate && s->opt.power_saving != OPTIMIZE_OFF && n->state == NODE_ONLINE &&
         n->mode == MODE_ACTIVE && !power_may_sleep(s, &c->view.world, n, why)) {
         return err_set(c->err, RC_REFUSED, "%s", why);

@@ -2,9 +2,10 @@
  * serve_metrics.c - builds the metric families that clusterctl prints in Prometheus format
  * (docs/monitoring.md).
  *
- * Each node reports its own metrics, and only the coordinator reports cluster-wide ones. A dead node
- * cannot report itself, and 64 copies of the metrics of 8,000 VMs would overload the server. Counters
- * cover only the time when a node was the coordinator, so their sum is the cluster's total.
+ * Each node reports its own metrics. Only the coordinator reports those of all nodes, VMs and volumes: a
+ * dead node cannot report itself, and if all 64 nodes reported 8,000 VMs, they would overload Prometheus.
+ * A node's counters cover only the time when it was the coordinator, so their sum over all nodes is the
+ * cluster's total.
  */
 #include "core/fence/verify.h"
 #include "core/state_edit.h"
@@ -41,8 +42,9 @@ static void begin_family(struct families *f, const char *name, const char *type,
     append_json(f->list, o);
 }
 
-/* Adds a sample and returns its labels. Every sample has a cluster label, because one Prometheus server
- * may monitor several clusters. */
+/* Adds a sample to the current metric family, and returns its labels object so that the caller can add
+ * more. `part` is a suffix for the metric's name, such as "_bucket", or NULL. Every sample has a cluster
+ * label, because one Prometheus server can monitor several clusters. */
 static struct json_object *add_sample_with_name_suffix(struct families *f, const char *part,
                                                        struct json_object *value)
 {
@@ -183,8 +185,8 @@ static void add_node_gauge(struct families *f, const char *name, const char *hel
     }
 }
 
-/* Adds a gauge with one sample per node and possible value in `words`: 1 for the node's current value,
- * otherwise 0. */
+/* Adds a gauge for a node attribute with a fixed set of values, `words`. Each node gets one sample per
+ * value: 1 for the value that the callback `word` returns, and 0 for the others. */
 static void add_node_state_gauge(struct families *f, const char *name, const char *label, const char *help,
                                  const char *const *words,
                                  const char *(*word)(const struct state *s, const struct node *n))
@@ -335,7 +337,7 @@ static void add_vm_metrics(struct families *f)
 
 static const struct {
     const char *of_node, *of_vm; /* metric names; of_vm may be NULL */
-    uint64_t bytes;              /* bytes per unit; 0 if the figure is not a size */
+    uint64_t bytes;              /* bytes per unit of the measured value; 0 if it is not a size */
     const char *help;
 } load_families[LOAD_FIGURES] = {
     [LOAD_CPU] = {"clusterd_node_load_cpus", "clusterd_vm_load_cpus", 0, "Average number of CPUs in use."},
@@ -352,7 +354,8 @@ static const struct {
                       "Average rate of VM network traffic in both directions."},
 };
 
-/* Adds a load sample. The first sample creates the family and sets *name to NULL. */
+/* Adds one load measurement of a node or VM as a sample. If *name is not NULL, first begins the metric
+ * family with that name, and sets *name to NULL so that later calls add to the same family. */
 static void add_load_sample(struct families *f, const char **name, enum load_figure figure,
                             const struct load_series *series, const char *label, const char *subject)
 {
@@ -437,7 +440,8 @@ static uint64_t metric_volume_free(const struct volume *vol, node_set online)
 static uint64_t metric_volume_low_space_threshold(const struct volume *vol, node_set online)
 {
     (void)online;
-    /* No threshold for devices, which are allocated whole. */
+    /* A volume of block devices or network disks has no low-space threshold, because its disks are
+     * allocated at full size. */
     return volume_has_files(vol) ? volume_low_bytes(vol->size_bytes) : 0;
 }
 

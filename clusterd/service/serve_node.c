@@ -7,7 +7,7 @@
 #include "adapters/corosync/nodelist.h"
 
 #define URI_SIZE 512
-#define HOST_MS  24000 /* slightly shorter than clusterctl's own timeout */
+#define HOST_MS  24000 /* timeout for a `host` agent action; slightly shorter than clusterctl's own */
 
 static int handle_node_list(struct call *c, struct json_object **result)
 {
@@ -51,9 +51,9 @@ static int handle_node_action(struct call *c, struct json_object **result)
 }
 
 /*
- * Returns the ID that the operator chose, or else the lowest free ID, preferring one that was never used.
- * corosync rejects the whole node list if an ID that it still knows has a new address ("it must be deleted
- * and recreated").
+ * Returns the node ID that the operator chose, or else the lowest free ID. Prefers an ID that was never
+ * used, because corosync rejects the whole node list if an ID that it still knows has a new address ("it
+ * must be deleted and recreated").
  */
 static uint32_t choose_new_node_id(const struct call *c)
 {
@@ -179,8 +179,9 @@ static bool expand_uri_template(const char *template, const char *node, char uri
            snprintf(uri, URI_SIZE, "%.*s%s%s", (int)(at - template), template, node, at + 2) < URI_SIZE;
 }
 
-/* Returns the URI of a node's libvirt, as seen from this host, and the agent that connects to it. Given
- * `addresses`, the agent's `reach` action may find a better URI. */
+/* Returns the URI of a node's libvirt, as seen from this host, and the agent that connects to it. Unless a
+ * URI is configured, also returns the node's "addresses", from which the agent's `reach` action might find
+ * a better URI. */
 static int handle_node_libvirt_uri_query(struct call *c, struct json_object **result)
 {
     const struct node *n = arg_node(c, "node");

@@ -40,7 +40,8 @@ static int handle_site_list(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* Adds an argument under the key `as`, whose "param." prefix keeps the value out of the log. */
+/* Adds the request's argument `arg` to the event under the key `as`. That key must begin with "param.",
+ * which keeps the value out of the log. */
 static int add_secret_arg_to_event(struct call *c, const char *arg, const char *as)
 {
     return arg_text(c, arg) == NULL ? 0 : event_put(&c->event, as, arg_text(c, arg));
@@ -181,9 +182,9 @@ static bool replicates_to_site(const struct state *s, const struct site *site)
     return false;
 }
 
-/* Returns false if a replica test could take capacity that other VMs need: a node is lost or draining, or
- * a VM is waiting to start. VMs of the lowest priority are ignored, because they are test copies or can
- * wait. */
+/* Returns false if booting a replica for a test could take capacity that other VMs need: a node is lost or
+ * draining, or a VM is waiting to start. Waiting VMs of the lowest priority are ignored, because they are
+ * themselves test copies or are not urgent. */
 static bool capacity_is_uncontended(const struct state *s)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -204,8 +205,8 @@ static bool capacity_is_uncontended(const struct state *s)
     return true;
 }
 
-/* Returns true if this node should run the site's replica tests. Only the lowest online node with the
- * volume does, so that tests run one at a time. */
+/* Returns true if this node should run the boot tests of the site's replicas. Of the online nodes that
+ * have the volume, only the one with the lowest ID does, so that tests run one at a time. */
 static bool should_test_replicas(const struct view *v, const struct site *site, const struct volume *vol)
 {
     node_set earlier = volume_verified_nodes(vol) & view_nodes_online(v->s) & (NODE_BIT(v->world.self) - 1);
@@ -252,8 +253,8 @@ static bool is_off_and_idle(const struct vm *vm)
     return vm->copy == NULL && vm->abroad == ABROAD_NO && vm->wanted != WANT_RUNNING;
 }
 
-/* Returns false once the VM's exclusive volume is about to be unmounted here, which makes the replication
- * service close the disks (D5). */
+/* Returns false if the VM is on an exclusive volume that is not mounted on this node, or is about to be
+ * unmounted. The replication service then closes the VM's disks (D5). */
 static bool disks_are_accessible(const struct view *v, const struct vm *vm)
 {
     return vm_exclusive(v->s, vm) == NULL ||
@@ -419,7 +420,8 @@ static int handle_live_site_migration_check(struct call *c, struct json_object *
     return rc;
 }
 
-/* The other site identifies the VM by its UUID (H1). */
+/* Handles the replica site's request to hand a VM over in a planned failover. The request identifies the
+ * VM by its UUID (H1). */
 static int handle_planned_failover_request(struct call *c, struct json_object **result)
 {
     const struct vm *vm = state_vm_by_uuid(c->view.s, arg_text(c, "uuid"));

@@ -71,7 +71,8 @@ static int check_volume_exists(struct call *c, const char *name)
     return state_volume(c->view.s, name) != NULL ? 0 : refuse_unknown(c, "volume", name);
 }
 
-/* Parses "VOLUME", or "VOLUME:DEVICE" for an existing disk. DEVICE may include the volume's source. */
+/* Parses a disk's destination and adds it to the event. It is "VOLUME", or "VOLUME:DEVICE" to copy into an
+ * existing disk. DEVICE is either the disk's full path or its name within the volume. */
 static int parse_disk_target_into_event(struct call *c, const char *text)
 {
     const char *device = strchr(text, ':');
@@ -118,8 +119,8 @@ static int add_disk_moves_to_event(struct call *c, const struct vm *vm, struct j
     return rc;
 }
 
-/* A limit of 0 (unlimited) is stored as an unreachably high rate, because without a limit the volume's or
- * cluster's limit would apply. */
+/* Adds the copy's rate limit to the event. An explicit 0 (unlimited) is stored as an unreachably high
+ * rate, because an event without a limit gets the volume's or cluster's limit. */
 static int add_rate_limit_to_event(struct call *c)
 {
     uint64_t limit = arg_number(c, "limit", 0);

@@ -122,7 +122,8 @@ static void add_vm_move_to_plan(void *ctx, const struct rolling_move *m)
     p->count += op_row(m->kind)->moves;
 }
 
-/* Moves the VMs in the rows from `first` onwards to their target nodes, in the copy of the state. */
+/* Applies the planned moves in p->moves, from index `first` on, to the copy of the state, so that the next
+ * host's drain is planned with the VMs on their new nodes. */
 static void simulate_planned_vm_moves(struct planning *p, size_t first)
 {
     for (size_t i = first; i < list_length(p->moves); i++) {

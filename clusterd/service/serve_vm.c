@@ -51,8 +51,9 @@ static int handle_vm_show(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* Returns the image records that a client needs to check a VM's disks before adding it. Records can exist
- * for a new VM, because it might have been in the cluster before (D10). */
+/* Returns what the cluster has recorded about the disk images of the VM with this UUID and, by default, of
+ * the other VMs. A client uses this to detect outdated images before it adds the VM, which might have been
+ * in the cluster before (D10). */
 static int handle_vm_images(struct call *c, struct json_object **result)
 {
     const struct state *s = c->view.s;
@@ -87,7 +88,8 @@ _Static_assert(ADMIT_XML_MAX <= EVENT_TEXT_MAX && ADMIT_PATH_SIZE <= PATH_SIZE &
                    ADMIT_DISKS_MAX <= DISKS_MAX && ADMIT_NETWORKS_MAX <= NETWORKS_MAX,
                "what is admitted fits into the state");
 
-/* Adds the shareable disks to the event, under the keys that core/guest/shared_disk.c reads (S8). */
+/* Adds the paths of the <shareable/> disks to the event under the key `shared`, and those with SCSI
+ * reservations also under the key `reserved`. core/guest/shared_disk.c reads them (S8). */
 static int add_shared_disks_to_event(struct event *e, const struct domain_vm *d, const char *shared,
                                      const char *reserved)
 {
@@ -125,8 +127,8 @@ static int add_domain_to_event(struct call *c, const struct domain_vm *d)
                    : fill_pairs(c, "set", "");
 }
 
-/* Checks that `set` holds only valid VM settings, so that it cannot override the event's keys for the
- * domain. */
+/* Checks that the request's "set" argument holds only valid VM settings. Its pairs are copied into the
+ * event, where other keys could override those taken from the domain XML, such as "disk". */
 static int validate_vm_settings(struct call *c, struct err *err)
 {
     struct vm_settings scratch;
@@ -165,7 +167,7 @@ static int refuse_disk_used_by_other_vm(const struct call *c, const char *name,
     for (unsigned v = 0; v < s->vms; v++) {
         const struct vm *vm = s->vm[v];
 
-        bool has = disks_have(vm->disk, vm->disks, path) || /* now, or after its next start */
+        bool has = disks_have(vm->disk, vm->disks, path) || /* uses it now, or from its next start */
                    (vm->next != NULL && disks_have(vm->next->disk, vm->next->disks, path));
 
         if (strcmp(vm->name, name) != 0 && has && !(disk->shared && vm_shares_or_will_share_disk(vm, path))) {
@@ -195,7 +197,8 @@ static int admission_init(struct admission *in, const struct call *c)
 {
     const struct state *s = c->view.s;
     struct domain_volume *volume = calloc(s->volumes + 1, sizeof *volume);
-    /* The other VMs matter only for warnings and new MAC addresses, and a trial discards both. */
+    /* The other VMs' XML is needed only for warnings and new MAC addresses. A trial run in clusterctl,
+     * which has no shell, discards both. */
     unsigned vms = c->ctx->shell != NULL ? s->vms : 0;
     const char **other = calloc(2 * (size_t)vms + 1, sizeof *other);
 
@@ -232,8 +235,8 @@ static void admission_fini(struct admission *in)
 #define SUMMARIES      65536
 #define SUMMARY_PROBES 8
 
-/* Returns a summary of the definition's MAC addresses. It is cached by the definition's hash, so that
- * adding a VM does not scan the XML of all other VMs. */
+/* Returns a Bloom filter of the MAC addresses in a definition. It is cached by the definition's hash, so
+ * that adding a VM does not scan the XML of all other VMs. */
 static uint64_t cached_mac_summary(const char *xml, struct hash xml_hash)
 {
     static struct {
@@ -247,8 +250,8 @@ static uint64_t cached_mac_summary(const char *xml, struct hash xml_hash)
     }
     if (cache[at].key != key) {
         cache[at].key = key;
-        /* A disk in <qemu:commandline> might be shared with any VM, so such a definition gets a summary
-         * with all bits set. */
+        /* Any disk in <qemu:commandline> might also belong to the new VM. Setting all bits of the filter
+         * makes the caller always compare with this definition. */
         cache[at].summary = strstr(xml, "commandline") != NULL ? UINT64_MAX : mac_build_bloom_filter(xml);
     }
     return cache[at].summary;
@@ -349,8 +352,8 @@ static int note_host_dependencies(struct call *c, const struct admission *in, st
     return rc != 0 ? err_set(c->err, rc, "out of memory") : 0;
 }
 
-/* Adds the definition for later starts to the event, under "next." keys. Long XML is split over several
- * pairs. */
+/* Adds the definition that applies from the VM's next start to the event, under keys that begin with
+ * "next.". Long XML is split over several "next.xml" values. */
 static int add_next_definition_to_event(struct event *e, const struct domain_vm *d)
 {
     char part[EVENT_VALUE_MAX + 1];
@@ -371,8 +374,8 @@ static int add_next_definition_to_event(struct event *e, const struct domain_vm 
     return rc;
 }
 
-/* Handles virt-install's two documents. The first installs the VM; the second, `d`, is used for all later
- * starts. */
+/* Adds both XML documents that virt-install prints to the event. The first, parsed here from `xml`, is
+ * used to install the guest OS. The second, `d`, is used for all later starts. */
 static int add_install_definitions_to_event(struct call *c, const struct domain_vm *d, struct admission in,
                                             const char *xml, size_t len)
 {
@@ -475,7 +478,7 @@ static int refuse_start_on_spare_capacity(struct call *c)
     if (plan_init(&p, &c->view, c->err) != 0) {
         return c->err->rc;
     }
-    plan_mount_volumes(&p); /* assume that pending mounts finish, so that their nodes count as capacity */
+    plan_mount_volumes(&p); /* count nodes that are still mounting volumes as capacity */
     takes = start_uses_spare_capacity(c, p.s);
     plan_fini(&p);
     if (!takes) {
@@ -496,7 +499,7 @@ static int handle_vm_start_or_migrate(struct call *c, struct json_object **resul
 
     (void)fill_subject(c, result);
     c->event.to = to ? to->id : 0;
-    c->event.flags = arg_flag(c, "force") ? EVF_FORCE : 0; /* overrides the replica site check (H2) */
+    c->event.flags = arg_flag(c, "force") ? EVF_FORCE : 0; /* start despite a site failover (H2) */
     if (c->event.kind == EV_CMD_VM_START && refuse_start_on_spare_capacity(c) != 0) {
         return c->err->rc;
     }

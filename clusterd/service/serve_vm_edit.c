@@ -30,7 +30,8 @@ static void list_domain_xml_changes(const char *was, const char *is, struct chan
     free(all);
 }
 
-/* `was` is the hash of the definition that `xml` was derived from. */
+/* Validates the edited domain XML `xml`, and adds it to the event with a list of its changes. `was` is the
+ * hash of the definition that the edit started from. */
 static int add_edited_definition_to_event(struct call *c, const struct vm *vm, const char *xml, size_t len,
                                           const char *was)
 {
@@ -83,8 +84,8 @@ static int apply_setting_to_domain_xml(struct call *c, struct domain *d, const c
     return memory ? domain_set_memory(d, n, c->err) : domain_set_cpus(d, (uint32_t)n, c->err);
 }
 
-/* Removes the keys that belong to the domain XML from `set`, and applies them as an edit. The remaining
- * keys are the VM's cluster settings. */
+/* Removes the keys that belong to the domain XML (memory, cpus, machine) from `set`, and turns them into
+ * an edit of the VM's definition. The keys that remain in `set` are the VM's cluster settings. */
 static int convert_settings_to_xml_edit(struct call *c, const struct vm *vm, struct json_object *set)
 {
     static const char *const keys[] = {"memory", "cpus", "machine"};

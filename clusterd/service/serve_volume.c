@@ -23,8 +23,8 @@ static int handle_volume_show(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* Accepts only a normalized absolute path. With ".." or "//", one directory could become two volumes, or a
- * volume could cover the cluster's own files. */
+/* Accepts only a normalized absolute path. With ".." or "//", one directory could be added as two volumes,
+ * or a volume could contain clusterd's own files. */
 static bool path_is_normalized(const char *path)
 {
     size_t len = strlen(path);
@@ -55,7 +55,8 @@ static int add_secret_uuid_to_event(struct call *c)
     return RC_USAGE;
 }
 
-/* Adds the names and parameters of an exclusive volume's agents, one per line (D5; common/ocf_agents.h). */
+/* Adds to the event the OCF resource agents that mount an exclusive volume, as a text with one agent name
+ * or parameter per line (D5; common/ocf_agents.h). */
 static int add_volume_agents_to_event(struct call *c)
 {
     struct json_object *words = arg_get(c, "agents");

@@ -23,8 +23,8 @@ static int handle_witness_add(struct call *c, struct json_object **result)
     return fill_word(c, "path");
 }
 
-/* Returns true if the present nodes have no majority without the witness. The journal would then not
- * remove its vote (A9). */
+/* Returns true if the present nodes have no majority without the witness. In that case the journal would
+ * refuse to remove the witness's vote (A9). */
 static bool witness_vote_is_needed(const struct view *v)
 {
     struct journal_status *j = calloc(1, sizeof *j);

@@ -10,7 +10,7 @@
 struct trial {
     struct plan plan;
     struct request_ctx ctx;
-    struct json_object *disks; /* see struct call; without it, each 'vm add' would search all VMs */
+    struct json_object *disks; /* all VMs' disk paths as keys, so that 'vm add' need not search */
 };
 
 static void record_vm_disk_paths(struct trial *t, const struct vm *vm)
@@ -23,8 +23,8 @@ static void record_vm_disk_paths(struct trial *t, const struct vm *vm)
     }
 }
 
-/* Takes ownership of the state. Commands pose as its first node's, because the core accepts them only from
- * members. */
+/* Creates a trial that takes ownership of the state. Its commands appear to come from the state's first
+ * node, because the core accepts commands only from members. */
 static struct trial *trial_new(struct state *s, const char *volume_dir)
 {
     struct trial *t = s != NULL ? calloc(1, sizeof *t) : NULL;

@@ -17,7 +17,7 @@ static void append_vote_counts(struct view *v)
     if (j != NULL && v->journal != NULL) {
         journal_status(v->journal, j);
         if (j->present_votes < j->quorum &&
-            j->votes > 0) { /* otherwise quorum is missing for another reason */
+            j->votes > 0) { /* add counts only if too few votes are the cause */
             (void)snprintf(v->problem + len, sizeof v->problem - len,
                            " (%u of %u votes are present, %u are needed)", j->present_votes, j->votes,
                            j->quorum);

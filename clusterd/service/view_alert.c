@@ -38,7 +38,8 @@ struct json_object *view_alert(const struct view *v, const struct alert *al, boo
     }
     view_put_fields(v, o, &alert_type, al);
     view_put_text(o, "mail", mail ? al->recipient : NULL);
-    /* The recipient of a program can be a secret, such as the URL of a webhook. */
+    /* If the alert runs a program, its recipient can be a secret, such as the URL of a webhook, so mask it
+     * for read-only clients. */
     view_put_text(o, "recipient",
                   mail                                       ? NULL
                   : v->read_only && al->recipient[0] != '\0' ? SECRET_MASK

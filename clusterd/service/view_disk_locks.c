@@ -1,8 +1,9 @@
 /* view_disk_locks.c - determines whether locks on block devices and network disks work between nodes (C7). */
 #include "service/view_impl.h"
 
-/* Returns true if locks work between the two nodes on some volume. The lock files are stored on directory
- * volumes, and some of those (such as OCFS2 with o2cb) lock only within one host. */
+/* Returns true if file locks were verified to work between the two nodes on at least one volume. Block
+ * devices and network disks are locked through files on directory volumes, and some file systems (such as
+ * OCFS2 with o2cb) lock only within one host. */
 static bool locks_work_between_nodes(const struct state *s, uint32_t a, uint32_t b)
 {
     for (unsigned i = 0; i < s->volumes; i++) {

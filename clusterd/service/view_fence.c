@@ -6,7 +6,8 @@
 #include "core/fence/verify.h"
 #include "service/view_impl.h"
 
-/* Below FENCE_VERIFY_LEVEL verification is not recorded, so "verified" and "unverified" can both be empty. */
+/* Adds the nodes for which the fence device is "verified" and "unverified". Below feature level
+ * FENCE_VERIFY_LEVEL, verification is not recorded, so both lists can be empty. */
 void view_put_fence_verification(const struct view *v, const struct fence_device *f, struct json_object *o)
 {
     view_put(o, "verified", view_node_names(v, f->verified));

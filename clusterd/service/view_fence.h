@@ -1,4 +1,7 @@
-/* view_fence.h - reports whether fence devices are verified, so that their OFF reports count (N5). */
+/*
+ * view_fence.h - reports whether fence devices are verified. A device is verified for a node once it has
+ * reported that running node as powered on; only then is its "off" trusted (N5).
+ */
 #ifndef CLUSTERD_SERVICE_VIEW_FENCE_H
 #define CLUSTERD_SERVICE_VIEW_FENCE_H
 

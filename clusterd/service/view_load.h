@@ -5,18 +5,22 @@
 #include "core/load/optimize.h"
 #include "service/view.h"
 
-/* Returns one load figure, in the unit of its JSON key. */
+/* Returns one load measurement, such as CPU use, as a JSON number in the unit that its JSON key names. */
 struct json_object *view_load_figure_json(const struct load *l, enum load_figure figure);
-/* Adds a member for each figure. Only nodes have LOAD_STALL. */
+/* Adds a JSON member for each kind of load measurement. The time spent waiting for memory (LOAD_STALL) is
+ * added only for a node. */
 void view_put_load_figures(struct json_object *o, const struct load *l, bool of_node);
 /* These return NULL if the node or VM is not running or has not been measured yet. */
 const struct load_series *view_node_load_series(const struct view *v, const struct node *n);
 const struct load_series *view_vm_load_series(const struct view *v, const struct vm *vm);
-/* Adds "load" and "load_long_term", the two averages. series may be NULL. */
+/* Adds the recent average as "load", and the long-term average as "load_long_term". Both are null if
+ * series is NULL. */
 void view_put_load(struct json_object *o, const struct load_series *series, bool of_node);
-/* Adds "advice" and "advice_hint" to the cluster's document. */
+/* Adds the current balancing or power saving recommendation ("advice"), and the command that carries it
+ * out ("advice_hint"), to the cluster's JSON document. */
 void view_put_optimization_advice(const struct view *v, struct json_object *o);
-/* Returns a value that changes whenever the advice may have changed. */
+/* Returns a value that changes whenever the balancing or power saving advice might have changed, so that
+ * clients get a new status. */
 uint64_t view_advice_change_stamp(const struct view *v);
 /* Returns "awake", "emptying", "asleep", "waking" or "failed". */
 const char *view_node_power_state_name(const struct node *n);

@@ -6,8 +6,8 @@
 #include "core/network/network.h"
 #include "service/view_impl.h"
 
-/* Returns a node's state in the network: "up", "down", "missing", or "unknown" until the node has
- * reported. */
+/* Returns a node's state in the network: "up" or "down" for its link, "missing" if it has no address
+ * there, or "unknown" until it has reported. */
 static const char *node_network_state(const struct network *n, uint32_t id)
 {
     return (n->told & NODE_BIT(id)) == 0 ? "unknown"

@@ -48,7 +48,8 @@ static void stamp_add_votes(struct hash *h, const struct journal *journal)
     free(j);
 }
 
-/* Hashes the progress in whole percent, as it is printed. */
+/* Adds the operation's progress to the hash. The fraction is rounded down to whole percent, as clients
+ * print it. */
 static void stamp_add_progress(struct hash *h, const struct shell *sh, const struct op *op)
 {
     uint64_t remaining = 0, total = 0, rate = 0;
@@ -61,7 +62,8 @@ static void stamp_add_progress(struct hash *h, const struct shell *sh, const str
     }
 }
 
-/* Hashes the data for problems and operations that does not come from the journal. */
+/* Adds to the hash the parts of the status that do not come from the journal: this node's local errors,
+ * and the progress of running operations. */
 static void stamp_add_unjournaled_status(struct hash *h, const struct shell *sh, const struct state *s)
 {
     stamp_add_text(h, shell_alarm(sh));
@@ -104,8 +106,8 @@ static void compute_status_change_stamp(const struct view *v, char out[STAMP_SIZ
     (void)snprintf(out, STAMP_SIZE, "%" PRIu64 ".%" PRIu64 ".%s", v->s->term, v->s->index, hex);
 }
 
-/* Extracts the journal index from a client's stamp. Returns false if there is no valid stamp, or if it is
- * from another term, whose entries may differ. */
+/* Extracts the journal index from a client's stamp ("TERM.INDEX.HASH"). Returns false if the stamp is
+ * missing or invalid, or if it is from another term, in which the same index might mean other entries. */
 static bool parse_stamp_journal_index(const struct view *v, const char *stamp, uint64_t *index)
 {
     char *end = NULL;

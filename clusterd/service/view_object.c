@@ -125,8 +125,8 @@ static struct json_object *unexpected_stop_to_json(const struct view *v, const s
     return o;
 }
 
-/* Adds the VM's status details from feature level 3, such as a needed restart, the guest's state and the
- * last unexpected stop. */
+/* Adds the VM's status fields that were introduced with feature level 3, such as a needed restart, the
+ * guest's state and the last unexpected stop. */
 static void put_vm_status_details(const struct view *v, const struct vm *vm, struct json_object *o)
 {
     char why[TEXT_SIZE], gives[TEXT_SIZE];

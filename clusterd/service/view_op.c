@@ -65,7 +65,8 @@ static void put_copy_progress(const struct view *v, const struct op *op, struct 
                   known && rate != 0 ? (now.tv_sec + (int64_t)(remaining / rate)) * 1000 : 0);
 }
 
-/* Adds a migration's memory pass, its dirty page rate, and the steps taken to make it converge. */
+/* Adds a migration's current pass over the VM's memory (the iteration number), its dirty page rate, and
+ * the steps taken to make it converge. */
 static void put_migration_details(const struct view *v, const struct op *op, struct json_object *o)
 {
     const struct progress_live *live = v->shell != NULL ? shell_progress_live(v->shell, op->id) : NULL;
@@ -206,8 +207,8 @@ static struct json_object *list_drain_unblocking_hints(const struct view *v, con
     return list;
 }
 
-/* Explains why a VM still uses the volume after its disks have moved, usually because of a template that
- * other VMs share. */
+/* Explains why a VM still uses the volume after its storage migration has succeeded. Usually a backing
+ * file stayed behind, because other VMs share it as a template. */
 static void explain_leftover_file(const struct vm *vm, const struct volume *vol, char out[TEXT_SIZE])
 {
     (void)snprintf(out, TEXT_SIZE, "some of the VM's files could not be moved");
@@ -220,7 +221,8 @@ static void explain_leftover_file(const struct vm *vm, const struct volume *vol,
     }
 }
 
-/* Explains why a VM has not left a drained volume, from its last storage migration or else its last error. */
+/* Explains why a VM has not left a volume that is being drained. Uses the result of the VM's last storage
+ * migration in this drain or, if there is none, the VM's last error. */
 static void explain_unmoved_vm(const struct state *s, const struct vm *vm, const struct op *drain,
                                char out[TEXT_SIZE])
 {

@@ -13,7 +13,8 @@
 #include "common/units.h"
 #include "core/state_edit.h"
 
-/* A full disk affects the event history first, because the journal has reserved space. */
+/* Reports that this node cannot write its event history. This is the first sign of a full disk, because
+ * the journal has reserved space. */
 static void report_unwritable_history(const struct view *v, struct json_object *list)
 {
     const char *why = v->shell != NULL ? shell_trail_error(v->shell) : NULL;
@@ -26,7 +27,8 @@ static void report_unwritable_history(const struct view *v, struct json_object *
     }
 }
 
-/* Reports this node's own access to the witness, because each node accesses it separately (A12). */
+/* Reports that the witness is slow or unusable from this node. Each node accesses the witness separately,
+ * so other nodes might not be affected (A12). */
 static void report_own_witness_problem(const struct view *v, struct json_object *list)
 {
     struct journal_witness_status status;
@@ -78,7 +80,8 @@ static void report_missing_witness(const struct view *v, struct json_object *lis
     }
 }
 
-/* Reports slow failure detection. corosync's default timeouts grow with the number of nodes (S2, L1). */
+/* Reports that corosync takes too long to detect a failed node. Its default timeouts grow with the number
+ * of nodes (S2, L1). */
 static void report_slow_failure_detection(const struct view *v, struct json_object *list)
 {
     uint32_t ms = v->shell != NULL ? shell_slow_ring_ms(v->shell) : 0;
@@ -196,8 +199,8 @@ static bool owner_is_draining(const struct view *v, const struct vm *vm)
     return owner != NULL && owner->mode == MODE_DRAINING;
 }
 
-/* Returns true if the VM should be running or leaving a drained node, but has no operation in progress. A
- * VM on a lost node is reported with that node instead. */
+/* Returns true if the VM should be running but is not, or should leave a draining node, and no operation
+ * is in progress for it. False for a VM on a lost node, which is reported with that node instead. */
 static bool vm_is_stuck(const struct view *v, const struct vm *vm)
 {
     const char *state = vm_state_key(v->s, vm);
@@ -214,7 +217,8 @@ static bool vm_is_stuck(const struct view *v, const struct vm *vm)
     return vm->wanted == WANT_RUNNING && !vm->suspended && strcmp(state, "running") != 0;
 }
 
-/* A VM without a waiting reason or an error is about to be handled automatically, so it is not reported. */
+/* Reports a VM that is not running or not leaving its draining node, with the reason. Without a known
+ * reason or error it reports nothing, because the cluster is about to start or move the VM. */
 static void report_stuck_vm(const struct view *v, struct waits *waits, const struct vm *vm,
                             struct json_object *list)
 {
@@ -275,8 +279,8 @@ static void format_host_dependency_hint(const struct view *v, const struct vm *v
     }
 }
 
-/* Returns true if the VM should be running but no node has what it needs. This is reported as one problem,
- * together with its cause. */
+/* Returns true if the VM should be running, but every node lacks a disk, device or host feature that it
+ * needs. The status reports this as one problem, which names the cause. */
 static bool vm_fits_no_node(const struct view *v, const struct vm *vm)
 {
     node_set to;
@@ -443,7 +447,7 @@ struct json_object *view_problems(const struct view *v)
             "no quorum: %s; changes are refused, and this status may be out of date (reachable nodes: %s)",
             v->problem, view_who_answers(v, names));
     } else if (v->s->startup && v->s->level < 2 &&
-               any_node_not_online(v->s)) { /* from level 2 on, see report_node_absent_since_start() */
+               any_node_not_online(v->s)) { /* for later levels, see report_node_absent_since_start() */
         view_put_problem(list, PROBLEM_CLUSTER_STARTING, v->cluster,
                          "to see which nodes are missing: clusterctl node list",
                          "the cluster has just started and is waiting for the remaining nodes to join");

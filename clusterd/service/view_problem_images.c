@@ -79,8 +79,8 @@ static const struct vm *vm_using_disk(const struct state *s, const char *path)
     return NULL;
 }
 
-/* Reports an invalid overlay only while the VM runs, because only then would its node notice that the
- * overlay was deleted. */
+/* Reports an overlay image that is invalid because this VM writes to its backing file. Does so only while
+ * the VM runs, because otherwise no node would notice when the operator deletes the overlay. */
 static void report_invalid_overlay(const struct view *v, const struct vm *vm, struct json_object *list)
 {
     const char *at = vm->claims != 0 ? vm->images.record : NULL;

@@ -28,7 +28,7 @@ static const char *waiting_vms_text(unsigned n, char out[32])
 static void report_lost_node(const struct view *v, const struct node *n, struct json_object *list)
 {
     bool fencing = strcmp(node_state_key(v->s, n), "fencing") == 0;
-    /* The last failure is also shown while a slow retry runs. */
+    /* Keep showing the last fencing error while the next attempt runs, which can take long. */
     bool failed = n->fence_tries > 0 && n->error[0] != '\0';
     unsigned waiting = view_vms_on(v->s, n->id);
     char wait[TEXT_SIZE + 128], hint[200], vms[32];
@@ -182,7 +182,7 @@ static void report_incomplete_drain(const struct view *v, const struct node *n, 
     for (unsigned i = 0; i < v->s->vms; i++) {
         left += v->s->vm[i]->owner == n->id || vm_claim(v->s->vm[i], n->id) != NULL;
     }
-    if (left > 0) { /* otherwise the last VM is starting elsewhere, which completes the drain */
+    if (left > 0) { /* with none left, the drain is only waiting for a VM to start elsewhere */
         (void)snprintf(
             hint, sizeof hint,
             "to retry: clusterctl node drain %s; to put the node back in service: clusterctl node resume %s",
@@ -292,8 +292,8 @@ static void report_node_blocking_node_add(const struct view *v, const struct nod
     }
 }
 
-/* Returns a volume that the node uses and that its fence devices do not cover, or NULL. VMs on that volume
- * cannot restart if the node is lost (D7). */
+/* For a node without a power fence device, returns a volume from which disk fencing cannot cut the node
+ * off, or NULL. VMs on that volume cannot restart if the node is lost (D7). */
 static const struct volume *find_unfenced_volume(const struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes && count_power_fences(s, node) == 0; i++) {
@@ -328,7 +328,7 @@ static void report_disk_fencing_problems(const struct view *v, struct json_objec
                              n->name);
         }
         if (n->armed_ms == 0 &&
-            find_unfenced_volume(v->s, id) != NULL) { /* a watchdog would allow recovery (W2) */
+            find_unfenced_volume(v->s, id) != NULL) { /* with a watchdog, VMs could restart (W2) */
             open = find_unfenced_volume(v->s, id);
             nodes |= NODE_BIT(id);
         }
@@ -344,7 +344,8 @@ static void report_disk_fencing_problems(const struct view *v, struct json_objec
     }
 }
 
-/* Certificates are renewed years before they expire, so the operator has time to fix a renewal problem. */
+/* Reports a node's TLS or certificate problem. Certificates are renewed years before they expire, so the
+ * operator has time to fix a failed renewal. */
 static void report_certificate_problem(const struct node *n, struct json_object *list)
 {
     view_put_problem(
@@ -365,7 +366,8 @@ static void report_fenced_node(const struct node *n, struct json_object *list)
                      n->error[0] != '\0' ? "is powered off: " : "was fenced and is powered off", n->error);
 }
 
-/* Problems that are reported in addition to the node's state. */
+/* Reports the node's problems that can occur alongside its main one: it delays a `node add`, was evicted,
+ * was lost repeatedly, or has a bad certificate. */
 static void report_secondary_node_problems(const struct view *v, const struct node *n,
                                            struct json_object *list)
 {

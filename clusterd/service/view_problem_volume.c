@@ -104,7 +104,7 @@ static void report_lost_volume_access(const struct view *v, const struct volume 
         char since[32] = "?", what[TEXT_SIZE], hint[TEXT_SIZE];
 
         if (n->state != NODE_ONLINE && n->state != NODE_JOINING) {
-            continue; /* the node's own, more serious problem is reported */
+            continue; /* the node's absence is more serious, and is reported instead */
         }
         if ((vol->id.different & NODE_BIT(id)) != 0 &&
             exclusive_find_vm_using_volume(v->s, vol, id) == NULL) {

@@ -59,7 +59,7 @@ static size_t utf8_character_length(const unsigned char *p)
     if (p[0] < 0x80) {
         return 1;
     }
-    if (p[0] < 0xc2 || p[0] >= 0xf5) { /* not a first byte */
+    if (p[0] < 0xc2 || p[0] >= 0xf5) { /* not the first byte of a UTF-8 character */
         return 0;
     }
     if ((p[0] == 0xe0 && p[1] < 0xa0) || (p[0] == 0xf0 && p[1] < 0x90)) { /* overlong encoding */
@@ -116,7 +116,8 @@ void view_put_text(struct json_object *o, const char *key, const char *value)
     put_member_with_constant_key(o, key, value && *value ? view_text(value, strlen(value)) : NULL);
 }
 
-/* 0 becomes null. IDs are JSON strings, because clients treat them as opaque names. */
+/* Adds an operation or rule ID, or null for 0. IDs are JSON strings, because clients treat them as opaque
+ * names. */
 void view_put_id(struct json_object *o, const char *key, uint64_t id)
 {
     char text[24];

@@ -12,8 +12,8 @@ static bool is_witness(const struct journal_peer_status *p)
     return p->member.kind == JOURNAL_WITNESS;
 }
 
-/* Counts the nodes that have a vote, including suspended votes. The witness votes only while this number
- * is even. */
+/* Counts the nodes that have a vote, including those whose vote is temporarily suspended. The witness has
+ * a vote only while this number is even. */
 static unsigned count_voting_nodes(const struct journal_status *j)
 {
     unsigned n = 0;
@@ -124,7 +124,7 @@ bool view_half_goes_on(const struct view *v)
 static node_set nodes_without_witness(const struct view *v, const struct journal_status *j)
 {
     for (size_t i = 0; i < j->n_peers && v->quorate; i++) {
-        /* This node has begun writing to the witness. */
+        /* Judge the other nodes only if the witness has a vote, and this node itself already writes to it. */
         if (is_witness(&j->peers[i]) && j->peers[i].member.votes > 0 && j->peers[i].present &&
             (nodes_writing_to_witness(v) & NODE_BIT(j->node)) != 0) {
             return view_nodes_online(v->s) & v->world.present & ~nodes_writing_to_witness(v);
