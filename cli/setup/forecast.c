@@ -12,11 +12,13 @@
 
 #define START_MS   700 /* time for libvirt to start QEMU (tests/bench/README.md) */
 #define INSPECT_MS 20000
-#define ARMING_MS  5000 /* a node announces its watchdog about 2 s after it joins */
-#define POLL_MS    300
+#define ARMING_MS                                                                                            \
+    5000 /* how long to wait for watchdogs; a node announces its own about 2 s after joining                 \
+          */
+#define POLL_MS 300
 
-/* Reads corosync's current timeouts. The validation's values are outdated, because corosync has since been
- * started or gained a node. */
+/* Reads corosync's current timeouts. The values from the validation before the setup are outdated, because
+ * corosync has since been started or gained a node. */
 static void read_corosync_timeouts(struct forecast *f)
 {
     AUTO_JSON struct json_object *request = json_tokener_parse("{\"topics\": [\"timing\"]}");
@@ -55,7 +57,9 @@ static bool has_watchdog_setting(const struct inspection *in, const char *node)
     return false;
 }
 
-/* Reads each node's watchdog time. Returns false if a node might still be about to announce its watchdog. */
+/* Records the longest time that the cluster waits for a lost node's watchdog to reset it, and which nodes
+ * have no watchdog. Returns false if the caller should retry: the query failed, or a node has a watchdog
+ * configured but has not announced it yet. */
 static bool read_watchdog_times(struct forecast *f, struct cli *c, const struct inspection *in)
 {
     AUTO_JSON struct json_object *status = cluster_fetch_status(c);

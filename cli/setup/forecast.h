@@ -11,16 +11,17 @@
 
 /* Times are in milliseconds; 0 means unknown. */
 struct forecast {
-    int64_t token_ms, detection_ms; /* from the running corosync */
-    int64_t fence_ms;               /* time of the slowest power fence device */
+    int64_t token_ms, detection_ms; /* corosync's token timeout, and its time to detect a lost node */
+    int64_t fence_ms;               /* estimated fencing time with the slowest power fence device */
     char fence[80];                 /* that device's name */
     /* The longest time that the cluster waits for a lost node's watchdog to reset it (W2). */
     int64_t takeover_ms;
     struct listing unguarded;        /* the nodes without a usable watchdog */
-    struct timing_constraint quorum; /* whether no_quorum_timeout_ms suits detection_ms */
+    struct timing_constraint quorum; /* check of no_quorum_timeout_ms against detection_ms */
 };
 
-/* Queries corosync and clusterd on this host, and the power state of each fence device. */
+/* Fills the forecast from corosync and clusterd on this host. Also queries the power state from each fence
+ * device, to estimate how long fencing takes. */
 void forecast_init(struct forecast *f, struct cli *c, const struct inspection *in);
 /* Returns the forecast as JSON, owned by the caller. */
 struct json_object *forecast_to_json(const struct forecast *f);

@@ -13,16 +13,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CONFIGURE_MS 300000 /* allows for a loaded host that starts its services for the first time */
+#define CONFIGURE_MS 300000 /* time limit to configure a host, even a busy one starting its services */
 #define WAIT_MS      180000
-#define ALONE_MS     5000 /* a new cluster normally forms automatically within this time */
+#define ALONE_MS     5000 /* wait this long for a new cluster to form before sending `cluster create` */
 #define LEVEL_MS     30000
 #define POLL_MS      300
 
 /*
- * Whether setup ignores this validation result. Cluster problems, such as missing fence devices or nodes
- * that an interrupted setup did not reach, must not block a join. Setup itself fixes the warnings in the
- * table `fixed`.
+ * Whether setup ignores this validation result. It ignores:
+ * - problems of the existing cluster, such as missing fence devices or nodes that an interrupted setup did
+ *   not reach, because they must not block a join;
+ * - warnings about what setup itself is about to fix (the table `fixed`).
  */
 static bool is_ignored_by_setup(struct json_object *topic, struct json_object *test)
 {
@@ -51,7 +52,8 @@ static bool is_kvm_test(struct json_object *topic, struct json_object *test)
 
 int setup_validate_hosts(struct cli *c, struct validation *v)
 {
-    /* A cluster that was set up without KVM, as in a lab, does not need it on further hosts. */
+    /* When a host joins, do not require KVM on it if KVM does not work on the local node either, as in a
+     * lab cluster. */
     const char *kvm = get_text(judge_get_host_topic_facts(&v->in.host[0], "processors"), "kvm");
     bool emulates = v->in.joining != NULL && kvm != NULL && strcmp(kvm, "works") != 0;
     const char *html = cli_value(c, "html");
@@ -186,8 +188,9 @@ static unsigned list_absent_nodes(const struct setup_plan *plan, struct json_obj
     return n;
 }
 
-/* Whether `cluster create` is needed. A cluster does not form automatically if a host was in another
- * cluster before; running setup counts as the operator's confirmation. */
+/* Whether all nodes are present but have not formed a cluster, so that setup must send `cluster create`.
+ * They wait for this confirmation if a host was in another cluster before; running setup counts as giving
+ * it. */
 static bool needs_cluster_create_command(const struct setup_plan *plan, struct json_object *quorum)
 {
     struct json_object *members = out_get(quorum, "members");

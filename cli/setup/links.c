@@ -8,13 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define AUTO_LINKS_MAX 2 /* maximum number of links that are chosen automatically */
+#define AUTO_LINKS_MAX 2 /* maximum number of corosync links that setup chooses automatically */
 
 struct network {
     int family;
     uint8_t bytes[16];
     unsigned prefix;
-    unsigned rank; /* higher is better as the first link */
+    unsigned rank; /* networks with a higher rank become corosync's first links */
 };
 
 static bool parse_ip_address(const char *text, struct network *out)
@@ -72,8 +72,8 @@ static bool connects_all_hosts(const struct network *n, const struct inspection 
     return true;
 }
 
-/* Ranks a network as the first link: the one used to reach the hosts is best, then the one with the
- * default route. */
+/* Scores a network as a candidate for corosync's first link. The network through which clusterctl reached
+ * the hosts scores highest, then the one with the default route. */
 static unsigned rank_network_as_first_link(const struct network *n, struct json_object *address,
                                            const struct inspection *in)
 {
@@ -103,7 +103,8 @@ static bool is_internal_bridge(const char *interface)
     return false;
 }
 
-/* REQ-F8: heartbeat networks come first, storage and migration networks last. */
+/* Scores an address as a candidate for a corosync link: highest on a network with the role heartbeat,
+ * lowest on a storage or migration network (REQ-F8). */
 static unsigned rank_address_by_network_role(const char *address, const struct inspection *in)
 {
     return (judge_address_has_network_role(in, address, "heartbeat") ? 8 : 0) +
@@ -183,8 +184,8 @@ static int parse_and_check_networks(const char *text, const struct inspection *i
     return 0;
 }
 
-/* For hosts without a common network, builds one link from the addresses at both ends of the SSH
- * connections. */
+/* For hosts without a common network, builds a single corosync link from the addresses at both ends of
+ * clusterctl's SSH connections to them. */
 static bool use_ssh_addresses(struct setup_plan *plan, const struct inspection *in, unsigned here)
 {
     const char *from = NULL;

@@ -4,13 +4,15 @@
 
 #include "decide.h"
 
-/* Fills plan->links and the addresses of the plan's nodes, which are in the same order as in `in`.
- * `networks` is as for setup_plan_cluster(). Returns 0, RC_BAD_INPUT or RC_NOT_FOUND. */
+/* Chooses corosync's links: sets plan->links, and each node's address on each link. The plan's nodes must
+ * be in the same order as the hosts in `in`. `networks` is "10.0.0.0/24,…", or NULL to choose
+ * automatically. Returns 0, RC_BAD_INPUT or RC_NOT_FOUND. */
 int setup_choose_corosync_links(struct setup_plan *plan, const char *networks, const struct inspection *in,
                                 unsigned here, struct err *err);
 
-/* Sets the link addresses of the plan's last node, host[1]. Uses the list `address`, or, if that is NULL,
- * the host's addresses in the same networks as the links of `here`, which is host[0]. */
+/* Sets the corosync link addresses of the joining node, which is in->host[1] and the plan's last node.
+ * `address` is a comma-separated list with one address per link. If it is NULL, picks the joining host's
+ * addresses in the networks that the local node `here` (in->host[0]) uses. */
 int setup_choose_joining_node_links(struct setup_plan *plan, const char *address, const struct inspection *in,
                                     const struct setup_node *here, struct err *err);
 

@@ -28,8 +28,8 @@ static bool has_fence_device(struct json_object *fences, const char *name)
     return false;
 }
 
-/* Prints a `fence add` command for each node without a device. A BMC reports its address, but not its
- * credentials. */
+/* Prints a `fence add` command for each node without a fence device. Fills in the BMC's address if the
+ * host reported it, but leaves the credentials to the operator. */
 static void print_add_fence_devices_step(const struct setup_plan *plan, const struct inspection *in,
                                          struct json_object *fences, unsigned *step)
 {

@@ -10,7 +10,8 @@
  * gets the new roles. Appends the arguments of one `network add` per subnet to `requests`. Returns 0, or the
  * code of the printed error. */
 int setup_roles_parse_option(struct cli *c, struct json_object *networks, struct json_object *requests);
-/* Sends those requests to the running cluster. Returns 0, or the code of the printed error. */
+/* Sends the `network add` requests from setup_roles_parse_option() to the running cluster. Returns 0, or
+ * the code of the printed error. */
 int setup_roles_add_cluster_networks(struct cli *c, struct json_object *requests);
 
 #endif

@@ -13,7 +13,7 @@
 
 #define COROSYNC_CONF "/etc/corosync/corosync.conf"
 #define FILE_MAX      (1 << 20)
-#define ISSUE_MS      60000 /* 64 hosts take about a second */
+#define ISSUE_MS      60000 /* time limit for creating certificates; those of 64 hosts take about 1 s */
 
 static int load_or_create_corosync_conf(struct secrets *s, const struct setup_plan *plan, struct err *err)
 {
@@ -108,7 +108,7 @@ struct json_object *secrets_build_configure_request(const struct secrets *s, con
     put_text(o, "corosync_conf", s->conf);
     put_text(o, "authkey", out_text(s->issued, "authkey"));
     put_json(o, "peers", peers);
-    if (pki != NULL) { /* the node has no certificate yet */
+    if (pki != NULL) { /* a certificate was issued only if the node needs one */
         put_json(o, "pki", json_object_get(pki));
     }
     return o;

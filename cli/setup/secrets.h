@@ -12,7 +12,7 @@
 
 struct secrets {
     char *conf;                 /* the text of corosync.conf */
-    struct json_object *issued; /* the reply to the action `issue` (agents/host/host.h) */
+    struct json_object *issued; /* the corosync key and certificates, from the action `issue` (host.h) */
 };
 
 /* Reads the secrets that this host already has, and creates the others. Always call secrets_fini()

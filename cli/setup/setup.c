@@ -100,9 +100,10 @@ static int plan_setup(struct cli *c, struct setup *s)
 }
 
 /*
- * Distributes the secrets. This host is configured first, so that a repeated setup finds the same secrets
- * here. When the CA is replaced, all hosts trust the new CA before any gets a new certificate, and trust
- * the old CA until all have one. Migrations therefore work throughout.
+ * Installs corosync's configuration and key, and the certificates, on all hosts. The local host comes
+ * first, so that a repeated setup finds the same files here.
+ * When the CA is replaced, all hosts trust the new CA before any gets a new certificate, and trust the old
+ * CA until all have one. Migrations therefore work throughout.
  */
 static int distribute_secrets(struct cli *c, struct setup *s)
 {
@@ -119,7 +120,8 @@ static int distribute_secrets(struct cli *c, struct setup *s)
                                                   : rc;
 }
 
-/* Measures the network for a new corosync.conf. An existing cluster keeps its file. */
+/* Summarizes and prints the network measurements from which a new corosync.conf gets its timeouts. Does
+ * nothing for an existing cluster, which keeps its file. */
 static void measure_network(struct cli *c, struct setup *s)
 {
     const struct totem_network *n = &s->plan.network;

@@ -6,11 +6,11 @@
 #include "secrets.h"
 #include "validate/validate.h"
 
-/* The commands. Both return 0, or the code of the printed error. */
+/* Implement `cluster setup` and `cluster join`. Both return 0, or the code of the printed error. */
 int setup_cluster(struct cli *c);
 int setup_join_host_to_cluster(struct cli *c);
 
-/* The steps that both commands share. */
+/* The steps that `cluster setup` and `cluster join` share. */
 
 /* Completes the validation of the inspected hosts, and prints the problems. Refuses if a test failed,
  * unless --force was given. */
@@ -27,7 +27,8 @@ int setup_set_trusted_ca_on_hosts(struct cli *c, const struct setup_plan *plan, 
  * `quorum`, owned by the caller. */
 int setup_wait_for_nodes_and_quorum(struct cli *c, const struct setup_plan *plan,
                                     struct json_object **quorum);
-/* Waits up to 30 s for the feature level, which a new cluster reaches shortly after it has quorum. */
+/* Waits up to 30 s until the cluster has at least this feature level. A new cluster raises its level
+ * shortly after it has quorum. */
 void setup_wait_for_feature_level(struct cli *c, unsigned level);
 /* Prints the result of the setup and the next steps. */
 void setup_print_result(struct cli *c, const struct setup_plan *plan, const struct inspection *in,

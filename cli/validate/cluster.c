@@ -7,7 +7,7 @@
 #include "output/output.h"
 #include "request/progress.h"
 
-#define FENCES_MS 60000 /* for all devices, which are tested in parallel */
+#define FENCES_MS 60000 /* time limit for testing all fence devices, in parallel */
 #define PLANS_MS  20000
 #define MODELS_MS 10000
 #define POLL_MS   100
@@ -72,7 +72,8 @@ static bool poll_fence_device_test(struct cli *c, struct json_object *fence)
     return false;
 }
 
-/* Rereads the unverified nodes of each device, because the tests might have verified some (N5). */
+/* Rereads each fence device's "unverified" nodes: those for which it has never reported power ON while
+ * they were online. The tests might have verified some (N5). */
 static void refresh_unverified_fence_nodes(struct cli *c, struct json_object *fences)
 {
     struct json_object *result = NULL, *now;

@@ -8,13 +8,15 @@
 /* Returns the `clusterctl --json status` document (owned by the caller), or NULL if clusterd is not
  * running here or has no cluster. */
 struct json_object *cluster_fetch_status(struct cli *c);
-/* Adds "takeover_ms", which only `node show` reports, to each node of a status. */
+/* Adds "takeover_ms" to each node from the `status` reply: how long the cluster waits for the node's
+ * watchdog to reset it, once the node is lost. Only `node show` reports this value. */
 void cluster_fetch_node_takeover_times(struct cli *c, struct json_object *nodes);
-/* Queries the power state from each fence device. Returns the devices as in `struct inspection`, owned by the
- * caller. */
+/* Tests each fence device by querying the power state. Returns the devices from `fence list`, owned by the
+ * caller. Each has its test operation in "test", or the reason why it was not tested in "untested". */
 struct json_object *cluster_test_fences(struct cli *c);
-/* Fills in->fences, in->plans, in->models, in->stops and in->options. Also adds the volumes' details and
- * the nodes' watchdog times to in->status. */
+/* Queries clusterd, and fills in the fence devices' test results, the nodes' drain plans, the VMs' CPU
+ * models and stop timeouts, and the cluster options. Also adds the volumes' details and the nodes'
+ * watchdog times to in->status. */
 void cluster_collect_validation_data(struct cli *c, struct inspection *in);
 
 #endif

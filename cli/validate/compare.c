@@ -5,7 +5,7 @@
 
 #include "output/output.h"
 
-#define NAMES_MAX 8 /* hosts named per value; the rest are only counted */
+#define NAMES_MAX 8 /* most hosts to name for one value; any further hosts are only counted */
 
 static void append_string(char *out, size_t size, const char *text)
 {
@@ -14,7 +14,8 @@ static void append_string(char *out, size_t size, const char *text)
     (void)snprintf(out + n, size - n, "%s", text);
 }
 
-/* Appends the hosts from `first` on whose value equals `of`, such as " (node1, node2)". */
+/* Appends to `out` the names of the hosts for which value() returns the text `of`, such as " (node1,
+ * node2)". Starts at host index `first`. */
 static void append_hosts_with_value(const struct inspection *in,
                                     const char *(*value)(const struct inspected *host, const void *x),
                                     const void *x, const char *of, unsigned first, char *out, size_t size)
@@ -35,7 +36,7 @@ static void append_hosts_with_value(const struct inspection *in,
     append_string(out, size, ")");
 }
 
-/* Whether an earlier host has the same value. */
+/* Whether value() returns the text `of` for any host whose index is below `host`. */
 static bool earlier_host_has_value(const struct inspection *in,
                                    const char *(*value)(const struct inspected *host, const void *x),
                                    const void *x, const char *of, unsigned host)

@@ -7,7 +7,8 @@
 
 #include <libxml/parserInternals.h>
 
-/* Test IDs are released names and cannot change. For the IDs that read badly, reports show these titles. */
+/* Earlier releases have published the test IDs, so they cannot change. For the IDs that read badly,
+ * reports show these titles instead. */
 /* released wording */
 static const struct {
     const char *topic, *test, *title;

@@ -20,7 +20,7 @@ enum verdict { PASSED, WARNING, FAILED, VERDICTS };
 
 struct findings {
     struct json_object *topics; /* owned */
-    struct json_object *tests;  /* of the last topic; borrowed */
+    struct json_object *tests;  /* the tests of the topic that was begun last; borrowed */
     unsigned count[VERDICTS];
 };
 

@@ -11,7 +11,7 @@
 #include "findings.h"
 
 struct inspected {
-    const char *host;           /* the host's name in the findings */
+    const char *host;           /* the name under which the findings show this host */
     struct json_object *facts;  /* reply to `inspect`, by topic (agents/host/inspect.c); NULL if none */
     struct json_object *probed; /* reply to `probe`, which tests the paths to other hosts; may be NULL */
     struct err err;             /* why `facts` or `probed` is NULL */
@@ -22,16 +22,18 @@ struct inspection {
     unsigned hosts;
     const char *joining;              /* the host that `cluster join` adds, or NULL; borrowed */
     char new_address[SUBNET_ADDRESS]; /* from `cluster setup --address`, or empty */
-    /* Data about the hosts' cluster. Each is owned, and NULL if there is no cluster. */
+    /* The members from here on describe the cluster that the hosts belong to. Each is owned, and NULL if
+     * there is no such cluster. */
     struct json_object *status; /* `clusterctl --json status` */
     /* The devices from `fence list`. A tested device has its test operation in "test"; any other has the
      * reason for skipping it in "untested". */
     struct json_object *fences;
     struct json_object *plans;   /* by node name: the plan of `node drain --dry-run` */
-    struct json_object *models;  /* by KVM VM name: its CPU model, "host-model" or "host-passthrough" */
+    struct json_object *models;  /* by VM name (KVM only): a CPU model, "host-model" or "host-passthrough" */
     struct json_object *stops;   /* by VM name: its stop_timeout_ms */
     struct json_object *options; /* from `option list` */
-    /* The cluster's volumes, from the status. They are kept even if only the hosts are validated. */
+    /* The cluster's volumes, from the status. They remain available when `status` is dropped in order to
+     * validate only the hosts. */
     struct json_object *volumes;
     /* The cluster's networks, from the status, plus those given to `cluster setup --roles`. */
     struct json_object *networks;
@@ -44,17 +46,18 @@ void judge_topic(const struct inspection *in, struct findings *f, const char *to
 
 /* Returns a host's facts for a topic, or NULL if the host reported none or only an error. */
 struct json_object *judge_get_host_topic_facts(const struct inspected *host, const char *topic);
-/* Returns a text member, or "-". Unlike with out_text(), the result is valid as long as the object. */
+/* Returns the text of the JSON member `key`, or "-" if it is missing. The result is valid as long as `o`,
+ * whereas out_text() can return a temporary string. */
 const char *judge_get_text_or_dash(struct json_object *o, const char *key);
 
-/* Whether a node of the status was powered off to save power. */
+/* Whether a node from the `status` reply was powered off to save energy. */
 bool judge_node_is_asleep(struct json_object *node);
 /* Whether the name is valid for a node. libvirt refuses to migrate to a host whose name begins with
  * "localhost". */
 bool judge_is_valid_node_name(const char *name);
 
-/* Whether the address is on a network with that role. If `address` is NULL, whether any network has the
- * role. */
+/* Whether the address is on one of the cluster's networks that has this role, such as "heartbeat". If
+ * `address` is NULL, whether any network has the role. */
 bool judge_address_has_network_role(const struct inspection *in, const char *address, const char *role);
 /* Whether the address is on a storage or migration network, whose traffic can delay corosync's packets. */
 bool judge_is_storage_or_migration_net(const struct inspection *in, const char *address);

@@ -68,7 +68,8 @@ static bool judge_certificate(const struct inspected *host, struct json_object *
     return true;
 }
 
-/* Returns the CA that signed the host's certificate for this use, or NULL. */
+/* Returns the CA that signed one of the host's certificates, or NULL. `use` is a string that selects the
+ * certificate, such as "QEMU's server certificate". */
 static const char *certificate_ca(const struct inspected *host, const void *use)
 {
     struct json_object *all = certificates_of(host);
@@ -135,7 +136,8 @@ void judge_certificates(const struct inspection *in, struct findings *f)
     for (unsigned i = 0; i < in->hosts && (with > 0 || needed); i++) {
         struct json_object *all = certificates_of(&in->host[i]);
 
-        /* Skip a host that is not a member yet, because it gets its certificate when it joins. */
+        /* Warn about a host without certificates only if it is already a cluster member (it has a
+         * journal). Any other host gets its certificates when it joins. */
         if (all != NULL && out_length(all) == 0 &&
             !out_is_null(judge_get_host_topic_facts(&in->host[i], "membership"), "journal")) {
             findings_add(f, WARNING, in->host[i].host, "certificates", ISSUE_HINT,

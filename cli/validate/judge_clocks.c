@@ -13,11 +13,12 @@
 #define SECOND_US 1000000
 #define WARN_US   SECOND_US        /* from this offset on, events of different hosts appear out of order */
 #define FAIL_US   (60 * SECOND_US) /* from this offset on, certificates might seem expired or not yet valid */
-#define COARSE_US (60 * SECOND_US) /* tolerance without a probe, because logins can be slow */
+#define COARSE_US (60 * SECOND_US) /* tolerance if no probe measured the offset, as replies can be slow */
 #define HOSTS_MAX 64
 #define NO_OFFSET INT64_MAX
 
-/* Returns how far `of`'s clock is ahead in the most precise measurement by `by`, or NO_OFFSET. */
+/* Returns how many microseconds the clock of host `of` is ahead of that of host `by`, from the most
+ * precise measurement that `by` made. Returns NO_OFFSET if it made none. */
 static int64_t measured_offset_us(const struct inspected *by, const struct inspected *of)
 {
     struct json_object *list = out_get(by->probed, "peers");

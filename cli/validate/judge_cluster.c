@@ -198,8 +198,8 @@ static void report_other_status_problems(struct findings *f, struct json_object 
     }
 }
 
-/* Warns about each host that belongs to a cluster, because that cluster cannot be checked without
- * clusterd. */
+/* Used when clusterd's status cannot be read. Warns about each host that is configured as a cluster node,
+ * because its cluster was therefore not checked. */
 static void warn_if_hosts_belong_to_cluster(const struct inspection *in, struct findings *f)
 {
     for (unsigned i = 0; i < in->hosts; i++) {

@@ -99,8 +99,8 @@ static bool allows_unauthenticated_tcp(struct json_object *facts, char *seen, si
             member_equals(out_get(units, "virtproxyd-tcp.socket"), "active", "active"));
 }
 
-/* Applies only to a host with a certificate. `cluster setup` installs the certificate and enables the
- * socket. */
+/* Whether libvirt's TLS socket is inactive although the host has a certificate. A host without one passes,
+ * because `cluster setup` both installs the certificate and enables the socket. */
 static bool tls_is_off(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *units = out_get(facts, "units");
@@ -244,7 +244,7 @@ void judge_libvirt(const struct inspection *in, struct findings *f)
 
             known += facts != NULL;
             if (facts != NULL && tests[i].is_wrong == has_autostart_vms && out_is_null(facts, "autostart")) {
-                wrong++; /* libvirt did not respond, which is already reported */
+                wrong++; /* autostart list unknown: do not pass; the cause is reported elsewhere */
             } else if (facts != NULL && tests[i].is_wrong(facts, seen, sizeof seen)) {
                 findings_add(f, tests[i].verdict, in->host[k].host, tests[i].test, tests[i].remedy, "%s",
                              seen);

@@ -8,13 +8,14 @@
 
 #define MIB           ((int64_t)1 << 20)
 #define GIB           ((int64_t)1 << 30)
-#define STATE_LEAST   (GIB / 2) /* for the journal, its snapshots and the audit trail */
+#define STATE_LEAST   (GIB / 2) /* minimum free bytes for the journal, snapshots and audit trail */
 #define SYNC_MOST_US  100000
 #define SWAPPED_MOST  (GIB / 4)
 #define AIO_OF_GUEST  1024 /* AIO slots that QEMU reserves per disk thread with io=native */
 #define AIO_FEW_TIMES 8
 
-/* Like the following checks, returns true if there is no problem. */
+/* Adds a warning if the host has swapped out much memory. Returns true if there is no problem, as do the
+ * other per-host checks in this file. */
 static bool check_swap_usage(const char *host, struct json_object *facts, struct findings *f)
 {
     int64_t used = out_int(facts, "swap") - out_int(facts, "swap_free");

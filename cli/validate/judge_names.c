@@ -92,8 +92,8 @@ static const char *reachable_host_address(const struct inspected *host)
     return "ADDRESS";
 }
 
-/* Checks how the other hosts resolve this host's name. It matters if the host has no certificate, because
- * migrations then use the name. */
+/* Checks that the other hosts resolve this host's name to its own addresses. A problem fails the test only
+ * if the host has no certificate, because migrations then connect to it by name. */
 static void judge_name_resolution(const struct inspection *in, const struct inspected *host,
                                   struct findings *f)
 {

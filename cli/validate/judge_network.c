@@ -9,9 +9,9 @@
 #include "output/output.h"
 #include "net_paths.h"
 
-#define SLOW_US   5000 /* median round trip; a cluster needs a local network */
+#define SLOW_US   5000 /* warn above this median round trip; a cluster needs a local network */
 #define SLOW_MBIT 1000
-#define LOST_MAX  10 /* in percent; with more loss, corosync loses its token */
+#define LOST_MAX  10 /* fail above this packet loss in percent: corosync would lose its token */
 #define NETWORKS  32
 
 /* ---- one network ---- */
@@ -44,13 +44,14 @@ static void add_path_to_network_summary(struct network_summary *s, const struct 
         listing_add(&s->slow, "%s to %s %.1f ms", from, to, (double)median / 1000);
     }
     if (received > 0 && out_int(w->tried, "full_sent") > 0 && out_int(w->tried, "full_received") == 0) {
-        /* List the pair in a fixed order. A reply is as large as its request, so both hosts report the
-         * loss. */
+        /* Full-size packets are lost. Name the two hosts in a fixed order, so that the pair is listed only
+         * once: a reply is as large as its request, so both hosts report the loss. */
         listing_add(&s->cut, "%s and %s", w->from < w->to ? from : to, w->from < w->to ? to : from);
     }
 }
 
-/* Adds the findings for one network. `other` means that some network connects all hosts. */
+/* Adds the findings for one network. `other` is true if at least one network connects all hosts;
+ * unreachable hosts on this network are then only a warning. */
 static void add_network_findings(struct network_summary *s, const char *network, unsigned hosts, bool other,
                                  struct findings *f)
 {

@@ -61,7 +61,8 @@ static bool report_unreachable_host_ports(const struct inspection *in, const str
 
     for (size_t p = 0; host->probed != NULL && p < sizeof openings / sizeof *openings; p++) {
         for (unsigned i = 0; i < in->hosts; i++) {
-            /* Skip a peer whose addresses are unknown, because no host listened for it. */
+            /* Skip a connecting host that did not report its addresses, because the other hosts then did
+             * not listen for its test connections. */
             if (judge_get_host_topic_facts(&in->host[i], "network") != NULL &&
                 !net_paths_port_is_open(w, &in->host[i], host, openings[p].port)) {
                 listing_add(&ports, "%s", openings[p].what);

@@ -7,7 +7,7 @@
 #include "compare.h"
 #include "output/output.h"
 
-#define NAMES_MAX 12 /* flags that are named; the others are counted */
+#define NAMES_MAX 12 /* most CPU flags to name in a finding; any others are only counted */
 
 static bool has_kvm(const struct inspected *host)
 {
@@ -15,8 +15,8 @@ static bool has_kvm(const struct inspected *host)
            0;
 }
 
-/* Returns the CPU capabilities that a host offers to guests. Returns NULL if this host lacks KVM and
- * another host has it, because this host cannot run the KVM hosts' VMs. */
+/* Returns the CPU models and features that a host offers to guests. Returns NULL, to leave the host out of
+ * CPU comparisons, if it lacks KVM while another host has it: it cannot run that host's VMs anyway. */
 static struct json_object *host_guest_cpu_capabilities(const struct inspection *in, unsigned host)
 {
     for (unsigned i = 0; i < in->hosts && !has_kvm(&in->host[host]); i++) {
@@ -67,7 +67,8 @@ static void check_kvm_works(const struct inspection *in, struct findings *f)
     }
 }
 
-/* True if every inspected host can run the model. Lowers *features to the smallest count among them. */
+/* Whether every inspected host can run the CPU model. Lowers *features to the smallest number of CPU
+ * features that any host reports for this model. */
 static bool all_hosts_support_cpu_model(const struct inspection *in, const char *model, int64_t *features)
 {
     for (unsigned i = 0; i < in->hosts; i++) {

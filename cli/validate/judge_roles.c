@@ -1,4 +1,7 @@
-/* judge_roles.c - whether each network is used for the roles that the operator gave it (REQ-F8). */
+/*
+ * judge_roles.c - checks that each network is used for the roles that the operator gave it, such as
+ * heartbeat or storage (REQ-F8).
+ */
 #include "judge.h"
 
 #include <stdio.h>
@@ -38,7 +41,7 @@ bool judge_is_storage_or_migration_net(const struct inspection *in, const char *
            judge_address_has_network_role(in, address, "migration");
 }
 
-/* Returns the host's entry of "addresses" that is in the network, or NULL. */
+/* Returns the entry of facts["addresses"], a host's address list, that is in the network, or NULL. */
 static struct json_object *host_address_in_network(struct json_object *facts, struct json_object *network)
 {
     struct json_object *list = out_get(facts, "addresses");
@@ -52,7 +55,8 @@ static struct json_object *host_address_in_network(struct json_object *facts, st
     return NULL;
 }
 
-/* A host needs no address of its own on the clients' network, but its VMs need a bridge. */
+/* Warns about each host that has no address in the network, unless the network's only role is `clients`.
+ * On a `clients` network, warns instead if the host's interface is not a bridge, which VMs need. */
 static void check_hosts_have_address_in_network(const struct inspection *in, struct json_object *network,
                                                 struct findings *f)
 {
@@ -110,7 +114,8 @@ static void check_corosync_link_network_roles(const struct inspection *in, const
     }
 }
 
-/* The kernel shows an NFS 4 mount's local address as the option clientaddr. */
+/* Warns about each NFS 4 mount that does not use a storage network. The mount option clientaddr shows
+ * which local address a mount uses. */
 static void check_nfs_uses_storage_network(const struct inspection *in, const struct inspected *host,
                                            struct findings *f)
 {

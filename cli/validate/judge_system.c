@@ -118,7 +118,7 @@ static void check_corosync_conf(const struct inspected *h, const struct ring *ri
     int64_t token_ms = out_int(out_is_null(running, "token_ms") ? conf : running, "token_ms");
 
     if (conf == NULL || out_bool(conf, "free")) {
-        return; /* setup writes a new file */
+        return; /* not a cluster node: `cluster setup` will write a new corosync.conf */
     }
     if (!out_is_null(conf, "ignored")) {
         findings_add(f, WARNING, h->host, "corosync.conf",
@@ -128,8 +128,7 @@ static void check_corosync_conf(const struct inspected *h, const struct ring *ri
                      "interface subsection: %s",
                      out_text(conf, "ignored"));
     }
-    if (token_ms >
-        ring->proposed.most_ms) { /* detection takes the token timeout plus consensus (1.2 times that) */
+    if (token_ms > ring->proposed.most_ms) { /* detection takes 2.2 token timeouts (token + consensus) */
         findings_add(f, WARNING, h->host, "token", ring->remedy,
                      "corosync needs %.0f s to detect a failed host; %.1f s is enough for this cluster",
                      (double)token_ms * 2.2 / 1000, ring->proposed.timeout_ms * 2.2 / 1000);
@@ -144,7 +143,9 @@ static const char *host_identifier(const struct inspected *host, const void *x)
     return out_is_null(facts, member[1]) ? NULL : judge_get_text_or_dash(facts, member[1]);
 }
 
-/* Reports the first two hosts that have the same ID. Returns true if there are any. */
+/* Reports the first two hosts that have the same ID, and returns true if there are any. member[0] and
+ * member[1] are the ID's topic and key in a host's facts. `what` completes the message "A and B have the
+ * same …". */
 static bool report_duplicate_host_id(const struct inspection *in, const char *const member[2],
                                      const char *test, enum verdict verdict, const char *what,
                                      const char *remedy, struct findings *f)

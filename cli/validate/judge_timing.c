@@ -1,6 +1,6 @@
 /*
- * judge_timing.c - checks that the timeouts are consistent, so that no action happens too early
- * (timing.h).
+ * judge_timing.c - checks that the timeouts of clusterd, corosync and the hosts fit together, so that none
+ * expires before what it waits for can finish (timing.h).
  */
 #include "timing.h"
 

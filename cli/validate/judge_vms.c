@@ -9,8 +9,8 @@
 
 #define NAMES_MAX 6 /* VMs named in a finding; the rest are only counted */
 
-/* Whether the problem is about a VM. The name alone does not tell, because a node or a volume can have the
- * same name as a VM. */
+/* Whether a problem from the `status` reply is about a VM. The name in the problem does not tell, because
+ * a node or a volume can have the same name as a VM. */
 static bool problem_is_about_vm(struct json_object *problem)
 {
     if (out_is_null(problem, "code")) { /* an older clusterd */

@@ -11,7 +11,7 @@
 #include "cli.h"
 
 #define VOLUME_PREFIX "/var/lib/clusterd/volumes/"
-#define STAMP_OLD_S   300 /* stamps are rewritten about once a minute, and NFS might cache them */
+#define STAMP_OLD_S   300 /* tolerance for stamp file times: rewritten each minute, cached by NFS */
 #define WRITE_SLOW_US 20000
 #define WRITE_HANG_US 1000000
 #define LEASE_LONG_S  30
@@ -35,7 +35,8 @@ static struct json_object *find_host_mount(const struct inspected *host, const c
     return find_entry_by_path(out_get(judge_get_host_topic_facts(host, "volumes"), "mounts"), path);
 }
 
-/* Returns what a host that is not a node yet found at the source of the volume with this path. */
+/* For a host that is not a node yet, returns its report on the source directory or device of the volume at
+ * `path`, or NULL. */
 static struct json_object *find_volume_source_on_host(const struct inspected *host, const char *path)
 {
     return find_entry_by_path(out_get(judge_get_host_topic_facts(host, "volumes"), "sources"), path);
@@ -194,8 +195,8 @@ static bool check_mount_on_host(const char *host, const char *name, struct json_
 
 /* ---- comparing the hosts ---- */
 
-/* Whether `b` has all node stamp files of `a` with similar times, as it does if both hosts see the same
- * storage. */
+/* `a` and `b` are the times of the nodes' stamp files on a volume, as two hosts see them. Returns true if
+ * `b` has every file of `a` with a similar time, as it does if both hosts see the same storage. */
 static bool node_stamp_files_match(struct json_object *a, struct json_object *b)
 {
     JSON_EACH(a, it)
@@ -209,7 +210,8 @@ static bool node_stamp_files_match(struct json_object *a, struct json_object *b)
     return true;
 }
 
-/* Returns the volume as the host sees it: clusterd's mount, or else the volume's source. */
+/* Returns the host's report on the volume at `path`: on clusterd's mount of it, or else, for a host that
+ * is not a node yet, on the volume's source. NULL if there is neither. */
 static struct json_object *volume_on_host(const struct inspected *host, const char *path)
 {
     return find_host_mount(host, path) != NULL ? find_host_mount(host, path)
@@ -327,8 +329,8 @@ static bool is_first_host_with_mount(const struct inspection *in, unsigned host,
     return true;
 }
 
-/* Checks each mounted volume or, if `volumes` is false, each other shared file system. Returns their
- * number. */
+/* Checks either the mounted clusterd volumes (`volumes` is true) or the mounted shared file systems that
+ * are not volumes (false). Returns how many it checked. */
 static unsigned check_shared_mounts(const struct inspection *in, bool volumes, struct findings *f)
 {
     unsigned n = 0;
@@ -446,8 +448,9 @@ static void check_fstab_nfs_entries(const struct inspected *host, struct finding
             has_option(options, "x-systemd.automount")) {
             continue;
         }
-        /* With bg or nofail, check only that the share is unmounted after the drain at shutdown. The boot
-         * order does not matter: if the server is down at boot, clusterd mounts the share later. */
+        /* A share with the option bg or nofail needs an explicit order, so that at shutdown it stays
+         * mounted until the VMs are drained. The order at boot does not matter: if the server is down
+         * then, clusterd mounts the share later. */
         if ((has_option(options, "bg") || has_option(options, "nofail")) &&
             strstr(options, "x-systemd.before=clusterd-drain.service") == NULL) {
             findings_add(

@@ -35,8 +35,8 @@ static const char *describe_watchdog(const struct inspected *host, const void *x
     return text[next];
 }
 
-/* Never reports a failed test, because the other nodes fence a hung host if clusterd does not use that
- * host's watchdog. */
+/* Reports each host's watchdog device, for information only. This test always passes, because a watchdog
+ * is optional: without one, the other nodes fence a hung host. */
 void judge_watchdog(const struct inspection *in, struct findings *f)
 {
     char all[900];

@@ -6,7 +6,7 @@
 
 struct listing {
     char text[512];
-    unsigned n, more; /* items in the text, and items left out */
+    unsigned n, more; /* number of items in the text, and number of items left out */
 };
 
 #define LISTING_INIT                                                                                         \

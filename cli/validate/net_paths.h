@@ -11,7 +11,7 @@
 
 struct net_path {
     const struct inspected *from, *to;
-    struct json_object *tried;     /* the result from `probe`; borrowed */
+    struct json_object *tried;     /* the result of the action `probe` for this path; borrowed */
     const char *address, *network; /* of the host `to`, e.g. "10.0.0.12", "10.0.0.0/24" */
 };
 
@@ -24,9 +24,9 @@ void net_paths_init(struct net_paths *w, const struct inspection *in);
 void net_paths_fini(struct net_paths *w);
 /* Whether any reply arrived over this path. */
 bool net_path_responds(const struct net_path *w);
-/* Whether a port ("corosync", "libvirt", "migration") is open at the host's cluster address, or at any
- * address if it has none yet. Also true if the port was not tested or the host is unreachable, which is
- * reported separately. */
+/* Whether the host `from` can reach a port ("corosync", "libvirt" or "migration") of the host `to`: at the
+ * address of its first corosync link, or at any address if it is not a node yet. Also true if the port was
+ * not tested, or if the host is unreachable, which is reported separately. */
 bool net_paths_port_is_open(const struct net_paths *w, const struct inspected *from,
                             const struct inspected *to, const char *port);
 

@@ -49,8 +49,9 @@ static bool is_same_result(struct json_object *a, struct json_object *b)
            members_have_same_text(a, b, "remedy");
 }
 
-/* Prints the prefix for test i and all later identical results, such as " ! node1, node2: ". Returns false
- * if an earlier line already covered the test. */
+/* Prints the start of the report line for test i, with the hosts of all tests that have the same result,
+ * such as " ! node1, node2: ". Returns false, and prints nothing, if an earlier line already included this
+ * test. */
 static bool print_hosts_with_same_result(struct json_object *tests, size_t i, enum colour mark)
 {
     struct json_object *t = json_object_array_get_idx(tests, i);

@@ -37,7 +37,8 @@ static bool write_document_as_xml(struct json_object *document, int fd)
     return good;
 }
 
-/* Runs the program to completion; the program limits itself to one minute. Returns true on success. */
+/* Runs the XML-to-HTML converter (page.c) to completion; it limits itself to one minute. Returns true on
+ * success. */
 static bool run_html_generator(int in, int out)
 {
     char *const argv[] = {(char *)(uintptr_t)CLUSTERD_PAGE_PROGRAM, NULL};

@@ -10,7 +10,8 @@
 #define MTU_MAX           65536
 #define SAFE_MTU          1280 /* MTU assumed for a path that loses full-size packets */
 
-/* Returns a member clamped to 0..most, because another host's reply might contain any number. */
+/* Returns an integer JSON member, clamped to the range 0 to `most`, because another host's reply might
+ * contain any number. */
 static unsigned clamped_member(struct json_object *o, const char *key, int64_t most)
 {
     int64_t value = out_int(o, key);
@@ -18,7 +19,8 @@ static unsigned clamped_member(struct json_object *o, const char *key, int64_t m
     return (unsigned)MIN(MAX(value, 0), most);
 }
 
-/* Loss is counted per host, because an average over 64 hosts would hide one bad cable. */
+/* Updates the worst round trip, MTU and packet loss in `n` from one host's probes of `addresses`. Loss is
+ * computed per host, because an average over 64 hosts would hide one bad cable. */
 static void add_host_link_measurements(const struct inspected *host, struct json_object *addresses,
                                        struct totem_network *n)
 {
@@ -33,7 +35,7 @@ static void add_host_link_measurements(const struct inspected *host, struct json
                  mtu = clamped_member(p, "mtu", MTU_MAX);
 
         if (replies == 0 || !out_has(addresses, judge_get_text_or_dash(p, "address"))) {
-            continue; /* a firewall that drops all pings says nothing about the link's quality */
+            continue; /* not a corosync link, or no reply at all, which can be just a firewall */
         }
         sent += pings;
         lost += pings - replies;
@@ -75,7 +77,7 @@ static unsigned corosync_round_trip_us(const struct inspection *in)
     return slowest;
 }
 
-/* Returns the node list of the first host that belongs to a cluster, or NULL. */
+/* Returns the node list in the corosync.conf of the first host that belongs to a cluster, or NULL. */
 static struct json_object *configured_nodes(const struct inspection *in)
 {
     for (unsigned i = 0; i < in->hosts; i++) {

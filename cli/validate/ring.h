@@ -8,19 +8,20 @@
 #include "judge.h"
 #include "totem.h"
 
-/* Summarizes the probes that were sent to `addresses`, an array of strings. */
+/* Returns the worst round trip, packet loss and MTU that the hosts measured when they probed `addresses`,
+ * an array of strings. */
 struct totem_network ring_summarize_link_measurements(const struct inspection *in,
                                                       struct json_object *addresses);
 
 struct ring {
-    unsigned nodes; /* 0 if no host belongs to a cluster */
+    unsigned nodes; /* number of nodes in corosync.conf; 0 if no host belongs to a cluster */
     struct totem_network network;
     struct totem proposed;
-    char remedy[200]; /* how to set the proposed token timeout */
+    char remedy[200]; /* advice for the operator on how to set the proposed token timeout */
 };
 
-/* Measures the cluster in the hosts' corosync.conf. Without probes, uses the round trip that corosync
- * reports. */
+/* Summarizes the measurements of the links in the hosts' corosync.conf, and derives the proposed corosync
+ * settings from them. If no probe measured a round trip, uses the one that corosync reports. */
 void ring_init(struct ring *r, const struct inspection *in);
 
 #endif

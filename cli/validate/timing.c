@@ -20,7 +20,7 @@
 /* clusterd's defaults (see clusterd(8)) and built-in limits. */
 #define ELECTION_MS    400
 #define COMMIT_MS      2000
-#define LOCKS_MS       360000 /* how long a start waits for a failed host's locks */
+#define LOCKS_MS       360000 /* how long a VM start waits for a failed host's disk locks to expire */
 #define FENCE_REQUESTS 3      /* a fence agent makes three requests: status, off, status */
 
 /* ---- rows ---- */
@@ -42,7 +42,8 @@ static struct time_row *add_timeout_row(struct times *t, int64_t ms, const char 
     return r;
 }
 
-/* Sets the title of a row that is not named after a setting. */
+/* Gives a row of the timeout table a title other than its ID. Used for rows that do not show a single
+ * setting. */
 static struct time_row *set_row_title(struct time_row *r, const char *title, ...)
     __attribute__((format(printf, 2, 3)));
 static struct time_row *set_row_title(struct time_row *r, const char *title, ...)
@@ -55,7 +56,8 @@ static struct time_row *set_row_title(struct time_row *r, const char *title, ...
     return r;
 }
 
-/* Records a row's bound and its reason. If `holds` is false, the row becomes a warning with `remedy`. */
+/* Records the bound that a row's timeout must satisfy, and the reason `why`. If the timeout does not
+ * satisfy it (`holds` is false), the row becomes a warning with `remedy`. */
 static void record_timeout_bound(struct time_row *r, bool holds, const char *remedy, const char *why,
                                  const char *bound, ...) __attribute__((format(printf, 5, 6)));
 static void record_timeout_bound(struct time_row *r, bool holds, const char *remedy, const char *why,
@@ -147,7 +149,9 @@ static int64_t check_token_and_consensus_timeouts(const struct inspection *in, s
     return token + consensus;
 }
 
-/* corosync sends on a dead link until it has declared that link dead. The token must outlast that. */
+/* Checks that knet_ping_timeout is at most half of the token timeout. corosync keeps sending on a failed
+ * link until knet_ping_timeout expires, and the token must not time out before corosync changes to another
+ * link. */
 static void check_link_timeout(const struct inspection *in, struct times *t)
 {
     int64_t token = max_timeout_across_hosts(in, "token_ms", 0),
@@ -169,7 +173,8 @@ static void check_link_timeout(const struct inspection *in, struct times *t)
         "at most half of token (%s)", duration_text(token).text);
 }
 
-/* The token passes through every node, so its timeout must suit the node count and the network. */
+/* Checks that the token timeout is long enough for the node count and the measured network, because the
+ * token passes through every node. */
 static void check_token_timeout_fits_network(const struct inspection *in, const struct ring *r,
                                              struct times *t)
 {
@@ -185,7 +190,8 @@ static void check_token_timeout_fits_network(const struct inspection *in, const 
     }
 }
 
-/* Unlike the token timeout, send_join does not grow when nodes are added. */
+/* Checks that a large cluster has corosync's send_join set. Unlike the token timeout, that setting is not
+ * adjusted automatically when nodes are added. */
 static void check_send_join_setting(const struct inspection *in, const struct ring *r, struct times *t)
 {
     int64_t send_join = max_timeout_across_hosts(in, "send_join_ms", 0);
@@ -234,8 +240,8 @@ static void check_no_quorum_timeout(const struct inspection *in, struct times *t
     }
 }
 
-/* Checks each VM with a longer stop_timeout_ms than the default, because a node without quorum might kill
- * it during its shutdown. */
+/* For each VM whose stop_timeout_ms exceeds the default, checks that no_quorum_timeout_ms leaves it that
+ * much time. Otherwise a node that loses quorum could kill the VM while its guest is still shutting down. */
 static void check_stop_timeouts(const struct inspection *in, struct times *t)
 {
     int64_t share = FORCE_PERCENT - BEGIN_PERCENT,
@@ -332,7 +338,8 @@ static void check_watchdogs(const struct inspection *in, struct times *t)
     }
 }
 
-/* Returns the duration of one status query. The device's test made one query for each of its nodes. */
+/* Returns the average duration of one power status query to the fence device, or 0 if it was not tested.
+ * The device's test made one query for each of its nodes. */
 static int64_t fence_status_query_duration_ms(struct json_object *fence)
 {
     struct json_object *test = out_get(fence, "test");

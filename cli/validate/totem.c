@@ -5,23 +5,23 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define TOKEN_MS 1000 /* outlasts the stalls of a busy host */
+#define TOKEN_MS 1000 /* minimum token timeout; longer than the pauses of a busy host */
 #define NODE_MS  3    /* allowance for one node to handle the token */
-/* Token rotations per token timeout. With this many, a rotation ends before corosync retransmits the token.
- */
+/* How many rotations of the token around all nodes must fit into the token timeout. With this many, a
+ * rotation ends before corosync would retransmit the token. */
 #define ROTATIONS 5
 
 #define PING_MS         200
 #define ONLY_LINK_MS    2000
-#define LARGE_NODES     32 /* corosync.conf(5) asks for send_join from this number of nodes */
+#define LARGE_NODES     32 /* corosync.conf(5) recommends send_join from this many nodes on */
 #define SEND_JOIN_MS    40
 #define JOIN_MS         50 /* corosync's default */
 #define RETRANSMITS_MAX 30
 
 #define ETHERNET_MTU 1500
 #define SMALLEST_MTU 576
-#define HEADER_BYTES 150    /* IPv6, UDP, knet and its encryption */
-#define PACKETS      48     /* packets per message of corosync's default size, on Ethernet */
+#define HEADER_BYTES 150    /* overhead per packet: IPv6, UDP, knet and its encryption */
+#define PACKETS      48     /* Ethernet packets needed for a corosync message of the default size */
 #define WINDOW_BYTES 256000 /* corosync.conf(5), window_size */
 #define WINDOW       50     /* corosync's default */
 #define WINDOW_MAX   300
@@ -35,27 +35,31 @@ static unsigned link_timeout_ms(const struct totem_network *network)
 }
 
 /*
- * corosync adds token_coefficient for each node after the second, so the timeout grows with the node list.
- * The consensus timeout is not set, because only its default (1.2 times the token timeout) grows as well.
+ * Derives the token settings. corosync adds token_coefficient to the token timeout for each node after the
+ * second, so the timeout grows when nodes are added. The consensus timeout is left unset, because its
+ * default (1.2 times the token timeout) grows too, whereas a fixed value would not.
  */
 static void derive_token_timeouts(struct totem *t, unsigned nodes, const struct totem_network *network)
 {
     unsigned hop_ms = MAX(1, howmany(network->round_trip_us / 2, 1000)) + NODE_MS;
 
-    /* The token must survive the change to another link, even if that link is added later. */
+    /* The token must not time out while corosync changes from a failed link to another. Allow for that
+     * even with one link, because a second can be added later. */
     t->token = MAX(TOKEN_MS, link_timeout_ms(network) * 5 / 2);
     t->token_coefficient = ROTATIONS * hop_ms;
     t->timeout_ms = t->token + (MAX(nodes, 2) - 2) * t->token_coefficient;
     t->least_ms = nodes * t->token_coefficient;
     t->most_ms = t->timeout_ms * 5 / 2;
     if (network->loss_percent > 0) {
-        /* Each hop can lose the token, and by default four losses in one rotation break the ring. */
+        /* On a lossy network, allow more retransmissions of the token. Each hop can lose it, and by
+         * default four losses in one rotation make corosync form a new membership. */
         t->token_retransmits_before_loss_const = MIN(10 + 2 * network->loss_percent, RETRANSMITS_MAX);
         t->least_ms = MAX(t->least_ms, t->token);
     }
 }
 
-/* While a membership forms, every node sends a join message to all others once per `join`. */
+/* Derives corosync's `join` and `send_join` timeouts. While a membership forms, every node sends a join
+ * message to all others once per `join` interval, so large or slow clusters need longer ones. */
 static void derive_join_timeouts(struct totem *t, unsigned nodes, const struct totem_network *network)
 {
     unsigned join;
@@ -66,9 +70,10 @@ static void derive_join_timeouts(struct totem *t, unsigned nodes, const struct t
 }
 
 /*
- * knet discovers the path MTU and splits each message into packets. One lost packet loses the whole message,
- * so a message has at most as many packets as on Ethernet, and only one on a lossy link. These settings
- * ignore the node count, because netmtu cannot be changed while corosync runs.
+ * Derives corosync's message size (netmtu) and window sizes. knet discovers the path MTU and splits each
+ * message into packets, and one lost packet loses the whole message. So netmtu limits a message to as many
+ * packets as it has on Ethernet, or to one packet on a lossy link. The node count is ignored, because
+ * netmtu cannot be changed while corosync runs and nodes are added.
  */
 static void derive_mtu_and_window_sizes(struct totem *t, const struct totem_network *network)
 {
@@ -80,7 +85,7 @@ static void derive_mtu_and_window_sizes(struct totem *t, const struct totem_netw
     }
     if (t->netmtu != 0 && WINDOW_BYTES / t->netmtu > WINDOW) {
         t->window_size = MIN(WINDOW_BYTES / t->netmtu, WINDOW_MAX);
-        t->max_messages = t->window_size / 3; /* the ratio of corosync's defaults */
+        t->max_messages = t->window_size / 3; /* the same ratio as between corosync's defaults */
     }
 }
 
@@ -88,7 +93,7 @@ struct totem totem_derive_settings(unsigned nodes, unsigned links, const struct 
 {
     struct totem t = {.knet_ping_interval = PING_MS, .knet_ping_timeout = link_timeout_ms(network)};
 
-    if (links < 2) { /* there is no other link to change to */
+    if (links < 2) { /* no other link to change to, so wait longer before declaring it down */
         t.knet_ping_timeout = MAX(ONLY_LINK_MS, 2 * t.knet_ping_timeout);
     }
     derive_token_timeouts(&t, nodes, network);

@@ -9,14 +9,16 @@
 
 #include <stdint.h>
 
-/* The worst values of all corosync links. Zero means not measured; a fast Ethernet LAN is then assumed. */
+/* The worst values measured on any of corosync's links. Zero means not measured; a fast Ethernet LAN is
+ * then assumed. */
 struct totem_network {
     unsigned round_trip_us; /* median round trip time between the slowest pair of hosts */
     unsigned loss_percent;
     unsigned mtu;
 };
 
-/* The names are those of corosync.conf(5), and times are in ms. Zero leaves corosync's default. */
+/* Settings for the totem section of corosync.conf, named as in corosync.conf(5). Times are in ms. Zero
+ * leaves corosync's default. */
 struct totem {
     unsigned token, token_coefficient, token_retransmits_before_loss_const;
     unsigned join, send_join;

@@ -32,7 +32,8 @@ static bool host_is_cluster_node(const struct inspection *in, const char *host)
     return out_find(out_get(in->status, "nodes"), "name", host) != NULL;
 }
 
-/* Drops the status unless at least one of the hosts is a node of the local cluster. */
+/* Discards the local cluster's status unless at least one of the hosts to validate is a node of that
+ * cluster. */
 static void drop_unrelated_status(struct inspection *in)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
@@ -44,7 +45,8 @@ static void drop_unrelated_status(struct inspection *in)
     in->status = NULL;
 }
 
-/* Selects the named hosts, or else the cluster's nodes that are not asleep, or else this host. */
+/* Selects the hosts to validate: the named hosts; if there are none, the cluster's nodes, except those
+ * powered off to save energy; without a cluster, this host. */
 static void choose_hosts(struct validation *v, char *const *host, unsigned hosts)
 {
     struct json_object *nodes = out_get(v->in.status, "nodes");
@@ -72,8 +74,8 @@ static void choose_hosts(struct validation *v, char *const *host, unsigned hosts
 
 /* ---- inspecting the hosts ---- */
 
-/* Chooses how to reach a host. A joining host needs SSH: after an interrupted join it is a node, but does
- * not run clusterd yet. */
+/* Chooses how to reach a host: locally, through clusterd if it is a node, or else over SSH. A joining host
+ * always needs SSH, because after an interrupted join it is a node but does not run clusterd yet. */
 static enum ask_way transport_for_host(const struct inspection *in, const char *host)
 {
     bool joins = in->joining != NULL && strcmp(host, in->joining) == 0;
@@ -114,8 +116,9 @@ static const char *find_null_member_key(struct json_object *o)
     return NULL;
 }
 
-/* Recursively removes null values from a reply, and returns the reply. A host might run any version, so
- * the judge functions accept any JSON type, but they do not expect nulls. */
+/* Recursively removes null values from a host's reply, and returns the reply. A host can run any clusterd
+ * version, so its reply can contain anything; the judge_*() functions tolerate every JSON type except
+ * null. */
 static struct json_object *remove_nulls_recursively(struct json_object *o)
 {
     const char *key;
@@ -137,7 +140,8 @@ static struct json_object *remove_nulls_recursively(struct json_object *o)
     return o;
 }
 
-/* clusterd mounts the volumes only on nodes, so any other host is asked about their sources. */
+/* Builds the `inspect` request for a host that is not a node. clusterd has not mounted the volumes there,
+ * so the request lists their source directories and devices for the host to check. */
 static struct json_object *build_volume_sources_request(struct json_object *volumes)
 {
     struct json_object *request = json_object_new_object(), *sources = json_object_new_array();
@@ -219,7 +223,7 @@ static void probe_hosts(struct cli *c, struct inspection *in)
     struct asked *asked = allocate_host_queries(in, &n, true);
 
     if (getrandom(&id, sizeof id, 0) != (ssize_t)sizeof id) {
-        id = getpid(); /* it only has to differ from other validations' IDs */
+        id = getpid(); /* good enough: the ID only has to differ from that of other validations */
     }
     for (unsigned i = 0; i < in->hosts; i++) {
         if (in->host[i].facts != NULL) {
