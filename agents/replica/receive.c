@@ -21,15 +21,15 @@
 #include "replica/send/tasks.h"
 #include "replica/protocol/wire.h"
 
-#define HELLO_MS 10000 /* for the handshake, and for the first message */
+#define HELLO_MS 10000 /* timeout for the TLS handshake, and for the first message */
 /* Timeout between two requests; long, because the source reads its disks meanwhile. */
 #define IDLE_MS    300000
 #define FRESH_S    10  /* the list of accepted sites is fetched again after this time */
-#define LOCK_TRIES 150 /* attempts while an earlier connection holds the store's lock */
-#define LOCK_MS    100 /* pause between those attempts */
+#define LOCK_TRIES 150 /* attempts to lock a store that an earlier connection still holds */
+#define LOCK_MS    100 /* pause between attempts to lock a store */
 #define SUMS_MAX   (MESSAGE_DATA_MAX / 16)
-#define SEEKS      15 /* seconds that a poll waits for a failover request */
-#define ALONE_S    10 /* a request is cancelled if its command is silent this long */
+#define SEEKS      15 /* seconds to delay the reply to a poll while there is no failover request */
+#define ALONE_S    10 /* seconds without a heartbeat from the operator's command that cancel a failover */
 
 _Static_assert(SUMS_MAX * sizeof(struct block_sum) == MESSAGE_DATA_MAX, "a checksum has 16 bytes");
 
@@ -45,7 +45,8 @@ struct receiver {
 
 /* ---- authorization ---- */
 
-/* Finds the peer's site, and refreshes the list periodically so that a removed site loses access. */
+/* Sets r->site to the accepted site that has the peer's CA, or to NULL. Fetches the list of sites from
+ * clusterd again every FRESH_S, so that a removed site loses access. */
 static int refresh_peer_site_lookup(struct receiver *r, struct err *e)
 {
     int rc = RC_OK;
@@ -58,7 +59,8 @@ static int refresh_peer_site_lookup(struct receiver *r, struct err *e)
     return rc;
 }
 
-/* Pairs a site that presents its secret for the first time. From then on, its CA identifies it. */
+/* Pairs with a site that presents the secret of its access key for the first time: clusterd records the
+ * site's CA, which identifies it from then on. */
 static int pair_site(struct receiver *r, const char *secret, struct err *e)
 {
     const struct work_site *site = work_find_unpaired_site_by_secret(&r->work, secret);
@@ -119,7 +121,7 @@ static int answer_hello(struct receiver *r, struct err *e)
     return wire_send(r->wire, welcome, NULL, e);
 }
 
-/* ---- the replica ---- */
+/* ---- requests for a replica's state and checksums ---- */
 
 /* Opens the VM's store, and waits while another process holds its lock. With `make`, creates a missing
  * store. */
@@ -142,8 +144,8 @@ static int open_store(struct receiver *r, const struct request *q, bool make, st
     return rc;
 }
 
-/* Opens the replica read-only. For a VM that this site has handed over, first prepares the failback from
- * its old data. */
+/* Opens the replica read-only. If the requesting site took this VM over from this site, first prepares a
+ * replica from the VM's old data here, for a later failback. */
 static int load_replica_state(struct receiver *r, const struct request *q, struct store *s, struct err *e)
 {
     char folder[4096];
@@ -164,7 +166,8 @@ static int load_replica_state(struct receiver *r, const struct request *q, struc
     return rc;
 }
 
-/* Records the primary site's report, which is needed if that site is later lost. */
+/* Records how much data the primary site has not sent yet, and the guest's address at this site. Both are
+ * needed for a failover if the primary site is later lost. */
 static void record_primary_site_report(const struct store *s, const struct request *q)
 {
     struct source_report w;
@@ -276,7 +279,8 @@ static int answer_failover_poll(struct receiver *r, struct json_object **answer)
     return RC_OK;
 }
 
-/* True if the failover request in `q` is still pending and its command is still waiting. */
+/* True if the failover request in `q` is still pending, and the operator's command that made it is still
+ * waiting. */
 static bool is_failover_pending(struct receiver *r, const struct request *q, const char *site)
 {
     bool open = true, lives = false;
@@ -331,8 +335,8 @@ static int answer_failover_report(struct receiver *r, const struct request *q, s
 
 /* ---- receiving deltas and memory ---- */
 
-/* Locks the partial file, because an earlier connection from the same site might still be writing it until
- * that connection times out. */
+/* Locks the partly received file and checks that its size is `at`, because an earlier connection from the
+ * same site might still be writing it until that connection times out. */
 static int lock_partial_file(int fd, const char *path, uint64_t at, struct err *e)
 {
     struct stat st;
@@ -374,7 +378,8 @@ static int receive_file_data(struct receiver *r, const char *path, uint64_t at, 
     return rc;
 }
 
-/* Gets the path of the offered file, and in *at how much of it has already arrived. */
+/* Prepares to receive the delta or memory file that `q` offers. Gets the path to write it to, and in *at
+ * the number of bytes that have already arrived. */
 static int accept_file_offer(struct receiver *r, const struct request *q, char path[4096], uint64_t *at,
                              struct err *e)
 {
@@ -389,7 +394,8 @@ static int accept_file_offer(struct receiver *r, const struct request *q, char p
     return rc;
 }
 
-/* Stores a received delta. Confirms it before applying it, so that the source can continue. */
+/* Stores a received delta. Acknowledges it before applying it to the images, so that the primary site need
+ * not wait. */
 static int store_delta(struct receiver *r, const struct request *q, struct err *e)
 {
     struct store_settings terms = {.every_ms = q->every_ms, .limit = q->limit};
@@ -406,7 +412,7 @@ static int store_delta(struct receiver *r, const struct request *q, struct err *
     rc = rc == RC_OK ? wire_send(r->wire, message_new("done"), NULL, e) : rc;
     if (rc == RC_OK && store_should_apply_deltas(&s)) {
         (void)wire_start_keepalive(r->wire, NULL);
-        (void)store_apply_deltas_and_prune(&s, e); /* a failure is retried with the next delta */
+        (void)store_apply_deltas_and_prune(&s, e); /* on failure, the next delta retries */
     }
     return rc;
 }

@@ -35,8 +35,8 @@
 /* ---- connections to sites ---- */
 
 /*
- * The connections to other sites that do not belong to a VM. The replicator pairs with each new site, and
- * polls each site that holds replicas of this cluster's VMs for failover requests (H1).
+ * The state of the tasks that concern a whole site rather than one VM. The replicator pairs with each new
+ * site, and polls each site that holds replicas of this cluster's VMs for failover requests (H1).
  */
 
 struct sites {
@@ -61,7 +61,8 @@ static void open_site_connection(const struct sites *s, const struct task *t, st
     to->alive = task_reset_hang_timer;
 }
 
-/* Pairs with a newly added site immediately, so that a wrong key shows before the first replication. */
+/* Pairs with a newly added site immediately, so that a wrong access key is noticed before the first
+ * replication. */
 static int pair_with_site(struct task *t, void *ctx)
 {
     struct work_vm none;
@@ -130,7 +131,8 @@ static void pair_new_sites(struct sites *s, int64_t now)
     s->greet = next;
 }
 
-/* Starts and stops the pairing and polling tasks, as the current work requires. */
+/* Starts and stops the tasks that pair with sites and poll them for failover requests, to match clusterd's
+ * latest list of sites. */
 static void update_site_tasks(struct sites *s, int64_t now_ms)
 {
     pair_new_sites(s, now_ms);
@@ -140,7 +142,7 @@ static void update_site_tasks(struct sites *s, int64_t now_ms)
 
         if (site->hears && t == NULL) {
             start_site_task(s, site, TASK_HEAR);
-        } else if (!site->hears && t != NULL) { /* another node polls now */
+        } else if (!site->hears && t != NULL) { /* polling this site is now another node's job */
             (void)kill(t->pid, SIGKILL);
         }
     }
@@ -155,10 +157,10 @@ struct replicator {
     struct schedule schedule;
     struct tasks tasks;
     struct sites sites;
-    bool soon; /* run the next tick immediately */
+    bool soon; /* call run_periodic_work() again without waiting */
     int listener, port, signals;
-    int quiet;         /* the last error code from fetching the work; logged once */
-    char refusal[512]; /* clusterd's last refusal; logged once */
+    int quiet;         /* the last result of fetching clusterd's work list, to log an error only once */
+    char refusal[512]; /* clusterd's last error for a report, to log it only once */
     char deaf[512];    /* the last pairing error */
     int64_t prove;     /* time of the next check for a due boot test */
     char unable[512];  /* the last error in running a boot test */
@@ -214,7 +216,7 @@ static int serve_connection(struct task *t, void *ctx)
     (void)t;
     close_inherited_fds(incoming->r);
     rc = receive_serve_site_connection(incoming->fd, &incoming->r->daemon, PKI_DIR, &e);
-    if (rc != RC_OK) { /* connections fail routinely, and transfers resume on the next one */
+    if (rc != RC_OK) { /* A lost connection is routine: transfers resume on the next one. */
         log_message(wire_is_down(rc) ? LOG_INFO : LOG_WARNING, "%s", e.msg);
     }
     return rc;
@@ -248,11 +250,11 @@ static int run_replication_cycle(struct task *t, void *ctx)
         send_close_connection(&to);
         return rc;
     }
-    /* libvirt has no definition of a stopped VM. */
+    /* Get a stopped VM's definition from clusterd, because libvirt does not have it. */
     if (vm->off && (definition = daemon_fetch_vm_details(&r->daemon, t->name, &t->news.err)) == NULL) {
         return t->news.err.rc;
     }
-    if (vm->off) { /* prefer the definition for the next start */
+    if (vm->off) { /* prefer a pending definition, which applies from the VM's next start */
         to.definition = message_get_text(definition, "next_xml");
         to.definition = to.definition[0] != '\0' ? to.definition : message_get_text(definition, "xml");
         to.stayed_off = has_vm_stayed_off;
@@ -440,7 +442,7 @@ static void report_replica_health(struct replicator *r)
 
 /* ---- the main loop ---- */
 
-/* Logs a task's error unless it equals the previous one, which `said` holds. */
+/* Logs a task's error unless it equals the previously logged one, which is kept in `said`. */
 static void log_task_error_once(const struct task *t, char said[512])
 {
     if (t->rc != RC_OK && strcmp(said, t->news.err.msg) != 0) {
@@ -475,7 +477,7 @@ static void handle_finished_task(struct replicator *r, struct task *t)
         if (t->rc != RC_OK && t->rc != RC_BUSY && !ended && strcmp(turn->err.msg, t->news.err.msg) != 0) {
             log_message(LOG_WARNING, "VM '%s': %s", t->name, t->news.err.msg); /* once, not per retry */
         }
-        if (t->rc == RC_OK) { /* a cycle can fail before it receives the boot test result */
+        if (t->rc == RC_OK) { /* only a successful cycle is sure to have fetched the boot test result */
             turn->proven_ms = t->news.proven_ms;
             (void)snprintf(turn->unproven, sizeof turn->unproven, "%s", t->news.unproven);
         }
@@ -533,8 +535,8 @@ static void start_due_tasks(struct replicator *r)
     }
 }
 
-/* Updates the schedule from the running cycles. Kills a cycle that reads a stopped VM's disks when the VM
- * is about to start. */
+/* Records in the schedule which running cycles are making a full copy. Also kills any cycle that is
+ * reading a stopped VM's disks if that VM is about to start. */
 static void supervise_running_cycles(struct replicator *r)
 {
     for (unsigned i = 0; i < TASKS_MAX; i++) {
@@ -552,7 +554,7 @@ static void supervise_running_cycles(struct replicator *r)
     }
 }
 
-/* Pauses replication until the start time that the operator chose for the first copy. */
+/* Treats a VM's replication as paused until the time that the operator chose for its first copy. */
 static void pause_vms_until_first_copy_time(struct replicator *r)
 {
     for (unsigned i = 0; i < r->work.vms; i++) {
@@ -611,7 +613,8 @@ static bool handle_signals(struct replicator *r)
     return false;
 }
 
-/* Ticks faster during a failover, because an operator is waiting for it. */
+/* Returns the interval of the main loop. It is shorter during a failover, because an operator is waiting
+ * for it. */
 static int64_t main_loop_interval_ms(const struct replicator *r)
 {
     for (unsigned i = 0; i < r->work.vms; i++) {

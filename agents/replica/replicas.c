@@ -30,7 +30,7 @@
 
 #define REQUEST_MAX (1u << 20) /* large enough for a request that contains a stopped VM's definition */
 
-/* ---- the action `look` ---- */
+/* ---- the action `look`, which lists replicas and replication statistics ---- */
 
 /* Adds the sending side's statistics for a VM that is replicated to another site (docs/dev/data-formats.md).
  */
@@ -99,8 +99,9 @@ static void list_site_replicas(const char *path, struct json_object *received)
     }
 }
 
-/* Lists the statistics and replicas on a volume. The request is {"volume": PATH, "vms": [UUID…], "sites":
- * [NAME…]}, and the result is {"figures": {UUID: {…}}, "received": [{…}…]}. */
+/* Lists what a volume holds. The request is {"volume": PATH, "vms": [UUID…], "sites": [NAME…]}. In the
+ * result, "figures" maps each of those VMs' UUIDs to its statistics as a sender, and "received" lists the
+ * replicas from those sites. */
 static int list_replicas(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct json_object *vms = get_json(request, "vms"), *figures = json_object_new_object();
@@ -133,7 +134,8 @@ static uint64_t requested_failover_id(struct json_object *request)
     return json_object_get_uint64(get_json(request, "wish"));
 }
 
-/* Adapts the definition to this site and adds it to the result. */
+/* Adapts the VM's definition to this site, and adds it to the result as "xml". `copy` is true for a test
+ * copy. */
 static int put_adapted_definition(struct json_object *request, struct json_object *result, const char *xml,
                                   bool copy, struct err *err)
 {
@@ -147,7 +149,8 @@ static int put_adapted_definition(struct json_object *request, struct json_objec
     return RC_OK;
 }
 
-/* Puts the replicated firmware state where the agents expect it (D4). */
+/* Copies the replicated firmware state (UEFI variables and TPM) to the VM's firmware directory, where a
+ * start expects it (D4). */
 static int install_replicated_firmware(struct store *s, const char *xml, struct err *err)
 {
     struct placed_disk *image = calloc(DELTA_DISKS_MAX, sizeof *image);
@@ -168,8 +171,8 @@ static int install_replicated_firmware(struct store *s, const char *xml, struct 
     return rc;
 }
 
-/* Puts the transferred memory where the agents restore it from (H1). After a forced failover, the memory
- * is not used. */
+/* Installs the memory received from the primary site as the VM's saved state, so that the VM resumes from
+ * it (H1). After a forced failover, the memory is not used. */
 static int install_received_memory(struct store *s, struct json_object *result, struct err *err)
 {
     uint64_t tag = 0;
@@ -181,7 +184,7 @@ static int install_received_memory(struct store *s, struct json_object *result, 
     return rc;
 }
 
-/* Adds the settings from when the VM last ran at this site. */
+/* Adds to the result the cluster settings that the VM had when it last ran at this site, if any. */
 static void put_saved_vm_settings(const char *folder, struct json_object *result)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -193,7 +196,8 @@ static void put_saved_vm_settings(const char *folder, struct json_object *result
     }
 }
 
-/* Gives the guest the IP address that the primary site has specified for this site, if any. */
+/* If the primary site has specified an IP address for the guest at this site, adds a cloud-init disk that
+ * sets it to the definition in the result. */
 static int assign_guest_address(const char *folder, struct json_object *result, struct err *err)
 {
     struct source_report word;
@@ -214,8 +218,9 @@ static int assign_guest_address(const char *folder, struct json_object *result, 
 }
 
 /* Takes the VM over, so that it belongs to this site (H1, H2). Repeating the action gives the same result.
- * - Request: {"folder", "point", "networks": {OLD: NEW}, "wish": the failover request's number, or 0}
- * - Result: {"xml", "settings", "saved": the tag of the saved memory} */
+ * - Request: "folder" (the replica), "point", "networks" ({OLD: NEW}), and "wish" (the number of the
+ *   planned failover request, or 0 for a forced failover).
+ * - Result: "xml", "settings", and "saved" (the ID of the saved memory, if the VM is to resume from it). */
 static int take_over_replica(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct store s;
@@ -226,7 +231,8 @@ static int take_over_replica(struct json_object *request, struct json_object *re
         rc = requested_failover_id(request) != 0
                  ? store_check_vm_handed_over(&s, requested_failover_id(request), err)
              : s.state == STORE_TAKEN_OVER ? RC_OK
-                                           /* Voids any earlier failover request. */
+                                           /* A forced failover cancels any earlier request for a planned
+                                            * one. */
                                            : store_cancel_failover(&s, err);
         rc = rc == RC_OK ? store_fail_over_to_point(&s, requested_recovery_point(request), &xml, err) : rc;
         rc = rc == RC_OK ? put_adapted_definition(request, result, xml, false, err) : rc;
@@ -235,7 +241,7 @@ static int take_over_replica(struct json_object *request, struct json_object *re
         store_close(&s);
     }
     put_saved_vm_settings(message_get_text(request, "folder"), result);
-    if (rc == RC_OK && get_json(result, "saved") == NULL) { /* a resumed guest keeps its address */
+    if (rc == RC_OK && get_json(result, "saved") == NULL) { /* a guest resumed from memory keeps its IP */
         rc = assign_guest_address(message_get_text(request, "folder"), result, err);
     }
     if (rc == RC_OK) {
@@ -244,8 +250,9 @@ static int take_over_replica(struct json_object *request, struct json_object *re
     return rc;
 }
 
-/* Creates a test copy in the directory "copy" (H3). The request is {"folder", "point", "copy": PATH,
- * "network": NAME}, and the result is the test VM's {"xml"}. */
+/* Creates a copy of a replica for a test failover (H3). The request has "folder" (the replica), "point",
+ * "copy" (the directory for the copy) and "network" (for the test VM). The result is {"xml"}, the test
+ * VM's definition. */
 static int create_test_copy(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct store s;
@@ -260,8 +267,8 @@ static int create_test_copy(struct json_object *request, struct json_object *res
     return rc == RC_OK ? put_adapted_definition(request, result, xml, true, err) : rc;
 }
 
-/* Deletes a test copy. The request is {"folder", "copy", "disks": the test VM's disks, as the cluster
- * listed them}. */
+/* Deletes the copy made for a test failover. The request has "folder" (the replica), "copy" (the copy's
+ * directory) and "disks" (the test VM's disks, as the cluster listed them). */
 static int delete_test_copy(struct json_object *request, struct json_object *result, struct err *err)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
@@ -288,8 +295,9 @@ static int seed_replica(struct json_object *request, struct json_object *result,
                        : rc;
 }
 
-/* Moves the replica to another volume. The request is {"folder", "volume": PATH, "home": the replica's
- * directory on the site's own volume}. */
+/* Moves the replica to another volume. The request has "folder" (the replica), "volume" (the destination's
+ * path) and "home": the replica's directory on the volume that is configured for its site's replicas,
+ * where the new location is recorded. */
 static int move_replica(struct json_object *request, struct json_object *result, struct err *err)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
@@ -341,8 +349,9 @@ static int check_vm_can_resume_here(struct json_object *request, struct json_obj
     return rc;
 }
 
-/* Records a failover request. The request is {"folder", "memory": also move the memory, "precopy"}, and
- * the result is {"wish": the failover request's number}. */
+/* Records a request for a planned failover. In `request`, "folder" is the replica, "memory" asks to move
+ * the VM's memory too, and "precopy" to send it while the VM runs. The result is {"wish": the failover
+ * request's number}. */
 static int request_failover(struct json_object *request, struct json_object *result, struct err *err)
 {
     char site[4096];
@@ -351,7 +360,7 @@ static int request_failover(struct json_object *request, struct json_object *res
 
     if (rc == RC_OK) {
         store_site_dir(s.folder, site);
-        if (s.wanted == WANTED_NOT) { /* discard the reports on an earlier request */
+        if (s.wanted == WANTED_NOT) { /* discard the progress reports of an earlier request */
             failover_request_remove(site, s.uuid);
         }
         rc = store_request_failover(&s, err);
@@ -361,8 +370,12 @@ static int request_failover(struct json_object *request, struct json_object *res
     return rc;
 }
 
-/* Polls a failover request, which is cancelled unless this is called repeatedly. The request is {"folder",
- * "wish", "memory"}, and the result is {"state": wanted, given or called-off, "ran", "said", "said_ms"}. */
+/* Gets the state of a planned failover request and keeps it alive: it is cancelled unless this is called
+ * repeatedly.
+ * - Request: "folder", "wish" (the failover request's number), "memory" and "precopy".
+ * - Result: "state", which is "wanted" (pending), "given" (the primary site has released the VM) or
+ *   "called-off"; "ran" (the VM was running); "said" and "said_ms" (the primary site's last progress
+ *   report and its time); and "still_ms". */
 static int poll_failover(struct json_object *request, struct json_object *result, struct err *err)
 {
     char site[4096], said[FAILOVER_STATUS_SIZE];
@@ -384,8 +397,8 @@ static int poll_failover(struct json_object *request, struct json_object *result
     return rc;
 }
 
-/* Withdraws the failover request. Unless the VM was taken over, the primary site is then allowed to start
- * it again. The request is {"folder", "taken"}. */
+/* Withdraws the failover request of the replica in "folder". Unless "taken" says that this site has taken
+ * the VM over, the primary site is then allowed to start it again. */
 static int withdraw_failover(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct store s;

@@ -18,7 +18,7 @@
 
 #define FAILOVER_REQUESTS_MAX 64 /* most failover requests in one reply to the primary site's poll */
 #define FAILOVER_STATUS_SIZE  400
-#define FAILOVER_REFRESH_MS   500 /* the command rewrites its file at least this often */
+#define FAILOVER_REFRESH_MS   500 /* the operator's command rewrites its file at least this often */
 
 /* How a planned failover moves a running VM. Older versions of clusterd treat FAILOVER_PRECOPY as
  * FAILOVER_MEMORY. */

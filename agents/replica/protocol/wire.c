@@ -266,7 +266,7 @@ static int verify_peer_and_get_ca(gnutls_session_t tls, char authority[PKI_FINGE
  * peers run this program. */
 #define PRIORITY  "NORMAL:-VERS-ALL:+VERS-TLS1.3"
 #define BUSY_S    (WIRE_SILENT_MS / 1000 / 4)
-#define BUSY_MAX  (600 / BUSY_S) /* a peer that is busy for longer counts as hung */
+#define BUSY_MAX  (600 / BUSY_S) /* "busy" messages in 10 minutes; with more, the peer counts as hung */
 #define LINGER_MS 5000
 
 struct wire {

@@ -4,8 +4,9 @@
  * A message is a 4-byte big-endian length, a JSON object of that length, and as many data bytes as its
  * member "bytes" specifies (message.h). The primary site sends requests, and the replica site replies.
  *
- * Each host presents its libvirt certificate, and a site is identified by its CA certificate. This gives
- * the other cluster's hosts no access to libvirt here. Only an accepted site gets past the first message.
+ * Each host presents its libvirt certificate, and a site is identified by its CA certificate. Accepting
+ * that CA for replication does not give the other cluster's hosts access to libvirt here. The connection
+ * is closed after the first message unless an operator has accepted the site.
  */
 #ifndef CLUSTERD_REPLICA_WIRE_H
 #define CLUSTERD_REPLICA_WIRE_H
@@ -22,14 +23,14 @@
 #include "replica/protocol/message.h"
 
 #define WIRE_VERSION     1 /* the protocol version that this build speaks */
-#define WIRE_OLDEST      1 /* the oldest version that it understands */
+#define WIRE_OLDEST      1 /* the oldest protocol version that this build understands */
 #define WIRE_PORT        5414
 #define WIRE_SILENT_MS   20000 /* a connection that is silent this long counts as dead */
 #define WIRE_FINGERPRINT PKI_FINGERPRINT
 
 struct wire;
 
-/* True if the code reports a failure of the connection, rather than of a request. */
+/* True if the error code `rc` means that the connection failed, rather than just one request. */
 static inline bool wire_is_down(int rc)
 {
     return rc == RC_UNREACHABLE || rc == RC_TIMED_OUT;

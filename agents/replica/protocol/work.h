@@ -8,20 +8,20 @@
  *   "name"
  *   "addresses"    "10.0.0.1,10.0.0.2:5500": where to send VMs; "" if the site only sends to us
  *   "peer"         the site's CA fingerprint; "" if it is not paired yet
- *   "secret"       from the access key that the site gave us, or ""
+ *   "secret"       the secret in the access key that the site gave us, or ""
  *   "secret_hash"  SHA-256 of the secret that we gave the site, or ""
  *   "folder"       the volume for the site's replicas; "" if we accept none
- *   "share"        the bytes that its replicas may use on that volume; 0 for no limit
+ *   "share"        the bytes that its replicas can use on that volume; 0 for no limit
  *   "hears"        this node polls the site for failover requests (H1)
- *   "moves"        the site's operators may migrate VMs to this cluster
- *   "prove"        this node may run boot tests now (boot_test.h)
+ *   "moves"        the site's operators are allowed to migrate VMs to this cluster
+ *   "prove"        this node is allowed to run boot tests now (boot_test.h)
  *
  * A VM has:
  *   "name", "uuid", "site", "running", "suspended", "priority"
  *   "off"          the VM is stopped, and nothing is using its disks
  *   "paused"       its replication is paused
  *   "sync"         increases when an operator requests an immediate cycle
- *   "asked"        the number of a pending takeover query (see below), or 0
+ *   "asked"        the number of an open question whether the site has taken the VM over, or 0
  *   "leaving"      the VM is being saved, to move to the site with its memory (H1)
  *   "memory"       the path of that save file, or ""; "memory_tag" identifies the save
  *   "error"        why the stop or save has failed, or ""
@@ -30,24 +30,26 @@
  *   "busy"         an operation on the VM is in progress
  *   "changed"      increases at each start or stop
  *   "every_ms", "points", "limit"   the interval, recovery points to keep, and bandwidth limit
- *   "hours"        "22:00-06:00=1048576": limits by time of day (common/rate_hours.h)
+ *   "hours"        "22:00-06:00=1048576": bandwidth limits by time of day (common/rate_hours.h)
  *   "address"      "10.2.0.15/24": the guest's address at the replica site; "" to keep its own
- *   "begin_ms"     nothing is sent before this time
- *   "proven_ms"    the last successful boot test that clusterd knows of
+ *   "begin_ms"     nothing is sent before this wall-clock time
+ *   "proven_ms"    the time of the last successful boot test that clusterd knows of
  *   "disks"        "vda vdb": the disks to replicate; "" for all
  *   "folder"       the volume for the spool (vm_scratch_path())
  *
- * The replicator reports back with these commands, which clusterd answers once they are committed:
+ * The replicator (replica.c) reports back with these commands, which clusterd answers once they are
+ * committed:
  *   replica pair {"site", "peer"}
  *       A site has presented its secret, or has accepted ours.
  *   replica report {"vm", "state", "text"}
- *       The state has changed to copying, ok, behind, failed or unproven.
+ *       The state of the VM's replication has changed to copying, ok, behind, failed or unproven.
  *   replica report {"vm", "proven"}
  *       A boot test at the replica site has passed.
  *   site report {"site", "replicas", "unproven", "proven", "text"}
  *       The results of the boot tests in this cluster.
  *   replica report {"vm", "taken_over", "asked"}
- *       Whether the site has taken the VM over. "Yes" counts at any time; "no" answers query "asked".
+ *       Whether the site has taken the VM over. A "yes" is accepted at any time, a "no" only as the answer
+ *       to the question with the number "asked".
  *   replica give {"uuid", "site", "wish", "memory"}
  *       The site requests a failover of the VM, optionally with its memory (H1).
  *
@@ -81,14 +83,14 @@ struct work_site {
 struct work_vm {
     char name[NAME_SIZE], uuid[40], site[NAME_SIZE];
     bool running, off, paused, busy, ran, leaving;
-    bool suspended; /* the guest is paused; `paused` refers to its replication */
+    bool suspended; /* the guest is paused (whereas `paused` means that its replication is) */
     char memory[4096];
     uint64_t memory_tag;
     char error[300]; /* why the stop or save for a failover failed, or "" */
     uint64_t sync, asked, wish, changed;
     char priority[16];
     uint32_t every_ms, points;
-    uint64_t limit; /* bytes per second; 0 for no limit */
+    uint64_t limit; /* bandwidth limit in bytes per second; 0 for none */
     int64_t begin_ms, proven_ms;
     char hours[RATE_HOURS_SIZE], address[GUEST_ADDRESS_SIZE];
     char disks[512], folder[4096];
@@ -110,15 +112,16 @@ struct daemon {
     void *ctx;
 };
 
-/* Runs a command and discards its answer. Takes ownership of `args`. */
+/* Sends a command to clusterd and discards its answer. Takes ownership of `args`. */
 int daemon_run_command(const struct daemon *d, const char *command, struct json_object *args, struct err *e);
 /* Returns the answer to `vm show` with the VM's definition, owned by the caller, or NULL with e set. */
 struct json_object *daemon_fetch_vm_details(const struct daemon *d, const char *name, struct err *e);
 
-/* Fetches the work from clusterd. Keeps the old *w if that fails. */
+/* Fetches from clusterd the sites and VMs that this node must handle (`replica work`). Keeps the old *w if
+ * that fails. */
 int work_fetch_list_from_daemon(const struct daemon *d, struct work *w, struct err *e);
-/* Parses the answer. Missing members count as empty. A site or VM with an overlong or invalid member is
- * skipped. Always call work_fini() afterwards. */
+/* Parses clusterd's answer to `replica work`. Missing members count as empty. A site or VM with an
+ * overlong or invalid member is skipped. Always call work_fini() afterwards. */
 int work_parse_list(struct work *w, struct json_object *answer, struct err *e);
 void work_fini(struct work *w);
 const struct work_site *work_find_site_by_name(const struct work *w, const char *name);

@@ -24,12 +24,13 @@
 #include "replica/protocol/clock.h"
 #include "volume/volume.h"
 
-/* ---- the fleece image ---- */
+/* ---- the fleecing image, which preserves the old contents of overwritten blocks ---- */
 
-/* During a point-in-time read, QEMU saves the old contents of overwritten blocks in this qcow2 image. */
+/* During a point-in-time read, QEMU copies each block into a temporary qcow2 image before the guest
+ * overwrites it. QEMU calls this "fleecing". */
 
-/* The layout, in 64 KiB clusters: the header, the refcount table, its first refcount block, then the L1
- * table. */
+/* The layout of an empty qcow2 image, in 64 KiB clusters: the header, the refcount table, its first
+ * refcount block, then the L1 table. */
 #define CLUSTER 65536u
 #define PER_L1  ((uint64_t)CLUSTER / 8 * CLUSTER) /* disk bytes covered by one L1 entry */
 #define L1_AT   (3 * CLUSTER)
@@ -129,7 +130,8 @@ static int map_job_conflict_to_busy(int rc, struct err *e)
     return rc;
 }
 
-/* Returns RC_BUSY if the VM is being migrated or saved. Those operations must not wait for a capture. */
+/* Returns RC_BUSY if the VM is being migrated or saved, so that the capture gives way instead of delaying
+ * that operation. */
 static int check_vm_not_migrating(const struct capture *c, struct err *e)
 {
     static const char *const still[] = {"", "none", "completed", "failed", "cancelled"};
@@ -154,7 +156,8 @@ static int check_vm_not_migrating(const struct capture *c, struct err *e)
 
 /* ---- locking, and deferring signals during a capture ---- */
 
-/* QEMU has only one NBD server, so a VM's replication and its backup must take turns. */
+/* Takes the VM's capture lock. QEMU has only one NBD server, so a VM's replication and its backup cannot
+ * capture at the same time. */
 static int lock_capture(struct capture *c, struct err *e)
 {
     c->turn = c->uuid != NULL ? lock_take(TURNS, c->uuid, TURN_MS, e) : -1;
@@ -202,7 +205,7 @@ static bool has_capture_prefix(const char *name)
     return strncmp(name, CAPTURE_PREFIX, sizeof CAPTURE_PREFIX - 1) == 0;
 }
 
-/* Returns the number of our block jobs, or a negative error code. */
+/* Returns the number of QEMU block jobs that belong to a capture, or a negative error code. */
 static int count_capture_block_jobs(const struct capture *c, struct err *e)
 {
     AUTO_JSON struct json_object *jobs = NULL;
@@ -281,7 +284,7 @@ static int add_fleecing_image(const struct capture *c, const struct mark_disk *d
         return rc;
     }
     file = qmp_build_object("driver:s filename:s", "file", path);
-    cache = qmp_build_object("direct:b no-flush:b", false, true); /* the data need not survive a crash */
+    cache = qmp_build_object("direct:b no-flush:b", false, true); /* this image need not survive a crash */
     return qmp_call(c->qmp, "blockdev-add",
                     qmp_build_object("driver:s node-name:s file:o backing:s cache:o", "qcow2", node, file,
                                      d->node, cache),
@@ -296,7 +299,8 @@ static int start_nbd_server(const struct capture *c, struct err *e)
     return qmp_call(c->qmp, "nbd-server-start", qmp_build_object("addr:o", addr), NULL, e);
 }
 
-/* Creates the new mark and starts the fleecing jobs in one transaction. This defines the point in time. */
+/* Creates the new dirty bitmaps and starts the jobs that preserve overwritten blocks, all in one QMP
+ * transaction. That moment is the point in time that the capture reads. */
 static int start_bitmaps_and_fleecing_jobs(const struct capture *c, struct err *e)
 {
     struct json_object *steps;
@@ -404,8 +408,8 @@ static bool is_socket_listening(const char *path)
     return fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof to) == 0;
 }
 
-/* True if an earlier capture has left files. They are created before the QEMU objects and removed after
- * them. */
+/* True if an earlier capture has left its socket or temporary images. If it has not, QEMU has no leftovers
+ * either, because the files are created before QEMU's objects and removed after them. */
 static bool has_leftover_files(const struct capture *c)
 {
     bool left = access(c->socket, F_OK) == 0;
@@ -436,7 +440,7 @@ int capture_clean_up_leftovers(struct capture *c, struct err *e)
 
 /* ---- reading through QEMU's socket ---- */
 
-#define ASK_MAX  0xffff0000u /* largest NBD request, in whole blocks */
+#define ASK_MAX  0xffff0000u /* largest length in an NBD request, rounded down to 64 KiB */
 #define READ_MAX (1u << 20)
 #define LOOK_MS  50
 #define EXTENTS  4096
@@ -481,7 +485,8 @@ static int connect_to_disk_export(struct capture_reader *r, const struct mark_di
         nbd_add_meta_context(r->nbd, context) < 0 || nbd_connect_unix(r->nbd, r->c->socket) < 0) {
         return fail_nbd_read(r, e);
     }
-    /* Without the dirty bitmap's NBD metadata context, all blocks would appear clean. */
+    /* Fail if QEMU does not offer the requested NBD metadata context, because all blocks would then appear
+     * unchanged. */
     return nbd_can_meta_context(r->nbd, context) == 1
                ? RC_OK
                : err_set(e, RC_FAILED, "QEMU does not report the changed blocks of disk %s", d->name);
@@ -501,8 +506,8 @@ static int on_block_status(void *arg, const char *context, uint64_t offset, uint
     return 0;
 }
 
-/* Aborts the capture if the volume is nearly full or the VM is being migrated. The VMs' free space and the
- * migration take priority over the capture. */
+/* Fails if the volume is nearly full or the VM is being migrated. Free space for running VMs, and the
+ * migration, take priority over the capture. */
 static int check_capture_abort_conditions(struct capture_reader *r, struct err *e)
 {
     int64_t ms = monotonic_ms();
@@ -522,7 +527,8 @@ static int check_capture_abort_conditions(struct capture_reader *r, struct err *
     return check_vm_not_migrating(r->c, e);
 }
 
-/* Passes one piece to take(). If take() declines it, the capture's position stays at that piece. */
+/* Passes one range of a disk to the caller's take() callback. Unless that returns RC_OK, the capture's
+ * position stays at the start of the range, so that a later capture can continue there. */
 static int pass_data_to_callback(const struct capture_reader *r, unsigned disk, uint64_t at, const void *data,
                                  uint64_t len, struct err *e)
 {
@@ -571,7 +577,9 @@ static int pass_zeros_to_callback(const struct capture_reader *r, unsigned disk,
     return rc;
 }
 
-/* Reads [r->done, end), rounded to whole blocks. A block counts as zeros only if all of it is zero. */
+/* Passes the disk's contents from r->done to `end` to the callback, as a run of zeros if `zeros` is set.
+ * `end` is rounded to a block boundary: down for zeros and up for data, so that a block counts as zeros
+ * only if all of it is zero. */
 static int read_block_aligned_range(struct capture_reader *r, unsigned disk, uint64_t end, bool zeros,
                                     struct err *e)
 {
@@ -640,7 +648,7 @@ int capture_read_disks(struct capture *c, capture_take *take, void *ctx, struct 
         rc = connect_to_disk_export(r, &c->disks->disk[i], e);
         rc = rc == RC_OK ? read_disk(r, i, e) : rc;
         if (r->nbd != NULL) {
-            (void)nbd_shutdown(r->nbd, 0); /* else QEMU logs every disconnect */
+            (void)nbd_shutdown(r->nbd, 0); /* without a clean shutdown, QEMU logs every disconnect */
         }
         nbd_close(r->nbd);
     }

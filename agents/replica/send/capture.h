@@ -1,14 +1,14 @@
 /*
  * capture.h - reads a point-in-time view of all of a VM's disks while the VM keeps running.
  *
- * In one transaction for all disks, QEMU creates the next dirty bitmap (a "mark", see marks.h) and starts
- * saving the old contents of blocks that the guest overwrites (image fleecing). The changed blocks are
- * then read over QEMU's NBD socket. A capture lasts only as long as this reading, because each first write
- * to a block meanwhile costs the guest a copy. A capture never waits for the network.
+ * In one transaction for all disks, QEMU creates the next dirty bitmaps (a "mark", see marks.h) and starts
+ * saving the old contents of blocks that the guest overwrites ("image fleecing"). The changed blocks are
+ * then read over QEMU's NBD socket. A capture is kept as short as this reading, because during it the
+ * guest's first write to each block is slowed by that copy. A capture never waits for the network.
  *
- * The disks can also be read live, without a point in time. This suits large amounts, for which fleecing
- * would save too much. A bitmap created beforehand records the guest's writes, and a later capture sends
- * them.
+ * The disks can also be read live, without a point in time. This suits large amounts of data, for which
+ * fleecing would have to save too many blocks. A bitmap created beforehand records the guest's writes, and
+ * a later capture sends them.
  */
 #ifndef CLUSTERD_REPLICA_CAPTURE_H
 #define CLUSTERD_REPLICA_CAPTURE_H
@@ -24,7 +24,7 @@ struct capture {
     struct mark_disks *disks;
     /* The path of the NBD socket that QEMU creates. It must be short, and writable by QEMU's user. */
     const char *socket;
-    const char *folder; /* directory for the fleecing images */
+    const char *folder; /* directory for the temporary images that preserve overwritten blocks */
     uid_t uid;          /* QEMU's user */
     gid_t gid;
     uint64_t since; /* read the changes since this mark; 0 to read everything */
@@ -34,9 +34,9 @@ struct capture {
     /* The VM's UUID, used to check whether a migrating agent holds the VM's lock. If NULL, no lock is
      * checked or taken. */
     const char *uuid;
-    bool leaving; /* a migrating agent is waiting for this capture */
+    bool leaving; /* the agent that holds the VM's lock is waiting for this capture, so ignore the lock */
     bool precopy; /* a pre-copy migration waits for this capture (move/precopy.h) */
-    int turn;     /* lock fd that serializes replication and backup captures */
+    int turn;     /* fd of the lock that allows only one capture of the VM at a time */
     /* Freezes (hold is true) or thaws the guest's file systems. May be NULL. */
     void (*freeze)(void *ctx, bool hold);
     void *ctx;
@@ -47,13 +47,14 @@ struct capture {
     bool serving;
     /* The signal settings from before the capture. */
     sigset_t signals;
-    int orphaned; /* the signal that a parent's death sends */
+    int orphaned; /* the earlier PR_SET_PDEATHSIG signal, to be restored */
     pid_t parent;
 };
 
 /*
- * Starts a capture. Returns RC_BUSY if another job or backup is using the VM; try again later. Waits for
- * another capture of ours, because those are short. After an error, do not call capture_end_disk_export().
+ * Starts a capture. Returns RC_BUSY if another job or another program's backup is using the VM; try again
+ * later. If clusterd's own replication or backup is capturing the VM, waits instead, because captures are
+ * short. After an error, do not call capture_end_disk_export().
  *
  * Until capture_end_disk_export(), neither SIGTERM, Ctrl-C nor the parent's death terminates this process.
  * QEMU would otherwise keep saving overwritten blocks until the volume is full.
@@ -63,27 +64,29 @@ int capture_begin_disk_export(struct capture *c, struct err *e);
 #define CAPTURE_ZEROS (1ull << 30)
 
 /*
- * Reads the changed blocks in order, disk by disk, and passes each piece of at most DELTA_BLOCK bytes to
- * take(). For zeros, `data` is NULL, and a run can extend to the next multiple of CAPTURE_ZEROS. If take()
- * fails, capture_read_disks() returns its code, and another capture can continue with that piece. take() must
- * wait for nothing but the volume, because a live migration cannot complete during a capture and would
- * fail.
+ * capture_read_disks() reads the changed blocks in order, disk by disk, and passes them to the callback
+ * take(), at most DELTA_BLOCK bytes at a time. For a run of zeros, `data` is NULL, and the run can extend
+ * to the next multiple of CAPTURE_ZEROS. If take() returns anything but RC_OK, capture_read_disks()
+ * returns that code, and another capture can continue at the same position.
+ *
+ * take() must not block, except on writes to the volume, because a live migration cannot complete during a
+ * capture and would fail.
  */
 typedef int capture_take(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len,
                          struct err *e);
 int capture_read_disks(struct capture *c, capture_take *take, void *ctx, struct err *e);
 
-/* Ends the capture and releases the VM. The marks remain. */
+/* Ends the capture and releases its lock. The dirty bitmaps remain. */
 int capture_end_disk_export(struct capture *c, struct err *e);
 /*
- * Removes from QEMU what a killed process's capture has left. Returns RC_BUSY if another capture does not end
- * in time.
+ * Removes the jobs, exports and files that the capture of a killed process has left behind. Returns
+ * RC_BUSY if a running capture holds the lock for too long.
  */
 int capture_clean_up_leftovers(struct capture *c, struct err *e);
 
 /* Name prefix of the jobs, exports and nodes that a capture creates in QEMU. The disk's name follows it. */
 #define CAPTURE_PREFIX "clusterd-replica-"
 
-#define CAPTURE_LOCKS "/run/clusterd/vms" /* must match the agents' parameter lock_dir */
+#define CAPTURE_LOCKS "/run/clusterd/vms" /* the VMs' locks; must match the agents' parameter lock_dir */
 
 #endif

@@ -87,8 +87,9 @@ static void signal_task_alive(const struct cycle *c)
     }
 }
 
-/* Pauses and returns true if a request should be retried after a connection failure. This lets a large
- * transfer survive an outage of several minutes. *waited must start at 0. */
+/* If `rc` is a connection failure, sleeps and returns true so that the caller retries, for up to PATIENT_S
+ * in total. This lets a large transfer survive an outage of several minutes. *waited counts the seconds,
+ * and must start at 0. */
 static bool wait_for_reconnect(const struct cycle *c, int rc, int *waited)
 {
     if (!wire_is_down(rc) || *waited >= PATIENT_S) {
@@ -113,7 +114,7 @@ static int send_delta_with_retry(struct cycle *c, int fd, bool patient, struct e
 static void record_delta_sent(struct cycle *c)
 {
     if (c->head.point < c->there.newest) {
-        return; /* this delta was left in this host's spool, and another host has sent newer points since */
+        return; /* a stale delta from this host's spool: another host has sent newer points since */
     }
     if (c->head.last) {
         c->there.newest = c->base = c->head.point;
@@ -157,7 +158,8 @@ static int spool_disk_range(void *ctx, unsigned disk, uint64_t offset, const voi
     return spool_write_disk_range(&c->spool, disk, offset, data, len, e);
 }
 
-/* True if the guest should be frozen: it has an agent, and this point will be kept as a recovery point. */
+/* True if the guest's file systems should be frozen for this point. That needs a guest agent, and is done
+ * only for points that will be kept: a backup, or the first point of each hour. */
 static bool should_freeze_guest(const struct cycle *c)
 {
     return c->vm->agent &&
@@ -190,7 +192,7 @@ static int finish_recovery_point(struct cycle *c, struct err *e)
     return rc == RC_OK ? spool_finish_delta_part(&c->spool, true, e) : rc;
 }
 
-/* Spools all changes since c->since, up to one instant for all disks. */
+/* Writes to the spool all changes since the mark c->since, as they were at one instant on all disks. */
 static int capture_consistent_disk_changes(struct cycle *c, struct err *e)
 {
     struct freeze freeze = {.uuid = c->to != NULL ? c->to->vm->uuid : ""};
@@ -218,8 +220,8 @@ static int capture_consistent_disk_changes(struct cycle *c, struct err *e)
 }
 
 /*
- * Creates a point without fleecing, which is possible if nothing was written since the last point. Returns
- * 1 on success, 0 if the guest has written meanwhile, or a negative error code.
+ * Creates a point without reading the disks, which is possible if nothing was written since the last
+ * point. Returns 1 on success, 0 if the guest has written meanwhile, or a negative error code.
  */
 static int try_make_empty_recovery_point(struct cycle *c, struct err *e)
 {
@@ -252,12 +254,13 @@ static int make_recovery_point(struct cycle *c, bool still, struct err *e)
 /* ---- large transfers ---- */
 
 /*
- * Large transfers are the first copy, a resynchronization after the marks were lost, and the backlog after
- * a network outage.
+ * Large transfers are the first copy, a resynchronization after the dirty bitmaps were lost, and the
+ * backlog after a network outage.
  *
- * The disks are read live, so QEMU needs no fleecing and no capture stays open while a part is sent. A
- * mark created beforehand records the writes made meanwhile, and the next round sends them. Each block is
- * first compared with the replica's checksum, so an interrupted copy sends nothing twice.
+ * The disks are read live instead of at a point in time, so QEMU need not preserve overwritten blocks, and
+ * no capture stays open while data is sent. A mark created beforehand records the writes made meanwhile,
+ * and the next round of copying sends them. Each block is first compared with the replica's checksum, so
+ * an interrupted copy sends nothing twice.
  */
 
 #define ROUNDS 8
@@ -297,8 +300,8 @@ static bool checksums_equal(const struct block_sum *a, const struct block_sum *b
     return a->lo == b->lo && a->hi == b->hi;
 }
 
-/* Spools a piece that the replica lacks, or only counts it during count_bytes_to_copy(). `data` is NULL for
- * zeros. */
+/* Writes to the spool a range of a disk that the replica lacks. During count_bytes_to_copy(), only counts
+ * its bytes. `data` is NULL for zeros. */
 static int spool_or_count_missing_range(struct cycle *c, unsigned disk, uint64_t offset, const void *data,
                                         uint64_t len, struct err *e)
 {
@@ -329,8 +332,9 @@ static int spool_zeros_replica_lacks(struct cycle *c, unsigned disk, uint64_t of
     return rc;
 }
 
-/* The capture_take callback of a large transfer. Returns 1 to pause reading, so that a full part can be
- * sent or more checksums fetched. */
+/* The capture_take callback of a large transfer: writes a block to the spool unless the replica already
+ * has it. Returns 1 to pause reading when the current delta file is full and must be sent, or when more of
+ * the replica's checksums must be fetched. */
 static int spool_block_if_replica_differs(void *ctx, unsigned disk, uint64_t offset, const void *data,
                                           uint64_t len, struct err *e)
 {
@@ -344,7 +348,7 @@ static int spool_block_if_replica_differs(void *ctx, unsigned disk, uint64_t off
     }
     signal_task_alive(c);
     c->news->bytes += len;
-    if (!c->compare) { /* a new replica is all zeros */
+    if (!c->compare) { /* skip zeros: a new replica is all zeros already */
         return data != NULL ? spool_or_count_missing_range(c, disk, offset, data, len, e) : RC_OK;
     }
     if (data == NULL) {
@@ -356,7 +360,8 @@ static int spool_block_if_replica_differs(void *ctx, unsigned disk, uint64_t off
                : spool_or_count_missing_range(c, disk, offset, data, len, e);
 }
 
-/* Continues reading. Returns 1 if the network is needed, 0 at the end of the disks, or an error code. */
+/* Continues reading the disks into the spool. Returns 1 if it stopped because a full delta file must be
+ * sent or more checksums fetched, 0 at the end of the disks, or an error code. */
 static int spool_next_part_of_disks(struct cycle *c, struct err *e)
 {
     struct capture *k = &c->vm->capture;
@@ -365,13 +370,14 @@ static int spool_next_part_of_disks(struct cycle *c, struct err *e)
     if (rc != RC_OK) {
         return rc;
     }
-    k->point = 0; /* the mark now exists */
+    k->point = 0; /* the mark now exists, so later reads must not create it again */
     rc = capture_read_disks(k, spool_block_if_replica_differs, c, e);
     ended = capture_end_disk_export(k, rc >= RC_OK ? e : NULL);
     return rc >= RC_OK && ended != RC_OK ? ended : rc;
 }
 
-/* Makes the next read start at the first disk and create this mark (0 for none). */
+/* Makes the next read of the live disks start at the beginning of the first disk. That read first creates
+ * the mark with the number `mark`, unless it is 0. */
 static void restart_reading_at_first_disk(struct cycle *c, uint64_t mark)
 {
     struct capture *k = &c->vm->capture;
@@ -409,10 +415,9 @@ static int run_bulk_copy_round(struct cycle *c, struct err *e)
     int rc, sent = RC_OK;
 
     restart_reading_at_first_disk(c, mark);
-    rc = build_delta_head(
-        c, allocate_recovery_point_number(c),
-        /* The point's number differs from the mark's; a later capture completes the point. */
-        e);
+    rc = build_delta_head(c, allocate_recovery_point_number(c),
+                          /* A new point number, not the mark's. A later capture completes the point. */
+                          e);
     if (rc != RC_OK) {
         return rc;
     }
@@ -432,8 +437,8 @@ static int run_bulk_copy_round(struct cycle *c, struct err *e)
     return rc < RC_OK ? rc : sent;
 }
 
-/* Sends everything, or all changes since c->since, from the live disks. Repeats in rounds until few
- * changes remain for the final capture. */
+/* Sends the whole disks, or all changes since the mark c->since, reading them while the guest writes.
+ * Repeats with the blocks written meanwhile, until few remain for the final point-in-time capture. */
 static int run_bulk_disk_copy(struct cycle *c, struct err *e)
 {
     struct mark_disks *d = &c->vm->disks;
@@ -454,10 +459,10 @@ static int run_bulk_disk_copy(struct cycle *c, struct err *e)
         before = left;
         rc = run_bulk_copy_round(c, e);
         rc = rc == RC_OK ? marks_query_dirty_bitmaps(&c->vm->qmp, d, e) : rc;
-        c->compare = false; /* later rounds send only newly written blocks */
+        c->compare = false; /* later rounds send only newly written blocks, so they skip the checksums */
         left = marks_dirty_bytes(d, c->since);
         if (left > before / 2) {
-            break; /* the guest writes about as fast as the network sends */
+            break; /* no gain from more rounds: the guest writes about as fast as the network sends */
         }
     }
     return rc;
@@ -470,8 +475,8 @@ static uint64_t min_u64(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-/* Returns the temporary space needed. Data waits in the spool, one part at a time, and then in the backup
- * until it is applied to the images. */
+/* Returns the temporary space that a backup of `data` bytes needs. The data waits first in the spool, one
+ * delta file at a time, and then in the backup directory until it is applied to the images. */
 static uint64_t temporary_space_needed(const struct cycle *c, uint64_t data)
 {
     return min_u64(data, c->spool.part) + min_u64(data, STORE_DUE_BYTES + c->spool.part);
@@ -495,7 +500,8 @@ static int backup_check_space(struct cycle *c, struct err *e)
     (void)snprintf(path, sizeof path, "%s", c->to->site->folder);
     dir = dirname(path);
     if (stat(dir, &target) < 0 || stat(c->spool.folder, &spool) < 0 || target.st_dev != spool.st_dev) {
-        /* On separate file systems, the spool and the store each protect the space reserved for VMs. */
+        /* The spool and the backup are on separate file systems, so each one's own free space check is
+         * enough. */
         return RC_OK;
     }
     free_bytes = spool_free_bytes(&c->spool);
@@ -531,8 +537,8 @@ static int send_leftover_deltas(struct cycle *c, struct err *e)
     return RC_OK;
 }
 
-/* A resize needs a full comparison, because the new area of a device might contain non-zero data, and is
- * in no bitmap. */
+/* After a resize, all blocks must be compared with the replica, because the new area of a device might
+ * contain non-zero data that no dirty bitmap has recorded. */
 static bool was_any_disk_resized(const struct cycle *c)
 {
     return c->figures.disk_bytes != 0 &&
@@ -540,9 +546,9 @@ static bool was_any_disk_resized(const struct cycle *c)
 }
 
 /*
- * Merges all later marks into the mark of the replica's newest point, which recovers from any earlier
- * failed cycle. Sets *copy if a large transfer is needed: either that mark is missing, so all blocks must
- * be compared, or the changes are large.
+ * Finds what has changed since the replica's newest point, by merging all later marks into that point's
+ * mark. This also recovers from any earlier failed cycle. Sets *copy if a bulk copy is needed: either that
+ * mark is missing, so all blocks must be compared, or the changes exceed c->large.
  */
 static int find_changes_since_replica_point(struct cycle *c, bool *copy, struct err *e)
 {
@@ -598,8 +604,8 @@ static void record_unsent_bytes(struct cycle *c)
     }
 }
 
-/* Sets the amount of unsent data to report, so that the replica site can state the data loss if this site
- * fails. */
+/* Sets the amount of unsent data that the next request reports, so that the replica site can tell the
+ * operator how much was lost if this site fails. */
 static void set_unsent_bytes_to_report(struct cycle *c)
 {
     struct source *vm = c->vm;
@@ -610,15 +616,16 @@ static void set_unsent_bytes_to_report(struct cycle *c)
     }
 }
 
-/* Reports that no data is pending, because a stopped VM writes nothing more. */
+/* After a stopped VM's cycle, tells the replica site that no data is pending, because the VM writes
+ * nothing more. */
 static void report_no_unsent_data(struct cycle *c)
 {
     c->to->pending = 0;
     (void)send_replica_state_request(c->to, &c->there, NULL);
 }
 
-/* Returns the ID of the save that has paused the VM and is waiting for this cycle, or 0 if there is none
- * (H1). */
+/* If the VM is paused so that its memory can be saved for a move to the replica site, returns the ID of
+ * that save, which is waiting for this cycle (H1). Otherwise returns 0. */
 static int64_t id_of_save_awaiting_cycle(struct cycle *c)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -655,7 +662,8 @@ static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
         c->vm->disks.disk[i].backup = c->to->backup;
     }
     c->vm->capture.precopy = c->to->precopy;
-    /* No freeze in a pre-copy: QEMU might pause the guest while it is frozen. */
+    /* Do not freeze the guest's file systems while its memory is being sent (move/precopy.h), because QEMU
+     * might pause the guest while they are frozen. */
     c->vm->agent = c->vm->agent && !c->to->precopy;
     if (!c->to->backup) {
         set_unsent_bytes_to_report(c);

@@ -2,9 +2,9 @@
  * cycle.h - one replication cycle: sends a VM's disks, as of one instant, to the replica site as its
  * newest point.
  *
- * Each cycle runs in its own process, which may die at any moment; the next cycle cleans up and continues.
- * The replica's state (send_replica_state_request()) determines what is sent, so this site stores only
- * statistics.
+ * Each cycle runs in its own process, which might die at any moment; the next cycle cleans up and
+ * continues. What to send is decided from the state that the replica site reports
+ * (send_replica_state_request()), so this site needs to store only statistics.
  *
  * One rule ensures that no failure loses a change: QEMU keeps a point's dirty bitmaps until the replica
  * site has durably stored a later point (marks.h).
@@ -16,16 +16,18 @@
 
 /* A cycle's status, in memory shared with the scheduler, which reads it during and after the cycle. */
 struct cycle_status {
-    /* Set by the scheduler. If it is false, a cycle that needs a full copy fails with RC_BUSY. */
+    /* Set by the scheduler, which limits the number of simultaneous full copies. If it is false, a cycle
+     * that needs a full copy fails with RC_BUSY. */
     bool may_copy;
-    /* A full copy is running, because this is the first cycle or the bitmaps were lost. */
+    /* A full copy is running, because this is the first cycle, the dirty bitmaps were lost, or a large
+     * backlog of changes must be sent. */
     bool copying;
     uint64_t bytes, of; /* bytes read so far and in total, during a full copy */
     int64_t point_ms;   /* time of the replica's newest complete point; 0 if unknown */
     int64_t proven_ms;  /* time of the last successful boot test; 0 if none or unknown */
     char unproven[512]; /* why the last boot test failed; "" if it passed */
     struct err err;     /* why the cycle failed */
-    struct err omitted; /* why a backup lacks a disk */
+    struct err omitted; /* if a backup had to leave out a disk, the reason */
 };
 
 /*

@@ -185,8 +185,9 @@ static const struct mark *find_valid_dirty_bitmap(const struct mark_disk *d, uin
     return counted ? found : NULL;
 }
 
-/* Appends an action that merges all later marks into `keep`. Includes the same mark's bitmaps in backing
- * files, because a snapshot starts a new top image with an empty bitmap. */
+/* Appends a QMP transaction action that merges all later marks into `keep`, and returns false if there are
+ * none. Bitmaps of `keep` in backing files are merged too, because a snapshot starts a new top image with
+ * an empty bitmap. */
 static bool add_bitmap_merge_action(const struct mark_disk *d, const struct mark *keep,
                                     struct json_object *steps)
 {
@@ -210,7 +211,8 @@ static bool add_bitmap_merge_action(const struct mark_disk *d, const struct mark
     return true;
 }
 
-/* Removes the other bitmaps from the top image. Backing files are read-only, so they keep theirs. */
+/* Appends QMP transaction actions that remove our bitmaps, except `keep`, from the top image. Backing
+ * files are read-only, so they keep theirs. */
 static void add_bitmap_remove_actions(const struct mark_disk *d, const struct mark *keep,
                                       struct json_object *steps)
 {
@@ -224,7 +226,8 @@ static void add_bitmap_remove_actions(const struct mark_disk *d, const struct ma
     }
 }
 
-/* Updates `d` without querying QEMU: only `keep` remains, and it is recording. */
+/* Updates the cached list of marks in `d` without querying QEMU, to say that only mark `keep` remains and
+ * that it is recording. */
 static void keep_only_one_cached_bitmap(struct mark_disk *d, uint64_t keep)
 {
     const struct mark *m = keep > 0 ? find_valid_dirty_bitmap(d, keep) : NULL;
@@ -277,7 +280,8 @@ bool marks_bitmaps_are_merged(const struct mark_disks *d, uint64_t keep)
         const struct mark_disk *disk = &d->disk[i];
         const struct mark *m = find_valid_dirty_bitmap(disk, keep);
 
-        /* Bitmaps in backing files remain, but their contents have been merged. */
+        /* Only the top image is checked: later bitmaps stay in the read-only backing files even after they
+         * have been merged. */
         for (unsigned k = 0; k < disk->marks; k++) {
             if (disk->mark[k].number > keep && strcmp(disk->mark[k].node, disk->node) == 0) {
                 return false;

@@ -3,12 +3,12 @@
  * record the blocks written since one point.
  *
  * A mark has the number of the point at which it was created. Its bitmaps are named clusterd-NUMBER-DISK,
- * or clusterd-backup-NUMBER-DISK for backups. Bitmaps live as long as the QEMU process. Those in qcow2
- * images are persistent, and follow the VM wherever it moves.
+ * or clusterd-backup-NUMBER-DISK for backups. Bitmaps of qcow2 images are stored in the image, and so
+ * follow the VM wherever it moves. Other bitmaps live only as long as the QEMU process.
  *
  * One rule ensures that no change is lost: a point's bitmaps are kept until the replica site has durably
  * stored a later point. After any failure, marks_merge_dirty_bitmaps() merges all later bitmaps into them.
- * Too many blocks may then be sent, but never too few.
+ * Too many blocks might then be sent, but never too few.
  */
 #ifndef CLUSTERD_REPLICA_MARKS_H
 #define CLUSTERD_REPLICA_MARKS_H
@@ -28,10 +28,10 @@ struct mark {
 };
 
 struct mark_disk {
-    char name[32];   /* the disk's target, such as vda */
-    char device[64]; /* its alias in the domain XML, such as virtio-disk0 */
+    char name[32];   /* the disk's <target dev> name, such as vda */
+    char device[64]; /* the disk's alias in the domain XML, such as virtio-disk0 */
     bool backup;     /* use the backup marks, which are separate from replication's */
-    bool no_file;    /* a block device or network disk, which stores no bitmaps (STORAGE_TRACK) */
+    bool no_file;    /* a block device or network disk; its bitmaps are not stored in it */
     /* The disk is read-only. Its stored bitmaps are ignored, because QEMU cannot change them. */
     bool read_only;
     /* Set by marks_query_dirty_bitmaps(). */
@@ -54,13 +54,14 @@ int marks_query_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, struct 
 uint64_t marks_newest_bitmap_number(const struct mark_disks *d);
 /* Returns the total size of the disks. */
 uint64_t marks_total_disk_size(const struct mark_disks *d);
-/* Returns the bytes written since a mark. Before marks_merge_dirty_bitmaps(), a block in several bitmaps
- * counts once for each. */
+/* Returns the bytes written since mark `since`, including those that later marks recorded. A block that is
+ * in several bitmaps counts once for each, until marks_merge_dirty_bitmaps() has merged them. */
 uint64_t marks_dirty_bytes(const struct mark_disks *d, uint64_t since);
 /*
- * Merges all later marks into `keep`, lets it continue recording, and removes all others. With 0, removes
- * all marks. Returns RC_NOT_FOUND and changes nothing if a disk has no valid bitmap for `keep`; the caller
- * must then compare the blocks. After RC_OK, `d` is up to date, including the dirty bytes of `keep`.
+ * Merges all later marks into the mark `keep`, makes that one record again, and removes all others. If
+ * `keep` is 0, removes all marks. Returns RC_NOT_FOUND and changes nothing if a disk has no valid bitmap
+ * for `keep`; the caller must then compare all blocks with the replica. After RC_OK, `d` is up to date,
+ * including the dirty bytes of `keep`.
  */
 int marks_merge_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, uint64_t keep, struct err *e);
 

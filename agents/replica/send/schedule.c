@@ -7,11 +7,11 @@
 #include "common/rc.h"
 
 #define BUSY_MS     5000   /* retry delay while another job uses the VM */
-#define RETRY_MS    5000   /* delay after the first failure; doubles each time */
+#define RETRY_MS    5000   /* retry delay after a cycle's first failure; doubles with each further one */
 #define RETRY_MAX   300000 /* maximum retry delay */
-#define ASK_MS      10000  /* delay before a failed takeover query is repeated (H2) */
-#define LATE_CYCLES 3      /* a replica is behind if its newest point is this many cycles old */
-#define LATE_MS     60000  /* minimum age at which a replica counts as behind */
+#define ASK_MS      10000  /* retry delay for asking the replica site if it took the VM over (H2) */
+#define LATE_CYCLES 3      /* a replica is "behind" once its newest point is this many intervals old */
+#define LATE_MS     60000  /* a replica whose newest point is younger than this is never "behind" */
 
 const struct work_vm *schedule_find_work_vm(const struct work *w, const char *uuid)
 {
@@ -47,7 +47,7 @@ int schedule_sync_with_work_list(struct schedule *s, const struct work *w, int64
         if (known != NULL) {
             next[n] = *known;
             if ((w->vm[i].off && !known->off) || w->vm[i].asked != known->asked) {
-                next[n].due = now; /* a failover or a VM start might be waiting for this task */
+                next[n].due = now; /* due now: a failover or a VM start might be waiting for it */
             }
             next[n].asked = w->vm[i].asked;
             next[n].off = w->vm[i].off;
@@ -62,7 +62,7 @@ int schedule_sync_with_work_list(struct schedule *s, const struct work *w, int64
     }
     for (unsigned i = 0; i < s->turns; i++) {
         if (s->turn[i].runs && schedule_find_work_vm(w, s->turn[i].uuid) == NULL) {
-            next[n++] = s->turn[i]; /* kept until its task has finished */
+            next[n++] = s->turn[i]; /* keep a removed VM's entry until its task has finished */
         }
     }
     free(s->turn);
@@ -86,8 +86,8 @@ bool schedule_has_free_full_copy_slot(const struct schedule *s)
     return n < SCHEDULE_PARALLEL;
 }
 
-/* During a failover, a stopped VM sends its last changes only while the replica site still requests it
- * (H1). */
+/* Returns true if a cycle is allowed for the VM in its current state. During a planned failover, a stopped
+ * VM sends its last changes only while the replica site still requests that failover (H1). */
 static bool vm_is_allowed_to_send_changes(const struct schedule_entry *t, const struct work_vm *vm)
 {
     if (vm->paused) {
@@ -198,9 +198,9 @@ bool schedule_update_health(struct schedule_entry *t, const struct work_vm *vm, 
 
     late = late > LATE_MS ? late : LATE_MS;
     if (vm->asked != 0 ? t->failures == 0 : vm->paused || (!vm->running && !vm->off)) {
-        return false; /* the last report still applies */
+        return false; /* keep the health that was last reported */
     }
-    if (vm->asked != 0 /* the VM cannot start (H2) */ ||
+    if (vm->asked != 0 /* the query to the replica site failed, so the VM cannot start (H2) */ ||
         (!t->whole && t->failures > 0 && !is_transient_error(t->err.rc))) {
         set_health(t, "failed", t->err.msg);
     } else if (t->whole) {

@@ -16,21 +16,21 @@ struct schedule_entry {
     char uuid[40];
     /* When the next cycle is due, and when scheduling of this VM began. */
     int64_t due, since;
-    bool runs;                           /* a task for this VM is running */
-    bool copies;                         /* its cycle is making a full copy */
-    bool rests;                          /* its cycle began while the VM was stopped */
-    bool off;                            /* work_vm.off at the last update */
-    bool told;                           /* the replica site knows that the VM comes with its memory (H1) */
-    bool whole;                          /* the VM is stopped, and the replica has all its writes */
-    bool wanted;                         /* the replica site has just confirmed its failover request (H1) */
-    uint64_t changed;                    /* work_vm.changed when the last cycle began */
-    uint64_t asked;                      /* work_vm.asked at the last update */
-    uint64_t sync;                       /* the last handled work_vm.sync */
-    unsigned failures;                   /* consecutive failures */
-    struct err err;                      /* the last failure */
-    int64_t safe;                        /* time of the replica's newest point; 0 if unknown */
-    int64_t proven_ms;                   /* wall-clock time of the last passed boot test; 0 if unknown */
-    char unproven[512];                  /* why the last boot test failed; "" if it passed */
+    bool runs;          /* a child process for this VM is running: a cycle or a takeover query */
+    bool copies;        /* its cycle is making a full copy */
+    bool rests;         /* its cycle began while the VM was stopped */
+    bool off;           /* the VM was stopped (work_vm.off) in the previous work list */
+    bool told;          /* the replica site was told that the VM will move with its memory (H1) */
+    bool whole;         /* the VM is stopped, and the replica has all its writes */
+    bool wanted;        /* the replica site has just confirmed that it still wants the failover (H1) */
+    uint64_t changed;   /* the VM's start and stop counter (work_vm.changed) when the last cycle began */
+    uint64_t asked;     /* clusterd's open takeover question (work_vm.asked) in the previous work list */
+    uint64_t sync;      /* the operator's last handled request for an immediate cycle (work_vm.sync) */
+    unsigned failures;  /* consecutive failures */
+    struct err err;     /* the last failure */
+    int64_t safe;       /* time of the replica's newest point; 0 if unknown */
+    int64_t proven_ms;  /* wall-clock time of the last passed boot test; 0 if unknown */
+    char unproven[512]; /* why the last boot test failed; "" if it passed */
     char state[12], text[512];           /* the current health */
     char told_state[12], told_text[512]; /* the health last reported to clusterd */
 };
@@ -40,11 +40,12 @@ struct schedule {
     unsigned turns;
 };
 
-/* Adds and removes VMs to match the work. Returns RC_OK or RC_NO_MEMORY. */
+/* Adds and removes entries so that the schedule has the VMs in clusterd's work list `w`. Returns RC_OK or
+ * RC_NO_MEMORY. */
 int schedule_sync_with_work_list(struct schedule *s, const struct work *w, int64_t now);
 void schedule_fini(struct schedule *s);
-/* Returns the most overdue VM whose cycle is allowed to start now, or NULL. The caller must set its
- * `runs`. */
+/* Returns the entry of the most overdue VM whose cycle is allowed to start now, or NULL. The caller must
+ * set the entry's `runs` flag when it starts the cycle. */
 struct schedule_entry *schedule_pick_next_due_vm(const struct schedule *s, const struct work *w, int64_t now);
 /* True if the replica site should now be asked whether it has taken the VM over (H1, H2). */
 bool schedule_is_takeover_query_due(const struct schedule_entry *t, const struct work_vm *vm, int64_t now);

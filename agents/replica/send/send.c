@@ -15,7 +15,8 @@
 #define SUMS_MAX   (MESSAGE_DATA_MAX / 16) /* checksums per request */
 #define PIECE_MAX  (256 * 1024)
 #define PIECE_MIN  1024
-/* Minimum pieces per second under a bandwidth limit, so that the peer does not time out. */
+/* Under a bandwidth limit, a file is sent in at least this many chunks per second, so that the peer does
+ * not time out. */
 #define PIECES_A_S  4
 #define NS_A_SECOND 1000000000LL
 
@@ -108,8 +109,9 @@ static int connect_to_site_address(struct sender *s, const char *address, long m
 }
 
 /*
- * Connects to any host of the site. A host may be down or lack the volume, so all addresses are tried,
- * starting at one derived from the VM's UUID. If all fail, the error lists every cause.
+ * Connects to any host of the site. A host might be down or lack the volume for the replicas, so all
+ * addresses are tried, starting at one derived from the VM's UUID. If all fail, the error lists every
+ * cause.
  */
 static int connect_to_site(struct sender *s, struct err *e)
 {
@@ -311,13 +313,13 @@ int send_block_checksums_request(struct sender *s, const char *disk, uint64_t fi
 struct stream {
     int fd;
     uint64_t at, size;
-    uint64_t limit; /* the current limit in bytes per second, in force since `begin` */
+    uint64_t limit; /* bandwidth limit in bytes per second, in force since `begin` */
     struct timespec begin;
-    uint64_t from; /* the offset at `begin` */
+    uint64_t from; /* the file offset that was reached at time `begin` */
 };
 
-/* Applies the bandwidth limit for this time of day. If it has changed, pacing restarts from the current
- * offset. */
+/* Sets the bandwidth limit for this time of day. If it has changed, or on the `first` call, the rate is
+ * measured from the current time and offset. */
 static void update_rate_limit(struct stream *t, const struct work_vm *vm, bool first)
 {
     time_t now = time(NULL);

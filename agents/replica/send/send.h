@@ -2,7 +2,8 @@
  * send.h - the requests that the primary site sends to the replica site.
  *
  * The first request opens the connection, and a later one reopens it after a failure. Each request is
- * independent and may be repeated. A reply may take as long as the replica site keeps sending "busy".
+ * independent and safe to repeat. The wait for a reply is extended while the replica site keeps sending
+ * "busy" messages.
  */
 #ifndef CLUSTERD_REPLICA_SEND_H
 #define CLUSTERD_REPLICA_SEND_H
@@ -20,19 +21,19 @@ struct sender {
     const char *pki;
     const char *definition; /* the VM's definition if it is stopped (source.h), or NULL if it runs */
     bool backup;            /* the target is a backup directory (backup.c), not a site */
-    bool precopy;           /* QEMU is migrating the VM for switchover_run_precopy_or_cycle() */
+    bool precopy;           /* the VM's memory is being saved and sent while it runs (move/precopy.h) */
     struct wire *wire;      /* NULL if not connected */
-    bool paired;            /* the other site has accepted our secret, which can now be dropped */
-    bool taken_over;        /* the other site has reported a takeover (H2) */
-    int64_t pending;        /* unsent bytes to report to the other site; -1 if unknown */
-    void (*alive)(void);    /* called on any progress; may be NULL */
+    bool paired;            /* the other site has accepted our pairing secret, which is no longer needed */
+    bool taken_over;        /* the other site has reported that it has taken the VM over (H2) */
+    int64_t pending;        /* bytes of unsent disk changes to report to the other site; -1 if unknown */
+    void (*alive)(void);    /* called on progress, so that the task is not killed as hung; optional */
     /* Used only if `definition` is set. Returns true if the VM has not been started since the cycle began.
      * May be NULL. */
     bool (*stayed_off)(const struct sender *s);
-    const struct daemon *daemon; /* the replicator's link to clusterd; NULL in a backup */
+    const struct daemon *daemon; /* for calls to clusterd; NULL in a backup */
 };
 
-struct replica_state { /* the replica's state; the fields are as in struct store */
+struct replica_state { /* `there`: the replica exists; for the other fields see struct store */
     bool there, taken_over;
     uint64_t newest, coming;
     uint32_t parts;
@@ -71,7 +72,8 @@ int send_failover_poll(struct sender *s, struct failover_request out[FAILOVER_RE
 /* Reports on a failover request, and gets its state in *said. It is safe to call this repeatedly. */
 int send_failover_report(struct sender *s, const struct failover_report *g, enum failover_outcome *said,
                          struct err *e);
-/* Only opens the connection, which pairs the sites. */
+/* Opens the connection if necessary, without sending a request. The first connection to a site also pairs
+ * with it. */
 int send_ensure_connected(struct sender *s, struct err *e);
 /*
  * Sends the delta in `fd`, and returns once the other site has stored it durably. Resumes an interrupted
@@ -79,19 +81,21 @@ int send_ensure_connected(struct sender *s, struct err *e);
  */
 int send_delta(struct sender *s, int fd, const struct delta_head *head,
                void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e);
-/* Like send_delta(), for the VM's saved memory in the failover request `wish`. `sum` is its checksum
- * (agents/disk/state.h). */
+/* Like send_delta(), but sends the VM's saved memory for the failover request with the number `wish`.
+ * `sum` is the memory's checksum (agents/disk/state.h). */
 int send_memory(struct sender *s, int fd, uint64_t wish, const char *sum, struct err *e);
-/* Sends the first `bytes` of the memory while the save file is still growing. */
+/* Sends the VM's memory file up to offset `bytes`, while the save is still writing it. */
 int send_memory_part(struct sender *s, int fd, uint64_t wish, uint64_t bytes, struct err *e);
 /*
- * Asks the replica site to run its failover command for the VM (H1, switchover.h). `networks` is
- * "OLD=NEW,…" or "". With `dry`, the site only checks the migration. say() receives the command's output.
+ * Asks the replica site to run its failover command for the VM (H1, switchover.h). `networks` maps this
+ * site's network names to that site's, as "OLD=NEW,…", or is "". With `dry`, the site only checks the
+ * migration. With `live`, the memory is sent while the VM runs. say() receives the command's output.
  * Returns RC_OK once the VM runs at that site. Closing the connection cancels the migration.
  */
 int send_migration_request(struct sender *s, const char *networks, bool dry, bool live,
                            void (*say)(const char *text), struct err *e);
-/* Runs store_compute_block_checksums() at the other site. `n` is not limited. */
+/* Gets from the other site the checksums of `n` blocks of the replica's disk, starting at block `first`
+ * (store_compute_block_checksums()). A large `n` is split into several requests. */
 int send_block_checksums_request(struct sender *s, const char *disk, uint64_t first, size_t n,
                                  struct block_sum *out, struct err *e);
 

@@ -133,8 +133,9 @@ static bool has_connected_guest_agent(const struct domain *d)
     return false;
 }
 
-/* With `offline`, the domain is the helper from make_helper_domain_xml(), which opens some writable disks
- * read-only. */
+/* Fills s->disks with the writable disks to copy. If the VM is stopped (`offline`), read-only disks count
+ * too: the domain is then the helper from make_helper_domain_xml(), which opens some of the VM's writable
+ * disks read-only. */
 static int collect_disks_to_copy(struct source *s, const char *only, bool offline, struct err *e)
 {
     AUTO_FREE char *live = virDomainGetXMLDesc(s->dom, 0);
@@ -181,8 +182,8 @@ static int read_portable_vm_definition(struct source *s, struct err *e)
 
 /* ---- the VM's QEMU process ---- */
 
-/* Reads the user and group from the QEMU process itself, because a host may use a different user for each
- * VM. */
+/* Reads the user and group from the QEMU process itself, because a host might use a different user for
+ * each VM. */
 static int find_qemu_user(struct source *s, struct err *e)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -255,21 +256,23 @@ int source_open_running_vm(struct source *s, const char *uuid, const char *only,
 
 /* ---- a stopped VM ---- */
 
-#define MEMORY    "64" /* MiB for the helper QEMU; no guest uses it */
+#define MEMORY    "64" /* MiB of memory for the paused QEMU that opens a stopped VM's disks */
 #define NAME_ENDS "-replica"
 
 /*
- * The helper QEMU writes its bitmaps into the images, but no guest data. At the VM's next start, the new
- * modification times would look like a restored copy (D10). Each image therefore has a marker file next to
- * it until its old time is restored.
+ * The state for restoring the modification times of a stopped VM's images. The paused helper QEMU that
+ * opens them writes dirty bitmaps into them, though no guest data. At the VM's next start, the new times
+ * would make the images look as if they had been replaced by a restored copy (D10). Each image therefore
+ * has a marker file next to it until its old time is restored.
  */
 struct offline {
-    char uuid[VIR_UUID_STRING_BUFLEN]; /* of the helper domain; empty if there is none */
+    char uuid[VIR_UUID_STRING_BUFLEN]; /* UUID of the domain that opens the disks; "" if none */
     size_t n;
     struct offline_image {
         char path[IMAGE_PATH_SIZE], mark[IMAGE_PATH_SIZE + sizeof IMAGE_OPEN_MARK];
         struct timespec mtime;
-        /* False if a killed cycle left the marker file; mtime is then not the time of the VM's last write. */
+        /* True if this cycle created the image's marker file. False if a killed cycle had left one;
+         * `mtime` is then not the time of the VM's last write. */
         bool marked;
     } image[];
 };
@@ -287,7 +290,7 @@ static struct offline *record_image_mtimes(const struct domain *d)
             strlen(d->disks[i].file) >= sizeof image->path) {
             continue;
         }
-        fd = open(d->disks[i].file, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* refreshes the times on NFS */
+        fd = open(d->disks[i].file, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* refreshes NFS's cached mtime */
         if (fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode)) {
             (void)snprintf(image->path, sizeof image->path, "%s", d->disks[i].file);
             (void)snprintf(image->mark, sizeof image->mark, "%s" IMAGE_OPEN_MARK, d->disks[i].file);
@@ -299,7 +302,8 @@ static struct offline *record_image_mtimes(const struct domain *d)
     return r;
 }
 
-/* Stops the helper QEMU and restores the images' modification times. */
+/* Stops the paused QEMU that was started to open a stopped VM's disks, and restores the images'
+ * modification times. */
 static void close_stopped_vm_disks(struct source *s)
 {
     struct offline *r = s->offline;
@@ -323,9 +327,10 @@ static void close_stopped_vm_disks(struct source *s)
 }
 
 /*
- * Makes a disk read-only, for storage on which no image lock stops another host from starting the VM (S8).
- * Even a paused QEMU might write qcow2 metadata. IDE and SATA disks cannot be read-only, so the disk
- * becomes a virtio disk, with a unique alias.
+ * Makes a disk read-only in the helper domain that opens a stopped VM's disks. This is for storage without
+ * image locks, where another host could start the VM meanwhile (S8), because even a paused QEMU might
+ * write qcow2 metadata. IDE and SATA disks cannot be read-only, so the disk becomes a virtio disk, with a
+ * unique alias.
  */
 static void make_disk_read_only(xmlNode *disk, const char *target)
 {
@@ -340,7 +345,8 @@ static void make_disk_read_only(xmlNode *disk, const char *target)
     (void)xmlNewChild(disk, NULL, X("readonly"), NULL);
 }
 
-/* Copies a <disk> for the helper domain, keeping only its location and how QEMU opens it. */
+/* Copies a <disk> into the helper domain that opens a stopped VM's disks, keeping only its location and
+ * how QEMU opens it. */
 static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
 {
     static const char *const gone[] = {"address", "boot", "alias",  "iotune",
@@ -397,7 +403,8 @@ static char *make_helper_domain_xml(const struct domain *d)
     return out;
 }
 
-/* With autodestroy, libvirt stops the helper when the connection closes, even if this process is killed. */
+/* The domain is started with libvirt's autodestroy flag, so that it stops when the connection closes, even
+ * if this process is killed. */
 static int start_paused_helper_domain(virConnectPtr conn, const char *xml, char uuid[VIR_UUID_STRING_BUFLEN],
                                       struct err *e)
 {
@@ -422,7 +429,7 @@ bool source_vm_might_start_during_read(const char *definition)
         if (!is_regular_unshared_disk(disk) || !disk->writable) {
             continue;
         }
-        return !is_file_backed_disk(disk); /* the lock on the first image file prevents a start (C7) */
+        return !is_file_backed_disk(disk); /* if the first disk is a file, its lock prevents a start (C7) */
     }
     return false;
 }
@@ -475,15 +482,16 @@ void source_close(struct source *s)
 
 #define LOCKS        "/run/clusterd/freezes"
 #define LOCK_MS      2000
-#define FREEZE_MS    10000 /* guest applications may need time to flush their data */
+#define FREEZE_MS    10000 /* timeout for a freeze; guest applications might need time to flush */
 #define HOLD_MS      5000
 #define THAW_MS      (24L * 3600 * 1000)
 #define PAUSE_MAX_MS 5000
 
 enum { SAID_FD = 3, UNTIL_FD };
 
-/* Closes all descriptors except the pipes `said` and `until`. This process can outlive the cycle, so it
- * must not keep the cycle's locks and pipes open. */
+/* Closes all descriptors except the two pipes to the cycle, `said` and `until`, which become SAID_FD and
+ * UNTIL_FD. The process that freezes the guest can outlive the cycle, so it must not keep the cycle's
+ * locks and other pipes open. */
 static bool close_other_fds(int said, int until)
 {
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -501,7 +509,7 @@ static bool close_other_fds(int said, int until)
     return true;
 }
 
-/* Connects each time, because libvirtd may have restarted. */
+/* Opens a new libvirt connection for each attempt, because libvirtd might have restarted. */
 static bool thaw_guest(const char *uuid)
 {
     virConnectPtr conn;
@@ -529,7 +537,9 @@ static void retry_thawing_guest(const char *uuid)
     }
 }
 
-/* Runs in its own process. A per-VM lock keeps a late thaw from ending the next freeze. */
+/* Runs in its own process: freezes the guest's file systems, writes the result to the pipe `said`, and
+ * thaws them when the pipe `until` closes or after HOLD_MS. A per-VM lock keeps a delayed thaw from
+ * undoing the next cycle's freeze. */
 static void freeze_and_thaw_guest(const char *uuid, int said, int until)
 {
     struct pollfd end = {.fd = UNTIL_FD, .events = POLLIN};

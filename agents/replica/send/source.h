@@ -16,15 +16,17 @@ struct source {
     char socket[128], uuid[40];
     char *xml;  /* the VM's definition; owned */
     bool agent; /* the guest agent is connected */
-    /* For a stopped VM, the connection that keeps the helper QEMU alive. NULL for a running VM. */
+    /* For a stopped VM, the libvirt connection that keeps alive the paused QEMU that has its disks open.
+     * NULL for a running VM. */
     virConnectPtr keeper;
     struct offline *offline; /* for a stopped VM, cleanup data for source_close(); owned */
 };
 
 /*
  * Opens a running VM. `only` lists the disks to copy, as in "vda vdb", or is "" for all writable disks.
- * `folder` is the spool directory, which holds the fleecing images. `leaving` means that the agent that
- * has locked the VM is waiting for this cycle (agents/move/last_cycle.h).
+ * `folder` is the spool directory, which also holds a capture's temporary images. `leaving` means that the
+ * VM's lock is ignored, because the agent that holds it is waiting for this cycle
+ * (agents/move/last_cycle.h).
  *
  * Returns RC_OK; RC_NOT_FOUND if the VM is not running here; RC_BUSY if an agent has locked it; RC_REFUSED
  * if a disk cannot be replicated. Always call source_close() afterwards.
@@ -42,22 +44,25 @@ int source_check_no_shared_or_lun_disk(const struct source *s, const char *only,
  * A stopped VM also needs a cycle, because its last writes must reach the replica site.
  *
  * A helper QEMU opens the VM's disks and always stays paused, so no guest code runs. The helper holds the
- * image locks, so a start of the VM is refused briefly (C7), until the replicator notices and kills the
- * cycle. Block devices and network disks might have no such lock. The helper therefore never writes to
- * them, and the cycle is discarded if the VM has started (sender.stayed_off).
+ * image locks, so a start of the VM is refused briefly (C7), until the replication service (replica.c)
+ * notices and kills the cycle. Block devices and network disks might have no such lock. The helper
+ * therefore never writes to them, and the cycle is discarded if the callback `stayed_off` of struct sender
+ * finds that the VM has started.
  */
 
-/* True if no image lock is known to prevent the VM's start, so that the cycle needs sender.stayed_off. */
+/* True if the stopped VM could be started while its disks are read, because no image lock is known to
+ * prevent that. The caller must then set the callback `stayed_off` of struct sender, which detects such a
+ * start. */
 bool source_vm_might_start_during_read(const char *definition);
-/* Like source_open_running_vm(), for a stopped VM with this definition. Always call source_close(), which
- * stops the helper QEMU. */
+/* Like source_open_running_vm(), for a stopped VM with this definition. Starts a paused QEMU to open the
+ * disks. Always call source_close(), which stops it. */
 int source_open_stopped_vm(struct source *s, const char *definition, const char *only, const char *folder,
                            struct err *e);
 
 /* ---- freezing the guest ---- */
 
 /*
- * The guest agent freezes the file systems for the instant of a recovery point.
+ * QEMU's guest agent freezes the guest's file systems at the moment that a recovery point is captured.
  *
  * A guest that stays frozen is unusable, so a separate process thaws it: on request, when the caller has
  * died, or after a few seconds. That process repeats the thaw until it succeeds.
