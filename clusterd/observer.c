@@ -104,7 +104,7 @@ void observer_wait_for_disk(struct observer *o, const struct err *unread)
 void observer_fini(struct observer *o)
 {
     if (o->crashes_path[0]) {
-        crashes_end(o->crashes_path,
-                    o->timer != 0); /* only an operator stops an observer, so forget the past crashes */
+        /* Only an operator stops an observer, so forget the past crashes. */
+        crashes_end(o->crashes_path, o->timer != 0);
     }
 }

@@ -17,9 +17,9 @@
 #define OFFSET_MASK   UINT64_C(0x00fffffffffffe00)
 #define COMPRESSED    (UINT64_C(1) << 62)
 #define EXTENDED_L2   (UINT64_C(1) << 4)
-#define KNOWN_INCOMPATIBLE                                                                                   \
-    (UINT64_C(1) | UINT64_C(1) << 3 | EXTENDED_L2) /* bit 0: dirty; bit 3: compression type */
-#define KNOWN_AUTOCLEAR UINT64_C(1)                /* bitmaps */
+/* Bit 0: dirty; bit 3: compression type. */
+#define KNOWN_INCOMPATIBLE (UINT64_C(1) | UINT64_C(1) << 3 | EXTENDED_L2)
+#define KNOWN_AUTOCLEAR    UINT64_C(1) /* bitmaps */
 
 struct pass {
     struct qcow2_walk *w;
@@ -206,8 +206,8 @@ static int add_and_verify_snapshot_table(struct pass *p, uint64_t at, uint64_t n
             uint64_t size = align_to_8(SNAPSHOT_SIZE + read_big_endian(entry + 12, 2) +
                                        read_big_endian(entry + 14, 2) + read_big_endian(entry + 36, 4));
 
-            all = hash_bytes(all, entry,
-                             SNAPSHOT_SIZE - 4); /* the hash covers the snapshot's L1 offset and timestamp */
+            /* The hash covers the snapshot's L1 offset and timestamp. */
+            all = hash_bytes(all, entry, SNAPSHOT_SIZE - 4);
             rc = add_file_range_to_visit(p, at, size);
             at += size;
         }

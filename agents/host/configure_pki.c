@@ -597,8 +597,8 @@ static int set_additional_trusted_ca(const char *other, struct json_object *resu
                                    : "libvirt and QEMU now also trust the new certificate authority (CA)",
                                result, err)
                          : rc;
-        rc = rc == RC_OK ? pki_install_revocation_lists(result, err)
-                         : rc; /* signs the revocation list with the current CA */
+        /* Signs the revocation list with the current CA. */
+        rc = rc == RC_OK ? pki_install_revocation_lists(result, err) : rc;
         if (rc == RC_OK && one && unlink(PKI_DIR "/" OTHER) != 0) {
             rc = err_set(err, RC_IO, "cannot remove '" PKI_DIR "/" OTHER "': %s", strerror(errno));
         }

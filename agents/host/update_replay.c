@@ -15,9 +15,8 @@
 #include "host/update.h"
 
 #define WORK_DIR UPDATE_DIR "/replay"
-#define COPY_TRIES                                                                                           \
-    3 /* clusterd might write while its files are copied; the copy then fails its checksums                  \
-       */
+/* clusterd might write while its files are copied; the copy then fails its checksums. */
+#define COPY_TRIES 3
 #define SHOWN_MAX  20
 #define LINE_BYTES 300
 

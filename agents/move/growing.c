@@ -18,8 +18,8 @@
 #define HALF        "LibvirtQemudPart"
 #define WHOLE       "LibvirtQemudSave"
 #define HEADER_SIZE 92
-#define DATA_LEN_AT                                                                                          \
-    20 /* offset of data_len (uint32_t, host byte order): the bytes between header and QEMU's data */
+/* Offset of data_len (uint32_t, host byte order): the bytes between header and QEMU's data. */
+#define DATA_LEN_AT  20
 #define DATA_LEN_MAX (64u << 20)
 
 static const char *const words[] = {"grows", "whole", "given-up"};

@@ -323,8 +323,8 @@ static int copy_disks_while_vm_runs(void)
     int rc = backing_copy_all_files(&m, &why);
 
     rc = rc == RC_OK ? exact_run_initial_image_copy(&m, &why) : rc;
-    rc = rc == RC_OK && m.pace.total > 0 ? mirrors_refresh_job_states(&m, &why)
-                                         : rc; /* libvirtd might have restarted during that copy */
+    /* libvirtd might have restarted during that copy. */
+    rc = rc == RC_OK && m.pace.total > 0 ? mirrors_refresh_job_states(&m, &why) : rc;
     rc = rc == RC_OK ? start_block_copies(false) : rc;
     rc = rc == RC_OK ? mirrors_wait_until_copies_ready(&m, false, &why) : rc;
     rc = rc == RC_OK ? update_snapshot_image_paths(true) : rc;
@@ -332,8 +332,8 @@ static int copy_disks_while_vm_runs(void)
         mirrors_sync_files_with_timeout(&m);
     }
     rc = rc == RC_OK ? exact_copy_changes_until_caught_up(&m, &why) : rc;
-    return rc == RC_OK ? mirrors_wait_until_copies_ready(&m, false, &why)
-                       : rc; /* catch up with the latest writes */
+    /* Catch up with the latest writes. */
+    return rc == RC_OK ? mirrors_wait_until_copies_ready(&m, false, &why) : rc;
 }
 
 static int switch_disks_while_vm_paused(void)

@@ -21,9 +21,9 @@
 #define CONTEXT   "qemu:dirty-bitmap:" READING
 #define SOCKETS   "/run/clusterd/replica" /* AppArmor lets QEMU create sockets here */
 #define PATH_SIZE 100
-#define STATUS_REQUEST_MAX                                                                                   \
-    0xffff0000u /* NBD's maximum, aligned; more requests would pause the guest longer */
-#define RETRY_MS 100
+/* NBD's maximum, aligned; more requests would pause the guest longer. */
+#define STATUS_REQUEST_MAX 0xffff0000u
+#define RETRY_MS           100
 
 DEFINE_CLEANUP(cleanup_nbd, struct nbd_handle *, nbd_close)
 

@@ -25,8 +25,8 @@
 #define OCF_ROOT   "/usr/lib/ocf"
 #define VALIDATE_S "5"
 #define NO_PROGRAM "couldn't find command: "
-#define RAW_OPEN_RW                                                                                          \
-    9010000 /* from this version on, libvirt opens a writable raw image read-write immediately */
+/* From this version on, libvirt opens a writable raw image read-write immediately. */
+#define RAW_OPEN_RW 9010000
 
 /* Returns the path relative to the directory, or NULL if the path is not inside it. */
 static const char *path_relative_to_dir(const char *directory, const char *path)

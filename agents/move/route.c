@@ -21,9 +21,8 @@
  * host, but limited because the VM's lock is held. */
 #define ROUTE_MS  15000L
 #define ANSWER_MS 2000
-#define ANY_PORT                                                                                             \
-    16514 /* libvirt's TLS port, to probe a network; a refused connection counts as reachable                \
-           */
+/* libvirt's TLS port, to probe a network; a refused connection counts as reachable. */
+#define ANY_PORT 16514
 
 /* ---- reaching another node's libvirt: by TLS to an IP address (no name lookup), or by SSH ---- */
 

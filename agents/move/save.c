@@ -509,15 +509,15 @@ static int run_precopy(struct precopy *p, struct err *e)
     int rc = precopy_create_progress_file(p, e);
 
     rc = rc == RC_OK ? last_cycle_await_replica_catch_up(folder, ocf_now_ms() + ocf_left_ms() / 3, e) : rc;
-    rc = rc == RC_OK ? last_cycle_write_request_file(folder, "0", e)
-                     : rc; /* tag "0": only QEMU's own pause can trigger the last cycle (H1) */
+    /* Tag "0": only QEMU's own pause can trigger the last cycle (H1). */
+    rc = rc == RC_OK ? last_cycle_write_request_file(folder, "0", e) : rc;
     rc = rc == RC_OK ? precopy_run(p, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
     s.warm = (struct warm){.stopped = p->stopped, .summed = true, .bytes = p->bytes, .sum = p->sum};
-    warm_write_save_status(files.told, GROWING_WHOLE,
-                           NULL); /* for recover_interrupted_save(), if this process is killed */
+    /* For recover_interrupted_save(), if this process is killed. */
+    warm_write_save_status(files.told, GROWING_WHOLE, NULL);
     s.followed = false;
     if (virDomainDestroy(s.dom) < 0) {
         rc = err_set(e, RC_FAILED, "cannot stop QEMU: %s", virt_why());

@@ -364,8 +364,8 @@ bool steer_running_migration(void *arg, const struct pace *p)
         return true;
     }
     s->speed = previous_pass_rate(s, p, now);
-    left = p->left + (p->pass > 1 ? s->speed * (unsigned long long)since_ms / 2000
-                                  : 0); /* estimates what was left when the pass began */
+    /* Estimates what was left when the pass began. */
+    left = p->left + (p->pass > 1 ? s->speed * (unsigned long long)since_ms / 2000 : 0);
     s->pass = p->pass;
     gets_on = apply_convergence_steps_for_pass(s, left);
     if (p->pass > 1) {

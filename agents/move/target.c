@@ -278,8 +278,8 @@ static int prepare_user_chosen_target_disk(const char *disk, uint64_t bytes, str
     int rc = target_activate_logical_volume(disk, &activated, e);
 
     rc = rc == RC_OK ? check_user_chosen_target_disk(disk, bytes, &size, &id, e) : rc;
-    rc = rc == RC_OK ? check_or_zero_disk_ends(disk, size, was_disk_verified_empty(id), e)
-                     : rc; /* a disk verified earlier holds only this VM's partial copy, so it is zeroed */
+    /* A disk verified earlier holds only this VM's partial copy, so it is zeroed. */
+    rc = rc == RC_OK ? check_or_zero_disk_ends(disk, size, was_disk_verified_empty(id), e) : rc;
     target_deactivate_logical_volume(disk, activated);
     if (rc == RC_OK) {
         ocf_say("checked: %" PRIu64 ":%s", id, disk);
@@ -292,8 +292,8 @@ static int prepare_user_chosen_target_disk(const char *disk, uint64_t bytes, str
 int target_prepare_disk_for_copy(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
 {
     const struct target_driver *driver = target_find_driver_for_disk(disk);
-    xmlNode *described =
-        target_build_disk_xml(disk, (struct slice){0, 0}, e); /* checks that libvirt can use the disk */
+    /* Checks that libvirt can use the disk. */
+    xmlNode *described = target_build_disk_xml(disk, (struct slice){0, 0}, e);
     int rc;
 
     if (described == NULL) {

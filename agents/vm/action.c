@@ -282,8 +282,8 @@ static int run_action_with_timeout(struct action *a)
     if (row->hangs != NULL) {
         return bounded_run(execute_action, BOUNDED_KILL, row->hangs, NULL);
     }
-    assert(!action_has_requirement(a, NEEDS_LIBVIRT) &&
-           row->remote == NULL); /* without a child, libvirt or a remote host could hang the agent */
+    /* Without a child, libvirt or a remote host could hang the agent. */
+    assert(!action_has_requirement(a, NEEDS_LIBVIRT) && row->remote == NULL);
     return execute_action();
 }
 

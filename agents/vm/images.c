@@ -425,8 +425,8 @@ static void record_obsolete_overlays(struct images_scan *c, int pid)
             (!overlay->foreign &&
              image_open_state_in_qemu(pid, base, find_recorded_entry(c, base->entry.path)) == OPEN_WRITING)) {
             struct image_entry entry = overlay->entry;
-            bool scratch =
-                image_open_state_in_qemu(pid, overlay, NULL) != NOT_OPEN; /* a backup job's scratch file */
+            /* A backup job's scratch file. */
+            bool scratch = image_open_state_in_qemu(pid, overlay, NULL) != NOT_OPEN;
 
             entry.mtime_ns = scratch ? 0 : entry.mtime_ns;
             add_image_to_record(c, &entry, scratch ? IMAGE_KNOWN : IMAGE_OVERLAY);

@@ -151,8 +151,8 @@ static void add_vhost_ticks(struct buf *b, const struct qemu *list, size_t n, ui
 static void print_vm_usage_counters(struct buf *b, const struct qemu *q, uint64_t vhost_ticks,
                                     const char *devices)
 {
-    const char *stat =
-        strrchr(read_file_text(b, "/proc/%d/stat", (int)q->pid), ')'); /* the process name may contain ')' */
+    /* The process name may contain ')'. */
+    const char *stat = strrchr(read_file_text(b, "/proc/%d/stat", (int)q->pid), ')');
     uint64_t cpu = ticks_to_us(number_after_words(stat, 12) + number_after_words(stat, 13) + vhost_ticks),
              swap, disk;
     const char *io;
@@ -171,8 +171,8 @@ static void print_vm_usage_counters(struct buf *b, const struct qemu *q, uint64_
 
 static void print_host_usage_counters(struct buf *b)
 {
-    static const unsigned busy[] = {1, 2, 3, 6,
-                                    7}; /* user, nice, system, irq and softirq in the "cpu" line */
+    /* user, nice, system, irq and softirq in the "cpu" line. */
+    static const unsigned busy[] = {1, 2, 3, 6, 7};
     const char *stat = read_file_text(b, "/proc/stat");
     uint64_t ticks = 0, stall_us;
     struct timespec now;

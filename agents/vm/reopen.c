@@ -268,8 +268,8 @@ static int reopen_listed_images(virDomainPtr dom, xmlNode *list, struct err *e)
     rc = rc == RC_OK ? deactivate_block_nodes(&q, nodes, e) : rc;
     rc = rc == RC_OK ? check_no_guest_io(dom, e) : rc;
     rc = rc == RC_OK ? reopen_with_direct_io_toggled(&q, list, nodes, e) : rc;
-    rc = rc == RC_OK ? reopen_with_direct_io_toggled(&q, list, nodes, e)
-                     : rc; /* the second toggle restores the cache mode (C4) */
+    /* The second toggle restores the cache mode (C4). */
+    rc = rc == RC_OK ? reopen_with_direct_io_toggled(&q, list, nodes, e) : rc;
     return rc == RC_OK ? verify_images_reopened(list, qemu, e) : rc;
 }
 

@@ -110,8 +110,8 @@ static bool parse_resource_token(struct resource *x, struct reader *r, unsigned 
 static bool format_drbd_id(struct resource *x, char id[DISK_ID_SIZE])
 {
     (void)snprintf(id, DISK_ID_SIZE, "DRBD %s/%s", x->name, x->volume);
-    return disk_id_append_sorted_names(id, x->address, x->n, sizeof x->address[0]) &&
-           x->n > 1; /* without a peer, the disk is local to this host */
+    /* Without a peer, the disk is local to this host. */
+    return disk_id_append_sorted_names(id, x->address, x->n, sizeof x->address[0]) && x->n > 1;
 }
 
 bool drbd_find_resource_by_minor(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fenced)

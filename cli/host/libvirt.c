@@ -19,8 +19,8 @@
 #include "common/units.h"
 
 #define DEADLINE_MS "15000" /* SSH to a slow host takes several seconds */
-#define REACH_MS                                                                                             \
-    "30000" /* time limit for the agent to connect to a node's libvirt, trying TLS and then SSH */
+/* Time limit for the agent to connect to a node's libvirt, trying TLS and then SSH. */
+#define REACH_MS        "30000"
 #define URI_MAX         1024
 #define DISCARD_MS      "60000"
 #define KEPT_MAX        65536

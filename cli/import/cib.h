@@ -65,8 +65,8 @@ struct cib_match {
     regmatch_t part[CIB_MATCH_PARTS];
 };
 
-void cib_put_text_if_set(struct json_object *o, const char *key,
-                         const char *text); /* adds the member to `o` only if `text` is not NULL */
+/* Adds the member to `o` only if `text` is not NULL. */
+void cib_put_text_if_set(struct json_object *o, const char *key, const char *text);
 /* Returns an element's attribute (borrowed), or NULL. */
 const char *cib_attribute(const xmlNode *n, const char *name);
 /* cib_child() returns the first child element with this name, and cib_next_sibling_of_same_name() the next

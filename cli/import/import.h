@@ -28,10 +28,10 @@ struct import {
     struct json_object *cloned;     /* the IDs of the resources in clones, as keys with null values */
     struct json_object *refused;    /* {RESOURCE: true}: VMs that are left out because of their storage */
     struct json_object *mounted_at; /* {VOLUME: DIRECTORY}: where Pacemaker mounts each exclusive volume */
-    struct json_object
-        *storage; /* {RESOURCE: true}: Pacemaker storage resources that clusterd's volumes replace */
-    struct json_object
-        *remark; /* the remarks, keyed by kind and text: {"KIND TEXT": {"kind", "names", "text", "remedy"}} */
+    /* {RESOURCE: true}: Pacemaker storage resources that clusterd's volumes replace. */
+    struct json_object *storage;
+    /* The remarks, keyed by kind, text and remedy: {"KIND TEXT": {"kind", "names", "text", "remedy"}}. */
+    struct json_object *remark;
 };
 
 /* Adds a remark about the object `name`. Identical remarks are merged into one that lists all the names.

@@ -51,8 +51,8 @@ static void remark_on_unsupported_guest(struct import *im, struct json_object *r
                               "convert the guest to a libvirt/QEMU VM, or run it inside such a VM",
                               "the resource is a %s guest, and clusterd runs only libvirt/QEMU VMs",
                               others[i]);
-            put_json(im->vm_of, get_text(r, "id"),
-                     NULL); /* so that it is not also reported as an unsupported resource */
+            /* So that it is not also reported as an unsupported resource. */
+            put_json(im->vm_of, get_text(r, "id"), NULL);
         }
     }
 }

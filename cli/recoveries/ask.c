@@ -19,8 +19,8 @@
 struct rows {
     struct json_object *page[PAGES_MAX];
     unsigned pages;
-    int64_t
-        before; /* audit trail index before which the next page is fetched; 0 if there are no older rows */
+    /* Audit trail index before which the next page is fetched; 0 if there are no older rows. */
+    int64_t before;
 };
 
 /* The parameters of a search for recoveries in the audit trail. */

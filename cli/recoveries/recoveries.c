@@ -8,12 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LATE_MS                                                                                              \
-    900000 /* a VM start or a guest's boot this long after an event is treated as unrelated to it */
+/* A VM start or a guest's boot this long after an event is treated as unrelated to it. */
+#define LATE_MS     900000
 #define BEGIN_INDEX 10 /* an audit trail whose first row has a higher index lacks its beginning */
-#define TOGETHER_MS                                                                                          \
-    5000 /* VMs restarted within this time are assumed to have stopped for the same reason                   \
-          */
+/* VMs restarted within this time are assumed to have stopped for the same reason. */
+#define TOGETHER_MS 5000
 
 /* What the parser can recognize only by a phrase in an audit trail row's text or reason. */
 enum phrase {
@@ -80,8 +79,8 @@ struct known_vm {
 
 struct known_node {
     char node[NAME_SIZE];
-    int64_t up_ms,
-        down_ms; /* up_ms: when the node last joined after a boot; down_ms: when it was last confirmed off */
+    /* up_ms: when the node last joined after a boot; down_ms: when it was last confirmed off. */
+    int64_t up_ms, down_ms;
     enum recovery_how how;
 };
 
@@ -715,8 +714,8 @@ void recoveries_add_waiting_vm(struct recoveries *r, const char *vm, const char 
     }
     if (p != NULL) {
         p->state = p->state == RECOVERED_FAILED ? p->state : RECOVERED_WAITING;
-        p->closed = starts_with_phrase(
-            why, NO_RESTART); /* a VM with priority=none is never restarted automatically */
+        /* A VM with priority=none is never restarted automatically. */
+        p->closed = starts_with_phrase(why, NO_RESTART);
         copy_without_rule_citations(p->error, sizeof p->error, why);
     }
 }

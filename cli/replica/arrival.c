@@ -129,8 +129,8 @@ int arrival_add_vm_to_cluster(struct cli *c, const char *name, struct json_objec
     if (out_get(answer, "saved") != NULL) { /* the VM resumes from saved memory */
         put_json(args, "saved", json_object_get(out_get(answer, "saved")));
     } else {
-        put_int(args, "saved",
-                0); /* "saved" being present tells the daemon that the VM comes from a replica or backup */
+        /* "saved" being present tells the daemon that the VM comes from a replica or backup. */
+        put_int(args, "saved", 0);
     }
     rc = client_call(c, "vm add", args, &result, &err);
     if (rc != 0) {

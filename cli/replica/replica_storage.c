@@ -9,9 +9,8 @@
 #include "request/query.h"
 #include "received.h"
 
-#define MOVE_MS                                                                                              \
-    86400000 /* time limit for moving a replica: one day, enough for terabytes on a slow volume              \
-              */
+/* Time limit for moving a replica: one day, enough for terabytes on a slow volume. */
+#define MOVE_MS 86400000
 
 /* Returns the reply to `site list` (owned by the caller), or NULL if the query fails. */
 static struct json_object *list_sites(struct cli *c)

@@ -9,9 +9,9 @@
 #include "received.h"
 #include "common/units.h"
 
-#define CALL_MS                                                                                              \
-    1800000 /* time limit for one action of `replicas`, which might first have to write received changes     \
-               into the disk images */
+/* Time limit for one action of `replicas`, which might first have to write received changes into the disk
+ * images. */
+#define CALL_MS        1800000
 #define BUSY_MS        120000 /* how long to retry while the replica is busy, for example receiving an update */
 #define BEAT_MS        400    /* poll interval; shorter than FAILOVER_REFRESH_MS */
 #define FIRST_REPLY_MS 20000  /* how long to wait for the primary site's first response */

@@ -12,8 +12,8 @@
 /* The result of a handover. In the functions below, `replica` is an entry from
  * replicas_read_state_from_volumes(). */
 struct switch_handover {
-    int64_t
-        wish; /* ID of the handover request that the primary site granted; 0 if that site did not respond */
+    /* ID of the handover request that the primary site granted; 0 if that site did not respond. */
+    int64_t wish;
     bool ran; /* the VM was running before the handover */
     /* In a live failover, when the VM was paused (ms since 1970). It is 0 if the VM must boot instead of
      * resuming. */

@@ -13,11 +13,10 @@
 #define POLL_MS    1000
 #define OUTCOME_MS 120000
 #define HANDOVER_S 5 /* seconds to send the last changes and start the VM at the other site */
-#define LOAD_RATE                                                                                            \
-    (500u << 20) /* assumed bytes per second at which the other site loads the VM's saved memory */
-#define NOTHING_TO_ASK                                                                                       \
-    2 /* returned by check_replica_ready() for a dry run on a VM that has no replica yet                     \
-       */
+/* Assumed bytes per second at which the other site loads the VM's saved memory. */
+#define LOAD_RATE (500u << 20)
+/* Returned by check_replica_ready() for a dry run on a VM that has no replica yet. */
+#define NOTHING_TO_ASK 2
 
 /* A VM that is being migrated to another site. */
 struct site_move {

@@ -122,8 +122,8 @@ const char *names_find_known_synonym(const char *word, const char *const *known,
 
 bool names_is_synonym_or_opposite(const char *word)
 {
-    bool foreign = strncasecmp(word, "un", 2) ==
-                   0; /* "un…" is an opposite, not a typo: never suggest "fence" for "unfence" */
+    /* "un…" is an opposite, not a typo: never suggest "fence" for "unfence". */
+    bool foreign = strncasecmp(word, "un", 2) == 0;
 
     for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++) {
         foreign = foreign || word_is_in_synonym_row(i, word);

@@ -222,8 +222,8 @@ static void print_migration_steps(struct progress *p, struct json_object *op, co
 static void print_blocked_vms(struct progress *p, struct json_object *op)
 {
     struct json_object *list = out_get(op, "blocked");
-    bool stay = strcmp(out_text(op, "kind"), "volume-drain") ==
-                0; /* a volume drain skips blocked VMs instead of waiting for them */
+    /* A volume drain skips blocked VMs instead of waiting for them. */
+    bool stay = strcmp(out_text(op, "kind"), "volume-drain") == 0;
 
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);

@@ -204,8 +204,8 @@ static void read_host_states(const struct inspection *in, unsigned here, struct 
     struct json_object *mine = membership_facts(in, here);
 
     plan->exists = host_corosync_conf(in, here) != NULL && !out_is_null(mine, "key");
-    plan->has_ca =
-        strcmp(out_text(mine, "ca_cluster"), plan->cluster) == 0; /* ignore an earlier cluster's CA */
+    /* Ignore an earlier cluster's CA. */
+    plan->has_ca = strcmp(out_text(mine, "ca_cluster"), plan->cluster) == 0;
     plan->empty = true;
     for (unsigned i = 0; i < plan->nodes; i++) {
         struct json_object *own = membership_facts(in, i);

@@ -12,10 +12,9 @@
 
 #define START_MS   700 /* time for libvirt to start QEMU (tests/bench/README.md) */
 #define INSPECT_MS 20000
-#define ARMING_MS                                                                                            \
-    5000 /* how long to wait for watchdogs; a node announces its own about 2 s after joining                 \
-          */
-#define POLL_MS 300
+/* How long to wait for watchdogs; a node announces its own about 2 s after joining. */
+#define ARMING_MS 5000
+#define POLL_MS   300
 
 /* Reads corosync's current timeouts. The values from the validation before the setup are outdated, because
  * corosync has since been started or gained a node. */

@@ -6,9 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define RATE_MIN                                                                                             \
-    (UINT64_C(64) << 10) /* The lowest allowed rate. A slower copy would appear to be stalled.               \
-                          */
+/* The lowest allowed rate. A slower copy would appear to be stalled. */
+#define RATE_MIN (UINT64_C(64) << 10)
 #define RATE_MAX (UINT64_C(1) << 50)
 #define RATE_HELP                                                                                            \
     "use a rate such as 100M or 1.5GiB/s (binary units), 100MB/s (decimal) or 800Mbit/s, or 'none' for no "  \

@@ -99,8 +99,8 @@ void adapt_cache_mode(struct domain *d, struct buf *said)
         }
         if (driver == NULL && (driver = xmlNewDocNode(d->tree, NULL, X("driver"), NULL)) != NULL) {
             (void)xmlSetProp(driver, X("name"), X("qemu"));
-            (void)xmlAddPrevSibling(k->node->children,
-                                    driver); /* the disk has a <source>, so `children` is not NULL */
+            /* The disk has a <source>, so `children` is not NULL. */
+            (void)xmlAddPrevSibling(k->node->children, driver);
         }
         (void)xmlSetProp(driver, X("cache"), X("none"));
         describe_disk(k, name);

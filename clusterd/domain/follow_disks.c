@@ -65,8 +65,8 @@ static void update_disk_source(struct follow_context *c, const struct domain_dis
         xml_edit_set_attribute(&c->edit, disk->node, "type", now->type);
     }
     follow_replace_child(c, disk->node, now->node, "source");
-    follow_replace_child(c, disk->node, now->node,
-                         "auth"); /* older XML has <auth> here instead of inside <source> */
+    /* Older XML has <auth> here instead of inside <source>. */
+    follow_replace_child(c, disk->node, now->node, "auth");
     if (xml_child(disk->node, "backingStore", false) != NULL) {
         follow_replace_child(c, disk->node, now->node, "backingStore");
     }

@@ -8,12 +8,11 @@
  */
 #include "journal/internal.h"
 
-#define NODES_PER_HEARTBEAT                                                                                  \
-    8 /* the periodic interval grows by one heartbeat interval per this many nodes                           \
-       */
+/* The periodic interval grows by one heartbeat interval per this many nodes. */
+#define NODES_PER_HEARTBEAT 8
 
-#define DISK_WAIT_MAX                                                                                        \
-    5 /* longest disk wait, in election timeouts, to allow for; a slower disk might be hung */
+/* Longest disk wait, in election timeouts, to allow for; a slower disk might be hung. */
+#define DISK_WAIT_MAX     5
 #define DISK_WAIT_KEPT_MS 10000 /* the disk latency estimate expires after this long without a write */
 
 #define DELAYS_ALLOWED 4 /* message delays that a timeout allows for: STAND, VOTE, APPEND and one spare */

@@ -38,8 +38,8 @@ struct jlog;
 struct wit_label {
     struct journal_uuid cluster;
     uint64_t incarnation; /* changes at each initialization; 0 if the disk has no usable label */
-    uint32_t
-        slots; /* The number of per-node areas for journal copies. A node with a higher ID has no area. */
+    /* The number of per-node areas for journal copies. A node with a higher ID has no area. */
+    uint32_t slots;
     /* The size in bytes of each half of a node's area. The label stores it, because nodes might see
      * different disk sizes. */
     uint64_t half;
@@ -143,8 +143,8 @@ struct jwitness {
     struct wit_head own;
     uint64_t beats;   /* this node's highest heartbeat number known to be on the disk */
     uint64_t written; /* the heartbeat number in the header that is being written */
-    struct wit_copy
-        copy; /* The journal copy that this run of the daemon writes. copy.gen is 0 if there is none. */
+    /* The journal copy that this run of the daemon writes. copy.gen is 0 if there is none. */
+    struct wit_copy copy;
     struct wit_copy grown; /* The value that `copy` gets once the current batch has been written. */
     uint64_t gens;
     /* The index of the last entry in this node's journal copy when the last read of the headers began. It

@@ -81,8 +81,8 @@ bool wit_block_has_foreign_data(const uint8_t *block)
 
     rd_init(&r, block, WIT_BLOCK);
     if (rd_u64(&r) == LABEL_MAGIC) {
-        return rd_u8(&r) >
-               JOURNAL_FORMAT; /* keep a newer version's label (A13); a torn one can be overwritten */
+        /* Keep a newer version's label (A13); a torn one can be overwritten. */
+        return rd_u8(&r) > JOURNAL_FORMAT;
     }
     for (size_t i = 0; i < WIT_BLOCK; i++) {
         if (block[i] != 0) {

@@ -52,8 +52,8 @@ static int begin_certificate(struct cert_and_key *m, const char *org, const char
                                                 GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0)
                  : rc;
     rc = rc == 0 ? gnutls_rnd(GNUTLS_RND_NONCE, serial, sizeof serial) : rc;
-    serial[0] = (unsigned char)((serial[0] & 0x3f) |
-                                0x40); /* makes the serial number positive, and of constant length */
+    /* Makes the serial number positive, and of constant length. */
+    serial[0] = (unsigned char)((serial[0] & 0x3f) | 0x40);
     rc = rc == 0 ? gnutls_x509_crt_set_version(m->cert, 3) : rc;
     rc = rc == 0 ? gnutls_x509_crt_set_serial(m->cert, serial, sizeof serial) : rc;
     rc = rc == 0 ? gnutls_x509_crt_set_key(m->cert, m->key) : rc;

@@ -100,8 +100,8 @@ static int fill_crl(gnutls_x509_crl_t crl, gnutls_x509_crt_t ca, const char *lis
     size_t size = 0;
     int rc = gnutls_x509_crl_set_version(crl, 2);
 
-    rc = rc == 0 ? gnutls_x509_crl_set_this_update(crl, now - DAY)
-                 : rc; /* backdated, so that hosts with slow clocks accept the CRL */
+    /* backdated, so that hosts with slow clocks accept the CRL. */
+    rc = rc == 0 ? gnutls_x509_crl_set_this_update(crl, now - DAY) : rc;
     rc = rc == 0 ? gnutls_x509_crl_set_next_update(crl, gnutls_x509_crt_get_expiration_time(ca)) : rc;
     while (rc == 0 && next_serial(&list, serial, &size)) {
         rc = gnutls_x509_crl_set_crt_serial(crl, serial, size, now - DAY);

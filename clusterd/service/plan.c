@@ -9,9 +9,9 @@
 #include "core/op/op.h"
 #include "core/volume/volume_identity.h"
 
-#define ROUNDS_MAX                                                                                           \
-    8 /* limit on simulated decision passes; a drain creates its migrations in one, and chooses their        \
-         targets in the next */
+/* Limit on simulated decision passes; a drain creates its migrations in one, and chooses their targets in the
+ * next. */
+#define ROUNDS_MAX 8
 
 int plan_init(struct plan *p, const struct view *v, struct err *err)
 {
@@ -142,8 +142,8 @@ int plan_command(struct plan *p, struct event *e, struct err *err)
     if (e->kind == EV_CMD_VM_MIGRATE) {
         p->migrates = true;
         p->mode = migrate_requested_mode(e);
-        text_copy(e->by, sizeof e->by,
-                  "dry run"); /* mark it as an operator's command, so that its --to is binding */
+        /* Mark it as an operator's command, so that its --to is binding. */
+        text_copy(e->by, sizeof e->by, "dry run");
         if (event_put(e, "restart", "yes") != 0) {
             return err_set(err, RC_NO_MEMORY, "out of memory");
         }

@@ -250,8 +250,8 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
         break;
     case RUN_FIRMWARE:
         firmware_on_copy_done(&sh->firmware, r, res);
-        inventory_request_refresh(&sh->inventory,
-                                  true); /* the VM's first start may be waiting for this inventory */
+        /* The VM's first start may be waiting for this inventory. */
+        inventory_request_refresh(&sh->inventory, true);
         break;
     case RUN_SYNC:
         if (writes_handle_flush_result(&sh->writes, r, res)) {

@@ -85,8 +85,8 @@ static int make_cloud_init_image(const char *path, const char *mac, const char *
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
     write_network_config(&network, mac, address);
-    append_format(&meta, "instance-id: clusterd-%lld\n",
-                  (long long)time(NULL)); /* a new ID makes cloud-init apply the config */
+    /* A new ID makes cloud-init apply the config. */
+    append_format(&meta, "instance-id: clusterd-%lld\n", (long long)time(NULL));
     rc = fat_build_image(image, "CIDATA",
                          (const struct fat_file[]){{"meta-data", meta.data},
                                                    {"user-data", user_data},

@@ -430,8 +430,8 @@ static void report_test_results(const struct boot_tester *p, const struct work_s
     message_put_number(args, "unproven", unproven);
     message_put_number(args, "proven", (uint64_t)proven_ms);
     put_text(args, "text", text);
-    (void)daemon_run_command(p->daemon, "site report", args,
-                             NULL); /* if this fails, the results are sent again after the next test */
+    /* If this fails, the results are sent again after the next test. */
+    (void)daemon_run_command(p->daemon, "site report", args, NULL);
 }
 
 int boot_test_run_next_due(const struct boot_tester *p, const struct work_site *site, struct err *e)

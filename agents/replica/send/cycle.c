@@ -506,8 +506,8 @@ static int backup_check_space(struct cycle *c, struct err *e)
     }
     free_bytes = spool_free_bytes(&c->spool);
     if (c->since == 0 && !has_space_for_backup(c, data, free_bytes)) {
-        rc =
-            count_bytes_to_copy(c, &data, e); /* zeros and blocks that the backup already has need no space */
+        /* Zeros and blocks that the backup already has need no space. */
+        rc = count_bytes_to_copy(c, &data, e);
     }
     if (rc != RC_OK || has_space_for_backup(c, data, free_bytes)) {
         return rc;

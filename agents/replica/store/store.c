@@ -36,8 +36,8 @@ void store_site_dir(const char *folder, char out[STORE_PATH])
 
 void store_format_file_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
 {
-    int n = snprintf(out, STORE_PATH, "%s/",
-                     s->folder); /* always fits: init_store_from_path() limits the length */
+    /* Always fits: init_store_from_path() limits the length. */
+    int n = snprintf(out, STORE_PATH, "%s/", s->folder);
     va_list ap;
 
     va_start(ap, fmt);

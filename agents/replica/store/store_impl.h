@@ -86,7 +86,7 @@ void store_delete_unused_files(struct store *s);
 /* ---- store_take.c ---- */
 /* True if the name has only lowercase letters and digits, and so is safe in a file name. */
 bool store_is_valid_disk_name(const char *name);
-/* Checks that `bytes` additional bytes fit on the volume and within the quota for this site's replicas. */
+/* Checks that `bytes` additional bytes fit on the volume and within the sending site's quota. */
 int store_check_quota_and_space(const struct store *s, uint64_t bytes, struct err *e);
 /* Like store_check_quota_and_space(), without the quota. */
 int store_check_volume_space(const struct store *s, uint64_t bytes, struct err *e);

@@ -216,8 +216,8 @@ void quorum_device_set_vote(struct quorum_device *d, bool there, bool vote)
         log_registration_status_change(d, refusal);
     }
     if (there && d->thread == NULL) {
-        d->thread =
-            g_thread_try_new("quorum device", run_quorum_device_thread, d, NULL); /* retried if NULL */
+        /* Retried if NULL. */
+        d->thread = g_thread_try_new("quorum device", run_quorum_device_thread, d, NULL);
     } else if (news) {
         (void)eventfd_write(d->wake, 1);
     }

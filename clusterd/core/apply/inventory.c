@@ -185,7 +185,7 @@ static void claim_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, 
     if (a->s->level >= 3 && obs == OBS_RUNNING) {
         vm->error[0] = '\0'; /* the VM left its old node, but did not fail */
     }
-    a->s->room++; /* makes waiting VMs be placed again, as this node now has less capacity */
+    a->s->room++; /* place waiting VMs again: this node now has less capacity */
     c = &vm->claim[vm->claims++];
     c->node = n->id;
     c->index = a->index;

@@ -90,8 +90,8 @@ static const struct type {
     unsigned level;    /* the feature level that this type needs */
     const char *alone; /* the event key that only this volume type accepts, or NULL */
     const char *refuse;
-    int (*check)(struct apply *a, const char *source,
-                 char out[PATH_SIZE]); /* `out` gets the canonical source */
+    /* `out` gets the canonical source. */
+    int (*check)(struct apply *a, const char *source, char out[PATH_SIZE]);
 } types[] = {
     {"directory", 0, NULL, NULL, check_directory_source},
     {"device", 6, NULL, NULL, check_device_source},

@@ -147,8 +147,8 @@ static void describe_command(const struct state *s, const struct event *e, char 
         return;
     }
     for (unsigned i = 0; i < e->kvs && e->kind != EV_CMD_VM_ADD; i++) {
-        bool secret =
-            strncmp(e->kv[i].key, "param.", 6) == 0; /* a fence device's password stays out of the log */
+        /* A fence device's password stays out of the log. */
+        bool secret = strncmp(e->kv[i].key, "param.", 6) == 0;
 
         len = strlen(out);
         if (len + 1 < size && !secret) {

@@ -1,5 +1,5 @@
 /*
- * shared_disk.c - <shareable/> disks, the only exception to the rule that a disk belongs to one VM (S8).
+ * shared_disk.c - <shareable/> disks, the only images that two QEMU processes may open for writing (S8).
  * QEMU does not lock them, so the cluster lets several VMs run on one only if they are in the same
  * `guests` rule.
  */

@@ -9,9 +9,9 @@
 #include <string.h>
 
 #define QUICK_MORE_MS 1000 /* overhead of a quick migration, beyond writing and reading the memory */
-#define LATE_PERCENT                                                                                         \
-    10 /* Once VMs are moving, a drain switches to faster methods only if it would exceed its allowed time   \
-          by more than this percentage. */
+/* Once VMs are moving, a drain switches to faster methods only if it would exceed its allowed time by more
+ * than this percentage. */
+#define LATE_PERCENT 10
 
 /* ---- estimates for one VM ---- */
 

@@ -154,8 +154,8 @@ enum op_kind drain_op_kind_without_deadline(const struct decide *d, const struct
     enum op_kind kind = drain_op_kind_if_savable(d, vm, drain);
 
     if ((drain->flags & EVF_LOSS) != 0 && vm_find_volume_lost_on_node(d->s, vm, drain->node) != NULL) {
-        return OP_NONE; /* its volume is lost: it stays until the node is fenced, while the others leave (D8)
-                         */
+        /* Its volume is lost: it stays until the node is fenced, while the others leave (D8). */
+        return OP_NONE;
     }
     if (kind != OP_QUICK || vm_moves_saved(d->s, vm)) {
         return kind;

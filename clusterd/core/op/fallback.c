@@ -4,9 +4,8 @@
 
 #include <string.h>
 
-#define FALLBACK_LEVEL                                                                                       \
-    7 /* Below this feature level, only a VM that dirties its memory too fast falls back to quick migration. \
-       */
+/* Below this feature level, only a VM that dirties its memory too fast falls back to quick migration. */
+#define FALLBACK_LEVEL 7
 
 /* Returns the name of the most specific setting or option that requests quick migration after a failed
  * live migration, or NULL. `busy` means that the guest dirties its memory too fast. */

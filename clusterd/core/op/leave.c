@@ -23,9 +23,9 @@
 
 #include "common/net_disk.h"
 
-#define QUERY_ATTEMPTS                                                                                       \
-    4 /* Attempts to contact the external host in an operation that an operator began. An automatic          \
-         operation makes only one. */
+/* Attempts to contact the external host in an operation that an operator began. An automatic operation makes
+ * only one. */
+#define QUERY_ATTEMPTS 4
 
 /* Bits of op->phase. */
 #define RELEASED 1u /* the external host has resumed the VM */

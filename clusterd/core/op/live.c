@@ -138,8 +138,8 @@ static void decide_live_migration_step(struct decide *d, const struct vm *vm, co
         decide_op_failed(
             d, o, "the VM was suspended manually, so only quick migration (save and restore) can move it");
     } else if (c->obs == OBS_PAUSED) {
-        decide_step_to_get_vm_running(d, vm,
-                                      o); /* the only copy is paused, on the target or the source (C5) */
+        /* The only copy is paused, on the target or the source (C5). */
+        decide_step_to_get_vm_running(d, vm, o);
     } else if (c->node != o->from) {
         decide_op_end(d, o, OPS_DONE, "the VM is running on the target node");
     } else if (vm_stuck_live(vm) != NULL) { /* an obstacle found after the operation began */

@@ -123,8 +123,8 @@ void pace_record_migration(struct pace *n, struct vm_pace *vm, const char *said,
     }
     kib -= again < kib / 2 ? again : kib / 2; /* subtract resent pages, to get the memory size */
     update_average(&vm->kib, kib);
-    vm->dirty_kib_s =
-        (uint32_t)(dirty < UINT32_MAX ? dirty : UINT32_MAX); /* the latest value, not an average */
+    /* The latest value, not an average. */
+    vm->dirty_kib_s = (uint32_t)(dirty < UINT32_MAX ? dirty : UINT32_MAX);
     update_average(&n->kib, kib);
     update_average(&n->dirty_kib_s, dirty);
     update_average(&n->begin_ms, took_ms > sent_ms ? took_ms - sent_ms : 1);

@@ -103,8 +103,8 @@ static int begin_node_resume(struct apply *a)
     losses_reset(n);
     n->op = o ? o->id : 0;
     n->home_later = later;
-    a->s->rolling.failed_ms =
-        n->update.held ? 0 : a->s->rolling.failed_ms; /* the operator has dealt with the failed update */
+    /* The operator has dealt with the failed update. */
+    a->s->rolling.failed_ms = n->update.held ? 0 : a->s->rolling.failed_ms;
     resume_node(a, n, now || later);
     return 0;
 }

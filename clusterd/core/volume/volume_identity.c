@@ -155,8 +155,8 @@ int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node)
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
         if (v != NULL && volume_is_exclusive(v) && exclusive_moves_with_vm(a, vm)) {
-            continue; /* this exclusive volume moves with the VM, and is checked before the VM resumes (D13)
-                       */
+            /* This exclusive volume moves with the VM, and is checked before the VM resumes (D13). */
+            continue;
         }
         /* A node that is not verified might have mounted a copy of the storage, and would start the VM
          * from copied disks (D9). This also holds for a node on which the volume has failed. */

@@ -101,8 +101,8 @@ uint64_t outbox_note_delivered(struct outbox *out, const void *data, size_t len)
         const struct in_flight *f = in_flight_message_at(out, i);
 
         if (f->hash == hash) {
-            drop_oldest_in_flight_records(
-                out, i + 1); /* corosync delivers in order, so earlier messages were lost */
+            /* corosync delivers in order, so earlier messages were lost. */
+            drop_oldest_in_flight_records(out, i + 1);
             out->transit_ms = out->base->now - f->sent_ms;
             return out->transit_ms;
         }

@@ -4,18 +4,17 @@
 #include <string.h>
 
 #define CHECK_INTERVAL_MS 1000 /* interval of checks and health reports, as in observer.c */
-#define UNHEALTHY_MS                                                                                         \
-    5000                /* a problem counts after this time, and expires this long after its last report     \
-                         */
-#define LATE_MS   30000 /* time allowed for a present node to report its VMs; normally it takes a second */
-#define BACK_MS   5000  /* like LATE_MS, for a lost node that returns: shorter, as its VMs might be down */
-#define SILENT_MS 60000 /* silence until a daemon counts as absent; longer than a disk hang and reset */
-#define HELD_MS   1500  /* a longer gap in this node's own messages means that a ring is forming */
-#define PROOF_MS  250   /* after a gap in own messages, delay of the next one, which tests the ring (S2) */
-#define DEAF_MS   3000  /* silence beyond corosync's ring timeout until its delivery counts as stuck */
-#define BEAT_MS   2000  /* maximum age of a live node's witness heartbeat, written several times a second */
-#define LAST_MS   500   /* a witness heartbeat read this long after a node left the ring shows it is alive */
-#define ALONE_MS  2000  /* shortest quorum loss that counts, as corosync's flag lags behind ring changes */
+/* A problem counts after this time, and expires this long after its last report. */
+#define UNHEALTHY_MS 5000
+#define LATE_MS      30000 /* time allowed for a present node to report its VMs; normally it takes a second */
+#define BACK_MS      5000  /* like LATE_MS, for a lost node that returns: shorter, as its VMs might be down */
+#define SILENT_MS    60000 /* silence until a daemon counts as absent; longer than a disk hang and reset */
+#define HELD_MS      1500  /* a longer gap in this node's own messages means that a ring is forming */
+#define PROOF_MS     250   /* after a gap in own messages, delay of the next one, which tests the ring (S2) */
+#define DEAF_MS      3000  /* silence beyond corosync's ring timeout until its delivery counts as stuck */
+#define BEAT_MS      2000 /* maximum age of a live node's witness heartbeat, written several times a second */
+#define LAST_MS      500 /* a witness heartbeat read this long after a node left the ring shows it is alive */
+#define ALONE_MS     2000 /* shortest quorum loss that counts, as corosync's flag lags behind ring changes */
 
 /* ---- this node ---- */
 

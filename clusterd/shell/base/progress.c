@@ -138,8 +138,8 @@ void progress_record_migration_step(struct progress *p, uint64_t op, const char 
         memmove(live->step[0], live->step[1], sizeof live->step - sizeof live->step[0]);
     }
     (void)snprintf(live->step[live->steps++], PROGRESS_STEP, "%s", text);
-    live->post_copy = live->post_copy ||
-                      strstr(text, "(post-copy)") != NULL; /* must match the text in agents/move/steer.c */
+    /* Must match the text in agents/move/steer.c. */
+    live->post_copy = live->post_copy || strstr(text, "(post-copy)") != NULL;
     p->last[slot].ms = p->base->now;
 }
 

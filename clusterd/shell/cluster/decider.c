@@ -81,8 +81,8 @@ bool decider_make_due_decisions(struct decider *dc)
     presence_get_cluster_health(dc->presence, &w);
     if ((optimizes ? core_decide_optimizations(dc->local->st, &w, &d) : core_decide(dc->local->st, &w, &d)) !=
         0) {
-        base_fail_fatally(dc->base,
-                          "out of memory"); /* the decisions may be incomplete, so none is proposed */
+        /* The decisions may be incomplete, so none is proposed. */
+        base_fail_fatally(dc->base, "out of memory");
     } else {
         some = d.n > 0;
         propose_decisions(dc, &d);

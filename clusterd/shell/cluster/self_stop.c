@@ -8,10 +8,9 @@
 #include "shell/run/agent_output.h"
 
 #define UUID_LEN 36
-#define SHUTDOWN_END_PERCENT                                                                                 \
-    95                   /* agent timeout in % of no_quorum_timeout_ms; it kills near FORCE_PERCENT          \
-                          */
-#define LATE_PERCENT 300 /* % of the timeout until which a killed agent's request might still run */
+/* Agent timeout in % of no_quorum_timeout_ms; it kills near FORCE_PERCENT. */
+#define SHUTDOWN_END_PERCENT 95
+#define LATE_PERCENT         300 /* % of the timeout until which a killed agent's request might still run */
 
 static uint32_t agent_timeout_ms(const struct self_stop *s, unsigned percent, uint32_t least)
 {

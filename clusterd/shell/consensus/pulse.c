@@ -178,8 +178,8 @@ bool pulse_on_message(struct pulse *p, uint32_t from, struct rd *r)
         return false;
     }
     if (beat.sent_ms != 0) {
-        select_heartbeats_to_answer(
-            p, from, from); /* a coordinator can answer only older heartbeats, so do that first */
+        /* A coordinator can answer only older heartbeats, so do that first. */
+        select_heartbeats_to_answer(p, from, from);
         p->heard[from] = beat;
         p->asked_ms = p->base->now;
     }

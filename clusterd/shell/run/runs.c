@@ -168,8 +168,8 @@ int run_vm_agent_with_spec(struct runs *rs, struct run *r, const struct vm *vm, 
     r->xml_hash = vm->xml_hash;
     snprintf(r->uuid, sizeof r->uuid, "%s", vm->uuid);
     params_put(param, VM_PARAM(uuid), "%s", vm->uuid);
-    run_put_xml_comparison_params(rs, r, vm, spec,
-                                  param); /* an action that stops the VM reports its final definition */
+    /* An action that stops the VM reports its final definition. */
+    run_put_xml_comparison_params(rs, r, vm, spec, param);
     return run_agent(rs, r, spec, param);
 }
 

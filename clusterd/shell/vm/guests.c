@@ -17,9 +17,8 @@
 #define SILENT_CHECKS 3     /* a guest is hung after this many silent checks in a row, and guest_hang_ms */
 #define ASKED_MAX     64    /* maximum guests per run of the agent */
 #define ASK_MS        90000 /* the run's timeout; libvirt allows 5 s per guest, five at a time */
-#define IDLE_PACKETS_PER_S                                                                                   \
-    5 /* a hung guest's kernel can still send this many packets a second (ARP, ping)                         \
-       */
+/* A hung guest's kernel can still send this many packets a second (ARP, ping). */
+#define IDLE_PACKETS_PER_S 5
 
 static void guests_fini(void *module)
 {

@@ -12,9 +12,8 @@
 #define SOON_MS            200
 #define EXAMINE_AGENTS_MAX 2
 #define NO_VM              "00000000-0000-0000-0000-000000000000"
-#define IMAGES_RETRY                                                                                         \
-    2 /* in `examined`: retry the VM at the next periodic check; real hashes there are odd                   \
-       */
+/* In `examined`: retry the VM at the next periodic check; real hashes there are odd. */
+#define IMAGES_RETRY 2
 
 static void images_fini(void *module)
 {
@@ -103,8 +102,8 @@ static void examine_vm_images(struct image_watch *im, const struct vm *vm)
     images_list_recorded_files(vm, &list);
     if (vm->claims != 0) {
         images_list_disks_of_other_vms(im->local->st, vm, im->base->cfg.self, false, &list);
-        images_put_cache_validity_param(im->local, 0,
-                                        &param); /* cached results suffice, as each start checks again */
+        /* Cached results suffice, as each start checks again. */
+        images_put_cache_validity_param(im->local, 0, &param);
     }
     spec.images = image_list_text(&list);
     params_put(&param, VM_PARAM(image_check), "%s", vm->claims != 0 ? "running" : "stopped");

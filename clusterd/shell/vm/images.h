@@ -17,8 +17,8 @@ struct image_watch {
     struct proposals *proposals;
     struct runs *runs;
     const struct follow *follow;
-    struct noted
-        examined;      /* the value of hash_of_reasons_to_recheck_images() when each VM was last examined */
+    /* The value of hash_of_reasons_to_recheck_images() when each VM was last examined. */
+    struct noted examined;
     uint64_t look_ms;  /* when to look for VMs that are due */
     uint64_t watch_ms; /* when to compare all image files with their records; NEVER without VMs */
 };

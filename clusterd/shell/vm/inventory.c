@@ -360,8 +360,8 @@ static int collect_vm_states(struct inventory *inv, const struct listing *list, 
             adopt_from_libvirt(inv, vm);
         }
         if (vm->changed > inv->index && (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0) {
-            request_inventory_for_new_vm(
-                inv, true); /* the VM changed meanwhile, and its start waits for this report (C1) */
+            /* The VM changed meanwhile, and its start waits for this report (C1). */
+            request_inventory_for_new_vm(inv, true);
         } else if (obs == OBS_UNKNOWN) {
             *open = true;
         } else if (copies || /* a disk copy agent that outlived its job has exited (D3) */

@@ -292,8 +292,8 @@ static void places_check_dependencies_if_due(void *module)
     const struct state *st = p->local->st;
 
     init_on_first_call(p);
-    bridges_detect_changes(&p->bridges, p->base, st, on_network_changed,
-                           p); /* recheck VMs whose networks changed (REQ-L10) */
+    /* Recheck VMs whose networks changed (REQ-L10). */
+    bridges_detect_changes(&p->bridges, p->base, st, on_network_changed, p);
     for (unsigned i = 0; p->base->now >= p->look_ms && i < st->vms; i++) {
         if (is_due_this_round(p, st->vm[i])) {
             queue_vm_check_if_not_queued(p, st->vm[i]);
@@ -345,8 +345,8 @@ static void places_on_event_applied(void *module, const struct event *e)
             unmark_definition_checked(p, vm->xml_hash);
         }
         if (!definition_is_checked(p, vm) && vm->abroad != ABROAD_COMES) {
-            mark_definition_checked(
-                p, vm); /* mark it now, so that later entries need not search the queue again */
+            /* Mark it now, so that later entries need not search the queue again. */
+            mark_definition_checked(p, vm);
             queue_vm_check_if_not_queued(p, vm);
         }
     }
