@@ -39,15 +39,15 @@ static void print_errno(const char *what, const char *path)
 
 /* Starts the agent so that it is killed when the keeper exits. The getppid() check covers a keeper that
  * exited before the prctl() call. */
-static pid_t start_agent(const char *path, int input)
+static pid_t start_agent(const char *path, int stdin_fd)
 {
     pid_t keeper = getpid(), pid = fork();
 
     if (pid != 0) {
         return pid;
     }
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == keeper && dup2(input, STDIN_FILENO) >= 0) {
-        (void)close(input);
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == keeper && dup2(stdin_fd, STDIN_FILENO) >= 0) {
+        (void)close(stdin_fd);
         (void)signal(SIGTERM, SIG_DFL);
         (void)signal(SIGPIPE, SIG_DFL);
         (void)execl(path, path, (char *)NULL);
@@ -83,7 +83,7 @@ static bool write_all(int fd, const char *data, size_t len)
     return true;
 }
 
-static pid_t restart_agent(const char *path, const char *input, size_t len)
+static pid_t restart_agent_with_parameters(const char *path, const char *input, size_t len)
 {
     int file = memfd_create("fence-input", MFD_CLOEXEC);
 
@@ -131,7 +131,7 @@ int main(int argc, char **argv)
         (void)kill(0, SIGKILL); /* kills the agent, its children and this process */
     }
     if (agent < 0 || waitpid(agent, NULL, WNOHANG) != 0) {
-        agent = restart_agent(argv[1], input, (size_t)len);
+        agent = restart_agent_with_parameters(argv[1], input, (size_t)len);
     } else if (write_all(way[1], input, (size_t)len)) {
         (void)shutdown(way[1], SHUT_WR);
     } else {

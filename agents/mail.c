@@ -73,7 +73,7 @@ static void write_rfc2047_encoded_text(FILE *f, const char *text)
 
 /* Writes one header line, encoded if it is not plain ASCII. An email address is never encoded (RFC 2047,
  * section 5); it stays UTF-8 (RFC 6532). */
-static void write_mail_header(FILE *f, const char *name, char *value, bool address)
+static void write_mail_header(FILE *f, const char *name, char *value, bool is_email_address)
 {
     bool plain = strstr(value, "=?") == NULL && strlen(value) < 900;
 
@@ -82,7 +82,7 @@ static void write_mail_header(FILE *f, const char *name, char *value, bool addre
         plain = plain && (unsigned char)*c < 127;
     }
     (void)fprintf(f, "%s: ", name);
-    if (plain || address) {
+    if (plain || is_email_address) {
         (void)fputs(value, f);
     } else {
         write_rfc2047_encoded_text(f, value);
@@ -127,9 +127,9 @@ static void write_mail(FILE *f)
                   getenv_or_empty("CLUSTERD_INDEX"), getenv_or_empty("CLUSTERD_ALERT"));
 }
 
-static int fail_with_errno(const char *what, const char *which)
+static int fail_with_errno(const char *message, const char *program)
 {
-    (void)fprintf(stderr, "%s '%s': %s\n", what, which, strerror(errno));
+    (void)fprintf(stderr, "%s '%s': %s\n", message, program, strerror(errno));
     return 1;
 }
 

@@ -44,7 +44,7 @@ static int run_command_line(struct cli *c, char **word, unsigned n)
         return ask_exec_host_program(c, l.v[1]);
     }
     if (strcmp(l.v[0], "_host") == 0 && l.n == 3) {
-        return ask_node_via_daemon(c, l.v[1], l.v[2]);
+        return ask_relay_host_action_to_node(c, l.v[1], l.v[2]);
     }
     words = find_command(c, l.v, l.n, l.help, &rc);
     if (words == 0) {

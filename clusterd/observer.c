@@ -59,45 +59,45 @@ static gboolean on_observer_heartbeat_timer(gpointer ctx)
     return G_SOURCE_REMOVE;
 }
 
-void observer_renew_watchdog_on_pulse(struct observer *o, const void *data, size_t len)
+void observer_renew_watchdog_on_pulse(struct observer *o, const void *message, size_t len)
 {
     const struct watchdog_port *w = &o->ports->watchdog;
     uint64_t sent =
-        o->timer != 0 && w->lease != NULL ? shell_observer_answer(o->self, o->session, data, len) : 0;
+        o->timer != 0 && w->lease != NULL ? shell_observer_answer(o->self, o->session, message, len) : 0;
 
     if (sent != 0 && sent <= now_ms(o) && w->span_ms != 0 && w->span_ms != UINT64_MAX) {
         w->lease(w->ctx, sent + w->span_ms, w->span_ms);
     }
 }
 
-static void enter_observer_mode(struct observer *o, uint64_t ms)
+static void enter_observer_mode(struct observer *o, uint64_t duration_ms)
 {
     struct err err = ERR_INIT;
 
-    o->until_ms = now_ms(o) + ms;
+    o->until_ms = now_ms(o) + duration_ms;
     o->timer = g_timeout_add(OBSERVE_MS, on_observer_heartbeat_timer, o);
     observer_describe_reason(o, &err);
     log_error("alarm: %s; %s", err.msg, err.hint);
     (void)sd_notify(0, "READY=1\nSTATUS=observer mode: see the log\n");
 }
 
-bool observer_init(struct observer *o, const struct conf *conf, const char *boot)
+bool observer_init(struct observer *o, const struct conf *conf, const char *boot_id)
 {
     uint64_t wait;
 
     o->crashes.limit = conf->crash_limit ? conf->crash_limit : CRASHES_LIMIT;
     o->crashes.window_ms = conf->crash_window_ms ? conf->crash_window_ms : CRASHES_WINDOW_MS;
     (void)snprintf(o->crashes_path, sizeof o->crashes_path, "%s/" CRASHES_FILE, conf->run_dir);
-    wait = crashes_begin(&o->crashes, o->crashes_path, boot, now_ms(o));
+    wait = crashes_begin(&o->crashes, o->crashes_path, boot_id, now_ms(o));
     if (wait) {
         enter_observer_mode(o, wait);
     }
     return wait != 0;
 }
 
-void observer_wait_for_disk(struct observer *o, const struct err *unread)
+void observer_wait_for_disk(struct observer *o, const struct err *journal_error)
 {
-    o->unread = *unread;
+    o->unread = *journal_error;
     enter_observer_mode(o, STORE_RETRY_MS);
 }
 

@@ -29,11 +29,11 @@ struct observer {
 
 /* Records this daemon start; `ports`, `over` and `ctx` must already be set. Returns true if the daemon
  * enters observer mode because of recent crashes. */
-bool observer_init(struct observer *o, const struct conf *conf, const char *boot);
+bool observer_init(struct observer *o, const struct conf *conf, const char *boot_id);
 /* Handles a cluster message. The coordinator's reply to a heartbeat extends the watchdog's lease (W1). */
-void observer_renew_watchdog_on_pulse(struct observer *o, const void *data, size_t len);
+void observer_renew_watchdog_on_pulse(struct observer *o, const void *message, size_t len);
 /* Enters observer mode because the journal is unreadable, until it is time to retry. */
-void observer_wait_for_disk(struct observer *o, const struct err *unread);
+void observer_wait_for_disk(struct observer *o, const struct err *journal_error);
 /* Sets err to the reason for observer mode, as reported to clients. */
 void observer_describe_reason(const struct observer *o, struct err *err);
 /* Records a clean exit of the daemon. */

@@ -26,10 +26,10 @@ static struct world derive_membership_from_state(const struct state *s)
     return w;
 }
 
-static void print_node(const struct state *s, const char *word, uint32_t id)
+static void print_node(const struct state *s, const char *preposition, uint32_t id)
 {
     if (state_node(s, id) != NULL) {
-        printf(" %s %s", word, s->node[id].name);
+        printf(" %s %s", preposition, s->node[id].name);
     }
 }
 
@@ -136,7 +136,7 @@ static int replay_loaded_journal(const struct journal_load *load, struct err *er
     return rc;
 }
 
-int replay_journal_and_print_results(const char *dir, const char *state_dir, struct err *err)
+int replay_journal_and_print_results(const char *journal_copy_dir, const char *state_dir, struct err *err)
 {
     struct stat copy, own;
     struct journal_load load;
@@ -144,14 +144,14 @@ int replay_journal_and_print_results(const char *dir, const char *state_dir, str
     struct store *store;
     int rc;
 
-    if (stat(dir, &copy) != 0 ||
+    if (stat(journal_copy_dir, &copy) != 0 ||
         (stat(state_dir, &own) == 0 && own.st_dev == copy.st_dev && own.st_ino == copy.st_ino)) {
         (void)err_set(err, RC_USAGE, "cannot replay '%s': it must be a directory with a copy of the journal",
-                      dir);
+                      journal_copy_dir);
         err_hint(err, "copy %s/" STORE_DB "* to an empty directory", state_dir);
         return RC_USAGE;
     }
-    store = store_new(dir, NULL, NULL, NULL);
+    store = store_new(journal_copy_dir, NULL, NULL, NULL);
     if (store == NULL) {
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }

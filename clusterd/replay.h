@@ -12,8 +12,8 @@
 
 #include "common/err.h"
 
-/* `dir` must hold a copy of the journal's files, because the replay modifies them. It is refused if it is
- * state_dir, the daemon's own directory. */
-int replay_journal_and_print_results(const char *dir, const char *state_dir, struct err *err);
+/* `journal_copy_dir` must hold a copy of the journal's files, because the replay modifies them. It is refused
+ * if it is state_dir, the daemon's own directory. */
+int replay_journal_and_print_results(const char *journal_copy_dir, const char *state_dir, struct err *err);
 
 #endif

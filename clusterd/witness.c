@@ -40,11 +40,11 @@ struct disk {
     struct stat file; /* the file's identity when it was opened */
 };
 
-static int set_disk_error_from_errno(const struct disk *d, const char *what, struct err *err)
+static int set_disk_error_from_errno(const struct disk *d, const char *failed_action, struct err *err)
 {
     int rc = errno == ENOENT || errno == ENXIO ? RC_NOT_FOUND : RC_IO;
 
-    return err_set(err, rc, "cannot %s '%s': %s", what, d->path, strerror(errno));
+    return err_set(err, rc, "cannot %s '%s': %s", failed_action, d->path, strerror(errno));
 }
 
 /* ---- one helper per disk on each host ---- */
@@ -54,7 +54,7 @@ static int set_disk_error_from_errno(const struct disk *d, const char *what, str
  * stays bound until the process exits, even if its I/O hangs. A file lock is not used, because on a shared
  * volume it would also exclude the other nodes.
  */
-static int lock_disk(const struct disk *d, const struct stat *st, struct err *err)
+static int lock_disk_on_this_host(const struct disk *d, const struct stat *st, struct err *err)
 {
     const struct timespec pause = {.tv_nsec = 10000000};
     struct sockaddr_un name = {.sun_family = AF_UNIX};
@@ -111,12 +111,12 @@ static bool block_is_empty_or_witness_data(const uint8_t *block)
     return memcmp(block, "cwit", 4) == 0 || memcmp(block, zeros, BLOCK) == 0;
 }
 
-static int refuse_disk_with_foreign_data(const struct disk *d, const uint8_t *data, struct err *err)
+static int refuse_disk_with_foreign_data(const struct disk *d, const uint8_t *disk_start, struct err *err)
 {
     const char *what = "unrecognized data";
 
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
-        if (memcmp(data + known[i].at, known[i].magic, strlen(known[i].magic)) == 0) {
+        if (memcmp(disk_start + known[i].at, known[i].magic, strlen(known[i].magic)) == 0) {
             what = known[i].what;
             break;
         }
@@ -129,14 +129,14 @@ static int refuse_disk_with_foreign_data(const struct disk *d, const uint8_t *da
     return RC_REFUSED;
 }
 
-static int check_disk_has_no_foreign_data(const struct disk *d, uint8_t *data, struct err *err)
+static int check_disk_has_no_foreign_data(const struct disk *d, uint8_t *read_buffer, struct err *err)
 {
-    if (pread(d->fd, data, WITNESS_PIECE, 0) != WITNESS_PIECE) {
+    if (pread(d->fd, read_buffer, WITNESS_PIECE, 0) != WITNESS_PIECE) {
         return set_disk_error_from_errno(d, "read", err);
     }
     for (size_t at = 0; at < WITNESS_PIECE; at += BLOCK) {
-        if (!block_is_empty_or_witness_data(data + at)) {
-            return refuse_disk_with_foreign_data(d, data, err);
+        if (!block_is_empty_or_witness_data(read_buffer + at)) {
+            return refuse_disk_with_foreign_data(d, read_buffer, err);
         }
     }
     return 0;
@@ -148,7 +148,7 @@ static int refuse_too_small_disk(const struct disk *d, struct err *err)
                    (unsigned long long)d->size >> 20, (unsigned long long)JOURNAL_WITNESS_MIN >> 20);
 }
 
-static int open_device(struct disk *d, uint8_t *data, struct err *err)
+static int open_device(struct disk *d, uint8_t *read_buffer, struct err *err)
 {
     struct stat st;
     int block = 0;
@@ -159,7 +159,7 @@ static int open_device(struct disk *d, uint8_t *data, struct err *err)
     if (!S_ISBLK(st.st_mode)) {
         return err_set(err, RC_REFUSED, "'%s' is not a block device", d->path);
     }
-    if (lock_disk(d, &st, err) != 0) {
+    if (lock_disk_on_this_host(d, &st, err) != 0) {
         return err->rc;
     }
     d->fd = open(d->path, FLAGS | O_EXCL); /* fails if the device is mounted or otherwise in use */
@@ -177,7 +177,7 @@ static int open_device(struct disk *d, uint8_t *data, struct err *err)
                        BLOCK);
     }
     return d->size < JOURNAL_WITNESS_MIN ? refuse_too_small_disk(d, err)
-                                         : check_disk_has_no_foreign_data(d, data, err);
+                                         : check_disk_has_no_foreign_data(d, read_buffer, err);
 }
 
 /* ---- files ---- */
@@ -249,7 +249,7 @@ static int open_file(struct disk *d, struct err *err)
     if (!S_ISREG(st.st_mode)) {
         return err_set(err, RC_REFUSED, "'%s' is not a regular file", d->path);
     }
-    if (lock_disk(d, &st, err) != 0 || fstat(d->fd, &d->file) < 0) {
+    if (lock_disk_on_this_host(d, &st, err) != 0 || fstat(d->fd, &d->file) < 0) {
         return err->rc ? err->rc : set_disk_error_from_errno(d, "get the status of", err);
     }
     d->size = (uint64_t)d->file.st_size / BLOCK * BLOCK;

@@ -29,13 +29,14 @@ void program_inherit_fd(int fd)
     held = fd;
 }
 
-static void exec_child(const char *const *args, char *const *env, int out, int err)
+static void exec_child(const char *const *args, char *const *env, int stdout_fd, int stderr_fd)
 {
     int null = open("/dev/null", O_RDWR);
 
     /* The descriptor from program_inherit_fd() replaces standard input, which the program does not read. */
-    if (dup2(held >= 0 ? held : null, STDIN_FILENO) < 0 || dup2(out >= 0 ? out : null, STDOUT_FILENO) < 0 ||
-        dup2(err, STDERR_FILENO) < 0 || close_range(FIRST_FD, ~0U, 0) < 0) {
+    if (dup2(held >= 0 ? held : null, STDIN_FILENO) < 0 ||
+        dup2(stdout_fd >= 0 ? stdout_fd : null, STDOUT_FILENO) < 0 || dup2(stderr_fd, STDERR_FILENO) < 0 ||
+        close_range(FIRST_FD, ~0U, 0) < 0) {
         _exit(1);
     }
     (void)signal(SIGPIPE, SIG_DFL);
@@ -45,7 +46,7 @@ static void exec_child(const char *const *args, char *const *env, int out, int e
 }
 
 /* Reads fd until end of file, and keeps the first STDERR_MAX - 1 bytes without trailing newlines. */
-static void read_stderr(int fd, char said[STDERR_MAX])
+static void read_stderr(int fd, char stderr_text[STDERR_MAX])
 {
     char chunk[STDERR_MAX];
     size_t len = 0;
@@ -54,43 +55,45 @@ static void read_stderr(int fd, char said[STDERR_MAX])
     while ((n = read(fd, chunk, sizeof chunk)) > 0 || (n < 0 && errno == EINTR)) {
         size_t take = n < 0 ? 0 : (size_t)n < STDERR_MAX - 1 - len ? (size_t)n : STDERR_MAX - 1 - len;
 
-        memcpy(said + len, chunk, take);
+        memcpy(stderr_text + len, chunk, take);
         len += take;
     }
-    while (len > 0 && said[len - 1] == '\n') {
+    while (len > 0 && stderr_text[len - 1] == '\n') {
         len--;
     }
-    said[len] = '\0';
+    stderr_text[len] = '\0';
 }
 
 /* Sends SIGUSR1 to request progress reports until the program closes fd, the pipe of its standard error.
- * Passes each report to the callback, and keeps the latest one in `said`. */
-static void poll_program_progress(int fd, pid_t pid, bool (*heard)(const char *said), char said[STDERR_MAX])
+ * Passes each report to the callback, and keeps the latest one in `stderr_text`. */
+static void poll_program_progress(int fd, pid_t pid, bool (*on_progress)(const char *stderr_text),
+                                  char stderr_text[STDERR_MAX])
 {
     struct pollfd p = {.fd = fd, .events = POLLIN};
     ssize_t n = 1;
 
-    said[0] = '\0';
+    stderr_text[0] = '\0';
     while (n != 0) {
         bool spoke = poll(&p, 1, PROGRESS_POLL_MS) > 0;
 
-        n = spoke ? read(fd, said, STDERR_MAX - 1) : -1;
+        n = spoke ? read(fd, stderr_text, STDERR_MAX - 1) : -1;
         if (n > 0) {
-            said[n - (said[n - 1] == '\n')] = '\0';
+            stderr_text[n - (stderr_text[n - 1] == '\n')] = '\0';
         }
-        (void)kill(pid, heard(n > 0 ? said : "") ? SIGUSR1 : SIGTERM);
+        (void)kill(pid, on_progress(n > 0 ? stderr_text : "") ? SIGUSR1 : SIGTERM);
         if (n > 0) {
             (void)poll(NULL, 0, PROGRESS_POLL_MS);
         }
     }
 }
 
-/* Runs the program and stores its wait status. `out` is its standard output, or -1 for /dev/null. The
- * callback is as in program_run_with_progress(), or NULL. `said` receives the start of the program's
+/* Runs the program and stores its wait status. `stdout_fd` is its standard output, or -1 for /dev/null. The
+ * callback is as in program_run_with_progress(), or NULL. `stderr_text` receives the start of the program's
  * standard error or, if there is a callback, its last part. Returns RC_OK, or RC_FAILED if the program
  * could not be started. */
-static int spawn_and_wait(const char *const *args, char *const *env, int out, bool (*heard)(const char *said),
-                          char said[STDERR_MAX], int *status, struct err *e)
+static int spawn_and_wait(const char *const *args, char *const *env, int stdout_fd,
+                          bool (*on_progress)(const char *stderr_text), char stderr_text[STDERR_MAX],
+                          int *status, struct err *e)
 {
     int fds[2];
     pid_t pid;
@@ -100,17 +103,17 @@ static int spawn_and_wait(const char *const *args, char *const *env, int out, bo
     }
     pid = fork();
     if (pid == 0) {
-        exec_child(args, env, out, fds[1]);
+        exec_child(args, env, stdout_fd, fds[1]);
     }
     (void)close(fds[1]);
     if (pid < 0) {
         (void)close(fds[0]);
         return err_set(e, RC_FAILED, "cannot start '%s': %s", args[0], strerror(errno));
     }
-    if (heard != NULL) {
-        poll_program_progress(fds[0], pid, heard, said);
+    if (on_progress != NULL) {
+        poll_program_progress(fds[0], pid, on_progress, stderr_text);
     } else {
-        read_stderr(fds[0], said);
+        read_stderr(fds[0], stderr_text);
     }
     (void)close(fds[0]);
     while (waitpid(pid, status, 0) < 0 && errno == EINTR) {
@@ -118,20 +121,20 @@ static int spawn_and_wait(const char *const *args, char *const *env, int out, bo
     return RC_OK;
 }
 
-static const char *last_stderr_line(const char *said)
+static const char *last_stderr_line(const char *stderr_text)
 {
-    const char *last = strrchr(said, '\n');
+    const char *last = strrchr(stderr_text, '\n');
 
-    last = last != NULL ? last + 1 : said;
+    last = last != NULL ? last + 1 : stderr_text;
     last += strspn(last, " ");
     return *last ? last : "no error message";
 }
 
-static int run_and_check_exit_status(const char *const *args, int out, bool (*heard)(const char *said),
-                                     struct err *e)
+static int run_and_check_exit_status(const char *const *args, int stdout_fd,
+                                     bool (*on_progress)(const char *said), struct err *e)
 {
     char said[STDERR_MAX];
-    int status = 0, rc = spawn_and_wait(args, environ, out, heard, said, &status, e);
+    int status = 0, rc = spawn_and_wait(args, environ, stdout_fd, on_progress, said, &status, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -162,7 +165,7 @@ int program_run(const char *const *args, struct err *e)
     return run_and_check_exit_status(args, -1, NULL, e);
 }
 
-static void format_command_prefix(const char *const *args, char *out, size_t size)
+static void format_first_words_of_command(const char *const *args, char *out, size_t size)
 {
     size_t len = 0;
 
@@ -190,7 +193,7 @@ int program_run_with_timeout(const char *const *args, int seconds, struct err *e
     if (code == EXIT_NOT_FOUND) {
         return err_set(e, RC_NOT_FOUND, "program '%s' is not installed on this host", args[0]);
     }
-    format_command_prefix(args, command, sizeof command);
+    format_first_words_of_command(args, command, sizeof command);
     if (code == TIMED_OUT) {
         return err_set(e, RC_FAILED, "'%s' timed out after %s%s%s", command,
                        duration_text(seconds * 1000LL).text, *said ? ": " : "",
@@ -204,9 +207,9 @@ int program_run_verbose(const char *const *args, struct err *e)
     return run_and_check_exit_status(args, STDERR_FILENO, NULL, e);
 }
 
-int program_run_with_progress(const char *const *args, bool (*heard)(const char *said), struct err *e)
+int program_run_with_progress(const char *const *args, bool (*on_progress)(const char *said), struct err *e)
 {
-    return run_and_check_exit_status(args, -1, heard, e);
+    return run_and_check_exit_status(args, -1, on_progress, e);
 }
 
 int program_capture_output(const char *const *args, struct buf *out, struct err *e)

@@ -35,7 +35,7 @@ int program_run_verbose(const char *const *args, struct err *e);
  * report, and passes the report to the callback, or "" if none came. If the callback returns false, the
  * program is terminated.
  */
-int program_run_with_progress(const char *const *args, bool (*heard)(const char *said), struct err *e);
+int program_run_with_progress(const char *const *args, bool (*on_progress)(const char *said), struct err *e);
 
 /*
  * Makes all programs started from now on inherit fd (-1: none). A lock on fd then lasts until the program

@@ -69,15 +69,15 @@ int qmp_call(const struct qmp *q, const char *command, struct json_object *args,
     return rc == RC_OK ? parse_qmp_reply(command, answer, result, e) : rc;
 }
 
-struct json_object *qmp_build_object(const char *members, ...)
+struct json_object *qmp_build_object(const char *name_type_pairs, ...)
 {
     struct json_object *o = json_object_new_object(), *value;
     char name[64], kind;
     va_list args;
     int n;
 
-    va_start(args, members);
-    for (; sscanf(members, " %63[^:]:%c%n", name, &kind, &n) == 2; members += n) {
+    va_start(args, name_type_pairs);
+    for (; sscanf(name_type_pairs, " %63[^:]:%c%n", name, &kind, &n) == 2; name_type_pairs += n) {
         switch (kind) {
         case 's':
             value = json_object_new_string(va_arg(args, const char *));
@@ -102,18 +102,18 @@ struct json_object *qmp_build_transaction_action(const char *type, struct json_o
     return qmp_build_object("type:s data:o", type, data);
 }
 
-struct json_object *qmp_get_member(struct json_object *o, const char *path)
+struct json_object *qmp_get_member(struct json_object *o, const char *dotted_path)
 {
     char name[64];
 
-    while (o != NULL && *path != '\0') {
-        size_t n = strcspn(path, ".");
+    while (o != NULL && *dotted_path != '\0') {
+        size_t n = strcspn(dotted_path, ".");
 
-        (void)snprintf(name, sizeof name, "%.*s", (int)n, path);
+        (void)snprintf(name, sizeof name, "%.*s", (int)n, dotted_path);
         if (!json_object_is_type(o, json_type_object) || !json_object_object_get_ex(o, name, &o)) {
             return NULL;
         }
-        path += n + (path[n] == '.');
+        dotted_path += n + (dotted_path[n] == '.');
     }
     return o;
 }

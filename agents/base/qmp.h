@@ -32,12 +32,12 @@ int qmp_call(const struct qmp *q, const char *command, struct json_object *args,
  * Builds a JSON object from a list of "name:type" pairs. For example, "node:s count:i sound:b data:o"
  * takes a string, an int64_t, a bool and a JSON object. Takes ownership of object arguments.
  */
-struct json_object *qmp_build_object(const char *members, ...);
+struct json_object *qmp_build_object(const char *name_type_pairs, ...);
 /* Returns {"type": type, "data": data}, one action of a QMP transaction. Takes ownership of data. */
 struct json_object *qmp_build_transaction_action(const char *type, struct json_object *data);
 /* Returns a member's value as a string, or "" if the member is missing. */
 const char *qmp_get_member_text(struct json_object *o, const char *member);
 /* Returns the member at a dotted path such as "inserted.image", or NULL if it is missing. */
-struct json_object *qmp_get_member(struct json_object *o, const char *path);
+struct json_object *qmp_get_member(struct json_object *o, const char *dotted_path);
 
 #endif

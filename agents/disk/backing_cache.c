@@ -52,12 +52,12 @@ static struct record *find_record(const struct buf *records, uint64_t key)
                : NULL;
 }
 
-void backing_cache_open(struct backing_cache *c, const char *directory, const char *times)
+void backing_cache_open(struct backing_cache *c, const char *directory, const char *session_now_since)
 {
     char *end;
 
     *c = (struct backing_cache){.directory = directory, .stored = BUF_INIT, .added = BUF_INIT};
-    c->session = strtoull(times, &end, 10);
+    c->session = strtoull(session_now_since, &end, 10);
     c->now = strtoull(end, &end, 10);
     c->since = strtoull(end, &end, 10);
     if (c->now == 0 || *end != '\0' ||
@@ -69,20 +69,21 @@ void backing_cache_open(struct backing_cache *c, const char *directory, const ch
     }
 }
 
-bool backing_cache_get(const struct backing_cache *c, const char *image, uint64_t *chain)
+bool backing_cache_get(const struct backing_cache *c, const char *image, uint64_t *chain_bloom_bits)
 {
     const struct record *r = find_record(&c->stored, cache_key_for_image(c, image));
 
     if (r == NULL || r->index < c->since) {
         return false;
     }
-    *chain = r->chain;
+    *chain_bloom_bits = r->chain;
     return true;
 }
 
-void backing_cache_put(struct backing_cache *c, const char *image, uint64_t chain)
+void backing_cache_put(struct backing_cache *c, const char *image, uint64_t chain_bloom_bits)
 {
-    buf_raw(&c->added, &(struct record){cache_key_for_image(c, image), c->now, chain}, sizeof(struct record));
+    buf_raw(&c->added, &(struct record){cache_key_for_image(c, image), c->now, chain_bloom_bits},
+            sizeof(struct record));
 }
 
 /* Merges this run's records into the cache file. Agents that run at the same time might overwrite each

@@ -31,14 +31,14 @@ struct backing_cache {
  * bits. */
 uint64_t backing_file_bloom_bits(dev_t dev, uint64_t inode);
 
-/* Loads the cache from its file in `directory`. `times` holds three numbers, "SESSION NOW SINCE", for the
- * members of struct backing_cache with those names. With any other text, or if the file cannot be read,
- * the cache is empty. */
-void backing_cache_open(struct backing_cache *c, const char *directory, const char *times);
+/* Loads the cache from its file in `directory`. `session_now_since` holds three numbers, "SESSION NOW SINCE",
+ * for the members of struct backing_cache with those names. With any other text, or if the file cannot be
+ * read, the cache is empty. */
+void backing_cache_open(struct backing_cache *c, const char *directory, const char *session_now_since);
 /* Looks up the Bloom filter of the image's backing files. Returns false if the image has no record, or
  * only one from before journal index c->since. */
-bool backing_cache_get(const struct backing_cache *c, const char *image, uint64_t *chain);
-void backing_cache_put(struct backing_cache *c, const char *image, uint64_t chain);
+bool backing_cache_get(const struct backing_cache *c, const char *image, uint64_t *chain_bloom_bits);
+void backing_cache_put(struct backing_cache *c, const char *image, uint64_t chain_bloom_bits);
 /* Saves the added records, if possible, and frees the cache. */
 void backing_cache_close(struct backing_cache *c);
 

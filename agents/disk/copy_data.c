@@ -33,7 +33,7 @@ struct copy {
     struct err *e;
 };
 
-uint64_t copy_allocated_bytes_of_file(const struct stat *st)
+uint64_t copy_estimate_bytes_for_file(const struct stat *st)
 {
     uint64_t allocated = (uint64_t)st->st_blocks * 512, size = (uint64_t)st->st_size;
 
@@ -88,7 +88,7 @@ static int throttle_and_check_abort(struct copy *c)
 /* ---- writing ---- */
 
 /* Fails before the volume fills up, because a full volume pauses the VMs that write to it. */
-static int check_free_space(struct copy *c, uint64_t need)
+static int check_free_space(struct copy *c, uint64_t needed_bytes)
 {
     struct statvfs fs;
     uint64_t room;
@@ -97,18 +97,19 @@ static int check_free_space(struct copy *c, uint64_t need)
         return RC_OK; /* free space is unknown: continue */
     }
     room = (uint64_t)fs.f_bavail * fs.f_frsize;
-    if (room >= need + VOLUME_RESERVE) {
+    if (room >= needed_bytes + VOLUME_RESERVE) {
         return RC_OK;
     }
     (void)err_set(c->e, RC_IO,
                   "not enough free space for '%s': %s remain to be written, but the volume has %s free, "
                   "including %s reserved for running VMs",
-                  c->to_name, size_text(need).text, size_text(room).text, size_text(VOLUME_RESERVE).text);
+                  c->to_name, size_text(needed_bytes).text, size_text(room).text,
+                  size_text(VOLUME_RESERVE).text);
     err_hint(c->e, "free some space on that volume, or choose another volume");
     return RC_IO;
 }
 
-static int set_write_error(struct copy *c)
+static int set_write_error_from_errno(struct copy *c)
 {
     if (errno == ENOSPC || errno == EDQUOT) {
         (void)err_set(c->e, RC_IO, "cannot write '%s': the volume is full", c->to_name);
@@ -137,7 +138,7 @@ static int start_chunk_writeback(struct copy *c, off_t at, size_t len)
     if (c->behind_len > 0) {
         if (sync_file_range(c->to, c->behind, (off_t)c->behind_len, all) < 0 && errno != ESPIPE &&
             errno != EINVAL && errno != ENOSYS) {
-            return set_write_error(c);
+            return set_write_error_from_errno(c);
         }
         drop_cached_pages(c, c->behind, (off_t)c->behind_len);
     }
@@ -157,7 +158,7 @@ static int write_all(struct copy *c, const char *data, size_t len, off_t at)
         ssize_t n = pwrite(c->to, data, len, at);
 
         if (n < 0 && errno != EINTR) {
-            return set_write_error(c);
+            return set_write_error_from_errno(c);
         }
         if (n > 0) {
             data += n;
@@ -202,7 +203,7 @@ static ssize_t copy_next_chunk(struct copy *c, off_t at, size_t len)
         return n;
     }
     if (c->block == NULL && n < 0 && (errno == ENOSPC || errno == EDQUOT)) {
-        return set_write_error(c);
+        return set_write_error_from_errno(c);
     }
     if (c->block == NULL && posix_memalign((void **)&c->block, COPY_ALIGN, CHUNK) != 0) {
         c->block = NULL;
@@ -264,10 +265,11 @@ static int copy_extents(struct copy *c, off_t size)
 
 /* ---- copying a whole file ---- */
 
-int copy_file_contents(struct copy_pace *p, int from, const char *from_name, int to, const char *to_name,
-                       struct err *e)
+int copy_file_contents(struct copy_pace *p, int from_fd, const char *from_name, int to_fd,
+                       const char *to_name, struct err *e)
 {
-    struct copy c = {.pace = p, .from = from, .to = to, .from_name = from_name, .to_name = to_name, .e = e};
+    struct copy c = {
+        .pace = p, .from = from_fd, .to = to_fd, .from_name = from_name, .to_name = to_name, .e = e};
     uint64_t done = p->done;
     struct stat st;
     int rc = RC_OK;
@@ -275,20 +277,20 @@ int copy_file_contents(struct copy_pace *p, int from, const char *from_name, int
     if (p->began_ms == 0) {
         p->began_ms = ocf_now_ms();
     }
-    if (fstat(from, &st) < 0) {
+    if (fstat(from_fd, &st) < 0) {
         return err_set(e, RC_IO, "cannot access '%s': %s", from_name, strerror(errno));
     }
-    if (ioctl(to, FICLONE, from) < 0) {
+    if (ioctl(to_fd, FICLONE, from_fd) < 0) {
         drop_cached_pages(&c, 0, 0); /* cached pages may be stale */
-        rc = check_free_space(&c, copy_allocated_bytes_of_file(&st));
-        rc = rc == RC_OK && ftruncate(to, st.st_size) < 0 ? set_write_error(&c) : rc;
+        rc = check_free_space(&c, copy_estimate_bytes_for_file(&st));
+        rc = rc == RC_OK && ftruncate(to_fd, st.st_size) < 0 ? set_write_error_from_errno(&c) : rc;
         rc = rc == RC_OK ? copy_extents(&c, st.st_size) : rc;
     }
-    if (rc == RC_OK && fsync(to) < 0) {
-        rc = set_write_error(&c);
+    if (rc == RC_OK && fsync(to_fd) < 0) {
+        rc = set_write_error_from_errno(&c);
     }
     drop_cached_pages(&c, 0, 0);
-    p->done = done + copy_allocated_bytes_of_file(&st);
+    p->done = done + copy_estimate_bytes_for_file(&st);
     free(c.block);
     return rc;
 }
@@ -304,7 +306,7 @@ void copy_enable_direct_io(int fd)
     (void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_DIRECT);
 }
 
-int copy_read_zero_padded(int fd, void *out, size_t len, uint64_t at)
+int copy_pread_with_zero_padding(int fd, void *out, size_t len, uint64_t at)
 {
     size_t got = 0;
 
@@ -341,7 +343,7 @@ static int read_chunk(struct copy *c, int fd, char *out, size_t len, uint64_t at
 {
     if (next_data_offset(fd, at) >= at + len) {
         memset(out, 0, len);
-    } else if (copy_read_zero_padded(fd, out, len, at) < 0) {
+    } else if (copy_pread_with_zero_padding(fd, out, len, at) < 0) {
         return err_set(c->e, RC_IO, "cannot read '%s': %s", fd == c->from ? c->from_name : c->to_name,
                        strerror(errno));
     }
@@ -422,7 +424,7 @@ static int resize_copy_to_source_size(struct copy *c, uint64_t *size)
         return err_set(c->e, RC_IO, "cannot access '%s': %s", c->from_name, strerror(errno));
     }
     *size = (uint64_t)st.st_size;
-    return ftruncate(c->to, st.st_size) == 0 ? RC_OK : set_write_error(c);
+    return ftruncate(c->to, st.st_size) == 0 ? RC_OK : set_write_error_from_errno(c);
 }
 
 int copy_resize_and_sync_target(const struct copy_pair *f, struct err *e)
@@ -431,7 +433,7 @@ int copy_resize_and_sync_target(const struct copy_pair *f, struct err *e)
     uint64_t size;
     int rc = resize_copy_to_source_size(&c, &size);
 
-    return rc == RC_OK && fsync(f->to) < 0 ? set_write_error(&c) : rc;
+    return rc == RC_OK && fsync(f->to) < 0 ? set_write_error_from_errno(&c) : rc;
 }
 
 int copy_all_changed_blocks(struct copy_pace *p, const struct copy_pair *f, struct err *e)

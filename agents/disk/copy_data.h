@@ -35,14 +35,14 @@ struct copy_pair {
 };
 
 /* Returns the number of bytes to copy: the file's allocated size, at most its length. */
-uint64_t copy_allocated_bytes_of_file(const struct stat *st);
+uint64_t copy_estimate_bytes_for_file(const struct stat *st);
 /*
- * Copies `from` into the empty file `to`, and syncs `to`. The names are for messages. Prints "progress:
- * FRACTION remaining=BYTES total=BYTES" at most twice a second. Returns RC_OK, RC_IO (also for a full
- * volume), or RC_FAILED if the action is cancelled.
+ * Copies `from_fd` into the empty file `to_fd`, and syncs `to_fd`. The names are for messages. Prints
+ * "progress: FRACTION remaining=BYTES total=BYTES" at most twice a second. Returns RC_OK, RC_IO (also for a
+ * full volume), or RC_FAILED if the action is cancelled.
  */
-int copy_file_contents(struct copy_pace *p, int from, const char *from_name, int to, const char *to_name,
-                       struct err *e);
+int copy_file_contents(struct copy_pace *p, int from_fd, const char *from_name, int to_fd,
+                       const char *to_name, struct err *e);
 
 /* ---- updating a copy: the files are compared, and only the blocks that differ are written ---- */
 
@@ -59,6 +59,6 @@ int copy_resize_and_sync_target(const struct copy_pair *f, struct err *e);
 /* Switches fd to direct I/O, because the page cache may be stale if QEMU or another host writes the file. */
 void copy_enable_direct_io(int fd);
 /* Reads an aligned range, padded with zeros after the end of the file. Returns 0, or -1 with errno set. */
-int copy_read_zero_padded(int fd, void *out, size_t len, uint64_t at);
+int copy_pread_with_zero_padding(int fd, void *out, size_t len, uint64_t at);
 
 #endif

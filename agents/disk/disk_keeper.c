@@ -44,12 +44,13 @@ static unsigned volumes;
 /* ---- the keeper ---- */
 
 /* Retries a busy lock until the deadline, because a keeper releases its locks shortly after its VM stops. */
-static int take_locks_with_retry(const struct disk_locks *l, const char *stamp, const char *off, long until,
-                                 struct err *e)
+static int take_locks_with_retry(const struct disk_locks *l, const char *stamp_path,
+                                 const char *powered_off_nodes, long deadline_ms, struct err *e)
 {
     int fd;
 
-    while ((fd = disk_locks_take(l, stamp, off, e)) == RC_BUSY && ocf_now_ms() < until) {
+    while ((fd = disk_locks_take(l, stamp_path, powered_off_nodes, e)) == RC_BUSY &&
+           ocf_now_ms() < deadline_ms) {
         ocf_sleep_ms(20);
     }
     return fd;
@@ -57,7 +58,8 @@ static int take_locks_with_retry(const struct disk_locks *l, const char *stamp, 
 
 /* Takes the disk locks in this node's stamp file on every usable volume. Two hosts then detect that they
  * use the same disk, as long as they have at least one volume in common. */
-static int lock_disks_on_all_volumes(const struct disk_locks *l, const char *off, struct err *e)
+static int take_disk_locks_in_all_stamp_files(const struct disk_locks *l, const char *powered_off_nodes,
+                                              struct err *e)
 {
     long until = ocf_now_ms() + WAIT_MS;
     DIR *d = opendir(STAMPS);
@@ -68,8 +70,9 @@ static int lock_disks_on_all_volumes(const struct disk_locks *l, const char *off
         char *link = held[volumes].link, stamp[PATH_MAX] = "";
 
         (void)snprintf(link, PATH_MAX, STAMPS "/%s", entry->d_name);
-        fd = readlink(link, stamp, sizeof stamp - 1) > 0 ? take_locks_with_retry(l, stamp, off, until, e)
-                                                         : RC_NOT_FOUND;
+        fd = readlink(link, stamp, sizeof stamp - 1) > 0
+                 ? take_locks_with_retry(l, stamp, powered_off_nodes, until, e)
+                 : RC_NOT_FOUND;
         if (fd >= 0) {
             held[volumes++].fd = fd;
         }
@@ -97,18 +100,18 @@ static bool release_locks_on_removed_volumes(void)
 }
 
 /* Waits until the VM has no QEMU process. If QEMU has not started yet, waits for it up to the deadline
- * `until`. */
-static void wait_for_qemu_exit(const char *uuid, int hangup, long until)
+ * `start_deadline_ms`. */
+static void wait_for_qemu_exit(const char *uuid, int sighup_fd, long start_deadline_ms)
 {
     struct signalfd_siginfo info;
     int pid;
 
-    while ((pid = qemu_find(uuid)) != 0 || ocf_now_ms() < until) {
-        struct pollfd p[] = {{hangup, POLLIN, 0}, {pid > 0 ? bounded_pidfd(pid) : -1, POLLIN, 0}};
+    while ((pid = qemu_find(uuid)) != 0 || ocf_now_ms() < start_deadline_ms) {
+        struct pollfd p[] = {{sighup_fd, POLLIN, 0}, {pid > 0 ? bounded_pidfd(pid) : -1, POLLIN, 0}};
 
-        until = pid > 0 ? 0 : until;
+        start_deadline_ms = pid > 0 ? 0 : start_deadline_ms;
         (void)poll(p, 2, p[1].fd >= 0 ? -1 : QEMU_POLL_MS);
-        if (p[0].revents != 0 && read(hangup, &info, sizeof info) > 0 &&
+        if (p[0].revents != 0 && read(sighup_fd, &info, sizeof info) > 0 &&
             !release_locks_on_removed_volumes()) {
             return;
         }
@@ -131,10 +134,11 @@ static const char *hash_disk_set(const struct disk_locks *l, char out[DISK_SET_H
     return out;
 }
 
-/* The keeper's main function. `answer` is a pipe to the agent: the keeper writes an error message to it if
+/* The keeper's main function. `answer_fd` is a pipe to the agent: the keeper writes an error message to it if
  * the disks are in use, and otherwise just closes it. */
 static void __attribute__((noreturn))
-keeper_main(const char *uuid, const struct disk_locks *l, enum disk_use use, const char *off, int answer)
+keeper_main(const char *uuid, const struct disk_locks *l, enum disk_use use, const char *powered_off_nodes,
+            int answer_fd)
 {
     struct err e = ERR_INIT;
     long until = use == DISK_RUNS ? 0 : ocf_now_ms() + QEMU_START_MS; /* computed before any I/O can hang */
@@ -148,7 +152,7 @@ keeper_main(const char *uuid, const struct disk_locks *l, enum disk_use use, con
     (void)sigaddset(&hup, SIGHUP);
     (void)sigprocmask(SIG_SETMASK, &hup, NULL);
     /* Close all descriptors inherited from the agent, especially the VM's lock (C3). */
-    (void)dup2(answer, 0);
+    (void)dup2(answer_fd, 0);
     (void)close_range(1, ~0U, 0);
     hangup = signalfd(-1, &hup, SFD_CLOEXEC);
     own = lock_take(KEEPERS, uuid, 0, NULL);
@@ -156,7 +160,7 @@ keeper_main(const char *uuid, const struct disk_locks *l, enum disk_use use, con
         _exit(0); /* another keeper started first */
     }
     lock_note(own, hash_disk_set(l, all));
-    if (lock_disks_on_all_volumes(l, use == DISK_STARTS ? off : NULL, &e) == RC_BUSY) {
+    if (take_disk_locks_in_all_stamp_files(l, use == DISK_STARTS ? powered_off_nodes : NULL, &e) == RC_BUSY) {
         (void)!write(0, e.msg, strlen(e.msg));
         _exit(0);
     }
@@ -171,15 +175,15 @@ keeper_main(const char *uuid, const struct disk_locks *l, enum disk_use use, con
 /* ---- starting and stopping a keeper ---- */
 
 /* Forks twice, so that the keeper becomes a child of init. */
-static void spawn_keeper(const char *uuid, const struct disk_locks *l, enum disk_use use, const char *off,
-                         int answer)
+static void spawn_keeper(const char *uuid, const struct disk_locks *l, enum disk_use use,
+                         const char *powered_off_nodes, int answer_fd)
 {
     pid_t pid = fork();
 
     if (pid == 0) {
         (void)setsid();
         if (fork() == 0) {
-            keeper_main(uuid, l, use, off, answer);
+            keeper_main(uuid, l, use, powered_off_nodes, answer_fd);
         }
         _exit(0);
     }
@@ -241,7 +245,7 @@ static bool keeper_has_different_disks(const char *uuid, const struct disk_locks
     return lock_last(KEEPERS, uuid, note, sizeof note, &since) && strstr(note, hash_disk_set(l, all)) == NULL;
 }
 
-int disk_keeper_start(const struct domain *d, enum disk_use use, const char *off, struct err *e)
+int disk_keeper_start(const struct domain *d, enum disk_use use, const char *powered_off_nodes, struct err *e)
 {
     bool has_keeper = lock_held(KEEPERS, d->uuid) == 1;
     struct disk_locks l;
@@ -258,7 +262,7 @@ int disk_keeper_start(const struct domain *d, enum disk_use use, const char *off
     if (l.n == 0 || pipe2(way, O_CLOEXEC) < 0) {
         return RC_OK;
     }
-    spawn_keeper(d->uuid, &l, use, off, way[1]);
+    spawn_keeper(d->uuid, &l, use, powered_off_nodes, way[1]);
     (void)close(way[1]);
     rc = read_keeper_answer(way[0], e);
     (void)close(way[0]);
@@ -272,7 +276,7 @@ int disk_keeper_check_disk_unlocked(const char *disk, struct err *e)
     int rc;
 
     disk_locks_list_for_domain(&(struct domain){.disks = &k, .n_disks = 1}, &l);
-    rc = lock_disks_on_all_volumes(&l, ocf_get("nodes_off"), e);
+    rc = take_disk_locks_in_all_stamp_files(&l, ocf_get("nodes_off"), e);
     while (volumes > 0) {
         (void)close(held[--volumes].fd);
     }
@@ -281,16 +285,16 @@ int disk_keeper_check_disk_unlocked(const char *disk, struct err *e)
 
 /* ---- volumes ---- */
 
-void disk_keeper_add_volume(const char *volume, const char *stamp)
+void disk_keeper_add_volume(const char *volume, const char *stamp_path)
 {
     char link[PATH_MAX], old[PATH_MAX] = "";
 
     (void)snprintf(link, sizeof link, STAMPS "/%s", volume);
-    if (readlink(link, old, sizeof old - 1) > 0 && strcmp(old, stamp) == 0) {
+    if (readlink(link, old, sizeof old - 1) > 0 && strcmp(old, stamp_path) == 0) {
         return;
     }
     (void)unlink(link);
-    if (files_mkdirs(STAMPS, 0755, NULL) != RC_OK || symlink(stamp, link) < 0) {
+    if (files_mkdirs(STAMPS, 0755, NULL) != RC_OK || symlink(stamp_path, link) < 0) {
         ocf_say("note: cannot create '%s': %s; this volume cannot store the locks that stop two hosts from "
                 "using the same block device",
                 link, strerror(errno));

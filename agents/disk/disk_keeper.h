@@ -19,11 +19,12 @@ enum disk_use {
 };
 
 /*
- * Starts a keeper, unless the VM already has one or has no disk to lock. `off` lists the powered-off
- * nodes, whose locks are ignored (see disk_locks_take()). Returns RC_OK, or RC_BUSY with the disk and its
- * holder in e.
+ * Starts a keeper, unless the VM already has one or has no disk to lock. `powered_off_nodes` lists the
+ * powered-off nodes, whose locks are ignored (see disk_locks_take()). Returns RC_OK, or RC_BUSY with the disk
+ * and its holder in e.
  */
-int disk_keeper_start(const struct domain *d, enum disk_use use, const char *off, struct err *e);
+int disk_keeper_start(const struct domain *d, enum disk_use use, const char *powered_off_nodes,
+                      struct err *e);
 /* Returns RC_BUSY, with the holder in e, if a VM on any host has locked the disk. Keeps no lock. */
 int disk_keeper_check_disk_unlocked(const char *disk, struct err *e);
 /* Terminates the VM's keeper. Call this when the VM does not run on this host. */
@@ -31,7 +32,7 @@ void disk_keeper_stop(const char *uuid);
 
 /* disk_keeper_add_volume() lets this host's keepers take locks on the volume's stamp file.
  * disk_keeper_remove_volume() makes them release those locks, so that the volume can be unmounted. */
-void disk_keeper_add_volume(const char *volume, const char *stamp);
+void disk_keeper_add_volume(const char *volume, const char *stamp_path);
 void disk_keeper_remove_volume(const char *volume);
 
 #endif

@@ -23,14 +23,14 @@
 
 /* ---- identifying disks ---- */
 
-void disk_locks_add(struct disk_locks *l, const char *id, const char *path)
+void disk_locks_add(struct disk_locks *l, const char *disk_id, const char *path)
 {
     const struct hash zero = {0, 0};
 
     if (l->n < DISK_LOCKS_MAX) {
         l->disk[l->n].path = path;
         l->disk[l->n].shared = false;
-        l->disk[l->n++].at = (off_t)(hash_bytes(zero, id, strlen(id)).lo >> 2);
+        l->disk[l->n++].at = (off_t)(hash_bytes(zero, disk_id, strlen(disk_id)).lo >> 2);
     }
 }
 
@@ -53,7 +53,7 @@ static bool get_network_disk_id(const char *path, char id[DISK_ID_SIZE])
 
 /* Finds an ID for the disk that is the same on every host, or returns false. This works even for an
  * inactive LVM logical volume. */
-static bool get_shared_disk_id(const char *path, char id[DISK_ID_SIZE])
+static bool get_host_independent_disk_id(const char *path, char id[DISK_ID_SIZE])
 {
     struct stat st;
     int rc;
@@ -62,7 +62,7 @@ static bool get_shared_disk_id(const char *path, char id[DISK_ID_SIZE])
         return get_network_disk_id(path, id);
     }
     if (stat(path, &st) == 0 && S_ISBLK(st.st_mode)) {
-        if (drbd_check_disk(st.st_rdev, id, &rc, NULL)) {
+        if (drbd_identify_and_check_if_drbd(st.st_rdev, id, &rc, NULL)) {
             return id[0] != '\0'; /* lock even an outdated DRBD device: the VM might use its peer's data */
         }
         if (disk_id_of_block_device("/sys", st.st_rdev, id)) {
@@ -80,7 +80,7 @@ void disk_locks_list_for_domain(const struct domain *d, struct disk_locks *out)
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *k = &d->disks[i];
 
-        if (k->writable && out->n < DISK_LOCKS_MAX && get_shared_disk_id(k->source, id)) {
+        if (k->writable && out->n < DISK_LOCKS_MAX && get_host_independent_disk_id(k->source, id)) {
             disk_locks_add(out, id, k->source);
             out->disk[out->n - 1].shared = k->shareable;
         }
@@ -89,11 +89,11 @@ void disk_locks_list_for_domain(const struct domain *d, struct disk_locks *out)
 
 /* ---- taking locks ---- */
 
-static int fcntl_lock_byte(int fd, int cmd, const struct disk_lock *disk, struct flock *l)
+static int fcntl_lock_byte(int fd, int cmd, const struct disk_lock *disk, struct flock *flock_out)
 {
-    *l = (struct flock){
+    *flock_out = (struct flock){
         .l_type = disk->shared ? F_RDLCK : F_WRLCK, .l_whence = SEEK_SET, .l_start = disk->at, .l_len = 1};
-    return fcntl(fd, cmd, l);
+    return fcntl(fd, cmd, flock_out);
 }
 
 static int lock_disks_in_own_stamp_file(const struct disk_locks *l, int fd, struct err *e)
@@ -112,30 +112,30 @@ static int lock_disks_in_own_stamp_file(const struct disk_locks *l, int fd, stru
 }
 
 /* Returns RC_BUSY if the node that owns this stamp file has locked one of the disks. */
-static int check_disks_not_locked_by_node(const struct disk_locks *l, int folder, const char *stamp,
+static int check_disks_not_locked_by_node(const struct disk_locks *l, int dir_fd, const char *node_stamp_file,
                                           struct err *e)
 {
-    AUTO_CLOSE int fd = openat(folder, stamp, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    AUTO_CLOSE int fd = openat(dir_fd, node_stamp_file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     int rc = RC_OK;
     struct flock f;
 
     for (unsigned i = 0; fd >= 0 && i < l->n && rc == RC_OK; i++) {
         if (fcntl_lock_byte(fd, F_OFD_GETLK, &l->disk[i], &f) == 0 && f.l_type != F_UNLCK) {
             rc = err_set(e, RC_BUSY, "disk '%s' is in use on node '%.*s'", l->disk[i].path,
-                         (int)(strlen(stamp) - strlen(STAMP)), stamp);
+                         (int)(strlen(node_stamp_file) - strlen(STAMP)), node_stamp_file);
         }
     }
     return rc;
 }
 
 /* Returns true if the stamp file's node is in the list; for example, "node1.stamp" is in "node3 node1". */
-static bool stamp_node_is_listed(const char *stamp, const char *names)
+static bool is_stamp_file_of_listed_node(const char *stamp_file_name, const char *node_names)
 {
-    size_t len = strlen(stamp) - strlen(STAMP);
+    size_t len = strlen(stamp_file_name) - strlen(STAMP);
 
-    for (const char *n = names; *n != '\0'; n += strcspn(n, " ")) {
+    for (const char *n = node_names; *n != '\0'; n += strcspn(n, " ")) {
         n += strspn(n, " ");
-        if (strcspn(n, " ") == len && strncmp(n, stamp, len) == 0) {
+        if (strcspn(n, " ") == len && strncmp(n, stamp_file_name, len) == 0) {
             return true;
         }
     }
@@ -149,23 +149,23 @@ static bool is_stamp_file_name(const char *name)
     return len > strlen(STAMP) && strcmp(name + len - strlen(STAMP), STAMP) == 0;
 }
 
-static int check_disks_not_locked_elsewhere(const struct disk_locks *l, const char *own, const char *off,
-                                            struct err *e)
+static int check_disks_not_locked_elsewhere(const struct disk_locks *l, const char *own_stamp_path,
+                                            const char *powered_off_nodes, struct err *e)
 {
-    const char *name = strrchr(own, '/') + 1;
+    const char *name = strrchr(own_stamp_path, '/') + 1;
     char folder[PATH_MAX];
     struct dirent *entry;
     int rc = RC_OK;
     DIR *d;
 
-    (void)snprintf(folder, sizeof folder, "%.*s", (int)(name - own), own);
+    (void)snprintf(folder, sizeof folder, "%.*s", (int)(name - own_stamp_path), own_stamp_path);
     d = opendir(folder);
     if (d == NULL) {
         return err_set(e, RC_IO, "cannot read '%s': %s", folder, strerror(errno));
     }
     while (rc == RC_OK && (entry = readdir(d)) != NULL) {
         if (is_stamp_file_name(entry->d_name) && strcmp(entry->d_name, name) != 0 &&
-            !stamp_node_is_listed(entry->d_name, off)) {
+            !is_stamp_file_of_listed_node(entry->d_name, powered_off_nodes)) {
             rc = check_disks_not_locked_by_node(l, dirfd(d), entry->d_name, e);
         }
     }
@@ -173,16 +173,17 @@ static int check_disks_not_locked_elsewhere(const struct disk_locks *l, const ch
     return rc;
 }
 
-int disk_locks_take(const struct disk_locks *l, const char *stamp, const char *off, struct err *e)
+int disk_locks_take(const struct disk_locks *l, const char *stamp_path, const char *powered_off_nodes,
+                    struct err *e)
 {
-    int fd = open(stamp, O_RDWR | O_CLOEXEC | O_NOFOLLOW), rc;
+    int fd = open(stamp_path, O_RDWR | O_CLOEXEC | O_NOFOLLOW), rc;
 
     if (fd < 0) {
-        return err_set(e, RC_IO, "cannot open '%s': %s", stamp, strerror(errno));
+        return err_set(e, RC_IO, "cannot open '%s': %s", stamp_path, strerror(errno));
     }
     rc = lock_disks_in_own_stamp_file(l, fd, e);
-    if (rc == RC_OK && off != NULL) {
-        rc = check_disks_not_locked_elsewhere(l, stamp, off, e);
+    if (rc == RC_OK && powered_off_nodes != NULL) {
+        rc = check_disks_not_locked_elsewhere(l, stamp_path, powered_off_nodes, e);
     }
     if (rc != RC_OK) {
         (void)close(fd);

@@ -32,19 +32,20 @@ struct disk_locks {
 };
 
 /* Adds a lock for the disk with this ID (disk_id.h). */
-void disk_locks_add(struct disk_locks *l, const char *id, const char *path);
+void disk_locks_add(struct disk_locks *l, const char *disk_id, const char *path);
 /* Lists the locks for the domain's writable block devices and network disks. Omits disks that are local to
  * this host or have no unique ID. */
 void disk_locks_list_for_domain(const struct domain *d, struct disk_locks *out);
 
 /*
- * Takes the locks on `stamp`, this node's stamp file on one volume. off is a space-separated list of nodes
- * known to be powered off; their locks are ignored, because a file server may keep them for a while. If
+ * Takes the locks on `stamp_path`, this node's stamp file on one volume. off is a space-separated list of
+ * nodes known to be powered off; their locks are ignored, because a file server may keep them for a while. If
  * off is NULL, other nodes are not checked.
  *
  * Returns a descriptor that holds the locks until its last duplicate is closed, RC_BUSY with the disk and
  * its holder in e, or RC_IO.
  */
-int disk_locks_take(const struct disk_locks *l, const char *stamp, const char *off, struct err *e);
+int disk_locks_take(const struct disk_locks *l, const char *stamp_path, const char *powered_off_nodes,
+                    struct err *e);
 
 #endif

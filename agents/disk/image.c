@@ -59,63 +59,65 @@ static void filename_from_json(const char *text, char *out, size_t size)
 }
 
 /* Converts a file name from an image's header to a path, or to "" if the name is not a local file. */
-static void resolve_backing_path(const char *image, const char *name, char out[PATH_MAX])
+static void resolve_backing_path(const char *image_path, const char *name_in_header, char out[PATH_MAX])
 {
-    const char *colon = strchr(name, ':'), *slash = strchr(name, '/');
+    const char *colon = strchr(name_in_header, ':'), *slash = strchr(name_in_header, '/');
 
     *out = '\0';
-    if (strncmp(name, "json:", 5) == 0) {
-        filename_from_json(name, out, PATH_MAX);
+    if (strncmp(name_in_header, "json:", 5) == 0) {
+        filename_from_json(name_in_header, out, PATH_MAX);
         return;
     }
-    if (strncmp(name, "file:", 5) == 0) {
-        name += 5;
+    if (strncmp(name_in_header, "file:", 5) == 0) {
+        name_in_header += 5;
     } else if (colon != NULL && (slash == NULL || colon < slash)) {
         return; /* nbd:, rbd:, https: */
     }
-    slash = strrchr(image, '/');
-    if (*name == '/' || slash == NULL) {
-        (void)snprintf(out, PATH_MAX, "%s", name);
-    } else if (*name != '\0' &&
-               snprintf(out, PATH_MAX, "%.*s/%s", (int)(slash - image), image, name) >= PATH_MAX) {
+    slash = strrchr(image_path, '/');
+    if (*name_in_header == '/' || slash == NULL) {
+        (void)snprintf(out, PATH_MAX, "%s", name_in_header);
+    } else if (*name_in_header != '\0' && snprintf(out, PATH_MAX, "%.*s/%s", (int)(slash - image_path),
+                                                   image_path, name_in_header) >= PATH_MAX) {
         *out = '\0';
     }
 }
 
-static void parse_qcow2_header_extensions(const char *path, const uint8_t *h, size_t len, size_t at,
-                                          struct image_backing *out)
+static void parse_qcow2_header_extensions(const char *path, const uint8_t *header, size_t len,
+                                          size_t extensions_offset, struct image_backing *out)
 {
-    while (at + 8 <= len) {
-        uint32_t kind = (uint32_t)read_big_endian(h + at, 4), size = (uint32_t)read_big_endian(h + at + 4, 4);
+    while (extensions_offset + 8 <= len) {
+        uint32_t kind = (uint32_t)read_big_endian(header + extensions_offset, 4),
+                 size = (uint32_t)read_big_endian(header + extensions_offset + 4, 4);
         char text[NAME_LEN_MAX + 1];
 
-        at += 8;
-        if (kind == EXT_ENDS || size > len - at) {
+        extensions_offset += 8;
+        if (kind == EXT_ENDS || size > len - extensions_offset) {
             return;
         }
         (void)snprintf(text, sizeof text, "%.*s", (int)(size < sizeof text ? size : sizeof text - 1),
-                       (const char *)h + at);
+                       (const char *)header + extensions_offset);
         if (kind == EXT_FORMAT) {
             (void)snprintf(out->format, sizeof out->format, "%.31s", text);
         } else if (kind == EXT_DATA_FILE) {
             resolve_backing_path(path, text, out->data);
         }
-        at += (size + 7) & ~(size_t)7;
+        extensions_offset += (size + 7) & ~(size_t)7;
     }
 }
 
-static void parse_qcow2_backing_info(const char *path, const uint8_t *h, size_t len,
+static void parse_qcow2_backing_info(const char *path, const uint8_t *header_bytes, size_t len,
                                      struct image_backing *out)
 {
-    uint64_t at = read_big_endian(h + 8, 8);
-    uint32_t size = (uint32_t)read_big_endian(h + 16, 4), version = (uint32_t)read_big_endian(h + 4, 4),
-             header = version >= 3 ? (uint32_t)read_big_endian(h + 100, 4) : V2_HEADER_SIZE;
+    uint64_t at = read_big_endian(header_bytes + 8, 8);
+    uint32_t size = (uint32_t)read_big_endian(header_bytes + 16, 4),
+             version = (uint32_t)read_big_endian(header_bytes + 4, 4),
+             header = version >= 3 ? (uint32_t)read_big_endian(header_bytes + 100, 4) : V2_HEADER_SIZE;
     char name[NAME_LEN_MAX + 1];
 
     out->whole = at == 0;
-    parse_qcow2_header_extensions(path, h, len, header, out);
+    parse_qcow2_header_extensions(path, header_bytes, len, header, out);
     if (at != 0 && size <= NAME_LEN_MAX && at <= len && size <= len - at) {
-        (void)snprintf(name, sizeof name, "%.*s", (int)size, (const char *)h + at);
+        (void)snprintf(name, sizeof name, "%.*s", (int)size, (const char *)header_bytes + at);
         resolve_backing_path(path, name, out->backing);
         out->by_path = strncmp(name, "json:", 5) != 0;
     }
@@ -123,34 +125,35 @@ static void parse_qcow2_backing_info(const char *path, const uint8_t *h, size_t 
 
 /* ---- changing the backing file ---- */
 
-/* Builds a new backing file name for a qcow2 header from the current one, `word`. If that is a "json:{…}"
- * specification, the new path `below` replaces the old path `was` inside it. Otherwise the new name is
- * just `below`. Returns the new name's length. */
-static int build_new_backing_file_name(const char *word, const char *was, const char *below,
+/* Builds a new backing file name for a qcow2 header from the current one, `name_in_header`. If that is a
+ * "json:{…}" specification, the new path `new_path` replaces the old path `old_path` inside it. Otherwise the
+ * new name is just `new_path`. Returns the new name's length. */
+static int build_new_backing_file_name(const char *name_in_header, const char *old_path, const char *new_path,
                                        char out[NAME_LEN_MAX + 1])
 {
-    const char *at = strncmp(word, "json:", 5) == 0 ? strstr(word, was) : NULL;
-    int before = at != NULL ? (int)(at - word) : 0;
+    const char *at = strncmp(name_in_header, "json:", 5) == 0 ? strstr(name_in_header, old_path) : NULL;
+    int before = at != NULL ? (int)(at - name_in_header) : 0;
 
-    return snprintf(out, NAME_LEN_MAX + 1, "%.*s%s%s", before, word, below,
-                    at != NULL ? at + strlen(was) : "");
+    return snprintf(out, NAME_LEN_MAX + 1, "%.*s%s%s", before, name_in_header, new_path,
+                    at != NULL ? at + strlen(old_path) : "");
 }
 
 /* Overwrites the backing file name in place. The qcow2 format stores nothing else between the header
  * extensions and the end of the first cluster. */
-static int write_backing_name(int fd, const char *path, const uint8_t *h, const char *was, const char *below,
-                              struct err *e)
+static int write_backing_name(int fd, const char *path, const uint8_t *header, const char *old_backing_path,
+                              const char *new_backing_path, struct err *e)
 {
-    uint64_t at = read_big_endian(h + 8, 8);
-    uint32_t bits = (uint32_t)read_big_endian(h + 20, 4), size = (uint32_t)read_big_endian(h + 16, 4);
+    uint64_t at = read_big_endian(header + 8, 8);
+    uint32_t bits = (uint32_t)read_big_endian(header + 20, 4),
+             size = (uint32_t)read_big_endian(header + 16, 4);
     char word[NAME_LEN_MAX + 1], new[NAME_LEN_MAX + 1];
     int len;
 
-    (void)snprintf(word, sizeof word, "%.*s", (int)size, (const char *)h + at);
-    len = build_new_backing_file_name(word, was, below, new);
+    (void)snprintf(word, sizeof word, "%.*s", (int)size, (const char *)header + at);
+    len = build_new_backing_file_name(word, old_backing_path, new_backing_path, new);
     if (len > NAME_LEN_MAX || bits > 31 || at + (uint64_t)len > UINT64_C(1) << bits) {
         return err_set(e, RC_REFUSED, "the qcow2 header of '%s' is too small for the backing file name '%s'",
-                       path, below);
+                       path, new_backing_path);
     }
     return pwrite(fd, new, (size_t)len, (off_t)at) == len &&
                    pwrite(fd, (uint8_t[]){0, 0, (uint8_t)(len >> 8), (uint8_t)len}, 4, 16) == 4 &&
@@ -159,21 +162,21 @@ static int write_backing_name(int fd, const char *path, const uint8_t *h, const 
                : err_set(e, RC_IO, "cannot write the header of '%s': %s", path, strerror(errno));
 }
 
-int image_set_backing_file(const char *path, const char *below, struct err *e)
+int image_change_backing_file(const char *path, const char *new_backing_path, struct err *e)
 {
     struct image_backing now;
     uint8_t h[HEADER_MAX + 1] = {0};
     AUTO_CLOSE int fd = -1;
     int rc = image_read_backing_info(path, "qcow2", &now);
 
-    if (rc != RC_OK || now.backing[0] == '\0' || strcmp(now.backing, below) == 0) {
+    if (rc != RC_OK || now.backing[0] == '\0' || strcmp(now.backing, new_backing_path) == 0) {
         return rc == RC_OK ? RC_OK : err_set(e, rc, "cannot read '%s': %s", path, strerror(errno));
     }
     fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0 || pread(fd, h, HEADER_MAX, 0) < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
     }
-    rc = write_backing_name(fd, path, h, now.backing, below, e);
+    rc = write_backing_name(fd, path, h, now.backing, new_backing_path, e);
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); /* see read_first_bytes_of_image() */
     return rc;
 }
@@ -197,7 +200,8 @@ int image_read_backing_info(const char *path, const char *format, struct image_b
     return RC_OK;
 }
 
-int image_virtual_size(const char *source, const char *format, uint64_t *bytes, bool *known, struct err *e)
+int image_virtual_size(const char *source, const char *format, uint64_t *bytes, bool *size_found,
+                       struct err *e)
 {
     const char *const args[] = {"qemu-img", "info", "--force-share", "--output=json",
                                 "-f",       format, source,          NULL};
@@ -213,7 +217,7 @@ int image_virtual_size(const char *source, const char *format, uint64_t *bytes, 
     if (at != NULL && strstr((const char *)out.data, top_level) != NULL) {
         at = strstr(strstr((const char *)out.data, top_level), key);
     }
-    *known = at != NULL && sscanf(at + sizeof key - 1, "%" SCNu64, bytes) == 1;
+    *size_found = at != NULL && sscanf(at + sizeof key - 1, "%" SCNu64, bytes) == 1;
     return rc;
 }
 
@@ -229,24 +233,24 @@ int image_virtual_size(const char *source, const char *format, uint64_t *bytes, 
 #define TYPE_ZSTD    1
 #define ARGS         16
 
-static void parse_qcow2_header_options(const uint8_t *h, struct qcow2 *out)
+static void parse_qcow2_header_options(const uint8_t *header, struct qcow2 *out)
 {
     uint64_t incompatible;
 
-    out->version = (unsigned)read_big_endian(h + 4, 4);
-    out->cluster_bits = (unsigned)read_big_endian(h + 20, 4);
-    out->size = read_big_endian(h + 24, 8);
-    out->encrypted = read_big_endian(h + 32, 4) != 0;
-    out->snapshots = (unsigned)read_big_endian(h + 60, 4);
+    out->version = (unsigned)read_big_endian(header + 4, 4);
+    out->cluster_bits = (unsigned)read_big_endian(header + 20, 4);
+    out->size = read_big_endian(header + 24, 8);
+    out->encrypted = read_big_endian(header + 32, 4) != 0;
+    out->snapshots = (unsigned)read_big_endian(header + 60, 4);
     out->refcount_bits = V2_REFCOUNTS;
     if (out->version >= 3) {
-        incompatible = read_big_endian(h + V2_HEADER_SIZE, 8);
+        incompatible = read_big_endian(header + V2_HEADER_SIZE, 8);
         out->data_file = (incompatible & DATA_FILE) != 0;
         out->extended_l2 = (incompatible & EXTENDED_L2) != 0;
-        out->zstd =
-            (incompatible & COMPRESSION) != 0 && read_big_endian(h + 100, 4) > 104 && h[104] == TYPE_ZSTD;
-        out->lazy_refcounts = (read_big_endian(h + 80, 8) & LAZY) != 0;
-        out->refcount_bits = 1u << (read_big_endian(h + 96, 4) & 7);
+        out->zstd = (incompatible & COMPRESSION) != 0 && read_big_endian(header + 100, 4) > 104 &&
+                    header[104] == TYPE_ZSTD;
+        out->lazy_refcounts = (read_big_endian(header + 80, 8) & LAZY) != 0;
+        out->refcount_bits = 1u << (read_big_endian(header + 96, 4) & 7);
     }
 }
 
@@ -266,21 +270,22 @@ int qcow2_read_header(const char *path, struct qcow2 *out, struct err *e)
     return RC_OK;
 }
 
-int qcow2_create_image(const char *path, const struct qcow2 *like, const char *backing, const char *format,
-                       struct err *e)
+int qcow2_create_image(const char *path, const struct qcow2 *image_options, const char *backing,
+                       const char *backing_format, struct err *e)
 {
     const char *args[ARGS] = {"qemu-img", "create", "-q", "-f", "qcow2", "-o"};
     char options[200], size[32];
     size_t n = 6;
 
     (void)snprintf(options, sizeof options, "compat=%s,cluster_size=%u,refcount_bits=%u%s%s%s",
-                   like->version >= 3 ? "1.1" : "0.10", 1u << like->cluster_bits, like->refcount_bits,
-                   like->lazy_refcounts ? ",lazy_refcounts=on" : "",
-                   like->extended_l2 ? ",extended_l2=on" : "", like->zstd ? ",compression_type=zstd" : "");
-    (void)snprintf(size, sizeof size, "%" PRIu64, like->size);
+                   image_options->version >= 3 ? "1.1" : "0.10", 1u << image_options->cluster_bits,
+                   image_options->refcount_bits, image_options->lazy_refcounts ? ",lazy_refcounts=on" : "",
+                   image_options->extended_l2 ? ",extended_l2=on" : "",
+                   image_options->zstd ? ",compression_type=zstd" : "");
+    (void)snprintf(size, sizeof size, "%" PRIu64, image_options->size);
     args[n++] = options;
     if (backing != NULL) {
-        const char *const below[] = {"-u", "-b", backing, "-F", format};
+        const char *const below[] = {"-u", "-b", backing, "-F", backing_format};
 
         memcpy(args + n, below, sizeof below);
         n += sizeof below / sizeof *below;

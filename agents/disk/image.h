@@ -28,18 +28,19 @@ struct image_backing {
  */
 int image_read_backing_info(const char *path, const char *format, struct image_backing *out);
 /*
- * Sets the backing file of a qcow2 image, which must not be in use, to the absolute path `below`. Does
- * nothing if the image has no backing file or already has this one. Returns RC_OK, RC_REFUSED if the name
- * does not fit in the header, or RC_IO.
+ * Sets the backing file of a qcow2 image, which must not be in use, to the absolute path `new_backing_path`.
+ * Does nothing if the image has no backing file or already has this one. Returns RC_OK, RC_REFUSED if the
+ * name does not fit in the header, or RC_IO.
  */
-int image_set_backing_file(const char *path, const char *below, struct err *e);
+int image_change_backing_file(const char *path, const char *new_backing_path, struct err *e);
 
 /*
  * Asks qemu-img for the disk size that a guest sees. `source` is a path or a URL. Works even while the
  * image is in use. Returns the same codes as program_capture_output(). After RC_OK, *known is false if
  * qemu-img printed no size.
  */
-int image_virtual_size(const char *source, const char *format, uint64_t *bytes, bool *known, struct err *e);
+int image_virtual_size(const char *source, const char *format, uint64_t *bytes, bool *size_found,
+                       struct err *e);
 
 /* ---- qcow2 options, which a copy of the image preserves ---- */
 
@@ -55,10 +56,10 @@ struct qcow2 {
 /* Reads the header of an image, even while it is in use. Returns RC_OK, RC_BAD_INPUT (not qcow2) or RC_IO. */
 int qcow2_read_header(const char *path, struct qcow2 *out, struct err *e);
 /*
- * Overwrites the existing file at path with an empty image that has the options in `like`. backing is the
- * backing file or NULL, and format is the backing file's format. Returns like program_run().
+ * Overwrites the existing file at path with an empty image that has the options in `image_options`. backing
+ * is the backing file or NULL, and format is the backing file's format. Returns like program_run().
  */
-int qcow2_create_image(const char *path, const struct qcow2 *like, const char *backing, const char *format,
-                       struct err *e);
+int qcow2_create_image(const char *path, const struct qcow2 *image_options, const char *backing,
+                       const char *backing_format, struct err *e);
 
 #endif

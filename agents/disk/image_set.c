@@ -62,13 +62,13 @@ int image_set_parse(const char *text, struct image_set *out, struct err *e)
                                         : rc;
 }
 
-const struct image_entry *image_set_find(const struct image_set *set, const char *path, enum image_kind first,
-                                         enum image_kind last)
+const struct image_entry *image_set_find(const struct image_set *set, const char *path,
+                                         enum image_kind min_kind, enum image_kind max_kind)
 {
     for (size_t i = 0; i < set->n; i++) {
         const struct image_entry *entry = &set->v[i].entry;
 
-        if (entry->kind >= first && entry->kind <= last && strcmp(entry->path, path) == 0) {
+        if (entry->kind >= min_kind && entry->kind <= max_kind && strcmp(entry->path, path) == 0) {
             return entry;
         }
     }
@@ -121,7 +121,8 @@ static int add_file_if_on_volume(struct walk *w, const char *path, enum image_ki
 
 /* Adds a disk and its backing chain. If in_xml is true, the definition names the backing file and QEMU
  * ignores the one in the header. */
-static int add_disk_and_backing_chain(struct walk *w, const struct domain_disk *disk, bool in_xml)
+static int add_disk_and_backing_chain(struct walk *w, const struct domain_disk *disk,
+                                      bool xml_names_backing_file)
 {
     int rc = add_file_if_on_volume(w, disk->source, disk->below == 0 ? IMAGE_DISK : IMAGE_BACKING);
     struct image_backing below;
@@ -133,7 +134,7 @@ static int add_disk_and_backing_chain(struct walk *w, const struct domain_disk *
          rc == RC_OK && depth < IMAGE_CHAIN_MAX && image_read_backing_info(path, format, &below) == RC_OK;
          depth++) {
         rc = below.data[0] != '\0' ? add_file_if_on_volume(w, below.data, IMAGE_BACKING) : RC_OK;
-        if (rc != RC_OK || in_xml || below.backing[0] == '\0') {
+        if (rc != RC_OK || xml_names_backing_file || below.backing[0] == '\0') {
             break;
         }
         memcpy(path, below.backing, sizeof path);
@@ -184,50 +185,51 @@ static size_t find_index_by_inode(const struct image_set *set, dev_t dev, uint64
 /* Moves one step down a backing chain: reads the header of the image that *below names, and overwrites
  * *below with that image's own backing file. Returns false unless that is an existing regular file, which
  * *st then describes. */
-static bool advance_to_backing_file(struct image_backing *below, struct stat *st)
+static bool advance_to_backing_file(struct image_backing *chain_position, struct stat *st)
 {
-    char path[PATH_MAX], format[sizeof below->format];
+    char path[PATH_MAX], format[sizeof chain_position->format];
 
-    memcpy(path, below->backing, sizeof path);
-    memcpy(format, below->format, sizeof format);
-    return image_read_backing_info(path, format, below) == RC_OK && below->backing[0] != '\0' &&
-           stat(below->backing, st) == 0 && S_ISREG(st->st_mode);
+    memcpy(path, chain_position->backing, sizeof path);
+    memcpy(format, chain_position->format, sizeof format);
+    return image_read_backing_info(path, format, chain_position) == RC_OK &&
+           chain_position->backing[0] != '\0' && stat(chain_position->backing, st) == 0 &&
+           S_ISREG(st->st_mode);
 }
 
-/* Finds the first backing file of `image` that is in `files`. Returns its index if it is a writable disk,
+/* Finds the first backing file of `image` that is in `vm_files`. Returns its index if it is a writable disk,
  * and otherwise files->n. */
-static size_t find_writable_disk_in_chain(const struct image_set *files, const char *image)
+static size_t find_writable_disk_in_chain(const struct image_set *vm_files, const char *image)
 {
     struct image_backing below = {.format = "qcow2"};
     struct stat st;
 
     (void)snprintf(below.backing, sizeof below.backing, "%s", image);
     for (int depth = 0; depth < IMAGE_CHAIN_MAX && advance_to_backing_file(&below, &st); depth++) {
-        size_t i = find_index_by_inode(files, st.st_dev, st.st_ino);
+        size_t i = find_index_by_inode(vm_files, st.st_dev, st.st_ino);
 
-        if (i < files->n) {
-            return files->v[i].entry.kind == IMAGE_DISK ? i : files->n;
+        if (i < vm_files->n) {
+            return vm_files->v[i].entry.kind == IMAGE_DISK ? i : vm_files->n;
         }
     }
-    return files->n;
+    return vm_files->n;
 }
 
-static int add_image_if_overlay(const struct image_set *files, const char *path, bool foreign,
+static int add_image_if_overlay(const struct image_set *vm_files, const char *path, bool used_by_other_vm,
                                 struct image_set *out, struct err *e)
 {
-    struct image_file file = {.entry.kind = IMAGE_OVERLAY, .foreign = foreign};
+    struct image_file file = {.entry.kind = IMAGE_OVERLAY, .foreign = used_by_other_vm};
     struct stat st;
 
     if (snprintf(file.entry.path, IMAGE_PATH_SIZE, "%s", path) >= IMAGE_PATH_SIZE || stat(path, &st) < 0 ||
-        !S_ISREG(st.st_mode) || find_index_by_inode(files, st.st_dev, st.st_ino) < files->n ||
+        !S_ISREG(st.st_mode) || find_index_by_inode(vm_files, st.st_dev, st.st_ino) < vm_files->n ||
         find_index_by_inode(out, st.st_dev, st.st_ino) < out->n) {
         return RC_OK;
     }
-    file.base = find_writable_disk_in_chain(files, path);
-    if (file.base == files->n || image_read_inode_and_mtime(&file) != 0) {
+    file.base = find_writable_disk_in_chain(vm_files, path);
+    if (file.base == vm_files->n || image_read_inode_and_mtime(&file) != 0) {
         return RC_OK;
     }
-    memcpy(file.entry.target, files->v[file.base].entry.target, sizeof file.entry.target);
+    memcpy(file.entry.target, vm_files->v[file.base].entry.target, sizeof file.entry.target);
     return append_file(out, &file, e);
 }
 
@@ -242,13 +244,13 @@ struct sorted_paths {
     size_t n;
 };
 
-static struct sorted_paths sort_paths(const struct image_set *set, enum image_kind first,
-                                      enum image_kind last)
+static struct sorted_paths collect_sorted_paths(const struct image_set *set, enum image_kind min_kind,
+                                                enum image_kind max_kind)
 {
     struct sorted_paths p = {calloc(set->n + 1, sizeof *p.v), 0};
 
     for (size_t i = 0; i < set->n && p.v != NULL; i++) {
-        if (set->v[i].entry.kind >= first && set->v[i].entry.kind <= last) {
+        if (set->v[i].entry.kind >= min_kind && set->v[i].entry.kind <= max_kind) {
             p.v[p.n++] = set->v[i].entry.path;
         }
     }
@@ -258,8 +260,9 @@ static struct sorted_paths sort_paths(const struct image_set *set, enum image_ki
     return p;
 }
 
-static int scan_dir_for_overlays(const struct image_set *files, const char *disk,
-                                 const struct sorted_paths *skip, struct image_set *out, struct err *e)
+static int find_overlays_in_directory_of_disk(const struct image_set *vm_files, const char *disk,
+                                              const struct sorted_paths *skip, struct image_set *out,
+                                              struct err *e)
 {
     int length = (int)(strrchr(disk, '/') - disk), rc = RC_OK;
     const struct dirent *de;
@@ -272,7 +275,7 @@ static int scan_dir_for_overlays(const struct image_set *files, const char *disk
     for (int n = 0; rc == RC_OK && dir != NULL && n < NEIGHBOURS_MAX && (de = readdir(dir)) != NULL; n++) {
         (void)snprintf(path, sizeof path, "%.*s/%s", length, disk, de->d_name);
         if (de->d_name[0] != '.' && bsearch(&key, skip->v, skip->n, sizeof key, compare_paths) == NULL) {
-            rc = add_image_if_overlay(files, path, false, out, e);
+            rc = add_image_if_overlay(vm_files, path, false, out, e);
         }
     }
     if (dir != NULL) {
@@ -283,13 +286,13 @@ static int scan_dir_for_overlays(const struct image_set *files, const char *disk
 
 /* Computes the Bloom filter of the image's backing files. Returns false if the chain cannot be read
  * completely. */
-static bool compute_chain_bloom_filter(const char *image, uint64_t *chain)
+static bool compute_chain_bloom_filter(const char *image, uint64_t *bloom_bits)
 {
     struct image_backing below = {.format = "qcow2"};
     char path[PATH_MAX], format[sizeof below.format];
     struct stat st;
 
-    *chain = 0;
+    *bloom_bits = 0;
     (void)snprintf(below.backing, sizeof below.backing, "%s", image);
     for (int depth = 0; depth <= IMAGE_CHAIN_MAX && below.backing[0] != '\0'; depth++) {
         memcpy(path, below.backing, strlen(below.backing) + 1);
@@ -298,12 +301,12 @@ static bool compute_chain_bloom_filter(const char *image, uint64_t *chain)
             image_read_backing_info(path, format, &below) != RC_OK) {
             return false;
         }
-        *chain |= depth > 0 ? backing_file_bloom_bits(st.st_dev, st.st_ino) : 0;
+        *bloom_bits |= depth > 0 ? backing_file_bloom_bits(st.st_dev, st.st_ino) : 0;
     }
     return true;
 }
 
-static bool image_might_be_overlay(const struct image_set *files, const char *image,
+static bool image_might_be_overlay(const struct image_set *vm_files, const char *image,
                                    struct backing_cache *cache)
 {
     uint64_t chain;
@@ -314,39 +317,40 @@ static bool image_might_be_overlay(const struct image_set *files, const char *im
         }
         backing_cache_put(cache, image, chain);
     }
-    for (size_t i = 0; i < files->n && chain != 0; i++) {
-        uint64_t bits = backing_file_bloom_bits(files->v[i].dev, files->v[i].entry.inode);
+    for (size_t i = 0; i < vm_files->n && chain != 0; i++) {
+        uint64_t bits = backing_file_bloom_bits(vm_files->v[i].dev, vm_files->v[i].entry.inode);
 
-        if (files->v[i].entry.kind == IMAGE_DISK && (chain & bits) == bits) {
+        if (vm_files->v[i].entry.kind == IMAGE_DISK && (chain & bits) == bits) {
             return true;
         }
     }
     return false;
 }
 
-int image_set_find_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
-                            struct backing_cache *cache, struct image_set *out, struct err *e)
+int image_set_find_overlays(const struct image_set *vm_files, const struct image_set *candidates,
+                            bool search_disk_dirs, struct backing_cache *cache, struct image_set *out,
+                            struct err *e)
 {
-    struct sorted_paths skip = sort_paths(given, IMAGE_OTHER, IMAGE_SKIP);
+    struct sorted_paths skip = collect_sorted_paths(candidates, IMAGE_OTHER, IMAGE_SKIP);
     int rc = RC_OK;
 
     if (skip.v == NULL) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    for (size_t i = 0; i < given->n && rc == RC_OK; i++) {
-        const struct image_entry *entry = &given->v[i].entry;
+    for (size_t i = 0; i < candidates->n && rc == RC_OK; i++) {
+        const struct image_entry *entry = &candidates->v[i].entry;
 
         if (entry->kind < IMAGE_OTHER ||
-            (entry->kind == IMAGE_OTHER && image_might_be_overlay(files, entry->path, cache))) {
-            rc = add_image_if_overlay(files, entry->path,
+            (entry->kind == IMAGE_OTHER && image_might_be_overlay(vm_files, entry->path, cache))) {
+            rc = add_image_if_overlay(vm_files, entry->path,
                                       entry->kind == IMAGE_OTHER ||
-                                          image_set_find(given, entry->path, IMAGE_OTHER, IMAGE_OTHER),
+                                          image_set_find(candidates, entry->path, IMAGE_OTHER, IMAGE_OTHER),
                                       out, e);
         }
     }
-    for (size_t i = 0; i < files->n && rc == RC_OK && neighbours; i++) {
-        if (files->v[i].entry.kind == IMAGE_DISK) {
-            rc = scan_dir_for_overlays(files, files->v[i].entry.path, &skip, out, e);
+    for (size_t i = 0; i < vm_files->n && rc == RC_OK && search_disk_dirs; i++) {
+        if (vm_files->v[i].entry.kind == IMAGE_DISK) {
+            rc = find_overlays_in_directory_of_disk(vm_files, vm_files->v[i].entry.path, &skip, out, e);
         }
     }
     free(skip.v);
@@ -376,33 +380,34 @@ static int add_backing_files_of_image(const char *image, struct image_set *out, 
 
 /* Adds the backing files of all images in the disk's directory. length is the length of the directory part
  * of `disk`, including the last slash. */
-static int add_backing_files_of_siblings(const char *disk, int length, struct image_set *out, struct err *e)
+static int add_backing_files_of_images_in_dir(const char *disk, int dir_length, struct image_set *out,
+                                              struct err *e)
 {
     AUTO_CLOSEDIR DIR *dir = NULL;
     const struct dirent *de;
     char path[PATH_MAX];
     int rc = RC_OK;
 
-    (void)snprintf(path, sizeof path, "%.*s", length, disk);
+    (void)snprintf(path, sizeof path, "%.*s", dir_length, disk);
     dir = opendir(path);
     for (int n = 0; rc == RC_OK && dir != NULL && n < NEIGHBOURS_MAX && (de = readdir(dir)) != NULL; n++) {
-        (void)snprintf(path, sizeof path, "%.*s%s", length, disk, de->d_name);
+        (void)snprintf(path, sizeof path, "%.*s%s", dir_length, disk, de->d_name);
         rc = de->d_name[0] != '.' ? add_backing_files_of_image(path, out, e) : RC_OK;
     }
     return rc;
 }
 
-int image_set_find_backing_files(const struct image_set *given, struct image_set *out, struct err *e)
+int image_set_find_backing_files(const struct image_set *images, struct image_set *out, struct err *e)
 {
-    struct sorted_paths disks = sort_paths(given, IMAGE_DISK, IMAGE_DISK);
+    struct sorted_paths disks = collect_sorted_paths(images, IMAGE_DISK, IMAGE_DISK);
     int rc = RC_OK, before = 0;
 
     if (disks.v == NULL) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    for (size_t i = 0; i < given->n && rc == RC_OK; i++) {
-        rc = given->v[i].entry.kind == IMAGE_OTHER
-                 ? add_backing_files_of_image(given->v[i].entry.path, out, e)
+    for (size_t i = 0; i < images->n && rc == RC_OK; i++) {
+        rc = images->v[i].entry.kind == IMAGE_OTHER
+                 ? add_backing_files_of_image(images->v[i].entry.path, out, e)
                  : RC_OK;
     }
     for (size_t i = 0; i < disks.n && rc == RC_OK; i++) {
@@ -410,7 +415,7 @@ int image_set_find_backing_files(const struct image_set *given, struct image_set
         int length = slash != NULL ? (int)(slash + 1 - disks.v[i]) : 0;
 
         if (i == 0 || length != before || strncmp(disks.v[i], disks.v[i - 1], (size_t)length) != 0) {
-            rc = add_backing_files_of_siblings(disks.v[i], length, out, e);
+            rc = add_backing_files_of_images_in_dir(disks.v[i], length, out, e);
         }
         before = length;
     }
@@ -446,18 +451,19 @@ static struct base_image *find_base_image_by_inode(dev_t dev, ino_t ino)
     return NULL;
 }
 
-static void record_overlay_of_base_image(const char *path, const struct stat *image, const char *below)
+static void record_overlay_of_base_image(const char *overlay_path, const struct stat *overlay_stat,
+                                         const char *base_path)
 {
     struct stat st;
     struct base_image *c =
-        *below && stat(below, &st) == 0 ? find_base_image_by_inode(st.st_dev, st.st_ino) : NULL;
+        *base_path && stat(base_path, &st) == 0 ? find_base_image_by_inode(st.st_dev, st.st_ino) : NULL;
     const struct base_image *above =
-        c != NULL ? find_base_image_by_inode(image->st_dev, image->st_ino) : NULL;
+        c != NULL ? find_base_image_by_inode(overlay_stat->st_dev, overlay_stat->st_ino) : NULL;
 
     if (above != NULL && above != c) {
         c->on = (size_t)(above - scan.v) + 1;
     } else if (c != NULL && above == NULL) {
-        (void)snprintf(c->above, sizeof c->above, "%s", path);
+        (void)snprintf(c->above, sizeof c->above, "%s", overlay_path);
     }
 }
 
@@ -483,12 +489,13 @@ static int record_file_if_overlay(const char *path, const struct stat *st, int k
     return 0;
 }
 
-int image_scan_volumes_for_overlays(struct base_image *v, size_t n, const char *volume_dir, struct err *e)
+int image_scan_volumes_for_overlays(struct base_image *base_images, size_t n, const char *volume_dir,
+                                    struct err *e)
 {
     DIR *dir = opendir(volume_dir);
     char volume[PATH_MAX];
 
-    scan.v = v;
+    scan.v = base_images;
     scan.n = n;
     scan.unread[0] = '\0';
     if (dir == NULL) {
@@ -509,9 +516,9 @@ int image_scan_volumes_for_overlays(struct base_image *v, size_t n, const char *
 
 #define X(text) ((const xmlChar *)(text))
 
-/* Adds <backingStore type='file'><format type='qcow2'/><source file='…'/></backingStore> to `above`, and
+/* Adds <backingStore type='file'><format type='qcow2'/><source file='…'/></backingStore> to `parent`, and
  * returns the new element. Returns NULL if path is not a file or block device, or if out of memory. */
-static xmlNode *add_backing_store(xmlNode *above, const char *path, const char *format)
+static xmlNode *add_backing_store_element(xmlNode *parent, const char *path, const char *format)
 {
     bool device, file;
     struct stat st;
@@ -522,7 +529,7 @@ static xmlNode *add_backing_store(xmlNode *above, const char *path, const char *
     }
     device = S_ISBLK(st.st_mode);
     file = S_ISREG(st.st_mode);
-    n = device || file ? xmlNewChild(above, NULL, X("backingStore"), NULL) : NULL;
+    n = device || file ? xmlNewChild(parent, NULL, X("backingStore"), NULL) : NULL;
     if (n != NULL) {
         (void)xmlSetProp(n, X("type"), X(device ? "block" : "file"));
         (void)xmlSetProp(xmlNewChild(n, NULL, X("format"), NULL), X("type"), X(format));
@@ -556,7 +563,7 @@ static bool add_backing_chain_xml(xmlNode *disk, const char *path, const char *f
         }
         (void)snprintf(image, sizeof image, "%s", b.backing);
         (void)snprintf(kind, sizeof kind, "%s", b.format);
-        disk = add_backing_store(disk, image, kind);
+        disk = add_backing_store_element(disk, image, kind);
     }
     return false;
 }

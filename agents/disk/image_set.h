@@ -42,8 +42,8 @@ void image_set_fini(struct image_set *set);
  * RC_NO_MEMORY. */
 int image_set_parse(const char *text, struct image_set *out, struct err *e);
 /* Returns the entry with this path whose kind is between first and last, or NULL. */
-const struct image_entry *image_set_find(const struct image_set *set, const char *path, enum image_kind first,
-                                         enum image_kind last);
+const struct image_entry *image_set_find(const struct image_set *set, const char *path,
+                                         enum image_kind min_kind, enum image_kind max_kind);
 /* Fills in the file's inode, mtime and device, bypassing NFS's attribute cache. Returns 0 or an errno
  * value. */
 int image_read_inode_and_mtime(struct image_file *file);
@@ -52,18 +52,20 @@ int image_read_inode_and_mtime(struct image_file *file);
 int image_set_collect_from_domain(const struct domain *d, const char *volume_dir, struct image_set *out,
                                   struct err *e);
 /*
- * Finds the images that have one of the writable disks in `files` in their backing chain. Searches the
- * files in `given` and, if `neighbours` is true, the disks' directories. Returns RC_OK or RC_NO_MEMORY.
+ * Finds the images that have one of the writable disks in `vm_files` in their backing chain. Searches the
+ * files in `candidates` and, if `search_disk_dirs` is true, the disks' directories. Returns RC_OK or
+ * RC_NO_MEMORY.
  */
-int image_set_find_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
-                            struct backing_cache *cache, struct image_set *out, struct err *e);
+int image_set_find_overlays(const struct image_set *vm_files, const struct image_set *candidates,
+                            bool search_disk_dirs, struct backing_cache *cache, struct image_set *out,
+                            struct err *e);
 /*
  * Prepares a quick test for overlays of many disks. Collects the backing files of the IMAGE_OTHER entries
- * in `given`, and of all images in the directories of its IMAGE_DISK entries. A disk that is not in the
+ * in `images`, and of all images in the directories of its IMAGE_DISK entries. A disk that is not in the
  * result has no overlay that image_set_find_overlays() would find. The result has only devices and inodes,
  * no paths. Returns RC_OK or RC_NO_MEMORY.
  */
-int image_set_find_backing_files(const struct image_set *given, struct image_set *out, struct err *e);
+int image_set_find_backing_files(const struct image_set *images, struct image_set *out, struct err *e);
 /* Whether the set has the file at this path, under any name. */
 bool image_set_contains_file(const struct image_set *set, const char *path);
 
@@ -81,7 +83,8 @@ struct base_image {
 
 /* Searches all volumes mounted under volume_dir for overlays of the n files in v, and records them in each
  * file's members `above` and `on`. Returns RC_OK, or RC_IO if a file could not be read. */
-int image_scan_volumes_for_overlays(struct base_image *v, size_t n, const char *volume_dir, struct err *e);
+int image_scan_volumes_for_overlays(struct base_image *base_images, size_t n, const char *volume_dir,
+                                    struct err *e);
 
 /*
  * Adds the backing chain as <backingStore> elements to each qcow2 disk that has none. A disk is left

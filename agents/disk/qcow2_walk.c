@@ -66,8 +66,8 @@ static int read_metadata(const struct pass *p, uint64_t at, uint64_t len, uint8_
         (void)err_set(p->e, RC_NO_MEMORY, "out of memory");
         return RC_NO_MEMORY;
     }
-    if (copy_read_zero_padded(p->w->fd, *out, skip + len == size - COPY_ALIGN ? skip + len : size,
-                              at - skip) < 0) {
+    if (copy_pread_with_zero_padding(p->w->fd, *out, skip + len == size - COPY_ALIGN ? skip + len : size,
+                                     at - skip) < 0) {
         (void)err_set(p->e, RC_IO, "cannot read '%s': %s", p->w->path, strerror(errno));
         return RC_IO;
     }
@@ -95,15 +95,15 @@ static int add_file_range_to_visit(struct pass *p, uint64_t at, uint64_t len)
     return rc;
 }
 
-/* Adds to the file ranges to copy again: the table of n qcow2 cluster offsets at offset `at`, and the
- * clusters that it points to. */
-static int add_table_and_cluster_ranges(struct pass *p, uint64_t at, uint64_t n)
+/* Adds to the file ranges to copy again: the table of n qcow2 cluster offsets at offset `table_offset`, and
+ * the clusters that it points to. */
+static int add_offset_table_and_its_clusters(struct pass *p, uint64_t table_offset, uint64_t n_entries)
 {
     AUTO_FREE uint8_t *table = NULL;
-    int rc = read_metadata(p, at, n * 8, &table);
+    int rc = read_metadata(p, table_offset, n_entries * 8, &table);
 
-    rc = rc == RC_OK ? add_file_range_to_visit(p, at, n * 8) : rc;
-    for (uint64_t i = 0; rc == RC_OK && i < n; i++) {
+    rc = rc == RC_OK ? add_file_range_to_visit(p, table_offset, n_entries * 8) : rc;
+    for (uint64_t i = 0; rc == RC_OK && i < n_entries; i++) {
         uint64_t cluster = read_big_endian(table + i * 8, 8) & OFFSET_MASK;
 
         rc = cluster != 0 ? add_file_range_to_visit(p, cluster, p->cluster) : RC_OK;
@@ -113,39 +113,40 @@ static int add_table_and_cluster_ranges(struct pass *p, uint64_t at, uint64_t n)
 
 /* ---- guest data ---- */
 
-static bool is_guest_cluster_written(struct pass *p, uint64_t guest_at)
+static bool has_guest_written_to_cluster(struct pass *p, uint64_t guest_offset)
 {
-    while (p->left > 0 && p->written->end <= guest_at) {
+    while (p->left > 0 && p->written->end <= guest_offset) {
         p->written++;
         p->left--;
     }
-    return p->left > 0 && p->written->at < guest_at + p->cluster;
+    return p->left > 0 && p->written->at < guest_offset + p->cluster;
 }
 
-static int add_data_cluster_range(struct pass *p, uint64_t entry)
+static int add_data_cluster_range(struct pass *p, uint64_t l2_entry)
 {
-    if ((entry & COMPRESSED) != 0) { /* compressed data may span two clusters */
-        return add_file_range_to_visit(p, entry & ((UINT64_C(1) << (70 - p->w->cluster_bits)) - 1),
+    if ((l2_entry & COMPRESSED) != 0) { /* compressed data may span two clusters */
+        return add_file_range_to_visit(p, l2_entry & ((UINT64_C(1) << (70 - p->w->cluster_bits)) - 1),
                                        2 * p->cluster);
     }
-    return (entry & OFFSET_MASK) != 0 ? add_file_range_to_visit(p, entry & OFFSET_MASK, p->cluster) : RC_OK;
+    return (l2_entry & OFFSET_MASK) != 0 ? add_file_range_to_visit(p, l2_entry & OFFSET_MASK, p->cluster)
+                                         : RC_OK;
 }
 
-static int walk_l2_table(struct pass *p, size_t index, uint64_t at)
+static int walk_l2_table(struct pass *p, size_t l1_index, uint64_t table_offset)
 {
     uint64_t entries = p->cluster / p->entry_size;
-    AUTO_FREE uint8_t *before = STEAL(p->w->l2[index]);
+    AUTO_FREE uint8_t *before = STEAL(p->w->l2[l1_index]);
     int rc;
 
-    if (at == 0) {
+    if (table_offset == 0) {
         return RC_OK;
     }
-    rc = read_metadata(p, at, p->cluster, &p->w->l2[index]);
-    rc = rc == RC_OK ? add_file_range_to_visit(p, at, p->cluster) : rc;
+    rc = read_metadata(p, table_offset, p->cluster, &p->w->l2[l1_index]);
+    rc = rc == RC_OK ? add_file_range_to_visit(p, table_offset, p->cluster) : rc;
     for (uint64_t i = 0; rc == RC_OK && i < entries; i++) {
-        const uint8_t *entry = p->w->l2[index] + i * p->entry_size;
+        const uint8_t *entry = p->w->l2[l1_index] + i * p->entry_size;
 
-        if (is_guest_cluster_written(p, (index * entries + i) * p->cluster) || before == NULL ||
+        if (has_guest_written_to_cluster(p, (l1_index * entries + i) * p->cluster) || before == NULL ||
             memcmp(entry, before + i * p->entry_size, p->entry_size) != 0) {
             rc = add_data_cluster_range(p, read_big_endian(entry, 8));
         }
@@ -193,12 +194,12 @@ static int walk_l1_table(struct pass *p, uint64_t at, size_t n)
 
 /* Adds the snapshot table to the file ranges to copy again. Fails if the table has changed since the
  * previous walk, because a new snapshot might own qcow2 clusters that no walk has seen. */
-static int add_and_verify_snapshot_table(struct pass *p, uint64_t at, uint64_t n)
+static int add_and_verify_snapshot_table(struct pass *p, uint64_t at, uint64_t n_snapshots)
 {
     struct hash all = {0, 0};
-    int rc = n <= SNAPSHOTS_MAX ? RC_OK : fail_corrupt_metadata(p);
+    int rc = n_snapshots <= SNAPSHOTS_MAX ? RC_OK : fail_corrupt_metadata(p);
 
-    for (uint64_t i = 0; rc == RC_OK && i < n; i++) {
+    for (uint64_t i = 0; rc == RC_OK && i < n_snapshots; i++) {
         AUTO_FREE uint8_t *entry = NULL;
 
         rc = read_metadata(p, at, SNAPSHOT_SIZE, &entry);
@@ -220,16 +221,16 @@ static int add_and_verify_snapshot_table(struct pass *p, uint64_t at, uint64_t n
     return rc;
 }
 
-static int add_dirty_bitmap_ranges(struct pass *p, uint64_t at, uint64_t size)
+static int add_dirty_bitmap_ranges(struct pass *p, uint64_t directory_offset, uint64_t directory_size)
 {
     AUTO_FREE uint8_t *directory = NULL;
-    int rc = read_metadata(p, at, size, &directory);
+    int rc = read_metadata(p, directory_offset, directory_size, &directory);
 
-    rc = rc == RC_OK ? add_file_range_to_visit(p, at, size) : rc;
-    for (uint64_t i = 0; rc == RC_OK && i + BITMAP_SIZE <= size;) {
+    rc = rc == RC_OK ? add_file_range_to_visit(p, directory_offset, directory_size) : rc;
+    for (uint64_t i = 0; rc == RC_OK && i + BITMAP_SIZE <= directory_size;) {
         const uint8_t *entry = directory + i;
 
-        rc = add_table_and_cluster_ranges(p, read_big_endian(entry, 8), read_big_endian(entry + 8, 4));
+        rc = add_offset_table_and_its_clusters(p, read_big_endian(entry, 8), read_big_endian(entry + 8, 4));
         i += align_to_8(BITMAP_SIZE + read_big_endian(entry + 18, 2) + read_big_endian(entry + 20, 4));
     }
     return rc;
@@ -252,12 +253,12 @@ static int walk_header_extensions(struct pass *p, uint64_t at)
 
 /* ---- the whole file ---- */
 
-static int check_header(struct pass *p, const uint8_t *h)
+static int check_header(struct pass *p, const uint8_t *header)
 {
-    uint64_t version = read_big_endian(h + 4, 4), bits = read_big_endian(h + 20, 4),
-             incompatible = version == 3 ? read_big_endian(h + 72, 8) : 0;
+    uint64_t version = read_big_endian(header + 4, 4), bits = read_big_endian(header + 20, 4),
+             incompatible = version == 3 ? read_big_endian(header + 72, 8) : 0;
 
-    if (read_big_endian(h, 4) != MAGIC || bits < 9 || bits > 21 ||
+    if (read_big_endian(header, 4) != MAGIC || bits < 9 || bits > 21 ||
         (p->w->begun && bits != p->w->cluster_bits)) {
         (void)fail_corrupt_metadata(p);
         return RC_CORRUPT;
@@ -265,17 +266,17 @@ static int check_header(struct pass *p, const uint8_t *h)
     p->w->cluster_bits = (unsigned)bits;
     p->cluster = UINT64_C(1) << bits;
     p->entry_size = (incompatible & EXTENDED_L2) != 0 ? 16 : 8;
-    if ((version != 2 && version != 3) || read_big_endian(h + 32, 4) != 0 ||
+    if ((version != 2 && version != 3) || read_big_endian(header + 32, 4) != 0 ||
         (incompatible & ~KNOWN_INCOMPATIBLE) != 0 ||
-        (version == 3 && (read_big_endian(h + 88, 8) & ~KNOWN_AUTOCLEAR) != 0)) {
+        (version == 3 && (read_big_endian(header + 88, 8) & ~KNOWN_AUTOCLEAR) != 0)) {
         return err_set(p->e, RC_REFUSED, "'%s' uses an unsupported qcow2 feature", p->w->path);
     }
     return RC_OK;
 }
 
-int qcow2_walk_changed_ranges(struct qcow2_walk *w, const struct range *written, size_t n, struct err *e)
+int qcow2_walk_changed_ranges(struct qcow2_walk *w, const struct range *guest_writes, size_t n, struct err *e)
 {
-    struct pass p = {.w = w, .written = written, .left = n, .e = e};
+    struct pass p = {.w = w, .written = guest_writes, .left = n, .e = e};
     AUTO_FREE uint8_t *h = NULL;
     int rc = read_metadata(&p, 0, HEADER_SIZE, &h);
 
@@ -285,8 +286,8 @@ int qcow2_walk_changed_ranges(struct qcow2_walk *w, const struct range *written,
              ? add_and_verify_snapshot_table(&p, read_big_endian(h + 64, 8), read_big_endian(h + 60, 4))
              : rc;
     rc = rc == RC_OK ? walk_l1_table(&p, read_big_endian(h + 40, 8), read_big_endian(h + 36, 4)) : rc;
-    rc = rc == RC_OK ? add_table_and_cluster_ranges(&p, read_big_endian(h + 48, 8),
-                                                    read_big_endian(h + 56, 4) * p.cluster / 8)
+    rc = rc == RC_OK ? add_offset_table_and_its_clusters(&p, read_big_endian(h + 48, 8),
+                                                         read_big_endian(h + 56, 4) * p.cluster / 8)
                      : rc; /* refcount table */
     rc = rc == RC_OK && read_big_endian(h + 4, 4) == 3
              ? walk_header_extensions(&p, read_big_endian(h + 100, 4))

@@ -42,11 +42,12 @@ struct qcow2_walk {
 
 /*
  * The first call only records the cluster mapping; the caller then copies the whole file. Each later call
- * passes the parts to copy again to visit(). `written` holds the n sorted ranges of the disk that the
+ * passes the parts to copy again to visit(). `guest_writes` holds the n sorted ranges of the disk that the
  * guest has written since just before the previous call. Returns RC_REFUSED if the image has an unknown
  * feature, or its snapshots have changed.
  */
-int qcow2_walk_changed_ranges(struct qcow2_walk *w, const struct range *written, size_t n, struct err *e);
+int qcow2_walk_changed_ranges(struct qcow2_walk *w, const struct range *guest_writes, size_t n,
+                              struct err *e);
 void qcow2_walk_fini(struct qcow2_walk *w);
 
 #endif

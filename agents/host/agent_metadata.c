@@ -64,7 +64,7 @@ static int describe_fence_agent(stonith_t *pacemaker, const char *agent, struct 
     return rc == 0 ? RC_OK : err->rc;
 }
 
-int query_fence_agents(struct json_object *request, struct json_object *result, struct err *err)
+int list_or_describe_fence_agents(struct json_object *request, struct json_object *result, struct err *err)
 {
     const char *agent = get_text(request, "agent");
     stonith_t *pacemaker = stonith_api_new();
@@ -127,7 +127,7 @@ static int describe_ocf_agent(lrmd_t *pacemaker, const char *agent, struct json_
     return rc;
 }
 
-int query_ocf_agents(struct json_object *request, struct json_object *result, struct err *err)
+int list_or_describe_ocf_agents(struct json_object *request, struct json_object *result, struct err *err)
 {
     const char *agent = get_text(request, "agent");
     lrmd_t *pacemaker = lrmd_api_new();

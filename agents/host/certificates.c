@@ -132,58 +132,59 @@ static void put_ca_fingerprint(struct json_object *o, gnutls_x509_crt_t ca)
     }
 }
 
-static bool is_cluster_cert_file(const char *path)
+static bool is_cert_file_issued_by_clusterd(const char *path)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
     return files_read(path, PEM_MAX, &b, NULL) == RC_OK && pki_issued_by_clusterd((const char *)b.data);
 }
 
-/* Appends a description of the certificate file to `all`, if the file exists. */
-static void inspect_certificate(struct json_object *all, const char *use, const char *ca, const char *cert,
-                                const char *key)
+/* Appends a description of the certificate file to `descriptions`, if the file exists. */
+static void inspect_certificate(struct json_object *descriptions, const char *purpose, const char *ca_path,
+                                const char *cert_path, const char *key_path)
 {
     struct json_object *o;
     struct loaded_cert h;
     struct stat st;
 
-    if (stat(cert, &st) != 0) {
+    if (stat(cert_path, &st) != 0) {
         return;
     }
     o = json_object_new_object();
     (void)gnutls_x509_crt_init(&h.cert);
     (void)gnutls_x509_crt_init(&h.ca);
     (void)gnutls_x509_privkey_init(&h.key);
-    put_text(o, "use", use);
-    put_text(o, "file", cert);
-    put_bool(o, "ours", is_cluster_cert_file(cert));
-    if (import_pem(cert, h.cert, NULL) < 0) {
+    put_text(o, "use", purpose);
+    put_text(o, "file", cert_path);
+    put_bool(o, "ours", is_cert_file_issued_by_clusterd(cert_path));
+    if (import_pem(cert_path, h.cert, NULL) < 0) {
         put_text(o, "fault", "cannot read the certificate");
     } else {
         put_int(o, "days", (gnutls_x509_crt_get_expiration_time(h.cert) - time(NULL)) / DAY);
         put_json(o, "names", cert_alt_names(h.cert));
-        if (import_pem(ca, h.ca, NULL) < 0 || import_pem(key, NULL, h.key) < 0) {
+        if (import_pem(ca_path, h.ca, NULL) < 0 || import_pem(key_path, NULL, h.key) < 0) {
             put_text(o, "fault", "cannot read the CA certificate or the private key");
         } else {
             put_ca_fingerprint(o, h.ca);
             put_text(o, "fault", reason_cert_is_unusable(&h));
         }
     }
-    append_json(all, o);
+    append_json(descriptions, o);
     gnutls_x509_crt_deinit(h.cert);
     gnutls_x509_crt_deinit(h.ca);
     gnutls_x509_privkey_deinit(h.key);
 }
 
-static void inspect_qemu_cert(struct json_object *all, const char *folder, const char *end)
+static void inspect_qemu_cert(struct json_object *descriptions, const char *cert_dir,
+                              const char *server_or_client)
 {
     char use[64], ca[512], cert[512], key[512];
 
-    (void)snprintf(use, sizeof use, "QEMU's %s certificate", end);
-    (void)snprintf(ca, sizeof ca, "%s/ca-cert.pem", folder);
-    (void)snprintf(cert, sizeof cert, "%s/%s-cert.pem", folder, end);
-    (void)snprintf(key, sizeof key, "%s/%s-key.pem", folder, end);
-    inspect_certificate(all, use, ca, cert, key);
+    (void)snprintf(use, sizeof use, "QEMU's %s certificate", server_or_client);
+    (void)snprintf(ca, sizeof ca, "%s/ca-cert.pem", cert_dir);
+    (void)snprintf(cert, sizeof cert, "%s/%s-cert.pem", cert_dir, server_or_client);
+    (void)snprintf(key, sizeof key, "%s/%s-key.pem", cert_dir, server_or_client);
+    inspect_certificate(descriptions, use, ca, cert, key);
 }
 
 void inspect_certificates(struct json_object *request, struct json_object *facts)
@@ -217,13 +218,13 @@ void inspect_certificates(struct json_object *request, struct json_object *facts
 #define AUTHORITY_PERCENT 10
 
 /* Lists this host's addresses from corosync.conf, and returns their number. */
-static unsigned list_own_corosync_addresses(const char *name, const struct corosync_conf *conf,
+static unsigned list_own_corosync_addresses(const char *node_name, const struct corosync_conf *conf,
                                             const char **out)
 {
     unsigned n = 0;
 
     for (unsigned i = 0; i < conf->nodes; i++) {
-        for (unsigned k = 0; k < COROSYNC_LINKS && strcmp(conf->node[i].name, name) == 0; k++) {
+        for (unsigned k = 0; k < COROSYNC_LINKS && strcmp(conf->node[i].name, node_name) == 0; k++) {
             if (conf->node[i].address[k][0] != '\0') {
                 out[n++] = conf->node[i].address[k];
             }
@@ -255,9 +256,9 @@ static int renew_host_cert(struct json_object *result, struct err *err)
 
 /* ---- renewal when clusterd starts ---- */
 
-static void print_text_list(struct json_object *result, const char *list)
+static void print_text_list(struct json_object *result, const char *list_key)
 {
-    struct json_object *texts = get_json(result, list);
+    struct json_object *texts = get_json(result, list_key);
 
     for (size_t i = 0; i < json_object_array_length(texts); i++) {
         (void)fprintf(stderr, "%s\n", text_at(texts, i));
@@ -330,7 +331,7 @@ static void read_revoked_serials_from_stdin(char *out, size_t size)
 /* Writes a warning to `out`, unless that already holds one, if the cluster's CA expires soon or its
  * replacement is unfinished. All certificates expire with the CA, so an operator must install a new CA on
  * all hosts in time. */
-static void describe_pending_ca_replacement(char *out, size_t size)
+static void warn_if_ca_expiring_or_half_replaced(char *out, size_t size)
 {
     CLEANUP(buf_fini) struct buf ca = BUF_INIT;
     struct stat st;
@@ -348,7 +349,7 @@ static void describe_pending_ca_replacement(char *out, size_t size)
     }
 }
 
-int renew_revoke_and_check_certs(void)
+int run_periodic_certificate_maintenance(void)
 {
     static char revoked[REVOKED_MAX];
     AUTO_JSON struct json_object *result = json_object_new_object();
@@ -369,7 +370,7 @@ int renew_revoke_and_check_certs(void)
     }
     find_cert_problem(trouble, sizeof trouble);
     pki_ensure_tls_socket(result, trouble, sizeof trouble);
-    describe_pending_ca_replacement(trouble, sizeof trouble);
+    warn_if_ca_expiring_or_half_replaced(trouble, sizeof trouble);
     if (files_read(PKI_DIR "/host.pem", OWN_PEM_MAX, &own, NULL) == RC_OK) {
         (void)pki_format_certificate_serials((const char *)own.data, serials);
     }
@@ -386,17 +387,17 @@ int renew_revoke_and_check_certs(void)
 #define KEY_SIZE  256 /* the size that corosync-keygen uses */
 #define NAMES_MAX 16  /* addresses per host, besides its name */
 
-static int put_corosync_authkey(bool fresh, struct json_object *result, struct err *err)
+static int put_corosync_authkey(bool generate_new, struct json_object *result, struct err *err)
 {
     unsigned char made[KEY_SIZE];
     CLEANUP(buf_fini) struct buf own = BUF_INIT;
     gnutls_datum_t key = {made, sizeof made}, text = {NULL, 0};
-    int rc = fresh ? RC_OK : files_read(COROSYNC_KEY, COROSYNC_MAX, &own, err);
+    int rc = generate_new ? RC_OK : files_read(COROSYNC_KEY, COROSYNC_MAX, &own, err);
 
-    if (rc == RC_OK && !fresh) {
+    if (rc == RC_OK && !generate_new) {
         key = (gnutls_datum_t){own.data, (unsigned)own.len};
     }
-    if (rc == RC_OK && ((fresh && gnutls_rnd(GNUTLS_RND_KEY, made, sizeof made) != 0) ||
+    if (rc == RC_OK && ((generate_new && gnutls_rnd(GNUTLS_RND_KEY, made, sizeof made) != 0) ||
                         gnutls_base64_encode2(&key, &text) != 0)) {
         rc = err_set(err, RC_FAILED, "cannot generate the corosync key");
     }
@@ -419,8 +420,8 @@ static int read_pem(const char *path, char **text, struct err *err)
 }
 
 /* Issues one host's certificate, and adds it to the reply's `pki` object. */
-static int issue_host_cert(const struct pki_pair *ca, struct json_object *host, struct json_object *all,
-                           struct err *err)
+static int issue_host_cert(const struct pki_pair *ca, struct json_object *host,
+                           struct json_object *certs_by_host, struct err *err)
 {
     const char *name = get_text(host, "name"), *also[NAMES_MAX];
     struct json_object *addresses = get_json(host, "addresses"), *o;
@@ -448,7 +449,7 @@ static int issue_host_cert(const struct pki_pair *ca, struct json_object *host, 
         put_text(o, "ca_key", ca->key);
         put_text(o, "cert", own.cert);
         put_text(o, "key", own.key);
-        put_json(all, name, o);
+        put_json(certs_by_host, name, o);
     }
     return rc;
 }
@@ -514,7 +515,7 @@ static int generate_site_pairing_secret(struct json_object *result, struct err *
     return RC_OK;
 }
 
-int make_site_key(struct json_object *request, struct json_object *result, struct err *err)
+int make_site_pairing_credentials(struct json_object *request, struct json_object *result, struct err *err)
 {
     char authority[PKI_FINGERPRINT];
     CLEANUP(buf_fini) struct buf ca = BUF_INIT;

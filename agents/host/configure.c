@@ -23,12 +23,12 @@
 #define RUN_S 120
 
 static void __attribute__((format(printf, 3, 0)))
-add_message(struct json_object *result, const char *list, const char *fmt, va_list ap)
+add_message(struct json_object *result, const char *list_key, const char *fmt, va_list ap)
 {
     char text[512];
 
     (void)vsnprintf(text, sizeof text, fmt, ap);
-    append_text(get_json(result, list), text);
+    append_text(get_json(result, list_key), text);
 }
 
 void configure_log_change(struct json_object *result, const char *fmt, ...)
@@ -54,9 +54,10 @@ int configure_run_program(const char *const *args, struct err *err)
     return program_run_with_timeout(args, RUN_S, err);
 }
 
-bool configure_query_command_succeeds(const char *program, const char *verb, const char *what)
+bool configure_quiet_command_succeeds(const char *program, const char *verb, const char *argument)
 {
-    return configure_run_program((const char *const[]){program, verb, "--quiet", what, NULL}, NULL) == RC_OK;
+    return configure_run_program((const char *const[]){program, verb, "--quiet", argument, NULL}, NULL) ==
+           RC_OK;
 }
 
 /* ---- AppArmor: the rules that libvirt's profiles lack ---- */
@@ -148,20 +149,21 @@ static const struct {
     {"tcp", "49152", "49215", "live migration"},
 };
 
-static int open_ufw_ports(const char *address, unsigned i, struct err *err)
+static int open_ufw_ports(const char *allowed_source, unsigned port_range_index, struct err *err)
 {
     char ports[32];
 
-    (void)snprintf(ports, sizeof ports, "%s%s%s", openings[i].from, openings[i].to[0] != '\0' ? ":" : "",
-                   openings[i].to);
-    return configure_run_program((const char *const[]){"ufw", "allow", "proto", openings[i].protocol, "from",
-                                                       address, "to", "any", "port", ports, "comment",
-                                                       openings[i].what, NULL},
+    (void)snprintf(ports, sizeof ports, "%s%s%s", openings[port_range_index].from,
+                   openings[port_range_index].to[0] != '\0' ? ":" : "", openings[port_range_index].to);
+    return configure_run_program((const char *const[]){"ufw", "allow", "proto",
+                                                       openings[port_range_index].protocol, "from",
+                                                       allowed_source, "to", "any", "port", ports, "comment",
+                                                       openings[port_range_index].what, NULL},
                                  err);
 }
 
 /* Adds the rule to both the permanent and the runtime configuration. */
-static int open_firewalld_ports(const char *address, unsigned i, struct err *err)
+static int open_firewalld_ports(const char *allowed_source, unsigned port_range_index, struct err *err)
 {
     char rule[256];
     int rc;
@@ -170,8 +172,9 @@ static int open_firewalld_ports(const char *address, unsigned i, struct err *err
         rule, sizeof rule,
         "--add-rich-rule=rule family=\"%s\" source address=\"%s\" port port=\"%s%s%s\" protocol=\"%s\" "
         "accept",
-        strchr(address, ':') != NULL ? "ipv6" : "ipv4", address, openings[i].from,
-        openings[i].to[0] != '\0' ? "-" : "", openings[i].to, openings[i].protocol);
+        strchr(allowed_source, ':') != NULL ? "ipv6" : "ipv4", allowed_source,
+        openings[port_range_index].from, openings[port_range_index].to[0] != '\0' ? "-" : "",
+        openings[port_range_index].to, openings[port_range_index].protocol);
     rc = configure_run_program((const char *const[]){"firewall-cmd", "--quiet", "--permanent", rule, NULL},
                                err);
     return rc != RC_OK
@@ -190,7 +193,7 @@ static bool is_ufw_enabled(void)
 
 static bool is_firewalld_active(void)
 {
-    return configure_query_command_succeeds("systemctl", "is-active", "firewalld.service");
+    return configure_quiet_command_succeeds("systemctl", "is-active", "firewalld.service");
 }
 
 static const struct firewall {
@@ -302,7 +305,7 @@ static int configure_firewall(struct json_object *request, struct json_object *r
 /* ---- corosync's configuration and key ---- */
 
 /* Sets *member if the host already has a cluster's corosync.conf. Refuses a member of another cluster. */
-static int check_not_in_another_cluster(const char *cluster, bool *member, struct err *err)
+static int check_not_in_another_cluster(const char *cluster, bool *is_member_out, struct err *err)
 {
     struct corosync_conf *conf = calloc(1, sizeof *conf);
     CLEANUP(buf_fini) struct buf text = BUF_INIT;
@@ -311,11 +314,11 @@ static int check_not_in_another_cluster(const char *cluster, bool *member, struc
     if (conf == NULL) {
         abort();
     }
-    *member = false;
+    *is_member_out = false;
     if (rc == RC_OK) {
         corosync_conf_parse((const char *)text.data, conf);
-        *member = !corosync_conf_is_unclustered(conf);
-        if (*member && strcmp(conf->cluster, cluster) != 0) {
+        *is_member_out = !corosync_conf_is_unclustered(conf);
+        if (*is_member_out && strcmp(conf->cluster, cluster) != 0) {
             rc = err_set(err, RC_REFUSED, "this host already belongs to cluster '%s'", conf->cluster);
             err_hint(err, "remove the host from that cluster first: clusterctl node remove NODE");
         }
@@ -325,9 +328,11 @@ static int check_not_in_another_cluster(const char *cluster, bool *member, struc
 }
 
 /* Installs the corosync key. A member with a different key belongs to another cluster of the same name. */
-static int install_corosync_key(const char *base64, bool member, bool *changed, struct err *err)
+static int install_corosync_key(const char *key_base64, bool is_cluster_member, bool *changed,
+                                struct err *err)
 {
-    gnutls_datum_t in = {(unsigned char *)(uintptr_t)base64, (unsigned)strlen(base64)}, key = {NULL, 0};
+    gnutls_datum_t in = {(unsigned char *)(uintptr_t)key_base64, (unsigned)strlen(key_base64)},
+                   key = {NULL, 0};
     CLEANUP(buf_fini) struct buf old = BUF_INIT;
     int rc = files_read(COROSYNC_KEY, COROSYNC_MAX, &old, err);
 
@@ -338,7 +343,7 @@ static int install_corosync_key(const char *base64, bool member, bool *changed, 
         rc = err_set(err, RC_BAD_INPUT, "the corosync key is invalid");
     } else if (rc == RC_OK && old.len == key.size && memcmp(old.data, key.data, key.size) == 0) {
         rc = RC_OK;
-    } else if (rc == RC_OK && member) {
+    } else if (rc == RC_OK && is_cluster_member) {
         rc = err_set(err, RC_REFUSED,
                      "this host has the corosync key of a different cluster with the same name");
     } else {
@@ -361,7 +366,7 @@ static int check_host_can_join_cluster(struct json_object *request, struct err *
 
 /* Installs the cluster's corosync.conf and key on a host that is not yet a member. Sets *changed if
  * corosync must be restarted. */
-static int configure_corosync(struct json_object *request, struct json_object *result, bool *changed,
+static int configure_corosync(struct json_object *request, struct json_object *result, bool *needs_restart,
                               struct err *err)
 {
     const char *cluster = get_text(request, "cluster"), *conf = get_text(request, "corosync_conf"),
@@ -370,13 +375,13 @@ static int configure_corosync(struct json_object *request, struct json_object *r
     int rc = check_not_in_another_cluster(cluster, &member, err);
 
     rc = rc != RC_OK || key == NULL ? rc : files_mkdirs(COROSYNC_DIR, 0755, err);
-    rc = rc != RC_OK || key == NULL ? rc : install_corosync_key(key, member, changed, err);
-    if (rc == RC_OK && *changed) {
+    rc = rc != RC_OK || key == NULL ? rc : install_corosync_key(key, member, needs_restart, err);
+    if (rc == RC_OK && *needs_restart) {
         configure_log_change(result, "installed the cluster's corosync key as " COROSYNC_KEY);
     }
     if (rc == RC_OK && conf != NULL && !member) { /* never overwrite a cluster member's corosync.conf */
         rc = files_replace(COROSYNC_CONF, conf, strlen(conf), 0644, err);
-        *changed = true;
+        *needs_restart = true;
         if (rc == RC_OK) {
             configure_log_change(result, COROSYNC_CONF " is configured for cluster '%s'", cluster);
         }
@@ -394,8 +399,8 @@ static int run_systemctl(const char *verb, const char *unit, struct err *err)
 /* Enables the unit and starts it. */
 static int enable_and_start_systemd_unit(const char *unit, struct json_object *result, struct err *err)
 {
-    bool enabled = configure_query_command_succeeds("systemctl", "is-enabled", unit),
-         active = configure_query_command_succeeds("systemctl", "is-active", unit);
+    bool enabled = configure_quiet_command_succeeds("systemctl", "is-enabled", unit),
+         active = configure_quiet_command_succeeds("systemctl", "is-active", unit);
     int rc = enabled ? RC_OK : run_systemctl("enable", unit, err);
 
     rc = rc != RC_OK || active ? rc : run_systemctl("start", unit, err);
@@ -413,7 +418,7 @@ static int disable_libvirt_guests(struct json_object *result, struct err *err)
 {
     int rc = RC_OK;
 
-    if (configure_query_command_succeeds("systemctl", "is-enabled", "libvirt-guests.service")) {
+    if (configure_quiet_command_succeeds("systemctl", "is-enabled", "libvirt-guests.service")) {
         rc = run_systemctl("disable", "libvirt-guests.service", err);
         if (rc == RC_OK) {
             configure_log_change(
@@ -425,7 +430,7 @@ static int disable_libvirt_guests(struct json_object *result, struct err *err)
 
 /* True if the running corosync has a different cluster name. An interrupted setup can write the new
  * corosync.conf but leave corosync running with the distribution's sample configuration. */
-static bool corosync_runs_other_cluster(const char *cluster)
+static bool corosync_runs_with_other_cluster_name(const char *cluster)
 {
     AUTO_FREE char *name = NULL;
     cmap_handle_t h;
@@ -437,11 +442,11 @@ static bool corosync_runs_other_cluster(const char *cluster)
     return name != NULL && strcmp(name, cluster) != 0;
 }
 
-static int start_corosync(bool changed, struct json_object *result, struct err *err)
+static int start_corosync(bool config_changed, struct json_object *result, struct err *err)
 {
     int rc = enable_and_start_systemd_unit("corosync.service", result, err);
 
-    if (changed) { /* corosync might be running with the sample config, or have failed without a key */
+    if (config_changed) { /* corosync might be running with the sample config, or have failed without a key */
         rc = run_systemctl("restart", "corosync.service", err);
         err_hint(err, rc == RC_OK ? "" : "check the log on that host: journalctl -b -u corosync");
     }
@@ -452,16 +457,16 @@ static int start_corosync(bool changed, struct json_object *result, struct err *
 static int restart_libvirt(struct err *err)
 {
     return run_systemctl("try-restart",
-                         configure_query_command_succeeds("systemctl", "is-active", "virtqemud.service")
+                         configure_quiet_command_succeeds("systemctl", "is-active", "virtqemud.service")
                              ? "virtqemud.service"
                              : "libvirtd.service",
                          err);
 }
 
 /* Starts and enables libvirt, corosync and clusterd, and disables libvirt-guests. */
-static int configure_services(struct json_object *result, bool changed, struct err *err)
+static int configure_services(struct json_object *result, bool corosync_config_changed, struct err *err)
 {
-    const char *libvirt = configure_query_command_succeeds("systemctl", "is-enabled", "virtqemud.socket")
+    const char *libvirt = configure_quiet_command_succeeds("systemctl", "is-enabled", "virtqemud.socket")
                               ? "virtqemud.socket"
                               : "libvirtd.service";
     int rc;
@@ -475,9 +480,9 @@ static int configure_services(struct json_object *result, bool changed, struct e
         (void)configure_run_program((const char *const[]){"systemd-sysusers", "clusterd.conf", NULL}, err);
     }
     rc = disable_libvirt_guests(result, err);
-    rc = rc != RC_OK || !changed ? rc : restart_libvirt(err);
+    rc = rc != RC_OK || !corosync_config_changed ? rc : restart_libvirt(err);
     rc = rc != RC_OK ? rc : enable_and_start_systemd_unit(libvirt, result, err);
-    rc = rc != RC_OK ? rc : start_corosync(changed, result, err);
+    rc = rc != RC_OK ? rc : start_corosync(corosync_config_changed, result, err);
     rc = rc != RC_OK ? rc : enable_and_start_systemd_unit("clusterd.service", result, err);
     rc = rc != RC_OK ? rc : enable_and_start_systemd_unit("clusterd-replica.service", result, err);
     return rc != RC_OK ? rc : enable_and_start_systemd_unit("clusterd-drain.service", result, err);
@@ -500,6 +505,6 @@ int configure_host_as_cluster_node(struct json_object *request, struct json_obje
     rc = rc != RC_OK ? rc : configure_firewall(request, result, err);
     rc = rc != RC_OK ? rc : configure_pki(request, result, err);
     rc = rc != RC_OK ? rc : configure_corosync(request, result, &changed, err);
-    changed = changed || (rc == RC_OK && corosync_runs_other_cluster(get_text(request, "cluster")));
+    changed = changed || (rc == RC_OK && corosync_runs_with_other_cluster_name(get_text(request, "cluster")));
     return rc != RC_OK ? rc : configure_services(result, changed, err);
 }

@@ -30,7 +30,7 @@ void configure_add_note(struct json_object *result, const char *fmt, ...)
 /* Like program_run(), but kills the program after two minutes. `args` is NULL-terminated. */
 int configure_run_program(const char *const *args, struct err *err);
 /* True if `PROGRAM VERB --quiet WHAT` exits with status 0. */
-bool configure_query_command_succeeds(const char *program, const char *verb, const char *what);
+bool configure_quiet_command_succeeds(const char *program, const char *verb, const char *argument);
 
 /* ---- AppArmor: the local rules that libvirt's profiles need for a cluster's VMs ---- */
 
@@ -62,11 +62,11 @@ int pki_renew_host_cert(const char *name, const char *const *addresses, unsigned
                         struct json_object *result, struct err *err);
 /* Stores the space-separated serial numbers of revoked certificates. Does nothing on a host without a
  * cluster certificate. */
-int pki_store_revoked_serials(const char *list, struct err *err);
+int pki_store_revoked_serials(const char *serials, struct err *err);
 /* Makes libvirt and QEMU reject the revoked certificates, unless they already do. */
 int pki_install_revocation_lists(struct json_object *result, struct err *err);
 /* Starts libvirt's TLS socket if it is inactive. If that is not possible, writes a message with the
- * commands for the operator to the buffer `trouble`, unless that already holds a message. */
-void pki_ensure_tls_socket(struct json_object *result, char *trouble, size_t size);
+ * commands for the operator to the buffer `problem_text`, unless that already holds a message. */
+void pki_ensure_tls_socket(struct json_object *result, char *problem_text, size_t size);
 
 #endif

@@ -28,12 +28,12 @@
 
 #define TRY_MS 20000
 
-static int run_systemctl(const char *const *words, struct err *err)
+static int run_systemctl(const char *const *arguments, struct err *err)
 {
     const char *args[8] = {"systemctl"};
 
-    for (unsigned i = 0; words[i] != NULL && i + 2 < sizeof args / sizeof *args; i++) {
-        args[i + 1] = words[i];
+    for (unsigned i = 0; arguments[i] != NULL && i + 2 < sizeof args / sizeof *args; i++) {
+        args[i + 1] = arguments[i];
     }
     return configure_run_program(args, err);
 }
@@ -56,7 +56,7 @@ static int start_tls_socket(const char *daemon, struct err *err)
     (void)snprintf(admin, sizeof admin, "%s-admin.socket", daemon);
     (void)snprintf(tls, sizeof tls, "%s-tls.socket", daemon);
     rc = SYSTEMCTL(err, "enable", tls);
-    if (rc != RC_OK || configure_query_command_succeeds("systemctl", "is-active", tls)) {
+    if (rc != RC_OK || configure_quiet_command_succeeds("systemctl", "is-active", tls)) {
         return rc;
     }
     rc = SYSTEMCTL(err, "stop", local, service);
@@ -68,7 +68,7 @@ static int start_tls_socket(const char *daemon, struct err *err)
 
 static const char *libvirt_tls_daemon_name(void)
 {
-    return configure_query_command_succeeds("systemctl", "is-enabled", "virtproxyd.socket") ? "virtproxyd"
+    return configure_quiet_command_succeeds("systemctl", "is-enabled", "virtproxyd.socket") ? "virtproxyd"
                                                                                             : "libvirtd";
 }
 
@@ -94,32 +94,32 @@ static int libvirt_has_jobs(void)
     return has;
 }
 
-void pki_ensure_tls_socket(struct json_object *result, char *trouble, size_t size)
+void pki_ensure_tls_socket(struct json_object *result, char *problem_text, size_t size)
 {
     CLEANUP(buf_fini) struct buf unused = BUF_INIT;
     char service[40], tls[40];
     const char *daemon;
 
     if (access("/run/systemd/system", F_OK) != 0 || access(PKI_DIR "/host.pem", F_OK) != 0 ||
-        configure_query_command_succeeds("systemctl", "is-active", "libvirtd-tls.socket")) {
+        configure_quiet_command_succeeds("systemctl", "is-active", "libvirtd-tls.socket")) {
         return;
     }
     daemon = libvirt_tls_daemon_name();
     (void)snprintf(service, sizeof service, "%s.service", daemon);
     (void)snprintf(tls, sizeof tls, "%s-tls.socket", daemon);
-    if (configure_query_command_succeeds("systemctl", "is-active", tls)) {
+    if (configure_quiet_command_succeeds("systemctl", "is-active", tls)) {
         return;
     }
     /* Starting the socket restarts libvirt. Do not do that while libvirt starts, saves or migrates a VM,
      * or if the operator has disabled the socket or stopped libvirt. */
-    if (configure_query_command_succeeds("systemctl", "is-enabled", tls) &&
-        (configure_query_command_succeeds("systemctl", "is-failed", tls) ||
-         configure_query_command_succeeds("systemctl", "is-active", service)) &&
+    if (configure_quiet_command_succeeds("systemctl", "is-enabled", tls) &&
+        (configure_quiet_command_succeeds("systemctl", "is-failed", tls) ||
+         configure_quiet_command_succeeds("systemctl", "is-active", service)) &&
         bounded_ask(libvirt_has_jobs, TRY_MS, &unused) == 0 && start_tls_socket(daemon, NULL) == RC_OK &&
-        configure_query_command_succeeds("systemctl", "is-active", tls)) {
+        configure_quiet_command_succeeds("systemctl", "is-active", tls)) {
         configure_log_change(result, "%s was not active, and has been started", tls);
-    } else if (trouble[0] == '\0') {
-        (void)snprintf(trouble, size,
+    } else if (problem_text[0] == '\0') {
+        (void)snprintf(problem_text, size,
                        "%s is not active; run on that host (VMs keep running): systemctl stop %s.socket %s; "
                        "systemctl reset-failed; systemctl enable --now %s %s",
                        tls, daemon, daemon, tls, daemon);
@@ -128,7 +128,7 @@ void pki_ensure_tls_socket(struct json_object *result, char *trouble, size_t siz
 
 static char tls_uri[300];
 
-static int try_libvirt_tls_connection(void)
+static int connect_over_tls_and_print_error(void)
 {
     struct err e = ERR_INIT;
     virConnectPtr conn = NULL;
@@ -159,7 +159,7 @@ static int test_tls_connection(const char *cert, struct err *err)
     }
     (void)snprintf(tls_uri, sizeof tls_uri,
                    strchr(name, ':') ? "qemu+tls://[%s]/system" : "qemu+tls://%s/system", name);
-    code = bounded_ask(try_libvirt_tls_connection, TRY_MS, &said);
+    code = bounded_ask(connect_over_tls_and_print_error, TRY_MS, &said);
     buf_u8(&said, 0);
     if (code != 0) {
         (void)err_set(err, RC_FAILED, "cannot connect to libvirt at '%s': %s", tls_uri,
@@ -173,7 +173,8 @@ static int test_tls_connection(const char *cert, struct err *err)
  * Makes libvirt listen for TLS, now and after a reboot, and reload its certificates if they have changed.
  * VMs keep running. Then tests the connection. Without systemd, the operator must enable the listener.
  */
-static int enable_libvirt_tls(const char *cert, bool changed, struct json_object *result, struct err *err)
+static int enable_libvirt_tls(const char *cert, bool certs_changed, struct json_object *result,
+                              struct err *err)
 {
     bool systemd = access("/run/systemd/system", F_OK) == 0;
     const char *daemon = systemd ? libvirt_tls_daemon_name() : "libvirtd";
@@ -182,12 +183,12 @@ static int enable_libvirt_tls(const char *cert, bool changed, struct json_object
 
     (void)snprintf(admin, sizeof admin, "%s:///system", daemon);
     (void)snprintf(tls, sizeof tls, "%s-tls.socket", daemon);
-    if (systemd && !configure_query_command_succeeds("systemctl", "is-active", tls)) {
+    if (systemd && !configure_quiet_command_succeeds("systemctl", "is-active", tls)) {
         rc = start_tls_socket(daemon, err);
         if (rc == RC_OK) {
             configure_log_change(result, "%s now accepts TLS connections from the other hosts", daemon);
         }
-    } else if (changed) {
+    } else if (certs_changed) {
         rc = configure_run_program(
             (const char *const[]){"virt-admin", "-c", admin, "server-update-tls", daemon, NULL}, err);
     }
@@ -234,12 +235,13 @@ static char *read_pem(const char *folder, const char *file)
     return files_read(path, PEM_MAX, &b, NULL) == RC_OK ? strdup((const char *)b.data) : NULL;
 }
 
-/* True if the private key `text` equals this host's key in clusterd's own directory. This recognizes a key
+/* True if the private key `key_pem` equals this host's key in clusterd's own directory. This recognizes a key
  * file whose certificate file is missing. */
-static bool is_key_from_clusterd(const char *text, enum pki_part part)
+static bool is_key_from_clusterd(const char *key_pem, enum pki_part libvirt_or_qemu)
 {
-    char *all = read_pem(PKI_DIR, "host.key"), *own = all != NULL ? pki_extract_pem_part(all, part) : NULL;
-    bool is = own != NULL && text != NULL && strcmp(own, text) == 0;
+    char *all = read_pem(PKI_DIR, "host.key"),
+         *own = all != NULL ? pki_extract_libvirt_or_qemu_pem(all, libvirt_or_qemu) : NULL;
+    bool is = own != NULL && key_pem != NULL && strcmp(own, key_pem) == 0;
 
     free(own);
     free(all);
@@ -249,16 +251,16 @@ static bool is_key_from_clusterd(const char *text, enum pki_part part)
 /* True if the certificate or key file exists and is not from clusterd. Call this for the entries of
  * places[] in order: *certified tells the next call whether this entry is an existing certificate. A key
  * that follows one is accepted, because that certificate has been checked. */
-static bool is_file_not_from_clusterd(const struct cert_location *p, bool *certified)
+static bool is_file_not_from_clusterd(const struct cert_location *p, bool *previous_was_cert)
 {
     char path[256], *text = read_pem(p->folder, p->file);
     bool there, ours;
 
     (void)snprintf(path, sizeof path, "%s/%s", p->folder, p->file);
     there = access(path, F_OK) == 0;
-    ours = p->kind == KEY ? *certified || is_key_from_clusterd(text, p->part)
+    ours = p->kind == KEY ? *previous_was_cert || is_key_from_clusterd(text, p->part)
                           : text != NULL && pki_issued_by_clusterd(text);
-    *certified = p->kind == CERT && there;
+    *previous_was_cert = p->kind == CERT && there;
     free(text);
     return there && !ours;
 }
@@ -345,12 +347,14 @@ static gid_t qemu_group(void)
 
 /* Returns the trusted CA certificates: the cluster's, plus the second one during a CA replacement. The
  * caller owns the result. */
-static char *trusted_ca_bundle(const char *ca, enum pki_part part)
+static char *trusted_ca_bundle(const char *ca, enum pki_part libvirt_or_qemu)
 {
-    char *other = read_pem(PKI_DIR, OTHER), *own = pki_extract_pem_part(ca, part), *also = NULL, *both = NULL;
+    char *other = read_pem(PKI_DIR, OTHER), *own = pki_extract_libvirt_or_qemu_pem(ca, libvirt_or_qemu),
+         *also = NULL, *both = NULL;
 
-    if (other != NULL && own != NULL && (also = pki_extract_pem_part(other, part)) != NULL &&
-        strcmp(own, also) != 0 && asprintf(&both, "%s%s", own, also) >= 0) {
+    if (other != NULL && own != NULL &&
+        (also = pki_extract_libvirt_or_qemu_pem(other, libvirt_or_qemu)) != NULL && strcmp(own, also) != 0 &&
+        asprintf(&both, "%s%s", own, also) >= 0) {
         free(own);
         own = both;
     }
@@ -364,7 +368,7 @@ static int install_cert_file(const struct cert_location *p, const struct pki_pai
 {
     bool qemu = p->part == PKI_QEMU, key = p->kind == KEY;
     char *text = p->kind == CA ? trusted_ca_bundle(ca->cert, p->part)
-                               : pki_extract_pem_part(key ? host->key : host->cert, p->part);
+                               : pki_extract_libvirt_or_qemu_pem(key ? host->key : host->cert, p->part);
     int rc = text == NULL ? err_set(err, RC_BAD_INPUT,
                                     "the certificate or key for %s is missing from the setup request",
                                     qemu ? "QEMU" : "libvirt")
@@ -395,12 +399,13 @@ static void read_host_cert_and_key(struct pki_pair *host)
     *host = (struct pki_pair){read_pem(PKI_DIR, "host.pem"), read_pem(PKI_DIR, "host.key")};
 }
 
-/* Handles the switch to the new CA during a CA replacement. If `ca` is so far only the additional trusted
- * CA, stores the old CA in its place, so that the old one stays trusted until all hosts have switched. */
-static int keep_old_ca_as_second_ca(const char *ca, bool *changed, struct err *err)
+/* Handles the switch to the new CA during a CA replacement. If `new_ca_pem` is so far only the additional
+ * trusted CA, stores the old CA in its place, so that the old one stays trusted until all hosts have
+ * switched. */
+static int keep_trusting_old_ca_after_switch(const char *new_ca_pem, bool *changed, struct err *err)
 {
     char *own = read_pem(PKI_DIR, "ca.pem"), *other = read_pem(PKI_DIR, OTHER);
-    int rc = own != NULL && other != NULL && strcmp(own, ca) != 0 && strcmp(other, ca) == 0
+    int rc = own != NULL && other != NULL && strcmp(own, new_ca_pem) != 0 && strcmp(other, new_ca_pem) == 0
                  ? write_if_changed(PKI_DIR, OTHER, own, 0644, 0, changed, err)
                  : RC_OK;
 
@@ -412,14 +417,15 @@ static int keep_old_ca_as_second_ca(const char *ca, bool *changed, struct err *e
 /* Installs the CA, the host's certificate and their keys for clusterd, libvirt and QEMU. clusterd's
  * host.pem is written last, because its presence makes this host use TLS, so libvirt must have loaded the
  * certificate by then. */
-static int install_all_cert_and_key_files(const struct pki_pair *ca, const struct pki_pair *host, bool fresh,
-                                          const char *done, struct json_object *result, struct err *err)
+static int install_all_cert_and_key_files(const struct pki_pair *ca, const struct pki_pair *host,
+                                          bool is_new_cert, const char *change_message,
+                                          struct json_object *result, struct err *err)
 {
-    bool changed = fresh;
+    bool changed = is_new_cert;
     int rc = pki_verify_host_certificate(ca->cert, host, err);
 
     rc = rc == RC_OK ? files_mkdirs(PKI_DIR, 0700, err) : rc;
-    rc = rc == RC_OK ? keep_old_ca_as_second_ca(ca->cert, &changed, err) : rc;
+    rc = rc == RC_OK ? keep_trusting_old_ca_after_switch(ca->cert, &changed, err) : rc;
     rc = rc == RC_OK ? write_if_changed(PKI_DIR, "ca.pem", ca->cert, 0644, 0, &changed, err) : rc;
     rc = rc == RC_OK && ca->key != NULL ? write_if_changed(PKI_DIR, "ca.key", ca->key, 0600, 0, &changed, err)
                                         : rc;
@@ -431,31 +437,32 @@ static int install_all_cert_and_key_files(const struct pki_pair *ca, const struc
     rc = rc == RC_OK ? write_if_changed(PKI_DIR, "host.key", host->key, 0600, 0, &changed, err) : rc;
     rc = rc == RC_OK ? write_if_changed(PKI_DIR, "host.pem", host->cert, 0644, 0, &changed, err) : rc;
     if (rc == RC_OK && changed) {
-        configure_log_change(result, "%s", done);
+        configure_log_change(result, "%s", change_message);
     }
     return rc;
 }
 
 /* ---- revoked certificates ---- */
 
-int pki_store_revoked_serials(const char *list, struct err *err)
+int pki_store_revoked_serials(const char *serials, struct err *err)
 {
     bool changed = false, is = access(PKI_DIR "/host.pem", F_OK) == 0;
 
-    return is && (list[0] != '\0' || access(PKI_DIR "/revoked", F_OK) == 0)
-               ? write_if_changed(PKI_DIR, "revoked", list, 0644, 0, &changed, err)
+    return is && (serials[0] != '\0' || access(PKI_DIR "/revoked", F_OK) == 0)
+               ? write_if_changed(PKI_DIR, "revoked", serials, 0644, 0, &changed, err)
                : RC_OK;
 }
 
-static int install_crls(const struct pki_pair *ca, const char *list, bool *changed, struct err *err)
+static int install_crls(const struct pki_pair *ca, const char *revoked_serials, bool *changed,
+                        struct err *err)
 {
     static const char *const places_of[PKI_PARTS][2] = {{"/etc/pki/CA", "cacrl.pem"},
                                                         {QEMU_DIR, "ca-crl.pem"}};
     char *crl = NULL;
-    int rc = pki_create_revocation_list(ca, list, &crl, err);
+    int rc = pki_create_revocation_list(ca, revoked_serials, &crl, err);
 
     for (enum pki_part part = 0; part < PKI_PARTS && rc == RC_OK; part++) {
-        char *text = pki_extract_pem_part(crl, part);
+        char *text = pki_extract_libvirt_or_qemu_pem(crl, part);
 
         rc = text != NULL
                  ? write_if_changed(places_of[part][0], places_of[part][1], text, 0644, 0, changed, err)
@@ -504,15 +511,18 @@ static bool is_cert_revoked(const char *cert)
     return is;
 }
 
-static bool is_cert_still_usable(const char *ca, const struct pki_pair *own, const struct pki_pair *offered)
+static bool can_keep_installed_cert(const char *ca, const struct pki_pair *installed,
+                                    const struct pki_pair *replacement)
 {
-    bool is = own->cert != NULL && own->key != NULL && pki_verify_host_certificate(ca, own, NULL) == RC_OK &&
-              pki_validity_left_percent(own->cert) >= RENEW_PERCENT && !is_cert_revoked(own->cert);
+    bool is = installed->cert != NULL && installed->key != NULL &&
+              pki_verify_host_certificate(ca, installed, NULL) == RC_OK &&
+              pki_validity_left_percent(installed->cert) >= RENEW_PERCENT &&
+              !is_cert_revoked(installed->cert);
     char name[256], other[256];
 
-    for (unsigned i = 0; is && pki_subject_alt_name(offered->cert, i, name); i++) {
+    for (unsigned i = 0; is && pki_subject_alt_name(replacement->cert, i, name); i++) {
         is = false;
-        for (unsigned k = 0; !is && pki_subject_alt_name(own->cert, k, other); k++) {
+        for (unsigned k = 0; !is && pki_subject_alt_name(installed->cert, k, other); k++) {
             is = strcmp(name, other) == 0;
         }
     }
@@ -524,7 +534,7 @@ static bool is_cert_still_usable(const char *ca, const struct pki_pair *own, con
  * if it covers the same names and at least half of its lifetime remains. If libvirt or QEMU has
  * certificates that clusterd did not issue, changes nothing and adds a note. ca->key may be NULL.
  */
-static int pki_install_host_cert(const struct pki_pair *ca, const struct pki_pair *offered,
+static int pki_install_host_cert(const struct pki_pair *ca, const struct pki_pair *new_host_cert,
                                  struct json_object *result, struct err *err)
 {
     struct pki_pair own;
@@ -542,8 +552,8 @@ static int pki_install_host_cert(const struct pki_pair *ca, const struct pki_pai
         return RC_OK;
     }
     read_host_cert_and_key(&own);
-    enough = is_cert_still_usable(ca->cert, &own, offered);
-    rc = install_all_cert_and_key_files(ca, enough ? &own : offered, !enough,
+    enough = can_keep_installed_cert(ca->cert, &own, new_host_cert);
+    rc = install_all_cert_and_key_files(ca, enough ? &own : new_host_cert, !enough,
                                         "installed this host's cluster certificate for libvirt and QEMU",
                                         result, err);
     pki_fini(&own);
@@ -567,7 +577,7 @@ int pki_renew_host_cert(const char *name, const char *const *addresses, unsigned
     if (rc == RC_OK && own.cert != NULL && pki_validity_left_percent(ca.cert) >= 1 &&
         pki_validity_left_percent(ca.cert) <= 100) {
         rc = pki_issue_host_certificate(&ca, name, addresses, n, &fresh, err);
-        if (rc == RC_OK && !is_cert_still_usable(ca.cert, &own, &fresh)) {
+        if (rc == RC_OK && !can_keep_installed_cert(ca.cert, &own, &fresh)) {
             rc = pki_install_host_cert(&ca, &fresh, result, err);
         }
     }
@@ -577,20 +587,20 @@ int pki_renew_host_cert(const char *name, const char *const *addresses, unsigned
     return rc;
 }
 
-/* Trusts the CA `other` in addition to the cluster's. If `other` is "", trusts only the cluster's CA
- * again. In that case the file PKI_OTHER_CA is first overwritten with the cluster's CA and deleted only at
- * the end, so that an interrupted run still shows as an unfinished CA replacement. */
-static int set_additional_trusted_ca(const char *other, struct json_object *result, struct err *err)
+/* Trusts the CA `other_ca_pem` in addition to the cluster's. If `other_ca_pem` is "", trusts only the
+ * cluster's CA again. In that case the file PKI_OTHER_CA is first overwritten with the cluster's CA and
+ * deleted only at the end, so that an interrupted run still shows as an unfinished CA replacement. */
+static int set_additional_trusted_ca(const char *other_ca_pem, struct json_object *result, struct err *err)
 {
     struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), NULL}, own;
-    bool changed = false, one = other[0] == '\0';
+    bool changed = false, one = other_ca_pem[0] == '\0';
     char path[256];
     int rc = RC_OK;
 
     read_host_cert_and_key(&own);
     if (ca.cert != NULL && own.cert != NULL && own.key != NULL &&
         !find_cert_not_from_clusterd(path, sizeof path)) {
-        rc = write_if_changed(PKI_DIR, OTHER, one ? ca.cert : other, 0644, 0, &changed, err);
+        rc = write_if_changed(PKI_DIR, OTHER, one ? ca.cert : other_ca_pem, 0644, 0, &changed, err);
         rc = rc == RC_OK ? install_all_cert_and_key_files(
                                &ca, &own, false,
                                one ? "libvirt and QEMU now trust only the current certificate authority (CA)"

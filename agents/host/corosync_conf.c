@@ -16,10 +16,11 @@ struct section_stack {
     unsigned depth;
 };
 
-static bool is_in_section(const struct section_stack *p, const char *outer, const char *inner)
+static bool is_in_section_path(const struct section_stack *p, const char *top_section,
+                               const char *subsection_or_null)
 {
-    return p->depth == (inner != NULL ? 2 : 1) && strcmp(p->section[0], outer) == 0 &&
-           (inner == NULL || strcmp(p->section[1], inner) == 0);
+    return p->depth == (subsection_or_null != NULL ? 2 : 1) && strcmp(p->section[0], top_section) == 0 &&
+           (subsection_or_null == NULL || strcmp(p->section[1], subsection_or_null) == 0);
 }
 
 static void parse_node_value(struct corosync_node *n, const char *key, const char *value)
@@ -59,7 +60,7 @@ static void enter_section(struct section_stack *p, const char *line, struct coro
         (void)snprintf(p->section[p->depth], sizeof p->section[0], "%.*s", (int)len, line);
     }
     p->depth++;
-    if (is_in_section(p, "nodelist", "node") && out->nodes < COROSYNC_NODES) {
+    if (is_in_section_path(p, "nodelist", "node") && out->nodes < COROSYNC_NODES) {
         out->node[out->nodes++] = (struct corosync_node){.id = 0};
     }
 }
@@ -79,9 +80,9 @@ static void parse_conf_line(struct section_stack *p, char *line, struct corosync
         *value++ = '\0';
         line[strcspn(line, " \t")] = '\0';
         value += strspn(value, " \t");
-        if (is_in_section(p, "totem", NULL)) {
+        if (is_in_section_path(p, "totem", NULL)) {
             parse_totem_value(out, line, value);
-        } else if (is_in_section(p, "nodelist", "node") && out->nodes > 0) {
+        } else if (is_in_section_path(p, "nodelist", "node") && out->nodes > 0) {
             parse_node_value(&out->node[out->nodes - 1], line, value);
         }
     }

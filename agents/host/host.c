@@ -30,9 +30,9 @@ static const struct action {
     {"probe", probe_network_to_peers, F_RDLCK},
     {"configure", configure_host_as_cluster_node, F_WRLCK},
     {"issue", issue_credentials, F_UNLCK},
-    {"fence-agents", query_fence_agents, F_UNLCK},
-    {"ocf-agents", query_ocf_agents, F_UNLCK},
-    {"site-key", make_site_key, F_UNLCK},
+    {"fence-agents", list_or_describe_fence_agents, F_UNLCK},
+    {"ocf-agents", list_or_describe_ocf_agents, F_UNLCK},
+    {"site-key", make_site_pairing_credentials, F_UNLCK},
     {"life", find_node_activity_on_volumes, F_UNLCK},
     {"packages", update_list_planned_packages, F_UNLCK},
 };
@@ -57,15 +57,15 @@ static int run_action(const struct action *a, struct json_object *request, struc
     return a->run(request, result, err);
 }
 
-void copy_all_json_members(struct json_object *o, struct json_object *from)
+void copy_all_json_members(struct json_object *to, struct json_object *from)
 {
     JSON_EACH(from, it)
     {
-        put_json(o, json_object_iter_peek_name(&it), json_object_get(json_object_iter_peek_value(&it)));
+        put_json(to, json_object_iter_peek_name(&it), json_object_get(json_object_iter_peek_value(&it)));
     }
 }
 
-int print_json(struct json_object *value)
+int print_and_release_json(struct json_object *value)
 {
     (void)fputs(json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN), stdout);
     json_object_put(value);
@@ -128,7 +128,7 @@ int main(int argc, char **argv)
         return renew_host_cert_at_startup();
     }
     if (argc == 2 && strcmp(argv[1], "certificates") == 0) {
-        return renew_revoke_and_check_certs();
+        return run_periodic_certificate_maintenance();
     }
     if (argc == 2 && (strcmp(argv[1], "check-libvirtd") == 0 || strcmp(argv[1], "restart-libvirtd") == 0)) {
         return diagnose_and_restart_libvirtd(strcmp(argv[1], "restart-libvirtd") == 0);

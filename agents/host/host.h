@@ -35,11 +35,11 @@ int configure_host_as_cluster_node(struct json_object *request, struct json_obje
 int issue_credentials(struct json_object *request, struct json_object *result, struct err *err);
 /* List or describe this host's fence agents or OCF agents, for commands such as `clusterctl fence`. The
  * request {} returns {"agents": [NAME…]}, and {"agent": NAME} returns {"metadata": XML} in the OCF format. */
-int query_fence_agents(struct json_object *request, struct json_object *result, struct err *err);
-int query_ocf_agents(struct json_object *request, struct json_object *result, struct err *err);
+int list_or_describe_fence_agents(struct json_object *request, struct json_object *result, struct err *err);
+int list_or_describe_ocf_agents(struct json_object *request, struct json_object *result, struct err *err);
 /* Returns {"authority": HEX, "secret", "hash": HEX, "firewalls": […]}: the CA fingerprint that identifies
  * this cluster to other sites, and a new secret for pairing with one of them (docs/replicas.md). */
-int make_site_key(struct json_object *request, struct json_object *result, struct err *err);
+int make_site_pairing_credentials(struct json_object *request, struct json_object *result, struct err *err);
 /*
  * Watches the volumes for a few seconds for signs that absent nodes are alive (A16). Changes nothing.
  * - Request: {"nodes": [NAME…], "volumes": [{"name", "source", "images": [PATH below the source…]}…]}
@@ -59,7 +59,7 @@ int renew_host_cert_at_startup(void);
  * key-value lines: `serials: …` for the serial numbers of this host's certificates, and `trouble: …` for
  * the first problem.
  */
-int renew_revoke_and_check_certs(void);
+int run_periodic_certificate_maintenance(void);
 /*
  * clusterd runs `host check-libvirtd` and `host restart-libvirtd` while it cannot list the VMs. Both print
  * `trouble: …` for the operator, and `libvirtd: VERDICT`:
@@ -97,17 +97,17 @@ void inspect_available_storage(struct json_object *request, struct json_object *
  * PATH, "uid": the example's owner}}. The search stops after 2 s. The caller owns the result. */
 struct json_object *inspect_volume_image_permissions(const char *volume);
 
-/* True if an installed update needs a reboot. `kernel` is the release of the running kernel. */
-bool is_reboot_due(const char *kernel);
+/* True if an installed update needs a reboot. `running_release` is the release of the running kernel. */
+bool is_reboot_due(const char *running_release);
 
-/* Copies all members of `from` into `o`. */
-void copy_all_json_members(struct json_object *o, struct json_object *from);
+/* Copies all members of `from` into `to`. */
+void copy_all_json_members(struct json_object *to, struct json_object *from);
 
 /* Lists the active firewalls, out of "firewalld", "ufw", "nftables" and "iptables". */
 struct json_object *network_list_active_firewalls(void);
 
 /* In a child process, prints the value on standard output for the parent's read_child_json(), and releases
  * the value. Returns the status that the child should exit with. */
-int print_json(struct json_object *value);
+int print_and_release_json(struct json_object *value);
 
 #endif

@@ -38,12 +38,12 @@ static void put_version_parsed_from_line(struct json_object *facts, const char *
 /* Stores the version of the first of these programs that is installed, or "" if it does not answer in
  * time. */
 static void put_program_version(struct json_object *facts, const char *key, const char *const *programs,
-                                const char *option)
+                                const char *version_option)
 {
     char line[256];
 
     for (size_t i = 0; programs[i] != NULL; i++) {
-        if (read_first_line_of_program_output((const char *const[]){programs[i], option, NULL}, line,
+        if (read_first_line_of_program_output((const char *const[]){programs[i], version_option, NULL}, line,
                                               sizeof line)) {
             put_version_parsed_from_line(facts, key, line);
             return;
@@ -65,8 +65,8 @@ static void put_qemu_version(struct json_object *facts, const char *architecture
 }
 
 /* True if /run/reboot-required exists, or if the newest installed kernel, which /vmlinuz links to, is
- * newer than the running release `kernel`. */
-bool is_reboot_due(const char *kernel)
+ * newer than the running release `running_release`. */
+bool is_reboot_due(const char *running_release)
 {
     char to[512];
     ssize_t n = readlink("/vmlinuz", to, sizeof to - 1);
@@ -77,7 +77,7 @@ bool is_reboot_due(const char *kernel)
     }
     to[n > 0 ? n : 0] = '\0';
     newest = strstr(to, "vmlinuz-");
-    return newest != NULL && strverscmp(newest + strlen("vmlinuz-"), kernel) > 0;
+    return newest != NULL && strverscmp(newest + strlen("vmlinuz-"), running_release) > 0;
 }
 
 static void put_unattended_upgrades_status(struct json_object *facts)
@@ -142,10 +142,11 @@ static void inspect_operating_system(struct json_object *request, struct json_ob
 
 /* Returns the host name that libvirt on this host tells the source of an incoming migration to connect to.
  * Follows the logic of libvirt's virGetHostname(). */
-static const char *host_name_used_by_libvirt(const char *name, const struct addrinfo *found)
+static const char *host_name_used_by_libvirt(const char *name, const struct addrinfo *resolved)
 {
     bool whole = strncmp(name, "localhost", strlen("localhost")) == 0 || strchr(name, '.') != NULL;
-    const char *canonical = found != NULL && found->ai_canonname != NULL ? found->ai_canonname : name;
+    const char *canonical =
+        resolved != NULL && resolved->ai_canonname != NULL ? resolved->ai_canonname : name;
 
     return whole || strncmp(canonical, "localhost", strlen("localhost")) == 0 ? name : canonical;
 }
@@ -204,12 +205,12 @@ static void inspect_clocks(struct json_object *request, struct json_object *fact
 
 #define CLASS "/sys/class/watchdog"
 
-static void put_sysfs_value(struct json_object *o, const char *directory, const char *key)
+static void put_sysfs_value(struct json_object *o, const char *directory, const char *file_name)
 {
     char path[600], line[128];
 
-    (void)snprintf(path, sizeof path, "%s/%s", directory, key);
-    put_text(o, key, read_first_line_of_file(path, line, sizeof line) ? line : NULL);
+    (void)snprintf(path, sizeof path, "%s/%s", directory, file_name);
+    put_text(o, file_name, read_first_line_of_file(path, line, sizeof line) ? line : NULL);
 }
 
 /* Adds /dev/watchdog to the list if it belongs to a legacy driver, one that is not listed in
@@ -368,8 +369,8 @@ static int inspect_topic_and_print_facts(void)
     (void)fcntl(STDOUT_FILENO, F_SETPIPE_SZ, FACTS_BYTES);
     read_set_program_time_limit(PROGRAMS_MS);
     topic->look(asked, facts);
-    read_put_slow_program_names(facts);
-    return print_json(facts);
+    read_put_names_of_timed_out_programs(facts);
+    return print_and_release_json(facts);
 }
 
 /* Reads the facts from a topic's child process. If the child does not answer, the result has only the

@@ -47,8 +47,8 @@ static struct json_object *add_available_storage_entry(struct search *s, const c
     return o;
 }
 
-/* True if the cluster uses this path or, with `below`, a path inside it. */
-static bool is_used_by_cluster(const struct search *s, const char *path, bool below)
+/* True if the cluster uses this path or, with `include_subpaths`, a path inside it. */
+static bool is_used_by_cluster(const struct search *s, const char *path, bool include_subpaths)
 {
     size_t len = strlen(path);
 
@@ -58,10 +58,10 @@ static bool is_used_by_cluster(const struct search *s, const char *path, bool be
         if (used == NULL) {
             continue;
         }
-        if (strncmp(used, path, len) == 0 && (used[len] == '\0' || (below && used[len] == '/'))) {
+        if (strncmp(used, path, len) == 0 && (used[len] == '\0' || (include_subpaths && used[len] == '/'))) {
             return true;
         }
-        if (!below && strncmp(used, "/dev/", 5) == 0 && files_same(used, path)) {
+        if (!include_subpaths && strncmp(used, "/dev/", 5) == 0 && files_same(used, path)) {
             return true;
         }
     }
@@ -77,7 +77,7 @@ static int print_filesystem_size(void)
     struct statvfs st;
 
     return statvfs(measured, &st) == 0
-               ? print_json(json_object_new_int64((int64_t)(st.f_blocks * st.f_frsize)))
+               ? print_and_release_json(json_object_new_int64((int64_t)(st.f_blocks * st.f_frsize)))
                : 1;
 }
 

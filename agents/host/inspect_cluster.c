@@ -172,7 +172,7 @@ static void put_ca_cluster_name(struct json_object *facts)
 
 /* Stores the ID of the cluster whose journal this host has. Reads it from the file clusterd.mark, which
  * holds the journal's identity in two copies; the newer copy counts. */
-static void put_journal_cluster_id(struct json_object *facts)
+static void put_cluster_id_of_local_journal(struct json_object *facts)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     uint64_t newest = 0;
@@ -211,7 +211,7 @@ void inspect_membership(struct json_object *request, struct json_object *facts)
     put_ca_cluster_name(facts);
     put_bool(facts, "certificate", access(PKI_DIR "/host.pem", F_OK) == 0);
     put_bool(facts, "other_ca", access(PKI_DIR "/" PKI_OTHER_CA, F_OK) == 0);
-    put_journal_cluster_id(facts);
+    put_cluster_id_of_local_journal(facts);
     put_bool(facts, "systemd", access("/run/systemd/system", F_OK) == 0);
 }
 
@@ -300,12 +300,13 @@ void inspect_pacemaker(struct json_object *request, struct json_object *facts)
 
 /* Stores a timeout that the running corosync uses. clusterd's own timeouts come from its settings file. */
 
-static void put_cmap_timeout(struct json_object *facts, cmap_handle_t h, const char *key, const char *name)
+static void put_cmap_timeout(struct json_object *facts, cmap_handle_t h, const char *fact_name,
+                             const char *cmap_key)
 {
     uint32_t ms;
 
-    if (cmap_get_uint32(h, name, &ms) == CS_OK) {
-        put_int(facts, key, ms);
+    if (cmap_get_uint32(h, cmap_key, &ms) == CS_OK) {
+        put_int(facts, fact_name, ms);
     }
 }
 

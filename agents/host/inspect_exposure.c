@@ -35,7 +35,7 @@ static bool is_trusted_user_or_group(const char *name)
     return found;
 }
 
-static bool has_untrusted_members(gid_t gid)
+static bool group_has_untrusted_members(gid_t gid)
 {
     const struct group *g = getgrgid(gid);
     bool others = g != NULL && !is_trusted_user_or_group(g->gr_name);
@@ -46,37 +46,40 @@ static bool has_untrusted_members(gid_t gid)
     return others;
 }
 
-/* Tests the permission `other_bit` (S_IROTH or S_IXOTH) for users other than root, QEMU and swtpm. Returns
- * "owner" if such a user owns the file, "mode" if the mode gives one the permission, and otherwise NULL. */
-static const char *reason_untrusted_user_has_access(const struct stat *st, mode_t other_bit)
+/* Tests the permission `permission_bit_for_others` (S_IROTH or S_IXOTH) for users other than root, QEMU and
+ * swtpm. Returns "owner" if such a user owns the file, "mode" if the mode gives one the permission, and
+ * otherwise NULL. */
+static const char *reason_untrusted_user_has_access(const struct stat *st, mode_t permission_bit_for_others)
 {
     const struct passwd *owner = getpwuid(st->st_uid);
 
     if (owner != NULL && !is_trusted_user_or_group(owner->pw_name)) {
         return "owner";
     }
-    return (st->st_mode & other_bit) != 0 ||
-                   ((st->st_mode & other_bit << 3) != 0 && has_untrusted_members(st->st_gid))
+    return (st->st_mode & permission_bit_for_others) != 0 ||
+                   ((st->st_mode & permission_bit_for_others << 3) != 0 &&
+                    group_has_untrusted_members(st->st_gid))
                ? "mode"
                : NULL;
 }
 
-static void count_exposed_file(const char *why, const char *path, uid_t owner)
+static void count_file_readable_by_untrusted_user(const char *cause, const char *path, uid_t owner)
 {
-    struct json_object *found = get_json(walk.facts, why);
+    struct json_object *found = get_json(walk.facts, cause);
 
     if (found == NULL) {
         found = json_object_new_object();
         put_text(found, "example", path);
         put_int(found, "uid", owner);
-        put_json(walk.facts, why, found);
+        put_json(walk.facts, cause, found);
     }
     put_int(found, "files", json_object_get_int64(get_json(found, "files")) + 1);
 }
 
 /* The nftw() callback that counts the images that untrusted users can read. Skips hidden directories,
  * which hold clusterd's own files and NAS snapshots. Also skips installation media, which are public. */
-static int count_entry_if_exposed_image(const char *path, const struct stat *st, int type, struct FTW *at)
+static int count_if_image_readable_by_untrusted(const char *path, const struct stat *st, int type,
+                                                struct FTW *at)
 {
     const char *suffix = strrchr(path + at->base, '.'), *why;
     bool hidden = at->level > 0 && path[at->base] == '.';
@@ -91,7 +94,7 @@ static int count_entry_if_exposed_image(const char *path, const struct stat *st,
     if (type == FTW_F && !hidden && S_ISREG(st->st_mode) && st->st_size >= IMAGE_MIN &&
         (suffix == NULL || strcasecmp(suffix, ".iso") != 0) &&
         (why = reason_untrusted_user_has_access(st, S_IROTH)) != NULL) {
-        count_exposed_file(why, path, st->st_uid);
+        count_file_readable_by_untrusted_user(why, path, st->st_uid);
     }
     return FTW_CONTINUE;
 }
@@ -105,6 +108,7 @@ struct json_object *inspect_volume_image_permissions(const char *volume)
     walk.facts = json_object_new_object();
     walk.settings = settings;
     walk.until_us = monotonic_us() + WALK_US;
-    (void)nftw(volume, count_entry_if_exposed_image, OPEN_MAX_DIRS, FTW_PHYS | FTW_MOUNT | FTW_ACTIONRETVAL);
+    (void)nftw(volume, count_if_image_readable_by_untrusted, OPEN_MAX_DIRS,
+               FTW_PHYS | FTW_MOUNT | FTW_ACTIONRETVAL);
     return walk.facts;
 }

@@ -122,10 +122,10 @@ static void put_libvirt_results(struct json_object *facts, struct bounded_child 
 }
 
 /* Stores QEMU's user name and UID. That user owns the open images, and other hosts see only the UID. */
-static void put_qemu_user(struct json_object *facts, struct json_object *qemu)
+static void put_qemu_user(struct json_object *facts, struct json_object *qemu_conf_settings)
 {
     static const char *const users[] = {"libvirt-qemu", "qemu"};
-    const char *set = get_text(qemu, "user");
+    const char *set = get_text(qemu_conf_settings, "user");
     const struct passwd *p = set != NULL ? getpwnam(set) : NULL;
 
     for (size_t i = 0; set == NULL && p == NULL && i < sizeof users / sizeof *users; i++) {
@@ -147,7 +147,7 @@ static const char *swtpm_status(void)
     case RC_FAILED:
         return "installed, but 'swtpm --version' fails";
     default:
-        return "there"; /* also after a timeout, which read_put_slow_program_names() reports */
+        return "there"; /* also after a timeout, which read_put_names_of_timed_out_programs() reports */
     }
 }
 
@@ -283,11 +283,11 @@ static void put_meminfo(struct json_object *facts)
     }
 }
 
-static int64_t read_hugepages_value(const char *folder, const char *file)
+static int64_t read_hugepages_value(const char *page_size_dir, const char *file)
 {
     char path[512];
 
-    (void)snprintf(path, sizeof path, HUGEPAGES "/%s/%s", folder, file);
+    (void)snprintf(path, sizeof path, HUGEPAGES "/%s/%s", page_size_dir, file);
     return read_number_from_file(path);
 }
 
@@ -313,14 +313,15 @@ static void put_hugepages(struct json_object *facts)
     put_json(facts, "hugepages", all);
 }
 
-/* Writes and syncs block number `place`. Returns the time taken in µs, or -1 on failure. */
-static int64_t time_block_write(int fd, size_t place)
+/* Writes and syncs block number `block_number`. Returns the time taken in µs, or -1 on failure. */
+static int64_t time_block_write(int fd, size_t block_number)
 {
     static const char block[4096];
     struct timespec from, to;
 
     (void)clock_gettime(CLOCK_MONOTONIC, &from);
-    if (pwrite(fd, block, sizeof block, (off_t)(place * sizeof block)) != sizeof block || fsync(fd) != 0) {
+    if (pwrite(fd, block, sizeof block, (off_t)(block_number * sizeof block)) != sizeof block ||
+        fsync(fd) != 0) {
         return -1;
     }
     (void)clock_gettime(CLOCK_MONOTONIC, &to);
@@ -329,7 +330,7 @@ static int64_t time_block_write(int fd, size_t place)
 
 /* Returns the median time of several synced writes in µs, or -1 if unknown. O_TMPFILE leaves no file
  * behind. */
-static int64_t median_sync_us(const char *folder)
+static int64_t measure_median_fsync_time_us(const char *folder)
 {
     AUTO_CLOSE int fd = open(folder, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     int64_t took[SYNCS];
@@ -353,7 +354,7 @@ static void put_journal_space_and_sync_time(struct json_object *facts)
     if (statvfs(folder, &v) == 0) {
         put_int(facts, "state_free", (int64_t)(v.f_bavail * v.f_frsize));
     }
-    put_int(facts, "state_sync_us", median_sync_us(folder));
+    put_int(facts, "state_sync_us", measure_median_fsync_time_us(folder));
 }
 
 /* Stores the ECC memory error counts since boot. They are 0 on a host without EDAC. */
@@ -425,7 +426,7 @@ static int print_kvm_error(const char *what)
 #define TSS_AT  0xfffbd000
 
 /* Loads a page with one `hlt` instruction, which the vCPU runs in its initial real mode. */
-static int load_test_code(int vm, int cpu)
+static int load_hlt_instruction_into_test_vm(int vm_fd, int vcpu_fd)
 {
     void *page = mmap(NULL, CODE_AT, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     struct kvm_userspace_memory_region memory = {.guest_phys_addr = CODE_AT, .memory_size = CODE_AT};
@@ -438,13 +439,13 @@ static int load_test_code(int vm, int cpu)
     *(unsigned char *)page = 0xf4;
     memory.userspace_addr = (__u64)(size_t)page;
     /* Old Intel CPUs need a TSS for real mode; other CPUs ignore it. */
-    (void)ioctl(vm, KVM_SET_TSS_ADDR, TSS_AT);
-    if (ioctl(vm, KVM_SET_USER_MEMORY_REGION, &memory) < 0 || ioctl(cpu, KVM_GET_SREGS, &s) < 0) {
+    (void)ioctl(vm_fd, KVM_SET_TSS_ADDR, TSS_AT);
+    if (ioctl(vm_fd, KVM_SET_USER_MEMORY_REGION, &memory) < 0 || ioctl(vcpu_fd, KVM_GET_SREGS, &s) < 0) {
         return -1;
     }
     s.cs.base = 0;
     s.cs.selector = 0;
-    return ioctl(cpu, KVM_SET_SREGS, &s) < 0 ? -1 : ioctl(cpu, KVM_SET_REGS, &r);
+    return ioctl(vcpu_fd, KVM_SET_SREGS, &s) < 0 ? -1 : ioctl(vcpu_fd, KVM_SET_REGS, &r);
 }
 
 static int run_test_vcpu_until_halt(int kvm, int vm, int cpu)
@@ -453,7 +454,7 @@ static int run_test_vcpu_until_halt(int kvm, int vm, int cpu)
     const struct kvm_run *state =
         size > 0 ? mmap(NULL, (size_t)size, PROT_READ | PROT_WRITE, MAP_SHARED, cpu, 0) : MAP_FAILED;
 
-    if (state == MAP_FAILED || load_test_code(vm, cpu) < 0 || ioctl(cpu, KVM_RUN, 0) < 0) {
+    if (state == MAP_FAILED || load_hlt_instruction_into_test_vm(vm, cpu) < 0 || ioctl(cpu, KVM_RUN, 0) < 0) {
         return print_kvm_error("cannot run a test VM");
     }
     if (state->exit_reason != KVM_EXIT_HLT) {
@@ -522,9 +523,9 @@ struct models {
     struct json_object *found; /* {"CPU MODEL NAME": number of its features} */
 };
 
-static void put_cpu_model_feature_count(const char *name, void *x)
+static void put_cpu_model_feature_count(const char *name, void *models_context)
 {
-    struct models *m = x;
+    struct models *m = models_context;
     CLEANUP(cpu_words_fini) struct cpu_words features = {.count = 0};
 
     cpu_add_model_features(m->conn, has_kvm ? "kvm" : NULL, name, &features);
@@ -545,7 +546,7 @@ static struct json_object *list_qemu_machine_types(virConnectPtr conn)
     return list;
 }
 
-static int query_cpu_models(void)
+static int print_cpu_models_and_machine_types(void)
 {
     AUTO_JSON struct json_object *o = json_object_new_object();
     struct models models = {.found = json_object_new_object()};
@@ -613,6 +614,6 @@ void inspect_cpus(struct json_object *request, struct json_object *facts)
     test_kvm(kvm, sizeof kvm);
     put_text(facts, "kvm", kvm);
     has_kvm = strcmp(kvm, "works") == 0;
-    begun = bounded_begin(&child, query_cpu_models, until - ocf_now_ms());
+    begun = bounded_begin(&child, print_cpu_models_and_machine_types, until - ocf_now_ms());
     put_json(facts, "guests", begun ? read_child_json(&child) : NULL);
 }

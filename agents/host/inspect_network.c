@@ -43,11 +43,11 @@ static bool is_host_only_bridge(const char *interface)
     return dir != NULL && inner;
 }
 
-static int64_t read_interface_sysfs_value(const char *interface, const char *what)
+static int64_t read_interface_sysfs_value(const char *interface, const char *attribute)
 {
     char path[64 + IF_NAMESIZE];
 
-    (void)snprintf(path, sizeof path, "/sys/class/net/%s/%s", interface, what);
+    (void)snprintf(path, sizeof path, "/sys/class/net/%s/%s", interface, attribute);
     return read_number_from_file(path);
 }
 
@@ -119,10 +119,10 @@ static struct json_object *list_bridges(void)
 }
 
 /* True if a socket is bound to corosync's port on an address other than 127.0.0.1. */
-static bool is_corosync_port_bound(const char *path)
+static bool is_corosync_port_bound(const char *proc_net_udp_path)
 {
     char line[512], address[64];
-    AUTO_FCLOSE FILE *f = fopen(path, "re");
+    AUTO_FCLOSE FILE *f = fopen(proc_net_udp_path, "re");
     unsigned port;
     bool used = false;
 
@@ -142,10 +142,11 @@ static const char *text_or_empty(struct json_object *o, const char *key)
     return s != NULL ? s : "";
 }
 
-static bool belongs_to_nftables_table(struct json_object *o, struct json_object *table)
+static bool belongs_to_nftables_table(struct json_object *chain_or_rule, struct json_object *table)
 {
-    return o != NULL && strcmp(text_or_empty(o, "table"), text_or_empty(table, "name")) == 0 &&
-           strcmp(text_or_empty(o, "family"), text_or_empty(table, "family")) == 0;
+    return chain_or_rule != NULL &&
+           strcmp(text_or_empty(chain_or_rule, "table"), text_or_empty(table, "name")) == 0 &&
+           strcmp(text_or_empty(chain_or_rule, "family"), text_or_empty(table, "family")) == 0;
 }
 
 /* True for a chain that filters forwarded traffic, like those of libvirt and Docker. Such a chain blocks
@@ -214,10 +215,12 @@ static void append_unique(struct json_object *list, const char *name)
     append_text(list, name);
 }
 
-/* Adds "ufw" or "iptables" to `found` if the rules that `program` prints block incoming traffic. */
-static void add_firewall_if_iptables_blocks(struct json_object *found, const char *program)
+/* Adds "ufw" or "iptables" to `firewall_names` if the rules that `iptables_save_program` prints block
+ * incoming traffic. */
+static void add_firewall_if_iptables_blocks(struct json_object *firewall_names,
+                                            const char *iptables_save_program)
 {
-    const char *const save[] = {program, "-t", "filter", NULL};
+    const char *const save[] = {iptables_save_program, "-t", "filter", NULL};
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     bool refused = false, ufw = false;
     char *rest = NULL;
@@ -233,7 +236,7 @@ static void add_firewall_if_iptables_blocks(struct json_object *found, const cha
         }
     }
     if (refused) {
-        append_unique(found, ufw ? "ufw" : "iptables");
+        append_unique(firewall_names, ufw ? "ufw" : "iptables");
     }
 }
 
@@ -288,26 +291,27 @@ static const char *format_cmap_key(const char *fmt, ...)
 
 /* True if the node is in corosync's membership. This stands in for the link status, which is not available
  * if corosync uses plain UDP instead of knet. */
-static bool is_corosync_member(cmap_handle_t h, uint32_t id)
+static bool is_corosync_member(cmap_handle_t h, uint32_t node_id)
 {
     AUTO_FREE char *status = NULL;
 
-    return cmap_get_string(h, format_cmap_key("runtime.members.%u.status", id), &status) == CS_OK &&
+    return cmap_get_string(h, format_cmap_key("runtime.members.%u.status", node_id), &status) == CS_OK &&
            strcmp(status, "joined") == 0;
 }
 
-static void put_link_stat(struct json_object *o, const struct maps *m, uint32_t id, unsigned link,
-                          const char *name, const char *stat)
+static void put_link_stat(struct json_object *o, const struct maps *m, uint32_t node_id, unsigned link,
+                          const char *json_key, const char *knet_stat_name)
 {
     uint32_t n;
 
-    if (cmap_get_uint32(m->stats, format_cmap_key("stats.knet.node%u.link%u.%s", id, link, stat), &n) ==
-        CS_OK) {
-        put_int(o, name, n);
+    if (cmap_get_uint32(m->stats,
+                        format_cmap_key("stats.knet.node%u.link%u.%s", node_id, link, knet_stat_name),
+                        &n) == CS_OK) {
+        put_int(o, json_key, n);
     }
 }
 
-static struct json_object *describe_corosync_link(const struct maps *m, uint32_t id, unsigned link,
+static struct json_object *describe_corosync_link(const struct maps *m, uint32_t node_id, unsigned link,
                                                   const char *address)
 {
     struct json_object *o = json_object_new_object();
@@ -315,37 +319,38 @@ static struct json_object *describe_corosync_link(const struct maps *m, uint32_t
 
     put_int(o, "link", link);
     put_text(o, "address", address);
-    if (cmap_get_uint8(m->stats, format_cmap_key("stats.knet.node%u.link%u.connected", id, link),
+    if (cmap_get_uint8(m->stats, format_cmap_key("stats.knet.node%u.link%u.connected", node_id, link),
                        &connected) == CS_OK) {
         put_bool(o, "connected", connected != 0);
     } else {
-        put_bool(o, "connected", is_corosync_member(m->settings, id));
+        put_bool(o, "connected", is_corosync_member(m->settings, node_id));
     }
-    put_link_stat(o, m, id, link, "latency_us", "latency_ave");
-    put_link_stat(o, m, id, link, "worst_us", "latency_max");
-    put_link_stat(o, m, id, link, "mtu", "mtu");
-    put_link_stat(o, m, id, link, "downs", "down_count");
+    put_link_stat(o, m, node_id, link, "latency_us", "latency_ave");
+    put_link_stat(o, m, node_id, link, "worst_us", "latency_max");
+    put_link_stat(o, m, node_id, link, "mtu", "mtu");
+    put_link_stat(o, m, node_id, link, "downs", "down_count");
     return o;
 }
 
-/* Adds all links of the node at index `place` in corosync's node list. */
-static void put_node_links(struct json_object *list, const struct maps *m, unsigned place, uint32_t id,
-                           bool here)
+/* Adds all links of the node at index `nodelist_index` in corosync's node list. */
+static void append_corosync_links_of_node(struct json_object *list, const struct maps *m,
+                                          unsigned nodelist_index, uint32_t node_id, bool is_this_host)
 {
     AUTO_FREE char *name = NULL;
 
-    (void)cmap_get_string(m->settings, format_cmap_key("nodelist.node.%u.name", place), &name);
+    (void)cmap_get_string(m->settings, format_cmap_key("nodelist.node.%u.name", nodelist_index), &name);
     for (unsigned link = 0; link < COROSYNC_LINKS; link++) {
         AUTO_FREE char *address = NULL;
         struct json_object *o;
 
-        if (cmap_get_string(m->settings, format_cmap_key("nodelist.node.%u.ring%u_addr", place, link),
+        if (cmap_get_string(m->settings,
+                            format_cmap_key("nodelist.node.%u.ring%u_addr", nodelist_index, link),
                             &address) != CS_OK) {
             continue;
         }
-        o = describe_corosync_link(m, id, link, address);
+        o = describe_corosync_link(m, node_id, link, address);
         put_text(o, "node", name != NULL ? name : address);
-        put_bool(o, "here", here);
+        put_bool(o, "here", is_this_host);
         append_json(list, o);
     }
 }
@@ -365,7 +370,7 @@ static struct json_object *list_corosync_links(void)
         (void)cmap_get_uint32(m.settings, "nodelist.local_node_pos", &here);
         for (unsigned i = 0; i < COROSYNC_NODES; i++) {
             if (cmap_get_uint32(m.settings, format_cmap_key("nodelist.node.%u.nodeid", i), &id) == CS_OK) {
-                put_node_links(list, &m, i, id, i == here);
+                append_corosync_links_of_node(list, &m, i, id, i == here);
             }
         }
         (void)cmap_finalize(m.stats);

@@ -96,7 +96,7 @@ static void test_mount_is_writable(struct json_object *facts)
 
 /* Reads one node's stamp file, and adds its time to `stamps` under the node's name. The file begins with
  * the node's name and a time in seconds; that node's clusterd rewrites it about once a minute. */
-static void read_node_timestamp_file(int dir, const char *name, struct json_object *stamps)
+static void read_time_from_stamp_file(int dir, const char *name, struct json_object *stamps)
 {
     AUTO_CLOSE int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     char text[STAMP_MAX], node[256];
@@ -109,7 +109,7 @@ static void read_node_timestamp_file(int dir, const char *name, struct json_obje
     }
 }
 
-static void read_node_timestamp_files(struct json_object *facts)
+static void put_times_of_all_stamp_files(struct json_object *facts)
 {
     struct json_object *stamps = json_object_new_object();
     char folder[PATH_MAX + 16];
@@ -122,13 +122,13 @@ static void read_node_timestamp_files(struct json_object *facts)
         const char *end = strrchr(e->d_name, '.');
 
         if (end != NULL && strcmp(end, ".stamp") == 0) {
-            read_node_timestamp_file(dirfd(dir), e->d_name, stamps);
+            read_time_from_stamp_file(dirfd(dir), e->d_name, stamps);
         }
     }
     put_json(facts, "stamps", stamps);
 }
 
-static int inspect_mount(void)
+static int inspect_mount_and_print_facts(void)
 {
     struct json_object *facts = json_object_new_object();
     struct statvfs s;
@@ -139,12 +139,12 @@ static int inspect_mount(void)
         put_int(facts, "size", (int64_t)(s.f_blocks * s.f_frsize));
         put_int(facts, "free", (int64_t)(s.f_bavail * s.f_frsize));
         if (is_volume) {
-            read_node_timestamp_files(facts);
+            put_times_of_all_stamp_files(facts);
             put_json(facts, "exposed", inspect_volume_image_permissions(mount_path));
         }
         test_mount_is_writable(facts);
     }
-    return print_json(facts);
+    return print_and_release_json(facts);
 }
 
 /* ---- inspecting a volume's source on a host that is not yet a node (in a child process) ---- */
@@ -154,12 +154,12 @@ static int print_reason_source_is_missing(const char *why)
     struct json_object *facts = json_object_new_object();
 
     put_text(facts, "missing", why);
-    return print_json(facts);
+    return print_and_release_json(facts);
 }
 
 /* Inspects the directory that a volume would be mounted from. That it exists is not enough, because an
  * unused mount point is a directory too: only the volume's real storage contains .clusterd. */
-static int inspect_directory_source(void)
+static int inspect_source_directory_of_volume(void)
 {
     char marker[PATH_MAX + 16];
 
@@ -171,12 +171,12 @@ static int inspect_directory_source(void)
         return print_reason_source_is_missing(errno == ENOENT ? "the volume's storage is not mounted there"
                                                               : strerror(errno));
     }
-    return inspect_mount();
+    return inspect_mount_and_print_facts();
 }
 
 /* Checks that a volume's block device or LVM volume group exists. Asks LVM too, because a volume group has
  * no directory in /dev while its logical volumes are inactive. */
-static int inspect_device_source(void)
+static int inspect_source_device_of_volume(void)
 {
     CLEANUP(lvm_group_fini) struct lvm_group group = {.size_bytes = 0};
     const char *name = lvm_group_name(mount_path);
@@ -195,9 +195,9 @@ static void start_mount_inspection(struct mount_inspection *l)
     (void)snprintf(mount_path, sizeof mount_path, "%s", source != NULL ? source : get_text(l->facts, "path"));
     is_volume = source != NULL || strncmp(mount_path, VOLUMES, strlen(VOLUMES)) == 0;
     l->begun = bounded_begin(&l->child,
-                             source == NULL                    ? inspect_mount
-                             : get_bool(l->facts, "directory") ? inspect_directory_source
-                                                               : inspect_device_source,
+                             source == NULL                    ? inspect_mount_and_print_facts
+                             : get_bool(l->facts, "directory") ? inspect_source_directory_of_volume
+                                                               : inspect_source_device_of_volume,
                              LOOK_MS);
 }
 
@@ -223,15 +223,17 @@ static struct json_object *describe_mount(const struct mntent *m)
     return o;
 }
 
-/* Lists the shared storage in a mount table. With `volumes`, also lists all cluster volumes. */
-static struct json_object *read_mount_table(const char *file, bool volumes)
+/* Lists the shared storage in a mount table. With `include_cluster_volumes`, also lists all cluster volumes.
+ */
+static struct json_object *read_mount_table(const char *file, bool include_cluster_volumes)
 {
     struct json_object *list = json_object_new_array();
     FILE *in = setmntent(file, "re");
     struct mntent *m;
 
     while (in != NULL && (m = getmntent(in)) != NULL && json_object_array_length(list) < MOUNTS_MAX) {
-        if (netmount_is(m->mnt_type) || (volumes && strncmp(m->mnt_dir, VOLUMES, strlen(VOLUMES)) == 0)) {
+        if (netmount_is(m->mnt_type) ||
+            (include_cluster_volumes && strncmp(m->mnt_dir, VOLUMES, strlen(VOLUMES)) == 0)) {
             append_json(list, describe_mount(m));
         }
     }
@@ -241,7 +243,7 @@ static struct json_object *read_mount_table(const char *file, bool volumes)
     return list;
 }
 
-static void describe_directory_mount(const char *path, struct json_object *facts);
+static void describe_mount_containing_path(const char *path, struct json_object *facts);
 
 /* Returns the request's "sources", [{"path": the volume's path, "source", "directory": BOOL}…], with mount
  * details added. */
@@ -255,7 +257,7 @@ static struct json_object *read_requested_volume_sources(struct json_object *req
 
         if (source != NULL && get_text(one, "path") != NULL) {
             if (get_bool(one, "directory")) {
-                describe_directory_mount(source, one);
+                describe_mount_containing_path(source, one);
                 put_int(one, "lease_s", netmount_lease(source));
             }
             append_json(list, json_object_get(one));
@@ -299,14 +301,14 @@ void inspect_volumes(struct json_object *request, struct json_object *facts)
 /* ---- a witness on a block device ---- */
 
 /* Stores a unique ID of the disk or, for a partition, of its parent disk. */
-static void put_disk_id(struct json_object *facts, const char *sys)
+static void put_disk_id(struct json_object *facts, const char *sysfs_dir)
 {
     static const char *const files[] = {"device/wwid",    "wwid",    "dm/uuid",
                                         "../device/wwid", "../wwid", "device/serial"};
     char path[PATH_MAX], id[256];
 
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        (void)snprintf(path, sizeof path, "%s/%s", sys, files[i]);
+        (void)snprintf(path, sizeof path, "%s/%s", sysfs_dir, files[i]);
         if (read_first_line_of_file(path, id, sizeof id)) {
             put_text(facts, "id", id);
             return;
@@ -362,7 +364,7 @@ static bool is_served_by_this_host(const char *options)
 }
 
 /* Describes the mount that contains `path`. Of several mounts on one directory, the last one counts. */
-static void describe_directory_mount(const char *path, struct json_object *facts)
+static void describe_mount_containing_path(const char *path, struct json_object *facts)
 {
     FILE *in = setmntent("/proc/self/mounts", "re");
     size_t best = 0;
@@ -395,7 +397,7 @@ void inspect_witness(struct json_object *request, struct json_object *facts)
         return;
     }
     if (strncmp(path, "/dev/", 5) != 0) {
-        describe_directory_mount(path, facts);
+        describe_mount_containing_path(path, facts);
     } else if (stat(path, &st) < 0) {
         put_text(facts, "missing", strerror(errno));
     } else if (!S_ISBLK(st.st_mode)) {
@@ -428,34 +430,34 @@ static const char *string_or_empty(struct json_object *o)
     return json_object_is_type(o, json_type_string) ? json_object_get_string(o) : "";
 }
 
-static const char *current_volume_field_text(const char *key)
+static const char *get_text_member_of_watched_volume(const char *key)
 {
     return string_or_empty(get_json(volume, key));
 }
 
-static void add_node_activity_evidence(struct json_object *signs, const char *kind, const char *key,
-                                       const char *what)
+static void add_node_activity_evidence(struct json_object *evidence_list, const char *kind,
+                                       const char *subject_key, const char *node_or_image)
 {
     struct json_object *o = json_object_new_object();
 
     put_text(o, "kind", kind);
-    put_text(o, key, what);
-    put_text(o, "volume", current_volume_field_text("name"));
-    append_json(signs, o);
+    put_text(o, subject_key, node_or_image);
+    put_text(o, "volume", get_text_member_of_watched_volume("name"));
+    append_json(evidence_list, o);
 }
 
-/* Adds the first of the volume's images that is locked for writing to `signs`. A lock does not name its
- * holder, so further locks would add no information. */
-static void report_first_locked_image(struct json_object *signs)
+/* Adds the first of the volume's images that is locked for writing to `evidence_list`. A lock does not name
+ * its holder, so further locks would add no information. */
+static void report_first_locked_image(struct json_object *evidence_list)
 {
     struct json_object *images = get_json(volume, "images");
     char path[2 * PATH_MAX];
 
     for (size_t i = 0; i < list_length(images); i++) {
-        (void)snprintf(path, sizeof path, "%s%s", current_volume_field_text("source"),
+        (void)snprintf(path, sizeof path, "%s%s", get_text_member_of_watched_volume("source"),
                        string_or_empty(json_object_array_get_idx(images, i)));
         if (imagelock_is_written(path) == 1) {
-            add_node_activity_evidence(signs, "image-lock", "image", path);
+            add_node_activity_evidence(evidence_list, "image-lock", "image", path);
             return;
         }
     }
@@ -466,21 +468,23 @@ static void report_first_locked_image(struct json_object *signs)
  * compared, so clocks need not agree. The file is reopened each time, which makes an NFS client query its
  * server. A lock shows that the node runs a VM on a block device (disk_lock.h).
  */
-static void check_stamp_file_for_activity(const char *node, struct stamp *s, struct json_object *signs)
+static void check_stamp_file_for_activity(const char *node, struct stamp *s,
+                                          struct json_object *evidence_list)
 {
     char path[2 * PATH_MAX], now[STAMP_MAX] = "";
     AUTO_CLOSE int fd = -1;
 
-    (void)snprintf(path, sizeof path, "%s/.clusterd/%s.stamp", current_volume_field_text("source"), node);
+    (void)snprintf(path, sizeof path, "%s/.clusterd/%s.stamp", get_text_member_of_watched_volume("source"),
+                   node);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0) {
         return;
     }
     if (read(fd, now, sizeof now - 1) > 0 && s->text[0] != '\0' && strcmp(now, s->text) != 0) {
-        add_node_activity_evidence(signs, "stamp", "node", node);
+        add_node_activity_evidence(evidence_list, "stamp", "node", node);
         s->alive = true;
     } else if (s->text[0] == '\0' && imagelock_is_used(path) == 1) {
-        add_node_activity_evidence(signs, "disk-lock", "node", node);
+        add_node_activity_evidence(evidence_list, "disk-lock", "node", node);
         s->alive = true;
     } else if (s->text[0] == '\0') {
         memcpy(s->text, now, sizeof now);
@@ -496,7 +500,7 @@ static int watch_volume_for_node_activity(void)
     long until = ocf_now_ms() + WATCH_MS;
     char directory[PATH_MAX + 16];
 
-    (void)snprintf(directory, sizeof directory, "%s/.clusterd", current_volume_field_text("source"));
+    (void)snprintf(directory, sizeof directory, "%s/.clusterd", get_text_member_of_watched_volume("source"));
     if (access(directory, R_OK | X_OK) != 0) {
         return 1;
     }
@@ -512,7 +516,7 @@ static int watch_volume_for_node_activity(void)
         (void)poll(NULL, 0, POLL_MS);
     }
     report_first_locked_image(signs);
-    return print_json(signs);
+    return print_and_release_json(signs);
 }
 
 int find_node_activity_on_volumes(struct json_object *request, struct json_object *result, struct err *err)
@@ -539,7 +543,7 @@ int find_node_activity_on_volumes(struct json_object *request, struct json_objec
 
         volume = json_object_array_get_idx(volumes, i);
         if (found == NULL) {
-            append_text(unread, current_volume_field_text("name"));
+            append_text(unread, get_text_member_of_watched_volume("name"));
         }
         for (size_t k = 0; k < list_length(found); k++) {
             append_json(signs, json_object_get(json_object_array_get_idx(found, k)));

@@ -82,10 +82,10 @@ static bool libvirt_responds_within_ms(long ms)
 /* ---- diagnosing a hang ---- */
 
 /* Returns the state letter from a `stat` file in /proc, or 0 if the thread is gone. */
-static char thread_state(const char *path)
+static char thread_state(const char *stat_file_path)
 {
     char line[512];
-    const char *end = read_first_line_of_file(path, line, sizeof line) ? strrchr(line, ')') : NULL;
+    const char *end = read_first_line_of_file(stat_file_path, line, sizeof line) ? strrchr(line, ')') : NULL;
 
     return end != NULL && end[1] == ' ' ? end[2] : '\0';
 }
@@ -106,7 +106,7 @@ static bool is_process_stopped(pid_t pid)
 }
 
 /* Whether a thread of the process is in one of these states. */
-static bool process_has_thread_in_state(pid_t pid, const char *states)
+static bool process_has_thread_in_state(pid_t pid, const char *state_letters)
 {
     char pattern[64];
     glob_t threads;
@@ -119,7 +119,7 @@ static bool process_has_thread_in_state(pid_t pid, const char *states)
     for (size_t i = 0; i < threads.gl_pathc && !found; i++) {
         char state = thread_state(threads.gl_pathv[i]);
 
-        found = state != '\0' && strchr(states, state) != NULL;
+        found = state != '\0' && strchr(state_letters, state) != NULL;
     }
     globfree(&threads);
     return found;
@@ -127,11 +127,11 @@ static bool process_has_thread_in_state(pid_t pid, const char *states)
 
 /* Like process_has_thread_in_state(), but also checks the child processes, because libvirt uses one to
  * open files on NFS and to set their owner. */
-static bool process_tree_has_thread_in_state(pid_t pid, const char *states)
+static bool process_tree_has_thread_in_state(pid_t pid, const char *state_letters)
 {
     char pattern[64], children[512];
     glob_t lists;
-    bool found = process_has_thread_in_state(pid, states);
+    bool found = process_has_thread_in_state(pid, state_letters);
 
     (void)snprintf(pattern, sizeof pattern, "/proc/%d/task/*/children", (int)pid);
     if (found || glob(pattern, GLOB_NOSORT, NULL, &lists) != 0) {
@@ -142,7 +142,7 @@ static bool process_tree_has_thread_in_state(pid_t pid, const char *states)
 
         (void)read_first_line_of_file(lists.gl_pathv[i], children, sizeof children);
         for (long child; !found && (child = strtol(at, &at, 10)) > 0;) {
-            found = process_has_thread_in_state((pid_t)child, states);
+            found = process_has_thread_in_state((pid_t)child, state_letters);
         }
     }
     globfree(&lists);
@@ -195,10 +195,10 @@ static bool is_qemu_monitor_blocked(pid_t pid)
     return process_state(pid) == 'D' || is_process_stopped(pid);
 }
 
-static bool condition_holds_in_all_samples(bool (*is_so)(pid_t pid), pid_t pid)
+static bool holds_in_repeated_checks_of_process(bool (*predicate)(pid_t pid), pid_t pid)
 {
     for (int i = 0; i < SAMPLES; i++) {
-        if (!is_so(pid)) {
+        if (!predicate(pid)) {
             return false;
         }
         ocf_sleep_ms(SAMPLE_MS);
@@ -212,7 +212,7 @@ static bool find_stuck_qemu(struct qemu *out)
     int n = qemu_scan(&all);
 
     for (int i = 0; i < n; i++) {
-        if (condition_holds_in_all_samples(is_qemu_monitor_blocked, all[i].pid)) {
+        if (holds_in_repeated_checks_of_process(is_qemu_monitor_blocked, all[i].pid)) {
             *out = all[i];
             return true;
         }
@@ -256,7 +256,7 @@ static bool should_skip_restart(const struct daemon *d, char *why, size_t size)
     }
     if (process_state(d->pid) == 't') {
         (void)snprintf(why, size, "%s is stopped by a debugger", d->name);
-    } else if (condition_holds_in_all_samples(process_tree_waits_in_kernel, d->pid)) {
+    } else if (holds_in_repeated_checks_of_process(process_tree_waits_in_kernel, d->pid)) {
         (void)snprintf(why, size,
                        "%s is blocked in the kernel, probably by hung storage, so a restart would not help",
                        d->name);
@@ -299,7 +299,7 @@ static void find_daemon(struct daemon *d)
     d->systemd = access("/run/systemd/system", F_OK) == 0;
     d->name = read_daemon_pid_file("virtqemud") != 0 ||
                       (d->systemd && read_daemon_pid_file("libvirtd") == 0 &&
-                       configure_query_command_succeeds("systemctl", "is-enabled", "virtqemud.socket"))
+                       configure_quiet_command_succeeds("systemctl", "is-enabled", "virtqemud.socket"))
                   ? "virtqemud"
                   : "libvirtd";
     d->pid = read_daemon_pid_file(d->name);

@@ -28,12 +28,12 @@
 
 static const char *const port_name[PROBE_PORTS] = {"corosync", "libvirt", "migration"};
 
-static int64_t read_clock(clockid_t clock, int64_t per_second)
+static int64_t read_clock(clockid_t clock, int64_t units_per_second)
 {
     struct timespec t;
 
     (void)clock_gettime(clock, &t);
-    return (int64_t)t.tv_sec * per_second + t.tv_nsec / (1000000000 / per_second);
+    return (int64_t)t.tv_sec * units_per_second + t.tv_nsec / (1000000000 / units_per_second);
 }
 
 int64_t probe_monotonic_ms(void)
@@ -166,7 +166,8 @@ static void open_listen_socket(struct listener *l, const union address *own, enu
     l->fd[l->doors++] = (struct pollfd){.fd = fd, .events = POLLIN};
 }
 
-static struct listener *listener_open(const struct probe *p, struct json_object *addresses, bool corosync)
+static struct listener *listener_open(const struct probe *p, struct json_object *own_addresses,
+                                      bool corosync_is_running)
 {
     struct listener *l = calloc(1, sizeof *l);
     union address own;
@@ -176,12 +177,12 @@ static struct listener *listener_open(const struct probe *p, struct json_object 
     }
     l->p = p;
     l->left = calloc(p->paths + 1, sizeof *l->left);
-    for (size_t i = 0; addresses != NULL && i < json_object_array_length(addresses) && i < OWN; i++) {
-        if (!address_parse(text_at(addresses, i), &own)) {
+    for (size_t i = 0; own_addresses != NULL && i < json_object_array_length(own_addresses) && i < OWN; i++) {
+        if (!address_parse(text_at(own_addresses, i), &own)) {
             continue;
         }
         for (enum probe_port port = 0; port < PROBE_PORTS; port++) {
-            if (port != PORT_COROSYNC || !corosync) {
+            if (port != PORT_COROSYNC || !corosync_is_running) {
                 open_listen_socket(l, &own, port);
             }
         }
@@ -201,12 +202,12 @@ static void answer_datagram(const struct listener *l, int fd)
     }
 }
 
-static void accept_peer(struct listener *l, int door, enum probe_port port)
+static void accept_peer(struct listener *l, int listen_fd, enum probe_port port)
 {
     struct probe_message n = {.id = l->p->id};
     union address from;
     socklen_t size = sizeof from;
-    int fd = accept4(door, &from.any, &size, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    int fd = accept4(listen_fd, &from.any, &size, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
     if (fd < 0) {
         return;
@@ -223,14 +224,15 @@ static void accept_peer(struct listener *l, int door, enum probe_port port)
 
 /* Closes the connection that a peer kept open during its tests. That peer has finished, so all its
  * addresses are marked as done. */
-static void mark_peer_finished(struct listener *l, unsigned guest)
+static void mark_peer_finished(struct listener *l, unsigned connection_index)
 {
     const struct probe *p = l->p;
 
-    (void)close(l->fd[l->doors + guest].fd);
-    l->fd[l->doors + guest].fd = -1;
+    (void)close(l->fd[l->doors + connection_index].fd);
+    l->fd[l->doors + connection_index].fd = -1;
     for (unsigned i = 0; i < p->paths; i++) {
-        for (unsigned k = 0; address_same_host(&p->path[i].to, &l->from[guest]) && k < p->paths; k++) {
+        for (unsigned k = 0; address_same_host(&p->path[i].to, &l->from[connection_index]) && k < p->paths;
+             k++) {
             l->left[k] = l->left[k] || p->path[k].peer == p->path[i].peer;
         }
     }
@@ -357,7 +359,7 @@ static size_t capped_json_array_length(struct json_object *list, size_t max)
 }
 
 /* Creates a struct path, which holds the test results, for each address of each peer. */
-static int create_paths_to_peer_addresses(struct probe *p, struct json_object *peers, struct err *err)
+static int prepare_test_of_each_peer_address(struct probe *p, struct json_object *peers, struct err *err)
 {
     p->path = calloc(capped_json_array_length(peers, PROBE_PEERS) * PROBE_ADDRESSES + 1, sizeof *p->path);
     if (p->path == NULL) {
@@ -440,7 +442,7 @@ int probe_network_to_peers(struct json_object *request, struct json_object *resu
     raise_file_limit();
     seconds = seconds < 1 ? SECONDS : seconds > SECONDS_MAX ? SECONDS_MAX : seconds;
     p.until_ms = probe_monotonic_ms() + seconds * 1000;
-    rc = create_paths_to_peer_addresses(&p, peers, err);
+    rc = prepare_test_of_each_peer_address(&p, peers, err);
     if (rc == RC_OK) {
         l = listener_open(&p, get_typed(self, "addresses", json_type_array),
                           json_object_get_boolean(get_typed(self, "corosync", json_type_boolean)));

@@ -160,19 +160,19 @@ static int open_ping_socket(const union address *to, bool v6)
 }
 
 /* Sends one ping. `bytes` includes the IP header. Returns 0 or an errno value. */
-static int send_ping(struct ping_round *r, unsigned number, size_t bytes)
+static int send_ping(struct ping_round *r, unsigned sequence_number, size_t bytes)
 {
     struct echo echo = {.head = {.type = r->v6 ? ICMP6_ECHO_REQUEST : ICMP_ECHO}, .id = r->id};
     size_t len = bytes - (r->v6 ? IP6_HEADER : sizeof(struct iphdr));
 
     echo.head.un.echo.id = htons((uint16_t)r->id);
-    echo.head.un.echo.sequence = htons((uint16_t)number);
+    echo.head.un.echo.sequence = htons((uint16_t)sequence_number);
     memcpy(r->packet, &echo, sizeof echo);
     if (!r->v6) { /* the kernel computes the ICMPv6 checksum */
         echo.head.checksum = compute_icmp_checksum(r->packet, len);
         memcpy(r->packet, &echo, sizeof echo);
     }
-    r->sent_us[number] = monotonic_us();
+    r->sent_us[sequence_number] = monotonic_us();
     return send(r->fd, r->packet, len, MSG_DONTWAIT) < 0 ? errno : 0;
 }
 
@@ -292,15 +292,15 @@ static bool wait_for_fd(int fd, short events, int64_t until_ms)
 }
 
 /* Estimates the peer's clock offset, assuming that the peer read its clock halfway through the round trip. */
-static void update_clock_offset(struct path *path, int64_t asked_us, const struct probe_message *n)
+static void update_clock_offset(struct path *path, int64_t request_sent_us, const struct probe_message *reply)
 {
     static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* the UDP and TCP threads both update path */
-    int64_t delay = probe_wall_clock_us() - asked_us + 1;
+    int64_t delay = probe_wall_clock_us() - request_sent_us + 1;
 
     (void)pthread_mutex_lock(&mutex);
     if (path->delay_us == 0 || delay < path->delay_us) {
         path->delay_us = delay;
-        path->offset_us = n->clock_us - asked_us - delay / 2;
+        path->offset_us = reply->clock_us - request_sent_us - delay / 2;
     }
     (void)pthread_mutex_unlock(&mutex);
 }
@@ -313,19 +313,19 @@ static const char *port_state_from_errno(int error)
 }
 
 /* Sends a test datagram and waits for the reply. Returns 0 or an errno value. */
-static int exchange_datagram(int fd, uint64_t id, struct probe_message *n, int64_t until_ms)
+static int exchange_datagram(int fd, uint64_t probe_id, struct probe_message *reply, int64_t until_ms)
 {
-    *n = (struct probe_message){.id = id};
-    if (send(fd, n, sizeof *n, 0) < 0) {
+    *reply = (struct probe_message){.id = probe_id};
+    if (send(fd, reply, sizeof *reply, 0) < 0) {
         return errno;
     }
     if (!wait_for_fd(fd, POLLIN, until_ms)) {
         return ETIMEDOUT;
     }
-    if (recv(fd, n, sizeof *n, MSG_DONTWAIT) < 0) {
+    if (recv(fd, reply, sizeof *reply, MSG_DONTWAIT) < 0) {
         return errno;
     }
-    return n->id == id ? 0 : EPROTO;
+    return reply->id == probe_id ? 0 : EPROTO;
 }
 
 /* Sends from an ephemeral port. Sending from corosync's port would make a stateful firewall on this host
@@ -356,7 +356,7 @@ void probe_corosync_udp_port(const struct probe *p, struct path *path)
 }
 
 /* Returns 0 once connected, or an errno value. */
-static int try_connect(int fd, const union address *to, int64_t until_ms)
+static int connect_socket_with_deadline(int fd, const union address *to, int64_t until_ms)
 {
     int error = 0;
     socklen_t size = sizeof error;
@@ -374,12 +374,12 @@ static int try_connect(int fd, const union address *to, int64_t until_ms)
 }
 
 /* Makes one connection attempt. Returns 0 or an errno value. */
-static int try_tcp_connection(const struct probe *p, struct path *path, enum probe_port port)
+static int connect_once_to_peer_port(const struct probe *p, struct path *path, enum probe_port port)
 {
     union address to = address_with_port(&path->to, port);
     int fd = socket(to.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     int64_t asked = probe_wall_clock_us();
-    int error = fd < 0 ? errno : try_connect(fd, &to, p->until_ms);
+    int error = fd < 0 ? errno : connect_socket_with_deadline(fd, &to, p->until_ms);
     struct probe_message n;
 
     if (error == 0 && port == PORT_MIGRATION && wait_for_fd(fd, POLLIN, p->until_ms) &&
@@ -397,7 +397,7 @@ void probe_tcp_port(const struct probe *p, struct path *path, enum probe_port po
     int error = ETIMEDOUT;
 
     while (error != 0 && probe_monotonic_ms() < p->until_ms) {
-        error = try_tcp_connection(p, path, port);
+        error = connect_once_to_peer_port(p, path, port);
         if (error != 0) {
             (void)wait_for_fd(-1, 0, probe_monotonic_ms() + AGAIN_MS);
         }

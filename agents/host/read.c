@@ -73,7 +73,7 @@ void read_set_program_time_limit(long ms)
 
 static struct json_object *slow;
 
-static void record_slow_program(const char *name)
+static void record_timed_out_program(const char *name)
 {
     slow = slow != NULL ? slow : json_object_new_array();
     for (size_t i = 0; i < list_length(slow); i++) {
@@ -84,7 +84,7 @@ static void record_slow_program(const char *name)
     append_text(slow, name);
 }
 
-void read_put_slow_program_names(struct json_object *facts)
+void read_put_names_of_timed_out_programs(struct json_object *facts)
 {
     if (slow != NULL) {
         put_json(facts, "slow_programs", slow);
@@ -128,7 +128,7 @@ int read_program_output_and_status(const char *const *args, struct buf *out)
     if (status >= 0 || ocf_now_ms() - began < ms) {
         return RC_FAILED;
     }
-    record_slow_program(args[0]);
+    record_timed_out_program(args[0]);
     return RC_TIMED_OUT;
 }
 
@@ -148,7 +148,7 @@ bool read_first_line_of_program_output(const char *const *args, char *out, size_
 }
 
 /* Parses one unit's block of `systemctl show`. Blocks are separated by empty lines. */
-static void parse_unit_block(char *block, struct json_object *o)
+static void parse_systemctl_output_for_unit(char *block, struct json_object *o)
 {
     char id[256] = "", active[32] = "", enabled[32] = "", loaded[32] = "";
     struct json_object *unit;
@@ -182,9 +182,9 @@ void read_systemd_unit_states(const char *const *units, struct json_object *o)
 
         for (; (end = strstr(block, "\n\n")) != NULL; block = end + 2) {
             *end = '\0';
-            parse_unit_block(block, o);
+            parse_systemctl_output_for_unit(block, o);
         }
-        parse_unit_block(block, o);
+        parse_systemctl_output_for_unit(block, o);
     }
 }
 

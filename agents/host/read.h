@@ -25,7 +25,7 @@ bool read_is_program_installed(const char *name);
 int read_program_output_and_status(const char *const *args, struct buf *out);
 /* If programs have timed out, lists their names as the fact "slow_programs", because the other facts might
  * then be incomplete. */
-void read_put_slow_program_names(struct json_object *facts);
+void read_put_names_of_timed_out_programs(struct json_object *facts);
 /* Whether read_program_output_and_status() returns RC_OK. */
 bool read_program_output(const char *const *args, struct buf *out);
 /* Like read_program_output(), but returns only the first line. On failure, `out` is "". */

@@ -26,7 +26,7 @@ static int check_program_is_executable(const char *program, struct err *err)
                : err_set(err, RC_NOT_FOUND, "'%s' is not the absolute path of an executable file", program);
 }
 
-static int64_t count_unlisted_upgrades(struct json_object *list)
+static int64_t count_upgrades_missing_from_plan(struct json_object *planned_packages)
 {
     AUTO_JSON struct json_object *now = NULL;
     struct err ignored = ERR_INIT;
@@ -34,7 +34,7 @@ static int64_t count_unlisted_upgrades(struct json_object *list)
 
     (void)apt_list_upgrades(false, &now, &ignored);
     for (size_t i = 0; i < list_length(now); i++) {
-        n += !apt_list_has_package(list, json_object_array_get_idx(now, i));
+        n += !apt_list_has_package(planned_packages, json_object_array_get_idx(now, i));
     }
     return n;
 }
@@ -47,7 +47,7 @@ static int list_upgradable_packages(struct json_object *request, struct json_obj
 
     if (stored != NULL) {
         put_json(result, "dry_run_ms", json_object_get(get_json(stored, "time_ms")));
-        put_int(result, "newer", count_unlisted_upgrades(get_json(stored, "packages")));
+        put_int(result, "newer", count_upgrades_missing_from_plan(get_json(stored, "packages")));
     } else if (apt_list_upgrades(true, &list, err) == 0) {
         stored = json_object_new_object();
         put_int(stored, "time_ms", (int64_t)time(NULL) * 1000);
@@ -73,8 +73,8 @@ static int list_upgradable_packages(struct json_object *request, struct json_obj
 }
 
 /* Downloads or installs what remains of the planned packages. */
-static int apply_planned_packages(struct json_object *request, bool download_only, struct json_object *result,
-                                  struct err *err)
+static int download_or_install_planned_packages(struct json_object *request, bool download_only,
+                                                struct json_object *result, struct err *err)
 {
     AUTO_JSON struct json_object *planned = update_load_state_file(PLANNED), *remaining = NULL;
     const char *list = get_text(planned, "list");
@@ -94,23 +94,23 @@ static int apply_planned_packages(struct json_object *request, bool download_onl
 
 static int download_planned_packages(struct json_object *request, struct json_object *result, struct err *err)
 {
-    return apply_planned_packages(request, true, result, err);
+    return download_or_install_planned_packages(request, true, result, err);
 }
 
-static int install_packages_or_run_program(struct json_object *request, struct json_object *result,
-                                           struct err *err)
+static int install_packages_or_run_custom_updater(struct json_object *request, struct json_object *result,
+                                                  struct err *err)
 {
     const char *program = get_text(request, "program");
 
     return program != NULL ? task_run_program((const char *const[]){program, NULL}, err)
-                           : apply_planned_packages(request, false, result, err);
+                           : download_or_install_planned_packages(request, false, result, err);
 }
 
 int update_run_named_task(const char *name)
 {
     task_work *work = strcmp(name, "list") == 0       ? list_upgradable_packages
                       : strcmp(name, "download") == 0 ? download_planned_packages
-                      : strcmp(name, "install") == 0  ? install_packages_or_run_program
+                      : strcmp(name, "install") == 0  ? install_packages_or_run_custom_updater
                                                       : NULL;
 
     return work != NULL ? task_run_and_save_result(name, work) : 2;

@@ -68,11 +68,12 @@ bool apt_list_has_package(struct json_object *list, struct json_object *package)
 
 /* ---- update_apt.c; the caller owns the lists ---- */
 
-/* Lists the packages that an upgrade would install. With `refresh`, first downloads the package indexes. */
-int apt_list_upgrades(bool refresh, struct json_object **list, struct err *err);
-/* Lists the packages of `list` that are not yet installed. Fails if apt would also have to install a
- * package that is not in `list`. */
-int apt_list_packages_left_to_install(struct json_object *list, struct json_object **remaining,
+/* Lists the packages that an upgrade would install. With `refresh_indexes`, first downloads the package
+ * indexes. */
+int apt_list_upgrades(bool refresh_indexes, struct json_object **list, struct err *err);
+/* Lists the packages of `planned` that are not yet installed. Fails if apt would also have to install a
+ * package that is not in `planned`. */
+int apt_list_packages_left_to_install(struct json_object *planned, struct json_object **remaining,
                                       struct err *err);
 int apt_install(struct json_object *list, bool download_only, struct err *err);
 /* Fails if a package is half installed. */
@@ -81,17 +82,17 @@ bool host_needs_reboot(void);
 
 /* ---- update_replay.c ---- */
 
-/* Replays the journal with the installed clusterd and with `version`. Returns {"entries": N, "differing":
+/* Replays the journal with the installed clusterd and with `new_version`. Returns {"entries": N, "differing":
  * N, "differences": [{"running", "new"}…]} or {"error"}, owned by the caller. */
-struct json_object *replay_journal_and_compare_versions(const char *version);
+struct json_object *replay_journal_and_compare_versions(const char *new_version);
 
 /* ---- update_verify.c ---- */
 
-/* Records the host's state before an update. With `keep`, an existing record is not replaced: an earlier
- * installation was never verified, so the current state might already be broken. */
-int verify_save_pre_update_state(bool keep, struct err *err);
+/* Records the host's state before an update. With `keep_existing_record`, an existing record is not replaced:
+ * an earlier installation was never verified, so the current state might already be broken. */
+int verify_save_pre_update_state(bool keep_existing_record, struct err *err);
 /* Compares the host with the state that verify_save_pre_update_state() has recorded. Retries for up to
  * patience_ms, because a host needs time to settle after a boot. */
-int verify_host_has_not_regressed(long patience_ms, struct err *err);
+int verify_host_has_not_regressed(long retry_for_ms, struct err *err);
 
 #endif

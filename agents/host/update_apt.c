@@ -34,16 +34,16 @@ static int run_apt_simulation(const char *const *args, struct json_object **list
 }
 
 /*
- * Runs `apt-get install` with the option `mode`, for the listed package versions. If `simulated` is not
- * NULL, it receives the packages that would be installed. Only upgrades are named on the command line: apt
- * pulls in the new packages as dependencies, and so marks them as automatically installed.
+ * Runs `apt-get install` with the option `apt_option`, for the listed package versions. If `would_install` is
+ * not NULL, it receives the packages that would be installed. Only upgrades are named on the command line:
+ * apt pulls in the new packages as dependencies, and so marks them as automatically installed.
  */
-static int run_apt_install(struct json_object *list, const char *mode, struct json_object **simulated,
-                           struct err *err)
+static int run_apt_install(struct json_object *packages, const char *apt_option,
+                           struct json_object **would_install, struct err *err)
 {
     const char *const options[OPTIONS_MAX] = {"apt-get",
                                               "install",
-                                              mode,
+                                              apt_option,
                                               "--quiet",
                                               "--yes",
                                               "--only-upgrade",
@@ -51,7 +51,7 @@ static int run_apt_install(struct json_object *list, const char *mode, struct js
                                               "-oDPkg::Lock::Timeout=600",
                                               "-oDpkg::Options::=--force-confdef",
                                               "-oDpkg::Options::=--force-confold"};
-    AUTO_FREE const char **args = calloc(OPTIONS_MAX + list_length(list), sizeof *args);
+    AUTO_FREE const char **args = calloc(OPTIONS_MAX + list_length(packages), sizeof *args);
     AUTO_JSON struct json_object *words = json_object_new_array();
     size_t n = 0;
 
@@ -61,8 +61,8 @@ static int run_apt_install(struct json_object *list, const char *mode, struct js
     for (; options[n] != NULL; n++) {
         args[n] = options[n];
     }
-    for (size_t i = 0; i < list_length(list); i++) {
-        struct json_object *o = json_object_array_get_idx(list, i);
+    for (size_t i = 0; i < list_length(packages); i++) {
+        struct json_object *o = json_object_array_get_idx(packages, i);
         char word[300];
 
         if (get_text(o, "from") != NULL) {
@@ -72,10 +72,10 @@ static int run_apt_install(struct json_object *list, const char *mode, struct js
         }
     }
     set_noninteractive_apt_environment();
-    return simulated != NULL ? run_apt_simulation(args, simulated, err) : task_run_program(args, err);
+    return would_install != NULL ? run_apt_simulation(args, would_install, err) : task_run_program(args, err);
 }
 
-int apt_list_upgrades(bool refresh, struct json_object **list, struct err *err)
+int apt_list_upgrades(bool refresh_indexes, struct json_object **list, struct err *err)
 {
     /* By default, apt-get reports success even if it could not reach a repository. */
     static const char *const update[] = {"apt-get", "update", "--quiet", "--error-on=any", NULL};
@@ -84,20 +84,20 @@ int apt_list_upgrades(bool refresh, struct json_object **list, struct err *err)
     int rc;
 
     set_noninteractive_apt_environment();
-    rc = refresh ? task_run_program(update, err) : 0;
+    rc = refresh_indexes ? task_run_program(update, err) : 0;
     rc = rc != 0 ? rc : run_apt_simulation(upgrade, &upgrades, err);
     return rc != 0 ? rc : run_apt_install(upgrades, "--simulate", list, err);
 }
 
-int apt_list_packages_left_to_install(struct json_object *list, struct json_object **remaining,
+int apt_list_packages_left_to_install(struct json_object *planned, struct json_object **remaining,
                                       struct err *err)
 {
-    int rc = run_apt_install(list, "--simulate", remaining, err);
+    int rc = run_apt_install(planned, "--simulate", remaining, err);
 
     for (size_t i = 0; rc == 0 && i < list_length(*remaining); i++) {
         struct json_object *o = json_object_array_get_idx(*remaining, i);
 
-        if (!apt_list_has_package(list, o)) {
+        if (!apt_list_has_package(planned, o)) {
             rc = err_set(err, RC_REFUSED, "apt would install %s %s, which the plan does not list",
                          get_text(o, "name"), get_text(o, "to"));
         }

@@ -30,9 +30,9 @@
 
 static char log_path[NAME_BYTES]; /* log of the task that this process runs */
 
-static const char *task_file_path(const char *name, const char *ending, char out[NAME_BYTES])
+static const char *task_file_path(const char *name, const char *extension, char out[NAME_BYTES])
 {
-    (void)snprintf(out, NAME_BYTES, UPDATE_DIR "/%.32s%.16s", name, ending);
+    (void)snprintf(out, NAME_BYTES, UPDATE_DIR "/%.32s%.16s", name, extension);
     return out;
 }
 
@@ -75,8 +75,8 @@ static int start_task_process(const char *name, struct err *err)
 
 /* Reads the task's result from its state file. If that file is not for this id, replaces it with the id
  * and the request. The caller holds the task's lock. Returns RC_NOT_FOUND if the task has not started yet. */
-static int poll_task_state(const char *name, const char *id, struct json_object *request,
-                           struct json_object *result, struct err *err)
+static int read_task_result_or_register_task(const char *name, const char *id, struct json_object *request,
+                                             struct json_object *result, struct err *err)
 {
     AUTO_JSON struct json_object *task = update_load_state_file(name);
     char path[NAME_BYTES];
@@ -118,7 +118,7 @@ int task_start_and_await_result(const char *name, const char *id, struct json_ob
             return lock;
         }
         if (lock >= 0) {
-            rc = poll_task_state(name, id, request, result, err);
+            rc = read_task_result_or_register_task(name, id, request, result, err);
             (void)close(lock);
             if (rc != RC_NOT_FOUND) {
                 return rc;

@@ -102,9 +102,9 @@ static int read_host_state(struct json_object *state, struct err *err)
     return rc != 0 ? rc : run_validation_and_add_findings(state, err);
 }
 
-int verify_save_pre_update_state(bool keep, struct err *err)
+int verify_save_pre_update_state(bool keep_existing_record, struct err *err)
 {
-    AUTO_JSON struct json_object *earlier = keep ? update_load_state_file(RECORD) : NULL;
+    AUTO_JSON struct json_object *earlier = keep_existing_record ? update_load_state_file(RECORD) : NULL;
     AUTO_JSON struct json_object *state = json_object_new_object();
     int rc = RC_FAILED;
 
@@ -127,16 +127,16 @@ static bool list_contains(struct json_object *list, struct json_object *value)
     return false;
 }
 
-/* Writes the strings in `all` that are missing from `some`, separated by commas. Returns false if there
- * are none. */
-static bool format_missing_list_items(struct json_object *all, struct json_object *some, char *out,
+/* Writes the strings in `expected` that are missing from `present`, separated by commas. Returns false if
+ * there are none. */
+static bool format_missing_list_items(struct json_object *expected, struct json_object *present, char *out,
                                       size_t size)
 {
     size_t len = 0;
 
-    for (size_t i = 0; i < list_length(all) && len < size; i++) {
-        if (!list_contains(some, json_object_array_get_idx(all, i))) {
-            len += (size_t)snprintf(out + len, size - len, "%s%s", len > 0 ? ", " : "", text_at(all, i));
+    for (size_t i = 0; i < list_length(expected) && len < size; i++) {
+        if (!list_contains(present, json_object_array_get_idx(expected, i))) {
+            len += (size_t)snprintf(out + len, size - len, "%s%s", len > 0 ? ", " : "", text_at(expected, i));
         }
     }
     return len > 0;
@@ -171,11 +171,11 @@ static int compare_with_pre_update_state(struct json_object *before, struct err 
     return 0;
 }
 
-int verify_host_has_not_regressed(long patience_ms, struct err *err)
+int verify_host_has_not_regressed(long retry_for_ms, struct err *err)
 {
     AUTO_JSON struct json_object *before = update_load_state_file(RECORD);
     int64_t until_us =
-        monotonic_us() + (patience_ms < PATIENCE_MAX_MS ? patience_ms : PATIENCE_MAX_MS) * INT64_C(1000);
+        monotonic_us() + (retry_for_ms < PATIENCE_MAX_MS ? retry_for_ms : PATIENCE_MAX_MS) * INT64_C(1000);
     int rc;
 
     if (before == NULL) {

@@ -12,16 +12,17 @@
 static const uint32_t slower[] = {50, 80, 95, 99}; /* throttling steps, in percent */
 #define THROTTLE_MAX 99
 
-static struct converge_next make_decision(enum converge_step step, uint32_t value, const char *fmt, ...)
-    __attribute__((format(printf, 3, 4)));
+static struct converge_next make_decision(enum converge_step step, uint32_t downtime_ms_or_percent,
+                                          const char *reason_fmt, ...) __attribute__((format(printf, 3, 4)));
 
-static struct converge_next make_decision(enum converge_step step, uint32_t value, const char *fmt, ...)
+static struct converge_next make_decision(enum converge_step step, uint32_t downtime_ms_or_percent,
+                                          const char *reason_fmt, ...)
 {
-    struct converge_next next = {.step = step, .value = value};
+    struct converge_next next = {.step = step, .value = downtime_ms_or_percent};
     va_list ap;
 
-    va_start(ap, fmt);
-    (void)vsnprintf(next.why, sizeof next.why, fmt, ap);
+    va_start(ap, reason_fmt);
+    (void)vsnprintf(next.why, sizeof next.why, reason_fmt, ap);
     va_end(ap);
     return next;
 }

@@ -92,10 +92,10 @@ static int get_offline_disk_virtual_size(const struct domain_disk *k, uint64_t *
 }
 
 /* Reports progress from a qemu-img line such as " (24.00/100%)". Returns false if the action is cancelled. */
-static bool report_convert_progress(const char *said)
+static bool report_convert_progress(const char *qemu_img_output)
 {
     struct copy_pace *p = now.pace;
-    const char *at = strrchr(said, '(');
+    const char *at = strrchr(qemu_img_output, '(');
     double percent;
 
     if (at != NULL && sscanf(at, "(%lf/100%%)", &percent) == 1 && p->total > 0) {
@@ -154,8 +154,8 @@ static int run_qemu_img_convert(const struct domain_disk *k, const char *to, str
  * disk that the action `make_disks` has prepared, or a new, empty file. *described gets the copy's <disk>
  * element, which the caller owns. Returns RC_REFUSED if `to` is not suitable.
  */
-static int copy_disk(struct copy_pace *p, const struct domain_disk *k, const char *to, xmlNode **described,
-                     struct err *e)
+static int copy_disk_with_qemu_img(struct copy_pace *p, const struct domain_disk *k, const char *to,
+                                   xmlNode **disk_xml_out, struct err *e)
 {
     bool from_activated = false, to_activated = false;
     struct slice part = {0, 0};
@@ -172,9 +172,9 @@ static int copy_disk(struct copy_pace *p, const struct domain_disk *k, const cha
         /* Only a target that the operator named gets a <slice> that hides its excess size. A logical
          * volume that the cluster created is larger than the disk only through rounding, and without a
          * slice, lvextend is enough to enlarge the disk. */
-        *described = target_build_disk_xml(
+        *disk_xml_out = target_build_disk_xml(
             to, disk_is_user_named_device_or_network(to) ? part : (struct slice){0, 0}, e);
-        rc = *described != NULL ? run_qemu_img_convert(k, to, e) : e->rc;
+        rc = *disk_xml_out != NULL ? run_qemu_img_convert(k, to, e) : e->rc;
     }
     if (rc == RC_OK) {
         p->done += now.bytes;
@@ -204,20 +204,21 @@ struct copy_file {
     bool image;            /* a disk image or backing file */
     bool below;            /* a backing file, which other VMs are allowed to read */
     bool made;             /* this process created the copy */
-    bool bare;             /* the source or target is a block device or network disk: see copy_disk() */
+    bool bare; /* the source or target is a block device or network disk: see copy_disk_with_qemu_img() */
     const struct domain_disk *disk; /* if `bare`: the disk to copy; NULL for a backing file (merged) */
     char leads_to[4096];            /* qcow2: the copy's backing file; "" if none */
 };
 
 struct copy_files {
     struct copy_file *v; /* owned */
-    xmlNode **described; /* owned; per entry of v, the copy's <disk> element from copy_disk(), or NULL */
+    xmlNode **described; /* owned; per entry of v, the copy's <disk> element from copy_disk_with_qemu_img(),
+                            or NULL */
     size_t n;
     struct copy_pace pace;
 };
 
 /* Finds the entry for a source path, by name or else by inode. Returns NULL if there is none. */
-static struct copy_file *find_copy_file(struct copy_files *c, const char *path)
+static struct copy_file *find_entry_for_original_path(struct copy_files *c, const char *path)
 {
     struct stat st;
 
@@ -240,7 +241,7 @@ static int open_original_file(struct copy_file *f, struct err *e)
         return RC_OK;
     }
     f->in = open(f->from, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (f->in < 0 && errno == ENOENT && firmware_dir_is_of_vm(f->from)) {
+    if (f->in < 0 && errno == ENOENT && firmware_is_dir_of_current_vm(f->from)) {
         f->folder = true; /* the VM has no firmware files to copy */
         return RC_OK;
     }
@@ -248,7 +249,7 @@ static int open_original_file(struct copy_file *f, struct err *e)
         return err_set(e, errno == ENOENT ? RC_NOT_FOUND : RC_IO, "cannot open '%s': %s", f->from,
                        strerror(errno));
     }
-    f->folder = S_ISDIR(f->st.st_mode) && firmware_dir_is_of_vm(f->from);
+    f->folder = S_ISDIR(f->st.st_mode) && firmware_is_dir_of_current_vm(f->from);
     return f->folder || S_ISREG(f->st.st_mode)
                ? RC_OK
                : err_set(e, RC_REFUSED,
@@ -285,9 +286,9 @@ static int refuse_unsupported_image_format(const char *path, const char *format,
     return RC_REFUSED;
 }
 
-static int refuse_external_data_file(const char *path, const char *data, struct err *e)
+static int refuse_external_data_file(const char *image_path, const char *data_file_path, struct err *e)
 {
-    (void)err_set(e, RC_REFUSED, "image '%s' uses an external data file, '%s'", path, data);
+    (void)err_set(e, RC_REFUSED, "image '%s' uses an external data file, '%s'", image_path, data_file_path);
     err_hint(e, "merge the two files with qemu-img convert -O qcow2");
     return RC_REFUSED;
 }
@@ -302,7 +303,7 @@ static int plan_backing_files_of_copies(struct copy_files *c, const char *path, 
     (void)snprintf(image, sizeof image, "%s", path);
     (void)snprintf(kind, sizeof kind, "%s", format);
     for (unsigned depth = 0; image[0] != '\0'; depth++) {
-        struct copy_file *f = find_copy_file(c, image), *below;
+        struct copy_file *f = find_entry_for_original_path(c, image), *below;
 
         if (f != NULL && *kind && strcmp(kind, "raw") != 0 && strcmp(kind, "qcow2") != 0) {
             return refuse_unsupported_image_format(image, kind, e);
@@ -317,7 +318,7 @@ static int plan_backing_files_of_copies(struct copy_files *c, const char *path, 
         if (f != NULL && b.data[0] != '\0') {
             return refuse_external_data_file(image, b.data, e);
         }
-        below = b.backing[0] != '\0' ? find_copy_file(c, b.backing) : NULL;
+        below = b.backing[0] != '\0' ? find_entry_for_original_path(c, b.backing) : NULL;
         if (f != NULL) {
             f->image = true;
             f->below = depth > 0;
@@ -335,7 +336,7 @@ static int check_images_and_plan_copies(struct copy_files *c, const struct domai
 
     for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
         const struct domain_disk *k = &d->disks[i];
-        struct copy_file *f = k->below == 0 ? find_copy_file(c, k->source) : NULL;
+        struct copy_file *f = k->below == 0 ? find_entry_for_original_path(c, k->source) : NULL;
         const char *format = image_format(k);
         uint64_t bytes = 0;
 
@@ -384,7 +385,7 @@ static int lock_original_file(const struct copy_file *f, struct err *e)
  * Returns RC_OK, RC_NOT_FOUND, RC_REFUSED, RC_BUSY, RC_IO or RC_NO_MEMORY. Call copy_files_fini() in every
  * case.
  */
-static int open_and_lock_original_files(struct copy_files *c, const char *const *names, size_t n,
+static int open_and_lock_original_files(struct copy_files *c, const char *const *path_pairs, size_t n,
                                         const struct domain *d, struct err *e)
 {
     int rc = RC_OK;
@@ -397,11 +398,11 @@ static int open_and_lock_original_files(struct copy_files *c, const char *const 
     for (size_t i = 0; i < n / 2 && rc == RC_OK; i++) {
         struct copy_file *f = &c->v[c->n++];
 
-        *f = (struct copy_file){.from = names[2 * i], .to = names[2 * i + 1], .in = -1, .out = -1};
+        *f = (struct copy_file){.from = path_pairs[2 * i], .to = path_pairs[2 * i + 1], .in = -1, .out = -1};
         f->bare = copy_needs_qemu_img_convert(f->from, f->to);
         rc = open_original_file(f, e);
         rc = rc == RC_OK ? check_destination(f, e) : rc;
-        c->pace.total += f->folder || f->bare ? 0 : copy_allocated_bytes_of_file(&f->st);
+        c->pace.total += f->folder || f->bare ? 0 : copy_estimate_bytes_for_file(&f->st);
     }
     rc = rc == RC_OK ? check_images_and_plan_copies(c, d, e) : rc;
     for (size_t i = 0; i < c->n && rc == RC_OK; i++) {
@@ -410,7 +411,7 @@ static int open_and_lock_original_files(struct copy_files *c, const char *const 
             (void)reuse_add_candidate_file(c->v[i].from, c->v[i].to);
         }
     }
-    reuse_drop_all_if_backing_in_use();
+    reuse_none_if_any_is_a_backing_file();
     return rc;
 }
 
@@ -429,25 +430,27 @@ static int copy_file_attributes(const struct copy_file *f, struct err *e)
     return fsync(f->out) == 0 ? RC_OK : err_set(e, RC_IO, "cannot write '%s': %s", f->to, strerror(errno));
 }
 
-static int create_copy_file(struct copy_file *f, bool *reused, struct err *e)
+static int create_or_reuse_destination_file(struct copy_file *f, bool *reused, struct err *e)
 {
     int rc = volume_make_parent_dirs(f->to, e);
 
     if (rc != RC_OK) {
         return rc;
     }
-    f->out = reuse_or_create_target_file(f->from, f->to, reused, e);
+    f->out = reuse_kept_file_or_create_target(f->from, f->to, reused, e);
     f->made = f->out >= 0;
     return f->made ? RC_OK : f->out;
 }
 
-static int copy_non_file_disk(struct copy_files *c, struct copy_file *f, struct err *e)
+static int copy_from_or_to_non_file_disk(struct copy_files *c, struct copy_file *f, struct err *e)
 {
     bool reused;
-    int rc = f->disk != NULL && !disk_is_device_or_network(f->to) ? create_copy_file(f, &reused, e) : RC_OK;
+    int rc = f->disk != NULL && !disk_is_device_or_network(f->to)
+                 ? create_or_reuse_destination_file(f, &reused, e)
+                 : RC_OK;
 
     if (rc == RC_OK && f->disk != NULL) {
-        rc = copy_disk(&c->pace, f->disk, f->to, &c->described[f - c->v], e);
+        rc = copy_disk_with_qemu_img(&c->pace, f->disk, f->to, &c->described[f - c->v], e);
     }
     return rc == RC_OK && f->made ? files_sync_folder(f->to, e) : rc;
 }
@@ -455,7 +458,7 @@ static int copy_non_file_disk(struct copy_files *c, struct copy_file *f, struct 
 static int copy_image(struct copy_files *c, struct copy_file *f, struct err *e)
 {
     bool reused = false;
-    int rc = create_copy_file(f, &reused, e);
+    int rc = create_or_reuse_destination_file(f, &reused, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -463,7 +466,7 @@ static int copy_image(struct copy_files *c, struct copy_file *f, struct err *e)
     (void)imagelock_take(f->out);
     rc = reused ? copy_all_changed_blocks(&c->pace, &(struct copy_pair){f->in, f->out, f->from, f->to}, e)
                 : copy_file_contents(&c->pace, f->in, f->from, f->out, f->to, e);
-    rc = rc == RC_OK && f->leads_to[0] != '\0' ? image_set_backing_file(f->to, f->leads_to, e) : rc;
+    rc = rc == RC_OK && f->leads_to[0] != '\0' ? image_change_backing_file(f->to, f->leads_to, e) : rc;
     rc = rc == RC_OK ? copy_file_attributes(f, e) : rc;
     if (rc == RC_OK && f->image) {
         reuse_record_kept_file(f->from, f->to);
@@ -480,7 +483,7 @@ static int create_all_file_copies(struct copy_files *c, struct err *e)
         struct copy_file *f = &c->v[i];
 
         if (f->bare) {
-            rc = copy_non_file_disk(c, f, e);
+            rc = copy_from_or_to_non_file_disk(c, f, e);
         } else if (!f->folder) {
             rc = copy_image(c, f, e);
         } else if (f->in >= 0) {
@@ -501,7 +504,7 @@ static void remove_created_file_copies(struct copy_files *c)
             (void)firmware_dir_delete(f->to, NULL);
         } else if (f->made) {
             (void)unlink(f->to);
-            reuse_delete_origin_record(f->to);
+            reuse_delete_kept_file_record(f->to);
         }
         if (f->made) {
             volume_remove_empty_dirs(f->to);
@@ -544,26 +547,28 @@ struct copy_state {
 
 /* Sets *is to whether the file `path` is a saved memory state, which a file PATH.meta indicates. If so,
  * reads that .meta file into s. */
-static int read_saved_state_meta_file(struct copy_state *s, const char *path, bool *is, struct err *e)
+static int read_saved_state_meta_file(struct copy_state *s, const char *path, bool *is_saved_state,
+                                      struct err *e)
 {
     char beside[PATH_MAX];
 
-    *is = snprintf(beside, sizeof beside, "%s.meta", path) < PATH_MAX && access(beside, F_OK) == 0;
-    return *is ? state_read(beside, &s->state, e) : RC_OK;
+    *is_saved_state =
+        snprintf(beside, sizeof beside, "%s.meta", path) < PATH_MAX && access(beside, F_OK) == 0;
+    return *is_saved_state ? state_read(beside, &s->state, e) : RC_OK;
 }
 
 /* Finds the saved state among the n paths in names (FROM, TO pairs). Returns RC_REFUSED if the state no
  * longer matches the VM's disks. s must be zeroed. */
-static int find_and_verify_saved_state(struct copy_state *s, const char *const *names, size_t n,
+static int find_and_verify_saved_state(struct copy_state *s, const char *const *path_pairs, size_t n,
                                        struct err *e)
 {
     bool is = false;
     int rc = RC_OK;
 
     for (size_t i = 0; i + 1 < n && rc == RC_OK && !is; i += 2) {
-        rc = read_saved_state_meta_file(s, names[i], &is, e);
+        rc = read_saved_state_meta_file(s, path_pairs[i], &is, e);
         if (is) {
-            (void)snprintf(s->to, sizeof s->to, "%s.meta", names[i + 1]);
+            (void)snprintf(s->to, sizeof s->to, "%s.meta", path_pairs[i + 1]);
         }
     }
     if (rc == RC_OK && is) {
@@ -579,7 +584,7 @@ static int find_and_verify_saved_state(struct copy_state *s, const char *const *
 }
 
 /* Writes the .meta file for the copied state. Call this after all files are copied. */
-static int write_copied_state_meta_file(struct copy_state *s, const char *const *names, size_t n,
+static int write_copied_state_meta_file(struct copy_state *s, const char *const *path_pairs, size_t n,
                                         struct err *e)
 {
     int rc;
@@ -587,7 +592,7 @@ static int write_copied_state_meta_file(struct copy_state *s, const char *const 
     if (s->to[0] == '\0') {
         return RC_OK;
     }
-    rc = state_rename(&s->state, names, n, e);
+    rc = state_rename(&s->state, path_pairs, n, e);
     return rc == RC_OK ? state_write(s->to, &s->state, e) : rc;
 }
 
@@ -625,15 +630,16 @@ static int check_vm_stopped(struct err *e)
 
 /* Copies the files and the saved state, and prints a definition that names the copies. The VM keeps using
  * the old files until the cluster commits that definition. */
-static int copy_files_and_report_definition(struct copy_files *c, const struct paths *names, struct err *e)
+static int copy_files_and_report_definition(struct copy_files *c, const struct paths *path_pairs,
+                                            struct err *e)
 {
     CLEANUP(copy_state_fini) struct copy_state saved = {.to = ""};
-    int rc = find_and_verify_saved_state(&saved, names->v, names->n, e);
+    int rc = find_and_verify_saved_state(&saved, path_pairs->v, path_pairs->n, e);
 
     rc = rc == RC_OK ? create_all_file_copies(c, e) : rc;
-    rc = rc == RC_OK ? write_copied_state_meta_file(&saved, names->v, names->n, e) : rc;
+    rc = rc == RC_OK ? write_copied_state_meta_file(&saved, path_pairs->v, path_pairs->n, e) : rc;
     rc = rc == RC_OK && bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled") : rc;
-    rc = rc == RC_OK ? vm_report_renamed_files(names->v, names->n, c->described, e) : rc;
+    rc = rc == RC_OK ? vm_report_renamed_files(path_pairs->v, path_pairs->n, c->described, e) : rc;
     if (rc != RC_OK) {
         remove_copied_state_meta_file(&saved);
     }
@@ -702,38 +708,38 @@ static int get_disk_size(virDomainPtr dom, const struct domain_disk *k, uint64_t
 }
 
 /* Returns the block device or network disk that the image moves to, or NULL if there is none. */
-static const char *find_non_file_target(const struct paths *names, const char *image)
+static const char *find_non_file_target(const struct paths *path_pairs, const char *image)
 {
-    for (size_t i = 0; i + 1 < names->n; i += 2) {
-        if ((strcmp(names->v[i], image) == 0 || files_same(names->v[i], image)) &&
-            disk_is_device_or_network(names->v[i + 1])) {
-            return names->v[i + 1];
+    for (size_t i = 0; i + 1 < path_pairs->n; i += 2) {
+        if ((strcmp(path_pairs->v[i], image) == 0 || files_same(path_pairs->v[i], image)) &&
+            disk_is_device_or_network(path_pairs->v[i + 1])) {
+            return path_pairs->v[i + 1];
         }
     }
     return NULL;
 }
 
 /* Estimates how many bytes a copy of the disk writes. bytes is the disk's virtual size. */
-static uint64_t estimate_data_bytes(const struct domain_disk *k, uint64_t bytes)
+static uint64_t estimate_bytes_written_by_copy(const struct domain_disk *k, uint64_t virtual_size)
 {
     struct image_backing b;
     struct stat st;
 
     return stat(k->source, &st) == 0 && S_ISREG(st.st_mode) &&
                    image_read_backing_info(k->source, image_format(k), &b) == RC_OK && b.backing[0] == '\0'
-               ? copy_allocated_bytes_of_file(&st)
-               : bytes;
+               ? copy_estimate_bytes_for_file(&st)
+               : virtual_size;
 }
 
 /* Refuses two target names that refer to the same disk (D12). */
-static int check_target_disks_distinct(const struct paths *names, const char *to, struct err *e)
+static int check_target_disks_distinct(const struct paths *path_pairs, const char *to, struct err *e)
 {
     const struct target_driver *driver = target_find_driver_for_disk(to);
 
-    for (size_t i = 1; driver != NULL && driver->is_alias != NULL && i < names->n; i += 2) {
-        if (strcmp(names->v[i], to) != 0 && driver->is_alias(to, names->v[i])) {
+    for (size_t i = 1; driver != NULL && driver->is_alias != NULL && i < path_pairs->n; i += 2) {
+        if (strcmp(path_pairs->v[i], to) != 0 && driver->is_alias(to, path_pairs->v[i])) {
             return err_set(e, RC_REFUSED, "the targets '%s' and '%s' are the same disk (D12)", to,
-                           names->v[i]);
+                           path_pairs->v[i]);
         }
     }
     return RC_OK;
@@ -753,9 +759,9 @@ static int prepare_all_target_disks(struct action *a, const struct domain *d)
         if (to != NULL) {
             rc = get_disk_size(a->dom, k, &bytes, &a->error);
             rc = rc == RC_OK ? check_target_disks_distinct(&a->paths, to, &a->error) : rc;
-            rc = rc == RC_OK
-                     ? target_prepare_disk_for_copy(to, bytes, estimate_data_bytes(k, bytes), &a->error)
-                     : rc;
+            rc = rc == RC_OK ? target_prepare_disk_for_copy(
+                                   to, bytes, estimate_bytes_written_by_copy(k, bytes), &a->error)
+                             : rc;
         }
     }
     return rc;
@@ -768,7 +774,7 @@ static void print_vm_state(const struct action *a)
     }
 }
 
-static int prepare_target_disks_and_report(struct action *a)
+static int prepare_target_disks_and_print_vm_state(struct action *a)
 {
     int rc = prepare_all_target_disks(a, a->dom != NULL ? &a->live : &vm.domain);
 
@@ -793,5 +799,5 @@ const struct action_row action_make_disks = {
     .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK | NEEDS_LIVE_XML,
     .failure = "cannot prepare the target disks",
     .unmet = report_unmet_precondition,
-    .run = prepare_target_disks_and_report,
+    .run = prepare_target_disks_and_print_vm_state,
 };

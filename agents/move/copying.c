@@ -141,16 +141,16 @@ static void limit_downtime_for_guest_heartbeat(struct steer *s, uint32_t heartbe
     s->may_slow = false;
 }
 
-static bool migration_networks_are_usable(const struct copying *c)
+static bool can_use_configured_migration_networks(const struct copying *c)
 {
     return c->data_uri[0] == '\0' && !c->route.tunnelled;
 }
 
 /* Initialises c->steer for a new attempt. Post-copy is disabled with parallel streams, because QEMU
  * crashes on that combination. */
-static void init_convergence_control(struct copying *c, virDomainPtr dom, long until)
+static void init_convergence_control(struct copying *c, virDomainPtr dom, long deadline_ms)
 {
-    c->steer = (struct steer){.dom = dom, .until = until};
+    c->steer = (struct steer){.dom = dom, .until = deadline_ms};
     c->steer.stop_ms = (uint32_t)ocf_int("migrate_max_downtime_ms");
     c->steer.stop_ms = c->steer.stop_ms != 0 ? c->steer.stop_ms : DEFAULT_DOWNTIME_MS;
     c->steer.stop_max_ms = (uint32_t)ocf_int("migrate_stop_max_ms");
@@ -160,15 +160,15 @@ static void init_convergence_control(struct copying *c, virDomainPtr dom, long u
     }
     c->steer.may_post_copy = wants_post_copy(c) && !method_is_parallel(c->method) && c->method != METHOD_RDMA;
     c->steer.may_pack = c->may_pack;
-    c->steer.may_change_network = migration_networks_are_usable(c);
+    c->steer.may_change_network = can_use_configured_migration_networks(c);
     c->steer.compresses = method_compresses(c->method) && ocf_int("heartbeat_ms") == 0;
-    bandwidth_share_init(&c->steer.share, &c->lanes, dom);
+    bandwidth_share_init_and_apply(&c->steer.share, &c->lanes, dom);
     c->limit_mib = c->steer.share.mib;
 }
 
 int copying_check_migration_settings(struct copying *c, virDomainPtr dom, struct err *e)
 {
-    c->transport = transport_parse(ocf_get("migrate_method"));
+    c->transport = transport_parse_migration_method(ocf_get("migrate_method"));
     if (c->transport == TRANSPORT_COUNT) {
         return err_set(e, RC_USAGE, "invalid parameter 'migrate_method' ('%.100s'): expected %s",
                        ocf_get("migrate_method"), TRANSPORT_WORDS);
@@ -205,7 +205,7 @@ static struct method_facts get_supported_copy_methods(const struct copying *c)
                                  .streams = !c->route.tunnelled && !wants_post_copy(c)};
 }
 
-static void select_method_for_slow_link(struct copying *c)
+static void select_compression_method_for_slow_link(struct copying *c)
 {
     struct method_facts facts = get_supported_copy_methods(c);
 
@@ -221,7 +221,7 @@ static void compress_if_link_is_slow(struct copying *c, virDomainPtr dom)
 
     if (kib_s != 0 && transport_should_compress(
                           kib_s * 1024, virt_memory_stat(dom, VIR_DOMAIN_MEMORY_STAT_RSS) * 1000 / kib_s)) {
-        select_method_for_slow_link(c);
+        select_compression_method_for_slow_link(c);
         ocf_say("progress: step: compressing memory because the network link is slow (%.1f MiB/s)",
                 (double)kib_s / 1024);
     }
@@ -236,8 +236,8 @@ static void choose_memory_copy_method(struct copying *c, virDomainPtr dom)
     /* Compressing all memory adds up to a second of downtime, too much for a guest cluster (G1). */
     c->may_pack = ocf_int("heartbeat_ms") == 0 && (c->transport == TRANSPORT_COMPRESSED ||
                                                    (c->transport == TRANSPORT_AUTO && !cpus_are_busy()));
-    c->method =
-        method_for_transport(c->transport == TRANSPORT_AUTO ? transport_choose(&facts) : c->transport);
+    c->method = method_for_transport(
+        c->transport == TRANSPORT_AUTO ? transport_choose_single_or_parallel(&facts) : c->transport);
     if (c->may_pack) {
         compress_if_link_is_slow(c, dom);
     }
@@ -248,11 +248,11 @@ static bool fall_back_to_next_method(struct copying *c)
     enum method refused = c->method;
     struct method_facts facts;
 
-    if (refused == METHOD_SINGLE || !method_error_is_unsupported(c->code, c->why)) {
+    if (refused == METHOD_SINGLE || !method_error_means_unsupported(c->code, c->why)) {
         return false;
     }
     facts = get_supported_copy_methods(c);
-    c->method = method_fallback_after(refused, &facts);
+    c->method = method_fallback_if_refused(refused, &facts);
     ocf_say("progress: step: continuing with %s, because libvirt or QEMU refused %s: %.150s",
             method_text(c->method), method_text(refused), c->why);
     return true;
@@ -260,7 +260,7 @@ static bool fall_back_to_next_method(struct copying *c)
 
 /* If the target has refused post-copy, disables it for the next attempt and returns true. This is common,
  * because post-copy needs userfaultfd, which Linux by default allows only root to use. */
-static bool fall_back_to_pre_copy(struct copying *c)
+static bool disable_post_copy_if_target_refused(struct copying *c)
 {
     if (!c->steer.may_post_copy || strstr(c->why, "Postcopy is not supported") == NULL) {
         return false;
@@ -286,24 +286,25 @@ static bool switch_to_newly_assigned_network(struct copying *c)
 /* Prepares another attempt, if there should be one, and then returns true. It runs without post-copy, with
  * another transfer method, or on another network. A failed attempt is retried only if it has not switched
  * to post-copy, and the VM is running here and absent on the target (C5). */
-static bool prepare_retry(struct copying *c, enum job_end end, long until)
+static bool prepare_retry_if_possible(struct copying *c, enum job_end attempt_result, long deadline_ms)
 {
-    bool stalled = end == JOB_TIMED_OUT && c->steer.why[0] == '\0' && !c->steer.slow_link;
+    bool stalled = attempt_result == JOB_TIMED_OUT && c->steer.why[0] == '\0' && !c->steer.slow_link;
 
-    if (end == JOB_TIMED_OUT && c->steer.slow_link) { /* restart the migration to change the method */
-        select_method_for_slow_link(c);
+    if (attempt_result == JOB_TIMED_OUT &&
+        c->steer.slow_link) { /* restart the migration to change the method */
+        select_compression_method_for_slow_link(c);
         return true;
     }
-    if (end != JOB_FAILED && !stalled) {
+    if (attempt_result != JOB_FAILED && !stalled) {
         return false;
     }
-    if (c->steer.switched || ocf_now_ms() >= until) {
+    if (c->steer.switched || ocf_now_ms() >= deadline_ms) {
         return false;
     }
     if (vm_state_afterwards() != VIRT_RUNNING || vm_state_at(c->route.uri) != VIRT_ABSENT) {
         return false;
     }
-    if (switch_to_newly_assigned_network(c) || fall_back_to_pre_copy(c)) {
+    if (switch_to_newly_assigned_network(c) || disable_post_copy_if_target_refused(c)) {
         return true;
     }
     if (!stalled && fall_back_to_next_method(c)) {
@@ -314,12 +315,12 @@ static bool prepare_retry(struct copying *c, enum job_end end, long until)
 
 /* Resumes a post-copy migration after a network failure (C5). Each failed attempt moves on to the next
  * network. */
-static enum job_end resume_post_copy(struct copying *c, const struct job_watch *watch, enum job_end end,
-                                     long long *remaining)
+static enum job_end resume_post_copy(struct copying *c, const struct job_watch *watch,
+                                     enum job_end attempt_result, long long *remaining_bytes)
 {
     char given_up[100] = "", last[sizeof c->why];
 
-    while (end != JOB_DONE && c->steer.switched &&
+    while (attempt_result != JOB_DONE && c->steer.switched &&
            post_copy_await_resumable(&c->steer, c->route.uri, given_up, sizeof given_up)) {
         if (!c->resumes) {
             ocf_say("progress: step: the network link failed during post-copy; the guest may freeze for up "
@@ -327,12 +328,12 @@ static enum job_end resume_post_copy(struct copying *c, const struct job_watch *
                     duration_text(POST_COPY_STALL_MS).text);
         }
         c->resumes = true;
-        end = job_run_watched(c->steer.dom, call_libvirt_migrate, c, watch, remaining);
-        if (end == JOB_DONE) {
+        attempt_result = job_run_watched(c->steer.dom, call_libvirt_migrate, c, watch, remaining_bytes);
+        if (attempt_result == JOB_DONE) {
             ocf_say("progress: step: the migration resumed after the network failure, and all memory has "
                     "been transferred");
         } else if (lanes_switch_to_next_network(&c->lanes, c->why)) {
-            bandwidth_share_init(&c->steer.share, &c->lanes, c->steer.dom);
+            bandwidth_share_init_and_apply(&c->steer.share, &c->lanes, c->steer.dom);
             c->limit_mib = c->steer.share.mib;
         }
     }
@@ -340,13 +341,13 @@ static enum job_end resume_post_copy(struct copying *c, const struct job_watch *
         (void)snprintf(last, sizeof last, "%s", c->why);
         (void)snprintf(c->why, sizeof c->why, "%s; libvirt reported: %.380s", given_up, last);
     }
-    return end;
+    return attempt_result;
 }
 
-enum job_end copying_migrate_with_retries(struct copying *c, virDomainPtr dom, const char *target, long until,
-                                          long long *remaining)
+enum job_end copying_migrate_with_retries(struct copying *c, virDomainPtr dom, const char *target_node,
+                                          long deadline_ms, long long *remaining_bytes)
 {
-    struct job_watch watch = {.until = until,
+    struct job_watch watch = {.until = deadline_ms,
                               .lost = post_copy_is_stalled,
                               .free = post_copy_pause_if_stalled,
                               .gets_on = steer_running_migration,
@@ -356,24 +357,24 @@ enum job_end copying_migrate_with_retries(struct copying *c, virDomainPtr dom, c
     enum job_end end;
 
     c->dom = dom;
-    c->target = target;
+    c->target = target_node;
     (void)snprintf(c->why, sizeof c->why, "cannot start a thread");
     (void)virt_run_events();
     beside = virt_beside(dom);
     pace_await_last(beside);
     choose_memory_copy_method(c, dom);
     lanes_parse_network_list(&c->lanes,
-                             migration_networks_are_usable(c) ? ocf_get("migration_networks") : "");
+                             can_use_configured_migration_networks(c) ? ocf_get("migration_networks") : "");
     lanes_put_reachable_networks_first(&c->lanes);
     do {
         watch.stalled_ms = lanes_have_untried_network(&c->lanes) ? STALLED_MS : 0;
-        init_convergence_control(c, beside, until);
-        end = job_run_watched(beside, call_libvirt_migrate, c, &watch, remaining);
+        init_convergence_control(c, beside, deadline_ms);
+        end = job_run_watched(beside, call_libvirt_migrate, c, &watch, remaining_bytes);
         if (!method_compresses_all_pages(c->method) && c->steer.rate_max != 0) {
             c->link_rate = c->steer.rate_max;
         }
-    } while (prepare_retry(c, end, until));
-    return resume_post_copy(c, &watch, end, remaining);
+    } while (prepare_retry_if_possible(c, end, deadline_ms));
+    return resume_post_copy(c, &watch, end, remaining_bytes);
 }
 
 static void destroy_vm_if_crashed(virConnectPtr conn)
@@ -400,11 +401,11 @@ void copying_destroy_vm_on_both_hosts(struct copying *c)
     }
 }
 
-void copying_print_stats(struct copying *c, long began)
+void copying_print_stats(struct copying *c, long began_ms)
 {
-    ocf_say("transport: %s", channel_name_for_route(&c->route, c->method == METHOD_RDMA));
+    ocf_say("transport: %s", channel_name_used_for_memory(&c->route, c->method == METHOD_RDMA));
     lanes_print_used_network(&c->lanes);
     pace_take_last(&c->steer.pace, FINAL_STATS_MS);
-    pace_say_moved(&c->steer.pace, ocf_now_ms() - began, c->link_rate,
+    pace_say_moved(&c->steer.pace, ocf_now_ms() - began_ms, c->link_rate,
                    method_compresses_all_pages(c->method));
 }

@@ -56,7 +56,7 @@ static void exclude_candidate_from_deletion(struct delete_candidate *w, int rc, 
 
 /* ---- files that the VM still uses ---- */
 
-static void exclude_file_from_deletion(const char *path)
+static void keep_file_that_definition_uses(const char *path)
 {
     struct stat st;
 
@@ -83,12 +83,12 @@ static void keep_disk_and_backing_chain(const struct domain_disk *k)
     (void)snprintf(path, sizeof path, "%s", k->source);
     (void)snprintf(format, sizeof format, "%s", image_format(k));
     if (*path != '/') {
-        exclude_file_from_deletion(path);
+        keep_file_that_definition_uses(path);
     }
     for (int depth = 0; *path == '/' && depth < IMAGE_CHAIN_MAX; depth++) {
-        exclude_file_from_deletion(path);
+        keep_file_that_definition_uses(path);
         (void)image_read_backing_info(path, format, &b);
-        exclude_file_from_deletion(b.data);
+        keep_file_that_definition_uses(b.data);
         (void)snprintf(path, sizeof path, "%s", b.backing);
         (void)snprintf(format, sizeof format, "%s", b.format);
     }
@@ -96,7 +96,7 @@ static void keep_disk_and_backing_chain(const struct domain_disk *k)
 
 /* Excludes a firmware directory from deletion if it contains `path`, a file that the VM's definition
  * names. */
-static void keep_firmware_dir(const char *path)
+static void keep_firmware_dir_containing_file(const char *path)
 {
     for (size_t i = 0; i < n_waste; i++) {
         size_t len = strlen(candidates[i].path);
@@ -112,7 +112,7 @@ static void keep_firmware_dir(const char *path)
 /* True if `k` is the obsolete original of a disk: the VM has moved to an external host permanently, and
  * uses a copy there (H1). Such a disk is deleted although the definition names it. Disks that both hosts
  * share are not listed for deletion, so they and their backing files are kept. */
-static bool is_disk_left_after_vm_export(const struct domain_disk *k)
+static bool is_obsolete_after_move_to_external_host(const struct domain_disk *k)
 {
     for (size_t i = 0; ocf_bool("gone") && i < n_waste; i++) {
         if (strcmp(candidates[i].path, k->source) == 0) {
@@ -127,18 +127,18 @@ static void keep_files_in_definition(const struct domain *d)
     const struct domain_device *tpm = firmware_find_emulated_tpm(d);
 
     for (size_t i = 0; i < d->n_disks; i++) {
-        if (!is_disk_left_after_vm_export(&d->disks[i])) {
+        if (!is_obsolete_after_move_to_external_host(&d->disks[i])) {
             keep_disk_and_backing_chain(&d->disks[i]);
         }
     }
-    exclude_file_from_deletion(firmware_variables_path(d));
-    keep_firmware_dir(firmware_variables_path(d));
-    keep_firmware_dir(tpm != NULL ? tpm->source : "");
+    keep_file_that_definition_uses(firmware_variables_path(d));
+    keep_firmware_dir_containing_file(firmware_variables_path(d));
+    keep_firmware_dir_containing_file(tpm != NULL ? tpm->source : "");
 }
 
 /* ---- checks of single files ---- */
 
-static void check_file_unused(struct delete_candidate *w)
+static void keep_candidate_if_in_use(struct delete_candidate *w)
 {
     int used = imagelock_is_used(w->path);
 
@@ -151,7 +151,7 @@ static void check_file_unused(struct delete_candidate *w)
     }
 }
 
-static void check_deletable(struct delete_candidate *w)
+static void keep_candidate_unless_deletable(struct delete_candidate *w)
 {
     char volume[PATH_MAX];
 
@@ -168,8 +168,8 @@ static void check_deletable(struct delete_candidate *w)
         }
     } else if (S_ISREG(w->st.st_mode)) {
         w->there = true;
-        check_file_unused(w);
-    } else if (S_ISDIR(w->st.st_mode) && firmware_dir_is_of_vm(w->path)) {
+        keep_candidate_if_in_use(w);
+    } else if (S_ISDIR(w->st.st_mode) && firmware_is_dir_of_current_vm(w->path)) {
         w->there = true;
     } else {
         exclude_candidate_from_deletion(
@@ -180,7 +180,7 @@ static void check_deletable(struct delete_candidate *w)
 }
 
 /* Keeps every file that is in the backing chain of an image that is not deleted. */
-static void keep_backing_files(void)
+static void keep_backing_files_of_remaining_images(void)
 {
     struct err e = ERR_INIT;
     int rc = image_scan_volumes_for_overlays(bases, n_waste, ocf_get("volume_dir"), &e);
@@ -231,7 +231,7 @@ static void delete_candidate_file(struct delete_candidate *w)
     if (rc == RC_OK && !disk_is_device_or_network(w->path) &&
         snprintf(beside, sizeof beside, "%s.meta", w->path) < (int)sizeof beside) {
         (void)unlink(beside); /* a saved state's .meta file */
-        reuse_delete_origin_record(w->path);
+        reuse_delete_kept_file_record(w->path);
     }
     if (rc == RC_OK) {
         w->why.rc = RC_OK;
@@ -288,13 +288,13 @@ static int delete_files(struct action *a)
 
     list_deletion_candidates(&a->paths);
     for (size_t i = 0; i < n_waste; i++) {
-        check_deletable(&candidates[i]);
+        keep_candidate_unless_deletable(&candidates[i]);
         has_files = has_files || (candidates[i].there && S_ISREG(candidates[i].st.st_mode));
         bases[i] = (struct base_image){.dev = candidates[i].st.st_dev, .ino = candidates[i].st.st_ino};
     }
     keep_files_in_definition(&vm.domain);
     if (has_files) { /* skip it if possible: it reads the header of every file on every volume */
-        keep_backing_files();
+        keep_backing_files_of_remaining_images();
     }
     for (size_t i = 0; i < n_waste; i++) {
         struct delete_candidate *w = &candidates[i];

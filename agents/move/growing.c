@@ -101,29 +101,30 @@ int growing_read_progress(const char *path, struct growing *g, struct err *e)
     return rc;
 }
 
-void growing_write_reader_reply(const char *path, const char *tag, enum growing_status is)
+void growing_write_reader_reply(const char *progress_file_path, const char *save_id,
+                                enum growing_status reader_status)
 {
     _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
-    AUTO_CLOSE int fd = files_open(path, O_WRONLY | O_DIRECT | O_NOFOLLOW | O_CLOEXEC);
-    struct growing reply = {.is = is};
+    AUTO_CLOSE int fd = files_open(progress_file_path, O_WRONLY | O_DIRECT | O_NOFOLLOW | O_CLOEXEC);
+    struct growing reply = {.is = reader_status};
 
     if (fd >= 0) {
-        (void)snprintf(reply.tag, sizeof reply.tag, "%s", tag);
+        (void)snprintf(reply.tag, sizeof reply.tag, "%s", save_id);
         growing_format_progress(&reply, block);
         (void)!pwrite(fd, block, sizeof block, GROWING_BLOCK);
     }
 }
 
-bool growing_read_reply(int fd, const char *tag, enum growing_status *is)
+bool growing_read_reply(int progress_fd, const char *save_id, enum growing_status *reader_status)
 {
     _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
     struct growing reply;
 
-    if (pread(fd, block, sizeof block, GROWING_BLOCK) != (ssize_t)sizeof block ||
-        growing_parse_progress(block, &reply) != RC_OK || strcmp(reply.tag, tag) != 0) {
+    if (pread(progress_fd, block, sizeof block, GROWING_BLOCK) != (ssize_t)sizeof block ||
+        growing_parse_progress(block, &reply) != RC_OK || strcmp(reply.tag, save_id) != 0) {
         return false;
     }
-    *is = reply.is;
+    *reader_status = reply.is;
     return true;
 }
 
@@ -174,23 +175,23 @@ bool growing_mark_header_complete(uint8_t *data, size_t len)
     return true;
 }
 
-void growing_build_save_file_header(const char *xml, const char *cpu, struct buf *out)
+void growing_build_save_file_header(const char *domain_xml, const char *cpu_xml, struct buf *out)
 {
     static const char open[] = "<cookie>", close[] = "</cookie>";
-    uint32_t xml_len = (uint32_t)strlen(xml) + 1;
+    uint32_t xml_len = (uint32_t)strlen(domain_xml) + 1;
     struct {
         uint32_t version, data_len, was_running, compressed, cookie_at, unused[14];
     } h = {.version = 2,
-           .data_len = xml_len + (uint32_t)(strlen(open) + strlen(cpu) + sizeof close),
+           .data_len = xml_len + (uint32_t)(strlen(open) + strlen(cpu_xml) + sizeof close),
            .was_running = 1,
            .cookie_at = xml_len};
 
     _Static_assert(sizeof WHOLE - 1 + sizeof h == HEADER_SIZE, "libvirt's virQEMUSaveHeader");
     buf_raw(out, WHOLE, sizeof WHOLE - 1);
     buf_raw(out, &h, sizeof h);
-    buf_raw(out, xml, xml_len);
+    buf_raw(out, domain_xml, xml_len);
     buf_raw(out, open, strlen(open));
-    buf_raw(out, cpu, strlen(cpu));
+    buf_raw(out, cpu_xml, strlen(cpu_xml));
     buf_raw(out, close, sizeof close);
 }
 

@@ -52,10 +52,11 @@ int growing_write_progress(int fd, const struct growing *g, struct err *e);
 int growing_read_progress(const char *path, struct growing *g, struct err *e);
 /* Called by the reader, to tell the writer through the progress file that its QEMU is loading the memory
  * (GROWING_ON), or never will. Errors are ignored. */
-void growing_write_reader_reply(const char *path, const char *tag, enum growing_status is);
+void growing_write_reader_reply(const char *progress_file_path, const char *save_id,
+                                enum growing_status reader_status);
 /* Reads the reply through the descriptor from growing_create_progress_file(). Returns false if this save has
  * no reply yet. */
-bool growing_read_reply(int fd, const char *tag, enum growing_status *is);
+bool growing_read_reply(int progress_fd, const char *save_id, enum growing_status *reader_status);
 
 /* An incremental checksum. Over a whole file it equals the result of state_checksum(). */
 struct growing_sum;
@@ -68,7 +69,7 @@ struct hash growing_checksum_value(const struct growing_sum *s);
  * false if data starts with neither. */
 bool growing_mark_header_complete(uint8_t *data, size_t len);
 /* Appends the header of a complete save file of a running VM. cpu is the VM's <cpu> element, or "". */
-void growing_build_save_file_header(const char *xml, const char *cpu, struct buf *out);
+void growing_build_save_file_header(const char *domain_xml, const char *cpu_xml, struct buf *out);
 /* Returns the size of libvirt's header and domain XML, which precede QEMU's data, or 0 if the header is
  * invalid. */
 size_t growing_save_file_header_size(const uint8_t *data, size_t len);

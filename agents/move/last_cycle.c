@@ -35,13 +35,13 @@ static uint64_t json_number_or_zero(struct json_object *o, const char *key)
 }
 
 /* Reads the replication service's cycle statistics (docs/dev/data-formats.md). */
-static void read_cycle_stats(const char *folder, struct cycle_stats *figures)
+static void read_cycle_stats(const char *replication_dir, struct cycle_stats *figures)
 {
     AUTO_JSON struct json_object *o = NULL;
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[PATH_MAX];
 
-    (void)snprintf(path, sizeof path, "%.4000s/" STATS_FILE, folder);
+    (void)snprintf(path, sizeof path, "%.4000s/" STATS_FILE, replication_dir);
     if (files_read(path, STATS_FILE_MAX, &b, NULL) == RC_OK) {
         o = json_tokener_parse((const char *)b.data);
     }
@@ -49,41 +49,43 @@ static void read_cycle_stats(const char *folder, struct cycle_stats *figures)
                                     json_number_or_zero(o, LAST_CYCLE_STILL)};
 }
 
-static bool wait_is_not_cancelled_or_expired(long until)
+static bool should_keep_waiting(long deadline_ms)
 {
-    return !bounded_cancelled() && ocf_now_ms() < until;
+    return !bounded_cancelled() && ocf_now_ms() < deadline_ms;
 }
 
-int last_cycle_await_replica_catch_up(const char *folder, long until, struct err *e)
+int last_cycle_await_replica_catch_up(const char *replication_dir, long deadline_ms, struct err *e)
 {
     struct cycle_stats first, figures;
 
-    read_cycle_stats(folder, &first);
+    read_cycle_stats(replication_dir, &first);
     figures = first;
-    while (wait_is_not_cancelled_or_expired(until) &&
-           (figures.done == first.done || figures.last_ms > SHORT_MS) &&
+    while (should_keep_waiting(deadline_ms) && (figures.done == first.done || figures.last_ms > SHORT_MS) &&
            figures.done < first.done + CYCLES_MAX) {
         ocf_sleep_ms(CYCLE_POLL_MS);
-        read_cycle_stats(folder, &figures);
+        read_cycle_stats(replication_dir, &figures);
     }
     return figures.done > first.done
                ? RC_OK
                : err_set(e, RC_TIMED_OUT, "timed out waiting for the replica to catch up");
 }
 
-static int await_last_cycle(const char *folder, uint64_t tag, long until, struct err *e)
+static int await_last_replication_cycle(const char *replication_dir, uint64_t save_id, long deadline_ms,
+                                        struct err *e)
 {
     struct cycle_stats figures;
 
-    for (read_cycle_stats(folder, &figures); figures.still != tag && wait_is_not_cancelled_or_expired(until);
-         read_cycle_stats(folder, &figures)) {
+    for (read_cycle_stats(replication_dir, &figures);
+         figures.still != save_id && should_keep_waiting(deadline_ms);
+         read_cycle_stats(replication_dir, &figures)) {
         ocf_sleep_ms(CYCLE_POLL_MS);
     }
-    return figures.still == tag ? RC_OK
-                                : err_set(e, RC_TIMED_OUT,
-                                          "the VM's last writes did not reach the other site within %d s, "
-                                          "because the VM writes faster than the network link can transfer",
-                                          PAUSE_MAX_MS / 1000);
+    return figures.still == save_id
+               ? RC_OK
+               : err_set(e, RC_TIMED_OUT,
+                         "the VM's last writes did not reach the other site within %d s, "
+                         "because the VM writes faster than the network link can transfer",
+                         PAUSE_MAX_MS / 1000);
 }
 
 static int pause_for_last_cycle(virDomainPtr dom, struct err *e)
@@ -104,27 +106,28 @@ static void resume_vm_after_failed_cycle(virDomainPtr dom)
     }
 }
 
-int last_cycle_write_request_file(const char *folder, const char *tag, struct err *e)
+int last_cycle_write_request_file(const char *replication_dir, const char *save_id, struct err *e)
 {
     char path[PATH_MAX];
 
-    (void)snprintf(path, sizeof path, "%.4000s/" LAST_CYCLE_STILL, folder);
-    return files_replace(path, tag, strlen(tag), 0600, e);
+    (void)snprintf(path, sizeof path, "%.4000s/" LAST_CYCLE_STILL, replication_dir);
+    return files_replace(path, save_id, strlen(save_id), 0600, e);
 }
 
-int last_cycle_pause_vm_and_replicate(virDomainPtr dom, const char *folder, const char *tag, struct err *e)
+int last_cycle_pause_vm_and_replicate(virDomainPtr dom, const char *replication_dir, const char *save_id,
+                                      struct err *e)
 {
     long now = ocf_now_ms(), third = ocf_left_ms() / 3;
-    int rc = last_cycle_await_replica_catch_up(folder, now + third, e);
+    int rc = last_cycle_await_replica_catch_up(replication_dir, now + third, e);
 
     if (rc != RC_OK) {
         return rc;
     }
-    rc = last_cycle_write_request_file(folder, tag, e);
+    rc = last_cycle_write_request_file(replication_dir, save_id, e);
     rc = rc == RC_OK ? pause_for_last_cycle(dom, e) : rc;
     now = ocf_now_ms();
-    rc = rc == RC_OK ? await_last_cycle(folder, strtoull(tag, NULL, 10),
-                                        now + (third < PAUSE_MAX_MS ? third : PAUSE_MAX_MS), e)
+    rc = rc == RC_OK ? await_last_replication_cycle(replication_dir, strtoull(save_id, NULL, 10),
+                                                    now + (third < PAUSE_MAX_MS ? third : PAUSE_MAX_MS), e)
                      : rc;
     if (rc != RC_OK) {
         resume_vm_after_failed_cycle(dom);
@@ -132,10 +135,11 @@ int last_cycle_pause_vm_and_replicate(virDomainPtr dom, const char *folder, cons
     return rc;
 }
 
-int last_cycle_request_and_await(const char *folder, const char *tag, struct err *e)
+int last_cycle_request_and_await(const char *replication_dir, const char *save_id, struct err *e)
 {
-    int rc = last_cycle_write_request_file(folder, tag, e);
+    int rc = last_cycle_write_request_file(replication_dir, save_id, e);
 
-    return rc == RC_OK ? await_last_cycle(folder, strtoull(tag, NULL, 10), ocf_now_ms() + PAUSE_MAX_MS, e)
+    return rc == RC_OK ? await_last_replication_cycle(replication_dir, strtoull(save_id, NULL, 10),
+                                                      ocf_now_ms() + PAUSE_MAX_MS, e)
                        : rc;
 }

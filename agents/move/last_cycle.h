@@ -23,17 +23,18 @@
 
 /* Waits until the replication cycles are short, pauses the VM, and waits for the last cycle. On RC_OK the
  * VM is paused and the other site has all its writes. After a failure the VM runs as before. */
-int last_cycle_pause_vm_and_replicate(virDomainPtr dom, const char *folder, const char *tag, struct err *e);
+int last_cycle_pause_vm_and_replicate(virDomainPtr dom, const char *replication_dir, const char *save_id,
+                                      struct err *e);
 
 /* The steps of last_cycle_pause_vm_and_replicate() as separate functions, for a live migration, in which
  * QEMU pauses the VM. */
 
 /* Waits, while the VM runs, until the cycles are short. */
-int last_cycle_await_replica_catch_up(const char *folder, long until, struct err *e);
-/* Requests the last cycle, by writing `tag` to the marker file LAST_CYCLE_STILL. A cycle that finds the
+int last_cycle_await_replica_catch_up(const char *replication_dir, long deadline_ms, struct err *e);
+/* Requests the last cycle, by writing `save_id` to the marker file LAST_CYCLE_STILL. A cycle that finds the
  * marker and a paused VM transfers all remaining disk writes. */
-int last_cycle_write_request_file(const char *folder, const char *tag, struct err *e);
+int last_cycle_write_request_file(const char *replication_dir, const char *save_id, struct err *e);
 /* Requests the last cycle for a VM that is already paused, and waits until that cycle has finished. */
-int last_cycle_request_and_await(const char *folder, const char *tag, struct err *e);
+int last_cycle_request_and_await(const char *replication_dir, const char *save_id, struct err *e);
 
 #endif

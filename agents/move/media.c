@@ -21,7 +21,7 @@ static bool is_host_local_medium(const struct domain_disk *k)
 
 /* Sets startupPolicy='optional', so that a target without the file gets an empty drive. The change does
  * not affect the running guest. */
-static void make_medium_optional(virDomainPtr dom, const struct domain_disk *k)
+static void set_startup_policy_optional(virDomainPtr dom, const struct domain_disk *k)
 {
     xmlBuffer *b = xmlBufferCreate();
 
@@ -42,7 +42,7 @@ void media_make_optional(virDomainPtr dom)
     (void)vm_load_live(dom, &d, NULL); /* on failure d has no disks */
     for (size_t i = 0; i < d.n_disks; i++) {
         if (is_host_local_medium(&d.disks[i])) {
-            make_medium_optional(dom, &d.disks[i]);
+            set_startup_policy_optional(dom, &d.disks[i]);
         }
     }
 }

@@ -80,8 +80,8 @@ static int await_conflicting_jobs(void)
  * Calls virDomainBlockCopy(). If libvirtd crashed while starting a copy, it has forgotten which QEMU block
  * node names it used, and QEMU rejects them as duplicates. Each retry makes libvirt try the next name.
  */
-static int block_copy_with_retry(const struct mirror *v, const char *xml, virTypedParameterPtr params, int n,
-                                 unsigned int flags)
+static int call_libvirt_block_copy_with_retry(const struct mirror *v, const char *xml,
+                                              virTypedParameterPtr params, int n, unsigned int flags)
 {
     int rc, tries = 0;
 
@@ -108,7 +108,7 @@ static int start_block_copy(const struct mirror *v)
         rc = virTypedParamsAddULLong(&params, &n, &max, VIR_DOMAIN_BLOCK_COPY_BANDWIDTH,
                                      limit > 0 ? limit : 1);
     }
-    rc = rc == 0 ? block_copy_with_retry(v, xml, params, n, flags) : rc;
+    rc = rc == 0 ? call_libvirt_block_copy_with_retry(v, xml, params, n, flags) : rc;
     rc = rc == 0
              ? RC_OK
              : err_set(&why, RC_FAILED, "cannot start the block copy of disk %s: %s", v->disk, virt_why());
@@ -116,12 +116,14 @@ static int start_block_copy(const struct mirror *v)
     return rc;
 }
 
-static int start_block_copies(bool exact)
+static int start_block_copies(bool of_disks_copied_by_agent)
 {
     int rc = RC_OK;
 
     for (size_t i = 0; i < m.n && rc == RC_OK; i++) {
-        rc = m.v[i].switched || (m.v[i].exact != NULL) != exact ? RC_OK : start_block_copy(&m.v[i]);
+        rc = m.v[i].switched || (m.v[i].exact != NULL) != of_disks_copied_by_agent
+                 ? RC_OK
+                 : start_block_copy(&m.v[i]);
     }
     return rc;
 }
@@ -171,15 +173,15 @@ static bool all_disks_use_new_files(void)
 
 /* Polls the block jobs while is() returns true. Returns false after END_MS, or if the jobs cannot be
  * queried. */
-static bool poll_jobs_while(bool (*is)(void), long pause_ms)
+static bool poll_jobs_while(bool (*condition)(void), long interval_ms)
 {
     long until = ocf_now_ms() + END_MS;
     int rc;
 
-    while ((rc = mirrors_refresh_job_states(&m, &why)) == RC_OK && is() && ocf_now_ms() < until) {
-        ocf_sleep_ms(pause_ms);
+    while ((rc = mirrors_refresh_job_states(&m, &why)) == RC_OK && condition() && ocf_now_ms() < until) {
+        ocf_sleep_ms(interval_ms);
     }
-    return rc == RC_OK && !is();
+    return rc == RC_OK && !condition();
 }
 
 /* Aborts the block copies; disks that have not switched keep their old files. Returns false if a block job
@@ -248,35 +250,36 @@ static int report_updated_vm_definition(void)
     return rc;
 }
 
-static void add_old_and_new_path_if_files(const char **names, size_t *n, const char *from, const char *to)
+static void add_old_and_new_path_if_files(const char **path_pairs, size_t *n, const char *from,
+                                          const char *to)
 {
     if (!disk_is_device_or_network(from) && !disk_is_device_or_network(to)) {
-        names[(*n)++] = from;
-        names[(*n)++] = to;
+        path_pairs[(*n)++] = from;
+        path_pairs[(*n)++] = to;
     }
 }
 
-/* Updates the image paths in the VM's snapshot metadata. With `before`, just before the switch, sets all
- * of them to the new files. Without it, after only some disks have switched, sets the other disks' paths
+/* Updates the image paths in the VM's snapshot metadata. With `before_switch`, just before the switch, sets
+ * all of them to the new files. Without it, after only some disks have switched, sets the other disks' paths
  * back to their old files. */
-static int update_snapshot_image_paths(bool before)
+static int update_snapshot_image_paths(bool before_switch)
 {
     const char *names[4 * MIRRORS_MAX];
     struct err e = ERR_INIT;
     size_t n = 0;
 
     for (size_t i = 0; i < m.n; i++) {
-        if (before || m.v[i].switched) {
+        if (before_switch || m.v[i].switched) {
             add_old_and_new_path_if_files(names, &n, m.v[i].from, m.v[i].to);
         }
     }
-    for (size_t i = 0; i < m.n && !before; i++) {
+    for (size_t i = 0; i < m.n && !before_switch; i++) {
         if (!m.v[i].switched) {
             add_old_and_new_path_if_files(names, &n, m.v[i].to, m.v[i].from);
         }
     }
     for (size_t i = 0; i < m.backings; i++) {
-        if (before || m.backing[i].disk == NULL || m.backing[i].disk->switched) {
+        if (before_switch || m.backing[i].disk == NULL || m.backing[i].disk->switched) {
             add_old_and_new_path_if_files(names, &n, m.backing[i].from, m.backing[i].to);
         }
     }
@@ -287,7 +290,7 @@ static int update_snapshot_image_paths(bool before)
     return err_set(&why, RC_IO, "cannot move the VM's snapshot metadata: %s", e.msg);
 }
 
-static int fix_snapshots_and_report_definition(void)
+static int fix_snapshot_paths_and_report_definition(void)
 {
     int rc =
         any_disk_uses_new_file() && !all_disks_use_new_files() ? update_snapshot_image_paths(false) : RC_OK;
@@ -297,17 +300,17 @@ static int fix_snapshots_and_report_definition(void)
 
 /* Cleans up after a failure and reports it. The VM is either unchanged, or the report names the disks that
  * have moved. */
-static int abort_move_and_report_failure(bool suspended)
+static int abort_move_and_report_failure(bool paused_by_us)
 {
     bool ended = abort_block_copies();
     enum virt_state state;
 
-    if (suspended && (!switching || (ended && !any_disk_uses_new_file())) && virDomainResume(m.dom) < 0) {
+    if (paused_by_us && (!switching || (ended && !any_disk_uses_new_file())) && virDomainResume(m.dom) < 0) {
         ocf_say("note: cannot resume the VM: %s", virt_why());
     }
     mirrors_delete_unused_files(&m);
     /* Disks that have switched keep their new files, which equal the old ones (D2). */
-    ocf_say("settled: %s", ended && fix_snapshots_and_report_definition() == RC_OK ? "yes" : "no");
+    ocf_say("settled: %s", ended && fix_snapshot_paths_and_report_definition() == RC_OK ? "yes" : "no");
     state = virt_state(m.dom);
     ocf_say("state: %s", virt_state_word(state));
     return ocf_fail(OCF_ERR_GENERIC,
@@ -375,7 +378,7 @@ static int move_disks(void)
         rc = suspended ? RC_OK : err_set(&why, RC_FAILED, "cannot pause the VM: %s", virt_why());
     }
     rc = rc == RC_OK ? switch_disks_while_vm_paused() : rc;
-    rc = rc == RC_OK ? fix_snapshots_and_report_definition() : rc;
+    rc = rc == RC_OK ? fix_snapshot_paths_and_report_definition() : rc;
     if (rc != RC_OK) {
         return abort_move_and_report_failure(suspended);
     }
@@ -406,7 +409,7 @@ static int clean_up_interrupted_move(void)
                         : err_set(&why, RC_FAILED,
                                   "cannot stop a libvirt block job that copies one of the VM's disks");
     }
-    rc = rc == RC_OK ? fix_snapshots_and_report_definition() : rc;
+    rc = rc == RC_OK ? fix_snapshot_paths_and_report_definition() : rc;
     ocf_say("state: %s", virt_state_word(virt_state(m.dom)));
     if (rc == RC_OK) {
         ocf_say("settled: yes");
@@ -449,7 +452,7 @@ static int load_and_clean_up_interrupted_move(void)
 
 /* Runs fn and then updates a, because mirrors_refresh_job_states() replaces the connection and the domain if
  * libvirtd restarts. */
-static int call_with_mirror_context(struct action *a, int (*fn)(void))
+static int call_with_connection_of_action(struct action *a, int (*fn)(void))
 {
     int rc;
 
@@ -464,7 +467,7 @@ static int call_with_mirror_context(struct action *a, int (*fn)(void))
 
 static int run_live_disk_move_action(struct action *a)
 {
-    return call_with_mirror_context(a, check_and_move_disks);
+    return call_with_connection_of_action(a, check_and_move_disks);
 }
 
 int mirror_disks_to_prepared_targets(struct action *a, const struct mirror *copies, size_t n)
@@ -473,12 +476,12 @@ int mirror_disks_to_prepared_targets(struct action *a, const struct mirror *copi
         m.v[m.n] = copies[m.n];
         m.v[m.n].device = true; /* not necessarily a file that this host can open */
     }
-    return call_with_mirror_context(a, move_disks);
+    return call_with_connection_of_action(a, move_disks);
 }
 
 static int run_disk_move_cleanup_action(struct action *a)
 {
-    return call_with_mirror_context(a, load_and_clean_up_interrupted_move);
+    return call_with_connection_of_action(a, load_and_clean_up_interrupted_move);
 }
 
 /* Handles an unmet precondition, and reports that no disk was touched (D2). */

@@ -80,10 +80,10 @@ struct mirrors {
 /*
  * Reads the source and destination pairs in the parameter `paths`, and finds those disks in the running VM
  * by the files that QEMU has open (D1). An entry for the firmware directory (domain/firmware.h) is
- * skipped. `all` is true to start a move: every listed image must then be in use, and the copies are
- * planned. It is false to clean up after an interrupted move. Call mirrors_fini() even after a failure.
+ * skipped. `starting_move` is true to start a move: every listed image must then be in use, and the copies
+ * are planned. It is false to clean up after an interrupted move. Call mirrors_fini() even after a failure.
  */
-int mirrors_init(struct mirrors *m, bool all, struct err *e);
+int mirrors_init(struct mirrors *m, bool starting_move, struct err *e);
 void mirrors_fini(struct mirrors *m);
 /* Returns the <disk> XML that describes a disk's new file to libvirt; the caller frees it. On failure,
  * returns NULL and sets e. */
@@ -103,24 +103,26 @@ int mirror_disks_to_prepared_targets(struct action *a, const struct mirror *copi
 /* ---- mirror_watch.c ---- */
 
 /*
- * Waits until the block copies are so nearly done that the VM can be paused. If `still` is true, the VM is
- * already paused, and the wait lasts until all copies are in sync. Prints progress. Returns RC_OK, or sets
- * e if a copy fails or stalls, or the action is cancelled.
+ * Waits until the block copies are so nearly done that the VM can be paused. If `guest_paused` is true, the
+ * VM is already paused, and the wait lasts until all copies are in sync. Prints progress. Returns RC_OK, or
+ * sets e if a copy fails or stalls, or the action is cancelled.
  */
-int mirrors_wait_until_copies_ready(struct mirrors *m, bool still, struct err *e);
+int mirrors_wait_until_copies_ready(struct mirrors *m, bool guest_paused, struct err *e);
 /* Removes the bandwidth limit, to keep the guest's pause short. */
 void mirrors_remove_bandwidth_limit(const struct mirrors *m);
-/* Sets e to say that the guest writes too fast for the copy, with `left` bytes still to copy. Returns
+/* Sets e to say that the guest writes too fast for the copy, with `bytes_left` bytes still to copy. Returns
  * RC_TIMED_OUT. */
-int mirrors_fail_guest_writes_too_fast(unsigned long long left, struct err *e);
+int mirrors_fail_guest_writes_too_fast(unsigned long long bytes_left, struct err *e);
 
 /* ---- mirror_backing.c ---- */
 
 /* Decides which backing files of a disk are copied, and which backing file the disk's copy gets. */
 void backing_plan_file_copies(struct mirrors *m, const struct domain_disk *disk, struct mirror *v);
 int backing_copy_all_files(struct mirrors *m, struct err *e);
-/* Fails if a backing file, or the chain of a moving disk, has changed. `now` is the VM's current domain. */
-int backing_check_files_unchanged(const struct mirrors *m, const struct domain *now, struct err *e);
+/* Fails if a backing file, or the chain of a moving disk, has changed. `current_domain` is the VM's current
+ * domain. */
+int backing_check_files_unchanged(const struct mirrors *m, const struct domain *current_domain,
+                                  struct err *e);
 /* Opens the image at `path` for reading, and fails unless it is the file that QEMU has open (D1). Returns
  * its descriptor, or a negative code. */
 int mirror_open_source_image(const struct mirrors *m, const char *path, struct stat *st, struct err *e);
@@ -145,11 +147,11 @@ void exact_free_all_copy_state(struct mirrors *m);
 
 /* ---- mirror_bitmap.c (`node` is QEMU's block node name of an image) ---- */
 
-int bitmap_start_tracking_writes(const struct mirrors *m, const char *node, struct err *e);
-/* Appends to `written`, in sorted order, a `struct range` for each part of the disk that the guest has
+int bitmap_start_tracking_writes(const struct mirrors *m, const char *block_node, struct err *e);
+/* Appends to `written_ranges`, in sorted order, a `struct range` for each part of the disk that the guest has
  * written since the previous call. Waits up to wait_ms if a backup is using QEMU's NBD server. */
-int bitmap_collect_writes(const struct mirrors *m, const char *node, long wait_ms, struct buf *written,
-                          struct err *e);
+int bitmap_collect_writes(const struct mirrors *m, const char *block_node, long wait_ms,
+                          struct buf *written_ranges, struct err *e);
 /* Fails if QEMU is using the disk's temporary overlay (v->overlay). QEMU itself is asked, because libvirtd
  * might have crashed before it recorded the overlay (D2). */
 int overlay_check_unused(const struct mirrors *m, const struct mirror *v, struct err *e);

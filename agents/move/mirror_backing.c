@@ -71,12 +71,13 @@ static bool header_matches_xml(const struct mirrors *m, const struct domain_disk
                                strcmp(header.format, format_of_image(m, below)) == 0;
 }
 
-static void add_backing_file(struct mirrors *m, struct mirror *v, const struct domain_disk *k)
+static void add_backing_file(struct mirrors *m, struct mirror *v, const struct domain_disk *backing_image)
 {
-    const struct domain_disk *below = backing_file_of_image(&m->live, k);
+    const struct domain_disk *below = backing_file_of_image(&m->live, backing_image);
     struct backing_file *f = &m->backing[m->backings];
 
-    *f = (struct backing_file){.from = k->source, .to = new_path_of_image(m, k->source), .disk = v};
+    *f = (struct backing_file){
+        .from = backing_image->source, .to = new_path_of_image(m, backing_image->source), .disk = v};
     if (below != NULL) {
         f->below =
             new_path_of_image(m, below->source) != NULL ? new_path_of_image(m, below->source) : below->source;
@@ -138,14 +139,14 @@ int mirror_open_source_image(const struct mirrors *m, const char *path, struct s
     return fd;
 }
 
-static int copy_file(struct mirrors *m, struct backing_file *f, struct err *e)
+static int copy_backing_file(struct mirrors *m, struct backing_file *f, struct err *e)
 {
     AUTO_CLOSE int from = mirror_open_source_image(m, f->from, &f->st, e);
     AUTO_CLOSE int to = -1;
     bool reused = false;
     int rc = from < 0 ? from : volume_make_parent_dirs(f->to, e);
 
-    to = rc == RC_OK ? reuse_or_create_target_file(f->from, f->to, &reused, e) : rc;
+    to = rc == RC_OK ? reuse_kept_file_or_create_target(f->from, f->to, &reused, e) : rc;
     if (to < 0) {
         return to;
     }
@@ -153,7 +154,7 @@ static int copy_file(struct mirrors *m, struct backing_file *f, struct err *e)
     (void)fchmod(to, f->st.st_mode & 0777);
     rc = reused ? copy_all_changed_blocks(&m->pace, &(struct copy_pair){from, to, f->from, f->to}, e)
                 : copy_file_contents(&m->pace, from, f->from, to, f->to, e);
-    rc = rc == RC_OK && f->below != NULL ? image_set_backing_file(f->to, f->below, e) : rc;
+    rc = rc == RC_OK && f->below != NULL ? image_change_backing_file(f->to, f->below, e) : rc;
     return rc == RC_OK ? files_sync_folder(f->to, e) : rc;
 }
 
@@ -162,27 +163,27 @@ int backing_copy_all_files(struct mirrors *m, struct err *e)
     int rc = RC_OK;
 
     for (size_t i = 0; i < m->backings && rc == RC_OK; i++) {
-        rc = copy_file(m, &m->backing[i], e);
+        rc = copy_backing_file(m, &m->backing[i], e);
     }
     return rc;
 }
 
-static bool is_backing_chain_unchanged(const struct domain *before, const struct domain *now,
-                                       const char *disk)
+static bool is_backing_chain_unchanged(const struct domain *before, const struct domain *after,
+                                       const char *disk_name)
 {
-    const struct domain_disk *a = domain_disk(before, disk), *b = domain_disk(now, disk);
+    const struct domain_disk *a = domain_disk(before, disk_name), *b = domain_disk(after, disk_name);
 
     while (a != NULL && b != NULL && strcmp(a->source, b->source) == 0) {
         a = backing_file_of_image(before, a);
-        b = backing_file_of_image(now, b);
+        b = backing_file_of_image(after, b);
     }
     return a == NULL && b == NULL;
 }
 
-int backing_check_files_unchanged(const struct mirrors *m, const struct domain *now, struct err *e)
+int backing_check_files_unchanged(const struct mirrors *m, const struct domain *current_domain, struct err *e)
 {
     for (size_t i = 0; i < m->n; i++) {
-        if (!is_backing_chain_unchanged(&m->live, now, m->v[i].disk)) {
+        if (!is_backing_chain_unchanged(&m->live, current_domain, m->v[i].disk)) {
             return err_set(e, RC_FAILED,
                            "a snapshot or block job changed the images of disk %s during the copy",
                            m->v[i].disk);

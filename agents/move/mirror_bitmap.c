@@ -27,12 +27,12 @@
 
 DEFINE_CLEANUP(cleanup_nbd, struct nbd_handle *, nbd_close)
 
-/* Builds the path of the VM's directory under SOCKETS (`name` is ""), or of the NBD socket in it ("/nbd").
+/* Builds the path of the VM's directory under SOCKETS (`suffix` is ""), or of the NBD socket in it ("/nbd").
  * The directory exists for as long as QEMU might still have our bitmaps. The socket exists while we use
  * QEMU's NBD server. */
-static const char *build_vm_runtime_dir_path(const char *name, char out[PATH_SIZE])
+static const char *build_vm_runtime_dir_path(const char *suffix, char out[PATH_SIZE])
 {
-    (void)snprintf(out, PATH_SIZE, SOCKETS "/move-%.40s%.8s", vm.uuid, name);
+    (void)snprintf(out, PATH_SIZE, SOCKETS "/move-%.40s%.8s", vm.uuid, suffix);
     return out;
 }
 
@@ -45,12 +45,12 @@ static int send_qmp_command(const struct mirrors *m, const char *command, struct
     return qmp_call(&q, command, args, result, e);
 }
 
-static struct json_object *build_bitmap_qmp_args(const char *node, const char *name)
+static struct json_object *build_bitmap_qmp_args(const char *block_node, const char *bitmap_name)
 {
-    return qmp_build_object("node:s name:s", node, name);
+    return qmp_build_object("node:s name:s", block_node, bitmap_name);
 }
 
-int bitmap_start_tracking_writes(const struct mirrors *m, const char *node, struct err *e)
+int bitmap_start_tracking_writes(const struct mirrors *m, const char *block_node, struct err *e)
 {
     char folder[PATH_SIZE];
     uid_t uid;
@@ -61,8 +61,8 @@ int bitmap_start_tracking_writes(const struct mirrors *m, const char *node, stru
     if (rc == RC_OK && (qemu_user(m->pace.qemu, &uid, &gid) != RC_OK || chown(folder, uid, gid) < 0)) {
         rc = err_set(e, RC_IO, "cannot give the QEMU user ownership of '%s': %s", folder, strerror(errno));
     }
-    return rc == RC_OK ? send_qmp_command(m, "block-dirty-bitmap-add", build_bitmap_qmp_args(node, RECORDING),
-                                          NULL, e)
+    return rc == RC_OK ? send_qmp_command(m, "block-dirty-bitmap-add",
+                                          build_bitmap_qmp_args(block_node, RECORDING), NULL, e)
                        : rc;
 }
 
@@ -106,31 +106,31 @@ static void stop_qemu_nbd_server(const struct mirrors *m)
 
 /* Atomically moves the dirty bits from the RECORDING bitmap to a new READING bitmap, which stays constant
  * while it is read. */
-static int move_writes_to_second_bitmap(const struct mirrors *m, const char *node, struct err *e)
+static int move_dirty_bits_to_reading_bitmap(const struct mirrors *m, const char *block_node, struct err *e)
 {
     struct json_object *steps = json_object_new_array(), *sources = json_object_new_array();
 
     append_json(sources, json_object_new_string(RECORDING));
     append_json(steps, qmp_build_transaction_action(
                            "block-dirty-bitmap-add",
-                           qmp_build_object("node:s name:s disabled:b", node, READING, true)));
+                           qmp_build_object("node:s name:s disabled:b", block_node, READING, true)));
     append_json(steps, qmp_build_transaction_action(
                            "block-dirty-bitmap-merge",
-                           qmp_build_object("node:s target:s bitmaps:o", node, READING, sources)));
+                           qmp_build_object("node:s target:s bitmaps:o", block_node, READING, sources)));
     append_json(steps, qmp_build_transaction_action("block-dirty-bitmap-clear",
-                                                    build_bitmap_qmp_args(node, RECORDING)));
+                                                    build_bitmap_qmp_args(block_node, RECORDING)));
     return send_qmp_command(m, "transaction", qmp_build_object("actions:o", steps), NULL, e);
 }
 
-static int export_bitmap(const struct mirrors *m, const char *node, struct err *e)
+static int export_reading_bitmap_over_nbd(const struct mirrors *m, const char *block_node, struct err *e)
 {
     struct json_object *bitmaps = json_object_new_array();
 
     append_json(bitmaps, json_object_new_string(READING));
     return send_qmp_command(
         m, "block-export-add",
-        qmp_build_object("type:s id:s node-name:s name:s bitmaps:o", "nbd", READING, node, "", bitmaps), NULL,
-        e);
+        qmp_build_object("type:s id:s node-name:s name:s bitmaps:o", "nbd", READING, block_node, "", bitmaps),
+        NULL, e);
 }
 
 struct reading {
@@ -155,10 +155,10 @@ static int append_dirty_extents(void *arg, const char *context, uint64_t at, uin
     return 0;
 }
 
-static int read_dirty_ranges_over_nbd(struct buf *written, struct err *e)
+static int read_dirty_ranges_over_nbd(struct buf *written_ranges, struct err *e)
 {
     CLEANUP(cleanup_nbd) struct nbd_handle *nbd = nbd_create();
-    struct reading r = {written, 0};
+    struct reading r = {written_ranges, 0};
     char path[PATH_SIZE];
     int64_t size = -1;
     bool ok = nbd != NULL && nbd_add_meta_context(nbd, CONTEXT) == 0 &&
@@ -178,20 +178,20 @@ static int read_dirty_ranges_over_nbd(struct buf *written, struct err *e)
                        nbd_get_error() != NULL ? nbd_get_error() : "it does not report them");
     }
     (void)nbd_shutdown(nbd, 0);
-    return written->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
+    return written_ranges->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
 }
 
-int bitmap_collect_writes(const struct mirrors *m, const char *node, long wait_ms, struct buf *written,
-                          struct err *e)
+int bitmap_collect_writes(const struct mirrors *m, const char *block_node, long wait_ms,
+                          struct buf *written_ranges, struct err *e)
 {
     int rc = start_qemu_nbd_server(m, wait_ms, e);
 
-    rc = rc == RC_OK ? move_writes_to_second_bitmap(m, node, e) : rc;
-    rc = rc == RC_OK ? export_bitmap(m, node, e) : rc;
-    rc = rc == RC_OK ? read_dirty_ranges_over_nbd(written, e) : rc;
+    rc = rc == RC_OK ? move_dirty_bits_to_reading_bitmap(m, block_node, e) : rc;
+    rc = rc == RC_OK ? export_reading_bitmap_over_nbd(m, block_node, e) : rc;
+    rc = rc == RC_OK ? read_dirty_ranges_over_nbd(written_ranges, e) : rc;
     stop_qemu_nbd_server(m);
     return rc == RC_OK ? send_qmp_command(m, "block-dirty-bitmap-remove",
-                                          build_bitmap_qmp_args(node, READING), NULL, e)
+                                          build_bitmap_qmp_args(block_node, READING), NULL, e)
                        : rc;
 }
 

@@ -44,10 +44,10 @@ static bool is_same_file(const char *a, const char *b)
 
 /* ---- selecting the disks ---- */
 
-static int add_mirror(struct mirrors *m, size_t disk, const char *from, const char *to, bool plans,
-                      struct err *e)
+static int add_mirror(struct mirrors *m, size_t disk_index, const char *from, const char *to,
+                      bool plan_backing_copies, struct err *e)
 {
-    const struct domain_disk *k = &m->live.disks[disk];
+    const struct domain_disk *k = &m->live.disks[disk_index];
     struct mirror *v = &m->v[m->n];
 
     if (m->n == MIRRORS_MAX) {
@@ -63,7 +63,7 @@ static int add_mirror(struct mirrors *m, size_t disk, const char *from, const ch
     }
     if (v->device || from[0] != '/') { /* a network disk's header cannot be read here */
         v->format = "raw";             /* flattens the backing chain */
-    } else if (plans && !v->switched) {
+    } else if (plan_backing_copies && !v->switched) {
         backing_plan_file_copies(m, k, v);
     }
     m->n++;
@@ -72,23 +72,25 @@ static int add_mirror(struct mirrors *m, size_t disk, const char *from, const ch
 
 /* Finds the disk or backing file whose source is `from` or `to`, and sets *disk to its index in
  * m->live.disks. */
-static bool find_disk(const struct mirrors *m, const char *from, const char *to, size_t *disk)
+static bool find_disk_by_old_or_new_path(const struct mirrors *m, const char *from, const char *to,
+                                         size_t *disk_index)
 {
     for (size_t i = 0; i < m->live.n_disks; i++) {
         if (is_same_file(m->live.disks[i].source, from) || is_same_file(m->live.disks[i].source, to)) {
-            *disk = i;
+            *disk_index = i;
             return true;
         }
     }
     return false;
 }
 
-static bool is_switch_overlay_for_target(const struct domain_disk *k, const char *to)
+static bool disk_uses_temporary_overlay(const struct domain_disk *k, const char *destination_path)
 {
-    return strncmp(k->source, to, strlen(to)) == 0 && strcmp(k->source + strlen(to), SWITCH_SUFFIX) == 0;
+    return strncmp(k->source, destination_path, strlen(destination_path)) == 0 &&
+           strcmp(k->source + strlen(destination_path), SWITCH_SUFFIX) == 0;
 }
 
-int mirrors_init(struct mirrors *m, bool all, struct err *e)
+int mirrors_init(struct mirrors *m, bool starting_move, struct err *e)
 {
     size_t disk;
     int rc;
@@ -99,20 +101,22 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
     for (size_t i = 0; rc == RC_OK && i < m->paths.n; i += 2) {
         const char *from = m->paths.v[i], *to = m->paths.v[i + 1];
 
-        if (firmware_dir_is_of_vm(from)) {
+        if (firmware_is_dir_of_current_vm(from)) {
             continue;
         }
-        if (!find_disk(m, from, to, &disk)) {
-            rc = all ? err_set(e, RC_NOT_FOUND,
+        if (!find_disk_by_old_or_new_path(m, from, to, &disk)) {
+            rc = starting_move
+                     ? err_set(e, RC_NOT_FOUND,
                                "cannot move image '%s', because the running VM no longer uses it", from)
                      : RC_OK;
         } else if (image_is_removable_medium(&m->live.disks[disk])) {
             ocf_say("stays: %s", from); /* removable media do not move: the guest would see a media change */
         } else if (m->live.disks[disk].below == 0) {
-            rc = add_mirror(m, disk, from, to, all, e);
-        } else if (!all && is_switch_overlay_for_target(&m->live.disks[disk - 1], to)) {
+            rc = add_mirror(m, disk, from, to, starting_move, e);
+        } else if (!starting_move && disk_uses_temporary_overlay(&m->live.disks[disk - 1], to)) {
             rc = add_mirror(m, disk - 1, from, to, false, e);
-        } else if (!all && is_same_file(m->live.disks[disk].source, to) && m->backings < MIRRORS_MAX) {
+        } else if (!starting_move && is_same_file(m->live.disks[disk].source, to) &&
+                   m->backings < MIRRORS_MAX) {
             m->backing[m->backings++] = (struct backing_file){.from = from, .to = to};
         }
     }
@@ -160,10 +164,11 @@ static const char *text_or_empty(const xmlChar *attribute)
 }
 
 /* Returns true if the <source> element refers to this file, device or network disk. */
-static bool source_element_refers_to(const xmlNode *source, const char *name)
+static bool source_element_refers_to(const xmlNode *source, const char *location)
 {
     const xmlNode *server = xml_child(source, "host", false);
-    AUTO_XML_TEXT xmlChar *path = xmlGetNoNsProp(source, X(disk_is_device_or_network(name) ? "dev" : "file"));
+    AUTO_XML_TEXT xmlChar *path =
+        xmlGetNoNsProp(source, X(disk_is_device_or_network(location) ? "dev" : "file"));
     AUTO_XML_TEXT xmlChar *protocol = xmlGetNoNsProp(source, X("protocol"));
     AUTO_XML_TEXT xmlChar *image = xmlGetNoNsProp(source, X("name"));
     AUTO_XML_TEXT xmlChar *host = server != NULL ? xmlGetNoNsProp(server, X("name")) : NULL;
@@ -171,11 +176,11 @@ static bool source_element_refers_to(const xmlNode *source, const char *name)
     char text[NET_DISK_SIZE];
 
     if (protocol == NULL) {
-        return strcmp(text_or_empty(path), name) == 0;
+        return strcmp(text_or_empty(path), location) == 0;
     }
     return net_disk_format_name(text_or_empty(protocol), text_or_empty(host), text_or_empty(port),
                                 text_or_empty(image), text) &&
-           strcmp(text, name) == 0;
+           strcmp(text, location) == 0;
 }
 
 /* Derives the block copy's state from the disk's <mirror> element in the live XML. Just before a job ends,
@@ -198,14 +203,14 @@ static enum mirror_state block_copy_state(const struct domain_disk *k, const str
     return state;
 }
 
-static void refresh_block_copy_state(struct mirrors *m, struct mirror *v, const struct domain *now)
+static void refresh_block_copy_state(struct mirrors *m, struct mirror *v, const struct domain *current_domain)
 {
-    const struct domain_disk *k = domain_disk(now, v->disk);
+    const struct domain_disk *k = domain_disk(current_domain, v->disk);
     virDomainBlockJobInfo info;
 
     v->state = k != NULL ? block_copy_state(k, v) : MIRROR_NONE;
     v->switched = k != NULL && is_same_file(k->source, v->to);
-    v->on_overlay = k != NULL && is_switch_overlay_for_target(k, v->to);
+    v->on_overlay = k != NULL && disk_uses_temporary_overlay(k, v->to);
     if ((v->state == MIRROR_COPIES || v->state == MIRROR_READY) &&
         virDomainGetBlockJobInfo(m->dom, v->disk, &info, 0) == 1) {
         v->done = info.cur;
@@ -325,7 +330,7 @@ unsigned long long mirror_disk_virtual_size(const struct mirrors *m, const struc
  * left behind, that image's data is subtracted. */
 static unsigned long long extra_space_for_copy(const char *path)
 {
-    unsigned long long all = allocated_bytes(path), kept = reuse_candidate_data_bytes(path);
+    unsigned long long all = allocated_bytes(path), kept = reuse_kept_file_allocated_bytes(path);
 
     return all > kept ? all - kept : 0;
 }
@@ -344,15 +349,15 @@ static unsigned long long space_needed_for_disk(const struct mirrors *m, const s
     return sum;
 }
 
-/* Checks that the destination volume of disk `first` has space for all disks that move to it, because a
+/* Checks that the destination volume of disk `moving_disk` has space for all disks that move to it, because a
  * full volume pauses every VM that writes to it. */
-static int check_free_space(const struct mirrors *m, const struct mirror *first, struct err *e)
+static int check_free_space(const struct mirrors *m, const struct mirror *moving_disk, struct err *e)
 {
     char folder[PATH_MAX], other[PATH_MAX];
     unsigned long long need = 0, room;
     int rc;
 
-    directory_of(first->to, folder);
+    directory_of(moving_disk->to, folder);
     for (size_t i = 0; i < m->n; i++) {
         directory_of(m->v[i].to, other);
         need += !m->v[i].switched && is_same_volume(folder, other) ? space_needed_for_disk(m, &m->v[i]) : 0;
@@ -424,7 +429,7 @@ static int create_target_file(struct mirrors *m, struct mirror *v, struct err *e
             "disk %s (%s) has format %s; only raw and qcow2 images can be moved while the VM is running",
             v->disk, v->from, v->format);
     }
-    fd = reuse_or_create_target_file(v->from, v->to, &reused, e);
+    fd = reuse_kept_file_or_create_target(v->from, v->to, &reused, e);
     if (fd < 0) {
         return fd;
     }
@@ -449,7 +454,7 @@ int mirrors_create_target_files(struct mirrors *m, struct err *e)
         (void)reuse_add_candidate_file(m->backing[i].from, m->backing[i].to);
         m->pace.total += allocated_bytes(m->backing[i].from);
     }
-    reuse_drop_all_if_backing_in_use();
+    reuse_none_if_any_is_a_backing_file();
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
         rc = m->v[i].device ? RC_OK : volume_make_parent_dirs(m->v[i].to, e);
         rc = rc == RC_OK && !m->v[i].device ? check_free_space(m, &m->v[i], e) : rc;

@@ -90,7 +90,7 @@ static int start_tracking_guest_writes(const struct mirrors *m, struct mirror *v
 
 /* Sets up an exact copy, and tries out reading the dirty bitmap and the qcow2 tables, so that problems
  * show before anything is copied. */
-static int prepare_exact_copy(struct mirrors *m, struct mirror *v, uint64_t most_l2_bytes, struct err *e)
+static int prepare_exact_copy(struct mirrors *m, struct mirror *v, uint64_t max_l2_table_bytes, struct err *e)
 {
     CLEANUP(buf_fini) struct buf written = BUF_INIT;
     struct exact *x = calloc(1, sizeof *x);
@@ -106,7 +106,7 @@ static int prepare_exact_copy(struct mirrors *m, struct mirror *v, uint64_t most
     x->files = (struct copy_pair){mirror_open_source_image(m, v->from, &st, e), -1, v->from, v->to};
     x->walk = (struct qcow2_walk){
         .fd = x->files.from, .path = v->from, .visit = copy_changes_in_image_range, .ctx = x};
-    x->walk.most_l2_bytes = most_l2_bytes;
+    x->walk.most_l2_bytes = max_l2_table_bytes;
     if (x->files.from < 0) {
         return x->files.from;
     }
@@ -127,7 +127,7 @@ static bool is_large_and_sparse(const struct mirrors *m, const struct mirror *v)
     struct stat st;
 
     return v->below == NULL && size >= LARGE && stat(v->from, &st) == 0 && S_ISREG(st.st_mode) &&
-           copy_allocated_bytes_of_file(&st) < size / SPARSE;
+           copy_estimate_bytes_for_file(&st) < size / SPARSE;
 }
 
 /* Chooses an exact copy for a disk that has internal snapshots, mostly holes, or an old image that --keep
@@ -247,14 +247,14 @@ int exact_copy_changes_until_caught_up(struct mirrors *m, struct err *e)
 
 /* ---- the overlay ---- */
 
-static void add_snapshot_disk_xml(const struct mirrors *m, const char *name, xmlNode *list)
+static void add_snapshot_disk_xml(const struct mirrors *m, const char *disk_name, xmlNode *disks_element)
 {
-    xmlNode *disk = xmlNewChild(list, NULL, X("disk"), NULL);
+    xmlNode *disk = xmlNewChild(disks_element, NULL, X("disk"), NULL);
 
-    (void)xmlSetProp(disk, X("name"), X(name));
+    (void)xmlSetProp(disk, X("name"), X(disk_name));
     (void)xmlSetProp(disk, X("snapshot"), X("no"));
     for (size_t i = 0; i < m->n; i++) {
-        if (m->v[i].exact != NULL && strcmp(m->v[i].disk, name) == 0) {
+        if (m->v[i].exact != NULL && strcmp(m->v[i].disk, disk_name) == 0) {
             (void)xmlSetProp(disk, X("snapshot"), X("external"));
             (void)xmlSetProp(xmlNewChild(disk, NULL, X("source"), NULL), X("file"), X(m->v[i].overlay));
         }
@@ -263,7 +263,7 @@ static void add_snapshot_disk_xml(const struct mirrors *m, const char *name, xml
 
 /* Puts an empty overlay on each disk with an exact copy. QEMU then flushes the old images' metadata and
  * bitmaps, and reopens them read-only. */
-static int add_overlays(const struct mirrors *m, const struct domain *now, struct err *e)
+static int add_temporary_overlays(const struct mirrors *m, const struct domain *current_domain, struct err *e)
 {
     static const char empty[] = "<domainsnapshot><name>clusterd-switch</name><disks/></domainsnapshot>";
     AUTO_XML_DOC xmlDoc *doc = xml_read(empty, sizeof empty - 1, "the description of a snapshot", e);
@@ -271,9 +271,9 @@ static int add_overlays(const struct mirrors *m, const struct domain *now, struc
     virDomainSnapshotPtr snapshot;
     int len;
 
-    for (size_t i = 0; doc != NULL && i < now->n_disks; i++) {
-        if (now->disks[i].below == 0 && now->disks[i].target[0] != '\0') {
-            add_snapshot_disk_xml(m, now->disks[i].target,
+    for (size_t i = 0; doc != NULL && i < current_domain->n_disks; i++) {
+        if (current_domain->disks[i].below == 0 && current_domain->disks[i].target[0] != '\0') {
+            add_snapshot_disk_xml(m, current_domain->disks[i].target,
                                   xml_child(xmlDocGetRootElement(doc), "disks", false));
         }
     }
@@ -325,12 +325,12 @@ int exact_finish_copies_while_paused(struct mirrors *m, struct err *e)
         rc = rc == RC_OK ? check_no_internal_snapshots(&m->v[i], e) : rc;
     }
     m->pace.limit = 0;
-    rc = rc == RC_OK && has_exact_copies(m) ? add_overlays(m, &now, e) : rc;
+    rc = rc == RC_OK && has_exact_copies(m) ? add_temporary_overlays(m, &now, e) : rc;
     rc = rc == RC_OK ? copy_changed_ranges_of_all_disks(m, e) : rc;
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
         const struct mirror *v = &m->v[i];
 
-        rc = v->exact != NULL && v->below != NULL ? image_set_backing_file(v->to, v->below, e) : RC_OK;
+        rc = v->exact != NULL && v->below != NULL ? image_change_backing_file(v->to, v->below, e) : RC_OK;
     }
     return rc;
 }

@@ -65,16 +65,16 @@ static void update_progress(const struct mirrors *m)
 }
 
 /* Sets the bandwidth limit for all disks together, in bytes per second; 0 means unlimited. */
-static void set_block_copy_bandwidth_limit(const struct mirrors *m, unsigned long long speed)
+static void set_block_copy_bandwidth_limit(const struct mirrors *m, unsigned long long bytes_per_second)
 {
-    if (speed == p.speed) {
+    if (bytes_per_second == p.speed) {
         return;
     }
     for (size_t i = 0; i < m->n; i++) {
-        (void)virDomainBlockJobSetSpeed(m->dom, m->v[i].disk, (unsigned long)(speed / m->n),
+        (void)virDomainBlockJobSetSpeed(m->dom, m->v[i].disk, (unsigned long)(bytes_per_second / m->n),
                                         VIR_DOMAIN_BLOCK_JOB_SPEED_BANDWIDTH_BYTES);
     }
-    p.speed = speed;
+    p.speed = bytes_per_second;
 }
 
 /*
@@ -126,7 +126,7 @@ static bool all_block_jobs_are_ready(const struct mirrors *m)
 }
 
 /* Fails if a block job has disappeared. libvirt does not report why a job failed. */
-static int check_jobs_exist(const struct mirrors *m, struct err *e)
+static int check_block_jobs_exist(const struct mirrors *m, struct err *e)
 {
     for (size_t i = 0; i < m->n; i++) {
         const struct mirror *v = &m->v[i];
@@ -140,12 +140,12 @@ static int check_jobs_exist(const struct mirrors *m, struct err *e)
     return RC_OK;
 }
 
-int mirrors_fail_guest_writes_too_fast(unsigned long long left, struct err *e)
+int mirrors_fail_guest_writes_too_fast(unsigned long long bytes_left, struct err *e)
 {
     (void)err_set(
         e, RC_TIMED_OUT,
         "the disk copy cannot catch up, because the guest writes as fast as the data is copied (%s left)",
-        size_text(left).text);
+        size_text(bytes_left).text);
     err_hint(e, "retry when the VM is less busy, %sadd --quick to pause the VM for the rest of the copy",
              ocf_int("limit") > 0 ? "raise the bandwidth limit, or " : "or ");
     return RC_TIMED_OUT;
@@ -163,13 +163,13 @@ static int set_copy_stalled_error(struct err *e)
 }
 
 /* Returns true if the copies are far enough along to pause the guest or, if it is already paused
- * (`still`), if all copies are in sync. */
-static bool copies_are_ready_for_switch(const struct mirrors *m, bool still)
+ * (`guest_paused`), if all copies are in sync. */
+static bool copies_are_ready_for_switch(const struct mirrors *m, bool guest_paused)
 {
-    if (!still && ocf_bool("quick") && p.first > 0 && p.total - p.left >= p.first) {
+    if (!guest_paused && ocf_bool("quick") && p.first > 0 && p.total - p.left >= p.first) {
         return true;
     }
-    return all_block_jobs_are_ready(m) && (still || p.left <= SMALL);
+    return all_block_jobs_are_ready(m) && (guest_paused || p.left <= SMALL);
 }
 
 /* Returns the polling interval, which shrinks near the end so that a finished copy does not wait. With a
@@ -185,7 +185,7 @@ static long poll_interval_ms(void)
     return half > NEAR_MS ? (long)half : NEAR_MS;
 }
 
-int mirrors_wait_until_copies_ready(struct mirrors *m, bool still, struct err *e)
+int mirrors_wait_until_copies_ready(struct mirrors *m, bool guest_paused, struct err *e)
 {
     int rc;
 
@@ -196,7 +196,7 @@ int mirrors_wait_until_copies_ready(struct mirrors *m, bool still, struct err *e
     p.better_ms = 0;
     for (;;) {
         rc = mirrors_refresh_job_states(m, e);
-        rc = rc == RC_OK ? check_jobs_exist(m, e) : rc;
+        rc = rc == RC_OK ? check_block_jobs_exist(m, e) : rc;
         if (rc != RC_OK) {
             return rc;
         }
@@ -204,16 +204,16 @@ int mirrors_wait_until_copies_ready(struct mirrors *m, bool still, struct err *e
         if (bounded_cancelled()) {
             return err_set(e, RC_FAILED, "the operation was cancelled");
         }
-        if (copies_are_ready_for_switch(m, still)) {
+        if (copies_are_ready_for_switch(m, guest_paused)) {
             return RC_OK;
         }
-        if (!still) {
+        if (!guest_paused) {
             adjust_speed_limit(m);
         }
         if (ocf_now_ms() - p.better_ms > ocf_int("stall_ms")) {
             return set_copy_stalled_error(e);
         }
-        ocf_sleep_ms(still ? SWITCH_MS : poll_interval_ms());
+        ocf_sleep_ms(guest_paused ? SWITCH_MS : poll_interval_ms());
     }
 }
 

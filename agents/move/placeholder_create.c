@@ -59,7 +59,7 @@ int placeholder_probe_device(const char *device, struct device_facts *out, struc
     return RC_OK;
 }
 
-static int check_device_matches_source(const xmlNode *volume, struct err *e)
+static int check_device_same_as_on_source_node(const xmlNode *volume, struct err *e)
 {
     const char *device = placeholder_attribute(volume, "device"),
                *luns = placeholder_attribute(volume, "luns");
@@ -139,7 +139,7 @@ static int check_agent_programs_installed(const char *agent, const xmlNode *volu
                                      strrchr(agent, '/') + 1, missing + strlen(NO_PROGRAM));
 }
 
-static int check_volume_agents_installed(const xmlNode *volume, struct err *e)
+static int check_volume_ocf_agents_installed(const xmlNode *volume, struct err *e)
 {
     const char *names = placeholder_attribute(volume, "agents"); /* "ocf:PROVIDER:TYPE …" */
     char provider[100], type[100], agent[PATH_MAX];
@@ -158,22 +158,22 @@ static int check_volume_agents_installed(const xmlNode *volume, struct err *e)
  * migrated here loses its memory if the mount fails. */
 static int check_volume_mountable(const xmlNode *volume, struct err *e)
 {
-    int rc = check_device_matches_source(volume, e);
+    int rc = check_device_same_as_on_source_node(volume, e);
 
     rc = rc == RC_OK ? check_filesystem_driver(placeholder_attribute(volume, "fstype"), e) : rc;
     rc = rc == RC_OK ? check_mount_point_unused(placeholder_attribute(volume, "path"), e) : rc;
-    return rc == RC_OK ? check_volume_agents_installed(volume, e) : rc;
+    return rc == RC_OK ? check_volume_ocf_agents_installed(volume, e) : rc;
 }
 
 /* ---- creating the placeholder files ---- */
 
-static bool make_parent_dirs(int root, const char *name)
+static bool make_parent_dirs(int root_fd, const char *relative_path)
 {
     char parent[PATH_MAX];
 
-    for (const char *slash = strchr(name, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
-        (void)snprintf(parent, sizeof parent, "%.*s", (int)(slash - name), name);
-        if (mkdirat(root, parent, S_ISVTX | 0755) < 0 && errno != EEXIST) {
+    for (const char *slash = strchr(relative_path, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+        (void)snprintf(parent, sizeof parent, "%.*s", (int)(slash - relative_path), relative_path);
+        if (mkdirat(root_fd, parent, S_ISVTX | 0755) < 0 && errno != EEXIST) {
             return false;
         }
     }
@@ -210,28 +210,30 @@ static int format_placeholder_image(int fd, const xmlNode *image, struct err *e)
 
 /* Creates a placeholder under a temporary name and then renames it, because VMs that share a backing file
  * arrive simultaneously. */
-static int create_placeholder_file(int root, const char *name, const xmlNode *image, struct err *e)
+static int create_placeholder_file(int mount_point_fd, const char *relative_path, const xmlNode *image,
+                                   struct err *e)
 {
     const char *path = placeholder_attribute(image, "path");
     AUTO_CLOSE int fd = -1;
     char temporary[32];
     struct stat st;
 
-    if (fstatat(root, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && !is_placeholder(&st)) {
+    if (fstatat(mount_point_fd, relative_path, &st, AT_SYMLINK_NOFOLLOW) == 0 && !is_placeholder(&st)) {
         return err_set(e, RC_REFUSED, "'%s' exists although the volume is not mounted; move that file away",
                        path);
     }
     (void)snprintf(temporary, sizeof temporary, ".placeholder-%d", (int)getpid());
-    fd = openat(root, temporary, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, placeholder_mode(image));
+    fd = openat(mount_point_fd, temporary, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, placeholder_mode(image));
     if (fd >= 0 && format_placeholder_image(fd, image, e) != RC_OK) {
         return RC_IO;
     }
-    return fd >= 0 && make_parent_dirs(root, name) && renameat(root, temporary, root, name) == 0
+    return fd >= 0 && make_parent_dirs(mount_point_fd, relative_path) &&
+                   renameat(mount_point_fd, temporary, mount_point_fd, relative_path) == 0
                ? RC_OK
                : err_set(e, RC_IO, "cannot create a placeholder at '%s': %s", path, strerror(errno));
 }
 
-static int create_placeholder(const xmlNode *image, struct err *e)
+static int create_placeholder_for_image(const xmlNode *image, struct err *e)
 {
     const char *volume = placeholder_attribute(image, "volume"), *path = placeholder_attribute(image, "path");
     const char *name = path_relative_to_dir(volume, path);
@@ -240,14 +242,14 @@ static int create_placeholder(const xmlNode *image, struct err *e)
     if (name == NULL || path_relative_to_dir(ocf_get("volume_dir"), volume) == NULL) {
         return err_set(e, RC_BAD_INPUT, "'%s' is not a plain path on a volume", path);
     }
-    root = placeholder_open_bare_mount_point(volume);
+    root = placeholder_open_dir_if_unmounted(volume);
     return root >= 0 ? create_placeholder_file(root, name, image, e)
                      : err_set(e, RC_REFUSED, "something is already mounted at '%s' (D5)", volume);
 }
 
 /* ---- the actions ---- */
 
-static xmlNode *first_placeholder_entry(void)
+static xmlNode *first_child_of_placeholders_element(void)
 {
     xmlNode *metadata = xml_child(xmlDocGetRootElement(vm.domain.tree), "metadata", true);
     xmlNode *list = xml_child(metadata, "placeholders", false);
@@ -255,7 +257,7 @@ static xmlNode *first_placeholder_entry(void)
     return list != NULL ? xmlFirstElementChild(list) : NULL;
 }
 
-static bool is_volume_entry(const xmlNode *entry)
+static bool is_volume_element(const xmlNode *entry)
 {
     return strcmp((const char *)entry->name, "volume") == 0;
 }
@@ -265,9 +267,10 @@ static int make_placeholders(struct action *a)
     int rc = vm_definition(&vm.domain, &a->error);
 
     (void)umask(0);
-    for (xmlNode *n = rc == RC_OK ? first_placeholder_entry() : NULL; n != NULL && rc == RC_OK;
+    for (xmlNode *n = rc == RC_OK ? first_child_of_placeholders_element() : NULL; n != NULL && rc == RC_OK;
          n = xmlNextElementSibling(n)) {
-        rc = is_volume_entry(n) ? check_volume_mountable(n, &a->error) : create_placeholder(n, &a->error);
+        rc = is_volume_element(n) ? check_volume_mountable(n, &a->error)
+                                  : create_placeholder_for_image(n, &a->error);
     }
     if (rc != RC_OK) {
         err_wrap(&a->error, "the target node cannot take the exclusive volume");
@@ -289,9 +292,9 @@ static int remove_placeholders(struct action *a)
 {
     int rc = vm_definition(&vm.domain, &a->error);
 
-    for (xmlNode *n = rc == RC_OK ? first_placeholder_entry() : NULL; n != NULL;
+    for (xmlNode *n = rc == RC_OK ? first_child_of_placeholders_element() : NULL; n != NULL;
          n = xmlNextElementSibling(n)) {
-        if (is_volume_entry(n) &&
+        if (is_volume_element(n) &&
             path_relative_to_dir(ocf_get("volume_dir"), placeholder_attribute(n, "path")) != NULL) {
             (void)placeholders_remove(placeholder_attribute(n, "path"));
         }

@@ -60,8 +60,8 @@ static uint64_t read_big_endian(const uint8_t *bytes, unsigned n)
 
 /* Checks that the image can have a placeholder, and gets its virtual size. The size must be exact, because
  * an emulated IDE or SCSI disk keeps the placeholder's size. */
-static int check_image_and_get_size(const struct domain_disk *k, struct stat *st, unsigned long long *bytes,
-                                    struct err *e)
+static int check_image_and_get_size(const struct domain_disk *k, struct stat *st,
+                                    unsigned long long *virtual_size, struct err *e)
 {
     AUTO_CLOSE int fd = open(k->source, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     bool qcow2 = strcmp(disk_image_format(k), "qcow2") == 0;
@@ -82,7 +82,7 @@ static int check_image_and_get_size(const struct domain_disk *k, struct stat *st
         (read_big_endian(header + QCOW2_FEATURES, 8) & QCOW2_DATA_FILE) != 0) {
         return err_set(e, RC_REFUSED, "image '%s' has an external data file", k->source);
     }
-    *bytes = qcow2 ? read_big_endian(header + QCOW2_SIZE, 8) : (unsigned long long)st->st_size;
+    *virtual_size = qcow2 ? read_big_endian(header + QCOW2_SIZE, 8) : (unsigned long long)st->st_size;
     return RC_OK;
 }
 
@@ -97,7 +97,7 @@ static bool put_number_attribute(xmlNode *n, const char *name, unsigned long lon
 /* Adds an <image> element to `list` that describes the placeholder for disk image k. Returns false if out
  * of memory. */
 static bool add_image_element(xmlNode *list, const struct domain_disk *k, const char *volume,
-                              unsigned long long bytes, ino_t inode)
+                              unsigned long long virtual_size, ino_t inode)
 {
     xmlNode *n = xmlNewChild(list, NULL, X("image"), NULL);
 
@@ -106,7 +106,7 @@ static bool add_image_element(xmlNode *list, const struct domain_disk *k, const 
         xmlNewProp(n, X("format"), X(disk_image_format(k))) == NULL) {
         return false;
     }
-    return put_number_attribute(n, "bytes", bytes) && put_number_attribute(n, "inode", inode) &&
+    return put_number_attribute(n, "bytes", virtual_size) && put_number_attribute(n, "inode", inode) &&
            xmlNewProp(n, X("writable"), X(k->writable ? "yes" : "")) != NULL;
 }
 
@@ -180,8 +180,8 @@ static bool find_open_non_disk_file(pid_t qemu, const char *volume, const struct
 
 /* If the VM of process q has files open on the volume, checks that it can migrate with the volume too.
  * Otherwise the VMs that have already reached the target would keep waiting for the volume. */
-static int check_volume_user_can_migrate(virConnectPtr conn, const struct qemu *q, const char *volume,
-                                         struct err *e)
+static int check_vm_using_volume_can_migrate(virConnectPtr conn, const struct qemu *q, const char *volume,
+                                             struct err *e)
 {
     CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
     AUTO_DOMAIN virDomainPtr dom = NULL;
@@ -221,7 +221,7 @@ static bool is_qemu_process(pid_t pid, void *arg)
     return false;
 }
 
-static int check_processes_using_volume(virConnectPtr conn, const char *volume, struct err *e)
+static int check_only_migratable_vms_use_volume(virConnectPtr conn, const char *volume, struct err *e)
 {
     struct qemus all = {NULL, 0};
     char who[200];
@@ -230,7 +230,7 @@ static int check_processes_using_volume(virConnectPtr conn, const char *volume, 
     all.n = qemu_scan(&all.v);
     rc = all.n >= 0 ? RC_OK : err_set(e, RC_IO, QEMU_BLIND);
     for (int i = 0; i < all.n && rc == RC_OK; i++) {
-        rc = check_volume_user_can_migrate(conn, &all.v[i], volume, e);
+        rc = check_vm_using_volume_can_migrate(conn, &all.v[i], volume, e);
     }
     if (rc == RC_OK && mounts_users_except(volume, is_qemu_process, &all, who, sizeof who) != 0) {
         rc = err_set(e, RC_BUSY, "'%s' could not be unmounted, because it is in use by %s", volume, who);
@@ -239,12 +239,12 @@ static int check_processes_using_volume(virConnectPtr conn, const char *volume, 
     return rc;
 }
 
-static int await_no_blocking_volume_users(virConnectPtr conn, const char *volume, struct err *e)
+static int await_only_migratable_vms_on_volume(virConnectPtr conn, const char *volume, struct err *e)
 {
     long until = ocf_now_ms() + USERS_WAIT_MS;
     int rc;
 
-    while ((rc = check_processes_using_volume(conn, volume, e)) == RC_BUSY && ocf_now_ms() < until) {
+    while ((rc = check_only_migratable_vms_use_volume(conn, volume, e)) == RC_BUSY && ocf_now_ms() < until) {
         ocf_sleep_ms(USERS_POLL_MS);
     }
     return rc;
@@ -263,20 +263,21 @@ static void flush_volume(const char *volume)
 /* ---- the domain XML for the target ---- */
 
 /* Sets the attributes of a <volume> element. Returns false if out of memory. */
-static bool put_volume_attributes(xmlNode *n, const char *path, const char *device,
-                                  const struct device_facts *facts, const char *fstype, const char *agents)
+static bool put_volume_attributes(xmlNode *n, const char *mount_point, const char *device,
+                                  const struct device_facts *facts, const char *fstype,
+                                  const char *ocf_agents)
 {
-    if (xmlNewProp(n, X("path"), X(path)) == NULL || xmlNewProp(n, X("device"), X(device)) == NULL) {
+    if (xmlNewProp(n, X("path"), X(mount_point)) == NULL || xmlNewProp(n, X("device"), X(device)) == NULL) {
         return false;
     }
     if (!put_number_attribute(n, "bytes", facts->bytes) || xmlNewProp(n, X("luns"), X(facts->luns)) == NULL) {
         return false;
     }
-    return xmlNewProp(n, X("fstype"), X(fstype)) != NULL && xmlNewProp(n, X("agents"), X(agents)) != NULL;
+    return xmlNewProp(n, X("fstype"), X(fstype)) != NULL && xmlNewProp(n, X("agents"), X(ocf_agents)) != NULL;
 }
 
-static int add_volume_element(xmlNode *list, const char *path, const char *device, const char *agents,
-                              struct err *e)
+static int add_volume_element(xmlNode *list, const char *mount_point, const char *device,
+                              const char *ocf_agents, struct err *e)
 {
     CLEANUP(mount_table_fini) struct mount_table s = {.n = 0};
     xmlNode *n = xmlNewChild(list, NULL, X("volume"), NULL);
@@ -287,19 +288,19 @@ static int add_volume_element(xmlNode *list, const char *path, const char *devic
     if (mount_table_init(&s, 0, ocf_get("volume_dir")) != RC_OK) {
         return err_set(e, RC_IO, "cannot read the mount table of this host");
     }
-    own = mount_table_find_by_mount_point(&s, path);
+    own = mount_table_find_by_mount_point(&s, mount_point);
     if (own == NULL) {
-        return err_set(e, RC_NOT_FOUND, "nothing is mounted at '%s'", path);
+        return err_set(e, RC_NOT_FOUND, "nothing is mounted at '%s'", mount_point);
     }
     if (mount_table_find_same_device(&s, own) != NULL) { /* a second mount would keep the device busy */
-        return err_set(e, RC_BUSY, "the file system of '%s' is also mounted at '%.200s'", path,
+        return err_set(e, RC_BUSY, "the file system of '%s' is also mounted at '%.200s'", mount_point,
                        mount_table_find_same_device(&s, own)->point);
     }
     rc = placeholder_probe_device(device, &facts, e);
     if (rc != RC_OK) {
         return rc;
     }
-    if (n == NULL || !put_volume_attributes(n, path, device, &facts, own->type, agents)) {
+    if (n == NULL || !put_volume_attributes(n, mount_point, device, &facts, own->type, ocf_agents)) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     return rc;
@@ -322,7 +323,7 @@ static xmlNode *add_placeholders_element(const struct domain *d)
  * libvirt found in the image headers. Without them, the target would read the placeholders' headers, find
  * no backing files, and the guest would read zeros.
  */
-static int add_backing_chains(virDomainPtr dom, struct domain *d, struct err *e)
+static int add_backing_chains(virDomainPtr dom, struct domain *migratable_domain, struct err *e)
 {
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
     AUTO_FREE char *text = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_SECURE);
@@ -330,23 +331,25 @@ static int add_backing_chains(virDomainPtr dom, struct domain *d, struct err *e)
                           : err_set(e, RC_FAILED, "cannot read the VM's domain XML: %s", virt_why());
 
     for (size_t i = 0; rc == RC_OK && i < live.n_disks; i++) {
-        const struct domain_disk *k = live.disks[i].below == 0 ? domain_disk(d, live.disks[i].target) : NULL;
+        const struct domain_disk *k =
+            live.disks[i].below == 0 ? domain_disk(migratable_domain, live.disks[i].target) : NULL;
         xmlNode *chain = k != NULL ? xml_child(live.disks[i].node, "backingStore", true) : NULL;
 
         if (chain != NULL && xml_child(k->node, "backingStore", true) != NULL) {
             xml_remove_element(xml_child(k->node, "backingStore", true));
         }
         if (chain != NULL) {
-            (void)xmlAddChild(k->node, xmlDocCopyNode(chain, d->tree, 1));
+            (void)xmlAddChild(k->node, xmlDocCopyNode(chain, migratable_domain->tree, 1));
         }
     }
-    if (rc == RC_OK && (domain_renew(d) != RC_OK || d->n_disks != live.n_disks)) {
+    if (rc == RC_OK &&
+        (domain_renew(migratable_domain) != RC_OK || migratable_domain->n_disks != live.n_disks)) {
         return err_set(e, RC_FAILED, "cannot list the VM's backing files for the target node");
     }
     return rc;
 }
 
-static int list_placeholders(virDomainPtr dom, const struct domain *d, struct err *e)
+static int add_placeholder_list_to_domain(virDomainPtr dom, const struct domain *d, struct err *e)
 {
     char *volumes = strdup(ocf_get("exclusive_volumes"));
     xmlNode *list = add_placeholders_element(d);
@@ -360,7 +363,7 @@ static int list_placeholders(virDomainPtr dom, const struct domain *d, struct er
             break;
         }
         flush_volume(path);
-        rc = await_no_blocking_volume_users(virDomainGetConnect(dom), path, e);
+        rc = await_only_migratable_vms_on_volume(virDomainGetConnect(dom), path, e);
         rc = rc == RC_OK ? add_volume_element(list, path, device, agents, e) : rc;
         rc = rc == RC_OK ? check_and_list_volume_images(d, path, qemu_find(vm.uuid), list, e) : rc;
     }
@@ -385,7 +388,7 @@ int placeholder_build_migration_xml(virDomainPtr dom, char **xml, struct err *e)
     rc = live != NULL ? domain_parse(live, strlen(live), "the VM's domain XML", &d, e)
                       : err_set(e, RC_FAILED, "cannot read the VM's domain XML: %s", virt_why());
     rc = rc == RC_OK ? add_backing_chains(dom, &d, e) : rc;
-    rc = rc == RC_OK ? list_placeholders(dom, &d, e) : rc;
+    rc = rc == RC_OK ? add_placeholder_list_to_domain(dom, &d, e) : rc;
     if (rc == RC_OK && (domain_renew(&d) != RC_OK || (*xml = strdup(d.xml)) == NULL)) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }

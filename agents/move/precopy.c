@@ -46,14 +46,14 @@ static void progress_path(const char *uuid, char out[PATH_MAX])
     (void)snprintf(out, PATH_MAX, PROGRESS_DIR "/%.40s", uuid);
 }
 
-static struct precopy_progress *mmap_progress_file(const char *uuid, int flags)
+static struct precopy_progress *mmap_progress_file(const char *uuid, int extra_open_flags)
 {
     char path[PATH_MAX];
     AUTO_CLOSE int fd = -1;
     void *mapped = MAP_FAILED;
 
     progress_path(uuid, path);
-    fd = open(path, O_RDWR | O_CLOEXEC | flags, 0600);
+    fd = open(path, O_RDWR | O_CLOEXEC | extra_open_flags, 0600);
     if (fd >= 0 && ftruncate(fd, sizeof(struct precopy_progress)) == 0) {
         mapped = mmap(NULL, sizeof(struct precopy_progress), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     }
@@ -131,13 +131,13 @@ static int run_qmp_command(virDomainPtr dom, const char *command, const char *ar
     return RC_OK;
 }
 
-static int set_pause_before_switchover(virDomainPtr dom, bool wait, struct err *e)
+static int set_pause_before_switchover(virDomainPtr dom, bool enable, struct err *e)
 {
     char arguments[100];
 
     (void)snprintf(arguments, sizeof arguments,
                    "\"capabilities\":[{\"capability\":\"pause-before-switchover\",\"state\":%s}]",
-                   wait ? "true" : "false");
+                   enable ? "true" : "false");
     return run_qmp_command(dom, "migrate-set-capabilities", arguments, NULL, e);
 }
 
@@ -229,7 +229,7 @@ static int write_save_header(struct stream *t, struct err *e)
                        : append_to_save_file(t, head.data, head.len, e);
 }
 
-static int start_migration(struct stream *t, struct err *e)
+static int start_qemu_migration_to_socket(struct stream *t, struct err *e)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     AUTO_CLOSE int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -413,7 +413,7 @@ int precopy_run(struct precopy *p, struct err *e)
     int rc = t.sum != NULL && t.chunk != NULL ? write_save_header(&t, e)
                                               : err_set(e, RC_NO_MEMORY, "out of memory");
 
-    rc = rc == RC_OK ? start_migration(&t, e) : rc;
+    rc = rc == RC_OK ? start_qemu_migration_to_socket(&t, e) : rc;
     rc = rc == RC_OK ? copy_memory_until_guest_paused(&t, e) : rc;
     rc = rc == RC_OK ? copy_remaining_memory(&t, e) : rc;
     if (t.socket >= 0) {

@@ -76,7 +76,7 @@ static int check_vm_relocatable(struct action *a)
 
 /* This check is needed because, when a disk switches to its copy, libvirt updates the persistent
  * definition only if that names the same source file as the running VM. */
-int relocate_check_disks_match_config(struct action *a)
+int relocate_check_live_disks_persistent(struct action *a)
 {
     AUTO_FREE char *xml = virDomainGetXMLDesc(a->dom, VIR_DOMAIN_XML_INACTIVE);
     CLEANUP(domain_fini) struct domain next = {.tree = NULL}, live = {.tree = NULL};
@@ -125,7 +125,7 @@ static int add_backing_files_to_paths(struct action *a)
 /* Copies the disks of an active VM. If the VM has switched to a copy, it is paused afterwards. */
 static int copy_disks(struct action *a)
 {
-    int rc = relocate_check_disks_match_config(a);
+    int rc = relocate_check_live_disks_persistent(a);
 
     rc = rc == RC_OK ? add_backing_files_to_paths(a) : rc;
     rc = rc == RC_OK ? action_mirror.run(a) : rc;
@@ -137,15 +137,15 @@ static int copy_disks(struct action *a)
     return rc;
 }
 
-int relocate_active_vm_disks(struct action *a, int (*copy)(struct action *a))
+int relocate_active_vm_disks(struct action *a, int (*copy_disks_fn)(struct action *a))
 {
     bool ran = virt_state(a->dom) == VIRT_RUNNING;
-    int rc = copy(a);
+    int rc = copy_disks_fn(a);
 
     if (!ran || virt_state(a->dom) != VIRT_PAUSED) {
         return rc;
     }
-    if (relocate_check_disks_match_config(a) != RC_OK || virDomainResume(a->dom) < 0) {
+    if (relocate_check_live_disks_persistent(a) != RC_OK || virDomainResume(a->dom) < 0) {
         return ocf_fail(OCF_ERR_GENERIC, "VM '%s' remains paused: %s; %s%sto resume the VM: virsh resume %s",
                         vm.name, a->error.rc != RC_OK ? a->error.msg : virt_why(), a->error.hint,
                         a->error.hint[0] != '\0' ? "; " : "", vm.name);
@@ -164,7 +164,7 @@ static int relocate_stopped_vm_disks(struct action *a)
                        virt_why());
     }
     rc = copy_disks(a);
-    rc = rc == RC_OK ? relocate_check_disks_match_config(a) : rc;
+    rc = rc == RC_OK ? relocate_check_live_disks_persistent(a) : rc;
     (void)virDomainDestroy(a->dom);
     return rc;
 }

@@ -83,17 +83,17 @@ static struct {
 
 /* ---- the file that records which saved state the paused QEMU has loaded ---- */
 
-static void memory_receipt_path(char path[PATH_MAX])
+static void received_state_record_path(char path[PATH_MAX])
 {
     (void)snprintf(path, PATH_MAX, "%s/%s.received", ocf_get("lock_dir"), vm.uuid);
 }
 
-static void format_memory_receipt(const struct state *st, int pid, char out[512])
+static void format_received_state_record(const struct state *st, int qemu_pid, char out[512])
 {
     char sum[33];
 
     hash_hex(st->checksum, sum);
-    (void)snprintf(out, 512, "%s %s %d\n", st->tag, sum, pid);
+    (void)snprintf(out, 512, "%s %s %d\n", st->tag, sum, qemu_pid);
 }
 
 /* Returns true if this host's QEMU process for the VM has loaded all of the saved state `st`. Otherwise
@@ -105,8 +105,8 @@ static bool qemu_has_loaded_state(const struct state *st)
     int pid = qemu_find(vm.uuid);
     bool is;
 
-    memory_receipt_path(path);
-    format_memory_receipt(st, pid, text);
+    received_state_record_path(path);
+    format_received_state_record(st, pid, text);
     is = files_read(path, sizeof text, &b, NULL) == RC_OK && b.len == strlen(text) &&
          memcmp(b.data, text, b.len) == 0 && pid > 0;
     if (!is && b.len > 0 && b.len < sizeof text &&
@@ -158,9 +158,9 @@ static int check_restore_not_aborted(struct err *e)
                                : RC_OK;
 }
 
-static int check_restore_not_stalled(long read_at, struct err *e)
+static int check_restore_not_stalled(long last_read_ms, struct err *e)
 {
-    return ocf_now_ms() - read_at > STALL_MS
+    return ocf_now_ms() - last_read_ms > STALL_MS
                ? err_set(e, RC_TIMED_OUT,
                          "the restore stalled: libvirt has not read any of the VM's saved memory for %s",
                          duration_text(STALL_MS).text)
@@ -185,12 +185,12 @@ static int write_pipe(const uint8_t *data, size_t len, struct err *e)
 }
 
 /* Waits briefly, and returns true if the pipe was opened since the last call. */
-static bool poll_pipe_was_opened(int watch)
+static bool poll_pipe_was_opened(int inotify_fd)
 {
-    struct pollfd p = {watch, POLLIN, 0};
+    struct pollfd p = {inotify_fd, POLLIN, 0};
     char events[sizeof(struct inotify_event) + NAME_MAX + 1];
 
-    return poll(&p, 1, POLL_MS) > 0 && read(watch, events, sizeof events) > 0;
+    return poll(&p, 1, POLL_MS) > 0 && read(inotify_fd, events, sizeof events) > 0;
 }
 
 /*
@@ -271,11 +271,11 @@ static int open_saved_memory_file(struct err *e)
     return r.data >= 0 ? RC_OK : err_set(e, RC_IO, "cannot read '%s': %s", f.tmp, strerror(errno));
 }
 
-/* Reads the next chunk, at most up to offset `upto`, and adds it to the checksum. Returns its length, or a
- * negative error code. */
-static ssize_t read_next_memory_chunk(uint64_t upto, struct err *e)
+/* Reads the next chunk, at most up to offset `end_offset`, and adds it to the checksum. Returns its length,
+ * or a negative error code. */
+static ssize_t read_next_memory_chunk(uint64_t end_offset, struct err *e)
 {
-    uint64_t left = upto - r.at;
+    uint64_t left = end_offset - r.at;
     size_t want = left < GROWING_CHUNK ? (size_t)left : GROWING_CHUNK;
     size_t whole = (want + GROWING_BLOCK - 1) / GROWING_BLOCK * GROWING_BLOCK;
     long until = ocf_now_ms() + READ_MS;
@@ -310,18 +310,18 @@ static int verify_saved_memory_checksum(const struct growing *g, struct err *e)
 
 /* Reads the save file up to the size that the source has reported in g, and passes the data to libvirt. If
  * the file is complete, its last chunk is not passed on: it stays in r.chunk, and *last gets its length. */
-static int feed_available_memory_to_libvirt(const struct growing *g, ssize_t *last, struct err *e)
+static int feed_available_memory_to_libvirt(const struct growing *g, ssize_t *last_chunk_len, struct err *e)
 {
     int rc = r.at < g->bytes ? open_saved_memory_file(e) : RC_OK;
 
-    *last = 0;
+    *last_chunk_len = 0;
     while (rc == RC_OK && r.at < g->bytes) {
         ssize_t n = read_next_memory_chunk(g->bytes, e);
 
         if (n < 0) {
             rc = (int)n;
         } else if (g->is == GROWING_WHOLE && r.at == g->bytes) {
-            *last = n;
+            *last_chunk_len = n;
         } else {
             rc = feed_memory_to_libvirt(r.chunk, (size_t)n, e);
         }
@@ -331,17 +331,18 @@ static int feed_available_memory_to_libvirt(const struct growing *g, ssize_t *la
 
 /* Checks that the metadata matches the received state and that the disks are unchanged (S7). Then sends
  * the last chunk to QEMU, and waits for the restore to finish. */
-static int finish_receiving_memory(const struct growing *g, ssize_t last, struct state *st, struct err *e)
+static int finish_receiving_memory(const struct growing *g, ssize_t last_chunk_len, struct state *st,
+                                   struct err *e)
 {
     int rc = state_read(f.meta, st, e);
 
     if (rc == RC_OK &&
         (strcmp(st->tag, g->tag) != 0 || strcmp(st->uuid, vm.uuid) != 0 || st->bytes != g->bytes ||
-         !hash_eq(st->checksum, g->sum) || last == 0 || st->bytes <= r.head_size)) {
+         !hash_eq(st->checksum, g->sum) || last_chunk_len == 0 || st->bytes <= r.head_size)) {
         rc = err_set(e, RC_CORRUPT, "the VM's saved memory does not match its metadata file '%s'", f.meta);
     }
     rc = rc == RC_OK ? state_check_disks(st, e) : rc;
-    rc = rc == RC_OK ? feed_memory_to_libvirt(r.chunk, (size_t)last, e) : rc;
+    rc = rc == RC_OK ? feed_memory_to_libvirt(r.chunk, (size_t)last_chunk_len, e) : rc;
     rc = rc == RC_OK ? await_empty_pipe(e) : rc;
     (void)close(r.out);
     r.out = -1;
@@ -423,17 +424,17 @@ static void discard_received_vm(void)
     }
 }
 
-/* Writes a file that records which saved state was received or, if `why` is set, why receiving failed. The
- * action `restore` reads it, because only that action can report the failure to the operator. */
-static int write_memory_receipt(const struct state *st, const char *why, struct err *e)
+/* Writes a file that records which saved state was received or, if `failure_reason` is set, why receiving
+ * failed. The action `restore` reads it, because only that action can report the failure to the operator. */
+static int write_received_state_record(const struct state *st, const char *failure_reason, struct err *e)
 {
     char path[PATH_MAX], text[512];
 
-    memory_receipt_path(path);
-    if (why != NULL) {
-        (void)snprintf(text, sizeof text, FAILED "%.400s", why);
+    received_state_record_path(path);
+    if (failure_reason != NULL) {
+        (void)snprintf(text, sizeof text, FAILED "%.400s", failure_reason);
     } else {
-        format_memory_receipt(st, qemu_find(vm.uuid), text);
+        format_received_state_record(st, qemu_find(vm.uuid), text);
     }
     return files_replace(path, text, strlen(text), 0600, e);
 }
@@ -469,9 +470,9 @@ static int run_receive_memory_action(struct action *a)
     }
     if (rc == OCF_SUCCESS &&
         (cpu_check_host_has_features(a->conn, ocf_get("cpu_features"), &e) != RC_OK ||
-         receive_memory(&st, &e) != RC_OK || write_memory_receipt(&st, NULL, &e) != RC_OK)) {
+         receive_memory(&st, &e) != RC_OK || write_received_state_record(&st, NULL, &e) != RC_OK)) {
         discard_received_vm();
-        (void)write_memory_receipt(&st, e.msg, NULL);
+        (void)write_received_state_record(&st, e.msg, NULL);
         growing_write_reader_reply(f.told, f.tag, GROWING_GIVEN_UP);
         rc = ocf_fail(OCF_ERR_GENERIC,
                       "cannot pre-copy the memory of running VM '%s' from the source node to this node: %s",
@@ -509,12 +510,12 @@ const struct action_row action_receive = {
 
 /* ---- the action `restore` ---- */
 
-static int refuse_restore(const char *what)
+static int refuse_restore(const char *reason)
 {
     return ocf_fail(OCF_ERR_GENERIC,
                     "cannot restore VM '%s' from saved state '%s': %s; nothing was started; cold boot the VM "
                     "instead (S7)",
-                    vm.name, f.file, what);
+                    vm.name, f.file, reason);
 }
 
 /* Checks that the state belongs to this VM and to the expected save. */
@@ -557,7 +558,7 @@ static int check_saved_state_and_disks(const struct state *st, struct err *e)
  * incompletely and never ran, so it is destroyed and *found is set to 0; the VM is then restored from the
  * file. Does nothing unless the parameter `warm` is set.
  */
-static bool keep_preloaded_vm_or_destroy(virDomainPtr dom, const struct state *st, int *found)
+static bool keep_preloaded_vm_or_destroy(virDomainPtr dom, const struct state *st, int *domain_exists)
 {
     enum virt_state state = virt_state(dom);
 
@@ -568,18 +569,18 @@ static bool keep_preloaded_vm_or_destroy(virDomainPtr dom, const struct state *s
         return true;
     }
     if (virDomainDestroy(dom) == 0 && qemu_wait_end(vm.uuid, ocf_left_ms() / 2) == 0) {
-        *found = 0;
+        *domain_exists = 0;
     }
     return false;
 }
 
-static int check_vm_absent_or_preloaded(virConnectPtr conn, const struct state *st, bool *received)
+static int check_vm_absent_or_preloaded(virConnectPtr conn, const struct state *st, bool *preloaded)
 {
     virDomainPtr dom;
     int found = vm_find_before_launch(conn, &dom);
 
     if (found > 0) {
-        *received = keep_preloaded_vm_or_destroy(dom, st, &found);
+        *preloaded = keep_preloaded_vm_or_destroy(dom, st, &found);
         (void)virDomainFree(dom);
     } else if (found == 0 && ocf_bool("warm") && st != NULL) {
         (void)qemu_has_loaded_state(st); /* prints why `receive` failed */
@@ -587,7 +588,7 @@ static int check_vm_absent_or_preloaded(virConnectPtr conn, const struct state *
     if (found < 0) {
         return vm_fail("query libvirt for");
     }
-    if (*received) {
+    if (*preloaded) {
         return OCF_SUCCESS;
     }
     tpm_stop_if_unused(vm.uuid); /* an aborted start might have left the TPM emulator running */
@@ -614,7 +615,7 @@ static int check_no_other_disk_writer(const struct state *st)
  * Makes QEMU lock the images now (S8). QEMU 10 locks the images of a restored VM only when the VM resumes,
  * which for a suspended VM may be days later. If this fails, resuming tries again and reports the error.
  */
-static void lock_images(virConnectPtr conn, const struct state *st)
+static void make_qemu_lock_disk_images(virConnectPtr conn, const struct state *st)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
     AUTO_FREE char *answer = NULL;
@@ -633,12 +634,13 @@ static void lock_images(virConnectPtr conn, const struct state *st)
 /* Copies the saved state's <cpu> element into the VM's local definition. A state from another site is
  * restored with the local definition, because its own XML names that site's files (H1). But libvirt
  * requires the <cpu> to be exactly as saved. */
-static int copy_saved_cpu(const char *saved)
+static int copy_saved_cpu_into_definition(const char *saved_domain_xml)
 {
     xmlNode *root = xmlDocGetRootElement(vm.domain.tree), *old = xml_child(root, "cpu", true), *cpu;
     CLEANUP(domain_fini) struct domain was = {.tree = NULL};
     struct err e = ERR_INIT;
-    int rc = domain_load(saved, strlen(saved), "the domain XML in the saved state", &was, &e);
+    int rc = domain_load(saved_domain_xml, strlen(saved_domain_xml), "the domain XML in the saved state",
+                         &was, &e);
 
     cpu = rc == RC_OK ? xml_child(xmlDocGetRootElement(was.tree), "cpu", true) : NULL;
     if (rc == RC_OK && old != NULL) {
@@ -667,7 +669,7 @@ static int build_restore_xml(virConnectPtr conn, const struct state *st, char **
         return vm_fail("read the domain XML in the saved state of");
     }
     if (st->moved_ms != 0) {
-        int rc = copy_saved_cpu(saved);
+        int rc = copy_saved_cpu_into_definition(saved);
 
         *xml = rc == OCF_SUCCESS ? strdup(vm.domain.xml) : NULL;
         return rc;
@@ -690,7 +692,7 @@ static int restore_vm_from_save_file(virConnectPtr conn, const struct state *st)
     return rc;
 }
 
-static int lock_and_restore_vm(virConnectPtr conn, const struct state *st, long checksum_ms)
+static int lock_disks_and_restore_vm(virConnectPtr conn, const struct state *st, long checksum_duration_ms)
 {
     long began = ocf_now_ms();
     enum virt_state state = VIRT_UNKNOWN;
@@ -718,7 +720,7 @@ static int lock_and_restore_vm(virConnectPtr conn, const struct state *st, long 
                         "VM '%s': the restore %s and was rolled back; the saved state is unchanged", vm.name,
                         state != VIRT_PAUSED ? "did not leave the VM paused" : "was cancelled");
     }
-    ocf_say("restored: checksum_ms=%ld restore_ms=%ld", checksum_ms, ocf_now_ms() - began);
+    ocf_say("restored: checksum_ms=%ld restore_ms=%ld", checksum_duration_ms, ocf_now_ms() - began);
     return OCF_SUCCESS;
 }
 
@@ -733,7 +735,7 @@ static int prepare_local_definition(void)
     return rc == OCF_SUCCESS ? firmware_prepare_start(&vm.domain) : rc;
 }
 
-static int prepare_firmware(const struct state *st)
+static int prepare_definition_and_firmware(const struct state *st)
 {
     struct err e = ERR_INIT;
 
@@ -762,7 +764,7 @@ static int run_restore(struct action *a)
     }
     rc = check_vm_absent_or_preloaded(a->conn, known == RC_OK ? &st : NULL, &received);
     if (received) {
-        lock_images(a->conn, &st);
+        make_qemu_lock_disk_images(a->conn, &st);
         ocf_say("state: %s", virt_state_word(VIRT_PAUSED));
         ocf_say("restored: while it was written");
         return rc;
@@ -781,13 +783,13 @@ static int run_restore(struct action *a)
         rc = check_no_other_disk_writer(&st);
     }
     if (rc == OCF_SUCCESS) {
-        rc = prepare_firmware(&st);
+        rc = prepare_definition_and_firmware(&st);
     }
     if (rc == OCF_SUCCESS) {
-        rc = lock_and_restore_vm(a->conn, &st, ocf_now_ms() - began);
+        rc = lock_disks_and_restore_vm(a->conn, &st, ocf_now_ms() - began);
     }
     if (rc == OCF_SUCCESS) {
-        lock_images(a->conn, &st);
+        make_qemu_lock_disk_images(a->conn, &st);
     }
     return rc;
 }

@@ -22,10 +22,10 @@ static struct offer {
 } offers[OFFERS_MAX];
 static size_t n_offers;
 
-static struct offer *find_reuse_candidate(const char *from)
+static struct offer *find_reuse_candidate(const char *source_image)
 {
     for (size_t i = 0; i < n_offers; i++) {
-        if (strcmp(offers[i].from, from) == 0) {
+        if (strcmp(offers[i].from, source_image) == 0) {
             return &offers[i];
         }
     }
@@ -68,13 +68,13 @@ static bool kept_file_is_possibly_in_use(const struct origin *kept)
     return false;
 }
 
-bool reuse_add_candidate_file(const char *from, const char *to)
+bool reuse_add_candidate_file(const char *source_image, const char *destination_path)
 {
     char volume[PATH_MAX];
     struct origin kept;
 
-    if (n_offers == OFFERS_MAX || !volume_root_of_path(to, volume) ||
-        !origin_find_kept_file(from, volume, &kept)) {
+    if (n_offers == OFFERS_MAX || !volume_root_of_path(destination_path, volume) ||
+        !origin_find_kept_file(source_image, volume, &kept)) {
         return false;
     }
     if (kept.obstacle == NULL && imagelock_is_used(kept.path) != 0) {
@@ -87,13 +87,13 @@ bool reuse_add_candidate_file(const char *from, const char *to)
     if (kept_file_is_possibly_in_use(&kept)) {
         return false;
     }
-    offers[n_offers++] = (struct offer){from, kept};
+    offers[n_offers++] = (struct offer){source_image, kept};
     return true;
 }
 
-void reuse_drop_candidate_file(const char *from, const char *reason)
+void reuse_drop_candidate_file(const char *source_image, const char *reason)
 {
-    struct offer *o = find_reuse_candidate(from);
+    struct offer *o = find_reuse_candidate(source_image);
 
     if (o != NULL) {
         report_kept_file_not_reused(&o->kept, "cannot be updated: ", reason);
@@ -102,7 +102,7 @@ void reuse_drop_candidate_file(const char *from, const char *reason)
 }
 
 /* If one kept file cannot be reused, none is, because one of them might be the backing file of another. */
-void reuse_drop_all_if_backing_in_use(void)
+void reuse_none_if_any_is_a_backing_file(void)
 {
     static struct base_image bases[OFFERS_MAX];
     struct err e = ERR_INIT;
@@ -123,11 +123,11 @@ void reuse_drop_all_if_backing_in_use(void)
     }
 }
 
-uint64_t reuse_candidate_data_bytes(const char *from)
+uint64_t reuse_kept_file_allocated_bytes(const char *source_image)
 {
-    const struct offer *o = find_reuse_candidate(from);
+    const struct offer *o = find_reuse_candidate(source_image);
 
-    return o != NULL ? copy_allocated_bytes_of_file(&o->kept.st) : 0;
+    return o != NULL ? copy_estimate_bytes_for_file(&o->kept.st) : 0;
 }
 
 /* Locks the file that an earlier migration kept, and renames it to `to`. Returns its descriptor, or -1.
@@ -145,8 +145,8 @@ static int lock_and_rename_kept_file(const struct offer *o, const char *to)
         origin_format_record(path, &st, now);
     }
     if (strcmp(before, now) == 0 && access(to, F_OK) < 0 && rename(path, to) == 0) {
-        reuse_delete_origin_record(path);
-        reuse_delete_origin_record(o->from);
+        reuse_delete_kept_file_record(path);
+        reuse_delete_kept_file_record(o->from);
         return fd;
     }
     report_kept_file_not_reused(&o->kept, "is in use, or cannot be renamed", "");
@@ -157,7 +157,7 @@ static int lock_and_rename_kept_file(const struct offer *o, const char *to)
     return -1;
 }
 
-int reuse_or_create_target_file(const char *from, const char *to, bool *reused, struct err *e)
+int reuse_kept_file_or_create_target(const char *from, const char *to, bool *reused, struct err *e)
 {
     const struct offer *o = find_reuse_candidate(from);
     int fd = o != NULL ? lock_and_rename_kept_file(o, to) : -1;
@@ -167,31 +167,31 @@ int reuse_or_create_target_file(const char *from, const char *to, bool *reused, 
     return fd >= 0 ? fd : err_set(e, RC_IO, "cannot create '%s': %s", to, strerror(errno));
 }
 
-static bool origin_record_path(const char *image, char out[PATH_MAX])
+static bool path_of_kept_file_record(const char *image, char out[PATH_MAX])
 {
     return snprintf(out, PATH_MAX, "%s" ORIGIN_SUFFIX, image) < PATH_MAX;
 }
 
-void reuse_record_kept_file(const char *from, const char *to)
+void reuse_record_kept_file(const char *old_image, const char *new_image)
 {
-    AUTO_CLOSE int fd = ocf_bool("keep") ? open(from, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+    AUTO_CLOSE int fd = ocf_bool("keep") ? open(old_image, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
     char path[PATH_MAX], record[ORIGIN_SIZE];
     struct err e = ERR_INIT;
     struct stat st;
 
-    if (fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && origin_record_path(to, path)) {
-        origin_format_record(from, &st, record);
+    if (fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && path_of_kept_file_record(new_image, path)) {
+        origin_format_record(old_image, &st, record);
         if (files_replace(path, record, strlen(record), 0644, &e) != RC_OK) {
-            ocf_say("note: a move back to '%s' will need a full copy: %s", from, e.msg);
+            ocf_say("note: a move back to '%s' will need a full copy: %s", old_image, e.msg);
         }
     }
 }
 
-void reuse_delete_origin_record(const char *image)
+void reuse_delete_kept_file_record(const char *image)
 {
     char path[PATH_MAX];
 
-    if (origin_record_path(image, path)) {
+    if (path_of_kept_file_record(image, path)) {
         (void)unlink(path);
     }
 }

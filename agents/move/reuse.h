@@ -14,22 +14,22 @@
 
 #include "common/err.h"
 
-/* Looks on the volume of `to` for an old copy of the image `from` that --keep left behind, and registers
- * it as a candidate for reuse. Returns false if there is no usable one. */
-bool reuse_add_candidate_file(const char *from, const char *to);
-void reuse_drop_candidate_file(const char *from, const char *reason);
+/* Looks on the volume of `destination_path` for an old copy of the image `source_image` that --keep left
+ * behind, and registers it as a candidate for reuse. Returns false if there is no usable one. */
+bool reuse_add_candidate_file(const char *source_image, const char *destination_path);
+void reuse_drop_candidate_file(const char *source_image, const char *reason);
 /* Gives up reusing all kept files if any of them is the backing file of another image. Call this after all
- * reuse_add_candidate_file() calls and before reuse_or_create_target_file(). */
-void reuse_drop_all_if_backing_in_use(void);
+ * reuse_add_candidate_file() calls and before reuse_kept_file_or_create_target(). */
+void reuse_none_if_any_is_a_backing_file(void);
 /* Returns the space that the copy of this image saves by reusing its kept file. */
-uint64_t reuse_candidate_data_bytes(const char *from);
+uint64_t reuse_kept_file_allocated_bytes(const char *source_image);
 /* Creates `to` by renaming the kept file, or else as an empty file. Returns its descriptor, or a negative
  * error code. */
-int reuse_or_create_target_file(const char *from, const char *to, bool *reused, struct err *e);
-/* If the parameter `keep` is set, records `from` as the kept file of `to`. From then on, `from` must not
- * be written. */
-void reuse_record_kept_file(const char *from, const char *to);
+int reuse_kept_file_or_create_target(const char *from, const char *to, bool *reused, struct err *e);
+/* If the parameter `keep` is set, records `old_image` as the kept file of `new_image`. From then on,
+ * `old_image` must not be written. */
+void reuse_record_kept_file(const char *old_image, const char *new_image);
 /* Deletes the file next to `image` that records which old copy --keep left behind (common/origin.h). */
-void reuse_delete_origin_record(const char *image);
+void reuse_delete_kept_file_record(const char *image);
 
 #endif

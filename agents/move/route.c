@@ -55,29 +55,30 @@ static unsigned list_tls_routes(const char *addresses, struct route *routes, uns
 
 /* Replaces a vague TLS error with its likely cause. libvirt only logs what is wrong with a certificate,
  * and then closes the connection. */
-static const char *explain_tls_error(const char *why)
+static const char *explain_tls_error(const char *libvirt_error)
 {
-    return strstr(why, "verify peer's certificate") != NULL || strstr(why, "TLS confirmation") != NULL
+    return strstr(libvirt_error, "verify peer's certificate") != NULL ||
+                   strstr(libvirt_error, "TLS confirmation") != NULL
                ? "a host's TLS certificate is expired, revoked or not from this cluster (clusterctl validate)"
-               : why;
+               : libvirt_error;
 }
 
 /* Lists the routes to the other node's libvirt that `channel` (the migration_transport setting) allows,
  * best first. Returns their number. If that is 0, err has the reason. */
-static unsigned list_allowed_routes(enum channel channel, const char *addresses, const char *uri,
+static unsigned list_allowed_routes(enum channel channel, const char *addresses, const char *fallback_uri,
                                     struct route routes[ROUTES_MAX], struct err *err)
 {
     bool tls, other;
     unsigned n = 0;
 
     if (channel_get_allowed_route_kinds(channel, access(PKI_DIR "/host.pem", F_OK) == 0, *addresses != '\0',
-                                        uri, &tls, &other, err) != RC_OK) {
+                                        fallback_uri, &tls, &other, err) != RC_OK) {
         return 0;
     }
     n = tls ? list_tls_routes(addresses, routes, ROUTES_MAX - 1) : 0;
     if (other) {
         routes[n] = (struct route){.data_uri = "", .tls = false};
-        (void)snprintf(routes[n++].uri, sizeof routes->uri, "%s", uri);
+        (void)snprintf(routes[n++].uri, sizeof routes->uri, "%s", fallback_uri);
     } else if (n == 0) {
         (void)err_set(err, RC_REFUSED,
                       "migration_transport=tls requires an IP address for the target node, but corosync.conf "
@@ -88,12 +89,13 @@ static unsigned list_allowed_routes(enum channel channel, const char *addresses,
     return n;
 }
 
-int route_find_reachable(enum channel channel, const char *addresses, const char *uri, long ms,
-                         struct route *route, enum virt_state *state, struct err *err)
+int route_find_reachable(enum channel channel, const char *addresses, const char *fallback_uri,
+                         long timeout_ms, struct route *route, enum virt_state *vm_state_there,
+                         struct err *err)
 {
     struct route routes[ROUTES_MAX];
-    unsigned n = list_allowed_routes(channel, addresses, uri, routes, err);
-    long until = ocf_now_ms() + ms;
+    unsigned n = list_allowed_routes(channel, addresses, fallback_uri, routes, err);
+    long until = ocf_now_ms() + timeout_ms;
     char why[sizeof err->msg] = "";
     size_t len = 0;
 
@@ -105,7 +107,7 @@ int route_find_reachable(enum channel channel, const char *addresses, const char
         struct err e = ERR_INIT;
 
         *route = routes[i];
-        if (vm_ask(route->uri, share < ROUTE_MS ? share : ROUTE_MS, state, &e) == RC_OK) {
+        if (vm_ask(route->uri, share < ROUTE_MS ? share : ROUTE_MS, vm_state_there, &e) == RC_OK) {
             channel_apply_to_route(channel, route);
             return RC_OK;
         }
@@ -124,7 +126,7 @@ int route_find_reachable(enum channel channel, const char *addresses, const char
     return RC_UNREACHABLE;
 }
 
-static int print_route(struct action *a)
+static int print_reachable_libvirt_uri(struct action *a)
 {
     enum virt_state state;
     struct route route;
@@ -144,7 +146,7 @@ const struct action_row action_reach = {
     .timeout_s = 30,
     .description = "prints the URI at which this host can reach another host's libvirt. Tries the addresses "
                    "in parameter 'node_addresses' first, then the URI in parameter 'hypervisor'.",
-    .run = print_route,
+    .run = print_reachable_libvirt_uri,
 };
 
 /* ---- migration networks ---- */
@@ -210,23 +212,23 @@ static bool probe_socket_has_answered(int fd)
 }
 
 /* Waits until the preferred network answers, all probes finish, or ANSWER_MS has passed. */
-static void await_network_probes(const struct lanes *l, struct pollfd *p, bool *answers)
+static void await_network_probes(const struct lanes *l, struct pollfd *probe_sockets, bool *reachable)
 {
     long until = ocf_now_ms() + ANSWER_MS;
     unsigned open = 0;
 
     for (unsigned i = 0; i + 1 < l->n; i++) {
-        open += p[i].fd >= 0;
+        open += probe_sockets[i].fd >= 0;
     }
-    for (long left = ANSWER_MS; open > 0 && !answers[0] && left > 0; left = until - ocf_now_ms()) {
-        if (poll(p, l->n - 1, (int)left) <= 0) {
+    for (long left = ANSWER_MS; open > 0 && !reachable[0] && left > 0; left = until - ocf_now_ms()) {
+        if (poll(probe_sockets, l->n - 1, (int)left) <= 0) {
             continue;
         }
         for (unsigned i = 0; i + 1 < l->n; i++) {
-            if (p[i].fd >= 0 && p[i].revents != 0) {
-                answers[i] = probe_socket_has_answered(p[i].fd);
-                (void)close(p[i].fd);
-                p[i].fd = -1;
+            if (probe_sockets[i].fd >= 0 && probe_sockets[i].revents != 0) {
+                reachable[i] = probe_socket_has_answered(probe_sockets[i].fd);
+                (void)close(probe_sockets[i].fd);
+                probe_sockets[i].fd = -1;
                 open--;
             }
         }
@@ -293,7 +295,7 @@ bool lanes_format_current_network_uri(const struct lanes *l, char *out, size_t s
 }
 
 int lanes_add_tls_destination(const struct lanes *l, const struct route *route, virTypedParameterPtr *params,
-                              int *n, int *max)
+                              int *n_params, int *max_params)
 {
     const char *at = strstr(route->data_uri, "://");
     char host[sizeof route->data_uri];
@@ -303,7 +305,7 @@ int lanes_add_tls_destination(const struct lanes *l, const struct route *route, 
     }
     at += 3 + (at[3] == '[');
     (void)snprintf(host, sizeof host, "%.*s", (int)strcspn(at, "]"), at);
-    return virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_TLS_DESTINATION, host);
+    return virTypedParamsAddString(params, n_params, max_params, VIR_MIGRATE_PARAM_TLS_DESTINATION, host);
 }
 
 bool lanes_have_untried_network(const struct lanes *l)
@@ -321,9 +323,9 @@ bool lanes_switch_to_next_network(struct lanes *l, const char *why)
     return true;
 }
 
-void lanes_replace_network_list(struct lanes *l, const struct lanes *told)
+void lanes_replace_network_list(struct lanes *l, const struct lanes *new_list)
 {
-    struct lanes next = *told;
+    struct lanes next = *new_list;
 
     record_skipped_network(l, lanes_current_network(l), "was replaced during the migration");
     memcpy(next.passed, l->passed, sizeof next.passed);

@@ -12,16 +12,17 @@
 #include "move/transport.h"
 
 /*
- * Finds a working route to a node's libvirt within `ms` milliseconds. `addresses` is the node's
+ * Finds a working route to a node's libvirt within `timeout_ms` milliseconds. `addresses` is the node's
  * comma-separated IP addresses, or "". Tries TLS to each address if this host has a certificate, and then
- * `uri`; `channel` (the migration_transport setting) can rule out either. A route is tested by querying
- * the state of this agent's VM on that node, which is stored in *state.
+ * `fallback_uri`; `channel` (the migration_transport setting) can rule out either. A route is tested by
+ * querying the state of this agent's VM on that node, which is stored in *state.
  *
  * Returns RC_OK, RC_REFUSED if `channel` allows no route, or RC_UNREACHABLE with each route's error in
  * err.
  */
-int route_find_reachable(enum channel channel, const char *addresses, const char *uri, long ms,
-                         struct route *route, enum virt_state *state, struct err *err);
+int route_find_reachable(enum channel channel, const char *addresses, const char *fallback_uri,
+                         long timeout_ms, struct route *route, enum virt_state *vm_state_there,
+                         struct err *err);
 
 /* ---- migration networks ---- */
 
@@ -56,12 +57,12 @@ bool lanes_format_current_network_uri(const struct lanes *l, char *out, size_t s
  * network. Otherwise QEMU would check the peer's certificate against that network's address, which the
  * certificate might lack; it does contain the address used to reach libvirt. Returns 0 or -1. */
 int lanes_add_tls_destination(const struct lanes *l, const struct route *route, virTypedParameterPtr *params,
-                              int *n, int *max);
+                              int *n_params, int *max_params);
 bool lanes_have_untried_network(const struct lanes *l); /* true if untried networks remain */
 /* Records why the current network failed, and advances to the next one. Returns false if none is left. */
 bool lanes_switch_to_next_network(struct lanes *l, const char *why);
 /* Replaces the networks with a new list from clusterd. */
-void lanes_replace_network_list(struct lanes *l, const struct lanes *told);
+void lanes_replace_network_list(struct lanes *l, const struct lanes *new_list);
 /* Prints the network that was used and why others were skipped, unless the first choice was used. */
 void lanes_print_used_network(const struct lanes *l);
 

@@ -76,22 +76,23 @@ static int call_libvirt_save(void *unused)
     return rc;
 }
 
-static void send_result_to_target(bool whole)
+static void tell_target_node_save_result(bool save_complete)
 {
     if (s.followed) {
-        warm_write_save_status(files.told, whole ? GROWING_WHOLE : GROWING_GIVEN_UP, whole ? &s.state : NULL);
+        warm_write_save_status(files.told, save_complete ? GROWING_WHOLE : GROWING_GIVEN_UP,
+                               save_complete ? &s.state : NULL);
     }
     s.followed = false;
 }
 
 /* Reports a failed save without restoring the VM from the save file. Normally the VM still exists and has
  * been resumed. */
-static int report_save_failure_no_restore(enum job_end end, enum virt_state state)
+static int report_failed_save_without_restoring(enum job_end end, enum virt_state state)
 {
     if (state == VIRT_RUNNING || state == VIRT_PAUSED) {
         (void)unlink(files.tmp); /* in other VM states, the file might be the only copy of the memory */
     }
-    send_result_to_target(false);
+    tell_target_node_save_result(false);
     return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s': %s; its state on this host is now %s", vm.name,
                     end == JOB_TIMED_OUT   ? "the save timed out and was aborted"
                     : end == JOB_CANCELLED ? "the operation was cancelled"
@@ -137,19 +138,19 @@ static bool invalidate_saved_state(void)
  * If the save was cancelled, the node might have lost quorum (S2), so the VM stays paused until the
  * cluster decides to resume it. Otherwise it is resumed if it was running.
  */
-static int restore_vm_after_failed_save(const struct err *e, const char *file)
+static int restore_vm_after_failed_save(const struct err *e, const char *memory_file)
 {
     bool runs = s.state.was_running;
 
-    send_result_to_target(false);
-    if (virDomainRestoreFlags(s.conn, file, NULL, VIR_DOMAIN_SAVE_PAUSED) < 0) {
+    tell_target_node_save_result(false);
+    if (virDomainRestoreFlags(s.conn, memory_file, NULL, VIR_DOMAIN_SAVE_PAUSED) < 0) {
         return ocf_fail(OCF_ERR_GENERIC,
                         "cannot save VM '%s': %s; restarting it from its saved memory also failed: %s; the "
                         "saved memory in '%s' may be damaged; inspect that file, or cold boot the VM",
-                        vm.name, e->msg, virt_why(), file);
+                        vm.name, e->msg, virt_why(), memory_file);
     }
     runs = invalidate_saved_state() && runs && !bounded_cancelled() && resume_vm();
-    (void)unlink(file);
+    (void)unlink(memory_file);
     return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s': %s; the VM is %s%s", vm.name, e->msg,
                     runs ? "running" : "paused", runs == s.state.was_running ? " as before" : "");
 }
@@ -230,13 +231,13 @@ static void commit_saved_state_files(void)
         return;
     }
     s.failed = NULL;
-    send_result_to_target(true);
+    tell_target_node_save_result(true);
     s.fsync_ms += ocf_now_ms() - t;
 }
 
 /* After libvirt has finished with the VM, commits the save files and prints the result. If the commit
  * fails, restores the VM on this host. */
-static int publish_saved_state(void)
+static int commit_and_report_saved_state(void)
 {
     char still[40];
 
@@ -257,7 +258,7 @@ static int publish_saved_state(void)
  * vm_state_afterwards()). If the QEMU log gives the save as the reason for QEMU's last exit, the VM has
  * not run since, and the saved state is valid (S7).
  */
-static int handle_failed_save(enum job_end end, time_t since)
+static int handle_failed_save(enum job_end end, time_t save_start_time)
 {
     AUTO_DOMAIN virDomainPtr defined = NULL;
     enum virt_state state;
@@ -272,10 +273,10 @@ static int handle_failed_save(enum job_end end, time_t since)
     state = vm_state_afterwards();
     /* Trust s.warm.complete before the QEMU log, because a restarted libvirtd logs a second exit reason
      * after the real one. */
-    saved = s.warm.complete ||
-            ending_was(virDomainGetName(s.dom), s.warm.until != 0 ? "from snapshot" : "saved", since);
+    saved = s.warm.complete || ending_was(virDomainGetName(s.dom),
+                                          s.warm.until != 0 ? "from snapshot" : "saved", save_start_time);
     if (state != VIRT_ABSENT || !saved || vm_open(&conn) != OCF_SUCCESS) {
-        return report_save_failure_no_restore(end, state);
+        return report_failed_save_without_restoring(end, state);
     }
     (void)virConnectClose(s.conn);
     s.conn = conn;
@@ -283,7 +284,7 @@ static int handle_failed_save(enum job_end end, time_t since)
     if (defined != NULL) { /* undefine the domain: warm.c defines it only temporarily (S1) */
         (void)vm_adopt(defined);
     }
-    return publish_saved_state();
+    return commit_and_report_saved_state();
 }
 
 /* ---- recovering a save whose agent and child processes were killed ---- */
@@ -314,7 +315,7 @@ static bool was_save_completed(void)
 
 /* Reads the domain XML from the save file into s.live, and checks that the save completed. Two things show
  * that: libvirt refuses to read an incomplete file, and the QEMU log says why QEMU exited. */
-static int read_saved_xml(struct err *e)
+static int read_saved_xml_and_check_complete(struct err *e)
 {
     AUTO_FREE char *xml = NULL;
     int rc;
@@ -338,12 +339,12 @@ static int recover_save_after_qemu_exit(void)
     struct err e = ERR_INIT;
 
     if (was_save_metadata_written()) { /* too late to abort: the target might have loaded it all */
-        send_result_to_target(true);
+        tell_target_node_save_result(true);
         ocf_say("saved: an earlier attempt had already saved the VM before the agent was killed");
         return OCF_SUCCESS;
     }
-    if (read_saved_xml(&e) != RC_OK) {
-        send_result_to_target(false);
+    if (read_saved_xml_and_check_complete(&e) != RC_OK) {
+        tell_target_node_save_result(false);
         return ocf_fail(OCF_ERR_GENERIC,
                         "cannot save VM '%s': the agent was killed and left an incomplete saved state: %s",
                         vm.name, e.msg);
@@ -351,7 +352,7 @@ static int recover_save_after_qemu_exit(void)
     /* Only a save with the parameter `warm` is known to have begun with a running VM. After any other
      * save, clusterd decides whether to resume the VM. */
     s.state.was_running = ocf_bool("warm");
-    return publish_saved_state();
+    return commit_and_report_saved_state();
 }
 
 /* Aborts libvirt's job, if it is still running, and waits for it to end. */
@@ -378,7 +379,7 @@ static int abandon_interrupted_save(enum virt_state state)
 
     (void)unlink(files.tmp);
     (void)unlink(files.file);
-    send_result_to_target(false);
+    tell_target_node_save_result(false);
     if (runs && is_precopy_save()) {
         clear_paused_by_cluster_mark();
     }
@@ -420,15 +421,15 @@ static unsigned long long vm_memory_bytes(void)
     return used != 0 ? used : virDomainGetMaxMemory(s.dom) * 1024ull;
 }
 
-/* Returns true if the save file's volume has `need` bytes free, or if its free space is unknown. *room
- * gets the free bytes. A full volume would pause every VM that writes to it. */
-static bool has_free_space(unsigned long long need, unsigned long long *room)
+/* Returns true if the save file's volume has `needed_bytes` bytes free, or if its free space is unknown.
+ * *room gets the free bytes. A full volume would pause every VM that writes to it. */
+static bool has_free_space(unsigned long long needed_bytes, unsigned long long *free_bytes)
 {
     char folder[PATH_MAX];
 
     (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(files.file, '/') - files.file) + 1,
                    files.file);
-    return volume_check_space(folder, need, room) != RC_REFUSED;
+    return volume_check_space(folder, needed_bytes, free_bytes) != RC_REFUSED;
 }
 
 static int check_free_space(void)
@@ -480,7 +481,7 @@ static bool save_memory_while_running(enum job_end *end)
     }
     ocf_say("cold: %s", e.msg);
     s.warm.until = 0; /* makes handle_failed_save() expect the log line of an ordinary, paused save */
-    send_result_to_target(false);
+    tell_target_node_save_result(false);
     (void)unlink(files.tmp);
     return false;
 }
@@ -525,7 +526,7 @@ static int run_precopy(struct precopy *p, struct err *e)
     return rc != RC_OK && qemu_wait_end(vm.uuid, CANCEL_MS) != 0 ? rc : RC_OK;
 }
 
-static int save_vm_by_precopy(time_t since)
+static int save_vm_by_precopy(time_t save_start_time)
 {
     struct precopy p = {.dom = s.dom,
                         .live = &s.live,
@@ -540,7 +541,7 @@ static int save_vm_by_precopy(time_t since)
     precopy_mark_ended(&p);
     s.save_ms = ocf_now_ms() - began;
     if (rc == RC_OK) {
-        return publish_saved_state();
+        return commit_and_report_saved_state();
     }
     (void)snprintf(s.why, sizeof s.why, "%s", e.msg);
     (void)unlink(files.tmp);
@@ -548,7 +549,7 @@ static int save_vm_by_precopy(time_t since)
         clear_paused_by_cluster_mark();
     }
     s.state.was_running = !precopy_is_paused_by_operator(s.dom);
-    return handle_failed_save(JOB_FAILED, since);
+    return handle_failed_save(JOB_FAILED, save_start_time);
 }
 
 static int save_domain(void)
@@ -600,12 +601,12 @@ static int save_domain(void)
         end = job_run(s.dom, call_libvirt_save, NULL, ocf_now_ms() + ocf_left_ms() * 3 / 4, &remaining);
     }
     s.save_ms = ocf_now_ms() - began;
-    return end == JOB_DONE ? publish_saved_state() : handle_failed_save(end, since);
+    return end == JOB_DONE ? commit_and_report_saved_state() : handle_failed_save(end, since);
 }
 
 /* Deletes the progress file after a failure, unless the target node is reading the save as it is written
  * (warm.h) and must still learn of the failure. */
-static void drop_progress_file(void)
+static void delete_progress_file_unless_needed(void)
 {
     if (!ocf_bool("warm") || is_precopy_save()) {
         (void)unlink(files.told);
@@ -641,19 +642,19 @@ static int run_save(struct action *a)
     if (rc == OCF_SUCCESS) {
         vm_say_gone(a->conn);
     } else {
-        drop_progress_file();
+        delete_progress_file_unless_needed();
     }
     domain_fini(&s.live);
     state_fini(&s.state);
     return rc;
 }
 
-static int handle_unmet_save_precondition(struct action *a, enum action_unmet what)
+static int handle_unmet_save_precondition(struct action *a, enum action_unmet precondition)
 {
-    int rc = action_report_unmet_precondition(a, what);
+    int rc = action_report_unmet_precondition(a, precondition);
 
-    if (what == UNMET_LOOKUP) {
-        drop_progress_file();
+    if (precondition == UNMET_LOOKUP) {
+        delete_progress_file_unless_needed();
     }
     return rc;
 }

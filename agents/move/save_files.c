@@ -5,12 +5,12 @@
 #include "base/files.h"
 #include "base/ocf.h"
 
-static bool build_save_file_paths(struct save_files *f, const char *file)
+static bool build_save_file_paths(struct save_files *f, const char *state_file)
 {
-    return *file == '/' && snprintf(f->file, sizeof f->file, "%s", file) < PATH_MAX &&
-           snprintf(f->tmp, sizeof f->tmp, "%s.tmp", file) < PATH_MAX &&
-           snprintf(f->meta, sizeof f->meta, "%s.meta", file) < PATH_MAX &&
-           snprintf(f->told, sizeof f->told, "%s.told", file) < PATH_MAX;
+    return *state_file == '/' && snprintf(f->file, sizeof f->file, "%s", state_file) < PATH_MAX &&
+           snprintf(f->tmp, sizeof f->tmp, "%s.tmp", state_file) < PATH_MAX &&
+           snprintf(f->meta, sizeof f->meta, "%s.meta", state_file) < PATH_MAX &&
+           snprintf(f->told, sizeof f->told, "%s.told", state_file) < PATH_MAX;
 }
 
 int save_files_init(struct save_files *f)

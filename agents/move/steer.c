@@ -31,9 +31,9 @@
 
 /* Sets the bandwidth limit in MiB/s (0: unlimited). Returns false if libvirt refuses, for example because
  * the migration has just ended. */
-static bool set_migration_bandwidth(virDomainPtr dom, unsigned long mib)
+static bool set_migration_bandwidth(virDomainPtr dom, unsigned long mib_per_second)
 {
-    unsigned long most = mib != 0 ? mib : (unsigned long)UNLIMITED_MIB;
+    unsigned long most = mib_per_second != 0 ? mib_per_second : (unsigned long)UNLIMITED_MIB;
 
     if (virDomainMigrateSetMaxSpeed(dom, most, 0) < 0) {
         return false;
@@ -42,17 +42,17 @@ static bool set_migration_bandwidth(virDomainPtr dom, unsigned long mib)
     return true;
 }
 
-/* Reads the list of migration networks from the file in the parameter `told`, which clusterd updates
+/* Reads the list of migration networks from the file in the parameter `networks`, which clusterd updates
  * during a migration. Returns false if clusterd has sent no list since the migration began. */
-static bool read_network_update(struct lanes *told)
+static bool read_network_update(struct lanes *networks)
 {
     AUTO_CLOSE int fd = open(ocf_get("told"), O_RDONLY | O_CLOEXEC);
     char text[8192];
     ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : 0;
 
     text[n > 0 ? n : 0] = '\0';
-    lanes_parse_network_list(told, text);
-    return told->n > 1;
+    lanes_parse_network_list(networks, text);
+    return networks->n > 1;
 }
 
 static const struct lane *find_migration_network(const struct lanes *l, const char *name)
@@ -92,7 +92,7 @@ static bool should_change_network(struct steer *s, const struct pace *p)
     return s->changes_network;
 }
 
-void bandwidth_share_init(struct share *s, const struct lanes *l, virDomainPtr dom)
+void bandwidth_share_init_and_apply(struct share *s, const struct lanes *l, virDomainPtr dom)
 {
     *s = (struct share){.lanes = l, .mib = read_bandwidth_limit(l)};
     (void)set_migration_bandwidth(dom, s->mib);
@@ -273,12 +273,12 @@ static void scale_downtime_limit(struct steer *s, const struct pace *p)
     }
 }
 
-static struct converge_facts collect_converge_facts(const struct steer *s, unsigned long long left)
+static struct converge_facts collect_converge_facts(const struct steer *s, unsigned long long bytes_left)
 {
     long time_ms = s->until - ocf_now_ms();
 
     return (struct converge_facts){.pass = s->pass,
-                                   .left = left,
+                                   .left = bytes_left,
                                    .was = s->left,
                                    .rate = s->speed,
                                    .dirty = s->dirty,
@@ -292,14 +292,14 @@ static struct converge_facts collect_converge_facts(const struct steer *s, unsig
                                    .may_post_copy = s->may_post_copy};
 }
 
-/* When QEMU begins a new pass over the memory, with `left` bytes to copy, decides and applies the measures
- * that help the migration converge. Returns false to abort the migration. */
-static bool apply_convergence_steps_for_pass(struct steer *s, unsigned long long left)
+/* When QEMU begins a new pass over the memory, with `bytes_left` bytes to copy, decides and applies the
+ * measures that help the migration converge. Returns false to abort the migration. */
+static bool apply_convergence_steps_for_pass(struct steer *s, unsigned long long bytes_left)
 {
     struct converge_next next;
 
     do {
-        struct converge_facts f = collect_converge_facts(s, left);
+        struct converge_facts f = collect_converge_facts(s, bytes_left);
 
         next = converge_decide_next_step(&f);
         if (!apply_converge_step(s, &next)) {
@@ -452,7 +452,7 @@ static bool fail_with_reason(char *why, size_t size, const char *reason)
  * runs on the source again. The agent keeps the VM's lock while it waits, so the claims on both nodes
  * remain. clusterd terminates the agent if the target node is lost.
  */
-bool post_copy_await_resumable(struct steer *s, const char *uri, char *why, size_t size)
+bool post_copy_await_resumable(struct steer *s, const char *target_uri, char *why, size_t size)
 {
     for (;;) {
         enum virt_state here;
@@ -467,11 +467,11 @@ bool post_copy_await_resumable(struct steer *s, const char *uri, char *why, size
             return fail_with_reason(
                 why, size, "the interrupted post-copy migration could not be resumed before the timeout");
         }
-        if (vm_state_at(uri) == VIRT_ABSENT) {
+        if (vm_state_at(target_uri) == VIRT_ABSENT) {
             return fail_with_reason(why, size, "QEMU has exited on the target node");
         }
         local = query_resume_support_in_child(ocf_get("hypervisor"));
-        remote = query_resume_support_in_child(uri);
+        remote = query_resume_support_in_child(target_uri);
         if (RESUME_FLAG == 0 || local == CANNOT_RESUME || remote == CANNOT_RESUME) {
             return fail_with_reason(why, size,
                                     "libvirt 11.2, 11.3 and versions before 8.5 cannot resume a migration");

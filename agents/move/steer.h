@@ -25,7 +25,7 @@ struct share {
 
 /* Sets the bandwidth limit for a migration that is about to start on lanes_current_network(), replacing any
  * limit left by an earlier migration. */
-void bandwidth_share_init(struct share *s, const struct lanes *l, virDomainPtr dom);
+void bandwidth_share_init_and_apply(struct share *s, const struct lanes *l, virDomainPtr dom);
 
 struct steer {
     virDomainPtr dom;
@@ -100,9 +100,9 @@ static inline bool libvirt_can_resume_post_copy(unsigned long version)
 }
 
 /*
- * After a failure in post-copy, waits until the migration to the libvirt at `uri` can be resumed. Returns
- * false if resuming is impossible, with the reason in `why`, or if it is not needed.
+ * After a failure in post-copy, waits until the migration to the libvirt at `target_uri` can be resumed.
+ * Returns false if resuming is impossible, with the reason in `why`, or if it is not needed.
  */
-bool post_copy_await_resumable(struct steer *s, const char *uri, char *why, size_t size);
+bool post_copy_await_resumable(struct steer *s, const char *target_uri, char *why, size_t size);
 
 #endif

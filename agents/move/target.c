@@ -41,7 +41,7 @@ struct slice disk_slice_range(const struct domain_disk *k)
     return (struct slice){get_number_attribute(n, "offset"), get_number_attribute(n, "size")};
 }
 
-static int fail_no_driver(const char *disk, struct err *e)
+static int fail_unsupported_storage_type(const char *disk, struct err *e)
 {
     return err_set(e, RC_REFUSED, "the storage type of '%s' does not support this kind of copy", disk);
 }
@@ -75,7 +75,7 @@ char *target_build_qemu_filename(const char *disk, struct slice part, struct err
     if (part.size == 0 && (disk[0] == '/' || driver == NULL)) {
         text = strdup(net_disk_format_url(disk, url) ? url : disk);
     } else if (driver == NULL) {
-        (void)fail_no_driver(disk, e);
+        (void)fail_unsupported_storage_type(disk, e);
         return NULL;
     } else {
         text = build_qemu_json_filename(driver, disk, part);
@@ -127,7 +127,7 @@ xmlNode *target_build_disk_xml(const char *disk, struct slice part, struct err *
     const struct target_driver *driver = target_find_driver_for_disk(disk);
     xmlNode *n = xmlNewNode(NULL, X("disk")), *source = xmlNewChild(n, NULL, X("source"), NULL);
     int rc = source == NULL   ? err_set(e, RC_NO_MEMORY, "out of memory")
-             : driver == NULL ? fail_no_driver(disk, e)
+             : driver == NULL ? fail_unsupported_storage_type(disk, e)
                               : driver->describe(disk, source, e);
 
     if (rc != RC_OK || driver == NULL) {
@@ -158,11 +158,11 @@ int target_activate_logical_volume(const char *disk, bool *activated, struct err
     return RC_OK;
 }
 
-void target_deactivate_logical_volume(const char *disk, bool activated)
+void target_deactivate_logical_volume(const char *disk, bool was_activated_here)
 {
     struct err e = ERR_INIT;
 
-    if (activated && lvm_volume_activate(disk, false, &e) != RC_OK) {
+    if (was_activated_here && lvm_volume_activate(disk, false, &e) != RC_OK) {
         ocf_say("note: cannot deactivate logical volume '%s' on this host: %s", disk, e.msg);
     }
 }
@@ -187,9 +187,9 @@ static int check_target_disk_unused(const struct target_driver *driver, const ch
     return rc == RC_OK ? disk_keeper_check_disk_unlocked(disk, e) : rc;
 }
 
-/* Checks that both ends of the disk are zero, or with `write` overwrites them with zeros. Returns
+/* Checks that both ends of the disk are zero, or with `overwrite` overwrites them with zeros. Returns
  * RC_REFUSED if the check finds data. */
-static int check_or_zero_disk_ends(const char *disk, uint64_t size, bool write, struct err *e)
+static int check_or_zero_disk_ends(const char *disk, uint64_t size, bool overwrite, struct err *e)
 {
     uint64_t edge = size < EDGE ? size : EDGE;
     char zeros[120];
@@ -208,10 +208,10 @@ static int check_or_zero_disk_ends(const char *disk, uint64_t size, bool write, 
         if (part == NULL) {
             return e->rc;
         }
-        status = program_run_for_exit_status(write ? convert : compare, environ, e);
+        status = program_run_for_exit_status(overwrite ? convert : compare, environ, e);
         free(part);
     }
-    if (status == 1 && !write) {
+    if (status == 1 && !overwrite) {
         (void)err_set(e, RC_REFUSED, "target disk '%s' is not empty (D12)", disk);
         err_hint(
             e, "name another disk, or if its data is not needed, overwrite its first and last %s with zeros",
@@ -219,7 +219,7 @@ static int check_or_zero_disk_ends(const char *disk, uint64_t size, bool write, 
         return RC_REFUSED;
     }
     if (status != 0) {
-        return fail_qemu_img(write ? "write" : "read", disk, e);
+        return fail_qemu_img(overwrite ? "write" : "read", disk, e);
     }
     *e = (struct err)ERR_INIT;
     return RC_OK;
@@ -227,35 +227,36 @@ static int check_or_zero_disk_ends(const char *disk, uint64_t size, bool write, 
 
 /* Returns true if the cluster has recorded (in the parameter `checked`) that the disk with this ID was
  * empty when it was chosen as the destination for this VM. */
-static bool was_disk_verified_empty(uint64_t id)
+static bool was_disk_verified_empty(uint64_t disk_id)
 {
     const char *at = ocf_get("checked");
 
     for (char *end; *at != '\0'; at = end + (*end != '\0')) {
-        if (strtoull(at, &end, 10) == id) {
+        if (strtoull(at, &end, 10) == disk_id) {
             return true;
         }
     }
     return false;
 }
 
-static int check_target_large_enough(const char *disk, uint64_t bytes, uint64_t *size, struct err *e)
+static int check_target_large_enough(const char *disk, uint64_t needed_bytes, uint64_t *actual_bytes,
+                                     struct err *e)
 {
-    int rc = target_get_virtual_size(disk, (struct slice){0, 0}, "raw", size, e);
+    int rc = target_get_virtual_size(disk, (struct slice){0, 0}, "raw", actual_bytes, e);
 
-    if (rc == RC_OK && *size < bytes) {
+    if (rc == RC_OK && *actual_bytes < needed_bytes) {
         rc = err_set(e, RC_REFUSED, "target disk '%s' is too small: it has %s, and needs %s more", disk,
-                     size_text(*size).text, size_text(bytes - *size).text);
-        err_hint(e, "enlarge it to at least %" PRIu64 " bytes, or name another disk", bytes);
+                     size_text(*actual_bytes).text, size_text(needed_bytes - *actual_bytes).text);
+        err_hint(e, "enlarge it to at least %" PRIu64 " bytes, or name another disk", needed_bytes);
     }
     return rc;
 }
 
 /* Checks an existing disk that the operator named as the destination: that nothing else uses it, that it
- * can be identified, and that it holds at least `bytes`. Its contents are not checked. Sets *size to its
- * size, and *id to a hash of its name and identity. */
-static int check_user_chosen_target_disk(const char *disk, uint64_t bytes, uint64_t *size, uint64_t *id,
-                                         struct err *e)
+ * can be identified, and that it holds at least `needed_bytes`. Its contents are not checked. Sets *size to
+ * its size, and *id to a hash of its name and identity. */
+static int check_user_chosen_target_disk(const char *disk, uint64_t needed_bytes, uint64_t *actual_bytes,
+                                         uint64_t *id, struct err *e)
 {
     const struct target_driver *driver = target_find_driver_for_disk(disk);
     char identity[DISK_ID_SIZE] = "";
@@ -263,21 +264,21 @@ static int check_user_chosen_target_disk(const char *disk, uint64_t bytes, uint6
     int rc;
 
     if (driver == NULL || driver->check == NULL) {
-        return fail_no_driver(disk, e);
+        return fail_unsupported_storage_type(disk, e);
     }
     rc = check_target_disk_unused(driver, disk, e);
     rc = rc == RC_OK ? driver->check(disk, identity, e) : rc;
     *id = hash_bytes(h, identity, strlen(identity)).lo >> 1;
-    return rc == RC_OK ? check_target_large_enough(disk, bytes, size, e) : rc;
+    return rc == RC_OK ? check_target_large_enough(disk, needed_bytes, actual_bytes, e) : rc;
 }
 
-static int prepare_user_chosen_target_disk(const char *disk, uint64_t bytes, struct err *e)
+static int prepare_user_chosen_target_disk(const char *disk, uint64_t needed_bytes, struct err *e)
 {
     uint64_t size = 0, id = 0;
     bool activated;
     int rc = target_activate_logical_volume(disk, &activated, e);
 
-    rc = rc == RC_OK ? check_user_chosen_target_disk(disk, bytes, &size, &id, e) : rc;
+    rc = rc == RC_OK ? check_user_chosen_target_disk(disk, needed_bytes, &size, &id, e) : rc;
     /* A disk verified earlier holds only this VM's partial copy, so it is zeroed. */
     rc = rc == RC_OK ? check_or_zero_disk_ends(disk, size, was_disk_verified_empty(id), e) : rc;
     target_deactivate_logical_volume(disk, activated);
@@ -289,7 +290,7 @@ static int prepare_user_chosen_target_disk(const char *disk, uint64_t bytes, str
 
 /* ---- all destination disks, whether created here or named by the operator ---- */
 
-int target_prepare_disk_for_copy(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
+int target_prepare_disk_for_copy(const char *disk, uint64_t virtual_size, uint64_t data_bytes, struct err *e)
 {
     const struct target_driver *driver = target_find_driver_for_disk(disk);
     /* Checks that libvirt can use the disk. */
@@ -301,28 +302,30 @@ int target_prepare_disk_for_copy(const char *disk, uint64_t bytes, uint64_t data
     }
     xmlFreeNode(described);
     if (disk_is_user_named_device_or_network(disk)) {
-        return prepare_user_chosen_target_disk(disk, bytes, e);
+        return prepare_user_chosen_target_disk(disk, virtual_size, e);
     }
-    rc = driver->create != NULL ? driver->create(disk, bytes, data, e) : fail_no_driver(disk, e);
+    rc = driver->create != NULL ? driver->create(disk, virtual_size, data_bytes, e)
+                                : fail_unsupported_storage_type(disk, e);
     if (rc == RC_OK) {
-        ocf_say("made: %s: %" PRIu64 " bytes", disk, bytes);
+        ocf_say("made: %s: %" PRIu64 " bytes", disk, virtual_size);
     }
     return rc;
 }
 
-int target_verify_disk_before_copy(const char *disk, uint64_t bytes, struct slice *part, struct err *e)
+int target_verify_disk_before_copy(const char *disk, uint64_t needed_bytes, struct slice *usable_part,
+                                   struct err *e)
 {
     bool named = disk_is_user_named_device_or_network(disk);
     uint64_t size = 0, id = 0;
-    int rc = named ? check_user_chosen_target_disk(disk, bytes, &size, &id, e)
-                   : check_target_large_enough(disk, bytes, &size, e);
+    int rc = named ? check_user_chosen_target_disk(disk, needed_bytes, &size, &id, e)
+                   : check_target_large_enough(disk, needed_bytes, &size, e);
 
     if (rc == RC_OK && named && *ocf_get("checked") != '\0' && !was_disk_verified_empty(id)) {
         rc = err_set(e, RC_REFUSED, "'%s' on this host is not the disk that was checked for the copy (D1)",
                      disk);
     }
     rc = rc == RC_OK && named ? check_or_zero_disk_ends(disk, size, false, e) : rc;
-    *part = (struct slice){0, size > bytes ? bytes : 0};
+    *usable_part = (struct slice){0, size > needed_bytes ? needed_bytes : 0};
     return rc;
 }
 

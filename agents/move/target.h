@@ -60,17 +60,19 @@ int target_get_virtual_size(const char *disk, struct slice part, const char *for
 
 /* Activates a logical volume that is inactive on this host, and sets *activated. Other disks need nothing. */
 int target_activate_logical_volume(const char *disk, bool *activated, struct err *e);
-void target_deactivate_logical_volume(const char *disk, bool activated);
+void target_deactivate_logical_volume(const char *disk, bool was_activated_here);
 
-/* Creates the destination disk before a copy; `bytes` is its size, and `data` how much will be written. An
- * existing disk that the operator named is checked instead (D12), and reported in a "checked:" line. */
-int target_prepare_disk_for_copy(const char *disk, uint64_t bytes, uint64_t data, struct err *e);
+/* Creates the destination disk before a copy; `virtual_size` is its size, and `data_bytes` how much will be
+ * written. An existing disk that the operator named is checked instead (D12), and reported in a "checked:"
+ * line. */
+int target_prepare_disk_for_copy(const char *disk, uint64_t virtual_size, uint64_t data_bytes, struct err *e);
 /*
  * Checks the destination disk immediately before the first write; a logical volume must already be active.
  * For an existing disk that the operator named, repeats the checks of target_prepare_disk_for_copy(). If
- * the disk is larger than `bytes`, *part gets the slice that keeps the guest's disk size unchanged.
+ * the disk is larger than `needed_bytes`, *part gets the slice that keeps the guest's disk size unchanged.
  */
-int target_verify_disk_before_copy(const char *disk, uint64_t bytes, struct slice *part, struct err *e);
+int target_verify_disk_before_copy(const char *disk, uint64_t needed_bytes, struct slice *usable_part,
+                                   struct err *e);
 /* Returns a <disk> element with the type and <source> of a copy's destination, which can also be a plain
  * file. The caller frees it. On failure, returns NULL and sets e. */
 xmlNode *target_build_disk_xml(const char *disk, struct slice part, struct err *e);

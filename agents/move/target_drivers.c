@@ -48,20 +48,21 @@ static void file_set_qemu_options(const char *disk, json_object *options)
 
 /* ---- block devices: LUNs and logical volumes ---- */
 
-static int device_create_disk(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
+static int device_create_logical_volume(const char *disk, uint64_t virtual_size, uint64_t data_bytes,
+                                        struct err *e)
 {
-    (void)data;
-    return lvm_volume_create(disk, vm.uuid, bytes, e);
+    (void)data_bytes;
+    return lvm_volume_create(disk, vm.uuid, virtual_size, e);
 }
 
-static int device_remove_disk(const char *disk, struct err *e)
+static int device_remove_logical_volume(const char *disk, struct err *e)
 {
     int rc = lvm_is_volume_path(disk) ? lvm_volume_remove(disk, vm.uuid, e) : RC_NOT_FOUND;
 
     /* A path /dev/NAME/DISK looks like a logical volume, but /dev/NAME might be a directory of LUNs, and
      * LVM then fails. So if the cluster did not generate the name, refuse instead of failing: a retry
      * would not help. */
-    if ((rc == RC_FAILED || rc == RC_NOT_FOUND) && !disk_name_is_generated(disk)) {
+    if ((rc == RC_FAILED || rc == RC_NOT_FOUND) && !disk_name_is_cluster_generated(disk)) {
         return err_set(e, RC_REFUSED, "the cluster does not delete a block device that it did not create");
     }
     return rc;
@@ -105,13 +106,13 @@ static int device_check_and_get_id(const char *disk, char id[DISK_ID_SIZE], stru
     return check_device_not_in_use(disk, e);
 }
 
-/* Returns true if the disk ID `part` equals `whole` or is a partition of it. A partition's ID is its LUN's
- * ID followed by " part N". */
-static bool is_same_disk_or_its_partition(const char *whole, const char *part)
+/* Returns true if the disk ID `other_id` equals `disk_id` or is a partition of it. A partition's ID is its
+ * LUN's ID followed by " part N". */
+static bool is_same_disk_or_its_partition(const char *disk_id, const char *other_id)
 {
-    size_t len = strlen(whole);
+    size_t len = strlen(disk_id);
 
-    return strncmp(whole, part, len) == 0 && (part[len] == '\0' || part[len] == ' ');
+    return strncmp(disk_id, other_id, len) == 0 && (other_id[len] == '\0' || other_id[len] == ' ');
 }
 
 static bool device_is_same_disk(const char *disk, const char *other)
@@ -265,17 +266,18 @@ static void find_disk_secret_uuid(const char *disk, char uuid[VIR_UUID_STRING_BU
 
 /* Gets the Ceph user from a libvirt secret, because a Ceph volume's configuration names only the secret
  * and not the user. By convention, the secret's usage name is "client.NAME". */
-static int ceph_user_from_secret(const char *uuid, char user[USER_SIZE], struct err *e)
+static int ceph_user_from_secret(const char *secret_uuid, char user[USER_SIZE], struct err *e)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
     int rc = virt_open(ocf_get("hypervisor"), false, &conn, e);
-    virSecretPtr secret = rc == RC_OK ? virSecretLookupByUUIDString(conn, uuid) : NULL;
+    virSecretPtr secret = rc == RC_OK ? virSecretLookupByUUIDString(conn, secret_uuid) : NULL;
     const char *name = secret != NULL ? virSecretGetUsageID(secret) : NULL;
 
     if (rc == RC_OK && name == NULL) {
-        rc = err_set(e, RC_NOT_FOUND, "cannot find libvirt secret %s on this host: %s", uuid, virt_why());
+        rc = err_set(e, RC_NOT_FOUND, "cannot find libvirt secret %s on this host: %s", secret_uuid,
+                     virt_why());
     } else if (name != NULL && strncmp(name, CLIENT, strlen(CLIENT)) != 0) {
-        rc = err_set(e, RC_REFUSED, "libvirt secret %s does not name its Ceph user", uuid);
+        rc = err_set(e, RC_REFUSED, "libvirt secret %s does not name its Ceph user", secret_uuid);
         err_hint(e, "define the secret with <usage type='ceph'><name>client.USER</name></usage>");
     } else if (name != NULL) {
         name += strlen(CLIENT);
@@ -289,7 +291,7 @@ static int ceph_user_from_secret(const char *uuid, char user[USER_SIZE], struct 
 
 /* Chooses the Ceph user for Ceph's and QEMU's tools, which cannot read libvirt's secret. Uses the secret's
  * user if this host has that keyring, and otherwise "admin". */
-static void ceph_user_for_tools(const char *disk, char user[USER_SIZE])
+static void choose_ceph_user_for_cli_tools(const char *disk, char user[USER_SIZE])
 {
     char uuid[VIR_UUID_STRING_BUFLEN], keyring[USER_SIZE + 40];
     struct err ignored = ERR_INIT;
@@ -306,9 +308,11 @@ static void ceph_user_for_tools(const char *disk, char user[USER_SIZE])
 
 /* Checks the pool's free space, because a full pool blocks every VM that writes to it. Succeeds if Ceph
  * does not report the free space. */
-static int check_pool_space(const char *disk, const char *user, uint64_t data, struct err *e)
+static int check_ceph_pool_free_space(const char *disk, const char *ceph_user, uint64_t needed_bytes,
+                                      struct err *e)
 {
-    const char *const args[] = {"timeout", "-k1", "15", "ceph", "--id", user, "df", "--format", "json", NULL};
+    const char *const args[] = {"timeout", "-k1", "15",       "ceph", "--id",
+                                ceph_user, "df",  "--format", "json", NULL};
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     AUTO_JSON json_object *df = NULL;
     json_object *pools;
@@ -326,12 +330,13 @@ static int check_pool_space(const char *disk, const char *user, uint64_t data, s
         const char *name = json_object_get_string(json_object_object_get(one, "name"));
         uint64_t room = (uint64_t)json_object_get_int64(avail);
 
-        if (name != NULL && strcmp(name, pool) == 0 && avail != NULL && room < data + VOLUME_RESERVE) {
+        if (name != NULL && strcmp(name, pool) == 0 && avail != NULL &&
+            room < needed_bytes + VOLUME_RESERVE) {
             (void)err_set(
                 e, RC_REFUSED,
                 "not enough free space: the disk needs %s, but Ceph pool '%s' has %s free, including "
                 "%s reserved for running VMs",
-                size_text(data).text, pool, size_text(room).text, size_text(VOLUME_RESERVE).text);
+                size_text(needed_bytes).text, pool, size_text(room).text, size_text(VOLUME_RESERVE).text);
             err_hint(e, "free some space in the pool (ceph df), or choose another volume");
             return RC_REFUSED;
         }
@@ -339,16 +344,16 @@ static int check_pool_space(const char *disk, const char *user, uint64_t data, s
     return RC_OK;
 }
 
-static int rbd_create_disk(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
+static int rbd_create_disk(const char *disk, uint64_t virtual_size, uint64_t data_bytes, struct err *e)
 {
     char user[USER_SIZE], size[24];
     const char *const args[] = {"rbd", "create",           "--id", user, "--size", size,
                                 "--",  disk + strlen(RBD), NULL};
     int rc;
 
-    ceph_user_for_tools(disk, user);
-    (void)snprintf(size, sizeof size, "%" PRIu64 "B", bytes);
-    rc = check_pool_space(disk, user, data, e);
+    choose_ceph_user_for_cli_tools(disk, user);
+    (void)snprintf(size, sizeof size, "%" PRIu64 "B", virtual_size);
+    rc = check_ceph_pool_free_space(disk, user, data_bytes, e);
     if (rc == RC_OK && (rc = program_run_with_timeout(args, CREATE_S, e)) != RC_OK) {
         err_hint(e, "this host needs the package ceph-common, and the Ceph user's keyring in /etc/ceph");
     }
@@ -363,10 +368,10 @@ static int rbd_remove_disk(const char *disk, struct err *e)
                                 user,      "--no-progress", "--",     image, NULL};
     int status;
 
-    if (!disk_name_is_generated(disk) || strstr(disk, vm.uuid) == NULL) {
+    if (!disk_name_is_cluster_generated(disk) || strstr(disk, vm.uuid) == NULL) {
         return err_set(e, RC_REFUSED, "the cluster deletes only Ceph images that it created for this VM");
     }
-    ceph_user_for_tools(disk, user);
+    choose_ceph_user_for_cli_tools(disk, user);
     status = program_run_for_exit_status(args, environ, e); /* rbd exits with an errno */
     if (status == EBUSY) {
         return err_set(e, RC_BUSY, "a Ceph client still has the image open");
@@ -420,7 +425,7 @@ static void rbd_set_qemu_options(const char *disk, json_object *options)
     char name[NET_DISK_SIZE], user[USER_SIZE], *rest = name;
 
     (void)snprintf(name, sizeof name, "%s", disk + strlen(RBD));
-    ceph_user_for_tools(disk, user);
+    choose_ceph_user_for_cli_tools(disk, user);
     set_qemu_block_option(options, "driver", "rbd");
     set_qemu_block_option(options, "user", user);
     set_qemu_block_option(options, "pool", strsep(&rest, "/"));
@@ -433,8 +438,8 @@ static void rbd_set_qemu_options(const char *disk, json_object *options)
 /* ---- the driver table; the first matching prefix wins ---- */
 
 static const struct target_driver drivers[] = {
-    {"/dev/", "block", device_create_disk, device_remove_disk, device_check_and_get_id, device_is_same_disk,
-     device_fill_source_xml, device_set_qemu_options},
+    {"/dev/", "block", device_create_logical_volume, device_remove_logical_volume, device_check_and_get_id,
+     device_is_same_disk, device_fill_source_xml, device_set_qemu_options},
     {"/", "file", NULL, NULL, NULL, NULL, file_fill_source_xml, file_set_qemu_options},
     {RBD, "network", rbd_create_disk, rbd_remove_disk, rbd_check_and_get_id, NULL, rbd_fill_source_xml,
      rbd_set_qemu_options},

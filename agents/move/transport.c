@@ -58,14 +58,14 @@ static int refuse_conflicting_uri(const char *uri, const char *word, struct err 
 }
 
 int channel_get_allowed_route_kinds(enum channel c, bool has_certificate, bool has_addresses, const char *uri,
-                                    bool *tls, bool *other, struct err *e)
+                                    bool *try_tls_addresses, bool *try_uri, struct err *e)
 {
-    *tls = c != CHANNEL_SSH && has_certificate && has_addresses;
-    *other = c != CHANNEL_TLS || uri_uses_transport(uri, "tls");
+    *try_tls_addresses = c != CHANNEL_SSH && has_certificate && has_addresses;
+    *try_uri = c != CHANNEL_TLS || uri_uses_transport(uri, "tls");
     if (c == CHANNEL_SSH && !uri_uses_transport(uri, "ssh")) {
         return refuse_conflicting_uri(uri, "ssh", e);
     }
-    if (*tls || *other) {
+    if (*try_tls_addresses || *try_uri) {
         return RC_OK;
     }
     if (!has_addresses) {
@@ -85,9 +85,9 @@ void channel_apply_to_route(enum channel c, struct route *route)
     route->tunnelled = c == CHANNEL_SSH;
 }
 
-int channel_check_supports_method(enum channel c, bool rdma, bool parallel, struct err *e)
+int channel_check_supports_method(enum channel c, bool wants_rdma, bool wants_parallel_streams, struct err *e)
 {
-    if (rdma && (c == CHANNEL_TLS || c == CHANNEL_SSH)) {
+    if (wants_rdma && (c == CHANNEL_TLS || c == CHANNEL_SSH)) {
         (void)err_set(e, RC_REFUSED,
                       "RDMA is not encrypted, so it cannot be used with migration_transport=%s",
                       channel_words[c]);
@@ -95,7 +95,7 @@ int channel_check_supports_method(enum channel c, bool rdma, bool parallel, stru
                     "unencrypted migration: clusterctl option set migration_transport=plain");
         return RC_REFUSED;
     }
-    if (parallel && c == CHANNEL_SSH) {
+    if (wants_parallel_streams && c == CHANNEL_SSH) {
         (void)err_set(e, RC_REFUSED,
                       "parallel migration streams cannot be used with migration_transport=ssh");
         err_hint(e, "choose another method (clusterctl option set migration_method=auto), or use TLS: "
@@ -105,7 +105,7 @@ int channel_check_supports_method(enum channel c, bool rdma, bool parallel, stru
     return RC_OK;
 }
 
-const char *channel_name_for_route(const struct route *route, bool rdma)
+const char *channel_name_used_for_memory(const struct route *route, bool rdma)
 {
     return route->tunnelled ? "ssh" : route->tls && !rdma ? "tls" : "plain";
 }
@@ -118,7 +118,7 @@ static const char *const transport_words[] = {
 #undef X
 };
 
-enum transport transport_parse(const char *word)
+enum transport transport_parse_migration_method(const char *word)
 {
     return (enum transport)find_word(transport_words, TRANSPORT_COUNT, word);
 }
@@ -128,7 +128,7 @@ bool transport_should_compress(unsigned long long link_rate, unsigned long long 
     return link_rate < SLOW_LINK_RATE && left_ms > WORTH_MS;
 }
 
-enum transport transport_choose(const struct transport_facts *f)
+enum transport transport_choose_single_or_parallel(const struct transport_facts *f)
 {
     return f->tls && f->memory >= LARGE && !f->post_copy ? TRANSPORT_PARALLEL : TRANSPORT_SINGLE;
 }
@@ -152,7 +152,7 @@ static bool host_has_rdma_adapter(virConnectPtr conn)
     return has;
 }
 
-int transport_check_rdma_usable(virDomainPtr dom, const char *there, struct err *e)
+int transport_check_rdma_usable(virDomainPtr dom, const char *target_uri, struct err *e)
 {
     virConnectPtr conn = NULL;
     AUTO_FREE char *xml = NULL;
@@ -161,7 +161,7 @@ int transport_check_rdma_usable(virDomainPtr dom, const char *there, struct err 
     if (!host_has_rdma_adapter(virDomainGetConnect(dom))) {
         return err_set(e, RC_REFUSED, "the source node has no RDMA-capable network adapter");
     }
-    if (virt_open(there, true, &conn, e) != RC_OK) {
+    if (virt_open(target_uri, true, &conn, e) != RC_OK) {
         return RC_UNREACHABLE;
     }
     limited = host_has_rdma_adapter(conn);
@@ -193,10 +193,10 @@ enum method method_for_transport(enum transport t)
 
 enum method method_for_slow_link(const struct method_facts *f)
 {
-    return f->mt ? METHOD_MT : method_fallback_after(METHOD_MT, f);
+    return f->mt ? METHOD_MT : method_fallback_if_refused(METHOD_MT, f);
 }
 
-enum method method_fallback_after(enum method m, const struct method_facts *f)
+enum method method_fallback_if_refused(enum method m, const struct method_facts *f)
 {
     if (m == METHOD_MT && f->streams) {
         return METHOD_ZSTD;
@@ -233,7 +233,7 @@ const char *method_text(enum method m)
     return texts[m];
 }
 
-bool method_error_is_unsupported(int code, const char *message)
+bool method_error_means_unsupported(int code, const char *message)
 {
     /* When QEMU rejects an option, libvirt has no specific error code. So look for the QMP command's name
      * in the message; that name is never translated. */
@@ -242,38 +242,43 @@ bool method_error_is_unsupported(int code, const char *message)
            strstr(message, "migrate-set-parameters") != NULL;
 }
 
-static int add_compression_params(enum method m, virTypedParameterPtr *params, int *n, int *max)
+static int add_compression_params(enum method m, virTypedParameterPtr *params, int *n_params, int *max_params)
 {
-    int rc = virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION,
+    int rc = virTypedParamsAddString(params, n_params, max_params, VIR_MIGRATE_PARAM_COMPRESSION,
                                      m == METHOD_ZSTD ? "zstd" : "xbzrle");
 
     if (m == METHOD_ZSTD) {
         return rc; /* zstd needs no level parameter: the default is the fastest */
     }
-    rc = rc == 0 ? virTypedParamsAddULLong(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION_XBZRLE_CACHE, CACHE)
+    rc = rc == 0 ? virTypedParamsAddULLong(params, n_params, max_params,
+                                           VIR_MIGRATE_PARAM_COMPRESSION_XBZRLE_CACHE, CACHE)
                  : rc;
     if (m == METHOD_XBZRLE) {
         return rc;
     }
-    rc = rc == 0 ? virTypedParamsAddString(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION, "mt") : rc;
-    rc = rc == 0 ? virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION_MT_THREADS, PACK_THREAD)
+    rc = rc == 0 ? virTypedParamsAddString(params, n_params, max_params, VIR_MIGRATE_PARAM_COMPRESSION, "mt")
                  : rc;
-    return rc == 0 ? virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION_MT_LEVEL, PACK_LEVEL)
+    rc = rc == 0 ? virTypedParamsAddInt(params, n_params, max_params,
+                                        VIR_MIGRATE_PARAM_COMPRESSION_MT_THREADS, PACK_THREAD)
+                 : rc;
+    return rc == 0 ? virTypedParamsAddInt(params, n_params, max_params,
+                                          VIR_MIGRATE_PARAM_COMPRESSION_MT_LEVEL, PACK_LEVEL)
                    : rc;
 }
 
-int method_add_migration_params(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n,
-                                int *max)
+int method_add_migration_params(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n_params,
+                                int *max_params)
 {
     int rc = 0;
 
     if (method_is_parallel(m)) {
         *flags |= VIR_MIGRATE_PARALLEL;
-        rc = virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_PARALLEL_CONNECTIONS, STREAMS);
+        rc = virTypedParamsAddInt(params, n_params, max_params, VIR_MIGRATE_PARAM_PARALLEL_CONNECTIONS,
+                                  STREAMS);
     }
     if (rc == 0 && method_compresses(m)) {
         *flags |= VIR_MIGRATE_COMPRESSED;
-        rc = add_compression_params(m, params, n, max);
+        rc = add_compression_params(m, params, n_params, max_params);
     }
     return rc;
 }

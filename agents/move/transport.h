@@ -47,17 +47,18 @@ enum channel channel_parse(const char *word);
  * `uri`. Returns RC_OK, or RC_REFUSED with a hint in e if neither is allowed.
  */
 int channel_get_allowed_route_kinds(enum channel c, bool has_certificate, bool has_addresses, const char *uri,
-                                    bool *tls, bool *other, struct err *e);
+                                    bool *try_tls_addresses, bool *try_uri, struct err *e);
 
 /* Sets the route's `tls` and `tunnelled` fields as the migration_transport setting `c` requires. */
 void channel_apply_to_route(enum channel c, struct route *route);
 
 /* Checks that the migration_transport setting `c` allows RDMA or parallel streams, if requested. Returns
  * RC_OK, or RC_REFUSED with a hint in e. */
-int channel_check_supports_method(enum channel c, bool rdma, bool parallel, struct err *e);
+int channel_check_supports_method(enum channel c, bool wants_rdma, bool wants_parallel_streams,
+                                  struct err *e);
 
 /* Returns the transport that the memory actually used: "tls", "plain" or "ssh". */
-const char *channel_name_for_route(const struct route *route, bool rdma);
+const char *channel_name_used_for_memory(const struct route *route, bool rdma);
 
 /* ---- enum transport: the option migration_method, which selects streams and compression ---- */
 
@@ -80,9 +81,10 @@ enum transport {
 #define TRANSPORT_WORDS "auto, single, parallel, compressed or rdma"
 
 /* Parses a value of the option migration_method. Returns TRANSPORT_COUNT if it is invalid. */
-enum transport transport_parse(const char *word);
+enum transport transport_parse_migration_method(const char *word);
 
-/* The inputs from which transport_choose() picks one stream or several, if migration_method is `auto`. */
+/* The inputs from which transport_choose_single_or_parallel() picks one stream or several, if
+ * migration_method is `auto`. */
 struct transport_facts {
     unsigned long long memory; /* the VM's memory in bytes */
     /* The memory is encrypted, which takes most of a CPU for a single stream. */
@@ -90,7 +92,7 @@ struct transport_facts {
     /* The migration might need post-copy, which crashes the VM if combined with parallel streams. */
     bool post_copy;
 };
-enum transport transport_choose(const struct transport_facts *f);
+enum transport transport_choose_single_or_parallel(const struct transport_facts *f);
 
 /*
  * Returns true if restarting the migration with all memory compressed is worthwhile. link_rate is in
@@ -98,13 +100,13 @@ enum transport transport_choose(const struct transport_facts *f);
  */
 bool transport_should_compress(unsigned long long link_rate, unsigned long long left_ms);
 
-/* Checks that both hosts have an RDMA device and that the VM has a memory hard limit. `there` is the
+/* Checks that both hosts have an RDMA device and that the VM has a memory hard limit. `target_uri` is the
  * target's libvirt URI. On failure, e says what is missing. */
-int transport_check_rdma_usable(virDomainPtr dom, const char *there, struct err *e);
+int transport_check_rdma_usable(virDomainPtr dom, const char *target_uri, struct err *e);
 
 /* ---- migration methods, and libvirt's flags and parameters for them ---- */
 
-/* The ways to send a VM's memory. If libvirt or QEMU rejects one, method_fallback_after() chooses the
+/* The ways to send a VM's memory. If libvirt or QEMU rejects one, method_fallback_if_refused() chooses the
  * next. */
 enum method {
     METHOD_MT,     /* multithreaded compression of all memory; removed in QEMU 9.1 */
@@ -128,7 +130,7 @@ enum method method_for_transport(enum transport t);
  * pages: see method_compresses_all_pages(). */
 enum method method_for_slow_link(const struct method_facts *f);
 /* Returns the method to try when m is refused. METHOD_SINGLE is the last resort. */
-enum method method_fallback_after(enum method m, const struct method_facts *f);
+enum method method_fallback_if_refused(enum method m, const struct method_facts *f);
 /* Returns true if the method compresses all memory, not only resent pages. */
 bool method_compresses_all_pages(enum method m);
 /* Returns true if the method uses any compression, including xbzrle. */
@@ -137,10 +139,10 @@ bool method_is_parallel(enum method m);
 /* Returns the method's description for messages, such as "zstd compression". */
 const char *method_text(enum method m);
 /* Returns true if libvirt's error means that libvirt or QEMU, on either host, does not support an option. */
-bool method_error_is_unsupported(int code, const char *message);
+bool method_error_means_unsupported(int code, const char *message);
 
 /* Adds the method's flags and parameters for libvirt. Returns 0, or -1 if out of memory. */
-int method_add_migration_params(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n,
-                                int *max);
+int method_add_migration_params(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n_params,
+                                int *max_params);
 
 #endif

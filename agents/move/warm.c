@@ -86,10 +86,10 @@ int warm_check_live_save_possible(const struct domain *live, struct err *e)
 
 /* ---- reporting progress to the target ---- */
 
-static bool checksum_save_file_up_to(uint64_t upto)
+static bool checksum_save_file_up_to(uint64_t end_offset)
 {
-    while (t.g.bytes < upto) {
-        uint64_t left = upto - t.g.bytes;
+    while (t.g.bytes < end_offset) {
+        uint64_t left = end_offset - t.g.bytes;
         ssize_t n = pread(t.file, t.chunk, left < GROWING_CHUNK ? left : GROWING_CHUNK, (off_t)t.g.bytes);
 
         if (n <= 0) {
@@ -108,9 +108,10 @@ static bool checksum_save_file_up_to(uint64_t upto)
     return true;
 }
 
-/* Syncs the save file and adds its new data to the checksum. Unless the file is complete (`whole`), leaves
- * out its last GROWING_HELD bytes, so that the target does not load them yet. Returns false on failure. */
-static bool sync_and_checksum_save_file(bool whole)
+/* Syncs the save file and adds its new data to the checksum. Unless the file is complete (`file_complete`),
+ * leaves out its last GROWING_HELD bytes, so that the target does not load them yet. Returns false on
+ * failure. */
+static bool sync_and_checksum_save_file(bool file_complete)
 {
     uint64_t upto;
     struct stat st;
@@ -119,23 +120,23 @@ static bool sync_and_checksum_save_file(bool whole)
         t.file = open(t.w->file, O_RDONLY | O_CLOEXEC);
     }
     if (t.file < 0) {
-        return !whole && errno == ENOENT;
+        return !file_complete && errno == ENOENT;
     }
     if (fstat(t.file, &st) < 0 || fdatasync(t.file) < 0) {
         return false;
     }
     t.seen = (uint64_t)st.st_size;
-    upto = whole                    ? t.seen
+    upto = file_complete            ? t.seen
            : t.seen <= GROWING_HELD ? 0
                                     : (t.seen - GROWING_HELD) / GROWING_BLOCK * GROWING_BLOCK;
-    return upto <= t.g.bytes ? upto == t.g.bytes || !whole : checksum_save_file_up_to(upto);
+    return upto <= t.g.bytes ? upto == t.g.bytes || !file_complete : checksum_save_file_up_to(upto);
 }
 
-static void write_save_progress(enum growing_status is)
+static void write_save_progress(enum growing_status status)
 {
     struct err e = ERR_INIT;
 
-    t.g.is = is;
+    t.g.is = status;
     t.g.beat++;
     if (growing_write_progress(t.told, &t.g, &e) != RC_OK) {
         t.failed = true;
@@ -180,7 +181,7 @@ static void on_migration_iteration(virConnectPtr conn, virDomainPtr dom, int ite
 
 /* Opens a connection for each thread, and subscribes to the events for the guest's pause and the start of
  * the copy. */
-static void open_thread_libvirt_connections(virDomainPtr dom)
+static void open_libvirt_connection_per_thread(virDomainPtr dom)
 {
     (void)virt_run_events();
     t.beside = virt_beside(dom);
@@ -220,13 +221,13 @@ static void throttle_until_target_ready(void)
     }
 }
 
-/* Waits up to `ms` milliseconds for QEMU to exit. Returns true if it has exited after a complete save;
- * later calls then return false. */
-static bool await_save_completion(int ms)
+/* Waits up to `timeout_ms` milliseconds for QEMU to exit. Returns true if it has exited after a complete
+ * save; later calls then return false. */
+static bool await_save_completion(int timeout_ms)
 {
     struct pollfd p = {t.qemu, POLLIN, 0};
 
-    if (poll(&p, 1, ms) <= 0) {
+    if (poll(&p, 1, timeout_ms) <= 0) {
         return false;
     }
     (void)close(t.qemu);
@@ -371,7 +372,7 @@ enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *
     if (!prepare_warm_save(live)) {
         return JOB_FAILED;
     }
-    open_thread_libvirt_connections(dom);
+    open_libvirt_connection_per_thread(dom);
     /* Watch for QEMU's exit, unless the QEMU log already ends with "from snapshot". Such a line is stale
      * and would be mistaken for this save's: libvirtd died after logging it in an earlier save, and QEMU
      * kept running (S7). */
@@ -407,7 +408,7 @@ enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *
     return end;
 }
 
-void warm_write_save_status(const char *told, enum growing_status is, const struct state *st)
+void warm_write_save_status(const char *progress_path, enum growing_status status, const struct state *st)
 {
     struct err e = ERR_INIT;
 
@@ -416,11 +417,11 @@ void warm_write_save_status(const char *told, enum growing_status is, const stru
         t.g.bytes = st->bytes;
         t.g.sum = st->checksum;
     }
-    t.told = t.told < 0 ? growing_create_progress_file(told, &e) : t.told;
+    t.told = t.told < 0 ? growing_create_progress_file(progress_path, &e) : t.told;
     if (t.told >= 0) {
-        write_save_progress(is);
+        write_save_progress(status);
     }
-    if (t.told >= 0 && is != GROWING_ON) {
+    if (t.told >= 0 && status != GROWING_ON) {
         (void)close(t.told);
         t.told = -1;
     }

@@ -48,11 +48,11 @@ int warm_check_live_save_possible(const struct domain *live, struct err *e);
  */
 enum job_end warm_save_running_vm_memory(virDomainPtr dom, const struct domain *live, struct warm *w);
 /*
- * Writes the save's status for the target to the progress file `told`:
+ * Writes the save's status for the target to the progress file `progress_path`:
  * - GROWING_ON: the save begins; call this before warm_save_running_vm_memory();
  * - GROWING_WHOLE: the state st is complete and has its final name;
  * - GROWING_GIVEN_UP: there is no live save, and the target must discard what it has loaded.
  */
-void warm_write_save_status(const char *told, enum growing_status is, const struct state *st);
+void warm_write_save_status(const char *progress_path, enum growing_status status, const struct state *st);
 
 #endif

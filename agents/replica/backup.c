@@ -45,9 +45,9 @@
 
 #define COPY_CHUNK (4u << 20)
 
-int backup_open_store(const struct sender *s, bool make, struct store *store, struct err *e)
+int backup_open_store(const struct sender *s, bool create_if_missing, struct store *store, struct err *e)
 {
-    int rc = store_open(store, s->site->folder, make, e);
+    int rc = store_open(store, s->site->folder, create_if_missing, e);
 
     if (rc == RC_OK) {
         store->each = true;
@@ -73,24 +73,24 @@ int send_replica_state_request(struct sender *s, struct replica_state *out, stru
     return rc == RC_NOT_FOUND ? RC_OK : rc;
 }
 
-/* Copies the delta file open as `from` to `path`, resuming at offset `at`. */
-static int copy_rest_of_delta_file(const struct sender *s, int from, const char *path, uint64_t at,
-                                   uint64_t size, struct err *e)
+/* Copies the delta file open as `source_fd` to `destination_path`, resuming at offset `resume_offset`. */
+static int copy_rest_of_delta_file(const struct sender *s, int source_fd, const char *destination_path,
+                                   uint64_t resume_offset, uint64_t total_size, struct err *e)
 {
-    AUTO_CLOSE int to = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    off_t next = (off_t)at;
+    AUTO_CLOSE int to = open(destination_path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    off_t next = (off_t)resume_offset;
     ssize_t n = 1;
 
     if (to >= 0 && lseek(to, next, SEEK_SET) == next) {
-        while ((uint64_t)next < size && (n = sendfile(to, from, &next, COPY_CHUNK)) > 0) {
+        while ((uint64_t)next < total_size && (n = sendfile(to, source_fd, &next, COPY_CHUNK)) > 0) {
             s->alive();
         }
     }
-    if (to < 0 || n < 0 || (uint64_t)next < size) {
-        (void)err_set(e, RC_IO, "cannot write '%s': %s", path,
+    if (to < 0 || n < 0 || (uint64_t)next < total_size) {
+        (void)err_set(e, RC_IO, "cannot write '%s': %s", destination_path,
                       n == 0 ? "the source data is truncated" : strerror(errno));
     }
-    return to >= 0 && (uint64_t)next >= size ? RC_OK : RC_IO;
+    return to >= 0 && (uint64_t)next >= total_size ? RC_OK : RC_IO;
 }
 
 int send_delta(struct sender *s, int fd, const struct delta_head *head,
@@ -164,15 +164,16 @@ static void show_progress(void)
 }
 
 /* Reports that the VM is busy and pauses before a retry. Returns false once the deadline has passed. */
-static bool wait_before_busy_vm_retry(const struct err *e, int64_t until, char said[512])
+static bool wait_before_busy_vm_retry(const struct err *busy_error, int64_t deadline_ms,
+                                      char last_printed_message[512])
 {
     clear_progress_line();
-    if (!now.quiet && strcmp(said, e->msg) != 0) {
-        (void)fprintf(stderr, "%s: waiting: %s\n", now.name, e->msg);
-        (void)snprintf(said, 512, "%s", e->msg);
+    if (!now.quiet && strcmp(last_printed_message, busy_error->msg) != 0) {
+        (void)fprintf(stderr, "%s: waiting: %s\n", now.name, busy_error->msg);
+        (void)snprintf(last_printed_message, 512, "%s", busy_error->msg);
     }
     (void)sleep(AGAIN_S);
-    return monotonic_ms() < until;
+    return monotonic_ms() < deadline_ms;
 }
 
 /* ---- creating a backup ---- */
@@ -185,7 +186,7 @@ struct backup {
     int64_t wait_ms;
 };
 
-static void copy_string_member(char *out, size_t size, struct json_object *o, const char *key)
+static void copy_json_string_member(char *out, size_t size, struct json_object *o, const char *key)
 {
     (void)snprintf(out, size, "%s", message_get_text(o, key));
 }
@@ -223,9 +224,9 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
     const char *dir = message_get_text(request, "dir");
     struct stat st;
 
-    copy_string_member(b->vm.name, sizeof b->vm.name, request, "name");
-    copy_string_member(b->vm.uuid, sizeof b->vm.uuid, request, "uuid");
-    copy_string_member(b->vm.folder, sizeof b->vm.folder, request, "volume");
+    copy_json_string_member(b->vm.name, sizeof b->vm.name, request, "name");
+    copy_json_string_member(b->vm.uuid, sizeof b->vm.uuid, request, "uuid");
+    copy_json_string_member(b->vm.folder, sizeof b->vm.folder, request, "volume");
     b->vm.points = (uint32_t)message_get_number(request, "keep");
     b->wait_ms = (int64_t)message_get_number(request, "wait_ms");
     b->to = (struct sender){
@@ -239,7 +240,7 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
         err_hint(e, "mount the backup storage first; clusterd does not create this directory");
         return RC_NOT_FOUND;
     }
-    if (b->to.definition != NULL && source_vm_might_start_during_read(b->to.definition)) {
+    if (b->to.definition != NULL && source_image_locks_cannot_block_start(b->to.definition)) {
         b->vm.changed = message_get_number(request, "off_since");
         b->to.stayed_off = has_vm_stayed_off;
     }
@@ -274,7 +275,7 @@ static int run_backup_cycle(struct backup *b, struct err *e)
 }
 
 /* Applies all deltas to the images, so that any program can read them, and removes old recovery points. */
-static int finish_backup(const struct backup *b, struct json_object *result, struct err *e)
+static int apply_deltas_and_prune_backup(const struct backup *b, struct json_object *result, struct err *e)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = backup_open_store(&b->to, false, &s, e);
@@ -307,7 +308,7 @@ int backup_create(struct json_object *request, struct json_object *result, struc
     if (b != NULL && rc == RC_OK) { /* lock: two backups of one VM would disturb each other's dirty bitmaps */
         lock = lock_take(LOCKS, b->vm.uuid, b->wait_ms, e);
         rc = lock >= 0 ? run_backup_cycle(b, e) : lock;
-        rc = rc == RC_OK ? finish_backup(b, result, e) : rc;
+        rc = rc == RC_OK ? apply_deltas_and_prune_backup(b, result, e) : rc;
         /* The backup keeps only the VM's current cluster settings, not one set per recovery point. */
         rc = rc == RC_OK ? notes_save_vm_settings(b->site.folder, get_json(request, "settings"), e) : rc;
         if (lock >= 0) {
@@ -321,7 +322,7 @@ int backup_create(struct json_object *request, struct json_object *result, struc
 /* ---- listing backups ---- */
 
 /* Lists the paths of the disk images of a recovery point, without the firmware state. */
-static struct json_object *list_point_images(struct store *s, uint64_t point)
+static struct json_object *list_recovery_point_image_paths(struct store *s, uint64_t point)
 {
     struct json_object *list = json_object_new_array();
     const struct layer *l = store_find_layer_for_point(s, point);
@@ -366,18 +367,18 @@ static struct json_object *describe_backup(struct store *s)
         put_int(p, "point", (int64_t)s->point[i].point);
         put_int(p, "time_ms", s->point[i].time_ms);
         put_bool(p, "quiesced", s->point[i].quiesced);
-        put_json(p, "images", list_point_images(s, s->point[i].point));
+        put_json(p, "images", list_recovery_point_image_paths(s, s->point[i].point));
         append_json(points, p);
     }
     put_json(o, "points", points);
     return o;
 }
 
-static bool add_backup_to_list(struct json_object *list, const char *path, struct err *e)
+static bool add_backup_to_list(struct json_object *list, const char *backup_dir, struct err *e)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
 
-    if (store_open_readonly(&s, path, e) != RC_OK) {
+    if (store_open_readonly(&s, backup_dir, e) != RC_OK) {
         return false;
     }
     append_json(list, describe_backup(&s));
@@ -424,10 +425,10 @@ struct restore {
     struct json_object *files;
 };
 
-static const struct placed_disk *find_image(const struct restore *r, const char *disk)
+static const struct placed_disk *find_backup_image_of_disk(const struct restore *r, const char *disk_name)
 {
     for (unsigned i = 0; i < r->images; i++) {
-        if (strcmp(r->image[i].name, disk) == 0 && firmware_disk_state_file_name(disk) == NULL) {
+        if (strcmp(r->image[i].name, disk_name) == 0 && firmware_disk_state_file_name(disk_name) == NULL) {
             return &r->image[i];
         }
     }
@@ -478,7 +479,8 @@ static void drop_disks_not_in_backup(struct restore *r)
     for (size_t i = r->domain.n_disks; i-- > 0;) {
         const struct domain_disk *k = &r->domain.disks[i];
 
-        if (k->below == 0 && k->writable && k->source_node != NULL && find_image(r, k->target) == NULL) {
+        if (k->below == 0 && k->writable && k->source_node != NULL &&
+            find_backup_image_of_disk(r, k->target) == NULL) {
             (void)snprintf(line, sizeof line,
                            "disk %.64s is not in the backup and was left out of the restored VM\n",
                            k->target);
@@ -518,7 +520,7 @@ static int build_restored_definition(struct restore *r, struct err *e)
     rc = r->copy ? assign_new_uuid_and_drop_macs(&r->domain, e) : RC_OK;
     drop_disk_auth_elements(r);
     drop_disks_not_in_backup(r);
-    firmware_strip_paths(r->domain.tree); /* the firmware state goes next to the new disks */
+    firmware_strip_assigned_paths(r->domain.tree); /* the firmware state goes next to the new disks */
     if (rc != RC_OK || domain_renew(&r->domain) != RC_OK || getrandom(&to.chance, sizeof to.chance, 0) < 0) {
         return rc != RC_OK ? rc : err_set(e, RC_NO_MEMORY, "out of memory");
     }
@@ -529,7 +531,7 @@ static int build_restored_definition(struct restore *r, struct err *e)
 /* ---- restoring the disks ---- */
 
 /* Adds the size of the image's non-zero data to *bytes. */
-static int add_image_data_size(const struct placed_disk *image, uint64_t *bytes, struct err *e)
+static int add_image_data_size(const struct placed_disk *image, uint64_t *total_bytes, struct err *e)
 {
     struct disk *d = NULL;
     uint64_t len = 0;
@@ -538,7 +540,7 @@ static int add_image_data_size(const struct placed_disk *image, uint64_t *bytes,
 
     for (uint64_t at = 0; rc == RC_OK && at < disk_size(d); at += len) {
         rc = disk_query_extent(d, at, &len, &zero, e);
-        *bytes += zero ? 0 : len;
+        *total_bytes += zero ? 0 : len;
     }
     (void)disk_close(d, NULL);
     return rc;
@@ -582,7 +584,7 @@ static int make_parent_dirs(const char *file, struct err *e)
 
 static int restore_disk_image(struct restore *r, const struct domain_disk *k, struct err *e)
 {
-    const struct placed_disk *image = find_image(r, k->target);
+    const struct placed_disk *image = find_backup_image_of_disk(r, k->target);
     const char *const args[] = {"qemu-img", "convert", "-p",        "-W",    "-f", "qcow2",
                                 "-O",       k->format, image->path, k->file, NULL};
     int rc = make_parent_dirs(k->file, e), fd;
@@ -610,7 +612,7 @@ static int restore_disk_images(struct restore *r, struct err *e)
     for (size_t i = 0; i < r->domain.n_disks && rc == RC_OK; i++) {
         const struct domain_disk *k = &r->domain.disks[i];
 
-        if (k->below == 0 && k->writable && find_image(r, k->target) != NULL) {
+        if (k->below == 0 && k->writable && find_backup_image_of_disk(r, k->target) != NULL) {
             rc = restore_disk_image(r, k, e);
         }
     }

@@ -44,9 +44,9 @@ int backup_list(struct json_object *request, struct json_object *result, struct 
  */
 int backup_restore(struct json_object *request, struct json_object *result, struct err *e);
 
-/* Opens the store that a backup cycle writes to, in the backup's directory (s->site->folder). With `make`,
- * creates it if it is missing. */
-int backup_open_store(const struct sender *s, bool make, struct store *store, struct err *e);
+/* Opens the store that a backup cycle writes to, in the backup's directory (s->site->folder). With
+ * `create_if_missing`, creates it if it is missing. */
+int backup_open_store(const struct sender *s, bool create_if_missing, struct store *store, struct err *e);
 /* Opens a backup to read its recovery points. Also works on a read-only file system. */
 int backup_open_for_reading(struct store *s, const char *folder, struct err *e);
 

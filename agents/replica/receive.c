@@ -47,7 +47,7 @@ struct receiver {
 
 /* Sets r->site to the accepted site that has the peer's CA, or to NULL. Fetches the list of sites from
  * clusterd again every FRESH_S, so that a removed site loses access. */
-static int refresh_peer_site_lookup(struct receiver *r, struct err *e)
+static int find_authorized_site_of_peer(struct receiver *r, struct err *e)
 {
     int rc = RC_OK;
 
@@ -74,7 +74,7 @@ static int pair_site(struct receiver *r, const char *secret, struct err *e)
     put_text(args, "site", site->name);
     put_text(args, "peer", r->peer);
     rc = daemon_run_command(r->daemon, "replica pair", args, e);
-    return rc == RC_OK ? refresh_peer_site_lookup(r, e) : rc;
+    return rc == RC_OK ? find_authorized_site_of_peer(r, e) : rc;
 }
 
 static int check_protocol_version(struct json_object *hello, struct err *e)
@@ -98,7 +98,7 @@ static int answer_hello(struct receiver *r, struct err *e)
         rc = err_set(e, RC_BAD_INPUT, "protocol error: the first message must be 'hello'");
     }
     rc = rc == RC_OK ? check_protocol_version(hello, e) : rc;
-    rc = rc == RC_OK ? refresh_peer_site_lookup(r, e) : rc;
+    rc = rc == RC_OK ? find_authorized_site_of_peer(r, e) : rc;
     rc = rc == RC_OK && r->site == NULL ? pair_site(r, message_get_text(hello, "secret"), e) : rc;
     if (rc != RC_OK) {
         return rc;
@@ -123,9 +123,10 @@ static int answer_hello(struct receiver *r, struct err *e)
 
 /* ---- requests for a replica's state and checksums ---- */
 
-/* Opens the VM's store, and waits while another process holds its lock. With `make`, creates a missing
- * store. */
-static int open_store(struct receiver *r, const struct request *q, bool make, struct store *s, struct err *e)
+/* Opens the VM's store, and waits while another process holds its lock. With `create_if_missing`, creates a
+ * missing store. */
+static int open_store(struct receiver *r, const struct request *q, bool create_if_missing, struct store *s,
+                      struct err *e)
 {
     char folder[4096];
     int rc = store_find_replica_dir(r->site->folder, r->site->name, q->name, q->vm, folder, e);
@@ -133,10 +134,10 @@ static int open_store(struct receiver *r, const struct request *q, bool make, st
     if (rc != RC_OK) {
         return rc;
     }
-    rc = store_open(s, folder, make, e);
+    rc = store_open(s, folder, create_if_missing, e);
     for (int i = 0; rc == RC_BUSY && i < LOCK_TRIES; i++) {
         (void)usleep(LOCK_MS * 1000);
-        rc = store_open(s, folder, make, e);
+        rc = store_open(s, folder, create_if_missing, e);
     }
     if (rc == RC_OK) {
         s->limit = r->site->share;
@@ -146,7 +147,8 @@ static int open_store(struct receiver *r, const struct request *q, bool make, st
 
 /* Opens the replica read-only. If the requesting site took this VM over from this site, first prepares a
  * replica from the VM's old data here, for a later failback. */
-static int load_replica_state(struct receiver *r, const struct request *q, struct store *s, struct err *e)
+static int open_replica_or_prepare_failback(struct receiver *r, const struct request *q, struct store *s,
+                                            struct err *e)
 {
     char folder[4096];
     int rc = store_find_replica_dir(r->site->folder, r->site->name, q->name, q->vm, folder, e);
@@ -172,14 +174,14 @@ static void record_primary_site_report(const struct store *s, const struct reque
 {
     struct source_report w;
 
-    source_report_read(&w, s->folder);
+    primary_site_report_read(&w, s->folder);
     if (q->pending >= 0) {
         w.heard_ms = realtime_ms();
         w.since_ms = s->points > 0 ? s->point[s->points - 1].time_ms : 0;
         w.pending_bytes = q->pending;
     }
     (void)snprintf(w.address, sizeof w.address, "%s", q->address);
-    source_report_write(&w, s->folder);
+    primary_site_report_write(&w, s->folder);
 }
 
 static void put_boot_test_result(struct json_object *answer, const char *folder)
@@ -195,7 +197,7 @@ static int answer_replica_state_request(struct receiver *r, const struct request
                                         struct json_object **answer, struct err *e)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = load_replica_state(r, q, &s, e);
+    int rc = open_replica_or_prepare_failback(r, q, &s, e);
 
     if (rc != RC_OK && rc != RC_NOT_FOUND) {
         return rc;
@@ -215,7 +217,7 @@ static int answer_replica_state_request(struct receiver *r, const struct request
     return RC_OK;
 }
 
-static void write_u64(uint8_t *p, uint64_t v)
+static void write_u64_little_endian(uint8_t *p, uint64_t v)
 {
     for (int i = 0; i < 8; i++) {
         p[i] = (uint8_t)(v >> (8 * i));
@@ -240,8 +242,8 @@ static int answer_checksums_request(struct receiver *r, const struct request *q,
         store_close(&s);
     }
     for (uint32_t i = 0; rc == RC_OK && i < q->count; i++) {
-        write_u64(r->data + 16 * i, sum[i].lo);
-        write_u64(r->data + 16 * i + 8, sum[i].hi);
+        write_u64_little_endian(r->data + 16 * i, sum[i].lo);
+        write_u64_little_endian(r->data + 16 * i + 8, sum[i].hi);
     }
     free(sum);
     if (rc == RC_OK) {
@@ -266,7 +268,7 @@ static int answer_failover_poll(struct receiver *r, struct json_object **answer)
 
     site_replicas_dir(r, site);
     for (unsigned i = 0; i < SEEKS && n == 0; i++) {
-        n = failover_request_list(site, wish);
+        n = failover_request_list_active(site, wish);
     }
     for (unsigned i = 0; i < n; i++) {
         size_t used = strlen(list);
@@ -281,7 +283,7 @@ static int answer_failover_poll(struct receiver *r, struct json_object **answer)
 
 /* True if the failover request in `q` is still pending, and the operator's command that made it is still
  * waiting. */
-static bool is_failover_pending(struct receiver *r, const struct request *q, const char *site)
+static bool is_failover_pending(struct receiver *r, const struct request *q, const char *site_dir)
 {
     bool open = true, lives = false;
     char folder[4096];
@@ -295,7 +297,7 @@ static bool is_failover_pending(struct receiver *r, const struct request *q, con
             open = s.wanted != WANTED_NOT && s.wish == q->wish;
             store_close(&s);
         }
-        lives = open && failover_request_is_active(site, q->vm, 1000);
+        lives = open && failover_request_is_active(site_dir, q->vm, 1000);
     }
     return lives;
 }
@@ -335,35 +337,35 @@ static int answer_failover_report(struct receiver *r, const struct request *q, s
 
 /* ---- receiving deltas and memory ---- */
 
-/* Locks the partly received file and checks that its size is `at`, because an earlier connection from the
- * same site might still be writing it until that connection times out. */
-static int lock_partial_file(int fd, const char *path, uint64_t at, struct err *e)
+/* Locks the partly received file and checks that its size is `expected_size`, because an earlier connection
+ * from the same site might still be writing it until that connection times out. */
+static int lock_partial_file(int fd, const char *path, uint64_t expected_size, struct err *e)
 {
     struct stat st;
 
     if (fd < 0 || fstat(fd, &st) < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
     }
-    return flock(fd, LOCK_EX | LOCK_NB) == 0 && (uint64_t)st.st_size == at
+    return flock(fd, LOCK_EX | LOCK_NB) == 0 && (uint64_t)st.st_size == expected_size
                ? RC_OK
                : err_set(e, RC_BUSY,
                          "the replica site is already receiving these disk changes over another connection");
 }
 
-/* Receives the missing data and appends it to the file, which already has `at` bytes. */
-static int receive_file_data(struct receiver *r, const char *path, uint64_t at, uint64_t missing,
-                             struct err *e)
+/* Receives the missing data and appends it to the file, which already has `bytes_present` bytes. */
+static int receive_file_data(struct receiver *r, const char *path, uint64_t bytes_present,
+                             uint64_t bytes_missing, struct err *e)
 {
     AUTO_CLOSE int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
-    int rc = lock_partial_file(fd, path, at, e);
+    int rc = lock_partial_file(fd, path, bytes_present, e);
 
-    while (rc == RC_OK && missing > 0) {
+    while (rc == RC_OK && bytes_missing > 0) {
         AUTO_JSON struct json_object *m = NULL;
         size_t len = 0;
 
         task_reset_hang_timer();
         rc = wire_receive(r->wire, &m, r->data, &len, WIRE_SILENT_MS, e);
-        if (rc == RC_OK && (!message_has_type(m, "data") || len == 0 || len > missing)) {
+        if (rc == RC_OK && (!message_has_type(m, "data") || len == 0 || len > bytes_missing)) {
             rc = err_set(e, RC_BAD_INPUT,
                          "protocol error: the primary site sent an unexpected message while transferring "
                          "disk changes");
@@ -373,30 +375,31 @@ static int receive_file_data(struct receiver *r, const char *path, uint64_t at, 
             rc = err_set(e, RC_IO, "cannot write '%s': %s", path,
                          errno != 0 ? strerror(errno) : "the volume is full");
         }
-        missing -= rc == RC_OK ? len : 0;
+        bytes_missing -= rc == RC_OK ? len : 0;
     }
     return rc;
 }
 
 /* Prepares to receive the delta or memory file that `q` offers. Gets the path to write it to, and in *at
  * the number of bytes that have already arrived. */
-static int accept_file_offer(struct receiver *r, const struct request *q, char path[4096], uint64_t *at,
-                             struct err *e)
+static int accept_file_offer(struct receiver *r, const struct request *q, char path[4096],
+                             uint64_t *bytes_present, struct err *e)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = open_store(r, q, q->kind == REQUEST_OFFER, &s, e);
 
     if (rc == RC_OK) {
-        rc = q->kind != REQUEST_OFFER
-                 ? store_prepare_memory_upload(&s, q->wish, q->size, path, at, e)
-                 : store_prepare_delta_upload(&s, q->point, q->base, q->part, q->size, path, at, e);
+        rc =
+            q->kind != REQUEST_OFFER
+                ? store_prepare_memory_upload(&s, q->wish, q->size, path, bytes_present, e)
+                : store_prepare_delta_upload(&s, q->point, q->base, q->part, q->size, path, bytes_present, e);
     }
     return rc;
 }
 
 /* Stores a received delta. Acknowledges it before applying it to the images, so that the primary site need
  * not wait. */
-static int store_delta(struct receiver *r, const struct request *q, struct err *e)
+static int commit_and_acknowledge_delta(struct receiver *r, const struct request *q, struct err *e)
 {
     struct store_settings terms = {.every_ms = q->every_ms, .limit = q->limit};
     CLEANUP(store_close) struct store s = STORE_INIT;
@@ -417,7 +420,7 @@ static int store_delta(struct receiver *r, const struct request *q, struct err *
     return rc;
 }
 
-static int store_received_memory(struct receiver *r, const struct request *q, struct err *e)
+static int commit_and_acknowledge_memory(struct receiver *r, const struct request *q, struct err *e)
 {
     struct store s;
     int rc = open_store(r, q, false, &s, e);
@@ -454,7 +457,8 @@ static int receive_offered_file(struct receiver *r, const struct request *q, str
     if (rc != RC_OK) {
         return rc;
     }
-    return q->kind == REQUEST_MEMORY ? store_received_memory(r, q, e) : store_delta(r, q, e);
+    return q->kind == REQUEST_MEMORY ? commit_and_acknowledge_memory(r, q, e)
+                                     : commit_and_acknowledge_delta(r, q, e);
 }
 
 /* ---- the request loop ---- */
@@ -463,7 +467,7 @@ static int answer_request(struct receiver *r, const struct request *q, struct er
 {
     struct json_object *m = NULL;
     char site[4096];
-    int rc = refresh_peer_site_lookup(r, e);
+    int rc = find_authorized_site_of_peer(r, e);
 
     if (rc == RC_OK && r->site == NULL) {
         return err_set(e, RC_DENIED, "the replica site no longer authorizes this cluster");
@@ -518,7 +522,7 @@ static int serve_requests(struct receiver *r, struct err *e)
         if (rc != RC_OK) {
             return wire_is_down(rc) ? RC_OK : rc;
         }
-        rc = request_parse_message(m, &q, e);
+        rc = request_parse_from_message(m, &q, e);
         json_object_put(m);
         rc = rc == RC_OK ? answer_request(r, &q, e) : rc;
         if (rc != RC_OK && !wire_is_down(rc)) {
@@ -530,7 +534,7 @@ static int serve_requests(struct receiver *r, struct err *e)
     }
 }
 
-int receive_serve_site_connection(int fd, const struct daemon *daemon, const char *pki, struct err *e)
+int receive_serve_site_connection(int fd, const struct daemon *daemon, const char *pki_dir, struct err *e)
 {
     struct receiver r = {.daemon = daemon, .data = malloc(MESSAGE_DATA_MAX)};
     int rc;
@@ -539,7 +543,7 @@ int receive_serve_site_connection(int fd, const struct daemon *daemon, const cha
         (void)close(fd);
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    rc = wire_accept(&r.wire, pki, fd, r.peer, HELLO_MS, e);
+    rc = wire_accept(&r.wire, pki_dir, fd, r.peer, HELLO_MS, e);
     if (rc == RC_OK) {
         rc = answer_hello(&r, e);
         if (rc != RC_OK && !wire_is_down(rc)) {

@@ -12,6 +12,6 @@
  * Serves the accepted socket `fd` and takes ownership of it. Returns RC_OK if the peer has disconnected or
  * was idle for too long. Otherwise e names the site and the error.
  */
-int receive_serve_site_connection(int fd, const struct daemon *daemon, const char *pki, struct err *e);
+int receive_serve_site_connection(int fd, const struct daemon *daemon, const char *pki_dir, struct err *e);
 
 #endif

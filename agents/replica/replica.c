@@ -51,13 +51,13 @@ struct sites {
 #define GREET_MS 20000
 #define AGAIN_S  5 /* delay before an unresponsive site is tried again */
 
-static void open_site_connection(const struct sites *s, const struct task *t, struct work_vm *none,
-                                 struct sender *to)
+static void init_child_and_sender_for_site(const struct sites *s, const struct task *t,
+                                           struct work_vm *placeholder_vm, struct sender *to)
 {
     s->begin(s->ctx);
-    *none = (struct work_vm){.name = ""};
-    (void)snprintf(none->site, sizeof none->site, "%s", t->site);
-    send_init_sender(to, s->work, none, PKI_DIR);
+    *placeholder_vm = (struct work_vm){.name = ""};
+    (void)snprintf(placeholder_vm->site, sizeof placeholder_vm->site, "%s", t->site);
+    send_init_sender(to, s->work, placeholder_vm, PKI_DIR);
     to->alive = task_reset_hang_timer;
 }
 
@@ -69,7 +69,7 @@ static int pair_with_site(struct task *t, void *ctx)
     struct sender to;
     int rc;
 
-    open_site_connection(ctx, t, &none, &to);
+    init_child_and_sender_for_site(ctx, t, &none, &to);
     rc = send_ensure_connected(&to, &t->news.err);
     t->paired = to.paired;
     send_close_connection(&to);
@@ -83,7 +83,7 @@ static int poll_failover_requests(struct task *t, void *ctx)
     struct sender to;
     int rc;
 
-    open_site_connection(s, t, &none, &to);
+    init_child_and_sender_for_site(s, t, &none, &to);
     rc = switchover_poll_failover_requests(&to, s->daemon, &t->news.err);
     send_close_connection(&to);
     (void)sleep(AGAIN_S);
@@ -113,19 +113,19 @@ static void start_site_task(struct sites *s, const struct work_site *site, enum 
     }
 }
 
-static void pair_new_sites(struct sites *s, int64_t now)
+static void pair_new_sites(struct sites *s, int64_t now_ms)
 {
     int64_t next = s->greet;
 
     if (find_task(s, TASK_GREET, NULL) != NULL) {
         return; /* an earlier pairing task is still running, and might be hung */
     }
-    for (unsigned i = 0; i < s->work->sites && now >= s->greet; i++) {
+    for (unsigned i = 0; i < s->work->sites && now_ms >= s->greet; i++) {
         const struct work_site *site = &s->work->site[i];
 
         if (site->secret[0] != '\0' && site->addresses[0] != '\0') {
             start_site_task(s, site, TASK_GREET);
-            next = now + GREET_MS;
+            next = now_ms + GREET_MS;
         }
     }
     s->greet = next;
@@ -207,7 +207,7 @@ struct incoming_connection {
     int fd;
 };
 
-static int serve_connection(struct task *t, void *ctx)
+static int serve_incoming_site_connection(struct task *t, void *ctx)
 {
     struct incoming_connection *incoming = ctx;
     struct err e = ERR_INIT;
@@ -227,7 +227,7 @@ static bool has_vm_stayed_off(const struct sender *to)
     CLEANUP(work_fini) struct work now = {.port = 0};
     struct err e = ERR_INIT;
     const struct work_vm *vm = work_fetch_list_from_daemon(to->daemon, &now, &e) == RC_OK
-                                   ? schedule_find_work_vm(&now, to->vm->uuid)
+                                   ? schedule_find_vm_in_work_list(&now, to->vm->uuid)
                                    : NULL;
 
     return vm != NULL && vm->off && vm->changed == to->vm->changed;
@@ -236,7 +236,7 @@ static bool has_vm_stayed_off(const struct sender *to)
 static int run_replication_cycle(struct task *t, void *ctx)
 {
     struct replicator *r = ctx;
-    const struct work_vm *vm = schedule_find_work_vm(&r->work, t->uuid);
+    const struct work_vm *vm = schedule_find_vm_in_work_list(&r->work, t->uuid);
     AUTO_JSON struct json_object *definition = NULL;
     struct sender to;
     int rc;
@@ -259,7 +259,7 @@ static int run_replication_cycle(struct task *t, void *ctx)
         to.definition = to.definition[0] != '\0' ? to.definition : message_get_text(definition, "xml");
         to.stayed_off = has_vm_stayed_off;
     }
-    rc = (vm->leaving ? switchover_run_precopy_or_cycle : cycle_run)(&to, &t->news, &t->news.err);
+    rc = (vm->leaving ? switchover_replicate_vm_being_saved : cycle_run)(&to, &t->news, &t->news.err);
     t->paired = to.paired;
     t->taken_over = to.taken_over;
     send_close_connection(&to);
@@ -270,7 +270,7 @@ static int run_replication_cycle(struct task *t, void *ctx)
 static int ask_if_site_took_over_vm(struct task *t, void *ctx)
 {
     struct replicator *r = ctx;
-    const struct work_vm *vm = schedule_find_work_vm(&r->work, t->uuid);
+    const struct work_vm *vm = schedule_find_vm_in_work_list(&r->work, t->uuid);
     enum failover_outcome said = OUTCOME_OPEN;
     struct sender to;
     struct replica_state there;
@@ -279,8 +279,8 @@ static int ask_if_site_took_over_vm(struct task *t, void *ctx)
     close_inherited_fds(r);
     send_init_sender(&to, &r->work, vm, PKI_DIR);
     if (vm->wish != 0) {
-        rc = switchover_report_progress(&to, schedule_find_entry(&r->schedule, t->uuid)->whole, &said,
-                                        &t->news.err);
+        rc = switchover_report_failover_progress(&to, schedule_find_entry(&r->schedule, t->uuid)->whole,
+                                                 &said, &t->news.err);
         t->taken_over = said == OUTCOME_TAKEN_OVER;
         t->open = said == OUTCOME_OPEN;
         if (t->taken_over) {
@@ -407,7 +407,8 @@ static void report_vm_takeover_status(struct replicator *r, const struct task *t
     (void)report_to_clusterd(r, "replica report", args);
 }
 
-static void report_boot_test(struct replicator *r, const struct schedule_entry *t, const struct work_vm *vm)
+static void report_passed_boot_test(struct replicator *r, const struct schedule_entry *t,
+                                    const struct work_vm *vm)
 {
     struct json_object *args = json_object_new_object();
 
@@ -420,13 +421,13 @@ static void report_replica_health(struct replicator *r)
 {
     for (unsigned i = 0; i < r->schedule.turns; i++) {
         struct schedule_entry *t = &r->schedule.turn[i];
-        const struct work_vm *vm = schedule_find_work_vm(&r->work, t->uuid);
+        const struct work_vm *vm = schedule_find_vm_in_work_list(&r->work, t->uuid);
         struct json_object *args;
 
         if (vm != NULL && t->proven_ms > vm->proven_ms) {
-            report_boot_test(r, t, vm);
+            report_passed_boot_test(r, t, vm);
         }
-        if (vm == NULL || !schedule_update_health(t, vm, monotonic_ms())) {
+        if (vm == NULL || !schedule_update_replica_health(t, vm, monotonic_ms())) {
             continue;
         }
         args = json_object_new_object();
@@ -442,18 +443,18 @@ static void report_replica_health(struct replicator *r)
 
 /* ---- the main loop ---- */
 
-/* Logs a task's error unless it equals the previously logged one, which is kept in `said`. */
-static void log_task_error_once(const struct task *t, char said[512])
+/* Logs a task's error unless it equals the previously logged one, which is kept in `last_logged_message`. */
+static void log_task_error_once(const struct task *t, char last_logged_message[512])
 {
-    if (t->rc != RC_OK && strcmp(said, t->news.err.msg) != 0) {
+    if (t->rc != RC_OK && strcmp(last_logged_message, t->news.err.msg) != 0) {
         log_message(LOG_WARNING, "%s", t->news.err.msg);
-        (void)snprintf(said, 512, "%s", t->news.err.msg);
+        (void)snprintf(last_logged_message, 512, "%s", t->news.err.msg);
     }
 }
 
 static void handle_finished_task(struct replicator *r, struct task *t)
 {
-    const struct work_vm *vm = schedule_find_work_vm(&r->work, t->uuid);
+    const struct work_vm *vm = schedule_find_vm_in_work_list(&r->work, t->uuid);
     struct schedule_entry *turn = schedule_find_entry(&r->schedule, t->uuid);
     int64_t age = t->news.point_ms > 0 ? realtime_ms() - t->news.point_ms : -1;
 
@@ -467,7 +468,7 @@ static void handle_finished_task(struct replicator *r, struct task *t)
         report_vm_takeover_status(r, t);
     }
     if (t->kind == TASK_ASK && turn != NULL) {
-        schedule_record_takeover_query(turn, vm, t->rc, &t->news.err, monotonic_ms());
+        schedule_record_takeover_answer(turn, vm, t->rc, &t->news.err, monotonic_ms());
         r->soon = r->soon || (t->open && !turn->wanted && vm != NULL && vm->off && !turn->whole);
         turn->wanted = t->open;
     }
@@ -523,12 +524,12 @@ static void start_due_tasks(struct replicator *r)
     for (unsigned i = 0; i < r->work.vms; i++) {
         const struct schedule_entry *t = schedule_find_entry(&r->schedule, r->work.vm[i].uuid);
 
-        if (schedule_is_takeover_query_due(t, &r->work.vm[i], now)) {
+        if (schedule_must_ask_if_site_took_over(t, &r->work.vm[i], now)) {
             start_vm_task(r, TASK_ASK, &r->work.vm[i]);
         }
     }
     while ((next = schedule_pick_next_due_vm(&r->schedule, &r->work, now)) != NULL) {
-        start_vm_task(r, TASK_CYCLE, schedule_find_work_vm(&r->work, next->uuid));
+        start_vm_task(r, TASK_CYCLE, schedule_find_vm_in_work_list(&r->work, next->uuid));
         if (!next->runs) {
             break;
         }
@@ -543,7 +544,7 @@ static void supervise_running_cycles(struct replicator *r)
         const struct task *t = &r->tasks.task[i];
         struct schedule_entry *turn =
             t->kind == TASK_CYCLE ? schedule_find_entry(&r->schedule, t->uuid) : NULL;
-        const struct work_vm *vm = schedule_find_work_vm(&r->work, t->uuid);
+        const struct work_vm *vm = schedule_find_vm_in_work_list(&r->work, t->uuid);
 
         if (turn != NULL) {
             turn->copies = t->news.copying;
@@ -555,7 +556,7 @@ static void supervise_running_cycles(struct replicator *r)
 }
 
 /* Treats a VM's replication as paused until the time that the operator chose for its first copy. */
-static void pause_vms_until_first_copy_time(struct replicator *r)
+static void pause_replication_before_start_time(struct replicator *r)
 {
     for (unsigned i = 0; i < r->work.vms; i++) {
         r->work.vm[i].paused = r->work.vm[i].paused || r->work.vm[i].begin_ms > realtime_ms();
@@ -571,7 +572,7 @@ static void run_periodic_work(struct replicator *r)
         log_message(LOG_WARNING, "%s", e.msg);
     }
     r->quiet = rc;
-    pause_vms_until_first_copy_time(r);
+    pause_replication_before_start_time(r);
     if (rc == RC_OK && schedule_sync_with_work_list(&r->schedule, &r->work, monotonic_ms()) == RC_OK) {
         open_or_close_listen_socket(r);
         supervise_running_cycles(r);
@@ -588,7 +589,7 @@ static void accept_connection(struct replicator *r)
     struct task *t = incoming.fd >= 0 ? tasks_allocate_slot(&r->tasks, TASK_CONNECTION) : NULL;
     struct err e = ERR_INIT;
 
-    if (t != NULL && tasks_run_in_child(t, serve_connection, &incoming, &e) != RC_OK) {
+    if (t != NULL && tasks_run_in_child(t, serve_incoming_site_connection, &incoming, &e) != RC_OK) {
         log_message(LOG_WARNING, "%s", e.msg);
     }
     if (incoming.fd >= 0) {
@@ -656,7 +657,7 @@ int main(int argc, char **argv)
     sigset_t set;
 
     if (argc == 2 && strcmp(argv[1], "go") == 0) {
-        return switchover_move_main();
+        return switchover_migrate_to_site_main();
     }
     if (argc != 1) {
         (void)fprintf(

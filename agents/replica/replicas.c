@@ -34,7 +34,7 @@
 
 /* Adds the sending side's statistics for a VM that is replicated to another site (docs/dev/data-formats.md).
  */
-static void add_vm_statistics(const char *volume, const char *uuid, struct json_object *figures)
+static void add_vm_statistics(const char *volume, const char *uuid, struct json_object *stats_by_uuid)
 {
     AUTO_JSON struct json_object *o = NULL;
     char folder[4160];
@@ -42,7 +42,7 @@ static void add_vm_statistics(const char *volume, const char *uuid, struct json_
     (void)snprintf(folder, sizeof folder, "%.4096s/.clusterd/replica/%.40s", volume, uuid);
     o = notes_read_json_file(folder, "state.json");
     if (json_object_is_type(o, json_type_object)) {
-        put_json(figures, uuid, json_object_get(o));
+        put_json(stats_by_uuid, uuid, json_object_get(o));
     }
 }
 
@@ -76,24 +76,24 @@ static struct json_object *describe_replica(const struct store *s)
     put_json(o, "points", points);
     boot_test_result_read(&proof, s->folder);
     put_json(o, "proof", boot_test_result_json(&proof));
-    source_report_read(&word, s->folder);
-    put_json(o, "last_word", source_report_json(&word));
+    primary_site_report_read(&word, s->folder);
+    put_json(o, "last_word", primary_site_report_json(&word));
     return o;
 }
 
 /* Describes all replicas from one site, which are stored in VOLUME/replicas/SITE. */
-static void list_site_replicas(const char *path, struct json_object *received)
+static void list_site_replicas(const char *site_dir, struct json_object *replica_list)
 {
-    AUTO_CLOSEDIR DIR *dir = opendir(path);
+    AUTO_CLOSEDIR DIR *dir = opendir(site_dir);
     const struct dirent *d;
     char folder[4096];
     struct store s;
 
     while (dir != NULL && (d = readdir(dir)) != NULL) {
         if (d->d_name[0] != '.' &&
-            (size_t)snprintf(folder, sizeof folder, "%s/%s", path, d->d_name) < sizeof folder &&
+            (size_t)snprintf(folder, sizeof folder, "%s/%s", site_dir, d->d_name) < sizeof folder &&
             store_open_readonly(&s, folder, NULL) == RC_OK) {
-            append_json(received, describe_replica(&s));
+            append_json(replica_list, describe_replica(&s));
             store_close(&s);
         }
     }
@@ -102,7 +102,8 @@ static void list_site_replicas(const char *path, struct json_object *received)
 /* Lists what a volume holds. The request is {"volume": PATH, "vms": [UUID…], "sites": [NAME…]}. In the
  * result, "figures" maps each of those VMs' UUIDs to its statistics as a sender, and "received" lists the
  * replicas from those sites. */
-static int list_replicas(struct json_object *request, struct json_object *result, struct err *err)
+static int list_replicas_and_statistics(struct json_object *request, struct json_object *result,
+                                        struct err *err)
 {
     struct json_object *vms = get_json(request, "vms"), *figures = json_object_new_object();
     struct json_object *sites = get_json(request, "sites"), *received = json_object_new_array();
@@ -134,12 +135,12 @@ static uint64_t requested_failover_id(struct json_object *request)
     return json_object_get_uint64(get_json(request, "wish"));
 }
 
-/* Adapts the VM's definition to this site, and adds it to the result as "xml". `copy` is true for a test
- * copy. */
+/* Adapts the VM's definition to this site, and adds it to the result as "xml". `is_test_copy` is true for a
+ * test copy. */
 static int put_adapted_definition(struct json_object *request, struct json_object *result, const char *xml,
-                                  bool copy, struct err *err)
+                                  bool is_test_copy, struct err *err)
 {
-    AUTO_FREE char *adapted = adapt_definition_to_site(xml, get_json(request, "networks"), copy,
+    AUTO_FREE char *adapted = adapt_definition_to_site(xml, get_json(request, "networks"), is_test_copy,
                                                        message_get_text(request, "network"), err);
 
     if (adapted == NULL) {
@@ -198,13 +199,14 @@ static void put_saved_vm_settings(const char *folder, struct json_object *result
 
 /* If the primary site has specified an IP address for the guest at this site, adds a cloud-init disk that
  * sets it to the definition in the result. */
-static int assign_guest_address(const char *folder, struct json_object *result, struct err *err)
+static int add_guest_address_disk_if_configured(const char *folder, struct json_object *result,
+                                                struct err *err)
 {
     struct source_report word;
     char path[4200];
     AUTO_FREE char *xml = NULL;
 
-    source_report_read(&word, folder);
+    primary_site_report_read(&word, folder);
     if (!guest_address_list_is_valid(word.address)) {
         return RC_OK;
     }
@@ -242,7 +244,7 @@ static int take_over_replica(struct json_object *request, struct json_object *re
     }
     put_saved_vm_settings(message_get_text(request, "folder"), result);
     if (rc == RC_OK && get_json(result, "saved") == NULL) { /* a guest resumed from memory keeps its IP */
-        rc = assign_guest_address(message_get_text(request, "folder"), result, err);
+        rc = add_guest_address_disk_if_configured(message_get_text(request, "folder"), result, err);
     }
     if (rc == RC_OK) {
         boot_test_result_delete(message_get_text(request, "folder"));
@@ -321,7 +323,8 @@ static int resume_receiving_replica(struct json_object *request, struct json_obj
 
 /* ---- requesting a planned failover (H1) ---- */
 
-static int refresh_failover_request(const struct store *s, struct json_object *request, struct err *err)
+static int write_failover_request_heartbeat(const struct store *s, struct json_object *request,
+                                            struct err *err)
 {
     struct failover_request w = {.number = s->wish,
                                  .memory = !get_bool(request, "memory")   ? FAILOVER_SHUTDOWN
@@ -364,7 +367,7 @@ static int request_failover(struct json_object *request, struct json_object *res
             failover_request_remove(site, s.uuid);
         }
         rc = store_request_failover(&s, err);
-        rc = rc == RC_OK ? refresh_failover_request(&s, request, err) : rc;
+        rc = rc == RC_OK ? write_failover_request_heartbeat(&s, request, err) : rc;
         put_int(result, "wish", (int64_t)s.wish);
     }
     return rc;
@@ -376,7 +379,8 @@ static int request_failover(struct json_object *request, struct json_object *res
  * - Result: "state", which is "wanted" (pending), "given" (the primary site has released the VM) or
  *   "called-off"; "ran" (the VM was running); "said" and "said_ms" (the primary site's last progress
  *   report and its time); and "still_ms". */
-static int poll_failover(struct json_object *request, struct json_object *result, struct err *err)
+static int poll_and_refresh_failover_request(struct json_object *request, struct json_object *result,
+                                             struct err *err)
 {
     char site[4096], said[FAILOVER_STATUS_SIZE];
     CLEANUP(store_close) struct store s = STORE_INIT;
@@ -387,7 +391,7 @@ static int poll_failover(struct json_object *request, struct json_object *result
         return rc;
     }
     stands = s.state == STORE_RECEIVING && s.wanted != WANTED_NOT && s.wish == requested_failover_id(request);
-    rc = stands ? refresh_failover_request(&s, request, err) : RC_OK;
+    rc = stands ? write_failover_request_heartbeat(&s, request, err) : RC_OK;
     store_site_dir(s.folder, site);
     put_int(result, "said_ms", failover_request_read_status(site, s.uuid, said));
     put_text(result, "said", said);
@@ -399,7 +403,7 @@ static int poll_failover(struct json_object *request, struct json_object *result
 
 /* Withdraws the failover request of the replica in "folder". Unless "taken" says that this site has taken
  * the VM over, the primary site is then allowed to start it again. */
-static int withdraw_failover(struct json_object *request, struct json_object *result, struct err *err)
+static int withdraw_failover_request(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct store s;
     char site[4096];
@@ -426,7 +430,7 @@ static int withdraw_failover(struct json_object *request, struct json_object *re
 static const struct {
     const char *name;
     int (*run)(struct json_object *request, struct json_object *result, struct err *err);
-} actions[] = {{"look", list_replicas},
+} actions[] = {{"look", list_replicas_and_statistics},
                {"take-over", take_over_replica},
                {"test", create_test_copy},
                {"test-end", delete_test_copy},
@@ -435,8 +439,8 @@ static const struct {
                {"receive", resume_receiving_replica},
                {"fits", check_vm_can_resume_here},
                {"wish", request_failover},
-               {"await", poll_failover},
-               {"unwish", withdraw_failover},
+               {"await", poll_and_refresh_failover_request},
+               {"unwish", withdraw_failover_request},
                {"backup", backup_create},
                {"backups", backup_list},
                {"restore", backup_restore}};

@@ -23,9 +23,9 @@ static const struct action_row *const *all_rows;
 static struct action current;
 static int lock_fd = -1;
 
-static bool action_has_requirement(const struct action *a, unsigned need)
+static bool action_has_requirement(const struct action *a, unsigned needs_flag)
 {
-    return (a->row.needs & need) == need;
+    return (a->row.needs & needs_flag) == needs_flag;
 }
 
 /* ---- in the child process ---- */
@@ -66,7 +66,7 @@ static int handle_unmet_precondition(struct action *a, enum action_unmet what)
     return rc;
 }
 
-static int open_local_libvirt(struct action *a)
+static int connect_libvirt_and_find_domain(struct action *a)
 {
     if (action_has_requirement(a, NEEDS_LIBVIRT) &&
         virt_open(ocf_get("hypervisor"), false, &a->conn, &a->error) != RC_OK) {
@@ -95,7 +95,7 @@ static void close_local_libvirt(struct action *a)
     cleanup_connection(&a->conn);
 }
 
-static int run_with_remote_connection(struct action *a)
+static int run_with_external_host_connection(struct action *a)
 {
     int rc =
         a->row.remote->open(a) == OCF_SUCCESS ? a->row.run(a) : handle_unmet_precondition(a, UNMET_REMOTE);
@@ -118,10 +118,10 @@ static int report_error(const struct action *a)
 static int execute_action(void)
 {
     struct action *a = &current;
-    int rc = open_local_libvirt(a);
+    int rc = connect_libvirt_and_find_domain(a);
 
     if (rc == OCF_SUCCESS) {
-        rc = a->row.remote != NULL ? run_with_remote_connection(a) : a->row.run(a);
+        rc = a->row.remote != NULL ? run_with_external_host_connection(a) : a->row.run(a);
     }
     if (rc < 0) {
         rc = report_error(a);
@@ -153,7 +153,7 @@ void action_record_vm_stop_cause(const char *cause)
  * deliberate shutdown by the VM's owner. Returns OCF_SUCCESS if the VM keeps running, and fails if it has
  * stopped.
  */
-static int await_pending_stop(void)
+static int fail_if_pending_shutdown_completes(void)
 {
     long until = ocf_now_ms() + ocf_left_ms() / 2;
     char note[128];
@@ -215,7 +215,7 @@ static int check_volumes_and_execute_action(void)
  * Runs an action that changes the VM. Takes the VM's lock (C3), checks that the launching process is still
  * alive, and runs the action in a child. If libvirtd hangs, the child is left running and keeps the lock.
  */
-static int run_action_under_vm_lock(const struct bounded_last *last)
+static int run_action_under_vm_lock(const struct bounded_last *last_resort)
 {
     long wait_ms = ocf_left_ms() / 2 < LOCK_WAIT_MS ? ocf_left_ms() / 2 : LOCK_WAIT_MS;
     struct err e = ERR_INIT;
@@ -223,8 +223,8 @@ static int run_action_under_vm_lock(const struct bounded_last *last)
 
     lock_fd = lock_take(ocf_get("lock_dir"), vm.uuid, wait_ms, &e);
     if (lock_fd < 0) {
-        if (last && last->without_lock) {
-            (void)last->fn();
+        if (last_resort && last_resort->without_lock) {
+            (void)last_resort->fn();
         }
         err_wrap(&e, "action %s on VM '%s' failed", ocf_action(), vm.name);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
@@ -240,7 +240,7 @@ static int run_action_under_vm_lock(const struct bounded_last *last)
                         "action %s on VM '%s' was skipped because the calling process (pid %ld) has exited",
                         ocf_action(), vm.name, launcher);
     }
-    return bounded_run(check_volumes_and_execute_action, BOUNDED_LEAVE, "libvirtd", last);
+    return bounded_run(check_volumes_and_execute_action, BOUNDED_LEAVE, "libvirtd", last_resort);
 }
 
 /* ---- in the agent's main process ---- */
@@ -297,7 +297,8 @@ static int prepare_and_run_action(struct action *a)
     if (action_has_requirement(a, NEEDS_LAUNCHER)) {
         (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
     }
-    if (action_has_requirement(a, NEEDS_NO_PENDING_STOP) && await_pending_stop() != OCF_SUCCESS) {
+    if (action_has_requirement(a, NEEDS_NO_PENDING_STOP) &&
+        fail_if_pending_shutdown_completes() != OCF_SUCCESS) {
         return OCF_ERR_GENERIC;
     }
     rc = run_action_with_timeout(a);
@@ -321,14 +322,14 @@ static int dispatch_action(void)
     return rc;
 }
 
-int action_main(const struct ocf_agent *agent, const struct action_row *const *rows, size_t n, int argc,
-                char **argv)
+int action_main(const struct ocf_agent *agent, const struct action_row *const *rows, size_t row_count,
+                int argc, char **argv)
 {
     static struct ocf_action table[ROWS_MAX + 1];
     static struct ocf_agent complete;
 
-    assert(n <= ROWS_MAX);
-    for (size_t i = 0; i < n; i++) {
+    assert(row_count <= ROWS_MAX);
+    for (size_t i = 0; i < row_count; i++) {
         const struct action_row *row = rows[i];
 
         table[i] = (struct ocf_action){row->name, row->timeout_s, row->interval_s, dispatch_action,

@@ -129,8 +129,8 @@ struct action {
 };
 
 /* The agent's main(): like ocf_main(), but takes the actions from `rows` and ignores agent->actions. */
-int action_main(const struct ocf_agent *agent, const struct action_row *const *rows, size_t n, int argc,
-                char **argv);
+int action_main(const struct ocf_agent *agent, const struct action_row *const *rows, size_t row_count,
+                int argc, char **argv);
 
 /* Reports the default error message for a failed precondition. An action's own unmet() callback calls it
  * for the cases that it does not handle itself. */

@@ -48,19 +48,20 @@ static bool parse_unicast_address(int family, const char *text, char out[SUBNET_
 }
 
 static unsigned collect_interface_addresses(json_object *interface, int family, char (*out)[SUBNET_ADDRESS],
-                                            unsigned n)
+                                            unsigned count_so_far)
 {
     json_object *all = json_object_is_type(interface, json_type_object)
                            ? json_object_object_get(interface, "ip-addresses")
                            : NULL;
 
-    for (size_t i = 0; i < list_length(all) && n < APP_ADDRESSES_MAX; i++) {
-        n += parse_unicast_address(family, get_text(json_object_array_get_idx(all, i), "ip-address"), out[n]);
+    for (size_t i = 0; i < list_length(all) && count_so_far < APP_ADDRESSES_MAX; i++) {
+        count_so_far += parse_unicast_address(
+            family, get_text(json_object_array_get_idx(all, i), "ip-address"), out[count_so_far]);
     }
-    return n;
+    return count_so_far;
 }
 
-unsigned app_parse_guest_addresses(const char *reply, const char *xml,
+unsigned app_parse_guest_addresses(const char *reply, const char *domain_xml,
                                    char out[APP_ADDRESSES_MAX][SUBNET_ADDRESS])
 {
     static const int families[] = {AF_INET, AF_INET6};
@@ -74,7 +75,8 @@ unsigned app_parse_guest_addresses(const char *reply, const char *xml,
             json_object *interface = json_object_array_get_idx(interfaces, i);
             const char *mac = get_text(interface, "hardware-address");
 
-            if (mac != NULL && strlen(mac) == strlen("52:54:00:12:34:56") && strcasestr(xml, mac) != NULL) {
+            if (mac != NULL && strlen(mac) == strlen("52:54:00:12:34:56") &&
+                strcasestr(domain_xml, mac) != NULL) {
                 n = collect_interface_addresses(interface, families[f], out, n);
             }
         }

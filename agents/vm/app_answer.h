@@ -15,7 +15,7 @@ int app_parse_http_status(const char *response);
  * number. Ignores interfaces whose MAC address is not in the domain XML, and loopback, link-local and
  * multicast addresses.
  */
-unsigned app_parse_guest_addresses(const char *reply, const char *xml,
+unsigned app_parse_guest_addresses(const char *reply, const char *domain_xml,
                                    char out[APP_ADDRESSES_MAX][SUBNET_ADDRESS]);
 
 #endif

@@ -46,11 +46,11 @@ static struct result make_result(enum verdict verdict, const char *fmt, ...)
 
 /* ---- over the network ---- */
 
-/* Waits for the events on the socket, up to the deadline `until`. Returns 0 or an errno value. */
-static int await_socket(int fd, short events, long until)
+/* Waits for the events on the socket, up to the deadline `deadline_ms`. Returns 0 or an errno value. */
+static int await_socket(int fd, short events, long deadline_ms)
 {
     struct pollfd p = {.fd = fd, .events = events};
-    long ms = until - ocf_now_ms();
+    long ms = deadline_ms - ocf_now_ms();
     socklen_t size = sizeof(int);
     int error = 0;
 
@@ -60,29 +60,30 @@ static int await_socket(int fd, short events, long until)
     return getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 ? error : errno;
 }
 
-static struct result probe_http(int fd, const struct app_check *check, const char *where, long until)
+static struct result probe_http(int fd, const struct app_check *check, const char *host_and_port,
+                                long deadline_ms)
 {
     char text[APP_CHECK_SIZE + 200];
     int len = snprintf(text, sizeof text,
                        "GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: clusterd\r\nConnection: close\r\n\r\n",
-                       check->target, where);
+                       check->target, host_and_port);
     int error = send(fd, text, (size_t)len, MSG_NOSIGNAL) == len ? 0 : EPIPE, status;
     size_t got = 0;
 
     for (ssize_t n = 1; error == 0 && n > 0 && got<APP_STATUS_BYTES; got += n> 0 ? (size_t)n : 0) {
-        error = await_socket(fd, POLLIN, until);
+        error = await_socket(fd, POLLIN, deadline_ms);
         n = error == 0 ? recv(fd, text + got, APP_STATUS_BYTES - got, 0) : 0;
     }
     text[got] = '\0';
     status = app_parse_http_status(text);
     if (status == 0) {
-        return make_result(FAILED, "%s sent no HTTP response: %s", where,
+        return make_result(FAILED, "%s sent no HTTP response: %s", host_and_port,
                            error != 0 ? strerror(error)
                            : got == 0 ? "connection closed"
                                       : "not an HTTP status line");
     }
     return make_result(status >= 200 && status < 400 ? PASSED : FAILED, "%s answered with HTTP status %d",
-                       where, status);
+                       host_and_port, status);
 }
 
 static struct result probe_address(const struct app_check *check, const char *address)

@@ -27,9 +27,9 @@ struct answer {
     char reasons[200];
 };
 
-int vm_check_no_migration_blockers(const struct domain *live)
+int vm_check_no_migration_blockers(const struct domain *live_domain)
 {
-    const char *blocker = domain_find_migration_blocker(live);
+    const char *blocker = domain_find_migration_blocker(live_domain);
 
     if (blocker == NULL) {
         return OCF_SUCCESS;

@@ -8,7 +8,7 @@
 
 /* Fails the action if the running VM's XML shows that it can be neither live-migrated nor saved. The
  * cluster might have ordered the action before learning that. */
-int vm_check_no_migration_blockers(const struct domain *live);
+int vm_check_no_migration_blockers(const struct domain *live_domain);
 /* Prints a "blocker:" line if something prevents the VM's migration, or an "again:" line, which asks for a
  * retry, if that cannot be determined now. */
 void vm_report_migration_blocker(virDomainPtr dom);

@@ -74,25 +74,24 @@ static bool is_kvm_error(const char *line)
            strstr(line, "kvm run failed") != NULL;
 }
 
-static void parse_log_line(char *line, struct last_run *life)
+static void parse_log_line(char *line, struct last_run *run)
 {
     static const char shut[] = ": shutting down, reason=", term[] = ": terminating on signal ";
     const char *said = strstr(line, shut), *ended = strstr(line, term);
 
     if (is_kvm_error(line)) {
-        (void)snprintf(life->kvm, sizeof life->kvm, "%.*s", LINE_SHOWN - 1, strip_log_prefix(line));
+        (void)snprintf(run->kvm, sizeof run->kvm, "%.*s", LINE_SHOWN - 1, strip_log_prefix(line));
     }
     if (said != NULL) {
-        (void)snprintf(life->reason, sizeof life->reason, "%s", said + sizeof shut - 1);
+        (void)snprintf(run->reason, sizeof run->reason, "%s", said + sizeof shut - 1);
     } else if (ended != NULL) {
-        (void)sscanf(ended + sizeof term - 1, "%d from pid %ld (%63[^)]", &life->signal, &life->pid,
-                     life->who);
-    } else if (life->reason[0] == '\0' && is_qemu_message(line)) {
-        (void)snprintf(life->last, sizeof life->last, "%s", strip_log_prefix(line));
+        (void)sscanf(ended + sizeof term - 1, "%d from pid %ld (%63[^)]", &run->signal, &run->pid, run->who);
+    } else if (run->reason[0] == '\0' && is_qemu_message(line)) {
+        (void)snprintf(run->last, sizeof run->last, "%s", strip_log_prefix(line));
     }
 }
 
-static void parse_last_run_from_log(const char *log, struct last_run *life)
+static void parse_last_run_from_log(const char *log, struct last_run *run)
 {
     const char *begin = log;
     char line[1024];
@@ -100,33 +99,33 @@ static void parse_last_run_from_log(const char *log, struct last_run *life)
     for (const char *at = log; (at = strstr(at, ": starting up libvirt")) != NULL; at++) {
         begin = at + strcspn(at, "\n");
     }
-    memset(life, 0, sizeof *life);
+    memset(run, 0, sizeof *run);
     while (*begin != '\0') {
         size_t len = strcspn(begin, "\n");
 
         (void)snprintf(line, sizeof line, "%.*s", (int)(len < sizeof line ? len : sizeof line - 1), begin);
-        parse_log_line(line, life);
+        parse_log_line(line, run);
         begin += len + (begin[len] == '\n');
     }
 }
 
-static bool was_qemu_signalled_by_libvirt(const struct last_run *life)
+static bool was_qemu_signalled_by_libvirt(const struct last_run *run)
 {
-    return strstr(life->who, "libvirtd") != NULL || strstr(life->who, "virtqemud") != NULL;
+    return strstr(run->who, "libvirtd") != NULL || strstr(run->who, "virtqemud") != NULL;
 }
 
-static void set_killed_cause(const struct last_run *life, struct cause *c)
+static void set_killed_cause(const struct last_run *run, struct cause *c)
 {
-    set_cause(c, life->pid == 1 ? CAUSE_HOST : CAUSE_KILLED);
-    if (life->pid == 1) {
+    set_cause(c, run->pid == 1 ? CAUSE_HOST : CAUSE_KILLED);
+    if (run->pid == 1) {
         (void)snprintf(c->text, sizeof c->text,
                        "systemd on the host terminated QEMU (signal %d), as happens during a host shutdown",
-                       life->signal);
+                       run->signal);
     } else {
-        bool known = life->who[0] != '\0' && life->who[0] != '<'; /* "<…>" if the sender had exited */
+        bool known = run->who[0] != '\0' && run->who[0] != '<'; /* "<…>" if the sender had exited */
 
         (void)snprintf(c->text, sizeof c->text, "process %ld%s%s%s on the host terminated QEMU (signal %d)",
-                       life->pid, known ? " (" : "", known ? life->who : "", known ? ")" : "", life->signal);
+                       run->pid, known ? " (" : "", known ? run->who : "", known ? ")" : "", run->signal);
     }
 }
 
@@ -157,13 +156,13 @@ void cause_from_domain_log(const char *log, struct cause *c)
     }
 }
 
-bool cause_read_last_qemu_message(const char *name, char *line, size_t size)
+bool cause_read_last_qemu_message(const char *domain_name, char *line, size_t size)
 {
     char log[ENDING_TAIL];
     struct last_run life;
     time_t ended;
 
-    if (!ending_tail(name, log, sizeof log, &ended)) {
+    if (!ending_tail(domain_name, log, sizeof log, &ended)) {
         return false;
     }
     parse_last_run_from_log(log, &life);
@@ -171,27 +170,29 @@ bool cause_read_last_qemu_message(const char *name, char *line, size_t size)
     return life.last[0] != '\0';
 }
 
-bool cause_matches_libvirt_guests_stop(const char *list, time_t listed, const char *uuid, time_t began,
-                                       time_t ended)
+bool cause_matches_libvirt_guests_stop(const char *list_contents, time_t list_mtime, const char *uuid,
+                                       time_t vm_start_time, time_t vm_stop_time)
 {
-    return strcasestr(list, uuid) != NULL && listed >= began && ended >= listed && ended - listed <= GUESTS_S;
+    return strcasestr(list_contents, uuid) != NULL && list_mtime >= vm_start_time &&
+           vm_stop_time >= list_mtime && vm_stop_time - list_mtime <= GUESTS_S;
 }
 
-static bool stopped_by_libvirt_guests(const char *uuid, time_t began, time_t ended)
+static bool stopped_by_libvirt_guests(const char *uuid, time_t vm_start_time, time_t vm_stop_time)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     struct stat st;
 
     return stat(GUESTS_LIST, &st) == 0 && files_read(GUESTS_LIST, LIST_MAX, &b, NULL) == RC_OK &&
-           cause_matches_libvirt_guests_stop((const char *)b.data, st.st_mtime, uuid, began, ended);
+           cause_matches_libvirt_guests_stop((const char *)b.data, st.st_mtime, uuid, vm_start_time,
+                                             vm_stop_time);
 }
 
 /* Refines the cause of a crash from the kernel log, because QEMU had no time to log anything. */
-static void refine_cause_from_kernel_log(const char *name, time_t ended, struct cause *c)
+static void refine_cause_from_kernel_log(const char *name, time_t vm_stop_time, struct cause *c)
 {
     char line[LINE_SHOWN];
 
-    switch (kernlog_find_qemu_crash_on_host(name, ended, line, sizeof line)) {
+    switch (kernlog_find_qemu_crash_on_host(name, vm_stop_time, line, sizeof line)) {
     case KERNLOG_MEMORY:
         set_cause(c, CAUSE_MEMORY);
         break;
@@ -208,12 +209,12 @@ static void refine_cause_from_kernel_log(const char *name, time_t ended, struct 
     }
 }
 
-/* Returns true if the VM was saved or migrated by one of our agents. `note` is the last action that was
- * recorded in the VM's lock file. */
-static bool stopped_by_our_agent(const char *note, const struct cause *c)
+/* Returns true if the VM was saved or migrated by one of our agents. `lock_file_note` is the last action that
+ * was recorded in the VM's lock file. */
+static bool stopped_by_our_agent(const char *lock_file_note, const struct cause *c)
 {
-    return (c->kind == CAUSE_SAVED && strstr(note, "(save)") != NULL) ||
-           (c->kind == CAUSE_MOVED && strstr(note, "(migrate_to)") != NULL);
+    return (c->kind == CAUSE_SAVED && strstr(lock_file_note, "(save)") != NULL) ||
+           (c->kind == CAUSE_MOVED && strstr(lock_file_note, "(migrate_to)") != NULL);
 }
 
 /* Quotes KVM's error line instead of the log's last line, because QEMU logs many lines of registers after
@@ -299,12 +300,12 @@ static bool is_systemd_scope_of_domain(const char *scope, const char *name)
                                                     "0123456789") == NULL);
 }
 
-static enum kernlog_verdict classify_kernel_message(const char *text, const char *name)
+static enum kernlog_verdict classify_kernel_message(const char *text, const char *domain_name)
 {
     if (strncmp(text, "oom-kill:", 9) == 0) {
         const char *scope = strstr(text, "machine-qemu"), *group = strstr(text, "task_memcg=");
 
-        if (scope != NULL && group != NULL && scope > group ? !is_systemd_scope_of_domain(scope, name)
+        if (scope != NULL && group != NULL && scope > group ? !is_systemd_scope_of_domain(scope, domain_name)
                                                             : strstr(text, "task=qemu") == NULL) {
             return KERNLOG_NOTHING;
         }
@@ -316,8 +317,9 @@ static enum kernlog_verdict classify_kernel_message(const char *text, const char
                : KERNLOG_NOTHING;
 }
 
-enum kernlog_verdict kernlog_find_qemu_crash(const char *records, const char *name, long long at_us,
-                                             long long slack_us, char *line, size_t size)
+enum kernlog_verdict kernlog_find_qemu_crash(const char *records, const char *domain_name,
+                                             long long exit_time_us, long long tolerance_us, char *line,
+                                             size_t size)
 {
     enum kernlog_verdict found = KERNLOG_NOTHING;
     char text[1024];
@@ -329,11 +331,11 @@ enum kernlog_verdict kernlog_find_qemu_crash(const char *records, const char *na
 
         nl = at + strcspn(at, "\n");
         if (semi == NULL || semi > nl || sscanf(at, "%*u,%*u,%lld,", &us) != 1 ||
-            llabs(us - at_us) > slack_us) {
+            llabs(us - exit_time_us) > tolerance_us) {
             continue;
         }
         (void)snprintf(text, sizeof text, "%.*s", (int)(nl - semi - 1), semi + 1);
-        said = classify_kernel_message(text, name);
+        said = classify_kernel_message(text, domain_name);
         if (said != KERNLOG_NOTHING) {
             found = said;
             (void)snprintf(line, size, "%s", text);
@@ -368,7 +370,8 @@ static void read_qemu_kernel_log_records(struct buf *out)
     buf_u8(out, 0);
 }
 
-enum kernlog_verdict kernlog_find_qemu_crash_on_host(const char *name, time_t ended, char *line, size_t size)
+enum kernlog_verdict kernlog_find_qemu_crash_on_host(const char *domain_name, time_t vm_stop_time, char *line,
+                                                     size_t size)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     struct timespec up = {0, 0};
@@ -378,7 +381,7 @@ enum kernlog_verdict kernlog_find_qemu_crash_on_host(const char *name, time_t en
     now_us = (long long)up.tv_sec * 1000000;
     read_qemu_kernel_log_records(&b);
     return b.failed ? KERNLOG_NOTHING
-                    : kernlog_find_qemu_crash((const char *)b.data, name,
-                                              now_us - (long long)(time(NULL) - ended) * 1000000,
+                    : kernlog_find_qemu_crash((const char *)b.data, domain_name,
+                                              now_us - (long long)(time(NULL) - vm_stop_time) * 1000000,
                                               SLACK_US + now_us / DRIFT, line, size);
 }

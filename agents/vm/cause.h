@@ -48,11 +48,11 @@ void cause_from_domain_log(const char *log, struct cause *c);
 void cause_describe_kvm_internal_error(const char *log, struct cause *c);
 /* Gets the last line that QEMU wrote to the domain's log since it was last started. Returns false if there
  * is none. */
-bool cause_read_last_qemu_message(const char *name, char *line, size_t size);
-/* Returns true if libvirt-guests was shutting this VM down when it stopped. `list` is the contents of that
- * service's list file, and `listed` is the file's modification time. */
-bool cause_matches_libvirt_guests_stop(const char *list, time_t listed, const char *uuid, time_t began,
-                                       time_t ended);
+bool cause_read_last_qemu_message(const char *domain_name, char *line, size_t size);
+/* Returns true if libvirt-guests was shutting this VM down when it stopped. `list_contents` is the contents
+ * of that service's list file, and `list_mtime` is the file's modification time. */
+bool cause_matches_libvirt_guests_stop(const char *list_contents, time_t list_mtime, const char *uuid,
+                                       time_t vm_start_time, time_t vm_stop_time);
 /*
  * Finds out why the VM last stopped on this host. Returns false if the guest never ran, or if the VM's
  * lock file in lock_dir shows that one of our agents stopped, saved or migrated it.
@@ -69,18 +69,20 @@ enum kernlog_verdict {
 };
 
 /*
- * Searches the kernel log for an OOM kill or a fault of the QEMU of the domain `name`. `records` has one
- * /dev/kmsg record per line ("PRIORITY,NUMBER,MICROSECONDS,FLAGS;TEXT"). Uses the last match within
- * `slack_us` of `at_us`, the exit time on the kernel's clock.
+ * Searches the kernel log for an OOM kill or a fault of the QEMU of the domain `domain_name`. `records` has
+ * one /dev/kmsg record per line ("PRIORITY,NUMBER,MICROSECONDS,FLAGS;TEXT"). Uses the last match within
+ * `tolerance_us` of `exit_time_us`, the exit time on the kernel's clock.
  *
  * An OOM kill is matched by the cgroup, which libvirt names after the domain. Without such a cgroup, any
  * QEMU killed at that time matches. So does any QEMU fault, because a fault message names only the
  * program.
  */
-enum kernlog_verdict kernlog_find_qemu_crash(const char *records, const char *name, long long at_us,
-                                             long long slack_us, char *line, size_t size);
-/* Runs kernlog_find_qemu_crash() on this host's kernel log, for a domain that stopped at `ended`. Returns
- * KERNLOG_NOTHING if the log cannot be read. */
-enum kernlog_verdict kernlog_find_qemu_crash_on_host(const char *name, time_t ended, char *line, size_t size);
+enum kernlog_verdict kernlog_find_qemu_crash(const char *records, const char *domain_name,
+                                             long long exit_time_us, long long tolerance_us, char *line,
+                                             size_t size);
+/* Runs kernlog_find_qemu_crash() on this host's kernel log, for a domain that stopped at `vm_stop_time`.
+ * Returns KERNLOG_NOTHING if the log cannot be read. */
+enum kernlog_verdict kernlog_find_qemu_crash_on_host(const char *domain_name, time_t vm_stop_time, char *line,
+                                                     size_t size);
 
 #endif

@@ -31,7 +31,7 @@ struct cpu_words {
 
 /* `words` is a struct cpu_words, so that this function can be a callback of cpu_for_each_xpath_match(). */
 void cpu_words_add(const char *word, void *words);
-bool cpu_words_have(const struct cpu_words *words, const char *word);
+bool cpu_words_contains(const struct cpu_words *words, const char *word);
 void cpu_words_fini(struct cpu_words *words);
 
 /* A host's or a guest's CPU. Initialize it with zeros. */
@@ -49,32 +49,34 @@ void cpu_fini(struct cpu *cpu);
 void cpu_for_each_xpath_match(const char *xml, const char *path, void (*each)(const char *text, void *ctx),
                               void *ctx);
 /* Copies the text that the XPath selects; "" if it selects nothing. */
-void cpu_get_xpath_text(const char *xml, const char *path, char *out, size_t size);
-/* Calls `each` with every feature of a <cpu> element, including those of its model. `type` is the domain
- * type, or NULL for libvirt's default. */
-void cpu_for_each_required_feature(virConnectPtr conn, const char *type, const char *cpu,
+void cpu_get_xpath_text(const char *xml, const char *xpath, char *out, size_t size);
+/* Calls `each` with every feature of a <cpu> element, including those of its model. `domain_type` is the
+ * domain type, or NULL for libvirt's default. */
+void cpu_for_each_required_feature(virConnectPtr conn, const char *domain_type, const char *cpu_xml,
                                    void (*each)(const char *text, void *ctx), void *ctx);
-/* Adds the features of the named CPU model to `out`. `type` is as for cpu_for_each_required_feature(). */
-void cpu_add_model_features(virConnectPtr conn, const char *type, const char *model, struct cpu_words *out);
+/* Adds the features of the named CPU model to `out`. `domain_type` is as for cpu_for_each_required_feature().
+ */
+void cpu_add_model_features(virConnectPtr conn, const char *domain_type, const char *model,
+                            struct cpu_words *out);
 
 /* Reads the CPU features that the host offers to domains of this type (NULL: the default). Returns false
  * if libvirt does not report them. */
-bool cpu_read_host(virConnectPtr conn, const char *type, struct cpu *host);
+bool cpu_read_host(virConnectPtr conn, const char *domain_type, struct cpu *host);
 /* Like cpu_read_host(), from XML that the caller has already fetched from libvirt: the domain capabilities
- * in `for_domains`, and the host capabilities (or NULL) in `capabilities`. */
-bool cpu_parse_host(virConnectPtr conn, const char *type, const char *for_domains, const char *capabilities,
-                    struct cpu *host);
+ * in `domain_caps_xml`, and the host capabilities (or NULL) in `host_caps_xml`. */
+bool cpu_parse_host(virConnectPtr conn, const char *domain_type, const char *domain_caps_xml,
+                    const char *host_caps_xml, struct cpu *host);
 /* Reads the CPU features that a running guest sees. `live` is its live XML, and `host` the CPU of the host
  * that it runs on. Returns false if libvirt does not report them. */
 bool cpu_read_guest(virConnectPtr conn, const struct domain *live, const struct cpu *host, struct cpu *guest);
 /* Lists what the guest needs and the host lacks, separated by commas. False if nothing is missing. */
 bool cpu_list_missing_features(const struct cpu *guest, const struct cpu *host, char *out, size_t size);
-/* Checks that this host has the guest's CPU features. `words` lists them, separated by spaces, as the
- * action `processors` reports them. Returns RC_REFUSED if any is missing. Returns RC_OK otherwise, and
+/* Checks that this host has the guest's CPU features. `guest_features` lists them, separated by spaces, as
+ * the action `processors` reports them. Returns RC_REFUSED if any is missing. Returns RC_OK otherwise, and
  * also if libvirt does not report the host's features. */
-int cpu_check_host_has_features(virConnectPtr conn, const char *words, struct err *e);
-/* True if this host lacks CPU features that the definition needs for a cold start. Lists them in `out`,
- * separated by commas. */
-bool cpu_prevents_start(virConnectPtr conn, const struct domain *d, char *out, size_t size);
+int cpu_check_host_has_features(virConnectPtr conn, const char *guest_features, struct err *e);
+/* True if this host lacks CPU features that the definition needs for a cold start. Lists them in
+ * `missing_features`, separated by commas. */
+bool cpu_prevents_start(virConnectPtr conn, const struct domain *d, char *missing_features, size_t size);
 
 #endif

@@ -31,7 +31,7 @@ static xmlNode *ensure_child(xmlNode *parent, const char *name)
 }
 
 /* Adds a <feature> to <cpu>, unless the definition already has one of that name, whose policy then stays. */
-static bool add_feature(xmlNode *cpu, const char *policy, const char *name)
+static bool add_cpu_feature_if_absent(xmlNode *cpu, const char *policy, const char *name)
 {
     xmlNode *feature;
 
@@ -45,8 +45,8 @@ static bool add_feature(xmlNode *cpu, const char *policy, const char *name)
 }
 
 /* If the guest's physical address width would come from its host, sets it to the width that all nodes
- * support: "phys-bits" in `common`. */
-static bool set_common_address_bits(xmlNode *cpu, const char *common)
+ * support: "phys-bits" in `cluster_flags`. */
+static bool set_common_address_bits(xmlNode *cpu, const char *cluster_flags)
 {
     xmlNode *address = xml_child(cpu, "maxphysaddr", true);
     AUTO_XPATH xmlXPathObject *found = xpath_evaluate(cpu->doc, "/domain/cpu" CPU_WITH_HOST_ADDRESS_BITS);
@@ -56,7 +56,7 @@ static bool set_common_address_bits(xmlNode *cpu, const char *common)
     if (found == NULL) {
         return false;
     }
-    if (!xmlXPathCastToBoolean(found) || !offers_next_value_for_key(&common, "phys-bits", bits)) {
+    if (!xmlXPathCastToBoolean(found) || !offers_next_value_for_key(&cluster_flags, "phys-bits", bits)) {
         return true;
     }
     if (limit != NULL && strtoul((const char *)limit, NULL, 10) < strtoul(bits, NULL, 10)) {
@@ -85,7 +85,7 @@ static void remove_old_cpu_mode_settings(xmlNode *cpu)
 
 /* Sets the CPU model. Also sets check='partial', so that a host refuses to start the VM if it lacks a
  * feature that the definition requires. */
-static bool set_model(xmlNode *cpu, const char *model)
+static bool set_cpu_model(xmlNode *cpu, const char *model)
 {
     xmlNode *element = ensure_child(cpu, "model");
 
@@ -101,48 +101,49 @@ static bool set_model(xmlNode *cpu, const char *model)
 /* Disables the CPU model's features that this host lacks. libvirt's definition of a model can have
  * features that QEMU's lacks, such as svm in qemu64 and mpx in Icelake-Server. libvirt's CPU check would
  * then refuse a model that QEMU reports as usable. */
-static bool disable_absent_features(xmlNode *cpu, const struct cpu_words *model, const struct cpu *host)
+static bool disable_model_features_host_lacks(xmlNode *cpu, const struct cpu_words *model_features,
+                                              const struct cpu *host)
 {
-    for (size_t i = 0; i < model->count; i++) {
-        if (!cpu_words_have(&host->features, model->word[i]) &&
-            !add_feature(cpu, "disable", model->word[i])) {
+    for (size_t i = 0; i < model_features->count; i++) {
+        if (!cpu_words_contains(&host->features, model_features->word[i]) &&
+            !add_cpu_feature_if_absent(cpu, "disable", model_features->word[i])) {
             return false;
         }
     }
     return true;
 }
 
-/* Requires the CPU vulnerability mitigation flags that `common` lists for the cluster. Skips those that
- * this host lacks, so that the VM can also start on a node that was not counted when the list was
+/* Requires the CPU vulnerability mitigation flags that `cluster_flags` lists for the cluster. Skips those
+ * that this host lacks, so that the VM can also start on a node that was not counted when the list was
  * computed. */
-static bool require_mitigation_features(xmlNode *cpu, const char *common, const struct cpu *host)
+static bool require_mitigation_features(xmlNode *cpu, const char *cluster_flags, const struct cpu *host)
 {
     char flag[64];
 
-    for (int len = 0; sscanf(common, " %63s%n", flag, &len) == 1; common += len) {
-        if (cpu_words_have(&host->features, flag) && !add_feature(cpu, "require", flag)) {
+    for (int len = 0; sscanf(cluster_flags, " %63s%n", flag, &len) == 1; cluster_flags += len) {
+        if (cpu_words_contains(&host->features, flag) && !add_cpu_feature_if_absent(cpu, "require", flag)) {
             return false;
         }
     }
     return true;
 }
 
-int cpu_use_cluster_model(virConnectPtr conn, struct domain *d, const char *model, const char *common)
+int cpu_use_cluster_model(virConnectPtr conn, struct domain *d, const char *model, const char *cluster_flags)
 {
     CLEANUP(cpu_fini) struct cpu host = {.phys_bits = 0};
     CLEANUP(cpu_words_fini) struct cpu_words of_model = {.count = 0};
     xmlNode *cpu = ensure_child(xmlDocGetRootElement(d->tree), "cpu");
     bool is_kvm = strcmp(d->type, "kvm") == 0;
 
-    if (cpu == NULL || (is_kvm && !set_common_address_bits(cpu, common))) {
+    if (cpu == NULL || (is_kvm && !set_common_address_bits(cpu, cluster_flags))) {
         return RC_NO_MEMORY;
     }
     remove_old_cpu_mode_settings(cpu);
     if (cpu_read_host(conn, d->type, &host)) {
         cpu_add_model_features(conn, d->type, model, &of_model);
     }
-    if (!set_model(cpu, model) || !disable_absent_features(cpu, &of_model, &host) ||
-        !require_mitigation_features(cpu, common, &host)) {
+    if (!set_cpu_model(cpu, model) || !disable_model_features_host_lacks(cpu, &of_model, &host) ||
+        !require_mitigation_features(cpu, cluster_flags, &host)) {
         return RC_NO_MEMORY;
     }
     return domain_renew(d);

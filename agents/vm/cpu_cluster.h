@@ -7,10 +7,10 @@
 #include "vm/cpu.h"
 
 /*
- * Rewrites the domain's <cpu> to use the CPU model `model`. `common` is the list from cluster_cpu_flags():
- * the vulnerability mitigation flags that all nodes have, and their smallest physical address width. The
- * VM keeps its own features, topology and other settings. Returns RC_OK or RC_NO_MEMORY.
+ * Rewrites the domain's <cpu> to use the CPU model `model`. `cluster_flags` is the list from
+ * cluster_cpu_flags(): the vulnerability mitigation flags that all nodes have, and their smallest physical
+ * address width. The VM keeps its own features, topology and other settings. Returns RC_OK or RC_NO_MEMORY.
  */
-int cpu_use_cluster_model(virConnectPtr conn, struct domain *d, const char *model, const char *common);
+int cpu_use_cluster_model(virConnectPtr conn, struct domain *d, const char *model, const char *cluster_flags);
 
 #endif

@@ -20,46 +20,46 @@
  * Compares a running VM with its definition, to detect changes such as a snapshot or an attached device.
  * Prints "disks: as defined", or the updated definition. Returns RC_OK, or sets e.
  */
-int vm_report_changes(virDomainPtr dom, struct err *e);
-/* Like vm_report_changes(), but uses only the given live XML, so it also works if the VM has stopped or is
- * paused. */
-int vm_report_changes_from_xml(const char *live, struct err *e);
-/* Calls vm_report_changes() just before the VM stops and can no longer be queried. Later calls do nothing.
- * A failure only prints a note. */
+int vm_report_definition_changes(virDomainPtr dom, struct err *e);
+/* Like vm_report_definition_changes(), but uses only the given live XML, so it also works if the VM has
+ * stopped or is paused. */
+int vm_report_changes_from_xml(const char *live_xml, struct err *e);
+/* Calls vm_report_definition_changes() just before the VM stops and can no longer be queried. Later calls do
+ * nothing. A failure only prints a note. */
 void vm_report_final_changes(virDomainPtr dom);
 
 /* ---- definition_rename.c ---- */
 
 /*
- * Prints the updated definition of a stopped VM whose files were copied. `names` holds n paths in FROM, TO
- * pairs. The snapshot metadata switches to the copies once the VM has that definition. `described` has one
- * entry per pair: the new <disk> type and source for a move from or to a block device or network disk, or
- * NULL (see rename_moved_disks_in_xml()).
+ * Prints the updated definition of a stopped VM whose files were copied. `from_to_paths` holds n paths in
+ * FROM, TO pairs. The snapshot metadata switches to the copies once the VM has that definition.
+ * `new_disk_elements` has one entry per pair: the new <disk> type and source for a move from or to a block
+ * device or network disk, or NULL (see rename_moved_disks_in_xml()).
  */
-int vm_report_renamed_files(const char *const *names, size_t n, struct _xmlNode *const *described,
-                            struct err *e);
+int vm_report_renamed_files(const char *const *from_to_paths, size_t n,
+                            struct _xmlNode *const *new_disk_elements, struct err *e);
 /* Writes a second version of the snapshot metadata, with the paths of the copied images, for a running VM
- * that is about to switch to them. `names` holds n paths in FROM, TO pairs. */
-int snapshots_rename_disk_paths(const char *const *names, size_t n, struct err *e);
+ * that is about to switch to them. `from_to_paths` holds n paths in FROM, TO pairs. */
+int snapshots_rename_disk_paths(const char *const *from_to_paths, size_t n, struct err *e);
 /* Returns true if a storage migration has changed the disk paths in definition d, but the snapshot
- * metadata file at `path` still has the old paths. */
-bool snapshots_have_moved_metadata(const char *path, const struct domain *d);
+ * metadata file at `metadata_path` still has the old paths. */
+bool snapshots_have_moved_metadata(const char *metadata_path, const struct domain *d);
 /* snapshots_read_metadata() reads the snapshot metadata that is valid for definition d. Call
  * snapshot_list_fini() even after a failure. */
 struct snapshot_list;
 int snapshots_read_metadata(const char *path, const struct domain *d, struct snapshot_list *k, struct err *e);
 /* If snapshots_have_moved_metadata() is true, replaces the snapshot metadata file with the prepared
  * version that has the new disk paths. */
-int snapshots_commit_moved_metadata(const char *path, const struct domain *d, struct err *e);
+int snapshots_commit_moved_metadata(const char *metadata_path, const struct domain *d, struct err *e);
 
 /* ---- definition_report.c ---- */
 
 /* Loads the VM's definition (the agent parameter `config`) into d. If the agent parameter "whole" is true,
  * so that not only the disks are compared, also loads any pending definition into next. Both must be
  * zeroed. Call domain_fini() on both even after a failure. */
-int definition_load(struct domain *d, struct domain *next, struct err *e);
-/* Prints the current definition d and the pending definition `next` for clusterd, each with its list of
- * image files from f. An empty `next` means that no edit is pending. */
-void definition_report(const struct domain *d, const struct domain *next, const struct follow *f);
+int definition_load(struct domain *d, struct domain *pending, struct err *e);
+/* Prints the current definition d and the pending definition `pending` for clusterd, each with its list of
+ * image files from f. An empty `pending` means that no edit is pending. */
+void definition_report(const struct domain *d, const struct domain *pending, const struct follow *f);
 
 #endif

@@ -32,12 +32,12 @@ static uint64_t read_balloon_size_kib(void)
 
 /* Returns true if a recently started guest has all its memory, which suggests that its balloon driver is
  * not loaded yet. */
-static bool balloon_driver_might_be_missing(uint64_t kib)
+static bool balloon_driver_might_be_missing(uint64_t balloon_kib)
 {
     char path[PATH_MAX];
     struct stat st;
 
-    return kib >= virDomainGetMaxMemory(compared) &&
+    return balloon_kib >= virDomainGetMaxMemory(compared) &&
            snprintf(path, sizeof path, "%s/%s.pid", ocf_get("libvirt_run_dir"), vm.name) < PATH_MAX &&
            stat(path, &st) == 0 && time(NULL) < st.st_mtime + FULL_S;
 }
@@ -58,21 +58,21 @@ static uint64_t settled_balloon_size_kib(void)
 /* ---- the comparison ---- */
 
 /* Prints why the VM needs a restart to match definition d, and whether live migration is blocked until
- * then. `apart` lists the host-local devices that the running VM has but d lacks. */
-static int report_restart_reasons(const struct domain *d, const char *live, const struct buf *apart,
-                                  struct err *e)
+ * then. `host_local_devices` lists the host-local devices that the running VM has but d lacks. */
+static int report_restart_reasons(const struct domain *d, const char *live_xml,
+                                  const struct buf *host_local_devices, struct err *e)
 {
     static const char given[] = "the running VM uses host-local resources that are not in its definition: ";
     static const char firmware[] = "the VM's UEFI variables or TPM state exist only on its host; they move "
                                    "to the VM's volume when the VM stops";
-    bool stuck = apart->len > 0;
+    bool stuck = host_local_devices->len > 0;
     CLEANUP(domain_fini) struct domain now = {.n_disks = 0};
     CLEANUP(buf_fini) struct buf why = BUF_INIT;
-    int rc = domain_load(live, strlen(live), "the running domain's XML", &now, e);
+    int rc = domain_load(live_xml, strlen(live_xml), "the running domain's XML", &now, e);
 
-    if (apart->len > 0) {
+    if (host_local_devices->len > 0) {
         buf_raw(&why, given, sizeof given - 1);
-        buf_raw(&why, apart->data, apart->len);
+        buf_raw(&why, host_local_devices->data, host_local_devices->len);
     }
     if (rc == RC_OK) {
         stuck = domain_needs_restart(d, &now, &why) || stuck;
@@ -90,10 +90,10 @@ static int report_restart_reasons(const struct domain *d, const char *live, cons
     return rc;
 }
 
-/* Compares the live XML with the definition, and prints the result. `live` is NULL if libvirt failed to
- * return it. `runs` is true if the guest is running on the temporary overlay of a storage migration
- * (SWITCH_SUFFIX), and so might have written to it. */
-static int report_live_xml_differences(const char *live, bool runs, struct err *e)
+/* Compares the live XML with the definition, and prints the result. `live_xml` is NULL if libvirt failed to
+ * return it. `runs_on_temp_overlay` is true if the guest is running on the temporary overlay of a storage
+ * migration (SWITCH_SUFFIX), and so might have written to it. */
+static int report_live_xml_differences(const char *live_xml, bool runs_on_temp_overlay, struct err *e)
 {
     CLEANUP(follow_fini)
     struct follow f = {
@@ -102,20 +102,21 @@ static int report_live_xml_differences(const char *live, bool runs, struct err *
     CLEANUP(domain_fini) struct domain next = {.n_disks = 0};
     int rc;
 
-    if (live == NULL) {
+    if (live_xml == NULL) {
         return err_set(e, RC_FAILED, "cannot read the domain XML: %s", virt_why());
     }
     rc = definition_load(&d, &next, e);
-    if (rc == RC_OK && !runs && strstr(live, SWITCH_SUFFIX) != NULL && strstr(d.xml, SWITCH_SUFFIX) == NULL) {
+    if (rc == RC_OK && !runs_on_temp_overlay && strstr(live_xml, SWITCH_SUFFIX) != NULL &&
+        strstr(d.xml, SWITCH_SUFFIX) == NULL) {
         ocf_say("again: the VM is switching to new disk files"); /* nothing was written to the overlay (D2) */
         return RC_OK;
     }
     d.host_cache = ocf_bool("host_cache");
     if (rc == RC_OK) {
-        rc = domain_update_from_live(&d, next.tree != NULL ? &next : NULL, live, &f, e);
+        rc = domain_update_from_live(&d, next.tree != NULL ? &next : NULL, live_xml, &f, e);
     }
     if (rc == RC_OK && f.whole) {
-        rc = report_restart_reasons(&d, live, &f.apart, e);
+        rc = report_restart_reasons(&d, live_xml, &f.apart, e);
     }
     if (rc == RC_OK && !f.changed.len) {
         ocf_say("disks: as defined");
@@ -126,7 +127,7 @@ static int report_live_xml_differences(const char *live, bool runs, struct err *
     return rc;
 }
 
-int vm_report_changes(virDomainPtr dom, struct err *e)
+int vm_report_definition_changes(virDomainPtr dom, struct err *e)
 {
     AUTO_FREE char *live = virDomainGetXMLDesc(dom, 0);
     bool runs = live != NULL && strstr(live, SWITCH_SUFFIX) != NULL && virt_state(dom) == VIRT_RUNNING;
@@ -139,10 +140,10 @@ int vm_report_changes(virDomainPtr dom, struct err *e)
     return report_live_xml_differences(live, runs, e);
 }
 
-int vm_report_changes_from_xml(const char *live, struct err *e)
+int vm_report_changes_from_xml(const char *live_xml, struct err *e)
 {
     compared = NULL;
-    return report_live_xml_differences(live, false, e);
+    return report_live_xml_differences(live_xml, false, e);
 }
 
 void vm_report_final_changes(virDomainPtr dom)
@@ -150,7 +151,7 @@ void vm_report_final_changes(virDomainPtr dom)
     static bool told;
     struct err e = ERR_INIT;
 
-    if (!told && vm_report_changes(dom, &e) != RC_OK) {
+    if (!told && vm_report_definition_changes(dom, &e) != RC_OK) {
         ocf_say("note: cannot check whether the VM's configuration changed while it was running: %s", e.msg);
     }
     told = true;
@@ -165,8 +166,8 @@ static int run_compare_definition_action(struct action *a)
     if (a->dom == NULL) {
         return OCF_NOT_RUNNING;
     }
-    rc = vm_report_changes(a->dom, &a->error) == RC_OK ? OCF_SUCCESS
-                                                       : ocf_fail_err(OCF_ERR_GENERIC, &a->error);
+    rc = vm_report_definition_changes(a->dom, &a->error) == RC_OK ? OCF_SUCCESS
+                                                                  : ocf_fail_err(OCF_ERR_GENERIC, &a->error);
     snapshots_sync_and_report(a->dom);
     vm_report_migration_blocker(a->dom);
     return rc;

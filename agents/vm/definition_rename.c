@@ -36,49 +36,49 @@ static bool definition_has_disk(const struct domain *d, const char *path, size_t
     return false;
 }
 
-static void format_moved_metadata_path(const char *path, char out[PATH_MAX])
+static void format_moved_metadata_path(const char *metadata_path, char out[PATH_MAX])
 {
-    (void)snprintf(out, PATH_MAX, "%.4000s.moved", path);
+    (void)snprintf(out, PATH_MAX, "%.4000s.moved", metadata_path);
 }
 
 /* Reads PATH.moved, the snapshot metadata with the new paths of a storage migration, into b. Its first
  * line is the new path of one disk, and the metadata follows (snapshot_list.h). *rest points to that
  * metadata, or is NULL if the file is missing or d does not have that disk yet. */
-static int read_moved_snapshot_metadata(const char *path, const struct domain *d, struct buf *b,
-                                        const char **rest, struct err *e)
+static int read_moved_snapshot_metadata(const char *metadata_path, const struct domain *d, struct buf *b,
+                                        const char **metadata_start, struct err *e)
 {
     char moved[PATH_MAX];
     const char *end;
     int rc;
 
-    format_moved_metadata_path(path, moved);
-    *rest = NULL;
+    format_moved_metadata_path(metadata_path, moved);
+    *metadata_start = NULL;
     rc = access(moved, F_OK) == 0 ? files_read(moved, SNAPSHOT_FILE_MAX, b, e) : RC_NOT_FOUND;
     if (rc == RC_OK && (end = memchr(b->data, '\n', b->len)) != NULL &&
         definition_has_disk(d, (const char *)b->data, (size_t)(end - (const char *)b->data))) {
-        *rest = end + 1;
+        *metadata_start = end + 1;
     }
     return rc == RC_NOT_FOUND ? RC_OK : rc;
 }
 
-bool snapshots_have_moved_metadata(const char *path, const struct domain *d)
+bool snapshots_have_moved_metadata(const char *metadata_path, const struct domain *d)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     const char *rest;
 
-    return read_moved_snapshot_metadata(path, d, &b, &rest, NULL) == RC_OK && rest != NULL;
+    return read_moved_snapshot_metadata(metadata_path, d, &b, &rest, NULL) == RC_OK && rest != NULL;
 }
 
-int snapshots_commit_moved_metadata(const char *path, const struct domain *d, struct err *e)
+int snapshots_commit_moved_metadata(const char *metadata_path, const struct domain *d, struct err *e)
 {
     char moved[PATH_MAX];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     const char *rest;
-    int rc = read_moved_snapshot_metadata(path, d, &b, &rest, e);
+    int rc = read_moved_snapshot_metadata(metadata_path, d, &b, &rest, e);
 
     if (rc == RC_OK && rest != NULL) {
-        format_moved_metadata_path(path, moved);
-        rc = files_replace(path, rest, b.len - (size_t)(rest - (const char *)b.data), 0600, e);
+        format_moved_metadata_path(metadata_path, moved);
+        rc = files_replace(metadata_path, rest, b.len - (size_t)(rest - (const char *)b.data), 0600, e);
         if (rc == RC_OK && unlink(moved) < 0) {
             rc = err_set(e, RC_IO, "cannot remove '%s': %s", moved, strerror(errno));
         }
@@ -102,11 +102,11 @@ int snapshots_read_metadata(const char *path, const struct domain *d, struct sna
     return rc;
 }
 
-static int rename_paths_in_snapshots(struct snapshot_list *k, const char *const *pairs, size_t n,
+static int rename_paths_in_snapshots(struct snapshot_list *k, const char *const *from_to_paths, size_t n,
                                      struct err *e)
 {
     for (size_t i = 0; i < k->n; i++) {
-        char *xml = rename_paths_in_xml(k->item[i].xml, pairs, n, e);
+        char *xml = rename_paths_in_xml(k->item[i].xml, from_to_paths, n, e);
 
         if (xml == NULL) {
             return RC_NO_MEMORY;
@@ -118,18 +118,18 @@ static int rename_paths_in_snapshots(struct snapshot_list *k, const char *const 
 }
 
 /* Writes the snapshot metadata k to PATH.moved. That file becomes valid once the VM's definition has the
- * disk `copy`, which is the new path of a copied image. */
-static int write_moved_snapshot_metadata(const char *path, const char *copy, const struct snapshot_list *k,
-                                         struct err *e)
+ * disk `new_disk_path`, which is the new path of a copied image. */
+static int write_moved_snapshot_metadata(const char *metadata_path, const char *new_disk_path,
+                                         const struct snapshot_list *k, struct err *e)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     CLEANUP(buf_fini) struct buf text = BUF_INIT;
     char moved[PATH_MAX];
-    int rc = volume_make_parent_dirs(path, e);
+    int rc = volume_make_parent_dirs(metadata_path, e);
 
-    format_moved_metadata_path(path, moved);
-    snapshot_list_format(k, &text);
-    buf_raw(&b, copy, strlen(copy));
+    format_moved_metadata_path(metadata_path, moved);
+    snapshot_list_serialize(k, &text);
+    buf_raw(&b, new_disk_path, strlen(new_disk_path));
     buf_u8(&b, '\n');
     buf_raw(&b, text.data, text.len);
     if (rc == RC_OK) {
@@ -148,48 +148,49 @@ static bool snapshots_file_path(const struct domain *d, char out[PATH_MAX])
     return has;
 }
 
-/* Returns the first TO path in the FROM, TO `pairs` that is a disk in the definition `next`, or NULL if
- * there is none. */
-static const char *find_copied_disk_path(const struct domain *next, const char *const *pairs, size_t n)
+/* Returns the first TO path in the FROM, TO `from_to_paths` that is a disk in the definition
+ * `new_definition`, or NULL if there is none. */
+static const char *find_copied_disk_path(const struct domain *new_definition,
+                                         const char *const *from_to_paths, size_t n)
 {
     for (size_t i = 1; i < n; i += 2) {
-        if (definition_has_disk(next, pairs[i], strlen(pairs[i]))) {
-            return pairs[i];
+        if (definition_has_disk(new_definition, from_to_paths[i], strlen(from_to_paths[i]))) {
+            return from_to_paths[i];
         }
     }
     return NULL;
 }
 
 /*
- * Writes snapshot metadata that names the copies. It becomes valid when the VM gets the definition `next`.
- * pairs holds n paths in FROM, TO pairs.
+ * Writes snapshot metadata that names the copies. It becomes valid when the VM gets the definition
+ * `new_definition`. pairs holds n paths in FROM, TO pairs.
  */
-static int write_snapshot_metadata_for_copies(const struct domain *next, const char *const *pairs, size_t n,
-                                              struct err *e)
+static int write_snapshot_metadata_for_copies(const struct domain *new_definition,
+                                              const char *const *from_to_paths, size_t n, struct err *e)
 {
-    const char *copy = find_copied_disk_path(next, pairs, n);
+    const char *copy = find_copied_disk_path(new_definition, from_to_paths, n);
     char from[PATH_MAX], to[PATH_MAX];
     CLEANUP(snapshot_list_fini) struct snapshot_list k = {.n = 0};
     int rc;
 
-    if (copy == NULL || !snapshots_file_path(next, to)) {
+    if (copy == NULL || !snapshots_file_path(new_definition, to)) {
         return RC_OK;
     }
     rc = snapshots_file_path(&vm.domain, from) ? snapshots_read_metadata(from, &vm.domain, &k, e) : RC_OK;
-    rc = rc == RC_OK ? rename_paths_in_snapshots(&k, pairs, n, e) : rc;
+    rc = rc == RC_OK ? rename_paths_in_snapshots(&k, from_to_paths, n, e) : rc;
     if (rc == RC_OK && (k.n > 0 || access(to, F_OK) == 0)) { /* an empty list must replace a stale file */
         rc = write_moved_snapshot_metadata(to, copy, &k, e);
     }
     return rc;
 }
 
-int snapshots_rename_disk_paths(const char *const *names, size_t n, struct err *e)
+int snapshots_rename_disk_paths(const char *const *from_to_paths, size_t n, struct err *e)
 {
     CLEANUP(domain_fini) struct domain next = {.n_disks = 0};
-    AUTO_FREE char *xml = rename_paths_in_xml(vm.domain.xml, names, n, e);
+    AUTO_FREE char *xml = rename_paths_in_xml(vm.domain.xml, from_to_paths, n, e);
     int rc = xml != NULL ? domain_load(xml, strlen(xml), "the VM's definition", &next, e) : RC_NO_MEMORY;
 
-    return rc == RC_OK ? write_snapshot_metadata_for_copies(&next, names, n, e) : rc;
+    return rc == RC_OK ? write_snapshot_metadata_for_copies(&next, from_to_paths, n, e) : rc;
 }
 
 /* ---- the definition ---- */
@@ -219,37 +220,38 @@ static int list_backing_files(const struct domain *d, struct buf *images)
 }
 
 /* Replaces d with a definition that has the new paths, and lists its images. */
-static int rename_files_in_definition(struct domain *d, const char *const *names, size_t n,
-                                      struct _xmlNode *const *described, struct buf *images, struct err *e)
+static int rename_files_in_definition(struct domain *d, const char *const *from_to_paths, size_t n,
+                                      struct _xmlNode *const *new_disk_elements, struct buf *images,
+                                      struct err *e)
 {
-    AUTO_FREE char *xml = rename_moved_disks_in_xml(d->xml, names, n, described, e);
+    AUTO_FREE char *xml = rename_moved_disks_in_xml(d->xml, from_to_paths, n, new_disk_elements, e);
     int rc = xml != NULL ? RC_OK : RC_NO_MEMORY;
 
     domain_fini(d);
     rc = rc == RC_OK ? domain_load(xml, strlen(xml), "the VM's definition", d, e) : rc;
     if (rc == RC_OK) {
-        domain_list_images(d, ocf_bool("whole"), images);
+        domain_list_files_needed_to_start(d, ocf_bool("whole"), images);
         rc = list_backing_files(d, images) == RC_OK ? RC_OK
                                                     : err_set(e, RC_IO, "cannot read the VM's disk images");
     }
     return rc;
 }
 
-int vm_report_renamed_files(const char *const *names, size_t n, struct _xmlNode *const *described,
-                            struct err *e)
+int vm_report_renamed_files(const char *const *from_to_paths, size_t n,
+                            struct _xmlNode *const *new_disk_elements, struct err *e)
 {
     CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
     CLEANUP(domain_fini) struct domain next = {.n_disks = 0};
     CLEANUP(follow_fini) struct follow f = {.whole = ocf_bool("whole")};
     int rc = definition_load(&d, &next, e);
 
-    rc = rc == RC_OK ? rename_files_in_definition(&d, names, n, described, &f.images, e) : rc;
+    rc = rc == RC_OK ? rename_files_in_definition(&d, from_to_paths, n, new_disk_elements, &f.images, e) : rc;
     rc = rc == RC_OK && next.tree != NULL
-             ? rename_files_in_definition(&next, names, n, described, &f.next_images, e)
+             ? rename_files_in_definition(&next, from_to_paths, n, new_disk_elements, &f.next_images, e)
              : rc;
-    rc = rc == RC_OK ? write_snapshot_metadata_for_copies(&d, names, n, e) : rc;
+    rc = rc == RC_OK ? write_snapshot_metadata_for_copies(&d, from_to_paths, n, e) : rc;
     if (rc == RC_OK) {
-        ocf_say("moved: %s -> %s%s", names[0], names[1], n > 2 ? ", …" : "");
+        ocf_say("moved: %s -> %s%s", from_to_paths[0], from_to_paths[1], n > 2 ? ", …" : "");
         definition_report(&d, &next, &f);
     }
     return rc;

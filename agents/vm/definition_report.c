@@ -78,38 +78,38 @@ static void print_pending_changes(const struct domain_changes *changes)
     ocf_say("left: %s", text);
 }
 
-static void print_definition(const struct domain *d, const struct buf *images, const char *end)
+static void print_definition(const struct domain *d, const struct buf *images, const char *end_marker_key)
 {
     print_lines(images);
     if (ocf_bool("whole")) {
         print_resource_needs(d);
     }
     print_encoded_xml(d->xml);
-    ocf_say("%s: %zu bytes", end, strlen(d->xml)); /* end marker: the output is complete */
+    ocf_say("%s: %zu bytes", end_marker_key, strlen(d->xml)); /* end marker: the output is complete */
 }
 
-/* `next`, the operator's pending edit, has been updated from the running VM just like the definition d. If
- * the two no longer differ, nothing is pending any more, and `next` is reported as the definition. */
-void definition_report(const struct domain *d, const struct domain *next, const struct follow *f)
+/* `pending`, the operator's pending edit, has been updated from the running VM just like the definition d. If
+ * the two no longer differ, nothing is pending any more, and `pending` is reported as the definition. */
+void definition_report(const struct domain *d, const struct domain *pending, const struct follow *f)
 {
     static struct domain_changes changes;
 
-    if (next->tree != NULL) {
-        domain_compare(d, next, &changes);
+    if (pending->tree != NULL) {
+        domain_list_changes(d, pending, &changes);
     }
-    if (next->tree != NULL && changes.n == 0) {
+    if (pending->tree != NULL && changes.n == 0) {
         ocf_say("next_is: done");
-        print_definition(next, &f->next_images, "disks");
+        print_definition(pending, &f->next_images, "disks");
         return;
     }
     print_definition(d, &f->images, "disks");
-    if (next->tree != NULL) {
+    if (pending->tree != NULL) {
         print_pending_changes(&changes);
-        print_definition(next, &f->next_images, "next");
+        print_definition(pending, &f->next_images, "next");
     }
 }
 
-int definition_load(struct domain *d, struct domain *next, struct err *e)
+int definition_load(struct domain *d, struct domain *pending, struct err *e)
 {
     const char *path = ocf_get("next");
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -117,7 +117,7 @@ int definition_load(struct domain *d, struct domain *next, struct err *e)
 
     if (rc == RC_OK && *path && ocf_bool("whole")) {
         rc = files_read(path, DOMAIN_XML_MAX, &b, e);
-        rc = rc == RC_OK ? domain_load((const char *)b.data, b.len, "the VM's pending definition", next, e)
+        rc = rc == RC_OK ? domain_load((const char *)b.data, b.len, "the VM's pending definition", pending, e)
                          : rc;
     }
     return rc;

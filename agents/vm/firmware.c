@@ -54,24 +54,25 @@ static bool find_tpm_state(const char *dir, char out[PATH_MAX])
 }
 
 /* Finds the VM's TPM state in libvirt's own directory on this host. */
-static bool find_libvirt_tpm_state(const struct domain *d, char dir[PATH_MAX], char out[PATH_MAX])
+static bool find_libvirt_tpm_state(const struct domain *d, char state_dir[PATH_MAX],
+                                   char state_file[PATH_MAX])
 {
     static const char *const versions[] = {"tpm2", "tpm1.2"};
 
     for (size_t i = 0; i < sizeof versions / sizeof *versions; i++) {
-        (void)snprintf(dir, PATH_MAX, SWTPM_DIR "/%s/%s", d->uuid, versions[i]);
-        if (find_tpm_state(dir, out)) {
+        (void)snprintf(state_dir, PATH_MAX, SWTPM_DIR "/%s/%s", d->uuid, versions[i]);
+        if (find_tpm_state(state_dir, state_file)) {
             return true;
         }
     }
     return false;
 }
 
-static bool is_file_newer(const char *a, const char *b)
+static bool is_file_newer(const char *path, const char *other_path)
 {
     struct stat x, y;
 
-    if (stat(a, &x) < 0 || stat(b, &y) < 0) {
+    if (stat(path, &x) < 0 || stat(other_path, &y) < 0) {
         return true; /* b does not exist */
     }
     return x.st_mtim.tv_sec != y.st_mtim.tv_sec ? x.st_mtim.tv_sec > y.st_mtim.tv_sec
@@ -88,19 +89,21 @@ static int copy_uefi_variables(const char *from, const char *to, struct err *e)
     return rc;
 }
 
-/* Copies the permanent TPM state file `state`, which is in the directory `from`, into the directory `to`.
- * Volatile state is skipped, because it is useless after a restart. */
-static int copy_tpm_state(const char *from, const char *state, const char *to, struct err *e)
+/* Copies the permanent TPM state file `state_file`, which is in the directory `source_dir`, into the
+ * directory `target_dir`. Volatile state is skipped, because it is useless after a restart. */
+static int copy_tpm_state(const char *source_dir, const char *state_file, const char *target_dir,
+                          struct err *e)
 {
     char path[PATH_MAX];
-    int rc = files_mkdirs(to, 0700, e);
+    int rc = files_mkdirs(target_dir, 0700, e);
 
-    if (rc == RC_OK && snprintf(path, sizeof path, "%s%s", to, strrchr(state, '/')) >= (int)sizeof path) {
-        rc = err_set(e, RC_BAD_INPUT, "path '%s' is too long", to);
+    if (rc == RC_OK &&
+        snprintf(path, sizeof path, "%s%s", target_dir, strrchr(state_file, '/')) >= (int)sizeof path) {
+        rc = err_set(e, RC_BAD_INPUT, "path '%s' is too long", target_dir);
     }
-    rc = rc == RC_OK ? files_copy(state, path, FILE_MAX, e) : rc;
+    rc = rc == RC_OK ? files_copy(state_file, path, FILE_MAX, e) : rc;
     if (rc == RC_OK) {
-        ocf_say("note: copied the TPM state from '%s' to the VM's volume", from);
+        ocf_say("note: copied the TPM state from '%s' to the VM's volume", source_dir);
     }
     return rc;
 }
@@ -160,7 +163,7 @@ static int create_firmware_dir(const char *folder, struct err *e)
 
 /* Locks the marker file `new`, which exists until the VM first starts from this firmware directory. *fd
  * holds the lock, or is -1 if there is no marker. */
-static int lock_unused_dir_marker(const char *folder, int *fd, struct err *e)
+static int lock_never_started_marker(const char *folder, int *fd, struct err *e)
 {
     long until = ocf_now_ms() + LOCK_MS;
     struct flock l = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
@@ -181,19 +184,19 @@ static int lock_unused_dir_marker(const char *folder, int *fd, struct err *e)
     return RC_OK;
 }
 
-static int copy_newer_firmware_files(const struct domain *d, const char *variables, const char *tpm,
-                                     const char *state, struct err *e)
+static int copy_newer_firmware_files(const struct domain *d, const char *uefi_variables_file,
+                                     const char *tpm_dir, const char *tpm_state_file, struct err *e)
 {
     const struct domain_device *device = firmware_find_emulated_tpm(d);
     char there[PATH_MAX];
     int rc = RC_OK;
 
-    if (variables != NULL && is_file_newer(variables, firmware_variables_path(d))) {
-        rc = copy_uefi_variables(variables, firmware_variables_path(d), e);
+    if (uefi_variables_file != NULL && is_file_newer(uefi_variables_file, firmware_variables_path(d))) {
+        rc = copy_uefi_variables(uefi_variables_file, firmware_variables_path(d), e);
     }
-    if (rc == RC_OK && tpm != NULL &&
-        (!find_tpm_state(device->source, there) || is_file_newer(state, there))) {
-        rc = copy_tpm_state(tpm, state, device->source, e);
+    if (rc == RC_OK && tpm_dir != NULL &&
+        (!find_tpm_state(device->source, there) || is_file_newer(tpm_state_file, there))) {
+        rc = copy_tpm_state(tpm_dir, tpm_state_file, device->source, e);
     }
     return rc;
 }
@@ -224,7 +227,7 @@ static void find_host_firmware(const struct domain *d, struct host_firmware *f)
 }
 
 /* Copies this host's firmware files into the VM's firmware directory, where they are newer. The caller
- * must hold the lock from lock_unused_dir_marker(). */
+ * must hold the lock from lock_never_started_marker(). */
 static int import_host_firmware(const char *folder, const struct host_firmware *f, struct err *e)
 {
     char word[PATH_MAX];
@@ -239,7 +242,7 @@ static int import_host_firmware(const char *folder, const struct host_firmware *
     return unlink(word) == 0 ? RC_OK : err_set(e, RC_IO, "cannot remove '%s': %s", word, strerror(errno));
 }
 
-static int gather_host_firmware_on_volume(struct action *a)
+static int run_import_host_firmware_action(struct action *a)
 {
     char folder[FIRMWARE_PATH_SIZE];
     int rc = RC_OK, fd = -1;
@@ -251,7 +254,7 @@ static int gather_host_firmware_on_volume(struct action *a)
     find_host_firmware(&vm.domain, &f);
     if (is_firmware_volume_mounted(folder)) {
         rc = create_firmware_dir(folder, &a->error);
-        rc = rc == RC_OK ? lock_unused_dir_marker(folder, &fd, &a->error) : rc;
+        rc = rc == RC_OK ? lock_never_started_marker(folder, &fd, &a->error) : rc;
     } else if (f.pid != 0 || f.variables || f.tpm) {
         rc = err_set(
             &a->error, RC_NOT_FOUND,
@@ -272,12 +275,12 @@ const struct action_row action_firmware = {
     .timeout_s = 60,
     .description = "copies the UEFI variables and TPM state of a new VM from this host to the VM's volume.",
     .needs = NEEDS_DEFINITION | NEEDS_LOCK,
-    .run = gather_host_firmware_on_volume,
+    .run = run_import_host_firmware_action,
 };
 
 /* ---- before a start ---- */
 
-static bool has_unused_dir_marker(const char *folder)
+static bool has_never_started_marker(const char *folder)
 {
     char path[PATH_MAX];
 
@@ -285,13 +288,14 @@ static bool has_unused_dir_marker(const char *folder)
     return access(path, F_OK) == 0;
 }
 
-static int refuse_missing_files(const char *what, const char *path, const char *folder, struct err *e)
+static int refuse_missing_files(const char *description, const char *path, const char *firmware_dir,
+                                struct err *e)
 {
-    (void)err_set(e, RC_REFUSED, "cannot start the VM because %s are missing from '%s'", what, path);
+    (void)err_set(e, RC_REFUSED, "cannot start the VM because %s are missing from '%s'", description, path);
     err_hint(e,
              "restore them from a backup; or, to accept their loss and create new ones, run: mkdir -p '%s' "
              "&& touch '%s/new'",
-             folder, folder);
+             firmware_dir, firmware_dir);
     return RC_REFUSED;
 }
 
@@ -302,7 +306,8 @@ static int check_uefi_variables_exist(const struct domain *d, struct err *e)
     const char *path = firmware_variables_path(d);
     char folder[FIRMWARE_PATH_SIZE];
 
-    if (!firmware_dir_from_path(path, folder) || access(path, F_OK) == 0 || has_unused_dir_marker(folder)) {
+    if (!firmware_dir_from_path(path, folder) || access(path, F_OK) == 0 ||
+        has_never_started_marker(folder)) {
         return RC_OK;
     }
     return refuse_missing_files("its UEFI variables", path, folder, e);
@@ -316,7 +321,7 @@ static int require_or_create_tpm_state(const struct domain *d, const char *dir, 
     if (find_tpm_state(dir, state)) {
         return RC_OK;
     }
-    if (!firmware_dir_from_path(dir, folder) || !has_unused_dir_marker(folder)) {
+    if (!firmware_dir_from_path(dir, folder) || !has_never_started_marker(folder)) {
         return refuse_missing_files("its TPM keys", dir, folder, e);
     }
     rc = files_mkdirs(dir, 0700, e);
@@ -356,7 +361,7 @@ static void rename_to_old(const char *path)
 
 /* Copies host-local firmware files to the VM's volume, and updates d to name the copies (D4). Such files
  * remain if the VM ran here outside the cluster. */
-static int copy_host_files_to_volume(struct domain *d, struct err *e)
+static int copy_host_firmware_to_volume(struct domain *d, struct err *e)
 {
     char variables[FIRMWARE_PATH_SIZE], tpm[FIRMWARE_PATH_SIZE], state[PATH_MAX], folder[FIRMWARE_PATH_SIZE];
     const struct domain_device *device = firmware_find_emulated_tpm(d);
@@ -401,7 +406,7 @@ int firmware_prepare_start(struct domain *d)
     const struct domain_device *tpm;
     struct err e = ERR_INIT;
     char socket[TPM_SOCKET_SIZE];
-    int rc = copy_host_files_to_volume(d, &e);
+    int rc = copy_host_firmware_to_volume(d, &e);
 
     rc = rc == RC_OK ? check_uefi_variables_exist(d, &e) : rc;
     tpm = firmware_find_emulated_tpm(d);
@@ -442,7 +447,7 @@ static bool live_firmware_dir(const struct domain *d, char out[FIRMWARE_PATH_SIZ
            (firmware_tpm_state_path(d, state) && firmware_dir_from_path(state, out));
 }
 
-int firmware_build_restore_xml(virConnectPtr conn, const char *file, char **xml)
+int firmware_build_restore_xml(virConnectPtr conn, const char *saved_state_path, char **xml)
 {
     char from[FIRMWARE_PATH_SIZE], to[FIRMWARE_PATH_SIZE];
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
@@ -454,7 +459,7 @@ int firmware_build_restore_xml(virConnectPtr conn, const char *file, char **xml)
         return OCF_SUCCESS;
     }
     if (text == NULL) {
-        saved = virDomainSaveImageGetXMLDesc(conn, file, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
+        saved = virDomainSaveImageGetXMLDesc(conn, saved_state_path, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
         text = saved;
     }
     if (text == NULL) {
@@ -463,7 +468,7 @@ int firmware_build_restore_xml(virConnectPtr conn, const char *file, char **xml)
     if (domain_load(text, strlen(text), "the domain XML in the saved state", &d, &e) != RC_OK) {
         return fail_with_vm_error(&e);
     }
-    if (!live_firmware_dir(&d, from) || strcmp(from, to) == 0 || !firmware_change_dir(&d, from, to)) {
+    if (!live_firmware_dir(&d, from) || strcmp(from, to) == 0 || !firmware_replace_dir_in_xml(&d, from, to)) {
         return OCF_SUCCESS;
     }
     firmware_enable_synchronous_writes(firmware_variables_path(&vm.domain));
@@ -491,7 +496,7 @@ bool firmware_is_host_local(const struct domain *d)
 static int copy_firmware_and_report_paths(struct domain *d, struct domain *live, struct err *e)
 {
     struct buf said = BUF_INIT;
-    int rc = copy_host_files_to_volume(d, e);
+    int rc = copy_host_firmware_to_volume(d, e);
 
     if (rc == RC_OK) {
         firmware_assign_paths(live, d->name, d->uuid, ocf_get("volume_dir"), true, &said);
@@ -502,15 +507,15 @@ static int copy_firmware_and_report_paths(struct domain *d, struct domain *live,
     return rc;
 }
 
-void firmware_copy_after_stop(const char *live)
+void firmware_copy_after_stop(const char *last_live_xml)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     CLEANUP(domain_fini) struct domain was = {.tree = NULL};
     struct err e = ERR_INIT;
-    int rc = *ocf_get("config") && live != NULL ? vm_definition(&d, &e) : RC_NOT_FOUND;
+    int rc = *ocf_get("config") && last_live_xml != NULL ? vm_definition(&d, &e) : RC_NOT_FOUND;
 
     if (rc == RC_OK && firmware_is_host_local(&d)) {
-        rc = domain_load(live, strlen(live), "the VM's last domain XML", &was, &e);
+        rc = domain_load(last_live_xml, strlen(last_live_xml), "the VM's last domain XML", &was, &e);
         rc = rc == RC_OK ? copy_firmware_and_report_paths(&d, &was, &e) : rc;
         if (rc != RC_OK) {
             ocf_say("note: the VM's firmware state (UEFI variables, TPM) was not copied to shared storage "
@@ -525,7 +530,7 @@ static int prepare_incoming_vm(struct action *a)
     char state[FIRMWARE_PATH_SIZE];
     int rc = vm_definition(&vm.domain, &a->error);
 
-    rc = rc == RC_OK ? arrivals_check_vm_not_blocked(vm.domain.xml, &a->error) : rc; /* D9 */
+    rc = rc == RC_OK ? arrivals_check_vm_volumes_verified(vm.domain.xml, &a->error) : rc; /* D9 */
     if (rc == RC_OK && firmware_undo_external_tpm(&vm.domain)) {
         (void)snprintf(vm.name, sizeof vm.name, "%s", vm.domain.name);
         rc = domain_renew(&vm.domain) == RC_OK ? RC_OK : err_set(&a->error, RC_NO_MEMORY, "out of memory");
@@ -576,7 +581,7 @@ void firmware_mark_started(void)
 /* The files in a VM's firmware directory that QEMU and swtpm use. */
 static const char *const state_files[] = {"variables.fd", "tpm/tpm2-00.permall", "tpm/tpm-00.permall"};
 
-bool firmware_dir_is_of_vm(const char *path)
+bool firmware_is_dir_of_current_vm(const char *path)
 {
     const char *name = strrchr(path, '/');
     size_t len = strlen(path), uuid = strlen(vm.uuid), above = sizeof FIRMWARE_FOLDER - 1;
@@ -586,13 +591,13 @@ bool firmware_dir_is_of_vm(const char *path)
            path[len - uuid - 1] == '-' && strcmp(path + len - uuid, vm.uuid) == 0;
 }
 
-static int copy_firmware_file(const char *from, const char *to, const char *name, struct err *e)
+static int copy_firmware_file(const char *source_dir, const char *target_dir, const char *name, struct err *e)
 {
     char source[PATH_MAX], target[PATH_MAX];
     int rc;
 
-    (void)snprintf(source, sizeof source, "%.2000s/%s", from, name);
-    (void)snprintf(target, sizeof target, "%.2000s/%s", to, name);
+    (void)snprintf(source, sizeof source, "%.2000s/%s", source_dir, name);
+    (void)snprintf(target, sizeof target, "%.2000s/%s", target_dir, name);
     if (access(source, F_OK) == 0) {
         rc = volume_make_parent_dirs(target, e);
         return rc == RC_OK ? files_copy(source, target, FILE_MAX, e) : rc;
@@ -671,14 +676,15 @@ int firmware_dir_delete(const char *path, struct err *e)
 
 static char made[FIRMWARE_PATH_SIZE], made_from[FIRMWARE_PATH_SIZE];
 
-static int copy_file_for_migration_target(const char *from, const char *to, const char *name, struct err *e)
+static int copy_file_for_migration_target(const char *source_dir, const char *target_dir, const char *name,
+                                          struct err *e)
 {
     char source[PATH_MAX], target[PATH_MAX], folder[PATH_MAX];
     struct stat st;
     int rc;
 
-    (void)snprintf(source, sizeof source, "%s/%s", from, name);
-    (void)snprintf(target, sizeof target, "%s/%s", to, name);
+    (void)snprintf(source, sizeof source, "%s/%s", source_dir, name);
+    (void)snprintf(target, sizeof target, "%s/%s", target_dir, name);
     if (stat(source, &st) < 0) {
         return errno == ENOENT ? RC_OK : err_set(e, RC_IO, "'%s': %s", source, strerror(errno));
     }
@@ -688,22 +694,22 @@ static int copy_file_for_migration_target(const char *from, const char *to, cons
     firmware_enable_synchronous_writes(target);
     /* Give the TPM copy the original's owner, because the user IDs of swtpm and QEMU can differ between
      * hosts. */
-    if (rc == RC_OK && strcmp(folder, to) != 0 &&
+    if (rc == RC_OK && strcmp(folder, target_dir) != 0 &&
         (chown(folder, st.st_uid, st.st_gid) < 0 || chown(target, st.st_uid, st.st_gid) < 0)) {
         rc = err_set(e, RC_IO, "'%s': %s", target, strerror(errno));
     }
     return rc;
 }
 
-static int build_migration_target_xml(virDomainPtr dom, const char *from, const char *to, char **xml,
-                                      struct err *e)
+static int build_migration_target_xml(virDomainPtr dom, const char *old_firmware_dir,
+                                      const char *new_firmware_dir, char **xml, struct err *e)
 {
     AUTO_FREE char *live = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_MIGRATABLE | VIR_DOMAIN_XML_SECURE);
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     int rc = live != NULL ? domain_load(live, strlen(live), "the running domain's XML", &d, e)
                           : err_set(e, RC_FAILED, "cannot get the domain XML from libvirt: %s", virt_why());
 
-    if (rc == RC_OK && firmware_change_dir(&d, from, to)) {
+    if (rc == RC_OK && firmware_replace_dir_in_xml(&d, old_firmware_dir, new_firmware_dir)) {
         rc = domain_renew(&d);
         *xml = rc == RC_OK ? strdup(d.xml) : NULL;
         rc = *xml != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
@@ -715,7 +721,7 @@ static int build_migration_target_xml(virDomainPtr dom, const char *from, const 
 static bool find_firmware_dir_pair(const struct paths *p, const char **from, const char **to)
 {
     for (size_t i = 0; i + 1 < p->n; i += 2) {
-        if (firmware_dir_is_of_vm(p->v[i])) {
+        if (firmware_is_dir_of_current_vm(p->v[i])) {
             *from = p->v[i];
             *to = p->v[i + 1];
             return true;
@@ -724,30 +730,31 @@ static bool find_firmware_dir_pair(const struct paths *p, const char **from, con
     return false;
 }
 
-int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e)
+int firmware_move_begin(virDomainPtr dom, char **target_xml, struct err *e)
 {
     const char *from, *to;
     CLEANUP(paths_fini) struct paths p = {.n = 0};
     int rc;
 
-    *xml = NULL;
+    *target_xml = NULL;
     if (*ocf_get("paths") == '\0') {
         return RC_OK;
     }
     rc = paths_read(&p, true, e);
     if (rc == RC_OK && find_firmware_dir_pair(&p, &from, &to)) {
-        rc = build_migration_target_xml(dom, from, to, xml, e);
-        (void)snprintf(made, sizeof made, "%s", *xml != NULL ? to : "");
+        rc = build_migration_target_xml(dom, from, to, target_xml, e);
+        (void)snprintf(made, sizeof made, "%s", *target_xml != NULL ? to : "");
         (void)snprintf(made_from, sizeof made_from, "%s", from);
-        rc = rc == RC_OK && *xml != NULL ? files_mkdirs(to, 0711, e) : rc;
+        rc = rc == RC_OK && *target_xml != NULL ? files_mkdirs(to, 0711, e) : rc;
         firmware_repair_dir_permissions(to);
-        for (size_t i = 0; i < sizeof state_files / sizeof *state_files && *xml != NULL && rc == RC_OK; i++) {
+        for (size_t i = 0; i < sizeof state_files / sizeof *state_files && *target_xml != NULL && rc == RC_OK;
+             i++) {
             rc = copy_file_for_migration_target(from, to, state_files[i], e);
         }
     }
     if (rc != RC_OK) {
         firmware_move_undo();
-        free(STEAL(*xml));
+        free(STEAL(*target_xml));
     }
     return rc;
 }

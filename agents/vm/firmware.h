@@ -30,9 +30,10 @@ int firmware_prepare_restore(const struct domain *d);
 /*
  * Before a restore, puts the VM's current firmware directory into the saved state's domain XML, because
  * the directory might have moved since the save (D4). On input and output, *xml is the XML to use instead
- * of the one in the saved state `file`, or NULL for none. The caller owns it. Returns an OCF code.
+ * of the one in the saved state `saved_state_path`, or NULL for none. The caller owns it. Returns an OCF
+ * code.
  */
-int firmware_build_restore_xml(virConnectPtr conn, const char *file, char **xml);
+int firmware_build_restore_xml(virConnectPtr conn, const char *saved_state_path, char **xml);
 /*
  * Lets QEMU and swtpm, which run as other users, enter the VM's firmware directory and its parent
  * VOLUME/firmware. Earlier releases created both with mode 0700 when they stored a snapshot list.
@@ -41,9 +42,9 @@ void firmware_repair_dir_permissions(const char *folder);
 /* Returns true if the definition has UEFI variables or TPM state in a host-local directory. */
 bool firmware_is_host_local(const struct domain *d);
 /* After the VM has stopped here, copies its host-local firmware files to its volume and reports the
- * updated definition (D4). `live` is the VM's last XML. A failure only prints a note; the next start on
- * this host retries. */
-void firmware_copy_after_stop(const char *live);
+ * updated definition (D4). `last_live_xml` is the VM's last XML. A failure only prints a note; the next start
+ * on this host retries. */
+void firmware_copy_after_stop(const char *last_live_xml);
 /* Marks the UEFI variables file for synchronous writes, if the file system supports that. Otherwise a host
  * crash would lose the last half minute of changes. */
 void firmware_enable_synchronous_writes(const char *path);
@@ -54,7 +55,7 @@ void firmware_mark_started(void);
 /* ---- the VM's firmware directory, which moves with the VM's first disk ---- */
 
 /* Returns true if path is this VM's firmware directory on any volume. */
-bool firmware_dir_is_of_vm(const char *path);
+bool firmware_is_dir_of_current_vm(const char *path);
 /*
  * Copies the files that the VM's next start needs, replacing any old ones in `to`. Snapshot metadata is
  * not included; snapshots.h copies it.
@@ -79,7 +80,7 @@ int firmware_dir_delete(const char *path, struct err *e);
  * which the caller frees, to the domain XML for the target. Otherwise *xml is NULL. On failure, sets e and
  * removes the copies.
  */
-int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e);
+int firmware_move_begin(virDomainPtr dom, char **target_xml, struct err *e);
 /*
  * Copies the UEFI variables to the new directory once more. Call this while the VM is paused on the
  * target, before the definition names the new file. The target's QEMU writes that file only when the VM

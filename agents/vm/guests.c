@@ -23,7 +23,7 @@ struct ping_queue {
 
 /* Counts the guest's disk requests and sent packets. Received packets do not count, because they show no
  * activity of the guest. */
-static void count_guest_io(virDomainPtr dom, uint64_t *disks, uint64_t *sent)
+static void count_guest_io(virDomainPtr dom, uint64_t *disk_requests, uint64_t *sent_packets)
 {
     virDomainPtr doms[] = {dom, NULL};
     virDomainStatsRecordPtr *recs = NULL;
@@ -36,8 +36,8 @@ static void count_guest_io(virDomainPtr dom, uint64_t *disks, uint64_t *sent)
         bool net = strncmp(p->field, "net.", 4) == 0 && strstr(p->field, ".tx.pkts") != NULL;
 
         if (p->type == VIR_TYPED_PARAM_ULLONG) {
-            *disks += disk ? p->value.ul : 0;
-            *sent += net ? p->value.ul : 0;
+            *disk_requests += disk ? p->value.ul : 0;
+            *sent_packets += net ? p->value.ul : 0;
         }
     }
     if (n > 0) {
@@ -136,9 +136,9 @@ static bool ping_queued_guests(struct ping_queue *a)
     return true;
 }
 
-static void *run_ping_thread(void *asking)
+static void *run_ping_thread(void *queue)
 {
-    (void)ping_queued_guests(asking);
+    (void)ping_queued_guests(queue);
     return NULL;
 }
 

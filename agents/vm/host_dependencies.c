@@ -69,14 +69,15 @@ static void record_missing_file(struct dependency_check *l, const struct domain_
 }
 
 static void record_host_local_dependency(struct dependency_check *l, const struct domain_need *need,
-                                         const char *path, struct hash sum)
+                                         const char *path, struct hash checksum)
 {
     const struct hash before = {l->out->files, 0};
 
     if (l->out->own[0] == '\0') {
         (void)snprintf(l->out->own, sizeof l->out->own, "%s '%.300s'", need->what, path);
     }
-    l->out->files = hash_bytes(before, &sum, sizeof sum).lo >> 1 | 2; /* 0, 1 and ~0 are reserved values */
+    /* 0, 1 and ~0 are reserved values. */
+    l->out->files = hash_bytes(before, &checksum, sizeof checksum).lo >> 1 | 2;
 }
 
 /* ---- checksums ---- */
@@ -121,7 +122,7 @@ static struct hash checksum_host_name(void)
 
 /* Returns a checksum of the host name, device and inode. It is used instead of the contents for a file
  * that the guest writes to, which must never match another host's file of the same name. */
-static struct hash checksum_file_identity(const struct stat *st)
+static struct hash checksum_host_name_and_inode(const struct stat *st)
 {
     uint64_t part[2] = {st->st_dev, st->st_ino};
 
@@ -145,8 +146,8 @@ static bool record_block_device_identity(struct dependency_check *l, const struc
     if (there && !S_ISBLK(st.st_mode)) {
         return false;
     }
-    if (!there ||
-        (!drbd_check_disk(st.st_rdev, id, &rc, &e) && !disk_id_of_block_device("/sys", st.st_rdev, id))) {
+    if (!there || (!drbd_identify_and_check_if_drbd(st.st_rdev, id, &rc, &e) &&
+                   !disk_id_of_block_device("/sys", st.st_rdev, id))) {
         rc = lvm_disk_id("/sys", path, id, &e); /* LVM also identifies inactive volumes */
     }
     if (rc == RC_REFUSED) {
@@ -197,7 +198,7 @@ static int check_backing_files(struct dependency_check *l, const struct domain_n
         rc = check_file_dependency(l, need, b.data, "raw", need->writable && depth == 0, depth + 1);
     }
     if (rc == RC_OK && b.backing[0] != '\0' && !need->ends) {
-        l->out->fixed = l->out->fixed != NULL ? l->out->fixed : format_migration_blocker_reason(b.format);
+        l->out->fixed = l->out->fixed != NULL ? l->out->fixed : why_image_format_blocks_migration(b.format);
         rc = check_file_dependency(l, need, b.backing, b.format, false, depth + 1);
     }
     return rc;
@@ -254,9 +255,9 @@ static int check_file_dependency(struct dependency_check *l, const struct domain
         return RC_OK;
     }
     if (!mount_table_map_path_to_volume(&l->mounts, real, NULL) && !need->optional && !need->any_copy &&
-        !need_path_is_in_package_dir(real)) {
+        !need_path_is_provided_by_distribution(real)) {
         if (writable || !S_ISREG(st.st_mode)) {
-            sum = checksum_file_identity(&st);
+            sum = checksum_host_name_and_inode(&st);
         } else {
             rc = checksum_file_contents(l, real, &st, &sum);
         }
@@ -312,12 +313,12 @@ static bool host_has_ip_address(const char *address)
 }
 
 /* Returns true if a USB device's sysfs attribute starts with these four digits. */
-static bool usb_attribute_matches(const char *device, const char *file, const char *digits)
+static bool usb_attribute_matches(const char *device, const char *attribute, const char *digits)
 {
     char path[PATH_MAX];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
-    (void)snprintf(path, sizeof path, "/sys/bus/usb/devices/%.200s/%s", device, file);
+    (void)snprintf(path, sizeof path, "/sys/bus/usb/devices/%.200s/%s", device, attribute);
     return files_read(path, 4096, &b, NULL) == RC_OK && b.len >= 4 && memcmp(b.data, digits, 4) == 0;
 }
 
@@ -335,15 +336,15 @@ static bool host_has_usb_device(const char *id)
     return found;
 }
 
-static const char *why_pci_device_unavailable(const char *name)
+static const char *why_pci_device_unavailable(const char *pci_address)
 {
     char path[PATH_MAX], real[PATH_MAX];
 
-    (void)snprintf(path, sizeof path, "/sys/bus/pci/devices/%.64s", name);
+    (void)snprintf(path, sizeof path, "/sys/bus/pci/devices/%.64s", pci_address);
     if (access(path, F_OK) < 0) {
         return "does not exist";
     }
-    (void)snprintf(path, sizeof path, "/sys/bus/pci/devices/%.64s/driver", name);
+    (void)snprintf(path, sizeof path, "/sys/bus/pci/devices/%.64s/driver", pci_address);
     return realpath(path, real) != NULL && strcmp(strrchr(real, '/'), "/vfio-pci") == 0
                ? NULL
                : "is not bound to the vfio-pci driver (see driverctl set-override)";
@@ -415,23 +416,24 @@ static int check_dependency(struct dependency_check *l, const struct domain_need
     return RC_OK;
 }
 
-int host_dependencies_check(const struct domain_needs *needs, const char *volume_dir, const char *sums,
-                            int running, struct host_dependencies *out, struct err *e)
+int host_dependencies_check(const struct domain_needs *needs, const char *volume_dir,
+                            const char *checksum_cache_path, int qemu_pid, struct host_dependencies *out,
+                            struct err *e)
 {
-    struct dependency_check l = {.out = out, .running = running, .e = e};
+    struct dependency_check l = {.out = out, .running = qemu_pid, .e = e};
     int rc = mount_table_init(&l.mounts, 0, volume_dir);
 
     memset(out, 0, sizeof *out);
     if (rc != RC_OK) {
         (void)err_set(e, rc, "cannot read the mount table of this host");
     }
-    (void)files_read(sums, SUMS_MAX, &l.known, NULL);
+    (void)files_read(checksum_cache_path, SUMS_MAX, &l.known, NULL);
     for (size_t i = 0; i < needs->n && rc == RC_OK; i++, out->looked++) {
         rc = check_dependency(&l, &needs->v[i]);
     }
     if (rc == RC_OK && l.used.len > 0 && !l.used.failed &&
         (l.used.len != l.known.len || memcmp(l.used.data, l.known.data, l.used.len) != 0)) {
-        (void)files_replace(sums, l.used.data, l.used.len, 0600, NULL);
+        (void)files_replace(checksum_cache_path, l.used.data, l.used.len, 0600, NULL);
     }
     buf_fini(&l.known);
     buf_fini(&l.used);

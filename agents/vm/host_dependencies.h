@@ -24,11 +24,12 @@ struct host_dependencies {
 };
 
 /*
- * Checks the domain's dependencies on this host. `sums` is a file that caches checksums between calls; it
- * need not exist. `running` is the PID of the VM's QEMU on this host, or 0; if set, replaced disk files
- * are detected. Returns RC_OK, or sets e.
+ * Checks the domain's dependencies on this host. `checksum_cache_path` is a file that caches checksums
+ * between calls; it need not exist. `qemu_pid` is the PID of the VM's QEMU on this host, or 0; if set,
+ * replaced disk files are detected. Returns RC_OK, or sets e.
  */
-int host_dependencies_check(const struct domain_needs *needs, const char *volume_dir, const char *sums,
-                            int running, struct host_dependencies *out, struct err *e);
+int host_dependencies_check(const struct domain_needs *needs, const char *volume_dir,
+                            const char *checksum_cache_path, int qemu_pid, struct host_dependencies *out,
+                            struct err *e);
 
 #endif

@@ -48,12 +48,12 @@ static int load_recorded_and_current_images(struct images_scan *c)
                        : rc;
 }
 
-static int find_overlays(struct images_scan *c, bool neighbours)
+static int find_overlays(struct images_scan *c, bool search_disk_dirs)
 {
     CLEANUP(backing_cache_close) struct backing_cache cache;
 
     backing_cache_open(&cache, ocf_get("lock_dir"), ocf_get("images_time"));
-    return image_set_find_overlays(&c->files, &c->given, neighbours, &cache, &c->overlays, &c->e);
+    return image_set_find_overlays(&c->files, &c->given, search_disk_dirs, &cache, &c->overlays, &c->e);
 }
 
 /* Frees the scan, and returns the OCF code for rc. */
@@ -71,9 +71,10 @@ static const struct image_entry *find_recorded_entry(const struct images_scan *c
     return image_set_find(&c->given, path, IMAGE_DISK, IMAGE_LOST);
 }
 
-static bool is_image_older_than_recorded(const struct image_entry *now, const struct image_entry *before)
+static bool is_image_older_than_recorded(const struct image_entry *current,
+                                         const struct image_entry *recorded)
 {
-    return now->mtime_ns + SKEW_NS < before->mtime_ns;
+    return current->mtime_ns + SKEW_NS < recorded->mtime_ns;
 }
 
 /* ---- building the new record ---- */
@@ -88,7 +89,7 @@ static void add_image_to_record(struct images_scan *c, const struct image_entry 
     }
 }
 
-static int print_image_record(struct images_scan *c, const char *end)
+static int print_image_record(struct images_scan *c, const char *vm_state)
 {
     const char *at = image_list_text(&c->record);
 
@@ -99,7 +100,7 @@ static int print_image_record(struct images_scan *c, const char *end)
         n = strcspn(at, ";") + 1;
         ocf_say("record: %.*s", (int)n, at);
     }
-    ocf_say("recorded: %s", end);
+    ocf_say("recorded: %s", vm_state);
     return RC_OK;
 }
 
@@ -139,7 +140,7 @@ static bool has_backup_marker(const char *path)
 /* Returns true if the image's modification time changed unexpectedly. A backup changes that time
  * temporarily, and resets it before it removes its marker file. The time is therefore read again after
  * looking for the marker. */
-static bool is_image_unexpectedly_modified(const struct image_file *file, const struct image_entry *before)
+static bool is_image_unexpectedly_modified(const struct image_file *file, const struct image_entry *recorded)
 {
     struct image_file again = *file;
 
@@ -147,10 +148,10 @@ static bool is_image_unexpectedly_modified(const struct image_file *file, const 
      * Otherwise only an older time counts. The same goes for a shared disk, which other members of a guest
      * cluster write to while this VM is off. */
     return (ocf_bool("images_sealed") && !domain_shares(&vm.domain, file->entry.path)
-                ? file->entry.mtime_ns != before->mtime_ns
-                : is_image_older_than_recorded(&file->entry, before)) &&
+                ? file->entry.mtime_ns != recorded->mtime_ns
+                : is_image_older_than_recorded(&file->entry, recorded)) &&
            !has_backup_marker(file->entry.path) && image_read_inode_and_mtime(&again) == 0 &&
-           again.entry.mtime_ns != before->mtime_ns;
+           again.entry.mtime_ns != recorded->mtime_ns;
 }
 
 /* Returns true if the file was replaced or modified since the VM last used it, and explains that in `why`. */
@@ -211,8 +212,10 @@ static bool overlay_blocks_start(const struct images_scan *c, const struct image
     return true;
 }
 
-/* Prints each reason not to start the VM, and returns their number. Copies the first reason to `first`. */
-static unsigned print_stale_images(const struct images_scan *c, char first[REASON_SIZE])
+/* Prints each reason not to start the VM, and returns their number. Copies the first reason to
+ * `first_reason`. */
+static unsigned print_image_problems_blocking_start(const struct images_scan *c,
+                                                    char first_reason[REASON_SIZE])
 {
     char why[REASON_SIZE];
     unsigned n = 0;
@@ -222,7 +225,7 @@ static unsigned print_stale_images(const struct images_scan *c, char first[REASO
                            : overlay_blocks_start(c, &c->overlays.v[i - c->files.n], why)) {
             ocf_say("stale: %s", why);
             if (n++ == 0) {
-                memcpy(first, why, REASON_SIZE);
+                memcpy(first_reason, why, REASON_SIZE);
             }
         }
     }
@@ -242,7 +245,7 @@ static int check_images_before_start(struct images_scan *c)
     if (rc != RC_OK) {
         return rc;
     }
-    n = print_stale_images(c, first);
+    n = print_image_problems_blocking_start(c, first);
     if (n > 0 && !image_check_mode_is("confirmed") && !image_check_mode_is("add")) {
         if (n > 1) {
             (void)snprintf(more, sizeof more, "; %u more like this", n - 1);
@@ -298,25 +301,27 @@ enum open_state {
 };
 
 /* True if a file that QEMU has open is the image `file`. `st` is the open file's status, or NULL if
- * unknown. `named` is true if the open file has the image's path. `inode_before` is the image's inode in
- * the cluster's record, or 0. */
-static bool is_same_image(const struct stat *st, bool named, const struct image_file *file,
-                          uint64_t inode_before)
+ * unknown. `has_image_path` is true if the open file has the image's path. `recorded_inode` is the image's
+ * inode in the cluster's record, or 0. */
+static bool is_same_image(const struct stat *st, bool has_image_path, const struct image_file *file,
+                          uint64_t recorded_inode)
 {
     if (st == NULL) {
-        return named && file->entry.inode != 0 && (inode_before == 0 || file->entry.inode == inode_before);
+        return has_image_path && file->entry.inode != 0 &&
+               (recorded_inode == 0 || file->entry.inode == recorded_inode);
     }
     /* A remounted volume has a different device number, but the same inodes. */
     return st->st_ino == file->entry.inode &&
-           (st->st_dev == file->dev || st->st_ino == inode_before || named);
+           (st->st_dev == file->dev || st->st_ino == recorded_inode || has_image_path);
 }
 
-static enum open_state image_open_state_of_fd(int dir, const char *fd, const struct image_file *file,
-                                              const char *real, uint64_t inode_before)
+static enum open_state image_open_state_of_fd(int proc_fd_dir, const char *fd_name,
+                                              const struct image_file *file, const char *resolved_image_path,
+                                              uint64_t recorded_inode)
 {
-    size_t len = strlen(real);
+    size_t len = strlen(resolved_image_path);
     char link[PATH_MAX];
-    ssize_t n = readlinkat(dir, fd, link, sizeof link - 1);
+    ssize_t n = readlinkat(proc_fd_dir, fd_name, link, sizeof link - 1);
     struct stat st, mode;
     bool known, named;
 
@@ -324,18 +329,19 @@ static enum open_state image_open_state_of_fd(int dir, const char *fd, const str
     if (link[0] != '/' || strncmp(link, "/dev/", 5) == 0) {
         return NOT_OPEN;
     }
-    named = strncmp(link, real, len) == 0 && (link[len] == '\0' || strcmp(link + len, " (deleted)") == 0);
-    known = fstatat(dir, fd, &st, 0) == 0 && S_ISREG(st.st_mode);
-    if (is_same_image(known ? &st : NULL, named, file, inode_before)) {
-        return fstatat(dir, fd, &mode, AT_SYMLINK_NOFOLLOW) == 0 && (mode.st_mode & S_IWUSR) != 0
+    named = strncmp(link, resolved_image_path, len) == 0 &&
+            (link[len] == '\0' || strcmp(link + len, " (deleted)") == 0);
+    known = fstatat(proc_fd_dir, fd_name, &st, 0) == 0 && S_ISREG(st.st_mode);
+    if (is_same_image(known ? &st : NULL, named, file, recorded_inode)) {
+        return fstatat(proc_fd_dir, fd_name, &mode, AT_SYMLINK_NOFOLLOW) == 0 && (mode.st_mode & S_IWUSR) != 0
                    ? OPEN_WRITING
                    : OPEN_READING;
     }
-    return named || (known && st.st_ino == inode_before) ? OPEN_UNNAMED : NOT_OPEN;
+    return named || (known && st.st_ino == recorded_inode) ? OPEN_UNNAMED : NOT_OPEN;
 }
 
 static enum open_state image_open_state_in_qemu(int pid, const struct image_file *file,
-                                                const struct image_entry *before)
+                                                const struct image_entry *recorded)
 {
     char path[64], real[PATH_MAX];
     enum open_state held = NOT_OPEN;
@@ -349,8 +355,8 @@ static enum open_state image_open_state_in_qemu(int pid, const struct image_file
     (void)snprintf(path, sizeof path, "/proc/%d/fd", pid);
     dir = opendir(path);
     while (dir != NULL && (de = readdir(dir)) != NULL) {
-        enum open_state one =
-            image_open_state_of_fd(dirfd(dir), de->d_name, file, real, before != NULL ? before->inode : 0);
+        enum open_state one = image_open_state_of_fd(dirfd(dir), de->d_name, file, real,
+                                                     recorded != NULL ? recorded->inode : 0);
 
         unnamed = unnamed || one == OPEN_UNNAMED;
         held = one != OPEN_UNNAMED && one > held ? one : held;
@@ -358,14 +364,14 @@ static enum open_state image_open_state_in_qemu(int pid, const struct image_file
     return held == NOT_OPEN && unnamed ? OPEN_UNNAMED : held;
 }
 
-/* Copies the backing files of the disk `target` from the old record to the new one. Its image was deleted
- * or replaced, so they cannot be read from its header. */
-static void record_old_backing_files(struct images_scan *c, const char *target)
+/* Copies the backing files of the disk `disk_target` from the old record to the new one. Its image was
+ * deleted or replaced, so they cannot be read from its header. */
+static void keep_recorded_backing_files(struct images_scan *c, const char *disk_target)
 {
     for (size_t i = 0; i < c->given.n; i++) {
         const struct image_entry *entry = &c->given.v[i].entry;
 
-        if (entry->kind == IMAGE_BACKING && strcmp(entry->target, target) == 0 &&
+        if (entry->kind == IMAGE_BACKING && strcmp(entry->target, disk_target) == 0 &&
             image_set_find(&c->files, entry->path, IMAGE_DISK, IMAGE_BACKING) == NULL) {
             add_image_to_record(c, entry, IMAGE_BACKING);
         }
@@ -383,11 +389,11 @@ static void remove_backup_marker(const char *path)
 }
 
 /* Records the files that QEMU has open. *lost gets the path of one that was deleted or replaced, or NULL. */
-static int record_open_files(struct images_scan *c, int pid, const char **lost)
+static int record_open_files(struct images_scan *c, int pid, const char **lost_image_path)
 {
     int rc = RC_OK;
 
-    *lost = NULL;
+    *lost_image_path = NULL;
     for (size_t i = 0; i < c->files.n; i++) {
         struct image_entry now = c->files.v[i].entry;
         const struct image_entry *before = find_recorded_entry(c, now.path);
@@ -397,9 +403,9 @@ static int record_open_files(struct images_scan *c, int pid, const char **lost)
             remove_backup_marker(now.path);
         }
         if (held == OPEN_UNNAMED) {
-            *lost = c->files.v[i].entry.path;
+            *lost_image_path = c->files.v[i].entry.path;
             add_image_to_record(c, before != NULL ? before : &now, IMAGE_LOST);
-            record_old_backing_files(c, now.target);
+            keep_recorded_backing_files(c, now.target);
         } else if (held != NOT_OPEN) {
             if (before != NULL && before->inode == now.inode && before->mtime_ns < now.mtime_ns) {
                 now.mtime_ns = before->mtime_ns; /* keep the old time; the guest's writes are expected */
@@ -409,7 +415,7 @@ static int record_open_files(struct images_scan *c, int pid, const char **lost)
             rc = err_set(&c->e, RC_BUSY, "disk image '%s' is not open in the VM's QEMU process", now.path);
         }
     }
-    return *lost != NULL ? RC_OK : rc;
+    return *lost_image_path != NULL ? RC_OK : rc;
 }
 
 /* Records the overlays that are obsolete, and so do not block a start (D10). An overlay is obsolete only
@@ -434,16 +440,16 @@ static void record_obsolete_overlays(struct images_scan *c, int pid)
     }
 }
 
-/* Prints the record of a running VM's images. With `guard` (the check before a stop), does so only if an
- * open image was deleted or replaced, and then returns RC_REFUSED. */
-static int report_running_vm_images(struct images_scan *c, bool guard)
+/* Prints the record of a running VM's images. With `only_if_image_lost` (the check before a stop), does so
+ * only if an open image was deleted or replaced, and then returns RC_REFUSED. */
+static int report_running_vm_images(struct images_scan *c, bool only_if_image_lost)
 {
     int pid = qemu_find(vm.uuid), rc = pid > 0 ? load_recorded_and_current_images(c)
                                                : err_set(&c->e, RC_NOT_FOUND, "the VM is not running");
     const char *lost = NULL;
 
     rc = rc == RC_OK ? record_open_files(c, pid, &lost) : rc;
-    if (guard && lost == NULL) {
+    if (only_if_image_lost && lost == NULL) {
         return RC_OK;
     }
     rc = rc == RC_OK ? find_overlays(c, true) : rc;
@@ -451,7 +457,7 @@ static int report_running_vm_images(struct images_scan *c, bool guard)
         record_obsolete_overlays(c, pid);
         rc = print_image_record(c, "running");
     }
-    return guard ? RC_REFUSED : rc;
+    return only_if_image_lost ? RC_REFUSED : rc;
 }
 
 static bool image_might_have_changed(const struct image_file *recorded)
@@ -566,7 +572,7 @@ static int record_stopped_vm_images_in_child(void)
 
 /* Runs fn in a child and passes on its output. Returns -1 if the storage hangs, which must not prevent a
  * stop. */
-static int run_in_child(int (*fn)(void))
+static int run_in_child_with_timeout(int (*fn)(void))
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     long ms = ocf_left_ms() / 8;
@@ -583,7 +589,8 @@ static int run_in_child(int (*fn)(void))
  * deletion yet (D11). */
 int images_refuse_stop_if_image_deleted(void)
 {
-    return image_check_mode_is("guard") && run_in_child(detect_lost_images_in_child) == OCF_ERR_GENERIC
+    return image_check_mode_is("guard") &&
+                   run_in_child_with_timeout(detect_lost_images_in_child) == OCF_ERR_GENERIC
                ? ocf_fail(OCF_ERR_GENERIC, "a disk image was deleted or replaced, and its data now exists "
                                            "only in the running VM (D11)")
                : OCF_SUCCESS;
@@ -592,6 +599,6 @@ int images_refuse_stop_if_image_deleted(void)
 void images_record_after_vm_stop(void)
 {
     if (*ocf_get("images") != '\0') {
-        (void)run_in_child(record_stopped_vm_images_in_child);
+        (void)run_in_child_with_timeout(record_stopped_vm_images_in_child);
     }
 }

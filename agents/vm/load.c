@@ -41,10 +41,10 @@ static __attribute__((format(printf, 2, 3))) const char *read_file_text(struct b
     return b->failed ? "" : (const char *)b->data;
 }
 
-/* Skips `words` words of the text and returns the number that follows, or 0 if there is none. */
-static uint64_t number_after_words(const char *text, unsigned words)
+/* Skips `words_to_skip` words of the text and returns the number that follows, or 0 if there is none. */
+static uint64_t number_after_words(const char *text, unsigned words_to_skip)
 {
-    for (; text != NULL && words > 0; words--) {
+    for (; text != NULL && words_to_skip > 0; words_to_skip--) {
         text += strspn(text, " \t");
         text += strcspn(text, " \t\n");
     }
@@ -65,7 +65,7 @@ static uint64_t ticks_to_us(uint64_t ticks)
 
 /* Returns the time that the vCPU threads have waited for a host CPU (libvirt's vcpu.N.delay). QEMU names
  * these threads "CPU 0/KVM", "CPU 0/TCG" or "ALL CPUs/TCG". */
-static uint64_t vcpu_wait_us(struct buf *b, pid_t pid)
+static uint64_t vcpu_wait_us(struct buf *scratch, pid_t pid)
 {
     AUTO_CLOSEDIR DIR *tasks = NULL;
     const struct dirent *de;
@@ -75,39 +75,41 @@ static uint64_t vcpu_wait_us(struct buf *b, pid_t pid)
     (void)snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
     tasks = opendir(path);
     while (tasks != NULL && (de = readdir(tasks)) != NULL) {
-        const char *name = de->d_name[0] != '.' ? read_file_text(b, "%s/%s/comm", path, de->d_name) : "";
+        const char *name =
+            de->d_name[0] != '.' ? read_file_text(scratch, "%s/%s/comm", path, de->d_name) : "";
 
         if (strncmp(name, "CPU ", 4) == 0 || strncmp(name, "ALL CPUs", 8) == 0) {
-            ns += number_after_words(read_file_text(b, "%s/%s/schedstat", path, de->d_name), 1);
+            ns += number_after_words(read_file_text(scratch, "%s/%s/schedstat", path, de->d_name), 1);
         }
     }
     return ns / 1000;
 }
 
-/* Returns the bytes received and sent by one device. `devices` is the text of /proc/net/dev, whose lines
- * begin with spaces and "NAME:". */
-static uint64_t network_device_traffic_bytes(const char *devices, const char *name, size_t len)
+/* Returns the bytes received and sent by one device. `proc_net_dev_text` is the text of /proc/net/dev, whose
+ * lines begin with spaces and "NAME:". */
+static uint64_t network_device_traffic_bytes(const char *proc_net_dev_text, const char *name, size_t name_len)
 {
-    for (const char *line = devices; line != NULL; line = text_after(line, "\n")) {
+    for (const char *line = proc_net_dev_text; line != NULL; line = text_after(line, "\n")) {
         line += strspn(line, " ");
-        if (strncmp(line, name, len) == 0 && line[len] == ':') {
-            return number_after_words(line + len + 1, 0) + number_after_words(line + len + 1, 8);
+        if (strncmp(line, name, name_len) == 0 && line[name_len] == ':') {
+            return number_after_words(line + name_len + 1, 0) + number_after_words(line + name_len + 1, 8);
         }
     }
     return 0;
 }
 
 /* Returns the VM's total network traffic. libvirt's status file names the host device of each interface. */
-static uint64_t vm_network_traffic_bytes(struct buf *b, const char *vm_name, const char *devices)
+static uint64_t vm_network_traffic_bytes(struct buf *scratch, const char *vm_name,
+                                         const char *proc_net_dev_text)
 {
-    const char *at = read_file_text(b, "%s/%s.xml", ocf_get("libvirt_run_dir"), vm_name);
+    const char *at = read_file_text(scratch, "%s/%s.xml", ocf_get("libvirt_run_dir"), vm_name);
     uint64_t bytes = 0;
 
     while ((at = text_after(at, "<interface ")) != NULL) {
         const char *end = strstr(at, "</interface>"), *name = text_after(at, "<target dev='");
 
         if (name != NULL && end != NULL && name < end) {
-            bytes += network_device_traffic_bytes(devices, name, strcspn(name, "'"));
+            bytes += network_device_traffic_bytes(proc_net_dev_text, name, strcspn(name, "'"));
         }
     }
     return bytes;
@@ -125,14 +127,15 @@ static int compare_pids(const void *a, const void *b)
  * in the QEMU process. Adds that time to ticks[i] for the QEMU list[i], in one pass over all processes.
  * The list must be sorted by pid.
  */
-static void add_vhost_ticks(struct buf *b, const struct qemu *list, size_t n, uint64_t *ticks)
+static void add_vhost_thread_cpu_ticks(struct buf *scratch, const struct qemu *list, size_t n,
+                                       uint64_t *ticks)
 {
     AUTO_CLOSEDIR DIR *proc = opendir("/proc");
     const struct dirent *de;
 
     while (proc != NULL && (de = readdir(proc)) != NULL) {
         const char *stat =
-            isdigit((unsigned char)de->d_name[0]) ? read_file_text(b, "/proc/%s/stat", de->d_name) : "";
+            isdigit((unsigned char)de->d_name[0]) ? read_file_text(scratch, "/proc/%s/stat", de->d_name) : "";
         const char *fields = strrchr(stat, ')');
         const struct qemu *owner;
         struct qemu key;
@@ -148,11 +151,11 @@ static void add_vhost_ticks(struct buf *b, const struct qemu *list, size_t n, ui
     }
 }
 
-static void print_vm_usage_counters(struct buf *b, const struct qemu *q, uint64_t vhost_ticks,
-                                    const char *devices)
+static void print_vm_usage_counters(struct buf *scratch, const struct qemu *q, uint64_t vhost_ticks,
+                                    const char *proc_net_dev_text)
 {
     /* The process name may contain ')'. */
-    const char *stat = strrchr(read_file_text(b, "/proc/%d/stat", (int)q->pid), ')');
+    const char *stat = strrchr(read_file_text(scratch, "/proc/%d/stat", (int)q->pid), ')');
     uint64_t cpu = ticks_to_us(number_after_words(stat, 12) + number_after_words(stat, 13) + vhost_ticks),
              swap, disk;
     const char *io;
@@ -160,20 +163,21 @@ static void print_vm_usage_counters(struct buf *b, const struct qemu *q, uint64_
     if (stat == NULL) {
         return; /* the process has exited */
     }
-    swap = number_after_words(text_after(read_file_text(b, "/proc/%d/status", (int)q->pid), "\nVmSwap:"), 0);
-    io = read_file_text(b, "/proc/%d/io", (int)q->pid);
+    swap = number_after_words(
+        text_after(read_file_text(scratch, "/proc/%d/status", (int)q->pid), "\nVmSwap:"), 0);
+    io = read_file_text(scratch, "/proc/%d/io", (int)q->pid);
     disk = number_after_words(text_after(io, "\nread_bytes:"), 0) +
            number_after_words(text_after(io, "\nwrite_bytes:"), 0);
-    printf("vm %s %d %" PRIu64 " %" PRIu64, q->uuid, (int)q->pid, cpu, vcpu_wait_us(b, q->pid));
+    printf("vm %s %d %" PRIu64 " %" PRIu64, q->uuid, (int)q->pid, cpu, vcpu_wait_us(scratch, q->pid));
     printf(" %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", swap, disk,
-           vm_network_traffic_bytes(b, q->name, devices));
+           vm_network_traffic_bytes(scratch, q->name, proc_net_dev_text));
 }
 
-static void print_host_usage_counters(struct buf *b)
+static void print_host_usage_counters(struct buf *scratch)
 {
     /* user, nice, system, irq and softirq in the "cpu" line. */
     static const unsigned busy[] = {1, 2, 3, 6, 7};
-    const char *stat = read_file_text(b, "/proc/stat");
+    const char *stat = read_file_text(scratch, "/proc/stat");
     uint64_t ticks = 0, stall_us;
     struct timespec now;
 
@@ -181,10 +185,10 @@ static void print_host_usage_counters(struct buf *b)
     for (size_t i = 0; i < sizeof busy / sizeof *busy; i++) {
         ticks += number_after_words(stat, busy[i]);
     }
-    stall_us = number_after_words(text_after(read_file_text(b, "/proc/pressure/memory"), "total="), 0);
+    stall_us = number_after_words(text_after(read_file_text(scratch, "/proc/pressure/memory"), "total="), 0);
     printf("host %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n",
            (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000, ticks_to_us(ticks), stall_us,
-           number_after_words(text_after(read_file_text(b, "/proc/meminfo"), "\nMemAvailable:"), 0));
+           number_after_words(text_after(read_file_text(scratch, "/proc/meminfo"), "\nMemAvailable:"), 0));
 }
 
 static int run_report_load_action(struct action *a)
@@ -206,7 +210,7 @@ static int run_report_load_action(struct action *a)
     }
     if (n > 0) {
         qsort(list, (size_t)n, sizeof *list, compare_pids);
-        add_vhost_ticks(&b, list, (size_t)n, vhost_ticks);
+        add_vhost_thread_cpu_ticks(&b, list, (size_t)n, vhost_ticks);
     }
     for (int i = 0; i < n; i++) {
         if (!list[i].exits) {

@@ -52,13 +52,13 @@ static const char *read_first_line(const char *directory, const char *file, char
 }
 
 /* Whether libvirt runs a hook script other than clusterd's before it starts a VM. */
-static bool has_third_party_libvirt_hook(const char *root)
+static bool has_third_party_libvirt_hook(const char *path_prefix)
 {
     char pattern[PATH_MAX];
     glob_t hooks;
     bool found = false;
 
-    (void)snprintf(pattern, sizeof pattern, "%s/etc/libvirt/hooks/qemu{,.d/*}", root);
+    (void)snprintf(pattern, sizeof pattern, "%s/etc/libvirt/hooks/qemu{,.d/*}", path_prefix);
     if (glob(pattern, GLOB_BRACE, NULL, &hooks) != 0) {
         return false;
     }
@@ -72,13 +72,13 @@ static bool has_third_party_libvirt_hook(const char *root)
 }
 
 /* Lists the size of each huge page pool, including pages that the kernel is allowed to allocate on demand. */
-static void append_hugepages(const char *root, struct buf *out)
+static void append_hugepage_pool_sizes(const char *path_prefix, struct buf *out)
 {
     struct hugepage_pool pools[HUGEPAGE_POOLS_MAX];
     char directory[PATH_MAX], value[64];
     size_t count;
 
-    (void)snprintf(directory, sizeof directory, "%s" HUGEPAGES_DIRECTORY, root);
+    (void)snprintf(directory, sizeof directory, "%s" HUGEPAGES_DIRECTORY, path_prefix);
     count = hugepages_read_pools(directory, pools);
     for (size_t i = 0; i < count; i++) {
         (void)snprintf(value, sizeof value, "%" PRIu64 "/%" PRIu64, pools[i].page_kib,
@@ -87,7 +87,7 @@ static void append_hugepages(const char *root, struct buf *out)
     }
 }
 
-void offers_collect_host_features(const char *capabilities, const char *root, struct buf *out)
+void offers_collect_host_features(const char *capabilities, const char *path_prefix, struct buf *out)
 {
     static const char *const links[] = {EMULATOR_LINKS};
     char line[OFFER_SIZE], path[PATH_MAX];
@@ -106,20 +106,20 @@ void offers_collect_host_features(const char *capabilities, const char *root, st
                              "/capabilities/host/cpu/counter[@name='tsc'][@scaling='no']/@frequency",
                              append_feature, &(struct key){out, "fixed-tsc", NULL});
     for (size_t i = 0; i < sizeof links / sizeof *links; i++) {
-        (void)snprintf(path, sizeof path, "%s%s", root, links[i]);
+        (void)snprintf(path, sizeof path, "%s%s", path_prefix, links[i]);
         if (access(path, X_OK) == 0) {
             append_feature(links[i], &(struct key){out, "emulator", NULL});
         }
     }
-    append_feature(read_first_line(root, "sys/devices/system/cpu/online", line),
+    append_feature(read_first_line(path_prefix, "sys/devices/system/cpu/online", line),
                    &(struct key){out, "cpus", NULL});
-    if (strstr(read_first_line(root, "sys/fs/cgroup/cgroup.controllers", line), "cpuset") != NULL) {
-        append_feature(read_first_line(root, "sys/devices/system/cpu/possible", line),
+    if (strstr(read_first_line(path_prefix, "sys/fs/cgroup/cgroup.controllers", line), "cpuset") != NULL) {
+        append_feature(read_first_line(path_prefix, "sys/devices/system/cpu/possible", line),
                        &(struct key){out, "cpuset", NULL});
     }
-    append_feature(read_first_line(root, "sys/devices/system/node/online", line),
+    append_feature(read_first_line(path_prefix, "sys/devices/system/node/online", line),
                    &(struct key){out, "numa", NULL});
-    if (!has_third_party_libvirt_hook(root)) { /* a hook might allocate huge pages only at the start */
-        append_hugepages(root, out);
+    if (!has_third_party_libvirt_hook(path_prefix)) { /* a hook might allocate huge pages only at the start */
+        append_hugepage_pool_sizes(path_prefix, out);
     }
 }

@@ -9,6 +9,6 @@
 
 /* Appends the feature words to out, each followed by a space. capabilities is libvirt's capabilities XML.
  * root is a prefix for all paths, "" except in tests. */
-void offers_collect_host_features(const char *capabilities, const char *root, struct buf *out);
+void offers_collect_host_features(const char *capabilities, const char *path_prefix, struct buf *out);
 
 #endif

@@ -144,9 +144,9 @@ static void print_vm_machine_type(const struct host *host, const char *uuid, con
     const char *offers = host->offers.failed ? "" : (const char *)host->offers.data;
     char type[OFFER_SIZE];
 
-    machine_type_of(live->tree, type);
+    machine_get_type_from_xml(live->tree, type);
     printf("machine: %s %s\n", uuid,
-           type[0] != '\0' && offers_cover_domain_machine_types(offers, live) ? type : MACHINE_UNCHECKED);
+           type[0] != '\0' && offers_machine_list_applies_to_domain(offers, live) ? type : MACHINE_UNCHECKED);
 }
 
 /* Prints a running VM's machine type and CPU features. An emulated guest on a KVM host does not use the

@@ -41,10 +41,10 @@ static bool has_keyring(const char *user)
     return access(path, R_OK) == 0;
 }
 
-static int run_blocklist_command(const char *command, const char *user, const char *client, struct err *e)
+static int run_blocklist_command(const char *subcommand, const char *user, const char *client, struct err *e)
 {
-    const char *const args[] = {"timeout", "-k1",   ANSWER_S, "ceph", "--id",    user,
-                                "osd",     command, "add",    client, BLOCKED_S, NULL};
+    const char *const args[] = {"timeout", "-k1",      ANSWER_S, "ceph", "--id",    user,
+                                "osd",     subcommand, "add",    client, BLOCKED_S, NULL};
 
     return program_run(args, e);
 }
@@ -74,14 +74,14 @@ static const char *json_string_or_empty(json_object *lock, const char *key)
 
 /* Appends the address of the lock's holder to `clients` if it is an automatic lock, the kind that QEMU
  * takes on an RBD image. Returns false if the lock has no ID or address. */
-static bool append_automatic_lock_holder(const char *id, json_object *lock, struct buf *clients)
+static bool append_automatic_lock_holder(const char *lock_id, json_object *lock, struct buf *clients)
 {
     const char *client = json_string_or_empty(lock, "address");
 
-    if (*id == '\0' || *client == '\0') {
+    if (*lock_id == '\0' || *client == '\0') {
         return false;
     }
-    if (strncmp(id, AUTO, strlen(AUTO)) == 0) {
+    if (strncmp(lock_id, AUTO, strlen(AUTO)) == 0) {
         buf_raw(clients, client, strlen(client) + 1);
     }
     return true;
@@ -129,7 +129,7 @@ static int blocklist_disk_lock_holders(const struct domain_disk *k, const char *
     return rc;
 }
 
-static void add_ceph_hint(const char *user, int rc, struct err *e)
+static void rewrite_ceph_error_with_hint(const char *user, int rc, struct err *e)
 {
     static const char failed[] = "' failed: "; /* drop the text up to here, which blames timeout(1) */
     const char *said = strstr(e->msg, failed);
@@ -159,7 +159,7 @@ int rbd_locks_break(const struct domain *d, struct err *e)
             get_ceph_user(k, user);
             rc = blocklist_disk_lock_holders(k, has_keyring(user) ? user : "admin", e);
             if (rc != RC_OK && rc != RC_BAD_INPUT) {
-                add_ceph_hint(user, rc, e);
+                rewrite_ceph_error_with_hint(user, rc, e);
             }
         }
     }

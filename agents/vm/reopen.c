@@ -67,14 +67,14 @@ static int check_and_chown_image(const xmlNode *image, pid_t qemu, struct err *e
     return RC_OK;
 }
 
-/* Returns 1 if QEMU's descriptor `fd` holds one of the byte locks that QEMU takes when it begins to use
+/* Returns 1 if QEMU's descriptor `fd_name` holds one of the byte locks that QEMU takes when it begins to use
  * (activates) an image, 0 if not, or -1 if unknown. */
-static int fd_holds_active_image_lock(pid_t qemu, const char *fd)
+static int fd_holds_active_image_lock(pid_t qemu, const char *fd_name)
 {
     AUTO_FCLOSE FILE *f = NULL;
     char path[PATH_MAX], line[200];
 
-    (void)snprintf(path, sizeof path, "/proc/%d/fdinfo/%s", (int)qemu, fd);
+    (void)snprintf(path, sizeof path, "/proc/%d/fdinfo/%s", (int)qemu, fd_name);
     f = fopen(path, "re");
     while (f != NULL && fgets(line, sizeof line, f) != NULL) {
         int range = 0;
@@ -124,9 +124,9 @@ static int check_image_inactive(pid_t qemu, const struct stat *image, struct err
 
 /* Checks that QEMU has every real image open, and no placeholder. QEMU reports no error when it keeps a
  * placeholder open, and the guest would read zeros. */
-static int verify_images_reopened(xmlNode *list, pid_t qemu, struct err *e)
+static int verify_images_reopened(xmlNode *image_list, pid_t qemu, struct err *e)
 {
-    for (xmlNode *n = list->children; n != NULL; n = n->next) {
+    for (xmlNode *n = image_list->children; n != NULL; n = n->next) {
         struct stat st;
         int rc;
 
@@ -237,15 +237,15 @@ static void toggle_direct_io(struct json_object *node)
 
 /* Reopens the listed images with direct I/O toggled, because QEMU opens a file by name again only if
  * O_DIRECT changes. */
-static int reopen_with_direct_io_toggled(const struct qmp *q, xmlNode *list, struct json_object *nodes,
-                                         struct err *e)
+static int reopen_with_direct_io_toggled(const struct qmp *q, xmlNode *image_list,
+                                         struct json_object *block_nodes, struct err *e)
 {
     struct json_object *files = json_object_new_array();
 
-    for (size_t i = 0; files != NULL && i < json_object_array_length(nodes); i++) {
-        struct json_object *node = json_object_array_get_idx(nodes, i);
+    for (size_t i = 0; files != NULL && i < json_object_array_length(block_nodes); i++) {
+        struct json_object *node = json_object_array_get_idx(block_nodes, i);
 
-        if (is_block_node_in_image_list(list, node)) {
+        if (is_block_node_in_image_list(image_list, node)) {
             toggle_direct_io(node);
             (void)json_object_array_add(files, json_object_get(node));
         }
@@ -253,7 +253,7 @@ static int reopen_with_direct_io_toggled(const struct qmp *q, xmlNode *list, str
     return qmp_call(q, "blockdev-reopen", qmp_build_object("options:o", files), NULL, e);
 }
 
-static int reopen_listed_images(virDomainPtr dom, xmlNode *list, struct err *e)
+static int reopen_listed_images(virDomainPtr dom, xmlNode *image_list, struct err *e)
 {
     CLEANUP(cleanup_object) struct json_object *nodes = json_object_new_array();
     int qemu = qemu_find(vm.uuid);
@@ -261,16 +261,16 @@ static int reopen_listed_images(virDomainPtr dom, xmlNode *list, struct err *e)
     struct qmp q;
 
     qmp_init_for_domain(&q, dom);
-    for (xmlNode *n = list->children; n != NULL && rc == RC_OK; n = n->next) {
+    for (xmlNode *n = image_list->children; n != NULL && rc == RC_OK; n = n->next) {
         rc = is_image_element(n) ? check_and_chown_image(n, qemu, e) : RC_OK;
     }
     rc = rc == RC_OK ? read_blockdev_options(qemu, nodes, e) : rc;
     rc = rc == RC_OK ? deactivate_block_nodes(&q, nodes, e) : rc;
     rc = rc == RC_OK ? check_no_guest_io(dom, e) : rc;
-    rc = rc == RC_OK ? reopen_with_direct_io_toggled(&q, list, nodes, e) : rc;
+    rc = rc == RC_OK ? reopen_with_direct_io_toggled(&q, image_list, nodes, e) : rc;
     /* The second toggle restores the cache mode (C4). */
-    rc = rc == RC_OK ? reopen_with_direct_io_toggled(&q, list, nodes, e) : rc;
-    return rc == RC_OK ? verify_images_reopened(list, qemu, e) : rc;
+    rc = rc == RC_OK ? reopen_with_direct_io_toggled(&q, image_list, nodes, e) : rc;
+    return rc == RC_OK ? verify_images_reopened(image_list, qemu, e) : rc;
 }
 
 int reopen_images(virDomainPtr dom, struct err *e)

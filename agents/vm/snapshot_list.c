@@ -75,7 +75,7 @@ void snapshot_list_remove(struct snapshot_list *k, struct snapshot_list_item *it
 }
 
 /* The file starts with a hash of the rest, so that a torn write or an edit is detected. */
-void snapshot_list_format(const struct snapshot_list *k, struct buf *out)
+void snapshot_list_serialize(const struct snapshot_list *k, struct buf *out)
 {
     static const size_t head = sizeof MAGIC - 1 + 32;
     const struct hash none = {0, 0};

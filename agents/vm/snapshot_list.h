@@ -45,7 +45,7 @@ struct snapshot_list_item *snapshot_list_find(const struct snapshot_list *k, enu
                                               const char *name);
 void snapshot_list_remove(struct snapshot_list *k, struct snapshot_list_item *item);
 
-void snapshot_list_format(const struct snapshot_list *k, struct buf *out);
+void snapshot_list_serialize(const struct snapshot_list *k, struct buf *out);
 /* Parses arbitrary bytes. On RC_OK, k is a valid list; on RC_CORRUPT or RC_NO_MEMORY, it is empty. */
 int snapshot_list_parse(const void *data, size_t len, struct snapshot_list *k, struct err *e);
 

@@ -41,13 +41,13 @@ static int set_snapshot_listing_error(virDomainPtr dom, struct err *e)
 }
 
 static int add_snapshot_or_checkpoint(struct snapshot_list *k, enum snapshot_kind kind, const char *name,
-                                      char *xml, bool current, struct err *e)
+                                      char *xml, bool is_current, struct err *e)
 {
     struct snapshot_list_item *item = snapshot_list_add(k, kind, name, xml);
     int rc = item ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 
     if (item) {
-        item->current = current;
+        item->current = is_current;
     }
     free(xml);
     return rc;
@@ -133,12 +133,12 @@ static bool is_metadata_loaded_into_libvirt(const struct snapshot_sync *s)
     return lock_last(ocf_get("lock_dir"), name, note, sizeof note, &when) && strstr(note, s->life) != NULL;
 }
 
-static int take_snapshot_metadata_lock(struct snapshot_sync *s, long ms, struct err *e)
+static int take_snapshot_metadata_lock(struct snapshot_sync *s, long timeout_ms, struct err *e)
 {
     char name[QEMU_UUID_SIZE + 16];
 
     format_snapshot_lock_name(name);
-    s->lock = lock_take(ocf_get("lock_dir"), name, ms, e);
+    s->lock = lock_take(ocf_get("lock_dir"), name, timeout_ms, e);
     return s->lock < 0 ? s->lock : RC_OK;
 }
 
@@ -170,7 +170,7 @@ static int redefine_snapshots_with_new_paths(const struct snapshot_sync *s, cons
 
 /* After a storage migration, makes the snapshot metadata use the new disk paths, both in libvirt and in
  * the metadata file. */
-static int switch_to_moved_metadata(struct snapshot_sync *s, const struct domain *d, struct err *e)
+static int switch_snapshots_to_new_disk_paths(struct snapshot_sync *s, const struct domain *d, struct err *e)
 {
     int rc = take_snapshot_metadata_lock(s, TAKE_MS, e);
 
@@ -199,12 +199,12 @@ static int find_metadata_file(struct snapshot_sync *s, struct err *e)
         (void)snprintf(s->path, sizeof s->path, "%s/snapshots", folder);
     }
     if (rc == RC_OK && snapshots_have_moved_metadata(s->path, def)) {
-        rc = switch_to_moved_metadata(s, def, e);
+        rc = switch_snapshots_to_new_disk_paths(s, def, e);
     }
     return rc;
 }
 
-static int sync_init(struct snapshot_sync *s, virDomainPtr dom, struct err *e)
+static int snapshot_sync_init(struct snapshot_sync *s, virDomainPtr dom, struct err *e)
 {
     int rc;
 
@@ -218,7 +218,7 @@ static int sync_init(struct snapshot_sync *s, virDomainPtr dom, struct err *e)
                : rc; /* no snapshots, so no file is needed */
 }
 
-static void sync_fini(struct snapshot_sync *s)
+static void snapshot_sync_fini(struct snapshot_sync *s)
 {
     if (s->lock >= 0) {
         (void)close(s->lock);
@@ -275,7 +275,7 @@ static int write_snapshot_metadata_file(struct snapshot_sync *s, struct err *e)
             }
         }
     }
-    snapshot_list_format(&s->libvirt, &b);
+    snapshot_list_serialize(&s->libvirt, &b);
     rc = rc == RC_OK && b.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : rc;
     if (rc == RC_OK && s->libvirt.n == 0) {
         rc = unlink(s->path) < 0 && errno != ENOENT ? err_set(e, RC_IO, "'%s': %s", s->path, strerror(errno))
@@ -381,8 +381,8 @@ static int sync_file_and_libvirt(struct snapshot_sync *s, struct err *e)
 
 int snapshots_sync_metadata(virDomainPtr dom, struct err *e)
 {
-    CLEANUP(sync_fini) struct snapshot_sync s = {.lock = -1};
-    int rc = sync_init(&s, dom, e);
+    CLEANUP(snapshot_sync_fini) struct snapshot_sync s = {.lock = -1};
+    int rc = snapshot_sync_init(&s, dom, e);
 
     if (rc == RC_OK && !has_no_metadata(&s)) {
         rc = take_snapshot_metadata_lock(&s, 0, e);
@@ -417,8 +417,8 @@ static bool metadata_might_have_changed(const struct snapshot_sync *s)
 
 int snapshots_save_metadata(virDomainPtr dom, struct err *e)
 {
-    CLEANUP(sync_fini) struct snapshot_sync s = {.lock = -1};
-    int rc = sync_init(&s, dom, e);
+    CLEANUP(snapshot_sync_fini) struct snapshot_sync s = {.lock = -1};
+    int rc = snapshot_sync_init(&s, dom, e);
 
     if (rc == RC_OK && metadata_might_have_changed(&s)) {
         rc = take_snapshot_metadata_lock(&s, TAKE_MS, e);
@@ -427,11 +427,12 @@ int snapshots_save_metadata(virDomainPtr dom, struct err *e)
     return rc;
 }
 
-int snapshots_save_and_rename_paths(virDomainPtr dom, const char *const *names, size_t n, struct err *e)
+int snapshots_save_and_rename_paths(virDomainPtr dom, const char *const *from_to_paths, size_t n,
+                                    struct err *e)
 {
     int rc = snapshots_save_metadata(dom, e);
 
-    return rc == RC_OK || rc == RC_NOT_FOUND ? snapshots_rename_disk_paths(names, n, e) : rc;
+    return rc == RC_OK || rc == RC_NOT_FOUND ? snapshots_rename_disk_paths(from_to_paths, n, e) : rc;
 }
 
 static int save_metadata_in_child(void)
@@ -454,7 +455,7 @@ void snapshots_save_before_stop(virDomainPtr dom)
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
     struct snapshot_sync s;
 
-    if (!tried && sync_init(&s, dom, &e) == RC_OK && metadata_might_have_changed(&s) &&
+    if (!tried && snapshot_sync_init(&s, dom, &e) == RC_OK && metadata_might_have_changed(&s) &&
         bounded_ask(save_metadata_in_child, LAST_MS, &said) != OCF_SUCCESS) {
         ocf_say("note: cannot save the VM's latest snapshot metadata; a snapshot taken just before the stop "
                 "will be unknown to libvirt at the next start");
@@ -498,7 +499,7 @@ static int delete_checkpoint_metadata(virDomainPtr dom)
 
 int snapshots_save_and_unload(virDomainPtr dom, struct err *e)
 {
-    int rc = sync_init(&moving, dom, e);
+    int rc = snapshot_sync_init(&moving, dom, e);
 
     rc = rc == RC_OK ? take_snapshot_metadata_lock(&moving, TAKE_MS, e) : rc;
     if (rc == RC_OK && metadata_might_have_changed(&moving)) {
@@ -530,7 +531,7 @@ void snapshots_reload_into_libvirt(virDomainPtr dom)
                     e.msg);
         }
     }
-    sync_fini(&moving);
+    snapshot_sync_fini(&moving);
     moving.lock = -1;
     taken = false;
 }

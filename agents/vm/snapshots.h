@@ -31,10 +31,11 @@ void snapshots_sync_and_report(virDomainPtr dom);
 int snapshots_save_metadata(virDomainPtr dom, struct err *e);
 /*
  * Before a running VM switches to copies of its images, saves the snapshot metadata and prepares a version
- * with the new paths. That version takes effect as soon as the VM's definition has those paths. `names`
- * holds n paths in FROM, TO pairs. Returns RC_OK, or sets e.
+ * with the new paths. That version takes effect as soon as the VM's definition has those paths.
+ * `from_to_paths` holds n paths in FROM, TO pairs. Returns RC_OK, or sets e.
  */
-int snapshots_save_and_rename_paths(virDomainPtr dom, const char *const *names, size_t n, struct err *e);
+int snapshots_save_and_rename_paths(virDomainPtr dom, const char *const *from_to_paths, size_t n,
+                                    struct err *e);
 /* Like snapshots_save_metadata(), but with a timeout, because a stop must not wait for a hung volume (S2). */
 void snapshots_save_before_stop(virDomainPtr dom);
 /*

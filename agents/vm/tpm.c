@@ -63,21 +63,21 @@ static struct owner find_swtpm_user(void)
 
 /* Gives the state directory and its files to the user. This is done at each start, because user IDs may
  * differ between hosts. */
-static int chown_tpm_state(const char *state, struct owner to, struct err *e)
+static int chown_tpm_state(const char *state_dir, struct owner to, struct err *e)
 {
-    AUTO_CLOSEDIR DIR *d = opendir(state);
+    AUTO_CLOSEDIR DIR *d = opendir(state_dir);
     struct dirent *de;
 
     if (d == NULL) {
-        return err_set(e, RC_IO, "'%s': %s", state, strerror(errno));
+        return err_set(e, RC_IO, "'%s': %s", state_dir, strerror(errno));
     }
     if (fchown(dirfd(d), to.uid, to.gid) < 0) {
-        return err_set(e, RC_IO, "'%s': %s", state, strerror(errno));
+        return err_set(e, RC_IO, "'%s': %s", state_dir, strerror(errno));
     }
     while ((de = readdir(d)) != NULL) {
         if (strcmp(de->d_name, ".") != 0 && strcmp(de->d_name, "..") != 0 &&
             fchownat(dirfd(d), de->d_name, to.uid, to.gid, AT_SYMLINK_NOFOLLOW) < 0) {
-            return err_set(e, RC_IO, "'%s/%s': %s", state, de->d_name, strerror(errno));
+            return err_set(e, RC_IO, "'%s/%s': %s", state_dir, de->d_name, strerror(errno));
         }
     }
     return RC_OK;
@@ -93,17 +93,17 @@ static void add_arg(const char **args, size_t *n, const char *arg)
     }
 }
 
-/* In the child: makes `null` stdin, `log` stdout, stderr and LOG_FD, and `ctrl` (unless -1) CTRL_FD.
- * Closes all higher descriptors. */
-static bool redirect_descriptors(int null, int ctrl, int log)
+/* In the child: makes `null_fd` stdin, `log_fd` stdout, stderr and LOG_FD, and `control_socket` (unless -1)
+ * CTRL_FD. Closes all higher descriptors. */
+static bool redirect_descriptors(int null_fd, int control_socket, int log_fd)
 {
-    if (dup2(null, 0) < 0 || dup2(log, 1) < 0 || dup2(log, 2) < 0) {
+    if (dup2(null_fd, 0) < 0 || dup2(log_fd, 1) < 0 || dup2(log_fd, 2) < 0) {
         return false;
     }
-    if (ctrl >= 0 && dup2(ctrl, CTRL_FD) < 0) {
+    if (control_socket >= 0 && dup2(control_socket, CTRL_FD) < 0) {
         return false;
     }
-    return dup2(log, LOG_FD) >= 0 && close_range(LOG_FD + 1, ~0U, 0) >= 0;
+    return dup2(log_fd, LOG_FD) >= 0 && close_range(LOG_FD + 1, ~0U, 0) >= 0;
 }
 
 static bool switch_user(struct owner who)
@@ -112,27 +112,27 @@ static bool switch_user(struct owner who)
 }
 
 /* In the child: switches to the user and executes the program, with only the socket and the log open. */
-static void exec_as_user(const char *const *args, struct owner who, int ctrl, int log)
+static void exec_as_user(const char *const *args, struct owner who, int control_socket, int log_fd)
 {
     int null = open("/dev/null", O_RDWR);
 
     /* First move both descriptors to 10 or above, so that the dup2() calls that follow cannot overwrite
      * them. */
-    ctrl = ctrl >= 0 ? fcntl(ctrl, F_DUPFD, 10) : -1;
-    log = fcntl(log, F_DUPFD, 10);
-    if (!redirect_descriptors(null, ctrl, log) || chdir("/") < 0 || !switch_user(who)) {
+    control_socket = control_socket >= 0 ? fcntl(control_socket, F_DUPFD, 10) : -1;
+    log_fd = fcntl(log_fd, F_DUPFD, 10);
+    if (!redirect_descriptors(null, control_socket, log_fd) || chdir("/") < 0 || !switch_user(who)) {
         _exit(126);
     }
     (void)execvp(args[0], (char *const *)(uintptr_t)args);
     _exit(127);
 }
 
-static int open_swtpm_log(const char *name, struct err *e)
+static int open_swtpm_log(const char *vm_name, struct err *e)
 {
     char path[PATH_MAX];
     int fd;
 
-    (void)snprintf(path, sizeof path, LOG_DIR "/%.200s-swtpm.log", name);
+    (void)snprintf(path, sizeof path, LOG_DIR "/%.200s-swtpm.log", vm_name);
     if (files_mkdirs(LOG_DIR, 0711, e) != RC_OK) {
         return RC_IO;
     }
@@ -141,9 +141,9 @@ static int open_swtpm_log(const char *name, struct err *e)
 }
 
 /* Runs a program as `who`, and waits for it to exit. */
-static int run_as_user(const char *const *args, struct owner who, const char *name, struct err *e)
+static int run_as_user(const char *const *args, struct owner who, const char *vm_name, struct err *e)
 {
-    int log = open_swtpm_log(name, e), status = 0;
+    int log = open_swtpm_log(vm_name, e), status = 0;
     pid_t pid = log >= 0 ? fork() : -1;
 
     if (pid == 0) {
@@ -165,11 +165,12 @@ static int run_as_user(const char *const *args, struct owner who, const char *na
         err_hint(e, "install the packages swtpm and swtpm-tools");
         return RC_NOT_FOUND;
     }
-    return err_set(e, RC_FAILED, "'%s' failed; see " LOG_DIR "/%s-swtpm.log", args[0], name);
+    return err_set(e, RC_FAILED, "'%s' failed; see " LOG_DIR "/%s-swtpm.log", args[0], vm_name);
 }
 
 /* Starts a program that outlives the agent: a double fork makes it a child of init. */
-static int spawn_detached(const char *const *args, struct owner who, int ctrl, int log, struct err *e)
+static int spawn_detached(const char *const *args, struct owner who, int control_socket, int log_fd,
+                          struct err *e)
 {
     pid_t pid = fork();
     int status = 0;
@@ -178,7 +179,7 @@ static int spawn_detached(const char *const *args, struct owner who, int ctrl, i
         (void)setsid();
         pid = fork();
         if (pid == 0) {
-            exec_as_user(args, who, ctrl, log);
+            exec_as_user(args, who, control_socket, log_fd);
         }
         _exit(pid < 0);
     }
@@ -189,7 +190,7 @@ static int spawn_detached(const char *const *args, struct owner who, int ctrl, i
 
 /* ---- the TPM ---- */
 
-int tpm_create_state(const struct domain *d, const char *state, struct err *e)
+int tpm_create_state(const struct domain *d, const char *state_dir, struct err *e)
 {
     static const char *const rest[] = {"--createek", "--create-ek-cert", "--create-platform-cert",
                                        "--lock-nvram", "--not-overwrite"};
@@ -205,13 +206,13 @@ int tpm_create_state(const struct domain *d, const char *state, struct err *e)
         add_arg(args, &n, "--tpm2");
     }
     add_arg(args, &n, "--tpm-state");
-    add_arg(args, &n, state);
+    add_arg(args, &n, state_dir);
     add_arg(args, &n, "--vmid");
     add_arg(args, &n, id);
     for (size_t i = 0; i < sizeof rest / sizeof *rest; i++) {
         add_arg(args, &n, rest[i]);
     }
-    rc = chown_tpm_state(state, who, e);
+    rc = chown_tpm_state(state_dir, who, e);
     return rc == RC_OK ? run_as_user(args, who, d->name, e) : rc;
 }
 
@@ -241,7 +242,7 @@ static int listen_on_unix_socket(const char *path, struct err *e)
     return fd;
 }
 
-static int launch_emulator(const struct domain *d, const char *state, struct owner who, struct err *e)
+static int launch_emulator(const struct domain *d, const char *state_dir, struct owner who, struct err *e)
 {
     const char *args[ARGS_MAX];
     char dir[PATH_MAX], socket[TPM_SOCKET_SIZE], name[160];
@@ -252,7 +253,7 @@ static int launch_emulator(const struct domain *d, const char *state, struct own
     tpm_socket_path(d->uuid, socket);
     ctrl = listen_on_unix_socket(socket, e);
     log = ctrl >= 0 ? open_swtpm_log(d->name, e) : -1;
-    (void)snprintf(dir, sizeof dir, "dir=%s,mode=0600", state);
+    (void)snprintf(dir, sizeof dir, "dir=%s,mode=0600", state_dir);
     (void)snprintf(name, sizeof name, QEMU_TPM_LOG "%s", d->uuid);
     add_arg(args, &n, EMULATOR);
     add_arg(args, &n, "socket");
@@ -297,28 +298,28 @@ static int spawn_emulator_reaper(const char *uuid, struct err *e)
                : err_set(e, RC_IO, "cannot start the process that monitors the TPM emulator");
 }
 
-int tpm_start(const struct domain *d, const char *state, bool comes, struct err *e)
+int tpm_start(const struct domain *d, const char *state_dir, bool is_incoming_migration, struct err *e)
 {
     struct owner who = find_swtpm_user();
     char lock[PATH_MAX];
     struct stat st;
     int rc;
 
-    if (!comes) {
-        rc = chown_tpm_state(state, who, e);
-        return rc == RC_OK ? launch_emulator(d, state, who, e) : rc;
+    if (!is_incoming_migration) {
+        rc = chown_tpm_state(state_dir, who, e);
+        return rc == RC_OK ? launch_emulator(d, state_dir, who, e) : rc;
     }
-    if (stat(state, &st) < 0) {
-        return err_set(e, RC_NOT_FOUND, "'%s': %s", state, strerror(errno));
+    if (stat(state_dir, &st) < 0) {
+        return err_set(e, RC_NOT_FOUND, "'%s': %s", state_dir, strerror(errno));
     }
     /*
      * The source host's emulator holds swtpm's lock on the TPM state until it exits, but ours must take
      * the lock earlier, when the VM arrives. So remove the lock file, and let ours create a new one. Ours
      * does not touch the state until the guest has paused on the source (C5).
      */
-    (void)snprintf(lock, sizeof lock, "%s/.lock", state);
+    (void)snprintf(lock, sizeof lock, "%s/.lock", state_dir);
     (void)unlink(lock);
-    rc = launch_emulator(d, state, (struct owner){st.st_uid, st.st_gid}, e);
+    rc = launch_emulator(d, state_dir, (struct owner){st.st_uid, st.st_gid}, e);
     return rc == RC_OK ? spawn_emulator_reaper(d->uuid, e) : rc;
 }
 

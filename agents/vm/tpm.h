@@ -22,14 +22,14 @@
 
 /* Gets the path of the socket on which the VM's emulator listens. */
 void tpm_socket_path(const char *uuid, char out[TPM_SOCKET_SIZE]);
-/* Creates a new TPM, with an endorsement key and its certificates, in the empty directory `state`. */
-int tpm_create_state(const struct domain *d, const char *state, struct err *e);
+/* Creates a new TPM, with an endorsement key and its certificates, in the empty directory `state_dir`. */
+int tpm_create_state(const struct domain *d, const char *state_dir, struct err *e);
 /*
- * Starts the emulator for the domain's TPM, whose state is in the directory `state`. `comes` is true for
- * an incoming migration, while the source's emulator has that state open. Returns RC_OK, RC_FAILED, RC_IO
- * or RC_NOT_FOUND.
+ * Starts the emulator for the domain's TPM, whose state is in the directory `state_dir`.
+ * `is_incoming_migration` is true for an incoming migration, while the source's emulator has that state open.
+ * Returns RC_OK, RC_FAILED, RC_IO or RC_NOT_FOUND.
  */
-int tpm_start(const struct domain *d, const char *state, bool comes, struct err *e);
+int tpm_start(const struct domain *d, const char *state_dir, bool is_incoming_migration, struct err *e);
 /* Terminates the VM's emulator if the VM has no QEMU process. */
 void tpm_stop_if_unused(const char *uuid);
 

@@ -29,18 +29,19 @@ struct live_change {
 
 /* ---- devices ---- */
 
-/* Returns true if the running VM has the device. With `source`, the device's source must match too. If the
- * live XML is unreadable, returns false with `source` (before an attach) and true without (before a
+/* Returns true if the running VM has the device. With `match_source`, the device's source must match too. If
+ * the live XML is unreadable, returns false with `match_source` (before an attach) and true without (before a
  * detach), so that the caller attempts the change. */
-static bool vm_has_device(virDomainPtr dom, const xmlNode *device, bool source)
+static bool vm_has_device(virDomainPtr dom, const xmlNode *device, bool match_source)
 {
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
 
-    return vm_load_live(dom, &live, NULL) == RC_OK ? domain_has_device(&live, device, source) : !source;
+    return vm_load_live(dom, &live, NULL) == RC_OK ? domain_has_device(&live, device, match_source)
+                                                   : !match_source;
 }
 
-static bool call_device_api(struct live_change *l, const xmlNode *device,
-                            int (*fn)(virDomainPtr, const char *, unsigned))
+static bool call_libvirt_with_device_xml(struct live_change *l, const xmlNode *device,
+                                         int (*fn)(virDomainPtr, const char *, unsigned))
 {
     xmlBuffer *b = xmlBufferCreate();
     bool done = b != NULL && xmlNodeDump(b, device->doc, (xmlNode *)(uintptr_t)device, 0, 0) > 0 &&
@@ -59,7 +60,7 @@ static bool detach_device(struct live_change *l)
 {
     bool there = vm_has_device(l->dom, l->c->was, false);
 
-    if (there && !call_device_api(l, l->c->was, virDomainDetachDeviceFlags)) {
+    if (there && !call_libvirt_with_device_xml(l, l->c->was, virDomainDetachDeviceFlags)) {
         return false;
     }
     while (there && ocf_left_ms() > SPARE_MS && !bounded_cancelled()) {
@@ -80,15 +81,15 @@ static bool apply_live_device_change(struct live_change *l)
     if (l->c->was == NULL) {
         /* Attaching is safe, because QEMU refuses an image that another QEMU has open (S8). */
         return vm_has_device(l->dom, l->c->is, true) ||
-               call_device_api(l, l->c->is, virDomainAttachDeviceFlags);
+               call_libvirt_with_device_xml(l, l->c->is, virDomainAttachDeviceFlags);
     }
     /* A disk's image is never replaced live, because a running guest cannot handle that. */
-    return l->c->part != CHANGE_DISK && call_device_api(l, l->c->is, virDomainUpdateDeviceFlags);
+    return l->c->part != CHANGE_DISK && call_libvirt_with_device_xml(l, l->c->is, virDomainUpdateDeviceFlags);
 }
 
 /* ---- applying all changes ---- */
 
-static bool check_libvirt_result(struct live_change *l, int rc)
+static bool record_reason_if_libvirt_failed(struct live_change *l, int rc)
 {
     if (rc != 0) {
         (void)snprintf(l->why, sizeof l->why, "%s", virt_why());
@@ -103,11 +104,11 @@ static bool apply_change(struct live_change *l)
 
     switch (l->c->part) {
     case CHANGE_MEMORY:
-        return check_libvirt_result(l, virDomainSetMemoryFlags(l->dom,
-                                                               (unsigned long)size.current_mib * KIB_OF_MIB,
-                                                               VIR_DOMAIN_AFFECT_LIVE));
+        return record_reason_if_libvirt_failed(
+            l, virDomainSetMemoryFlags(l->dom, (unsigned long)size.current_mib * KIB_OF_MIB,
+                                       VIR_DOMAIN_AFFECT_LIVE));
     case CHANGE_CPUS:
-        return check_libvirt_result(
+        return record_reason_if_libvirt_failed(
             l, virDomainSetVcpusFlags(l->dom, size.current_cpus, VIR_DOMAIN_AFFECT_LIVE));
     case CHANGE_DISK:
     case CHANGE_MEDIUM:
@@ -165,7 +166,7 @@ static int read_pending_definition(struct action *a)
     next.may_share = ocf_bool("shared_disks");
     rc = rc != RC_OK ? rc : domain_safe(&next, e);
     if (rc == RC_OK) {
-        domain_compare(&vm.domain, &next, &changes);
+        domain_list_changes(&vm.domain, &next, &changes);
     }
     return rc;
 }

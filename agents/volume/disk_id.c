@@ -42,17 +42,17 @@ static bool is_globally_unique_id(const char *text)
 }
 
 /* Reads a disk's world wide name (WWN) from its sysfs directory. A SCSI disk's has the form
- * "naa.600140...", which udev calls wwn-0x600140... Unless `any` is set, accepts only that type, and
- * strips "naa.". */
-static bool read_wwn(const char *dir, bool any, char name[LUN_SIZE])
+ * "naa.600140...", which udev calls wwn-0x600140... Unless `accept_any_type` is set, accepts only that type,
+ * and strips "naa.". */
+static bool read_wwn(const char *sysfs_dir, bool accept_any_type, char name[LUN_SIZE])
 {
     char text[256];
 
-    read_first_sysfs_line(dir, "device/wwid", text);
+    read_first_sysfs_line(sysfs_dir, "device/wwid", text);
     if (text[0] == '\0') {
-        read_first_sysfs_line(dir, "wwid", text);
+        read_first_sysfs_line(sysfs_dir, "wwid", text);
     }
-    if (any) {
+    if (accept_any_type) {
         return is_globally_unique_id(text) && snprintf(name, LUN_SIZE, "%s", text) < LUN_SIZE;
     }
     if (strncmp(text, "naa.", 4) != 0 || strlen(text + 4) >= LUN_SIZE ||
@@ -79,50 +79,51 @@ static bool add_lun(struct luns *l, const char *name)
     return true;
 }
 
-static bool collect_luns(const char *dir, unsigned depth, struct luns *l);
+static bool collect_luns(const char *sysfs_dir, unsigned depth, struct luns *l);
 
 /* Collects the LUNs under a device-mapper or RAID device. Returns false if one of them has no WWN. */
-static bool collect_luns_of_slave_devices(const char *dir, unsigned depth, struct luns *l, bool *any)
+static bool collect_luns_of_slave_devices(const char *sysfs_dir, unsigned depth, struct luns *l,
+                                          bool *has_slaves)
 {
     char path[PATH_MAX + 300];
     struct dirent *e;
     bool good = true;
     AUTO_CLOSEDIR DIR *d = NULL;
 
-    (void)snprintf(path, sizeof path, "%s/slaves", dir);
+    (void)snprintf(path, sizeof path, "%s/slaves", sysfs_dir);
     d = opendir(path);
     while (d != NULL && good && (e = readdir(d)) != NULL) {
         char real[PATH_MAX];
 
         if (e->d_name[0] != '.') {
-            *any = true;
-            (void)snprintf(path, sizeof path, "%s/slaves/%s", dir, e->d_name);
+            *has_slaves = true;
+            (void)snprintf(path, sizeof path, "%s/slaves/%s", sysfs_dir, e->d_name);
             good = realpath(path, real) != NULL && collect_luns(real, depth + 1, l);
         }
     }
     return good;
 }
 
-static bool collect_luns(const char *dir, unsigned depth, struct luns *l)
+static bool collect_luns(const char *sysfs_dir, unsigned depth, struct luns *l)
 {
     char path[PATH_MAX + 16], whole[PATH_MAX], name[LUN_SIZE];
     bool any = false;
     FILE *f;
 
-    if (depth > DEPTH_MAX || !collect_luns_of_slave_devices(dir, depth, l, &any)) {
+    if (depth > DEPTH_MAX || !collect_luns_of_slave_devices(sysfs_dir, depth, l, &any)) {
         return false;
     }
     if (any) {
         return true;
     }
-    (void)snprintf(path, sizeof path, "%s/partition", dir);
+    (void)snprintf(path, sizeof path, "%s/partition", sysfs_dir);
     f = fopen(path, "re");
     if (f != NULL) { /* a partition: the parent directory is its disk */
         (void)fclose(f);
-        (void)snprintf(path, sizeof path, "%s/..", dir);
+        (void)snprintf(path, sizeof path, "%s/..", sysfs_dir);
         return realpath(path, whole) != NULL && collect_luns(whole, depth + 1, l);
     }
-    return read_wwn(dir, l->any, name) && add_lun(l, name);
+    return read_wwn(sysfs_dir, l->any, name) && add_lun(l, name);
 }
 
 static int compare_names(const void *a, const void *b)
@@ -131,7 +132,7 @@ static int compare_names(const void *a, const void *b)
 }
 
 /* Writes the sorted WWNs of all disks under these devices. */
-static bool format_lun_names(const char *sys, const dev_t *dev, size_t n, struct luns *l, char *out,
+static bool format_lun_names(const char *sysfs_root, const dev_t *dev, size_t n, struct luns *l, char *out,
                              size_t size)
 {
     char path[PATH_MAX], real[PATH_MAX];
@@ -139,7 +140,7 @@ static bool format_lun_names(const char *sys, const dev_t *dev, size_t n, struct
 
     out[0] = '\0';
     for (size_t i = 0; i < n; i++) {
-        (void)snprintf(path, sizeof path, "%s/dev/block/%u:%u", sys, major(dev[i]), minor(dev[i]));
+        (void)snprintf(path, sizeof path, "%s/dev/block/%u:%u", sysfs_root, major(dev[i]), minor(dev[i]));
         if (realpath(path, real) == NULL || !collect_luns(real, 0, l)) {
             return false;
         }
@@ -155,65 +156,66 @@ static bool format_lun_names(const char *sys, const dev_t *dev, size_t n, struct
     return l->n > 0;
 }
 
-bool luns_list_under_device(const char *sys, dev_t dev, char *out, size_t size)
+bool luns_list_under_device(const char *sysfs_root, dev_t dev, char *out, size_t size)
 {
-    return luns_list_under_devices(sys, &dev, 1, out, size);
+    return luns_list_under_devices(sysfs_root, &dev, 1, out, size);
 }
 
-bool luns_list_under_devices(const char *sys, const dev_t *dev, size_t n, char *out, size_t size)
+bool luns_list_under_devices(const char *sysfs_root, const dev_t *dev, size_t n, char *out, size_t size)
 {
     struct luns l = {.n = 0};
 
-    return format_lun_names(sys, dev, n, &l, out, size);
+    return format_lun_names(sysfs_root, dev, n, &l, out, size);
 }
 
 /* Like luns_list_under_device(), but accepts every globally unique type of ID, such as NVMe's "eui.", and
  * keeps the type prefix. */
-static bool list_luns_of_any_id_type(const char *sys, dev_t dev, char *out, size_t size)
+static bool list_luns_of_any_id_type(const char *sysfs_root, dev_t dev, char *out, size_t size)
 {
     struct luns l = {.any = true};
 
-    return format_lun_names(sys, &dev, 1, &l, out, size);
+    return format_lun_names(sysfs_root, &dev, 1, &l, out, size);
 }
 
 /* ---- disk identity ---- */
 
 /* Whether the device is built from other block devices, as RAID, LVM and multipath devices are. */
-static bool has_slave_devices(const char *dir)
+static bool has_slave_devices(const char *sysfs_dir)
 {
     char path[PATH_MAX + 32];
     struct dirent *e = NULL;
     AUTO_CLOSEDIR DIR *d = NULL;
 
-    (void)snprintf(path, sizeof path, "%s/slaves", dir);
+    (void)snprintf(path, sizeof path, "%s/slaves", sysfs_dir);
     d = opendir(path);
     while (d != NULL && (e = readdir(d)) != NULL && e->d_name[0] == '.') {
     }
     return e != NULL;
 }
 
-bool disk_id_of_block_device(const char *sys, dev_t dev, char out[DISK_ID_SIZE])
+bool disk_id_of_block_device(const char *sysfs_root, dev_t dev, char out[DISK_ID_SIZE])
 {
     char path[PATH_MAX], part[256], uuid[256], names[DISK_ID_SIZE - 64];
     bool multipath;
 
-    (void)snprintf(path, sizeof path, "%s/dev/block/%u:%u", sys, major(dev), minor(dev));
+    (void)snprintf(path, sizeof path, "%s/dev/block/%u:%u", sysfs_root, major(dev), minor(dev));
     read_first_sysfs_line(path, "partition", part);
     read_first_sysfs_line(path, "dm/uuid", uuid);
     multipath = strncmp(uuid, "mpath-", 6) == 0 || sscanf(uuid, "part%31[0-9]-mpath-", part) == 1;
-    if ((!multipath && has_slave_devices(path)) || !list_luns_of_any_id_type(sys, dev, names, sizeof names)) {
+    if ((!multipath && has_slave_devices(path)) ||
+        !list_luns_of_any_id_type(sysfs_root, dev, names, sizeof names)) {
         return false; /* no WWN, or another host might assemble the device differently */
     }
     (void)snprintf(out, DISK_ID_SIZE, "%s%s%.31s", names, part[0] != '\0' ? " part " : "", part);
     return true;
 }
 
-bool disk_id_append_sorted_names(char id[DISK_ID_SIZE], void *names, unsigned n, size_t size)
+bool disk_id_append_sorted_names(char id[DISK_ID_SIZE], void *names, unsigned n, size_t name_size)
 {
     size_t len = strlen(id);
 
-    qsort(names, n, size, compare_names);
-    for (const char *name = names; n > 0 && len < DISK_ID_SIZE; name += size, n--) {
+    qsort(names, n, name_size, compare_names);
+    for (const char *name = names; n > 0 && len < DISK_ID_SIZE; name += name_size, n--) {
         len += (size_t)snprintf(id + len, DISK_ID_SIZE - len, " %s", name);
     }
     return len < DISK_ID_SIZE;

@@ -114,9 +114,10 @@ static bool format_drbd_id(struct resource *x, char id[DISK_ID_SIZE])
     return disk_id_append_sorted_names(id, x->address, x->n, sizeof x->address[0]) && x->n > 1;
 }
 
-bool drbd_find_resource_by_minor(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fenced)
+bool drbd_find_resource_by_minor(const char *drbdsetup_show_output, unsigned minor, char id[DISK_ID_SIZE],
+                                 bool *has_fencing_policy)
 {
-    struct reader r = {.at = show};
+    struct reader r = {.at = drbdsetup_show_output};
     struct resource *x = calloc(1, sizeof *x);
     bool good = x != NULL, found = false;
 
@@ -133,7 +134,7 @@ bool drbd_find_resource_by_minor(const char *show, unsigned minor, char id[DISK_
         }
     }
     found = found && format_drbd_id(x, id);
-    *fenced = found && x->fenced;
+    *has_fencing_policy = found && x->fenced;
     free(x);
     return found;
 }
@@ -165,7 +166,7 @@ static int check_local_copy_up_to_date(unsigned minor, struct err *e)
     return rc;
 }
 
-bool drbd_check_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e)
+bool drbd_identify_and_check_if_drbd(dev_t dev, char id[DISK_ID_SIZE], int *check_result, struct err *e)
 {
     const char *const args[] = {"drbdsetup", "show", NULL};
     CLEANUP(buf_fini) struct buf show = BUF_INIT; /* contains secrets: never log it */
@@ -175,19 +176,20 @@ bool drbd_check_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e)
     if (major(dev) != DRBD_MAJOR) {
         return false;
     }
-    *rc = program_capture_output(args, &show, e);
+    *check_result = program_capture_output(args, &show, e);
     buf_u8(&show, 0);
-    if (*rc != RC_OK || show.failed ||
+    if (*check_result != RC_OK || show.failed ||
         !drbd_find_resource_by_minor((const char *)show.data, minor(dev), id, &fenced)) {
         id[0] = '\0';
     }
-    *rc = *rc == RC_OK ? check_local_copy_up_to_date(minor(dev), e) : *rc;
-    if (*rc == RC_OK && id[0] == '\0') {
-        *rc = err_set(e, RC_REFUSED, "has no DRBD peer in the output of 'drbdsetup show'");
-    } else if (*rc == RC_OK && !fenced) {
-        *rc = err_set(e, RC_REFUSED,
-                      "has no DRBD fencing, so outdated data could appear up to date after a network "
-                      "partition; add 'fencing resource-and-stonith;' to its DRBD resource (D6)");
+    *check_result = *check_result == RC_OK ? check_local_copy_up_to_date(minor(dev), e) : *check_result;
+    if (*check_result == RC_OK && id[0] == '\0') {
+        *check_result = err_set(e, RC_REFUSED, "has no DRBD peer in the output of 'drbdsetup show'");
+    } else if (*check_result == RC_OK && !fenced) {
+        *check_result =
+            err_set(e, RC_REFUSED,
+                    "has no DRBD fencing, so outdated data could appear up to date after a network "
+                    "partition; add 'fencing resource-and-stonith;' to its DRBD resource (D6)");
     }
     return true;
 }
@@ -221,17 +223,17 @@ static int set_drbd_role_by_path(const char *path, const char *role)
                                                                    : RC_NOT_FOUND;
 }
 
-int drbd_open_promoting_if_needed(const char *path, int flags, bool *raised)
+int drbd_open_promoting_if_needed(const char *path, int flags, bool *promoted)
 {
     int fd = open(path, flags);
 
-    *raised = fd < 0 && errno == EMEDIUMTYPE && set_drbd_role_by_path(path, "primary") == RC_OK;
-    return *raised ? open(path, flags) : fd;
+    *promoted = fd < 0 && errno == EMEDIUMTYPE && set_drbd_role_by_path(path, "primary") == RC_OK;
+    return *promoted ? open(path, flags) : fd;
 }
 
-void drbd_demote_if_promoted(const char *path, bool raised)
+void drbd_demote_if_promoted(const char *path, bool promoted)
 {
-    if (raised) {
+    if (promoted) {
         (void)set_drbd_role_by_path(path, "secondary");
     }
 }

@@ -56,7 +56,7 @@ extern const struct volume_driver directory_driver, device_driver, network_drive
 /* Checks that this node can write to the mounted volume. Prints its LUNs and its free space. */
 int filesystem_check_writable(const struct volume *v);
 /* Reports "cannot WHAT 'PATH'" with errno, and returns rc. */
-int filesystem_fail_with_errno(const struct volume *v, int rc, const char *what, const char *path);
+int filesystem_fail_with_errno(const struct volume *v, int rc, const char *failed_action, const char *path);
 int filesystem_fail_reading_mountinfo(const struct volume *v);
 /* The actions lock-hold and lock-try. They print `lock: held`, `lock: granted` or `lock: refused`. */
 int filesystem_hold_test_lock(const struct volume *v);
@@ -76,10 +76,11 @@ int verify_storage_id(const char *id);
  * incoming live migrations until this node has verified the storage. */
 int verify_prepare_volume_start(const char *root);
 /* Call after a successful start. Records what later checks compare with: the storage's nonce, the cluster
- * that owns it and, with `bound`, which directory is mounted. `bound` means that `root` is a bind mount. */
-void verify_record_volume_start(const char *root, bool bound);
+ * that owns it and, with `is_bind_mount`, which directory is mounted. `is_bind_mount` means that `root` is a
+ * bind mount. */
+void verify_record_volume_start(const char *root, bool is_bind_mount);
 /* Reports to the daemon that the volume supports the action `verify`. */
-void verify_print_nonce_support(void);
+void verify_report_that_volume_has_nonce(void);
 /* Call before unmounting the volume. If the agent parameter `owner` is "release", deletes the file that
  * marks the storage as this cluster's. */
 void verify_release_owner_on_stop(const char *root);

@@ -44,11 +44,11 @@ static struct {
     int why;               /* errno for that device */
 } v;
 
-static int fail_not_connected(const char *why)
+static int fail_storage_not_connected(const char *reason)
 {
     return ocf_fail(OCF_ERR_INSTALLED,
                     "volume '%s' on %s: %s; check that the storage is connected to this host", v.name, v.node,
-                    why);
+                    reason);
 }
 
 /* Call after a failed open(). Returns whether the device is a DRBD 8.4 secondary, which cannot be opened,
@@ -94,9 +94,9 @@ static bool is_uncounted_device(dev_t dev)
 }
 
 /* Adds a block device and its size to the volume's totals, and checks that it responds. With O_EXCL in
- * `flags`, skips a device that this host has mounted or otherwise uses, because /dev/disk also lists the
- * host's own disks. */
-static void count_and_probe_device(const char *path, int flags)
+ * `extra_open_flags`, skips a device that this host has mounted or otherwise uses, because /dev/disk also
+ * lists the host's own disks. */
+static void count_and_probe_device(const char *path, int extra_open_flags)
 {
     struct stat st;
     uint64_t size = 0;
@@ -105,7 +105,7 @@ static void count_and_probe_device(const char *path, int flags)
     if (stat(path, &st) < 0 || !S_ISBLK(st.st_mode) || !is_uncounted_device(st.st_rdev)) {
         return;
     }
-    fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC | flags);
+    fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC | extra_open_flags);
     if (fd < 0 && errno == EBUSY) {
         return;
     }
@@ -128,7 +128,8 @@ static int report_capacity_and_luns(uint64_t size_bytes, uint64_t free_bytes)
 
     if (v.answer == 0) {
         (void)snprintf(why, sizeof why, "device '%s' is not responding: %s", v.silent, strerror(v.why));
-        return v.n == 0 ? fail_not_connected("no block devices for VMs were found") : fail_not_connected(why);
+        return v.n == 0 ? fail_storage_not_connected("no block devices for VMs were found")
+                        : fail_storage_not_connected(why);
     }
     if (luns_list_under_devices("/sys", v.dev, v.n, luns, sizeof luns)) {
         ocf_say("luns: %s", luns);
@@ -202,9 +203,9 @@ static int check_lvm_group(const struct lvm_group *g)
     return report_capacity_and_luns(g->size_bytes, g->free_bytes);
 }
 
-/* Checks every device in a directory. `deep` includes subdirectories, for DRBD's by-res/RESOURCE/VOLUME.
- * Returns false with errno set if the directory cannot be read. */
-static bool scan_device_directory(const char *folder, bool deep)
+/* Checks every device in a directory. `include_subdirs` includes subdirectories, for DRBD's
+ * by-res/RESOURCE/VOLUME. Returns false with errno set if the directory cannot be read. */
+static bool scan_device_directory(const char *folder, bool include_subdirs)
 {
     struct dirent **entry = NULL;
     int n = scandir(folder, &entry, NULL, alphasort);
@@ -213,7 +214,7 @@ static bool scan_device_directory(const char *folder, bool deep)
         char path[PATH_MAX + 300];
 
         (void)snprintf(path, sizeof path, "%s/%s", folder, entry[i]->d_name);
-        if (deep && entry[i]->d_type == DT_DIR && entry[i]->d_name[0] != '.') {
+        if (include_subdirs && entry[i]->d_type == DT_DIR && entry[i]->d_name[0] != '.') {
             (void)scan_device_directory(path, false);
         } else {
             count_and_probe_device(path, O_EXCL);
@@ -224,9 +225,9 @@ static bool scan_device_directory(const char *folder, bool deep)
     return n >= 0;
 }
 
-/* Checks a source that is a directory of block devices, not an LVM volume group. `lvm` is the error from
- * looking it up as a group, which is added to a failure message, or "" if it was not looked up. */
-static int check_device_directory(const char *lvm)
+/* Checks a source that is a directory of block devices, not an LVM volume group. `lvm_error` is the error
+ * from looking it up as a group, which is added to a failure message, or "" if it was not looked up. */
+static int check_device_directory(const char *lvm_error)
 {
     char why[PATH_MAX + 600];
     bool read = true;
@@ -239,8 +240,8 @@ static int check_device_directory(const char *lvm)
     }
     if (!read) {
         (void)snprintf(why, sizeof why, "cannot read '%s': %s%s%s", v.source, strerror(errno),
-                       *lvm != '\0' ? "; it is not an LVM volume group either: " : "", lvm);
-        return fail_not_connected(why);
+                       *lvm_error != '\0' ? "; it is not an LVM volume group either: " : "", lvm_error);
+        return fail_storage_not_connected(why);
     }
     if (is_drbd_path(v.source)) {
         create_lvm_group_marker("drbd");

@@ -16,7 +16,7 @@
 #define UNMOUNT_RETRY_MS 500
 
 /* Sets *same to whether the directory mounted at the volume's path is the source. */
-static int compare_mount_with_source(const struct volume *v, bool *same)
+static int compare_mount_with_source(const struct volume *v, bool *is_source_mounted)
 {
     struct stat a, b;
 
@@ -26,11 +26,11 @@ static int compare_mount_with_source(const struct volume *v, bool *same)
     if (stat(v->path, &b) < 0) {
         return filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "access", v->path);
     }
-    *same = a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+    *is_source_mounted = a.st_dev == b.st_dev && a.st_ino == b.st_ino;
     return OCF_SUCCESS;
 }
 
-static int fail_foreign_mount(const struct volume *v)
+static int fail_other_filesystem_mounted(const struct volume *v)
 {
     return ocf_fail(OCF_ERR_GENERIC,
                     "volume '%s' on %s: expected '%s' at mount point '%s', but something else is mounted "
@@ -39,15 +39,15 @@ static int fail_foreign_mount(const struct volume *v)
 }
 
 /* Fails with a message that names the processes using the mount. A busy mount is never unmounted lazily,
- * because its writers would continue unnoticed (S8). `what` precedes the path in the message. */
-static int fail_mount_in_use(const struct volume *v, const char *what)
+ * because its writers would continue unnoticed (S8). `message_prefix` precedes the path in the message. */
+static int fail_mount_in_use(const struct volume *v, const char *message_prefix)
 {
     char who[1024];
 
     return ocf_fail(
         OCF_ERR_GENERIC,
         "volume '%s' on %s: %s'%s' is in use%s%s; first stop or migrate whatever uses the mount", v->name,
-        v->node, what, v->path,
+        v->node, message_prefix, v->path,
         mounts_users(v->path, who, sizeof who) ? " by " : " by a process that is not visible in /proc", who);
 }
 
@@ -143,7 +143,7 @@ static int bind_mount_source(const struct volume *v)
 
 /* Like umount2(). If the mount is busy, makes VMs close their block device lock files (disk_keeper.h) and
  * retries. */
-static int unmount(const struct volume *v)
+static int unmount_closing_disk_lock_files(const struct volume *v)
 {
     long until = ocf_now_ms() + UNMOUNT_RETRY_MS;
     int rc = umount2(v->path, UMOUNT_NOFOLLOW);
@@ -171,7 +171,7 @@ static bool is_mount_dead(const struct volume *v)
  * it is broken, or if it is our own bind mount from before the source was remounted; the test file that
  * this node writes to the volume (v->stamp) shows that. Fails for any other mount.
  */
-static int keep_mount_or_unmount_stale(const struct volume *v, int *mounted)
+static int keep_mount_or_unmount_stale(const struct volume *v, int *still_mounted)
 {
     bool dead = is_mount_dead(v), same = false;
     int rc = dead ? OCF_SUCCESS : compare_mount_with_source(v, &same);
@@ -184,9 +184,9 @@ static int keep_mount_or_unmount_stale(const struct volume *v, int *mounted)
         return rc;
     }
     if (!dead && access(v->stamp, F_OK) < 0) {
-        return fail_foreign_mount(v);
+        return fail_other_filesystem_mounted(v);
     }
-    if (unmount(v) < 0) {
+    if (unmount_closing_disk_lock_files(v) < 0) {
         bool busy = errno == EBUSY;
 
         if (busy && dead) {
@@ -195,13 +195,13 @@ static int keep_mount_or_unmount_stale(const struct volume *v, int *mounted)
         return busy ? fail_mount_in_use(v, "the storage was remounted, but the old mount at ")
                     : filesystem_fail_with_errno(v, OCF_ERR_GENERIC, "unmount", v->path);
     }
-    *mounted = mounts_at(v->path);
-    return *mounted == 0 ? OCF_SUCCESS : fail_foreign_mount(v);
+    *still_mounted = mounts_at(v->path);
+    return *still_mounted == 0 ? OCF_SUCCESS : fail_other_filesystem_mounted(v);
 }
 
 /* Checks that the mounted volume is writable. Then makes this host's VMs on block devices open their lock
  * files on it (disk_keeper.h). */
-static int check_volume_and_join_disk_locks(const struct volume *v)
+static int check_writable_and_open_vm_lock_files(const struct volume *v)
 {
     int rc = filesystem_check_writable(v);
 
@@ -224,7 +224,7 @@ static int start_directory_volume(const struct volume *v)
         rc = bind_mount_source(v);
     }
     if (rc == OCF_SUCCESS) {
-        rc = check_volume_and_join_disk_locks(v);
+        rc = check_writable_and_open_vm_lock_files(v);
         if (rc != OCF_SUCCESS && !mounted) {
             (void)umount2(v->path, UMOUNT_NOFOLLOW); /* a failed start leaves no mount */
         }
@@ -251,9 +251,9 @@ static int monitor_directory_volume(const struct volume *v)
     int rc = *v->source ? compare_mount_with_source(v, &same) : OCF_SUCCESS;
 
     if (rc == OCF_SUCCESS && !same) {
-        return fail_foreign_mount(v);
+        return fail_other_filesystem_mounted(v);
     }
-    return rc == OCF_SUCCESS ? check_volume_and_join_disk_locks(v) : rc;
+    return rc == OCF_SUCCESS ? check_writable_and_open_vm_lock_files(v) : rc;
 }
 
 static int stop_directory_volume(const struct volume *v)
@@ -262,7 +262,7 @@ static int stop_directory_volume(const struct volume *v)
 
     while ((mounted = mounts_at(v->path)) == 1) {
         verify_release_owner_on_stop(v->path);
-        if (unmount(v) == 0) {
+        if (unmount_closing_disk_lock_files(v) == 0) {
             continue;
         }
         return errno == EBUSY ? fail_mount_in_use(v, "")

@@ -132,9 +132,9 @@ static void environment_put(struct environment *env, const char *fmt, ...)
     env->v[i] = entry;
 }
 
-/* Copies this process's environment, replacing SharedVolume's parameters with those of the agent `one`. */
+/* Copies this process's environment, replacing SharedVolume's parameters with those of the agent `agent`. */
 static void build_agent_environment(struct environment *env, const struct volume *v,
-                                    const struct agent_chain *l, const struct link *one)
+                                    const struct agent_chain *l, const struct link *agent)
 {
     for (char **own = environ; own != NULL && *own != NULL; own++) {
         if (strncmp(*own, PREFIX, sizeof PREFIX - 1) != 0) {
@@ -147,17 +147,17 @@ static void build_agent_environment(struct environment *env, const struct volume
     environment_put(env, "OCF_RESOURCE_INSTANCE=%s", v->name);
     environment_put(env, PREFIX "directory=%s", v->path);
     environment_put(env, PREFIX "CRM_meta_timeout=%ld", ocf_left_ms());
-    for (unsigned i = one->from; i < one->to; i++) {
+    for (unsigned i = agent->from; i < agent->to; i++) {
         environment_put(env, PREFIX "%s", l->text[i]);
     }
 }
 
 /* Runs one action of an OCF agent, and terminates it after limit_ms unless that is 0. Returns the agent's
  * OCF code, or -1 if it was killed. */
-static int run_agent(const struct volume *v, const struct agent_chain *l, const struct link *one,
-                     const char *action, long limit_ms, struct err *e)
+static int run_ocf_agent_action(const struct volume *v, const struct agent_chain *l, const struct link *agent,
+                                const char *action, long limit_ms, struct err *e)
 {
-    const char *provider = one->name + 4, *type = strchr(provider, ':') + 1;
+    const char *provider = agent->name + 4, *type = strchr(provider, ':') + 1;
     char program[300], limit[48];
     const char *args[] = {"timeout", "--kill-after=1", limit, program, action, NULL};
     CLEANUP(environment_fini) struct environment env = {.v = NULL};
@@ -165,7 +165,7 @@ static int run_agent(const struct volume *v, const struct agent_chain *l, const 
     (void)snprintf(program, sizeof program, OCF_ROOT "/resource.d/%.*s/%s", (int)(type - 1 - provider),
                    provider, type);
     (void)snprintf(limit, sizeof limit, "%ld.%03ld", limit_ms / 1000, limit_ms % 1000);
-    build_agent_environment(&env, v, l, one);
+    build_agent_environment(&env, v, l, agent);
     if (env.failed) {
         (void)err_set(e, RC_NO_MEMORY, "out of memory");
         return -1;
@@ -173,19 +173,19 @@ static int run_agent(const struct volume *v, const struct agent_chain *l, const 
     return program_run_for_exit_status(limit_ms != 0 ? args : args + 3, env.v, e);
 }
 
-static int report_agent_failure(const struct volume *v, const struct link *one, const char *action, int code,
-                                const struct err *e)
+static int report_agent_failure(const struct volume *v, const struct link *agent, const char *action,
+                                int exit_code, const struct err *e)
 {
     static const char reason[] = "ocf-exit-reason:";
     const char *why = strncmp(e->msg, reason, sizeof reason - 1) == 0 ? e->msg + sizeof reason - 1 : e->msg;
 
-    if (code == EXIT_NOT_INSTALLED) {
+    if (exit_code == EXIT_NOT_INSTALLED) {
         return ocf_fail(OCF_ERR_INSTALLED, "volume '%s' on %s: agent %s is not installed on this host",
-                        v->name, v->node, one->name);
+                        v->name, v->node, agent->name);
     }
-    return ocf_fail(code > 0 && code != OCF_NOT_RUNNING ? code : OCF_ERR_GENERIC,
+    return ocf_fail(exit_code > 0 && exit_code != OCF_NOT_RUNNING ? exit_code : OCF_ERR_GENERIC,
                     "volume '%s' on %s: action %s of agent %s failed with exit code %d: %s", v->name, v->node,
-                    action, one->name, code, why);
+                    action, agent->name, exit_code, why);
 }
 
 /* Whether the device is neither mounted nor otherwise in use on this host. Waits up to RELEASE_MS for
@@ -214,32 +214,33 @@ static int fail_device_in_use(const struct volume *v)
                     v->name, v->node, v->source, v->source);
 }
 
-/* Runs an OCF agent's `monitor` action, and kills it at the deadline `until`. That is safe because
+/* Runs an OCF agent's `monitor` action, and kills it at the deadline `deadline_ms`. That is safe because
  * `monitor` changes nothing. An agent that is too slow counts as running. */
-static int monitor_agent_with_deadline(const struct volume *v, const struct agent_chain *l,
-                                       const struct link *one, long until, struct err *e)
+static int run_monitor_action_with_deadline(const struct volume *v, const struct agent_chain *l,
+                                            const struct link *agent, long deadline_ms, struct err *e)
 {
-    long ms = until - ocf_now_ms();
-    int code = ms > 0 ? run_agent(v, l, one, "monitor", ms, e) : TIMED_OUT;
+    long ms = deadline_ms - ocf_now_ms();
+    int code = ms > 0 ? run_ocf_agent_action(v, l, agent, "monitor", ms, e) : TIMED_OUT;
 
-    if (code != TIMED_OUT && (code != -1 || ocf_now_ms() < until)) {
+    if (code != TIMED_OUT && (code != -1 || ocf_now_ms() < deadline_ms)) {
         return code;
     }
-    ocf_say("note: the monitor action of agent %s was too slow and was skipped", one->name);
+    ocf_say("note: the monitor action of agent %s was too slow and was skipped", agent->name);
     return OCF_SUCCESS;
 }
 
 /* Runs the `monitor` action of each of the volume's OCF agents. Returns OCF_NOT_RUNNING only if the volume
- * is completely released on this host. If `until` is 0, the agents have no deadline. */
-static int monitor_agents(const struct volume *v, const struct agent_chain *l, long until)
+ * is completely released on this host. If `deadline_ms` is 0, the agents have no deadline. */
+static int run_monitor_action_of_all_agents(const struct volume *v, const struct agent_chain *l,
+                                            long deadline_ms)
 {
     unsigned running = 0;
     struct err e = ERR_INIT;
     int rc = OCF_SUCCESS;
 
     for (unsigned i = 0; rc == OCF_SUCCESS && i < l->n; i++) {
-        int code = until != 0 ? monitor_agent_with_deadline(v, l, &l->link[i], until, &e)
-                              : run_agent(v, l, &l->link[i], "monitor", 0, &e);
+        int code = deadline_ms != 0 ? run_monitor_action_with_deadline(v, l, &l->link[i], deadline_ms, &e)
+                                    : run_ocf_agent_action(v, l, &l->link[i], "monitor", 0, &e);
 
         running += code == OCF_SUCCESS;
         /* As in Pacemaker, an agent that is not installed counts as stopped. is_device_released() confirms
@@ -270,13 +271,13 @@ static int monitor_agents(const struct volume *v, const struct agent_chain *l, l
  * options. Returns false otherwise, and after any failure. The caller then runs the agent, which reports
  * any error.
  */
-static bool try_mount_without_agent(const struct volume *v, const struct agent_chain *l,
-                                    const struct link *one)
+static bool try_mount_bypassing_ocf_agent(const struct volume *v, const struct agent_chain *l,
+                                          const struct link *agent)
 {
     const char *device = "", *type = "", *options = "defaults";
     AUTO_CLOSE int fd = -1;
 
-    for (unsigned i = one->from; i < one->to; i++) {
+    for (unsigned i = agent->from; i < agent->to; i++) {
         const char *word = l->text[i];
         const char **value = strncmp(word, "device=", 7) == 0    ? &device
                              : strncmp(word, "fstype=", 7) == 0  ? &type
@@ -288,7 +289,7 @@ static bool try_mount_without_agent(const struct volume *v, const struct agent_c
         }
         *value = strchr(word, '=') + 1;
     }
-    if (strcmp(one->name, FILESYSTEM) != 0 || (strcmp(type, "ext4") != 0 && strcmp(type, "xfs") != 0)) {
+    if (strcmp(agent->name, FILESYSTEM) != 0 || (strcmp(type, "ext4") != 0 && strcmp(type, "xfs") != 0)) {
         return false;
     }
     fd = open(device, O_RDONLY | O_CLOEXEC);
@@ -299,10 +300,10 @@ static bool try_mount_without_agent(const struct volume *v, const struct agent_c
                        NULL) == RC_OK;
 }
 
-/* Starts the volume's OCF agents in order. `awaited` means that paused VMs are waiting for the volume. The
- * mount then bypasses the Filesystem agent if possible, because their migration has already checked this
- * host. */
-static int start_agents(const struct volume *v, bool awaited)
+/* Starts the volume's OCF agents in order. `paused_vms_waiting` means that paused VMs are waiting for the
+ * volume. The mount then bypasses the Filesystem agent if possible, because their migration has already
+ * checked this host. */
+static int start_agents(const struct volume *v, bool paused_vms_waiting)
 {
     struct agent_chain l;
     struct err e = ERR_INIT;
@@ -313,9 +314,9 @@ static int start_agents(const struct volume *v, bool awaited)
     }
     for (unsigned i = 0; rc == OCF_SUCCESS && i < l.n; i++) {
         int code = bounded_cancelled() ? -1
-                   : awaited && i == l.n - 1 && try_mount_without_agent(v, &l, &l.link[i])
+                   : paused_vms_waiting && i == l.n - 1 && try_mount_bypassing_ocf_agent(v, &l, &l.link[i])
                        ? OCF_SUCCESS
-                       : run_agent(v, &l, &l.link[i], "start", 0, &e);
+                       : run_ocf_agent_action(v, &l, &l.link[i], "start", 0, &e);
 
         rc = code == OCF_SUCCESS ? OCF_SUCCESS : report_agent_failure(v, &l.link[i], "start", code, &e);
     }
@@ -331,17 +332,17 @@ static int start_agents(const struct volume *v, bool awaited)
 /* Stops the agents in reverse order. After a failure, continues only if the volume is unmounted. Still
  * reports the first agent that failed, because a storage layer below the file system might still hold the
  * disk. */
-static int stop_agent_chain(const struct volume *v, const struct agent_chain *l, const struct link **failed,
-                            struct err *e)
+static int stop_agent_chain(const struct volume *v, const struct agent_chain *l,
+                            const struct link **first_failed_agent, struct err *e)
 {
     int code = OCF_SUCCESS;
 
-    for (unsigned i = l->n; i > 0 && (*failed == NULL || mounts_at(v->path) == 0); i--) {
+    for (unsigned i = l->n; i > 0 && (*first_failed_agent == NULL || mounts_at(v->path) == 0); i--) {
         struct err why = ERR_INIT;
-        int one = run_agent(v, l, &l->link[i - 1], "stop", 0, &why);
+        int one = run_ocf_agent_action(v, l, &l->link[i - 1], "stop", 0, &why);
 
-        if (one != OCF_SUCCESS && *failed == NULL) {
-            *failed = &l->link[i - 1];
+        if (one != OCF_SUCCESS && *first_failed_agent == NULL) {
+            *first_failed_agent = &l->link[i - 1];
             *e = why;
             code = one;
         }
@@ -354,19 +355,19 @@ static int stop_agent_chain(const struct volume *v, const struct agent_chain *l,
  * the Filesystem agent's stop and monitor actions take 0.2 s. If this returns false, the agent must run to
  * kill processes or remove further mounts.
  */
-static bool try_unmount_without_agent(const struct volume *v, const struct link *last)
+static bool try_unmount_bypassing_ocf_agent(const struct volume *v, const struct link *last_agent)
 {
     const char *const args[] = {"umount", "--", v->path, NULL};
     CLEANUP(mount_table_fini) struct mount_table s = {.n = 0};
     const struct mount_table_entry *own =
         mount_table_init(&s, 0, v->path) == RC_OK ? mount_table_find_by_mount_point(&s, v->path) : NULL;
 
-    return strcmp(last->name, FILESYSTEM) == 0 && own != NULL &&
+    return strcmp(last_agent->name, FILESYSTEM) == 0 && own != NULL &&
            mount_table_find_same_device(&s, own) == NULL && program_run(args, NULL) == RC_OK &&
            mounts_at(v->path) == 0;
 }
 
-static int stop_agents(const struct volume *v)
+static int stop_agents_and_verify_release(const struct volume *v)
 {
     const struct link *failed = NULL;
     struct agent_chain l;
@@ -376,7 +377,7 @@ static int stop_agents(const struct volume *v)
     if (rc != OCF_SUCCESS) {
         return rc;
     }
-    if (l.n > 0 && try_unmount_without_agent(v, &l.link[l.n - 1])) {
+    if (l.n > 0 && try_unmount_bypassing_ocf_agent(v, &l.link[l.n - 1])) {
         l.n--;
     }
     code = stop_agent_chain(v, &l, &failed, &e);
@@ -387,7 +388,8 @@ static int stop_agents(const struct volume *v)
                    ? OCF_SUCCESS
                    : report_agent_failure(v, failed, "stop", code, &e);
     }
-    rc = monitor_agents(v, &l, 0); /* verify the stop: the next node mounts the volume immediately */
+    /* Verify the stop: the next node mounts the volume immediately. */
+    rc = run_monitor_action_of_all_agents(v, &l, 0);
     return rc == OCF_NOT_RUNNING ? OCF_SUCCESS
            : rc == OCF_SUCCESS
                ? ocf_fail(
@@ -420,7 +422,7 @@ static int monitor_exclusive_volume(const struct volume *v)
     struct agent_chain l;
     int rc = parse_agent_chain(v, &l);
 
-    rc = rc == OCF_SUCCESS ? monitor_agents(v, &l, until) : rc;
+    rc = rc == OCF_SUCCESS ? run_monitor_action_of_all_agents(v, &l, until) : rc;
     if (rc == OCF_NOT_RUNNING) {
         (void)placeholders_remove(v->path); /* D13: a crash may have left placeholders */
     }
@@ -430,7 +432,7 @@ static int monitor_exclusive_volume(const struct volume *v)
 static int stop_exclusive_volume(const struct volume *v)
 {
     verify_release_owner_on_stop(v->path);
-    return stop_agents(v);
+    return stop_agents_and_verify_release(v);
 }
 
 const struct volume_driver exclusive_driver = {

@@ -18,11 +18,11 @@
 #define CONNECT_TIMEOUT_MS 5000
 
 /* Returns true if at least one Ceph monitor responds. Otherwise `why` has the reason. */
-static bool any_ceph_monitor_responds(long ms, char why[256])
+static bool any_ceph_monitor_responds(long timeout_ms, char why[256])
 {
     char list[2048], host[256], port[8];
     const char *at = list;
-    long until = ocf_now_ms() + ms;
+    long until = ocf_now_ms() + timeout_ms;
 
     if (!ceph_read_monitor_list(CEPH_CONF, list, sizeof list)) {
         (void)snprintf(

@@ -24,12 +24,12 @@
 
 #define TAKE_MS 500
 
-int filesystem_fail_with_errno(const struct volume *v, int rc, const char *what, const char *path)
+int filesystem_fail_with_errno(const struct volume *v, int rc, const char *failed_action, const char *path)
 {
     return ocf_fail(
         rc,
         "volume '%s' on %s: cannot %s '%s': %s; check that the storage is mounted and writable on this node",
-        v->name, v->node, what, path, strerror(errno));
+        v->name, v->node, failed_action, path, strerror(errno));
 }
 
 int filesystem_fail_reading_mountinfo(const struct volume *v)
@@ -43,7 +43,7 @@ int filesystem_fail_reading_mountinfo(const struct volume *v)
  * Overwrites this node's write test file (v->stamp) in place. That needs no new space, so the test passes
  * on a full volume, where VMs with fully allocated images keep running. Returns 0 or errno.
  */
-static int overwrite_stamp_file_in_place(const struct volume *v, const char *text, size_t len)
+static int overwrite_write_test_file_in_place(const struct volume *v, const char *text, size_t len)
 {
     int fd = open(v->stamp, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600), why = 0;
     ssize_t n = fd < 0 ? -1 : pwrite(fd, text, len, 0);
@@ -61,7 +61,7 @@ static int overwrite_stamp_file_in_place(const struct volume *v, const char *tex
 
 /* Tests the volume by writing this node's own file (v->stamp) durably and reading it back. Being mounted
  * does not mean that a volume works. */
-static int write_and_verify_stamp_file(const struct volume *v)
+static int write_and_read_back_test_file(const struct volume *v)
 {
     char folder[PATH_MAX + 16], text[400];
     struct err e = ERR_INIT;
@@ -74,7 +74,7 @@ static int write_and_verify_stamp_file(const struct volume *v)
     n = snprintf(text, sizeof text, "%s %lld.%09ld\n", v->node, (long long)now.tv_sec, now.tv_nsec);
     if (mkdir(folder, 0700) < 0 && errno != EEXIST) {
         rc = err_set(&e, RC_IO, "cannot create '%s': %s", folder, strerror(errno));
-    } else if ((why = overwrite_stamp_file_in_place(v, text, (size_t)n)) == ENOSPC || why == EDQUOT) {
+    } else if ((why = overwrite_write_test_file_in_place(v, text, (size_t)n)) == ENOSPC || why == EDQUOT) {
         ocf_say("note: volume '%s' is full: its VMs will pause at the next write that needs more space; free "
                 "some space",
                 v->name);
@@ -121,12 +121,12 @@ static void print_luns(const struct volume *v)
 int filesystem_check_writable(const struct volume *v)
 {
     long begin_ms = ocf_now_ms();
-    int rc = write_and_verify_stamp_file(v);
+    int rc = write_and_read_back_test_file(v);
 
     if (rc == OCF_SUCCESS) {
         ocf_say("latency_ms: %ld", ocf_now_ms() - begin_ms);
         print_luns(v);
-        verify_print_nonce_support();
+        verify_report_that_volume_has_nonce();
         rc = print_free_and_total_space(v);
     }
     return rc;

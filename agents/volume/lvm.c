@@ -52,11 +52,12 @@ static char *next_row(char **text)
 }
 
 /* Runs an LVM reporting program (vgs, lvs). `rows` receives its output as a NUL-terminated string. */
-static int run_lvm_report(const char *program, const char *fields, const char *about, struct buf *rows,
-                          struct err *e)
+static int run_lvm_report(const char *program, const char *fields, const char *group_or_volume,
+                          struct buf *rows, struct err *e)
 {
-    const char *const args[] = {program, "--noheadings", "--nosuffix", "--units", "b",   "--separator",
-                                "|",     "-o",           fields,       "--",      about, NULL};
+    const char *const args[] = {
+        program, "--noheadings", "--nosuffix", "--units",       "b", "--separator", "|",
+        "-o",    fields,         "--",         group_or_volume, NULL};
     int rc = program_capture_output(args, rows, e);
 
     buf_u8(rows, 0);
@@ -116,16 +117,17 @@ struct disks {
 
 /* Adds the IDs of the disks in an lvs "devices" field, such as "/dev/sdb(0),/dev/sdc(0)". Returns false if
  * a disk has no WWN. */
-static bool add_physical_disk_ids(struct disks *d, const char *sys, char *parts)
+static bool add_physical_disk_ids(struct disks *d, const char *sysfs_root, char *devices_field)
 {
     char id[DISK_ID_SIZE], *part;
     struct stat st;
 
-    while ((part = strsep(&parts, ",")) != NULL) {
+    while ((part = strsep(&devices_field, ",")) != NULL) {
         unsigned i = 0;
 
         part[strcspn(part, "(")] = '\0';
-        if (stat(part, &st) < 0 || !S_ISBLK(st.st_mode) || !disk_id_of_block_device(sys, st.st_rdev, id)) {
+        if (stat(part, &st) < 0 || !S_ISBLK(st.st_mode) ||
+            !disk_id_of_block_device(sysfs_root, st.st_rdev, id)) {
             return false;
         }
         while (i < d->n && strcmp(d->id[i], id) != 0) {
@@ -142,13 +144,13 @@ static bool add_physical_disk_ids(struct disks *d, const char *sys, char *parts)
 
 /* Writes an ID from the logical volume's UUID and its disks' IDs. The UUID alone is not enough, because
  * hosts installed from one image have identical LVM UUIDs. */
-static bool format_volume_id(struct disks *d, const char *uuid, char out[DISK_ID_SIZE])
+static bool format_logical_volume_id(struct disks *d, const char *uuid, char out[DISK_ID_SIZE])
 {
     (void)snprintf(out, DISK_ID_SIZE, "LVM %s", uuid);
     return disk_id_append_sorted_names(out, d->id, d->n, sizeof d->id[0]);
 }
 
-int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struct err *e)
+int lvm_disk_id(const char *sysfs_root, const char *path, char out[DISK_ID_SIZE], struct err *e)
 {
     struct disks *d = calloc(1, sizeof *d);
     CLEANUP(buf_fini) struct buf rows = BUF_INIT;
@@ -171,14 +173,14 @@ int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struc
                          "cannot be shared, because it is not a plain logical volume (lvs attributes '%s') "
                          "and only one host at a time may activate it (D6)",
                          attributes);
-        } else if (!add_physical_disk_ids(d, sys, row)) {
+        } else if (!add_physical_disk_ids(d, sysfs_root, row)) {
             rc = err_set(e, RC_NOT_FOUND,
                          "is stored on disks that have no WWN, so the cluster cannot verify that all nodes "
                          "see the same disks");
             (void)snprintf(out, DISK_ID_SIZE, "LVM %s", uuid);
         }
     }
-    if (rc == RC_OK && (uuid[0] == '\0' || !format_volume_id(d, uuid, out))) {
+    if (rc == RC_OK && (uuid[0] == '\0' || !format_logical_volume_id(d, uuid, out))) {
         rc = err_set(e, RC_FAILED, "unexpected output from 'lvs' for '%s'", path);
     }
     free(d);
@@ -271,8 +273,8 @@ int lvm_volume_create(const char *path, const char *vm_uuid, uint64_t bytes, str
 }
 
 /* Finds out whether the logical volume exists (*there), has this VM's tag (*ours) and is open (*open). */
-static int query_logical_volume_state(const char *path, const char *vm_uuid, bool *there, bool *ours,
-                                      bool *open, struct err *e)
+static int query_logical_volume_state(const char *path, const char *vm_uuid, bool *exists, bool *has_vm_tag,
+                                      bool *is_open, struct err *e)
 {
     char group[256], select[300], tag[80];
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
@@ -291,9 +293,9 @@ static int query_logical_volume_state(const char *path, const char *vm_uuid, boo
     }
     buf_u8(&said, 0);
     text = rc == RC_OK && !said.failed ? (const char *)said.data : "";
-    *there = strstr(text, name) != NULL;
-    *ours = strstr(text, tag) != NULL;
-    *open = strstr(text, " open") != NULL;
+    *exists = strstr(text, name) != NULL;
+    *has_vm_tag = strstr(text, tag) != NULL;
+    *is_open = strstr(text, " open") != NULL;
     return rc == RC_OK && said.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : rc;
 }
 

@@ -40,7 +40,7 @@ const char *lvm_group_activation_mode(const char *name);
  * - RC_FAILED if `lvs` fails, for example because the volume does not exist;
  * - RC_REFUSED for a type that only one host may activate, such as a snapshot (D6).
  */
-int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struct err *e);
+int lvm_disk_id(const char *sysfs_root, const char *path, char out[DISK_ID_SIZE], struct err *e);
 
 /* ---- creating and removing logical volumes ---- */
 

@@ -31,9 +31,10 @@ bool placeholder_is_open(pid_t pid)
     return false;
 }
 
-int placeholder_open_bare_mount_point(const char *volume)
+int placeholder_open_dir_if_unmounted(const char *mount_point)
 {
-    int fd = mounts_at(volume) == 0 ? open(volume, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1;
+    int fd =
+        mounts_at(mount_point) == 0 ? open(mount_point, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1;
     struct stat own, parent;
 
     /* The volume may have been mounted since mounts_at() checked. */
@@ -75,7 +76,7 @@ static bool remove_placeholders_recursively(int fd)
     return found;
 }
 
-bool placeholders_remove(const char *volume)
+bool placeholders_remove(const char *mount_point)
 {
-    return remove_placeholders_recursively(placeholder_open_bare_mount_point(volume));
+    return remove_placeholders_recursively(placeholder_open_dir_if_unmounted(mount_point));
 }

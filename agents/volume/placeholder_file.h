@@ -20,9 +20,9 @@ bool placeholder_is_open(pid_t pid);
  * something is mounted on it. The descriptor never leads into the volume, even if the volume is mounted
  * later.
  */
-int placeholder_open_bare_mount_point(const char *volume);
+int placeholder_open_dir_if_unmounted(const char *mount_point);
 /* Deletes all placeholders below a mount point, and returns whether there were any. A QEMU process that
  * has them open is not affected. */
-bool placeholders_remove(const char *volume);
+bool placeholders_remove(const char *mount_point);
 
 #endif

@@ -11,10 +11,10 @@
 #include "base/ocf.h"
 #include "common/cleanup.h"
 
-static bool poll_until(int fd, short events, long until)
+static bool poll_until(int fd, short events, long deadline_ms)
 {
     struct pollfd p = {fd, events, 0};
-    long left = until - ocf_now_ms();
+    long left = deadline_ms - ocf_now_ms();
     int n = left > 0 ? poll(&p, 1, (int)left) : 0;
 
     if (n == 0) {
@@ -23,8 +23,8 @@ static bool poll_until(int fd, short events, long until)
     return n > 0;
 }
 
-/* Connects before the deadline `until`. Returns the socket, or -1 with errno set. */
-static int connect_until(const struct addrinfo *to, long until)
+/* Connects before the deadline `deadline_ms`. Returns the socket, or -1 with errno set. */
+static int connect_before_deadline(const struct addrinfo *to, long deadline_ms)
 {
     int fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), error = 0;
     socklen_t size = sizeof error;
@@ -33,7 +33,7 @@ static int connect_until(const struct addrinfo *to, long until)
         return -1;
     }
     if (connect(fd, to->ai_addr, to->ai_addrlen) < 0 &&
-        (errno != EINPROGRESS || !poll_until(fd, POLLOUT, until) ||
+        (errno != EINPROGRESS || !poll_until(fd, POLLOUT, deadline_ms) ||
          getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) < 0 || error != 0)) {
         error = error != 0 ? error : errno;
         (void)close(fd);
@@ -44,13 +44,13 @@ static int connect_until(const struct addrinfo *to, long until)
 }
 
 /* Whether the server sends the expected greeting, which may arrive in several parts. */
-static bool receive_greeting(int fd, const char *greeting, long until, char why[256])
+static bool receive_greeting(int fd, const char *greeting, long deadline_ms, char why[256])
 {
     size_t len = strlen(greeting), have = 0;
     char said[64];
 
     while (have < len) {
-        ssize_t n = poll_until(fd, POLLIN, until) ? read(fd, said + have, len - have) : -1;
+        ssize_t n = poll_until(fd, POLLIN, deadline_ms) ? read(fd, said + have, len - have) : -1;
 
         if (n <= 0) {
             (void)snprintf(why, 256,
@@ -67,10 +67,10 @@ static bool receive_greeting(int fd, const char *greeting, long until, char why[
     return true;
 }
 
-bool server_responds(const char *host, const char *port, const char *greeting, long ms, char why[256])
+bool server_responds(const char *host, const char *port, const char *greeting, long timeout_ms, char why[256])
 {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG}, *all = NULL;
-    long until = ocf_now_ms() + ms;
+    long until = ocf_now_ms() + timeout_ms;
     int rc = getaddrinfo(host, port, &hints, &all);
     AUTO_CLOSE int fd = -1;
 
@@ -79,7 +79,7 @@ bool server_responds(const char *host, const char *port, const char *greeting, l
         return false;
     }
     for (const struct addrinfo *to = all; to != NULL && fd < 0; to = to->ai_next) {
-        fd = connect_until(to, until);
+        fd = connect_before_deadline(to, until);
     }
     (void)snprintf(why, 256, "%s", strerror(errno));
     freeaddrinfo(all);
@@ -94,25 +94,25 @@ bool server_responds(const char *host, const char *port, const char *greeting, l
 #define BLANKS " \t\r\n"
 
 /* Ceph treats spaces, '_' and '-' in option names as equivalent. */
-static bool ceph_option_name_matches(const char *line, size_t len, const char *name)
+static bool ceph_option_name_matches(const char *line, size_t key_len, const char *name)
 {
     size_t n = strlen(name);
 
-    while (len > 0 && strchr(BLANKS, line[len - 1]) != NULL) {
-        len--;
+    while (key_len > 0 && strchr(BLANKS, line[key_len - 1]) != NULL) {
+        key_len--;
     }
-    for (size_t i = 0; i < len && i < n; i++) {
+    for (size_t i = 0; i < key_len && i < n; i++) {
         if (line[i] != name[i] && (name[i] != '_' || strchr(" -", line[i]) == NULL)) {
             return false;
         }
     }
-    return len == n;
+    return key_len == n;
 }
 
-static bool read_ceph_option(const char *conf, const char *name, char *out, size_t size)
+static bool read_ceph_option(const char *conf_path, const char *name, char *out, size_t size)
 {
     char line[4096];
-    AUTO_FCLOSE FILE *f = fopen(conf, "re");
+    AUTO_FCLOSE FILE *f = fopen(conf_path, "re");
     size_t len;
 
     *out = '\0';
@@ -130,25 +130,25 @@ static bool read_ceph_option(const char *conf, const char *name, char *out, size
     return *out != '\0';
 }
 
-bool ceph_fsid(const char *conf, char *out, size_t size)
+bool ceph_fsid(const char *conf_path, char *out, size_t size)
 {
-    return read_ceph_option(conf, "fsid", out, size);
+    return read_ceph_option(conf_path, "fsid", out, size);
 }
 
-bool ceph_cluster_id(const char *conf, char *out, size_t size)
+bool ceph_cluster_id(const char *conf_path, char *out, size_t size)
 {
-    return ceph_fsid(conf, out, size) || ceph_read_monitor_list(conf, out, size);
+    return ceph_fsid(conf_path, out, size) || ceph_read_monitor_list(conf_path, out, size);
 }
 
-bool ceph_read_monitor_list(const char *conf, char *out, size_t size)
+bool ceph_read_monitor_list(const char *conf_path, char *out, size_t size)
 {
-    return read_ceph_option(conf, "mon_host", out, size);
+    return read_ceph_option(conf_path, "mon_host", out, size);
 }
 
 /* Example list: "[v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0] 10.0.0.2, mon3:6789 [2001:db8::1]:6789" */
-bool ceph_parse_next_monitor(const char **at, char host[256], char port[8])
+bool ceph_parse_next_monitor(const char **cursor, char host[256], char port[8])
 {
-    const char *from = *at + strspn(*at, " \t,;"), *end;
+    const char *from = *cursor + strspn(*cursor, " \t,;"), *end;
     size_t len;
 
     from += *from == '[' && (from[1] == 'v' || from[1] == ' '); /* brackets group one monitor's addresses */
@@ -162,6 +162,6 @@ bool ceph_parse_next_monitor(const char **at, char host[256], char port[8])
     if (*end == ':') {
         (void)snprintf(port, 8, "%.*s", (int)strspn(end + 1, "0123456789"), end + 1);
     }
-    *at = end + strcspn(end, " \t,;");
+    *cursor = end + strcspn(end, " \t,;");
     return host[0] != '\0';
 }

@@ -48,7 +48,7 @@ bool volume_is_mounted(const char *volume)
     return mounts_at(volume) == 1;
 }
 
-int volume_check_space(const char *path, unsigned long long need, unsigned long long *available)
+int volume_check_space(const char *path, unsigned long long needed_bytes, unsigned long long *available)
 {
     struct statvfs fs;
 
@@ -56,7 +56,7 @@ int volume_check_space(const char *path, unsigned long long need, unsigned long 
         return RC_IO;
     }
     *available = (unsigned long long)fs.f_bavail * fs.f_frsize;
-    return *available >= need + VOLUME_RESERVE ? RC_OK : RC_REFUSED;
+    return *available >= needed_bytes + VOLUME_RESERVE ? RC_OK : RC_REFUSED;
 }
 
 int volume_make_parent_dirs(const char *path, struct err *e)
@@ -212,7 +212,8 @@ static const struct mount_table_entry *find_mount_containing_path(const struct m
     return found;
 }
 
-bool mount_table_map_path_to_volume(const struct mount_table *s, const char *path, char place[PATH_MAX])
+bool mount_table_map_path_to_volume(const struct mount_table *s, const char *path,
+                                    char path_on_volume[PATH_MAX])
 {
     const struct mount_table_entry *m = find_mount_containing_path(s, path);
     char inner[PATH_MAX];
@@ -228,7 +229,8 @@ bool mount_table_map_path_to_volume(const struct mount_table *s, const char *pat
 
         if (name != NULL && name[0] == '/' && strchr(name + 1, '/') == NULL && strcmp(v->dev, m->dev) == 0 &&
             below != NULL) {
-            return place == NULL || snprintf(place, PATH_MAX, "%s%s", v->point, below) < PATH_MAX;
+            return path_on_volume == NULL ||
+                   snprintf(path_on_volume, PATH_MAX, "%s%s", v->point, below) < PATH_MAX;
         }
     }
     return false;

@@ -17,10 +17,10 @@ bool volume_root_of_path(const char *path, char out[PATH_MAX]);
  * file system. */
 bool volume_is_mounted(const char *volume);
 /*
- * Checks that the file system of `path` can take `need` bytes and still keep VOLUME_RESERVE. Returns RC_OK or
- * RC_REFUSED and sets *available to the free bytes, or returns RC_IO and sets errno.
+ * Checks that the file system of `path` can take `needed_bytes` bytes and still keep VOLUME_RESERVE. Returns
+ * RC_OK or RC_REFUSED and sets *available to the free bytes, or returns RC_IO and sets errno.
  */
-int volume_check_space(const char *path, unsigned long long need, unsigned long long *available);
+int volume_check_space(const char *path, unsigned long long needed_bytes, unsigned long long *available);
 /* Durably creates the parent directories of a new file. */
 int volume_make_parent_dirs(const char *path, struct err *e);
 /*
@@ -63,9 +63,10 @@ const struct mount_table_entry *mount_table_find_same_device(const struct mount_
                                                              const struct mount_table_entry *m);
 
 /*
- * Whether the file is on a volume. `path` must not contain symbolic links. `place`, if not NULL, receives
- * the file's path below VOLUME_DIR/NAME.
+ * Whether the file is on a volume. `path` must not contain symbolic links. `path_on_volume`, if not NULL,
+ * receives the file's path below VOLUME_DIR/NAME.
  */
-bool mount_table_map_path_to_volume(const struct mount_table *s, const char *path, char place[PATH_MAX]);
+bool mount_table_map_path_to_volume(const struct mount_table *s, const char *path,
+                                    char path_on_volume[PATH_MAX]);
 
 #endif

@@ -69,7 +69,7 @@ static int open_uncached(const char *path, int flags)
 
 /* Reads up to `size` bytes into memory aligned for O_DIRECT, zero-filled past the end of the file. The
  * caller frees the result. Returns NULL with errno set on failure. */
-static uint8_t *read_aligned_blocks(int fd, off_t offset, size_t size, size_t *got)
+static uint8_t *read_aligned_blocks(int fd, off_t offset, size_t size, size_t *bytes_read)
 {
     uint8_t *data = aligned_alloc(NONCE_BLOCK, size);
     ssize_t n = data != NULL ? pread(fd, data, size, offset) : -1;
@@ -78,8 +78,8 @@ static uint8_t *read_aligned_blocks(int fd, off_t offset, size_t size, size_t *g
         free(data);
         return NULL;
     }
-    *got = (size_t)n;
-    memset(data + n, 0, size - *got);
+    *bytes_read = (size_t)n;
+    memset(data + n, 0, size - *bytes_read);
     return data;
 }
 
@@ -134,7 +134,7 @@ static int write_node_nonce_block(int fd, unsigned node, uint64_t nonce)
     return why;
 }
 
-int nonce_write(const struct volume_id *v, unsigned node, uint64_t nonce, bool *full, struct err *e)
+int nonce_write(const struct volume_id *v, unsigned node, uint64_t nonce, bool *volume_is_full, struct err *e)
 {
     char path[PATH_MAX];
     bool created = false;
@@ -152,8 +152,8 @@ int nonce_write(const struct volume_id *v, unsigned node, uint64_t nonce, bool *
     if (fd >= 0 && close(fd) < 0 && why == 0) {
         why = errno;
     }
-    *full = why == ENOSPC || why == EDQUOT;
-    if (why != 0 && !*full) {
+    *volume_is_full = why == ENOSPC || why == EDQUOT;
+    if (why != 0 && !*volume_is_full) {
         return err_set(e, RC_IO, "cannot write '%s': %s", path, strerror(why));
     }
     return created ? files_sync_folder(path, e) : RC_OK;
@@ -166,7 +166,7 @@ static void format_owner_file_path(const struct volume_id *v, char path[PATH_MAX
     (void)snprintf(path, PATH_MAX, "%.4000s/.clusterd/owner", v->root);
 }
 
-bool owner_decode(const char *text, struct volume_owner *out)
+bool owner_parse_file_text(const char *text, struct volume_owner *out)
 {
     size_t digits = sizeof out->id - 1, len;
 
@@ -191,7 +191,8 @@ int owner_read(const struct volume_id *v, struct volume_owner *out, struct err *
     format_owner_file_path(v, path);
     files_look_anew(path);
     rc = files_read(path, TEXT_MAX, &b, e);
-    if (rc == RC_BAD_INPUT || (rc == RC_OK && (b.len == 0 || !owner_decode((const char *)b.data, out)))) {
+    if (rc == RC_BAD_INPUT ||
+        (rc == RC_OK && (b.len == 0 || !owner_parse_file_text((const char *)b.data, out)))) {
         rc = RC_NOT_FOUND;
     }
     return rc == RC_OK || rc == RC_NOT_FOUND ? rc : RC_IO;
@@ -221,7 +222,7 @@ void owner_remove_file_if_ours(const struct volume_id *v)
 
 /* Gets the path and the text of the file in /run that records which directory is mounted as the volume.
  * The text is that directory's device and inode. Returns the text's length, or 0 if stat() fails. */
-static size_t format_mount_record(const struct volume_id *v, char path[PATH_MAX], char text[TEXT_MAX])
+static size_t format_mount_identity_file(const struct volume_id *v, char path[PATH_MAX], char text[TEXT_MAX])
 {
     struct stat st;
 
@@ -235,7 +236,7 @@ static size_t format_mount_record(const struct volume_id *v, char path[PATH_MAX]
 void mount_save_root_identity(const struct volume_id *v)
 {
     char path[PATH_MAX], text[TEXT_MAX];
-    size_t len = format_mount_record(v, path, text);
+    size_t len = format_mount_identity_file(v, path, text);
 
     if (len == 0 || files_mkdirs(MOUNTS, 0755, NULL) != RC_OK ||
         files_replace(path, text, len, 0600, NULL) != RC_OK) {
@@ -246,7 +247,7 @@ void mount_save_root_identity(const struct volume_id *v)
 bool mount_has_changed(const struct volume_id *v)
 {
     char path[PATH_MAX], text[TEXT_MAX];
-    size_t len = format_mount_record(v, path, text);
+    size_t len = format_mount_identity_file(v, path, text);
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
     return len > 0 && files_read(path, TEXT_MAX, &b, NULL) == RC_OK &&
@@ -255,7 +256,7 @@ bool mount_has_changed(const struct volume_id *v)
 
 /* ---- checks before a VM uses its disks ---- */
 
-static int check_volume_identity(const struct volume_id *v, uint64_t current, struct err *e)
+static int check_volume_identity(const struct volume_id *v, uint64_t expected_nonce, struct err *e)
 {
     uint64_t nonce;
     int rc;
@@ -266,7 +267,7 @@ static int check_volume_identity(const struct volume_id *v, uint64_t current, st
                        v->root, v->volume);
     }
     rc = nonce_read(v, &nonce, e);
-    if (rc == RC_OK && nonce < current) {
+    if (rc == RC_OK && nonce < expected_nonce) {
         return err_set(e, RC_REFUSED,
                        "on this node, '%s' is different storage than volume '%s', or an outdated copy of "
                        "that volume (D9)",
@@ -275,20 +276,20 @@ static int check_volume_identity(const struct volume_id *v, uint64_t current, st
     return rc;
 }
 
-int volume_id_check_listed_volumes(const char *directory, const char *cluster, const char *list,
-                                   struct err *e)
+int volume_id_check_listed_volumes(const char *volume_dir, const char *cluster_id,
+                                   const char *name_nonce_list, struct err *e)
 {
     int worst = RC_OK;
 
-    for (const char *at = list; *at != '\0' && worst != RC_REFUSED; at += strspn(at, " ")) {
+    for (const char *at = name_nonce_list; *at != '\0' && worst != RC_REFUSED; at += strspn(at, " ")) {
         char name[NAME_SIZE], root[PATH_MAX];
         size_t len = strcspn(at, "= ");
         struct err failure = ERR_INIT;
         int rc;
 
         (void)snprintf(name, sizeof name, "%.*s", (int)len, at);
-        (void)snprintf(root, sizeof root, "%s/%s", directory, name);
-        rc = check_volume_identity(&(struct volume_id){root, cluster, name},
+        (void)snprintf(root, sizeof root, "%s/%s", volume_dir, name);
+        rc = check_volume_identity(&(struct volume_id){root, cluster_id, name},
                                    at[len] == '=' ? strtoull(at + len + 1, NULL, 10) : 0, &failure);
         if (rc != RC_OK) {
             worst = rc;
@@ -312,30 +313,30 @@ struct hold {
     char cluster[33], root[PATH_MAX];
 };
 
-static void format_migration_hold_path(const char *volume, char path[PATH_MAX])
+static void format_migration_block_file_path(const char *volume, char path[PATH_MAX])
 {
     (void)snprintf(path, PATH_MAX, HOLDS "/%.64s.hold", volume);
 }
 
-static int write_migration_hold(const struct volume_id *v, uint64_t nonce, struct err *e)
+static int write_migration_block_file(const struct volume_id *v, uint64_t nonce, struct err *e)
 {
     char path[PATH_MAX], text[PATH_MAX];
     int len =
         snprintf(text, sizeof text, "%llu %.32s %.4000s", (unsigned long long)nonce, v->cluster, v->root);
     int rc = files_mkdirs(HOLDS, 0755, e);
 
-    format_migration_hold_path(v->volume, path);
+    format_migration_block_file_path(v->volume, path);
     return rc == RC_OK ? files_replace(path, text, (size_t)len, 0600, e) : rc;
 }
 
 /* Returns RC_NOT_FOUND if incoming migrations are not blocked for the volume. */
-static int read_migration_hold(const char *volume, struct hold *h, struct err *e)
+static int read_migration_block_file(const char *volume, struct hold *h, struct err *e)
 {
     char path[PATH_MAX];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc;
 
-    format_migration_hold_path(volume, path);
+    format_migration_block_file_path(volume, path);
     rc = files_read(path, PATH_MAX, &b, e);
     if (rc == RC_OK) {
         char *rest;
@@ -350,15 +351,15 @@ static int read_migration_hold(const char *volume, struct hold *h, struct err *e
 
 int arrivals_block_for_volume(const struct volume_id *v, struct err *e)
 {
-    return write_migration_hold(v, NOT_READ, e);
+    return write_migration_block_file(v, NOT_READ, e);
 }
 
 void arrivals_record_volume_nonce(const struct volume_id *v, uint64_t nonce)
 {
     struct hold h;
 
-    if (read_migration_hold(v->volume, &h, NULL) == RC_OK && h.nonce == NOT_READ) {
-        (void)write_migration_hold(v, nonce, NULL); /* on failure, the next nonce read retries */
+    if (read_migration_block_file(v->volume, &h, NULL) == RC_OK && h.nonce == NOT_READ) {
+        (void)write_migration_block_file(v, nonce, NULL); /* on failure, the next nonce read retries */
     }
 }
 
@@ -366,17 +367,17 @@ void arrivals_unblock_for_volume(const struct volume_id *v)
 {
     char path[PATH_MAX];
 
-    format_migration_hold_path(v->volume, path);
+    format_migration_block_file_path(v->volume, path);
     (void)unlink(path);
 }
 
-static int check_migration_hold(const char *volume, const char *xml, struct err *e)
+static int check_volume_admits_incoming_vm(const char *volume, const char *xml, struct err *e)
 {
     char below[PATH_MAX + 1];
     struct hold h;
     const struct volume_id v = {h.root, h.cluster, volume};
     uint64_t nonce;
-    int rc = read_migration_hold(volume, &h, e);
+    int rc = read_migration_block_file(volume, &h, e);
 
     if (rc != RC_OK) {
         return rc == RC_NOT_FOUND ? RC_OK : rc;
@@ -395,7 +396,7 @@ static int check_migration_hold(const char *volume, const char *xml, struct err 
     return rc;
 }
 
-int arrivals_check_vm_not_blocked(const char *xml, struct err *e)
+int arrivals_check_vm_volumes_verified(const char *xml, struct err *e)
 {
     AUTO_CLOSEDIR DIR *dir = opendir(HOLDS);
     int rc = RC_OK;
@@ -409,7 +410,7 @@ int arrivals_check_vm_not_blocked(const char *xml, struct err *e)
 
         if (dot != NULL && strcmp(dot, ".hold") == 0) {
             (void)snprintf(volume, sizeof volume, "%.*s", (int)(dot - d->d_name), d->d_name);
-            rc = check_migration_hold(volume, xml, e);
+            rc = check_volume_admits_incoming_vm(volume, xml, e);
         }
     }
     return rc;

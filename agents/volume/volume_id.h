@@ -35,9 +35,10 @@ uint64_t nonce_decode(const uint8_t block[NONCE_BLOCK]);
 /* Reads the storage's nonce, bypassing this host's cache. The nonce is 0 if the file does not exist. */
 int nonce_read(const struct volume_id *v, uint64_t *nonce, struct err *e);
 /* Writes a nonce durably. If the volume is full, sets *full and returns RC_OK. */
-int nonce_write(const struct volume_id *v, unsigned node, uint64_t nonce, bool *full, struct err *e);
+int nonce_write(const struct volume_id *v, unsigned node, uint64_t nonce, bool *volume_is_full,
+                struct err *e);
 
-bool owner_decode(const char *text, struct volume_owner *out);
+bool owner_parse_file_text(const char *text, struct volume_owner *out);
 /* Reads the file that names the cluster which owns the storage. Returns RC_OK, RC_NOT_FOUND if that file
  * is missing or invalid, or RC_IO. */
 int owner_read(const struct volume_id *v, struct volume_owner *out, struct err *e);
@@ -53,11 +54,11 @@ void mount_save_root_identity(const struct volume_id *v);
 bool mount_has_changed(const struct volume_id *v);
 
 /*
- * Checks the volumes in a list "NAME=NONCE NAME=NONCE", which are mounted below `directory`. Returns
+ * Checks the volumes in a list "NAME=NONCE NAME=NONCE", which are mounted below `volume_dir`. Returns
  * RC_REFUSED if a volume is the wrong storage, or RC_IO if a volume could not be read.
  */
-int volume_id_check_listed_volumes(const char *directory, const char *cluster, const char *list,
-                                   struct err *e);
+int volume_id_check_listed_volumes(const char *volume_dir, const char *cluster_id,
+                                   const char *name_nonce_list, struct err *e);
 
 /* ---- incoming live migrations ---- */
 
@@ -77,6 +78,6 @@ int arrivals_block_for_volume(const struct volume_id *v, struct err *e);
 void arrivals_record_volume_nonce(const struct volume_id *v, uint64_t nonce);
 void arrivals_unblock_for_volume(const struct volume_id *v);
 /* Returns RC_OK if the VM with this domain XML is allowed to migrate to this node. */
-int arrivals_check_vm_not_blocked(const char *xml, struct err *e);
+int arrivals_check_vm_volumes_verified(const char *xml, struct err *e);
 
 #endif

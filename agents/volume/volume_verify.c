@@ -10,7 +10,7 @@
 #define AWAIT_MS 3000 /* wait for another node's nonce; two GlusterFS caches delay it by 1 s each */
 #define POLL_MS  100
 
-static struct volume_id volume_id_at(const char *root)
+static struct volume_id volume_id_from_agent_parameters(const char *root)
 {
     return (struct volume_id){root, ocf_get("cluster_id"), ocf_get("name")};
 }
@@ -20,12 +20,12 @@ static bool is_verification_enabled(void)
     return *ocf_get("cluster_id") != '\0';
 }
 
-static bool owner_mode_is(const char *mode)
+static bool owner_parameter_equals(const char *mode)
 {
     return strcmp(ocf_get("owner"), mode) == 0;
 }
 
-static uint64_t u64_parameter(const char *name)
+static uint64_t get_u64_agent_parameter(const char *name)
 {
     return strtoull(ocf_get(name), NULL, 10);
 }
@@ -50,18 +50,18 @@ static int check_storage_owner_cluster(const struct volume_id *v)
 
 int verify_storage(const char *root)
 {
-    const struct volume_id v = volume_id_at(root);
+    const struct volume_id v = volume_id_from_agent_parameters(root);
     uint64_t nonce;
 
     if (!is_verification_enabled()) {
         return OCF_SUCCESS;
     }
-    if (owner_mode_is("check")) {
+    if (owner_parameter_equals("check")) {
         return check_storage_owner_cluster(&v);
     }
     /* A failed read does not show that the storage is wrong. The node stays unverified until the action
      * `verify` succeeds. */
-    if (nonce_read(&v, &nonce, NULL) != RC_OK || nonce >= u64_parameter("nonce")) {
+    if (nonce_read(&v, &nonce, NULL) != RC_OK || nonce >= get_u64_agent_parameter("nonce")) {
         return OCF_SUCCESS;
     }
     ocf_say("different: yes");
@@ -89,7 +89,7 @@ int verify_storage_id(const char *id)
     return OCF_SUCCESS;
 }
 
-void verify_print_nonce_support(void)
+void verify_report_that_volume_has_nonce(void)
 {
     if (is_verification_enabled()) {
         ocf_say("has_nonce: yes");
@@ -98,7 +98,7 @@ void verify_print_nonce_support(void)
 
 int verify_prepare_volume_start(const char *root)
 {
-    const struct volume_id v = volume_id_at(root);
+    const struct volume_id v = volume_id_from_agent_parameters(root);
     struct err e = ERR_INIT;
 
     if (!is_verification_enabled() || !ocf_bool("hold_arrivals")) {
@@ -108,19 +108,19 @@ int verify_prepare_volume_start(const char *root)
     return arrivals_block_for_volume(&v, &e) == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &e);
 }
 
-void verify_record_volume_start(const char *root, bool bound)
+void verify_record_volume_start(const char *root, bool is_bind_mount)
 {
-    const struct volume_id v = volume_id_at(root);
+    const struct volume_id v = volume_id_from_agent_parameters(root);
     struct err e = ERR_INIT;
     uint64_t nonce;
 
     if (is_verification_enabled() && ocf_bool("hold_arrivals") && nonce_read(&v, &nonce, NULL) == RC_OK) {
         arrivals_record_volume_nonce(&v, nonce);
     }
-    if (is_verification_enabled() && bound) {
+    if (is_verification_enabled() && is_bind_mount) {
         mount_save_root_identity(&v);
     }
-    if (is_verification_enabled() && (owner_mode_is("check") || owner_mode_is("take")) &&
+    if (is_verification_enabled() && (owner_parameter_equals("check") || owner_parameter_equals("take")) &&
         owner_write(&v, ocf_get("cluster"), &e) != RC_OK) {
         ocf_say("note: cannot record this cluster as the owner of volume '%s' yet: %s", v.volume, e.msg);
     }
@@ -128,28 +128,29 @@ void verify_record_volume_start(const char *root, bool bound)
 
 void verify_release_owner_on_stop(const char *root)
 {
-    const struct volume_id v = volume_id_at(root);
+    const struct volume_id v = volume_id_from_agent_parameters(root);
 
-    if (is_verification_enabled() && owner_mode_is("release")) {
+    if (is_verification_enabled() && owner_parameter_equals("release")) {
         owner_remove_file_if_ours(&v);
     }
 }
 
 /* Writes the next nonce. Also writes the owner file, which is missing if an older version added the
  * volume. */
-static int renew_nonce(const struct volume_id *v, bool *full, struct err *e)
+static int renew_nonce(const struct volume_id *v, bool *volume_is_full, struct err *e)
 {
     struct volume_owner owner;
 
     if (owner_read(v, &owner, NULL) == RC_NOT_FOUND) {
         (void)owner_write(v, ocf_get("cluster"), NULL);
     }
-    return nonce_write(v, (unsigned)ocf_int("node_id"), u64_parameter("write_nonce"), full, e);
+    return nonce_write(v, (unsigned)ocf_int("node_id"), get_u64_agent_parameter("write_nonce"),
+                       volume_is_full, e);
 }
 
 int verify_nonce(const char *root)
 {
-    const struct volume_id v = volume_id_at(root);
+    const struct volume_id v = volume_id_from_agent_parameters(root);
     long until = ocf_now_ms() + AWAIT_MS;
     struct err e = ERR_INIT;
     uint64_t nonce;
@@ -167,16 +168,17 @@ int verify_nonce(const char *root)
     }
     rc = nonce_read(&v, &nonce, &e);
     /* Never write to an outdated copy, because the new nonce would make it pass as the volume (D9). */
-    if (rc == RC_OK && u64_parameter("write_nonce") != 0 && nonce >= u64_parameter("nonce")) {
+    if (rc == RC_OK && get_u64_agent_parameter("write_nonce") != 0 &&
+        nonce >= get_u64_agent_parameter("nonce")) {
         rc = renew_nonce(&v, &full, &e);
         rc = rc == RC_OK ? nonce_read(&v, &nonce, &e) : rc;
-        if (rc == RC_OK && !full && nonce < u64_parameter("write_nonce")) {
+        if (rc == RC_OK && !full && nonce < get_u64_agent_parameter("write_nonce")) {
             rc = err_set(&e, RC_IO,
                          "the volume's storage lost a write: a test value was written to it, but an older "
                          "value was read back");
         }
     }
-    while (rc == RC_OK && nonce < u64_parameter("await_nonce") && ocf_now_ms() < until) {
+    while (rc == RC_OK && nonce < get_u64_agent_parameter("await_nonce") && ocf_now_ms() < until) {
         ocf_sleep_ms(POLL_MS);
         rc = nonce_read(&v, &nonce, &e);
     }

@@ -19,10 +19,10 @@ static struct json_object *storage_reported_by_node(const struct asked *node)
     return out_get(out_get(node->result, "available"), "storage");
 }
 
-/* Suggests a volume name: the source's last path component if that name is free, else volN. `names` maps
- * each source seen so far to its suggested name. */
-static const char *suggest_volume_name(const char *source, struct json_object *names,
-                                       struct json_object *volumes)
+/* Suggests a volume name: the source's last path component if that name is free, else volN. `suggested_names`
+ * maps each source seen so far to its suggested name. */
+static const char *suggest_volume_name(const char *source, struct json_object *suggested_names,
+                                       struct json_object *existing_volumes)
 {
     const char *slash = strrchr(source, '/');
     struct cli_text name =
@@ -30,41 +30,41 @@ static const char *suggest_volume_name(const char *source, struct json_object *n
                          : slash != NULL ? slash + 1
                                          : "");
 
-    for (unsigned n = 1; out_is_null(names, source); n++) {
-        bool taken = !name_valid(name.text) || out_find(volumes, "name", name.text) != NULL;
+    for (unsigned n = 1; out_is_null(suggested_names, source); n++) {
+        bool taken = !name_valid(name.text) || out_find(existing_volumes, "name", name.text) != NULL;
 
-        JSON_EACH(names, it)
+        JSON_EACH(suggested_names, it)
         {
             taken = taken || strcmp(json_object_get_string(json_object_iter_peek_value(&it)), name.text) == 0;
         }
         if (!taken) {
-            put_text(names, source, name.text);
+            put_text(suggested_names, source, name.text);
         }
         name = cli_format("vol%u", n);
     }
-    return get_text(names, source);
+    return get_text(suggested_names, source);
 }
 
-static void put_volume_add_command(struct json_object *o, struct json_object *names,
-                                   struct json_object *volumes)
+static void put_volume_add_command(struct json_object *storage, struct json_object *suggested_names,
+                                   struct json_object *existing_volumes)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    struct cli_text source = cli_format("%s", out_text(o, "path")), words;
+    struct cli_text source = cli_format("%s", out_text(storage, "path")), words;
     char *slash = strrchr(source.text, '/');
 
-    if (strcmp(out_text(o, "kind"), "block-device") == 0 && slash != NULL) {
+    if (strcmp(out_text(storage, "kind"), "block-device") == 0 && slash != NULL) {
         *slash = '\0'; /* the volume is the directory that contains the block device */
     }
-    words =
-        cli_format("clusterctl volume add %s %s--source ", suggest_volume_name(source.text, names, volumes),
-                   strcmp(out_text(o, "kind"), "mount") == 0 ? "" : "--type device ");
+    words = cli_format("clusterctl volume add %s %s--source ",
+                       suggest_volume_name(source.text, suggested_names, existing_volumes),
+                       strcmp(out_text(storage, "kind"), "mount") == 0 ? "" : "--type device ");
     buf_raw(&b, words.text, strlen(words.text));
     for (const char *at = source.text; *at != '\0'; at++) {
         buf_raw(&b, "\\", strchr(PLAIN, *at) == NULL && (unsigned char)*at < 0x80);
         buf_raw(&b, at, 1);
     }
     buf_u8(&b, 0);
-    put_text(o, "command", b.failed ? NULL : (const char *)b.data);
+    put_text(storage, "command", b.failed ? NULL : (const char *)b.data);
 }
 
 static struct json_object *describe_storage(struct json_object *storage, const struct asked *nodes,
@@ -90,7 +90,7 @@ static struct json_object *describe_storage(struct json_object *storage, const s
 }
 
 struct json_object *available_merge_node_storage(const struct asked *nodes, unsigned n,
-                                                 struct json_object *volumes)
+                                                 struct json_object *existing_volumes)
 {
     AUTO_JSON struct json_object *names = json_object_new_object();
     struct json_object *all = json_object_new_array();
@@ -106,7 +106,7 @@ struct json_object *available_merge_node_storage(const struct asked *nodes, unsi
             if (local || out_find(all, "path", get_text(o, "path")) != NULL) {
                 json_object_put(o);
             } else {
-                put_volume_add_command(o, names, volumes);
+                put_volume_add_command(o, names, existing_volumes);
                 append_json(all, o);
             }
         }

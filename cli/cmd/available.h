@@ -6,11 +6,11 @@
 
 int available_list_unused_storage(struct cli *c);
 /*
- * Combines the nodes' replies (agents/host/inspect_available.c). `volumes` lists the existing volumes,
- * whose names are not suggested. Returns [{"kind", "path", "from", "size_bytes", "seen_on", "missing_on",
- * "command"}…], owned by the caller.
+ * Combines the nodes' replies (agents/host/inspect_available.c). `existing_volumes` lists the existing
+ * volumes, whose names are not suggested. Returns [{"kind", "path", "from", "size_bytes", "seen_on",
+ * "missing_on", "command"}…], owned by the caller.
  */
 struct json_object *available_merge_node_storage(const struct asked *nodes, unsigned n,
-                                                 struct json_object *volumes);
+                                                 struct json_object *existing_volumes);
 
 #endif

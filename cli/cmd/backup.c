@@ -121,17 +121,17 @@ static int wait_until_vm_running_or_stopped(struct cli *c, struct json_object **
     return rc;
 }
 
-static struct json_object *build_backup_request(struct cli *c, struct json_object *vm, const char *dir,
-                                                struct json_object *scratch)
+static struct json_object *build_backup_request(struct cli *c, struct json_object *vm, const char *backup_dir,
+                                                struct json_object *scratch_volume_reply)
 {
     const char *xml = get_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml"),
                *keep = cli_value(c, "keep");
-    struct json_object *o =
-        client_args("name", c->arg[0], "uuid", out_text(vm, "uuid"), "volume", out_text(scratch, "folder"),
-                    "dir", dir, "definition", is_vm_stopped_and_idle(vm) ? xml : NULL, NULL);
+    struct json_object *o = client_args("name", c->arg[0], "uuid", out_text(vm, "uuid"), "volume",
+                                        out_text(scratch_volume_reply, "folder"), "dir", backup_dir,
+                                        "definition", is_vm_stopped_and_idle(vm) ? xml : NULL, NULL);
 
     put_int(o, "keep", keep != NULL ? strtol(keep, NULL, 10) : 0);
-    put_int(o, "off_since", out_int(scratch, "off_since"));
+    put_int(o, "off_since", out_int(scratch_volume_reply, "off_since"));
     put_int(o, "wait_ms", c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS);
     put_bool(o, "quiet", c->json || c->xml);
     put_json(o, "settings", json_object_get(out_get(vm, "settings")));
@@ -184,14 +184,14 @@ static void print_backup_result(struct cli *c, struct json_object *result)
 }
 
 /* Makes one backup attempt. Sets *again if the VM was started meanwhile, so the caller should retry. */
-static int try_backup(struct cli *c, struct json_object *volumes, const char *dir, bool *again)
+static int try_backup(struct cli *c, struct json_object *volumes, const char *dir, bool *should_retry)
 {
     AUTO_JSON struct json_object *vm = NULL, *scratch = NULL, *request = NULL, *result = NULL;
     struct err err = ERR_INIT;
-    bool first = !*again;
+    bool first = !*should_retry;
     int rc = wait_until_vm_running_or_stopped(c, &vm);
 
-    *again = false;
+    *should_retry = false;
     if (rc != 0) {
         return rc;
     }
@@ -204,8 +204,8 @@ static int try_backup(struct cli *c, struct json_object *volumes, const char *di
     request = build_backup_request(c, vm, dir, scratch);
     rc = replica_runner_run_action(c, "backup", request,
                                    is_vm_stopped_and_idle(vm) ? is_vm_still_stopped : NULL, &result, &err);
-    *again = rc == RC_BUSY && is_vm_stopped_and_idle(vm) && !is_vm_still_stopped(c);
-    if (rc != 0 && !*again) {
+    *should_retry = rc == RC_BUSY && is_vm_stopped_and_idle(vm) && !is_vm_still_stopped(c);
+    if (rc != 0 && !*should_retry) {
         rc = report_backup_failure(c, vm, dir, &err);
     } else if (rc == 0 && !output_document(c, result, "backup")) {
         print_backup_result(c, result);
@@ -249,8 +249,8 @@ static int run_backup(struct cli *c)
 
 /* Selects the directory's only backup. Returns 0 and sets *found (borrowed), or the code of the printed
  * error. */
-static int choose_backup(struct cli *c, struct json_object *backups, const char *dir,
-                         struct json_object **found)
+static int select_only_backup_in_directory(struct cli *c, struct json_object *backups, const char *dir,
+                                           struct json_object **found)
 {
     char hint[PATH_MAX + 100];
 
@@ -349,35 +349,36 @@ static void delete_restored_files(struct json_object *files)
     }
 }
 
-/* Adds the restored VM to the cluster. `copy` means that the original VM still exists, so the new one gets
- * default settings. Otherwise it keeps its settings except start_after, which names VMs that might not
- * exist in this cluster. */
-static int add_restored_vm(struct cli *c, const char *name, bool copy, struct json_object *answer)
+/* Adds the restored VM to the cluster. `original_exists` means that the original VM still exists, so the new
+ * one gets default settings. Otherwise it keeps its settings except start_after, which names VMs that might
+ * not exist in this cluster. */
+static int add_restored_vm(struct cli *c, const char *name, bool original_exists,
+                           struct json_object *restore_result)
 {
-    struct json_object *settings = copy ? NULL : out_get(answer, "settings");
+    struct json_object *settings = original_exists ? NULL : out_get(restore_result, "settings");
     int rc;
 
     if (settings != NULL) {
         json_object_object_del(settings, "start_after");
     }
-    rc = arrival_add_vm_to_cluster(c, name, answer, settings);
+    rc = arrival_add_vm_to_cluster(c, name, restore_result, settings);
     if (rc != 0) {
-        delete_restored_files(out_get(answer, "files"));
+        delete_restored_files(out_get(restore_result, "files"));
     }
     return rc;
 }
 
-static void print_restore_result(const char *name, struct json_object *point, bool copy,
-                                 struct json_object *answer)
+static void print_restore_result(const char *name, struct json_object *point, bool original_exists,
+                                 struct json_object *restore_result)
 {
-    struct json_object *said = out_get(answer, "said");
+    struct json_object *said = out_get(restore_result, "said");
     char when[64];
 
     format_local_time(out_int(point, "time_ms"), when);
     for (size_t i = 0; i < out_length(said); i++) {
         printf("%s: %s\n", name, text_at(said, i));
     }
-    if (copy) {
+    if (original_exists) {
         printf("%s: restored as a copy of an existing VM, with new MAC addresses and disconnected network "
                "interfaces; to connect them: clusterctl vm edit %s\n",
                name, name);
@@ -446,7 +447,7 @@ static int run_restore(struct cli *c)
         }
         return 0;
     }
-    rc = rc != 0 ? rc : choose_backup(c, out_get(found, "backups"), dir, &backup);
+    rc = rc != 0 ? rc : select_only_backup_in_directory(c, out_get(found, "backups"), dir, &backup);
     if (rc == 0) {
         rc = arrival_select_recovery_point(
             c, backup, "backup", "list the recovery points: clusterctl vm restore DIR --list", &point);

@@ -18,28 +18,31 @@ static const char *list_element_key_name(const char *member)
     return NULL;
 }
 
-static struct json_object *diff_whole_member(struct json_object *known, const char *name,
-                                             struct json_object *now)
+static struct json_object *diff_whole_member(struct json_object *previous_status, const char *name,
+                                             struct json_object *current_value)
 {
-    if (json_object_object_get_ex(known, name, NULL) && json_object_equal(get_json(known, name), now)) {
+    if (json_object_object_get_ex(previous_status, name, NULL) &&
+        json_object_equal(get_json(previous_status, name), current_value)) {
         return NULL;
     }
-    put_json(known, name, json_object_get(now));
-    return json_object_get(now);
+    put_json(previous_status, name, json_object_get(current_value));
+    return json_object_get(current_value);
 }
 
-/* Compares the status list `name` (such as "vms") with its previous contents in `known`, and updates
- * those. Returns {"set": [new and changed elements], "gone": [keys of removed ones]}, or NULL if nothing
- * changed. With `some`, `now` is only part of the list, so nothing counts as removed. */
-static struct json_object *diff_keyed_list(struct json_object *known, const char *name,
-                                           struct json_object *now, bool some)
+/* Compares the status list `name` (such as "vms") with its previous contents in `previous_status`, and
+ * updates those. Returns {"set": [new and changed elements], "gone": [keys of removed ones]}, or NULL if
+ * nothing changed. With `is_partial_list`, `current_list` is only part of the list, so nothing counts as
+ * removed. */
+static struct json_object *diff_keyed_list(struct json_object *previous_status, const char *name,
+                                           struct json_object *current_list, bool is_partial_list)
 {
-    struct json_object *before = json_object_get(get_json(known, name)), *change = NULL;
+    struct json_object *before = json_object_get(get_json(previous_status, name)), *change = NULL;
     AUTO_JSON struct json_object *set = json_object_new_array(), *gone = json_object_new_array();
-    struct json_object *after = some && before != NULL ? json_object_get(before) : json_object_new_object();
+    struct json_object *after =
+        is_partial_list && before != NULL ? json_object_get(before) : json_object_new_object();
 
-    for (size_t i = 0; i < json_object_array_length(now); i++) {
-        struct json_object *element = json_object_array_get_idx(now, i);
+    for (size_t i = 0; i < json_object_array_length(current_list); i++) {
+        struct json_object *element = json_object_array_get_idx(current_list, i);
         const char *key = json_object_get_string(get_json(element, list_element_key_name(name)));
 
         if (!json_object_equal(get_json(before, key), element)) {
@@ -55,7 +58,7 @@ static struct json_object *diff_keyed_list(struct json_object *known, const char
             append_text(gone, key);
         }
     }
-    put_json(known, name, after);
+    put_json(previous_status, name, after);
     if (json_object_array_length(set) + json_object_array_length(gone) > 0) {
         change = json_object_new_object();
         put_json(change, "set", json_object_get(set));
@@ -65,8 +68,8 @@ static struct json_object *diff_keyed_list(struct json_object *known, const char
     return change;
 }
 
-struct json_object *changes_since_last_status(struct json_object *known, struct json_object *status,
-                                              bool some_vms)
+struct json_object *changes_since_last_status(struct json_object *previous_status, struct json_object *status,
+                                              bool vm_list_is_partial)
 {
     struct json_object *changes = NULL;
 
@@ -76,8 +79,8 @@ struct json_object *changes_since_last_status(struct json_object *known, struct 
         struct json_object *now = json_object_iter_peek_value(&it);
         struct json_object *change =
             list_element_key_name(name) == NULL
-                ? diff_whole_member(known, name, now)
-                : diff_keyed_list(known, name, now, some_vms && strcmp(name, "vms") == 0);
+                ? diff_whole_member(previous_status, name, now)
+                : diff_keyed_list(previous_status, name, now, vm_list_is_partial && strcmp(name, "vms") == 0);
 
         if (change != NULL) {
             changes = changes ? changes : json_object_new_object();

@@ -12,10 +12,10 @@
 #include <stdbool.h>
 
 /* Returns what changed since the last call, as one line of `status --changes` (owned by the caller), or
- * NULL if nothing changed. `known` starts as an empty object; this function updates it to match `status`,
- * and both then share elements. `some_vms` means that `status` lists only the VMs that may have changed,
- * and that no VM was removed. */
-struct json_object *changes_since_last_status(struct json_object *known, struct json_object *status,
-                                              bool some_vms);
+ * NULL if nothing changed. `previous_status` starts as an empty object; this function updates it to match
+ * `status`, and both then share elements. `vm_list_is_partial` means that `status` lists only the VMs that
+ * may have changed, and that no VM was removed. */
+struct json_object *changes_since_last_status(struct json_object *previous_status, struct json_object *status,
+                                              bool vm_list_is_partial);
 
 #endif

@@ -61,26 +61,26 @@ struct failover {
 
 /* Writes an estimate of the lost data, such as " (12.3 MiB …)", from the primary site's last report.
  * Writes "" unless the newest recovery point is used. */
-static void format_data_loss(struct json_object *replica, int64_t point_ms, int64_t newest_ms, char *out,
-                             size_t size)
+static void format_data_loss(struct json_object *replica, int64_t chosen_point_ms, int64_t newest_point_ms,
+                             char *out, size_t size)
 {
     struct json_object *word = out_get(replica, "last_word");
     int64_t heard = out_int(word, "heard_ms"), since = out_int(word, "since_ms");
     int64_t pending = out_int(word, "pending_bytes");
 
     out[0] = '\0';
-    if (word == NULL || out_is_null(word, "pending_bytes") || point_ms != newest_ms) {
+    if (word == NULL || out_is_null(word, "pending_bytes") || chosen_point_ms != newest_point_ms) {
         return;
     }
-    if (since == point_ms) {
+    if (since == chosen_point_ms) {
         (void)snprintf(out, size, " (%s unsent at the last contact, %s ago)",
                        size_text((uint64_t)pending).text, duration_text(now_ms() - heard).text);
     } else if (since > 0 && heard > since &&
-               now_ms() > point_ms) { /* the report predates the point: extrapolate its write rate */
-        (void)snprintf(
-            out, size, " (about %s, estimated from the VM's earlier write rate)",
-            size_text((uint64_t)((double)pending / (double)(heard - since) * (double)(now_ms() - point_ms)))
-                .text);
+               now_ms() > chosen_point_ms) { /* the report predates the point: extrapolate its write rate */
+        (void)snprintf(out, size, " (about %s, estimated from the VM's earlier write rate)",
+                       size_text((uint64_t)((double)pending / (double)(heard - since) *
+                                            (double)(now_ms() - chosen_point_ms)))
+                           .text);
     }
 }
 
@@ -121,21 +121,21 @@ static int confirm_data_loss(struct failover *f, struct json_object *replica, st
  * is off there.
  */
 static int request_handover_from_primary(struct failover *f, struct json_object *replica,
-                                         struct json_object *point, struct switch_handover *got)
+                                         struct json_object *point, struct switch_handover *handover)
 {
     int rc;
 
-    *got = (struct switch_handover){0, true, 0};
+    *handover = (struct switch_handover){0, true, 0};
     if (strcmp(out_text(replica, "state"), "taken-over") == 0) {
         return 0; /* an earlier attempt has already taken the VM over */
     }
     if (!f->vouched && !cli_flag(f->c, "unplanned") && cli_value(f->c, "point") == NULL) {
-        rc = cli_flag(f->c, "live") ? switch_check_failover_possible(f->c, replica) : 0;
+        rc = cli_flag(f->c, "live") ? switch_check_vm_can_resume_here(f->c, replica) : 0;
         if (rc != 0 || cli_flag(f->c, "dry-run")) {
             return rc;
         }
-        rc = switch_request_vm_handover(f->c, replica, got);
-        if (rc != 0 || got->wish != 0) {
+        rc = switch_request_vm_handover(f->c, replica, handover);
+        if (rc != 0 || handover->wish != 0) {
             return rc;
         }
         cli_note(f->c, "%s: site '%s' is not responding", out_text(replica, "vm"), out_text(replica, "site"));
@@ -144,12 +144,12 @@ static int request_handover_from_primary(struct failover *f, struct json_object 
 }
 
 /* Removes the VM's old definition, left from before another site took the VM over. Keeps the old disks. */
-static int remove_old_definition(struct cli *c, const char *name, struct json_object *old)
+static int remove_old_definition(struct cli *c, const char *name, struct json_object *existing_vm)
 {
     struct json_object *result = NULL;
     int rc;
 
-    if (old == NULL) {
+    if (existing_vm == NULL) {
         return 0;
     }
     rc = query_get(c, "vm remove", client_args("vm", name, NULL), &result,
@@ -157,7 +157,7 @@ static int remove_old_definition(struct cli *c, const char *name, struct json_ob
     json_object_put(result);
     if (rc == 0) {
         cli_note(c, "%s: the VM's old disks were kept; delete them after you have checked the VM: %s", name,
-                 out_join(out_get(old, "disks")));
+                 out_join(out_get(existing_vm, "disks")));
     }
     return rc;
 }
@@ -165,24 +165,26 @@ static int remove_old_definition(struct cli *c, const char *name, struct json_ob
 /* Returns the VM's settings, owned by the caller: those from when it last ran here, else those from the
  * primary site, else only its priority. */
 static struct json_object *choose_failover_vm_settings(struct json_object *replica,
-                                                       struct json_object *answer, struct json_object *old)
+                                                       struct json_object *takeover_reply,
+                                                       struct json_object *existing_vm)
 {
-    struct json_object *known = old != NULL ? out_get(old, "settings") : out_get(answer, "settings");
+    struct json_object *known =
+        existing_vm != NULL ? out_get(existing_vm, "settings") : out_get(takeover_reply, "settings");
     const char *priority = out_text(replica, "priority");
 
     return known != NULL ? json_object_get(known)
                          : client_args("priority", priority[0] != '\0' ? priority : NULL, NULL);
 }
 
-/* With `hold`, ignores SIGINT, SIGTERM, SIGHUP and SIGPIPE; otherwise restores their defaults. An
+/* With `ignore`, ignores SIGINT, SIGTERM, SIGHUP and SIGPIPE; otherwise restores their defaults. An
  * interrupt during a failover would leave a VM that belongs to this site but runs nowhere. The later wait
  * for the VM's start installs its own Ctrl-C handler (wait.c). */
-static void ignore_signals(bool hold)
+static void set_signals_ignored(bool ignore)
 {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
 
     for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++) {
-        (void)signal(signals[i], hold ? SIG_IGN : SIG_DFL);
+        (void)signal(signals[i], ignore ? SIG_IGN : SIG_DFL);
     }
 }
 
@@ -196,13 +198,14 @@ static void report_new_disk_location(struct cli *c, const char *name, const char
              name, folder, name);
 }
 
-/* Fails the replica over to this site, and adds its VM to this cluster. `got` is the primary site's
- * handover, if there was one. `old` is this cluster's existing VM of the same name, which is removed, or
- * NULL. */
+/* Fails the replica over to this site, and adds its VM to this cluster. `handover` is the primary site's
+ * handover, if there was one. `existing_vm` is this cluster's existing VM of the same name, which is removed,
+ * or NULL. */
 static int take_over_vm_from_replica(struct cli *c, struct json_object *replica, struct json_object *point,
-                                     const struct switch_handover *got, struct json_object *old)
+                                     const struct switch_handover *handover, struct json_object *existing_vm)
 {
-    AUTO_JSON struct json_object *args = arrival_build_point_request(replica, got->wish != 0 ? NULL : point),
+    AUTO_JSON struct json_object *args = arrival_build_recovery_point_request(
+                                     replica, handover->wish != 0 ? NULL : point),
                                  *answer = NULL, *settings = NULL;
     const char *name = out_text(replica, "vm");
     struct err err = ERR_INIT;
@@ -210,17 +213,17 @@ static int take_over_vm_from_replica(struct cli *c, struct json_object *replica,
                                 "use the form OLD=NEW, for example --network br0=lan", args);
     bool taken;
 
-    ignore_signals(true);
-    put_int(args, "wish", got->wish);
+    set_signals_ignored(true);
+    put_int(args, "wish", handover->wish);
     if (rc == 0 && switch_run_action_retry_if_busy(c, "take-over", args, &answer, &err) != 0) {
         rc = cli_fail(c, &err, "cannot take over VM '%s'", name);
     }
     taken = rc == 0;
-    if (got->wish != 0) {
-        switch_report_failover_outcome(c, replica, taken);
+    if (handover->wish != 0) {
+        switch_notify_primary_of_outcome(c, replica, taken);
     }
-    rc = rc != 0 ? rc : remove_old_definition(c, name, old);
-    settings = choose_failover_vm_settings(replica, answer, old);
+    rc = rc != 0 ? rc : remove_old_definition(c, name, existing_vm);
+    settings = choose_failover_vm_settings(replica, answer, existing_vm);
     rc = rc != 0 ? rc : arrival_add_vm_to_cluster(c, name, answer, settings);
     if (rc == 0) {
         report_new_disk_location(c, name, out_text(replica, "folder"));
@@ -235,9 +238,9 @@ static bool was_vm_taken_over_by_other_site(struct json_object *vm)
 }
 
 /* Refuses if this cluster has a VM of that name, unless another site took that VM over. */
-static int check_name_conflict(struct cli *c, const char *name, struct json_object *old)
+static int check_name_conflict(struct cli *c, const char *name, struct json_object *existing_vm)
 {
-    if (old == NULL || was_vm_taken_over_by_other_site(old)) {
+    if (existing_vm == NULL || was_vm_taken_over_by_other_site(existing_vm)) {
         return 0;
     }
     return cli_refuse(
@@ -249,14 +252,14 @@ static int check_name_conflict(struct cli *c, const char *name, struct json_obje
 }
 
 /* Fails over one VM, so that it belongs to this cluster. Sets *start if the caller should start the VM. */
-static int fail_over_vm(struct failover *f, const char *name, bool *start)
+static int fail_over_vm(struct failover *f, const char *name, bool *should_start)
 {
     struct json_object *replica, *point, *old = NULL;
     struct switch_handover got = {0, true, 0};
     struct cli *c = f->c;
     int rc = arrival_find_replica_and_point(c, name, &replica, &point);
 
-    ignore_signals(false);
+    set_signals_ignored(false);
     old = rc == 0 ? arrival_fetch_cluster_vm(c, name) : NULL;
     if (rc == 0 && vm_uses_replica_directory(old, out_text(replica, "folder")) &&
         was_vm_taken_over_by_other_site(old)) {
@@ -276,8 +279,8 @@ static int fail_over_vm(struct failover *f, const char *name, bool *start)
         f->still_ms = got.still_ms;
         f->back = rc == 0 && got.wish != 0 ? json_object_get(replica) : NULL;
     }
-    *start = rc == 0 && !cli_flag(c, "no-start") && !cli_flag(c, "dry-run") &&
-             (got.ran || (!f->all && !cli_flag(c, "live")));
+    *should_start = rc == 0 && !cli_flag(c, "no-start") && !cli_flag(c, "dry-run") &&
+                    (got.ran || (!f->all && !cli_flag(c, "live")));
     if (rc == 0 && !got.ran && cli_flag(c, "live")) {
         cli_note(c,
                  "%s: not started, because the VM was not running at the other site; to start it: clusterctl "
@@ -294,7 +297,7 @@ static int fail_over_vm(struct failover *f, const char *name, bool *start)
 static void reverse_replication(struct failover *f)
 {
     if (f->back != NULL) {
-        switch_reverse_replication(f->c, f->back);
+        switch_start_reverse_replication(f->c, f->back);
         json_object_put(f->back);
         f->back = NULL;
     }
@@ -416,7 +419,7 @@ static bool saved_state_restore_failed(struct cli *c, const char *name)
 static int start_failed_over_vm(struct failover *f, const char *name)
 {
     struct cli *c = f->c;
-    int rc = arrival_run_vm_command(c, "vm start", "start VM", name, false);
+    int rc = arrival_start_or_stop_vm_and_wait(c, "vm start", "start VM", name, false);
 
     if (f->still_ms == 0) {
         return rc;
@@ -429,8 +432,8 @@ static int start_failed_over_vm(struct failover *f, const char *name)
                  "%s: the saved state cannot be restored at this site, so the VM boots as it would after a "
                  "power failure",
                  name);
-        rc = arrival_run_vm_command(c, "vm stop", "discard the saved state of VM", name, true);
-        rc = rc != 0 ? rc : arrival_run_vm_command(c, "vm start", "start VM", name, false);
+        rc = arrival_start_or_stop_vm_and_wait(c, "vm stop", "discard the saved state of VM", name, true);
+        rc = rc != 0 ? rc : arrival_start_or_stop_vm_and_wait(c, "vm start", "start VM", name, false);
     }
     return rc;
 }

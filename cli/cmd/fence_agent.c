@@ -15,9 +15,9 @@
 
 /* ---- parsing metadata ---- */
 
-static xmlNode *find_child_element(xmlNode *of, const char *name)
+static xmlNode *find_child_element(xmlNode *parent, const char *name)
 {
-    for (xmlNode *n = of != NULL ? of->children : NULL; n != NULL; n = n->next) {
+    for (xmlNode *n = parent != NULL ? parent->children : NULL; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, name) == 0) {
             return n;
         }
@@ -45,33 +45,34 @@ static void put_xml_text(struct json_object *o, const char *key, xmlChar *text)
     xmlFree(text);
 }
 
-static void copy_xml_attribute_to_json(struct json_object *o, const char *key, xmlNode *from,
-                                       const char *name)
+static void copy_xml_attribute_to_json(struct json_object *o, const char *key, xmlNode *element,
+                                       const char *attribute)
 {
-    put_xml_text(o, key, from != NULL ? xmlGetProp(from, (const xmlChar *)name) : NULL);
+    put_xml_text(o, key, element != NULL ? xmlGetProp(element, (const xmlChar *)attribute) : NULL);
 }
 
-static bool attribute_is_true(xmlNode *from, const char *name)
+static bool attribute_is_true(xmlNode *element, const char *name)
 {
-    xmlChar *value = xmlGetProp(from, (const xmlChar *)name);
+    xmlChar *value = xmlGetProp(element, (const xmlChar *)name);
     bool set = value != NULL && strcmp((const char *)value, "1") == 0;
 
     xmlFree(value);
     return set;
 }
 
-static struct json_object *parse_parameter_metadata(xmlNode *from)
+static struct json_object *parse_parameter_metadata(xmlNode *element)
 {
     struct json_object *o = json_object_new_object(), *choices = json_object_new_array();
-    xmlNode *content = find_child_element(from, "content"), *summary = find_child_element(from, "shortdesc");
+    xmlNode *content = find_child_element(element, "content"),
+            *summary = find_child_element(element, "shortdesc");
 
-    copy_xml_attribute_to_json(o, "name", from, "name");
+    copy_xml_attribute_to_json(o, "name", element, "name");
     put_xml_text(o, "summary", summary != NULL ? xmlNodeGetContent(summary) : NULL);
     copy_xml_attribute_to_json(o, "type", content, "type");
     copy_xml_attribute_to_json(o, "default", content, "default");
-    copy_xml_attribute_to_json(o, "replaces", from, "obsoletes");
-    put_bool(o, "required", attribute_is_true(from, "required"));
-    put_bool(o, "deprecated", attribute_is_true(from, "deprecated"));
+    copy_xml_attribute_to_json(o, "replaces", element, "obsoletes");
+    put_bool(o, "required", attribute_is_true(element, "required"));
+    put_bool(o, "deprecated", attribute_is_true(element, "deprecated"));
     for (xmlNode *n = content != NULL ? content->children : NULL; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, "option") == 0) {
             AUTO_JSON struct json_object *choice = json_object_new_object();
@@ -119,11 +120,11 @@ static bool is_ocf_agent(const char *agent)
     return agent != NULL && strncmp(agent, "ocf:", 4) == 0;
 }
 
-static struct json_object *query_local_agents(const char *kind, const char *agent, struct err *err)
+static struct json_object *query_local_agents(const char *request_name, const char *agent, struct err *err)
 {
     struct asked asked = {.host = "this host", .way = ASK_HERE, .request = client_args("agent", agent, NULL)};
 
-    ask_hosts_in_parallel(kind, &asked, 1, DEADLINE_MS);
+    ask_hosts_in_parallel(request_name, &asked, 1, DEADLINE_MS);
     json_object_put(asked.request);
     *err = asked.err;
     return asked.result;
@@ -147,9 +148,9 @@ struct json_object *fence_agent_describe(const char *agent, struct err *err)
     return read;
 }
 
-static struct json_object *list_local_agents(const char *kind, struct err *err)
+static struct json_object *list_local_agents(const char *request_name, struct err *err)
 {
-    struct json_object *answer = query_local_agents(kind, NULL, err),
+    struct json_object *answer = query_local_agents(request_name, NULL, err),
                        *agents = json_object_get(out_get(answer, "agents"));
 
     json_object_put(answer);
@@ -200,8 +201,8 @@ static struct json_object *find_parameter(struct json_object *parameters, const 
     return NULL;
 }
 
-static void report_unknown_parameter(struct json_object *agent, const char *name, struct errs *wrong,
-                                     struct errs *odd)
+static void report_unknown_parameter(struct json_object *agent, const char *name, struct errs *errors,
+                                     struct errs *warnings)
 {
     struct json_object *parameters = out_get(agent, "parameters");
     const char *known[KNOWN_MAX], *near;
@@ -216,7 +217,7 @@ static void report_unknown_parameter(struct json_object *agent, const char *name
         }
     }
     near = nearest(name, known, n);
-    err = errs_next(near != NULL ? wrong : odd);
+    err = errs_next(near != NULL ? errors : warnings);
     (void)err_set(err, RC_USAGE, "agent %s has no parameter '%s'", out_text(agent, "agent"), name);
     if (near != NULL) {
         err_hint(err, "did you mean '%s'?", near);
@@ -227,7 +228,7 @@ static void report_unknown_parameter(struct json_object *agent, const char *name
                      : "list the agent's parameters: clusterctl fence describe %s",
                  out_text(agent, "agent"));
     }
-    (void)errs_keep(near != NULL ? wrong : odd, RC_USAGE);
+    (void)errs_keep(near != NULL ? errors : warnings, RC_USAGE);
 }
 
 static bool is_whole_number(const char *value)
@@ -268,9 +269,9 @@ static int check_parameter_value(struct json_object *parameter, const char *key,
 }
 
 /* Whether the parameter is set under its current or its obsolete name, for all nodes or for one node. */
-static bool is_parameter_given(struct json_object *pairs, struct json_object *parameter)
+static bool is_parameter_given(struct json_object *given_parameters, struct json_object *parameter)
 {
-    JSON_EACH(pairs, it)
+    JSON_EACH(given_parameters, it)
     {
         const char *key = json_object_iter_peek_name(&it);
         size_t len = strcspn(key, ".");
@@ -286,12 +287,12 @@ static bool is_parameter_given(struct json_object *pairs, struct json_object *pa
     return false;
 }
 
-void fence_agent_check_parameters(struct json_object *agent, struct json_object *pairs, struct errs *wrong,
-                                  struct errs *odd)
+void fence_agent_check_parameters(struct json_object *agent, struct json_object *given_parameters,
+                                  struct errs *errors, struct errs *warnings)
 {
     struct json_object *parameters = out_get(agent, "parameters");
 
-    JSON_EACH(pairs, it)
+    JSON_EACH(given_parameters, it)
     {
         const char *key = json_object_iter_peek_name(&it),
                    *value = json_object_get_string(json_object_iter_peek_value(&it));
@@ -300,18 +301,18 @@ void fence_agent_check_parameters(struct json_object *agent, struct json_object 
 
         (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(key, "."), key);
         if (parameter == NULL) {
-            report_unknown_parameter(agent, name, wrong, odd);
+            report_unknown_parameter(agent, name, errors, warnings);
         } else {
-            (void)errs_keep(wrong, check_parameter_value(parameter, key, value, errs_next(wrong)));
+            (void)errs_keep(errors, check_parameter_value(parameter, key, value, errs_next(errors)));
         }
     }
     for (size_t i = 0; i < out_length(parameters); i++) {
         struct json_object *p = json_object_array_get_idx(parameters, i);
 
         if (out_bool(p, "required") && !out_bool(p, "deprecated") && out_is_null(p, "default") &&
-            strcmp(out_text(p, "name"), "action") != 0 && !is_parameter_given(pairs, p)) {
-            (void)errs_keep(odd,
-                            err_set(errs_next(odd), RC_USAGE, "agent %s requires the parameter %s: %s",
+            strcmp(out_text(p, "name"), "action") != 0 && !is_parameter_given(given_parameters, p)) {
+            (void)errs_keep(warnings,
+                            err_set(errs_next(warnings), RC_USAGE, "agent %s requires the parameter %s: %s",
                                     out_text(agent, "agent"), out_text(p, "name"), out_text(p, "summary")));
         }
     }

@@ -18,10 +18,10 @@ struct json_object *fence_agents_list(struct err *err);
 /* Adds a hint to an "agent not found" error: a similar agent name, or the command that lists the agents.
  * Returns true if a similar name exists. */
 bool fence_agent_suggest_similar_name(const char *agent, struct err *err);
-/* Checks the parameters in `pairs` (KEY or KEY.NODE). `wrong` receives the errors: misspelled names and
- * invalid values. `odd` receives the warnings: other unknown names, which the agent ignores, and missing
- * required parameters. */
-void fence_agent_check_parameters(struct json_object *agent, struct json_object *pairs, struct errs *wrong,
-                                  struct errs *odd);
+/* Checks the parameters in `given_parameters` (KEY or KEY.NODE). `errors` receives the errors: misspelled
+ * names and invalid values. `warnings` receives the warnings: other unknown names, which the agent ignores,
+ * and missing required parameters. */
+void fence_agent_check_parameters(struct json_object *agent, struct json_object *given_parameters,
+                                  struct errs *errors, struct errs *warnings);
 
 #endif

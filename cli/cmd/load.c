@@ -15,7 +15,7 @@ static double get_double(struct json_object *o, const char *key)
     return json_object_get_double(out_get(o, key));
 }
 
-static struct unit_text format_json_kib_rate(struct json_object *o, const char *key)
+static struct unit_text format_kib_member_as_size(struct json_object *o, const char *key)
 {
     return size_text((uint64_t)get_double(o, key) * 1024);
 }
@@ -27,8 +27,8 @@ static void print_load_line(const char *label, struct json_object *load)
     if (!out_is_null(load, "memory_stall")) {
         printf(", memory stalls %.0f %%", 100 * get_double(load, "memory_stall"));
     }
-    printf(", disk %s/s, network %s/s\n", format_json_kib_rate(load, "disk_kib_s").text,
-           format_json_kib_rate(load, "network_kib_s").text);
+    printf(", disk %s/s, network %s/s\n", format_kib_member_as_size(load, "disk_kib_s").text,
+           format_kib_member_as_size(load, "network_kib_s").text);
 }
 
 void load_print_current_and_long_term(struct json_object *vm_or_node)
@@ -39,12 +39,12 @@ void load_print_current_and_long_term(struct json_object *vm_or_node)
     }
 }
 
-/* `first` is the title of the first column, which shows each row's name or time. */
-static void print_load_table(const char *first, struct json_object *rows)
+/* `first_column_title` is the title of the first column, which shows each row's name or time. */
+static void print_load_table(const char *first_column_title, struct json_object *rows)
 {
     struct json_object *sample = json_object_array_get_idx(rows, 0);
     bool stalls = !out_is_null(sample, "memory_stall"), nodes = !out_is_null(sample, "node");
-    const char *const titles[] = {first,
+    const char *const titles[] = {first_column_title,
                                   nodes ? "NODE" : NULL,
                                   "CPUS USED",
                                   "VCPUS WAITING",
@@ -76,8 +76,8 @@ static void print_load_table(const char *first, struct json_object *rows)
             table_cell(t, "%.0f %%", 100 * get_double(o, "memory_stall"));
         }
         table_cell(t, "%s", mib_text((uint64_t)get_double(o, "swap_mib")).text);
-        table_cell(t, "%s/s", format_json_kib_rate(o, "disk_kib_s").text);
-        table_cell(t, "%s/s", format_json_kib_rate(o, "network_kib_s").text);
+        table_cell(t, "%s/s", format_kib_member_as_size(o, "disk_kib_s").text);
+        table_cell(t, "%s/s", format_kib_member_as_size(o, "network_kib_s").text);
     }
     table_print(t, 0);
 }

@@ -26,14 +26,14 @@ static struct json_object *build_daemon_up_metric(bool up)
     return f;
 }
 
-/* Returns {"metrics": […]}: clusterd_up, then the daemon's metrics. `answer` is NULL if the daemon did not
- * reply. */
-static struct json_object *build_metrics_document(struct json_object *answer)
+/* Returns {"metrics": […]}: clusterd_up, then the daemon's metrics. `daemon_reply` is NULL if the daemon did
+ * not reply. */
+static struct json_object *build_metrics_document(struct json_object *daemon_reply)
 {
     struct json_object *o = json_object_new_object(), *list = json_object_new_array();
-    struct json_object *families = out_get(answer, "metrics");
+    struct json_object *families = out_get(daemon_reply, "metrics");
 
-    append_json(list, build_daemon_up_metric(answer != NULL));
+    append_json(list, build_daemon_up_metric(daemon_reply != NULL));
     for (size_t i = 0; i < out_length(families); i++) {
         append_json(list, json_object_get(json_object_array_get_idx(families, i)));
     }

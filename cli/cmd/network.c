@@ -8,9 +8,9 @@
 #include "output/output.h"
 #include "request/query.h"
 
-/* Lists the nodes that have the network if `there` is true, and otherwise those that lack it. Example:
+/* Lists the nodes that have the network if `has_network` is true, and otherwise those that lack it. Example:
  * "node1, node2 (down)". */
-static const char *format_node_names(struct json_object *nodes, bool there, char *out, size_t size)
+static const char *format_node_names(struct json_object *nodes, bool has_network, char *out, size_t size)
 {
     size_t len = 0;
 
@@ -20,7 +20,7 @@ static const char *format_node_names(struct json_object *nodes, bool there, char
         const char *state = out_text(o, "state");
         bool has = strcmp(state, "up") == 0 || strcmp(state, "down") == 0;
 
-        if (has == there) {
+        if (has == has_network) {
             len += (size_t)snprintf(out + len, size - len, "%s%s%s", len > 0 ? ", " : "", out_text(o, "name"),
                                     strcmp(state, "down") == 0      ? " (down)"
                                     : strcmp(state, "unknown") == 0 ? " (not reported yet)"

@@ -29,9 +29,10 @@ static struct unit_text age_text(int64_t moment_ms)
 }
 
 /* Whether the replica's initial copy is scheduled for a later time. */
-static bool initial_copy_is_scheduled(struct json_object *o)
+static bool initial_copy_is_scheduled(struct json_object *replica)
 {
-    return !out_is_null(o, "begins") && out_time_ms(out_text(o, "begins")) > (int64_t)time(NULL) * 1000;
+    return !out_is_null(replica, "begins") &&
+           out_time_ms(out_text(replica, "begins")) > (int64_t)time(NULL) * 1000;
 }
 
 static void print_outgoing_replicas(struct json_object *list)
@@ -137,55 +138,57 @@ static int run_replica_list(struct cli *c)
     return rc;
 }
 
-static void print_statistics(struct json_object *f)
+static void print_replication_statistics(struct json_object *statistics)
 {
-    if (f == NULL) {
+    if (statistics == NULL) {
         printf("  statistics   none yet, or the VM's volume is not responding\n");
         return;
     }
-    printf("  newest point %s old\n", age_text(out_int(f, "point_ms")).text);
-    printf("  updates      %lld done, %lld missed\n", (long long)out_int(f, "cycles_done"),
-           (long long)out_int(f, "cycles_missed"));
-    printf("  last update  %s in %s\n", size_text((uint64_t)out_int(f, "last_bytes")).text,
-           duration_text(out_int(f, "last_ms")).text);
-    printf("  avg update   %s in %s\n", size_text((uint64_t)out_int(f, "mean_bytes")).text,
-           duration_text(out_int(f, "mean_ms")).text);
-    printf("  not yet sent %s\n", size_text((uint64_t)out_int(f, "pending_bytes")).text);
+    printf("  newest point %s old\n", age_text(out_int(statistics, "point_ms")).text);
+    printf("  updates      %lld done, %lld missed\n", (long long)out_int(statistics, "cycles_done"),
+           (long long)out_int(statistics, "cycles_missed"));
+    printf("  last update  %s in %s\n", size_text((uint64_t)out_int(statistics, "last_bytes")).text,
+           duration_text(out_int(statistics, "last_ms")).text);
+    printf("  avg update   %s in %s\n", size_text((uint64_t)out_int(statistics, "mean_bytes")).text,
+           duration_text(out_int(statistics, "mean_ms")).text);
+    printf("  not yet sent %s\n", size_text((uint64_t)out_int(statistics, "pending_bytes")).text);
 }
 
-static void print_outgoing_replica_details(struct json_object *o)
+static void print_outgoing_replica_details(struct json_object *replica)
 {
-    const char *hours = out_is_null(o, "hours") ? "" : out_text(o, "hours");
-    bool limited = out_int(o, "limit") > 0 || hours[0] != '\0';
+    const char *hours = out_is_null(replica, "hours") ? "" : out_text(replica, "hours");
+    bool limited = out_int(replica, "limit") > 0 || hours[0] != '\0';
     char rate[300];
 
-    rate_hours_format((uint64_t)out_int(o, "limit"), hours, rate, sizeof rate);
-    printf("VM '%s' is replicated to site '%s': %s%s%s\n", out_text(o, "vm"), out_text(o, "site"),
-           out_text(o, "state"), out_is_null(o, "text") ? "" : ": ",
-           out_is_null(o, "text") ? "" : out_text(o, "text"));
-    printf("  since        %s\n", out_when(out_text(o, "since")));
+    rate_hours_format((uint64_t)out_int(replica, "limit"), hours, rate, sizeof rate);
+    printf("VM '%s' is replicated to site '%s': %s%s%s\n", out_text(replica, "vm"), out_text(replica, "site"),
+           out_text(replica, "state"), out_is_null(replica, "text") ? "" : ": ",
+           out_is_null(replica, "text") ? "" : out_text(replica, "text"));
+    printf("  since        %s\n", out_when(out_text(replica, "since")));
     printf("  interval     %s, %lld recovery points, bandwidth limit %s\n",
-           duration_text(out_int(o, "every_ms")).text, (long long)out_int(o, "points"),
+           duration_text(out_int(replica, "every_ms")).text, (long long)out_int(replica, "points"),
            limited ? rate : "none");
-    printf("  disks        %s\n", out_is_null(o, "disks") ? "all writable disks" : out_text(o, "disks"));
-    if (initial_copy_is_scheduled(o)) {
-        printf("  starts at    %s\n", out_when(out_text(o, "begins")));
+    printf("  disks        %s\n",
+           out_is_null(replica, "disks") ? "all writable disks" : out_text(replica, "disks"));
+    if (initial_copy_is_scheduled(replica)) {
+        printf("  starts at    %s\n", out_when(out_text(replica, "begins")));
     }
-    if (!out_is_null(o, "address")) {
-        printf("  guest IP     %s at the replica site\n", out_text(o, "address"));
+    if (!out_is_null(replica, "address")) {
+        printf("  guest IP     %s at the replica site\n", out_text(replica, "address"));
     }
-    printf("  verified     %s\n", out_is_null(o, "proven") ? "never" : out_when(out_text(o, "proven")));
-    print_statistics(out_get(o, "figures"));
+    printf("  verified     %s\n",
+           out_is_null(replica, "proven") ? "never" : out_when(out_text(replica, "proven")));
+    print_replication_statistics(out_get(replica, "figures"));
 }
 
 /* Prints `replica show` for a replica that this site receives. */
-static void print_incoming_replica_details(struct json_object *o)
+static void print_incoming_replica_details(struct json_object *replica)
 {
-    struct json_object *proof = out_get(o, "proof"), *points = out_get(o, "points");
-    const char *address = out_text(out_get(o, "last_word"), "address");
+    struct json_object *proof = out_get(replica, "proof"), *points = out_get(replica, "points");
+    const char *address = out_text(out_get(replica, "last_word"), "address");
 
-    printf("VM '%s' is replicated from site '%s': %s\n", out_text(o, "vm"), out_text(o, "site"),
-           out_text(o, "state"));
+    printf("VM '%s' is replicated from site '%s': %s\n", out_text(replica, "vm"), out_text(replica, "site"),
+           out_text(replica, "state"));
     printf("  newest point %s old (recovery points: %zu)\n", age_text(newest_recovery_point_ms(points)).text,
            out_length(points));
     if (out_int(proof, "proven_ms") > 0) {
@@ -195,13 +198,13 @@ static void print_incoming_replica_details(struct json_object *o)
     } else {
         printf("  verified     never\n");
     }
-    if (boot_test_problem(o)[0] != '\0') {
+    if (boot_test_problem(replica)[0] != '\0') {
         printf("  last attempt %s ago: %s\n", age_text(out_int(proof, "tried_ms")).text,
-               boot_test_problem(o));
+               boot_test_problem(replica));
     }
     printf("  guest IP     %s\n",
            address[0] != '\0' && address[0] != '-' ? address : "unchanged after a failover");
-    printf("  directory    %s\n", out_text(o, "folder"));
+    printf("  directory    %s\n", out_text(replica, "folder"));
 }
 
 /* Shows the named VM's received replica. Returns 0, or RC_NOT_FOUND without printing anything. */
@@ -251,9 +254,9 @@ static int run_replica_show(struct cli *c)
 /* ---- commands that change a replica ---- */
 
 static int send_replica_change_command(struct cli *c, const char *command, struct json_object *args,
-                                       const char *what, const char *text)
+                                       const char *action_for_error, const char *success_message)
 {
-    return query_change(c, command, args, "replica", what, text);
+    return query_change(c, command, args, "replica", action_for_error, success_message);
 }
 
 static int put_guest_address_option(struct cli *c, struct json_object *args)

@@ -68,10 +68,10 @@ static void print_open_port_instructions(struct json_object *firewalls, int port
 
 /* Writes this site's addresses as a list such as "10.0.0.1,10.0.0.2". Appends the port to each address
  * unless it is the default port. */
-static void join_addresses(struct json_object *here, char *out, size_t size)
+static void format_site_address_list(struct json_object *local_site, char *out, size_t size)
 {
-    struct json_object *list = out_get(here, "addresses");
-    int port = (int)out_int(here, "port");
+    struct json_object *list = out_get(local_site, "addresses");
+    int port = (int)out_int(local_site, "port");
     size_t len = 0;
 
     out[0] = '\0';
@@ -87,29 +87,31 @@ static void join_addresses(struct json_object *here, char *out, size_t size)
     }
 }
 
-/* Prints the `site add` command to run at the other site, and how to open the firewall. `here` describes
- * this site. `key` is {"authority", "secret", "firewalls"}. The bool `secret` says whether to print the
- * pairing key; it is false for a site that is already paired. */
-static void print_site_pairing_instructions(struct cli *c, struct json_object *here, struct json_object *key,
-                                            bool secret)
+/* Prints the `site add` command to run at the other site, and how to open the firewall. `local_site`
+ * describes this site. `key_info` is {"authority", "secret", "firewalls"}. The bool `show_key` says whether
+ * to print the pairing key; it is false for a site that is already paired. */
+static void print_site_pairing_instructions(struct cli *c, struct json_object *local_site,
+                                            struct json_object *key_info, bool show_key)
 {
     char addresses[1024], text[160] = "";
     AUTO_JSON struct json_object *document = NULL;
 
-    join_addresses(here, addresses, sizeof addresses);
-    if (secret) {
-        (void)snprintf(text, sizeof text, "%s-%s", out_text(key, "authority"), out_text(key, "secret"));
+    format_site_address_list(local_site, addresses, sizeof addresses);
+    if (show_key) {
+        (void)snprintf(text, sizeof text, "%s-%s", out_text(key_info, "authority"),
+                       out_text(key_info, "secret"));
     }
-    document = client_args("accepted", c->arg[0], "key", secret ? text : NULL, "addresses", addresses, NULL);
+    document =
+        client_args("accepted", c->arg[0], "key", show_key ? text : NULL, "addresses", addresses, NULL);
     if (!output_document(c, document, NULL)) {
         printf(
             "site '%s' may now send replicas to this cluster. Run this command on a node of that site:\n\n",
             c->arg[0]);
-        printf("  clusterctl site add %s --address %s%s%s\n\n", out_text(here, "name"), addresses,
-               secret ? " --key " : "", text);
+        printf("  clusterctl site add %s --address %s%s%s\n\n", out_text(local_site, "name"), addresses,
+               show_key ? " --key " : "", text);
         printf("%sOpen the replication port on each node of this cluster:\n\n",
-               secret ? "The key is shown only once, and only one cluster can use it.\n\n" : "");
-        print_open_port_instructions(out_get(key, "firewalls"), (int)out_int(here, "port"));
+               show_key ? "The key is shown only once, and only one cluster can use it.\n\n" : "");
+        print_open_port_instructions(out_get(key_info, "firewalls"), (int)out_int(local_site, "port"));
     }
 }
 

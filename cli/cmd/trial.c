@@ -20,7 +20,7 @@ static void format_test_copy_directory(struct json_object *replica, const char *
     (void)snprintf(out, size, "%.*s/replica-tests/%s", end != NULL ? (int)(end - folder) : 0, folder, name);
 }
 
-static int remove_replica_test_vm(struct cli *c, const char *name, struct json_object *args)
+static int remove_replica_test_vm(struct cli *c, const char *name, struct json_object *replica_request)
 {
     struct json_object *there = arrival_fetch_cluster_vm(c, name), *result = NULL;
     struct err err = ERR_INIT;
@@ -30,16 +30,16 @@ static int remove_replica_test_vm(struct cli *c, const char *name, struct json_o
     if (was) {
         rc = strcmp(out_text(there, "state"), "stopped") == 0
                  ? 0
-                 : arrival_run_vm_command(c, "vm stop", "stop VM", name, true);
+                 : arrival_start_or_stop_vm_and_wait(c, "vm stop", "stop VM", name, true);
         rc = rc != 0
                  ? rc
                  : query_get(c, "vm remove", client_args("vm", name, NULL), &result, "remove the test VM");
     }
-    put_json(args, "disks", json_object_get(out_get(there, "disks")));
+    put_json(replica_request, "disks", json_object_get(out_get(there, "disks")));
     json_object_put(there);
     json_object_put(result);
     result = NULL;
-    if (rc == 0 && replicas_run_local_action("test-end", args, COPY_MS, &result, &err) != 0) {
+    if (rc == 0 && replicas_run_local_action("test-end", replica_request, COPY_MS, &result, &err) != 0) {
         rc = cli_fail(c, &err, "cannot delete the disks of the test VM");
     }
     if (rc == 0) {
@@ -49,20 +49,20 @@ static int remove_replica_test_vm(struct cli *c, const char *name, struct json_o
     return rc;
 }
 
-static int start_replica_test_vm(struct cli *c, const char *name, struct json_object *args)
+static int start_replica_test_vm(struct cli *c, const char *name, struct json_object *replica_request)
 {
     AUTO_JSON struct json_object *answer = NULL, *settings = client_args("priority", "none", NULL);
     struct err err = ERR_INIT;
     int rc = 0;
 
     if (cli_value(c, "network") != NULL) {
-        put_text(args, "network", cli_value(c, "network"));
+        put_text(replica_request, "network", cli_value(c, "network"));
     }
-    if (replicas_run_local_action("test", args, COPY_MS, &answer, &err) != 0) {
+    if (replicas_run_local_action("test", replica_request, COPY_MS, &answer, &err) != 0) {
         rc = cli_fail(c, &err, "cannot create a test copy of VM '%s'", c->arg[0]);
     }
     rc = rc != 0 ? rc : arrival_add_vm_to_cluster(c, name, answer, settings);
-    rc = rc != 0 ? rc : arrival_run_vm_command(c, "vm start", "start VM", name, false);
+    rc = rc != 0 ? rc : arrival_start_or_stop_vm_and_wait(c, "vm start", "start VM", name, false);
     if (rc == 0) {
         cli_note(c,
                  "%s: test VM started; open its console (clusterctl vm console %s), and delete it when you "
@@ -83,7 +83,7 @@ static int run_replica_test(struct cli *c)
     }
     (void)snprintf(name, sizeof name, "%.58s-test", c->arg[0]);
     format_test_copy_directory(replica, name, folder, sizeof folder);
-    args = arrival_build_point_request(replica, point);
+    args = arrival_build_recovery_point_request(replica, point);
     put_text(args, "copy", folder);
     rc = cli_flag(c, "end") ? remove_replica_test_vm(c, name, args) : start_replica_test_vm(c, name, args);
     json_object_put(args);

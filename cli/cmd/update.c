@@ -142,7 +142,7 @@ static int wake_hosts(const struct update *u)
 
 /* Requests the package list from each host that has not delivered it. Returns how many hosts are still
  * working on it. */
-static unsigned poll_package_lists(const struct update *u, struct errs *all)
+static unsigned poll_package_lists(const struct update *u, struct errs *errors)
 {
     struct json_object *hosts = out_get(u->plan, "hosts");
     struct asked asked[HOSTS_MAX];
@@ -165,8 +165,8 @@ static unsigned poll_package_lists(const struct update *u, struct errs *all)
     ask_hosts_in_parallel("packages", asked, n, ASK_MS);
     for (unsigned i = 0; i < n; i++) {
         if (asked[i].result == NULL) {
-            *errs_next(all) = asked[i].err;
-            (void)errs_keep(all, asked[i].err.rc);
+            *errs_next(errors) = asked[i].err;
+            (void)errs_keep(errors, asked[i].err.rc);
         } else if (out_bool(asked[i].result, "pending")) {
             pending++;
         } else {
@@ -178,7 +178,7 @@ static unsigned poll_package_lists(const struct update *u, struct errs *all)
     return pending;
 }
 
-static int list_packages(const struct update *u)
+static int collect_package_lists_from_hosts(const struct update *u)
 {
     int64_t until_ms = client_now_ms() + LIST_MS;
     struct errs all = {.n = 0};
@@ -195,7 +195,7 @@ static int list_packages(const struct update *u)
 }
 
 /* Returns the VMs whose entry in the plan has this flag. The caller owns the list. */
-static struct json_object *vms_with_flag(const struct update *u, const char *flag)
+static struct json_object *list_planned_vms_with_flag(const struct update *u, const char *flag)
 {
     struct json_object *moves = out_get(u->plan, "moves"), *list = json_object_new_array();
 
@@ -218,7 +218,7 @@ static bool is_update_blocked(const struct update *u)
 
 static int check_update_plan_can_run(const struct update *u)
 {
-    AUTO_JSON struct json_object *refused = vms_with_flag(u, "refused");
+    AUTO_JSON struct json_object *refused = list_planned_vms_with_flag(u, "refused");
 
     if (is_update_blocked(u)) {
         return cli_refuse(u->c, RC_REFUSED, "clusterctl status", "cannot update the hosts: %s",
@@ -248,7 +248,7 @@ static struct json_object *build_update_request_args(const struct update *u)
         append_text(nodes, out_text(json_object_array_get_idx(hosts, i), "node"));
     }
     put_list_if_not_empty(args, "nodes", nodes);
-    put_list_if_not_empty(args, "vms", vms_with_flag(u, "blocked"));
+    put_list_if_not_empty(args, "vms", list_planned_vms_with_flag(u, "blocked"));
     if (u->until_ms != 0) {
         put_int(args, "until_ms", u->until_ms);
     }
@@ -286,7 +286,7 @@ static int plan_and_run_update(struct update *u)
 
     rc = rc == 0 && is_update_blocked(u) ? check_update_plan_can_run(u) : rc;
     rc = rc != 0 || dry_run ? rc : wake_hosts(u);
-    rc = rc != 0 ? rc : list_packages(u);
+    rc = rc != 0 ? rc : collect_package_lists_from_hosts(u);
     rc = rc != 0 ? rc : fetch_update_plan(u);
     if (rc != 0) {
         return rc;
@@ -300,7 +300,7 @@ static int plan_and_run_update(struct update *u)
     }
     if (documents && (dry_run || out_length(out_get(u->plan, "hosts")) == 0)) {
         AUTO_JSON struct json_object *document = json_object_new_object(),
-                                     *refused = vms_with_flag(u, "refused");
+                                     *refused = list_planned_vms_with_flag(u, "refused");
 
         put_json(document, "update_plan", json_object_get(u->plan));
         (void)output_document(c, document, NULL);

@@ -98,7 +98,7 @@ static bool check_domain_locally(struct cli *c, struct addition *a)
 /* Prints why the VM was not added. The daemon's errors take precedence over the CLI's own checks, because
  * the daemon knows the volumes and the other VMs. If it did not check the XML, prints the CLI's findings. */
 static int report_add_failure(struct cli *c, const struct addition *a, const struct err *err,
-                              struct json_object *causes)
+                              struct json_object *daemon_errors)
 {
     const struct errs *seen = &a->seen;
     bool judged = err->rc == RC_BAD_INPUT || err->rc == RC_REFUSED || err->rc == RC_USAGE;
@@ -110,9 +110,9 @@ static int report_add_failure(struct cli *c, const struct addition *a, const str
     } else {
         (void)snprintf(what, sizeof what, "cannot add the VM from '%.400s'", c->arg[0]);
     }
-    causes = seen->n == 0 || judged ? json_object_get(causes) : json_errors(seen);
-    rc = cli_fail_all(c, seen->n == 0 || judged ? err : &seen->v[0], causes, what);
-    json_object_put(causes);
+    daemon_errors = seen->n == 0 || judged ? json_object_get(daemon_errors) : json_errors(seen);
+    rc = cli_fail_all(c, seen->n == 0 || judged ? err : &seen->v[0], daemon_errors, what);
+    json_object_put(daemon_errors);
     return rc;
 }
 
@@ -178,7 +178,7 @@ static int put_import_options(struct cli *c, const struct addition *a, struct js
  * already running on a node, first waits until the cluster has adopted it and compared it with its
  * definition.
  */
-static struct json_object *wait_for_takeover(struct cli *c, const struct addition *a)
+static struct json_object *fetch_vm_once_adopted(struct cli *c, const struct addition *a)
 {
     int64_t until = client_now_ms() + (a->runs && !is_external_import(c) ? TAKE_OVER_MS : 0);
     struct json_object *vm = NULL;
@@ -196,16 +196,16 @@ static struct json_object *wait_for_takeover(struct cli *c, const struct additio
     }
 }
 
-static void print_added_vm_summary(struct cli *c, const struct addition *a, struct json_object *adapted,
-                                   struct json_object *vm)
+static void print_added_vm_summary(struct cli *c, const struct addition *a,
+                                   struct json_object *xml_adjustments, struct json_object *vm)
 {
     if (is_external_import(c)) {
         printf("%s: importing from '%s'\n", a->name, cli_value(c, "from"));
     } else {
         printf("%s: added\n", a->name);
     }
-    for (size_t i = 0; i < out_length(adapted); i++) {
-        printf("%s: %s\n", a->name, out_clean(text_at(adapted, i)));
+    for (size_t i = 0; i < out_length(xml_adjustments); i++) {
+        printf("%s: %s\n", a->name, out_clean(text_at(xml_adjustments, i)));
     }
     if (a->install) {
         printf("%s: the first start runs the installer (the file's first domain XML); after the guest "
@@ -224,14 +224,14 @@ static void print_added_vm_summary(struct cli *c, const struct addition *a, stru
     }
 }
 
-static void report_undeleted_source_disks(struct cli *c, const struct addition *a, const char *disks,
-                                          const char *why)
+static void report_undeleted_source_disks(struct cli *c, const struct addition *a,
+                                          const char *disk_path_lines, const char *why)
 {
-    for (size_t n; *disks != '\0'; disks += n + (disks[n] == '\n')) {
+    for (size_t n; *disk_path_lines != '\0'; disk_path_lines += n + (disk_path_lines[n] == '\n')) {
         char line[1024];
 
-        n = strcspn(disks, "\n");
-        (void)snprintf(line, sizeof line, "%.*s", (int)n, disks);
+        n = strcspn(disk_path_lines, "\n");
+        (void)snprintf(line, sizeof line, "%.*s", (int)n, disk_path_lines);
         cli_note(c, "%s: the original copy of a disk remains on source host '%s': %s", a->name,
                  cli_value(c, "from"), out_clean(line));
     }
@@ -280,7 +280,7 @@ static void delete_source_disks(struct cli *c, const struct addition *a)
 
 /* Lists the images on the source host that were kept because the cluster might see the same files through
  * shared storage. Such an image is never deleted, even if it was copied. */
-static void report_shared_images(struct cli *c, const struct addition *a)
+static void report_source_images_kept_as_shared(struct cli *c, const struct addition *a)
 {
     struct json_object *keep = out_get(a->survey, "keep");
 
@@ -294,7 +294,7 @@ static void report_shared_images(struct cli *c, const struct addition *a)
 static int report_add_and_wait_for_vm(struct cli *c, const struct addition *a, struct json_object *answer)
 {
     struct json_object *extra = json_object_new_object(), *adapted = out_get(answer, "adapted"),
-                       *vm = wait_for_takeover(c, a);
+                       *vm = fetch_vm_once_adopted(c, a);
     struct batch b;
     int rc;
 
@@ -313,7 +313,7 @@ static int report_add_and_wait_for_vm(struct cli *c, const struct addition *a, s
     }
     rc = batch_finish(&b, false, extra);
     if (rc == 0 && is_external_import(c)) {
-        report_shared_images(c, a);
+        report_source_images_kept_as_shared(c, a);
         delete_source_disks(c, a);
     }
     batch_fini(&b);
@@ -429,7 +429,7 @@ static int run_vm_add(struct cli *c)
     rc = rc != 0 || !local_disks_move_is_requested(c) ? rc : local_disks_move_to_volume(c, &a->xml, &a->len);
     if (rc == 0 && is_external_import(c)) {
         a->survey = external_prepare_incoming_migration(c, a->xml);
-        rc = external_refuse_on_survey_errors(c, a->survey);
+        rc = external_refuse_import_if_check_failed(c, a->survey);
     }
     if (rc == 0) {
         bool is_xml = check_domain_locally(c, a);

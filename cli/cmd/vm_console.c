@@ -100,9 +100,9 @@ static int run_virsh_console(struct cli *c, const char *uri, const char *uuid)
     return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : RC_FAILED; /* virsh printed the error */
 }
 
-/* After the console has closed, tells the user if the VM has stopped or has left `node`, where the console
- * was opened. */
-static void report_vm_location(struct cli *c, const char *node)
+/* After the console has closed, tells the user if the VM has stopped or has left `console_node`, where the
+ * console was opened. */
+static void report_if_vm_stopped_or_moved(struct cli *c, const char *console_node)
 {
     struct json_object *vm = NULL;
     bool moves = true;
@@ -112,19 +112,19 @@ static void report_vm_location(struct cli *c, const char *node)
         if (fetch_vm_with_xml(c, &vm) != 0) {
             return;
         }
-        moves = !out_is_null(vm, "operation") && strcmp(out_text(vm, "node"), node) == 0;
+        moves = !out_is_null(vm, "operation") && strcmp(out_text(vm, "node"), console_node) == 0;
         client_pause(c, moves ? POLL_MS : 0);
     }
     if (out_is_null(vm, "node")) {
         cli_note(c, "VM %s is now %s", c->arg[0], out_text(vm, "state"));
-    } else if (strcmp(out_text(vm, "node"), node) != 0) {
+    } else if (strcmp(out_text(vm, "node"), console_node) != 0) {
         cli_note(c, "VM %s now runs on %s; to reconnect: clusterctl vm console %s", c->arg[0],
                  out_text(vm, "node"), c->arg[0]);
     }
     json_object_put(vm);
 }
 
-static int run_open_vm_console(struct cli *c)
+static int run_vm_console_command(struct cli *c)
 {
     AUTO_JSON struct json_object *vm = NULL, *libvirt = NULL;
     int rc = fetch_vm_with_xml(c, &vm);
@@ -138,12 +138,12 @@ static int run_open_vm_console(struct cli *c)
                  out_text(vm, "node"));
         rc = run_virsh_console(c, out_text(libvirt, "uri"), out_text(vm, "uuid"));
         (void)fprintf(stderr, "\n");
-        report_vm_location(c, out_text(vm, "node"));
+        report_if_vm_stopped_or_moved(c, out_text(vm, "node"));
     }
     return rc;
 }
 
 const struct cli_handler cmd_vm_console[] = {
-    {"vm console", run_open_vm_console},
+    {"vm console", run_vm_console_command},
     {NULL, NULL},
 };

@@ -59,44 +59,45 @@ static const char *newest_definition(struct json_object *vm)
     return xml != NULL ? xml : "";
 }
 
-/* Parses the domain XML texts `was` and `is` into `a` and `b`, and sets *all to their differences, which
- * point into `a` and `b`. The caller frees all three. Returns false if a text is not valid domain XML. */
-static bool compare_definitions(const char *was, const char *is, struct domain *a, struct domain *b,
-                                struct domain_changes **all)
+/* Parses the domain XML texts `old_xml` and `new_xml` into `old_domain` and `new_domain`, and sets *all to
+ * their differences, which point into `old_domain` and `new_domain`. The caller frees all three. Returns
+ * false if a text is not valid domain XML. */
+static bool compare_definitions(const char *old_xml, const char *new_xml, struct domain *old_domain,
+                                struct domain *new_domain, struct domain_changes **changes)
 {
     bool read;
 
-    *a = *b = (struct domain){.n_disks = 0};
-    *all = calloc(1, sizeof **all);
-    if (*all == NULL) {
+    *old_domain = *new_domain = (struct domain){.n_disks = 0};
+    *changes = calloc(1, sizeof **changes);
+    if (*changes == NULL) {
         abort();
     }
-    read = domain_load(was, strlen(was), "the definition", a, NULL) == 0 &&
-           domain_load(is, strlen(is), "the definition", b, NULL) == 0;
+    read = domain_load(old_xml, strlen(old_xml), "the definition", old_domain, NULL) == 0 &&
+           domain_load(new_xml, strlen(new_xml), "the definition", new_domain, NULL) == 0;
     if (read) {
-        domain_compare(a, b, *all);
+        domain_list_changes(old_domain, new_domain, *changes);
     }
     return read;
 }
 
 /* Prints one line per change, saying whether it applies now or at the next cold start. */
-static void print_definition_changes(const char *name, struct json_object *was, struct json_object *vm,
-                                     bool runs)
+static void print_definition_changes(const char *name, struct json_object *vm_before,
+                                     struct json_object *vm_after, bool updated_live)
 {
-    const char *next = out_is_null(vm, "next") ? NULL : out_text(vm, "next");
+    const char *next = out_is_null(vm_after, "next") ? NULL : out_text(vm_after, "next");
     char why[CHANGE_LIST_SIZE];
     struct domain_changes *all;
     struct domain a, b;
 
-    (void)compare_definitions(out_is_null(was, "xml") ? "" : get_text(was, "xml"), newest_definition(vm), &a,
-                              &b, &all);
+    (void)compare_definitions(out_is_null(vm_before, "xml") ? "" : get_text(vm_before, "xml"),
+                              newest_definition(vm_after), &a, &b, &all);
     for (unsigned i = 0; i < all->n; i++) {
         bool waits = change_is_listed(next, all->v[i].text, why);
 
         printf("%s: %s%s", name, out_clean(all->v[i].text),
-               waits  ? ": pending until the next cold start"
-               : runs ? ": applied now"
-                      : "");
+               waits          ? ": pending until the next cold start"
+               : updated_live ? ": applied now"
+                              : "");
         printf(*why ? " (%s)\n" : "%s\n", out_clean(why));
     }
     if (all->n == 0) {
@@ -139,9 +140,9 @@ static int wait_for_live_vm_update(struct cli *c, struct json_object *answer)
     return rc;
 }
 
-/* Reports the result. `answer` is the daemon's reply to the command, and `was` is the VM before the
+/* Reports the result. `answer` is the daemon's reply to the command, and `vm_before` is the VM before the
  * change. */
-static int report_edit_result(struct cli *c, struct json_object *was, struct json_object *answer)
+static int report_edit_result(struct cli *c, struct json_object *vm_before, struct json_object *answer)
 {
     struct json_object *adapted = out_get(answer, "adapted"), *vm;
     bool runs = !out_is_null(answer, "operation"), quiet = c->json || c->xml;
@@ -152,7 +153,7 @@ static int report_edit_result(struct cli *c, struct json_object *was, struct jso
     }
     rc = runs ? wait_for_live_vm_update(c, answer) : quiet ? print_vm_document(c) : 0;
     if (!quiet && !(runs && c->no_wait) && fetch_vm_once_pending_xml_is_current(c, &vm) == 0) {
-        print_definition_changes(c->arg[0], was, vm, runs);
+        print_definition_changes(c->arg[0], vm_before, vm, runs);
         json_object_put(vm);
     }
     return rc;
@@ -197,11 +198,13 @@ static int run_change_vm_settings(struct cli *c)
 
 /* Asks for confirmation if the new definition gives a disk another image file, because an outdated or
  * wrong image lacks the guest's latest writes (S7). */
-static int confirm_disk_image_replacement(struct cli *c, const char *was, const char *is)
+static int confirm_disk_image_replacement(struct cli *c, const char *old_xml, const char *new_xml)
 {
     struct domain_changes *all;
     struct domain a, b;
-    int rc = compare_definitions(was, is, &a, &b, &all) && all->n > 0 ? images_use_volume_paths(c, &b) : 0;
+    int rc = compare_definitions(old_xml, new_xml, &a, &b, &all) && all->n > 0
+                 ? images_rewrite_paths_to_volumes(c, &b)
+                 : 0;
 
     for (unsigned i = 0; i < all->n && rc == 0; i++) {
         const struct domain_change *v = &all->v[i];
@@ -220,14 +223,14 @@ static int confirm_disk_image_replacement(struct cli *c, const char *was, const 
     return rc;
 }
 
-static int refuse_new_writable_qemu_disks(struct cli *c, const char *was, const char *is)
+static int refuse_new_writable_qemu_disks(struct cli *c, const char *old_xml, const char *new_xml)
 {
     CLEANUP(domain_fini) struct domain a = {.tree = NULL};
     CLEANUP(domain_fini) struct domain b = {.tree = NULL};
     struct errs all = {.n = 0};
 
-    if (domain_load(was, strlen(was), "the definition", &a, NULL) != 0 ||
-        domain_load(is, strlen(is), "the definition", &b, NULL) != 0 ||
+    if (domain_load(old_xml, strlen(old_xml), "the definition", &a, NULL) != 0 ||
+        domain_load(new_xml, strlen(new_xml), "the definition", &b, NULL) != 0 ||
         qemu_disks_refuse_new_writable(&b, &a, &all) == 0) {
         return 0;
     }
@@ -237,7 +240,7 @@ static int refuse_new_writable_qemu_disks(struct cli *c, const char *was, const 
 /* Sends the new definition. Sets *taken if the cluster accepted it, even if updating the running VM then
  * fails. */
 static int send_edited_definition(struct cli *c, struct json_object *vm, const char *xml, size_t len,
-                                  bool *taken)
+                                  bool *accepted)
 {
     const char *was = newest_definition(vm);
     struct json_object *args, *answer = NULL;
@@ -245,7 +248,7 @@ static int send_edited_definition(struct cli *c, struct json_object *vm, const c
     char hash[33], what[128];
     int rc = refuse_new_writable_qemu_disks(c, was, xml);
 
-    *taken = false;
+    *accepted = false;
     rc = rc != 0 ? rc : confirm_disk_image_replacement(c, was, xml);
     if (rc != 0) {
         return rc;
@@ -254,7 +257,7 @@ static int send_edited_definition(struct cli *c, struct json_object *vm, const c
     args = client_args("vm", c->arg[0], "was", hash, NULL);
     put_json(args, "xml", json_object_new_string_len(xml, (int)len));
     rc = client_call(c, "vm edit", args, &answer, &err);
-    *taken = rc == 0;
+    *accepted = rc == 0;
     if (rc != 0) {
         (void)snprintf(what, sizeof what, "cannot change VM '%.64s'", c->arg[0]);
         rc = cli_fail_all(c, &err, answer, what);
@@ -265,7 +268,7 @@ static int send_edited_definition(struct cli *c, struct json_object *vm, const c
     return rc;
 }
 
-static int report_unchanged(struct cli *c, struct json_object *vm)
+static int report_definition_unchanged(struct cli *c, struct json_object *vm)
 {
     if (!output_document(c, vm, "vm")) {
         printf("%s: nothing was changed\n", c->arg[0]);
@@ -274,17 +277,17 @@ static int report_unchanged(struct cli *c, struct json_object *vm)
 }
 
 /* Makes the file's XML the VM's definition. Sets *taken if the file was accepted or has no changes. */
-static int apply_definition_from_file(struct cli *c, struct json_object *vm, const char *path, bool *taken)
+static int apply_definition_from_file(struct cli *c, struct json_object *vm, const char *path, bool *accepted)
 {
     size_t len;
     char *xml = read_xml(c, path, ADMIT_XML_MAX, "a domain XML", &len);
     int rc = RC_BAD_INPUT;
 
-    *taken = xml != NULL && strcmp(xml, newest_definition(vm)) == 0;
-    if (*taken) {
-        rc = report_unchanged(c, vm);
+    *accepted = xml != NULL && strcmp(xml, newest_definition(vm)) == 0;
+    if (*accepted) {
+        rc = report_definition_unchanged(c, vm);
     } else if (xml != NULL) {
-        rc = send_edited_definition(c, vm, xml, len, taken);
+        rc = send_edited_definition(c, vm, xml, len, accepted);
     }
     free(xml);
     return rc;

@@ -8,26 +8,26 @@
 #include "output/output.h"
 
 /* Checks one agent's parameters against the metadata of the agent installed on this host. */
-static void check_agent_parameters(struct cli *c, const char *name, struct json_object *pairs,
-                                   struct errs *wrong)
+static void check_agent_parameters(struct cli *c, const char *agent_name, struct json_object *parameters,
+                                   struct errs *errors)
 {
     struct err err = ERR_INIT;
     struct errs odd = {0};
-    struct json_object *agent = fence_agent_describe(name, &err);
+    struct json_object *agent = fence_agent_describe(agent_name, &err);
 
     if (agent == NULL) {
-        if (fence_agent_suggest_similar_name(name, &err)) {
-            *errs_next(wrong) = err;
-            (void)errs_keep(wrong, RC_USAGE);
+        if (fence_agent_suggest_similar_name(agent_name, &err)) {
+            *errs_next(errors) = err;
+            (void)errs_keep(errors, RC_USAGE);
         } else if (err.rc == RC_NOT_FOUND) { /* not an error: other nodes might have the agent */
             cli_note(c, "%s, so the agent's parameters were not checked (%s)", err.msg, err.hint);
         }
         return;
     }
     /* The cluster passes the volume's mount point as `directory`, so that parameter is not missing. */
-    put_text(pairs, "directory", "/");
-    fence_agent_check_parameters(agent, pairs, wrong, &odd);
-    for (unsigned i = 0; i < odd.n && wrong->n == 0; i++) {
+    put_text(parameters, "directory", "/");
+    fence_agent_check_parameters(agent, parameters, errors, &odd);
+    for (unsigned i = 0; i < odd.n && errors->n == 0; i++) {
         if (strstr(odd.v[i].msg, "'directory'") == NULL) {
             cli_note(c, "%s%s%s%s", odd.v[i].msg, odd.v[i].hint[0] ? " (" : "", odd.v[i].hint,
                      odd.v[i].hint[0] ? ")" : "");
@@ -36,14 +36,14 @@ static void check_agent_parameters(struct cli *c, const char *name, struct json_
     json_object_put(agent);
 }
 
-int volume_agents_check_parameters(struct cli *c, struct json_object *words)
+int volume_agents_check_parameters(struct cli *c, struct json_object *agents_with_parameters)
 {
     struct json_object *pairs = json_object_new_object();
     struct errs wrong = {0};
     const char *name = NULL;
 
-    for (size_t i = 0; i <= out_length(words); i++) {
-        const char *word = i < out_length(words) ? text_at(words, i) : NULL;
+    for (size_t i = 0; i <= out_length(agents_with_parameters); i++) {
+        const char *word = i < out_length(agents_with_parameters) ? text_at(agents_with_parameters, i) : NULL;
         const char *value = word != NULL ? strchr(word, '=') : NULL;
         char key[128];
 

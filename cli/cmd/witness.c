@@ -12,18 +12,18 @@
 #define WAIT_MS    30000
 #define PROBLEM_MS 5000 /* `quorum witness add` fails once the witness has had a problem for this long */
 
-static const char *witness_location(struct json_object *w)
+static const char *witness_location(struct json_object *witness)
 {
     static char text[400];
 
-    (void)snprintf(text, sizeof text, "%s%s", out_is_null(w, "volume") ? "" : "volume ",
-                   out_text(w, out_is_null(w, "volume") ? "device" : "volume"));
+    (void)snprintf(text, sizeof text, "%s%s", out_is_null(witness, "volume") ? "" : "volume ",
+                   out_text(witness, out_is_null(witness, "volume") ? "device" : "volume"));
     return text;
 }
 
-static bool has_state(struct json_object *w, const char *state)
+static bool has_state(struct json_object *witness, const char *state)
 {
-    return strcmp(out_text(w, "state"), state) == 0;
+    return strcmp(out_text(witness, "state"), state) == 0;
 }
 
 void witness_print(struct json_object *w)
@@ -46,17 +46,17 @@ void witness_print(struct json_object *w)
     }
 }
 
-static void print_witness_and_advice(struct json_object *q)
+static void print_witness_and_advice(struct json_object *quorum_reply)
 {
-    struct json_object *w = out_get(q, "witness");
+    struct json_object *w = out_get(quorum_reply, "witness");
 
     if (w != NULL) {
         witness_print(w);
     } else {
         printf("no witness\n");
     }
-    if (!out_is_null(q, "advice")) {
-        printf("%s: %s\n", out_text(q, "advice"), out_text(q, "hint"));
+    if (!out_is_null(quorum_reply, "advice")) {
+        printf("%s: %s\n", out_text(quorum_reply, "advice"), out_text(quorum_reply, "hint"));
     }
 }
 
@@ -69,19 +69,19 @@ static int show_witness(struct cli *c)
 /* ---- add ---- */
 
 /* Reports why the witness has no vote: the problem that this node sees, or else a general reason. */
-static int report_witness_has_no_vote(struct cli *c, struct json_object *w, int rc)
+static int report_witness_has_no_vote(struct cli *c, struct json_object *witness, int rc)
 {
     return cli_refuse(c, rc,
                       "check the witness's state (clusterctl quorum); to use another location, remove the "
                       "witness first: clusterctl quorum witness remove",
-                      "the witness on %s was added, but has no vote yet: %s", witness_location(w),
-                      !out_is_null(w, "problem") ? out_text(w, "problem")
-                      : has_state(w, "missing")
+                      "the witness on %s was added, but has no vote yet: %s", witness_location(witness),
+                      !out_is_null(witness, "problem") ? out_text(witness, "problem")
+                      : has_state(witness, "missing")
                           ? "not reachable from this node"
                           : "the nodes have not yet added the witness to the cluster's voting members");
 }
 
-static int wait_for_witness_vote(struct cli *c)
+static int wait_until_witness_can_vote(struct cli *c)
 {
     long max = c->timeout_ms >= 0 ? c->timeout_ms : WAIT_MS, ailing = 0;
 
@@ -110,16 +110,17 @@ static int wait_for_witness_vote(struct cli *c)
     }
 }
 
-static int add_witness(struct cli *c, const char *where)
+static int add_witness(struct cli *c, const char *volume_or_device)
 {
-    bool device = where[0] == '/';
+    bool device = volume_or_device[0] == '/';
     AUTO_JSON struct json_object *result = NULL;
-    int rc = witness_check_location(c, where);
+    int rc = witness_check_location(c, volume_or_device);
 
     rc = rc != 0 ? rc
-                 : query_get(c, "quorum witness add", client_args(device ? "path" : "volume", where, NULL),
-                             &result, "add the witness");
-    return rc != 0 ? rc : wait_for_witness_vote(c);
+                 : query_get(c, "quorum witness add",
+                             client_args(device ? "path" : "volume", volume_or_device, NULL), &result,
+                             "add the witness");
+    return rc != 0 ? rc : wait_until_witness_can_vote(c);
 }
 
 /* ---- remove ---- */

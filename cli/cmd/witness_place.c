@@ -23,18 +23,18 @@ struct place {
     unsigned n;
 };
 
-static struct json_object *witness_report_of_node(const struct asked *a)
+static struct json_object *witness_report_of_node(const struct asked *node_reply)
 {
-    return out_get(a->result, "witness");
+    return out_get(node_reply->result, "witness");
 }
 
-static int refuse_storage_that_depends_on_node(struct cli *c, const struct place *p, const char *node,
-                                               const char *why)
+static int refuse_storage_that_depends_on_node(struct cli *c, const struct place *inspected_storage,
+                                               const char *node, const char *why)
 {
     return cli_refuse(
         c, RC_REFUSED, "use a volume or a small LUN on storage that is not hosted by a cluster node",
         "the witness storage must be independent of the cluster nodes, but '%s' is not: on node %s, %s (A12)",
-        p->where, node, why);
+        inspected_storage->where, node, why);
 }
 
 /* ---- a device ---- */
@@ -51,12 +51,12 @@ static bool is_host_local_device(const char *kernel_name)
     return false;
 }
 
-static int check_witness_device(struct cli *c, const struct place *p)
+static int check_witness_device(struct cli *c, const struct place *inspected_storage)
 {
     const struct asked *first = NULL;
 
-    for (unsigned i = 0; i < p->n; i++) {
-        struct json_object *f = witness_report_of_node(&p->asked[i]);
+    for (unsigned i = 0; i < inspected_storage->n; i++) {
+        struct json_object *f = witness_report_of_node(&inspected_storage->asked[i]);
         char why[300];
 
         if (f == NULL) {
@@ -65,54 +65,56 @@ static int check_witness_device(struct cli *c, const struct place *p)
         if (!out_is_null(f, "missing")) {
             return cli_refuse(c, RC_REFUSED,
                               "use a path that is the same on all nodes, such as /dev/disk/by-id/…",
-                              "disk '%s' was not found on node '%s': %s", p->where, p->asked[i].host,
-                              out_text(f, "missing"));
+                              "disk '%s' was not found on node '%s': %s", inspected_storage->where,
+                              inspected_storage->asked[i].host, out_text(f, "missing"));
         }
         if (is_host_local_device(out_text(f, "kernel_name"))) {
             (void)snprintf(why, sizeof why, "it is the host-local device %s", out_text(f, "kernel_name"));
-            return refuse_storage_that_depends_on_node(c, p, p->asked[i].host, why);
+            return refuse_storage_that_depends_on_node(c, inspected_storage, inspected_storage->asked[i].host,
+                                                       why);
         }
         if (first != NULL &&
             (out_int(f, "size") != out_int(witness_report_of_node(first), "size") ||
              strcmp(out_text(f, "id"), out_text(witness_report_of_node(first), "id")) != 0)) {
             (void)snprintf(why, sizeof why, "it is a different disk (%s) than on node %s (%s)",
                            out_text(f, "id"), first->host, out_text(witness_report_of_node(first), "id"));
-            return refuse_storage_that_depends_on_node(c, p, p->asked[i].host, why);
+            return refuse_storage_that_depends_on_node(c, inspected_storage, inspected_storage->asked[i].host,
+                                                       why);
         }
-        first = first != NULL ? first : &p->asked[i];
+        first = first != NULL ? first : &inspected_storage->asked[i];
     }
     return 0;
 }
 
 /* ---- a volume ---- */
 
-static int check_witness_volume(struct cli *c, const struct place *p)
+static int check_witness_volume(struct cli *c, const struct place *inspected_storage)
 {
     bool network = false;
 
-    for (unsigned i = 0; i < p->n; i++) {
-        network = network || out_bool(witness_report_of_node(&p->asked[i]), "network");
+    for (unsigned i = 0; i < inspected_storage->n; i++) {
+        network = network || out_bool(witness_report_of_node(&inspected_storage->asked[i]), "network");
     }
-    for (unsigned i = 0; i < p->n; i++) {
-        struct json_object *f = witness_report_of_node(&p->asked[i]);
+    for (unsigned i = 0; i < inspected_storage->n; i++) {
+        struct json_object *f = witness_report_of_node(&inspected_storage->asked[i]);
 
         if (f == NULL) {
             continue;
         }
         if (out_bool(f, "own")) {
-            return refuse_storage_that_depends_on_node(c, p, p->asked[i].host,
+            return refuse_storage_that_depends_on_node(c, inspected_storage, inspected_storage->asked[i].host,
                                                        "it is a share that the node itself exports");
         }
         if (network && !out_bool(f, "network")) {
             return refuse_storage_that_depends_on_node(
-                c, p, p->asked[i].host,
+                c, inspected_storage, inspected_storage->asked[i].host,
                 "it is that node's own disk, which the other nodes access over the network");
         }
         if (i == 0 && strcmp(out_text(f, "type"), "fuse.glusterfs") == 0) {
             cli_note(c,
                      "warning: volume '%s' is on GlusterFS; the witness helps only if no brick of the volume "
                      "is on a cluster node",
-                     p->where);
+                     inspected_storage->where);
         }
     }
     return 0;
@@ -120,22 +122,23 @@ static int check_witness_volume(struct cli *c, const struct place *p)
 
 /* ---- querying all nodes ---- */
 
-static struct json_object *build_witness_storage_query(const char *where)
+static struct json_object *build_witness_storage_query(const char *volume_or_device)
 {
     struct json_object *request = json_object_new_object(), *topics = json_object_new_array();
     char path[600];
 
-    (void)snprintf(path, sizeof path, "%s%s", where[0] == '/' ? "" : VOLUME_DIR "/", where);
+    (void)snprintf(path, sizeof path, "%s%s", volume_or_device[0] == '/' ? "" : VOLUME_DIR "/",
+                   volume_or_device);
     append_text(topics, "witness");
     put_json(request, "topics", topics);
     put_text(request, "path", path);
     return request;
 }
 
-int witness_check_location(struct cli *c, const char *where)
+int witness_check_location(struct cli *c, const char *volume_or_device)
 {
-    struct json_object *list = NULL, *nodes, *request = build_witness_storage_query(where);
-    struct place p = {.where = where};
+    struct json_object *list = NULL, *nodes, *request = build_witness_storage_query(volume_or_device);
+    struct place p = {.where = volume_or_device};
     int rc = query_get(c, "node list", NULL, &list, "list the nodes");
 
     nodes = out_get(list, "nodes");
@@ -151,7 +154,7 @@ int witness_check_location(struct cli *c, const char *where)
     }
     if (rc == 0 && p.n > 0) {
         ask_hosts_in_parallel("inspect", p.asked, p.n, ASK_MS);
-        rc = where[0] == '/' ? check_witness_device(c, &p) : check_witness_volume(c, &p);
+        rc = volume_or_device[0] == '/' ? check_witness_device(c, &p) : check_witness_volume(c, &p);
     }
     for (unsigned i = 0; i < p.n; i++) {
         json_object_put(p.asked[i].result);

@@ -27,48 +27,49 @@ static int fetch_nondefault_options(struct cli *c, struct json_object *model)
     return rc;
 }
 
-/* Copies one field into the configuration object `o` from `listed`, an entry in the daemon's reply to a
- * command such as `volume list`. */
-static void copy_listed_field(struct json_object *o, const struct field *f, struct json_object *listed)
+/* Copies one field into the configuration object `config_object` from `reply_entry`, an entry in the daemon's
+ * reply to a command such as `volume list`. */
+static void copy_field_from_list_reply(struct json_object *config_object, const struct field *f,
+                                       struct json_object *reply_entry)
 {
     const char *name = field_name(f);
-    struct json_object *value = out_get(listed, name);
+    struct json_object *value = out_get(reply_entry, name);
 
     if (f->element != NULL) {
-        config_put_list(o, f, value != NULL ? json_object_get(value) : json_object_new_array());
+        config_put_list(config_object, f, value != NULL ? json_object_get(value) : json_object_new_array());
     } else if (json_object_is_type(value, json_type_array)) {
         AUTO_JSON struct json_object *words = config_join(value);
 
-        config_put_value(o, f, json_object_get_string(words));
+        config_put_value(config_object, f, json_object_get_string(words));
     } else if (f->storage == STORED_BOOL) {
-        config_put_value(o, f, json_object_get_boolean(value) ? "yes" : NULL);
+        config_put_value(config_object, f, json_object_get_boolean(value) ? "yes" : NULL);
     } else if (value != NULL) {
-        config_put_value(o, f, out_text(listed, name));
+        config_put_value(config_object, f, out_text(reply_entry, name));
     }
 }
 
-static void copy_listed_object(struct json_object *objects, const struct config_part *part,
-                               struct json_object *listed)
+static void copy_object_from_list_reply(struct json_object *config_section, const struct config_part *part,
+                                        struct json_object *reply_entry)
 {
     struct json_object *o = json_object_new_object();
 
     EACH_FIELD(part->type, f)
     {
         if ((f->use & IN_CONFIG) != 0) {
-            copy_listed_field(o, f, listed);
+            copy_field_from_list_reply(o, f, reply_entry);
         }
     }
     if (part == &config_rules) {
-        put_json(o, "id", json_object_get(out_get(listed, "id")));
-        (void)config_put_rule(objects, o);
+        put_json(o, "id", json_object_get(out_get(reply_entry, "id")));
+        (void)config_put_rule(config_section, o);
     } else if (part == &config_replicas) {
-        if (strcmp(out_text(listed, "state"), "paused") == 0) {
+        if (strcmp(out_text(reply_entry, "state"), "paused") == 0) {
             put_text(o, "paused", "yes");
         }
         (void)config_limit_points(o);
-        put_json(objects, out_text(listed, "vm"), o);
+        put_json(config_section, out_text(reply_entry, "vm"), o);
     } else {
-        put_json(objects, out_text(listed, "name"), o);
+        put_json(config_section, out_text(reply_entry, "name"), o);
     }
 }
 
@@ -90,7 +91,7 @@ static int fetch_config_section(struct cli *c, struct json_object *model, const 
     }
     list = out_get(result, part->list);
     for (size_t i = 0; i < out_length(list); i++) {
-        copy_listed_object(out_get(model, part->list), part, json_object_array_get_idx(list, i));
+        copy_object_from_list_reply(out_get(model, part->list), part, json_object_array_get_idx(list, i));
     }
     return 0;
 }
@@ -110,7 +111,7 @@ static int fetch_witness_into_model(struct cli *c, struct json_object *model)
 }
 
 /* Returns the settings that differ from their defaults. */
-static struct json_object *nondefault_vm_settings(struct json_object *all)
+static struct json_object *nondefault_vm_settings(struct json_object *settings)
 {
     struct json_object *changed = json_object_new_object();
     struct vm_settings dflt;
@@ -121,15 +122,15 @@ static struct json_object *nondefault_vm_settings(struct json_object *all)
     vm_settings_init(&dflt);
     for (unsigned i = 0; i < n; i++) {
         option_text(&rows[i], &dflt, text, sizeof text);
-        if (out_get(all, rows[i].key) != NULL && strcmp(out_text(all, rows[i].key), text) != 0) {
-            put_text(changed, rows[i].key, out_text(all, rows[i].key));
+        if (out_get(settings, rows[i].key) != NULL && strcmp(out_text(settings, rows[i].key), text) != 0) {
+            put_text(changed, rows[i].key, out_text(settings, rows[i].key));
         }
     }
     return changed;
 }
 
 static int fetch_vm_into_model(struct cli *c, struct json_object *model, const char *name,
-                               struct json_object *states)
+                               struct json_object *vm_states_out)
 {
     AUTO_JSON struct json_object *vm = NULL;
     struct json_object *args = client_args("vm", name, NULL), *o;
@@ -151,20 +152,21 @@ static int fetch_vm_into_model(struct cli *c, struct json_object *model, const c
     put_json(o, "settings", nondefault_vm_settings(out_get(vm, "settings")));
     put_text(o, "xml", get_text(vm, "xml"));
     put_json(out_get(model, "vms"), name, o);
-    if (states != NULL) {
-        put_text(states, name, out_text(vm, "state"));
+    if (vm_states_out != NULL) {
+        put_text(vm_states_out, name, out_text(vm, "state"));
     }
     return 0;
 }
 
-static int fetch_vms_into_model(struct cli *c, struct json_object *model, struct json_object *states)
+static int fetch_vms_into_model(struct cli *c, struct json_object *model, struct json_object *vm_states_out)
 {
     AUTO_JSON struct json_object *result = NULL;
     int rc = query_get(c, "vm list", NULL, &result, WHAT);
     struct json_object *list = out_get(result, "vms");
 
     for (size_t i = 0; rc == 0 && i < out_length(list); i++) {
-        rc = fetch_vm_into_model(c, model, out_text(json_object_array_get_idx(list, i), "name"), states);
+        rc = fetch_vm_into_model(c, model, out_text(json_object_array_get_idx(list, i), "name"),
+                                 vm_states_out);
     }
     return rc;
 }

@@ -21,31 +21,32 @@ static bool member_differs(struct json_object *a, struct json_object *b, const c
     return strcmp(member_text_or_default(a, key, ""), member_text_or_default(b, key, "")) != 0;
 }
 
-/* Adds `command` to the changes if a site's settings for one direction of replication differ. `member`
+/* Adds `command` to the changes if a site's settings for one direction of replication differ. `direction_key`
  * selects the direction: "volume" for receiving, "addresses" for sending. */
-static void diff_site_direction(struct changes *d, const char *name, struct json_object *now,
-                                struct json_object *wanted, const char *member, const char *command)
+static void diff_site_direction(struct changes *d, const char *site_name, struct json_object *current_site,
+                                struct json_object *wanted_site, const char *direction_key,
+                                const char *command)
 {
     struct json_object *args;
     struct change *c;
 
-    if (!diff_settings_differ(&site_type, command, now, wanted)) {
+    if (!diff_settings_differ(&site_type, command, current_site, wanted_site)) {
         return;
     }
-    args = client_args("site", name, "peer", member_text_or_default(wanted, "authority", NULL), "share",
-                       strcmp(member, "volume") == 0 ? "0" : NULL, NULL);
-    c = diff_change(d, now != NULL ? '~' : '+', "site", name, command,
-                    diff_with_fields(args, &site_type, command, wanted));
-    (void)snprintf(c->text, sizeof c->text, "%s %s -> %s", member,
-                   member_text_or_default(now, member, "none"),
-                   member_text_or_default(wanted, member, "none"));
-    if (out_is_null(wanted, member)) {
+    args = client_args("site", site_name, "peer", member_text_or_default(wanted_site, "authority", NULL),
+                       "share", strcmp(direction_key, "volume") == 0 ? "0" : NULL, NULL);
+    c = diff_change(d, current_site != NULL ? '~' : '+', "site", site_name, command,
+                    diff_with_fields(args, &site_type, command, wanted_site));
+    (void)snprintf(c->text, sizeof c->text, "%s %s -> %s", direction_key,
+                   member_text_or_default(current_site, direction_key, "none"),
+                   member_text_or_default(wanted_site, direction_key, "none"));
+    if (out_is_null(wanted_site, direction_key)) {
         (void)snprintf(
             c->refusal, sizeof c->refusal,
             "the file removes one direction of replication with this site, but one direction cannot be "
             "removed alone; remove the site (clusterctl site remove %s), then apply the file again",
-            name);
-    } else if (out_is_null(wanted, "authority")) {
+            site_name);
+    } else if (out_is_null(wanted_site, "authority")) {
         c->tolerated = true;
         (void)snprintf(c->refusal, sizeof c->refusal,
                        "the file has no CA fingerprint ('authority') for this site; pair the sites with a "
@@ -67,9 +68,10 @@ void diff_sites(struct changes *d, struct json_object *now, struct json_object *
 
 /* Whether the replica's site or disks differ. They cannot be changed in place, so the replica must then be
  * recreated. */
-static bool replica_needs_recreation(struct json_object *now, struct json_object *wanted)
+static bool replica_needs_recreation(struct json_object *current, struct json_object *wanted)
 {
-    return wanted != NULL && (member_differs(now, wanted, "site") || member_differs(now, wanted, "disks"));
+    return wanted != NULL &&
+           (member_differs(current, wanted, "site") || member_differs(current, wanted, "disks"));
 }
 
 void diff_replicas_removed(struct changes *d, struct json_object *now, struct json_object *wanted)
@@ -87,25 +89,25 @@ void diff_replicas_removed(struct changes *d, struct json_object *now, struct js
     }
 }
 
-static bool replica_options_differ(struct json_object *now, struct json_object *wanted)
+static bool replica_options_differ(struct json_object *current, struct json_object *wanted)
 {
     static const char *const how[] = {"every_ms", "points", "limit", "hours", "address"};
 
     for (size_t i = 0; i < sizeof how / sizeof how[0]; i++) {
-        if (member_differs(now, wanted, how[i])) {
+        if (member_differs(current, wanted, how[i])) {
             return true;
         }
     }
     return false;
 }
 
-static void diff_replica_pause_state(struct changes *d, const char *name, struct json_object *now,
+static void diff_replica_pause_state(struct changes *d, const char *vm_name, struct json_object *current,
                                      struct json_object *wanted)
 {
-    if (member_differs(now, wanted, "paused")) {
-        (void)diff_change(d, '~', "replica", name,
+    if (member_differs(current, wanted, "paused")) {
+        (void)diff_change(d, '~', "replica", vm_name,
                           out_is_null(wanted, "paused") ? "replica resume" : "replica pause",
-                          client_args("vm", name, NULL));
+                          client_args("vm", vm_name, NULL));
     }
 }
 

@@ -120,10 +120,10 @@ static xmlNode *next_interface(xmlNode *n)
 
 /* Pairs the network interfaces of the two domains by position. If only one of a pair has a MAC address,
  * the cluster generated it, so the <mac> is removed from both. */
-static void drop_generated_macs(xmlDoc *x, xmlDoc *y)
+static void drop_generated_macs(xmlDoc *domain_a, xmlDoc *domain_b)
 {
-    xmlNode *dx = xml_child(xmlDocGetRootElement(x), "devices", true),
-            *dy = xml_child(xmlDocGetRootElement(y), "devices", true);
+    xmlNode *dx = xml_child(xmlDocGetRootElement(domain_a), "devices", true),
+            *dy = xml_child(xmlDocGetRootElement(domain_b), "devices", true);
     xmlNode *a = next_interface(dx ? dx->children : NULL), *b = next_interface(dy ? dy->children : NULL);
 
     for (; a != NULL && b != NULL; a = next_interface(a->next), b = next_interface(b->next)) {
@@ -154,9 +154,9 @@ bool config_same_domain(const char *a, const char *b)
             drop_uuid(y);
         }
         drop_generated_macs(x, y);
-        machine_resolve_alias(y, x);
-        firmware_strip_paths(x);
-        firmware_strip_paths(y);
+        machine_resolve_alias_as_in_stored_xml(y, x);
+        firmware_strip_assigned_paths(x);
+        firmware_strip_assigned_paths(y);
         make_tree_namespaces_absolute(xmlDocGetRootElement(x));
         make_tree_namespaces_absolute(xmlDocGetRootElement(y));
         same = xmlC14NDocDumpMemory(x, NULL, XML_C14N_1_0, NULL, 1, &text_x) >= 0 &&

@@ -15,17 +15,17 @@
 
 #define ADDED_MAX 4096 /* bytes reserved for what `vm add` inserts, such as a UUID and MAC addresses */
 
-/* Whether the element's text is only indentation between child elements. `foreign` means that the element
- * is in a non-libvirt XML namespace. There, whitespace without a line break might be significant, so it
- * does not count as indentation. */
-static bool text_is_only_indentation(const xmlNode *element, bool foreign)
+/* Whether the element's text is only indentation between child elements. `in_foreign_namespace` means that
+ * the element is in a non-libvirt XML namespace. There, whitespace without a line break might be significant,
+ * so it does not count as indentation. */
+static bool text_is_only_indentation(const xmlNode *element, bool in_foreign_namespace)
 {
     bool elements = false;
 
     for (const xmlNode *n = element->children; n != NULL; n = n->next) {
         if (n->type == XML_CDATA_SECTION_NODE ||
             (n->type == XML_TEXT_NODE &&
-             (!xmlIsBlankNode(n) || (foreign && xmlStrchr(n->content, '\n') == NULL)))) {
+             (!xmlIsBlankNode(n) || (in_foreign_namespace && xmlStrchr(n->content, '\n') == NULL)))) {
             return false;
         }
         elements = elements || n->type == XML_ELEMENT_NODE;
@@ -34,10 +34,10 @@ static bool text_is_only_indentation(const xmlNode *element, bool foreign)
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): libxml2 limits the depth of a document */
-static void strip_indentation(xmlNode *element, bool foreign)
+static void strip_indentation(xmlNode *element, bool in_foreign_namespace)
 {
-    foreign = foreign || element->ns != NULL;
-    if (!text_is_only_indentation(element, foreign)) {
+    in_foreign_namespace = in_foreign_namespace || element->ns != NULL;
+    if (!text_is_only_indentation(element, in_foreign_namespace)) {
         if (element->children != NULL) { /* an empty text node stops libxml2 from indenting this element */
             (void)xmlAddChild(element, xmlNewDocText(element->doc, X("")));
         }
@@ -49,7 +49,7 @@ static void strip_indentation(xmlNode *element, bool foreign)
             xmlUnlinkNode(n);
             xmlFreeNode(n);
         } else if (n->type == XML_ELEMENT_NODE) {
-            strip_indentation(n, foreign);
+            strip_indentation(n, in_foreign_namespace);
         }
     }
 }
@@ -93,10 +93,10 @@ static void append_xml_escaped_text(struct buf *b, const xmlChar *text, char quo
     }
 }
 
-static void append_qualified_xml_name(struct buf *b, const char *before, const xmlChar *prefix,
+static void append_qualified_xml_name(struct buf *b, const char *leading_text, const xmlChar *prefix,
                                       const xmlChar *name)
 {
-    append_string(b, before);
+    append_string(b, leading_text);
     append_string(b, prefix);
     append_string(b, prefix != NULL && name != NULL ? ":" : "");
     append_string(b, name);

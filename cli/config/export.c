@@ -14,46 +14,47 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-static xmlNode *add_element(xmlNode *parent, const char *element, const char *name, const char *value)
+static xmlNode *add_element(xmlNode *parent, const char *tag, const char *name_attribute,
+                            const char *value_attribute)
 {
-    xmlNode *n = xmlNewChild(parent, NULL, X(element), NULL);
+    xmlNode *n = xmlNewChild(parent, NULL, X(tag), NULL);
 
     if (n == NULL) {
         abort();
     }
-    if (name != NULL) {
-        (void)xmlNewProp(n, X("name"), X(name));
+    if (name_attribute != NULL) {
+        (void)xmlNewProp(n, X("name"), X(name_attribute));
     }
-    if (value != NULL) {
-        (void)xmlNewProp(n, X("value"), X(value));
+    if (value_attribute != NULL) {
+        (void)xmlNewProp(n, X("value"), X(value_attribute));
     }
     return n;
 }
 
-static void add_name_value_elements(xmlNode *parent, const char *element, struct json_object *pairs)
+static void add_name_value_elements(xmlNode *parent, const char *tag, struct json_object *pairs)
 {
     JSON_EACH(pairs, it)
     {
-        (void)add_element(parent, element, json_object_iter_peek_name(&it),
+        (void)add_element(parent, tag, json_object_iter_peek_name(&it),
                           json_object_get_string(json_object_iter_peek_value(&it)));
     }
 }
 
-static void add_element_per_name(xmlNode *parent, const char *element, struct json_object *names)
+static void add_element_per_name(xmlNode *parent, const char *tag, struct json_object *names)
 {
     for (size_t i = 0; i < out_length(names); i++) {
-        (void)add_element(parent, element, text_at(names, i), NULL);
+        (void)add_element(parent, tag, text_at(names, i), NULL);
     }
 }
 
-/* Adds an <agent> element for each OCF agent of a volume. `words` is a flat list in which each agent's
- * name is followed by its KEY=VALUE parameters. */
-static void add_volume_agent_elements(xmlNode *volume, struct json_object *words)
+/* Adds an <agent> element for each OCF agent of a volume. `agents_with_parameters` is a flat list in which
+ * each agent's name is followed by its KEY=VALUE parameters. */
+static void add_volume_agent_elements(xmlNode *volume, struct json_object *agents_with_parameters)
 {
     xmlNode *agent = NULL;
 
-    for (size_t i = 0; i < out_length(words); i++) {
-        const char *word = text_at(words, i);
+    for (size_t i = 0; i < out_length(agents_with_parameters); i++) {
+        const char *word = text_at(agents_with_parameters, i);
         const char *value = strchr(word, '=');
         char key[128];
 
@@ -66,25 +67,25 @@ static void add_volume_agent_elements(xmlNode *volume, struct json_object *words
     }
 }
 
-static void add_attribute(xmlNode *n, struct json_object *o, const char *name)
+static void copy_json_member_to_xml_attribute(xmlNode *element, struct json_object *o, const char *name)
 {
-    if (!out_is_null(o, name) && xmlHasProp(n, X(name)) == NULL) {
-        (void)xmlNewProp(n, X(name), X(out_text(o, name)));
+    if (!out_is_null(o, name) && xmlHasProp(element, X(name)) == NULL) {
+        (void)xmlNewProp(element, X(name), X(out_text(o, name)));
     }
 }
 
-static void export_object_field(xmlNode *n, const struct field *f, struct json_object *o)
+static void export_object_field(xmlNode *element, const struct field *f, struct json_object *config_object)
 {
-    struct json_object *value = out_get(o, field_name(f));
+    struct json_object *value = out_get(config_object, field_name(f));
 
     if (f->element == NULL) {
-        add_attribute(n, o, field_name(f));
+        copy_json_member_to_xml_attribute(element, config_object, field_name(f));
     } else if (f->arg.type == ARG_PAIRS) {
-        add_name_value_elements(n, f->element, value);
+        add_name_value_elements(element, f->element, value);
     } else if (f->arg.type == ARG_TEXTS) {
-        add_volume_agent_elements(n, value);
+        add_volume_agent_elements(element, value);
     } else {
-        add_element_per_name(n, f->element, value);
+        add_element_per_name(element, f->element, value);
     }
 }
 
@@ -105,7 +106,7 @@ static void export_config_section(xmlNode *root, struct json_object *model, cons
                                  part != &config_rules ? json_object_iter_peek_name(&it) : NULL, NULL);
 
         for (const char *at = part->first; at != NULL && list_next(&at, name);) {
-            add_attribute(n, o, name);
+            copy_json_member_to_xml_attribute(n, o, name);
         }
         EACH_FIELD(part->type, f)
         {
@@ -135,7 +136,7 @@ static void export_vm_elements(xmlNode *root, struct json_object *vms)
     }
 }
 
-static void export_import_origin(xmlNode *root, struct json_object *origin)
+static void add_pacemaker_origin_element(xmlNode *root, struct json_object *origin)
 {
     xmlNode *n = add_element(root, "origin", NULL, NULL);
 
@@ -159,7 +160,7 @@ char *config_to_xml(struct json_object *model, const char *cluster)
     (void)xmlNewProp(root, X("version"), X("1"));
     (void)xmlNewProp(root, X("cluster"), X(cluster));
     if (out_get(model, "origin") != NULL) {
-        export_import_origin(root, out_get(model, "origin"));
+        add_pacemaker_origin_element(root, out_get(model, "origin"));
     }
     add_name_value_elements(add_element(root, "options", NULL, NULL), "option", out_get(model, "options"));
     export_config_section(root, model, &config_volumes);

@@ -65,9 +65,9 @@ int config_print_faults(struct cli *c, struct config_file *f)
                                         cli_format("'%.400s' is not a valid configuration", f->path).text);
 }
 
-static bool wanted_config_keeps_all_volumes(struct json_object *now, struct json_object *wanted)
+static bool wanted_config_keeps_all_volumes(struct json_object *current, struct json_object *wanted)
 {
-    JSON_EACH(out_get(now, "volumes"), it)
+    JSON_EACH(out_get(current, "volumes"), it)
     {
         if (out_get(out_get(wanted, "volumes"), json_object_iter_peek_name(&it)) == NULL) {
             return false;

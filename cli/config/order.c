@@ -27,9 +27,10 @@ static void append_vm_after_dependencies(struct order *o, const char *name)
     append_text(o->out, name);
 }
 
-struct json_object *order_sort_vms_by_dependencies(struct json_object *names, struct json_object *after)
+struct json_object *order_sort_vms_by_dependencies(struct json_object *names,
+                                                   struct json_object *start_after_by_vm)
 {
-    struct order o = {json_object_new_object(), after, json_object_new_array()};
+    struct order o = {json_object_new_object(), start_after_by_vm, json_object_new_array()};
 
     for (size_t i = 0; i < out_length(names); i++) {
         put_bool(o.left, text_at(names, i), true);
@@ -38,7 +39,7 @@ struct json_object *order_sort_vms_by_dependencies(struct json_object *names, st
         append_vm_after_dependencies(&o, text_at(names, i));
     }
     json_object_put(names);
-    json_object_put(after);
+    json_object_put(start_after_by_vm);
     json_object_put(o.left);
     return o.out;
 }
@@ -50,17 +51,18 @@ const char *order_after(struct json_object *vm)
     return list != NULL ? list : "";
 }
 
-/* Whether `goal` is reachable from `from` through start_after settings. `been` holds the VMs already
- * visited. */
-static bool depends_on(struct json_object *vms, const char *from, const char *goal, struct json_object *been)
+/* Whether `dependency_name` is reachable from `vm_name` through start_after settings. `visited` holds the VMs
+ * already visited. */
+static bool depends_on(struct json_object *vms, const char *vm_name, const char *dependency_name,
+                       struct json_object *visited)
 {
-    const char *at = order_after(out_get(vms, from));
+    const char *at = order_after(out_get(vms, vm_name));
     char first[NAME_SIZE];
 
-    put_bool(been, from, true);
+    put_bool(visited, vm_name, true);
     while (list_next(&at, first)) {
-        if (strcmp(first, goal) == 0 ||
-            (out_get(been, first) == NULL && depends_on(vms, first, goal, been))) {
+        if (strcmp(first, dependency_name) == 0 ||
+            (out_get(visited, first) == NULL && depends_on(vms, first, dependency_name, visited))) {
             return true;
         }
     }
@@ -92,12 +94,13 @@ bool order_is_invalid(struct json_object *vms, char *why, size_t size)
     return why[0] != '\0';
 }
 
-struct json_object *order_sort_by_listed_start_after(struct json_object *names, struct json_object *vms)
+struct json_object *order_sort_by_listed_start_after(struct json_object *names,
+                                                     struct json_object *vm_list_reply)
 {
     struct json_object *after = json_object_new_object();
 
-    for (size_t i = 0; i < out_length(vms); i++) {
-        struct json_object *vm = json_object_array_get_idx(vms, i);
+    for (size_t i = 0; i < out_length(vm_list_reply); i++) {
+        struct json_object *vm = json_object_array_get_idx(vm_list_reply, i);
 
         if (!out_is_null(vm, "start_after")) {
             put_json(after, out_text(vm, "name"), json_object_get(out_get(vm, "start_after")));

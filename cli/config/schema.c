@@ -44,11 +44,11 @@ static bool has_name(const xmlNode *n, const char *name)
     return xmlStrEqual(n->name, X(name));
 }
 
-/* Returns the text of an element or attribute (borrowed), given its `children` pointer. Returns "" if it
+/* Returns the text of an element or attribute (borrowed), given its `first_child` pointer. Returns "" if it
  * has none. */
-static const char *text_of(const xmlNode *children)
+static const char *text_of(const xmlNode *first_child)
 {
-    return children != NULL && children->content != NULL ? (const char *)children->content : "";
+    return first_child != NULL && first_child->content != NULL ? (const char *)first_child->content : "";
 }
 
 static const char *attribute_value(const xmlNode *n, const char *name)
@@ -58,7 +58,7 @@ static const char *attribute_value(const xmlNode *n, const char *name)
     return a != NULL ? text_of(a->children) : NULL;
 }
 
-static const char *pattern_name_attribute(const xmlNode *pattern)
+static const char *name_of_schema_pattern(const xmlNode *pattern)
 {
     const char *name = attribute_value(pattern, "name");
 
@@ -72,7 +72,7 @@ static xmlNode *resolve_ref(xmlNode *pattern)
         EACH_CHILD(xmlDocGetRootElement(pattern->doc), n)
         {
             if (has_name(n, "define") &&
-                xmlStrEqual(X(pattern_name_attribute(n)), X(pattern_name_attribute(pattern)))) {
+                xmlStrEqual(X(name_of_schema_pattern(n)), X(name_of_schema_pattern(pattern)))) {
                 return n;
             }
         }
@@ -82,22 +82,22 @@ static xmlNode *resolve_ref(xmlNode *pattern)
 
 /* ---- values ---- */
 
-static bool data_pattern_allows(xmlNode *data, const char *value)
+static bool data_pattern_allows_value(xmlNode *relaxng_data_element, const char *value)
 {
-    xmlSchemaType *type =
-        xmlSchemaGetPredefinedType(X(attribute_value(data, "type")), X("http://www.w3.org/2001/XMLSchema"));
+    xmlSchemaType *type = xmlSchemaGetPredefinedType(X(attribute_value(relaxng_data_element, "type")),
+                                                     X("http://www.w3.org/2001/XMLSchema"));
     bool fits = xmlSchemaValidatePredefinedType(type, X(value), NULL) == 0;
 
-    EACH_CHILD(data, param)
+    EACH_CHILD(relaxng_data_element, param)
     {
         const char *bound = text_of(param->children);
 
-        if (xmlStrEqual(X(pattern_name_attribute(param)), X("pattern"))) {
+        if (xmlStrEqual(X(name_of_schema_pattern(param)), X("pattern"))) {
             xmlRegexp *regexp = xmlRegexpCompile(X(bound));
 
             fits = fits && xmlRegexpExec(regexp, X(value)) == 1;
             xmlRegFreeRegexp(regexp);
-        } else if (xmlStrEqual(X(pattern_name_attribute(param)), X("minInclusive"))) {
+        } else if (xmlStrEqual(X(name_of_schema_pattern(param)), X("minInclusive"))) {
             fits = fits && strtoll(value, NULL, 10) >= strtoll(bound, NULL, 10);
         } else {
             fits = fits && strtoll(value, NULL, 10) <= strtoll(bound, NULL, 10);
@@ -121,7 +121,7 @@ static bool pattern_allows(xmlNode *pattern, const char *value, struct json_obje
             append_text(allowed, text);
         }
         return has_name(pattern, "value") ? xmlStrEqual(X(value), X(text))
-                                          : data_pattern_allows(pattern, value);
+                                          : data_pattern_allows_value(pattern, value);
     }
     EACH_CHILD(resolve_ref(pattern), n)
     {
@@ -147,7 +147,7 @@ static struct part *find_allowed_attribute_or_element(struct shape *s, const cha
 {
     for (unsigned i = 0; i < s->n; i++) {
         if (has_name(s->part[i].pattern, kind) &&
-            xmlStrEqual(X(pattern_name_attribute(s->part[i].pattern)), name)) {
+            xmlStrEqual(X(name_of_schema_pattern(s->part[i].pattern)), name)) {
             return &s->part[i];
         }
     }
@@ -164,8 +164,8 @@ static xmlNode *select_alternative(struct shape *s, xmlNode *choice)
     EACH_CHILD(choice, alternative)
     {
         xmlNode *first = has_name(alternative, "group") ? xmlFirstElementChild(alternative) : alternative;
-        const char *value = attribute_value(s->element, pattern_name_attribute(first));
-        struct cli_text name = cli_format("'%s'", pattern_name_attribute(first));
+        const char *value = attribute_value(s->element, name_of_schema_pattern(first));
+        struct cli_text name = cli_format("'%s'", name_of_schema_pattern(first));
 
         if (value != NULL && pattern_allows(first, value, NULL)) {
             return alternative;
@@ -183,48 +183,52 @@ static xmlNode *select_alternative(struct shape *s, xmlNode *choice)
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): the depth is that of the built-in schema */
-static void collect_allowed_content(struct shape *s, xmlNode *pattern, unsigned min, unsigned max)
+static void collect_allowed_content(struct shape *s, xmlNode *pattern, unsigned min_occurrences,
+                                    unsigned max_occurrences)
 {
     xmlNode *chosen = has_name(pattern, "choice") ? select_alternative(s, pattern) : NULL;
 
     if (has_name(pattern, "attribute") || has_name(pattern, "element")) {
         struct part *same =
             has_name(pattern, "element")
-                ? find_allowed_attribute_or_element(s, "element", X(pattern_name_attribute(pattern)))
+                ? find_allowed_attribute_or_element(s, "element", X(name_of_schema_pattern(pattern)))
                 : NULL;
 
         if (same != NULL) {
-            *same = (struct part){same->pattern, same->min + min, UINT_MAX};
+            *same = (struct part){same->pattern, same->min + min_occurrences, UINT_MAX};
         } else if (s->n < PARTS_MAX) {
-            s->part[s->n++] = (struct part){pattern, min, max};
+            s->part[s->n++] = (struct part){pattern, min_occurrences, max_occurrences};
         }
     } else if (chosen != NULL) {
-        collect_allowed_content(s, chosen, min, max);
+        collect_allowed_content(s, chosen, min_occurrences, max_occurrences);
     } else {
-        min = has_name(pattern, "optional") || has_name(pattern, "zeroOrMore") || has_name(pattern, "choice")
-                  ? 0
-                  : min;
-        max = has_name(pattern, "zeroOrMore") || has_name(pattern, "oneOrMore") ? UINT_MAX : max;
+        min_occurrences =
+            has_name(pattern, "optional") || has_name(pattern, "zeroOrMore") || has_name(pattern, "choice")
+                ? 0
+                : min_occurrences;
+        max_occurrences =
+            has_name(pattern, "zeroOrMore") || has_name(pattern, "oneOrMore") ? UINT_MAX : max_occurrences;
         EACH_CHILD(resolve_ref(pattern), n)
         {
-            collect_allowed_content(s, n, min, max);
+            collect_allowed_content(s, n, min_occurrences, max_occurrences);
         }
     }
 }
 
-static void report_unknown_attribute_or_element(struct shape *s, const xmlNode *at, const char *kind,
-                                                const xmlChar *name)
+static void report_unknown_attribute_or_element(struct shape *s, const xmlNode *node_for_line_number,
+                                                const char *kind, const xmlChar *name)
 {
     AUTO_JSON struct json_object *names = json_object_new_array();
 
     for (unsigned i = 0; i < s->n; i++) {
         if (has_name(s->part[i].pattern, kind) &&
-            !out_has(names, pattern_name_attribute(s->part[i].pattern))) {
-            append_text(names, pattern_name_attribute(s->part[i].pattern));
+            !out_has(names, name_of_schema_pattern(s->part[i].pattern))) {
+            append_text(names, name_of_schema_pattern(s->part[i].pattern));
         }
     }
-    config_fault(s->file, xmlGetLineNo(at), "", "%s '%s' is not allowed in this <%s>%s%s", kind, name,
-                 s->element->name, out_length(names) > 0 ? ": expected " : "", join_with_or(names).text);
+    config_fault(s->file, xmlGetLineNo(node_for_line_number), "", "%s '%s' is not allowed in this <%s>%s%s",
+                 kind, name, s->element->name, out_length(names) > 0 ? ": expected " : "",
+                 join_with_or(names).text);
 }
 
 /* ---- explaining errors ---- */
@@ -242,7 +246,7 @@ static void report_attribute_violations(struct shape *s, const xmlAttr *a)
     for (unsigned i = 0; i < s->n; i++) {
         xmlNode *pattern = s->part[i].pattern;
 
-        if (has_name(pattern, "attribute") && xmlStrEqual(X(pattern_name_attribute(pattern)), a->name)) {
+        if (has_name(pattern, "attribute") && xmlStrEqual(X(name_of_schema_pattern(pattern)), a->name)) {
             good = pattern_allows(pattern, value, allowed) || good;
         }
     }
@@ -254,9 +258,9 @@ static void report_attribute_violations(struct shape *s, const xmlAttr *a)
     }
 }
 
-static void report_occurrence_violations(struct shape *s, const struct part *p)
+static void report_missing_or_repeated_part(struct shape *s, const struct part *p)
 {
-    const char *name = pattern_name_attribute(p->pattern);
+    const char *name = name_of_schema_pattern(p->pattern);
     long line = xmlGetLineNo(s->element);
     unsigned count = 0;
 
@@ -297,7 +301,7 @@ static void report_element_violations(struct config_file *f, xmlNode *element, x
         report_attribute_violations(&s, a);
     }
     for (unsigned i = 0; i < s.n; i++) {
-        report_occurrence_violations(&s, &s.part[i]);
+        report_missing_or_repeated_part(&s, &s.part[i]);
     }
     for (xmlNode *n = element->children; n != NULL; n = n->next) {
         const struct part *p =
@@ -309,7 +313,7 @@ static void report_element_violations(struct config_file *f, xmlNode *element, x
             report_unknown_attribute_or_element(&s, n, "element", n->name);
         } else if (p != NULL && last != NULL && p < last) {
             config_fault(f, xmlGetLineNo(n), "", "<%s> must come before <%s>", n->name,
-                         pattern_name_attribute(last->pattern));
+                         name_of_schema_pattern(last->pattern));
         }
         if (p != NULL && !has_name(n, "domain")) { /* the schema does not restrict the content of <domain> */
             report_element_violations(f, n, p->pattern);

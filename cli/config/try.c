@@ -23,7 +23,7 @@ struct attempt {
 
 /* Whether the error merely says that an object does not exist, after the change that adds that object has
  * failed. */
-static bool is_follow_up_error(const struct attempt *a, const struct err *err)
+static bool is_caused_by_earlier_failure(const struct attempt *a, const struct err *err)
 {
     const char *end = strstr(err->msg, "' does not exist");
 
@@ -47,7 +47,7 @@ static bool try_change_on_trial_state(struct attempt *a, struct change *x)
     for (unsigned i = 0; i < all.n; i++) {
         size_t len = strlen(x->refusal);
 
-        if (is_follow_up_error(a, &all.v[i])) {
+        if (is_caused_by_earlier_failure(a, &all.v[i])) {
             continue;
         }
         (void)snprintf(x->refusal + len, sizeof x->refusal - len, "%s%s", len > 0 ? "; " : "", all.v[i].msg);
@@ -97,11 +97,11 @@ static void build_trial_state(struct attempt *a, struct json_object *model, stru
 /* ---- without a cluster ---- */
 
 static void collect_referenced_node_names(struct json_object *names, struct json_object *objects,
-                                          const char *key)
+                                          const char *node_list_key)
 {
     JSON_EACH(objects, it)
     {
-        struct json_object *nodes = out_get(json_object_iter_peek_value(&it), key);
+        struct json_object *nodes = out_get(json_object_iter_peek_value(&it), node_list_key);
 
         for (size_t i = 0; i < out_length(nodes) && out_length(names) <= NODES_MAX; i++) {
             if (!out_has(names, text_at(nodes, i))) {
@@ -147,17 +147,18 @@ void config_try_alone(struct config_file *f)
 
 /* ---- with a cluster ---- */
 
-/* Returns a shallow copy of the configuration `now` without the placement rules that the changes `d`
- * remove. */
-static struct json_object *copy_model_without_removed_rules(struct json_object *now, const struct changes *d)
+/* Returns a shallow copy of the configuration `current_model` without the placement rules that the changes
+ * `d` remove. */
+static struct json_object *copy_model_without_removed_rules(struct json_object *current_model,
+                                                            const struct changes *d)
 {
     struct json_object *model = json_object_new_object(), *rules = json_object_new_object();
 
-    JSON_EACH(now, it)
+    JSON_EACH(current_model, it)
     {
         put_json(model, json_object_iter_peek_name(&it), json_object_get(json_object_iter_peek_value(&it)));
     }
-    JSON_EACH(out_get(now, "rules"), it)
+    JSON_EACH(out_get(current_model, "rules"), it)
     {
         put_json(rules, json_object_iter_peek_name(&it), json_object_get(json_object_iter_peek_value(&it)));
     }
@@ -172,11 +173,11 @@ static struct json_object *copy_model_without_removed_rules(struct json_object *
 
 /* Builds the trial state from the cluster's node list and current configuration. This is needed when the
  * daemon is too old to send a copy of its state, or the state is too large for a reply. */
-static int build_state_from_cluster(struct cli *c, struct attempt *a, struct json_object *now,
-                                    const struct changes *d)
+static int build_trial_state_from_cluster_config(struct cli *c, struct attempt *a,
+                                                 struct json_object *current_model, const struct changes *d)
 {
     AUTO_JSON struct json_object *quorum = NULL, *list = NULL, *names = json_object_new_array();
-    AUTO_JSON struct json_object *model = copy_model_without_removed_rules(now, d);
+    AUTO_JSON struct json_object *model = copy_model_without_removed_rules(current_model, d);
     struct changes existing;
     int rc = query_get(c, "quorum", NULL, &quorum, "read the cluster's feature level");
 
@@ -205,7 +206,7 @@ int config_try(struct cli *c, struct json_object *now, struct changes *d)
     }
     a.real = a.trial != NULL;
     if (!a.real) {
-        rc = build_state_from_cluster(c, &a, now, d);
+        rc = build_trial_state_from_cluster_config(c, &a, now, d);
     }
     if (rc == 0) {
         try_all_changes(&a, d);

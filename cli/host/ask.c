@@ -47,13 +47,13 @@ static int memfd_with_text(const char *text)
     return fd;
 }
 
-static int spawn_host_query_process(struct run *r, const char *const *argv, int in, int out)
+static int spawn_host_query_process(struct run *r, const char *const *argv, int stdin_fd, int stdout_fd)
 {
     posix_spawn_file_actions_t a;
     int rc = posix_spawn_file_actions_init(&a);
 
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, in, STDIN_FILENO);
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, out, STDOUT_FILENO);
+    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, stdin_fd, STDIN_FILENO);
+    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, stdout_fd, STDOUT_FILENO);
     rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, r->err, STDERR_FILENO);
     rc = rc ? rc : posix_spawnp(&r->pid, argv[0], &a, NULL, (char *const *)(uintptr_t)argv, environ);
     (void)posix_spawn_file_actions_destroy(&a);
@@ -270,7 +270,7 @@ int ask_exec_host_program(struct cli *c, const char *action)
     return cli_refuse(c, RC_FAILED, NULL, "cannot run '%s': %s", CLUSTERD_HOST_PROGRAM, strerror(errno));
 }
 
-int ask_node_via_daemon(struct cli *c, const char *action, const char *node)
+int ask_relay_host_action_to_node(struct cli *c, const char *action, const char *node)
 {
     struct json_object *request = json_object_from_fd(STDIN_FILENO), *result = NULL, *answer, *error;
     struct err err = ERR_INIT;

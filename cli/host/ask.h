@@ -34,6 +34,6 @@ bool ask_is_local_host(const char *host);
 int ask_exec_host_program(struct cli *c, const char *action);
 /* Implements `clusterctl _host ACTION NODE`: has clusterd run the program `host` on a node, and prints the
  * reply. */
-int ask_node_via_daemon(struct cli *c, const char *action, const char *node);
+int ask_relay_host_action_to_node(struct cli *c, const char *action, const char *node);
 
 #endif

@@ -47,9 +47,9 @@ static void read_ocf_exit_reason(int fd, char out[TEXT_MAX])
 }
 
 /* Starts the agent, which takes its parameters from the environment. *out receives a pipe with its
- * standard output; its standard error goes to `err`. Returns 0 or errno. */
-static int spawn_agent(const char *path, const char *action, const posix_spawnattr_t *how, int err, int *out,
-                       pid_t *pid)
+ * standard output; its standard error goes to `stderr_fd`. Returns 0 or errno. */
+static int spawn_agent(const char *path, const char *action, const posix_spawnattr_t *spawn_attributes,
+                       int stderr_fd, int *stdout_pipe, pid_t *pid)
 {
     char *const argv[] = {(char *)(uintptr_t)path, (char *)(uintptr_t)action, NULL};
     posix_spawn_file_actions_t actions;
@@ -60,24 +60,26 @@ static int spawn_agent(const char *path, const char *action, const posix_spawnat
     }
     rc = posix_spawn_file_actions_init(&actions);
     rc = rc ? rc : posix_spawn_file_actions_adddup2(&actions, fds[1], STDOUT_FILENO);
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&actions, err, STDERR_FILENO);
+    rc = rc ? rc : posix_spawn_file_actions_adddup2(&actions, stderr_fd, STDERR_FILENO);
     rc = rc ? rc : posix_spawn_file_actions_addclose(&actions, fds[0]);
     rc = rc ? rc : posix_spawn_file_actions_addclose(&actions, fds[1]);
-    rc = rc ? rc : posix_spawn(pid, path, &actions, how, argv, environ);
+    rc = rc ? rc : posix_spawn(pid, path, &actions, spawn_attributes, argv, environ);
     (void)posix_spawn_file_actions_destroy(&actions);
     (void)close(fds[1]);
-    *out = fds[0];
+    *stdout_pipe = fds[0];
     return rc;
 }
 
-static int spawn_agent_with_defaults(const char *path, const char *action, int err, int *out, pid_t *pid)
+static int spawn_agent_in_same_session(const char *path, const char *action, int stderr_fd, int *stdout_pipe,
+                                       pid_t *pid)
 {
-    return spawn_agent(path, action, NULL, err, out, pid);
+    return spawn_agent(path, action, NULL, stderr_fd, stdout_pipe, pid);
 }
 
-static int report_dump_failure(struct cli *c, int status, const char *node, const char *vm, const char *why)
+static int report_domain_xml_read_failure(struct cli *c, int wait_status, const char *node, const char *vm,
+                                          const char *why)
 {
-    int code = WIFEXITED(status) ? WEXITSTATUS(status) : 1;
+    int code = WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : 1;
 
     return cli_refuse(c,
                       code == NO_SUCH_VM        ? RC_NOT_FOUND
@@ -92,43 +94,44 @@ static int report_dump_failure(struct cli *c, int status, const char *node, cons
 
 /* Checks the exit status and output of the agent's action `dump`, which prints a VM's domain XML. Returns
  * 0, or the code of the printed error. */
-static int check_dump_result(struct cli *c, int status, const char *xml, size_t len, const char *node,
-                             const char *vm, size_t max, int err)
+static int check_domain_xml_from_agent(struct cli *c, int wait_status, const char *xml, size_t len,
+                                       const char *node, const char *vm, size_t max_xml_len, int stderr_fd)
 {
     char why[TEXT_MAX];
 
-    if (xml != NULL && len > max) {
+    if (xml != NULL && len > max_xml_len) {
         return cli_refuse(c, RC_BAD_INPUT, NULL, "the domain XML of VM '%s' is larger than the limit of %s",
-                          vm, size_text(max).text);
+                          vm, size_text(max_xml_len).text);
     }
-    if (xml == NULL || status != 0) {
-        read_ocf_exit_reason(err, why);
-        return report_dump_failure(c, status, node, vm, out_clean(why));
+    if (xml == NULL || wait_status != 0) {
+        read_ocf_exit_reason(stderr_fd, why);
+        return report_domain_xml_read_failure(c, wait_status, node, vm, out_clean(why));
     }
     return 0;
 }
 
-static int dump_domain_xml_via_agent(struct cli *c, struct json_object *how, const char *node, const char *vm,
-                                     size_t max, char **xml, size_t *len)
+static int dump_domain_xml_via_agent(struct cli *c, struct json_object *uri_and_agent, const char *node,
+                                     const char *vm, size_t max_xml_len, char **xml, size_t *len)
 {
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = 0, rc;
     pid_t pid = 0;
 
-    if (err < 0 || setenv("OCF_RESKEY_hypervisor", out_text(how, "uri"), 1) != 0 ||
+    if (err < 0 || setenv("OCF_RESKEY_hypervisor", out_text(uri_and_agent, "uri"), 1) != 0 ||
         setenv("OCF_RESKEY_domain", vm, 1) != 0 ||
         setenv("OCF_RESKEY_CRM_meta_timeout", DEADLINE_MS, 1) != 0) {
         rc = errno;
     } else {
-        rc = spawn_agent_with_defaults(out_text(how, "agent"), "dump", err, &out, &pid);
+        rc = spawn_agent_in_same_session(out_text(uri_and_agent, "agent"), "dump", err, &out, &pid);
     }
     if (rc != 0) {
-        rc = cli_refuse(c, RC_FAILED, NULL, "cannot run '%s': %s", out_text(how, "agent"), strerror(rc));
+        rc = cli_refuse(c, RC_FAILED, NULL, "cannot run '%s': %s", out_text(uri_and_agent, "agent"),
+                        strerror(rc));
     } else {
-        *xml = read_all(out, max, len);
+        *xml = read_all(out, max_xml_len, len);
         (void)close(out); /* stops an agent whose output exceeds the limit */
         out = -1;
         (void)waitpid(pid, &status, 0);
-        rc = check_dump_result(c, status, *xml, *len, node, vm, max, err);
+        rc = check_domain_xml_from_agent(c, status, *xml, *len, node, vm, max_xml_len, err);
     }
     if (out >= 0) {
         (void)close(out);
@@ -139,32 +142,32 @@ static int dump_domain_xml_via_agent(struct cli *c, struct json_object *how, con
     return rc;
 }
 
-bool libvirt_is_uri(const char *from)
+bool libvirt_is_uri(const char *node_or_uri)
 {
-    return strstr(from, "://") != NULL;
+    return strstr(node_or_uri, "://") != NULL;
 }
 
-/* Has the agent find a URI that reaches the node's libvirt, and stores it as "uri" in `how`. The agent
- * tries URIs built from the node's addresses, and the "uri" already in `how`, which works with all
- * clusterd versions. */
-static int choose_reachable_libvirt_uri(struct cli *c, struct json_object *how, const char *node)
+/* Has the agent find a URI that reaches the node's libvirt, and stores it as "uri" in `uri_and_agent`. The
+ * agent tries URIs built from the node's addresses, and the "uri" already in `uri_and_agent`, which works
+ * with all clusterd versions. */
+static int choose_reachable_libvirt_uri(struct cli *c, struct json_object *uri_and_agent, const char *node)
 {
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = -1;
     char *uri = NULL, why[TEXT_MAX] = "cannot run clusterd's VM resource agent";
     pid_t pid = 0;
     size_t len = 0;
 
-    if (err >= 0 && setenv("OCF_RESKEY_hypervisor", out_text(how, "uri"), 1) == 0 &&
-        setenv("OCF_RESKEY_node_addresses", out_text(how, "addresses"), 1) == 0 &&
+    if (err >= 0 && setenv("OCF_RESKEY_hypervisor", out_text(uri_and_agent, "uri"), 1) == 0 &&
+        setenv("OCF_RESKEY_node_addresses", out_text(uri_and_agent, "addresses"), 1) == 0 &&
         setenv("OCF_RESKEY_CRM_meta_timeout", REACH_MS, 1) == 0 &&
-        spawn_agent_with_defaults(out_text(how, "agent"), "reach", err, &out, &pid) == 0) {
+        spawn_agent_in_same_session(out_text(uri_and_agent, "agent"), "reach", err, &out, &pid) == 0) {
         uri = read_all(out, URI_MAX, &len);
         (void)waitpid(pid, &status, 0);
         read_ocf_exit_reason(err, why);
     }
     if (status == 0 && uri != NULL) {
         uri[strcspn(uri, "\n")] = '\0';
-        put_text(how, "uri", uri);
+        put_text(uri_and_agent, "uri", uri);
     }
     free(uri);
     if (out >= 0) {
@@ -178,30 +181,30 @@ static int choose_reachable_libvirt_uri(struct cli *c, struct json_object *how, 
                                     "cannot connect to libvirt on node '%s': %s", node, out_clean(why));
 }
 
-int libvirt_find_uri(struct cli *c, const char *node, struct json_object **how)
+int libvirt_find_uri(struct cli *c, const char *node, struct json_object **uri_and_agent)
 {
-    int rc =
-        query_get(c, "node libvirt", client_args("node", node, NULL), how, "look up the node's libvirt URI");
+    int rc = query_get(c, "node libvirt", client_args("node", node, NULL), uri_and_agent,
+                       "look up the node's libvirt URI");
 
-    if (rc == 0 && json_object_object_get(*how, "addresses") != NULL) {
-        rc = choose_reachable_libvirt_uri(c, *how, node);
+    if (rc == 0 && json_object_object_get(*uri_and_agent, "addresses") != NULL) {
+        rc = choose_reachable_libvirt_uri(c, *uri_and_agent, node);
     }
     return rc;
 }
 
-int libvirt_dump_domain_xml(struct cli *c, const char *node, const char *vm, size_t max, char **xml,
-                            size_t *len)
+int libvirt_dump_domain_xml(struct cli *c, const char *node_or_uri, const char *vm, size_t max_xml_len,
+                            char **xml, size_t *len)
 {
-    bool uri = libvirt_is_uri(node);
+    bool uri = libvirt_is_uri(node_or_uri);
     AUTO_JSON struct json_object *how = NULL;
-    int rc = libvirt_find_uri(c, uri ? NULL : node, &how);
+    int rc = libvirt_find_uri(c, uri ? NULL : node_or_uri, &how);
 
     if (rc == 0 && uri) {
-        put_text(how, "uri", node);
+        put_text(how, "uri", node_or_uri);
     }
     *xml = NULL;
     *len = 0;
-    rc = rc != 0 ? rc : dump_domain_xml_via_agent(c, how, node, vm, max, xml, len);
+    rc = rc != 0 ? rc : dump_domain_xml_via_agent(c, how, node_or_uri, vm, max_xml_len, xml, len);
     if (rc != 0) {
         free(*xml);
         *xml = NULL;
@@ -210,8 +213,8 @@ int libvirt_dump_domain_xml(struct cli *c, const char *node, const char *vm, siz
 }
 
 /* Parses the output of the agent's action `discard`, which deletes an imported VM's old disks. Returns a
- * line for each disk that was not deleted, and copies the libvirt host's UUID to `host`. */
-static char *parse_discard_output(char *text, char host[40])
+ * line for each disk that was not deleted, and copies the libvirt host's UUID to `host_uuid`. */
+static char *parse_disk_deletion_output(char *text, char host_uuid[40])
 {
     size_t size = strlen(text) + 1, len = 0;
     char *rest = NULL, *kept = calloc(1, size);
@@ -221,21 +224,23 @@ static char *parse_discard_output(char *text, char host[40])
         if (strncmp(line, "kept: ", 6) == 0) {
             len += (size_t)snprintf(kept + len, size - len, "%s\n", line + 6);
         } else if (strncmp(line, "host: ", 6) == 0) {
-            (void)snprintf(host, 40, "%s", line + 6);
+            (void)snprintf(host_uuid, 40, "%s", line + 6);
         }
     }
     return kept;
 }
 
-static bool set_discard_parameters(const char *uri, const char *uuid, const char *disks, const char *host)
+static bool set_agent_env_for_disk_deletion(const char *uri, const char *vm_uuid, const char *disk_paths,
+                                            const char *host_uuid)
 {
-    return setenv("OCF_RESKEY_remote_uri", uri, 1) == 0 && setenv("OCF_RESKEY_uuid", uuid, 1) == 0 &&
-           setenv("OCF_RESKEY_old_disks", disks, 1) == 0 && setenv("OCF_RESKEY_remote_host", host, 1) == 0 &&
+    return setenv("OCF_RESKEY_remote_uri", uri, 1) == 0 && setenv("OCF_RESKEY_uuid", vm_uuid, 1) == 0 &&
+           setenv("OCF_RESKEY_old_disks", disk_paths, 1) == 0 &&
+           setenv("OCF_RESKEY_remote_host", host_uuid, 1) == 0 &&
            setenv("OCF_RESKEY_CRM_meta_timeout", DISCARD_MS, 1) == 0;
 }
 
-bool libvirt_delete_old_disks(struct cli *c, const char *uri, const char *uuid, const char *disks,
-                              char host[40], char **kept)
+bool libvirt_delete_old_disks(struct cli *c, const char *uri, const char *vm_uuid, const char *disk_paths,
+                              char host_uuid[40], char **kept_disks_or_error)
 {
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = -1;
     AUTO_JSON struct json_object *how = NULL;
@@ -245,13 +250,14 @@ bool libvirt_delete_old_disks(struct cli *c, const char *uri, const char *uuid, 
     size_t len = 0;
 
     if (err >= 0 && client_call(c, "node libvirt", client_args("node", NULL, NULL), &how, &e) == 0 &&
-        set_discard_parameters(uri, uuid, disks, host) &&
-        spawn_agent_with_defaults(out_text(how, "agent"), "discard", err, &out, &pid) == 0) {
+        set_agent_env_for_disk_deletion(uri, vm_uuid, disk_paths, host_uuid) &&
+        spawn_agent_in_same_session(out_text(how, "agent"), "discard", err, &out, &pid) == 0) {
         text = read_all(out, KEPT_MAX, &len);
         (void)waitpid(pid, &status, 0);
         read_ocf_exit_reason(err, why);
     }
-    *kept = status == 0 && text != NULL ? parse_discard_output(text, host) : strdup(why);
+    *kept_disks_or_error =
+        status == 0 && text != NULL ? parse_disk_deletion_output(text, host_uuid) : strdup(why);
     free(text);
     if (out >= 0) {
         (void)close(out);
@@ -264,31 +270,33 @@ bool libvirt_delete_old_disks(struct cli *c, const char *uri, const char *uuid, 
 
 /* Passes a text to the agent: puts it in a memfd, and sets the environment variable to that file's path.
  * Returns the descriptor, or -1. */
-static int pass_text_as_file(const char *variable, const char *text)
+static int pass_text_as_file(const char *env_variable, const char *text)
 {
-    int fd = memfd_create(variable, 0);
+    int fd = memfd_create(env_variable, 0);
     char path[40];
 
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
     if (fd >= 0 &&
-        (write(fd, text, strlen(text)) != (ssize_t)strlen(text) || setenv(variable, path, 1) != 0)) {
+        (write(fd, text, strlen(text)) != (ssize_t)strlen(text) || setenv(env_variable, path, 1) != 0)) {
         (void)close(fd);
         return -1;
     }
     return fd;
 }
 
-static bool set_image_check_parameters(const char *mode, bool sealed)
+static bool set_agent_env_for_image_check(const char *mode, bool require_same_mtime)
 {
     return setenv("OCF_RESKEY_image_check", mode, 1) == 0 &&
-           setenv("OCF_RESKEY_images_sealed", sealed ? "1" : "0", 1) == 0 &&
+           setenv("OCF_RESKEY_images_sealed", require_same_mtime ? "1" : "0", 1) == 0 &&
            setenv("OCF_RESKEY_CRM_meta_timeout", DEADLINE_MS, 1) == 0;
 }
 
-char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, const char *images, bool sealed)
+char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, const char *recorded_image_list,
+                           bool require_same_mtime)
 {
-    int fd[] = {memfd_create("reason", MFD_CLOEXEC), pass_text_as_file("OCF_RESKEY_config", xml),
-                pass_text_as_file("OCF_RESKEY_images", images != NULL ? images : ""), -1};
+    int fd[] = {
+        memfd_create("reason", MFD_CLOEXEC), pass_text_as_file("OCF_RESKEY_config", xml),
+        pass_text_as_file("OCF_RESKEY_images", recorded_image_list != NULL ? recorded_image_list : ""), -1};
     AUTO_JSON struct json_object *how = NULL;
     struct err e = ERR_INIT;
     char *text = NULL;
@@ -298,8 +306,8 @@ char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, con
     bool prepared = fd[0] >= 0 && fd[1] >= 0 && fd[2] >= 0;
 
     if (prepared && client_call(c, "node libvirt", client_args("node", NULL, NULL), &how, &e) == 0 &&
-        set_image_check_parameters(mode, sealed) &&
-        spawn_agent_with_defaults(out_text(how, "agent"), "images", fd[0], &fd[3], &pid) == 0) {
+        set_agent_env_for_image_check(mode, require_same_mtime) &&
+        spawn_agent_in_same_session(out_text(how, "agent"), "images", fd[0], &fd[3], &pid) == 0) {
         text = read_all(fd[3], KEPT_MAX, &len);
         (void)close(fd[3]); /* stops an agent whose output exceeds the limit */
         fd[3] = -1;
@@ -339,7 +347,7 @@ static void print_copy_progress(struct cli *c, int fd)
     (void)(in != NULL ? fclose(in) : close(fd));
 }
 
-static int pass_lines_as_file(const char *variable, struct json_object *lines)
+static int pass_lines_as_file(const char *env_variable, struct json_object *lines)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
@@ -348,29 +356,30 @@ static int pass_lines_as_file(const char *variable, struct json_object *lines)
         buf_raw(&b, "\n", 1);
     }
     buf_u8(&b, 0);
-    return b.failed ? -1 : pass_text_as_file(variable, (const char *)b.data);
+    return b.failed ? -1 : pass_text_as_file(env_variable, (const char *)b.data);
 }
 
-static bool set_relocate_parameters(const char *uri, int64_t limit)
+static bool set_agent_env_for_disk_move(const char *uri, int64_t max_bytes_per_s)
 {
     return setenv("OCF_RESKEY_hypervisor", uri, 1) == 0 &&
-           setenv("OCF_RESKEY_limit", cli_format("%" PRId64, limit).text, 1) == 0 &&
+           setenv("OCF_RESKEY_limit", cli_format("%" PRId64, max_bytes_per_s).text, 1) == 0 &&
            unsetenv("OCF_RESKEY_CRM_meta_timeout") == 0;
 }
 
-int libvirt_move_local_vm_disks(struct cli *c, const char *xml, struct json_object *paths, int64_t limit)
+int libvirt_move_disks_of_unmanaged_vm(struct cli *c, const char *xml, struct json_object *old_and_new_paths,
+                                       int64_t max_bytes_per_s)
 {
     AUTO_CLOSE int err = memfd_create("reason", MFD_CLOEXEC),
                    config = pass_text_as_file("OCF_RESKEY_config", xml),
-                   list = pass_lines_as_file("OCF_RESKEY_paths", paths);
+                   list = pass_lines_as_file("OCF_RESKEY_paths", old_and_new_paths);
     AUTO_JSON struct json_object *how = NULL;
     char why[TEXT_MAX] = "cannot run clusterd's VM resource agent";
     int rc = libvirt_find_uri(c, NULL, &how), out = -1, status = -1;
     pid_t pid = 0;
     bool prepared = rc == 0 && err >= 0 && config >= 0 && list >= 0;
 
-    if (prepared && set_relocate_parameters(out_text(how, "uri"), limit) &&
-        spawn_agent_with_defaults(out_text(how, "agent"), "relocate", err, &out, &pid) == 0) {
+    if (prepared && set_agent_env_for_disk_move(out_text(how, "uri"), max_bytes_per_s) &&
+        spawn_agent_in_same_session(out_text(how, "agent"), "relocate", err, &out, &pid) == 0) {
         print_copy_progress(c, out);
         (void)waitpid(pid, &status, 0);
         read_ocf_exit_reason(err, why);
@@ -414,19 +423,20 @@ static bool set_or_unset_agent_environment(struct json_object *params, bool set)
 
 /* Starts the agent in its own process session (setsid). Otherwise Ctrl-C would also kill the agent's ssh
  * processes, which it still needs in order to undo its work. */
-static int start_agent_in_new_session(const struct libvirt_run *run, int err, int *out, pid_t *pid)
+static int start_agent_in_new_session(const struct libvirt_run *run, int stderr_fd, int *stdout_pipe,
+                                      pid_t *pid)
 {
     AUTO_CLOSE int config = run->config != NULL ? pass_text_as_file("OCF_RESKEY_config", run->config) : -1;
     posix_spawnattr_t how;
     int rc = posix_spawnattr_init(&how);
 
     rc = rc != 0 ? rc : posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSID);
-    if (rc == 0 && (err < 0 || (run->config != NULL && config < 0) ||
+    if (rc == 0 && (stderr_fd < 0 || (run->config != NULL && config < 0) ||
                     !set_or_unset_agent_environment(run->params, true) ||
                     unsetenv("OCF_RESKEY_CRM_meta_timeout") != 0)) {
         rc = errno;
     }
-    rc = rc != 0 ? rc : spawn_agent(run->agent, run->action, &how, err, out, pid);
+    rc = rc != 0 ? rc : spawn_agent(run->agent, run->action, &how, stderr_fd, stdout_pipe, pid);
     (void)posix_spawnattr_destroy(&how);
     (void)set_or_unset_agent_environment(run->params, false);
     (void)unsetenv("OCF_RESKEY_config");

@@ -5,39 +5,41 @@
 #include "cli.h"
 
 /* Whether the value of the option --from is the libvirt URI of an external host, rather than a node name. */
-bool libvirt_is_uri(const char *from);
+bool libvirt_is_uri(const char *node_or_uri);
 
 /* Finds out how to reach a node's libvirt from this host; a NULL node means this host. Sets *how to a JSON
  * object, owned by the caller, with the libvirt "uri" and the path of the VM "agent". Returns 0, or the
  * code of the printed error. */
-int libvirt_find_uri(struct cli *c, const char *node, struct json_object **how);
+int libvirt_find_uri(struct cli *c, const char *node, struct json_object **uri_and_agent);
 
-/* Reads the XML of a running or stopped VM from the libvirt of `node`, which is a node name or a URI. *xml
- * is NUL-terminated, at most `max` bytes long and owned by the caller. Never display it, because it
- * contains the VM's console passwords. Returns 0, or the code of the printed error. */
-int libvirt_dump_domain_xml(struct cli *c, const char *node, const char *vm, size_t max, char **xml,
-                            size_t *len);
+/* Reads the XML of a running or stopped VM from the libvirt of `node_or_uri`, which is a node name or a URI.
+ * *xml is NUL-terminated, at most `max_xml_len` bytes long and owned by the caller. Never display it, because
+ * it contains the VM's console passwords. Returns 0, or the code of the printed error. */
+int libvirt_dump_domain_xml(struct cli *c, const char *node_or_uri, const char *vm, size_t max_xml_len,
+                            char **xml, size_t *len);
 
 /*
- * Deletes the old disks that an imported VM left on the libvirt host `uri`. `disks` has one path per line.
- * With empty `disks`, deletes nothing and only stores that host's UUID in `host`. Pass this UUID to the
- * later call that deletes.
- * On success, returns true, and *kept has a line "PATH: REASON" for each disk that was not deleted. On
- * failure, returns false, and *kept is the reason. The caller frees *kept, which may be NULL.
+ * Deletes the old disks that an imported VM left on the libvirt host `uri`. `disk_paths` has one path per
+ * line. With empty `disk_paths`, deletes nothing and only stores that host's UUID in `host_uuid`. Pass this
+ * UUID to the later call that deletes. On success, returns true, and *kept has a line "PATH: REASON" for each
+ * disk that was not deleted. On failure, returns false, and *kept is the reason. The caller frees *kept,
+ * which may be NULL.
  */
-bool libvirt_delete_old_disks(struct cli *c, const char *uri, const char *uuid, const char *disks,
-                              char host[40], char **kept);
+bool libvirt_delete_old_disks(struct cli *c, const char *uri, const char *vm_uuid, const char *disk_paths,
+                              char host_uuid[40], char **kept_disks_or_error);
 /* Has the agent detect replaced or outdated disk images of the domain `xml`, by comparing them with their
- * recorded state in `images` (common/image_list.h). `mode` is the agent's parameter image_check. With
- * `sealed`, any change of a modification time counts, not only an older time. Returns the agent's output,
- * owned by the caller, or NULL on failure. */
-char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, const char *images, bool sealed);
+ * recorded state in `recorded_image_list` (common/image_list.h). `mode` is the agent's parameter image_check.
+ * With `require_same_mtime`, any change of a modification time counts, not only an older time. Returns the
+ * agent's output, owned by the caller, or NULL on failure. */
+char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, const char *recorded_image_list,
+                           bool require_same_mtime);
 /*
  * Has the agent move the disks of a VM that only this host's libvirt manages, and prints the progress.
- * `paths` lists each disk's old and new path. limit: bytes per second, or 0. Returns 0, or the code of the
- * printed error.
+ * `old_and_new_paths` lists each disk's old and new path. limit: bytes per second, or 0. Returns 0, or the
+ * code of the printed error.
  */
-int libvirt_move_local_vm_disks(struct cli *c, const char *xml, struct json_object *paths, int64_t limit);
+int libvirt_move_disks_of_unmanaged_vm(struct cli *c, const char *xml, struct json_object *old_and_new_paths,
+                                       int64_t max_bytes_per_s);
 
 /* Describes one run of an agent action that prints its result as a line "report: JSON". */
 struct libvirt_run {

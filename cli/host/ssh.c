@@ -77,23 +77,23 @@ unsigned ssh_build_base_argv(const char *host, const char *argv[SSH_ARGS])
 
 /* Starts an SSH master connection. ssh exits with 0 after the login, and leaves a background process that
  * exits after ten idle minutes. Returns 0 or errno. */
-static int start_login(struct login *l, const char *host, bool typing)
+static int start_login(struct login *l, const char *host, bool interactive)
 {
     const char *argv[SSH_ARGS + 8];
     posix_spawn_file_actions_t a;
     unsigned n = ssh_build_base_argv(host, argv);
     int rc = posix_spawn_file_actions_init(&a);
 
-    argv[n++] = typing ? "-oBatchMode=no" : "-oBatchMode=yes";
+    argv[n++] = interactive ? "-oBatchMode=no" : "-oBatchMode=yes";
     argv[n++] = "-oControlMaster=yes";
     argv[n++] = "-oControlPersist=600";
     argv[n++] = "-fN";
     argv[n++] = "--";
     argv[n++] = host;
     argv[n] = NULL;
-    l->said = typing ? -1 : memfd_create("said", MFD_CLOEXEC);
+    l->said = interactive ? -1 : memfd_create("said", MFD_CLOEXEC);
     rc = rc != 0 ? rc : posix_spawn_file_actions_addopen(&a, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-    if (!typing) {
+    if (!interactive) {
         rc = rc != 0 ? rc : posix_spawn_file_actions_addopen(&a, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
         rc = rc != 0 ? rc : posix_spawn_file_actions_adddup2(&a, l->said, STDERR_FILENO);
     }
@@ -103,13 +103,13 @@ static int start_login(struct login *l, const char *host, bool typing)
 }
 
 /* Waits for the login. RC_DENIED in `err` means that an interactive login might succeed. */
-static void finish_login(struct login *l, const char *host, int64_t until, struct err *err)
+static void finish_login(struct login *l, const char *host, int64_t deadline_ms, struct err *err)
 {
     char why[320];
     int status = 0;
     pid_t ended;
 
-    while ((ended = waitpid(l->pid, &status, WNOHANG)) == 0 && client_now_ms() < until) {
+    while ((ended = waitpid(l->pid, &status, WNOHANG)) == 0 && client_now_ms() < deadline_ms) {
         (void)poll(NULL, 0, POLL_MS);
     }
     if (ended == 0) {
@@ -145,7 +145,7 @@ static bool has_terminal(void)
     return fd >= 0;
 }
 
-void ssh_login(const char *const *host, unsigned n, struct err *err)
+void ssh_login(const char *const *hosts, unsigned n, struct err *error_per_host)
 {
     struct login *l = calloc(n, sizeof *l);
     int64_t until = client_now_ms() + LOGIN_MS;
@@ -153,22 +153,23 @@ void ssh_login(const char *const *host, unsigned n, struct err *err)
 
     for (unsigned i = 0; i < n; i++) {
         if (l == NULL) {
-            (void)err_set(&err[i], RC_NO_MEMORY, "out of memory");
+            (void)err_set(&error_per_host[i], RC_NO_MEMORY, "out of memory");
         } else if (opened + n > HOSTS_MAX) {
-            (void)err_set(&err[i], RC_REFUSED, "one command can open at most %d SSH connections", HOSTS_MAX);
-        } else if (!is_ssh_connection_open(host[i]) && make_socket_directory(&err[i]) &&
-                   (rc = start_login(&l[i], host[i], false)) != 0) {
-            (void)err_set(&err[i], RC_FAILED, "cannot run 'ssh': %s", strerror(rc));
+            (void)err_set(&error_per_host[i], RC_REFUSED, "one command can open at most %d SSH connections",
+                          HOSTS_MAX);
+        } else if (!is_ssh_connection_open(hosts[i]) && make_socket_directory(&error_per_host[i]) &&
+                   (rc = start_login(&l[i], hosts[i], false)) != 0) {
+            (void)err_set(&error_per_host[i], RC_FAILED, "cannot run 'ssh': %s", strerror(rc));
         }
     }
     for (unsigned i = 0; l != NULL && i < n; i++) {
         if (l[i].pid > 0) {
-            finish_login(&l[i], host[i], until, &err[i]);
+            finish_login(&l[i], hosts[i], until, &error_per_host[i]);
         }
     }
     for (unsigned i = 0; l != NULL && i < n; i++) {
-        if (err[i].rc == RC_DENIED && has_terminal() && start_login(&l[i], host[i], true) == 0) {
-            finish_login(&l[i], host[i], client_now_ms() + TYPING_MS, &err[i]);
+        if (error_per_host[i].rc == RC_DENIED && has_terminal() && start_login(&l[i], hosts[i], true) == 0) {
+            finish_login(&l[i], hosts[i], client_now_ms() + TYPING_MS, &error_per_host[i]);
         }
     }
     free(l);

@@ -13,7 +13,7 @@
 /* Logs in to those of the n hosts that have no connection yet, as root unless the host is USER@HOST.
  * Logins without a prompt run in parallel; the others then prompt on the terminal one at a time. err[i] is
  * set if host i fails. */
-void ssh_login(const char *const *host, unsigned n, struct err *err);
+void ssh_login(const char *const *hosts, unsigned n, struct err *error_per_host);
 /* Fills argv with the ssh command line up to, but excluding, the host. Returns the number of words. */
 unsigned ssh_build_base_argv(const char *host, const char *argv[SSH_ARGS]);
 /* Closes all connections. Also runs automatically when clusterctl exits. */

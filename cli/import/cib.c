@@ -50,14 +50,14 @@ GHashTable *cib_table(void)
     return g_hash_table_new_full(g_str_hash, g_str_equal, free, free);
 }
 
-void cib_read_attribute_sets(struct cib *c, const xmlNode *parent, const char *name,
-                             const pe_rule_eval_data_t *with, GHashTable *table)
+void cib_read_attribute_sets(struct cib *c, const xmlNode *parent, const char *set_tag,
+                             const pe_rule_eval_data_t *rule_context, GHashTable *table)
 {
-    pe_rule_eval_data_t data = with != NULL ? *with : (pe_rule_eval_data_t){.now = NULL};
+    pe_rule_eval_data_t data = rule_context != NULL ? *rule_context : (pe_rule_eval_data_t){.now = NULL};
 
     data.now = c->now;
     if (parent != NULL) {
-        pe_eval_nvpairs(c->root, parent, name, &data, table, "cib-bootstrap-options", FALSE, NULL);
+        pe_eval_nvpairs(c->root, parent, set_tag, &data, table, "cib-bootstrap-options", FALSE, NULL);
     }
 }
 

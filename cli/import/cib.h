@@ -76,11 +76,11 @@ xmlNode *cib_next_sibling_of_same_name(const xmlNode *n);
 
 /* Returns an empty hash table that owns its keys and values. */
 GHashTable *cib_table(void);
-/* Adds to `table` the name/value pairs from the parent's child elements called `name`, such as
- * <meta_attributes>. Keeps keys that the table already has. `with` is the context for evaluating Pacemaker
- * rules in those elements, or NULL. */
-void cib_read_attribute_sets(struct cib *c, const xmlNode *parent, const char *name,
-                             const pe_rule_eval_data_t *with, GHashTable *table);
+/* Adds to `table` the name/value pairs from the parent's child elements called `set_tag`, such as
+ * <meta_attributes>. Keeps keys that the table already has. `rule_context` is the context for evaluating
+ * Pacemaker rules in those elements, or NULL. */
+void cib_read_attribute_sets(struct cib *c, const xmlNode *parent, const char *set_tag,
+                             const pe_rule_eval_data_t *rule_context, GHashTable *table);
 /* Evaluates a Pacemaker rule. `attributes` and `match` may be NULL. */
 bool cib_rule_passes(struct cib *c, xmlNode *rule, GHashTable *attributes, struct cib_match *match);
 unsigned cib_interval_ms(const char *text);

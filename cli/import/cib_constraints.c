@@ -9,17 +9,17 @@
 
 #define SCORE_INFINITY 1000000
 
-static struct json_object *list_member_resources(struct cib *c, const char *id)
+static struct json_object *list_member_resources(struct cib *c, const char *resource_or_group_id)
 {
     struct json_object *list = json_object_new_array();
 
-    cib_collect_member_resources(c, id, list);
+    cib_collect_member_resources(c, resource_or_group_id, list);
     return list;
 }
 
-static void append_to_output_section(struct cib *c, const char *part, struct json_object *o)
+static void append_to_output_section(struct cib *c, const char *section_name, struct json_object *o)
 {
-    append_json(json_object_object_get(c->facts, part), o);
+    append_json(json_object_object_get(c->facts, section_name), o);
 }
 
 static bool is_false(const char *value)
@@ -45,17 +45,17 @@ static void add_to_node_score(struct json_object *scores, const char *node, int 
     put_json(scores, node, json_object_new_int((int)sum));
 }
 
-/* Returns the text with %0 to %9 replaced by the submatches of `re`, which may be NULL. Free the result
+/* Returns the text with %0 to %9 replaced by the submatches of `match`, which may be NULL. Free the result
  * with g_free(). */
-static char *expand_regex_submatches(const char *text, const struct cib_match *re)
+static char *expand_regex_submatches(const char *text, const struct cib_match *match)
 {
     GString *out = g_string_new("");
 
     for (; *text != '\0'; text++) {
-        if (re != NULL && text[0] == '%' && g_ascii_isdigit(text[1])) {
-            const regmatch_t *part = &re->part[*++text - '0'];
+        if (match != NULL && text[0] == '%' && g_ascii_isdigit(text[1])) {
+            const regmatch_t *part = &match->part[*++text - '0'];
 
-            (void)g_string_append_len(out, re->id + MAX(part->rm_so, 0), part->rm_eo - part->rm_so);
+            (void)g_string_append_len(out, match->id + MAX(part->rm_so, 0), part->rm_eo - part->rm_so);
         } else {
             (void)g_string_append_c(out, *text);
         }
@@ -65,17 +65,17 @@ static char *expand_regex_submatches(const char *text, const struct cib_match *r
 
 /* Adds a score to each node that matches the rule: the rule's own score, or the value of the node's
  * score-attribute. */
-static void score_nodes_matching_rule(struct cib *c, xmlNode *rule, struct cib_match *re,
+static void score_nodes_matching_rule(struct cib *c, xmlNode *rule, struct cib_match *pattern_match,
                                       struct json_object *scores)
 {
     const char *score = cib_attribute(rule, "score"), *attribute = cib_attribute(rule, "score-attribute");
-    char *expanded = attribute != NULL ? expand_regex_submatches(attribute, re) : NULL;
+    char *expanded = attribute != NULL ? expand_regex_submatches(attribute, pattern_match) : NULL;
 
     for (GList *i = c->nodes; i != NULL; i = i->next) {
         const struct cib_node *n = i->data;
         const char *value = score;
 
-        if (!cib_rule_passes(c, rule, n->attributes, re)) {
+        if (!cib_rule_passes(c, rule, n->attributes, pattern_match)) {
             continue;
         }
         if (value == NULL && expanded != NULL) {
@@ -87,40 +87,41 @@ static void score_nodes_matching_rule(struct cib *c, xmlNode *rule, struct cib_m
     g_free(expanded);
 }
 
-static void add_location_constraint(struct cib *c, xmlNode *n, struct json_object *resources,
-                                    const char *score, struct cib_match *re)
+static void add_location_constraint(struct cib *c, xmlNode *constraint, struct json_object *resources,
+                                    const char *score_override, struct cib_match *pattern_match)
 {
     struct json_object *o = json_object_new_object(), *scores = json_object_new_object();
-    const char *node = cib_attribute(n, "node"), *role = cib_attribute(n, "role");
+    const char *node = cib_attribute(constraint, "node"), *role = cib_attribute(constraint, "role");
 
-    score = score != NULL ? score : cib_attribute(n, "score");
-    if (node != NULL && score != NULL) {
-        add_to_node_score(scores, node, char2score(score));
+    score_override = score_override != NULL ? score_override : cib_attribute(constraint, "score");
+    if (node != NULL && score_override != NULL) {
+        add_to_node_score(scores, node, char2score(score_override));
     }
-    for (xmlNode *i = node == NULL ? cib_child(n, "rule") : NULL; i != NULL;
+    for (xmlNode *i = node == NULL ? cib_child(constraint, "rule") : NULL; i != NULL;
          i = cib_next_sibling_of_same_name(i)) {
         xmlNode *rule = expand_idref(i, c->root);
 
         if (rule != NULL) {
             role = role != NULL ? role : cib_attribute(rule, "role");
-            score_nodes_matching_rule(c, rule, re, scores);
+            score_nodes_matching_rule(c, rule, pattern_match, scores);
         }
     }
-    cib_put_text_if_set(o, "id", cib_attribute(n, "id"));
+    cib_put_text_if_set(o, "id", cib_attribute(constraint, "id"));
     cib_put_text_if_set(o, "role", role);
-    cib_put_text_if_set(o, "discovery", cib_attribute(n, "resource-discovery"));
+    cib_put_text_if_set(o, "discovery", cib_attribute(constraint, "resource-discovery"));
     put_json(o, "resources", resources);
     put_json(o, "scores", scores);
     append_to_output_section(c, "locations", o);
 }
 
 /* An rsc-pattern matches only top-level resources, not the members of groups and clones. */
-static void read_pattern_location_constraint(struct cib *c, xmlNode *n, const char *pattern)
+static void read_pattern_location_constraint(struct cib *c, xmlNode *constraint,
+                                             const char *resource_id_regex)
 {
-    bool invert = pattern[0] == '!';
+    bool invert = resource_id_regex[0] == '!';
     regex_t compiled;
 
-    if (regcomp(&compiled, pattern + invert, REG_EXTENDED) != 0) {
+    if (regcomp(&compiled, resource_id_regex + invert, REG_EXTENDED) != 0) {
         return;
     }
     for (xmlNode *r = xmlFirstElementChild(cib_child(c->configuration, "resources")); r != NULL;
@@ -129,7 +130,8 @@ static void read_pattern_location_constraint(struct cib *c, xmlNode *n, const ch
 
         if (re.id != NULL && !xmlStrEqual(r->name, (const xmlChar *)"template") &&
             (regexec(&compiled, re.id, CIB_MATCH_PARTS, re.part, 0) == 0) != invert) {
-            add_location_constraint(c, n, list_member_resources(c, re.id), NULL, invert ? NULL : &re);
+            add_location_constraint(c, constraint, list_member_resources(c, re.id), NULL,
+                                    invert ? NULL : &re);
         }
         g_free(re.id);
     }
@@ -158,42 +160,45 @@ static void read_location_constraint(struct cib *c, xmlNode *n)
 
 /* ---- colocations, orders ---- */
 
-static struct json_object *add_set_constraint(struct cib *c, const char *part, const xmlNode *n)
+static struct json_object *add_constraint_with_empty_sets(struct cib *c, const char *section_name,
+                                                          const xmlNode *constraint)
 {
     struct json_object *o = json_object_new_object();
 
-    cib_put_text_if_set(o, "id", cib_attribute(n, "id"));
+    cib_put_text_if_set(o, "id", cib_attribute(constraint, "id"));
     put_json(o, "sets", json_object_new_array());
-    append_to_output_section(c, part, o);
+    append_to_output_section(c, section_name, o);
     return o;
 }
 
-static struct json_object *add_empty_colocation(struct cib *c, const xmlNode *n, const char *score)
+static struct json_object *add_colocation_and_return_its_sets(struct cib *c, const xmlNode *constraint,
+                                                              const char *score)
 {
-    struct json_object *o = add_set_constraint(c, "colocations", n);
+    struct json_object *o = add_constraint_with_empty_sets(c, "colocations", constraint);
 
     put_json(o, "score", json_object_new_int(score != NULL ? char2score(score) : 0));
-    cib_put_text_if_set(o, "attribute", cib_attribute(n, "node-attribute"));
+    cib_put_text_if_set(o, "attribute", cib_attribute(constraint, "node-attribute"));
     return get_json(o, "sets");
 }
 
-/* Appends a resource set's members to `sets`: each as its own set if `apart`, otherwise all as one set. */
-static void append_resource_set_members(struct cib *c, const xmlNode *set, bool apart,
-                                        struct json_object *sets)
+/* Appends a resource set's members to `output_sets`: each as its own set if `one_set_per_member`, otherwise
+ * all as one set. */
+static void append_resource_set_members(struct cib *c, const xmlNode *set, bool one_set_per_member,
+                                        struct json_object *output_sets)
 {
     struct json_object *all = json_object_new_array();
 
     for (xmlNode *r = cib_child(set, "resource_ref"); r != NULL; r = cib_next_sibling_of_same_name(r)) {
-        if (apart) {
-            append_json(sets, list_member_resources(c, cib_attribute(r, "id")));
+        if (one_set_per_member) {
+            append_json(output_sets, list_member_resources(c, cib_attribute(r, "id")));
         } else {
             cib_collect_member_resources(c, cib_attribute(r, "id"), all);
         }
     }
-    if (apart) {
+    if (one_set_per_member) {
         json_object_put(all);
     } else {
-        append_json(sets, all);
+        append_json(output_sets, all);
     }
 }
 
@@ -208,10 +213,11 @@ static void read_resource_set_colocations(struct cib *c, xmlNode *n, const char 
         const char *own = cib_attribute(set, "score");
 
         if (!is_false(cib_attribute(set, "sequential"))) {
-            append_resource_set_members(c, set, true, add_empty_colocation(c, n, own != NULL ? own : score));
+            append_resource_set_members(c, set, true,
+                                        add_colocation_and_return_its_sets(c, n, own != NULL ? own : score));
         }
         if (before != NULL) {
-            struct json_object *sets = add_empty_colocation(c, n, score);
+            struct json_object *sets = add_colocation_and_return_its_sets(c, n, score);
 
             append_resource_set_members(c, before, false, sets);
             append_resource_set_members(c, set, false, sets);
@@ -226,7 +232,7 @@ static void read_colocation(struct cib *c, xmlNode *n)
     struct json_object *sets;
 
     if (cib_attribute(n, "rsc") != NULL) {
-        sets = add_empty_colocation(c, n, score);
+        sets = add_colocation_and_return_its_sets(c, n, score);
         append_json(sets, list_member_resources(c, cib_attribute(n, "rsc")));
         append_json(sets, list_member_resources(c, cib_attribute(n, "with-rsc")));
     } else {
@@ -241,7 +247,7 @@ static bool is_start_action(const char *action)
 
 static void read_order_constraint(struct cib *c, xmlNode *n)
 {
-    struct json_object *o = add_set_constraint(c, "orders", n), *sets = get_json(o, "sets");
+    struct json_object *o = add_constraint_with_empty_sets(c, "orders", n), *sets = get_json(o, "sets");
     const char *kind = cib_attribute(n, "kind"), *score = cib_attribute(n, "score");
     bool special = g_strcmp0(kind, "Serialize") == 0 || !is_start_action(cib_attribute(n, "first-action")) ||
                    !is_start_action(cib_attribute(n, "then-action"));
@@ -359,11 +365,11 @@ static bool fencing_levels_share_target(const xmlNode *a, const xmlNode *b)
 /* Returns one of the fencing levels that Pacemaker uses for the node, or NULL. Levels can target a node by
  * name, by pattern or by attribute, but Pacemaker uses only those of a single target: the name if
  * possible, else one matching pattern or attribute (find_topology_for_host() in its fenced_remote.c). */
-static const xmlNode *find_effective_fencing_level(const xmlNode *all, const struct cib_node *node)
+static const xmlNode *find_effective_fencing_level(const xmlNode *topology, const struct cib_node *node)
 {
     const xmlNode *first = NULL;
 
-    for (xmlNode *n = cib_child(all, "fencing-level"); n != NULL; n = cib_next_sibling_of_same_name(n)) {
+    for (xmlNode *n = cib_child(topology, "fencing-level"); n != NULL; n = cib_next_sibling_of_same_name(n)) {
         if (!fencing_level_targets_node(n, node)) {
             continue;
         }
@@ -375,9 +381,9 @@ static const xmlNode *find_effective_fencing_level(const xmlNode *all, const str
     return first;
 }
 
-static void add_node_fencing_level(struct cib *c, const xmlNode *n, const struct cib_node *node)
+static void add_node_fencing_level(struct cib *c, const xmlNode *level, const struct cib_node *node)
 {
-    const char *index = cib_attribute(n, "index"), *devices = cib_attribute(n, "devices");
+    const char *index = cib_attribute(level, "index"), *devices = cib_attribute(level, "devices");
     struct json_object *o, *list;
     char **id;
 

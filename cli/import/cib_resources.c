@@ -11,7 +11,7 @@ static bool is_element(const xmlNode *n, const char *name)
     return xmlStrEqual(n->name, (const xmlChar *)name);
 }
 
-static bool is_leaf_resource(const xmlNode *n)
+static bool is_primitive_or_bundle(const xmlNode *n)
 {
     return is_element(n, "primitive") || is_element(n, "bundle");
 }
@@ -34,26 +34,26 @@ struct resource {
     pe_rsc_eval_data_t agent;
 };
 
-/* Returns the merged name/value pairs of a resource's elements called `sets`, such as <meta_attributes>.
+/* Returns the merged name/value pairs of a resource's elements called `set_tag`, such as <meta_attributes>.
  * In order of precedence: the resource, its template, its group, its clone, the defaults. */
-static struct json_object *inherited_attributes(struct cib *c, struct resource *r, const char *sets)
+static struct json_object *inherited_attributes(struct cib *c, struct resource *r, const char *set_tag)
 {
     pe_rule_eval_data_t with = {.rsc_data = &r->agent};
     GHashTable *table = cib_table();
     struct json_object *pairs;
 
-    cib_read_attribute_sets(c, r->own, sets, &with, table);
-    cib_read_attribute_sets(c, r->template, sets, &with, table);
+    cib_read_attribute_sets(c, r->own, set_tag, &with, table);
+    cib_read_attribute_sets(c, r->template, set_tag, &with, table);
     for (xmlNode *n = r->own->parent; is_group_or_clone(n); n = n->parent) {
-        cib_read_attribute_sets(c, n, sets, &with, table);
+        cib_read_attribute_sets(c, n, set_tag, &with, table);
     }
-    cib_read_attribute_sets(c, cib_child(c->configuration, "rsc_defaults"), sets, &with, table);
+    cib_read_attribute_sets(c, cib_child(c->configuration, "rsc_defaults"), set_tag, &with, table);
     pairs = cib_hash_table_to_json(table);
     g_hash_table_destroy(table);
     return pairs;
 }
 
-static xmlNode *find_operation(struct cib *c, const xmlNode *resource, const char *action)
+static xmlNode *find_op_element_for_action(struct cib *c, const xmlNode *resource, const char *action)
 {
     xmlNode *all = cib_child(resource, "operations");
     xmlNode *op = all != NULL ? cib_child(expand_idref(all, c->root), "op") : NULL;
@@ -65,21 +65,21 @@ static xmlNode *find_operation(struct cib *c, const xmlNode *resource, const cha
 }
 
 static void put_operation_timeout(struct cib *c, struct resource *r, const char *action,
-                                  struct json_object *o)
+                                  struct json_object *timeouts)
 {
     pe_op_eval_data_t data = {.op_name = action};
     pe_rule_eval_data_t with = {.rsc_data = &r->agent, .op_data = &data};
     GHashTable *meta = cib_table();
-    xmlNode *op = find_operation(c, r->own, action);
+    xmlNode *op = find_op_element_for_action(c, r->own, action);
     const char *value;
 
-    op = op != NULL ? op : find_operation(c, r->template, action);
+    op = op != NULL ? op : find_op_element_for_action(c, r->template, action);
     cib_read_attribute_sets(c, op, "meta_attributes", &with, meta);
     cib_read_attribute_sets(c, cib_child(c->configuration, "op_defaults"), "meta_attributes", &with, meta);
     value = cib_attribute(op, "timeout");
     value = value != NULL ? value : g_hash_table_lookup(meta, "timeout");
     if (value != NULL) {
-        put_int(o, action, cib_interval_ms(value));
+        put_int(timeouts, action, cib_interval_ms(value));
     }
     g_hash_table_destroy(meta);
 }
@@ -95,16 +95,16 @@ static struct json_object *operation_timeouts(struct cib *c, struct resource *r)
     return o;
 }
 
-static bool is_managed(struct cib *c, struct json_object *meta)
+static bool is_resource_managed_by_pacemaker(struct cib *c, struct json_object *meta_attributes)
 {
-    const char *managed = get_text(meta, "is-managed");
+    const char *managed = get_text(meta_attributes, "is-managed");
 
     return (managed == NULL || strcmp(managed, "default") == 0 || crm_is_true(managed)) &&
-           !crm_is_true(get_text(meta, "maintenance")) &&
+           !crm_is_true(get_text(meta_attributes, "maintenance")) &&
            !crm_is_true(get_text(get_json(c->facts, "properties"), "maintenance-mode"));
 }
 
-static void put_leaf_resource(struct cib *c, xmlNode *n)
+static void add_primitive_or_bundle_to_output(struct cib *c, xmlNode *n)
 {
     struct resource r = {.own = n, .template = find_by_id(c, cib_attribute(n, "template"))};
     const xmlNode *agent = r.template != NULL ? r.template : n;
@@ -122,7 +122,7 @@ static void put_leaf_resource(struct cib *c, xmlNode *n)
     }
     put_json(o, "parameters", inherited_attributes(c, &r, "instance_attributes"));
     put_json(o, "meta", inherited_attributes(c, &r, "meta_attributes"));
-    put_bool(o, "managed", is_managed(c, get_json(o, "meta")));
+    put_bool(o, "managed", is_resource_managed_by_pacemaker(c, get_json(o, "meta")));
     put_json(o, "timeouts", operation_timeouts(c, &r));
     append_json(get_json(c->facts, "resources"), o);
 }
@@ -139,8 +139,8 @@ static bool index_by_id(struct cib *c, xmlNode *n)
 static void add_child_resources(struct cib *c, xmlNode *parent)
 {
     for (xmlNode *n = xmlFirstElementChild(parent); n != NULL; n = xmlNextElementSibling(n)) {
-        if (is_leaf_resource(n) && index_by_id(c, n)) {
-            put_leaf_resource(c, n);
+        if (is_primitive_or_bundle(n) && index_by_id(c, n)) {
+            add_primitive_or_bundle_to_output(c, n);
         } else if (is_group_or_clone(n) && index_by_id(c, n)) {
             add_child_resources(c, n);
         }
@@ -178,7 +178,7 @@ static int compare_nodes_by_name(gconstpointer a, gconstpointer b)
 
 /* Returns the node with this name, adding it if it is new. `kind` ("cluster", "remote" or "container") is
  * stored in Pacemaker's built-in node attribute "#kind". */
-static struct cib_node *add_node(struct cib *c, const char *name, const char *kind)
+static struct cib_node *find_or_add_node(struct cib *c, const char *name, const char *kind)
 {
     struct cib_node wanted = {.name = name}, *node;
     GList *known = g_list_find_custom(c->nodes, &wanted, compare_nodes_by_name);
@@ -206,8 +206,8 @@ static void add_configured_node(struct cib *c, const xmlNode *n)
     if (id == NULL) {
         return;
     }
-    node = add_node(c, name != NULL ? name : id,
-                    g_strcmp0(cib_attribute(n, "type"), "remote") == 0 ? "remote" : "cluster");
+    node = find_or_add_node(c, name != NULL ? name : id,
+                            g_strcmp0(cib_attribute(n, "type"), "remote") == 0 ? "remote" : "cluster");
     set_attribute(node, "#id", id);
     for (xmlNode *s = cib_child(cib_child(c->root, "status"), "node_state"); s != NULL;
          s = cib_next_sibling_of_same_name(s)) {
@@ -223,15 +223,15 @@ static void add_configured_node(struct cib *c, const xmlNode *n)
 
 /* Adds the node that a resource defines, if any: a remote node for a pacemaker:remote resource, or a guest
  * node for a resource with the meta attribute remote-node. */
-static void add_remote_or_guest_node(struct cib *c, struct json_object *r)
+static void add_remote_or_guest_node(struct cib *c, struct json_object *resource)
 {
-    const char *guest = get_text(get_json(r, "meta"), "remote-node");
+    const char *guest = get_text(get_json(resource, "meta"), "remote-node");
 
     if (guest != NULL) {
-        set_attribute(add_node(c, guest, "container"), "#guest", get_text(r, "id"));
-    } else if (g_strcmp0(get_text(r, "provider"), "pacemaker") == 0 &&
-               g_strcmp0(get_text(r, "type"), "remote") == 0) {
-        (void)add_node(c, get_text(r, "id"), "remote");
+        set_attribute(find_or_add_node(c, guest, "container"), "#guest", get_text(resource, "id"));
+    } else if (g_strcmp0(get_text(resource, "provider"), "pacemaker") == 0 &&
+               g_strcmp0(get_text(resource, "type"), "remote") == 0) {
+        (void)find_or_add_node(c, get_text(resource, "id"), "remote");
     }
 }
 
@@ -277,15 +277,15 @@ static bool list_has_id(struct json_object *list, const char *id)
 
 /* Adds the primitives and bundles at or below an element. If `template` is not NULL, adds only those that
  * use that template. */
-static void add_leaf_resources(xmlNode *n, const char *template, struct json_object *list)
+static void collect_primitive_and_bundle_ids(xmlNode *n, const char *template, struct json_object *list)
 {
     const char *id = cib_attribute(n, "id");
 
     if (is_group_or_clone(n) || is_element(n, "resources")) {
         for (xmlNode *child = xmlFirstElementChild(n); child != NULL; child = xmlNextElementSibling(child)) {
-            add_leaf_resources(child, template, list);
+            collect_primitive_and_bundle_ids(child, template, list);
         }
-    } else if (is_leaf_resource(n) && id != NULL && !list_has_id(list, id) &&
+    } else if (is_primitive_or_bundle(n) && id != NULL && !list_has_id(list, id) &&
                (template == NULL || g_strcmp0(cib_attribute(n, "template"), template) == 0)) {
         append_text(list, id);
     }
@@ -299,15 +299,15 @@ void cib_collect_member_resources(struct cib *c, const char *id, struct json_obj
         return;
     }
     if (is_element(n, "template")) {
-        add_leaf_resources(n->parent, id, list);
+        collect_primitive_and_bundle_ids(n->parent, id, list);
         return;
     }
-    add_leaf_resources(n, NULL, list);
+    collect_primitive_and_bundle_ids(n, NULL, list);
     for (xmlNode *ref = cib_child(n, "obj_ref"); ref != NULL; ref = cib_next_sibling_of_same_name(ref)) {
         xmlNode *tagged = find_by_id(c, cib_attribute(ref, "id"));
 
         if (tagged != NULL) {
-            add_leaf_resources(tagged, NULL, list);
+            collect_primitive_and_bundle_ids(tagged, NULL, list);
         }
     }
 }

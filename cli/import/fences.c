@@ -15,15 +15,15 @@
 
 /* ---- nodes ---- */
 
-/* Adds the host `name` to `nodes`, the nodes that the device `id` can fence. Returns the name as spelled
- * in the CIB's node list (the case can differ), or NULL if the host is not a cluster node. */
-static const char *add_fence_target_node(struct import *im, const char *id, struct json_object *nodes,
+/* Adds the host `name` to `nodes`, the nodes that the device `device_id` can fence. Returns the name as
+ * spelled in the CIB's node list (the case can differ), or NULL if the host is not a cluster node. */
+static const char *add_fence_target_node(struct import *im, const char *device_id, struct json_object *nodes,
                                          const char *name, size_t len)
 {
     const char *node = len > 0 ? import_find_node(im, name, len) : NULL;
 
     if (node == NULL && len > 0) {
-        import_add_remark(im, REMARK_DIFFERS, id, NULL,
+        import_add_remark(im, REMARK_DIFFERS, device_id, NULL,
                           "the device's target '%.*s' is ignored, because it is not a cluster node", (int)len,
                           name);
     } else if (node != NULL && !out_has(nodes, node)) {
@@ -33,12 +33,13 @@ static const char *add_fence_target_node(struct import *im, const char *id, stru
 }
 
 /* Parses pcmk_host_map, such as "node1:3;node2:4,5", which gives each node's port on the device. */
-static void parse_pcmk_host_map(struct import *im, const char *id, const char *map, const char *key,
-                                struct json_object *nodes, struct json_object *pairs)
+static void parse_pcmk_host_map(struct import *im, const char *device_id, const char *map,
+                                const char *port_parameter_name, struct json_object *nodes_out,
+                                struct json_object *parameters_out)
 {
     while (*(map += strspn(map, " \t\r\n;")) != '\0') {
         size_t len = strcspn(map, ":= \t\r\n;"), value;
-        const char *node = add_fence_target_node(im, id, nodes, map, len);
+        const char *node = add_fence_target_node(im, device_id, nodes_out, map, len);
         char own[160], port[256];
 
         map += len;
@@ -46,41 +47,42 @@ static void parse_pcmk_host_map(struct import *im, const char *id, const char *m
             map++;
             value = strcspn(map, " \t\r\n;");
             (void)snprintf(port, sizeof port, "%.*s", (int)value, map);
-            (void)snprintf(own, sizeof own, "%s.%s", key, node != NULL ? node : "");
+            (void)snprintf(own, sizeof own, "%s.%s", port_parameter_name, node != NULL ? node : "");
             if (node != NULL) {
-                put_text(pairs, own, port);
+                put_text(parameters_out, own, port);
             }
             map += value;
         }
     }
 }
 
-static void parse_fence_host_list(struct import *im, const char *id, const char *list,
-                                  struct json_object *nodes)
+static void parse_fence_host_list(struct import *im, const char *device_id, const char *list,
+                                  struct json_object *nodes_out)
 {
     while (list != NULL && *(list += strspn(list, SEPARATORS)) != '\0') {
-        (void)add_fence_target_node(im, id, nodes, list, strcspn(list, SEPARATORS));
+        (void)add_fence_target_node(im, device_id, nodes_out, list, strcspn(list, SEPARATORS));
         list += strcspn(list, SEPARATORS);
     }
 }
 
 /* Adds the nodes whose fencing levels name this device. */
-static void add_nodes_from_fencing_levels(struct import *im, const char *id, struct json_object *nodes)
+static void add_nodes_from_fencing_levels(struct import *im, const char *device_id, struct json_object *nodes)
 {
     struct json_object *levels = out_get(im->facts, "levels");
 
     for (size_t i = 0; i < out_length(levels); i++) {
         struct json_object *l = json_object_array_get_idx(levels, i);
 
-        if (out_has(out_get(l, "devices"), id)) {
-            (void)add_fence_target_node(im, id, nodes, out_text(l, "node"), strlen(out_text(l, "node")));
+        if (out_has(out_get(l, "devices"), device_id)) {
+            (void)add_fence_target_node(im, device_id, nodes, out_text(l, "node"),
+                                        strlen(out_text(l, "node")));
         }
     }
 }
 
 /* Returns the device's fencing level for a node: 1 if the node has no levels, 0 if none of its levels has
  * the device. */
-static int device_fencing_level_for_node(struct import *im, const char *id, const char *node)
+static int device_fencing_level_for_node(struct import *im, const char *device_id, const char *node)
 {
     struct json_object *levels = out_get(im->facts, "levels");
     int level = 1;
@@ -89,7 +91,7 @@ static int device_fencing_level_for_node(struct import *im, const char *id, cons
         struct json_object *l = json_object_array_get_idx(levels, i);
 
         if (strcasecmp(out_text(l, "node"), node) == 0) {
-            if (out_has(out_get(l, "devices"), id)) {
+            if (out_has(out_get(l, "devices"), device_id)) {
                 return (int)out_int(l, "level");
             }
             level = 0;
@@ -116,7 +118,7 @@ static bool is_pacemaker_parameter(const char *key)
 
 /* Returns the name of the fence agent's parameter that selects the outlet or machine to power off, such as
  * "plug", or NULL if there is none. */
-static const char *target_parameter_name(const char *agent, struct json_object *parameters)
+static const char *plug_parameter_name(const char *agent, struct json_object *parameters)
 {
     const char *key = get_text(parameters, "pcmk_host_argument");
 
@@ -141,7 +143,7 @@ static bool is_bmc_agent(const char *agent)
     return false;
 }
 
-static void copy_parameters(struct json_object *from, struct json_object *to)
+static void copy_non_pacemaker_parameters(struct json_object *from, struct json_object *to)
 {
     JSON_EACH(from, it)
     {
@@ -154,23 +156,24 @@ static void copy_parameters(struct json_object *from, struct json_object *to)
     }
 }
 
-/* For each node without an entry in pcmk_host_map, sets the parameter `key` (such as "plug") to the node's
- * name, as Pacemaker does. */
-static void use_node_names_as_default_plugs(const char *agent, const char *key, struct json_object *nodes,
-                                            struct json_object *pairs)
+/* For each node without an entry in pcmk_host_map, sets the parameter `plug_parameter` (such as "plug") to
+ * the node's name, as Pacemaker does. */
+static void use_node_names_as_default_plugs(const char *agent, const char *plug_parameter,
+                                            struct json_object *nodes, struct json_object *parameters)
 {
     char own[160];
 
-    if (key == NULL || (out_length(nodes) < 2 && is_bmc_agent(agent)) ||
-        (out_length(nodes) < 2 && (out_get(pairs, key) != NULL || out_get(pairs, "port") != NULL))) {
+    if (plug_parameter == NULL || (out_length(nodes) < 2 && is_bmc_agent(agent)) ||
+        (out_length(nodes) < 2 &&
+         (out_get(parameters, plug_parameter) != NULL || out_get(parameters, "port") != NULL))) {
         return;
     }
     for (size_t i = 0; i < out_length(nodes); i++) {
         const char *node = text_at(nodes, i);
 
-        (void)snprintf(own, sizeof own, "%s.%s", key, node);
-        if (out_get(pairs, own) == NULL) {
-            put_text(pairs, own, node);
+        (void)snprintf(own, sizeof own, "%s.%s", plug_parameter, node);
+        if (out_get(parameters, own) == NULL) {
+            put_text(parameters, own, node);
         }
     }
 }
@@ -179,11 +182,12 @@ static void use_node_names_as_default_plugs(const char *agent, const char *key, 
 
 /* Returns a copy of the device's parameters without the per-node ones (KEY.NODE) of nodes that are not in
  * `nodes`, because the cluster would refuse those. */
-static struct json_object *parameters_for_nodes(struct json_object *pairs, struct json_object *nodes)
+static struct json_object *copy_parameters_limited_to_nodes(struct json_object *parameters,
+                                                            struct json_object *nodes)
 {
     struct json_object *own = json_object_new_object();
 
-    JSON_EACH(pairs, it)
+    JSON_EACH(parameters, it)
     {
         const char *key = json_object_iter_peek_name(&it), *dot = strchr(key, '.');
 
@@ -195,12 +199,12 @@ static struct json_object *parameters_for_nodes(struct json_object *pairs, struc
 }
 
 /* Whether the agent name and the parameters are valid in a configuration file. */
-static bool is_device_valid_in_config_file(const char *agent, struct json_object *pairs, struct err *err)
+static bool is_device_valid_in_config_file(const char *agent, struct json_object *parameters, struct err *err)
 {
     if (!name_valid(agent) || strlen(agent) < 7) {
         (void)err_set(err, RC_BAD_INPUT, "'%s' is not a valid fence agent name", agent);
     }
-    JSON_EACH(pairs, it)
+    JSON_EACH(parameters, it)
     {
         const char *key = json_object_iter_peek_name(&it);
 
@@ -215,7 +219,7 @@ static bool is_device_valid_in_config_file(const char *agent, struct json_object
 
 /* Checks the device as `fence add` does (S1, S3). */
 static bool device_passes_fence_add_checks(const char *agent, struct json_object *nodes,
-                                           struct json_object *pairs, struct err *err)
+                                           struct json_object *parameters, struct err *err)
 {
     const char **node = calloc(out_length(nodes) + 1, sizeof *node);
     struct event e;
@@ -228,7 +232,7 @@ static bool device_passes_fence_add_checks(const char *agent, struct json_object
         node[i] = text_at(nodes, i);
     }
     event_init(&e, EV_CMD_FENCE_ADD);
-    JSON_EACH(pairs, it)
+    JSON_EACH(parameters, it)
     {
         (void)event_put(&e, json_object_iter_peek_name(&it),
                         json_object_get_string(json_object_iter_peek_value(&it)));
@@ -239,22 +243,23 @@ static bool device_passes_fence_add_checks(const char *agent, struct json_object
     return rc == 0;
 }
 
-static void add_fence_device_to_model(struct import *im, const char *id, const char *agent, int level,
-                                      struct json_object *nodes, struct json_object *pairs)
+static void add_fence_device_to_model(struct import *im, const char *device_id, const char *agent, int level,
+                                      struct json_object *nodes, struct json_object *parameters)
 {
     struct json_object *fences = out_get(im->model, "fences"), *o = json_object_new_object(),
-                       *own = parameters_for_nodes(pairs, nodes);
+                       *own = copy_parameters_limited_to_nodes(parameters, nodes);
     struct err err = ERR_INIT;
     char name[64], text[16];
 
     if (!is_device_valid_in_config_file(agent, own, &err) ||
         !device_passes_fence_add_checks(agent, nodes, own, &err)) {
-        import_add_remark(im, REMARK_LEFT_OUT, id, err.hint[0] != '\0' ? err.hint : NULL, "%s", err.msg);
+        import_add_remark(im, REMARK_LEFT_OUT, device_id, err.hint[0] != '\0' ? err.hint : NULL, "%s",
+                          err.msg);
         json_object_put(own);
         json_object_put(o);
         return;
     }
-    import_make_unique_name(id, fences, name);
+    import_make_unique_name(device_id, fences, name);
     (void)snprintf(text, sizeof text, "%d", level < 9 ? level : 9);
     put_text(o, "agent", agent);
     put_text(o, "level", text);
@@ -265,8 +270,8 @@ static void add_fence_device_to_model(struct import *im, const char *id, const c
 
 /* Adds a Pacemaker fence device as one clusterd device per fencing level. In Pacemaker a device can have a
  * different level for each node, but a clusterd device has only one. */
-static void add_fence_device_per_level(struct import *im, const char *id, const char *agent,
-                                       struct json_object *nodes, struct json_object *pairs)
+static void add_fence_device_per_level(struct import *im, const char *device_id, const char *agent,
+                                       struct json_object *nodes, struct json_object *parameters)
 {
     for (int level = 0; level <= 9; level++) {
         AUTO_JSON struct json_object *own = json_object_new_array();
@@ -274,18 +279,18 @@ static void add_fence_device_per_level(struct import *im, const char *id, const 
         for (size_t i = 0; i < out_length(nodes); i++) {
             const char *node = text_at(nodes, i);
 
-            if (device_fencing_level_for_node(im, id, node) == level) {
+            if (device_fencing_level_for_node(im, device_id, node) == level) {
                 append_text(own, node);
             }
         }
         if (out_length(own) > 0 && level == 0) {
             import_add_remark(
-                im, REMARK_DIFFERS, id, NULL,
+                im, REMARK_DIFFERS, device_id, NULL,
                 "the fence device will not be used for %s, because Pacemaker's fencing topology does "
                 "not assign it to those nodes",
                 out_join(own));
         } else if (out_length(own) > 0) {
-            add_fence_device_to_model(im, id, agent, level, own, pairs);
+            add_fence_device_to_model(im, device_id, agent, level, own, parameters);
         }
     }
 }
@@ -306,52 +311,53 @@ static const char *why_agent_unsupported(const char *agent)
 
 /* Converts cluster-glue's external/ipmi, which SUSE's documentation uses, to the equivalent fence_ipmilan.
  * Returns the agent's name. */
-static const char *translate_external_ipmi(const char *type, struct json_object *from,
-                                           struct json_object *pairs)
+static const char *translate_external_ipmi(const char *pacemaker_agent,
+                                           struct json_object *pacemaker_parameters,
+                                           struct json_object *parameters_out)
 {
     static const char *const words[][2] = {{"ipaddr", "ip"}, {"userid", "username"}, {"passwd", "password"}};
 
-    if (strcmp(type, "external/ipmi") != 0) {
-        return type;
+    if (strcmp(pacemaker_agent, "external/ipmi") != 0) {
+        return pacemaker_agent;
     }
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        (void)json_object_object_del(pairs, words[i][0]);
-        if (get_text(from, words[i][0]) != NULL) {
-            put_text(pairs, words[i][1], get_text(from, words[i][0]));
+        (void)json_object_object_del(parameters_out, words[i][0]);
+        if (get_text(pacemaker_parameters, words[i][0]) != NULL) {
+            put_text(parameters_out, words[i][1], get_text(pacemaker_parameters, words[i][0]));
         }
     }
-    (void)json_object_object_del(pairs, "interface");
-    if (import_json_member_equals(from, "interface", "lanplus")) {
-        put_text(pairs, "lanplus", "1");
+    (void)json_object_object_del(parameters_out, "interface");
+    if (import_json_member_equals(pacemaker_parameters, "interface", "lanplus")) {
+        put_text(parameters_out, "lanplus", "1");
     }
     return "fence_ipmilan";
 }
 
 /* Adds a remark that a device that fences by SCSI reservation is not imported. Pacemaker's reservation
  * keys stay on the disks, and a host that still has such a key could write after clusterd has fenced it. */
-static void warn_about_scsi_reservations(struct import *im, const char *id, bool scsi)
+static void warn_about_scsi_reservations(struct import *im, const char *device_id, bool is_fence_scsi)
 {
     char remedy[400];
 
     (void)snprintf(remedy, sizeof remedy,
                    "shut down the VMs on these disks and clear Pacemaker's keys with sg_persist; then run: "
                    "clusterctl fence add NAME --agent %s --nodes NODE,… devices=/dev/disk/by-id/wwn-0x…%s",
-                   scsi ? "fence_scsi" : "fence_mpath", scsi ? "" : " plug.NODE=KEY…");
+                   is_fence_scsi ? "fence_scsi" : "fence_mpath", is_fence_scsi ? "" : " plug.NODE=KEY…");
     import_add_remark(
-        im, REMARK_LEFT_OUT, id, remedy,
+        im, REMARK_LEFT_OUT, device_id, remedy,
         "clusterd supports fencing by SCSI reservation, but must register its own keys before VMs use "
         "the disks; see docs/fencing.md");
 }
 
-static void import_fence(struct import *im, struct json_object *r)
+static void import_fence_device(struct import *im, struct json_object *resource)
 {
-    const char *id = get_text(r, "id"), *agent = get_text(r, "type");
-    struct json_object *from = out_get(r, "parameters");
+    const char *id = get_text(resource, "id"), *agent = get_text(resource, "type");
+    struct json_object *from = out_get(resource, "parameters");
     AUTO_JSON struct json_object *nodes = json_object_new_array(), *pairs = json_object_new_object();
     const char *map = get_text(from, "pcmk_host_map"), *list = get_text(from, "pcmk_host_list"),
-               *key = target_parameter_name(agent, from), *why;
+               *key = plug_parameter_name(agent, from), *why;
 
-    copy_parameters(from, pairs);
+    copy_non_pacemaker_parameters(from, pairs);
     agent = translate_external_ipmi(agent, from, pairs);
     why = why_agent_unsupported(agent);
     if (map != NULL) {
@@ -364,7 +370,7 @@ static void import_fence(struct import *im, struct json_object *r)
     if (out_length(nodes) == 0) {
         add_nodes_from_fencing_levels(im, id, nodes);
     }
-    if (import_json_member_equals(out_get(r, "meta"), "target-role", "Stopped")) {
+    if (import_json_member_equals(out_get(resource, "meta"), "target-role", "Stopped")) {
         import_add_remark(
             im, REMARK_LEFT_OUT, id,
             "if the device works, add it manually: clusterctl fence add NAME --agent AGENT --nodes "
@@ -404,7 +410,7 @@ void import_fences(struct import *im)
         struct json_object *r = json_object_array_get_idx(resources, i);
 
         if (import_json_member_equals(r, "class", "stonith")) {
-            import_fence(im, r);
+            import_fence_device(im, r);
         }
     }
 }

@@ -20,16 +20,16 @@ extern char **environ;
 
 #ifdef CLUSTERD_CIB_PROGRAM
 /* Runs the program `cib` to completion; the program limits itself to two minutes. Returns true on success. */
-static bool run_cib_program(int in, int out, int err)
+static bool run_cib_program(int stdin_fd, int stdout_fd, int stderr_fd)
 {
     char *const argv[] = {(char *)(uintptr_t)CLUSTERD_CIB_PROGRAM, NULL};
     posix_spawn_file_actions_t a;
     pid_t pid = -1;
     int status = 0, rc = posix_spawn_file_actions_init(&a);
 
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, in, STDIN_FILENO);
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, out, STDOUT_FILENO);
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, err, STDERR_FILENO);
+    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, stdin_fd, STDIN_FILENO);
+    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, stdout_fd, STDOUT_FILENO);
+    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, stderr_fd, STDERR_FILENO);
     rc = rc ? rc : posix_spawn(&pid, argv[0], &a, NULL, argv, environ);
     (void)posix_spawn_file_actions_destroy(&a);
     while (rc == 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
@@ -163,10 +163,12 @@ static void drop_invalid_nodes_and_resources(struct import *im)
     }
 }
 
-void import_model_from_parsed_cib(struct json_object *facts, const char *root, struct json_object **model,
-                                  struct json_object **remarks, char name[64])
+void import_model_from_parsed_cib(struct json_object *facts, const char *xml_path_prefix,
+                                  struct json_object **model, struct json_object **remarks,
+                                  char cluster_name_out[64])
 {
-    struct import im = {.root = root != NULL && strcmp(root, "/") != 0 ? root : "",
+    struct import im = {.root = xml_path_prefix != NULL && strcmp(xml_path_prefix, "/") != 0 ? xml_path_prefix
+                                                                                             : "",
                         .facts = facts,
                         .model = config_new(),
                         .vm_of = json_object_new_object(),
@@ -186,7 +188,7 @@ void import_model_from_parsed_cib(struct json_object *facts, const char *root, s
     import_alerts(&im);
     import_options(&im);
     record_pacemaker_origin(&im);
-    import_make_unique_name(cluster != NULL ? cluster : "cluster", NULL, name);
+    import_make_unique_name(cluster != NULL ? cluster : "cluster", NULL, cluster_name_out);
     *remarks = import_list_remarks_by_kind(&im);
     *model = im.model;
     json_object_put(im.vm_of);
@@ -197,8 +199,9 @@ void import_model_from_parsed_cib(struct json_object *facts, const char *root, s
     json_object_put(im.remark);
 }
 
-int import_pacemaker_config(struct cli *c, const char *path, const char *root, struct json_object **model,
-                            struct json_object **remarks, char name[64])
+int import_pacemaker_config(struct cli *c, const char *path, const char *xml_path_prefix,
+                            struct json_object **model, struct json_object **remarks,
+                            char cluster_name_out[64])
 {
     struct err err = ERR_INIT;
     size_t len;
@@ -209,7 +212,7 @@ int import_pacemaker_config(struct cli *c, const char *path, const char *root, s
     if (facts == NULL) { /* if `err` is not set, read_file() has printed the error */
         return err.rc == 0 ? RC_BAD_INPUT : cli_fail(c, &err, "cannot import '%s'", path);
     }
-    import_model_from_parsed_cib(facts, root, model, remarks, name);
+    import_model_from_parsed_cib(facts, xml_path_prefix, model, remarks, cluster_name_out);
     json_object_put(facts);
     return 0;
 }

@@ -34,9 +34,9 @@ struct import {
     struct json_object *remark;
 };
 
-/* Adds a remark about the object `name`. Identical remarks are merged into one that lists all the names.
- * `remedy` says what the operator should do, or is NULL. */
-void import_add_remark(struct import *im, enum remark kind, const char *name, const char *remedy,
+/* Adds a remark about the object `object_name`. Identical remarks are merged into one that lists all the
+ * names. `remedy` says what the operator should do, or is NULL. */
+void import_add_remark(struct import *im, enum remark kind, const char *object_name, const char *remedy,
                        const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 /* Returns all remarks as [{"kind", "names", "text", "remedy"}…], the most important kind first. The caller
  * owns the list. */
@@ -57,8 +57,8 @@ bool import_text_is_valid(const char *text);
 /* Finds a node of the Pacemaker cluster by name, ignoring case, and skipping remote and guest nodes.
  * Returns the name as spelled in the CIB's node list, or NULL. */
 const char *import_find_node(struct import *im, const char *name, size_t len);
-/* Derives a valid clusterd name from `text` that is not yet a key of `taken`. */
-void import_make_unique_name(const char *text, struct json_object *taken, char out[64]);
+/* Derives a valid clusterd name from `text` that is not yet a key of `used_names`. */
+void import_make_unique_name(const char *text, struct json_object *used_names, char out[64]);
 
 /* Each import_*() function in the block below converts one part of the Pacemaker configuration. Call them
  * in this order. */
@@ -79,12 +79,14 @@ struct json_object *import_collect_group_members(struct import *im);
 void import_volumes(struct import *im, struct json_object *disks);
 
 /* Converts a CIB in JSON form (`facts`, see cib.h) to a clusterd configuration; never fails. Sets *model
- * and *remarks, both owned by the caller, and writes the cluster's name to `name`. */
-void import_model_from_parsed_cib(struct json_object *facts, const char *root, struct json_object **model,
-                                  struct json_object **remarks, char name[64]);
+ * and *remarks, both owned by the caller, and writes the cluster's name to `cluster_name_out`. */
+void import_model_from_parsed_cib(struct json_object *facts, const char *xml_path_prefix,
+                                  struct json_object **model, struct json_object **remarks,
+                                  char cluster_name_out[64]);
 /* Like import_model_from_parsed_cib(), for a CIB file. Returns 0, or the code of the printed error. */
-int import_pacemaker_config(struct cli *c, const char *path, const char *root, struct json_object **model,
-                            struct json_object **remarks, char name[64]);
+int import_pacemaker_config(struct cli *c, const char *path, const char *xml_path_prefix,
+                            struct json_object **model, struct json_object **remarks,
+                            char cluster_name_out[64]);
 
 /* Checks that a configuration imported from Pacemaker is safe to apply: Pacemaker must no longer manage
  * its VMs. If a host cannot be queried, asks the operator to confirm this. Returns 0, or the code of the

@@ -164,9 +164,10 @@ static void warn_about_ambiguous_fence_levels(struct import *im)
 
 /* ---- resources that are not VMs ---- */
 
-static void warn_about_unsupported_resource(struct import *im, struct json_object *r)
+static void warn_about_unsupported_resource(struct import *im, struct json_object *resource)
 {
-    const char *id = out_text(r, "id"), *class = out_text(r, "class"), *type = out_text(r, "type");
+    const char *id = out_text(resource, "id"), *class = out_text(resource, "class"),
+               *type = out_text(resource, "type");
     char remedy[256];
 
     /* Skip what is handled elsewhere: fence devices, remote nodes, VMs and their storage. */
@@ -190,10 +191,10 @@ static void warn_about_unsupported_resource(struct import *im, struct json_objec
     }
     if (strcmp(class, "ocf") == 0) {
         (void)snprintf(remedy, sizeof remedy, "%s",
-                       get_text(r, "clone") != NULL
+                       get_text(resource, "clone") != NULL
                            ? "if VMs depend on this resource, start it with systemd on each host"
                            : "run this resource in a VM, or keep it in a Pacemaker cluster on other hosts");
-    } else if (get_text(r, "clone") != NULL) {
+    } else if (get_text(resource, "clone") != NULL) {
         (void)snprintf(remedy, sizeof remedy, "run on each host: systemctl enable --now %.60s", type);
     } else {
         (void)snprintf(remedy, sizeof remedy,

@@ -34,20 +34,22 @@ static bool is_start_order_too_deep(struct json_object *vms)
     return json_object_object_length(level) > 0;
 }
 
-/* Makes VM `then` start after VM `first`. Returns false, and changes nothing, if the cluster would refuse
- * that. */
-static bool add_vm_start_dependency(struct import *im, const char *then, const char *first)
+/* Makes VM `later_vm` start after VM `earlier_vm`. Returns false, and changes nothing, if the cluster would
+ * refuse that. */
+static bool add_vm_start_dependency(struct import *im, const char *later_vm, const char *earlier_vm)
 {
-    struct json_object *vms = out_get(im->model, "vms"), *settings = out_get(out_get(vms, then), "settings");
+    struct json_object *vms = out_get(im->model, "vms"),
+                       *settings = out_get(out_get(vms, later_vm), "settings");
     char old[OPTION_TEXT_SIZE], list[OPTION_TEXT_SIZE], name[NAME_SIZE];
 
-    (void)snprintf(old, sizeof old, "%s", order_after(out_get(vms, then)));
+    (void)snprintf(old, sizeof old, "%s", order_after(out_get(vms, later_vm)));
     for (const char *at = old; list_next(&at, name);) {
-        if (strcmp(name, first) == 0) {
+        if (strcmp(name, earlier_vm) == 0) {
             return true;
         }
     }
-    if (snprintf(list, sizeof list, "%s%s%s", old, old[0] != '\0' ? "," : "", first) >= (int)sizeof list) {
+    if (snprintf(list, sizeof list, "%s%s%s", old, old[0] != '\0' ? "," : "", earlier_vm) >=
+        (int)sizeof list) {
         return false;
     }
     put_text(settings, "start_after", list);
@@ -59,25 +61,26 @@ static bool add_vm_start_dependency(struct import *im, const char *then, const c
     return false;
 }
 
-/* Imports the requirement that VM `then` starts after VM `first`. `order` is the order constraint that
- * requires it, or NULL if a Pacemaker group does. */
-static void import_vm_pair_start_order(struct import *im, const char *id, struct json_object *order,
-                                       const char *first, const char *then)
+/* Imports the requirement that VM `later_vm` starts after VM `earlier_vm`. `order` is the order constraint
+ * that requires it, or NULL if a Pacemaker group does. */
+static void import_vm_pair_start_order(struct import *im, const char *constraint_or_group_id,
+                                       struct json_object *order, const char *earlier_vm,
+                                       const char *later_vm)
 {
     if (out_bool(order, "special")) {
         import_add_remark(
-            im, REMARK_LEFT_OUT, id, SET_BY_HAND,
+            im, REMARK_LEFT_OUT, constraint_or_group_id, SET_BY_HAND,
             "clusterd can only make a VM wait until other VMs have started, but this order constraint "
             "uses Serialize, require-all=false or an action other than start");
-    } else if (!add_vm_start_dependency(im, then, first)) {
+    } else if (!add_vm_start_dependency(im, later_vm, earlier_vm)) {
         import_add_remark(
-            im, REMARK_LEFT_OUT, id, SET_BY_HAND,
+            im, REMARK_LEFT_OUT, constraint_or_group_id, SET_BY_HAND,
             "part of the start order is not imported, because it is circular, has more than %d steps, "
             "or makes a VM wait for too many others",
             CHAIN_MAX);
     } else if (!out_bool(order, "optional")) {
         import_add_remark(
-            im, REMARK_DIFFERS, id, NULL,
+            im, REMARK_DIFFERS, constraint_or_group_id, NULL,
             "the start order is imported as start_after; unlike in Pacemaker, a VM keeps running when "
             "an earlier VM stops, and starts even if an earlier VM cannot");
     }
@@ -85,8 +88,8 @@ static void import_vm_pair_start_order(struct import *im, const char *id, struct
 
 /* Imports an order constraint: the VMs of each resource set start after those of the nearest earlier set
  * that contains VMs. */
-static void import_resource_set_start_order(struct import *im, const char *id, struct json_object *order,
-                                            struct json_object *sets)
+static void import_resource_set_start_order(struct import *im, const char *constraint_id,
+                                            struct json_object *order, struct json_object *sets)
 {
     AUTO_JSON struct json_object *before = NULL;
 
@@ -96,7 +99,8 @@ static void import_resource_set_start_order(struct import *im, const char *id, s
 
         for (size_t then = 0; then < out_length(vms); then++) {
             for (size_t first = 0; first < out_length(before); first++) {
-                import_vm_pair_start_order(im, id, order, text_at(before, first), text_at(vms, then));
+                import_vm_pair_start_order(im, constraint_id, order, text_at(before, first),
+                                           text_at(vms, then));
             }
         }
         if (out_length(vms) > 0) {

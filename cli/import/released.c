@@ -22,10 +22,11 @@
 /* Whether Pacemaker on a host still manages the VMs. */
 enum word { RELEASED, MANAGED, UNKNOWN };
 
-static enum word classify_host_reply(struct json_object *answer, struct json_object *origin)
+static enum word judge_whether_pacemaker_manages_vms(struct json_object *host_reply,
+                                                     struct json_object *import_origin)
 {
-    struct json_object *facts = out_get(answer, "pacemaker"), *has = out_get(facts, "resources"),
-                       *vms = out_get(origin, "resources"), *ids;
+    struct json_object *facts = out_get(host_reply, "pacemaker"), *has = out_get(facts, "resources"),
+                       *vms = out_get(import_origin, "resources"), *ids;
     enum word word = RELEASED;
 
     if (out_get(facts, "runs") ==
@@ -53,10 +54,10 @@ static enum word classify_host_reply(struct json_object *answer, struct json_obj
 
 /* Sets *hosts (owned by the caller) to a JSON object whose keys are the names of Pacemaker's hosts and of
  * clusterd's nodes. The value is true for a clusterd node. */
-static int list_pacemaker_and_cluster_hosts(struct cli *c, struct json_object *origin,
+static int list_pacemaker_and_cluster_hosts(struct cli *c, struct json_object *import_origin,
                                             struct json_object **hosts)
 {
-    struct json_object *answer, *nodes, *names = out_get(origin, "nodes");
+    struct json_object *answer, *nodes, *names = out_get(import_origin, "nodes");
     int rc = query_get(c, "node list", NULL, &answer, "check whether Pacemaker has stopped managing the VMs");
 
     *hosts = json_object_new_object();
@@ -72,9 +73,12 @@ static int list_pacemaker_and_cluster_hosts(struct cli *c, struct json_object *o
 }
 
 /* Asks each of `hosts` that is a clusterd node whether Pacemaker still manages the imported VMs there.
- * Appends the hosts where it does to `managed`, and the hosts that could not be checked to `unknown`. */
-static void query_pacemaker_state(struct json_object *hosts, struct json_object *origin,
-                                  struct json_object *managed, struct json_object *unknown)
+ * Appends the hosts where it does to `managed_hosts_out`, and the hosts that could not be checked to
+ * `unchecked_hosts_out`. */
+static void find_hosts_still_managed_by_pacemaker(struct json_object *hosts,
+                                                  struct json_object *import_origin,
+                                                  struct json_object *managed_hosts_out,
+                                                  struct json_object *unchecked_hosts_out)
 {
     struct asked *asked = calloc((size_t)json_object_object_length(hosts) + 1, sizeof *asked);
     struct json_object *request = json_object_new_object(), *topics = json_object_new_array();
@@ -93,15 +97,15 @@ static void query_pacemaker_state(struct json_object *hosts, struct json_object 
             asked[n++] = (struct asked){
                 .host = host, .way = ask_is_local_host(host) ? ASK_HERE : ASK_CLUSTER, .request = request};
         } else {
-            append_text(unknown, host);
+            append_text(unchecked_hosts_out, host);
         }
     }
     ask_hosts_in_parallel("inspect", asked, n, ASK_MS);
     for (unsigned i = 0; i < n; i++) {
-        enum word word = classify_host_reply(asked[i].result, origin);
+        enum word word = judge_whether_pacemaker_manages_vms(asked[i].result, import_origin);
 
         if (word != RELEASED) {
-            append_text(word == MANAGED ? managed : unknown, asked[i].host);
+            append_text(word == MANAGED ? managed_hosts_out : unchecked_hosts_out, asked[i].host);
         }
         json_object_put(asked[i].result);
     }
@@ -157,7 +161,7 @@ int import_check_pacemaker_released_vms(struct cli *c, struct json_object *model
     int rc = origin != NULL ? list_pacemaker_and_cluster_hosts(c, origin, &hosts) : 0;
 
     if (rc == 0 && origin != NULL) {
-        query_pacemaker_state(hosts, origin, managed, unknown);
+        find_hosts_still_managed_by_pacemaker(hosts, origin, managed, unknown);
         rc = check_all_vms_have_uuids(c, out_get(model, "vms"));
     }
     if (rc == 0 && out_length(managed) > 0) {

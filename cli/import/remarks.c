@@ -14,7 +14,7 @@
 
 static const char *const kinds[REMARKS] = {"to do", "left out", "differs"};
 
-void import_add_remark(struct import *im, enum remark kind, const char *name, const char *remedy,
+void import_add_remark(struct import *im, enum remark kind, const char *object_name, const char *remedy,
                        const char *fmt, ...)
 {
     char text[1024], key[1400];
@@ -35,8 +35,8 @@ void import_add_remark(struct import *im, enum remark kind, const char *name, co
         put_json(im->remark, key, o);
     }
     names = out_get(o, "names");
-    if (out_length(names) == 0 || strcmp(text_at(names, out_length(names) - 1), name) != 0) {
-        append_text(names, name);
+    if (out_length(names) == 0 || strcmp(text_at(names, out_length(names) - 1), object_name) != 0) {
+        append_text(names, object_name);
     }
 }
 
@@ -130,7 +130,7 @@ const char *import_find_node(struct import *im, const char *name, size_t len)
     return NULL;
 }
 
-void import_make_unique_name(const char *text, struct json_object *taken, char out[64])
+void import_make_unique_name(const char *text, struct json_object *used_names, char out[64])
 {
     char base[56];
     size_t n = 0;
@@ -145,7 +145,7 @@ void import_make_unique_name(const char *text, struct json_object *taken, char o
     }
     base[n] = '\0';
     (void)snprintf(out, 64, "%s", n > 0 ? base : "unnamed");
-    for (unsigned i = 2; out_get(taken, out) != NULL; i++) {
+    for (unsigned i = 2; out_get(used_names, out) != NULL; i++) {
         (void)snprintf(out, 64, "%s-%u", n > 0 ? base : "unnamed", i);
     }
 }

@@ -11,9 +11,9 @@
 
 #define INFINITE 1000000 /* Pacemaker's INFINITY: mandatory; lower scores are preferences */
 
-static const char *vm_name_of_resource_at(struct import *im, struct json_object *list, size_t i)
+static const char *vm_name_of_resource_at(struct import *im, struct json_object *resource_ids, size_t i)
 {
-    return get_text(im->vm_of, text_at(list, i));
+    return get_text(im->vm_of, text_at(resource_ids, i));
 }
 
 struct json_object *import_map_resources_to_vms(struct import *im, struct json_object *resources)
@@ -33,14 +33,14 @@ struct json_object *import_map_resources_to_vms(struct import *im, struct json_o
 }
 
 static void add_placement_rule(struct import *im, const char *kind, struct json_object *vms,
-                               struct json_object *possible, struct json_object *preferred)
+                               struct json_object *possible_nodes, struct json_object *preferred_nodes)
 {
     struct json_object *o = json_object_new_object();
 
     put_text(o, "kind", kind);
     put_json(o, "vms", vms);
-    put_json(o, "possible", possible != NULL ? possible : json_object_new_array());
-    put_json(o, "preferred", preferred != NULL ? preferred : json_object_new_array());
+    put_json(o, "possible", possible_nodes != NULL ? possible_nodes : json_object_new_array());
+    put_json(o, "preferred", preferred_nodes != NULL ? preferred_nodes : json_object_new_array());
     (void)config_put_rule(out_get(im->model, "rules"), o);
 }
 
@@ -124,53 +124,55 @@ static bool vm_is_allowed_on_node(struct import *im, const struct places *p, con
            (out_get(scores, node) != NULL && score >= 0);
 }
 
-/* Whether the nodes in `possible` that score below `best` differ among themselves. An `owners` placement
- * rule cannot express that, because a node is either preferred or not. */
-static bool has_unequal_lower_scores(struct json_object *possible, struct json_object *scores, int best)
+/* Whether the nodes in `possible_nodes` that score below `best_score` differ among themselves. An `owners`
+ * placement rule cannot express that, because a node is either preferred or not. */
+static bool non_preferred_nodes_differ_in_score(struct json_object *possible_nodes,
+                                                struct json_object *scores, int best_score)
 {
-    int other = best;
+    int other = best_score;
 
-    for (size_t i = 0; i < out_length(possible); i++) {
-        int score = (int)out_int(scores, text_at(possible, i));
+    for (size_t i = 0; i < out_length(possible_nodes); i++) {
+        int score = (int)out_int(scores, text_at(possible_nodes, i));
 
-        if (score != best && other != best && score != other) {
+        if (score != best_score && other != best_score && score != other) {
             return true;
         }
-        other = score != best ? score : other;
+        other = score != best_score ? score : other;
     }
     return false;
 }
 
-/* Adds an `owners` placement rule that allows the VM on the nodes in `possible`, and prefers those with
+/* Adds an `owners` placement rule that allows the VM on the nodes in `possible_nodes`, and prefers those with
  * the best score. Omits the preference if all scores are equal. */
 static void add_allowed_nodes_rule(struct import *im, const char *vm, struct json_object *scores,
-                                   struct json_object *possible, size_t members)
+                                   struct json_object *possible_nodes, size_t cluster_node_count)
 {
     struct json_object *preferred = json_object_new_array(), *vms;
     int best = -INFINITE;
     bool likes;
 
-    for (size_t i = 0; i < out_length(possible); i++) {
-        int score = (int)out_int(scores, text_at(possible, i));
+    for (size_t i = 0; i < out_length(possible_nodes); i++) {
+        int score = (int)out_int(scores, text_at(possible_nodes, i));
 
         best = score > best ? score : best;
     }
-    for (size_t i = 0; i < out_length(possible); i++) {
-        struct json_object *node = json_object_array_get_idx(possible, i);
+    for (size_t i = 0; i < out_length(possible_nodes); i++) {
+        struct json_object *node = json_object_array_get_idx(possible_nodes, i);
 
         if (out_int(scores, json_object_get_string(node)) == best) {
             append_json(preferred, json_object_get(node));
         }
     }
-    likes = out_length(preferred) < out_length(possible);
-    if (likes || out_length(possible) < members) {
+    likes = out_length(preferred) < out_length(possible_nodes);
+    if (likes || out_length(possible_nodes) < cluster_node_count) {
         vms = json_object_new_array();
         append_text(vms, vm);
         add_placement_rule(im, "owners", vms,
-                           out_length(possible) < members ? json_object_get(possible) : NULL,
+                           out_length(possible_nodes) < cluster_node_count ? json_object_get(possible_nodes)
+                                                                           : NULL,
                            likes ? json_object_get(preferred) : NULL);
     }
-    if (likes && has_unequal_lower_scores(possible, scores, best)) {
+    if (likes && non_preferred_nodes_differ_in_score(possible_nodes, scores, best)) {
         import_add_remark(im, REMARK_DIFFERS, vm, NULL,
                           "location scores are simplified: the nodes with the highest score become the VM's "
                           "preferred nodes, and all others rank equally");
@@ -225,12 +227,12 @@ static struct json_object *list_of_two(struct json_object *a, struct json_object
 }
 
 /* Returns the VMs of all the sets in one list without duplicates, owned by the caller. */
-static struct json_object *vms_of_all_sets(struct import *im, struct json_object *sets)
+static struct json_object *vms_of_all_sets(struct import *im, struct json_object *resource_sets)
 {
     struct json_object *all = json_object_new_array(), *vms;
 
-    for (size_t i = 0; i < out_length(sets); i++) {
-        struct json_object *set = json_object_array_get_idx(sets, i);
+    for (size_t i = 0; i < out_length(resource_sets); i++) {
+        struct json_object *set = json_object_array_get_idx(resource_sets, i);
 
         for (size_t k = 0; k < out_length(set); k++) {
             append_json(all, json_object_get(json_object_array_get_idx(set, k)));
@@ -243,14 +245,15 @@ static struct json_object *vms_of_all_sets(struct import *im, struct json_object
 
 /* Keeps VMs of different sets apart. VMs within one set are allowed to share a node, so each pair of VMs
  * from different sets needs its own rule. If no set has more than one VM, a single rule suffices. */
-static void add_anti_affinity_rules(struct import *im, const char *id, struct json_object *sets)
+static void add_anti_affinity_rules(struct import *im, const char *constraint_id,
+                                    struct json_object *resource_sets)
 {
-    AUTO_JSON struct json_object *all = vms_of_all_sets(im, sets);
-    size_t n = out_length(sets), single = 0, pairs = 0;
+    AUTO_JSON struct json_object *all = vms_of_all_sets(im, resource_sets);
+    size_t n = out_length(resource_sets), single = 0, pairs = 0;
 
     for (size_t i = 0; i < n; i++) {
         AUTO_JSON struct json_object *vms =
-            import_map_resources_to_vms(im, json_object_array_get_idx(sets, i));
+            import_map_resources_to_vms(im, json_object_array_get_idx(resource_sets, i));
 
         single += out_length(vms) <= 1;
     }
@@ -259,11 +262,12 @@ static void add_anti_affinity_rules(struct import *im, const char *id, struct js
         return;
     }
     for (size_t i = 0; i < n; i++) {
-        AUTO_JSON struct json_object *a = import_map_resources_to_vms(im, json_object_array_get_idx(sets, i));
+        AUTO_JSON struct json_object *a =
+            import_map_resources_to_vms(im, json_object_array_get_idx(resource_sets, i));
 
         for (size_t k = i + 1; k < n; k++) {
             AUTO_JSON struct json_object *b =
-                import_map_resources_to_vms(im, json_object_array_get_idx(sets, k));
+                import_map_resources_to_vms(im, json_object_array_get_idx(resource_sets, k));
 
             for (size_t x = 0; x < out_length(a); x++) {
                 for (size_t y = 0; y < out_length(b) && pairs < RULES_MAX; y++, pairs++) {
@@ -278,7 +282,7 @@ static void add_anti_affinity_rules(struct import *im, const char *id, struct js
         }
     }
     if (pairs == RULES_MAX) {
-        import_add_remark(im, REMARK_LEFT_OUT, id,
+        import_add_remark(im, REMARK_LEFT_OUT, constraint_id,
                           "manually add the rules that you need: clusterctl rule add apart VM VM…",
                           "converting the constraint would create more than %u placement rules", RULES_MAX);
     }
@@ -299,12 +303,14 @@ static bool has_uncloned_resource(struct import *im, struct json_object *set)
 /* Converts a mandatory colocation of resource sets to a `together` placement rule. A set that contains
  * only clones does not tie its neighbours to one node, so the sets before it and after it get separate
  * rules. */
-static void add_affinity_rules(struct import *im, struct json_object *sets)
+static void add_affinity_rules(struct import *im, struct json_object *resource_sets)
 {
     struct json_object *chain = json_object_new_array();
 
-    for (size_t i = 0; i <= out_length(sets); i++) {
-        struct json_object *set = i < out_length(sets) ? json_object_array_get_idx(sets, i) : NULL, *vms;
+    for (size_t i = 0; i <= out_length(resource_sets); i++) {
+        struct json_object *set = i < out_length(resource_sets) ? json_object_array_get_idx(resource_sets, i)
+                                                                : NULL,
+                           *vms;
 
         if (set != NULL && has_uncloned_resource(im, set)) {
             append_json(chain, json_object_get(set));
@@ -322,18 +328,18 @@ static void add_affinity_rules(struct import *im, struct json_object *sets)
 }
 
 /* Adds a remark if the constraint ties the VM to a resource that is neither a VM nor imported storage. */
-static void warn_about_non_vm_colocation(struct import *im, const char *id, struct json_object *sets,
-                                         struct json_object *vms)
+static void warn_about_non_vm_colocation(struct import *im, const char *constraint_id,
+                                         struct json_object *resource_sets, struct json_object *vms)
 {
-    for (size_t i = 0; i < out_length(sets); i++) {
-        struct json_object *set = json_object_array_get_idx(sets, i);
+    for (size_t i = 0; i < out_length(resource_sets); i++) {
+        struct json_object *set = json_object_array_get_idx(resource_sets, i);
 
         for (size_t k = 0; k < out_length(set); k++) {
             const char *other = text_at(set, k);
 
             if (!json_object_object_get_ex(im->vm_of, other, NULL)) {
                 import_add_remark(
-                    im, REMARK_LEFT_OUT, id, NULL,
+                    im, REMARK_LEFT_OUT, constraint_id, NULL,
                     "the constraint ties %s to '%s', which is not a VM and is not managed by clusterd",
                     out_join(vms), other);
                 return;
@@ -342,24 +348,25 @@ static void warn_about_non_vm_colocation(struct import *im, const char *id, stru
     }
 }
 
-static void import_colocation_constraint(struct import *im, struct json_object *o)
+static void import_colocation_constraint(struct import *im, struct json_object *constraint)
 {
-    struct json_object *sets = out_get(o, "sets"), *vms = vms_of_all_sets(im, sets);
-    int score = (int)out_int(o, "score");
-    const char *id = out_text(o, "id");
+    struct json_object *sets = out_get(constraint, "sets"), *vms = vms_of_all_sets(im, sets);
+    int score = (int)out_int(constraint, "score");
+    const char *id = out_text(constraint, "id");
 
     if (out_length(vms) == 0 || score == 0) {
         /* the constraint does not affect any VM */
     } else if (out_length(vms) == 1) {
         warn_about_non_vm_colocation(im, id, sets, vms);
-    } else if (get_text(o, "attribute") != NULL && !import_json_member_equals(o, "attribute", "#uname")) {
+    } else if (get_text(constraint, "attribute") != NULL &&
+               !import_json_member_equals(constraint, "attribute", "#uname")) {
         import_add_remark(
             im, REMARK_LEFT_OUT, id,
             "restrict the VMs to nodes that share one value of that attribute: clusterctl rule add "
             "owners VM --possible NODE,…",
             "the constraint groups nodes by the attribute '%s', but clusterd rules apply only to "
             "individual nodes",
-            out_text(o, "attribute"));
+            out_text(constraint, "attribute"));
     } else if (out_length(vms) > RULE_VMS_MAX) {
         import_add_remark(
             im, REMARK_LEFT_OUT, id,

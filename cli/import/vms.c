@@ -78,7 +78,7 @@ static char *read_domain_xml_file(const char *path, size_t *len)
     return text;
 }
 
-static bool is_other_hypervisor(const char *hypervisor)
+static bool is_non_qemu_hypervisor(const char *hypervisor)
 {
     return hypervisor != NULL && strstr(hypervisor, "qemu") == NULL && strstr(hypervisor, "kvm") == NULL;
 }
@@ -89,7 +89,7 @@ static void load_domain_xml(struct import *im, struct guest *g)
     const char *config = get_text(parameters, "config"), *hypervisor = get_text(parameters, "hypervisor");
     char path[PATH_MAX], remedy[PATH_MAX + 100];
 
-    if (is_other_hypervisor(hypervisor)) {
+    if (is_non_qemu_hypervisor(hypervisor)) {
         import_add_remark(im, REMARK_LEFT_OUT, g->id, "convert the guest to a libvirt/QEMU VM",
                           "the VM's hypervisor is '%s', and clusterd runs only QEMU VMs", hypervisor);
     } else if (get_text(g->resource, "clone") != NULL) {
@@ -135,13 +135,14 @@ static void put_numeric_vm_setting(struct json_object *settings, const char *key
 
 /* Imports a timeout only if it exceeds clusterd's default. A shorter one might just be Pacemaker's default
  * of 20 s. */
-static void import_timeout_if_longer(struct json_object *timeouts, const char *action, const char *key,
-                                     int64_t dflt, struct json_object *settings)
+static void import_timeout_if_longer(struct json_object *timeouts, const char *pacemaker_action,
+                                     const char *setting_key, int64_t clusterd_default_ms,
+                                     struct json_object *settings)
 {
-    int64_t ms = out_int(timeouts, action);
+    int64_t ms = out_int(timeouts, pacemaker_action);
 
-    if (ms > dflt) {
-        put_numeric_vm_setting(settings, key, ms);
+    if (ms > clusterd_default_ms) {
+        put_numeric_vm_setting(settings, setting_key, ms);
     }
 }
 
@@ -169,11 +170,12 @@ static unsigned count_non_remote_nodes(struct import *im)
 
 /* Converts migration-threshold and failure-timeout. Pacemaker's threshold counts failures per node, so it
  * is multiplied by the number of nodes. */
-static void import_restart_limits(struct import *im, struct json_object *meta, struct json_object *settings)
+static void import_restart_limits(struct import *im, struct json_object *meta_attributes,
+                                  struct json_object *settings)
 {
-    const char *threshold = get_text(meta, "migration-threshold");
+    const char *threshold = get_text(meta_attributes, "migration-threshold");
     long n = threshold != NULL ? strtol(threshold, NULL, 10) : 0;
-    int64_t window = import_parse_duration_ms(get_text(meta, "failure-timeout"));
+    int64_t window = import_parse_duration_ms(get_text(meta_attributes, "failure-timeout"));
 
     if (n > 0 && n < 1000) {
         put_numeric_vm_setting(settings, "restart_limit", n * (long)count_non_remote_nodes(im));
@@ -183,15 +185,15 @@ static void import_restart_limits(struct import *im, struct json_object *meta, s
     }
 }
 
-static void import_migration_setting(struct import *im, const char *vm, struct json_object *meta,
+static void import_migration_setting(struct import *im, const char *vm, struct json_object *meta_attributes,
                                      struct json_object *settings)
 {
-    if (get_text(meta, "allow-migrate") == NULL) {
+    if (get_text(meta_attributes, "allow-migrate") == NULL) {
         import_add_remark(
             im, REMARK_DIFFERS, vm, "to prevent migration: clusterctl vm set VM migration=none",
             "allow-migrate is not set, so Pacemaker moves this VM by stopping and restarting it; "
             "clusterd will live-migrate it instead");
-    } else if (!import_parse_boolean_member(meta, "allow-migrate", false)) {
+    } else if (!import_parse_boolean_member(meta_attributes, "allow-migrate", false)) {
         put_text(settings, "migration", "none");
         import_add_remark(
             im, REMARK_DIFFERS, vm,
@@ -293,24 +295,25 @@ static struct domain_volume *list_model_volumes(struct import *im, unsigned *n)
 }
 
 /* Checks the domain XML as `vm add` and `config check` do. Returns true if it has no errors. */
-static bool domain_xml_is_acceptable(struct domain_vm *d, const struct guest *g, struct admission *in,
-                                     struct errs *all)
+static bool domain_xml_is_acceptable(struct domain_vm *d, const struct guest *g, struct admission *admission,
+                                     struct errs *errors)
 {
     domain_vm_fini(d);
-    memset(all, 0, sizeof *all);
-    (void)domain_admit(d, g->xml, g->len, in, all);
+    memset(errors, 0, sizeof *errors);
+    (void)domain_admit(d, g->xml, g->len, admission, errors);
     if (d->domain.tree != NULL) {
-        (void)domain_check_volumes(d, in, all);
-        (void)domain_check_devices(&d->domain, all);
+        (void)domain_check_volumes(d, admission, errors);
+        (void)domain_check_devices(&d->domain, errors);
     }
-    return all->n == 0;
+    return errors->n == 0;
 }
 
-static void remark_on_errors(struct import *im, const struct guest *g, const struct errs *all)
+static void add_remarks_for_domain_xml_errors(struct import *im, const struct guest *g,
+                                              const struct errs *errors)
 {
-    for (unsigned i = 0; i < all->n && i < ERRS_MAX; i++) {
-        import_add_remark(im, REMARK_LEFT_OUT, g->id, all->v[i].hint[0] != '\0' ? all->v[i].hint : NULL, "%s",
-                          all->v[i].msg);
+    for (unsigned i = 0; i < errors->n && i < ERRS_MAX; i++) {
+        import_add_remark(im, REMARK_LEFT_OUT, g->id, errors->v[i].hint[0] != '\0' ? errors->v[i].hint : NULL,
+                          "%s", errors->v[i].msg);
     }
 }
 
@@ -374,20 +377,20 @@ static void add_vm_to_config(struct import *im, const struct guest *g, const str
 }
 
 /* Returns the path of the VM's first writable disk that an already imported VM also writes to, or NULL.
- * `owners` maps such paths to VM names. */
-static const char *find_disk_used_by_other_vm(const struct domain_vm *d, struct json_object *owners)
+ * `vm_by_disk_path` maps such paths to VM names. */
+static const char *find_disk_used_by_other_vm(const struct domain_vm *d, struct json_object *vm_by_disk_path)
 {
     for (unsigned i = 0; i < d->disks; i++) {
-        if (d->disk[i].writable && out_get(owners, d->disk[i].path) != NULL) {
+        if (d->disk[i].writable && out_get(vm_by_disk_path, d->disk[i].path) != NULL) {
             return d->disk[i].path;
         }
     }
     return NULL;
 }
 
-/* Checks a VM and adds it to the configuration. `owners` maps the UUIDs and writable disks seen so far to
- * their VMs. */
-static void import_one_vm(struct import *im, const struct guest *g, struct json_object *owners)
+/* Checks a VM and adds it to the configuration. `vm_by_uuid_or_disk` maps the UUIDs and writable disks seen
+ * so far to their VMs. */
+static void import_one_vm(struct import *im, const struct guest *g, struct json_object *vm_by_uuid_or_disk)
 {
     struct domain_vm *d = calloc(1, sizeof *d);
     struct admission in = {.volume_dir = VOLUME_DIR, .draft = true};
@@ -401,12 +404,12 @@ static void import_one_vm(struct import *im, const struct guest *g, struct json_
     if (!domain_xml_is_acceptable(d, g, &in, &all)) {
         in.host_cache = true;
         if (!domain_xml_is_acceptable(d, g, &in, &cached)) {
-            remark_on_errors(im, g, cached.n < all.n ? &cached : &all);
+            add_remarks_for_domain_xml_errors(im, g, cached.n < all.n ? &cached : &all);
             goto out;
         }
     }
-    other = get_text(owners, d->uuid);
-    disk = find_disk_used_by_other_vm(d, owners);
+    other = get_text(vm_by_uuid_or_disk, d->uuid);
+    disk = find_disk_used_by_other_vm(d, vm_by_uuid_or_disk);
     if (out_get(out_get(im->model, "vms"), d->name) != NULL) {
         import_add_remark(im, REMARK_LEFT_OUT, g->id, "give each VM a unique name",
                           "another resource already defines a VM named '%s'", d->name);
@@ -416,12 +419,12 @@ static void import_one_vm(struct import *im, const struct guest *g, struct json_
     } else if (disk != NULL) {
         import_add_remark(im, REMARK_LEFT_OUT, g->id, "give each VM its own disk",
                           "the VM writes to disk '%s', which VM '%s' also uses", disk,
-                          get_text(owners, disk));
+                          get_text(vm_by_uuid_or_disk, disk));
     } else {
         add_vm_to_config(im, g, d);
-        put_text(owners, d->uuid, d->name);
+        put_text(vm_by_uuid_or_disk, d->uuid, d->name);
         for (unsigned i = 0; i < d->disks; i++) {
-            put_text(owners, d->disk[i].path, d->disk[i].writable ? d->name : NULL);
+            put_text(vm_by_uuid_or_disk, d->disk[i].path, d->disk[i].writable ? d->name : NULL);
         }
     }
 out:
@@ -439,32 +442,32 @@ static int compare_int64_ascending(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-/* Fills `rank` with the distinct priorities in ascending order, and returns their number. */
-static unsigned collect_distinct_priorities(const struct guest *all, unsigned n, int64_t *rank)
+/* Fills `priorities_out` with the distinct priorities in ascending order, and returns their number. */
+static unsigned collect_distinct_priorities(const struct guest *guests, unsigned n, int64_t *priorities_out)
 {
     unsigned kept = 0;
 
     for (unsigned i = 0; i < n; i++) {
-        rank[i] = strtoll(out_text(out_get(all[i].resource, "meta"), "priority"), NULL, 10);
+        priorities_out[i] = strtoll(out_text(out_get(guests[i].resource, "meta"), "priority"), NULL, 10);
     }
-    qsort(rank, n, sizeof *rank, compare_int64_ascending);
+    qsort(priorities_out, n, sizeof *priorities_out, compare_int64_ascending);
     for (unsigned i = 0; i < n; i++) {
-        if (kept == 0 || rank[kept - 1] != rank[i]) {
-            rank[kept++] = rank[i];
+        if (kept == 0 || priorities_out[kept - 1] != priorities_out[i]) {
+            priorities_out[kept++] = priorities_out[i];
         }
     }
     return kept;
 }
 
 /* Maps Pacemaker's numeric priorities, where only the order matters, to clusterd's high, medium and low. */
-static void import_vm_priorities(struct import *im, const struct guest *all, unsigned n)
+static void import_vm_priorities(struct import *im, const struct guest *guests, unsigned n)
 {
     int64_t *rank = calloc((size_t)n + 1, sizeof *rank);
-    unsigned steps = rank != NULL ? collect_distinct_priorities(all, n, rank) : 0;
+    unsigned steps = rank != NULL ? collect_distinct_priorities(guests, n, rank) : 0;
 
     for (unsigned i = 0; i < n && steps > 1; i++) {
-        const char *vm = get_text(im->vm_of, all[i].id), *word;
-        int64_t priority = strtoll(out_text(out_get(all[i].resource, "meta"), "priority"), NULL, 10);
+        const char *vm = get_text(im->vm_of, guests[i].id), *word;
+        int64_t priority = strtoll(out_text(out_get(guests[i].resource, "meta"), "priority"), NULL, 10);
 
         if (vm == NULL) {
             continue;
@@ -490,21 +493,22 @@ static void import_vm_priorities(struct import *im, const struct guest *all, uns
 
 /* ---- importing all VMs ---- */
 
-/* If the disk `k` authenticates with a libvirt secret, adds that secret's UUID to `disk`. libvirt accepts
- * <auth> in <source> or in <disk>. */
-static void put_disk_secret_uuid(const struct domain_disk *k, struct json_object *disk)
+/* If the disk `domain_disk` authenticates with a libvirt secret, adds that secret's UUID to `disk_json`.
+ * libvirt accepts <auth> in <source> or in <disk>. */
+static void put_disk_secret_uuid(const struct domain_disk *domain_disk, struct json_object *disk_json)
 {
-    xmlNode *auth = xml_child(k->source_node, "auth", true);
-    xmlNode *secret = xml_child(auth != NULL ? auth : xml_child(k->node, "auth", true), "secret", true);
+    xmlNode *auth = xml_child(domain_disk->source_node, "auth", true);
+    xmlNode *secret =
+        xml_child(auth != NULL ? auth : xml_child(domain_disk->node, "auth", true), "secret", true);
     AUTO_XML_TEXT xmlChar *given = secret != NULL ? xmlGetProp(secret, (const xmlChar *)"uuid") : NULL;
     char uuid[40];
 
     if (given != NULL && domain_uuid((const char *)given, uuid)) {
-        put_text(disk, "secret", uuid);
+        put_text(disk_json, "secret", uuid);
     }
 }
 
-static void collect_disks(const struct guest *g, struct json_object *disks)
+static void collect_disks_that_need_volumes(const struct guest *g, struct json_object *disks)
 {
     struct domain d;
     struct err err = ERR_INIT;
@@ -544,7 +548,7 @@ void import_vms(struct import *im)
             all[n] = (struct guest){.id = get_text(r, "id"), .resource = r};
             put_json(im->vm_of, all[n].id, NULL);
             load_domain_xml(im, &all[n]);
-            collect_disks(&all[n], disks);
+            collect_disks_that_need_volumes(&all[n], disks);
             n++;
         } else {
             remark_on_unsupported_guest(im, r);

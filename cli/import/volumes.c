@@ -44,14 +44,15 @@ bool import_source_path_is_valid(const char *path)
            strstr(text, "//") == NULL && strstr(text, "/./") == NULL && strstr(text, "/../") == NULL;
 }
 
-static void leave_out_vm(struct import *im, const char *vm, const char *remedy, const char *why)
+static void exclude_vm_from_import_with_remark(struct import *im, const char *vm_resource_id,
+                                               const char *remedy, const char *why)
 {
-    import_add_remark(im, REMARK_LEFT_OUT, vm, remedy[0] != '\0' ? remedy : NULL, "%s", why);
-    put_bool(im->refused, vm, true);
+    import_add_remark(im, REMARK_LEFT_OUT, vm_resource_id, remedy[0] != '\0' ? remedy : NULL, "%s", why);
+    put_bool(im->refused, vm_resource_id, true);
 }
 
 /* Returns the name of the volume with this source, or NULL. */
-static const char *find_volume(struct import *im, const char *source)
+static const char *find_volume_name_by_source(struct import *im, const char *source)
 {
     JSON_EACH(out_get(im->model, "volumes"), it)
     {
@@ -62,19 +63,19 @@ static const char *find_volume(struct import *im, const char *source)
     return NULL;
 }
 
-/* Adds a volume to the configuration, named after the last path component of `label`, and returns it.
- * Returns NULL if the source already has a volume. */
+/* Adds a volume to the configuration, named after the last path component of `path_to_name_after`, and
+ * returns it. Returns NULL if the source already has a volume. */
 static struct json_object *add_volume_if_new(struct import *im, const char *type, const char *source,
-                                             const char *label)
+                                             const char *path_to_name_after)
 {
     struct json_object *volumes = out_get(im->model, "volumes"), *o;
-    const char *base = strrchr(label, '/');
+    const char *base = strrchr(path_to_name_after, '/');
     char name[64];
 
-    if (find_volume(im, source) != NULL) {
+    if (find_volume_name_by_source(im, source) != NULL) {
         return NULL;
     }
-    import_make_unique_name(base != NULL ? base + 1 : label, volumes, name);
+    import_make_unique_name(base != NULL ? base + 1 : path_to_name_after, volumes, name);
     o = json_object_new_object();
     put_text(o, "type", type);
     put_text(o, "source", source);
@@ -84,10 +85,10 @@ static struct json_object *add_volume_if_new(struct import *im, const char *type
 
 /* Marks a Pacemaker storage resource as replaced by a clusterd volume. `config apply` checks that
  * Pacemaker no longer manages it. */
-static void mark_storage_taken_over(struct import *im, struct json_object *r)
+static void mark_storage_taken_over(struct import *im, struct json_object *resource)
 {
-    put_json(im->vm_of, out_text(r, "id"), NULL);
-    put_bool(im->storage, out_text(r, "id"), true);
+    put_json(im->vm_of, out_text(resource, "id"), NULL);
+    put_bool(im->storage, out_text(resource, "id"), true);
 }
 
 /* ---- network disks ---- */
@@ -116,14 +117,14 @@ static void import_network_disk(struct import *im, struct json_object *disk)
 
 /* ---- block devices ---- */
 
-static void remark_on_lvm(struct import *im, struct json_object *lvm)
+static void add_remark_about_lvm_setup(struct import *im, struct json_object *lvm_resource)
 {
-    struct json_object *p = out_get(lvm, "parameters");
-    const char *group = stack_volume_group_name(lvm);
+    struct json_object *p = out_get(lvm_resource, "parameters");
+    const char *group = stack_volume_group_name(lvm_resource);
     char remedy[600];
 
     if (import_json_member_equals(p, "vg_access_mode", "lvmlockd") ||
-        import_json_member_equals(p, "vg_access_mode", "clvmd") || get_text(lvm, "clone") != NULL) {
+        import_json_member_equals(p, "vg_access_mode", "clvmd") || get_text(lvm_resource, "clone") != NULL) {
         (void)snprintf(remedy, sizeof remedy,
                        "if the group uses lvmlockd, shut its VMs down before corosync stops, and start dlm, "
                        "lvmlockd and lvmlocks at boot on each host");
@@ -139,19 +140,19 @@ static void remark_on_lvm(struct import *im, struct json_object *lvm)
                        group);
     }
     import_add_remark(
-        im, REMARK_TO_DO, out_text(lvm, "id"), remedy,
+        im, REMARK_TO_DO, out_text(lvm_resource, "id"), remedy,
         "clusterd activates each logical volume of group '%s' on its VM's host, so every host needs "
         "access to the group",
         group);
 }
 
-static void remark_on_drbd(struct import *im, const char *path)
+static void take_over_drbd_resource_with_remark(struct import *im, const char *device_path)
 {
     struct json_object *all = out_get(im->facts, "resources");
     char name[128];
 
-    path += strlen(DRBD_BY_RES);
-    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(path, "/"), path);
+    device_path += strlen(DRBD_BY_RES);
+    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(device_path, "/"), device_path);
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *r = json_object_array_get_idx(all, i);
 
@@ -194,17 +195,18 @@ static size_t device_directory_length(const char *path, const char **remedy)
 
 /* Refuses a DRBD resource with disks of several VMs. DRBD promotes all volumes of a resource together, but
  * clusterd places each VM separately. */
-static int check_drbd_unshared(const char *path, const char *vm, struct json_object *disks, struct err *err)
+static int check_drbd_resource_has_only_one_vm(const char *path, const char *vm_resource_id,
+                                               struct json_object *all_vm_disks, struct err *err)
 {
     const size_t start = strlen(DRBD_BY_RES);
     size_t len = strncmp(path, DRBD_BY_RES, start) == 0 ? start + strcspn(path + start, "/") : 0;
 
-    for (size_t i = 0; len > 0 && i < out_length(disks); i++) {
-        struct json_object *d = json_object_array_get_idx(disks, i);
+    for (size_t i = 0; len > 0 && i < out_length(all_vm_disks); i++) {
+        struct json_object *d = json_object_array_get_idx(all_vm_disks, i);
         const char *other = out_text(d, "path");
 
         if (strncmp(other, path, len) == 0 && (other[len] == '/' || other[len] == '\0') &&
-            strcmp(out_text(d, "vm"), vm) != 0) {
+            strcmp(out_text(d, "vm"), vm_resource_id) != 0) {
             (void)err_set(err, RC_REFUSED,
                           "DRBD resource '%.*s' holds the disks of several VMs, which clusterd could start "
                           "on different hosts",
@@ -216,7 +218,8 @@ static int check_drbd_unshared(const char *path, const char *vm, struct json_obj
     return 0;
 }
 
-static void import_block_disk(struct import *im, const char *path, const char *vm, struct json_object *disks)
+static void import_block_disk(struct import *im, const char *path, const char *vm_resource_id,
+                              struct json_object *all_vm_disks)
 {
     struct json_object *lvm = stack_find_lvm_resource(im, path);
     struct err err = ERR_INIT;
@@ -228,21 +231,21 @@ static void import_block_disk(struct import *im, const char *path, const char *v
         (void)err_set(&err, RC_REFUSED, "the path '%s' may not lead to the same disk on every host", path);
         err_hint(&err, "%s", remedy);
     }
-    if (len == 0 || stack_check_device_importable(im, path, vm, &err) != 0 ||
-        check_drbd_unshared(path, vm, disks, &err) != 0) {
-        leave_out_vm(im, vm, err.hint, err.msg);
+    if (len == 0 || stack_check_device_importable(im, path, vm_resource_id, &err) != 0 ||
+        check_drbd_resource_has_only_one_vm(path, vm_resource_id, all_vm_disks, &err) != 0) {
+        exclude_vm_from_import_with_remark(im, vm_resource_id, err.hint, err.msg);
         return;
     }
     (void)snprintf(source, sizeof source, "%.*s", (int)len, path);
     if (strcmp(source, "/dev/drbd/by-res") == 0) {
         (void)add_volume_if_new(im, "device", source, "drbd");
-        remark_on_drbd(im, path);
+        take_over_drbd_resource_with_remark(im, path);
         return;
     }
     (void)add_volume_if_new(im, "device", source, source);
     if (lvm != NULL) {
         mark_storage_taken_over(im, lvm);
-        remark_on_lvm(im, lvm);
+        add_remark_about_lvm_setup(im, lvm);
     } else {
         import_add_remark(
             im, REMARK_TO_DO, source, "see \"Block devices\" in docs/storage.md",
@@ -253,14 +256,15 @@ static void import_block_disk(struct import *im, const char *path, const char *v
 /* ---- files ---- */
 
 /* Returns the Filesystem resource whose mount point is the closest parent of `path`, or NULL, and writes
- * that mount point to `out`. If a second resource has the same mount point, sets *rival to it. */
-static struct json_object *find_mount(struct import *im, const char *path, char out[PATH_MAX],
-                                      struct json_object **rival)
+ * that mount point to `mount_point_out`. If a second resource has the same mount point, sets *rival to it. */
+static struct json_object *find_filesystem_resource_for_path(struct import *im, const char *path,
+                                                             char mount_point_out[PATH_MAX],
+                                                             struct json_object **same_mount_point_resource)
 {
     struct json_object *all = out_get(im->facts, "resources"), *nearest = NULL;
     char directory[PATH_MAX];
 
-    out[0] = '\0';
+    mount_point_out[0] = '\0';
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *r = json_object_array_get_idx(all, i);
 
@@ -269,10 +273,10 @@ static struct json_object *find_mount(struct import *im, const char *path, char 
         }
         (void)snprintf(directory, sizeof directory, "%s", out_text(out_get(r, "parameters"), "directory"));
         squeeze_slashes(directory);
-        if (path_is_inside_directory(path, directory) && strlen(directory) >= strlen(out)) {
-            *rival = strcmp(directory, out) == 0 ? nearest : NULL;
+        if (path_is_inside_directory(path, directory) && strlen(directory) >= strlen(mount_point_out)) {
+            *same_mount_point_resource = strcmp(directory, mount_point_out) == 0 ? nearest : NULL;
             nearest = r;
-            (void)snprintf(out, PATH_MAX, "%s", directory);
+            (void)snprintf(mount_point_out, PATH_MAX, "%s", directory);
         }
     }
     return nearest;
@@ -280,13 +284,13 @@ static struct json_object *find_mount(struct import *im, const char *path, char 
 
 /* Whether it is safe for all hosts to mount the file system simultaneously. An unknown type on a block
  * device or in an image file counts as shared only if Pacemaker clones the resource. */
-static bool mount_has_shared_fs_type(struct json_object *mount)
+static bool mount_has_shared_fs_type(struct json_object *filesystem_resource)
 {
     static const char *const local[] = {"ext2", "ext3", "ext4", "xfs",   "btrfs", "reiserfs",
                                         "jfs",  "vfat", "zfs",  "tmpfs", NULL};
     static const char *const clustered[] = {"gfs2", "ocfs2", "gpfs", "cvfs", NULL};
     static const char *const guessed[] = {"", "auto", NULL};
-    struct json_object *p = out_get(mount, "parameters");
+    struct json_object *p = out_get(filesystem_resource, "parameters");
     const char *options = out_text(p, "options"), *given = out_text(p, "device");
     bool is_path = given[0] == '/' && given[1] != '/' && strstr(options, "bind") == NULL;
     bool is_image =
@@ -300,60 +304,63 @@ static bool mount_has_shared_fs_type(struct json_object *mount)
     /* A clone proves that the file system is shared, because Pacemaker's Filesystem agent refuses to clone
      * a single-node file system, unless force_clones is set. */
     return import_json_member_equals_any(p, "fstype", clustered) ||
-           (!stack_get_mount_device_path(mount, device) && !is_image) ||
-           (get_text(mount, "clone") != NULL && !import_parse_boolean_member(p, "force_clones", false));
+           (!stack_get_mount_device_path(filesystem_resource, device) && !is_image) ||
+           (get_text(filesystem_resource, "clone") != NULL &&
+            !import_parse_boolean_member(p, "force_clones", false));
 }
 
 /* Whether all hosts can safely mount the file system simultaneously. Unlike mount_has_shared_fs_type(),
  * follows bind mounts, which are safe only if the underlying file system is. */
-static bool mount_is_shared(struct import *im, struct json_object *mount)
+static bool is_safe_to_mount_on_all_hosts(struct import *im, struct json_object *filesystem_resource)
 {
     char path[PATH_MAX], above[PATH_MAX];
 
-    for (unsigned depth = 0; depth < BIND_DEPTH && mount_has_shared_fs_type(mount); depth++) {
+    for (unsigned depth = 0; depth < BIND_DEPTH && mount_has_shared_fs_type(filesystem_resource); depth++) {
         struct json_object *rival = NULL, *origin;
 
-        (void)snprintf(path, sizeof path, "%s/", out_text(out_get(mount, "parameters"), "device"));
-        origin = find_mount(im, path, above, &rival);
-        if (origin == NULL || origin == mount) {
+        (void)snprintf(path, sizeof path, "%s/",
+                       out_text(out_get(filesystem_resource, "parameters"), "device"));
+        origin = find_filesystem_resource_for_path(im, path, above, &rival);
+        if (origin == NULL || origin == filesystem_resource) {
             return true;
         }
-        mount = origin;
+        filesystem_resource = origin;
     }
     return false;
 }
 
-static void import_exclusive_mount(struct import *im, struct json_object *mount, const char *directory,
-                                   struct json_object *disks, const char *vm)
+static void import_mount_as_exclusive_volume(struct import *im, struct json_object *filesystem_resource,
+                                             const char *mount_point, struct json_object *all_vm_disks,
+                                             const char *vm_resource_id)
 {
     AUTO_JSON struct json_object *chain = json_object_new_array(), *words = json_object_new_array();
     struct json_object *o;
     struct err err = ERR_INIT;
     char device[STACK_PATH_SIZE];
 
-    if (stack_build_exclusive_agent_list(im, mount, disks, chain, words, &err) != 0) {
+    if (stack_build_exclusive_volume_agents(im, filesystem_resource, all_vm_disks, chain, words, &err) != 0) {
         err_wrap(&err, "the VM's disk is on the single-node file system '%s', which cannot become a volume",
-                 directory);
-        leave_out_vm(im, vm, err.hint, err.msg);
+                 mount_point);
+        exclude_vm_from_import_with_remark(im, vm_resource_id, err.hint, err.msg);
         return;
     }
-    (void)stack_get_mount_device_path(mount, device);
-    o = add_volume_if_new(im, "exclusive", device, directory);
+    (void)stack_get_mount_device_path(filesystem_resource, device);
+    o = add_volume_if_new(im, "exclusive", device, mount_point);
     if (o == NULL) {
         return;
     }
     put_json(o, "agents", json_object_get(words));
-    put_text(im->mounted_at, find_volume(im, device), directory);
+    put_text(im->mounted_at, find_volume_name_by_source(im, device), mount_point);
     for (size_t i = 0; i < out_length(chain); i++) {
         mark_storage_taken_over(im, json_object_array_get_idx(chain, i));
     }
     import_add_remark(
-        im, REMARK_TO_DO, out_text(mount, "id"),
+        im, REMARK_TO_DO, out_text(filesystem_resource, "id"),
         "before you enable maintenance mode, stop this resource and its VMs in Pacemaker; never add the "
         "file system to /etc/fstab",
         "clusterd will mount '%s' at " VOLUME_DIR "/%s instead, on one node at a time; until it is "
         "unmounted on every host, its VMs cannot be taken over",
-        directory, find_volume(im, device));
+        mount_point, find_volume_name_by_source(im, device));
 }
 
 /* Finds the mount point that contains the path on this host. Returns false if the path is missing or on
@@ -387,9 +394,9 @@ static void add_directory_volume(struct import *im, const char *directory)
 }
 
 /* Adds a remark that each host must now mount this file system at boot, because Pacemaker no longer does. */
-static void remark_on_needed_fstab_entry(struct import *im, struct json_object *r)
+static void remark_on_needed_fstab_entry(struct import *im, struct json_object *filesystem_resource)
 {
-    struct json_object *p = out_get(r, "parameters");
+    struct json_object *p = out_get(filesystem_resource, "parameters");
     const char *options = get_text(p, "options"), *type = get_text(p, "fstype");
     char remedy[1024];
 
@@ -404,13 +411,13 @@ static void remark_on_needed_fstab_entry(struct import *im, struct json_object *
                          "stopped while corosync restarts"
                        : "");
     import_add_remark(
-        im, REMARK_TO_DO, get_text(r, "id"), remedy,
+        im, REMARK_TO_DO, get_text(filesystem_resource, "id"), remedy,
         "Pacemaker mounts '%s', which holds VM disks; clusterd will not mount it, so each host must "
         "mount it at boot",
         out_text(p, "directory"));
-    if (stack_is_mount_on_drbd(im, r)) {
+    if (stack_is_mount_on_drbd(im, filesystem_resource)) {
         import_add_remark(
-            im, REMARK_TO_DO, get_text(r, "id"),
+            im, REMARK_TO_DO, get_text(filesystem_resource, "id"),
             "promote DRBD at boot on both hosts, and replace its handlers (crm-fence-peer) with the "
             "DRBD settings in docs/storage.md; or give each VM its own DRBD resource",
             "'%s' is on dual-primary DRBD, which clusterd does not promote; without a working "
@@ -419,47 +426,50 @@ static void remark_on_needed_fstab_entry(struct import *im, struct json_object *
     }
 }
 
-static void import_mount(struct import *im, struct json_object *mount, const char *directory,
-                         struct json_object *disks, const char *vm)
+static void import_filesystem_resource_as_volume(struct import *im, struct json_object *filesystem_resource,
+                                                 const char *mount_point, struct json_object *all_vm_disks,
+                                                 const char *vm_resource_id)
 {
-    put_json(im->vm_of, get_text(mount, "id"), NULL);
-    if (mount_is_shared(im, mount)) {
-        remark_on_needed_fstab_entry(im, mount);
-        add_directory_volume(im, directory);
+    put_json(im->vm_of, get_text(filesystem_resource, "id"), NULL);
+    if (is_safe_to_mount_on_all_hosts(im, filesystem_resource)) {
+        remark_on_needed_fstab_entry(im, filesystem_resource);
+        add_directory_volume(im, mount_point);
     } else {
-        import_exclusive_mount(im, mount, directory, disks, vm);
+        import_mount_as_exclusive_volume(im, filesystem_resource, mount_point, all_vm_disks, vm_resource_id);
     }
 }
 
-static void import_file_disk(struct import *im, const char *given, const char *id, struct json_object *disks,
-                             struct json_object *folders)
+static void import_storage_of_image_file(struct import *im, const char *image_path,
+                                         const char *vm_resource_id, struct json_object *all_vm_disks,
+                                         struct json_object *directories_needing_volume)
 {
     struct json_object *mount, *rival = NULL;
     char folder[PATH_MAX], path[PATH_MAX];
 
-    (void)snprintf(path, sizeof path, "%s", given);
+    (void)snprintf(path, sizeof path, "%s", image_path);
     squeeze_slashes(path);
     if (path_is_inside_directory(path, VOLUME_DIR)) {
         (void)snprintf(folder, sizeof folder, "%s", path + strlen(VOLUME_DIR) + 1);
         folder[strcspn(folder, "/")] = '\0';
         import_add_remark(
-            im, REMARK_LEFT_OUT, id,
+            im, REMARK_LEFT_OUT, vm_resource_id,
             "add the volume to the imported configuration, and set its source to the directory where the "
             "storage is mounted",
             "the VM's disk is on clusterd volume '%s', which the Pacemaker configuration does not describe",
             folder);
         return;
     }
-    mount = find_mount(im, path, folder, &rival);
-    if (rival != NULL && !(mount_is_shared(im, mount) && mount_is_shared(im, rival))) {
-        leave_out_vm(
-            im, id, "give each file system its own directory, then repeat the import",
+    mount = find_filesystem_resource_for_path(im, path, folder, &rival);
+    if (rival != NULL &&
+        !(is_safe_to_mount_on_all_hosts(im, mount) && is_safe_to_mount_on_all_hosts(im, rival))) {
+        exclude_vm_from_import_with_remark(
+            im, vm_resource_id, "give each file system its own directory, then repeat the import",
             "several Filesystem resources mount the directory of the VM's disk, so the disk's storage "
             "is unknown");
         return;
     }
     if (mount != NULL) {
-        import_mount(im, mount, folder, disks, id);
+        import_filesystem_resource_as_volume(im, mount, folder, all_vm_disks, vm_resource_id);
         return;
     }
     if (im->root[0] != '\0' || !find_local_mount_point(path, folder)) {
@@ -467,7 +477,7 @@ static void import_file_disk(struct import *im, const char *given, const char *i
         folder[path[0] != '\0' ? strrchr(path, '/') - path : 0] = '\0';
     }
     if (folder[0] != '\0') {
-        put_json(folders, folder, NULL);
+        put_json(directories_needing_volume, folder, NULL);
     }
 }
 
@@ -496,7 +506,7 @@ void import_volumes(struct import *im, struct json_object *disks)
             const char *path = out_text(disk, "path"), *vm = out_text(disk, "vm");
 
             if (files && !disk_is_device_or_network(path)) {
-                import_file_disk(im, path, vm, disks, folders);
+                import_storage_of_image_file(im, path, vm, disks, folders);
             } else if (!files && path[0] != '/') {
                 import_network_disk(im, disk);
             } else if (!files && disk_is_device_or_network(path)) {

@@ -173,7 +173,8 @@ void cli_note(const struct cli *c, const char *fmt, ...)
 
 /* Fails because there is no terminal to prompt on. JSON and XML include the question, so that the calling
  * program can ask it. */
-static int fail_without_terminal(struct cli *c, const struct err *err, const char *msg, const char *question)
+static int fail_confirmation_without_terminal(struct cli *c, const struct err *err, const char *msg,
+                                              const char *question)
 {
     struct json_object *document;
 
@@ -206,7 +207,7 @@ int cli_confirm(struct cli *c, const char *fmt, ...)
     }
     va_end(ap);
     if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
-        rc = fail_without_terminal(c, &err, msg, question);
+        rc = fail_confirmation_without_terminal(c, &err, msg, question);
     } else {
         (void)fprintf(stderr, "%s Continue? [y/N] ", out_clean(question));
         if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {

@@ -51,7 +51,7 @@ static unsigned display_width(const char *text)
     return n;
 }
 
-static void print_row(const struct table *t, unsigned row, const unsigned *wide, unsigned indent)
+static void print_row(const struct table *t, unsigned row, const unsigned *column_widths, unsigned indent)
 {
     const char *const *cell = (const char *const *)t->cell + row * t->columns;
     unsigned last = t->columns;
@@ -66,7 +66,7 @@ static void print_row(const struct table *t, unsigned row, const unsigned *wide,
 
         printf("%s%s%s", shade ? colour(shade) : "", cell[i], shade ? colour(COLOUR_NONE) : "");
         if (i + 1 < last) {
-            printf("%*s", (int)(wide[i] - display_width(cell[i]) + 2), "");
+            printf("%*s", (int)(column_widths[i] - display_width(cell[i]) + 2), "");
         }
     }
     printf("%s\n", row == 0 ? colour(COLOUR_NONE) : "");

@@ -10,12 +10,13 @@
 #include <stdio.h>
 #include <string.h>
 
-static void print_candidate(const char *word, const char *prefix, const char *dashes)
+static void print_completion_if_prefix_matches(const char *word, const char *typed_prefix,
+                                               const char *leading_dashes)
 {
     char full[128];
 
-    (void)snprintf(full, sizeof full, "%s%s", dashes, word);
-    if (strncmp(full, prefix, strlen(prefix)) == 0) {
+    (void)snprintf(full, sizeof full, "%s%s", leading_dashes, word);
+    if (strncmp(full, typed_prefix, strlen(typed_prefix)) == 0) {
         printf("%s\n", full);
     }
 }
@@ -30,21 +31,21 @@ static void complete_names_of_type(struct cli *c, enum arg_type type, const char
                                                            : NULL;
 
     for (unsigned i = 0; i < n; i++) {
-        print_candidate(rows[i].key, prefix, "");
+        print_completion_if_prefix_matches(rows[i].key, prefix, "");
     }
     for (size_t i = 0; i < out_length(names); i++) {
-        print_candidate(text_at(names, i), prefix, "");
+        print_completion_if_prefix_matches(text_at(names, i), prefix, "");
     }
 }
 
-static void complete_choices(const char *choices, const char *prefix)
+static void complete_choices(const char *pipe_separated_choices, const char *prefix)
 {
     char word[32];
 
-    for (const char *p = choices; p != NULL; p = strchr(p, '|')) {
+    for (const char *p = pipe_separated_choices; p != NULL; p = strchr(p, '|')) {
         p += *p == '|';
         (void)snprintf(word, sizeof word, "%.*s", (int)strcspn(p, "|"), p);
-        print_candidate(word, prefix, "");
+        print_completion_if_prefix_matches(word, prefix, "");
     }
 }
 
@@ -53,7 +54,7 @@ static void complete_options(const struct command *command, const char *prefix)
     EACH_ARG(command, a)
     {
         if (a->option != NULL) {
-            print_candidate(a->option, prefix, "--");
+            print_completion_if_prefix_matches(a->option, prefix, "--");
         }
     }
 }
@@ -71,14 +72,14 @@ static const struct command_arg *find_option_taking_value(const struct command *
     return NULL;
 }
 
-static void complete_command_arguments(struct cli *c, const struct command *m, char **word, unsigned n)
+static void complete_command_arguments(struct cli *c, const struct command *m, char **words, unsigned n)
 {
-    const char *prefix = word[n - 1];
-    const struct command_arg *a = n > 1 ? find_option_taking_value(m, word[n - 2]) : NULL;
+    const char *prefix = words[n - 1];
+    const struct command_arg *a = n > 1 ? find_option_taking_value(m, words[n - 2]) : NULL;
     unsigned args = 0;
 
     for (unsigned i = 0; i + 1 < n; i++) {
-        args += strncmp(word[i], "--", 2) != 0;
+        args += strncmp(words[i], "--", 2) != 0;
     }
     if (a == NULL && strncmp(prefix, "--", 2) == 0) {
         complete_options(m, prefix);
@@ -101,13 +102,13 @@ int complete_line(struct cli *c, char **word, unsigned n)
         unsigned words = g->name ? 2 : 1;
 
         if (n == 1 && g->name != NULL) {
-            print_candidate(g->name, word[0], "");
+            print_completion_if_prefix_matches(g->name, word[0], "");
         } else if (n > 1 && g->name != NULL && strcmp(g->name, word[0]) != 0) {
             continue;
         }
         for (const struct command *m = g->commands; m->name != NULL; m++) {
             if (n == words) {
-                print_candidate(find_word_of(g, m), word[n - 1], "");
+                print_completion_if_prefix_matches(find_word_of(g, m), word[n - 1], "");
             } else if (n > words && strcmp(find_word_of(g, m), word[words - 1]) == 0) {
                 complete_command_arguments(c, m, word + words, n - words);
             }

@@ -47,24 +47,25 @@ static const char *find_command_synonym(const char *group, const char *word)
     return names_find_known_synonym(word, known, list_command_words(group, known));
 }
 
-/* Returns the command to suggest for the unknown `word`, or "" if nothing is similar. `group` is the
- * command group typed before it, such as "vm", or NULL. `typed` is both together. */
-static struct cli_text suggest_command(const char *group, const char *word, const char *typed)
+/* Returns the command to suggest for the unknown `unknown_word`, or "" if nothing is similar. `group` is the
+ * command group typed before it, such as "vm", or NULL. `group_and_word` is both together. */
+static struct cli_text suggest_command(const char *group, const char *unknown_word,
+                                       const char *group_and_word)
 {
     static const char *const implied[] = {"vm", "node"}; /* command groups to try, because users of virsh or
                                                             Proxmox's qm type `start` for `vm start` */
-    const char *known[WORDS_MAX], *near = find_command_synonym(group, word);
+    const char *known[WORDS_MAX], *near = find_command_synonym(group, unknown_word);
 
     for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++) {
-        near = strcmp(phrases[i].theirs, typed) == 0 ? phrases[i].ours : near;
+        near = strcmp(phrases[i].theirs, group_and_word) == 0 ? phrases[i].ours : near;
     }
     for (size_t i = 0; near == NULL && group == NULL && i < sizeof implied / sizeof *implied; i++) {
-        if (find_command_synonym(implied[i], word) != NULL) {
-            return cli_format("%s %s", implied[i], find_command_synonym(implied[i], word));
+        if (find_command_synonym(implied[i], unknown_word) != NULL) {
+            return cli_format("%s %s", implied[i], find_command_synonym(implied[i], unknown_word));
         }
     }
-    if (near == NULL && !names_is_synonym_or_opposite(word)) {
-        near = nearest(word, known, list_command_words(group, known));
+    if (near == NULL && !names_is_synonym_or_opposite(unknown_word)) {
+        near = nearest(unknown_word, known, list_command_words(group, known));
     }
     return cli_format("%s", near != NULL ? near : "");
 }

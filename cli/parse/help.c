@@ -85,40 +85,41 @@ static size_t utf8_width(const char *text, size_t len)
     return shown;
 }
 
-/* Prints the first paragraph of `text`, word-wrapped. The cursor is at `column`, and further lines begin
- * at `indent`. Each line but the last ends with `mark`. Returns a pointer to the paragraph's end in
- * `text`. */
-static const char *print_wrapped(const char *text, size_t indent, size_t column, const char *mark)
+/* Prints the first paragraph of `text`, word-wrapped. The cursor is at `current_column`, and further lines
+ * begin at `indent`. Each line but the last ends with `continuation_suffix`. Returns a pointer to the
+ * paragraph's end in `text`. */
+static const char *print_wrapped(const char *text, size_t indent, size_t current_column,
+                                 const char *continuation_suffix)
 {
     for (bool first = true; *text != '\0' && *text != '\n'; first = false) {
         size_t word = strcspn(text, " \n"), shown = utf8_width(text, word);
 
-        if (!first && column + 1 + shown + strlen(mark) > COLUMNS) {
-            printf("%s\n%*s", mark, (int)indent, "");
-            column = indent;
+        if (!first && current_column + 1 + shown + strlen(continuation_suffix) > COLUMNS) {
+            printf("%s\n%*s", continuation_suffix, (int)indent, "");
+            current_column = indent;
         } else if (!first) {
             printf(" ");
-            column++;
+            current_column++;
         }
         printf("%.*s", (int)word, text);
-        column += shown;
+        current_column += shown;
         text += word + (text[word] == ' ');
     }
     printf("\n");
     return text;
 }
 
-static void print_help_entry(const char *what, const char *text, size_t indent)
+static void print_help_entry(const char *label, const char *description, size_t indent)
 {
-    size_t column = 2 + utf8_width(what, strlen(what));
+    size_t column = 2 + utf8_width(label, strlen(label));
 
-    printf("  %s", what);
+    printf("  %s", label);
     if (column + 2 > indent) {
         printf("\n");
         column = 0;
     }
     printf("%*s", (int)(indent - column), "");
-    (void)print_wrapped(text, indent, indent, "");
+    (void)print_wrapped(description, indent, indent, "");
 }
 
 static void print_option_help(const struct command_arg *a, size_t indent)

@@ -94,15 +94,16 @@ static int set_global_option(struct cli *c, struct line *l, const char *name, co
     return 0;
 }
 
-static unsigned collect_option_names(const struct command *command, const char **known, unsigned n)
+static unsigned collect_option_names(const struct command *command, const char **names_out,
+                                     unsigned names_so_far)
 {
     EACH_ARG(command, a)
     {
         if (a->option != NULL) {
-            known[n++] = a->option;
+            names_out[names_so_far++] = a->option;
         }
     }
-    return n;
+    return names_so_far;
 }
 
 /* `dashes` is "-" or "--", as the user typed it. */
@@ -159,22 +160,24 @@ static unsigned count_required_arguments(const struct command *command)
 
 /* Whether the next word continues an option's list, because the shell splits `--nodes node2, node3` after
  * the comma. */
-static bool word_continues_option_list(const struct cli *c, const struct command_arg *o, const char *last,
-                                       const char *next)
+static bool word_continues_option_list(const struct cli *c, const struct command_arg *o,
+                                       const char *value_so_far, const char *next_word)
 {
-    return value_is_list(o) && c->args >= count_required_arguments(c->command) && *last != '\0' &&
-           last[strlen(last) - 1] == ',' && *next != '-' &&
-           (strchr(next, '=') != NULL) == (o->type == ARG_PAIRS);
+    return value_is_list(o) && c->args >= count_required_arguments(c->command) && *value_so_far != '\0' &&
+           value_so_far[strlen(value_so_far) - 1] == ',' && *next_word != '-' &&
+           (strchr(next_word, '=') != NULL) == (o->type == ARG_PAIRS);
 }
 
-static int parse_option_value(struct cli *c, const struct command_arg *o, const char *value, char **word,
-                              unsigned n, unsigned *used)
+static int parse_option_value(struct cli *c, const struct command_arg *o, const char *value, char **words,
+                              unsigned n, unsigned *words_consumed)
 {
     int rc = store_option_value(c, o, value, o->many);
     char **stored = &c->value[command_arg_index(c->command, o)];
 
-    for (; rc == 0 && *used < n && word_continues_option_list(c, o, *stored, word[*used]); ++*used) {
-        rc = store_option_value(c, o, word[*used], true);
+    for (;
+         rc == 0 && *words_consumed < n && word_continues_option_list(c, o, *stored, words[*words_consumed]);
+         ++*words_consumed) {
+        rc = store_option_value(c, o, words[*words_consumed], true);
     }
     if (rc == 0 && !value_normalize(o, *stored)) {
         return report_usage_error(c, "invalid value '%s' for --%s; valid values: %s", *stored, o->option,
@@ -185,9 +188,9 @@ static int parse_option_value(struct cli *c, const struct command_arg *o, const 
 
 /* Reads the option at word[0], and sets *used to the number of words consumed. Before the command is known
  * (c->command is NULL), only global options are accepted. */
-static int read_option(struct cli *c, struct line *l, char **word, unsigned n, unsigned *used)
+static int read_option(struct cli *c, struct line *l, char **words, unsigned n, unsigned *words_consumed)
 {
-    const char *name = word[0] + 2, *value = strchr(name, '=');
+    const char *name = words[0] + 2, *value = strchr(name, '=');
     size_t len = value ? (size_t)(value - name) : strlen(name);
     const struct command_arg *o = c->command != NULL ? find_option(c->command, name, len) : NULL;
     bool global = o == NULL;
@@ -201,7 +204,7 @@ static int read_option(struct cli *c, struct line *l, char **word, unsigned n, u
         (void)snprintf(bare, sizeof bare, "%.*s", (int)(len < 63 ? len : 63), name);
         return refuse_unknown_option(c, "--", bare);
     }
-    *used = 1;
+    *words_consumed = 1;
     if (o->value == NULL && value != NULL) {
         return report_usage_error(c, "option --%s does not take a value", o->option);
     }
@@ -209,13 +212,13 @@ static int read_option(struct cli *c, struct line *l, char **word, unsigned n, u
         if (n < 2) {
             return report_usage_error(c, "option --%s needs a value: %s", o->option, o->value);
         }
-        value = word[1];
-        *used = 2;
+        value = words[1];
+        *words_consumed = 2;
     } else {
         value = value ? value + 1 : "";
     }
     return global ? set_global_option(c, l, o->option, value)
-                  : parse_option_value(c, o, value, word, n, used);
+                  : parse_option_value(c, o, value, words, n, words_consumed);
 }
 
 int line_begin(struct cli *c, struct line *l, char **word, unsigned n)
@@ -245,14 +248,15 @@ int line_begin(struct cli *c, struct line *l, char **word, unsigned n)
 }
 
 /* Returns the value of the option at word[0] if the command table says (flag `among`) that this value also
- * counts as a positional argument, or else NULL. `used` is the number of words that the option consumed. */
-static char *positional_option_value(const struct cli *c, char **word, unsigned used)
+ * counts as a positional argument, or else NULL. `words_consumed` is the number of words that the option
+ * consumed. */
+static char *positional_option_value(const struct cli *c, char **words, unsigned words_consumed)
 {
-    const char *name = word[0] + 2;
+    const char *name = words[0] + 2;
     const struct command_arg *o =
         c->command != NULL ? find_option(c->command, name, strcspn(name, "=")) : NULL;
 
-    return o == NULL || !o->among ? NULL : used == 2 ? word[1] : strchr(word[0], '=') + 1;
+    return o == NULL || !o->among ? NULL : words_consumed == 2 ? words[1] : strchr(words[0], '=') + 1;
 }
 
 int line_rest(struct cli *c, struct line *l, unsigned from)
@@ -314,7 +318,7 @@ static int check_positional_argument(struct cli *c, const struct command_arg *a,
     return check_argument_is_utf8(c, a, word);
 }
 
-static int check_option(struct cli *c, const struct command_arg *a)
+static int check_option_presence_and_value(struct cli *c, const struct command_arg *a)
 {
     unsigned i = command_arg_index(c->command, a);
     int rc;
@@ -346,7 +350,7 @@ int line_check(struct cli *c)
     }
     EACH_ARG(c->command, a)
     {
-        rc = rc == 0 && a->option != NULL ? check_option(c, a) : rc;
+        rc = rc == 0 && a->option != NULL ? check_option_presence_and_value(c, a) : rc;
     }
     return rc;
 }

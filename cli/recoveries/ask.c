@@ -32,13 +32,13 @@ struct search_request {
     bool quiet; /* do not print errors */
 };
 
-static int query_daemon(struct cli *c, const struct search_request *w, const char *command,
+static int query_daemon(struct cli *c, const struct search_request *search, const char *command,
                         struct json_object *args, struct json_object **result)
 {
     struct err err = ERR_INIT;
     int rc = client_call(c, command, args, result, &err);
 
-    return rc == 0 || w->quiet ? rc : cli_fail(c, &err, "cannot read the events");
+    return rc == 0 || search->quiet ? rc : cli_fail(c, &err, "cannot read the events");
 }
 
 static int fetch_next_event_page(struct cli *c, const struct search_request *w, struct rows *rows)
@@ -80,7 +80,7 @@ static struct recoveries *build_recoveries_from_rows(const struct rows *rows)
 
 /* Adds a VM that is waiting to be started to the recoveries, with the reason from the "waits:" line of
  * `explain vm`. */
-static void record_wait_reason(struct cli *c, struct recoveries *r, struct json_object *vm)
+static void add_waiting_vm_with_reason(struct cli *c, struct recoveries *r, struct json_object *vm)
 {
     AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
@@ -113,31 +113,31 @@ static void add_waiting_vms(struct cli *c, const struct search_request *w, struc
         if (strcmp(out_text(vm, "wanted"), "running") == 0 &&
             (strcmp(state, "stopped") == 0 || strcmp(state, "failed") == 0 ||
              strcmp(state, "unknown") == 0)) {
-            record_wait_reason(c, r, vm);
+            add_waiting_vm_with_reason(c, r, vm);
             n++;
         }
     }
 }
 
-static bool rows_cover_search_request(const struct rows *rows, const struct search_request *w)
+static bool no_more_event_pages_needed(const struct rows *rows, const struct search_request *w)
 {
     return rows->before == 0 || rows->pages >= w->pages ||
            (w->since_ms != 0 && oldest_row_time_ms(rows) < w->since_ms);
 }
 
-static struct json_object *search_recoveries(struct cli *c, const struct search_request *w, int *rc)
+static struct json_object *search_recoveries(struct cli *c, const struct search_request *w, int *rc_out)
 {
     struct rows rows = {.pages = 0};
     struct json_object *vms = NULL, *document = NULL;
     bool enough = false;
 
-    *rc = query_daemon(c, w, "vm list", NULL, &vms);
-    while (*rc == 0 && !enough) {
+    *rc_out = query_daemon(c, w, "vm list", NULL, &vms);
+    while (*rc_out == 0 && !enough) {
         struct recoveries *r;
 
-        *rc = fetch_next_event_page(c, w, &rows);
-        enough = *rc != 0 || rows_cover_search_request(&rows, w);
-        if (*rc != 0 || (!enough && (w->since_ms != 0 || (rows.pages & (rows.pages - 1)) != 0))) {
+        *rc_out = fetch_next_event_page(c, w, &rows);
+        enough = *rc_out != 0 || no_more_event_pages_needed(&rows, w);
+        if (*rc_out != 0 || (!enough && (w->since_ms != 0 || (rows.pages & (rows.pages - 1)) != 0))) {
             continue; /* rebuilding the recoveries from all rows is slow, so skip it for most pages */
         }
         r = build_recoveries_from_rows(&rows);
@@ -155,7 +155,7 @@ static struct json_object *search_recoveries(struct cli *c, const struct search_
         json_object_put(rows.page[--rows.pages]);
     }
     json_object_put(vms);
-    if (*rc != 0) {
+    if (*rc_out != 0) {
         json_object_put(document);
         document = NULL;
     }

@@ -7,7 +7,7 @@
 
 #define HINT_MIN_MS 1000 /* a recovery step shorter than this gets no hint on how to speed it up */
 
-static const char *confirmation_method_json_name(enum recovery_how how)
+static const char *down_confirmation_method_json_name(enum recovery_how how)
 {
     static const char *const keys[] = {
         [HOW_OPEN] = NULL,           [HOW_FENCED] = "fenced",     [HOW_OFF] = "off",
@@ -54,11 +54,11 @@ enum part { DETECT, CONFIRM, PLACE, TURN, START, GUEST, PARTS };
  * the node's clusterd hung. */
 #define GRACE_PERIOD_MS 15000
 
-/* Returns a hint on how to shorten the recovery step `part`, or NULL if there is no obvious one. `last` is
- * the VM that came up last. */
-static const char *speed_up_hint(const struct recovery *v, const struct recovered *last, enum part part)
+/* Returns a hint on how to shorten the recovery step `step`, or NULL if there is no obvious one. `last_vm_up`
+ * is the VM that came up last. */
+static const char *speed_up_hint(const struct recovery *v, const struct recovered *last_vm_up, enum part step)
 {
-    switch (part) {
+    switch (step) {
     case DETECT:
         return v->lost_ms - v->heard_ms >= GRACE_PERIOD_MS
                    ? NULL
@@ -77,8 +77,8 @@ static const char *speed_up_hint(const struct recovery *v, const struct recovere
     case TURN:
         return "allow more simultaneous VM starts per node: clusterctl option set starts_per_node=N";
     case START:
-        return last->starts > 1 ? "find out why the VM's first start failed: clusterctl events --vm VM"
-                                : NULL;
+        return last_vm_up->starts > 1 ? "find out why the VM's first start failed: clusterctl events --vm VM"
+                                      : NULL;
     case GUEST:
         return "find out what delays the boot: run systemd-analyze blame in the guest";
     case PLACE:
@@ -177,7 +177,7 @@ static struct json_object *recovery_json(const struct recovery *v)
     put_time(o, "lost", v->lost_ms);
     put_bool(o, "seen", !v->unseen);
     put_time(o, "confirmed", v->confirmed_ms);
-    put_text_or_null(o, "how", confirmation_method_json_name(v->how));
+    put_text_or_null(o, "how", down_confirmation_method_json_name(v->how));
     put_int(o, "fences", v->fences);
     put_text_or_null(o, "error", v->error);
     put_time(o, "back", v->back_ms);

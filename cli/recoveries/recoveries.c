@@ -193,14 +193,16 @@ static void copy_quoted_name(const char *text, unsigned n, char out[NAME_SIZE])
     }
 }
 
-static void *grow_array_by_one(void *list, unsigned n, size_t size)
+static void *grow_array_by_one(void *list, unsigned current_count, size_t element_size)
 {
-    void *more = (n & (n - 1)) == 0 ? reallocarray(list, n ? 2 * (size_t)n : 1, size) : list;
+    void *more = (current_count & (current_count - 1)) == 0
+                     ? reallocarray(list, current_count ? 2 * (size_t)current_count : 1, element_size)
+                     : list;
 
     if (more == NULL) {
         abort();
     }
-    memset((char *)more + n * size, 0, size);
+    memset((char *)more + current_count * element_size, 0, element_size);
     return more;
 }
 
@@ -265,7 +267,7 @@ static struct recovered *find_recovered_vm(const struct recovery *v, const char 
 }
 
 static struct recovered *add_recovered_vm(struct recoveries *r, struct recovery *v, const char *vm,
-                                          const char *from)
+                                          const char *previous_node)
 {
     struct recovered *p = find_recovered_vm(v, vm);
     struct known_vm *known = find_or_add_known_vm(r, vm);
@@ -274,7 +276,7 @@ static struct recovered *add_recovered_vm(struct recoveries *r, struct recovery 
         v->of = grow_array_by_one(v->of, v->vms, sizeof *v->of);
         p = &v->of[v->vms++];
         copy_text(p->vm, NAME_SIZE, vm);
-        copy_text(p->from, NAME_SIZE, from);
+        copy_text(p->from, NAME_SIZE, previous_node);
     }
     known->in = v;
     known->part = (unsigned)(p - v->of);
@@ -377,18 +379,18 @@ static void record_fencing_begin(struct recoveries *r, const struct row *e)
     }
 }
 
-/* Returns the recovery of the lost node that a fencing result belongs to, or NULL. `by` is the fence
- * device, and `from` is the node that ran its agent. Rows of older versions name only these two, so the
- * oldest unconfirmed loss that matches both is chosen. */
+/* Returns the recovery of the lost node that a fencing result belongs to, or NULL. `fence_device` is the
+ * fence device, and `agent_node` is the node that ran its agent. Rows of older versions name only these two,
+ * so the oldest unconfirmed loss that matches both is chosen. */
 static struct recovery *find_loss_for_fence_result(const struct recoveries *r, const struct row *e,
-                                                   const char *by, const char *from)
+                                                   const char *fence_device, const char *agent_node)
 {
     const char *of = find_phrase(e->text, FENCED_NODE, NULL);
     char node[NAME_SIZE];
 
-    /* Use e->node only if it differs from `from`: in rows of older versions, it is the node that ran the
-     * fence agent, not the fenced node. */
-    if (e->node[0] != '\0' && strcmp(e->node, from) != 0) {
+    /* Use e->node only if it differs from `agent_node`: in rows of older versions, it is the node that ran
+     * the fence agent, not the fenced node. */
+    if (e->node[0] != '\0' && strcmp(e->node, agent_node) != 0) {
         return find_latest_node_loss(r, e->node);
     }
 
@@ -397,8 +399,8 @@ static struct recovery *find_loss_for_fence_result(const struct recoveries *r, c
         return find_latest_node_loss(r, node);
     }
     for (unsigned i = 0; i < r->n; i++) {
-        if (r->all[i]->how == HOW_OPEN && strcmp(r->all[i]->by, by) == 0 &&
-            strcmp(r->all[i]->from, from) == 0) {
+        if (r->all[i]->how == HOW_OPEN && strcmp(r->all[i]->by, fence_device) == 0 &&
+            strcmp(r->all[i]->from, agent_node) == 0) {
             return r->all[i];
         }
     }
@@ -596,14 +598,14 @@ static void record_operation_end(struct recoveries *r, const struct row *e)
 }
 
 /* Closes the VM's recovery, because an operator stopped or removed the VM. */
-static void close_vm_recovery(struct recoveries *r, const struct row *e, const char *why)
+static void close_vm_recovery(struct recoveries *r, const struct row *e, const char *reason)
 {
     struct recovered *p = pending_recovered_vm(r, e->vm);
 
     if (p != NULL) {
         p->state = RECOVERED_FAILED;
         p->closed = true;
-        copy_text(p->error, sizeof p->error, why);
+        copy_text(p->error, sizeof p->error, reason);
     }
 }
 
@@ -697,37 +699,39 @@ void recoveries_add_row(struct recoveries *r, struct json_object *event)
     }
 }
 
-void recoveries_add_waiting_vm(struct recoveries *r, const char *vm, const char *owner, const char *why)
+void recoveries_add_waiting_vm(struct recoveries *r, const char *vm, const char *owner_node,
+                               const char *wait_reason)
 {
     const struct known_vm *known = find_or_add_known_vm(r, vm);
     struct recovered *p = pending_recovered_vm(r, vm);
-    struct recovery *v = find_latest_node_loss(r, owner);
+    struct recovery *v = find_latest_node_loss(r, owner_node);
 
     if (p == NULL && known->ended_ms != 0) { /* it stopped unexpectedly and is not being restarted */
-        p = add_recovered_vm(r, add_vm_crash_recovery(r, &(struct row){.node = owner}, known), vm, owner);
+        p = add_recovered_vm(r, add_vm_crash_recovery(r, &(struct row){.node = owner_node}, known), vm,
+                             owner_node);
     }
     /* Attribute the waiting VM to the node's loss only until the node rejoins. After that, the VM might be
      * down for another reason. */
     if (p == NULL && v != NULL && v->how != HOW_ENDED && v->back_ms == 0 &&
         find_recovered_vm(v, vm) == NULL && find_or_add_known_vm(r, vm)->up_ms <= v->lost_ms) {
-        p = add_recovered_vm(r, v, vm, owner);
+        p = add_recovered_vm(r, v, vm, owner_node);
     }
     if (p != NULL) {
         p->state = p->state == RECOVERED_FAILED ? p->state : RECOVERED_WAITING;
         /* A VM with priority=none is never restarted automatically. */
-        p->closed = starts_with_phrase(why, NO_RESTART);
-        copy_without_rule_citations(p->error, sizeof p->error, why);
+        p->closed = starts_with_phrase(wait_reason, NO_RESTART);
+        copy_without_rule_citations(p->error, sizeof p->error, wait_reason);
     }
 }
 
-struct recoveries *recoveries_new(bool cut)
+struct recoveries *recoveries_new(bool older_rows_omitted)
 {
     struct recoveries *r = calloc(1, sizeof *r);
 
     if (r == NULL) {
         abort();
     }
-    r->cut = cut;
+    r->cut = older_rows_omitted;
     return r;
 }
 

@@ -64,15 +64,16 @@ struct recovery {
 
 struct recoveries;
 
-/* Creates an empty set of recoveries. `cut` means that the caller skips the oldest rows of the audit
- * trail; recoveries that began in those rows are then omitted. */
-struct recoveries *recoveries_new(bool cut);
+/* Creates an empty set of recoveries. `older_rows_omitted` means that the caller skips the oldest rows of the
+ * audit trail; recoveries that began in those rows are then omitted. */
+struct recoveries *recoveries_new(bool older_rows_omitted);
 void recoveries_free(struct recoveries *r);
 /* Processes the next row of the audit trail. */
 void recoveries_add_row(struct recoveries *r, struct json_object *event);
 /* Records that a VM should be running but is still down. The audit trail has no row for that, so the
  * caller takes it from the cluster's current state. */
-void recoveries_add_waiting_vm(struct recoveries *r, const char *vm, const char *owner, const char *why);
+void recoveries_add_waiting_vm(struct recoveries *r, const char *vm, const char *owner_node,
+                               const char *wait_reason);
 /* Returns the n-th recovery, oldest first, or NULL after the last. The pointer is valid until the next row
  * is processed. */
 const struct recovery *recoveries_get_by_index(const struct recoveries *r, unsigned n);

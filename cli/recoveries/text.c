@@ -9,7 +9,7 @@
 
 #define SHOWN_MS 50 /* shorter steps are omitted, because they would print as "0.0 s" */
 
-static const char *confirmation_method_text(struct json_object *v)
+static const char *down_confirmation_method_text(struct json_object *recovery)
 {
     static const char *const words[][2] = {{"fenced", "fenced"},
                                            {"off", "confirmed off by its fence devices"},
@@ -17,7 +17,7 @@ static const char *confirmation_method_text(struct json_object *v)
                                            {"returned", "rejoined"}};
 
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-        if (strcmp(out_text(v, "how"), words[i][0]) == 0) {
+        if (strcmp(out_text(recovery, "how"), words[i][0]) == 0) {
             return words[i][1];
         }
     }
@@ -35,43 +35,43 @@ static unsigned count_vms_up(struct json_object *vms)
 }
 
 /* Prints, for example, "node3 lost at 02:14:07, fenced after 0.6 s". */
-static void print_failure_summary(FILE *f, struct json_object *v)
+static void print_failure_summary(FILE *f, struct json_object *recovery)
 {
-    const char *lost = out_text(v, "lost"), *node = out_text(v, "node");
+    const char *lost = out_text(recovery, "lost"), *node = out_text(recovery, "node");
 
-    if (!out_is_null(v, "vm")) {
-        fprintf(f, "VM %s stopped unexpectedly at %s on %s", out_text(v, "vm"), out_when(lost), node);
-    } else if (strcmp(out_text(v, "how"), "ended") == 0) {
+    if (!out_is_null(recovery, "vm")) {
+        fprintf(f, "VM %s stopped unexpectedly at %s on %s", out_text(recovery, "vm"), out_when(lost), node);
+    } else if (strcmp(out_text(recovery, "how"), "ended") == 0) {
         fprintf(f, "VMs on %s had stopped for an unknown reason; detected at %s", node, out_when(lost));
-    } else if (!out_bool(v, "seen")) {
+    } else if (!out_bool(recovery, "seen")) {
         fprintf(f, "%s went down, but no other node detected the failure; %s at %s", node,
-                confirmation_method_text(v), out_when(lost));
+                down_confirmation_method_text(recovery), out_when(lost));
     } else {
         fprintf(f, "%s lost at %s", node, out_when(lost));
-        if (!out_is_null(v, "heard")) {
-            fprintf(f, " (%s after the last contact)", out_lasted(out_text(v, "heard"), lost));
+        if (!out_is_null(recovery, "heard")) {
+            fprintf(f, " (%s after the last contact)", out_lasted(out_text(recovery, "heard"), lost));
         }
-        if (out_is_null(v, "confirmed")) {
+        if (out_is_null(recovery, "confirmed")) {
             fprintf(f, ", not confirmed off yet");
         } else {
-            fprintf(f, ", %s after %s", confirmation_method_text(v),
-                    out_lasted(lost, out_text(v, "confirmed")));
+            fprintf(f, ", %s after %s", down_confirmation_method_text(recovery),
+                    out_lasted(lost, out_text(recovery, "confirmed")));
         }
     }
 }
 
 /* Prints, for example, ", 12 of 12 VMs up after 9.4 s". */
-static void print_vms_up(FILE *f, struct json_object *v)
+static void print_count_of_vms_up(FILE *f, struct json_object *recovery)
 {
-    struct json_object *vms = out_get(v, "vms");
+    struct json_object *vms = out_get(recovery, "vms");
     size_t n = out_length(vms);
 
     if (n > 0) {
         fprintf(f, ", %u of %zu VM%s up", count_vms_up(vms), n, n == 1 ? "" : "s");
-        if (!out_is_null(v, "ended") && count_vms_up(vms) > 0) {
-            fprintf(f, " after %s", out_lasted(out_text(v, "lost"), out_text(v, "ended")));
+        if (!out_is_null(recovery, "ended") && count_vms_up(vms) > 0) {
+            fprintf(f, " after %s", out_lasted(out_text(recovery, "lost"), out_text(recovery, "ended")));
         }
-    } else if (!out_is_null(v, "confirmed")) {
+    } else if (!out_is_null(recovery, "confirmed")) {
         fprintf(f, ", no VMs to restart");
     }
 }
@@ -99,11 +99,12 @@ static void print_slowest_step(FILE *f, struct json_object *slowest)
 }
 
 /* Returns the duration of step i for this VM, or a negative number if it is unknown. */
-static int64_t step_duration_ms(struct json_object *vm, size_t i)
+static int64_t step_duration_ms(struct json_object *vm, size_t step_index)
 {
-    return out_is_null(vm, parts[i].from) || out_is_null(vm, parts[i].until)
+    return out_is_null(vm, parts[step_index].from) || out_is_null(vm, parts[step_index].until)
                ? -1
-               : out_time_ms(out_text(vm, parts[i].until)) - out_time_ms(out_text(vm, parts[i].from));
+               : out_time_ms(out_text(vm, parts[step_index].until)) -
+                     out_time_ms(out_text(vm, parts[step_index].from));
 }
 
 /* Prints, for example, ": 0.6 s to select a node, 3.4 s to start the VM (slowest step)". */
@@ -127,19 +128,20 @@ static void print_step_durations(FILE *f, struct json_object *vm)
 }
 
 /* Prints, for example, "; up on node2 after 4.1 s", followed by the duration of each step. */
-static void print_vm_outcome(FILE *f, struct json_object *o, struct json_object *slowest)
+static void print_vm_outcome(FILE *f, struct json_object *recovered_vm, struct json_object *slowest_step)
 {
-    if (!out_is_null(o, "up")) {
-        fprintf(f, "; up on %s after %s", out_text(o, "to"),
-                out_lasted(out_text(o, "lost"), out_text(o, "up")));
-        print_step_durations(f, o);
-        if (!out_is_null(slowest, "hint") &&
-            (out_is_null(slowest, "vm") || strcmp(out_text(slowest, "vm"), out_text(o, "vm")) == 0)) {
-            fprintf(f, "; to speed this up: %s", out_text(slowest, "hint"));
+    if (!out_is_null(recovered_vm, "up")) {
+        fprintf(f, "; up on %s after %s", out_text(recovered_vm, "to"),
+                out_lasted(out_text(recovered_vm, "lost"), out_text(recovered_vm, "up")));
+        print_step_durations(f, recovered_vm);
+        if (!out_is_null(slowest_step, "hint") &&
+            (out_is_null(slowest_step, "vm") ||
+             strcmp(out_text(slowest_step, "vm"), out_text(recovered_vm, "vm")) == 0)) {
+            fprintf(f, "; to speed this up: %s", out_text(slowest_step, "hint"));
         }
     } else {
-        fprintf(f, "; %s%s%s", out_text(o, "state"), out_is_null(o, "why") ? "" : ": ",
-                out_is_null(o, "why") ? "" : out_text(o, "why"));
+        fprintf(f, "; %s%s%s", out_text(recovered_vm, "state"), out_is_null(recovered_vm, "why") ? "" : ": ",
+                out_is_null(recovered_vm, "why") ? "" : out_text(recovered_vm, "why"));
     }
 }
 
@@ -162,19 +164,21 @@ char *recoveries_format_latest_summary(struct json_object *document, const char 
         }
     }
     if (vm == NULL) {
-        print_vms_up(f, v);
+        print_count_of_vms_up(f, v);
     }
     fclose(f);
     return text;
 }
 
-static const char *duration_between(struct json_object *vm, const char *from, const char *to)
+static const char *duration_between(struct json_object *vm, const char *start_time_key,
+                                    const char *end_time_key)
 {
-    return out_is_null(vm, from) || out_is_null(vm, to) ? "-"
-                                                        : out_lasted(out_text(vm, from), out_text(vm, to));
+    return out_is_null(vm, start_time_key) || out_is_null(vm, end_time_key)
+               ? "-"
+               : out_lasted(out_text(vm, start_time_key), out_text(vm, end_time_key));
 }
 
-static bool any_guest_responded(struct json_object *vms)
+static bool any_guest_agent_responded(struct json_object *vms)
 {
     for (size_t i = 0; i < out_length(vms); i++) {
         if (!out_is_null(json_object_array_get_idx(vms, i), "guest")) {
@@ -188,7 +192,7 @@ static void print_recovered_vm_table(struct json_object *vms)
 {
     static const char *const titles[] = {"VM",    "STATE", "NODE",       "PLACEMENT", "QUEUED",
                                          "START", "TOTAL", "GUEST BOOT", "REASON"};
-    bool guests = any_guest_responded(vms); /* whether any guest agent responded */
+    bool guests = any_guest_agent_responded(vms); /* whether any guest agent responded */
     struct table *t = table_new(guests ? 9 : 8);
 
     for (size_t i = 0; i < 9; i++) {
@@ -226,7 +230,7 @@ void recoveries_print(struct json_object *document)
 
         printf("%s", colour(COLOUR_BOLD));
         print_failure_summary(stdout, v);
-        print_vms_up(stdout, v);
+        print_count_of_vms_up(stdout, v);
         printf("%s", colour(COLOUR_NONE));
         print_slowest_step(stdout, out_get(v, "slowest"));
         printf("\n");

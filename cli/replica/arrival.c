@@ -28,35 +28,36 @@ static int refuse_unknown_replica(struct cli *c, const char *name)
     return cli_refuse(c, RC_NOT_FOUND, hint, "this site has no replica of VM '%s'", name);
 }
 
-/* Finds the replica of the VM `name` in `received`. If several sites replicate a VM of that name, --from
- * must select one. Returns 0 and sets *found (borrowed), or returns the code of the printed error. */
-static int choose_replica(struct cli *c, const char *name, struct json_object *received,
+/* Finds the replica of the VM `vm_name` in `received_replicas`. If several sites replicate a VM of that name,
+ * --from must select one. Returns 0 and sets *found (borrowed), or returns the code of the printed error. */
+static int choose_replica(struct cli *c, const char *vm_name, struct json_object *received_replicas,
                           struct json_object **found)
 {
     const char *from = cli_value(c, "from");
 
     *found = NULL;
-    for (size_t i = 0; i < out_length(received); i++) {
-        struct json_object *o = json_object_array_get_idx(received, i);
+    for (size_t i = 0; i < out_length(received_replicas); i++) {
+        struct json_object *o = json_object_array_get_idx(received_replicas, i);
 
-        if (strcmp(out_text(o, "vm"), name) != 0 ||
+        if (strcmp(out_text(o, "vm"), vm_name) != 0 ||
             (from != NULL && strcmp(out_text(o, "site"), from) != 0)) {
             continue;
         }
         if (*found != NULL) {
             return cli_refuse(c, RC_USAGE, "choose the site with --from SITE",
                               "sites '%s' and '%s' both replicate a VM named '%s' to this site",
-                              out_text(*found, "site"), out_text(o, "site"), name);
+                              out_text(*found, "site"), out_text(o, "site"), vm_name);
         }
         *found = o;
     }
-    return *found != NULL ? 0 : refuse_unknown_replica(c, name);
+    return *found != NULL ? 0 : refuse_unknown_replica(c, vm_name);
 }
 
-int arrival_select_recovery_point(struct cli *c, struct json_object *of, const char *kind, const char *hint,
+int arrival_select_recovery_point(struct cli *c, struct json_object *replica_or_backup,
+                                  const char *noun_for_error, const char *hint_for_error,
                                   struct json_object **point)
 {
-    struct json_object *points = out_get(of, "points");
+    struct json_object *points = out_get(replica_or_backup, "points");
     const char *when = cli_value(c, "point");
     int64_t ms = when != NULL ? cli_number(c, "point") : INT64_MAX;
 
@@ -67,8 +68,9 @@ int arrival_select_recovery_point(struct cli *c, struct json_object *of, const c
         }
     }
     *point = NULL;
-    return cli_refuse(c, RC_NOT_FOUND, hint, "the %s of VM '%s' has no complete recovery point%s%s", kind,
-                      out_text(of, "vm"), when != NULL ? " before " : " yet", when != NULL ? when : "");
+    return cli_refuse(c, RC_NOT_FOUND, hint_for_error, "the %s of VM '%s' has no complete recovery point%s%s",
+                      noun_for_error, out_text(replica_or_backup, "vm"), when != NULL ? " before " : " yet",
+                      when != NULL ? when : "");
 }
 
 int arrival_find_replica_and_point(struct cli *c, const char *name, struct json_object **replica,
@@ -117,17 +119,17 @@ static struct json_object *copy_non_null_settings(struct json_object *settings)
     return set;
 }
 
-int arrival_add_vm_to_cluster(struct cli *c, const char *name, struct json_object *answer,
+int arrival_add_vm_to_cluster(struct cli *c, const char *name, struct json_object *definition_reply,
                               struct json_object *settings)
 {
-    struct json_object *args = client_args("name", name, "xml", get_text(answer, "xml"), NULL);
+    struct json_object *args = client_args("name", name, "xml", get_text(definition_reply, "xml"), NULL);
     AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
     int rc;
 
     put_json(args, "set", copy_non_null_settings(settings));
-    if (out_get(answer, "saved") != NULL) { /* the VM resumes from saved memory */
-        put_json(args, "saved", json_object_get(out_get(answer, "saved")));
+    if (out_get(definition_reply, "saved") != NULL) { /* the VM resumes from saved memory */
+        put_json(args, "saved", json_object_get(out_get(definition_reply, "saved")));
     } else {
         /* "saved" being present tells the daemon that the VM comes from a replica or backup. */
         put_int(args, "saved", 0);
@@ -148,23 +150,25 @@ int arrival_add_vm_to_cluster(struct cli *c, const char *name, struct json_objec
     return 0;
 }
 
-int arrival_run_vm_command(struct cli *c, const char *command, const char *verb, const char *name, bool force)
+int arrival_start_or_stop_vm_and_wait(struct cli *c, const char *command, const char *verb_for_errors,
+                                      const char *vm_name, bool force)
 {
-    struct json_object *args = client_args("vm", name, NULL);
+    struct json_object *args = client_args("vm", vm_name, NULL);
     struct batch b;
     int rc;
 
     if (force) {
         put_bool(args, "force", true);
     }
-    batch_init(&b, c, verb);
-    (void)batch_send(&b, command, name, args);
+    batch_init(&b, c, verb_for_errors);
+    (void)batch_send(&b, command, vm_name, args);
     rc = batch_finish(&b, false, NULL);
     batch_fini(&b);
     return rc;
 }
 
-struct json_object *arrival_build_point_request(struct json_object *replica, struct json_object *point)
+struct json_object *arrival_build_recovery_point_request(struct json_object *replica,
+                                                         struct json_object *point)
 {
     struct json_object *o = client_args("folder", out_text(replica, "folder"), NULL);
 

@@ -20,41 +20,44 @@ int replicas_run_local_action(const char *action, struct json_object *request, l
 }
 
 /* Returns the request for the program `replicas` to read the volume at `path`, creating it if needed.
- * `volumes` holds one such request per volume: {PATH: {"volume", "vms", "sites"}}. */
-static struct json_object *find_or_add_volume_request(struct json_object *volumes, const char *path)
+ * `requests_by_volume_path` holds one such request per volume: {PATH: {"volume", "vms", "sites"}}. */
+static struct json_object *find_or_add_volume_request(struct json_object *requests_by_volume_path,
+                                                      const char *path)
 {
-    struct json_object *o = out_get(volumes, path);
+    struct json_object *o = out_get(requests_by_volume_path, path);
 
     if (o == NULL) {
         o = json_object_new_object();
         put_text(o, "volume", path);
         put_json(o, "vms", json_object_new_array());
         put_json(o, "sites", json_object_new_array());
-        put_json(volumes, path, o);
+        put_json(requests_by_volume_path, path, o);
     }
     return o;
 }
 
-static void add_items_to_volume_requests(struct json_object *volumes, struct json_object *list,
-                                         const char *member, const char *key)
+static void add_ids_to_volume_read_requests(struct json_object *requests_by_volume_path,
+                                            struct json_object *replicas_or_sites,
+                                            const char *request_list_key, const char *item_id_key)
 {
-    for (size_t i = 0; i < out_length(list); i++) {
-        struct json_object *o = json_object_array_get_idx(list, i);
+    for (size_t i = 0; i < out_length(replicas_or_sites); i++) {
+        struct json_object *o = json_object_array_get_idx(replicas_or_sites, i);
 
         if (!out_is_null(o, "folder")) {
-            append_text(out_get(find_or_add_volume_request(volumes, out_text(o, "folder")), member),
-                        out_text(o, key));
+            append_text(out_get(find_or_add_volume_request(requests_by_volume_path, out_text(o, "folder")),
+                                request_list_key),
+                        out_text(o, item_id_key));
         }
     }
 }
 
-static void merge_volume_reply(struct json_object *answer, struct json_object *replicas,
-                               struct json_object *received)
+static void merge_replica_data_from_volume(struct json_object *answer, struct json_object *sent_replicas,
+                                           struct json_object *received_replicas_out)
 {
     struct json_object *list = out_get(answer, "received");
 
-    for (size_t i = 0; i < out_length(replicas); i++) {
-        struct json_object *r = json_object_array_get_idx(replicas, i);
+    for (size_t i = 0; i < out_length(sent_replicas); i++) {
+        struct json_object *r = json_object_array_get_idx(sent_replicas, i);
         struct json_object *figures = out_get(out_get(answer, "figures"), out_text(r, "uuid"));
 
         if (figures != NULL) {
@@ -62,21 +65,22 @@ static void merge_volume_reply(struct json_object *answer, struct json_object *r
         }
     }
     for (size_t i = 0; i < out_length(list); i++) {
-        append_json(received, json_object_get(json_object_array_get_idx(list, i)));
+        append_json(received_replicas_out, json_object_get(json_object_array_get_idx(list, i)));
     }
 }
 
-struct json_object *replicas_read_state_from_volumes(struct json_object *replicas, struct json_object *sites)
+struct json_object *replicas_read_state_from_volumes(struct json_object *sent_replicas,
+                                                     struct json_object *sites)
 {
     struct json_object *volumes = json_object_new_object(), *received = json_object_new_array();
     struct asked *asked;
     unsigned n = 0;
 
-    for (size_t i = 0; i < out_length(replicas); i++) {
-        put_json(json_object_array_get_idx(replicas, i), "figures", NULL);
+    for (size_t i = 0; i < out_length(sent_replicas); i++) {
+        put_json(json_object_array_get_idx(sent_replicas, i), "figures", NULL);
     }
-    add_items_to_volume_requests(volumes, replicas, "vms", "uuid");
-    add_items_to_volume_requests(volumes, sites, "sites", "name");
+    add_ids_to_volume_read_requests(volumes, sent_replicas, "vms", "uuid");
+    add_ids_to_volume_read_requests(volumes, sites, "sites", "name");
     asked = calloc((size_t)json_object_object_length(volumes) + 1, sizeof *asked);
     JSON_EACH(volumes, it)
     {
@@ -91,7 +95,7 @@ struct json_object *replicas_read_state_from_volumes(struct json_object *replica
         ask_hosts_in_parallel("look", asked, n, READ_TIMEOUT_MS);
     }
     for (unsigned i = 0; i < n; i++) {
-        merge_volume_reply(asked[i].result, replicas, received);
+        merge_replica_data_from_volume(asked[i].result, sent_replicas, received);
         json_object_put(asked[i].result);
     }
     free(asked);

@@ -14,12 +14,13 @@ int replicas_run_local_action(const char *action, struct json_object *request, l
                               struct json_object **result, struct err *err);
 
 /*
- * Reads replication data from the volumes. `replicas` and `sites` are the lists from `replica list` and
+ * Reads replication data from the volumes. `sent_replicas` and `sites` are the lists from `replica list` and
  * `site list`; either can be NULL.
- * - Adds the member "figures" (transfer statistics, or null) to each entry of `replicas`.
+ * - Adds the member "figures" (transfer statistics, or null) to each entry of `sent_replicas`.
  * - Returns the replicas that this cluster has received from `sites`, as an array that the caller owns.
  * A volume that hangs times out, and its data is omitted.
  */
-struct json_object *replicas_read_state_from_volumes(struct json_object *replicas, struct json_object *sites);
+struct json_object *replicas_read_state_from_volumes(struct json_object *sent_replicas,
+                                                     struct json_object *sites);
 
 #endif

@@ -29,7 +29,7 @@ static const char *program_path_for_action(const char *action)
     return CLUSTERD_REPLICAS_PROGRAM;
 }
 
-static int spawn_action(const char *action, int in, int out, pid_t *pid)
+static int spawn_action(const char *action, int stdin_fd, int stdout_fd, pid_t *pid)
 {
     const char *const argv[] = {program_path_for_action(action), action, NULL};
     posix_spawn_file_actions_t files;
@@ -42,8 +42,8 @@ static int spawn_action(const char *action, int in, int out, pid_t *pid)
     rc = rc ? rc : posix_spawnattr_init(&how);
     rc = rc ? rc : posix_spawnattr_setsigdefault(&how, &interrupt);
     rc = rc ? rc : posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSIGDEF);
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&files, in, STDIN_FILENO);
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&files, out, STDOUT_FILENO);
+    rc = rc ? rc : posix_spawn_file_actions_adddup2(&files, stdin_fd, STDIN_FILENO);
+    rc = rc ? rc : posix_spawn_file_actions_adddup2(&files, stdout_fd, STDOUT_FILENO);
     rc = rc ? rc : posix_spawn(pid, argv[0], &files, &how, (char *const *)(uintptr_t)argv, environ);
     (void)posix_spawn_file_actions_destroy(&files);
     (void)posix_spawnattr_destroy(&how);
@@ -51,15 +51,16 @@ static int spawn_action(const char *action, int in, int out, pid_t *pid)
 }
 
 /* Waits for the process. Returns true if it was killed because goes_on() returned false. */
-static bool wait_for_action(struct cli *c, pid_t pid, bool (*goes_on)(struct cli *c), int *status)
+static bool wait_for_action(struct cli *c, pid_t pid, bool (*should_continue)(struct cli *c),
+                            int *wait_status)
 {
     const struct sigaction ignore = {.sa_handler = SIG_IGN};
     struct sigaction old;
     bool ended = false;
 
     (void)sigaction(SIGINT, &ignore, &old);
-    while (waitpid(pid, status, WNOHANG) == 0) {
-        if (!ended && goes_on != NULL && !goes_on(c)) {
+    while (waitpid(pid, wait_status, WNOHANG) == 0) {
+        if (!ended && should_continue != NULL && !should_continue(c)) {
             (void)kill(pid, SIGKILL);
             ended = true;
         }
@@ -69,7 +70,7 @@ static bool wait_for_action(struct cli *c, pid_t pid, bool (*goes_on)(struct cli
     return ended;
 }
 
-static int read_action_result(int fd, int status, struct json_object **result, struct err *err)
+static int read_action_result(int fd, int wait_status, struct json_object **result, struct err *err)
 {
     size_t len = 0;
     char *text = lseek(fd, 0, SEEK_SET) == 0 ? read_all(fd, ANSWER_MAX, &len) : NULL;
@@ -82,7 +83,7 @@ static int read_action_result(int fd, int status, struct json_object **result, s
         err_hint(err, "%s", out_is_null(error, "hint") ? "" : out_text(error, "hint"));
     } else if (*result == NULL) {
         (void)err_set(err, RC_FAILED, "the operation was interrupted%s",
-                      WIFSIGNALED(status) && WTERMSIG(status) != SIGINT ? " by a signal" : "");
+                      WIFSIGNALED(wait_status) && WTERMSIG(wait_status) != SIGINT ? " by a signal" : "");
     }
     json_object_put(answer);
     free(text);
@@ -90,7 +91,8 @@ static int read_action_result(int fd, int status, struct json_object **result, s
 }
 
 int replica_runner_run_action(struct cli *c, const char *action, struct json_object *request,
-                              bool (*goes_on)(struct cli *c), struct json_object **result, struct err *err)
+                              bool (*should_continue)(struct cli *c), struct json_object **result,
+                              struct err *err)
 {
     const char *text = json_object_to_json_string_ext(request, JSON_C_TO_STRING_PLAIN);
     int in = memfd_create("request", MFD_CLOEXEC), out = memfd_create("answer", MFD_CLOEXEC), status = 0, rc;
@@ -103,7 +105,7 @@ int replica_runner_run_action(struct cli *c, const char *action, struct json_obj
              : spawn_action(action, in, out, &pid);
     if (rc != 0) {
         rc = err_set(err, RC_FAILED, "cannot run '%s': %s", program_path_for_action(action), strerror(rc));
-    } else if (wait_for_action(c, pid, goes_on, &status)) {
+    } else if (wait_for_action(c, pid, should_continue, &status)) {
         rc = err_set(err, RC_BUSY, "the operation was aborted");
     } else {
         rc = read_action_result(out, status, result, err);

@@ -13,7 +13,8 @@
  * caller), or returns a code and sets `err`.
  */
 int replica_runner_run_action(struct cli *c, const char *action, struct json_object *request,
-                              bool (*goes_on)(struct cli *c), struct json_object **result, struct err *err);
+                              bool (*should_continue)(struct cli *c), struct json_object **result,
+                              struct err *err);
 
 /* The most recovery points that a replica keeps; equals STORE_KEEP_MAX in agents/replica/store/store.h. A
  * larger number is reduced instead of refused, because earlier releases accepted up to REPLICA_POINTS_MAX

@@ -106,7 +106,7 @@ static int await_handover(struct handover_request *a, struct switch_handover *ou
 
 /* Checks that a node has enough free memory. Otherwise the VM would stop at the primary site, but could
  * not start here. */
-static int check_free_memory(struct cli *c, const char *name, int64_t needs_mib)
+static int check_some_node_has_memory_for_vm(struct cli *c, const char *vm_name, int64_t needs_mib)
 {
     struct json_object *result = NULL, *nodes;
     int64_t most = 0;
@@ -128,10 +128,10 @@ static int check_free_memory(struct cli *c, const char *name, int64_t needs_mib)
                             "stop or migrate VMs to free memory on one node; to see the memory usage: "
                             "clusterctl node list",
                             "VM '%s' needs %s of memory, but no node at this site has more than %s free",
-                            name, mib_text((uint64_t)needs_mib).text, mib_text((uint64_t)most).text);
+                            vm_name, mib_text((uint64_t)needs_mib).text, mib_text((uint64_t)most).text);
 }
 
-int switch_check_failover_possible(struct cli *c, struct json_object *replica)
+int switch_check_vm_can_resume_here(struct cli *c, struct json_object *replica)
 {
     AUTO_JSON struct json_object *args = client_args("folder", out_text(replica, "folder"), NULL),
                                  *answer = NULL;
@@ -148,7 +148,9 @@ int switch_check_failover_possible(struct cli *c, struct json_object *replica)
         rc = cli_fail(c, &err, "cannot fail over VM '%s' from site '%s'", out_text(replica, "vm"),
                       out_text(replica, "site"));
     }
-    return rc != 0 ? rc : check_free_memory(c, out_text(replica, "vm"), out_int(answer, "memory_mib"));
+    return rc != 0
+               ? rc
+               : check_some_node_has_memory_for_vm(c, out_text(replica, "vm"), out_int(answer, "memory_mib"));
 }
 
 int switch_request_vm_handover(struct cli *c, struct json_object *replica, struct switch_handover *out)
@@ -171,24 +173,24 @@ int switch_request_vm_handover(struct cli *c, struct json_object *replica, struc
         cli_note(c, "%s: requesting the handover from site '%s'", a.name, a.site);
         rc = await_handover(&a, out);
         if (out->wish == 0) {
-            switch_report_failover_outcome(c, replica, false);
+            switch_notify_primary_of_outcome(c, replica, false);
         }
     }
     json_object_put(a.request);
     return rc;
 }
 
-void switch_report_failover_outcome(struct cli *c, struct json_object *replica, bool taken)
+void switch_notify_primary_of_outcome(struct cli *c, struct json_object *replica, bool vm_taken_over)
 {
     AUTO_JSON struct json_object *args = client_args("folder", out_text(replica, "folder"), NULL),
                                  *answer = NULL;
     struct err err = ERR_INIT;
 
-    put_bool(args, "taken", taken);
+    put_bool(args, "taken", vm_taken_over);
     if (switch_run_action_retry_if_busy(c, "unwish", args, &answer, &err) != 0) {
         cli_note(c, "%s: cannot notify site '%s' that %s: %s", out_text(replica, "vm"),
                  out_text(replica, "site"),
-                 taken ? "this site has taken over the VM" : "the failover was cancelled", err.msg);
+                 vm_taken_over ? "this site has taken over the VM" : "the failover was cancelled", err.msg);
     }
 }
 
@@ -212,7 +214,7 @@ static bool can_send_to_site(struct cli *c, const char *site)
     return open;
 }
 
-void switch_reverse_replication(struct cli *c, struct json_object *replica)
+void switch_start_reverse_replication(struct cli *c, struct json_object *replica)
 {
     static const char *const how[][2] = {{"every_ms", "every_ms"}, {"keep", "points"}, {"limit", "limit"}};
     const char *name = out_text(replica, "vm"), *site = out_text(replica, "site");

@@ -22,16 +22,16 @@ struct switch_handover {
 
 /* Before a live failover, checks that the VM could resume at this site from its saved memory. Returns 0,
  * or the code of the printed error. */
-int switch_check_failover_possible(struct cli *c, struct json_object *replica);
+int switch_check_vm_can_resume_here(struct cli *c, struct json_object *replica);
 /* Asks the primary site to hand the VM over, and waits until it has. Returns 0, with out->wish = 0 if that
  * site never responded. Otherwise returns the code of the printed error, and the VM stays at the primary
  * site. */
 int switch_request_vm_handover(struct cli *c, struct json_object *replica, struct switch_handover *out);
-/* Closes the handover request. If `taken` is true, the VM now belongs to this site. Otherwise the primary
- * site is allowed to start the VM again. */
-void switch_report_failover_outcome(struct cli *c, struct json_object *replica, bool taken);
+/* Closes the handover request. If `vm_taken_over` is true, the VM now belongs to this site. Otherwise the
+ * primary site is allowed to start the VM again. */
+void switch_notify_primary_of_outcome(struct cli *c, struct json_object *replica, bool vm_taken_over);
 /* Replicates the VM back to the site that it came from, with the same settings. */
-void switch_reverse_replication(struct cli *c, struct json_object *replica);
+void switch_start_reverse_replication(struct cli *c, struct json_object *replica);
 
 /* Like replicas_run_local_action(), but retries while another process is working on the replica. */
 int switch_run_action_retry_if_busy(struct cli *c, const char *action, struct json_object *request,

@@ -15,7 +15,7 @@
 #define HANDOVER_S 5 /* seconds to send the last changes and start the VM at the other site */
 /* Assumed bytes per second at which the other site loads the VM's saved memory. */
 #define LOAD_RATE (500u << 20)
-/* Returned by check_replica_ready() for a dry run on a VM that has no replica yet. */
+/* Returned by create_replica_or_check_if_ready() for a dry run on a VM that has no replica yet. */
 #define NOTHING_TO_ASK 2
 
 /* A VM that is being migrated to another site. */
@@ -78,18 +78,19 @@ static void print_copy_progress(struct site_move *l, struct json_object *replica
     }
 }
 
-static void print_live_downtime_estimate(const struct site_move *l, int64_t memory, int64_t rate)
+static void print_live_downtime_estimate(const struct site_move *l, int64_t memory_bytes,
+                                         int64_t link_bytes_per_s)
 {
     cli_note(l->c,
              "%s: estimated downtime %.0f s: about %d s for the handover, and the rest for site '%s' to load "
              "up to "
              "%s of memory from its volume (assuming %s/s)",
-             l->name, HANDOVER_S + (double)memory / LOAD_RATE, HANDOVER_S, l->site,
-             size_text((uint64_t)memory).text, size_text(LOAD_RATE).text);
-    if (rate > 0) {
+             l->name, HANDOVER_S + (double)memory_bytes / LOAD_RATE, HANDOVER_S, l->site,
+             size_text((uint64_t)memory_bytes).text, size_text(LOAD_RATE).text);
+    if (link_bytes_per_s > 0) {
         cli_note(l->c,
                  "%s: before that, sending the memory once takes up to %s at the last measured bandwidth",
-                 l->name, duration_text(memory / rate * 1000 + 1000).text);
+                 l->name, duration_text(memory_bytes / link_bytes_per_s * 1000 + 1000).text);
     }
 }
 
@@ -125,7 +126,7 @@ static void print_downtime_estimate(const struct site_move *l, struct json_objec
 
 /* Checks whether the VM's replica is ready, and creates it if it is missing. Returns 0 if it is ready, 1
  * if not yet, NOTHING_TO_ASK, or the code of the printed error. */
-static int check_replica_ready(struct site_move *l, struct json_object *vm)
+static int create_replica_or_check_if_ready(struct site_move *l, struct json_object *vm)
 {
     struct json_object *replica = out_get(vm, "replica");
     const char *state = out_text(replica, "state");
@@ -174,7 +175,7 @@ static int wait_until_replica_ready(struct site_move *l)
     while (rc == 1) {
         AUTO_JSON struct json_object *vm = fetch_vm(l);
 
-        rc = vm != NULL ? check_replica_ready(l, vm) : RC_NOT_FOUND;
+        rc = vm != NULL ? create_replica_or_check_if_ready(l, vm) : RC_NOT_FOUND;
         if (rc == 1) {
             client_pause(l->c, POLL_MS);
         }
@@ -229,7 +230,7 @@ static int await_site_migration_outcome(const struct site_move *l, struct json_o
     return 0;
 }
 
-static int run_site_migration(struct site_move *l, struct json_object *moved)
+static int run_site_migration(struct site_move *l, struct json_object *results_out)
 {
     struct json_object *request = client_args("vm", l->name, "uuid", l->uuid, "site", l->site, "networks",
                                               cli_value(l->c, "network"), NULL),
@@ -251,14 +252,14 @@ static int run_site_migration(struct site_move *l, struct json_object *moved)
     if (rc == 0) {
         put_text(result, "vm", l->name);
         put_text(result, "site", l->site);
-        append_json(moved, json_object_get(result));
+        append_json(results_out, json_object_get(result));
     }
     json_object_put(result);
     json_object_put(request);
     return rc;
 }
 
-static int move_one_vm(struct cli *c, const char *name, struct json_object *moved)
+static int migrate_one_vm_to_site(struct cli *c, const char *name, struct json_object *results_out)
 {
     struct site_move l = {.c = c, .name = name, .site = cli_value(c, "to-site")};
     AUTO_JSON struct json_object *checked = NULL;
@@ -270,7 +271,7 @@ static int move_one_vm(struct cli *c, const char *name, struct json_object *move
         return cli_fail(c, &err, "cannot migrate VM '%s' to site '%s'", name, l.site);
     }
     rc = wait_until_replica_ready(&l);
-    return rc == NOTHING_TO_ASK ? 0 : rc != 0 ? rc : run_site_migration(&l, moved);
+    return rc == NOTHING_TO_ASK ? 0 : rc != 0 ? rc : run_site_migration(&l, results_out);
 }
 
 /* Refuses options that belong to other kinds of migration. */
@@ -300,7 +301,7 @@ int to_site_migrate_vms(struct cli *c)
     int rc = refuse_incompatible_options(c), first = rc;
 
     for (unsigned i = 0; rc == 0 && i < c->args; i++) {
-        int one = move_one_vm(c, c->arg[i], moved);
+        int one = migrate_one_vm_to_site(c, c->arg[i], moved);
 
         first = first != 0 ? first : one;
     }

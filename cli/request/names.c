@@ -33,7 +33,7 @@ static const struct source {
     [ARG_RULE] = {"rule list", "rules", "id", NULL},
 };
 
-static const struct source *name_source_for_arg_type(enum arg_type type)
+static const struct source *list_query_for_arg_type(enum arg_type type)
 {
     static const struct source none;
 
@@ -42,7 +42,7 @@ static const struct source *name_source_for_arg_type(enum arg_type type)
 
 struct json_object *names_fetch_existing(struct cli *c, enum arg_type type, struct err *err)
 {
-    const struct source *of = name_source_for_arg_type(type);
+    const struct source *of = list_query_for_arg_type(type);
     AUTO_JSON struct json_object *result = NULL;
     struct json_object *items, *names;
 
@@ -97,23 +97,23 @@ static bool word_is_in_synonym_row(size_t row, const char *word)
     return value_normalize(&(struct command_arg){.choices = synonyms[row].theirs}, copy.text);
 }
 
-const char *names_find_known_synonym(const char *word, const char *const *known, unsigned n)
+const char *names_find_known_synonym(const char *word, const char *const *candidates, unsigned n)
 {
     const char *undone =
-        strncasecmp(word, "un", 2) == 0 ? names_find_known_synonym(word + 2, known, n) : NULL;
+        strncasecmp(word, "un", 2) == 0 ? names_find_known_synonym(word + 2, candidates, n) : NULL;
 
     if (undone != NULL && strcmp(undone, "drain") == 0) {
-        return names_find_known_synonym("resume", known, n);
+        return names_find_known_synonym("resume", candidates, n);
     }
     for (unsigned k = 0; k < n; k++) {
-        if (strcasecmp(known[k], word) == 0) {
-            return known[k];
+        if (strcasecmp(candidates[k], word) == 0) {
+            return candidates[k];
         }
     }
     for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++) {
         for (unsigned k = 0; k < n; k++) {
-            if (strcmp(known[k], synonyms[i].ours) == 0 && word_is_in_synonym_row(i, word)) {
-                return known[k];
+            if (strcmp(candidates[k], synonyms[i].ours) == 0 && word_is_in_synonym_row(i, word)) {
+                return candidates[k];
             }
         }
     }
@@ -162,20 +162,22 @@ static const char *similar_name(struct json_object *names, const char *word)
     return found;
 }
 
-/* Returns the user's command line, corrected for a hint: without the positional argument `word`, and with
+/* Returns the user's command line, corrected for a hint: without the positional argument `misplaced_word`,
+ * and with
  * `--option name` added. */
-static struct cli_text corrected_command_line(const struct cli *c, const char *word, const char *option,
-                                              const char *name)
+static struct cli_text corrected_command_line(const struct cli *c, const char *misplaced_word,
+                                              const char *option, const char *option_value)
 {
     struct cli_text t = cli_format("clusterctl %s", c->command->name);
 
     for (unsigned i = 0; i < c->args; i++) {
-        bool is_preposition = i > 0 && i + 1 < c->args && strcmp(c->arg[i + 1], word) == 0 &&
+        bool is_preposition = i > 0 && i + 1 < c->args && strcmp(c->arg[i + 1], misplaced_word) == 0 &&
                               (strcmp(c->arg[i], "to") == 0 || strcmp(c->arg[i], "on") == 0);
 
-        t = is_preposition || strcmp(c->arg[i], word) == 0 ? t : cli_format("%s %s", t.text, c->arg[i]);
+        t = is_preposition || strcmp(c->arg[i], misplaced_word) == 0 ? t
+                                                                     : cli_format("%s %s", t.text, c->arg[i]);
     }
-    t = cli_format("%s --%s %s", t.text, option, name);
+    t = cli_format("%s --%s %s", t.text, option, option_value);
     EACH_ARG(c->command, a)
     {
         const char *value = c->value[command_arg_index(c->command, a)];
@@ -185,14 +187,14 @@ static struct cli_text corrected_command_line(const struct cli *c, const char *w
             t = cli_format("%s --%s%s%s%s%s", t.text, a->option, *value ? " " : "", quote, value, quote);
         }
     }
-    return strlen(t.text) < 300 ? t : cli_format("--%s %s", option, name);
+    return strlen(t.text) < 300 ? t : cli_format("--%s %s", option, option_value);
 }
 
 /* Returns the name of the existing object that `word` names, among the objects that the option `a`
  * accepts, or "". */
 static struct cli_text find_object_named_by_word(struct cli *c, const struct command_arg *a, const char *word)
 {
-    bool has_names = name_source_for_arg_type(a->type)->noun != NULL;
+    bool has_names = list_query_for_arg_type(a->type)->noun != NULL;
     AUTO_JSON struct json_object *names =
         has_names ? names_fetch_existing(c, a->type, &(struct err)ERR_INIT) : NULL;
     const char *name = similar_name(names, word);
@@ -202,7 +204,7 @@ static struct cli_text find_object_named_by_word(struct cli *c, const struct com
 
 /* Sets a hint in `err`, and returns true, if the positional argument `word` was probably meant as an
  * option's value, as node2 is in `vm migrate web1 node2` or `--possible node1 node2`. */
-static bool suggest_option(struct cli *c, const char *word, struct err *err)
+static bool suggest_passing_word_as_option(struct cli *c, const char *word, struct err *err)
 {
     struct cli_text name;
 
@@ -211,7 +213,7 @@ static bool suggest_option(struct cli *c, const char *word, struct err *err)
         if (a->option != NULL && cli_flag(c, a->option) && value_is_list(a) &&
             (name = find_object_named_by_word(c, a, word)).text[0] != '\0') {
             err_hint(err, "'%s' is a %s; separate the values of an option with commas, such as --%s %s,%s",
-                     name.text, name_source_for_arg_type(a->type)->noun, a->option, cli_value(c, a->option),
+                     name.text, list_query_for_arg_type(a->type)->noun, a->option, cli_value(c, a->option),
                      name.text);
             return true;
         }
@@ -220,7 +222,7 @@ static bool suggest_option(struct cli *c, const char *word, struct err *err)
     {
         if (a->option != NULL && !cli_flag(c, a->option) &&
             (name = find_object_named_by_word(c, a, word)).text[0] != '\0') {
-            err_hint(err, "'%s' is a %s; use: %s", name.text, name_source_for_arg_type(a->type)->noun,
+            err_hint(err, "'%s' is a %s; use: %s", name.text, list_query_for_arg_type(a->type)->noun,
                      corrected_command_line(c, word, a->option, name.text).text);
             return true;
         }
@@ -228,21 +230,22 @@ static bool suggest_option(struct cli *c, const char *word, struct err *err)
     return false;
 }
 
-static void suggest_name(struct cli *c, const struct command_arg *a, struct json_object *names,
-                         const char *word, struct err *err)
+static void suggest_option_or_similar_name(struct cli *c, const struct command_arg *a,
+                                           struct json_object *existing_names, const char *unknown_name,
+                                           struct err *err)
 {
-    const char *name = similar_name(names, word);
+    const char *name = similar_name(existing_names, unknown_name);
 
-    if ((a->word == NULL || c->args < 2 || !suggest_option(c, word, err)) && name != NULL &&
-        strcmp(name, word) != 0) {
+    if ((a->word == NULL || c->args < 2 || !suggest_passing_word_as_option(c, unknown_name, err)) &&
+        name != NULL && strcmp(name, unknown_name) != 0) {
         err_hint(err, "did you mean '%s'?", name);
     }
 }
 
-/* Adds a hint with a similar key to an error about an unknown VM setting (`of_vm`) or cluster option.
+/* Adds a hint with a similar key to an error about an unknown VM setting (`is_vm_setting`) or cluster option.
  * Takes the unknown key from the start of the error message, which quotes it as value_put_setting()
  * normalized it. */
-static void suggest_similar_setting_key(const struct cli *c, bool of_vm, struct err *err)
+static void suggest_similar_setting_key(const struct cli *c, bool is_vm_setting, struct err *err)
 {
     unsigned n;
     const struct option_row *rows = help_keys(c->command, &n);
@@ -257,20 +260,20 @@ static void suggest_similar_setting_key(const struct cli *c, bool of_vm, struct 
     known[n] = "memory"; /* also suggest memory and cpus, which are set in the domain XML */
     known[n + 1] = "cpus";
     near = nearest(cli_format("%.*s", (int)strcspn(err->msg + 1, "'"), err->msg + 1).text, known,
-                   of_vm ? n + 2 : n);
+                   is_vm_setting ? n + 2 : n);
     if (near != NULL) {
         err_hint(err, "did you mean '%s'?", near);
     }
     free((void *)known);
 }
 
-static void suggest_list_command_or_syntax(const struct command_arg *a, const char *word, struct err *err)
+static void hint_to_list_names_or_drop_commas(const struct command_arg *a, const char *word, struct err *err)
 {
     if (a->word != NULL && a->many && strchr(word, ',') != NULL) {
         err_hint(err, "separate the names with spaces, without commas");
     } else {
-        err_hint(err, "list the %ss: clusterctl %s", name_source_for_arg_type(a->type)->noun,
-                 name_source_for_arg_type(a->type)->query);
+        err_hint(err, "list the %ss: clusterctl %s", list_query_for_arg_type(a->type)->noun,
+                 list_query_for_arg_type(a->type)->query);
     }
 }
 
@@ -279,20 +282,20 @@ static void suggest_list_command_or_syntax(const struct command_arg *a, const ch
 static void add_hint_for_argument(struct cli *c, const struct command_arg *a, const char *text,
                                   struct err *err)
 {
-    const char *noun = a != NULL ? name_source_for_arg_type(a->type)->noun : NULL;
+    const char *noun = a != NULL ? list_query_for_arg_type(a->type)->noun : NULL;
     char word[NAME_SIZE];
 
     if (noun != NULL && text != NULL &&
         strcmp(err->msg, cli_format("'%s' is not a valid name", text).text) == 0) {
         (void)err_set(err, err->rc, "'%s' is not a valid %s name", text, noun);
-        suggest_list_command_or_syntax(a, text, err);
+        hint_to_list_names_or_drop_commas(a, text, err);
         return;
     }
     while (noun != NULL && text != NULL && list_next(&text, word)) {
         if (strstr(err->msg, cli_format("%s '%s' does not exist", noun, word).text) != NULL) {
             AUTO_JSON struct json_object *names = names_fetch_existing(c, a->type, &(struct err)ERR_INIT);
 
-            suggest_name(c, a, names, word, err);
+            suggest_option_or_similar_name(c, a, names, word, err);
         }
     }
 }
@@ -321,43 +324,44 @@ void names_add_hint_to_error(struct cli *c, struct err *err)
 
 /* ---- commands for several objects ---- */
 
-static void describe_unknown_name(struct cli *c, const struct command_arg *a, struct json_object *names,
-                                  const char *word, struct err *err)
+static void set_unknown_name_error_with_hint(struct cli *c, const struct command_arg *a,
+                                             struct json_object *existing_names, const char *unknown_name,
+                                             struct err *err)
 {
-    const struct source *of = name_source_for_arg_type(a->type);
+    const struct source *of = list_query_for_arg_type(a->type);
 
-    if (a->type == ARG_VM && !name_valid(word)) {
-        (void)err_set(err, RC_USAGE, "'%.64s' is not a valid VM name", word);
+    if (a->type == ARG_VM && !name_valid(unknown_name)) {
+        (void)err_set(err, RC_USAGE, "'%.64s' is not a valid VM name", unknown_name);
     } else {
-        (void)err_set(err, RC_NOT_FOUND, "%s '%.64s' does not exist", of->noun, word);
+        (void)err_set(err, RC_NOT_FOUND, "%s '%.64s' does not exist", of->noun, unknown_name);
     }
-    if (strchr(word, '=') != NULL && cli_flag(c, "disk")) {
+    if (strchr(unknown_name, '=') != NULL && cli_flag(c, "disk")) {
         err_hint(err, "use the form DISK=VOLUME, for example --disk vda=fast,vdb=slow");
     } else {
-        suggest_list_command_or_syntax(a, word, err);
-        if (strchr(word, ',') == NULL) {
-            suggest_name(c, a, names, word, err);
+        hint_to_list_names_or_drop_commas(a, unknown_name, err);
+        if (strchr(unknown_name, ',') == NULL) {
+            suggest_option_or_similar_name(c, a, existing_names, unknown_name, err);
         }
     }
 }
 
-/* Reports an error for each name on the command line that is not among the existing `names`, in the format
- * that the command itself would use. If `names` is NULL, they could not be fetched, and *err is reported
- * for each name. */
-static int refuse_unknown_names(struct cli *c, const struct command_arg *a, struct json_object *names,
-                                struct err *err)
+/* Reports an error for each name on the command line that is not among the existing `existing_names`, in the
+ * format that the command itself would use. If `existing_names` is NULL, they could not be fetched, and *err
+ * is reported for each name. */
+static int refuse_unknown_names(struct cli *c, const struct command_arg *a,
+                                struct json_object *existing_names, struct err *err)
 {
     const char *space = strchr(c->command->name, ' ');
     struct cli_text verb = cli_format("%s %s", space != NULL ? space + 1 : c->command->name,
-                                      name_source_for_arg_type(a->type)->noun);
+                                      list_query_for_arg_type(a->type)->noun);
     struct batch b;
     int rc;
 
     batch_init(&b, c, verb.text);
     for (unsigned i = 0; i < c->args; i++) {
-        if (!out_has(names, c->arg[i])) {
-            if (names != NULL) {
-                describe_unknown_name(c, a, names, c->arg[i], err);
+        if (!out_has(existing_names, c->arg[i])) {
+            if (existing_names != NULL) {
+                set_unknown_name_error_with_hint(c, a, existing_names, c->arg[i], err);
             }
             outcome_report_error(&b, c->arg[i], err);
         }
@@ -372,12 +376,12 @@ static int refuse_unknown_names(struct cli *c, const struct command_arg *a, stru
 
 /* For a dry run, warns about unknown names instead of refusing them, so that the plan is still printed,
  * with a row for each unknown VM. */
-static void warn_about_unknown_names(struct cli *c, const struct command_arg *a, struct json_object *names,
-                                     struct err *err)
+static void warn_about_unknown_names(struct cli *c, const struct command_arg *a,
+                                     struct json_object *existing_names, struct err *err)
 {
-    for (unsigned i = 0; names != NULL && i < c->args; i++) {
-        if (!out_has(names, c->arg[i]) && name_valid(c->arg[i])) {
-            describe_unknown_name(c, a, names, c->arg[i], err);
+    for (unsigned i = 0; existing_names != NULL && i < c->args; i++) {
+        if (!out_has(existing_names, c->arg[i]) && name_valid(c->arg[i])) {
+            set_unknown_name_error_with_hint(c, a, existing_names, c->arg[i], err);
             cli_note(c, "warning: %s, so the command would change nothing\nhint: %s", err->msg,
                      out_clean(err->hint));
         }
@@ -390,7 +394,7 @@ int names_check_arguments_exist(struct cli *c)
     AUTO_JSON struct json_object *names = NULL;
     struct err err = ERR_INIT;
 
-    if (c->args == 0 || !a->many || name_source_for_arg_type(a->type)->noun == NULL || cli_flag(c, "all") ||
+    if (c->args == 0 || !a->many || list_query_for_arg_type(a->type)->noun == NULL || cli_flag(c, "all") ||
         cli_flag(c, "from-host")) {
         return 0;
     }

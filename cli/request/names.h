@@ -15,8 +15,8 @@ int names_check_arguments_exist(struct cli *c);
 /* If the error is about an unknown name or key on the command line, suggests a similar one in its hint. */
 void names_add_hint_to_error(struct cli *c, struct err *err);
 
-/* Returns the entry of `known` that is equivalent to another tool's command or option, or NULL. */
-const char *names_find_known_synonym(const char *word, const char *const *known, unsigned n);
+/* Returns the entry of `candidates` that is equivalent to another tool's command or option, or NULL. */
+const char *names_find_known_synonym(const char *word, const char *const *candidates, unsigned n);
 /* Whether the word is a command or option of another tool, such as pcs or virsh, or begins with "un". Such
  * a word is not a typo, so a similarly spelled command must not be suggested. */
 bool names_is_synonym_or_opposite(const char *word);

@@ -11,7 +11,7 @@
 #include "output/output.h"
 #include "progress.h"
 
-void outcome_report_error(struct batch *b, const char *name, const struct err *err)
+void outcome_report_error(struct batch *b, const char *object_name, const struct err *err)
 {
     struct json_object *e;
     char msg[768];
@@ -19,26 +19,26 @@ void outcome_report_error(struct batch *b, const char *name, const struct err *e
     if (b->rc == 0) {
         b->rc = err->rc;
     }
-    (void)snprintf(msg, sizeof msg, "cannot %s%s%s%s", b->verb, name ? " '" : "", name ? name : "",
-                   name ? "'" : "");
+    (void)snprintf(msg, sizeof msg, "cannot %s%s%s%s", b->verb, object_name ? " '" : "",
+                   object_name ? object_name : "", object_name ? "'" : "");
     cli_reason(msg, sizeof msg, err->msg);
-    if (name == NULL && err->rc == RC_TIMED_OUT) { /* only the wait timed out; nothing has failed */
+    if (object_name == NULL && err->rc == RC_TIMED_OUT) { /* only the wait timed out; nothing has failed */
         (void)snprintf(msg, sizeof msg, "%s", err->msg);
     }
     if (!b->quiet) {
-        (void)cli_fail(b->c, err, "cannot %s%s%s%s", b->verb, name ? " '" : "", name ? name : "",
-                       name ? "'" : "");
+        (void)cli_fail(b->c, err, "cannot %s%s%s%s", b->verb, object_name ? " '" : "",
+                       object_name ? object_name : "", object_name ? "'" : "");
         return;
     }
     e = json_object_new_object();
-    put_json(e, "name", name ? json_object_new_string(name) : NULL);
+    put_json(e, "name", object_name ? json_object_new_string(object_name) : NULL);
     put_text(e, "code", rc_key(err->rc));
     put_text(e, "message", msg);
     put_json(e, "hint", err->hint[0] ? json_object_new_string(err->hint) : NULL);
     append_json(b->errors, e);
 }
 
-bool outcome_needs_confirmation(struct json_object *op)
+bool outcome_start_needs_image_confirmation(struct json_object *op)
 {
     return strcmp(out_text(op, "kind"), "start") == 0 && strcmp(out_text(op, "state"), "failed") == 0 &&
            image_error_needs_confirmation(out_text(op, "error"));
@@ -56,7 +56,7 @@ void outcome_report_failures(struct batch *b)
         }
         (void)err_set(&err, RC_FAILED, "%s",
                       out_is_null(op, "error") ? out_text(op, "state") : out_text(op, "error"));
-        if (outcome_needs_confirmation(op)) {
+        if (outcome_start_needs_image_confirmation(op)) {
             err.rc = RC_REFUSED;
             err_hint(&err, "to start the VM from its current disk image anyway: clusterctl --yes vm start %s",
                      out_text(op, "vm"));
@@ -74,18 +74,18 @@ void outcome_report_failures(struct batch *b)
     }
 }
 
-void outcome_print_batch_result(struct batch *b, bool several, struct json_object *extra)
+void outcome_print_batch_result(struct batch *b, bool print_as_list, struct json_object *extra_members)
 {
-    AUTO_JSON struct json_object *document = extra ? extra : json_object_new_object();
+    AUTO_JSON struct json_object *document = extra_members ? extra_members : json_object_new_object();
     size_t n = json_object_array_length(b->ops);
 
-    if (several) {
+    if (print_as_list) {
         put_json(document, "operations", json_object_get(b->ops));
         put_json(document, "errors", json_object_get(b->errors));
     } else if (n > 0) {
         put_json(document, "operation", json_object_get(json_object_array_get_idx(b->ops, 0)));
     }
-    if (!several && json_object_array_length(b->errors) > 0) {
+    if (!print_as_list && json_object_array_length(b->errors) > 0) {
         struct json_object *e = json_object_array_get_idx(b->errors, 0);
 
         json_object_object_del(e, "name");

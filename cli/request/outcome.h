@@ -4,20 +4,21 @@
 
 #include "wait.h"
 
-/* Reports an error about one object: prints it, or keeps it for the JSON or XML document. `name` may be
- * NULL. */
-void outcome_report_error(struct batch *b, const char *name, const struct err *err);
+/* Reports an error about one object: prints it, or keeps it for the JSON or XML document. `object_name` may
+ * be NULL. */
+void outcome_report_error(struct batch *b, const char *object_name, const struct err *err);
 /* Reports an error for each operation that finished without success. */
 void outcome_report_failures(struct batch *b);
 /* Prints that the operations were submitted or scheduled. */
 void outcome_print_submitted(struct batch *b);
-/* Prints the batch's JSON or XML document: with `several`, lists of operations and errors, otherwise a
- * single one of each. `extra` has additional members or is NULL; this function takes ownership of it. */
-void outcome_print_batch_result(struct batch *b, bool several, struct json_object *extra);
+/* Prints the batch's JSON or XML document: with `print_as_list`, lists of operations and errors, otherwise a
+ * single one of each. `extra_members` has additional members or is NULL; this function takes ownership of it.
+ */
+void outcome_print_batch_result(struct batch *b, bool print_as_list, struct json_object *extra_members);
 /* Writes the IDs of the unfinished operations, such as "911 912", or "--all" if they do not fit. */
 void outcome_list_unfinished_op_ids(struct batch *b, char *out, size_t size);
 /* Whether the operation is a VM start that was refused because a disk image was replaced or is outdated.
  * An operator can confirm such a start (D10). */
-bool outcome_needs_confirmation(struct json_object *op);
+bool outcome_start_needs_image_confirmation(struct json_object *op);
 
 #endif

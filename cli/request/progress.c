@@ -173,27 +173,28 @@ static void print_state_change(struct progress *p, struct json_object *op, const
 
 /* Prints "who: what: text" only once, and not before after_ms have passed since the first call with this
  * message. */
-static void print_message_once(struct progress *p, const char *indent, const char *who, const char *what,
-                               const char *text, int64_t after_ms)
+static void print_message_once(struct progress *p, const char *indent, const char *subject, const char *label,
+                               const char *text, int64_t delay_ms)
 {
     int64_t now = client_now_ms(), since;
     char key[600];
 
-    (void)snprintf(key, sizeof key, "%.64s %s: %.500s", who, what, text);
+    (void)snprintf(key, sizeof key, "%.64s %s: %.500s", subject, label, text);
     if (out_get(p->said, key) == NULL) {
         put_int(p->said, key, now);
     }
     since = json_object_get_int64(out_get(p->said, key));
-    if (!p->quiet && since >= 0 && now - since >= after_ms) {
+    if (!p->quiet && since >= 0 && now - since >= delay_ms) {
         progress_erase_bar(p);
-        printf("%s%s: %s%s%s: %s\n", indent, who, colour(COLOUR_YELLOW), what, colour(COLOUR_NONE), text);
+        printf("%s%s: %s%s%s: %s\n", indent, subject, colour(COLOUR_YELLOW), label, colour(COLOUR_NONE),
+               text);
         put_int(p->said, key, -1);
     }
 }
 
-static void print_wait_reason(struct progress *p, const char *indent, const char *who, const char *why)
+static void print_wait_reason(struct progress *p, const char *indent, const char *subject, const char *why)
 {
-    print_message_once(p, indent, who, "waiting", why, WAITS_MS);
+    print_message_once(p, indent, subject, "waiting", why, WAITS_MS);
 }
 
 void progress_report_vm_busy(struct progress *p, const char *vm)
@@ -251,7 +252,7 @@ static void print_blocked_vm_hints(struct progress *p, struct json_object *op)
     }
 }
 
-static void print_update_activity(struct progress *p, struct json_object *op)
+static void print_rolling_update_activity(struct progress *p, struct json_object *op)
 {
     const char *who = out_is_null(op, "node") ? "cluster" : out_text(op, "node");
 
@@ -276,7 +277,7 @@ void progress_print_operation_changes(struct progress *p, struct json_object *op
         print_state_change(p, json_object_array_get_idx(parts, i), "  ");
     }
     if (progress_op_is_rolling_update(op)) {
-        print_update_activity(p, op);
+        print_rolling_update_activity(p, op);
     }
     print_blocked_vms(p, op);
     print_blocked_vm_hints(p, op);

@@ -7,21 +7,22 @@
 #include "common/units.h"
 
 /* Parses a relative time: "now", "2h", "-2h", "2 hours ago" or "in 2 hours". */
-static bool parse_relative_time(const char *text, time_t now, enum tense tense, int64_t *ms)
+static bool parse_relative_time(const char *text, time_t now, enum tense default_tense, int64_t *ms)
 {
     size_t len = strlen(text);
     char duration[64];
     int64_t span = 0;
 
     if (len > 4 && strcasecmp(text + len - 4, " ago") == 0) {
-        tense = TENSE_PAST;
+        default_tense = TENSE_PAST;
         len -= 4;
     } else if (strncasecmp(text, "in ", 3) == 0) {
-        tense = TENSE_FUTURE;
+        default_tense = TENSE_FUTURE;
         text += 3;
         len -= 3;
     } else if (*text == '-' || *text == '+') {
-        tense = *text == '-' ? TENSE_PAST : tense; /* "+" keeps the tense: "--since +2h" is 2 hours ago */
+        /* "+" keeps the tense: "--since +2h" is 2 hours ago. */
+        default_tense = *text == '-' ? TENSE_PAST : default_tense;
         text++;
         len--;
     }
@@ -29,7 +30,7 @@ static bool parse_relative_time(const char *text, time_t now, enum tense tense, 
     if (len >= sizeof duration || (strcasecmp(duration, "now") != 0 && !duration_parse(duration, &span))) {
         return false;
     }
-    *ms = (int64_t)now * 1000 + tense * span;
+    *ms = (int64_t)now * 1000 + default_tense * span;
     *ms = *ms < 0 ? 0 : *ms;
     return true;
 }
@@ -98,14 +99,14 @@ static time_t zoned_time_to_epoch(struct tm tm, const char *zone)
     return rest != NULL && *rest == '\0' ? timegm(&tm) - offset.tm_gmtoff : -1;
 }
 
-bool timestamp_parse(const char *text, time_t now, enum tense tense, int64_t *ms)
+bool timestamp_parse(const char *text, time_t now, enum tense default_tense, int64_t *ms)
 {
     const char *after_day, *zone;
     int repeats_days; /* 1 for a bare time of day, 7 for a weekday, 0 if the text has a date */
     struct tm tm;
     time_t t;
 
-    if (parse_relative_time(text, now, tense, ms)) {
+    if (parse_relative_time(text, now, default_tense, ms)) {
         return true;
     }
     if (localtime_r(&now, &tm) == NULL) {
@@ -124,10 +125,11 @@ bool timestamp_parse(const char *text, time_t now, enum tense tense, int64_t *ms
         zone = *after_day == '-' ? NULL : after_day; /* do not read the -08 of "2026-01-31-08" as a zone */
     }
     t = zone != NULL ? zoned_time_to_epoch(tm, zone) : -1;
-    if (t >= 0 && repeats_days != 0) { /* no date given: find the nearest match in the direction of `tense` */
-        for (tm.tm_mday -= tense * repeats_days;
-             t = zoned_time_to_epoch(tm, zone), tense == TENSE_PAST ? t > now : t <= now;) {
-            tm.tm_mday += tense * repeats_days;
+    if (t >= 0 &&
+        repeats_days != 0) { /* no date given: find the nearest match in the direction of `default_tense` */
+        for (tm.tm_mday -= default_tense * repeats_days;
+             t = zoned_time_to_epoch(tm, zone), default_tense == TENSE_PAST ? t > now : t <= now;) {
+            tm.tm_mday += default_tense * repeats_days;
         }
     }
     *ms = (int64_t)t * 1000;

@@ -15,6 +15,6 @@ enum tense { TENSE_PAST = -1, TENSE_FUTURE = 1 };
  * is local, and a day without a time means 00:00. Returns false if the text is not a time, or the date
  * does not exist.
  */
-bool timestamp_parse(const char *text, time_t now, enum tense tense, int64_t *ms);
+bool timestamp_parse(const char *text, time_t now, enum tense default_tense, int64_t *ms);
 
 #endif

@@ -88,7 +88,7 @@ static bool parse_byte_rate(const char *text, int64_t *bytes_s)
     return rate_parse(text, (uint64_t *)bytes_s);
 }
 
-static bool parse_byte_rate_with_hours(const char *text, int64_t *bytes_s)
+static bool parse_byte_rate_with_optional_hours(const char *text, int64_t *bytes_s)
 {
     char hours[RATE_HOURS_SIZE];
 
@@ -116,7 +116,7 @@ static const struct {
     [ARG_FUTURE] = {parse_future_time, "time in the future",
                     "use a time such as 22:00, 'Sat 22:00', 'in 2h' or '2026-01-31 20:00'"},
     [ARG_RATE] = {parse_byte_rate, "rate", RATE_HELP},
-    [ARG_RATE_HOURS] = {parse_byte_rate_with_hours, "rate", RATE_HOURS_HELP},
+    [ARG_RATE_HOURS] = {parse_byte_rate_with_optional_hours, "rate", RATE_HOURS_HELP},
     [ARG_SIZE] = {parse_byte_size, "size",
                   "use a size with a unit, such as 500G or 1.5TiB (binary) or 500GB (decimal), or 'none' for "
                   "no limit"},
@@ -161,7 +161,8 @@ static struct cli_text normalize_setting_value(const struct option_row *row, con
     return t;
 }
 
-void value_put_setting(const struct command *command, struct json_object *pairs, char *key, const char *value)
+void value_put_setting(const struct command *command, struct json_object *settings_out, char *key,
+                       const char *value)
 {
     unsigned n;
     const struct option_row *rows = help_keys(command, &n);
@@ -172,9 +173,9 @@ void value_put_setting(const struct command *command, struct json_object *pairs,
     }
     for (unsigned i = 0; i < n && strlen(value) < sizeof(struct cli_text); i++) {
         if (strcmp(rows[i].key, key) == 0) {
-            put_text(pairs, key, normalize_setting_value(&rows[i], value).text);
+            put_text(settings_out, key, normalize_setting_value(&rows[i], value).text);
             return;
         }
     }
-    put_text(pairs, key, value);
+    put_text(settings_out, key, value);
 }

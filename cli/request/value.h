@@ -16,10 +16,10 @@ bool value_is_number(const struct command_arg *a);
 /* Parses a duration, time, rate or size, and ignores other types. Returns 0, or the code of the printed
  * error. */
 int value_parse_number(struct cli *c, const struct command_arg *a, const char *text, int64_t *number);
-/* Adds a cluster option or VM setting to `pairs`, spelled as clusterd stores it: "Stop-Timeout-MS" and
+/* Adds a cluster option or VM setting to `settings_out`, spelled as clusterd stores it: "Stop-Timeout-MS" and
  * "2min" become "stop_timeout_ms" and "120000". Invalid keys and values are passed on for clusterd to
  * refuse. */
-void value_put_setting(const struct command *command, struct json_object *pairs, char *key,
+void value_put_setting(const struct command *command, struct json_object *settings_out, char *key,
                        const char *value);
 
 #endif

@@ -71,7 +71,7 @@ void batch_init(struct batch *b, struct cli *c, const char *verb)
 
 /* Closes the extra connections that batch_send_group() opened, because clusterd accepts only a limited
  * number of clients. */
-static void close_connections(struct watch *w)
+static void close_group_send_connections(struct watch *w)
 {
     for (unsigned i = 0; i < BATCH_GROUP_MAX; i++) {
         call_free_client(STEAL(w->line[i]));
@@ -80,7 +80,7 @@ static void close_connections(struct watch *w)
 
 void batch_fini(struct batch *b)
 {
-    close_connections(b->watch);
+    close_group_send_connections(b->watch);
     json_object_put(b->watch->along);
     json_object_put(b->adapted);
     (void)sigaction(SIGINT, &b->watch->old, NULL);
@@ -121,7 +121,7 @@ static int query_tolerating_daemon_restart(struct watch *w, const char *command,
 }
 
 /* Whether the VM is in the state that this operation would leave it in if successful. */
-static bool vm_matches_outcome(struct json_object *op, struct json_object *vm)
+static bool vm_state_shows_operation_succeeded(struct json_object *op, struct json_object *vm)
 {
     const char *kind = out_text(op, "kind"), *state = out_text(vm, "state");
 
@@ -156,7 +156,8 @@ static int infer_dropped_operation_result(struct watch *w, struct json_object *o
     if (w->lost_ms != 0) {
         return 0; /* the daemon is unreachable; the next poll retries */
     }
-    done = vm != NULL ? vm_matches_outcome(op, vm) : strcmp(out_text(op, "kind"), "hand-over") == 0;
+    done = vm != NULL ? vm_state_shows_operation_succeeded(op, vm)
+                      : strcmp(out_text(op, "kind"), "hand-over") == 0;
     (void)snprintf(why, sizeof why,
                    "the result of the operation is unknown: clusterd keeps only the most recent operations, "
                    "and no longer has this one%s%s",
@@ -194,22 +195,22 @@ static int refresh_operation(struct watch *w, size_t i, struct err *err)
     return rc;
 }
 
-/* Polls the operations once, and sets *running to the number that are unfinished. Stops after `most`
- * unfinished ones, and the next poll continues there, so that waiting for thousands of operations does not
- * overload the daemon. */
-static int poll_operations(struct watch *w, size_t most, unsigned *running, struct err *err)
+/* Polls the operations once, and sets *running to the number that are unfinished. Stops after
+ * `max_unfinished` unfinished ones, and the next poll continues there, so that waiting for thousands of
+ * operations does not overload the daemon. */
+static int poll_operations(struct watch *w, size_t max_unfinished, unsigned *unfinished_out, struct err *err)
 {
     struct json_object *show = NULL;
     size_t n = json_object_array_length(w->b->ops), first = w->next;
 
-    *running = 0;
+    *unfinished_out = 0;
     w->next = 0;
     for (size_t k = 0; k < n; k++) {
         size_t i = (first + k) % n;
         struct json_object *op;
         int rc;
 
-        if (*running == most) {
+        if (*unfinished_out == max_unfinished) {
             w->next = i;
             break;
         }
@@ -220,7 +221,7 @@ static int poll_operations(struct watch *w, size_t most, unsigned *running, stru
         op = json_object_array_get_idx(w->b->ops, i);
         progress_print_operation_changes(&w->progress, op);
         if (!progress_operation_has_ended(op)) {
-            (*running)++;
+            (*unfinished_out)++;
             show = show ? show : op;
         }
     }
@@ -276,13 +277,13 @@ static bool can_obtain_confirmation(const struct batch *b)
 }
 
 /*
- * If the daemon's refusal `err` says that the VM can move only by being shut down and restarted, asks the
+ * If the daemon's refusal `refusal` says that the VM can move only by being shut down and restarted, asks the
  * operator, and returns true if they agree. --yes does not count: existing scripts pass it, and rely on
  * `vm migrate` never shutting a VM down.
  */
-static bool confirm_restart(struct batch *b, const struct err *err)
+static bool confirm_moving_vm_by_restart(struct batch *b, const struct err *refusal)
 {
-    if (strncmp(err->hint, IPC_RESTART_HINT, strlen(IPC_RESTART_HINT)) != 0 || b->c->yes ||
+    if (strncmp(refusal->hint, IPC_RESTART_HINT, strlen(IPC_RESTART_HINT)) != 0 || b->c->yes ||
         !can_obtain_confirmation(b)) {
         return false;
     }
@@ -290,34 +291,35 @@ static bool confirm_restart(struct batch *b, const struct err *err)
                b->c,
                "%s. It will be shut down (powered off if that exceeds stop_timeout_ms) and started on "
                "another node.",
-               err->msg) == 0;
+               refusal->msg) == 0;
 }
 
-/* Sends one request. With `again`, a refused request is queued for a retry instead of being reported. */
-static int send_batch_request(struct batch *b, const char *command, const char *name,
-                              struct json_object *args, bool again)
+/* Sends one request. With `retry_if_refused`, a refused request is queued for a retry instead of being
+ * reported. */
+static int send_batch_request(struct batch *b, const char *command, const char *object_name,
+                              struct json_object *args, bool retry_if_refused)
 {
     AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
     int rc = client_call(b->c, command, json_object_get(args), &result, &err);
 
-    if (rc == RC_REFUSED && confirm_restart(b, &err)) {
+    if (rc == RC_REFUSED && confirm_moving_vm_by_restart(b, &err)) {
         put_bool(args, "restart", true);
         err = (struct err)ERR_INIT;
         rc = client_call(b->c, command, json_object_get(args), &result, &err);
     }
     json_object_put(b->adapted);
     b->adapted = json_object_get(out_get(result, "adapted"));
-    if (rc == RC_REFUSED && again) {
-        struct json_object *entry = client_args("command", command, "name", name, NULL);
+    if (rc == RC_REFUSED && retry_if_refused) {
+        struct json_object *entry = client_args("command", command, "name", object_name, NULL);
 
         put_json(entry, "args", json_object_get(args));
         append_json(b->later, entry);
         rc = 0;
     } else if (rc != 0) {
-        outcome_report_error(b, name, &err);
+        outcome_report_error(b, object_name, &err);
     } else if (!out_is_null(result, "operation")) {
-        batch_add(b, name, out_get(result, "operation"));
+        batch_add(b, object_name, out_get(result, "operation"));
     }
     json_object_put(args);
     return rc;
@@ -403,7 +405,7 @@ unsigned batch_send_group(struct batch *b, struct batch_request *r, unsigned n)
         }
     }
     if (b->watch->groups_ms != 0) {
-        close_connections(b->watch);
+        close_group_send_connections(b->watch);
     }
     if (sent > 0) {
         return sent;
@@ -527,7 +529,7 @@ static bool confirm_and_retry_vm_starts(struct batch *b)
         struct json_object *op = json_object_array_get_idx(b->ops, i), *args, *result = NULL;
         struct err err = ERR_INIT;
 
-        if (!outcome_needs_confirmation(op) ||
+        if (!outcome_start_needs_image_confirmation(op) ||
             cli_confirm(b->c, "VM '%s': %s.", out_text(op, "vm"), out_text(op, "error")) != 0) {
             continue;
         }
@@ -552,7 +554,7 @@ int batch_finish(struct batch *b, bool several, struct json_object *extra)
 {
     struct watch *w = b->watch;
 
-    close_connections(w);
+    close_group_send_connections(w);
     w->begin_ms = client_now_ms();
     w->deadline_ms = b->c->timeout_ms < 0 ? -1 : w->begin_ms + b->c->timeout_ms;
     if (b->c->no_wait) {

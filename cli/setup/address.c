@@ -13,9 +13,9 @@
 #define WAIT_MS 30000
 #define POLL_MS 250
 
-/* Copies to `own` the host's own address in the subnet of `address`. */
-static int find_host_address(const char *address, const struct inspected *host, char own[SUBNET_ADDRESS],
-                             struct err *err)
+/* Copies to `host_address_out` the host's own address in the subnet of `cluster_address`. */
+static int find_host_address_in_same_subnet(const char *cluster_address, const struct inspected *host,
+                                            char host_address_out[SUBNET_ADDRESS], struct err *err)
 {
     struct json_object *facts = out_get(judge_get_host_topic_facts(host, "membership"), "addresses");
     unsigned n = (unsigned)out_length(facts);
@@ -32,22 +32,22 @@ static int find_host_address(const char *address, const struct inspected *host, 
         (void)snprintf(list[i].address, sizeof list[i].address, "%s", out_text(o, "address"));
         list[i].prefix = (unsigned)out_int(o, "prefix");
     }
-    found = cluster_address_find_subnet(address, host->host, list, n, err);
+    found = cluster_address_find_host_ip_in_subnet(cluster_address, host->host, list, n, err);
     if (found != NULL) {
-        memcpy(own, found->address, SUBNET_ADDRESS);
+        memcpy(host_address_out, found->address, SUBNET_ADDRESS);
         rc = 0;
     }
     free(list);
     return rc;
 }
 
-int setup_address_check(const char *given, struct inspection *in, struct err *err)
+int setup_address_check(const char *cluster_address, struct inspection *in, struct err *err)
 {
     char *address = in->new_address, first[SUBNET_ADDRESS] = "", own[SUBNET_ADDRESS] = "";
-    int rc = given != NULL ? cluster_address_parse(given, address, err) : 0;
+    int rc = cluster_address != NULL ? cluster_address_parse(cluster_address, address, err) : 0;
 
     for (unsigned i = 0; i < in->hosts && rc == 0 && address[0] != '\0'; i++) {
-        rc = find_host_address(address, &in->host[i], i == 0 ? first : own, err);
+        rc = find_host_address_in_same_subnet(address, &in->host[i], i == 0 ? first : own, err);
         /* If two hosts have the same address in this subnet, the subnet is local to each host, as
          * libvirt's default network is. */
         if (rc == 0 && strcmp(first, own) == 0) {
@@ -87,7 +87,7 @@ static int set_cluster_address_option(struct cli *c, const char *address)
     return query_get(c, "option set", args, &result, "set the address of the running cluster");
 }
 
-static int wait_until_address_assigned(struct cli *c, int64_t until)
+static int wait_until_address_assigned(struct cli *c, int64_t deadline_ms)
 {
     do {
         AUTO_JSON struct json_object *status = NULL;
@@ -106,12 +106,12 @@ static int wait_until_address_assigned(struct cli *c, int64_t until)
             return 0;
         }
         client_pause(c, POLL_MS);
-    } while (client_now_ms() < until);
+    } while (client_now_ms() < deadline_ms);
     return cli_refuse(c, RC_TIMED_OUT, "check the address: clusterctl status",
                       "timed out: the cluster is running, but no node holds its address yet");
 }
 
-int setup_address_assign(struct cli *c)
+int setup_address_set_and_wait_until_held(struct cli *c)
 {
     const char *given = cli_value(c, "address");
     char address[SUBNET_ADDRESS] = "";

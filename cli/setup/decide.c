@@ -9,21 +9,21 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct json_object *membership_facts(const struct inspection *in, unsigned i)
+static struct json_object *membership_facts(const struct inspection *in, unsigned host_index)
 {
-    return judge_get_host_topic_facts(&in->host[i], "membership");
+    return judge_get_host_topic_facts(&in->host[host_index], "membership");
 }
 
 /* Returns the host's corosync.conf, or NULL if the file does not make the host a cluster node, as with a
  * distribution's sample file. */
-static struct json_object *host_corosync_conf(const struct inspection *in, unsigned i)
+static struct json_object *host_corosync_conf(const struct inspection *in, unsigned host_index)
 {
-    struct json_object *conf = out_get(membership_facts(in, i), "corosync");
+    struct json_object *conf = out_get(membership_facts(in, host_index), "corosync");
 
     return conf == NULL || out_bool(conf, "free") ? NULL : conf;
 }
 
-static bool members_have_same_text(struct json_object *a, struct json_object *b, const char *key)
+static bool json_members_are_set_and_equal(struct json_object *a, struct json_object *b, const char *key)
 {
     return !out_is_null(a, key) && !out_is_null(b, key) && strcmp(out_text(a, key), out_text(b, key)) == 0;
 }
@@ -47,7 +47,7 @@ static void add_error(struct errs *all, int rc, const char *hint, const char *fm
 
 /* ---- names ---- */
 
-static void read_host_names(const struct inspection *in, struct setup_plan *plan, struct errs *all)
+static void read_and_check_host_names(const struct inspection *in, struct setup_plan *plan, struct errs *all)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         const char *name = out_text(judge_get_host_topic_facts(&in->host[i], "system"), "name");
@@ -83,10 +83,10 @@ static struct setup_node *find_plan_node(struct setup_plan *plan, const char *na
 /* ---- other clusters ---- */
 
 /* Checks that every node in the host's corosync.conf was listed on the command line. */
-static void check_all_cluster_nodes_listed(const struct inspection *in, unsigned i, struct setup_plan *plan,
-                                           struct errs *all)
+static void check_all_cluster_nodes_listed(const struct inspection *in, unsigned host_index,
+                                           struct setup_plan *plan, struct errs *all)
 {
-    struct json_object *nodes = out_get(host_corosync_conf(in, i), "nodes");
+    struct json_object *nodes = out_get(host_corosync_conf(in, host_index), "nodes");
 
     for (size_t k = 0; k < out_length(nodes); k++) {
         const char *name = out_text(json_object_array_get_idx(nodes, k), "name");
@@ -97,14 +97,14 @@ static void check_all_cluster_nodes_listed(const struct inspection *in, unsigned
                 "include all hosts of the existing cluster in the command, or choose a different name to "
                 "create a new cluster",
                 "cluster '%s' already exists on %s and also includes node '%s', which you did not list",
-                plan->cluster, in->host[i].host, name);
+                plan->cluster, in->host[host_index].host, name);
         }
     }
 }
 
-/* Returns the hint for the error that a host belongs to another cluster. `here` is true if clusterctl runs
- * on that host. */
-static const char *other_cluster_hint(struct json_object *membership, bool here)
+/* Returns the hint for the error that a host belongs to another cluster. `is_local_host` is true if
+ * clusterctl runs on that host. */
+static const char *other_cluster_hint(struct json_object *membership, bool is_local_host)
 {
     struct json_object *nodes = out_get(out_get(membership, "corosync"), "nodes");
 
@@ -114,7 +114,7 @@ static const char *other_cluster_hint(struct json_object *membership, bool here)
         return "run the command without that host. If an unfinished setup left its corosync configuration "
                "behind, repeat that setup, or remove /etc/corosync/corosync.conf on that host";
     }
-    if (here) {
+    if (is_local_host) {
         return "to add a host to the existing cluster: clusterctl cluster join HOST";
     }
     return out_length(nodes) > 1
@@ -124,63 +124,67 @@ static const char *other_cluster_hint(struct json_object *membership, bool here)
 }
 
 /* Checks that the host belongs to no cluster or to this one. Adds any error to `all`. */
-static void check_host_not_in_other_cluster(const struct inspection *in, unsigned i, unsigned here,
-                                            struct setup_plan *plan, struct errs *all)
+static void check_host_not_in_other_cluster(const struct inspection *in, unsigned host_index,
+                                            unsigned local_host_index, struct setup_plan *plan,
+                                            struct errs *all)
 {
-    const char *host = in->host[i].host;
-    struct json_object *own = membership_facts(in, i), *mine = membership_facts(in, here),
-                       *conf = host_corosync_conf(in, i);
+    const char *host = in->host[host_index].host;
+    struct json_object *own = membership_facts(in, host_index),
+                       *mine = membership_facts(in, local_host_index),
+                       *conf = host_corosync_conf(in, host_index);
     /* Host i can have a journal that the local host seems to lack: after an interrupted setup, the cluster
      * can start running between the inspections of the two hosts. The same corosync key shows that this is
      * our cluster. */
     bool formed_meanwhile =
-        conf != NULL && members_have_same_text(own, mine, "key") && out_is_null(mine, "journal");
+        conf != NULL && json_members_are_set_and_equal(own, mine, "key") && out_is_null(mine, "journal");
 
     if (conf != NULL && strcmp(out_text(conf, "cluster"), plan->cluster) != 0) {
-        add_error(all, RC_REFUSED, other_cluster_hint(own, i == here), "%s already belongs to cluster '%s'",
-                  host, out_text(conf, "cluster"));
-    } else if (conf != NULL && i != here && host_corosync_conf(in, here) == NULL) {
+        add_error(all, RC_REFUSED, other_cluster_hint(own, host_index == local_host_index),
+                  "%s already belongs to cluster '%s'", host, out_text(conf, "cluster"));
+    } else if (conf != NULL && host_index != local_host_index &&
+               host_corosync_conf(in, local_host_index) == NULL) {
         add_error(
             all, RC_REFUSED, "repeat this command on that host; the setup continues where it was interrupted",
             "an earlier setup of cluster '%s' was started on %s, and must be continued there because that "
             "host has the corosync key",
             plan->cluster, host);
-    } else if (conf != NULL && i != here && !out_is_null(own, "key") &&
-               !members_have_same_text(own, mine, "key")) {
+    } else if (conf != NULL && host_index != local_host_index && !out_is_null(own, "key") &&
+               !json_members_are_set_and_equal(own, mine, "key")) {
         add_error(all, RC_REFUSED,
                   "omit that host, or first remove it from its current cluster: clusterctl node remove NODE",
                   "%s belongs to a different cluster that is also named '%s' (its corosync key differs)",
                   host, plan->cluster);
-    } else if (!out_is_null(own, "journal") && !(i == here && conf != NULL) && !formed_meanwhile &&
-               !members_have_same_text(own, mine, "journal")) {
+    } else if (!out_is_null(own, "journal") && !(host_index == local_host_index && conf != NULL) &&
+               !formed_meanwhile && !json_members_are_set_and_equal(own, mine, "journal")) {
         add_error(all, RC_REFUSED,
                   "if that cluster's data is no longer needed, stop clusterd on that host (systemctl stop "
                   "clusterd) and move /var/lib/clusterd/clusterd.* elsewhere",
                   "%s still holds the journal (stored cluster state) of another cluster", host);
-    } else if (conf != NULL && i == here) { /* check one corosync.conf only; all members have the same */
-        check_all_cluster_nodes_listed(in, i, plan, all);
+    } else if (conf != NULL &&
+               host_index == local_host_index) { /* check one corosync.conf only; all members have the same */
+        check_all_cluster_nodes_listed(in, host_index, plan, all);
     }
 }
 
 /* ---- existing configuration ---- */
 
 /* Copies a node's ID and addresses from an existing corosync.conf. Returns the number of links. */
-static unsigned read_node_config(struct json_object *from, struct setup_node *n)
+static unsigned read_node_config(struct json_object *corosync_node, struct setup_node *n)
 {
-    struct json_object *list = out_get(from, "addresses");
+    struct json_object *list = out_get(corosync_node, "addresses");
     unsigned links = 0;
 
-    n->id = (unsigned)out_int(from, "id");
+    n->id = (unsigned)out_int(corosync_node, "id");
     for (; links < out_length(list) && links < SETUP_LINKS; links++) {
         (void)snprintf(n->address[links], sizeof n->address[links], "%s", text_at(list, links));
     }
     return links;
 }
 
-static void read_existing_nodes(const struct inspection *in, unsigned here, struct setup_plan *plan,
-                                struct errs *all)
+static void read_nodes_from_local_corosync_conf(const struct inspection *in, unsigned local_host_index,
+                                                struct setup_plan *plan, struct errs *all)
 {
-    struct json_object *nodes = out_get(host_corosync_conf(in, here), "nodes");
+    struct json_object *nodes = out_get(host_corosync_conf(in, local_host_index), "nodes");
 
     for (size_t k = 0; k < out_length(nodes); k++) {
         struct json_object *from = json_object_array_get_idx(nodes, k);
@@ -199,11 +203,12 @@ static void read_existing_nodes(const struct inspection *in, unsigned here, stru
     }
 }
 
-static void read_host_states(const struct inspection *in, unsigned here, struct setup_plan *plan)
+static void detect_completed_setup_steps(const struct inspection *in, unsigned local_host_index,
+                                         struct setup_plan *plan)
 {
-    struct json_object *mine = membership_facts(in, here);
+    struct json_object *mine = membership_facts(in, local_host_index);
 
-    plan->exists = host_corosync_conf(in, here) != NULL && !out_is_null(mine, "key");
+    plan->exists = host_corosync_conf(in, local_host_index) != NULL && !out_is_null(mine, "key");
     /* Ignore an earlier cluster's CA. */
     plan->has_ca = strcmp(out_text(mine, "ca_cluster"), plan->cluster) == 0;
     plan->empty = true;
@@ -212,38 +217,38 @@ static void read_host_states(const struct inspection *in, unsigned here, struct 
 
         plan->empty = plan->empty && out_is_null(own, "journal");
         plan->two = plan->two || out_bool(own, "other_ca");
-        plan->node[i].member =
-            plan->exists && host_corosync_conf(in, i) != NULL && members_have_same_text(own, mine, "key");
+        plan->node[i].member = plan->exists && host_corosync_conf(in, i) != NULL &&
+                               json_members_are_set_and_equal(own, mine, "key");
         plan->node[i].certified =
-            plan->has_ca && members_have_same_text(own, mine, "ca") && out_bool(own, "certificate");
+            plan->has_ca && json_members_are_set_and_equal(own, mine, "ca") && out_bool(own, "certificate");
     }
 }
 
 /* Refuses a host that has not reported both its name and its cluster membership. */
-static void check_host_replied(const struct inspection *in, unsigned i, struct errs *all)
+static void check_host_replied(const struct inspection *in, unsigned host_index, struct errs *all)
 {
-    const struct err *why = &in->host[i].err;
-    bool belongs = membership_facts(in, i) != NULL,
-         is_called = judge_get_host_topic_facts(&in->host[i], "system") != NULL;
+    const struct err *why = &in->host[host_index].err;
+    bool belongs = membership_facts(in, host_index) != NULL,
+         is_called = judge_get_host_topic_facts(&in->host[host_index], "system") != NULL;
 
     if (why->rc != 0 && !(belongs && is_called)) {
         add_error(all, why->rc, why->hint, "%s", why->msg);
     } else if (!belongs || !is_called) {
         add_error(all, RC_FAILED,
                   "check whether the host is overloaded or its disk hangs, then repeat the command",
-                  "timed out waiting for %s to report its %s", in->host[i].host,
+                  "timed out waiting for %s to report its %s", in->host[host_index].host,
                   belongs ? "host name" : "cluster membership");
     }
 }
 
-int setup_plan_cluster(const char *cluster, const char *networks, const struct inspection *in, unsigned here,
-                       struct setup_plan *plan, struct errs *all)
+int setup_plan_cluster(const char *cluster_name, const char *networks, const struct inspection *in,
+                       unsigned local_host_index, struct setup_plan *plan, struct errs *all)
 {
     *plan = (struct setup_plan){.nodes = in->hosts <= SETUP_NODES ? in->hosts : 0};
-    (void)snprintf(plan->cluster, sizeof plan->cluster, "%s", cluster);
-    if (!name_valid(cluster)) {
+    (void)snprintf(plan->cluster, sizeof plan->cluster, "%s", cluster_name);
+    if (!name_valid(cluster_name)) {
         add_error(all, RC_BAD_INPUT, "use only letters, digits, '.', '_' and '-'",
-                  "'%s' is not a valid cluster name", cluster);
+                  "'%s' is not a valid cluster name", cluster_name);
     }
     if (plan->nodes == 0) {
         add_error(all, RC_BAD_INPUT, "", "a cluster must have 1 to %d hosts", SETUP_NODES);
@@ -251,21 +256,22 @@ int setup_plan_cluster(const char *cluster, const char *networks, const struct i
     }
     for (unsigned i = 0; i < in->hosts; i++) {
         plan->node[i].host = in->host[i].host;
-        plan->node[i].here = i == here;
+        plan->node[i].here = i == local_host_index;
         check_host_replied(in, i, all);
     }
     if (all->n > 0) {
         return all->v[0].rc;
     }
-    read_host_names(in, plan, all);
+    read_and_check_host_names(in, plan, all);
     for (unsigned i = 0, misnamed = all->n; i < in->hosts && misnamed == 0; i++) {
-        check_host_not_in_other_cluster(in, i, here, plan, all);
+        check_host_not_in_other_cluster(in, i, local_host_index, plan, all);
     }
-    read_host_states(in, here, plan);
-    if (all->n == 0 && host_corosync_conf(in, here) != NULL) {
-        read_existing_nodes(in, here, plan, all);
+    detect_completed_setup_steps(in, local_host_index, plan);
+    if (all->n == 0 && host_corosync_conf(in, local_host_index) != NULL) {
+        read_nodes_from_local_corosync_conf(in, local_host_index, plan, all);
     } else if (all->n == 0) {
-        (void)errs_keep(all, setup_choose_corosync_links(plan, networks, in, here, errs_next(all)));
+        (void)errs_keep(all,
+                        setup_choose_corosync_links(plan, networks, in, local_host_index, errs_next(all)));
         for (unsigned i = 0; i < plan->nodes; i++) {
             plan->node[i].id = i + 1;
         }
@@ -288,7 +294,7 @@ bool setup_plan_ca_renewal(struct setup_plan *plan)
 
 /* ---- adding a host ---- */
 
-static void read_cluster_nodes(const struct inspection *in, struct setup_plan *plan)
+static void add_existing_cluster_nodes_to_plan(const struct inspection *in, struct setup_plan *plan)
 {
     struct json_object *nodes = out_get(host_corosync_conf(in, 0), "nodes");
     const char *here = judge_get_text_or_dash(judge_get_host_topic_facts(&in->host[0], "system"), "name");
@@ -306,7 +312,7 @@ static void read_cluster_nodes(const struct inspection *in, struct setup_plan *p
 }
 
 /* Makes the new host the plan's last node, even if the cluster already knows it from an interrupted join. */
-static void add_joining_node(const struct inspection *in, struct setup_plan *plan, const char *address,
+static void add_joining_node(const struct inspection *in, struct setup_plan *plan, const char *link_addresses,
                              struct errs *all)
 {
     const char *name = out_text(judge_get_host_topic_facts(&in->host[1], "system"), "name");
@@ -334,11 +340,11 @@ static void add_joining_node(const struct inspection *in, struct setup_plan *pla
         add_error(all, RC_BAD_INPUT, "run the command on a node whose host name matches its node name",
                   "this host's name is not in the node list of corosync.conf");
     } else if (known == NULL) {
-        (void)errs_keep(all, setup_choose_joining_node_links(plan, address, in, here, errs_next(all)));
+        (void)errs_keep(all, setup_choose_joining_node_links(plan, link_addresses, in, here, errs_next(all)));
     }
 }
 
-int setup_plan_host_join(const char *address, const struct inspection *in, struct setup_plan *plan,
+int setup_plan_host_join(const char *link_addresses, const struct inspection *in, struct setup_plan *plan,
                          struct errs *all)
 {
     *plan = (struct setup_plan){.exists = true};
@@ -354,8 +360,8 @@ int setup_plan_host_join(const char *address, const struct inspection *in, struc
     }
     (void)snprintf(plan->cluster, sizeof plan->cluster, "%s", out_text(host_corosync_conf(in, 0), "cluster"));
     plan->has_ca = strcmp(out_text(membership_facts(in, 0), "ca_cluster"), plan->cluster) == 0;
-    read_cluster_nodes(in, plan);
-    add_joining_node(in, plan, address, all);
+    add_existing_cluster_nodes_to_plan(in, plan);
+    add_joining_node(in, plan, link_addresses, all);
     if (all->n == 0) {
         check_host_not_in_other_cluster(in, 1, 0, plan, all);
     }
@@ -377,7 +383,7 @@ static void append_format(struct buf *b, const char *fmt, ...)
     buf_raw(b, line, strlen(line));
 }
 
-void setup_measure_network(struct setup_plan *plan, const struct inspection *in)
+void setup_summarize_link_measurements(struct setup_plan *plan, const struct inspection *in)
 {
     AUTO_JSON struct json_object *addresses = json_object_new_array();
 

@@ -32,7 +32,7 @@ struct setup_plan {
     bool empty;  /* no host has a journal, so the cluster has never run */
     unsigned links, nodes;
     struct setup_node node[SETUP_NODES];
-    struct totem_network network; /* filled by setup_measure_network() */
+    struct totem_network network; /* filled by setup_summarize_link_measurements() */
 };
 
 /*
@@ -43,8 +43,8 @@ struct setup_plan {
  *   hosts share are chosen, preferring the one through which clusterctl reached the hosts.
  * Returns 0, or the first error's code with all errors in `all`.
  */
-int setup_plan_cluster(const char *cluster, const char *networks, const struct inspection *in, unsigned here,
-                       struct setup_plan *plan, struct errs *all);
+int setup_plan_cluster(const char *cluster_name, const char *networks, const struct inspection *in,
+                       unsigned local_host_index, struct setup_plan *plan, struct errs *all);
 
 /*
  * Changes the plan to replace the CA and all certificates. Returns false if a host lacks a certificate
@@ -55,15 +55,15 @@ bool setup_plan_ca_renewal(struct setup_plan *plan);
 
 /*
  * Like setup_plan_cluster(), to add host[1] to the cluster of host[0]. The new host becomes the plan's last
- * node, with ID 0 if the cluster does not know it yet. `address` is "ADDRESS,…" with one address per link,
- * or NULL to use the new host's addresses in host[0]'s link networks.
+ * node, with ID 0 if the cluster does not know it yet. `link_addresses` is "ADDRESS,…" with one address per
+ * link, or NULL to use the new host's addresses in host[0]'s link networks.
  */
-int setup_plan_host_join(const char *address, const struct inspection *in, struct setup_plan *plan,
+int setup_plan_host_join(const char *link_addresses, const struct inspection *in, struct setup_plan *plan,
                          struct errs *all);
 
 /* Fills plan->network with a summary of the network measurements that the inspection made on the plan's
  * corosync links. */
-void setup_measure_network(struct setup_plan *plan, const struct inspection *in);
+void setup_summarize_link_measurements(struct setup_plan *plan, const struct inspection *in);
 
 /* Writes the corosync.conf of a new cluster. */
 void setup_generate_corosync_conf(const struct setup_plan *plan, struct buf *out);

@@ -29,7 +29,7 @@ static void read_corosync_timeouts(struct forecast *f)
     json_object_put(here.result);
 }
 
-static void measure_fence_devices(struct forecast *f, struct cli *c)
+static void find_slowest_power_fence_device(struct forecast *f, struct cli *c)
 {
     AUTO_JSON struct json_object *fences = cluster_test_fences(c);
 
@@ -45,7 +45,7 @@ static void measure_fence_devices(struct forecast *f, struct cli *c)
     }
 }
 
-static bool has_watchdog_setting(const struct inspection *in, const char *node)
+static bool host_has_watchdog_configured(const struct inspection *in, const char *node)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         if (strcmp(judge_get_text_or_dash(judge_get_host_topic_facts(&in->host[i], "system"), "name"),
@@ -59,13 +59,13 @@ static bool has_watchdog_setting(const struct inspection *in, const char *node)
 /* Records the longest time that the cluster waits for a lost node's watchdog to reset it, and which nodes
  * have no watchdog. Returns false if the caller should retry: the query failed, or a node has a watchdog
  * configured but has not announced it yet. */
-static bool read_watchdog_times(struct forecast *f, struct cli *c, const struct inspection *in)
+static bool read_watchdog_reset_wait_times(struct forecast *f, struct cli *c, const struct inspection *in)
 {
     AUTO_JSON struct json_object *status = cluster_fetch_status(c);
     struct json_object *nodes = out_get(status, "nodes");
     bool complete = status != NULL;
 
-    cluster_fetch_node_takeover_times(c, nodes);
+    cluster_fetch_watchdog_wait_times(c, nodes);
     f->unguarded = (struct listing)LISTING_INIT;
     for (size_t i = 0; i < out_length(nodes); i++) {
         struct json_object *node = json_object_array_get_idx(nodes, i);
@@ -74,7 +74,7 @@ static bool read_watchdog_times(struct forecast *f, struct cli *c, const struct 
         f->takeover_ms = ms > f->takeover_ms ? ms : f->takeover_ms;
         if (ms == 0) {
             listing_add(&f->unguarded, "%s", judge_get_text_or_dash(node, "name"));
-            complete = complete && !has_watchdog_setting(in, judge_get_text_or_dash(node, "name"));
+            complete = complete && !host_has_watchdog_configured(in, judge_get_text_or_dash(node, "name"));
         }
     }
     return complete;
@@ -87,8 +87,8 @@ void forecast_init(struct forecast *f, struct cli *c, const struct inspection *i
 
     *f = (struct forecast){.quorum = {.holds = true}};
     read_corosync_timeouts(f);
-    measure_fence_devices(f, c);
-    while (!read_watchdog_times(f, c, in) && client_now_ms() < until) {
+    find_slowest_power_fence_device(f, c);
+    while (!read_watchdog_reset_wait_times(f, c, in) && client_now_ms() < until) {
         client_pause(c, POLL_MS);
     }
     (void)client_call(c, "option list", NULL, &answer, NULL);
@@ -98,11 +98,11 @@ void forecast_init(struct forecast *f, struct cli *c, const struct inspection *i
     }
 }
 
-/* Returns the time from a host's failure until its first VM runs elsewhere. `off_ms` is the time to
+/* Returns the time from a host's failure until its first VM runs elsewhere. `confirm_off_ms` is the time to
  * confirm that the host is off. */
-static int64_t estimate_failover_ms(const struct forecast *f, int64_t off_ms)
+static int64_t estimate_failover_ms(const struct forecast *f, int64_t confirm_off_ms)
 {
-    return f->detection_ms + off_ms + START_MS;
+    return f->detection_ms + confirm_off_ms + START_MS;
 }
 
 static void put_duration_or_null(struct json_object *o, const char *key, bool known, int64_t ms)

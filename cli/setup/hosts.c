@@ -89,13 +89,14 @@ int setup_validate_hosts(struct cli *c, struct validation *v)
 }
 
 /* Prints what was done on one host, and appends it to `report` for the JSON or XML document. */
-static int report_host_result(struct cli *c, const struct setup_node *n, struct asked *a,
-                              struct json_object *report)
+static int report_host_configuration_result(struct cli *c, const struct setup_node *n,
+                                            struct asked *host_reply, struct json_object *report)
 {
-    struct json_object *done = out_get(a->result, "done"), *notes = out_get(a->result, "notes"), *o;
+    struct json_object *done = out_get(host_reply->result, "done"),
+                       *notes = out_get(host_reply->result, "notes"), *o;
 
-    if (a->result == NULL) {
-        return cli_fail(c, &a->err, "cannot configure %s", n->name);
+    if (host_reply->result == NULL) {
+        return cli_fail(c, &host_reply->err, "cannot configure %s", n->name);
     }
     for (size_t i = 0; i < out_length(done); i++) {
         cli_note(c, "%s: %s", n->name, out_clean(text_at(done, i)));
@@ -112,8 +113,8 @@ static int report_host_result(struct cli *c, const struct setup_node *n, struct 
 }
 
 /* Runs the action `configure` on each node whose request is not NULL. Takes ownership of the requests. */
-static int configure_hosts(struct cli *c, const struct setup_plan *plan, struct json_object **request,
-                           struct json_object *report)
+static int configure_hosts(struct cli *c, const struct setup_plan *plan,
+                           struct json_object **request_per_node, struct json_object *report)
 {
     struct asked asked[SETUP_NODES] = {{.host = NULL}};
     const struct setup_node *node[SETUP_NODES];
@@ -121,16 +122,16 @@ static int configure_hosts(struct cli *c, const struct setup_plan *plan, struct 
     int rc = 0;
 
     for (unsigned i = 0; i < plan->nodes; i++) {
-        if (request[i] != NULL) {
+        if (request_per_node[i] != NULL) {
             node[n] = &plan->node[i];
             asked[n++] = (struct asked){.host = plan->node[i].host,
                                         .way = plan->node[i].here ? ASK_HERE : ASK_SSH,
-                                        .request = request[i]};
+                                        .request = request_per_node[i]};
         }
     }
     ask_hosts_in_parallel("configure", asked, n, CONFIGURE_MS);
     for (unsigned i = 0; i < n; i++) {
-        int one = report_host_result(c, node[i], &asked[i], report);
+        int one = report_host_configuration_result(c, node[i], &asked[i], report);
 
         rc = rc != 0 ? rc : one;
         json_object_put(asked[i].request);
@@ -140,34 +141,34 @@ static int configure_hosts(struct cli *c, const struct setup_plan *plan, struct 
 }
 
 int setup_configure_hosts(struct cli *c, const struct setup_plan *plan, const struct secrets *s,
-                          unsigned first, unsigned last, struct json_object *report)
+                          unsigned first_node, unsigned end_node, struct json_object *report)
 {
     struct json_object *request[SETUP_NODES] = {NULL};
 
-    for (unsigned i = first; i < last; i++) {
+    for (unsigned i = first_node; i < end_node; i++) {
         request[i] = secrets_build_configure_request(s, plan, &plan->node[i]);
     }
     return configure_hosts(c, plan, request, report);
 }
 
-int setup_set_trusted_ca_on_hosts(struct cli *c, const struct setup_plan *plan, const char *authority,
-                                  struct json_object *report)
+int setup_set_extra_trusted_ca_on_hosts(struct cli *c, const struct setup_plan *plan,
+                                        const char *ca_certificate, struct json_object *report)
 {
     struct json_object *request[SETUP_NODES] = {NULL};
 
     for (unsigned i = 0; i < plan->nodes; i++) {
         request[i] = json_object_new_object();
         put_text(request[i], "cluster", plan->cluster);
-        put_text(request[i], "trust", authority);
+        put_text(request[i], "trust", ca_certificate);
     }
     return configure_hosts(c, plan, request, report);
 }
 
 /* Lists the plan's nodes that have not joined yet, such as "node2, node3". Returns their number. */
-static unsigned list_absent_nodes(const struct setup_plan *plan, struct json_object *quorum, char *out,
+static unsigned list_absent_nodes(const struct setup_plan *plan, struct json_object *quorum_reply, char *out,
                                   size_t size)
 {
-    struct json_object *members = out_get(quorum, "members");
+    struct json_object *members = out_get(quorum_reply, "members");
     unsigned n = 0;
     size_t at = 0;
 
@@ -191,15 +192,15 @@ static unsigned list_absent_nodes(const struct setup_plan *plan, struct json_obj
 /* Whether all nodes are present but have not formed a cluster, so that setup must send `cluster create`.
  * They wait for this confirmation if a host was in another cluster before; running setup counts as giving
  * it. */
-static bool needs_cluster_create_command(const struct setup_plan *plan, struct json_object *quorum)
+static bool needs_cluster_create_command(const struct setup_plan *plan, struct json_object *quorum_reply)
 {
-    struct json_object *members = out_get(quorum, "members");
+    struct json_object *members = out_get(quorum_reply, "members");
     unsigned counted = 0;
 
     for (size_t i = 0; i < out_length(members); i++) {
         counted += out_bool(json_object_array_get_idx(members, i), "counted");
     }
-    return plan->empty && counted == plan->nodes && strcmp(out_text(quorum, "role"), "empty") == 0;
+    return plan->empty && counted == plan->nodes && strcmp(out_text(quorum_reply, "role"), "empty") == 0;
 }
 
 int setup_wait_for_nodes_and_quorum(struct cli *c, const struct setup_plan *plan, struct json_object **quorum)

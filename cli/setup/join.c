@@ -36,7 +36,7 @@ static bool node_is_cluster_member(struct cli *c, const char *name)
 }
 
 /* Sends `node add`, and waits until all nodes know the new node. */
-static int add_node(struct cli *c, const struct setup_plan *plan)
+static int add_node_to_cluster_and_wait(struct cli *c, const struct setup_plan *plan)
 {
     const struct setup_node *new = &plan->node[plan->nodes - 1];
     int64_t until = client_now_ms() + MEMBER_MS;
@@ -74,7 +74,7 @@ static int configure_new_host(struct cli *c, const struct setup_plan *plan, cons
     struct secrets secrets = {.conf = NULL};
     struct err err = ERR_INIT;
     unsigned last = plan->nodes - 1;
-    int rc = add_node(c, plan);
+    int rc = add_node_to_cluster_and_wait(c, plan);
 
     if (rc == 0 && (rc = secrets_init(&secrets, plan, &err)) != 0) {
         rc = cli_fail(c, &err, "cannot configure %s", plan->node[last].name);

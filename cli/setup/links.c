@@ -74,7 +74,7 @@ static bool connects_all_hosts(const struct network *n, const struct inspection 
 
 /* Scores a network as a candidate for corosync's first link. The network through which clusterctl reached
  * the hosts scores highest, then the one with the default route. */
-static unsigned rank_network_as_first_link(const struct network *n, struct json_object *address,
+static unsigned rank_network_as_first_link(const struct network *n, struct json_object *local_address_facts,
                                            const struct inspection *in)
 {
     struct network reached;
@@ -87,7 +87,7 @@ static unsigned rank_network_as_first_link(const struct network *n, struct json_
             return 3;
         }
     }
-    return out_bool(address, "default_route") ? 2 : n->family == AF_INET;
+    return out_bool(local_address_facts, "default_route") ? 2 : n->family == AF_INET;
 }
 
 /* Whether the interface is a host-internal bridge for VMs or containers, which other hosts cannot reach. */
@@ -116,19 +116,20 @@ static int compare_networks_by_rank(const void *a, const void *b)
     return (int)((const struct network *)b)->rank - (int)((const struct network *)a)->rank;
 }
 
-static bool network_is_in_list(const struct network *list, unsigned n, const struct network *one)
+static bool network_is_in_list(const struct network *list, unsigned n, const struct network *network)
 {
     for (unsigned i = 0; i < n; i++) {
-        if (network_contains(&list[i], one)) {
+        if (network_contains(&list[i], network)) {
             return true;
         }
     }
     return false;
 }
 
-static unsigned find_common_networks(const struct inspection *in, unsigned here, struct network *out)
+static unsigned choose_best_networks_shared_by_hosts(const struct inspection *in, unsigned local_host_index,
+                                                     struct network *out)
 {
-    struct json_object *list = host_addresses(&in->host[here]);
+    struct json_object *list = host_addresses(&in->host[local_host_index]);
     unsigned n = 0;
 
     for (size_t i = 0; i < out_length(list) && n < SETUP_LINKS; i++) {
@@ -186,14 +187,15 @@ static int parse_and_check_networks(const char *text, const struct inspection *i
 
 /* For hosts without a common network, builds a single corosync link from the addresses at both ends of
  * clusterctl's SSH connections to them. */
-static bool use_ssh_addresses(struct setup_plan *plan, const struct inspection *in, unsigned here)
+static bool build_link_from_ssh_addresses(struct setup_plan *plan, const struct inspection *in,
+                                          unsigned local_host_index)
 {
     const char *from = NULL;
 
     for (unsigned i = 0; i < in->hosts; i++) {
         struct json_object *facts = judge_get_host_topic_facts(&in->host[i], "membership");
 
-        if (i != here) {
+        if (i != local_host_index) {
             if (out_is_null(facts, "reached_at") ||
                 (from != NULL && strcmp(from, out_text(facts, "asked_from")) != 0)) {
                 return false;
@@ -203,14 +205,14 @@ static bool use_ssh_addresses(struct setup_plan *plan, const struct inspection *
                            out_text(facts, "reached_at"));
         }
     }
-    (void)snprintf(plan->node[here].address[0], sizeof plan->node[here].address[0], "%s",
-                   from != NULL ? from : "");
+    (void)snprintf(plan->node[local_host_index].address[0], sizeof plan->node[local_host_index].address[0],
+                   "%s", from != NULL ? from : "");
     plan->links = from != NULL;
     return from != NULL;
 }
 
 int setup_choose_corosync_links(struct setup_plan *plan, const char *networks, const struct inspection *in,
-                                unsigned here, struct err *err)
+                                unsigned local_host_index, struct err *err)
 {
     struct network n[SETUP_LINKS + 1] = {{0}};
     int rc = 0;
@@ -218,7 +220,7 @@ int setup_choose_corosync_links(struct setup_plan *plan, const char *networks, c
     if (networks != NULL) {
         rc = parse_and_check_networks(networks, in, n, &plan->links, err);
     } else {
-        plan->links = find_common_networks(in, here, n);
+        plan->links = choose_best_networks_shared_by_hosts(in, local_host_index, n);
     }
     for (unsigned i = 0; i < in->hosts && rc == 0; i++) {
         for (unsigned k = 0; k < plan->links; k++) {
@@ -226,7 +228,7 @@ int setup_choose_corosync_links(struct setup_plan *plan, const char *networks, c
                            host_address_in_network(&in->host[i], &n[k]));
         }
     }
-    if (rc == 0 && plan->links == 0 && !use_ssh_addresses(plan, in, here)) {
+    if (rc == 0 && plan->links == 0 && !build_link_from_ssh_addresses(plan, in, local_host_index)) {
         rc = err_set(err, RC_NOT_FOUND, "the hosts have no network in common");
         err_hint(err, "check the addresses on each host (ip address), then specify the cluster network, for "
                       "example --networks 10.0.0.0/24");
@@ -250,39 +252,41 @@ static bool find_network_of_address(const struct inspected *host, const char *ad
     return false;
 }
 
-static int use_given_addresses(struct setup_plan *plan, const char *address, struct setup_node *new,
-                               struct err *err)
+static int set_link_addresses_from_option(struct setup_plan *plan, const char *address_list,
+                                          struct setup_node *new_node, struct err *err)
 {
     struct network n;
     unsigned links = 0;
 
-    for (; *address != '\0' && links < SETUP_LINKS; links++) {
-        size_t len = strcspn(address, ",");
+    for (; *address_list != '\0' && links < SETUP_LINKS; links++) {
+        size_t len = strcspn(address_list, ",");
 
-        (void)snprintf(new->address[links], sizeof new->address[links], "%.*s", (int)len, address);
-        if (!parse_ip_address(new->address[links], &n)) {
-            return err_set(err, RC_BAD_INPUT, "'%.*s' is not a valid IP address", (int)len, address);
+        (void)snprintf(new_node->address[links], sizeof new_node->address[links], "%.*s", (int)len,
+                       address_list);
+        if (!parse_ip_address(new_node->address[links], &n)) {
+            return err_set(err, RC_BAD_INPUT, "'%.*s' is not a valid IP address", (int)len, address_list);
         }
-        address += len + (address[len] == ',');
+        address_list += len + (address_list[len] == ',');
     }
-    return links == plan->links && *address == '\0'
+    return links == plan->links && *address_list == '\0'
                ? 0
                : err_set(err, RC_BAD_INPUT,
                          "--address must list one address for each corosync link, and this cluster has %u",
                          plan->links);
 }
 
-int setup_choose_joining_node_links(struct setup_plan *plan, const char *address, const struct inspection *in,
-                                    const struct setup_node *here, struct err *err)
+int setup_choose_joining_node_links(struct setup_plan *plan, const char *address_list,
+                                    const struct inspection *in, const struct setup_node *local_node,
+                                    struct err *err)
 {
     struct setup_node *new = &plan->node[plan->nodes - 1];
 
-    if (address != NULL) {
-        return use_given_addresses(plan, address, new, err);
+    if (address_list != NULL) {
+        return set_link_addresses_from_option(plan, address_list, new, err);
     }
     for (unsigned k = 0; k < plan->links; k++) {
         struct network n = {.family = 0};
-        const char *own = find_network_of_address(&in->host[0], here->address[k], &n)
+        const char *own = find_network_of_address(&in->host[0], local_node->address[k], &n)
                               ? host_address_in_network(&in->host[1], &n)
                               : NULL;
 
@@ -290,7 +294,7 @@ int setup_choose_joining_node_links(struct setup_plan *plan, const char *address
             (void)err_set(
                 err, RC_NOT_FOUND,
                 "host %s has no IP address in the network of %s, which is a corosync address of node '%s'",
-                new->host, here->address[k], here->name);
+                new->host, local_node->address[k], local_node->name);
             err_hint(err, "specify the host's addresses with --address ADDRESS, one for each link, separated "
                           "by commas");
             return RC_NOT_FOUND;

@@ -8,12 +8,13 @@
  * be in the same order as the hosts in `in`. `networks` is "10.0.0.0/24,…", or NULL to choose
  * automatically. Returns 0, RC_BAD_INPUT or RC_NOT_FOUND. */
 int setup_choose_corosync_links(struct setup_plan *plan, const char *networks, const struct inspection *in,
-                                unsigned here, struct err *err);
+                                unsigned local_host_index, struct err *err);
 
 /* Sets the corosync link addresses of the joining node, which is in->host[1] and the plan's last node.
- * `address` is a comma-separated list with one address per link. If it is NULL, picks the joining host's
- * addresses in the networks that the local node `here` (in->host[0]) uses. */
-int setup_choose_joining_node_links(struct setup_plan *plan, const char *address, const struct inspection *in,
-                                    const struct setup_node *here, struct err *err);
+ * `address_list` is a comma-separated list with one address per link. If it is NULL, picks the joining host's
+ * addresses in the networks that the local node `local_node` (in->host[0]) uses. */
+int setup_choose_joining_node_links(struct setup_plan *plan, const char *address_list,
+                                    const struct inspection *in, const struct setup_node *local_node,
+                                    struct err *err);
 
 #endif

@@ -7,7 +7,8 @@
 
 /* Returns the node's BMC, shared directories and VMs (agents/host/inspect.c), or NULL if the node was not
  * inspected. */
-static struct json_object *host_resources(const struct inspection *in, const struct setup_node *node)
+static struct json_object *host_bmc_directories_and_vms(const struct inspection *in,
+                                                        const struct setup_node *node)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         if (strcmp(in->host[i].host, node->host) == 0) {
@@ -18,10 +19,10 @@ static struct json_object *host_resources(const struct inspection *in, const str
 }
 
 /* Whether the node has a fence device. */
-static bool has_fence_device(struct json_object *fences, const char *name)
+static bool has_fence_device(struct json_object *fences, const char *node_name)
 {
     for (size_t i = 0; i < out_length(fences); i++) {
-        if (out_has(out_get(json_object_array_get_idx(fences, i), "nodes"), name)) {
+        if (out_has(out_get(json_object_array_get_idx(fences, i), "nodes"), node_name)) {
             return true;
         }
     }
@@ -31,13 +32,13 @@ static bool has_fence_device(struct json_object *fences, const char *name)
 /* Prints a `fence add` command for each node without a fence device. Fills in the BMC's address if the
  * host reported it, but leaves the credentials to the operator. */
 static void print_add_fence_devices_step(const struct setup_plan *plan, const struct inspection *in,
-                                         struct json_object *fences, unsigned *step)
+                                         struct json_object *fences, unsigned *step_number)
 {
     unsigned said = 0;
 
     for (unsigned i = 0; i < plan->nodes; i++) {
         const struct setup_node *n = &plan->node[i];
-        struct json_object *own = host_resources(in, n);
+        struct json_object *own = host_bmc_directories_and_vms(in, n);
 
         if (has_fence_device(fences, n->name)) {
             continue;
@@ -46,7 +47,7 @@ static void print_add_fence_devices_step(const struct setup_plan *plan, const st
             printf("\n%u. Add a fence device for each host. Without one, the VMs of a failed host are not "
                    "restarted automatically.\n   For a BMC (IPMI), run these commands and replace the words "
                    "in capitals:\n\n",
-                   ++*step);
+                   ++*step_number);
         }
         printf("   clusterctl fence add ipmi-%s --agent fence_ipmilan --nodes %s lanplus=1 cipher=3 "
                "ip=%s username=USER --from-file password=-\n",
@@ -60,14 +61,15 @@ static void print_add_fence_devices_step(const struct setup_plan *plan, const st
 /* Returns a shared directory that all hosts have mounted, or NULL. */
 static const char *find_shared_directory(const struct setup_plan *plan, const struct inspection *in)
 {
-    struct json_object *list = out_get(host_resources(in, &plan->node[0]), "folders");
+    struct json_object *list = out_get(host_bmc_directories_and_vms(in, &plan->node[0]), "folders");
 
     for (size_t i = 0; i < out_length(list); i++) {
         const char *folder = text_at(list, i);
         bool all = strpbrk(folder, " '\"\\$`;&|<>()*?[]#~") == NULL;
 
         for (unsigned k = 1; k < plan->nodes; k++) {
-            all = all && out_has(out_get(host_resources(in, &plan->node[k]), "folders"), folder);
+            all =
+                all && out_has(out_get(host_bmc_directories_and_vms(in, &plan->node[k]), "folders"), folder);
         }
         if (all) {
             return folder;
@@ -76,21 +78,23 @@ static const char *find_shared_directory(const struct setup_plan *plan, const st
     return NULL;
 }
 
-static void print_add_volume_step(const struct setup_plan *plan, const struct inspection *in, unsigned step)
+static void print_add_volume_step(const struct setup_plan *plan, const struct inspection *in,
+                                  unsigned step_number)
 {
     const char *folder = find_shared_directory(plan, in);
 
     printf("\n%u. Add a volume for VM disks: a directory that is mounted at the same path on all "
            "hosts%s:\n\n   clusterctl volume add vol1 --source %s\n",
-           step, folder != NULL ? "" : ", such as an NFS share",
+           step_number, folder != NULL ? "" : ", such as an NFS share",
            folder != NULL ? out_clean(folder) : "/mnt/vol1");
 }
 
 /* Prints how to add the first VM: one that a host's libvirt already has, or else a new one. */
-static void print_add_first_vm_step(const struct setup_plan *plan, const struct inspection *in, unsigned step)
+static void print_add_first_vm_step(const struct setup_plan *plan, const struct inspection *in,
+                                    unsigned step_number)
 {
     for (unsigned i = 0; i < plan->nodes; i++) {
-        struct json_object *vms = out_get(host_resources(in, &plan->node[i]), "vms");
+        struct json_object *vms = out_get(host_bmc_directories_and_vms(in, &plan->node[i]), "vms");
 
         for (size_t k = 0; k < out_length(vms); k++) {
             const char *name = text_at(vms, k);
@@ -99,7 +103,7 @@ static void print_add_first_vm_step(const struct setup_plan *plan, const struct 
                 printf("\n%u. Add the first VM. libvirt on %s already has VM '%s'. To move it and its disks "
                        "into "
                        "the cluster, run on %s:\n\n   clusterctl vm add --from %s %s --storage %s\n",
-                       step, plan->node[i].name, name, plan->node[i].name, plan->node[i].name, name,
+                       step_number, plan->node[i].name, name, plan->node[i].name, plan->node[i].name, name,
                        out_length(in->volumes) > 0
                            ? out_text(json_object_array_get_idx(in->volumes, 0), "name")
                            : "vol1");
@@ -111,7 +115,7 @@ static void print_add_first_vm_step(const struct setup_plan *plan, const struct 
            "(package virtinst):\n\n   virt-install --name web1 --memory 2048 --import --osinfo "
            "detect=on,require=off \\\n       --disk /var/lib/clusterd/volumes/vol1/web1.qcow2 --print-xml "
            ">web1.xml\n   clusterctl vm add web1.xml --start\n",
-           step);
+           step_number);
 }
 
 /* Warns now about the limits of a cluster with one or two hosts, rather than when a host fails. */

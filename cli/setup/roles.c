@@ -35,22 +35,22 @@ static struct json_object *find_or_add_network_by_subnet(struct json_object *net
     return network;
 }
 
-static bool read_subnet_roles(const char *key, const char *value, struct json_object *networks,
-                              struct json_object *requests)
+static bool parse_roles_of_one_subnet(const char *subnet_text, const char *roles_text,
+                                      struct json_object *networks, struct json_object *network_add_requests)
 {
     char roles[TEXT_SIZE], subnet[SUBNET_SIZE];
     struct json_object *network, *list, *request;
     struct subnet s;
 
-    (void)snprintf(roles, sizeof roles, "%s", value);
+    (void)snprintf(roles, sizeof roles, "%s", roles_text);
     for (char *plus = roles; (plus = strchr(plus, '+')) != NULL;) {
         *plus = ',';
     }
-    if (!subnet_parse(key, &s) || s.prefix == 0 || choices_parse(NETWORK_ROLES, roles) == 0) {
+    if (!subnet_parse(subnet_text, &s) || s.prefix == 0 || choices_parse(NETWORK_ROLES, roles) == 0) {
         return false;
     }
     subnet_format(&s, subnet);
-    if (out_find(requests, "subnet", subnet) != NULL) {
+    if (out_find(network_add_requests, "subnet", subnet) != NULL) {
         return false;
     }
     list = query_split(roles);
@@ -61,11 +61,12 @@ static bool read_subnet_roles(const char *key, const char *value, struct json_ob
         put_int(request, "order", out_int(network, "order"));
         put_int(request, "limit", out_int(network, "limit"));
     }
-    append_json(requests, request);
+    append_json(network_add_requests, request);
     return true;
 }
 
-int setup_roles_parse_option(struct cli *c, struct json_object *networks, struct json_object *requests)
+int setup_roles_parse_option(struct cli *c, struct json_object *networks,
+                             struct json_object *network_add_requests)
 {
     AUTO_JSON struct json_object *option = json_object_new_object();
     int rc = query_option_pairs(c, "roles", "pairs", FORM, option);
@@ -78,7 +79,7 @@ int setup_roles_parse_option(struct cli *c, struct json_object *networks, struct
         const char *key = json_object_iter_peek_name(&it);
         const char *value = json_object_get_string(json_object_iter_peek_value(&it));
 
-        if (!read_subnet_roles(key, value, networks, requests)) {
+        if (!parse_roles_of_one_subnet(key, value, networks, network_add_requests)) {
             return cli_refuse(c, RC_USAGE, FORM, "'%.60s=%.100s' is not a valid value for --roles", key,
                               value);
         }
@@ -89,18 +90,18 @@ int setup_roles_parse_option(struct cli *c, struct json_object *networks, struct
     return 0;
 }
 
-int setup_roles_add_cluster_networks(struct cli *c, struct json_object *requests)
+int setup_roles_add_cluster_networks(struct cli *c, struct json_object *network_add_requests)
 {
     int rc = 0;
 
-    if (out_length(requests) > 0) {
+    if (out_length(network_add_requests) > 0) {
         setup_wait_for_feature_level(c, NETWORKS_LEVEL);
     }
-    for (size_t i = 0; i < out_length(requests) && rc == 0; i++) {
+    for (size_t i = 0; i < out_length(network_add_requests) && rc == 0; i++) {
         AUTO_JSON struct json_object *result = NULL;
 
-        rc = query_get(c, "network add", json_object_get(json_object_array_get_idx(requests, i)), &result,
-                       "add a network to the running cluster");
+        rc = query_get(c, "network add", json_object_get(json_object_array_get_idx(network_add_requests, i)),
+                       &result, "add a network to the running cluster");
     }
     return rc;
 }

@@ -7,11 +7,12 @@
 #include "cli.h"
 
 /* Reads --roles into the array `networks`, as {"name", "subnet", "roles"}. A subnet that is already listed
- * gets the new roles. Appends the arguments of one `network add` per subnet to `requests`. Returns 0, or the
- * code of the printed error. */
-int setup_roles_parse_option(struct cli *c, struct json_object *networks, struct json_object *requests);
+ * gets the new roles. Appends the arguments of one `network add` per subnet to `network_add_requests`.
+ * Returns 0, or the code of the printed error. */
+int setup_roles_parse_option(struct cli *c, struct json_object *networks,
+                             struct json_object *network_add_requests);
 /* Sends the `network add` requests from setup_roles_parse_option() to the running cluster. Returns 0, or
  * the code of the printed error. */
-int setup_roles_add_cluster_networks(struct cli *c, struct json_object *requests);
+int setup_roles_add_cluster_networks(struct cli *c, struct json_object *network_add_requests);
 
 #endif

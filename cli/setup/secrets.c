@@ -56,7 +56,8 @@ static struct json_object *node_name_and_addresses_json(const struct setup_plan 
     return o;
 }
 
-static int issue_secrets(struct secrets *s, const struct setup_plan *plan, struct err *err)
+static int issue_corosync_key_and_certificates(struct secrets *s, const struct setup_plan *plan,
+                                               struct err *err)
 {
     struct json_object *request = json_object_new_object(), *hosts = json_object_new_array();
     struct asked here = {.host = "this host", .way = ASK_HERE, .request = request};
@@ -83,7 +84,7 @@ int secrets_init(struct secrets *s, const struct setup_plan *plan, struct err *e
 
     *s = (struct secrets){.conf = NULL};
     rc = load_or_create_corosync_conf(s, plan, err);
-    return rc != 0 ? rc : issue_secrets(s, plan, err);
+    return rc != 0 ? rc : issue_corosync_key_and_certificates(s, plan, err);
 }
 
 void secrets_fini(struct secrets *s)

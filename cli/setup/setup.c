@@ -108,28 +108,29 @@ static int plan_setup(struct cli *c, struct setup *s)
 static int distribute_secrets(struct cli *c, struct setup *s)
 {
     const struct setup_plan *plan = &s->plan;
-    int rc = plan->renews ? setup_set_trusted_ca_on_hosts(c, plan, secrets_ca_certificate(&s->secrets, plan),
-                                                          s->report)
+    int rc = plan->renews ? setup_set_extra_trusted_ca_on_hosts(
+                                c, plan, secrets_ca_certificate(&s->secrets, plan), s->report)
                           : 0;
 
     rc = rc != 0 ? rc : setup_configure_hosts(c, plan, &s->secrets, 0, 1, s->report);
     if (rc == 0 && plan->nodes > 1) {
         rc = setup_configure_hosts(c, plan, &s->secrets, 1, plan->nodes, s->report);
     }
-    return rc == 0 && (plan->renews || plan->two) ? setup_set_trusted_ca_on_hosts(c, plan, "", s->report)
-                                                  : rc;
+    return rc == 0 && (plan->renews || plan->two)
+               ? setup_set_extra_trusted_ca_on_hosts(c, plan, "", s->report)
+               : rc;
 }
 
 /* Summarizes and prints the network measurements from which a new corosync.conf gets its timeouts. Does
  * nothing for an existing cluster, which keeps its file. */
-static void measure_network(struct cli *c, struct setup *s)
+static void summarize_network_for_corosync_conf(struct cli *c, struct setup *s)
 {
     const struct totem_network *n = &s->plan.network;
 
     if (s->plan.exists) {
         return;
     }
-    setup_measure_network(&s->plan, &s->v.in);
+    setup_summarize_link_measurements(&s->plan, &s->v.in);
     if (n->round_trip_us == 0) {
         cli_note(c,
                  "no round trip between hosts was measured, so corosync is configured for a local network");
@@ -145,7 +146,7 @@ static int configure_cluster(struct cli *c, struct setup *s)
     struct json_object *quorum = NULL;
     int rc;
 
-    measure_network(c, s);
+    summarize_network_for_corosync_conf(c, s);
     rc = secrets_init(&s->secrets, &s->plan, &err);
     rc =
         rc != 0 ? cli_fail(c, &err, "cannot set up cluster '%s'", s->plan.cluster) : distribute_secrets(c, s);
@@ -155,7 +156,7 @@ static int configure_cluster(struct cli *c, struct setup *s)
     }
     cli_note(c, "waiting for quorum");
     rc = setup_wait_for_nodes_and_quorum(c, &s->plan, &quorum);
-    rc = rc != 0 ? rc : setup_address_assign(c);
+    rc = rc != 0 ? rc : setup_address_set_and_wait_until_held(c);
     rc = rc != 0 ? rc : setup_roles_add_cluster_networks(c, s->new_networks);
     if (rc == 0) {
         setup_print_result(c, &s->plan, &s->v.in, s->report, quorum);

@@ -15,14 +15,14 @@ int setup_join_host_to_cluster(struct cli *c);
 /* Completes the validation of the inspected hosts, and prints the problems. Refuses if a test failed,
  * unless --force was given. */
 int setup_validate_hosts(struct cli *c, struct validation *v);
-/* Configures the nodes from `first` up to, but excluding, `last` in parallel. Appends what was done to
- * `report`, as [{"host", "done": […], "notes": […]}…]. Prints all failures. */
+/* Configures the nodes from `first_node` up to, but excluding, `end_node` in parallel. Appends what was done
+ * to `report`, as [{"host", "done": […], "notes": […]}…]. Prints all failures. */
 int setup_configure_hosts(struct cli *c, const struct setup_plan *plan, const struct secrets *s,
-                          unsigned first, unsigned last, struct json_object *report);
-/* Makes all nodes trust the CA `authority` in addition to the cluster's CA. With "", they trust only the
+                          unsigned first_node, unsigned end_node, struct json_object *report);
+/* Makes all nodes trust the CA `ca_certificate` in addition to the cluster's CA. With "", they trust only the
  * cluster's CA. Appends to `report` like setup_configure_hosts(). */
-int setup_set_trusted_ca_on_hosts(struct cli *c, const struct setup_plan *plan, const char *authority,
-                                  struct json_object *report);
+int setup_set_extra_trusted_ca_on_hosts(struct cli *c, const struct setup_plan *plan,
+                                        const char *ca_certificate, struct json_object *report);
 /* Waits until all nodes of the plan have joined and the cluster has quorum. *quorum is the reply to
  * `quorum`, owned by the caller. */
 int setup_wait_for_nodes_and_quorum(struct cli *c, const struct setup_plan *plan,

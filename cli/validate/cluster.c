@@ -24,7 +24,7 @@ struct json_object *cluster_fetch_status(struct cli *c)
     return status;
 }
 
-void cluster_fetch_node_takeover_times(struct cli *c, struct json_object *nodes)
+void cluster_fetch_watchdog_wait_times(struct cli *c, struct json_object *nodes)
 {
     for (size_t i = 0; i < out_length(nodes); i++) {
         struct json_object *node = json_object_array_get_idx(nodes, i);
@@ -182,7 +182,7 @@ static void record_vm_cpu_model(struct json_object *models, const char *vm, cons
     xmlFreeDoc(doc);
 }
 
-static void fetch_vm_details(struct cli *c, struct inspection *in)
+static void fetch_vm_cpu_models_and_stop_timeouts(struct cli *c, struct inspection *in)
 {
     struct json_object *vms = out_get(in->status, "vms");
     int64_t until = client_now_ms() + MODELS_MS;
@@ -233,8 +233,8 @@ void cluster_collect_validation_data(struct cli *c, struct inspection *in)
     }
     json_object_put(result);
     in->fences = cluster_test_fences(c);
-    cluster_fetch_node_takeover_times(c, out_get(in->status, "nodes"));
+    cluster_fetch_watchdog_wait_times(c, out_get(in->status, "nodes"));
     fetch_volume_details(c, out_get(in->status, "volumes"));
     in->plans = fetch_drain_plans(c, out_get(in->status, "nodes"));
-    fetch_vm_details(c, in);
+    fetch_vm_cpu_models_and_stop_timeouts(c, in);
 }

@@ -10,7 +10,7 @@
 struct json_object *cluster_fetch_status(struct cli *c);
 /* Adds "takeover_ms" to each node from the `status` reply: how long the cluster waits for the node's
  * watchdog to reset it, once the node is lost. Only `node show` reports this value. */
-void cluster_fetch_node_takeover_times(struct cli *c, struct json_object *nodes);
+void cluster_fetch_watchdog_wait_times(struct cli *c, struct json_object *nodes);
 /* Tests each fence device by querying the power state. Returns the devices from `fence list`, owned by the
  * caller. Each has its test operation in "test", or the reason why it was not tested in "untested". */
 struct json_object *cluster_test_fences(struct cli *c);

@@ -16,7 +16,8 @@ unsigned compare_fact_across_hosts(const struct inspection *in, const char *topi
 /* Like compare_fact_across_hosts(), for any text that value() returns for a host. value() returns NULL to
  * skip the host; its result must stay valid for the next two calls. */
 unsigned compare_value_across_hosts(const struct inspection *in,
-                                    const char *(*value)(const struct inspected *host, const void *x),
-                                    const void *x, char *out, size_t size);
+                                    const char *(*get_value)(const struct inspected *host,
+                                                             const void *context),
+                                    const void *context, char *out, size_t size);
 
 #endif

@@ -123,22 +123,22 @@ static const char *title_for_test(const char *topic, const char *test)
     return test;
 }
 
-void findings_add(struct findings *f, enum verdict verdict, const char *host, const char *test,
-                  const char *remedy, const char *seen, ...)
+void findings_add(struct findings *f, enum verdict verdict, const char *host, const char *test_id,
+                  const char *remedy, const char *observation_format, ...)
 {
     struct json_object *o = json_object_new_object();
     char *text = NULL;
     va_list ap;
 
-    va_start(ap, seen);
-    if (vasprintf(&text, seen, ap) < 0) {
+    va_start(ap, observation_format);
+    if (vasprintf(&text, observation_format, ap) < 0) {
         abort();
     }
     va_end(ap);
     put_sanitized_text(o, "result", verdict_word(verdict));
     put_sanitized_text(o, "host", host);
-    put_sanitized_text(o, "test", test);
-    put_sanitized_text(o, "title", title_for_test(get_text(last_element(f->topics), "topic"), test));
+    put_sanitized_text(o, "test", test_id);
+    put_sanitized_text(o, "title", title_for_test(get_text(last_element(f->topics), "topic"), test_id));
     put_sanitized_text(o, "seen", text);
     put_sanitized_text(o, "remedy", remedy);
     append_json(f->tests, o);
@@ -163,7 +163,7 @@ static enum verdict verdict_of(struct json_object *test)
 }
 
 void findings_remove_matching(struct findings *f,
-                              bool (*drop)(struct json_object *topic, struct json_object *test))
+                              bool (*should_remove)(struct json_object *topic, struct json_object *test))
 {
     for (size_t i = 0; i < json_object_array_length(f->topics); i++) {
         struct json_object *topic = json_object_array_get_idx(f->topics, i),
@@ -172,7 +172,7 @@ void findings_remove_matching(struct findings *f,
         for (size_t k = json_object_array_length(tests); k-- > 0;) {
             struct json_object *test = json_object_array_get_idx(tests, k);
 
-            if (drop(topic, test)) {
+            if (should_remove(topic, test)) {
                 f->count[verdict_of(test)]--;
                 (void)json_object_array_del_idx(tests, k, 1);
             }

@@ -29,9 +29,10 @@ void findings_fini(struct findings *f);
 /* Starts a topic, to which all following findings belong. */
 void findings_begin_topic(struct findings *f, const char *topic, const char *title);
 /* Adds a test result. `host` is NULL for a test about all hosts. `remedy` says what to do, and is NULL if
- * the test passed. `seen` is a printf format for what was observed. */
-void findings_add(struct findings *f, enum verdict verdict, const char *host, const char *test,
-                  const char *remedy, const char *seen, ...) __attribute__((format(printf, 6, 7)));
+ * the test passed. `observation_format` is a printf format for what was observed. */
+void findings_add(struct findings *f, enum verdict verdict, const char *host, const char *test_id,
+                  const char *remedy, const char *observation_format, ...)
+    __attribute__((format(printf, 6, 7)));
 /* Replaces the title of the test that was added last. */
 void findings_set_last_test_title(struct findings *f, const char *title);
 /* Sanitizes untrusted text into one line that is safe for JSON, XML and terminals. The caller owns the
@@ -39,7 +40,7 @@ void findings_set_last_test_title(struct findings *f, const char *title);
 struct json_object *findings_sanitized_json_string(const char *text);
 /* Removes the tests for which drop() returns true. */
 void findings_remove_matching(struct findings *f,
-                              bool (*drop)(struct json_object *topic, struct json_object *test));
+                              bool (*should_remove)(struct json_object *topic, struct json_object *test));
 /* Returns the worst verdict of all tests. */
 enum verdict findings_overall_verdict(const struct findings *f);
 /* Returns "passed", "warning" or "failed". */

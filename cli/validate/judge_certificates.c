@@ -43,41 +43,46 @@ static const char *address_missing_from_certificate(const struct inspected *host
 }
 
 /* Returns true if the certificate is valid and does not expire soon. */
-static bool judge_certificate(const struct inspected *host, struct json_object *c, struct findings *f)
+static bool judge_certificate(const struct inspected *host, struct json_object *certificate,
+                              struct findings *f)
 {
-    const char *use = judge_get_text_or_dash(c, "use"), *address = address_missing_from_certificate(host, c);
+    const char *use = judge_get_text_or_dash(certificate, "use"),
+               *address = address_missing_from_certificate(host, certificate);
 
-    if (!out_is_null(c, "fault")) {
-        findings_add(f, FAILED, host->host, use, renewal_hint(c), "%s: %s", judge_get_text_or_dash(c, "file"),
-                     judge_get_text_or_dash(c, "fault"));
+    if (!out_is_null(certificate, "fault")) {
+        findings_add(f, FAILED, host->host, use, renewal_hint(certificate), "%s: %s",
+                     judge_get_text_or_dash(certificate, "file"),
+                     judge_get_text_or_dash(certificate, "fault"));
         return false;
     }
     /* Only a server certificate must contain the host's addresses. */
     if (strstr(use, "server") != NULL && address != NULL) {
         findings_add(
-            f, FAILED, host->host, use, renewal_hint(c),
+            f, FAILED, host->host, use, renewal_hint(certificate),
             "certificate %s does not include the address %s, which the other hosts use to reach this host",
-            judge_get_text_or_dash(c, "file"), address);
+            judge_get_text_or_dash(certificate, "file"), address);
         return false;
     }
-    if (out_int(c, "days") < SOON_DAYS) {
-        findings_add(f, WARNING, host->host, use, renewal_hint(c), "certificate %s expires in %lld days",
-                     judge_get_text_or_dash(c, "file"), (long long)out_int(c, "days"));
+    if (out_int(certificate, "days") < SOON_DAYS) {
+        findings_add(f, WARNING, host->host, use, renewal_hint(certificate),
+                     "certificate %s expires in %lld days", judge_get_text_or_dash(certificate, "file"),
+                     (long long)out_int(certificate, "days"));
         return false;
     }
     return true;
 }
 
-/* Returns the CA that signed one of the host's certificates, or NULL. `use` is a string that selects the
- * certificate, such as "QEMU's server certificate". */
-static const char *certificate_ca(const struct inspected *host, const void *use)
+/* Returns the CA that signed one of the host's certificates, or NULL. `certificate_purpose` is a string that
+ * selects the certificate, such as "QEMU's server certificate". */
+static const char *certificate_ca(const struct inspected *host, const void *certificate_purpose)
 {
     struct json_object *all = certificates_of(host);
 
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *c = json_object_array_get_idx(all, i);
 
-        if (strcmp(judge_get_text_or_dash(c, "use"), use) == 0 && !out_is_null(c, "authority")) {
+        if (strcmp(judge_get_text_or_dash(c, "use"), certificate_purpose) == 0 &&
+            !out_is_null(c, "authority")) {
             return judge_get_text_or_dash(c, "authority");
         }
     }

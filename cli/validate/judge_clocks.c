@@ -17,18 +17,19 @@
 #define HOSTS_MAX 64
 #define NO_OFFSET INT64_MAX
 
-/* Returns how many microseconds the clock of host `of` is ahead of that of host `by`, from the most
- * precise measurement that `by` made. Returns NO_OFFSET if it made none. */
-static int64_t measured_offset_us(const struct inspected *by, const struct inspected *of)
+/* Returns how many microseconds the clock of host `measured_host` is ahead of that of host `measuring_host`,
+ * from the most precise measurement that `measuring_host` made. Returns NO_OFFSET if it made none. */
+static int64_t measured_clock_offset_us(const struct inspected *measuring_host,
+                                        const struct inspected *measured_host)
 {
-    struct json_object *list = out_get(by->probed, "peers");
+    struct json_object *list = out_get(measuring_host->probed, "peers");
     int64_t best = NO_OFFSET, error = INT64_MAX;
 
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *p = json_object_array_get_idx(list, i);
 
-        if (strcmp(judge_get_text_or_dash(p, "name"), of->host) == 0 && !out_is_null(p, "clock_ahead_us") &&
-            out_int(p, "clock_error_us") < error) {
+        if (strcmp(judge_get_text_or_dash(p, "name"), measured_host->host) == 0 &&
+            !out_is_null(p, "clock_ahead_us") && out_int(p, "clock_error_us") < error) {
             error = out_int(p, "clock_error_us");
             best = out_int(p, "clock_ahead_us");
         }
@@ -37,10 +38,11 @@ static int64_t measured_offset_us(const struct inspected *by, const struct inspe
 }
 
 /* Returns how many microseconds the host's clock is ahead of the first host's. */
-static int64_t clock_ahead_us(const struct inspected *first, const struct inspected *host)
+static int64_t clock_ahead_us(const struct inspected *reference_host, const struct inspected *host)
 {
-    int64_t us = measured_offset_us(first, host), back = measured_offset_us(host, first);
-    struct json_object *a = judge_get_host_topic_facts(first, "clocks"),
+    int64_t us = measured_clock_offset_us(reference_host, host),
+            back = measured_clock_offset_us(host, reference_host);
+    struct json_object *a = judge_get_host_topic_facts(reference_host, "clocks"),
                        *b = judge_get_host_topic_facts(host, "clocks");
 
     if (us != NO_OFFSET || back != NO_OFFSET) {
@@ -59,12 +61,12 @@ static int compare_int64_ascending(const void *a, const void *b)
 
 /* Compares each clock with the median, so that the one wrong clock is reported rather than the correct
  * ones. */
-static void check_clock_offsets(const struct inspected *const *host, unsigned n, struct findings *f)
+static void check_clock_offsets(const struct inspected *const *hosts, unsigned n, struct findings *f)
 {
     int64_t us[HOSTS_MAX], sorted[HOSTS_MAX], worst = 0;
 
     for (unsigned i = 0; i < n; i++) {
-        sorted[i] = us[i] = i == 0 ? 0 : clock_ahead_us(host[0], host[i]);
+        sorted[i] = us[i] = i == 0 ? 0 : clock_ahead_us(hosts[0], hosts[i]);
     }
     qsort(sorted, n, sizeof *sorted, compare_int64_ascending);
     for (unsigned i = 0; i < n; i++) {
@@ -73,10 +75,10 @@ static void check_clock_offsets(const struct inspected *const *host, unsigned n,
         worst = size > worst ? size : worst;
         if (size >= WARN_US) {
             findings_add(
-                f, size >= FAIL_US ? FAILED : WARNING, host[i]->host, "time",
+                f, size >= FAIL_US ? FAILED : WARNING, hosts[i]->host, "time",
                 "set the clock now (chronyc makestep), and check that all hosts use the same time server",
                 "the clock is %s %s %s%s", duration_text(size / 1000).text, off > 0 ? "ahead of" : "behind",
-                n == 2 ? host[i == 0]->host : "the other hosts' clocks", n == 2 ? "'s clock" : "");
+                n == 2 ? hosts[i == 0]->host : "the other hosts' clocks", n == 2 ? "'s clock" : "");
         }
     }
     if (worst < WARN_US && n > 1) {

@@ -12,17 +12,17 @@
 #include "output/output.h"
 
 /* Warns about exactly two votes, because one crash then costs the other node its quorum. */
-static void check_cluster_vote_count(struct findings *f, int64_t votes, const char *of)
+static void check_cluster_vote_count(struct findings *f, int64_t votes, const char *voters_noun)
 {
     if (votes == 2) {
         findings_add(f, WARNING, NULL, "size",
                      "add a witness (clusterctl quorum witness add VOLUME), or add a third host, which can "
                      "be small and stay drained",
-                     "only two %s: if one fails, the other loses quorum and stops its VMs too", of);
+                     "only two %s: if one fails, the other loses quorum and stops its VMs too", voters_noun);
     } else if (votes > 2) {
         findings_add(f, PASSED, NULL, "size", NULL,
                      "%" PRId64 " %s: %" PRId64 " can fail at the same time without loss of quorum", votes,
-                     of, (votes - 1) / 2);
+                     voters_noun, (votes - 1) / 2);
     }
 }
 
@@ -169,7 +169,7 @@ static bool problem_is_covered_by_other_test(struct json_object *status, struct 
            is_quorum_or_fencing_problem(problem);
 }
 
-static bool is_caused_by_update(struct json_object *status, struct json_object *problem)
+static bool is_version_mix_during_rolling_update(struct json_object *status, struct json_object *problem)
 {
     struct json_object *ops = out_get(status, "operations");
 
@@ -190,7 +190,8 @@ static void report_other_status_problems(struct findings *f, struct json_object 
     for (size_t i = 0; i < out_length(problems); i++) {
         struct json_object *p = json_object_array_get_idx(problems, i);
 
-        if (!problem_is_covered_by_other_test(status, fences, p) && !is_caused_by_update(status, p)) {
+        if (!problem_is_covered_by_other_test(status, fences, p) &&
+            !is_version_mix_during_rolling_update(status, p)) {
             findings_add(f, WARNING, NULL, "status",
                          out_is_null(p, "hint") ? NULL : judge_get_text_or_dash(p, "hint"), "%s",
                          judge_get_text_or_dash(p, "text"));
@@ -200,7 +201,7 @@ static void report_other_status_problems(struct findings *f, struct json_object 
 
 /* Used when clusterd's status cannot be read. Warns about each host that is configured as a cluster node,
  * because its cluster was therefore not checked. */
-static void warn_if_hosts_belong_to_cluster(const struct inspection *in, struct findings *f)
+static void warn_that_cluster_was_not_checked(const struct inspection *in, struct findings *f)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         struct json_object *corosync =
@@ -224,7 +225,7 @@ void judge_cluster(const struct inspection *in, struct findings *f)
 
     if (in->status == NULL) {
         check_cluster_vote_count(f, in->hosts, "hosts");
-        warn_if_hosts_belong_to_cluster(in, f);
+        warn_that_cluster_was_not_checked(in, f);
         return;
     }
     judge_quorum(f, cluster);

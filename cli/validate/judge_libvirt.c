@@ -16,31 +16,31 @@ static bool member_equals(struct json_object *o, const char *key, const char *te
     return !out_is_null(o, key) && strcmp(judge_get_text_or_dash(o, key), text) == 0;
 }
 
-static bool libvirt_is_unreachable(struct json_object *facts, char *seen, size_t size)
+static bool libvirt_is_unreachable(struct json_object *facts, char *description_out, size_t size)
 {
-    (void)snprintf(seen, size, "%s", judge_get_text_or_dash(facts, "refuses"));
+    (void)snprintf(description_out, size, "%s", judge_get_text_or_dash(facts, "refuses"));
     return !out_is_null(facts, "refuses");
 }
 
-static bool libvirt_guests_enabled(struct json_object *facts, char *seen, size_t size)
+static bool is_libvirt_guests_service_enabled(struct json_object *facts, char *description_out, size_t size)
 {
     (void)snprintf(
-        seen, size,
+        description_out, size,
         "libvirt-guests.service is enabled: at host shutdown it stops VMs that the cluster should migrate");
     return member_equals(out_get(out_get(facts, "units"), "libvirt-guests.service"), "enabled", "enabled");
 }
 
-static bool has_autostart_vms(struct json_object *facts, char *seen, size_t size)
+static bool has_autostart_vms(struct json_object *facts, char *description_out, size_t size)
 {
     struct json_object *names = out_get(facts, "autostart");
 
-    (void)snprintf(seen, size,
+    (void)snprintf(description_out, size,
                    "libvirt starts these VMs at boot, even if the cluster runs them on another node: %s",
                    out_join(names));
     return out_length(names) > 0;
 }
 
-static bool has_auto_shutdown(struct json_object *facts, char *seen, size_t size)
+static bool libvirt_stops_vms_at_host_shutdown(struct json_object *facts, char *description_out, size_t size)
 {
     static const char *const keys[] = {"auto_shutdown_try_save", "auto_shutdown_try_shutdown",
                                        "auto_shutdown_poweroff"};
@@ -48,7 +48,7 @@ static bool has_auto_shutdown(struct json_object *facts, char *seen, size_t size
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         if (!out_is_null(qemu, keys[i]) && !member_equals(qemu, keys[i], "none")) {
-            (void)snprintf(seen, size,
+            (void)snprintf(description_out, size,
                            "qemu.conf sets %s = \"%s\": at host shutdown, libvirt stops the VMs instead of "
                            "letting the cluster migrate them",
                            keys[i], judge_get_text_or_dash(qemu, keys[i]));
@@ -58,19 +58,19 @@ static bool has_auto_shutdown(struct json_object *facts, char *seen, size_t size
     return false;
 }
 
-static bool keepalive_is_off(struct json_object *facts, char *seen, size_t size)
+static bool libvirt_keepalive_is_disabled(struct json_object *facts, char *description_out, size_t size)
 {
     struct json_object *qemu = out_get(facts, "qemu");
 
     (void)snprintf(
-        seen, size,
+        description_out, size,
         "qemu.conf sets keepalive_interval = %s: a migration hangs forever if the target host fails",
         judge_get_text_or_dash(qemu, "keepalive_interval"));
     return !out_is_null(qemu, "keepalive_interval") &&
            strtol(judge_get_text_or_dash(qemu, "keepalive_interval"), NULL, 10) <= 0;
 }
 
-static bool has_custom_migration_ports(struct json_object *facts, char *seen, size_t size)
+static bool has_custom_migration_ports(struct json_object *facts, char *description_out, size_t size)
 {
     struct json_object *qemu = out_get(facts, "qemu");
     const char *from = out_is_null(qemu, "migration_port_min")
@@ -80,18 +80,18 @@ static bool has_custom_migration_ports(struct json_object *facts, char *seen, si
                          ? "49215"
                          : judge_get_text_or_dash(qemu, "migration_port_max");
 
-    (void)snprintf(seen, size,
+    (void)snprintf(description_out, size,
                    "qemu.conf sets TCP ports %s to %s for incoming migrations, but clusterd opens only the "
                    "default ports in the firewall",
                    from, to);
     return strcmp(from, "49152") != 0 || strcmp(to, "49215") != 0;
 }
 
-static bool allows_unauthenticated_tcp(struct json_object *facts, char *seen, size_t size)
+static bool allows_unauthenticated_tcp(struct json_object *facts, char *description_out, size_t size)
 {
     struct json_object *units = out_get(facts, "units");
 
-    (void)snprintf(seen, size,
+    (void)snprintf(description_out, size,
                    "libvirt accepts unauthenticated connections on TCP port 16509, which gives anyone root "
                    "access to this host");
     return member_equals(out_get(facts, "daemon"), "auth_tcp", "none") &&
@@ -101,32 +101,33 @@ static bool allows_unauthenticated_tcp(struct json_object *facts, char *seen, si
 
 /* Whether libvirt's TLS socket is inactive although the host has a certificate. A host without one passes,
  * because `cluster setup` both installs the certificate and enables the socket. */
-static bool tls_is_off(struct json_object *facts, char *seen, size_t size)
+static bool libvirt_tls_socket_is_inactive(struct json_object *facts, char *description_out, size_t size)
 {
     struct json_object *units = out_get(facts, "units");
 
     (void)snprintf(
-        seen, size,
+        description_out, size,
         "libvirt's TLS socket is not active, so other hosts cannot migrate VMs to this host with TLS");
     return out_bool(facts, "certificate") && !out_is_null(units, "libvirtd-tls.socket") &&
            !member_equals(out_get(units, "libvirtd-tls.socket"), "active", "active") &&
            !member_equals(out_get(units, "virtproxyd-tls.socket"), "active", "active");
 }
 
-static bool lacks_apparmor_rules(struct json_object *facts, char *seen, size_t size)
+static bool lacks_apparmor_rules(struct json_object *facts, char *description_out, size_t size)
 {
     struct json_object *lacks = out_get(facts, "rules_missing");
 
-    (void)snprintf(seen, size,
+    (void)snprintf(description_out, size,
                    "AppArmor does not let VMs access their TPM state, or any disk image that has snapshots; "
                    "missing rules: %s",
                    out_join(lacks));
     return out_length(lacks) > 0;
 }
 
-static bool libvirt_has_not_loaded_clusterd_hook(struct json_object *facts, char *seen, size_t size)
+static bool libvirt_has_not_loaded_clusterd_hook(struct json_object *facts, char *description_out,
+                                                 size_t size)
 {
-    (void)snprintf(seen, size,
+    (void)snprintf(description_out, size,
                    "libvirt has not loaded clusterd's hook yet. VMs with a TPM cannot be live-migrated to "
                    "this host. A VM started with virsh could write to a block device that another host uses");
     return out_bool(facts, "hook_unread");
@@ -143,7 +144,7 @@ static const struct {
      "enable and restart libvirt (VMs keep running): systemctl enable libvirtd; systemctl restart libvirtd. "
      "To see why libvirt did not respond: journalctl -b -u libvirtd",
      "libvirt responds"},
-    {"TLS socket", WARNING, tls_is_off,
+    {"TLS socket", WARNING, libvirt_tls_socket_is_inactive,
      "run (VMs keep running): systemctl stop libvirtd.socket libvirtd; systemctl reset-failed; systemctl "
      "enable --now libvirtd-tls.socket libvirtd",
      NULL},
@@ -156,17 +157,17 @@ static const struct {
      "does this",
      "libvirt has loaded clusterd's hook: VMs with a TPM can be live-migrated, and no VM can start with a "
      "block device that another host is using"},
-    {"libvirt-guests", WARNING, libvirt_guests_enabled,
+    {"libvirt-guests", WARNING, is_libvirt_guests_service_enabled,
      "run: systemctl disable libvirt-guests (the cluster setup also disables it). Do not add --now, which "
      "would stop the VMs",
      "libvirt-guests.service is disabled"},
     {"autostart", WARNING, has_autostart_vms,
      "disable autostart for each VM that the cluster manages: virsh autostart --disable NAME",
      "libvirt starts no VM automatically"},
-    {"VMs at a shutdown", WARNING, has_auto_shutdown,
+    {"VMs at a shutdown", WARNING, libvirt_stops_vms_at_host_shutdown,
      "remove the auto_shutdown settings from /etc/libvirt/qemu.conf, then restart libvirt",
      "libvirt leaves VMs running at host shutdown, which lets the cluster migrate them"},
-    {"keepalive", WARNING, keepalive_is_off,
+    {"keepalive", WARNING, libvirt_keepalive_is_disabled,
      "remove keepalive_interval from /etc/libvirt/qemu.conf, then restart libvirt",
      "libvirt's keepalive is enabled, so a migration is aborted if the target host fails"},
     {"ports of moves", WARNING, has_custom_migration_ports,

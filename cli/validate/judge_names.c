@@ -63,9 +63,9 @@ static bool has_address(const struct inspected *host, const char *address)
 }
 
 /* Returns an address that the host's name resolves to but that the host does not have, or NULL. */
-static const char *wrong_resolved_address(const struct inspected *host, struct json_object *found)
+static const char *wrong_resolved_address(const struct inspected *host, struct json_object *resolution_result)
 {
-    struct json_object *list = out_get(found, "addresses");
+    struct json_object *list = out_get(resolution_result, "addresses");
 
     for (size_t i = 0; judge_get_host_topic_facts(host, "network") != NULL && i < out_length(list); i++) {
         const char *address = text_at(list, i);

@@ -50,15 +50,15 @@ static void add_path_to_network_summary(struct network_summary *s, const struct 
     }
 }
 
-/* Adds the findings for one network. `other` is true if at least one network connects all hosts;
- * unreachable hosts on this network are then only a warning. */
-static void add_network_findings(struct network_summary *s, const char *network, unsigned hosts, bool other,
-                                 struct findings *f)
+/* Adds the findings for one network. `some_network_connects_all` is true if at least one network connects all
+ * hosts; unreachable hosts on this network are then only a warning. */
+static void add_network_findings(struct network_summary *s, const char *network, unsigned host_count,
+                                 bool some_network_connects_all, struct findings *f)
 {
     bool lost_much = (s->sent - s->received) * 100 > s->sent * LOST_MAX;
 
     if (s->unreached.n > 0) {
-        findings_add(f, other ? WARNING : FAILED, NULL, network,
+        findings_add(f, some_network_connects_all ? WARNING : FAILED, NULL, network,
                      "check the cables, VLANs, addresses, netmasks and firewalls between these hosts",
                      "no packets get through from %s", listing_text(&s->unreached));
     }
@@ -83,7 +83,7 @@ static void add_network_findings(struct network_summary *s, const char *network,
         findings_add(f, PASSED, NULL, network, NULL,
                      "%u hosts reach each other with a latency of %.1f ms (at worst %.1f ms), and can "
                      "exchange packets of %" PRId64 " bytes",
-                     hosts, (double)s->median_us / 1000, (double)s->worst_us / 1000, s->mtu);
+                     host_count, (double)s->median_us / 1000, (double)s->worst_us / 1000, s->mtu);
     }
 }
 

@@ -17,14 +17,14 @@ static bool has_kvm(const struct inspected *host)
 
 /* Returns the CPU models and features that a host offers to guests. Returns NULL, to leave the host out of
  * CPU comparisons, if it lacks KVM while another host has it: it cannot run that host's VMs anyway. */
-static struct json_object *host_guest_cpu_capabilities(const struct inspection *in, unsigned host)
+static struct json_object *host_guest_cpu_capabilities(const struct inspection *in, unsigned host_index)
 {
-    for (unsigned i = 0; i < in->hosts && !has_kvm(&in->host[host]); i++) {
+    for (unsigned i = 0; i < in->hosts && !has_kvm(&in->host[host_index]); i++) {
         if (has_kvm(&in->host[i])) {
             return NULL;
         }
     }
-    return out_get(judge_get_host_topic_facts(&in->host[host], "processors"), "guests");
+    return out_get(judge_get_host_topic_facts(&in->host[host_index], "processors"), "guests");
 }
 
 static const char *kvm_remedy(struct json_object *facts)
@@ -69,7 +69,8 @@ static void check_kvm_works(const struct inspection *in, struct findings *f)
 
 /* Whether every inspected host can run the CPU model. Lowers *features to the smallest number of CPU
  * features that any host reports for this model. */
-static bool all_hosts_support_cpu_model(const struct inspection *in, const char *model, int64_t *features)
+static bool all_hosts_support_cpu_model(const struct inspection *in, const char *model,
+                                        int64_t *min_feature_count)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         struct json_object *models = out_get(host_guest_cpu_capabilities(in, i), "models");
@@ -77,8 +78,8 @@ static bool all_hosts_support_cpu_model(const struct inspection *in, const char 
         if (models != NULL && out_is_null(models, model)) {
             return false;
         }
-        if (models != NULL && out_int(models, model) < *features) {
-            *features = out_int(models, model);
+        if (models != NULL && out_int(models, model) < *min_feature_count) {
+            *min_feature_count = out_int(models, model);
         }
     }
     return true;
@@ -86,18 +87,18 @@ static bool all_hosts_support_cpu_model(const struct inspection *in, const char 
 
 /* Returns the model with the most features that all hosts can run, or NULL. Sets *known to the number of
  * hosts that reported their models. */
-static const char *best_common_cpu_model(const struct inspection *in, unsigned *known)
+static const char *best_common_cpu_model(const struct inspection *in, unsigned *reporting_hosts_out)
 {
     struct json_object *models = NULL;
     const char *best = NULL;
     int64_t most = 0;
 
-    *known = 0;
+    *reporting_hosts_out = 0;
     for (unsigned i = 0; i < in->hosts; i++) {
         struct json_object *m = out_get(host_guest_cpu_capabilities(in, i), "models");
 
         models = models == NULL ? m : models;
-        *known += m != NULL;
+        *reporting_hosts_out += m != NULL;
     }
     if (models == NULL) {
         return NULL;
@@ -130,17 +131,18 @@ static struct json_object *collect_cpu_flags_of_all_hosts(const struct inspectio
     return all;
 }
 
-/* Lists the flags of `all` that are not in `flags`, and returns their number. */
-static unsigned list_missing_flags(struct json_object *all, struct json_object *flags, char *out, size_t size)
+/* Lists the flags of `all_flags` that are not in `host_flags`, and returns their number. */
+static unsigned list_missing_flags(struct json_object *all_flags, struct json_object *host_flags, char *out,
+                                   size_t size)
 {
     unsigned n = 0;
     size_t len = 0;
 
-    JSON_EACH(all, it)
+    JSON_EACH(all_flags, it)
     {
         const char *flag = json_object_iter_peek_name(&it);
 
-        if (!out_has(flags, flag) && n++ < NAMES_MAX && len < size) {
+        if (!out_has(host_flags, flag) && n++ < NAMES_MAX && len < size) {
             len += (size_t)snprintf(out + len, size - len, "%s%s", n > 1 ? ", " : "", flag);
         }
     }
@@ -150,7 +152,8 @@ static unsigned list_missing_flags(struct json_object *all, struct json_object *
     return n;
 }
 
-static void report_missing_cpu_flags(const struct inspection *in, const char *model, struct findings *f)
+static void report_missing_cpu_flags(const struct inspection *in, const char *common_model_to_suggest,
+                                     struct findings *f)
 {
     AUTO_JSON struct json_object *all = collect_cpu_flags_of_all_hosts(in);
     char names[600], remedy[300];
@@ -158,7 +161,7 @@ static void report_missing_cpu_flags(const struct inspection *in, const char *mo
     (void)snprintf(remedy, sizeof remedy,
                    "for VMs that must live migrate, use a CPU model that all hosts support instead of "
                    "host-model or host-passthrough: <cpu mode='custom'><model>%s</model></cpu>",
-                   model);
+                   common_model_to_suggest);
     for (unsigned i = 0; i < in->hosts; i++) {
         struct json_object *flags = out_get(host_guest_cpu_capabilities(in, i), "features");
 

@@ -26,13 +26,13 @@ static const struct version {
      "install the same updates on all hosts: a VM can migrate to a newer QEMU, but not always back"},
 };
 
-static bool version_is_older(const char *version, const char *least)
+static bool version_is_older(const char *version, const char *minimum_version)
 {
     unsigned a[2] = {0, 0}, b[2] = {0, 0};
 
     /* An unparsable version counts as 0.0. */
     (void)sscanf(version, "%u.%u", &a[0], &a[1]);
-    (void)sscanf(least, "%u.%u", &b[0], &b[1]);
+    (void)sscanf(minimum_version, "%u.%u", &b[0], &b[1]);
     return a[0] != b[0] ? a[0] < b[0] : a[1] < b[1];
 }
 
@@ -111,7 +111,8 @@ static void check_host_os_state(const struct inspected *h, struct json_object *f
 }
 
 /* Checks for mistakes in a handwritten corosync.conf that corosync does not report. */
-static void check_corosync_conf(const struct inspected *h, const struct ring *ring, struct findings *f)
+static void check_corosync_conf(const struct inspected *h, const struct ring *corosync_advice,
+                                struct findings *f)
 {
     struct json_object *conf = out_get(judge_get_host_topic_facts(h, "membership"), "corosync");
     struct json_object *running = judge_get_host_topic_facts(h, "timing");
@@ -128,37 +129,38 @@ static void check_corosync_conf(const struct inspected *h, const struct ring *ri
                      "interface subsection: %s",
                      out_text(conf, "ignored"));
     }
-    if (token_ms > ring->proposed.most_ms) { /* detection takes 2.2 token timeouts (token + consensus) */
-        findings_add(f, WARNING, h->host, "token", ring->remedy,
+    if (token_ms >
+        corosync_advice->proposed.most_ms) { /* detection takes 2.2 token timeouts (token + consensus) */
+        findings_add(f, WARNING, h->host, "token", corosync_advice->remedy,
                      "corosync needs %.0f s to detect a failed host; %.1f s is enough for this cluster",
-                     (double)token_ms * 2.2 / 1000, ring->proposed.timeout_ms * 2.2 / 1000);
+                     (double)token_ms * 2.2 / 1000, corosync_advice->proposed.timeout_ms * 2.2 / 1000);
     }
 }
 
-static const char *host_identifier(const struct inspected *host, const void *x)
+static const char *host_identifier(const struct inspected *host, const void *topic_and_key)
 {
-    const char *const *member = x; /* topic, key */
+    const char *const *member = topic_and_key; /* topic, key */
     struct json_object *facts = judge_get_host_topic_facts(host, member[0]);
 
     return out_is_null(facts, member[1]) ? NULL : judge_get_text_or_dash(facts, member[1]);
 }
 
 /* Reports the first two hosts that have the same ID, and returns true if there are any. member[0] and
- * member[1] are the ID's topic and key in a host's facts. `what` completes the message "A and B have the
- * same …". */
-static bool report_duplicate_host_id(const struct inspection *in, const char *const member[2],
-                                     const char *test, enum verdict verdict, const char *what,
+ * member[1] are the ID's topic and key in a host's facts. `id_description` completes the message "A and B
+ * have the same …". */
+static bool report_duplicate_host_id(const struct inspection *in, const char *const topic_and_key[2],
+                                     const char *test_id, enum verdict verdict, const char *id_description,
                                      const char *remedy, struct findings *f)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
-        const char *a = host_identifier(&in->host[i], member);
+        const char *a = host_identifier(&in->host[i], topic_and_key);
 
         for (unsigned k = i + 1; k < in->hosts && a != NULL; k++) {
-            const char *b = host_identifier(&in->host[k], member);
+            const char *b = host_identifier(&in->host[k], topic_and_key);
 
             if (b != NULL && strcmp(a, b) == 0) {
-                findings_add(f, verdict, NULL, test, remedy, "%s and %s have the same %s", in->host[i].host,
-                             in->host[k].host, what);
+                findings_add(f, verdict, NULL, test_id, remedy, "%s and %s have the same %s",
+                             in->host[i].host, in->host[k].host, id_description);
                 return true;
             }
         }

@@ -39,19 +39,19 @@ static unsigned report_vm_problems(struct findings *f, struct json_object *probl
 }
 
 /* Reports if the VM would block a drain of its node. Returns 1 in that case, else 0. */
-static unsigned warn_if_vm_blocks_drain(struct findings *f, struct json_object *plan, const char *vm,
-                                        const char *owner)
+static unsigned warn_if_vm_blocks_drain(struct findings *f, struct json_object *drain_plan, const char *vm,
+                                        const char *node_name)
 {
     char hint[160];
 
     (void)snprintf(hint, sizeof hint, "clusterctl explain vm %s", vm);
-    for (size_t i = 0; i < out_length(plan); i++) {
-        struct json_object *row = json_object_array_get_idx(plan, i);
+    for (size_t i = 0; i < out_length(drain_plan); i++) {
+        struct json_object *row = json_object_array_get_idx(drain_plan, i);
 
         if (strcmp(judge_get_text_or_dash(row, "vm"), vm) == 0 && out_bool(row, "refused")) {
             findings_add(f, WARNING, NULL, "VM",
                          out_is_null(row, "hint") ? hint : judge_get_text_or_dash(row, "hint"),
-                         "VM '%s' would block a drain of node '%s': %s", vm, owner,
+                         "VM '%s' would block a drain of node '%s': %s", vm, node_name,
                          judge_get_text_or_dash(row, "why"));
             return 1;
         }
@@ -80,7 +80,7 @@ static const char *list_hosts_lacking_cpu_model(const struct inspection *in, con
 }
 
 /* Whether the hosts offer different CPU features to VMs that use the host's CPU model. */
-static bool cpu_features_differ(const struct inspection *in)
+static bool cpu_features_differ_between_hosts(const struct inspection *in)
 {
     struct json_object *first = NULL;
 
@@ -120,7 +120,7 @@ static void check_vm_cpu_models(const struct inspection *in, struct findings *f)
                          vm, model, hosts);
         }
     }
-    if (n > 0 && cpu_features_differ(in)) {
+    if (n > 0 && cpu_features_differ_between_hosts(in)) {
         findings_add(f, WARNING, NULL, "processor", remedy,
                      "%u VMs use their host's CPU model, but the hosts have different CPUs, so live "
                      "migration is not always possible: %s%s",

@@ -47,7 +47,7 @@ static const char *volume_name_from_path(const char *path)
     return strncmp(path, VOLUME_PREFIX, strlen(VOLUME_PREFIX)) == 0 ? path + strlen(VOLUME_PREFIX) : path;
 }
 
-static bool has_option(const char *options, const char *option)
+static bool has_mount_option(const char *options, const char *option)
 {
     size_t len = strlen(option);
 
@@ -61,22 +61,23 @@ static bool has_option(const char *options, const char *option)
 
 /* ---- one host ---- */
 
-static bool check_mount_options(const char *host, const char *name, struct json_object *m, struct findings *f)
+static bool check_mount_options(const char *host, const char *test_name, struct json_object *mount_facts,
+                                struct findings *f)
 {
     static const char *const local[] = {"nolock", "local_lock=all", "local_lock=posix"};
-    const char *options = judge_get_text_or_dash(m, "options");
+    const char *options = judge_get_text_or_dash(mount_facts, "options");
     bool fine = true;
 
-    if (has_option(options, "soft") || has_option(options, "softerr")) {
+    if (has_mount_option(options, "soft") || has_mount_option(options, "softerr")) {
         findings_add(
-            f, FAILED, host, name,
+            f, FAILED, host, test_name,
             "remount the file system without the options soft and softerr, and remove them from /etc/fstab",
             "mounted with 'soft': VM writes can be lost when the server is slow");
         fine = false;
     }
     for (size_t i = 0; i < sizeof local / sizeof *local; i++) {
-        if (has_option(options, local[i])) {
-            findings_add(f, FAILED, host, name,
+        if (has_mount_option(options, local[i])) {
+            findings_add(f, FAILED, host, test_name,
                          "remount the file system without that option, and remove the option from /etc/fstab",
                          "mounted with '%s': other hosts cannot see this host's locks on disk images, and "
                          "could write to an image in use",
@@ -84,27 +85,28 @@ static bool check_mount_options(const char *host, const char *name, struct json_
             fine = false;
         }
     }
-    if (has_option(options, "ro")) {
-        findings_add(f, FAILED, host, name, "remount the file system read-write", "mounted read-only");
+    if (has_mount_option(options, "ro")) {
+        findings_add(f, FAILED, host, test_name, "remount the file system read-write", "mounted read-only");
         fine = false;
     }
     return fine;
 }
 
-static bool check_mount_write_test(const char *host, const char *name, struct json_object *m,
+static bool check_mount_write_test(const char *host, const char *test_name, struct json_object *mount_facts,
                                    struct findings *f)
 {
-    int64_t us = out_int(m, "write_us"), worst = out_int(m, "write_worst_us");
+    int64_t us = out_int(mount_facts, "write_us"), worst = out_int(mount_facts, "write_worst_us");
 
-    if (!out_is_null(m, "write_error")) {
-        findings_add(f, FAILED, host, name,
+    if (!out_is_null(mount_facts, "write_error")) {
+        findings_add(f, FAILED, host, test_name,
                      "allow root to write to the storage (an NFS export needs no_root_squash), or free up "
                      "space if it is full",
-                     "root cannot write to this storage: %s", judge_get_text_or_dash(m, "write_error"));
+                     "root cannot write to this storage: %s",
+                     judge_get_text_or_dash(mount_facts, "write_error"));
         return false;
     }
     if (us > WRITE_SLOW_US || worst > WRITE_HANG_US) {
-        findings_add(f, WARNING, host, name, "check the load on the storage and on its network",
+        findings_add(f, WARNING, host, test_name, "check the load on the storage and on its network",
                      "a synchronous write takes %.0f ms (at worst %.0f ms), so write-heavy VMs will be slow",
                      (double)us / 1000, (double)worst / 1000);
         return false;
@@ -113,30 +115,30 @@ static bool check_mount_write_test(const char *host, const char *name, struct js
 }
 
 /* Warns if the volume is nearly full, using the same threshold as `status`. */
-static bool check_mount_free_space(const char *host, const char *name, struct json_object *m,
+static bool check_mount_free_space(const char *host, const char *test_name, struct json_object *mount_facts,
                                    struct findings *f)
 {
-    int64_t size = out_int(m, "size"), free = out_int(m, "free");
+    int64_t size = out_int(mount_facts, "size"), free = out_int(mount_facts, "free");
 
     if (size == 0 || free >= size / 20 || free >= 10 * GIB) {
         return true;
     }
     findings_add(
-        f, WARNING, host, name, "free up space: a VM is paused when its write fails on a full volume",
+        f, WARNING, host, test_name, "free up space: a VM is paused when its write fails on a full volume",
         "nearly full: %s of %s free", size_text((uint64_t)free).text, size_text((uint64_t)size).text);
     return false;
 }
 
-static bool check_nfs_lease_time(const char *host, const char *name, struct json_object *m,
+static bool check_nfs_lease_time(const char *host, const char *test_name, struct json_object *mount_facts,
                                  struct findings *f)
 {
-    int64_t lease = out_int(m, "lease_s");
+    int64_t lease = out_int(mount_facts, "lease_s");
 
     if (lease <= LEASE_LONG_S) {
         return true;
     }
     findings_add(
-        f, WARNING, host, name,
+        f, WARNING, host, test_name,
         "on the NFS server, set lease-time=10 and grace-time=10 in the [nfsd] section of /etc/nfs.conf, then "
         "restart the NFS service (VM I/O stalls during the restart)",
         "the NFS server keeps a crashed host's locks for %lld s, which delays the restart of that host's VMs",
@@ -146,64 +148,70 @@ static bool check_nfs_lease_time(const char *host, const char *name, struct json
 
 /* Warns about VM files that other users can read (REQ-C3). The suggested `find` command selects the same
  * files as agents/host/inspect_exposure.c. */
-static bool warn_about_exposed_vm_files(const char *host, const char *name, struct json_object *found,
-                                        const char *cause, const char *fix, struct findings *f)
+static bool warn_about_exposed_vm_files(const char *host, const char *volume_name,
+                                        struct json_object *exposed_files, const char *cause_phrase,
+                                        const char *find_arguments, struct findings *f)
 {
-    if (found != NULL) {
+    if (exposed_files != NULL) {
         findings_add(
-            f, WARNING, host, name,
+            f, WARNING, host, volume_name,
             cli_format("run on one node: find " VOLUME_PREFIX
                        "%s -type f -size +127k ! -iname '*.iso' ! -path '*/.*' %s {} +",
-                       name, fix)
+                       volume_name, find_arguments)
                 .text,
             "only root, QEMU and swtpm should be able to read VM data, but %s %lld file%s, such as '%s'",
-            cause, (long long)out_int(found, "files"), out_int(found, "files") == 1 ? "" : "s",
-            judge_get_text_or_dash(found, "example"));
+            cause_phrase, (long long)out_int(exposed_files, "files"),
+            out_int(exposed_files, "files") == 1 ? "" : "s",
+            judge_get_text_or_dash(exposed_files, "example"));
     }
-    return found == NULL;
+    return exposed_files == NULL;
 }
 
-static bool check_vm_file_permissions(const char *host, const char *name, struct json_object *m,
-                                      struct findings *f)
+static bool check_vm_file_permissions(const char *host, const char *volume_name,
+                                      struct json_object *mount_facts, struct findings *f)
 {
-    struct json_object *exposed = out_get(m, "exposed"), *owned = out_get(exposed, "owner");
-    bool fine = warn_about_exposed_vm_files(host, name, out_get(exposed, "mode"), "other users can read",
-                                            "-exec chmod go=", f);
+    struct json_object *exposed = out_get(mount_facts, "exposed"), *owned = out_get(exposed, "owner");
+    bool fine = warn_about_exposed_vm_files(host, volume_name, out_get(exposed, "mode"),
+                                            "other users can read", "-exec chmod go=", f);
 
     return warn_about_exposed_vm_files(
-               host, name, owned, "another user owns",
+               host, volume_name, owned, "another user owns",
                cli_format("-uid %lld -exec chown root:", (long long)out_int(owned, "uid")).text, f) &&
            fine;
 }
 
-/* Checks one mount on one host. `name` is the test's name in the report. */
-static bool check_mount_on_host(const char *host, const char *name, struct json_object *m, struct findings *f)
+/* Checks one mount on one host. `test_name` is the test's name in the report. */
+static bool check_mount_on_host(const char *host, const char *test_name, struct json_object *mount_facts,
+                                struct findings *f)
 {
     bool fine;
 
-    if (!out_is_null(m, "error")) {
-        findings_add(f, FAILED, host, name, "check the storage and its network, then remount the file system",
-                     "%s", judge_get_text_or_dash(m, "error"));
+    if (!out_is_null(mount_facts, "error")) {
+        findings_add(f, FAILED, host, test_name,
+                     "check the storage and its network, then remount the file system", "%s",
+                     judge_get_text_or_dash(mount_facts, "error"));
         return false;
     }
-    fine = check_mount_options(host, name, m, f);
-    fine = check_mount_write_test(host, name, m, f) && fine;
-    fine = check_mount_free_space(host, name, m, f) && fine;
-    fine = check_vm_file_permissions(host, name, m, f) && fine;
-    return check_nfs_lease_time(host, name, m, f) && fine;
+    fine = check_mount_options(host, test_name, mount_facts, f);
+    fine = check_mount_write_test(host, test_name, mount_facts, f) && fine;
+    fine = check_mount_free_space(host, test_name, mount_facts, f) && fine;
+    fine = check_vm_file_permissions(host, test_name, mount_facts, f) && fine;
+    return check_nfs_lease_time(host, test_name, mount_facts, f) && fine;
 }
 
 /* ---- comparing the hosts ---- */
 
-/* `a` and `b` are the times of the nodes' stamp files on a volume, as two hosts see them. Returns true if
- * `b` has every file of `a` with a similar time, as it does if both hosts see the same storage. */
-static bool node_stamp_files_match(struct json_object *a, struct json_object *b)
+/* `stamp_times_a` and `stamp_times_b` are the times of the nodes' stamp files on a volume, as two hosts see
+ * them. Returns true if `stamp_times_b` has every file of `stamp_times_a` with a similar time, as it does if
+ * both hosts see the same storage. */
+static bool node_stamp_files_match(struct json_object *stamp_times_a, struct json_object *stamp_times_b)
 {
-    JSON_EACH(a, it)
+    JSON_EACH(stamp_times_a, it)
     {
         const char *node = json_object_iter_peek_name(&it);
 
-        if (out_get(b, node) == NULL || llabs(out_int(a, node) - out_int(b, node)) > STAMP_OLD_S) {
+        if (out_get(stamp_times_b, node) == NULL ||
+            llabs(out_int(stamp_times_a, node) - out_int(stamp_times_b, node)) > STAMP_OLD_S) {
             return false;
         }
     }
@@ -212,7 +220,7 @@ static bool node_stamp_files_match(struct json_object *a, struct json_object *b)
 
 /* Returns the host's report on the volume at `path`: on clusterd's mount of it, or else, for a host that
  * is not a node yet, on the volume's source. NULL if there is neither. */
-static struct json_object *volume_on_host(const struct inspected *host, const char *path)
+static struct json_object *find_host_report_on_volume(const struct inspected *host, const char *path)
 {
     return find_host_mount(host, path) != NULL ? find_host_mount(host, path)
                                                : find_volume_source_on_host(host, path);
@@ -225,7 +233,7 @@ static bool check_hosts_see_same_storage(const struct inspection *in, const char
     bool fine = true;
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *stamps = out_get(volume_on_host(&in->host[i], path), "stamps");
+        struct json_object *stamps = out_get(find_host_report_on_volume(&in->host[i], path), "stamps");
 
         if (stamps != NULL && first == NULL) {
             first = &in->host[i];
@@ -255,7 +263,8 @@ static bool check_mounted_on_all_hosts(const struct inspection *in, const char *
     for (unsigned i = 0; i < in->hosts && !path_is_exclusive_volume(in, path); i++) {
         const struct inspected *host = &in->host[i];
 
-        if (judge_get_host_topic_facts(host, "volumes") != NULL && volume_on_host(host, path) == NULL) {
+        if (judge_get_host_topic_facts(host, "volumes") != NULL &&
+            find_host_report_on_volume(host, path) == NULL) {
             findings_add(f, volume ? FAILED : WARNING, host->host, volume_name_from_path(path),
                          volume
                              ? cli_format("see why the host cannot use the volume: clusterctl volume show %s",
@@ -319,9 +328,9 @@ static void check_storage_path_on_all_hosts(const struct inspection *in, const c
 }
 
 /* Whether no earlier host has this mount, so that each path is checked only once. */
-static bool is_first_host_with_mount(const struct inspection *in, unsigned host, const char *path)
+static bool is_first_host_with_mount(const struct inspection *in, unsigned host_index, const char *path)
 {
-    for (unsigned i = 0; i < host; i++) {
+    for (unsigned i = 0; i < host_index; i++) {
         if (find_host_mount(&in->host[i], path) != NULL) {
             return false;
         }
@@ -329,9 +338,9 @@ static bool is_first_host_with_mount(const struct inspection *in, unsigned host,
     return true;
 }
 
-/* Checks either the mounted clusterd volumes (`volumes` is true) or the mounted shared file systems that
- * are not volumes (false). Returns how many it checked. */
-static unsigned check_shared_mounts(const struct inspection *in, bool volumes, struct findings *f)
+/* Checks either the mounted clusterd volumes (`clusterd_volumes` is true) or the mounted shared file systems
+ * that are not volumes (false). Returns how many it checked. */
+static unsigned check_shared_mounts(const struct inspection *in, bool clusterd_volumes, struct findings *f)
 {
     unsigned n = 0;
 
@@ -341,7 +350,8 @@ static unsigned check_shared_mounts(const struct inspection *in, bool volumes, s
         for (size_t k = 0; k < out_length(mounts); k++) {
             const char *path = judge_get_text_or_dash(json_object_array_get_idx(mounts, k), "path");
 
-            if ((volume_name_from_path(path) != path) == volumes && is_first_host_with_mount(in, i, path)) {
+            if ((volume_name_from_path(path) != path) == clusterd_volumes &&
+                is_first_host_with_mount(in, i, path)) {
                 check_storage_path_on_all_hosts(in, path, f);
                 n++;
             }
@@ -352,31 +362,31 @@ static unsigned check_shared_mounts(const struct inspection *in, bool volumes, s
 
 /* Checks a device or network volume. These have no mount, so the result comes from clusterd's own
  * monitoring. */
-static void check_device_or_network_volume(struct json_object *v, struct findings *f)
+static void check_device_or_network_volume(struct json_object *volume, struct findings *f)
 {
-    bool served = strcmp(judge_get_text_or_dash(v, "type"), "network") == 0,
-         online = strcmp(judge_get_text_or_dash(v, "state"), "online") == 0;
+    bool served = strcmp(judge_get_text_or_dash(volume, "type"), "network") == 0,
+         online = strcmp(judge_get_text_or_dash(volume, "state"), "online") == 0;
 
-    if (online && !out_is_null(v, "disk_locks_proven") && !out_bool(v, "disk_locks_proven")) {
-        findings_add(f, WARNING, NULL, judge_get_text_or_dash(v, "name"),
+    if (online && !out_is_null(volume, "disk_locks_proven") && !out_bool(volume, "disk_locks_proven")) {
+        findings_add(f, WARNING, NULL, judge_get_text_or_dash(volume, "name"),
                      "add a directory volume on NFS 4.1 or later, CephFS or GFS2: "
                      "clusterctl volume add NAME --source DIRECTORY",
                      "this volume's disks need lock files on a directory volume, but no directory volume has "
                      "passed the test of file locking between all nodes. A VM started with virsh could open "
                      "a disk that another node uses (C7)");
     } else if (online && served) {
-        findings_add(f, PASSED, NULL, judge_get_text_or_dash(v, "name"), NULL,
+        findings_add(f, PASSED, NULL, judge_get_text_or_dash(volume, "name"), NULL,
                      "all hosts can reach the storage server");
     } else if (online) {
-        findings_add(f, PASSED, NULL, judge_get_text_or_dash(v, "name"), NULL,
+        findings_add(f, PASSED, NULL, judge_get_text_or_dash(volume, "name"), NULL,
                      "the block devices (%s in total) are visible on all hosts",
-                     size_text((uint64_t)out_int(v, "size_bytes")).text);
+                     size_text((uint64_t)out_int(volume, "size_bytes")).text);
     } else {
-        findings_add(f, FAILED, NULL, judge_get_text_or_dash(v, "name"),
+        findings_add(f, FAILED, NULL, judge_get_text_or_dash(volume, "name"),
                      "connect the storage to all hosts; the nodes then bring the volume online automatically",
                      "some hosts cannot reach the volume's %s%s%s", served ? "server" : "block devices",
-                     out_is_null(v, "error") ? "" : ": ",
-                     out_is_null(v, "error") ? "" : judge_get_text_or_dash(v, "error"));
+                     out_is_null(volume, "error") ? "" : ": ",
+                     out_is_null(volume, "error") ? "" : judge_get_text_or_dash(volume, "error"));
     }
 }
 
@@ -444,14 +454,14 @@ static void check_fstab_nfs_entries(const struct inspected *host, struct finding
         const char *options = judge_get_text_or_dash(line, "options"),
                    *path = judge_get_text_or_dash(line, "path");
 
-        if (strncmp(judge_get_text_or_dash(line, "type"), "nfs", 3) != 0 || has_option(options, "noauto") ||
-            has_option(options, "x-systemd.automount")) {
+        if (strncmp(judge_get_text_or_dash(line, "type"), "nfs", 3) != 0 ||
+            has_mount_option(options, "noauto") || has_mount_option(options, "x-systemd.automount")) {
             continue;
         }
         /* A share with the option bg or nofail needs an explicit order, so that at shutdown it stays
          * mounted until the VMs are drained. The order at boot does not matter: if the server is down
          * then, clusterd mounts the share later. */
-        if ((has_option(options, "bg") || has_option(options, "nofail")) &&
+        if ((has_mount_option(options, "bg") || has_mount_option(options, "nofail")) &&
             strstr(options, "x-systemd.before=clusterd-drain.service") == NULL) {
             findings_add(
                 f, WARNING, host->host, path,

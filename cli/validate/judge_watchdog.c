@@ -7,13 +7,13 @@
 #include "output/output.h"
 
 /* Describes the host's first watchdog device, which is the first that the kernel registered. */
-static const char *describe_watchdog(const struct inspected *host, const void *x)
+static const char *describe_watchdog(const struct inspected *host, const void *unused)
 {
     static char text[2][200];
     static unsigned next;
     struct json_object *devices = out_get(judge_get_host_topic_facts(host, "watchdog"), "devices"), *d;
 
-    (void)x;
+    (void)unused;
     if (devices == NULL) {
         return NULL;
     }

@@ -9,11 +9,11 @@
 #define SUFFIX_SIZE 24 /* reserved for " and N more" */
 
 /* Whether the text already contains this item. */
-static bool has_item(const struct listing *l, const char *one)
+static bool has_item(const struct listing *l, const char *item)
 {
-    size_t n = strlen(one);
+    size_t n = strlen(item);
 
-    for (const char *at = l->text; (at = strstr(at, one)) != NULL; at += n) {
+    for (const char *at = l->text; (at = strstr(at, item)) != NULL; at += n) {
         if ((at == l->text || at[-1] == ' ') && (at[n] == '\0' || at[n] == ',')) {
             return true;
         }

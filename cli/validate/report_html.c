@@ -39,15 +39,15 @@ static bool write_document_as_xml(struct json_object *document, int fd)
 
 /* Runs the XML-to-HTML converter (page.c) to completion; it limits itself to one minute. Returns true on
  * success. */
-static bool run_html_generator(int in, int out)
+static bool run_html_generator(int stdin_fd, int stdout_fd)
 {
     char *const argv[] = {(char *)(uintptr_t)CLUSTERD_PAGE_PROGRAM, NULL};
     posix_spawn_file_actions_t a;
     pid_t pid = -1;
     int status = 0, rc = posix_spawn_file_actions_init(&a);
 
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, in, STDIN_FILENO);
-    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, out, STDOUT_FILENO);
+    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, stdin_fd, STDIN_FILENO);
+    rc = rc ? rc : posix_spawn_file_actions_adddup2(&a, stdout_fd, STDOUT_FILENO);
     rc = rc ? rc : posix_spawn(&pid, argv[0], &a, NULL, argv, environ);
     (void)posix_spawn_file_actions_destroy(&a);
     while (rc == 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {

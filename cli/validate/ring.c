@@ -10,41 +10,41 @@
 #define MTU_MAX           65536
 #define SAFE_MTU          1280 /* MTU assumed for a path that loses full-size packets */
 
-/* Returns an integer JSON member, clamped to the range 0 to `most`, because another host's reply might
+/* Returns an integer JSON member, clamped to the range 0 to `max`, because another host's reply might
  * contain any number. */
-static unsigned clamped_member(struct json_object *o, const char *key, int64_t most)
+static unsigned clamped_json_integer(struct json_object *o, const char *key, int64_t max)
 {
     int64_t value = out_int(o, key);
 
-    return (unsigned)MIN(MAX(value, 0), most);
+    return (unsigned)MIN(MAX(value, 0), max);
 }
 
-/* Updates the worst round trip, MTU and packet loss in `n` from one host's probes of `addresses`. Loss is
- * computed per host, because an average over 64 hosts would hide one bad cable. */
-static void add_host_link_measurements(const struct inspected *host, struct json_object *addresses,
-                                       struct totem_network *n)
+/* Updates the worst round trip, MTU and packet loss in `worst_values` from one host's probes of
+ * `link_addresses`. Loss is computed per host, because an average over 64 hosts would hide one bad cable. */
+static void add_host_link_measurements(const struct inspected *host, struct json_object *link_addresses,
+                                       struct totem_network *worst_values)
 {
     struct json_object *peers = out_get(host->probed, "peers");
     uint64_t sent = 0, lost = 0;
 
     for (size_t i = 0; i < out_length(peers); i++) {
         struct json_object *p = json_object_array_get_idx(peers, i);
-        unsigned pings = clamped_member(p, "sent", UINT16_MAX),
-                 replies = clamped_member(p, "received", pings);
-        unsigned round_trip = clamped_member(p, "median_us", ROUND_TRIP_MAX_US),
-                 mtu = clamped_member(p, "mtu", MTU_MAX);
+        unsigned pings = clamped_json_integer(p, "sent", UINT16_MAX),
+                 replies = clamped_json_integer(p, "received", pings);
+        unsigned round_trip = clamped_json_integer(p, "median_us", ROUND_TRIP_MAX_US),
+                 mtu = clamped_json_integer(p, "mtu", MTU_MAX);
 
-        if (replies == 0 || !out_has(addresses, judge_get_text_or_dash(p, "address"))) {
+        if (replies == 0 || !out_has(link_addresses, judge_get_text_or_dash(p, "address"))) {
             continue; /* not a corosync link, or no reply at all, which can be just a firewall */
         }
         sent += pings;
         lost += pings - replies;
         mtu = out_int(p, "full_received") > 0 ? mtu : MIN(mtu, SAFE_MTU);
-        n->mtu = n->mtu == 0 ? mtu : MIN(n->mtu, mtu);
-        n->round_trip_us = MAX(n->round_trip_us, round_trip);
+        worst_values->mtu = worst_values->mtu == 0 ? mtu : MIN(worst_values->mtu, mtu);
+        worst_values->round_trip_us = MAX(worst_values->round_trip_us, round_trip);
     }
     if (lost > 1) { /* a single lost ping is too little evidence */
-        n->loss_percent = MAX(n->loss_percent, (unsigned)(100 * lost / sent));
+        worst_values->loss_percent = MAX(worst_values->loss_percent, (unsigned)(100 * lost / sent));
     }
 }
 
@@ -59,7 +59,7 @@ struct totem_network ring_summarize_link_measurements(const struct inspection *i
     return n;
 }
 
-static unsigned corosync_round_trip_us(const struct inspection *in)
+static unsigned worst_round_trip_seen_by_corosync_us(const struct inspection *in)
 {
     unsigned slowest = 0;
 
@@ -69,7 +69,7 @@ static unsigned corosync_round_trip_us(const struct inspection *in)
         for (size_t k = 0; k < out_length(links); k++) {
             struct json_object *link = json_object_array_get_idx(links, k);
             unsigned us =
-                out_bool(link, "connected") ? clamped_member(link, "latency_us", ROUND_TRIP_MAX_US) : 0;
+                out_bool(link, "connected") ? clamped_json_integer(link, "latency_us", ROUND_TRIP_MAX_US) : 0;
 
             slowest = MAX(slowest, us);
         }
@@ -78,7 +78,7 @@ static unsigned corosync_round_trip_us(const struct inspection *in)
 }
 
 /* Returns the node list in the corosync.conf of the first host that belongs to a cluster, or NULL. */
-static struct json_object *configured_nodes(const struct inspection *in)
+static struct json_object *nodes_in_corosync_conf(const struct inspection *in)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         struct json_object *conf =
@@ -94,7 +94,7 @@ static struct json_object *configured_nodes(const struct inspection *in)
 void ring_init(struct ring *r, const struct inspection *in)
 {
     AUTO_JSON struct json_object *addresses = json_object_new_array();
-    struct json_object *nodes = configured_nodes(in);
+    struct json_object *nodes = nodes_in_corosync_conf(in);
     size_t links = 0;
 
     *r = (struct ring){.nodes = (unsigned)out_length(nodes)};
@@ -108,7 +108,7 @@ void ring_init(struct ring *r, const struct inspection *in)
     }
     r->network = ring_summarize_link_measurements(in, addresses);
     if (r->network.round_trip_us == 0) {
-        r->network.round_trip_us = corosync_round_trip_us(in);
+        r->network.round_trip_us = worst_round_trip_seen_by_corosync_us(in);
     }
     r->proposed = totem_derive_settings(r->nodes, (unsigned)links, &r->network);
     (void)snprintf(r->remedy, sizeof r->remedy,

@@ -25,20 +25,21 @@
 
 /* ---- rows ---- */
 
-static struct time_row *add_timeout_row(struct times *t, int64_t ms, const char *set, const char *name, ...)
-    __attribute__((format(printf, 4, 5)));
-static struct time_row *add_timeout_row(struct times *t, int64_t ms, const char *set, const char *name, ...)
+static struct time_row *add_timeout_row(struct times *t, int64_t ms, const char *where_set,
+                                        const char *name_format, ...) __attribute__((format(printf, 4, 5)));
+static struct time_row *add_timeout_row(struct times *t, int64_t ms, const char *where_set,
+                                        const char *name_format, ...)
 {
     struct time_row *r = &t->row[t->n < TIMES_MAX ? t->n++ : TIMES_MAX - 1];
     va_list ap;
 
     *r = (struct time_row){.verdict = PASSED};
-    va_start(ap, name);
-    (void)vsnprintf(r->name, sizeof r->name, name, ap);
+    va_start(ap, name_format);
+    (void)vsnprintf(r->name, sizeof r->name, name_format, ap);
     va_end(ap);
     memcpy(r->title, r->name, sizeof r->name);
     (void)snprintf(r->value, sizeof r->value, "%s", duration_text(ms).text);
-    (void)snprintf(r->set, sizeof r->set, "%s", set);
+    (void)snprintf(r->set, sizeof r->set, "%s", where_set);
     return r;
 }
 
@@ -57,29 +58,30 @@ static struct time_row *set_row_title(struct time_row *r, const char *title, ...
 }
 
 /* Records the bound that a row's timeout must satisfy, and the reason `why`. If the timeout does not
- * satisfy it (`holds` is false), the row becomes a warning with `remedy`. */
-static void record_timeout_bound(struct time_row *r, bool holds, const char *remedy, const char *why,
-                                 const char *bound, ...) __attribute__((format(printf, 5, 6)));
-static void record_timeout_bound(struct time_row *r, bool holds, const char *remedy, const char *why,
-                                 const char *bound, ...)
+ * satisfy it (`bound_is_met` is false), the row becomes a warning with `remedy`. */
+static void record_timeout_bound(struct time_row *r, bool bound_is_met, const char *remedy, const char *why,
+                                 const char *bound_format, ...) __attribute__((format(printf, 5, 6)));
+static void record_timeout_bound(struct time_row *r, bool bound_is_met, const char *remedy, const char *why,
+                                 const char *bound_format, ...)
 {
     va_list ap;
 
-    va_start(ap, bound);
-    (void)vsnprintf(r->bound, sizeof r->bound, bound, ap);
+    va_start(ap, bound_format);
+    (void)vsnprintf(r->bound, sizeof r->bound, bound_format, ap);
     va_end(ap);
     (void)snprintf(r->why, sizeof r->why, "%s", why);
-    if (!holds) {
+    if (!bound_is_met) {
         r->verdict = WARNING;
         (void)snprintf(r->remedy, sizeof r->remedy, "%s", remedy);
     }
 }
 
 /* Adds a row for a bound that clusterd also enforces when an option is set (core/timing.h). */
-static void add_enforced_timeout_row(struct times *t, const char *set, const struct timing_constraint *o)
+static void add_enforced_timeout_row(struct times *t, const char *where_set,
+                                     const struct timing_constraint *constraint)
 {
-    record_timeout_bound(add_timeout_row(t, o->ms, set, "%s", o->name), o->holds, o->remedy, o->why, "%s",
-                         o->bound);
+    record_timeout_bound(add_timeout_row(t, constraint->ms, where_set, "%s", constraint->name),
+                         constraint->holds, constraint->remedy, constraint->why, "%s", constraint->bound);
 }
 
 /* ---- reading the values ---- */
@@ -175,40 +177,42 @@ static void check_link_timeout(const struct inspection *in, struct times *t)
 
 /* Checks that the token timeout is long enough for the node count and the measured network, because the
  * token passes through every node. */
-static void check_token_timeout_fits_network(const struct inspection *in, const struct ring *r,
+static void check_token_timeout_fits_network(const struct inspection *in, const struct ring *corosync_advice,
                                              struct times *t)
 {
     int64_t token = max_timeout_across_hosts(in, "token_ms", 0);
 
-    if (token != 0 && r->nodes > 1) {
+    if (token != 0 && corosync_advice->nodes > 1) {
         record_timeout_bound(
-            add_timeout_row(t, token, COROSYNC, "token for this network"), token >= r->proposed.least_ms,
-            r->remedy, "if the token timeout is too short, corosync drops healthy nodes, and they are fenced",
+            add_timeout_row(t, token, COROSYNC, "token for this network"),
+            token >= corosync_advice->proposed.least_ms, corosync_advice->remedy,
+            "if the token timeout is too short, corosync drops healthy nodes, and they are fenced",
             "at least %s (%u nodes, round trip %.2f ms, packet loss %u %%)",
-            duration_text(r->proposed.least_ms).text, r->nodes, r->network.round_trip_us / 1e3,
-            r->network.loss_percent);
+            duration_text(corosync_advice->proposed.least_ms).text, corosync_advice->nodes,
+            corosync_advice->network.round_trip_us / 1e3, corosync_advice->network.loss_percent);
     }
 }
 
 /* Checks that a large cluster has corosync's send_join set. Unlike the token timeout, that setting is not
  * adjusted automatically when nodes are added. */
-static void check_send_join_setting(const struct inspection *in, const struct ring *r, struct times *t)
+static void check_send_join_setting(const struct inspection *in, const struct ring *corosync_advice,
+                                    struct times *t)
 {
     int64_t send_join = max_timeout_across_hosts(in, "send_join_ms", 0);
     char remedy[200];
 
-    if (r->proposed.send_join == 0 || max_timeout_across_hosts(in, "join_ms", 0) == 0) {
+    if (corosync_advice->proposed.send_join == 0 || max_timeout_across_hosts(in, "join_ms", 0) == 0) {
         return; /* send_join is not needed, or the nodes are too old to report join_ms */
     }
     (void)snprintf(remedy, sizeof remedy,
                    "on all hosts, set join: %u and send_join: %u in the totem section of corosync.conf, then "
                    "run: corosync-cfgtool -R",
-                   r->proposed.join, r->proposed.send_join);
+                   corosync_advice->proposed.join, corosync_advice->proposed.send_join);
     record_timeout_bound(
         add_timeout_row(t, send_join, COROSYNC, "send_join"), send_join > 0, remedy,
         "if all nodes of a large cluster send their join messages simultaneously, some are lost and the "
         "membership forms slowly",
-        "more than 0 with %u nodes", r->nodes);
+        "more than 0 with %u nodes", corosync_advice->nodes);
 }
 
 static void check_election_timeout(const struct inspection *in, struct times *t)
@@ -229,13 +233,13 @@ static void check_election_timeout(const struct inspection *in, struct times *t)
 
 /* ---- loss of quorum ---- */
 
-static void check_no_quorum_timeout(const struct inspection *in, struct times *t, int64_t ring)
+static void check_no_quorum_timeout(const struct inspection *in, struct times *t, int64_t detection_ms)
 {
     int64_t all = timing_get_option_value(in->options, "no_quorum_timeout_ms");
     struct timing_constraint o;
 
-    if (all != 0 && ring != 0) {
-        timing_check_no_quorum_timeout(&o, all, ring);
+    if (all != 0 && detection_ms != 0) {
+        timing_check_no_quorum_timeout(&o, all, detection_ms);
         add_enforced_timeout_row(t, "cluster option", &o);
     }
 }
@@ -361,7 +365,7 @@ int64_t timing_estimate_fencing_ms(struct json_object *fence)
 }
 
 /* Checks that each fence device can power a host off well within fence_timeout_ms. */
-static void check_fence_times(const struct inspection *in, struct times *t)
+static void check_fence_devices_fit_timeout(const struct inspection *in, struct times *t)
 {
     int64_t all = timing_get_option_value(in->options, "fence_timeout_ms");
     char remedy[120];
@@ -435,7 +439,7 @@ void timing_collect_timeouts(const struct inspection *in, struct times *t)
     check_stop_timeouts(in, t);
     check_restart_grace(in, t);
     check_watchdogs(in, t);
-    check_fence_times(in, t);
+    check_fence_devices_fit_timeout(in, t);
     for (unsigned i = 0; i < in->hosts; i++) {
         check_nfs_leases(out_get(judge_get_host_topic_facts(&in->host[i], "volumes"), "mounts"), t);
     }

@@ -89,15 +89,16 @@ static void derive_mtu_and_window_sizes(struct totem *t, const struct totem_netw
     }
 }
 
-struct totem totem_derive_settings(unsigned nodes, unsigned links, const struct totem_network *network)
+struct totem totem_derive_settings(unsigned node_count, unsigned link_count,
+                                   const struct totem_network *network)
 {
     struct totem t = {.knet_ping_interval = PING_MS, .knet_ping_timeout = link_timeout_ms(network)};
 
-    if (links < 2) { /* no other link to change to, so wait longer before declaring it down */
+    if (link_count < 2) { /* no other link to change to, so wait longer before declaring it down */
         t.knet_ping_timeout = MAX(ONLY_LINK_MS, 2 * t.knet_ping_timeout);
     }
-    derive_token_timeouts(&t, nodes, network);
-    derive_join_timeouts(&t, nodes, network);
+    derive_token_timeouts(&t, node_count, network);
+    derive_join_timeouts(&t, node_count, network);
     derive_mtu_and_window_sizes(&t, network);
     return t;
 }
@@ -112,7 +113,7 @@ static void write_setting_if_nonzero(struct buf *out, const char *key, unsigned 
     }
 }
 
-void totem_write_settings(const struct totem *t, unsigned links, struct buf *out)
+void totem_write_settings(const struct totem *t, unsigned link_count, struct buf *out)
 {
     char section[160];
 
@@ -125,7 +126,7 @@ void totem_write_settings(const struct totem *t, unsigned links, struct buf *out
     write_setting_if_nonzero(out, "netmtu", t->netmtu);
     write_setting_if_nonzero(out, "window_size", t->window_size);
     write_setting_if_nonzero(out, "max_messages", t->max_messages);
-    for (unsigned i = 0; i < links; i++) {
+    for (unsigned i = 0; i < link_count; i++) {
         (void)snprintf(section, sizeof section,
                        "  interface {\n    linknumber: %u\n    knet_ping_interval: %u\n"
                        "    knet_ping_timeout: %u\n    knet_pong_count: 1\n  }\n",

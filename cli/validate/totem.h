@@ -31,9 +31,10 @@ struct totem {
     unsigned least_ms, most_ms;
 };
 
-struct totem totem_derive_settings(unsigned nodes, unsigned links, const struct totem_network *network);
+struct totem totem_derive_settings(unsigned node_count, unsigned link_count,
+                                   const struct totem_network *network);
 
 /* Appends the settings as lines of corosync.conf's totem section. */
-void totem_write_settings(const struct totem *t, unsigned links, struct buf *out);
+void totem_write_settings(const struct totem *t, unsigned link_count, struct buf *out);
 
 #endif

@@ -15,7 +15,7 @@
 #define PROBE_MS   40000
 
 /* Announces a slow step, but only on a terminal, so that a scheduled run prints only the result. */
-static void note_progress(const struct cli *c, const char *what)
+static void print_progress_if_on_terminal(const struct cli *c, const char *what)
 {
     if (isatty(STDERR_FILENO)) {
         cli_note(c, "%s", what);
@@ -34,7 +34,7 @@ static bool host_is_cluster_node(const struct inspection *in, const char *host)
 
 /* Discards the local cluster's status unless at least one of the hosts to validate is a node of that
  * cluster. */
-static void drop_unrelated_status(struct inspection *in)
+static void drop_status_if_no_host_is_a_node(struct inspection *in)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         if (host_is_cluster_node(in, in->host[i].host)) {
@@ -47,10 +47,10 @@ static void drop_unrelated_status(struct inspection *in)
 
 /* Selects the hosts to validate: the named hosts; if there are none, the cluster's nodes, except those
  * powered off to save energy; without a cluster, this host. */
-static void choose_hosts(struct validation *v, char *const *host, unsigned hosts)
+static void choose_hosts_to_validate(struct validation *v, char *const *host_names, unsigned host_count)
 {
     struct json_object *nodes = out_get(v->in.status, "nodes");
-    unsigned n = hosts > 0 ? hosts : out_length(nodes) > 0 ? (unsigned)out_length(nodes) : 1;
+    unsigned n = host_count > 0 ? host_count : out_length(nodes) > 0 ? (unsigned)out_length(nodes) : 1;
 
     (void)gethostname(v->here, sizeof v->here - 1);
     v->in.host = calloc(n, sizeof *v->in.host);
@@ -59,8 +59,9 @@ static void choose_hosts(struct validation *v, char *const *host, unsigned hosts
     }
     v->in.hosts = 0;
     for (unsigned i = 0; i < n; i++) {
-        const char *name = hosts > 0 ? host[i] : nodes != NULL ? node_name(nodes, i) : v->here;
-        bool skip = hosts == 0 && nodes != NULL && judge_node_is_asleep(json_object_array_get_idx(nodes, i));
+        const char *name = host_count > 0 ? host_names[i] : nodes != NULL ? node_name(nodes, i) : v->here;
+        bool skip =
+            host_count == 0 && nodes != NULL && judge_node_is_asleep(json_object_array_get_idx(nodes, i));
 
         for (unsigned k = 0; k < v->in.hosts; k++) {
             skip |= strcmp(v->in.host[k].host, name) == 0;
@@ -69,7 +70,7 @@ static void choose_hosts(struct validation *v, char *const *host, unsigned hosts
             v->in.host[v->in.hosts++].host = name;
         }
     }
-    drop_unrelated_status(&v->in);
+    drop_status_if_no_host_is_a_node(&v->in);
 }
 
 /* ---- inspecting the hosts ---- */
@@ -85,21 +86,22 @@ static enum ask_way transport_for_host(const struct inspection *in, const char *
                                                       : ASK_SSH;
 }
 
-/* Returns one query per host, owned by the caller. With `answered`, skips the hosts that did not reply to
- * `inspect`. */
-static struct asked *allocate_host_queries(const struct inspection *in, unsigned *n, bool answered)
+/* Returns one query per host, owned by the caller. With `only_inspected_hosts`, skips the hosts that did not
+ * reply to `inspect`. */
+static struct asked *allocate_host_queries(const struct inspection *in, unsigned *count_out,
+                                           bool only_inspected_hosts)
 {
     struct asked *asked = calloc(in->hosts, sizeof *asked);
 
     if (asked == NULL) {
         abort();
     }
-    *n = 0;
+    *count_out = 0;
     for (unsigned i = 0; i < in->hosts; i++) {
         const char *host = in->host[i].host;
 
-        if (!answered || in->host[i].facts != NULL) {
-            asked[(*n)++] = (struct asked){.host = host, .way = transport_for_host(in, host)};
+        if (!only_inspected_hosts || in->host[i].facts != NULL) {
+            asked[(*count_out)++] = (struct asked){.host = host, .way = transport_for_host(in, host)};
         }
     }
     return asked;
@@ -162,16 +164,16 @@ static struct json_object *build_volume_sources_request(struct json_object *volu
     return request;
 }
 
-static void inspect_hosts(struct cli *c, struct validation *v, char *const *host, unsigned hosts,
-                          const char *joining)
+static void inspect_hosts(struct cli *c, struct validation *v, char *const *host_names, unsigned host_count,
+                          const char *joining_host)
 {
     AUTO_JSON struct json_object *request = json_object_new_object(), *for_new_host = NULL;
     struct asked *asked;
     unsigned n;
 
-    *v = (struct validation){.in = {.status = cluster_fetch_status(c), .joining = joining}};
+    *v = (struct validation){.in = {.status = cluster_fetch_status(c), .joining = joining_host}};
     findings_init(&v->findings);
-    choose_hosts(v, host, hosts);
+    choose_hosts_to_validate(v, host_names, host_count);
     v->in.volumes = json_object_get(out_get(v->in.status, "volumes"));
     v->in.networks = json_object_get(out_get(v->in.status, "networks"));
     for_new_host = build_volume_sources_request(v->in.volumes);
@@ -179,7 +181,7 @@ static void inspect_hosts(struct cli *c, struct validation *v, char *const *host
     for (unsigned i = 0; i < n; i++) {
         asked[i].request = asked[i].way == ASK_SSH ? for_new_host : request;
     }
-    note_progress(c, "inspecting the hosts…");
+    print_progress_if_on_terminal(c, "inspecting the hosts…");
     ask_hosts_in_parallel("inspect", asked, n, INSPECT_MS);
     for (unsigned i = 0; i < n; i++) {
         v->in.host[i].facts = remove_nulls_recursively(asked[i].result);
@@ -188,14 +190,15 @@ static void inspect_hosts(struct cli *c, struct validation *v, char *const *host
     free(asked);
 }
 
-void validate_inspect_hosts(struct cli *c, struct validation *v, char *const *host, unsigned hosts)
+void validate_inspect_hosts(struct cli *c, struct validation *v, char *const *host_names, unsigned host_count)
 {
-    inspect_hosts(c, v, host, hosts, NULL);
+    inspect_hosts(c, v, host_names, host_count, NULL);
 }
 
-void validate_inspect_hosts_for_join(struct cli *c, struct validation *v, char *const host[2])
+void validate_inspect_hosts_for_join(struct cli *c, struct validation *v,
+                                     char *const local_and_joining_host[2])
 {
-    inspect_hosts(c, v, host, 2, host[1]);
+    inspect_hosts(c, v, local_and_joining_host, 2, local_and_joining_host[1]);
 }
 
 void validate_retry_inspection_over_ssh(struct validation *v)
@@ -231,7 +234,7 @@ static void probe_hosts(struct cli *c, struct inspection *in)
         }
     }
     if (n > 1) {
-        note_progress(c, "testing the connections between the hosts…");
+        print_progress_if_on_terminal(c, "testing the connections between the hosts…");
         ask_hosts_in_parallel("probe", asked, n, PROBE_MS);
     }
     next = 0;
@@ -256,7 +259,7 @@ void validate_probe_hosts_and_cluster(struct cli *c, struct validation *v)
 void validate_collect_cluster_data(struct cli *c, struct validation *v)
 {
     if (v->in.status != NULL) {
-        note_progress(c, "testing the fence devices and checking where each VM can run…");
+        print_progress_if_on_terminal(c, "testing the fence devices and checking where each VM can run…");
         cluster_collect_validation_data(c, &v->in);
     }
 }

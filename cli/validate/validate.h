@@ -21,9 +21,11 @@ struct validation {
 /* Collects the facts of the named hosts, which may include this one. The names are borrowed until
  * validate_fini(). Without names, inspects the nodes of this host's cluster, or only this host if it is
  * not in a cluster. */
-void validate_inspect_hosts(struct cli *c, struct validation *v, char *const *host, unsigned hosts);
+void validate_inspect_hosts(struct cli *c, struct validation *v, char *const *host_names,
+                            unsigned host_count);
 /* Like validate_inspect_hosts(). host[0] is this node, and host[1] is the host that will join its cluster. */
-void validate_inspect_hosts_for_join(struct cli *c, struct validation *v, char *const host[2]);
+void validate_inspect_hosts_for_join(struct cli *c, struct validation *v,
+                                     char *const local_and_joining_host[2]);
 /* Retries over SSH the inspection of each node that did not reply through clusterd. `cluster setup` needs
  * this, because clusterd may not be running there yet. */
 void validate_retry_inspection_over_ssh(struct validation *v);

@@ -3,13 +3,13 @@
 #include "common/json.h"
 #include "output/output.h"
 
-/* Escapes line breaks and backslashes, and also double quotes if `quoted`. */
-static void write_escaped_text(FILE *out, const char *text, bool quoted)
+/* Escapes line breaks and backslashes, and also double quotes if `escape_quotes`. */
+static void write_escaped_text(FILE *out, const char *text, bool escape_quotes)
 {
     for (const char *p = text; *p != '\0'; p++) {
         if (*p == '\n') {
             (void)fputs("\\n", out);
-        } else if (*p == '\\' || (quoted && *p == '"')) {
+        } else if (*p == '\\' || (escape_quotes && *p == '"')) {
             (void)fprintf(out, "\\%c", *p);
         } else {
             (void)fputc(*p, out);

@@ -8,7 +8,7 @@
 #include "common/units.h"
 #include "output/output.h"
 
-static void print_host_update_table(struct json_object *plan, struct json_object *by_host)
+static void print_host_update_table(struct json_object *plan, struct json_object *packages_by_host)
 {
     static const char *const titles[] = {"ORDER", "NODE", "PACKAGES", "MIGRATIONS", "DURATION", ""};
     struct json_object *hosts = out_get(plan, "hosts");
@@ -19,7 +19,7 @@ static void print_host_update_table(struct json_object *plan, struct json_object
     }
     for (size_t i = 0; i < out_length(hosts); i++) {
         struct json_object *o = json_object_array_get_idx(hosts, i);
-        struct json_object *found = out_get(by_host, out_text(o, "node"));
+        struct json_object *found = out_get(packages_by_host, out_text(o, "node"));
 
         table_cell(t, "%zu", i + 1);
         table_cell(t, "%s", out_text(o, "node"));
@@ -39,12 +39,12 @@ static void print_host_update_table(struct json_object *plan, struct json_object
 }
 
 /* Prints one row per package change, with the hosts that get it. */
-static void print_package_changes(struct json_object *by_host)
+static void print_package_changes(struct json_object *packages_by_host)
 {
     AUTO_JSON struct json_object *changes = json_object_new_object();
     struct table *t;
 
-    JSON_EACH(by_host, it)
+    JSON_EACH(packages_by_host, it)
     {
         struct json_object *list = out_get(json_object_iter_peek_value(&it), "packages");
 
@@ -72,7 +72,8 @@ static void print_package_changes(struct json_object *by_host)
 
         table_cell(t, "%s", json_object_iter_peek_name(&it));
         table_cell(t, "%s",
-                   out_length(nodes) == (size_t)json_object_object_length(by_host) && out_length(nodes) > 1
+                   out_length(nodes) == (size_t)json_object_object_length(packages_by_host) &&
+                           out_length(nodes) > 1
                        ? "all"
                        : out_join(nodes));
     }
@@ -129,11 +130,11 @@ static void print_journal_replay_result(struct json_object *replay)
     }
 }
 
-static void print_update_plan_notes(struct json_object *by_host)
+static void print_update_plan_notes(struct json_object *packages_by_host)
 {
     int64_t dry_run_ms = 0, newer = 0;
 
-    JSON_EACH(by_host, it)
+    JSON_EACH(packages_by_host, it)
     {
         struct json_object *found = json_object_iter_peek_value(&it);
 
@@ -154,21 +155,21 @@ static void print_update_plan_notes(struct json_object *by_host)
     }
 }
 
-void update_print_plan(struct json_object *plan, struct json_object *by_host)
+void update_print_plan(struct json_object *plan, struct json_object *packages_by_host)
 {
     struct json_object *hosts = out_get(plan, "hosts"), *risks = out_get(plan, "risks");
 
     if (out_length(hosts) == 0) {
         printf("nothing to install, and no reboot is needed\n");
-        print_update_plan_notes(by_host);
+        print_update_plan_notes(packages_by_host);
         return;
     }
-    print_host_update_table(plan, by_host);
-    print_package_changes(by_host);
+    print_host_update_table(plan, packages_by_host);
+    print_package_changes(packages_by_host);
     if (out_length(out_get(plan, "moves")) > 0) {
         print_planned_vm_moves(out_get(plan, "moves"));
     }
-    print_update_plan_notes(by_host);
+    print_update_plan_notes(packages_by_host);
     printf("\nestimated duration %s%s; %" PRId64 " migrations\n",
            duration_text(out_int(plan, "duration_ms")).text,
            out_bool(json_object_array_get_idx(hosts, 0), "guess") ? " (no update has been timed yet)" : "",

@@ -21,7 +21,7 @@ struct finding {
     int64_t kept_bytes; /* allocated size of `kept_file`; -1 if no file is reused */
 };
 
-static bool has_snapshots(const char *path)
+static bool image_has_internal_snapshots(const char *path)
 {
     AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     char header[64];
@@ -44,7 +44,7 @@ static void predict_file_copy_method(struct json_object *file, struct finding *o
     }
     (void)snprintf(volume, sizeof volume, VOLUME_DIR "/%s", out_text(file, "to"));
     if (!origin_find_kept_file(path, volume, &kept)) {
-        if (has_snapshots(path)) {
+        if (image_has_internal_snapshots(path)) {
             (void)snprintf(out->method, sizeof out->method,
                            "exact copy of the file, because '%.1000s' has internal snapshots", path);
         }

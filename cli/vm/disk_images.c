@@ -17,9 +17,9 @@
 #define PROGRESS_MS 5000
 #define KNOWN_MAX   4000 /* max. bytes of a `vm add` request's "images"; must fit in an event */
 
-static void rewrite_to_volume_paths(struct domain *d, struct json_object *all)
+static void rewrite_disk_paths_to_volumes(struct domain *d, struct json_object *volumes)
 {
-    unsigned n = (unsigned)out_length(all);
+    unsigned n = (unsigned)out_length(volumes);
     struct domain_volume *volume = calloc((size_t)n + 1, sizeof *volume);
     struct buf said = {.len = 0};
 
@@ -27,24 +27,24 @@ static void rewrite_to_volume_paths(struct domain *d, struct json_object *all)
         abort();
     }
     for (unsigned i = 0; i < n; i++) {
-        struct json_object *v = json_object_array_get_idx(all, i);
+        struct json_object *v = json_object_array_get_idx(volumes, i);
         const char *type = out_text(v, "type");
 
         volume[i] = (struct domain_volume){out_text(v, "name"), out_text(v, "source"),
                                            strcmp(type, "device") == 0 || strcmp(type, "network") == 0};
     }
-    adapt_disk_paths_to_volumes(d, VOLUME_DIR, volume, n, &said);
+    adapt_map_disk_paths_to_volumes(d, VOLUME_DIR, volume, n, &said);
     buf_fini(&said);
     free(volume);
 }
 
-int images_use_volume_paths(struct cli *c, struct domain *d)
+int images_rewrite_paths_to_volumes(struct cli *c, struct domain *d)
 {
     AUTO_JSON struct json_object *result = NULL;
     int rc = query_get(c, "volume list", NULL, &result, "list the volumes");
 
     if (rc == 0) {
-        rewrite_to_volume_paths(d, out_get(result, "volumes"));
+        rewrite_disk_paths_to_volumes(d, out_get(result, "volumes"));
     }
     return rc;
 }
@@ -55,40 +55,42 @@ static void add_reason(struct json_object *reasons, const char *text)
 }
 
 /* Whether one of the warnings in `reasons` already contains both paths. */
-static bool is_already_reported(struct json_object *reasons, const char *a, const char *b)
+static bool some_reason_names_both_paths(struct json_object *reasons, const char *path,
+                                         const char *other_path)
 {
     for (size_t i = 0; i < out_length(reasons); i++) {
         const char *text = text_at(reasons, i);
 
-        if (strstr(text, a) != NULL && strstr(text, b) != NULL) {
+        if (strstr(text, path) != NULL && strstr(text, other_path) != NULL) {
             return true;
         }
     }
     return false;
 }
 
-static void report_changed_disk_source(const struct domain_disk *is, const struct domain_disk *was,
-                                       struct json_object *reasons)
+static void report_changed_disk_source(const struct domain_disk *new_disk,
+                                       const struct domain_disk *last_used_disk, struct json_object *reasons)
 {
     struct stat a, b;
-    bool both = stat(is->source, &a) == 0 && stat(was->source, &b) == 0;
+    bool both = stat(new_disk->source, &a) == 0 && stat(last_used_disk->source, &b) == 0;
     const char *age = "may be older than";
     char text[1200];
 
-    if (strcmp(is->source, was->source) == 0 || (both && a.st_dev == b.st_dev && a.st_ino == b.st_ino) ||
-        is_already_reported(reasons, is->source, was->source)) {
+    if (strcmp(new_disk->source, last_used_disk->source) == 0 ||
+        (both && a.st_dev == b.st_dev && a.st_ino == b.st_ino) ||
+        some_reason_names_both_paths(reasons, new_disk->source, last_used_disk->source)) {
         return;
     }
     if (both && S_ISREG(a.st_mode) && S_ISREG(b.st_mode) && a.st_mtime != b.st_mtime) {
         age = a.st_mtime < b.st_mtime ? "is older than" : "was modified later, but may have older data than";
     }
     (void)snprintf(text, sizeof text,
-                   "image '%.500s' of disk %.32s %s '%.500s', the image that the VM last used", is->source,
-                   is->target, age, was->source);
+                   "image '%.500s' of disk %.32s %s '%.500s', the image that the VM last used",
+                   new_disk->source, new_disk->target, age, last_used_disk->source);
     add_reason(reasons, text);
 }
 
-static void report_changed_disk_sources(const struct domain *is, const char *last_xml,
+static void report_changed_disk_sources(const struct domain *new_domain, const char *last_xml,
                                         struct json_object *reasons)
 {
     struct domain was;
@@ -96,8 +98,8 @@ static void report_changed_disk_sources(const struct domain *is, const char *las
     if (last_xml == NULL || domain_load(last_xml, strlen(last_xml), "the definition", &was, NULL) != 0) {
         return;
     }
-    for (size_t i = 0; i < is->n_disks; i++) {
-        const struct domain_disk *disk = &is->disks[i], *before = domain_disk(&was, disk->target);
+    for (size_t i = 0; i < new_domain->n_disks; i++) {
+        const struct domain_disk *disk = &new_domain->disks[i], *before = domain_disk(&was, disk->target);
 
         if (disk->below == 0 && disk->writable && disk->source[0] != '\0' && before != NULL &&
             before->writable && before->source[0] != '\0') {
@@ -107,7 +109,8 @@ static void report_changed_disk_sources(const struct domain *is, const char *las
     domain_fini(&was);
 }
 
-static void parse_image_check_output(char *output, struct json_object *args, struct json_object *reasons)
+static void parse_image_check_output(char *output, struct json_object *add_request,
+                                     struct json_object *reasons)
 {
     char known[KNOWN_MAX] = "", *rest = NULL;
     size_t len = 0;
@@ -120,14 +123,14 @@ static void parse_image_check_output(char *output, struct json_object *args, str
         }
     }
     if (len > 0) {
-        put_text(args, "images", known);
+        put_text(add_request, "images", known);
     }
 }
 
-struct json_object *images_collect_staleness_warnings(struct cli *c, struct json_object *args)
+struct json_object *images_collect_staleness_warnings(struct cli *c, struct json_object *add_request)
 {
     struct json_object *reasons = json_object_new_array(), *last = NULL;
-    const char *xml = get_text(args, "xml");
+    const char *xml = get_text(add_request, "xml");
     struct err err = ERR_INIT;
     struct domain d;
     char *output;
@@ -137,10 +140,10 @@ struct json_object *images_collect_staleness_warnings(struct cli *c, struct json
     }
     /* An older daemon rejects this request. It has recorded no images, so the check is skipped. */
     if (client_call(c, "vm images", client_args("uuid", d.uuid, NULL), &last, &err) == 0 &&
-        images_use_volume_paths(c, &d) == 0 && domain_renew(&d) == 0) {
+        images_rewrite_paths_to_volumes(c, &d) == 0 && domain_renew(&d) == 0) {
         output = libvirt_check_images(c, "add", d.xml, get_text(last, "images"), out_bool(last, "sealed"));
         if (output != NULL) {
-            parse_image_check_output(output, args, reasons);
+            parse_image_check_output(output, add_request, reasons);
         }
         free(output);
         report_changed_disk_sources(&d, get_text(last, "xml"), reasons);
@@ -166,14 +169,14 @@ static struct json_object *build_vm_images_request(const struct screening *s, co
     return args;
 }
 
-/* Appends the VM's disks to the list, with `number` to identify the VM. Returns false if the VM needs its
+/* Appends the VM's disks to the list, with `vm_index` to identify the VM. Returns false if the VM needs its
  * own check, for example because it has run in this cluster before. */
-static bool append_vm_disks_for_bulk_check(struct cli *c, struct screening *s, struct json_object *args,
-                                           size_t number, struct buf *list)
+static bool append_vm_disks_for_bulk_check(struct cli *c, struct screening *s,
+                                           struct json_object *add_request, size_t vm_index, struct buf *list)
 {
     AUTO_JSON struct json_object *last = NULL;
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
-    const char *xml = get_text(args, "xml");
+    const char *xml = get_text(add_request, "xml");
     struct err err = ERR_INIT;
 
     if (domain_load(xml, strlen(xml), "the definition", &d, NULL) != 0 ||
@@ -181,12 +184,12 @@ static bool append_vm_disks_for_bulk_check(struct cli *c, struct screening *s, s
         !out_is_null(last, "xml")) {
         return false;
     }
-    rewrite_to_volume_paths(&d, s->volumes);
+    rewrite_disk_paths_to_volumes(&d, s->volumes);
     if (domain_renew(&d) != 0) {
         return false;
     }
     s->others = s->others != NULL ? s->others : json_object_get(out_get(last, "images"));
-    image_list_add_path(list, IMAGE_VM, cli_format("%zu", number).text);
+    image_list_add_path(list, IMAGE_VM, cli_format("%zu", vm_index).text);
     for (size_t i = 0; i < d.n_disks; i++) {
         if (d.disks[i].below == 0 && d.disks[i].writable && d.disks[i].source[0] == '/') {
             image_list_add_path(list, IMAGE_DISK, d.disks[i].source);
@@ -195,13 +198,13 @@ static bool append_vm_disks_for_bulk_check(struct cli *c, struct screening *s, s
     return true;
 }
 
-void images_bulk_check_for_staleness(struct cli *c, struct json_object *adds, bool *harmless)
+void images_bulk_check_for_staleness(struct cli *c, struct json_object *add_requests, bool *has_no_warnings)
 {
     AUTO_JSON struct json_object *volumes = NULL;
     CLEANUP(buf_fini) struct buf list = BUF_INIT;
     struct screening s = {.others = NULL};
     struct err err = ERR_INIT;
-    size_t n = out_length(adds);
+    size_t n = out_length(add_requests);
     int64_t said_ms = client_now_ms();
     char *output = NULL;
 
@@ -209,7 +212,8 @@ void images_bulk_check_for_staleness(struct cli *c, struct json_object *adds, bo
         s.volumes = out_get(volumes, "volumes");
     }
     for (size_t i = 0; i < n && s.volumes != NULL; i++) {
-        harmless[i] = append_vm_disks_for_bulk_check(c, &s, json_object_array_get_idx(adds, i), i, &list);
+        has_no_warnings[i] =
+            append_vm_disks_for_bulk_check(c, &s, json_object_array_get_idx(add_requests, i), i, &list);
         if (client_now_ms() >= said_ms + PROGRESS_MS) {
             cli_note(c, "checking the disks of new VMs: %zu of %zu", i + 1, n);
             said_ms = client_now_ms();
@@ -221,13 +225,13 @@ void images_bulk_check_for_staleness(struct cli *c, struct json_object *adds, bo
         json_object_put(s.others);
     }
     if (output == NULL || strstr(output, "recorded: screened\n") == NULL) {
-        memset(harmless, 0, n * sizeof *harmless);
+        memset(has_no_warnings, 0, n * sizeof *has_no_warnings);
     }
     for (const char *at = output; at != NULL && (at = strstr(at, "changed: ")) != NULL; at++) {
         size_t i = strtoul(at + strlen("changed: "), NULL, 10);
 
         if (i < n) {
-            harmless[i] = false;
+            has_no_warnings[i] = false;
         }
     }
     free(output);

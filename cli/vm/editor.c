@@ -30,11 +30,11 @@ static bool write_all(int fd, const char *text)
     return true;
 }
 
-int draft_init(struct draft *d, struct cli *c, const char *name, const char *text)
+int draft_init(struct draft *d, struct cli *c, const char *file_name_prefix, const char *text)
 {
     const char *dir = getenv("TMPDIR");
-    int fd = -1,
-        n = snprintf(d->path, sizeof d->path, "%s/%.64s-XXXXXX.xml", dir && *dir ? dir : "/tmp", name);
+    int fd = -1, n = snprintf(d->path, sizeof d->path, "%s/%.64s-XXXXXX.xml", dir && *dir ? dir : "/tmp",
+                              file_name_prefix);
 
     if (n > 0 && (size_t)n < sizeof d->path) {
         fd = mkstemps(d->path, (int)strlen(".xml")); /* mode 0600, because it may contain passwords */

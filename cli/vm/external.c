@@ -31,15 +31,15 @@ static bool can_prompt_user(const struct cli *c)
     return !c->yes && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
-static void set_network_mapping(struct cli *c, const char *old, const char *new)
+static void set_network_mapping(struct cli *c, const char *old_network, const char *new_network)
 {
     char **value = &c->value[command_arg_index(c->command, cli_option(c, "network"))];
     AUTO_JSON struct json_object *pairs = *value != NULL ? query_split(*value) : NULL;
-    struct cli_text pair = cli_format("%s=%s", old, new);
+    struct cli_text pair = cli_format("%s=%s", old_network, new_network);
     struct buf b = BUF_INIT;
 
     for (size_t i = 0; i < out_length(pairs); i++) {
-        if (strncmp(text_at(pairs, i), pair.text, strlen(old) + 1) != 0) {
+        if (strncmp(text_at(pairs, i), pair.text, strlen(old_network) + 1) != 0) {
             buf_raw(&b, text_at(pairs, i), strlen(text_at(pairs, i)));
             buf_raw(&b, ",", 1);
         }
@@ -53,15 +53,16 @@ static void set_network_mapping(struct cli *c, const char *old, const char *new)
     }
 }
 
-/* Asks which network should replace `old`. Returns a name from `available`, or NULL if the operator skips
- * the question. */
-static const char *prompt_for_network(const char *vm, const char *old, struct json_object *available)
+/* Asks which network should replace `missing_network`. Returns a name from `available`, or NULL if the
+ * operator skips the question. */
+static const char *prompt_for_replacement_network(const char *vm, const char *missing_network,
+                                                  struct json_object *available)
 {
     char answer[128];
 
     for (;;) {
         (void)fprintf(stderr, "Connect VM '%s' to which one instead of '%s'? [number or name; Enter skips] ",
-                      vm, out_clean(old));
+                      vm, out_clean(missing_network));
         if (fgets(answer, sizeof answer, stdin) == NULL || answer[0] == '\n') {
             return NULL;
         }
@@ -93,7 +94,7 @@ bool external_prompt_network_mapping(struct cli *c, const char *vm, struct json_
         for (size_t i = 0; i < out_length(available); i++) {
             (void)fprintf(stderr, "  %zu  %s\n", i + 1, out_clean(text_at(available, i)));
         }
-        new = prompt_for_network(vm, old, available);
+        new = prompt_for_replacement_network(vm, old, available);
         if (new != NULL) {
             set_network_mapping(c, old, new);
         }
@@ -108,7 +109,8 @@ bool external_prompt_network_mapping(struct cli *c, const char *vm, struct json_
 /* ---- checking the hosts before the migration ---- */
 
 /* Returns the reply (owned by the caller), or NULL if the request fails. */
-static struct json_object *try_request(struct cli *c, const char *command, struct json_object *args)
+static struct json_object *request_without_printing_errors(struct cli *c, const char *command,
+                                                           struct json_object *args)
 {
     struct json_object *result = NULL;
     struct err err = ERR_INIT;
@@ -126,7 +128,8 @@ static struct json_object *try_request(struct cli *c, const char *command, struc
 static struct json_object *survey_migration_destination(struct cli *c, const char *vm, const char *xml,
                                                         struct json_object *params)
 {
-    AUTO_JSON struct json_object *how = try_request(c, "node libvirt", client_args("node", NULL, NULL));
+    AUTO_JSON struct json_object *how =
+        request_without_printing_errors(c, "node libvirt", client_args("node", NULL, NULL));
     const struct libvirt_run run = {
         .agent = out_text(how, "agent"), .action = "survey", .params = params, .config = xml};
     struct json_object *report = NULL;
@@ -152,7 +155,7 @@ void external_prepare_outgoing_migration(struct cli *c)
         AUTO_JSON struct json_object *vm = NULL;
 
         put_bool(args, "xml", true);
-        vm = try_request(c, "vm show", args);
+        vm = request_without_printing_errors(c, "vm show", args);
         json_object_put(survey_migration_destination(
             c, c->arg[i], get_text(vm, "xml"), client_args("hypervisor", cli_value(c, "to-host"), NULL)));
     }
@@ -160,7 +163,7 @@ void external_prepare_outgoing_migration(struct cli *c)
 
 struct json_object *external_prepare_incoming_migration(struct cli *c, const char *xml)
 {
-    AUTO_JSON struct json_object *list = try_request(c, "volume list", NULL);
+    AUTO_JSON struct json_object *list = request_without_printing_errors(c, "volume list", NULL);
     struct json_object *volumes = out_get(list, "volumes");
     char sources[4000] = "";
 
@@ -177,9 +180,9 @@ struct json_object *external_prepare_incoming_migration(struct cli *c, const cha
         c, c->arg[0], xml, client_args("remote_uri", cli_value(c, "from"), "sources", sources, NULL));
 }
 
-int external_refuse_on_survey_errors(struct cli *c, struct json_object *survey)
+int external_refuse_import_if_check_failed(struct cli *c, struct json_object *check_report)
 {
-    struct json_object *errors = out_get(survey, "errors"), *first;
+    struct json_object *errors = out_get(check_report, "errors"), *first;
 
     if (out_length(errors) == 0 || cli_flag(c, "keep")) {
         return 0;

@@ -23,8 +23,9 @@ void external_prepare_outgoing_migration(struct cli *c);
  * prompts for missing networks. Returns the agent's report (owned by the caller), or NULL. */
 struct json_object *external_prepare_incoming_migration(struct cli *c, const char *xml);
 
-/* `survey` is the report from external_prepare_incoming_migration(). Refuses the import if the agent could
- * not determine whether a disk is on shared storage (D1). Returns 0, or the code of the printed error. */
-int external_refuse_on_survey_errors(struct cli *c, struct json_object *survey);
+/* `check_report` is the report from external_prepare_incoming_migration(). Refuses the import if the agent
+ * could not determine whether a disk is on shared storage (D1). Returns 0, or the code of the printed error.
+ */
+int external_refuse_import_if_check_failed(struct cli *c, struct json_object *check_report);
 
 #endif

@@ -112,14 +112,14 @@ static struct json_object *run_vm_migration(struct cli *c, int64_t *took_ms, str
 
 /* ---- the result ---- */
 
-static void print_disk_migration(struct json_object *disk, bool planned)
+static void print_disk_migration(struct json_object *disk, bool dry_run)
 {
     const char *action = out_text(disk, "action");
 
     printf("  %s: ", out_text(disk, "disk"));
     if (strcmp(action, "copy") != 0) {
         printf("%s", strcmp(action, "eject") == 0 ? "empty drive" : "not copied");
-    } else if (planned) {
+    } else if (dry_run) {
         printf("copy %s from '%s'", size_text((uint64_t)out_int(disk, "bytes")).text, out_text(disk, "from"));
     } else {
         printf("copied to '%s'\n", out_text(disk, "to"));
@@ -128,27 +128,27 @@ static void print_disk_migration(struct json_object *disk, bool planned)
     printf(", because %s\n", out_text(disk, "reason"));
 }
 
-static void print_migration_result(struct json_object *m, bool planned)
+static void print_migration_result(struct json_object *migration, bool dry_run)
 {
-    struct json_object *disks = out_get(m, "disks");
+    struct json_object *disks = out_get(migration, "disks");
 
-    printf("%s: %s %s migration", out_text(m, "vm"), out_bool(m, "stopped") ? "offline" : "live",
-           out_text(m, "method"));
-    if (strcmp(out_text(m, "method"), "storage") == 0) {
-        printf(" on %s", out_text(m, "from"));
+    printf("%s: %s %s migration", out_text(migration, "vm"),
+           out_bool(migration, "stopped") ? "offline" : "live", out_text(migration, "method"));
+    if (strcmp(out_text(migration, "method"), "storage") == 0) {
+        printf(" on %s", out_text(migration, "from"));
     } else {
-        printf(" %s -> %s", out_text(m, "from"), out_text(m, "to"));
+        printf(" %s -> %s", out_text(migration, "from"), out_text(migration, "to"));
     }
-    if (!out_is_null(m, "pool")) {
-        printf(", to pool '%s'", out_text(m, "pool"));
+    if (!out_is_null(migration, "pool")) {
+        printf(", to pool '%s'", out_text(migration, "pool"));
     }
-    if (planned) {
-        printf(", because %s\n", out_text(m, "reason"));
+    if (dry_run) {
+        printf(", because %s\n", out_text(migration, "reason"));
     } else {
-        printf(": done after %s\n", duration_text(out_int(m, "took_ms")).text);
+        printf(": done after %s\n", duration_text(out_int(migration, "took_ms")).text);
     }
     for (size_t i = 0; i < out_length(disks); i++) {
-        print_disk_migration(json_object_array_get_idx(disks, i), planned);
+        print_disk_migration(json_object_array_get_idx(disks, i), dry_run);
     }
 }
 

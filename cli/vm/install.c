@@ -89,13 +89,13 @@ static bool kernel_and_initrd_exist(const struct domain *d, char *why, size_t si
     return there;
 }
 
-static bool needs_installation(const struct domain *first, char *why, size_t size)
+static bool needs_installation(const struct domain *install_domain, char *why, size_t size)
 {
     const char *disk = NULL;
     bool cloud = false;
 
-    for (size_t i = 0; i < first->n_disks; i++) {
-        const struct domain_disk *k = &first->disks[i];
+    for (size_t i = 0; i < install_domain->n_disks; i++) {
+        const struct domain_disk *k = &install_domain->disks[i];
 
         if (!k->writable && k->below == 0 && !install_file_exists(k->file, why, size)) {
             return false;
@@ -103,7 +103,7 @@ static bool needs_installation(const struct domain *first, char *why, size_t siz
         cloud = cloud || strstr(k->file, "cloudinit") != NULL || strstr(k->file, "cidata") != NULL;
         disk = disk == NULL && k->writable && k->below == 0 ? k->source : disk;
     }
-    if (!kernel_and_initrd_exist(first, why, size)) {
+    if (!kernel_and_initrd_exist(install_domain, why, size)) {
         return false;
     }
     if (disk == NULL || cloud || is_empty_image(disk)) {

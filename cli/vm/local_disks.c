@@ -26,14 +26,14 @@ struct plan {
     struct json_object *paths;   /* old and new path of each disk that moves; owned */
 };
 
-static bool from_option_names_node(const struct cli *c)
+static bool from_option_is_node_name(const struct cli *c)
 {
     return cli_flag(c, "from") && !libvirt_is_uri(cli_value(c, "from"));
 }
 
 bool local_disks_move_is_requested(const struct cli *c)
 {
-    return from_option_names_node(c) && cli_flag(c, "storage");
+    return from_option_is_node_name(c) && cli_flag(c, "storage");
 }
 
 static void plan_fini(struct plan *p)
@@ -95,7 +95,7 @@ static bool disk_is_host_local(const struct plan *p, const struct domain_disk *k
 {
     return k->below == 0 && k->writable && !k->shareable && (k->file[0] == '/' || k->dev[0] == '/') &&
            strncmp(k->source, VOLUME_DIR "/", strlen(VOLUME_DIR "/")) != 0 &&
-           adapt_find_volume_of_device(k->source, p->in.volume, p->in.volumes) == NULL;
+           adapt_find_volume_of_block_device(k->source, p->in.volume, p->in.volumes) == NULL;
 }
 
 static const char *planned_vm_name(const struct plan *p)
@@ -124,11 +124,11 @@ static void choose_new_disk_path(const struct cli *c, struct plan *p, const stru
     }
 }
 
-static void rewrite_to_volume_paths(struct plan *p)
+static void rewrite_disk_paths_to_volumes(struct plan *p)
 {
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
 
-    adapt_disk_paths_to_volumes(&p->after, VOLUME_DIR, p->in.volume, p->in.volumes, &said);
+    adapt_map_disk_paths_to_volumes(&p->after, VOLUME_DIR, p->in.volume, p->in.volumes, &said);
     if (domain_renew(&p->after) != 0) {
         abort();
     }
@@ -142,7 +142,7 @@ static int plan_local_disk_moves(struct cli *c, struct plan *p, const char *xml,
         domain_parse(xml, len, "the domain XML", &p->after, &err) != 0) {
         return cli_fail(c, &err, "cannot add VM '%s'", c->arg[0]);
     }
-    rewrite_to_volume_paths(p);
+    rewrite_disk_paths_to_volumes(p);
     for (size_t i = 0; i < p->after.n_disks; i++) {
         if (disk_is_host_local(p, &p->after.disks[i])) {
             choose_new_disk_path(c, p, &p->after.disks[i]);
@@ -183,7 +183,7 @@ static int check_vm_not_in_cluster(struct cli *c, const struct plan *p)
 }
 
 /* Checks for the usual reasons to refuse the VM before starting the copy, which may take hours. */
-static int check_vm_definition(struct cli *c, const struct plan *p)
+static int check_cluster_would_accept_vm(struct cli *c, const struct plan *p)
 {
     struct domain_vm *d = calloc(1, sizeof *d);
     struct errs all = {.n = 0};
@@ -222,7 +222,7 @@ static int copy_disks(struct cli *c, const struct plan *p, const char *xml)
         cli_note(c, "%s: copying '%s' to '%s'", c->arg[0], out_clean(text_at(p->paths, i)),
                  out_clean(text_at(p->paths, i + 1)));
     }
-    rc = libvirt_move_local_vm_disks(c, xml, p->paths, out_int(options, "limit"));
+    rc = libvirt_move_disks_of_unmanaged_vm(c, xml, p->paths, out_int(options, "limit"));
     for (size_t i = 0; i < out_length(p->paths) && rc == 0; i += 2) {
         cli_note(c, "%s: the VM now uses the copy of '%s'; the original is outdated, and you can delete it",
                  c->arg[0], out_clean(text_at(p->paths, i)));
@@ -238,7 +238,7 @@ int local_disks_move_to_volume(struct cli *c, char **xml, size_t *len)
     rc = rc != 0 ? rc : fetch_cluster_volumes(c, &p);
     rc = rc != 0 ? rc : plan_local_disk_moves(c, &p, *xml, *len);
     rc = rc != 0 ? rc : check_vm_not_in_cluster(c, &p);
-    rc = rc != 0 ? rc : check_vm_definition(c, &p);
+    rc = rc != 0 ? rc : check_cluster_would_accept_vm(c, &p);
     if (rc != 0 || out_length(p.paths) == 0) {
         return rc;
     }
@@ -257,7 +257,7 @@ static bool has_local_disks(struct plan *p, const char *xml, size_t len)
     bool found = false;
 
     if (domain_parse(xml, len, "the domain XML", &p->after, NULL) == 0) {
-        rewrite_to_volume_paths(p);
+        rewrite_disk_paths_to_volumes(p);
     }
     for (size_t i = 0; i < p->after.n_disks; i++) {
         found = found || disk_is_host_local(p, &p->after.disks[i]);
@@ -270,7 +270,7 @@ void local_disks_print_move_hint(struct cli *c, const char *xml, size_t len)
     struct plan p = {.paths = NULL};
     const char *node = cli_value(c, "from");
 
-    if (from_option_names_node(c) && !cli_flag(c, "storage") && !c->json && !c->xml &&
+    if (from_option_is_node_name(c) && !cli_flag(c, "storage") && !c->json && !c->xml &&
         fetch_cluster_volumes(c, &p) == 0 && has_local_disks(&p, xml, len)) {
         cli_note(
             c,

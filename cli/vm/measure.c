@@ -39,7 +39,7 @@ static int64_t file_data_bytes(int fd, const struct stat *st)
     return allocated;
 }
 
-static int64_t directory_entry_data_bytes(int folder, const char *name, unsigned depth);
+static int64_t directory_entry_data_bytes(int dir_fd, const char *name, unsigned depth);
 
 static int64_t directory_data_bytes(int fd, unsigned depth)
 {
@@ -60,9 +60,9 @@ static int64_t directory_data_bytes(int fd, unsigned depth)
     return sum;
 }
 
-static int64_t directory_entry_data_bytes(int folder, const char *name, unsigned depth)
+static int64_t directory_entry_data_bytes(int dir_fd, const char *name, unsigned depth)
 {
-    int fd = openat(folder, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    int fd = openat(dir_fd, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     struct stat st = {0};
     int64_t n = MEASURE_UNKNOWN;
 
@@ -92,7 +92,7 @@ static int64_t path_data_bytes(const char *path)
 
 /* Returns MEASURE_UNKNOWN unless a file system is mounted at `path`, because statvfs() would otherwise
  * report the free space of the host's own disk. */
-static int64_t mount_free_bytes(const char *path)
+static int64_t mounted_filesystem_free_bytes(const char *path)
 {
     struct statvfs fs;
     struct statx st;
@@ -103,21 +103,22 @@ static int64_t mount_free_bytes(const char *path)
                : MEASURE_UNKNOWN;
 }
 
-/* Runs in the child process: writes one result per path to `out`, then exits. */
-static void write_measurements(int64_t (*fn)(const char *path), const char *const *path, size_t n, int out)
+/* Runs in the child process: writes one result per path to `out_fd`, then exits. */
+static void write_measurements(int64_t (*measure)(const char *path), const char *const *path, size_t n,
+                               int out_fd)
 {
     for (size_t i = 0; i < n; i++) {
-        int64_t bytes = fn(path[i]);
+        int64_t bytes = measure(path[i]);
 
-        if (write(out, &bytes, sizeof bytes) != (ssize_t)sizeof bytes) {
+        if (write(out_fd, &bytes, sizeof bytes) != (ssize_t)sizeof bytes) {
             _exit(1);
         }
     }
     _exit(0);
 }
 
-static void measure_in_child(int64_t (*fn)(const char *path), const char *const *path, size_t n,
-                             int64_t *bytes)
+static void measure_paths_in_child_process(int64_t (*measure)(const char *path), const char *const *path,
+                                           size_t n, int64_t *bytes)
 {
     struct pollfd p = {.events = POLLIN};
     int ends[2];
@@ -133,7 +134,7 @@ static void measure_in_child(int64_t (*fn)(const char *path), const char *const 
     (void)fflush(NULL);
     child = fork();
     if (child == 0) {
-        write_measurements(fn, path, n, ends[1]);
+        write_measurements(measure, path, n, ends[1]);
     }
     (void)close(ends[1]);
     p.fd = ends[0];
@@ -150,13 +151,13 @@ static void measure_in_child(int64_t (*fn)(const char *path), const char *const 
 
 void measure_file_data_sizes(const char *const *path, size_t n, int64_t *bytes)
 {
-    measure_in_child(path_data_bytes, path, n, bytes);
+    measure_paths_in_child_process(path_data_bytes, path, n, bytes);
 }
 
 int64_t measure_free_space(const char *mount_point)
 {
     int64_t bytes;
 
-    measure_in_child(mount_free_bytes, &mount_point, 1, &bytes);
+    measure_paths_in_child_process(mounted_filesystem_free_bytes, &mount_point, 1, &bytes);
     return bytes;
 }

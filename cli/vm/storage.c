@@ -21,16 +21,16 @@
 
 /* Removes files that do not exist, such as the firmware directory of a VM without UEFI or TPM. If all
  * files are missing, their volume is not mounted on this host, so all are kept. */
-static void drop_absent_files_from_list(struct json_object *files, const int64_t *bytes)
+static void drop_absent_files_from_list(struct json_object *files, const int64_t *measured_sizes)
 {
     size_t n = out_length(files);
     bool mounted = false;
 
     for (size_t i = 0; i < n; i++) {
-        mounted = mounted || bytes[i] >= 0;
+        mounted = mounted || measured_sizes[i] >= 0;
     }
     for (size_t i = n; i > 0 && mounted; i--) {
-        if (bytes[i - 1] == MEASURE_ABSENT) {
+        if (measured_sizes[i - 1] == MEASURE_ABSENT) {
             (void)json_object_array_del_idx(files, i - 1, 1);
         }
     }
@@ -71,12 +71,12 @@ static int64_t min_nonzero(int64_t a, int64_t b)
     return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
-/* `row` is one VM's part of the plan. Adds to *sum the bytes that it copies to `volume`, and to *space the
- * additional space needed there. Returns false if a file's size is unknown. */
-static bool sum_bytes_copied_to_volume(struct json_object *row, const char *volume, int64_t *sum,
-                                       int64_t *space)
+/* `vm_plan` is one VM's part of the plan. Adds to *sum the bytes that it copies to `volume`, and to *space
+ * the additional space needed there. Returns false if a file's size is unknown. */
+static bool sum_bytes_copied_to_volume(struct json_object *vm_plan, const char *volume, int64_t *copied_bytes,
+                                       int64_t *needed_bytes)
 {
-    struct json_object *files = out_get(row, "files");
+    struct json_object *files = out_get(vm_plan, "files");
     bool known = true;
 
     for (size_t i = 0; i < out_length(files); i++) {
@@ -86,18 +86,18 @@ static bool sum_bytes_copied_to_volume(struct json_object *row, const char *volu
             int64_t growth = out_int(f, "data_bytes") - out_int(f, "kept_bytes");
 
             known = known && !out_is_null(f, "data_bytes");
-            *space += growth > 0 ? growth : 0;
-            *sum += out_int(f, "data_bytes");
+            *needed_bytes += growth > 0 ? growth : 0;
+            *copied_bytes += out_int(f, "data_bytes");
         }
     }
     return known;
 }
 
 /* Sets each target volume's required space, and the expected copy time at the last measured speed. */
-static void estimate_space_and_copy_time(struct json_object *plan, struct json_object *room)
+static void estimate_space_and_copy_time(struct json_object *plan, struct json_object *target_volumes)
 {
-    for (size_t i = 0; i < out_length(room); i++) {
-        struct json_object *v = json_object_array_get_idx(room, i);
+    for (size_t i = 0; i < out_length(target_volumes); i++) {
+        struct json_object *v = json_object_array_get_idx(target_volumes, i);
         int64_t sum = 0, rate = 0;
         double seconds = 0;
         bool known = true, timed = true;
@@ -166,32 +166,32 @@ static void print_planned_file_moves(struct json_object *plan)
     printf("\n");
 }
 
-static void print_volume_space(struct json_object *v)
+static void print_volume_space(struct json_object *volume)
 {
-    struct unit_text free_space = size_text((uint64_t)out_int(v, "free_bytes"));
-    const char *name = out_text(v, "volume"), *left = free_space.text;
+    struct unit_text free_space = size_text((uint64_t)out_int(volume, "free_bytes"));
+    const char *name = out_text(volume, "volume"), *left = free_space.text;
 
-    if (out_is_null(v, "needed_bytes")) {
+    if (out_is_null(volume, "needed_bytes")) {
         printf("volume %s: %s free; the required space is unknown, because this host cannot read the VM's "
                "files\n",
                name, left);
         return;
     }
     printf("volume %s: %s required, %s%s free%s\n", name,
-           size_text((uint64_t)out_int(v, "needed_bytes")).text, lacks_space(v) ? "but only " : "", left,
-           lacks_space(v) ? ": not enough space" : "");
-    if (out_is_null(v, "expected_s")) {
+           size_text((uint64_t)out_int(volume, "needed_bytes")).text, lacks_space(volume) ? "but only " : "",
+           left, lacks_space(volume) ? ": not enough space" : "");
+    if (out_is_null(volume, "expected_s")) {
         printf("volume %s: no time estimate, because the copy speed has not been measured yet\n", name);
     } else {
         printf("volume %s: estimated copy time %s\n", name,
-               duration_text(out_int(v, "expected_s") * 1000).text);
+               duration_text(out_int(volume, "expected_s") * 1000).text);
     }
 }
 
 /* Consecutive files with the same method, such as a disk and its backing files, get one line. */
-static void print_copy_methods(struct json_object *row)
+static void print_copy_methods(struct json_object *vm_plan)
 {
-    struct json_object *files = out_get(row, "files");
+    struct json_object *files = out_get(vm_plan, "files");
     const char *last = "";
 
     for (size_t i = 0; i < out_length(files); i++) {
@@ -199,12 +199,12 @@ static void print_copy_methods(struct json_object *row)
 
         if (!out_is_null(f, "method") && strcmp(out_text(f, "method"), last) != 0) {
             last = out_text(f, "method");
-            printf("%s: method: %s\n", out_text(row, "vm"), last);
+            printf("%s: method: %s\n", out_text(vm_plan, "vm"), last);
         }
     }
 }
 
-static void print_plan(struct json_object *plan, struct json_object *room)
+static void print_plan(struct json_object *plan, struct json_object *target_volumes)
 {
     bool has_files = false;
 
@@ -214,8 +214,8 @@ static void print_plan(struct json_object *plan, struct json_object *room)
     if (has_files) {
         print_planned_file_moves(plan);
     }
-    for (size_t i = 0; i < out_length(room); i++) {
-        print_volume_space(json_object_array_get_idx(room, i));
+    for (size_t i = 0; i < out_length(target_volumes); i++) {
+        print_volume_space(json_object_array_get_idx(target_volumes, i));
     }
     for (size_t i = 0; i < out_length(plan); i++) {
         struct json_object *row = json_object_array_get_idx(plan, i);
@@ -272,7 +272,7 @@ static struct json_object *merge_options_into_args(struct json_object *args, str
 
 /* Collects notes about two kinds of file: disks that the operator created and must remove, and old images
  * that an earlier move with --keep left on the target volume. */
-static void collect_file_notes(struct json_object *plan, struct json_object *notes)
+static void collect_notes_on_leftover_files(struct json_object *plan, struct json_object *notes)
 {
     struct json_object *row = json_object_array_get_idx(plan, 0), *files = out_get(row, "files");
 
@@ -291,7 +291,7 @@ static void collect_file_notes(struct json_object *plan, struct json_object *not
 
 /* Reports whether the move reused an old image left by --keep. If so, that file has been renamed, so its
  * old path is gone. */
-static void print_kept_file_reuse(struct json_object *file)
+static void print_whether_kept_image_was_reused(struct json_object *file)
 {
     const char *name = out_text(file, "vm"), *kept = get_text(file, "kept_file");
     int64_t bytes;
@@ -313,13 +313,13 @@ static void print_kept_file_reuse(struct json_object *file)
     }
 }
 
-static void print_file_notes(const struct cli *c, struct json_object *notes)
+static void print_notes_on_leftover_files(const struct cli *c, struct json_object *notes)
 {
     for (size_t i = 0; i < out_length(notes) && !c->json && !c->xml && !c->no_wait; i++) {
         struct json_object *o = json_object_array_get_idx(notes, i);
 
         if (out_is_null(o, "stays")) {
-            print_kept_file_reuse(o);
+            print_whether_kept_image_was_reused(o);
             continue;
         }
         printf("%s: the old disk '%s' was not deleted; remove it when it is no longer needed: %s\n",
@@ -327,7 +327,7 @@ static void print_file_notes(const struct cli *c, struct json_object *notes)
     }
 }
 
-void storage_print_leftover_files(struct json_object *vm, const char *becomes)
+void storage_print_leftover_files(struct json_object *vm, const char *message_suffix)
 {
     struct json_object *moving = out_get(vm, "moving_files"), *files = json_object_new_array();
     struct json_object *row = json_object_new_object(), *rows = json_object_new_array();
@@ -344,7 +344,7 @@ void storage_print_leftover_files(struct json_object *vm, const char *becomes)
     add_file_sizes_to_plan(rows);
     for (size_t i = 0; i < out_length(files); i++) {
         printf("%s: '%s' %s\n", out_text(vm, "name"),
-               out_clean(out_text(json_object_array_get_idx(files, i), "path")), becomes);
+               out_clean(out_text(json_object_array_get_idx(files, i), "path")), message_suffix);
     }
     json_object_put(rows);
 }
@@ -394,7 +394,7 @@ static struct json_object *find_volumes_lacking_space(struct cli *c, const char 
     room = out_get(result, "room");
     add_file_sizes_to_plan(out_get(result, "plan"));
     add_copy_methods_to_plan(out_get(result, "plan"));
-    collect_file_notes(out_get(result, "plan"), notes);
+    collect_notes_on_leftover_files(out_get(result, "plan"), notes);
     estimate_space_and_copy_time(out_get(result, "plan"), room);
     for (size_t i = 0; i < out_length(room); i++) {
         struct json_object *v = json_object_array_get_idx(room, i);
@@ -424,7 +424,7 @@ int storage_migrate_vm_disks(struct cli *c, struct json_object *options)
     }
     rc = batch_finish(&b, c->args != 1, NULL);
     if (rc == 0) {
-        print_file_notes(c, notes);
+        print_notes_on_leftover_files(c, notes);
         print_leftover_files_of_vms(c);
     }
     batch_fini(&b);

@@ -13,7 +13,7 @@ int storage_print_migration_plan(struct cli *c, struct json_object *options);
 /* Moves the disks, and waits until that has finished. */
 int storage_migrate_vm_disks(struct cli *c, struct json_object *options);
 /* Prints a line for each old file that should have been deleted after a move, but still exists as far as
- * this host can see. `vm` is from `vm show`. `becomes` is the text printed after the file's name. */
-void storage_print_leftover_files(struct json_object *vm, const char *becomes);
+ * this host can see. `vm` is from `vm show`. `message_suffix` is the text printed after the file's name. */
+void storage_print_leftover_files(struct json_object *vm, const char *message_suffix);
 
 #endif

@@ -245,7 +245,7 @@ static const char *convert_utf16_or_utf32_to_utf8(GString *text)
 
 /* Detects ASCII that `echo >>` appended to a UTF-16 file. After conversion, the appended text could be
  * hidden in a comment on the last line. */
-static bool has_appended_ascii(const GString *text)
+static bool utf16_text_has_appended_ascii(const GString *text)
 {
     const char *end = text->str + text->len, *zero = memrchr(text->str, '\0', text->len);
 
@@ -274,14 +274,14 @@ static int read_file(const char *path, GString *text, struct err *err)
     return rc;
 }
 
-int conf_text_parse_file(const char *path, conf_line_fn *take, void *ctx, struct err *err)
+int conf_text_parse_file(const char *path, conf_line_fn *on_setting, void *ctx, struct err *err)
 {
     g_autoptr(GString) text = g_string_new("");
     int rc = read_file(path, text, err);
     bool appended, last = rc != 0;
     char *at;
 
-    appended = rc == 0 && has_appended_ascii(text);
+    appended = rc == 0 && utf16_text_has_appended_ascii(text);
     appended = (rc == 0 && convert_utf16_or_utf32_to_utf8(text) != NULL) || appended;
     at = text->str;
     for (unsigned number = 1; !last; number++) {
@@ -302,7 +302,7 @@ int conf_text_parse_file(const char *path, conf_line_fn *take, void *ctx, struct
                           last && appended ? "invalid UTF-16 or UTF-32" : "a NUL byte");
             err_hint(&one, "open the file in an editor, check its settings, and save it as UTF-8");
         } else if (parse_setting_line(start, &line, &one) == 0 && line.key != NULL) {
-            (void)take(ctx, &line, &one);
+            (void)on_setting(ctx, &line, &one);
         }
         if (rc == 0 && one.rc != 0) {
             *err = one;

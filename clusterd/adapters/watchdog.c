@@ -42,20 +42,20 @@ struct watchdog_device {
     pthread_t thread;
 };
 
-static const char *device_identity(const struct watchdog_device *w)
+static const char *driver_identity_string(const struct watchdog_device *w)
 {
     return (const char *)w->info.identity;
 }
 
 static bool is_ipmi(const struct watchdog_device *w)
 {
-    return strcmp(device_identity(w), WATCHDOG_IPMI) == 0;
+    return strcmp(driver_identity_string(w), WATCHDOG_IPMI) == 0;
 }
 
 /* Returns the longest time between the lease's expiry and the host's reset (W2). */
 static uint32_t max_host_reset_delay_ms(const struct watchdog_device *w)
 {
-    return w->timeout_ms * watchdog_expiries_until_reset(device_identity(w));
+    return w->timeout_ms * watchdog_expiries_until_reset(driver_identity_string(w));
 }
 
 /* ---- the lease file, read after a daemon restart ---- */
@@ -66,7 +66,7 @@ struct record {
     uint32_t timeout_ms;
 };
 
-static bool read_lease_record(int fd, const char *boot, struct record *r)
+static bool read_lease_record(int fd, const char *boot_id, struct record *r)
 {
     char text[512];
     ssize_t n = pread(fd, text, sizeof text - 1, 0);
@@ -74,16 +74,16 @@ static bool read_lease_record(int fd, const char *boot, struct record *r)
     text[n > 0 ? n : 0] = '\0';
     return sscanf(text, "%39s %" SCNu64 " %" SCNu64 " %" SCNu32 " %255s", r->boot, &r->until_ms, &r->span_ms,
                   &r->timeout_ms, r->path) == 5 &&
-           strcmp(r->boot, boot) == 0;
+           strcmp(r->boot, boot_id) == 0;
 }
 
 /* Stores the lease; until_ms 0 means that the watchdog is disarmed. The line has a fixed length and is
  * written in one call, so that a reader never sees a partial record. */
-static void write_lease_record(const struct watchdog_device *w, uint64_t until_ms, uint64_t span_ms)
+static void write_lease_record(const struct watchdog_device *w, uint64_t until_ms, uint64_t lease_length_ms)
 {
     char text[512];
     int n = snprintf(text, sizeof text, "%-39s %020" PRIu64 " %020" PRIu64 " %010" PRIu32 " %s\n", w->boot,
-                     until_ms, span_ms, w->timeout_ms, w->path);
+                     until_ms, lease_length_ms, w->timeout_ms, w->path);
 
     if (pwrite(w->record, text, (size_t)n, 0) != n) {
         log_error("cannot write the file '%s' in clusterd's runtime directory (run_dir): %s; if clusterd "
@@ -103,9 +103,9 @@ static uint32_t set_device_timeout(const struct watchdog_device *w, uint32_t ms)
     return w->fifo ? ms : ioctl(w->fd, WDIOC_SETTIMEOUT, &s) == 0 ? (uint32_t)s * 1000 : 0;
 }
 
-static void adjust_device_timeout(struct watchdog_device *w, uint64_t left_ms)
+static void adjust_device_timeout(struct watchdog_device *w, uint64_t lease_left_ms)
 {
-    uint64_t each_ms = left_ms / watchdog_expiries_until_reset(device_identity(w));
+    uint64_t each_ms = lease_left_ms / watchdog_expiries_until_reset(driver_identity_string(w));
     uint32_t ms = w->coarse ? w->timeout_ms / 2 : watchdog_wait_ms(w->timeout_ms, each_ms), got;
 
     if (ms == w->wait_ms) {
@@ -122,9 +122,9 @@ static void adjust_device_timeout(struct watchdog_device *w, uint64_t left_ms)
 
 /* Writes a byte instead of using WDIOC_KEEPALIVE, because a write also cancels a magic close ('V') left by
  * a previous holder. */
-static void feed_device(struct watchdog_device *w, uint64_t left_ms)
+static void feed_device(struct watchdog_device *w, uint64_t lease_left_ms)
 {
-    adjust_device_timeout(w, left_ms);
+    adjust_device_timeout(w, lease_left_ms);
     atomic_store(&w->error, write(w->fd, w->wait_ms == w->timeout_ms ? "." : ",", 1) == 1 ? 0 : errno);
 }
 
@@ -158,7 +158,7 @@ static void stop_feeder(struct watchdog_device *w)
     }
 }
 
-static void extend_lease(void *ctx, uint64_t until_ms, uint64_t span_ms)
+static void extend_lease(void *ctx, uint64_t until_ms, uint64_t lease_length_ms)
 {
     struct watchdog_device *w = ctx;
     int error = atomic_exchange(&w->error, 0);
@@ -168,8 +168,8 @@ static void extend_lease(void *ctx, uint64_t until_ms, uint64_t span_ms)
     }
     atomic_store(&w->until_ms, until_ms);
     w->held_ms = until_ms;
-    w->span_ms = span_ms;
-    write_lease_record(w, until_ms, span_ms);
+    w->span_ms = lease_length_ms;
+    write_lease_record(w, until_ms, lease_length_ms);
 }
 
 /* Disarms with the ioctl, which takes effect immediately. Writing 'V' takes effect only on close, and the
@@ -181,7 +181,7 @@ static bool disarm_device(const struct watchdog_device *w)
     return w->fifo ? write(w->fd, "V", 1) == 1 : ioctl(w->fd, WDIOC_SETOPTIONS, &off) == 0;
 }
 
-static void release_watchdog(void *ctx)
+static void stop_feeding_and_disarm(void *ctx)
 {
     struct watchdog_device *w = ctx;
 
@@ -307,7 +307,7 @@ static bool host_is_virtual(void)
     return found;
 }
 
-static void decide_and_log_watchdog_trust(struct watchdog_device *w, bool trusted_anyway)
+static void decide_if_fencing_can_use_watchdog(struct watchdog_device *w, bool trusted_by_config)
 {
     const char *why =
         w->retired ? "; the watchdog is no longer set in clusterd.conf and will be disarmed once the other "
@@ -315,16 +315,16 @@ static void decide_and_log_watchdog_trust(struct watchdog_device *w, bool truste
         : host_is_virtual()
             ? "; this host is itself a virtual machine, so the watchdog does not fire while that "
               "machine is paused (W4)"
-        : w->fifo || strcmp(device_identity(w), SOFTDOG) == 0
+        : w->fifo || strcmp(driver_identity_string(w), SOFTDOG) == 0
             ? "; it is a software watchdog, which does not fire if the kernel hangs (W6)"
         : is_ipmi(w) ? ipmi_action_warning()
         : (w->info.options & WDIOF_MAGICCLOSE) == 0
             ? "; the driver disarms the watchdog if clusterd crashes, so the host would not be reset (W6)"
             : "";
 
-    w->trusted = !w->retired && (*why == '\0' || trusted_anyway);
+    w->trusted = !w->retired && (*why == '\0' || trusted_by_config);
     log_notice("watchdog '%s' (%.32s) resets this host if it is not fed for %.1f s%s%s", w->path,
-               device_identity(w), max_host_reset_delay_ms(w) / 1e3, why,
+               driver_identity_string(w), max_host_reset_delay_ms(w) / 1e3, why,
                w->trusted || w->retired ? ""
                                         : "; the other nodes do not rely on this watchdog and need a fence "
                                           "device to recover this host's VMs");
@@ -344,14 +344,14 @@ static int activate_watchdog(struct watchdog_device *w, const struct conf *conf,
         rc = err_set(err, RC_FAILED, "cannot start the watchdog thread");
     }
     if (rc == 0) {
-        decide_and_log_watchdog_trust(w, conf->watchdog_trusted != 0);
+        decide_if_fencing_can_use_watchdog(w, conf->watchdog_trusted != 0);
     } else if (w->fd >= 0 && w->held_ms == 0 && !disarm_device(w)) {
         log_error("cannot disarm the watchdog '%s'; it will reset this host", w->path);
     }
     return rc;
 }
 
-struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot, struct err *err)
+struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot_id, struct err *err)
 {
     struct watchdog_device *w = calloc(1, sizeof *w);
     char path[PATH_MAX];
@@ -363,11 +363,11 @@ struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot,
         return NULL;
     }
     (void)snprintf(path, sizeof path, "%s/" RECORD, conf->run_dir);
-    (void)snprintf(w->boot, sizeof w->boot, "%s", boot);
+    (void)snprintf(w->boot, sizeof w->boot, "%s", boot_id);
     host_clock_port(&w->clock);
     w->fd = -1;
     w->record = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    held = read_lease_record(w->record, boot, &old) && old.until_ms != 0;
+    held = read_lease_record(w->record, boot_id, &old) && old.until_ms != 0;
     w->retired = held && strcmp(old.path, conf->watchdog) != 0;
     w->timeout_ms = held                        ? old.timeout_ms /* other nodes rely on it (W3) */
                     : conf->watchdog_timeout_ms ? conf->watchdog_timeout_ms
@@ -398,7 +398,7 @@ void watchdog_init_port_callbacks(struct watchdog_device *w, struct watchdog_por
     if (w != NULL) {
         *out = (struct watchdog_port){.ctx = w,
                                       .lease = extend_lease,
-                                      .release = release_watchdog,
+                                      .release = stop_feeding_and_disarm,
                                       .held_ms = w->held_ms,
                                       .span_ms = w->span_ms,
                                       .timeout_ms = max_host_reset_delay_ms(w),

@@ -25,9 +25,9 @@ static inline uint32_t watchdog_wait_ms(uint32_t timeout_ms, uint64_t left_ms)
     return left_ms >= timeout_ms ? timeout_ms : timeout_ms / 2;
 }
 
-/* Returns NULL if the host has no watchdog (err->rc is 0) or the device is unusable (err says why). `boot`
+/* Returns NULL if the host has no watchdog (err->rc is 0) or the device is unusable (err says why). `boot_id`
  * is this host's boot ID. */
-struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot, struct err *err);
+struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot_id, struct err *err);
 /* Fills `out` with this watchdog's callbacks and settings. Leaves it unchanged if w is NULL. */
 void watchdog_init_port_callbacks(struct watchdog_device *w, struct watchdog_port *out);
 /* Stops feeding the watchdog. Unless it was disarmed before, it resets the host if no new daemon starts in

@@ -34,11 +34,14 @@ static gboolean on_helper_exit(gint pidfd, GIOCondition cond, gpointer pid)
 }
 
 /* Returns 0 or an errno value. */
-static int start_disk_io_helper(const char *program, const char *path, bool device, int talk, int memory)
+static int start_disk_io_helper(const char *program, const char *disk_path, bool is_block_device,
+                                int socket_fd, int shared_memory_fd)
 {
-    const char *const argv[] = {program, WITNESS_PROTOCOL, device ? "device" : "file", path, NULL};
+    const char *const argv[] = {program, WITNESS_PROTOCOL, is_block_device ? "device" : "file", disk_path,
+                                NULL};
     const char *const env[] = {NULL};
-    const struct child_spec spec = {.path = program, .argv = argv, .env = env, .fd = {talk, memory, -1, -1}};
+    const struct child_spec spec = {
+        .path = program, .argv = argv, .env = env, .fd = {socket_fd, shared_memory_fd, -1, -1}};
     struct child c;
     int rc = child_start(&spec, &c);
 
@@ -96,7 +99,7 @@ static gboolean on_io_helper_reply(gint fd, GIOCondition cond, gpointer ctx)
 
 /* ---- the functions of struct witness_port ---- */
 
-static int disk_open(void *ctx, const char *path, bool device, struct err *err)
+static int disk_open(void *ctx, const char *path, bool is_block_device, struct err *err)
 {
     struct witness_disk *d = ctx;
     int talk[2] = {-1, -1}, memory = memfd_create("clusterd-witness", MFD_CLOEXEC), rc = 0;
@@ -108,8 +111,9 @@ static int disk_open(void *ctx, const char *path, bool device, struct err *err)
     }
     if (rc == 0) {
         d->data = mmap(NULL, WITNESS_PIECE, PROT_READ | PROT_WRITE, MAP_SHARED, memory, 0);
-        rc = d->data == MAP_FAILED ? errno
-                                   : start_disk_io_helper(d->cfg.program, path, device, talk[1], memory);
+        rc = d->data == MAP_FAILED
+                 ? errno
+                 : start_disk_io_helper(d->cfg.program, path, is_block_device, talk[1], memory);
         d->data = d->data == MAP_FAILED ? NULL : d->data;
     }
     d->talk = talk[0];
@@ -137,12 +141,12 @@ static int send_io_request(struct witness_disk *d, uint64_t offset, size_t len, 
     return send(d->talk, &a, sizeof a, MSG_DONTWAIT | MSG_NOSIGNAL) == sizeof a ? 0 : RC_FAILED;
 }
 
-static int disk_read(void *ctx, uint64_t offset, size_t len)
+static int start_disk_read(void *ctx, uint64_t offset, size_t len)
 {
     return send_io_request(ctx, offset, len, false);
 }
 
-static int disk_write(void *ctx, uint64_t offset, const void *data, size_t len)
+static int start_disk_write(void *ctx, uint64_t offset, const void *data, size_t len)
 {
     struct witness_disk *d = ctx;
 
@@ -172,5 +176,5 @@ void witness_disk_free(struct witness_disk *d)
 void witness_disk_init_port_callbacks(struct witness_disk *d, struct witness_port *port)
 {
     *port = (struct witness_port){
-        .ctx = d, .open = disk_open, .read = disk_read, .write = disk_write, .close = disk_close};
+        .ctx = d, .open = disk_open, .read = start_disk_read, .write = start_disk_write, .close = disk_close};
 }

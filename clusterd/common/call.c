@@ -120,7 +120,7 @@ static int client_connect(struct client *client, struct err *err)
     return error == 0 ? 0 : report_unreachable(err, error_means_daemon_busy(error) ? EAGAIN : error);
 }
 
-static int allocate_client_if_missing(struct client **client, struct err *err)
+static int ensure_client_is_connected(struct client **client, struct err *err)
 {
     if (*client == NULL) {
         *client = calloc(1, sizeof **client);
@@ -138,10 +138,10 @@ static int allocate_client_if_missing(struct client **client, struct err *err)
 
 /* Reports a request that was sent but not answered. The hint warns that the request might have been
  * carried out. */
-static int report_no_answer(struct client *client, ssize_t n, struct err *err)
+static int report_no_answer(struct client *client, ssize_t negative_errno, struct err *err)
 {
     call_disconnect(client);
-    if (n == -ETIMEDOUT || n == -EAGAIN) {
+    if (negative_errno == -ETIMEDOUT || negative_errno == -EAGAIN) {
         (void)err_set(err, RC_TIMED_OUT, "clusterd did not answer within %d s", ANSWER_TIMEOUT_MS / 1000);
         err_hint(err, "the request may still be carried out; check with: clusterctl ops list");
     } else {
@@ -151,15 +151,15 @@ static int report_no_answer(struct client *client, ssize_t n, struct err *err)
     return RC_TIMED_OUT;
 }
 
-static int report_request_not_sent(struct client *client, ssize_t n, struct err *err)
+static int report_request_not_sent(struct client *client, ssize_t negative_errno, struct err *err)
 {
     call_disconnect(client);
-    if (n == -EMSGSIZE) {
+    if (negative_errno == -EMSGSIZE) {
         (void)err_set(err, RC_BAD_INPUT, "the request is larger than this host's socket send buffer");
         err_hint(err, "raise the limit net.core.wmem_max with sysctl");
         return RC_BAD_INPUT;
     }
-    return report_unreachable(err, (int)-n);
+    return report_unreachable(err, (int)-negative_errno);
 }
 
 /* Waits in short steps, because libqb notices a dead daemon only when a wait times out. */
@@ -243,7 +243,7 @@ static int parse_daemon_reply(const char *text, size_t len, struct json_object *
 int call_send_request(struct client **client, const char *command, struct json_object *args, struct err *err)
 {
     struct json_object *request = json_object_new_object();
-    int rc = allocate_client_if_missing(client, err);
+    int rc = ensure_client_is_connected(client, err);
     const char *text;
     size_t len = 0;
 

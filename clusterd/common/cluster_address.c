@@ -63,22 +63,22 @@ static bool is_network_or_broadcast(const char *address, const struct subnet *ne
     return memcmp(bytes, net->bytes, sizeof bytes) == 0 || (!net->six && (~four << net->prefix) == 0);
 }
 
-const struct host_address *cluster_address_find_subnet(const char *address, const char *host,
-                                                       const struct host_address *list, unsigned n,
-                                                       struct err *err)
+const struct host_address *cluster_address_find_host_ip_in_subnet(const char *address, const char *host_name,
+                                                                  const struct host_address *host_addresses,
+                                                                  unsigned n, struct err *err)
 {
     const struct host_address *best = NULL;
     struct subnet net, best_net;
     char text[SUBNET_SIZE + 8];
 
     for (unsigned i = 0; i < n; i++) {
-        const struct host_address *a = &list[i];
+        const struct host_address *a = &host_addresses[i];
 
         if (a->floating) {
             continue;
         }
         if (strcmp(a->address, address) == 0) {
-            (void)err_set(err, RC_REFUSED, "%s is already an address of host '%s'", address, host);
+            (void)err_set(err, RC_REFUSED, "%s is already an address of host '%s'", address, host_name);
             return NULL;
         }
         (void)snprintf(text, sizeof text, "%s/%u", a->address, a->prefix);
@@ -89,7 +89,7 @@ const struct host_address *cluster_address_find_subnet(const char *address, cons
         }
     }
     if (best == NULL) {
-        (void)err_set(err, RC_REFUSED, "%s is not in any subnet of host '%s'", address, host);
+        (void)err_set(err, RC_REFUSED, "%s is not in any subnet of host '%s'", address, host_name);
     } else if (is_network_or_broadcast(address, &best_net)) {
         subnet_format(&best_net, text);
         (void)err_set(err, RC_REFUSED, "%s is the network or broadcast address of subnet %s", address, text);

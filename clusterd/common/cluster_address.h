@@ -24,11 +24,11 @@ struct host_address {
 /* Validates the text of a floating address, and writes its canonical form, which is empty for "none" and
  * "". Returns 0 or RC_USAGE. */
 int cluster_address_parse(const char *text, char out[SUBNET_ADDRESS], struct err *err);
-/* `list` has the host's n addresses. Returns the one with the smallest subnet that contains the floating
- * `address`, which must be canonical. Returns NULL and sets err if the host cannot hold the floating
+/* `host_addresses` has the host's n addresses. Returns the one with the smallest subnet that contains the
+ * floating `address`, which must be canonical. Returns NULL and sets err if the host cannot hold the floating
  * address. */
-const struct host_address *cluster_address_find_subnet(const char *address, const char *host,
-                                                       const struct host_address *list, unsigned n,
-                                                       struct err *err);
+const struct host_address *cluster_address_find_host_ip_in_subnet(const char *address, const char *host_name,
+                                                                  const struct host_address *host_addresses,
+                                                                  unsigned n, struct err *err);
 
 #endif

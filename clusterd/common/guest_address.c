@@ -5,20 +5,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool is_valid_ip_address(const char *text, bool *six)
+static bool is_valid_ip_address(const char *text, bool *is_ipv6)
 {
     unsigned char any[16];
 
-    *six = strchr(text, ':') != NULL;
-    return inet_pton(*six ? AF_INET6 : AF_INET, text, any) == 1;
+    *is_ipv6 = strchr(text, ':') != NULL;
+    return inet_pton(*is_ipv6 ? AF_INET6 : AF_INET, text, any) == 1;
 }
 
 /* Whether the text is a valid prefix length for the address family, such as "24". */
-static bool is_valid_prefix_length(const char *text, bool six)
+static bool is_valid_prefix_length(const char *text, bool is_ipv6)
 {
     size_t digits = strspn(text, "0123456789");
 
-    return digits > 0 && digits <= 3 && text[digits] == '\0' && strtol(text, NULL, 10) <= (six ? 128 : 32);
+    return digits > 0 && digits <= 3 && text[digits] == '\0' &&
+           strtol(text, NULL, 10) <= (is_ipv6 ? 128 : 32);
 }
 
 bool guest_address_parse_next_item(const char **at, struct guest_address *out)

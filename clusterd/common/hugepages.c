@@ -8,13 +8,13 @@
 
 /* Reads a page count from a pool's sysfs file; 0 if that fails. The count is capped so that sums cannot
  * overflow, because the kernel accepts any number as the overcommit limit. */
-static uint64_t read_page_count(const char *pool, const char *file)
+static uint64_t read_page_count(const char *pool_directory, const char *file)
 {
     char path[PATH_MAX], line[32];
     uint64_t pages;
     FILE *stream;
 
-    (void)snprintf(path, sizeof path, "%s/%s", pool, file);
+    (void)snprintf(path, sizeof path, "%s/%s", pool_directory, file);
     stream = fopen(path, "re");
     if (stream == NULL) {
         return 0;

@@ -33,8 +33,8 @@ static void ascii_lowercase(char *s)
     }
 }
 
-bool net_disk_format_name(const char *protocol, const char *host, const char *port, const char *name,
-                          char out[NET_DISK_SIZE])
+bool net_disk_format_name(const char *protocol, const char *host, const char *port,
+                          const char *path_on_server, char out[NET_DISK_SIZE])
 {
     const struct protocol *p = find_protocol(protocol);
     bool six = strchr(host, ':') != NULL, rbd = p != NULL && p->port[0] == '\0';
@@ -46,7 +46,8 @@ bool net_disk_format_name(const char *protocol, const char *host, const char *po
         return false;
     }
     ascii_lowercase(server);
-    return snprintf(out, NET_DISK_SIZE, "%s:%s%s", protocol, rbd ? "" : server, name) < NET_DISK_SIZE;
+    return snprintf(out, NET_DISK_SIZE, "%s:%s%s", protocol, rbd ? "" : server, path_on_server) <
+           NET_DISK_SIZE;
 }
 
 /* Parses "HOST[:PORT]" or "[HOST][:PORT]" from the first n bytes of the text. */
@@ -96,12 +97,12 @@ bool net_disk_parse_name(const char *text, struct net_disk *out)
     return true;
 }
 
-bool net_disk_derive_volume_source(const char *disk, char out[NET_DISK_SIZE])
+bool net_disk_derive_volume_source(const char *disk_name, char out[NET_DISK_SIZE])
 {
     struct net_disk d;
     const char *end;
 
-    if (!net_disk_parse_name(disk, &d)) {
+    if (!net_disk_parse_name(disk_name, &d)) {
         return false;
     }
     end = d.name;
@@ -109,8 +110,8 @@ bool net_disk_derive_volume_source(const char *disk, char out[NET_DISK_SIZE])
         end += i > 0 && *end == '/';
         end += strcspn(end, "/");
     }
-    end -= end > disk && end[-1] == '/'; /* drop the slash after the server */
-    return snprintf(out, NET_DISK_SIZE, "%.*s", (int)(end - disk), disk) < NET_DISK_SIZE;
+    end -= end > disk_name && end[-1] == '/'; /* drop the slash after the server */
+    return snprintf(out, NET_DISK_SIZE, "%.*s", (int)(end - disk_name), disk_name) < NET_DISK_SIZE;
 }
 
 bool net_disk_format_url(const char *disk, char out[NET_DISK_SIZE + 8])
@@ -155,7 +156,7 @@ const char *net_source_normalize(const char *text, char out[NET_DISK_SIZE])
     if (names > p->parts + (p->port[0] == '\0')) { /* a Ceph pool may have a namespace */
         return "it names a single disk, not the server, pool or target that holds the disks";
     }
-    if (net_host_is_local(d.host)) {
+    if (net_host_is_loopback(d.host)) {
         return "an address such as localhost refers to a different server on each host";
     }
     if (!net_disk_format_name(d.protocol, d.host, d.port, d.name, out)) {
@@ -172,7 +173,7 @@ bool disk_is_device_or_network(const char *disk)
     return disk[0] != '/' || strncmp(disk, "/dev/", 5) == 0;
 }
 
-bool disk_name_is_generated(const char *disk)
+bool disk_name_is_cluster_generated(const char *disk)
 {
     const char *name = strrchr(disk, '/'), *tag = name != NULL ? strrchr(name, '.') : NULL;
 
@@ -182,10 +183,10 @@ bool disk_name_is_generated(const char *disk)
 
 bool disk_is_user_named_device_or_network(const char *disk)
 {
-    return disk[0] != '\0' && disk_is_device_or_network(disk) && !disk_name_is_generated(disk);
+    return disk[0] != '\0' && disk_is_device_or_network(disk) && !disk_name_is_cluster_generated(disk);
 }
 
-bool net_host_is_local(const char *host)
+bool net_host_is_loopback(const char *host)
 {
     static const char *const names[] = {"localhost",     "localhost.localdomain", "localhost4", "localhost6",
                                         "ip6-localhost", "ip6-loopback",          "::1",        "::",

@@ -26,13 +26,13 @@ struct net_disk {
 
 /* Builds a disk's name from the attributes in libvirt's XML, each of which may be "". Returns false if the
  * name is too long. */
-bool net_disk_format_name(const char *protocol, const char *host, const char *port, const char *name,
-                          char out[NET_DISK_SIZE]);
+bool net_disk_format_name(const char *protocol, const char *host, const char *port,
+                          const char *path_on_server, char out[NET_DISK_SIZE]);
 /* Parses a disk's name. Returns false if the protocol is unknown, or the server is missing or invalid. */
 bool net_disk_parse_name(const char *text, struct net_disk *out);
 /* Extracts the part of a disk's name that identifies its pool, server, target or volume, such as
  * "rbd:POOL". Returns false if the name is invalid. */
-bool net_disk_derive_volume_source(const char *disk, char out[NET_DISK_SIZE]);
+bool net_disk_derive_volume_source(const char *disk_name, char out[NET_DISK_SIZE]);
 /* Converts a disk's name to the URL that QEMU's tools accept. Returns false if the name is invalid. */
 bool net_disk_format_url(const char *disk, char out[NET_DISK_SIZE + 8]);
 
@@ -45,12 +45,12 @@ bool disk_is_device_or_network(const char *disk);
 
 /* Whether the name has the form that the cluster gives to block devices and network disks that it creates:
  * vm-NAME.mTERM-INDEX (D3). */
-bool disk_name_is_generated(const char *disk);
+bool disk_name_is_cluster_generated(const char *disk);
 /* Whether `disk`, the destination of a disk copy, is a block device or network disk that an operator
  * supplied, rather than one that the cluster creates (D12). */
 bool disk_is_user_named_device_or_network(const char *disk);
 
 /* Whether the name, such as localhost, refers to a different server on each host (D1). */
-bool net_host_is_local(const char *host);
+bool net_host_is_loopback(const char *host);
 
 #endif

@@ -42,14 +42,14 @@ static int check_agent_name(const char *line, struct err *e)
     return 0;
 }
 
-static bool parameter_name_suggests_secret(const char *line, size_t key)
+static bool parameter_name_suggests_secret(const char *line, size_t name_length)
 {
     static const char *const words[] = {"passw", "secret", "token"};
     const char *at;
 
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
         at = strstr(line, words[i]);
-        if (at != NULL && at < line + key) {
+        if (at != NULL && at < line + name_length) {
             return true;
         }
     }

@@ -41,13 +41,13 @@ static const char *why_kept_file_unusable(struct origin *o, const char *record)
     return o->st.st_nlink > 1 ? "has another hard link" : NULL;
 }
 
-bool origin_find_kept_file(const char *image, const char *volume, struct origin *out)
+bool origin_find_kept_file(const char *current_image, const char *volume_mount_point, struct origin *out)
 {
     char record[ORIGIN_SIZE];
-    size_t len = strlen(volume);
+    size_t len = strlen(volume_mount_point);
 
-    if (!read_origin_record(image, record) || strncmp(record, volume, len) != 0 || record[len] != '/' ||
-        strstr(record, "/../") != NULL) {
+    if (!read_origin_record(current_image, record) || strncmp(record, volume_mount_point, len) != 0 ||
+        record[len] != '/' || strstr(record, "/../") != NULL) {
         return false;
     }
     (void)snprintf(out->path, sizeof out->path, "%.*s", (int)strcspn(record, "\n"), record);

@@ -25,8 +25,8 @@ struct origin {
 
 /* Formats the record for a kept file. */
 void origin_format_record(const char *path, const struct stat *st, char out[ORIGIN_SIZE]);
-/* Looks for the kept file of `image` on the volume mounted at `volume`. Returns false if there is none.
- * Blocks if the storage hangs. */
-bool origin_find_kept_file(const char *image, const char *volume, struct origin *out);
+/* Looks for the kept file of `current_image` on the volume mounted at `volume_mount_point`. Returns false if
+ * there is none. Blocks if the storage hangs. */
+bool origin_find_kept_file(const char *current_image, const char *volume_mount_point, struct origin *out);
 
 #endif

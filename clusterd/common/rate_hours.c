@@ -13,7 +13,7 @@ struct hours {
     const char *rate;  /* the text after the '=' */
 };
 
-static bool parse_minute_of_day(const char *text, char end, unsigned *out)
+static bool parse_minute_of_day(const char *text, char terminator, unsigned *out)
 {
     static const char digits[] = "0123456789";
     unsigned d[4];
@@ -27,7 +27,7 @@ static bool parse_minute_of_day(const char *text, char end, unsigned *out)
         d[i] = (unsigned)(digit - digits);
     }
     *out = (10 * d[0] + d[1]) * 60 + 10 * d[2] + d[3];
-    return text[5] == end && d[2] < 6 && *out <= DAY;
+    return text[5] == terminator && d[2] < 6 && *out <= DAY;
 }
 
 /* Parses the time range at the start of "22:00-06:00=RATE". */
@@ -41,7 +41,7 @@ static bool parse_time_range(const char *text, struct hours *h)
     return true;
 }
 
-bool rate_hours_parse(const char *text, uint64_t *rate, char hours[RATE_HOURS_SIZE])
+bool rate_hours_parse(const char *text, uint64_t *default_rate, char time_ranges[RATE_HOURS_SIZE])
 {
     uint64_t general = 0, one;
     char out[RATE_HOURS_SIZE] = "", part[64];
@@ -67,14 +67,15 @@ bool rate_hours_parse(const char *text, uint64_t *rate, char hours[RATE_HOURS_SI
             return false;
         }
     }
-    *rate = general;
-    memcpy(hours, out, sizeof out);
+    *default_rate = general;
+    memcpy(time_ranges, out, sizeof out);
     return true;
 }
 
-bool day_hours_parse(const char *text, unsigned *from, unsigned *to)
+bool day_hours_parse(const char *text, unsigned *from_minute, unsigned *to_minute)
 {
-    return parse_minute_of_day(text, '-', from) && parse_minute_of_day(text + 6, '\0', to) && *from != *to;
+    return parse_minute_of_day(text, '-', from_minute) && parse_minute_of_day(text + 6, '\0', to_minute) &&
+           *from_minute != *to_minute;
 }
 
 bool day_hours_contain(unsigned from, unsigned to, unsigned minute)
@@ -82,29 +83,29 @@ bool day_hours_contain(unsigned from, unsigned to, unsigned minute)
     return from < to ? minute >= from && minute < to : minute >= from || minute < to;
 }
 
-uint64_t rate_at_minute_of_day(uint64_t rate, const char *hours, unsigned minute)
+uint64_t rate_at_minute_of_day(uint64_t default_rate, const char *time_ranges, unsigned minute)
 {
     struct hours h;
     uint64_t one;
 
-    for (const char *at = hours; at != NULL && parse_time_range(at, &h);) {
+    for (const char *at = time_ranges; at != NULL && parse_time_range(at, &h);) {
         if (day_hours_contain(h.from, h.to, minute) && sscanf(h.rate, "%" SCNu64, &one) == 1) {
             return one;
         }
         at = strchr(at, ',');
         at = at != NULL ? at + 1 : NULL;
     }
-    return rate;
+    return default_rate;
 }
 
-void rate_hours_format(uint64_t rate, const char *hours, char *out, size_t size)
+void rate_hours_format(uint64_t default_rate, const char *time_ranges, char *out, size_t size)
 {
     struct hours h;
     char one[32];
     uint64_t n;
 
-    rate_text(rate, out, size);
-    for (const char *at = hours;
+    rate_text(default_rate, out, size);
+    for (const char *at = time_ranges;
          at != NULL && parse_time_range(at, &h) && sscanf(h.rate, "%" SCNu64, &n) == 1;) {
         size_t len = strlen(out);
 

@@ -40,7 +40,7 @@ static bool is_public_param_name(enum secret_owner owner, const char *key, size_
 }
 
 /* An address can carry credentials too: USER:PASSWORD@HOST, or the query of a URL. */
-static bool has_credentials(const char *value)
+static bool address_may_contain_credentials(const char *value)
 {
     const char *colon = strchr(value, ':');
 
@@ -54,7 +54,7 @@ static bool param_is_safe_to_show(enum secret_owner owner, const char *key, size
 
     return (is_public_param_name(owner, key, len) ||
             (dot != NULL && is_public_param_name(owner, key, (size_t)(dot - key)))) &&
-           !has_credentials(value);
+           !address_may_contain_credentials(value);
 }
 
 const char *secret_value_or_mask(enum secret_owner owner, const char *key, const char *value)
@@ -123,12 +123,12 @@ static bool starts_with(const char *text, const char *prefix)
 
 /* Whether a word in the text of a `volume add` or `alert add` command is safe to show: an OCF agent's
  * name, a harmless parameter, or the "kind=" or "path=" argument that comes after the secrets. */
-static bool word_is_safe_to_show(const char *at, size_t len, bool volume)
+static bool word_is_safe_to_show(const char *word_start, size_t len, bool is_volume_add)
 {
     char word[TEXT_MAX];
 
-    (void)snprintf(word, sizeof word, "%.*s", (int)len, at);
-    if (!volume) {
+    (void)snprintf(word, sizeof word, "%.*s", (int)len, word_start);
+    if (!is_volume_add) {
         return starts_with(word, "kind=");
     }
     return ocf_agents_line_is_agent_name(word) || starts_with(word, "agents=ocf:") ||
@@ -199,11 +199,11 @@ void secret_collect_from_param(struct buf *list, enum secret_owner owner, const 
     }
 }
 
-void secret_collect_from_agents(struct buf *list, const char *agents)
+void secret_collect_from_agents(struct buf *list, const char *ocf_agents_text)
 {
     char line[OCF_AGENTS_SIZE];
 
-    while (ocf_agents_read_next_line(&agents, line, sizeof line)) {
+    while (ocf_agents_read_next_line(&ocf_agents_text, line, sizeof line)) {
         const char *value = find_secret_in_agent_line(line);
 
         if (value != NULL) {

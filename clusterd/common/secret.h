@@ -29,7 +29,7 @@ void secret_mask_command(char *text, size_t size);
 /* Adds a parameter's value to a list for secret_mask_listed_values(), unless it is harmless. */
 void secret_collect_from_param(struct buf *list, enum secret_owner owner, const char *key, const char *value);
 /* Calls secret_collect_from_param() for all parameters of a volume's agents. */
-void secret_collect_from_agents(struct buf *list, const char *agents);
+void secret_collect_from_agents(struct buf *list, const char *ocf_agents_text);
 /* Masks the listed values in what a program printed, in place. If the list is incomplete because memory ran
  * out, the whole text is masked. */
 void secret_mask_listed_values(const struct buf *list, char *text, size_t size);

@@ -45,14 +45,14 @@ void subnet_format(const struct subnet *s, char out[SUBNET_SIZE])
     (void)snprintf(out, SUBNET_SIZE, "%s/%u", address, s->prefix);
 }
 
-bool subnet_contains(const struct subnet *s, bool six, const void *address)
+bool subnet_contains(const struct subnet *s, bool is_ipv6, const void *address)
 {
     unsigned char bytes[SUBNET_BYTES_MAX] = {0};
-    unsigned size = six ? 16 : 4;
+    unsigned size = is_ipv6 ? 16 : 4;
 
     memcpy(bytes, address, size);
     clear_host_bits(bytes, size, s->prefix);
-    return six == s->six && memcmp(bytes, s->bytes, size) == 0;
+    return is_ipv6 == s->six && memcmp(bytes, s->bytes, size) == 0;
 }
 
 bool subnet_contains_text(const struct subnet *s, const char *address)

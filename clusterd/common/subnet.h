@@ -19,8 +19,8 @@ struct subnet {
 bool subnet_parse(const char *text, struct subnet *out);
 /* Writes the canonical form, so that two subnets can be compared as strings. */
 void subnet_format(const struct subnet *s, char out[SUBNET_SIZE]);
-/* Whether the subnet contains the binary address, which has 4 bytes, or 16 if `six` is set. */
-bool subnet_contains(const struct subnet *s, bool six, const void *address);
+/* Whether the subnet contains the binary address, which has 4 bytes, or 16 if `is_ipv6` is set. */
+bool subnet_contains(const struct subnet *s, bool is_ipv6, const void *address);
 /* Whether the subnet contains the address, which is given as text. */
 bool subnet_contains_text(const struct subnet *s, const char *address);
 

@@ -25,15 +25,16 @@ static struct unit_text format_tenths(uint64_t tenths, const char *unit)
     return t;
 }
 
-static struct unit_text format_duration_in_two_units(int64_t ms, int64_t large, const char *large_unit,
-                                                     int64_t small, const char *small_unit)
+static struct unit_text format_duration_in_two_units(int64_t ms, int64_t large_unit_ms,
+                                                     const char *large_unit, int64_t small_unit_ms,
+                                                     const char *small_unit)
 {
-    unsigned rest = (unsigned)(ms % large / small) % 60;
-    struct unit_text t = format_tenths((uint64_t)(ms / large) * 10, large_unit);
+    unsigned rest = (unsigned)(ms % large_unit_ms / small_unit_ms) % 60;
+    struct unit_text t = format_tenths((uint64_t)(ms / large_unit_ms) * 10, large_unit);
 
     if (rest != 0) {
-        (void)snprintf(t.text, sizeof t.text, "%" PRId64 " %.3s %u %.3s", ms / large, large_unit, rest,
-                       small_unit);
+        (void)snprintf(t.text, sizeof t.text, "%" PRId64 " %.3s %u %.3s", ms / large_unit_ms, large_unit,
+                       rest, small_unit);
     }
     return t;
 }
@@ -58,19 +59,19 @@ struct unit_text duration_text(int64_t ms)
     return t;
 }
 
-/* `unit` is the index of the value's unit in units[]. Avoids floating point, because every node must print
- * the same text. */
-static struct unit_text format_binary_size(uint64_t value, unsigned unit)
+/* `unit_index` is the index of the value's unit in units[]. Avoids floating point, because every node must
+ * print the same text. */
+static struct unit_text format_binary_size(uint64_t value, unsigned unit_index)
 {
     static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
     uint64_t rest = 0;
 
-    while (value >= 1024 && unit + 1 < sizeof units / sizeof *units) {
+    while (value >= 1024 && unit_index + 1 < sizeof units / sizeof *units) {
         rest = value % 1024;
         value /= 1024;
-        unit++;
+        unit_index++;
     }
-    return format_tenths(value * 10 + (rest * 10 + 512) / 1024, units[unit]);
+    return format_tenths(value * 10 + (rest * 10 + 512) / 1024, units[unit_index]);
 }
 
 struct unit_text size_text(uint64_t bytes)
@@ -198,7 +199,7 @@ static uint64_t size_unit_bytes(const char *word)
     return *word == '\0' || strcmp(word, "b") == 0 ? bytes : 0;
 }
 
-bool size_parse(const char *text, uint64_t bare, uint64_t max, uint64_t *bytes)
+bool size_parse(const char *text, uint64_t default_unit_bytes, uint64_t max, uint64_t *bytes)
 {
     struct unit_text unit;
     uint64_t n = 0;
@@ -208,7 +209,7 @@ bool size_parse(const char *text, uint64_t bare, uint64_t max, uint64_t *bytes)
         return false;
     }
     if (unit.text[0] == '\0') { /* a fraction such as "1.5" suggests a forgotten unit */
-        return n % 1000 == 0 && scale_by_unit(n, bare, max, bytes);
+        return n % 1000 == 0 && scale_by_unit(n, default_unit_bytes, max, bytes);
     }
     return scale_by_unit(n, size_unit_bytes(unit.text), max, bytes);
 }

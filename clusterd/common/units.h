@@ -21,8 +21,9 @@ struct unit_text mib_text(uint64_t mib);
 /* Parses a duration such as "90s", "30 min", "1h30m", "1.5 hours" or "1w". Each number needs a unit. */
 bool duration_parse(const char *text, int64_t *ms);
 /* Parses a size such as "4G", "1.5 GiB" (binary) or "500GB" (decimal), ignoring case. A number without a
- * unit is multiplied by `bare`. Returns false if the text is invalid or the size exceeds max. */
-bool size_parse(const char *text, uint64_t bare, uint64_t max, uint64_t *bytes);
+ * unit is multiplied by `default_unit_bytes`. Returns false if the text is invalid or the size exceeds max.
+ */
+bool size_parse(const char *text, uint64_t default_unit_bytes, uint64_t max, uint64_t *bytes);
 /* Parses a decimal number into thousandths: "12.5" or "12,5" gives 12500. Returns the rest of the text, or
  * NULL if there is no number. */
 const char *decimal_parse(const char *text, uint64_t *thousandths);

@@ -22,17 +22,18 @@ static void claim_drop(struct vm *vm, uint32_t node)
 }
 
 /*
- * Records that the node `source` can no longer migrate the VM anywhere, because it has reported the VM's
- * state with no job running, or its QEMU is gone. `runs` says whether the VM still runs there. Earlier
- * reports from the migration's target are now outdated (C1, C5).
+ * Records that the node `source_node` can no longer migrate the VM anywhere, because it has reported the VM's
+ * state with no job running, or its QEMU is gone. `vm_runs_on_source` says whether the VM still runs there.
+ * Earlier reports from the migration's target are now outdated (C1, C5).
  */
-static void record_migration_source_resolved(struct apply *a, struct vm *vm, uint32_t source, bool runs)
+static void record_source_can_no_longer_send_vm(struct apply *a, struct vm *vm, uint32_t source_node,
+                                                bool vm_runs_on_source)
 {
     for (unsigned i = vm->claims; i-- > 0;) {
         struct claim *c = &vm->claim[i];
         struct node *n = state_node(a->s, c->node);
 
-        if (c->from != source) {
+        if (c->from != source_node) {
             continue;
         }
         c->from = 0;
@@ -41,10 +42,10 @@ static void record_migration_source_resolved(struct apply *a, struct vm *vm, uin
         if (n == NULL || n->state != NODE_OFFLINE) {
             /* Note that the VM may have arrived now: the target might have rebooted and then received the
              * VM, without the journal knowing yet (N1). */
-            c->arrived = !runs && a->s->level >= 7 ? a->index : c->arrived;
+            c->arrived = !vm_runs_on_source && a->s->level >= 7 ? a->index : c->arrived;
             continue; /* the target's next report, or its fencing, resolves the claim */
         }
-        if (runs) {
+        if (vm_runs_on_source) {
             claim_drop(vm, c->node); /* the target is off, and the VM stayed on the source */
         } else {
             node_lose_again(a, n); /* treat it as lost: it might have booted and received the VM */
@@ -130,7 +131,7 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
         vm->ended = vm->claims == 0 && vm->wanted == WANT_RUNNING;
     }
     if (obs != OBS_UNKNOWN) {
-        record_migration_source_resolved(a, vm, node, obs == OBS_RUNNING);
+        record_source_can_no_longer_send_vm(a, vm, node, obs == OBS_RUNNING);
     }
     if (vm->op == 0 && vm->wanted == WANT_RUNNING && vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING) {
         vm->owner = vm->claim[0].node; /* otherwise a drain of the old owner would wait forever (L2) */
@@ -153,9 +154,10 @@ static void reset_failure_counters(const struct state *s, struct vm *vm)
 }
 
 /* Releases the VM's claim on a node that was fenced or has rebooted. The claim stays in two cases: a
- * migration might still bring the VM there, or a migration that ended after journal entry `since` may have
- * done so. Returns true only in the second case. */
-static bool release_claim_of_down_node(struct apply *a, struct vm *vm, uint32_t node, uint64_t since)
+ * migration might still bring the VM there, or a migration that ended after journal entry `since_entry_index`
+ * may have done so. Returns true only in the second case. */
+static bool release_claim_of_down_node(struct apply *a, struct vm *vm, uint32_t node,
+                                       uint64_t since_entry_index)
 {
     struct claim *c = vm_claim(vm, node);
     bool brought;
@@ -165,7 +167,7 @@ static bool release_claim_of_down_node(struct apply *a, struct vm *vm, uint32_t 
     if (c == NULL) {
         return false;
     }
-    brought = c->arrived > since;
+    brought = c->arrived > since_entry_index;
     vm->changed = a->index;
     claim_seen(a, vm, c, c->from != 0 || brought ? OBS_UNKNOWN : OBS_ABSENT);
     reset_failure_counters(a->s, vm);

@@ -10,10 +10,10 @@ const uint32_t tally_bounds[TALLY_BOUND_COUNT] = {
 #undef X
 };
 
-void tally_add_difference(struct tally *sum, const struct tally *more, const struct tally *less)
+void tally_add_difference(struct tally *sum, const struct tally *minuend, const struct tally *subtrahend)
 {
     uint64_t *s = (uint64_t *)sum;
-    const uint64_t *m = (const uint64_t *)more, *l = (const uint64_t *)less;
+    const uint64_t *m = (const uint64_t *)minuend, *l = (const uint64_t *)subtrahend;
 
     for (unsigned i = 0; i < sizeof *sum / sizeof *s; i++) {
         s[i] += m[i] - l[i];

@@ -38,7 +38,7 @@ struct tally {
 };
 
 /* sum += more - less */
-void tally_add_difference(struct tally *sum, const struct tally *more, const struct tally *less);
+void tally_add_difference(struct tally *sum, const struct tally *minuend, const struct tally *subtrahend);
 
 struct apply;
 struct node;

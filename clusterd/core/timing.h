@@ -24,13 +24,14 @@ struct timing_constraint {
     char remedy[120]; /* the command that fixes a violation */
 };
 
-/* Checks no_quorum_timeout_ms. `ring` is how long corosync needs to remove a dead host from its
- * membership. */
-void timing_check_no_quorum_timeout(struct timing_constraint *o, int64_t ms, int64_t ring);
+/* Checks no_quorum_timeout_ms. `failure_detection_ms` is how long corosync needs to remove a dead host from
+ * its membership. */
+void timing_check_no_quorum_timeout(struct timing_constraint *result, int64_t timeout_ms,
+                                    int64_t failure_detection_ms);
 /* Checks restart_grace_ms. */
-void timing_check_restart_grace(struct timing_constraint *o, int64_t ms);
+void timing_check_restart_grace(struct timing_constraint *result, int64_t grace_ms);
 
 /* Sets err to describe a violated constraint and its remedy. */
-void timing_set_violation_error(const struct timing_constraint *o, struct err *err);
+void timing_set_violation_error(const struct timing_constraint *constraint, struct err *err);
 
 #endif

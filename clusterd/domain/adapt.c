@@ -14,7 +14,7 @@
 #define PATH_SIZE 256
 #define LINE_SIZE 1024
 
-void adapt_report_change(struct buf *said, const char *fmt, ...)
+void adapt_report_change(struct buf *change_log, const char *fmt, ...)
 {
     char line[LINE_SIZE];
     va_list ap;
@@ -23,8 +23,8 @@ void adapt_report_change(struct buf *said, const char *fmt, ...)
     (void)vsnprintf(line, sizeof line, fmt, ap);
     va_end(ap);
     xml_printable(line);
-    buf_raw(said, line, strlen(line));
-    buf_raw(said, "\n", 1);
+    buf_raw(change_log, line, strlen(line));
+    buf_raw(change_log, "\n", 1);
 }
 
 static bool attribute_equals(const xmlNode *n, const char *attribute, const char *value)
@@ -38,9 +38,9 @@ static bool attribute_equals(const xmlNode *n, const char *attribute, const char
 
 /* ---- splitting a text into XML documents ---- */
 
-static bool starts_with_markup(const char *p, const char *end, const char *mark)
+static bool starts_with_markup(const char *p, const char *end, const char *prefix)
 {
-    return (size_t)(end - p) >= strlen(mark) && memcmp(p, mark, strlen(mark)) == 0;
+    return (size_t)(end - p) >= strlen(prefix) && memcmp(p, prefix, strlen(prefix)) == 0;
 }
 
 static const char *skip_whitespace(const char *p, const char *end)
@@ -51,7 +51,7 @@ static const char *skip_whitespace(const char *p, const char *end)
     return p;
 }
 
-unsigned adapt_split_documents(const char *text, size_t len, struct document all[ADAPT_DOCUMENTS_MAX])
+unsigned adapt_split_documents(const char *text, size_t len, struct document documents[ADAPT_DOCUMENTS_MAX])
 {
     const char *end = text + len, *p = memchr(text, '<', len);
     unsigned depth = 0, n = 0;
@@ -61,18 +61,18 @@ unsigned adapt_split_documents(const char *text, size_t len, struct document all
             depth > 0 || (!starts_with_markup(p, end, "<!") && !starts_with_markup(p, end, "<?"));
 
         if (depth == 0 && is_element && n++ < ADAPT_DOCUMENTS_MAX) {
-            all[n - 1].begin = (size_t)(p - text);
+            documents[n - 1].begin = (size_t)(p - text);
         }
         p = xml_skip_markup(p, end, &depth);
         if (p != NULL && depth == 0 && is_element && n <= ADAPT_DOCUMENTS_MAX) {
-            all[n - 1].end = (size_t)(p - text);
+            documents[n - 1].end = (size_t)(p - text);
         }
         if (p != NULL) {
             p = depth > 0 ? memchr(p, '<', (size_t)(end - p)) : skip_whitespace(p, end);
         }
     }
     if (p != end && n > 0 && n <= ADAPT_DOCUMENTS_MAX) {
-        all[n - 1].end = len; /* malformed text: include the rest, so that the parser reports it */
+        documents[n - 1].end = len; /* malformed text: include the rest, so that the parser reports it */
     }
     return n > 0 ? n : 1;
 }
@@ -84,7 +84,7 @@ static void describe_disk(const struct domain_disk *k, char out[PATH_SIZE])
     (void)snprintf(out, PATH_SIZE, "disk '%.200s'", k->target[0] != '\0' ? k->target : k->source);
 }
 
-void adapt_cache_mode(struct domain *d, struct buf *said)
+void adapt_set_missing_cache_modes_to_none(struct domain *d, struct buf *change_log)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *k = &d->disks[i];
@@ -105,8 +105,8 @@ void adapt_cache_mode(struct domain *d, struct buf *said)
         (void)xmlSetProp(driver, X("cache"), X("none"));
         describe_disk(k, name);
         adapt_report_change(
-            said, "%s had no cache mode and now has cache='none', so that its writes survive a host crash",
-            name);
+            change_log,
+            "%s had no cache mode and now has cache='none', so that its writes survive a host crash", name);
     }
 }
 
@@ -137,19 +137,19 @@ static bool normalize_absolute_path(const char *path, char out[PATH_SIZE])
 
 /* Returns the rest of path after the directory, starting with a slash, or NULL if path is not inside the
  * directory. */
-static const char *path_suffix_below_dir(const char *path, const char *folder)
+static const char *path_suffix_below_dir(const char *path, const char *dir)
 {
-    size_t len = strcmp(folder, "/") == 0 ? 0 : strlen(folder);
+    size_t len = strcmp(dir, "/") == 0 ? 0 : strlen(dir);
 
-    return strncmp(path, folder, len) == 0 && path[len] == '/' && path[len + 1] != '\0' ? path + len : NULL;
+    return strncmp(path, dir, len) == 0 && path[len] == '/' && path[len + 1] != '\0' ? path + len : NULL;
 }
 
-const struct domain_volume *adapt_find_volume_of_device(const char *path, const struct domain_volume *volume,
-                                                        unsigned volumes)
+const struct domain_volume *
+adapt_find_volume_of_block_device(const char *path, const struct domain_volume *volume, unsigned volume_count)
 {
     char clean[PATH_SIZE];
 
-    for (unsigned i = 0; i < volumes && normalize_absolute_path(path, clean) && strcmp(path, clean) == 0;
+    for (unsigned i = 0; i < volume_count && normalize_absolute_path(path, clean) && strcmp(path, clean) == 0;
          i++) {
         if (volume[i].devices && path_suffix_below_dir(path, volume[i].source) != NULL) {
             return &volume[i];
@@ -159,13 +159,13 @@ const struct domain_volume *adapt_find_volume_of_device(const char *path, const 
 }
 
 const struct domain_volume *
-adapt_find_volume_of_net_disk(const char *disk, const struct domain_volume *volume, unsigned volumes)
+adapt_find_volume_of_net_disk(const char *disk, const struct domain_volume *volume, unsigned volume_count)
 {
     /* Reject non-canonical GlusterFS paths, which would give one image many names. */
     bool winds = strncmp(disk, "gluster:", 8) == 0 &&
                  (strstr(disk, "//") != NULL || strstr(disk, "/./") != NULL || strstr(disk, "/../") != NULL);
 
-    for (unsigned i = 0; i < volumes && !winds; i++) {
+    for (unsigned i = 0; i < volume_count && !winds; i++) {
         size_t len = strlen(volume[i].source);
 
         if (volume[i].devices && strncmp(disk, volume[i].source, len) == 0 && disk[len] == '/') {
@@ -176,7 +176,7 @@ adapt_find_volume_of_net_disk(const char *disk, const struct domain_volume *volu
 }
 
 bool adapt_map_path_to_volume(const char *path, const char *volume_dir, const struct domain_volume *volume,
-                              unsigned volumes, char out[PATH_SIZE])
+                              unsigned volume_count, char out[PATH_SIZE])
 {
     const struct domain_volume *nearest = NULL;
     char clean[PATH_SIZE];
@@ -189,7 +189,7 @@ bool adapt_map_path_to_volume(const char *path, const char *volume_dir, const st
         memcpy(out, clean, sizeof clean);
         return strcmp(path, clean) != 0;
     }
-    for (unsigned i = 0; i < volumes; i++) {
+    for (unsigned i = 0; i < volume_count; i++) {
         shorter = volume[i].devices ? NULL : path_suffix_below_dir(clean, volume[i].source);
         if (shorter != NULL && (rest == NULL || shorter > rest)) {
             rest = shorter;
@@ -202,7 +202,7 @@ bool adapt_map_path_to_volume(const char *path, const char *volume_dir, const st
 
 /* Changes a block device's type from 'file' to 'block', because QEMU needs another driver for it and
  * libvirt checks it differently. */
-static void change_disk_type_to_block(const struct domain_disk *k, struct buf *said)
+static void change_disk_type_to_block(const struct domain_disk *k, struct buf *change_log)
 {
     char name[PATH_SIZE], path[PATH_SIZE];
 
@@ -211,11 +211,12 @@ static void change_disk_type_to_block(const struct domain_disk *k, struct buf *s
     (void)xmlSetProp(k->node, X("type"), X("block"));
     (void)xmlUnsetProp(k->source_node, X("file"));
     (void)xmlSetProp(k->source_node, X("dev"), X(path));
-    adapt_report_change(said, "%s now has type='block' because '%s' is a block device", name, path);
+    adapt_report_change(change_log, "%s now has type='block' because '%s' is a block device", name, path);
 }
 
-void adapt_disk_paths_to_volumes(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
-                                 unsigned volumes, struct buf *said)
+void adapt_map_disk_paths_to_volumes(struct domain *d, const char *volume_dir,
+                                     const struct domain_volume *volume, unsigned volume_count,
+                                     struct buf *change_log)
 {
     char to[PATH_SIZE], name[PATH_SIZE];
 
@@ -224,17 +225,17 @@ void adapt_disk_paths_to_volumes(struct domain *d, const char *volume_dir, const
         bool is_text = k == &d->nvram && k->file[0] == '\0'; /* <nvram>PATH</nvram> */
         const char *path = is_text ? d->nvram_text : k->file[0] != '\0' ? k->file : k->dev;
 
-        if (adapt_find_volume_of_device(path, volume, volumes) != NULL) {
+        if (adapt_find_volume_of_block_device(path, volume, volume_count) != NULL) {
             if (i < d->n_disks && k->below == 0 && k->file[0] != '\0') {
-                change_disk_type_to_block(k, said);
+                change_disk_type_to_block(k, change_log);
             }
             continue;
         }
-        if (!adapt_map_path_to_volume(path, volume_dir, volume, volumes, to)) {
+        if (!adapt_map_path_to_volume(path, volume_dir, volume, volume_count, to)) {
             continue;
         }
         describe_disk(k, name);
-        adapt_report_change(said, ADAPT_NEW_PATH,
+        adapt_report_change(change_log, ADAPT_NEW_PATH,
                             k == &d->nvram ? "the UEFI variables file"
                             : k->below > 0 ? "a backing file"
                                            : name,
@@ -250,7 +251,7 @@ void adapt_disk_paths_to_volumes(struct domain *d, const char *volume_dir, const
 
 /* ---- reboot action and MAC addresses ---- */
 
-void adapt_set_reboot_action_to_restart(struct domain *d, struct buf *said)
+void adapt_set_reboot_action_to_restart(struct domain *d, struct buf *change_log)
 {
     xmlNode *n = xml_child(xmlDocGetRootElement(d->tree), "on_reboot", true);
     xmlChar *text = n ? xmlNodeGetContent(n) : NULL;
@@ -259,16 +260,18 @@ void adapt_set_reboot_action_to_restart(struct domain *d, struct buf *said)
     if (strncmp(word, "destroy", 7) == 0 && word[7 + strspn(word + 7, " \t\r\n")] == '\0') {
         xmlNodeSetContent(n, X("restart"));
         adapt_report_change(
-            said, "changed on_reboot from 'destroy' (used for installation) to 'restart'; otherwise a guest "
-                  "reboot would stop the VM");
+            change_log,
+            "changed on_reboot from 'destroy' (used for installation) to 'restart'; otherwise a guest "
+            "reboot would stop the VM");
     }
     xmlFree(text);
 }
 
-static bool mac_is_in_use(const char *mac, const struct domain *d, const char *const *other, unsigned n)
+static bool mac_is_in_use(const char *mac, const struct domain *d, const char *const *other_xmls,
+                          unsigned other_count)
 {
-    for (unsigned i = 0; i < n; i++) {
-        if (strcasestr(other[i], mac) != NULL) {
+    for (unsigned i = 0; i < other_count; i++) {
+        if (strcasestr(other_xmls[i], mac) != NULL) {
             return true;
         }
     }
@@ -294,10 +297,10 @@ static void set_interface_mac(struct domain *d, xmlNode *nic, const char *addres
 
 /* Without a MAC address in the XML, libvirt would generate a new one at each start, and the guest and DHCP
  * would see a different interface. */
-void adapt_assign_missing_macs(struct domain *d, const char *const *other, unsigned n, const uint32_t *chance,
-                               struct buf *said)
+void adapt_assign_missing_macs(struct domain *d, const char *const *other_xmls, unsigned other_count,
+                               const uint32_t *random_start, struct buf *change_log)
 {
-    uint32_t next = chance ? *chance : 0;
+    uint32_t next = random_start ? *random_start : 0;
     unsigned card = 0;
 
     for (size_t i = 0; i < d->n_devices; i++) {
@@ -311,18 +314,18 @@ void adapt_assign_missing_macs(struct domain *d, const char *const *other, unsig
         if (mac != NULL && xmlHasProp(mac, X("address")) != NULL) {
             continue;
         }
-        if (chance == NULL) {
+        if (random_start == NULL) {
             adapt_report_change(
-                said, "network card %u has no MAC address and will be assigned a permanent one", card);
+                change_log, "network card %u has no MAC address and will be assigned a permanent one", card);
             continue;
         }
         do { /* terminates: a cluster has fewer than 2^24 interfaces */
             (void)snprintf(address, sizeof address, "52:54:00:%02x:%02x:%02x", next >> 16 & 0xff,
                            next >> 8 & 0xff, next & 0xff);
             next++;
-        } while (mac_is_in_use(address, d, other, n));
+        } while (mac_is_in_use(address, d, other_xmls, other_count));
         set_interface_mac(d, nic, address);
-        adapt_report_change(said,
+        adapt_report_change(change_log,
                             "network card %u had no MAC address and was assigned the permanent address %s",
                             card, address);
     }
@@ -344,7 +347,7 @@ static void drop_generated_device_alias(xmlNode *device)
 
 /* Returns true for a security label that libvirt generated at the start. A user's label is static, or has
  * a <baselabel>. */
-static bool is_generated_label(const xmlNode *n)
+static bool is_generated_security_label(const xmlNode *n)
 {
     return n->type == XML_ELEMENT_NODE && xmlStrEqual(n->name, X("seclabel")) &&
            attribute_equals(n, "type", "dynamic") && xml_child(n, "baselabel", true) == NULL;
@@ -356,7 +359,7 @@ static unsigned drop_generated_security_labels(xmlNode *root)
 
     for (xmlNode *n = root->children, *next; n != NULL; n = next) {
         next = n->next;
-        if (is_generated_label(n)) {
+        if (is_generated_security_label(n)) {
             xml_remove_element(n);
             dropped++;
         }
@@ -420,7 +423,7 @@ static unsigned drop_device_runtime_data(xmlNode *device)
     return xmlStrEqual(device->name, X("interface")) ? drop_interface_port_and_tap(device) : 0;
 }
 
-void adapt_strip_runtime_data(struct domain *d, struct buf *said)
+void adapt_strip_runtime_data(struct domain *d, struct buf *change_log)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *devices = xml_child(root, "devices", true);
     xmlNode *cpu = xml_child(root, "cpu", true);
@@ -441,8 +444,9 @@ void adapt_strip_runtime_data(struct domain *d, struct buf *said)
     }
     if (dropped > 0) {
         adapt_report_change(
-            said, "removed libvirt's runtime data from the domain XML, such as security labels and backing "
-                  "chains; libvirt detects these at each start");
+            change_log,
+            "removed libvirt's runtime data from the domain XML, such as security labels and backing "
+            "chains; libvirt detects these at each start");
     }
 }
 
@@ -459,7 +463,7 @@ static bool has_writable_disk(const struct domain *d)
     return false;
 }
 
-void adapt_make_local_media_optional(struct domain *d, const char *volume_dir, struct buf *said)
+void adapt_make_local_media_optional(struct domain *d, const char *volume_dir, struct buf *change_log)
 {
     size_t dir = strlen(volume_dir);
 
@@ -474,7 +478,7 @@ void adapt_make_local_media_optional(struct domain *d, const char *volume_dir, s
         }
         (void)xmlSetProp(k->source_node, X("startupPolicy"), X("optional"));
         adapt_report_change(
-            said,
+            change_log,
             "drive '%s' now has startupPolicy='optional' because '%s' is local to one host; on hosts without "
             "it, the VM starts with an empty drive",
             k->target, k->file);

@@ -54,7 +54,7 @@ static void set_attribute_or_text(xmlNode *n, const xmlChar *attribute, const ch
     }
 }
 
-static void trim_value(xmlNode *n, const xmlChar *attribute, struct buf *said)
+static void trim_attribute_or_text(xmlNode *n, const xmlChar *attribute, struct buf *change_log)
 {
     AUTO_XML_TEXT xmlChar *value = copy_attribute_or_text(n, attribute);
     char *text = value != NULL ? (char *)value + strspn((char *)value, BLANKS) : NULL;
@@ -66,7 +66,7 @@ static void trim_value(xmlNode *n, const xmlChar *attribute, struct buf *said)
     if (len > 0 && len < strlen((char *)value)) {
         text[len] = '\0';
         set_attribute_or_text(n, attribute, text);
-        adapt_report_change(said,
+        adapt_report_change(change_log,
                             "removed the white space around '%.255s' in <%s>, because libvirt would keep it",
                             text, (const char *)n->name);
     }
@@ -74,7 +74,7 @@ static void trim_value(xmlNode *n, const xmlChar *attribute, struct buf *said)
 
 /* Trims only the elements and attributes listed below. Values that the guest sees, such as serial numbers
  * and passwords, are deliberately left out. */
-void adapt_trim_whitespace(struct domain *d, struct buf *said)
+void adapt_trim_whitespace(struct domain *d, struct buf *change_log)
 {
     static const char elements[] =
         " name uuid genid title memory currentMemory maxMemory vcpu iothreads type "
@@ -85,18 +85,19 @@ void adapt_trim_whitespace(struct domain *d, struct buf *said)
 
     for (xmlNode *n = xmlDocGetRootElement(d->tree); n != NULL; n = next_element(n)) {
         if (name_is_in_word_list(n->name, elements)) {
-            trim_value(n, NULL, said);
+            trim_attribute_or_text(n, NULL, change_log);
         }
         for (const xmlAttr *a = n->properties; a != NULL; a = a->next) {
             if (name_is_in_word_list(a->name, attributes)) {
-                trim_value(n, a->name, said);
+                trim_attribute_or_text(n, a->name, change_log);
             }
         }
     }
 }
 
-void adapt_non_disk_paths_to_volumes(struct domain *d, const char *volume_dir,
-                                     const struct domain_volume *volume, unsigned volumes, struct buf *said)
+void adapt_map_non_disk_paths_to_volumes(struct domain *d, const char *volume_dir,
+                                         const struct domain_volume *volume, unsigned volume_count,
+                                         struct buf *change_log)
 {
     static const struct {
         const char *parent, *element, *attribute, *what;
@@ -122,9 +123,9 @@ void adapt_non_disk_paths_to_volumes(struct domain *d, const char *volume_dir,
             char to[ADMIT_PATH_SIZE];
 
             if (path != NULL &&
-                adapt_map_path_to_volume((const char *)path, volume_dir, volume, volumes, to)) {
+                adapt_map_path_to_volume((const char *)path, volume_dir, volume, volume_count, to)) {
                 set_attribute_or_text(n, attribute, to);
-                adapt_report_change(said, ADAPT_NEW_PATH, places[i].what, to, (const char *)path);
+                adapt_report_change(change_log, ADAPT_NEW_PATH, places[i].what, to, (const char *)path);
             }
         }
     }

@@ -48,22 +48,22 @@ static int set_root_child_text(struct domain *d, const char *name, const char *t
     return 0;
 }
 
-/* Validates and stores the VM's name. Unless `name` is NULL, it overrides the name in the XML. */
-static int validate_and_store_vm_name(struct domain_vm *vm, const char *name, struct err *err)
+/* Validates and stores the VM's name. Unless `override_name` is NULL, it overrides the name in the XML. */
+static int validate_and_store_vm_name(struct domain_vm *vm, const char *override_name, struct err *err)
 {
-    if (name == NULL && vm->domain.name[0] == '\0') {
+    if (override_name == NULL && vm->domain.name[0] == '\0') {
         (void)err_set(err, RC_BAD_INPUT, "the domain XML has no <name>");
         err_hint(err, "add <name>…</name>, or give the name with --name");
         return RC_BAD_INPUT;
     }
-    name = name != NULL ? name : vm->domain.name;
-    if (!name_valid(name)) {
+    override_name = override_name != NULL ? override_name : vm->domain.name;
+    if (!name_valid(override_name)) {
         (void)err_set(err, RC_BAD_INPUT, "the VM name is invalid");
         err_hint(err, "a name has 1 to 63 letters, digits, '.', '_' or '-' and begins with a letter or "
                       "digit; use --name to override the name in the file");
         return RC_BAD_INPUT;
     }
-    memcpy(vm->name, name, strlen(name) + 1);
+    memcpy(vm->name, override_name, strlen(override_name) + 1);
     return 0;
 }
 
@@ -84,12 +84,12 @@ static int generate_random_uuid(char out[40], struct err *err)
     return 0;
 }
 
-static int validate_or_generate_uuid(struct domain_vm *vm, bool draft, struct err *err)
+static int validate_or_generate_uuid(struct domain_vm *vm, bool skip_generation, struct err *err)
 {
     const struct domain_text *given = &vm->domain.uuid_text;
 
     if (given->text[0] == '\0') {
-        return draft ? 0 : generate_random_uuid(vm->uuid, err);
+        return skip_generation ? 0 : generate_random_uuid(vm->uuid, err);
     }
     if (strlen(given->text) >= UUID_TEXT_SIZE || vm->domain.uuid[0] == '\0') {
         (void)admit_refuse(err, RC_BAD_INPUT, given->node, "<uuid> is not a valid UUID");
@@ -201,7 +201,7 @@ static int check_domain_type(const struct domain *d, struct err *err)
 }
 
 /* Sets the XML text that the cluster stores: the operator's original text, unless something was changed. */
-static int set_stored_xml(struct domain_vm *vm, const char *xml, size_t len, struct err *err)
+static int set_xml_text_to_store(struct domain_vm *vm, const char *xml, size_t len, struct err *err)
 {
     struct domain *d = &vm->domain;
     bool other_name = strcmp(d->name, vm->name) != 0, other_uuid = strcmp(d->uuid_text.text, vm->uuid) != 0;
@@ -266,7 +266,7 @@ static bool domain_names_differ(const struct domain *a, const struct domain *b)
 /* Parses the XML document that defines the VM, and stores its offsets in *at. If the text has several
  * documents, all must describe the same VM; the last is used, or the first if in->first is set. */
 static int parse_selected_document(struct domain_vm *vm, const char *xml, size_t len,
-                                   const struct admission *in, struct document *at, struct err *err)
+                                   const struct admission *in, struct document *offsets, struct err *err)
 {
     static const char last[] = "the file contains several definitions of the VM; using the last, because the "
                                "earlier ones are only for installing the guest OS\n";
@@ -274,7 +274,7 @@ static int parse_selected_document(struct domain_vm *vm, const char *xml, size_t
     unsigned n = adapt_split_documents(xml, len, part);
     int rc = 0;
 
-    *at = (struct document){0, len};
+    *offsets = (struct document){0, len};
     if (n == 1) {
         return parse_xml_into_domain(&vm->domain, xml, len, err);
     }
@@ -287,7 +287,7 @@ static int parse_selected_document(struct domain_vm *vm, const char *xml, size_t
             n = ADAPT_DOCUMENTS_MAX + 1;
         }
         domain_fini(&before);
-        *at = part[i];
+        *offsets = part[i];
     }
     if (n > ADAPT_DOCUMENTS_MAX) {
         (void)err_set(err, RC_BAD_INPUT, "the file contains the domain XML of several VMs");
@@ -297,18 +297,18 @@ static int parse_selected_document(struct domain_vm *vm, const char *xml, size_t
     if (rc == 0 && in->first) {
         domain_fini(&vm->domain);
         vm->domain = (struct domain){.tree = NULL};
-        *at = part[0];
-        return parse_document(&vm->domain, xml, at->begin, at->end, err);
+        *offsets = part[0];
+        return parse_document(&vm->domain, xml, offsets->begin, offsets->end, err);
     }
-    at->end = len;
+    offsets->end = len;
     if (rc == 0 && !in->installs) {
         buf_raw(&vm->adapted, last, sizeof last - 1);
     }
     return rc;
 }
 
-static int read_domain(struct domain_vm *vm, const char *xml, size_t len, const struct admission *in,
-                       struct document *at, struct err *err)
+static int parse_domain_and_check_type(struct domain_vm *vm, const char *xml, size_t len,
+                                       const struct admission *in, struct document *offsets, struct err *err)
 {
     int rc;
 
@@ -317,29 +317,29 @@ static int read_domain(struct domain_vm *vm, const char *xml, size_t len, const 
         err_hint(err, "remove comments and metadata from the domain XML");
         return RC_BAD_INPUT;
     }
-    rc = parse_selected_document(vm, xml, len, in, at, err);
+    rc = parse_selected_document(vm, xml, len, in, offsets, err);
     vm->runs = rc == 0 && xmlHasProp(xmlDocGetRootElement(vm->domain.tree), (const xmlChar *)"id") != NULL;
     return rc != 0 ? rc : check_domain_type(&vm->domain, err);
 }
 
 /* Refreshes the parsed fields of vm->domain from its XML tree if the change log vm->adapted has grown
  * beyond *seen bytes, so that the next step sees the new values. Updates *seen. */
-static int reread_if_changed(struct domain_vm *vm, size_t *seen)
+static int refresh_domain_if_adapted(struct domain_vm *vm, size_t *seen_log_len)
 {
-    bool changed = vm->adapted.len != *seen;
+    bool changed = vm->adapted.len != *seen_log_len;
 
-    *seen = vm->adapted.len;
+    *seen_log_len = vm->adapted.len;
     return changed ? domain_renew(&vm->domain) : 0;
 }
 
 /* libvirt accepts a prefixed root such as <p:domain>, but XPath queries such as /domain/os would not match
  * it. */
-static void drop_root_namespace_prefix(struct domain *d, struct buf *said)
+static void drop_root_namespace_prefix(struct domain *d, struct buf *change_log)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree);
 
     if (root->ns != NULL && root->ns->prefix != NULL) {
-        adapt_report_change(said, "removed the prefix '%.40s' from the <domain> element",
+        adapt_report_change(change_log, "removed the prefix '%.40s' from the <domain> element",
                             (const char *)root->ns->prefix);
         xmlSetNs(root, NULL);
     }
@@ -362,23 +362,23 @@ static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct
         adapt_imported_vm_definition(d, in->name != NULL ? in->name : d->name, in->arrival, &vm->adapted);
         rc = domain_renew(d);
     } else {
-        adapt_disk_paths_to_volumes(d, in->volume_dir, in->volume, in->volumes, &vm->adapted);
+        adapt_map_disk_paths_to_volumes(d, in->volume_dir, in->volume, in->volumes, &vm->adapted);
         if (!in->as_level_6) {
-            adapt_non_disk_paths_to_volumes(d, in->volume_dir, in->volume, in->volumes, &vm->adapted);
-            rc = reread_if_changed(vm, &seen);
+            adapt_map_non_disk_paths_to_volumes(d, in->volume_dir, in->volume, in->volumes, &vm->adapted);
+            rc = refresh_domain_if_adapted(vm, &seen);
         }
     }
     if (rc != 0) {
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
-    adapt_cache_mode(d, &vm->adapted);
+    adapt_set_missing_cache_modes_to_none(d, &vm->adapted);
     if (!in->first && !in->has_old_nodes) {
         adapt_make_local_media_optional(d, in->volume_dir, &vm->adapted);
     }
     if (!in->first) { /* a VM being installed needs its medium, and must stop when it reboots */
         adapt_set_reboot_action_to_restart(d, &vm->adapted);
     }
-    rc = ran ? domain_renew(d) : reread_if_changed(vm, &seen);
+    rc = ran ? domain_renew(d) : refresh_domain_if_adapted(vm, &seen);
     return rc == 0 ? 0 : err_set(err, RC_NO_MEMORY, "out of memory");
 }
 
@@ -389,7 +389,7 @@ static bool has_non_file_disks(const struct admission *in, const struct domain *
 
         if (strcmp(k->type, "network") == 0
                 ? adapt_find_volume_of_net_disk(k->source, in->volume, in->volumes) != NULL
-                : adapt_find_volume_of_device(k->dev, in->volume, in->volumes) != NULL) {
+                : adapt_find_volume_of_block_device(k->dev, in->volume, in->volumes) != NULL) {
             return true;
         }
     }
@@ -407,7 +407,7 @@ static bool choose_fallback_firmware_dir(const struct admission *in, const struc
         if (!in->volume[i].devices) {
             return snprintf(volume, sizeof volume, "%s/%s", in->volume_dir, in->volume[i].name) <
                        (int)sizeof volume &&
-                   firmware_dir_on_volume(volume, vm->name, vm->uuid, out);
+                   firmware_build_dir_path_on_volume(volume, vm->name, vm->uuid, out);
         }
     }
     return false;
@@ -462,7 +462,7 @@ int domain_admit(struct domain_vm *vm, const char *xml, size_t len, const struct
     memset(vm, 0, sizeof *vm);
     vm->host_cache = in->host_cache;
     all->n = all->more = 0;
-    if (errs_keep(all, read_domain(vm, xml, len, in, &at, errs_next(all))) != 0 ||
+    if (errs_keep(all, parse_domain_and_check_type(vm, xml, len, in, &at, errs_next(all))) != 0 ||
         errs_keep(all, adapt_domain(vm, in, errs_next(all))) != 0) {
         return all->v[0].rc;
     }
@@ -476,7 +476,7 @@ int domain_admit(struct domain_vm *vm, const char *xml, size_t len, const struct
     admit_disks(vm, in, all);
     validate_and_store_networks(vm, all);
     if (all->n == 0 && errs_keep(all, strip_runtime_data_and_assign_macs(vm, in, all)) == 0) {
-        (void)errs_keep(all, set_stored_xml(vm, xml + at.begin, at.end - at.begin, errs_next(all)));
+        (void)errs_keep(all, set_xml_text_to_store(vm, xml + at.begin, at.end - at.begin, errs_next(all)));
     }
     return all->n > 0 ? all->v[0].rc : 0;
 }

@@ -10,7 +10,8 @@
 /* Checks that the TPM state survives, because guests seal their disk keys in it. libvirt deletes an
  * emulated TPM's state whenever a transient domain stops, unless the state is on a volume or marked as
  * persistent. */
-static int check_tpm_state_is_persistent(const struct domain_device *tpm, bool refused, struct err *err)
+static int check_tpm_state_is_persistent(const struct domain_device *tpm, bool vm_already_refused,
+                                         struct err *err)
 {
     if (strcmp(tpm->type, "emulator") != 0) {
         (void)admit_refuse(err, RC_REFUSED, tpm->node,
@@ -28,7 +29,7 @@ static int check_tpm_state_is_persistent(const struct domain_device *tpm, bool r
     }
     /* Skip this error if the VM is already refused. The TPM state is placed on the volume of the first
      * disk, so the real cause might be that this disk is on no volume. */
-    if (!refused && tpm->source[0] == '\0' && strcmp(tpm->kept, "yes") != 0) {
+    if (!vm_already_refused && tpm->source[0] == '\0' && strcmp(tpm->kept, "yes") != 0) {
         (void)admit_refuse(err, RC_REFUSED, tpm->node,
                            "the VM's TPM state is not stored on a volume, so the state and all its keys "
                            "would be deleted when the VM stops");

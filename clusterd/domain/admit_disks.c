@@ -38,23 +38,23 @@ static bool parse_volume_name_from_path(const char *path, const char *volume_dir
 
 static bool path_is_on_device_volume(const struct admission *in, const char *path)
 {
-    return adapt_find_volume_of_device(path, in->volume, in->volumes) != NULL;
+    return adapt_find_volume_of_block_device(path, in->volume, in->volumes) != NULL;
 }
 
 /* Adds the path to the VM's list of disks. */
-static int record_disk_path(struct domain_vm *vm, const xmlNode *where, const char *path, bool writable,
+static int record_disk_path(struct domain_vm *vm, const xmlNode *error_node, const char *path, bool writable,
                             struct err *err)
 {
     char shown[ADMIT_PATH_SIZE];
     struct domain_path *disk;
 
     if (vm->disks >= ADMIT_DISKS_MAX) {
-        return admit_refuse(err, RC_REFUSED, where, "a VM can have at most 64 disks");
+        return admit_refuse(err, RC_REFUSED, error_node, "a VM can have at most 64 disks");
     }
     (void)snprintf(shown, sizeof shown, "%s", path);
     xml_printable(shown);
     if (strcmp(shown, path) != 0) {
-        return admit_refuse(err, RC_REFUSED, where, "the disk path contains control characters");
+        return admit_refuse(err, RC_REFUSED, error_node, "the disk path contains control characters");
     }
     disk = &vm->disk[vm->disks++];
     memcpy(disk->path, path, strlen(path) + 1);
@@ -66,31 +66,31 @@ static int record_disk_path(struct domain_vm *vm, const xmlNode *where, const ch
 /* For an error hint, returns the length of the directory prefix of `path` to suggest as a new volume's
  * source, or 0 if there is none. If the file's directory is named after the VM, suggests its parent,
  * because the volume should also hold other VMs. */
-static int suggested_volume_source_dir_length(const char *path, const char *vm, const char *volume_dir)
+static int suggested_volume_source_dir_length(const char *path, const char *vm_name, const char *volume_dir)
 {
     const char *end = strrchr(path, '/');
-    size_t name = strlen(vm), len = end != NULL ? (size_t)(end - path) : 0;
+    size_t name = strlen(vm_name), len = end != NULL ? (size_t)(end - path) : 0;
 
     if (path[0] != '/' || strstr(path, "/../") != NULL ||
         strncmp(path, volume_dir, strlen(volume_dir)) == 0) {
         return 0;
     }
-    if (len > name + 1 && path[len - name - 1] == '/' && strncmp(path + len - name, vm, name) == 0) {
+    if (len > name + 1 && path[len - name - 1] == '/' && strncmp(path + len - name, vm_name, name) == 0) {
         len -= name + 1;
     }
     return (int)len;
 }
 
-/* Checks that the path is on a volume, and adds it to the VM's list of disks. `what` describes the file in
- * an error, for example "disk". */
+/* Checks that the path is on a volume, and adds it to the VM's list of disks. `file_kind` describes the file
+ * in an error, for example "disk". */
 static int check_and_record_volume_path(struct domain_vm *vm, const struct admission *in,
-                                        const xmlNode *where, const char *what, const char *path,
+                                        const xmlNode *error_node, const char *file_kind, const char *path,
                                         bool writable, struct err *err)
 {
     char volume[NAME_SIZE], shown[ADMIT_PATH_SIZE];
 
     if (strlen(path) >= ADMIT_PATH_SIZE) {
-        return admit_refuse(err, RC_REFUSED, where, "the disk path is longer than 255 bytes");
+        return admit_refuse(err, RC_REFUSED, error_node, "the disk path is longer than 255 bytes");
     }
     memcpy(shown, path, strlen(path) + 1);
     xml_printable(shown);
@@ -98,7 +98,7 @@ static int check_and_record_volume_path(struct domain_vm *vm, const struct admis
         int source = suggested_volume_source_dir_length(shown, vm->name, in->volume_dir);
 
         (void)err_set(err, RC_REFUSED, "line %ld of the domain XML: %s '%s' is not on a shared volume",
-                      xmlGetLineNo(where), what, shown);
+                      xmlGetLineNo(error_node), file_kind, shown);
         if (source > 0) {
             err_hint(err,
                      "if all nodes mount this directory from shared storage, add it as a volume (clusterctl "
@@ -112,7 +112,7 @@ static int check_and_record_volume_path(struct domain_vm *vm, const struct admis
         }
         return RC_REFUSED;
     }
-    return record_disk_path(vm, where, path, writable, err);
+    return record_disk_path(vm, error_node, path, writable, err);
 }
 
 /* Returns true if the disk names a server, such as localhost, that is a different one on each host (D1). */
@@ -127,7 +127,7 @@ static bool disk_server_is_host_local(const struct domain_disk *k)
 
             local |=
                 name == NULL ||
-                net_host_is_local((const char *)name); /* a <host> without a name is a local Unix socket */
+                net_host_is_loopback((const char *)name); /* a <host> without a name is a local Unix socket */
             xmlFree(name);
         }
     }
@@ -189,15 +189,15 @@ static int check_shareable_disk_is_safe(const struct domain_disk *k, const char 
 /*
  * Checks that the disk's cache mode bypasses the host's page cache. Cached writes are lost in a host crash
  * and can outlast the VM's stop (C4), and a live migration leaves a stale cache. If the owner has
- * `accepted` these risks, only mode 'unsafe' is refused, because it ignores the guest's flushes.
+ * `host_cache_accepted` these risks, only mode 'unsafe' is refused, because it ignores the guest's flushes.
  */
-static int check_disk_cache_mode(const struct domain_disk *k, bool accepted, const char *path,
+static int check_disk_cache_mode(const struct domain_disk *k, bool host_cache_accepted, const char *path,
                                  struct err *err)
 {
     bool unsafe = strcmp(k->cache, "unsafe") == 0;
     char cache[32];
 
-    if (domain_bypasses_cache(k) || (accepted && !unsafe)) {
+    if (domain_bypasses_cache(k) || (host_cache_accepted && !unsafe)) {
         return 0;
     }
     (void)snprintf(cache, sizeof cache, "%s", k->cache[0] != '\0' ? k->cache : "default");

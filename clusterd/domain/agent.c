@@ -9,17 +9,17 @@
 
 #define NAME_MAX_LEN 200
 
-static int set_xml_error(const struct xml_fault *fault, const char *what, struct err *e)
+static int set_error_from_xml_fault(const struct xml_fault *fault, const char *document_name, struct err *e)
 {
     if (fault->rc == RC_NO_MEMORY) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     if (fault->doctype) {
-        (void)err_set(e, RC_BAD_INPUT, "%s has a document type declaration (<!DOCTYPE>)", what);
+        (void)err_set(e, RC_BAD_INPUT, "%s has a document type declaration (<!DOCTYPE>)", document_name);
         err_hint(e, "remove the DOCTYPE; domain XML does not need one");
         return RC_BAD_INPUT;
     }
-    (void)err_set(e, RC_BAD_INPUT, "%s is not well-formed XML: line %d: %s", what, fault->line,
+    (void)err_set(e, RC_BAD_INPUT, "%s is not well-formed XML: line %d: %s", document_name, fault->line,
                   fault->msg[0] ? fault->msg : "unknown error");
     err_hint(e, "check it with: xmllint --noout FILE");
     return RC_BAD_INPUT;
@@ -37,7 +37,7 @@ int domain_load(const char *xml, size_t len, const char *what, struct domain *d,
     }
     tree = xml_tree(xml, len, NULL, &fault);
     if (tree == NULL) {
-        return set_xml_error(&fault, what, e);
+        return set_error_from_xml_fault(&fault, what, e);
     }
     rc = domain_read(d, tree, false);
     if (rc == RC_OK && (d->xml = strndup(xml, len)) == NULL) {
@@ -50,7 +50,8 @@ int domain_load(const char *xml, size_t len, const char *what, struct domain *d,
     return RC_OK;
 }
 
-static int check_domain_basics(const struct domain *d, const char *what, struct err *e)
+static int check_root_name_uuid_and_device_count(const struct domain *d, const char *document_name,
+                                                 struct err *e)
 {
     size_t nics = 0;
 
@@ -58,21 +59,22 @@ static int check_domain_basics(const struct domain *d, const char *what, struct 
         nics += strcmp(d->devices[i].kind, "interface") == 0;
     }
     if (strcmp(d->root, "domain") != 0) {
-        return err_set(e, RC_BAD_INPUT, "%s is not a libvirt domain: its root element is not <domain>", what);
+        return err_set(e, RC_BAD_INPUT, "%s is not a libvirt domain: its root element is not <domain>",
+                       document_name);
     }
     if (!*d->name || strlen(d->name) > NAME_MAX_LEN || strchr(d->name, '/') || strchr(d->name, '\n')) {
         return err_set(e, RC_BAD_INPUT, "%s has no valid <name>: expected 1 to 200 characters without '/'",
-                       what);
+                       document_name);
     }
     if (!*d->uuid || strcasecmp(d->uuid_text.text, d->uuid) != 0) {
         return err_set(e, RC_BAD_INPUT, "%s has no valid <uuid>: expected 8-4-4-4-12 hexadecimal digits",
-                       what);
+                       document_name);
     }
     if (d->n_disks > DOMAIN_DISKS_MAX || nics > DOMAIN_NICS_MAX) {
         return err_set(
             e, RC_BAD_INPUT,
-            "%s has too many disks or network interfaces: the limits are %d disks and %d interfaces", what,
-            DOMAIN_DISKS_MAX, DOMAIN_NICS_MAX);
+            "%s has too many disks or network interfaces: the limits are %d disks and %d interfaces",
+            document_name, DOMAIN_DISKS_MAX, DOMAIN_NICS_MAX);
     }
     return RC_OK;
 }
@@ -81,7 +83,7 @@ int domain_parse(const char *xml, size_t len, const char *what, struct domain *d
 {
     int rc = domain_load(xml, len, what, d, e);
 
-    if (rc == RC_OK && (rc = check_domain_basics(d, what, e)) != RC_OK) {
+    if (rc == RC_OK && (rc = check_root_name_uuid_and_device_count(d, what, e)) != RC_OK) {
         domain_fini(d);
     }
     return rc;

@@ -116,13 +116,13 @@ static bool elements_are_equivalent(const xmlNode *a, const xmlNode *b, unsigned
 /* ---- matching the elements of two definitions ---- */
 
 static void get_child_attribute(const xmlNode *n, const char *child, const char *attribute,
-                                char key[KEY_SIZE])
+                                char out[KEY_SIZE])
 {
     xmlNode *from = xml_child(n, child, true);
     xmlChar *text = from ? xmlGetNoNsProp(from, X(attribute)) : NULL;
 
-    (void)snprintf(key, KEY_SIZE, "%s", text ? (const char *)text : "");
-    xml_printable(key);
+    (void)snprintf(out, KEY_SIZE, "%s", text ? (const char *)text : "");
+    xml_printable(out);
     xmlFree(text);
 }
 
@@ -139,7 +139,7 @@ static void get_device_identity_key(const xmlNode *n, char key[KEY_SIZE])
 }
 
 /* Returns the number of earlier siblings with the same element name and key. */
-static unsigned index_among_same_key(const xmlNode *n, const char *key)
+static unsigned count_earlier_siblings_with_same_key(const xmlNode *n, const char *key)
 {
     char other[KEY_SIZE];
     unsigned place = 0;
@@ -160,7 +160,7 @@ static xmlNode *find_matching_element(const xmlNode *n, const xmlNode *parent)
     unsigned place;
 
     get_device_identity_key(n, key);
-    place = index_among_same_key(n, key);
+    place = count_earlier_siblings_with_same_key(n, key);
     for (xmlNode *p = parent ? skip_to_element(parent->children) : NULL; p != NULL;
          p = skip_to_element(p->next)) {
         if (xmlStrEqual(p->name, n->name)) {
@@ -175,45 +175,48 @@ static xmlNode *find_matching_element(const xmlNode *n, const xmlNode *parent)
 
 /* ---- changes ---- */
 
-static void add_change(struct domain_changes *all, enum change_part part, xmlNode *was, xmlNode *is,
-                       const char *fmt, ...) __attribute__((format(printf, 5, 6)));
-static void add_change(struct domain_changes *all, enum change_part part, xmlNode *was, xmlNode *is,
-                       const char *fmt, ...)
+static void add_change(struct domain_changes *changes, enum change_part part, xmlNode *old_element,
+                       xmlNode *new_element, const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+static void add_change(struct domain_changes *changes, enum change_part part, xmlNode *old_element,
+                       xmlNode *new_element, const char *fmt, ...)
 {
-    struct domain_change *c = &all->v[all->n];
+    struct domain_change *c = &changes->v[changes->n];
     va_list ap;
 
-    if (all->n == CHANGES_MAX) {
-        all->more++;
+    if (changes->n == CHANGES_MAX) {
+        changes->more++;
         return;
     }
-    *c = (struct domain_change){.part = part, .was = was, .is = is};
+    *c = (struct domain_change){.part = part, .was = old_element, .is = new_element};
     va_start(ap, fmt);
     (void)vsnprintf(c->text, sizeof c->text, fmt, ap);
     va_end(ap);
     xml_printable(c->text);
-    all->n++;
+    changes->n++;
 }
 
-static void compare_memory_and_vcpus(const struct domain_size *was, const struct domain_size *is,
-                                     struct domain_changes *all)
+static void compare_memory_and_vcpus(const struct domain_size *old_size, const struct domain_size *new_size,
+                                     struct domain_changes *changes)
 {
-    if (was->memory_mib != is->memory_mib) {
-        add_change(all, CHANGE_MEMORY_MAX, NULL, NULL, "%smemory %" PRIu64 " -> %" PRIu64 " MiB",
-                   is->current_mib <= was->memory_mib ? "maximum " : "", was->memory_mib, is->memory_mib);
+    if (old_size->memory_mib != new_size->memory_mib) {
+        add_change(changes, CHANGE_MEMORY_MAX, NULL, NULL, "%smemory %" PRIu64 " -> %" PRIu64 " MiB",
+                   new_size->current_mib <= old_size->memory_mib ? "maximum " : "", old_size->memory_mib,
+                   new_size->memory_mib);
     }
     /* If the new current size exceeds the old maximum, the CHANGE_MEMORY_MAX entry above already covers
      * it. */
-    if (was->current_mib != is->current_mib && is->current_mib <= was->memory_mib) {
-        add_change(all, CHANGE_MEMORY, NULL, NULL, "memory %" PRIu64 " -> %" PRIu64 " MiB", was->current_mib,
-                   is->current_mib);
+    if (old_size->current_mib != new_size->current_mib && new_size->current_mib <= old_size->memory_mib) {
+        add_change(changes, CHANGE_MEMORY, NULL, NULL, "memory %" PRIu64 " -> %" PRIu64 " MiB",
+                   old_size->current_mib, new_size->current_mib);
     }
-    if (was->cpus != is->cpus) {
-        add_change(all, CHANGE_CPUS_MAX, NULL, NULL, "%scpus %u -> %u",
-                   is->current_cpus <= was->cpus ? "maximum " : "", was->cpus, is->cpus);
+    if (old_size->cpus != new_size->cpus) {
+        add_change(changes, CHANGE_CPUS_MAX, NULL, NULL, "%scpus %u -> %u",
+                   new_size->current_cpus <= old_size->cpus ? "maximum " : "", old_size->cpus,
+                   new_size->cpus);
     }
-    if (was->current_cpus != is->current_cpus && is->current_cpus <= was->cpus) {
-        add_change(all, CHANGE_CPUS, NULL, NULL, "cpus %u -> %u", was->current_cpus, is->current_cpus);
+    if (old_size->current_cpus != new_size->current_cpus && new_size->current_cpus <= old_size->cpus) {
+        add_change(changes, CHANGE_CPUS, NULL, NULL, "cpus %u -> %u", old_size->current_cpus,
+                   new_size->current_cpus);
     }
 }
 
@@ -227,40 +230,42 @@ static bool is_cdrom_or_floppy(const xmlNode *disk)
     return drive;
 }
 
-/* Records that an element was added, removed or changed. At most one of `was` and `is` is NULL. */
-static void add_element_change(struct domain_changes *all, xmlNode *was, xmlNode *is)
+/* Records that an element was added, removed or changed. At most one of `old_element` and `new_element` is
+ * NULL. */
+static void add_element_change(struct domain_changes *changes, xmlNode *old_element, xmlNode *new_element)
 {
-    const xmlNode *n = is ? is : was;
-    const char *what = was == NULL ? "added" : is == NULL ? "removed" : "changed";
+    const xmlNode *n = new_element ? new_element : old_element;
+    const char *what = old_element == NULL ? "added" : new_element == NULL ? "removed" : "changed";
     char key[KEY_SIZE];
 
     get_device_identity_key(n, key);
-    if (element_has_name(n, "os") && was != NULL && is != NULL) {
+    if (element_has_name(n, "os") && old_element != NULL && new_element != NULL) {
         char from[OFFER_SIZE], to[OFFER_SIZE];
 
-        machine_type_of(was->doc, from);
-        machine_type_of(is->doc, to);
+        machine_get_type_from_xml(old_element->doc, from);
+        machine_get_type_from_xml(new_element->doc, to);
         if (strcmp(from, to) != 0) {
-            add_change(all, CHANGE_REST, was, is, "<os> changed, machine type %.64s -> %.64s", from, to);
+            add_change(changes, CHANGE_REST, old_element, new_element,
+                       "<os> changed, machine type %.64s -> %.64s", from, to);
             return;
         }
     }
-    if (element_has_name(n, "disk") && was != NULL && is != NULL && is_cdrom_or_floppy(was) &&
-        is_cdrom_or_floppy(is)) {
-        add_change(all, CHANGE_MEDIUM, was, is, "medium in %s changed", key);
+    if (element_has_name(n, "disk") && old_element != NULL && new_element != NULL &&
+        is_cdrom_or_floppy(old_element) && is_cdrom_or_floppy(new_element)) {
+        add_change(changes, CHANGE_MEDIUM, old_element, new_element, "medium in %s changed", key);
     } else if (element_has_name(n, "disk")) {
-        add_change(all, CHANGE_DISK, was, is, "disk %s %s", key, what);
+        add_change(changes, CHANGE_DISK, old_element, new_element, "disk %s %s", key, what);
     } else if (element_has_name(n, "interface")) {
-        add_change(all, CHANGE_CARD, was, is, "network card %s %s", key, what);
+        add_change(changes, CHANGE_CARD, old_element, new_element, "network card %s %s", key, what);
     } else {
-        add_change(all, CHANGE_REST, was, is, "<%.40s>%s%s %s", (const char *)n->name, *key ? " " : "", key,
-                   what);
+        add_change(changes, CHANGE_REST, old_element, new_element, "<%.40s>%s%s %s", (const char *)n->name,
+                   *key ? " " : "", key, what);
     }
 }
 
 /* Returns true for children of the root that compare_children() skips. Memory, vCPUs and devices are
  * compared separately, and the name and UUID never change. */
-static bool is_compared_separately(const xmlNode *n, bool resized)
+static bool is_compared_separately(const xmlNode *n, bool max_size_changed)
 {
     static const char *const names[] = {"name",      "uuid", "memory", "currentMemory",
                                         "maxMemory", "vcpu", "vcpus",  "devices"};
@@ -270,41 +275,47 @@ static bool is_compared_separately(const xmlNode *n, bool resized)
             return true;
         }
     }
-    return resized && element_has_name(n, "cpu");
+    return max_size_changed && element_has_name(n, "cpu");
 }
 
 /* Compares the children of two root elements, or of two <devices> elements. */
-static void compare_children(xmlNode *was, xmlNode *is, bool root, bool resized, struct domain_changes *all)
+static void compare_children(xmlNode *old_parent, xmlNode *new_parent, bool parents_are_roots,
+                             bool max_size_changed, struct domain_changes *changes)
 {
-    for (xmlNode *n = was ? skip_to_element(was->children) : NULL; n != NULL; n = skip_to_element(n->next)) {
-        xmlNode *now = find_matching_element(n, is);
+    for (xmlNode *n = old_parent ? skip_to_element(old_parent->children) : NULL; n != NULL;
+         n = skip_to_element(n->next)) {
+        xmlNode *now = find_matching_element(n, new_parent);
 
-        if (!(root && is_compared_separately(n, resized)) &&
+        if (!(parents_are_roots && is_compared_separately(n, max_size_changed)) &&
             (now == NULL || !elements_are_equivalent(n, now, 0))) {
-            add_element_change(all, n, now);
+            add_element_change(changes, n, now);
         }
     }
-    for (xmlNode *n = is ? skip_to_element(is->children) : NULL; n != NULL; n = skip_to_element(n->next)) {
-        if (!(root && is_compared_separately(n, resized)) && find_matching_element(n, was) == NULL) {
-            add_element_change(all, NULL, n);
+    for (xmlNode *n = new_parent ? skip_to_element(new_parent->children) : NULL; n != NULL;
+         n = skip_to_element(n->next)) {
+        if (!(parents_are_roots && is_compared_separately(n, max_size_changed)) &&
+            find_matching_element(n, old_parent) == NULL) {
+            add_element_change(changes, NULL, n);
         }
     }
 }
 
-void domain_compare(const struct domain *was, const struct domain *is, struct domain_changes *all)
+void domain_list_changes(const struct domain *old_domain, const struct domain *new_domain,
+                         struct domain_changes *changes)
 {
-    xmlNode *a = xmlDocGetRootElement(was->tree), *b = xmlDocGetRootElement(is->tree);
-    struct domain_size x = domain_get_memory_and_vcpus(was), y = domain_get_memory_and_vcpus(is);
+    xmlNode *a = xmlDocGetRootElement(old_domain->tree), *b = xmlDocGetRootElement(new_domain->tree);
+    struct domain_size x = domain_get_memory_and_vcpus(old_domain),
+                       y = domain_get_memory_and_vcpus(new_domain);
 
-    all->n = all->more = 0;
-    compare_memory_and_vcpus(&x, &y, all);
-    compare_children(xml_child(a, "devices", true), xml_child(b, "devices", true), false, false, all);
+    changes->n = changes->more = 0;
+    compare_memory_and_vcpus(&x, &y, changes);
+    compare_children(xml_child(a, "devices", true), xml_child(b, "devices", true), false, false, changes);
     /* If the maximum memory or vCPU count has changed, ignore <cpu>, because its topology and NUMA cells
      * change with them. */
-    compare_children(a, b, true, x.cpus != y.cpus || x.memory_mib != y.memory_mib, all);
+    compare_children(a, b, true, x.cpus != y.cpus || x.memory_mib != y.memory_mib, changes);
 }
 
-bool domain_has_device(const struct domain *d, const xmlNode *device, bool source)
+bool domain_has_device(const struct domain *d, const xmlNode *device, bool source_must_match)
 {
     const xmlNode *n =
         find_matching_element(device, xml_child(xmlDocGetRootElement(d->tree), "devices", true));
@@ -312,17 +323,18 @@ bool domain_has_device(const struct domain *d, const xmlNode *device, bool sourc
 
     /* libvirt adds attributes, such as an index, to a running VM's <source>, so allow d's <source> to have
      * extra attributes. */
-    return n != NULL && (!source || (a == NULL ? b == NULL : b != NULL && attributes_are_subset(a, b)));
+    return n != NULL &&
+           (!source_must_match || (a == NULL ? b == NULL : b != NULL && attributes_are_subset(a, b)));
 }
 
 /* ---- change lists as text ---- */
 
-void change_list_add(struct change_list *list, const char *text, const char *why)
+void change_list_add(struct change_list *list, const char *text, const char *remark)
 {
     char one[2 * CHANGE_LIST_SIZE];
     size_t len = strlen(list->text);
     int n = snprintf(one, sizeof one, "%s%.*s%s%.*s%s", len > 0 ? "; " : "", CHANGE_TEXT_SIZE, text,
-                     *why ? " (" : "", CHANGE_LIST_SIZE, why, *why ? ")" : "");
+                     *remark ? " (" : "", CHANGE_LIST_SIZE, remark, *remark ? ")" : "");
 
     for (char *at = one + (len > 0 ? 2 : 0); (at = strpbrk(at, ";\n")) != NULL;) {
         *at = ','; /* ';' is reserved as the separator between changes */
@@ -334,22 +346,22 @@ void change_list_add(struct change_list *list, const char *text, const char *why
     }
 }
 
-void change_list_append_omitted_count(struct change_list *list, unsigned more)
+void change_list_append_omitted_count(struct change_list *list, unsigned also_omitted)
 {
     size_t len = strlen(list->text);
 
-    list->more += more;
+    list->more += also_omitted;
     if (list->more > 0) {
         (void)snprintf(list->text + len, sizeof list->text - len, "%s%u more", len > 0 ? "; " : "",
                        list->more);
     }
 }
 
-bool change_is_listed(const char *list, const char *text, char why[CHANGE_LIST_SIZE])
+bool change_is_listed(const char *list, const char *text, char remark[CHANGE_LIST_SIZE])
 {
     size_t len = strlen(text);
 
-    why[0] = '\0';
+    remark[0] = '\0';
     for (const char *at = list, *next; at != NULL; at = next != NULL ? next + 2 : NULL) {
         size_t n = strcspn(at, ";");
 
@@ -358,7 +370,7 @@ bool change_is_listed(const char *list, const char *text, char why[CHANGE_LIST_S
             return true;
         }
         if (strncmp(at, text, len) == 0 && strncmp(at + len, " (", 2) == 0 && n > len + 3) {
-            (void)snprintf(why, CHANGE_LIST_SIZE, "%.*s", (int)(n - len - 3), at + len + 2);
+            (void)snprintf(remark, CHANGE_LIST_SIZE, "%.*s", (int)(n - len - 3), at + len + 2);
             return true;
         }
     }

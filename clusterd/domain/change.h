@@ -40,19 +40,21 @@ struct change_list {
     unsigned more;
 };
 
-/* Fills `all` with the changes that lead from `was` to `is`. Differences in formatting are ignored. */
-void domain_compare(const struct domain *was, const struct domain *is, struct domain_changes *all);
+/* Fills `changes` with the changes that lead from `old_domain` to `new_domain`. Differences in formatting are
+ * ignored. */
+void domain_list_changes(const struct domain *old_domain, const struct domain *new_domain,
+                         struct domain_changes *changes);
 /* Returns true if d has the device, an element from another definition of the VM. Disks are matched by
- * target, and interfaces by MAC address. With `source`, the device's source must match too. */
-bool domain_has_device(const struct domain *d, const struct _xmlNode *device, bool source);
+ * target, and interfaces by MAC address. With `source_must_match`, the device's source must match too. */
+bool domain_has_device(const struct domain *d, const struct _xmlNode *device, bool source_must_match);
 
-/* Appends a change, with the remark `why`, which may be empty. A zeroed struct is an empty list. */
-void change_list_add(struct change_list *list, const char *text, const char *why);
-/* Finishes the list with "N more", where N is the number of changes that did not fit plus `more`. Appends
- * nothing if N is 0. */
-void change_list_append_omitted_count(struct change_list *list, unsigned more);
+/* Appends a change, with the remark `remark`, which may be empty. A zeroed struct is an empty list. */
+void change_list_add(struct change_list *list, const char *text, const char *remark);
+/* Finishes the list with "N more", where N is the number of changes that did not fit plus `also_omitted`.
+ * Appends nothing if N is 0. */
+void change_list_append_omitted_count(struct change_list *list, unsigned also_omitted);
 /* Returns true if `list`, the text of a change list or NULL, contains the change `text`. Copies that
- * change's remark to `why`. */
-bool change_is_listed(const char *list, const char *text, char why[CHANGE_LIST_SIZE]);
+ * change's remark to `remark`. */
+bool change_is_listed(const char *list, const char *text, char remark[CHANGE_LIST_SIZE]);
 
 #endif

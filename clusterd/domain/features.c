@@ -17,15 +17,15 @@
 
 /* ---- a host's offers ---- */
 
-bool offers_next_value_for_key(const char **at, const char *key, char value[OFFER_SIZE])
+bool offers_next_value_for_key(const char **cursor, const char *key, char value[OFFER_SIZE])
 {
     size_t key_len = strlen(key);
 
-    while (**at != '\0') {
-        const char *word = *at;
+    while (**cursor != '\0') {
+        const char *word = *cursor;
         size_t len = strcspn(word, " ");
 
-        *at += len + (word[len] == ' ');
+        *cursor += len + (word[len] == ' ');
         if (len > key_len && len - key_len <= OFFER_SIZE && word[key_len] == '=' &&
             memcmp(word, key, key_len) == 0) {
             memcpy(value, word + key_len + 1, len - key_len - 1);
@@ -48,7 +48,7 @@ bool offers_contain_key_value(const char *offers, const char *key, const char *v
     return false;
 }
 
-static bool is_emulator_link(const char *path)
+static bool is_distribution_specific_qemu_path(const char *path)
 {
     static const char *const links[] = {EMULATOR_LINKS};
 
@@ -69,10 +69,10 @@ static bool has_packaged_emulator(const struct domain *d)
     if (strncmp(d->emulator, packaged, sizeof packaged - 1) == 0) {
         return strpbrk(d->emulator + sizeof packaged - 1, "-./") == NULL; /* not qemu-system-x86_64-sev */
     }
-    return d->emulator[0] == '\0' || is_emulator_link(d->emulator);
+    return d->emulator[0] == '\0' || is_distribution_specific_qemu_path(d->emulator);
 }
 
-bool offers_cover_domain_machine_types(const char *offers, const struct domain *d)
+bool offers_machine_list_applies_to_domain(const char *offers, const struct domain *d)
 {
     return has_packaged_emulator(d) && offers_contain_key_value(offers, "machine", NULL) &&
            (d->arch[0] == '\0' ||
@@ -124,9 +124,10 @@ static bool parse_number_set(const char *text, struct set *set)
 }
 
 /* Returns true if the host's offer for `key` lacks at least one of the numbers in the set `wanted`. With
- * `all`, returns true only if it lacks every one of them. Returns false for a malformed set, which libvirt
- * will report. */
-static bool host_set_lacks_wanted_numbers(const char *offers, const char *key, const char *wanted, bool all)
+ * `only_if_all_missing`, returns true only if it lacks every one of them. Returns false for a malformed set,
+ * which libvirt will report. */
+static bool host_set_lacks_wanted_numbers(const char *offers, const char *key, const char *wanted,
+                                          bool only_if_all_missing)
 {
     struct set want, have;
     char offered[OFFER_SIZE];
@@ -140,7 +141,7 @@ static bool host_set_lacks_wanted_numbers(const char *offers, const char *key, c
         present += want.has[i] && have.has[i];
         absent += want.has[i] && !have.has[i];
     }
-    return absent > 0 && (!all || present == 0);
+    return absent > 0 && (!only_if_all_missing || present == 0);
 }
 
 /* ---- the features ---- */
@@ -154,7 +155,7 @@ struct request {
                                message */
 };
 
-static bool host_runs_guest_type(const struct request *r, const char *type)
+static bool host_supports_domain_type(const struct request *r, const char *type)
 {
     const char *at = r->offers;
     char arch[OFFER_SIZE] = "", guest[OFFER_SIZE + 8];
@@ -167,23 +168,24 @@ static bool host_runs_guest_type(const struct request *r, const char *type)
 static bool host_lacks_architecture(struct request *r)
 {
     return has_packaged_emulator(r->d) && offers_contain_key_value(r->offers, "guest", NULL) &&
-           !host_runs_guest_type(r, "qemu") && !host_runs_guest_type(r, "kvm");
+           !host_supports_domain_type(r, "qemu") && !host_supports_domain_type(r, "kvm");
 }
 
 static bool host_lacks_kvm(struct request *r)
 {
-    return host_runs_guest_type(r, "qemu") && !host_runs_guest_type(r, "kvm");
+    return host_supports_domain_type(r, "qemu") && !host_supports_domain_type(r, "kvm");
 }
 
 static bool host_lacks_emulator(struct request *r)
 {
-    return is_emulator_link(r->value) && offers_contain_key_value(r->offers, "guest", NULL) &&
+    return is_distribution_specific_qemu_path(r->value) &&
+           offers_contain_key_value(r->offers, "guest", NULL) &&
            !offers_contain_key_value(r->offers, "emulator", r->value);
 }
 
 static bool host_lacks_machine_type(struct request *r)
 {
-    return offers_cover_domain_machine_types(r->offers, r->d) &&
+    return offers_machine_list_applies_to_domain(r->offers, r->d) &&
            !offers_contain_key_value(r->offers, "machine", r->value);
 }
 
@@ -322,7 +324,7 @@ static const struct row {
 static void describe_missing_feature(const struct row *row, const struct request *r,
                                      struct missing_feature *out)
 {
-    bool has_versions = row != &rows[FEATURE_MACHINE] || machine_alias(r->value) != NULL;
+    bool has_versions = row != &rows[FEATURE_MACHINE] || machine_get_family_alias(r->value) != NULL;
     const char *setting = has_versions ? row->setting : NULL;
 
     if (row->what != NULL) {

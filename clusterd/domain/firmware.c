@@ -78,7 +78,7 @@ static xmlNode *find_firmware_metadata(const xmlNode *root)
     return NULL;
 }
 
-static xmlNode *make_firmware_metadata(xmlDoc *tree)
+static xmlNode *find_or_create_firmware_metadata(xmlDoc *tree)
 {
     xmlNode *root = xmlDocGetRootElement(tree), *metadata = xml_child(root, "metadata", true);
     xmlNode *n = find_firmware_metadata(root);
@@ -116,9 +116,9 @@ static void drop_firmware_metadata(xmlNode *root)
 }
 
 /* Builds libvirt's default path of the UEFI variables for a VM with this name. */
-static void default_nvram_path(const char *name, char out[FIRMWARE_PATH_SIZE])
+static void default_nvram_path(const char *vm_name, char out[FIRMWARE_PATH_SIZE])
 {
-    (void)snprintf(out, FIRMWARE_PATH_SIZE, NVRAM_DIR "%.180s_VARS.fd", name);
+    (void)snprintf(out, FIRMWARE_PATH_SIZE, NVRAM_DIR "%.180s_VARS.fd", vm_name);
 }
 
 void firmware_original_nvram_path(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
@@ -156,23 +156,23 @@ bool firmware_tpm_state_path(const struct domain *running, char out[FIRMWARE_PAT
 
 /* ---- assigning paths on the volume ---- */
 
-static bool is_inside_dir(const char *path, const char *folder)
+static bool is_inside_dir(const char *path, const char *dir)
 {
-    size_t len = strlen(folder);
+    size_t len = strlen(dir);
 
-    return strncmp(path, folder, len) == 0 && path[len] == '/';
+    return strncmp(path, dir, len) == 0 && path[len] == '/';
 }
 
-bool firmware_dir_on_volume(const char *volume, const char *name, const char *uuid,
-                            char out[FIRMWARE_PATH_SIZE])
+bool firmware_build_dir_path_on_volume(const char *volume_path, const char *vm_name, const char *uuid,
+                                       char out[FIRMWARE_PATH_SIZE])
 {
-    return snprintf(out, FIRMWARE_PATH_SIZE, "%s" FIRMWARE_FOLDER "%s-%s", volume, name,
+    return snprintf(out, FIRMWARE_PATH_SIZE, "%s" FIRMWARE_FOLDER "%s-%s", volume_path, vm_name,
                     uuid[0] != '\0' ? uuid : "00000000-0000-0000-0000-000000000000") <
            FIRMWARE_PATH_SIZE - (int)sizeof FIRMWARE_VARIABLES;
 }
 
-bool firmware_choose_dir(const struct domain *d, const char *name, const char *uuid, const char *volume_dir,
-                         char out[FIRMWARE_PATH_SIZE])
+bool firmware_choose_dir(const struct domain *d, const char *vm_name, const char *uuid,
+                         const char *volume_dir, char out[FIRMWARE_PATH_SIZE])
 {
     const struct domain_device *tpm = firmware_find_emulated_tpm(d);
     char volume[FIRMWARE_PATH_SIZE];
@@ -185,43 +185,45 @@ bool firmware_choose_dir(const struct domain *d, const char *name, const char *u
         if (k->below == 0 && k->writable && end != NULL) {
             return snprintf(volume, sizeof volume, "%.*s", (int)(end - k->source), k->source) <
                        (int)sizeof volume &&
-                   firmware_dir_on_volume(volume, name, uuid, out);
+                   firmware_build_dir_path_on_volume(volume, vm_name, uuid, out);
         }
     }
     return firmware_dir_from_path(firmware_variables_path(d), out) ||
            (tpm != NULL && firmware_dir_from_path(tpm->source, out));
 }
 
-/* Tells the operator that `what` is now stored in the firmware directory `folder`. The message names only
- * its parent, in which the VM's own directory is easy to find. */
-static void report_new_location(struct buf *said, const char *what, const char *folder)
+/* Tells the operator that `subject_and_verb` is now stored in the firmware directory `firmware_dir`. The
+ * message names only its parent, in which the VM's own directory is easy to find. */
+static void report_new_location(struct buf *change_log, const char *subject_and_verb,
+                                const char *firmware_dir)
 {
     char line[2 * FIRMWARE_PATH_SIZE];
-    int len = (int)(strrchr(folder, '/') - folder);
+    int len = (int)(strrchr(firmware_dir, '/') - firmware_dir);
 
     (void)snprintf(line, sizeof line,
                    "%s now stored on the VM's volume, under '%.*s/', so that every node has access; any "
                    "existing host-local data is copied to that directory",
-                   what, len, folder);
+                   subject_and_verb, len, firmware_dir);
     xml_printable(line);
-    buf_raw(said, line, strlen(line));
-    buf_raw(said, "\n", 1);
+    buf_raw(change_log, line, strlen(line));
+    buf_raw(change_log, "\n", 1);
 }
 
-static void assign_nvram_path(struct domain *d, const char *name, const char *folder, struct buf *said)
+static void assign_nvram_path(struct domain *d, const char *vm_name, const char *firmware_dir,
+                              struct buf *change_log)
 {
     char path[FIRMWARE_PATH_SIZE + sizeof FIRMWARE_VARIABLES], usual[FIRMWARE_PATH_SIZE],
         before[FIRMWARE_PATH_SIZE];
     xmlNode *n = d->nvram.node;
 
-    (void)snprintf(path, sizeof path, "%s" FIRMWARE_VARIABLES, folder);
-    default_nvram_path(name, usual);
+    (void)snprintf(path, sizeof path, "%s" FIRMWARE_VARIABLES, firmware_dir);
+    default_nvram_path(vm_name, usual);
     default_nvram_path(d->name, before);
     if (firmware_variables_path(d)[0] != '\0') {
         (void)snprintf(before, sizeof before, "%s", firmware_variables_path(d));
     }
     if (strcmp(before, usual) != 0) {
-        (void)xmlSetProp(make_firmware_metadata(d->tree), X("variables"), X(before));
+        (void)xmlSetProp(find_or_create_firmware_metadata(d->tree), X("variables"), X(before));
     }
     if (d->nvram.source_node != NULL) {
         (void)xmlSetProp(d->nvram.source_node, X("file"), X(path));
@@ -230,45 +232,46 @@ static void assign_nvram_path(struct domain *d, const char *name, const char *fo
         xmlNodeSetContent(n, NULL);
         xmlNodeAddContent(n, X(path));
     }
-    report_new_location(said, "the UEFI variables are", folder);
+    report_new_location(change_log, "the UEFI variables are", firmware_dir);
 }
 
-static void assign_tpm_path(const struct domain_device *tpm, const char *folder, struct buf *said)
+static void assign_tpm_path(const struct domain_device *tpm, const char *firmware_dir, struct buf *change_log)
 {
     xmlNode *backend = xml_child(tpm->node, "backend", true), *source = xml_child(backend, "source", true);
     char path[FIRMWARE_PATH_SIZE + sizeof FIRMWARE_TPM];
 
-    (void)snprintf(path, sizeof path, "%s" FIRMWARE_TPM, folder);
+    (void)snprintf(path, sizeof path, "%s" FIRMWARE_TPM, firmware_dir);
     if (source == NULL) {
         source = xmlNewChild(backend, NULL, X("source"), NULL);
     }
     (void)xmlSetProp(source, X("type"), X("dir"));
     (void)xmlSetProp(source, X("path"), X(path));
-    report_new_location(said, "the TPM state is", folder);
+    report_new_location(change_log, "the TPM state is", firmware_dir);
 }
 
-void firmware_assign_paths(struct domain *d, const char *name, const char *uuid, const char *volume_dir,
-                           bool all, struct buf *said)
+void firmware_assign_paths(struct domain *d, const char *vm_name, const char *uuid, const char *volume_dir,
+                           bool include_pathless_tpm, struct buf *change_log)
 {
     char folder[FIRMWARE_PATH_SIZE];
 
-    if (firmware_choose_dir(d, name, uuid, volume_dir, folder)) {
-        firmware_assign_paths_in_dir(d, name, folder, volume_dir, all, said);
+    if (firmware_choose_dir(d, vm_name, uuid, volume_dir, folder)) {
+        firmware_assign_paths_in_dir(d, vm_name, folder, volume_dir, include_pathless_tpm, change_log);
     }
 }
 
-void firmware_assign_paths_in_dir(struct domain *d, const char *name, const char *folder,
-                                  const char *volume_dir, bool all, struct buf *said)
+void firmware_assign_paths_in_dir(struct domain *d, const char *vm_name, const char *firmware_dir,
+                                  const char *volume_dir, bool include_pathless_tpm, struct buf *change_log)
 {
     const struct domain_device *tpm = firmware_find_emulated_tpm(d);
 
     if (d->os != NULL && firmware_has_uefi_variables(d) &&
         !is_inside_dir(firmware_variables_path(d), volume_dir) &&
         (d->nvram.type[0] == '\0' || strcmp(d->nvram.type, "file") == 0)) {
-        assign_nvram_path(d, name, folder, said);
+        assign_nvram_path(d, vm_name, firmware_dir, change_log);
     }
-    if (tpm != NULL && !is_inside_dir(tpm->source, volume_dir) && (all || tpm->source[0] != '\0')) {
-        assign_tpm_path(tpm, folder, said);
+    if (tpm != NULL && !is_inside_dir(tpm->source, volume_dir) &&
+        (include_pathless_tpm || tpm->source[0] != '\0')) {
+        assign_tpm_path(tpm, firmware_dir, change_log);
     }
 }
 
@@ -277,8 +280,8 @@ void firmware_assign_paths_in_dir(struct domain *d, const char *name, const char
 int firmware_use_external_tpm(struct domain *d, const char *socket)
 {
     const struct domain_device *tpm = firmware_find_emulated_tpm(d);
-    xmlNode *old = xml_child(tpm->node, "backend", true), *note = make_firmware_metadata(d->tree), *backend,
-            *source;
+    xmlNode *old = xml_child(tpm->node, "backend", true), *note = find_or_create_firmware_metadata(d->tree),
+            *backend, *source;
 
     backend = xmlNewDocNode(d->tree, NULL, X("backend"), NULL);
     source = backend != NULL ? xmlNewChild(backend, NULL, X("source"), NULL) : NULL;
@@ -325,7 +328,7 @@ static bool replace_path_dir_prefix(const char *path, const char *from, const ch
            snprintf(out, FIRMWARE_PATH_SIZE, "%s%s", to, path + strlen(from)) < FIRMWARE_PATH_SIZE;
 }
 
-static bool move_tpm_state_path(xmlNode *backend, const char *from, const char *to)
+static bool replace_tpm_state_dir_in_xml(xmlNode *backend, const char *from, const char *to)
 {
     xmlNode *source = xml_child(backend, "source", false);
     xmlChar *path = source != NULL ? xmlGetNoNsProp(source, X("path")) : NULL;
@@ -339,7 +342,7 @@ static bool move_tpm_state_path(xmlNode *backend, const char *from, const char *
     return moves;
 }
 
-bool firmware_change_dir(struct domain *d, const char *from, const char *to)
+bool firmware_replace_dir_in_xml(struct domain *d, const char *from, const char *to)
 {
     const struct domain_device *tpm = firmware_find_emulated_tpm(d);
     const xmlNode *note = find_firmware_metadata(xmlDocGetRootElement(d->tree));
@@ -352,9 +355,9 @@ bool firmware_change_dir(struct domain *d, const char *from, const char *to)
         xmlNodeSetContent(d->nvram.node, NULL);
         xmlNodeAddContent(d->nvram.node, X(now));
     }
-    return move_tpm_state_path(tpm != NULL ? xml_child(tpm->node, "backend", true)
-                                           : xml_child(note, "backend", false),
-                               from, to) ||
+    return replace_tpm_state_dir_in_xml(tpm != NULL ? xml_child(tpm->node, "backend", true)
+                                                    : xml_child(note, "backend", false),
+                                        from, to) ||
            variables;
 }
 
@@ -372,7 +375,7 @@ static void remove_assigned_tpm_state_path(xmlNode *tpm)
     xmlFree(path);
 }
 
-void firmware_strip_paths(struct _xmlDoc *tree)
+void firmware_strip_assigned_paths(struct _xmlDoc *tree)
 {
     xmlNode *root = xmlDocGetRootElement(tree),
             *nvram = xml_child(xml_child(root, "os", true), "nvram", true);

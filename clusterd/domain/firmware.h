@@ -23,17 +23,17 @@
 
 /*
  * Points the UEFI variables and TPM state at the VM's firmware directory, unless they are on a volume
- * already. Appends a line to `said` for each change, after which the caller must call domain_renew(). uuid
- * is "" if the VM has none yet. Does nothing if no disk is on a volume.
+ * already. Appends a line to `change_log` for each change, after which the caller must call domain_renew().
+ * uuid is "" if the VM has none yet. Does nothing if no disk is on a volume.
  *
- * A TPM without a state path gets one only if `all` is set, because libvirt keeps the state of VMs that
- * were added before the cluster supported TPMs.
+ * A TPM without a state path gets one only if `include_pathless_tpm` is set, because libvirt keeps the state
+ * of VMs that were added before the cluster supported TPMs.
  */
-void firmware_assign_paths(struct domain *d, const char *name, const char *uuid, const char *volume_dir,
-                           bool all, struct buf *said);
+void firmware_assign_paths(struct domain *d, const char *vm_name, const char *uuid, const char *volume_dir,
+                           bool include_pathless_tpm, struct buf *change_log);
 /* Like firmware_assign_paths(), but uses the given directory. */
-void firmware_assign_paths_in_dir(struct domain *d, const char *name, const char *folder,
-                                  const char *volume_dir, bool all, struct buf *said);
+void firmware_assign_paths_in_dir(struct domain *d, const char *vm_name, const char *firmware_dir,
+                                  const char *volume_dir, bool include_pathless_tpm, struct buf *change_log);
 /* Returns true if the VM uses UEFI with persistent variables. */
 bool firmware_has_uefi_variables(const struct domain *d);
 /* Returns the path of the UEFI variables file, or "" if none is set. */
@@ -45,12 +45,12 @@ bool firmware_is_tpm2(const struct domain_device *tpm);
 /* Gets the directory for the VM's firmware files and snapshot metadata. It is on the volume of the first
  * writable disk file or, failing that, is the firmware directory that the definition already names.
  * Returns false if there is neither. */
-bool firmware_choose_dir(const struct domain *d, const char *name, const char *uuid, const char *volume_dir,
-                         char out[FIRMWARE_PATH_SIZE]);
+bool firmware_choose_dir(const struct domain *d, const char *vm_name, const char *uuid,
+                         const char *volume_dir, char out[FIRMWARE_PATH_SIZE]);
 /* Builds the VM's firmware directory path on the given volume. Returns false if the path would be too
  * long. */
-bool firmware_dir_on_volume(const char *volume, const char *name, const char *uuid,
-                            char out[FIRMWARE_PATH_SIZE]);
+bool firmware_build_dir_path_on_volume(const char *volume_path, const char *vm_name, const char *uuid,
+                                       char out[FIRMWARE_PATH_SIZE]);
 /* Gets the firmware directory from the path of a variables file or TPM directory. Returns false if the
  * path is not in such a directory. */
 bool firmware_dir_from_path(const char *path, char out[FIRMWARE_PATH_SIZE]);
@@ -67,8 +67,8 @@ int firmware_use_external_tpm(struct domain *d, const char *socket);
 bool firmware_undo_external_tpm(struct domain *d);
 /* Changes the firmware paths in a definition or live XML from directory `from` to `to`. Returns false if
  * no path is in `from`. After a change, the caller must call domain_renew(). */
-bool firmware_change_dir(struct domain *d, const char *from, const char *to);
+bool firmware_replace_dir_in_xml(struct domain *d, const char *from, const char *to);
 /* Removes what firmware_assign_paths() adds to a domain's tree, so that two definitions can be compared. */
-void firmware_strip_paths(struct _xmlDoc *tree);
+void firmware_strip_assigned_paths(struct _xmlDoc *tree);
 
 #endif

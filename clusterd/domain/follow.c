@@ -60,9 +60,9 @@ static void strip_runtime_data(xmlNode *n)
     }
 }
 
-xmlNode *follow_copy_without_runtime_data(const xmlNode *of)
+xmlNode *follow_copy_without_runtime_data(const xmlNode *live_element)
 {
-    xmlNode *copy = xmlDocCopyNode((xmlNode *)(uintptr_t)of, of->doc, 1);
+    xmlNode *copy = xmlDocCopyNode((xmlNode *)(uintptr_t)live_element, live_element->doc, 1);
 
     if (copy != NULL) {
         strip_runtime_data(copy);
@@ -70,17 +70,18 @@ xmlNode *follow_copy_without_runtime_data(const xmlNode *of)
     return copy;
 }
 
-void follow_replace_child(struct follow_context *c, const xmlNode *device, const xmlNode *now,
-                          const char *name)
+void follow_replace_child_with_live(struct follow_context *c, const xmlNode *parent,
+                                    const xmlNode *live_parent, const char *child_name)
 {
-    const xmlNode *old = xml_child(device, name, false), *from = xml_child(now, name, false);
+    const xmlNode *old = xml_child(parent, child_name, false),
+                  *from = xml_child(live_parent, child_name, false);
     xmlNode *copy = from ? follow_copy_without_runtime_data(from) : NULL;
 
     c->edit.failed |= from != NULL && copy == NULL;
     if (old != NULL && copy != NULL) {
         xml_edit_replace(&c->edit, old, copy);
     } else if (copy != NULL) {
-        xml_edit_append(&c->edit, device, copy);
+        xml_edit_append(&c->edit, parent, copy);
     } else if (old != NULL) {
         xml_edit_remove(&c->edit, old);
     }
@@ -97,14 +98,14 @@ void follow_append_device(struct follow_context *c, const xmlNode *device)
     }
 }
 
-void follow_report_host_local_device(struct follow_context *c, const char *what, const char *which)
+void follow_report_host_local_device(struct follow_context *c, const char *device_kind, const char *device_id)
 {
     struct buf *b = &c->f->apart;
 
     buf_raw(b, ", ", b->len > 0 ? 2 : 0);
-    buf_raw(b, what, strlen(what));
-    buf_raw(b, " ", *which ? 1 : 0);
-    buf_raw(b, which, strlen(which));
+    buf_raw(b, device_kind, strlen(device_kind));
+    buf_raw(b, " ", *device_id ? 1 : 0);
+    buf_raw(b, device_id, strlen(device_id));
 }
 
 /* ---- updating the definitions ---- */
@@ -117,27 +118,28 @@ void follow_fini(struct follow *f)
     buf_fini(&f->apart);
 }
 
-/* Applies the differences between the definition `was` and the running VM's XML `now` to the definition
- * `into`. *text gets the resulting XML, which the caller frees, or NULL if nothing has changed. */
-static int apply_live_changes(const struct domain *into, const struct domain *was, const struct domain *now,
-                              struct follow *f, struct buf *said, char **text)
+/* Applies the differences between the definition `baseline` and the running VM's XML `live` to the definition
+ * `to_update`. *text gets the resulting XML, which the caller frees, or NULL if nothing has changed. */
+static int apply_live_changes(const struct domain *to_update, const struct domain *baseline,
+                              const struct domain *live, struct follow *f, struct buf *change_log,
+                              char **text)
 {
-    struct follow_context c = {.into = into, .was = was, .now = now, .f = f, .said = said};
+    struct follow_context c = {.into = to_update, .was = baseline, .now = live, .f = f, .said = change_log};
     int rc = RC_OK;
 
     *text = NULL;
-    xml_edit_init(&c.edit, into->xml, strlen(into->xml));
+    xml_edit_init(&c.edit, to_update->xml, strlen(to_update->xml));
     follow_live_disk_changes(&c);
     follow_live_firmware_path_changes(&c);
     if (f->whole) {
         follow_live_interface_changes(&c);
-        follow_live_device_changes(&c);
+        follow_live_other_device_changes(&c);
         follow_live_memory_and_vcpu_changes(&c);
     }
     if (c.edit.changes > 0) {
         *text = xml_edit_apply(&c.edit);
     }
-    if (c.edit.failed || said->failed || f->apart.failed || (c.edit.changes > 0 && *text == NULL)) {
+    if (c.edit.failed || change_log->failed || f->apart.failed || (c.edit.changes > 0 && *text == NULL)) {
         free(*text);
         *text = NULL;
         rc = RC_NO_MEMORY;
@@ -146,7 +148,7 @@ static int apply_live_changes(const struct domain *into, const struct domain *wa
     return rc;
 }
 
-static int reload_domain(struct domain *d, char *text, struct err *e)
+static int replace_domain_with_parsed_xml(struct domain *d, char *text, struct err *e)
 {
     int rc = RC_OK;
 
@@ -158,19 +160,19 @@ static int reload_domain(struct domain *d, char *text, struct err *e)
     return rc;
 }
 
-static int update_definitions(struct domain *d, struct domain *next, const struct domain *now,
-                              struct follow *f, struct err *e)
+static int update_current_and_pending_definition(struct domain *d, struct domain *pending,
+                                                 const struct domain *live, struct follow *f, struct err *e)
 {
     struct follow again = {.whole = f->whole, .balloon_kib = f->balloon_kib, .same = f->same};
     char *text, *next_text = NULL;
     struct buf unsaid = BUF_INIT;
     int rc;
 
-    f->admitted = next;
-    rc = apply_live_changes(d, d, now, f, &f->changed, &text);
+    f->admitted = pending;
+    rc = apply_live_changes(d, d, live, f, &f->changed, &text);
     f->admitted = NULL;
-    if (rc == RC_OK && next != NULL) {
-        rc = apply_live_changes(next, d, now, &again, &unsaid, &next_text);
+    if (rc == RC_OK && pending != NULL) {
+        rc = apply_live_changes(pending, d, live, &again, &unsaid, &next_text);
     }
     buf_fini(&unsaid);
     follow_fini(&again);
@@ -178,30 +180,30 @@ static int update_definitions(struct domain *d, struct domain *next, const struc
         free(text);
         return err_set(e, rc, "out of memory");
     }
-    rc = reload_domain(d, text, e);
+    rc = replace_domain_with_parsed_xml(d, text, e);
     if (next_text != NULL && rc == RC_OK) {
-        rc = reload_domain(next, next_text, e);
+        rc = replace_domain_with_parsed_xml(pending, next_text, e);
     } else {
         free(next_text);
     }
     if (rc == RC_OK && f->changed.len > 0) {
-        follow_list_images(d, now, f->whole, &f->images);
-        if (next != NULL) {
-            follow_list_images(next, now, f->whole, &f->next_images);
+        follow_list_files_needed_to_start(d, live, f->whole, &f->images);
+        if (pending != NULL) {
+            follow_list_files_needed_to_start(pending, live, f->whole, &f->next_images);
         }
         rc = f->images.failed || f->next_images.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
     }
     return rc;
 }
 
-int domain_update_from_live(struct domain *d, struct domain *next, const char *live, struct follow *f,
+int domain_update_from_live(struct domain *d, struct domain *pending, const char *live_xml, struct follow *f,
                             struct err *e)
 {
     struct domain now;
-    int rc = domain_load(live, strlen(live), "the running domain's XML", &now, e);
+    int rc = domain_load(live_xml, strlen(live_xml), "the running domain's XML", &now, e);
 
     if (rc == RC_OK) {
-        rc = update_definitions(d, next, &now, f, e);
+        rc = update_current_and_pending_definition(d, pending, &now, f, e);
     }
     domain_fini(&now);
     return rc;

@@ -41,17 +41,17 @@ struct follow {
 void follow_fini(struct follow *f);
 
 /*
- * Updates the definition d to match `live`, the running VM's XML. `next` is the pending definition (an
+ * Updates the definition d to match `live_xml`, the running VM's XML. `pending` is the pending definition (an
  * edit of d that applies from the next start), or NULL. It gets the same changes, except in the parts
  * where it already differs from d. Returns RC_OK, RC_BAD_INPUT or RC_NO_MEMORY. After an error, the caller
  * must not use d or next, except to call domain_fini().
  */
-int domain_update_from_live(struct domain *d, struct domain *next, const char *live, struct follow *f,
+int domain_update_from_live(struct domain *d, struct domain *pending, const char *live_xml, struct follow *f,
                             struct err *e);
 
 /* Appends a line "image: PATH" for each disk and firmware file in the definition d of a stopped VM.
- * Backing files are omitted unless d names them, and get "below: PATH". With `whole`, read-only disks get
- * "below: PATH" too. */
-void domain_list_images(const struct domain *d, bool whole, struct buf *images);
+ * Backing files are omitted unless d names them, and get "below: PATH". With `read_only_as_backing`,
+ * read-only disks get "below: PATH" too. */
+void domain_list_files_needed_to_start(const struct domain *d, bool read_only_as_backing, struct buf *images);
 
 #endif

@@ -29,8 +29,8 @@ static bool interfaces_have_same_mac(const struct domain_device *a, const struct
     return same;
 }
 
-static const struct domain_device *find_matching_card(const struct domain *d,
-                                                      const struct domain_device *card)
+static const struct domain_device *find_interface_with_same_mac(const struct domain *d,
+                                                                const struct domain_device *card)
 {
     for (size_t i = 0; i < d->n_devices; i++) {
         if (is_network_interface(&d->devices[i]) && interfaces_have_same_mac(&d->devices[i], card)) {
@@ -55,7 +55,7 @@ static bool has_card_without_mac(const struct domain *d)
 
 /* Describes the interface's connection, such as "network lan", "bridge br0" or "user". Prefers the
  * network's name, because the live XML shows a bridged network as a bridge with a `network` attribute. */
-static void describe_network(const struct domain_device *card, char out[NET_SIZE])
+static void describe_interface_connection(const struct domain_device *card, char out[NET_SIZE])
 {
     xmlChar *network = follow_get_attribute(xml_child(card->node, "source", false), "network");
 
@@ -87,10 +87,10 @@ static const char *get_interface_mac(const struct domain_device *card, char out[
 
 /* Copies a live interface without libvirt's runtime data: the port ID, the network's bridge and the host's
  * tap device. */
-static xmlNode *copy_interface_without_runtime_data(const struct domain_device *now)
+static xmlNode *copy_interface_without_runtime_data(const struct domain_device *live_card)
 {
     static const char *const noted[] = {"bridge", "dev", "mode"};
-    xmlNode *copy = follow_copy_without_runtime_data(now->node),
+    xmlNode *copy = follow_copy_without_runtime_data(live_card->node),
             *source = copy ? xml_child(copy, "source", false) : NULL;
     xmlNode *target = copy ? xml_child(copy, "target", false) : NULL;
     xmlChar *dev = follow_get_attribute(target, "dev");
@@ -110,58 +110,59 @@ static xmlNode *copy_interface_without_runtime_data(const struct domain_device *
 }
 
 /* Updates the interface's source and link state, the only parts that can change while it is attached. */
-static void update_interface_source_and_link(struct follow_context *c, const struct domain_device *card,
-                                             const struct domain_device *now, bool moved)
+static void update_interface_source_and_link(struct follow_context *c,
+                                             const struct domain_device *card_to_update,
+                                             const struct domain_device *live_card, bool network_changed)
 {
-    xmlNode *copy = copy_interface_without_runtime_data(now);
+    xmlNode *copy = copy_interface_without_runtime_data(live_card);
     xmlChar *type = follow_get_attribute(copy, "type");
 
     c->edit.failed |= copy == NULL;
-    if (copy != NULL && moved) {
-        if (type != NULL && strcmp(card->type, (const char *)type) != 0) {
-            xml_edit_set_attribute(&c->edit, card->node, "type", (const char *)type);
+    if (copy != NULL && network_changed) {
+        if (type != NULL && strcmp(card_to_update->type, (const char *)type) != 0) {
+            xml_edit_set_attribute(&c->edit, card_to_update->node, "type", (const char *)type);
         }
-        follow_replace_child(c, card->node, copy, "source");
+        follow_replace_child_with_live(c, card_to_update->node, copy, "source");
     }
-    if (copy != NULL && interface_link_is_down(card) != interface_link_is_down(now)) {
-        follow_replace_child(c, card->node, copy, "link");
+    if (copy != NULL && interface_link_is_down(card_to_update) != interface_link_is_down(live_card)) {
+        follow_replace_child_with_live(c, card_to_update->node, copy, "link");
     }
     xmlFree(type);
     xmlFreeNode(copy);
 }
 
-static void update_card_from_live(struct follow_context *c, const struct domain_device *card,
-                                  const struct domain_device *into)
+static void update_card_from_live(struct follow_context *c, const struct domain_device *baseline_card,
+                                  const struct domain_device *card_to_update)
 {
-    const struct domain_device *now = find_matching_card(c->now, card);
+    const struct domain_device *now = find_interface_with_same_mac(c->now, baseline_card);
     char was[NET_SIZE], is[NET_SIZE], mac[24];
 
-    describe_network(card, was);
+    describe_interface_connection(baseline_card, was);
     if (now == NULL) {
-        follow_report_change(c, "network card %s detached: %s", get_interface_mac(card, mac), was);
-        xml_edit_remove(&c->edit, into->node);
+        follow_report_change(c, "network card %s detached: %s", get_interface_mac(baseline_card, mac), was);
+        xml_edit_remove(&c->edit, card_to_update->node);
         return;
     }
-    describe_network(now, is);
+    describe_interface_connection(now, is);
     if (strcmp(was, is) != 0) {
-        follow_report_change(c, "network card %s: %s -> %s", get_interface_mac(card, mac), was, is);
+        follow_report_change(c, "network card %s: %s -> %s", get_interface_mac(baseline_card, mac), was, is);
     }
-    if (interface_link_is_down(card) != interface_link_is_down(now)) {
-        follow_report_change(c, "network card %s: link is %s", get_interface_mac(card, mac),
+    if (interface_link_is_down(baseline_card) != interface_link_is_down(now)) {
+        follow_report_change(c, "network card %s: link is %s", get_interface_mac(baseline_card, mac),
                              interface_link_is_down(now) ? "down" : "up");
     }
-    if (strcmp(was, is) != 0 || interface_link_is_down(card) != interface_link_is_down(now)) {
-        update_interface_source_and_link(c, into, now, strcmp(was, is) != 0);
+    if (strcmp(was, is) != 0 || interface_link_is_down(baseline_card) != interface_link_is_down(now)) {
+        update_interface_source_and_link(c, card_to_update, now, strcmp(was, is) != 0);
     }
 }
 
-static void add_interface_to_definition(struct follow_context *c, const struct domain_device *now)
+static void add_interface_to_definition(struct follow_context *c, const struct domain_device *live_card)
 {
     char net[NET_SIZE], mac[24];
-    xmlNode *copy = copy_interface_without_runtime_data(now);
+    xmlNode *copy = copy_interface_without_runtime_data(live_card);
 
-    describe_network(now, net);
-    follow_report_change(c, "network card %s attached: %s", get_interface_mac(now, mac), net);
+    describe_interface_connection(live_card, net);
+    follow_report_change(c, "network card %s attached: %s", get_interface_mac(live_card, mac), net);
     follow_append_device(c, copy);
     xmlFreeNode(copy);
 }
@@ -171,7 +172,7 @@ void follow_live_interface_changes(struct follow_context *c)
     for (size_t i = 0; i < c->was->n_devices; i++) {
         const struct domain_device *card = &c->was->devices[i];
         const struct domain_device *into =
-            is_network_interface(card) ? find_matching_card(c->into, card) : NULL;
+            is_network_interface(card) ? find_interface_with_same_mac(c->into, card) : NULL;
 
         if (into != NULL && strcmp(into->source, card->source) == 0) {
             update_card_from_live(c, card, into);
@@ -182,12 +183,12 @@ void follow_live_interface_changes(struct follow_context *c)
 
         char mac[24];
 
-        if (!is_network_interface(now) || find_matching_card(c->was, now) != NULL) {
+        if (!is_network_interface(now) || find_interface_with_same_mac(c->was, now) != NULL) {
             continue;
         }
         if (strcmp(now->type, "hostdev") == 0) {
             follow_report_host_local_device(c, "passthrough network card", get_interface_mac(now, mac));
-        } else if (find_matching_card(c->into, now) == NULL) {
+        } else if (find_interface_with_same_mac(c->into, now) == NULL) {
             add_interface_to_definition(c, now);
         }
     }

@@ -143,23 +143,24 @@ static const xmlNode *find_matching_device(const struct domain *d, const xmlNode
 
 /* Adds a device to the definition. A memory module's address is dropped, because libvirt assigns it at
  * each start. */
-static void add_device_to_definition(struct follow_context *c, const xmlNode *now, const struct kind *kind,
-                                     const char *key)
+static void add_device_to_definition(struct follow_context *c, const xmlNode *live_device,
+                                     const struct kind *kind, const char *identity_key)
 {
-    xmlNode *copy = follow_copy_without_runtime_data(now),
+    xmlNode *copy = follow_copy_without_runtime_data(live_device),
             *address = copy ? xml_child(copy, "address", false) : NULL;
 
     if (address != NULL && strcmp(kind->element, "memory") == 0) {
         xml_remove_element(address);
     }
-    follow_report_change(c, "%s attached: %s", kind->for_people, key);
+    follow_report_change(c, "%s attached: %s", kind->for_people, identity_key);
     follow_append_device(c, copy);
     xmlFreeNode(copy);
 }
 
-/* Adds to the definition up to `more` devices of this kind that only the running VM has, taking the last
- * in its XML first. */
-static void add_new_devices_to_definition(struct follow_context *c, const struct kind *kind, unsigned more)
+/* Adds to the definition up to `max_to_add` devices of this kind that only the running VM has, taking the
+ * last in its XML first. */
+static void add_new_devices_to_definition(struct follow_context *c, const struct kind *kind,
+                                          unsigned max_to_add)
 {
     const xmlNode *n = first_device_node(c->now);
     char key[KEY_SIZE];
@@ -167,11 +168,11 @@ static void add_new_devices_to_definition(struct follow_context *c, const struct
     while (n != NULL && n->next != NULL) {
         n = n->next;
     }
-    for (; n != NULL && more > 0; n = n->prev) {
+    for (; n != NULL && max_to_add > 0; n = n->prev) {
         if (!element_is_device_of_kind(n, kind) || find_matching_device(c->was, n, kind, key) != NULL) {
             continue;
         }
-        more--;
+        max_to_add--;
         if (strcmp(kind->element, "hostdev") == 0) {
             follow_report_host_local_device(c, kind->for_people, key);
         } else if (find_matching_device(c->into, n, kind, key) == NULL) {
@@ -180,11 +181,11 @@ static void add_new_devices_to_definition(struct follow_context *c, const struct
     }
 }
 
-static void remove_detached_devices(struct follow_context *c, const struct kind *kind, unsigned less)
+static void remove_detached_devices(struct follow_context *c, const struct kind *kind, unsigned max_to_remove)
 {
     char key[KEY_SIZE];
 
-    for (const xmlNode *n = first_device_node(c->was); n != NULL && less > 0; n = n->next) {
+    for (const xmlNode *n = first_device_node(c->was); n != NULL && max_to_remove > 0; n = n->next) {
         const xmlNode *into;
 
         /* Skip devices with a startupPolicy: libvirt omits them at the start if this host lacks them. */
@@ -192,7 +193,7 @@ static void remove_detached_devices(struct follow_context *c, const struct kind 
             xmlHasProp(xml_child(n, "source", false), X("startupPolicy")) != NULL) {
             continue;
         }
-        less--;
+        max_to_remove--;
         into = find_matching_device(c->into, n, kind, key);
         if (into != NULL) {
             follow_report_change(c, "%s detached: %s", kind->for_people, key);
@@ -201,7 +202,7 @@ static void remove_detached_devices(struct follow_context *c, const struct kind 
     }
 }
 
-void follow_live_device_changes(struct follow_context *c)
+void follow_live_other_device_changes(struct follow_context *c)
 {
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         unsigned was = count_devices(c->was, &kinds[i]), now = count_devices(c->now, &kinds[i]);

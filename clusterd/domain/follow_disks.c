@@ -18,35 +18,37 @@ static bool is_cdrom_or_floppy(const struct domain_disk *k)
 
 /* ---- disks whose image or backing files have changed ---- */
 
-/* Returns the path of the image at depth `below` in the disk's chain (0: the disk itself), or NULL if d
+/* Returns the path of the image at depth `depth` in the disk's chain (0: the disk itself), or NULL if d
  * names none. */
-static const char *image_at_depth(const struct domain *d, const struct domain_disk *disk, unsigned below)
+static const char *image_at_depth(const struct domain *d, const struct domain_disk *disk, unsigned depth)
 {
     const struct domain_disk *end = d->disks + d->n_disks;
 
     for (const struct domain_disk *k = disk; k < end && (k == disk || k->below > 0); k++) {
-        if (k->below == below) {
+        if (k->below == depth) {
             return k->source;
         }
     }
     return NULL;
 }
 
-static bool paths_name_same_image(const struct follow_context *c, const char *was, const char *is)
+static bool paths_name_same_image(const struct follow_context *c, const char *defined_path,
+                                  const char *live_path)
 {
-    return strcmp(was, is) == 0 || (c->f->same && *was && *is && c->f->same(was, is));
+    return strcmp(defined_path, live_path) == 0 ||
+           (c->f->same && *defined_path && *live_path && c->f->same(defined_path, live_path));
 }
 
 /* Returns true if the running VM's disk has another image or other backing files than the definition's
  * disk. Compares only the images that the definition names. A different path to the same file is not a
  * change. */
-static bool backing_chain_has_changed(const struct follow_context *c, const struct domain_disk *disk,
-                                      const struct domain_disk *now)
+static bool backing_chain_has_changed(const struct follow_context *c, const struct domain_disk *defined_disk,
+                                      const struct domain_disk *live_disk)
 {
     const char *was, *is;
 
-    for (unsigned below = 0; (was = image_at_depth(c->was, disk, below)) != NULL; below++) {
-        is = image_at_depth(c->now, now, below);
+    for (unsigned below = 0; (was = image_at_depth(c->was, defined_disk, below)) != NULL; below++) {
+        is = image_at_depth(c->now, live_disk, below);
         if (!paths_name_same_image(c, was, is ? is : "")) {
             return true;
         }
@@ -56,24 +58,24 @@ static bool backing_chain_has_changed(const struct follow_context *c, const stru
 
 /* Updates the disk's type, source and format. The backing chain is updated only if the definition lists
  * one; otherwise libvirt reads it from the image. */
-static void update_disk_source(struct follow_context *c, const struct domain_disk *disk,
-                               const struct domain_disk *now)
+static void update_disk_source(struct follow_context *c, const struct domain_disk *disk_to_update,
+                               const struct domain_disk *live_disk)
 {
-    const xmlNode *driver = xml_child(disk->node, "driver", false);
+    const xmlNode *driver = xml_child(disk_to_update->node, "driver", false);
 
-    if (strcmp(disk->type, now->type) != 0) {
-        xml_edit_set_attribute(&c->edit, disk->node, "type", now->type);
+    if (strcmp(disk_to_update->type, live_disk->type) != 0) {
+        xml_edit_set_attribute(&c->edit, disk_to_update->node, "type", live_disk->type);
     }
-    follow_replace_child(c, disk->node, now->node, "source");
+    follow_replace_child_with_live(c, disk_to_update->node, live_disk->node, "source");
     /* Older XML has <auth> here instead of inside <source>. */
-    follow_replace_child(c, disk->node, now->node, "auth");
-    if (xml_child(disk->node, "backingStore", false) != NULL) {
-        follow_replace_child(c, disk->node, now->node, "backingStore");
+    follow_replace_child_with_live(c, disk_to_update->node, live_disk->node, "auth");
+    if (xml_child(disk_to_update->node, "backingStore", false) != NULL) {
+        follow_replace_child_with_live(c, disk_to_update->node, live_disk->node, "backingStore");
     }
     if (driver == NULL) {
-        follow_replace_child(c, disk->node, now->node, "driver");
-    } else if (strcmp(disk->format, now->format) != 0) {
-        xml_edit_set_attribute(&c->edit, driver, "type", *now->format ? now->format : NULL);
+        follow_replace_child_with_live(c, disk_to_update->node, live_disk->node, "driver");
+    } else if (strcmp(disk_to_update->format, live_disk->format) != 0) {
+        xml_edit_set_attribute(&c->edit, driver, "type", *live_disk->format ? live_disk->format : NULL);
     }
 }
 
@@ -81,7 +83,7 @@ static void update_disk_source(struct follow_context *c, const struct domain_dis
 
 /* Returns true if the disk has a startupPolicy and this host lacks the file, so that libvirt omitted it at
  * the start. */
-static bool was_omitted_at_start(const struct follow_context *c, const struct domain_disk *k)
+static bool optional_disk_was_omitted_at_start(const struct follow_context *c, const struct domain_disk *k)
 {
     xmlChar *policy = follow_get_attribute(k->source_node, "startupPolicy");
     bool left_out = policy != NULL && c->f->same != NULL && !c->f->same(k->source, k->source);
@@ -90,20 +92,20 @@ static bool was_omitted_at_start(const struct follow_context *c, const struct do
     return left_out;
 }
 
-static void change_medium(struct follow_context *c, const struct domain_disk *drive,
-                          const struct domain_disk *now)
+static void update_drive_medium_from_live(struct follow_context *c, const struct domain_disk *drive,
+                                          const struct domain_disk *live_drive)
 {
     const xmlNode *driver = xml_child(drive->node, "driver", false);
 
-    if (*now->source != '\0') {
-        if (now->file[0] != '\0' || now->dev[0] != '\0') {
+    if (*live_drive->source != '\0') {
+        if (live_drive->file[0] != '\0' || live_drive->dev[0] != '\0') {
             /* The VM was started without this medium, so allow it to start without the medium again. */
-            (void)xmlSetProp(now->source_node, X("startupPolicy"), X("optional"));
+            (void)xmlSetProp(live_drive->source_node, X("startupPolicy"), X("optional"));
         }
-        update_disk_source(c, drive, now);
+        update_disk_source(c, drive, live_drive);
     } else {
-        follow_replace_child(c, drive->node, NULL, "source");
-        follow_replace_child(c, drive->node, NULL, "backingStore");
+        follow_replace_child_with_live(c, drive->node, NULL, "source");
+        follow_replace_child_with_live(c, drive->node, NULL, "backingStore");
         if (strcmp(drive->type, "file") != 0) {
             xml_edit_set_attribute(&c->edit, drive->node, "type", "file");
         }
@@ -117,34 +119,34 @@ static void change_medium(struct follow_context *c, const struct domain_disk *dr
 
 /* Returns true if changes to this disk are not copied to the definition: it is <transient/>, and so runs
  * on a temporary overlay, or it is a CD-ROM or floppy drive and only disk images are being compared. */
-static bool disk_is_ignored(const struct follow_context *c, const struct domain_disk *disk)
+static bool disk_changes_are_ignored(const struct follow_context *c, const struct domain_disk *disk)
 {
     return disk->transient || (is_cdrom_or_floppy(disk) && !c->f->whole);
 }
 
-static void update_disk_from_live(struct follow_context *c, const struct domain_disk *disk,
-                                  const struct domain_disk *into)
+static void update_disk_from_live(struct follow_context *c, const struct domain_disk *baseline_disk,
+                                  const struct domain_disk *disk_to_update)
 {
-    const struct domain_disk *now = domain_disk(c->now, disk->target);
-    const char *image = *disk->source ? disk->source : "empty";
+    const struct domain_disk *now = domain_disk(c->now, baseline_disk->target);
+    const char *image = *baseline_disk->source ? baseline_disk->source : "empty";
 
-    if (disk_is_ignored(c, disk) || (now == NULL && !c->f->whole) ||
-        ((now == NULL || !*now->source) && was_omitted_at_start(c, disk))) {
+    if (disk_changes_are_ignored(c, baseline_disk) || (now == NULL && !c->f->whole) ||
+        ((now == NULL || !*now->source) && optional_disk_was_omitted_at_start(c, baseline_disk))) {
         return;
     }
     if (now == NULL) {
-        follow_report_change(c, "disk %s detached: %s", disk->target, image);
-        xml_edit_remove(&c->edit, into->node);
-    } else if (backing_chain_has_changed(c, disk, now) && is_cdrom_or_floppy(disk)) {
-        follow_report_change(c, *now->source ? "%s: %s -> %s" : "%s: %s ejected", disk->target, image,
-                             now->source);
-        change_medium(c, into, now);
-    } else if (backing_chain_has_changed(c, disk, now)) {
-        bool other = strcmp(disk->source, now->source) != 0;
+        follow_report_change(c, "disk %s detached: %s", baseline_disk->target, image);
+        xml_edit_remove(&c->edit, disk_to_update->node);
+    } else if (backing_chain_has_changed(c, baseline_disk, now) && is_cdrom_or_floppy(baseline_disk)) {
+        follow_report_change(c, *now->source ? "%s: %s -> %s" : "%s: %s ejected", baseline_disk->target,
+                             image, now->source);
+        update_drive_medium_from_live(c, disk_to_update, now);
+    } else if (backing_chain_has_changed(c, baseline_disk, now)) {
+        bool other = strcmp(baseline_disk->source, now->source) != 0;
 
-        follow_report_change(c, other ? "%s: %s -> %s" : "%s: %s for %s", disk->target,
-                             other ? disk->source : "different backing files", now->source);
-        update_disk_source(c, into, now);
+        follow_report_change(c, other ? "%s: %s -> %s" : "%s: %s for %s", baseline_disk->target,
+                             other ? baseline_disk->source : "different backing files", now->source);
+        update_disk_source(c, disk_to_update, now);
     }
 }
 
@@ -153,28 +155,30 @@ static void update_disk_from_live(struct follow_context *c, const struct domain_
 /* Makes a newly attached disk safe in the definition: sets cache='none' if it is writable and cached (C4),
  * and removes <shareable/> unless the pending definition has it too (S8). The running QEMU keeps the old
  * settings until it exits. */
-static void apply_disk_safety_rules(const struct follow_context *c, xmlNode *disk,
-                                    const struct domain_disk *now)
+static void force_safe_cache_mode_and_sharing(const struct follow_context *c, xmlNode *new_element,
+                                              const struct domain_disk *live_disk)
 {
-    xmlNode *driver = xml_child(disk, "driver", false), *shareable = xml_child(disk, "shareable", false);
+    xmlNode *driver = xml_child(new_element, "driver", false),
+            *shareable = xml_child(new_element, "shareable", false);
 
-    if (now->writable && !domain_bypasses_cache(now)) {
+    if (live_disk->writable && !domain_bypasses_cache(live_disk)) {
         if (driver == NULL) {
-            driver = xmlNewChild(disk, NULL, X("driver"), NULL);
+            driver = xmlNewChild(new_element, NULL, X("driver"), NULL);
         }
         (void)xmlSetProp(driver, X("cache"), X("none"));
     }
-    if (shareable != NULL && !domain_shares(c->f->admitted, now->source)) {
+    if (shareable != NULL && !domain_shares(c->f->admitted, live_disk->source)) {
         xml_remove_element(shareable);
     }
 }
 
-static bool element_is_scsi_with_index(const xmlNode *n, const char *element, const char *attribute,
-                                       const xmlChar *number)
+static bool element_is_scsi_with_index(const xmlNode *n, const char *element_name, const char *bus_attribute,
+                                       const xmlChar *index_or_null)
 {
-    xmlChar *type = xmlStrEqual(n->name, X(element)) ? follow_get_attribute(n, attribute) : NULL;
+    xmlChar *type = xmlStrEqual(n->name, X(element_name)) ? follow_get_attribute(n, bus_attribute) : NULL;
     xmlChar *own = follow_get_attribute(n, "index");
-    bool is = type != NULL && xmlStrEqual(type, X("scsi")) && (number == NULL || xmlStrEqual(own, number));
+    bool is = type != NULL && xmlStrEqual(type, X("scsi")) &&
+              (index_or_null == NULL || xmlStrEqual(own, index_or_null));
 
     xmlFree(type);
     xmlFree(own);
@@ -182,12 +186,13 @@ static bool element_is_scsi_with_index(const xmlNode *n, const char *element, co
 }
 
 /* Returns the domain's SCSI controller with this index (NULL: any index), or NULL if there is none. */
-static const xmlNode *find_scsi_controller(const struct domain *d, const xmlChar *number)
+static const xmlNode *find_scsi_controller(const struct domain *d, const xmlChar *index_or_null)
 {
     const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", false);
 
     for (const xmlNode *n = devices ? devices->children : NULL; n != NULL; n = n->next) {
-        if (n->type == XML_ELEMENT_NODE && element_is_scsi_with_index(n, "controller", "type", number)) {
+        if (n->type == XML_ELEMENT_NODE &&
+            element_is_scsi_with_index(n, "controller", "type", index_or_null)) {
             return n;
         }
     }
@@ -225,19 +230,20 @@ static void add_scsi_controller_to_definition(struct follow_context *c, const xm
     xmlFree(number);
 }
 
-static void add_disk_to_definition(struct follow_context *c, const struct domain_disk *now)
+static void add_disk_to_definition(struct follow_context *c, const struct domain_disk *live_disk)
 {
-    xmlNode *copy = follow_copy_without_runtime_data(now->node),
+    xmlNode *copy = follow_copy_without_runtime_data(live_disk->node),
             *chain = copy ? xml_child(copy, "backingStore", false) : NULL;
 
     if (chain != NULL) { /* libvirt reads the chain from the image */
         xml_remove_element(chain);
     }
     if (copy != NULL) {
-        apply_disk_safety_rules(c, copy, now);
+        force_safe_cache_mode_and_sharing(c, copy, live_disk);
         add_scsi_controller_to_definition(c, copy);
     }
-    follow_report_change(c, "disk %s attached: %s", now->target, *now->source ? now->source : "empty");
+    follow_report_change(c, "disk %s attached: %s", live_disk->target,
+                         *live_disk->source ? live_disk->source : "empty");
     follow_append_device(c, copy);
     xmlFreeNode(copy);
 }
@@ -276,9 +282,10 @@ static void append_image_path_line(struct buf *images, const char *key, const ch
 }
 
 /* Lists the files that a host needs to start the VM: firmware files, then disks, then backing files. With
- * `whole`, read-only disks get the backing files' key "below:", because each host is allowed to have its
- * own copy of them. */
-void follow_list_images(const struct domain *d, const struct domain *now, bool whole, struct buf *images)
+ * `read_only_as_backing`, read-only disks get the backing files' key "below:", because each host is allowed
+ * to have its own copy of them. */
+void follow_list_files_needed_to_start(const struct domain *d, const struct domain *live,
+                                       bool read_only_as_backing, struct buf *images)
 {
     const struct domain_device *tpm = firmware_find_emulated_tpm(d);
 
@@ -287,7 +294,8 @@ void follow_list_images(const struct domain *d, const struct domain *now, bool w
     for (size_t i = 0; i < d->n_disks; i++) {
         if (d->disks[i].below == 0) {
             append_image_path_line(
-                images, whole && !d->disks[i].writable ? "below: " : "image: ", d->disks[i].source);
+                images,
+                read_only_as_backing && !d->disks[i].writable ? "below: " : "image: ", d->disks[i].source);
         }
         if (d->disks[i].below == 0 && d->disks[i].writable && d->disks[i].shareable) {
             append_image_path_line(images, "shared: ", d->disks[i].source);
@@ -295,10 +303,10 @@ void follow_list_images(const struct domain *d, const struct domain *now, bool w
         }
     }
     for (size_t i = 0; i < d->n_disks; i++) {
-        const struct domain_disk *disk = &d->disks[i], *end = now->disks + now->n_disks;
+        const struct domain_disk *disk = &d->disks[i], *end = live->disks + live->n_disks;
         const struct domain_disk *k =
             disk->below == 0 && *disk->target && !is_cdrom_or_floppy(disk) && !disk->transient
-                ? domain_disk(now, disk->target)
+                ? domain_disk(live, disk->target)
                 : NULL;
 
         for (k = k ? k + 1 : end; k < end && k->below > 0; k++) {
@@ -307,7 +315,7 @@ void follow_list_images(const struct domain *d, const struct domain *now, bool w
     }
 }
 
-void domain_list_images(const struct domain *d, bool whole, struct buf *images)
+void domain_list_files_needed_to_start(const struct domain *d, bool read_only_as_backing, struct buf *images)
 {
-    follow_list_images(d, d, whole, images);
+    follow_list_files_needed_to_start(d, d, read_only_as_backing, images);
 }

@@ -9,18 +9,19 @@
 #include "domain/firmware.h"
 #include "domain/xml_read.h"
 
-static bool path_has_changed(const struct follow_context *c, const char *was, const char *into,
-                             const char *now)
+static bool firmware_path_needs_update(const struct follow_context *c, const char *baseline_path,
+                                       const char *path_to_update, const char *live_path)
 {
-    return *was && *now && strcmp(was, now) != 0 && strcmp(was, into) == 0 &&
-           !(c->f->same && c->f->same(was, now));
+    return *baseline_path && *live_path && strcmp(baseline_path, live_path) != 0 &&
+           strcmp(baseline_path, path_to_update) == 0 &&
+           !(c->f->same && c->f->same(baseline_path, live_path));
 }
 
-static void update_nvram_path(struct follow_context *c)
+static void update_nvram_path_from_live(struct follow_context *c)
 {
     const char *was = firmware_variables_path(c->was), *now = firmware_variables_path(c->now);
 
-    if (!path_has_changed(c, was, firmware_variables_path(c->into), now)) {
+    if (!firmware_path_needs_update(c, was, firmware_variables_path(c->into), now)) {
         return;
     }
     follow_report_change(c, "UEFI variables: %s -> %s", was, now);
@@ -31,14 +32,14 @@ static void update_nvram_path(struct follow_context *c)
     }
 }
 
-static void update_tpm_path(struct follow_context *c)
+static void update_tpm_state_path_from_live(struct follow_context *c)
 {
     const struct domain_device *was = firmware_find_emulated_tpm(c->was),
                                *into = firmware_find_emulated_tpm(c->into);
     char now[FIRMWARE_PATH_SIZE];
 
     if (was == NULL || into == NULL || !firmware_tpm_state_path(c->now, now) ||
-        !path_has_changed(c, was->source, into->source, now)) {
+        !firmware_path_needs_update(c, was->source, into->source, now)) {
         return;
     }
     follow_report_change(c, "TPM: %s -> %s", was->source, now);
@@ -48,6 +49,6 @@ static void update_tpm_path(struct follow_context *c)
 
 void follow_live_firmware_path_changes(struct follow_context *c)
 {
-    update_nvram_path(c);
-    update_tpm_path(c);
+    update_nvram_path_from_live(c);
+    update_tpm_state_path_from_live(c);
 }

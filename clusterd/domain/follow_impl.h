@@ -22,30 +22,34 @@ void follow_report_change(struct follow_context *c, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 /* Copies an element of the running VM without libvirt's runtime data, such as aliases. The caller frees
  * the copy with xmlFreeNode(). Returns NULL if out of memory. */
-xmlNode *follow_copy_without_runtime_data(const xmlNode *of);
+xmlNode *follow_copy_without_runtime_data(const xmlNode *live_element);
 /* Returns the attribute's value, which the caller frees with xmlFree(), or NULL. */
 xmlChar *follow_get_attribute(const xmlNode *n, const char *attribute);
-/* In the definition, replaces the child element `name` of `device` with the child of that name in `now`,
- * the running VM's element. Removes the child if `now` is NULL or has no such child. */
-void follow_replace_child(struct follow_context *c, const xmlNode *device, const xmlNode *now,
-                          const char *name);
+/* In the definition, replaces the child element `child_name` of `parent` with the child of that name in
+ * `live_parent`, the running VM's element. Removes the child if `live_parent` is NULL or has no such child.
+ */
+void follow_replace_child_with_live(struct follow_context *c, const xmlNode *parent,
+                                    const xmlNode *live_parent, const char *child_name);
 /* Appends a device to the definition's <devices>. A NULL device means that copying it ran out of memory,
  * and marks the edit as failed. */
 void follow_append_device(struct follow_context *c, const xmlNode *device);
 
 /* Records a host-local device of the running VM, which is not added to the definition. */
-void follow_report_host_local_device(struct follow_context *c, const char *what, const char *which);
+void follow_report_host_local_device(struct follow_context *c, const char *device_kind,
+                                     const char *device_id);
 /* Returns the size of a memory module, a <memory> element under <devices>. */
 uint64_t follow_memory_module_size_mib(const xmlNode *module);
 
 /* Each of these functions copies the running VM's changes in one part of the domain XML to the definition. */
 void follow_live_disk_changes(struct follow_context *c);
 void follow_live_interface_changes(struct follow_context *c);
-void follow_live_device_changes(struct follow_context *c);
+void follow_live_other_device_changes(struct follow_context *c);
 void follow_live_firmware_path_changes(struct follow_context *c);
 void follow_live_memory_and_vcpu_changes(struct follow_context *c);
 /* Appends a line "image: PATH" for each disk and firmware file of the definition d, and "below: PATH" for
- * each backing file in `now`, the running VM's XML. With `whole`, read-only disks get "below: PATH" too. */
-void follow_list_images(const struct domain *d, const struct domain *now, bool whole, struct buf *images);
+ * each backing file in `live`, the running VM's XML. With `read_only_as_backing`, read-only disks get "below:
+ * PATH" too. */
+void follow_list_files_needed_to_start(const struct domain *d, const struct domain *live,
+                                       bool read_only_as_backing, struct buf *images);
 
 #endif

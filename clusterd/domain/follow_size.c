@@ -49,74 +49,77 @@ static void set_element_size_mib(struct follow_context *c, const xmlNode *elemen
     xml_edit_set_content(&c->edit, element, text);
 }
 
-/* Returns the memory balloon's size if it has settled at a size other than `was`, the definition's.
- * Otherwise returns 0. `now` is the size in the running VM's XML. */
-static uint64_t changed_balloon_size_mib(const struct follow_context *c, uint64_t was, uint64_t now)
+/* Returns the memory balloon's size if it has settled at a size other than `defined_mib`, the definition's.
+ * Otherwise returns 0. `live_mib` is the size in the running VM's XML. */
+static uint64_t changed_balloon_size_mib(const struct follow_context *c, uint64_t defined_mib,
+                                         uint64_t live_mib)
 {
-    uint64_t kib = now != was && c->f->balloon_kib != NULL ? c->f->balloon_kib() : 0;
+    uint64_t kib = live_mib != defined_mib && c->f->balloon_kib != NULL ? c->f->balloon_kib() : 0;
     uint64_t mib = (kib + KIB_OF_MIB - 1) / KIB_OF_MIB;
 
-    return mib != was ? mib : 0;
+    return mib != defined_mib ? mib : 0;
 }
 
-static void set_current_memory(struct follow_context *c, const xmlNode *memory, const xmlNode *current,
-                               uint64_t mib)
+static void set_current_memory(struct follow_context *c, const xmlNode *memory_element,
+                               const xmlNode *current_element, uint64_t mib)
 {
     char text[NUMBER_SIZE];
     xmlNode *made;
 
-    if (current != NULL) {
-        set_element_size_mib(c, current, mib);
+    if (current_element != NULL) {
+        set_element_size_mib(c, current_element, mib);
         return;
     }
     (void)snprintf(text, sizeof text, "%" PRIu64, mib);
     made = xmlNewDocNode(c->into->tree, NULL, X("currentMemory"), X(text));
     (void)xmlSetProp(made, X("unit"), X("MiB"));
-    xml_edit_insert_after(&c->edit, memory, made);
+    xml_edit_insert_after(&c->edit, memory_element, made);
     xmlFreeNode(made);
 }
 
 /* Updates <memory>, which includes the memory modules, and <currentMemory>, which is the balloon's size. */
-static void update_memory_from_live(struct follow_context *c, const struct domain_size *was,
-                                    const struct domain_size *now, const struct domain_size *into)
+static void update_memory_from_live(struct follow_context *c, const struct domain_size *baseline,
+                                    const struct domain_size *live, const struct domain_size *to_update)
 {
     const xmlNode *root = xmlDocGetRootElement(c->into->tree), *memory = xml_child(root, "memory", false);
     const xmlNode *current = xml_child(root, "currentMemory", false);
     uint64_t more = total_memory_modules_mib(c->now) -
                     /* Wraps around if modules were removed; adding it then still gives the right size. */
                     total_memory_modules_mib(c->was);
-    uint64_t had = was->current_mib + more;
-    uint64_t has =
-        into->current_mib == was->current_mib ? changed_balloon_size_mib(c, had, now->current_mib) : 0;
+    uint64_t had = baseline->current_mib + more;
+    uint64_t has = to_update->current_mib == baseline->current_mib
+                       ? changed_balloon_size_mib(c, had, live->current_mib)
+                       : 0;
 
     if (memory != NULL && more != 0) {
-        set_element_size_mib(c, memory, into->memory_mib + more);
+        set_element_size_mib(c, memory, to_update->memory_mib + more);
     }
     if (memory != NULL && has != 0) {
         follow_report_change(c, "memory %" PRIu64 " -> %" PRIu64 " MiB", had, has);
         set_current_memory(c, memory, current, has);
     } else if (current != NULL && more != 0) {
-        set_element_size_mib(c, current, into->current_mib + more);
+        set_element_size_mib(c, current, to_update->current_mib + more);
     }
 }
 
 /* ---- vCPUs ---- */
 
 /* Updates only the current vCPU count, because the maximum cannot change while the VM runs. */
-static void update_vcpu_count_from_live(struct follow_context *c, const struct domain_size *was,
-                                        const struct domain_size *now, const struct domain_size *into)
+static void update_vcpu_count_from_live(struct follow_context *c, const struct domain_size *baseline,
+                                        const struct domain_size *live, const struct domain_size *to_update)
 {
     const xmlNode *root = xmlDocGetRootElement(c->into->tree), *vcpu = xml_child(root, "vcpu", false);
     char text[NUMBER_SIZE];
 
-    if (vcpu == NULL || now->current_cpus == was->current_cpus || into->current_cpus != was->current_cpus) {
+    if (vcpu == NULL || live->current_cpus == baseline->current_cpus ||
+        to_update->current_cpus != baseline->current_cpus) {
         return;
     }
-    follow_report_change(c, "cpus %u -> %u", was->current_cpus, now->current_cpus);
-    (void)snprintf(text, sizeof text, "%u", now->current_cpus);
-    xml_edit_set_attribute(&c->edit, vcpu, "current", now->current_cpus < into->cpus ? text : NULL);
+    follow_report_change(c, "cpus %u -> %u", baseline->current_cpus, live->current_cpus);
+    (void)snprintf(text, sizeof text, "%u", live->current_cpus);
+    xml_edit_set_attribute(&c->edit, vcpu, "current", live->current_cpus < to_update->cpus ? text : NULL);
     if (xml_child(root, "vcpus", false) != NULL) {
-        follow_replace_child(c, root, xmlDocGetRootElement(c->now->tree), "vcpus");
+        follow_replace_child_with_live(c, root, xmlDocGetRootElement(c->now->tree), "vcpus");
     }
 }
 

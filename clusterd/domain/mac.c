@@ -18,20 +18,20 @@ static xmlChar *copy_mac_address_attribute(const struct domain_device *card)
 
 /* Parses six groups of one or two hexadecimal digits, as libvirt does. Returns the end of the address, or
  * NULL. */
-static const char *parse_mac(const char *at, char out[MAC_SIZE])
+static const char *parse_mac(const char *text, char out[MAC_SIZE])
 {
     for (size_t i = 0; i < 6; i++) {
-        size_t n = strspn(at, DIGITS);
+        size_t n = strspn(text, DIGITS);
 
-        if (n < 1 || n > 2 || (i < 5 && at[n] != ':')) {
+        if (n < 1 || n > 2 || (i < 5 && text[n] != ':')) {
             return NULL;
         }
-        out[3 * i] = (char)(n == 2 ? at[0] | 0x20 : '0'); /* lower case */
-        out[3 * i + 1] = (char)(at[n - 1] | 0x20);
+        out[3 * i] = (char)(n == 2 ? text[0] | 0x20 : '0'); /* lower case */
+        out[3 * i + 1] = (char)(text[n - 1] | 0x20);
         out[3 * i + 2] = i < 5 ? ':' : '\0';
-        at += n + (i < 5);
+        text += n + (i < 5);
     }
-    return at;
+    return text;
 }
 
 bool mac_of_card(const struct domain_device *card, char out[MAC_SIZE])
@@ -45,13 +45,13 @@ bool mac_of_card(const struct domain_device *card, char out[MAC_SIZE])
 /* Finds the next MAC address inside a <mac> tag in XML text. *in_tag keeps the scan's state between calls,
  * and must be false on the first. Returns the position at which to continue, or NULL if there are no more
  * addresses. */
-static const char *next_mac_in_text(const char *at, bool *in_tag, char found[MAC_SIZE])
+static const char *next_mac_in_text(const char *xml, bool *in_tag, char found[MAC_SIZE])
 {
-    while (*in_tag || (at = strstr(at, "<mac")) != NULL) {
-        at += strcspn(at, "'\">");
-        *in_tag = *at != '\0' && *at != '>';
-        if (*in_tag && parse_mac(++at, found) != NULL) {
-            return at;
+    while (*in_tag || (xml = strstr(xml, "<mac")) != NULL) {
+        xml += strcspn(xml, "'\">");
+        *in_tag = *xml != '\0' && *xml != '>';
+        if (*in_tag && parse_mac(++xml, found) != NULL) {
+            return xml;
         }
     }
     return NULL;
@@ -90,21 +90,21 @@ bool mac_bloom_filters_overlap(uint64_t a, uint64_t b)
 }
 
 /* Parses other notations: 52-54-00-AA-BB-01, 5254.00aa.bb01 or 525400aabb01. */
-static bool parse_nonstandard_mac(const char *at, char out[MAC_SIZE])
+static bool parse_nonstandard_mac(const char *text, char out[MAC_SIZE])
 {
     for (size_t i = 0; i < 6; i++) {
-        if (strspn(at, DIGITS) < 2) {
+        if (strspn(text, DIGITS) < 2) {
             return false;
         }
-        out[3 * i] = (char)(at[0] | 0x20);
-        out[3 * i + 1] = (char)(at[1] | 0x20);
+        out[3 * i] = (char)(text[0] | 0x20);
+        out[3 * i + 1] = (char)(text[1] | 0x20);
         out[3 * i + 2] = i < 5 ? ':' : '\0';
-        at += 2 + strspn(at + 2, "-.: ");
+        text += 2 + strspn(text + 2, "-.: ");
     }
-    return *at == '\0';
+    return *text == '\0';
 }
 
-void mac_normalize_notation(struct domain *d, struct buf *said)
+void mac_normalize_notation(struct domain *d, struct buf *change_log)
 {
     for (size_t i = 0; i < d->n_devices; i++) {
         const struct domain_device *card = &d->devices[i];
@@ -114,7 +114,8 @@ void mac_normalize_notation(struct domain *d, struct buf *said)
         if (text != NULL && !mac_of_card(card, mac) && parse_nonstandard_mac((const char *)text, mac)) {
             (void)xmlSetProp(xml_child(card->node, "mac", true), (const xmlChar *)"address",
                              (const xmlChar *)mac);
-            adapt_report_change(said, "MAC address '%s' is now written as %s, the form that libvirt accepts",
+            adapt_report_change(change_log,
+                                "MAC address '%s' is now written as %s, the form that libvirt accepts",
                                 (const char *)text, mac);
         }
     }

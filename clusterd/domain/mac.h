@@ -17,8 +17,8 @@ bool mac_occurs_in_xml_text(const char *xml, const char *mac);
 uint64_t mac_build_bloom_filter(const char *xml);
 bool mac_bloom_filters_overlap(uint64_t a, uint64_t b);
 /* Rewrites MAC addresses such as 52-54-00-AA-BB-01 or 5254.00aa.bb01 in libvirt's notation, and appends a
- * line to `said` for each. After a change, the caller must call domain_renew(). */
-void mac_normalize_notation(struct domain *d, struct buf *said);
+ * line to `change_log` for each. After a change, the caller must call domain_renew(). */
+void mac_normalize_notation(struct domain *d, struct buf *change_log);
 /* Refuses an address that libvirt would refuse at the VM's start. */
 int mac_check_is_valid_unicast(const struct domain_device *card, struct err *err);
 

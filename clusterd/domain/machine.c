@@ -27,7 +27,7 @@ static const struct family *find_machine_type_family(const char *type)
     return NULL;
 }
 
-const char *machine_alias(const char *type)
+const char *machine_get_family_alias(const char *type)
 {
     const struct family *f = find_machine_type_family(type);
 
@@ -36,7 +36,7 @@ const char *machine_alias(const char *type)
 
 bool machine_is_alias(const char *type)
 {
-    const char *alias = machine_alias(type);
+    const char *alias = machine_get_family_alias(type);
 
     return alias != NULL && strcmp(alias, type) == 0;
 }
@@ -46,7 +46,7 @@ static xmlNode *find_os_type_element(const xmlDoc *domain)
     return xml_child(xml_child(xmlDocGetRootElement(domain), "os", true), "type", true);
 }
 
-void machine_type_of(const xmlDoc *domain, char type[OFFER_SIZE])
+void machine_get_type_from_xml(const xmlDoc *domain, char type[OFFER_SIZE])
 {
     const xmlNode *n = find_os_type_element(domain);
     AUTO_XML_TEXT xmlChar *machine = n != NULL ? xmlGetNoNsProp(n, X("machine")) : NULL;
@@ -56,21 +56,22 @@ void machine_type_of(const xmlDoc *domain, char type[OFFER_SIZE])
     (void)snprintf(type, OFFER_SIZE, "%s", machine != NULL ? (const char *)machine : x86 ? "pc" : "");
 }
 
-bool machine_set_domain_type(xmlDoc *domain, const char *type)
+bool machine_set_type_in_xml(xmlDoc *domain, const char *type)
 {
     xmlNode *n = find_os_type_element(domain);
 
     return n != NULL && xmlSetProp(n, X("machine"), X(type)) != NULL;
 }
 
-void machine_resolve_alias(xmlDoc *given, const xmlDoc *stored)
+void machine_resolve_alias_as_in_stored_xml(xmlDoc *new_xml, const xmlDoc *stored_xml)
 {
     char alias[OFFER_SIZE], type[OFFER_SIZE];
 
-    machine_type_of(given, alias);
-    machine_type_of(stored, type);
-    if (machine_alias(type) != NULL && !machine_is_alias(type) && strcmp(machine_alias(type), alias) == 0) {
-        (void)machine_set_domain_type(given, type);
+    machine_get_type_from_xml(new_xml, alias);
+    machine_get_type_from_xml(stored_xml, type);
+    if (machine_get_family_alias(type) != NULL && !machine_is_alias(type) &&
+        strcmp(machine_get_family_alias(type), alias) == 0) {
+        (void)machine_set_type_in_xml(new_xml, type);
     }
 }
 
@@ -90,32 +91,33 @@ static bool is_versioned_type_of_alias(const char *type, const char *alias)
            version[strspn(version, "0123456789.")] == '\0';
 }
 
-static bool all_hosts_offer_machine_type(const struct domain *d, const char *type, const char *const *offers,
-                                         unsigned hosts)
+static bool all_hosts_offer_machine_type(const struct domain *d, const char *type,
+                                         const char *const *offers_per_host, unsigned host_count)
 {
-    for (unsigned i = 0; i < hosts; i++) {
-        if (offers_cover_domain_machine_types(offers[i], d) &&
-            !offers_contain_key_value(offers[i], "machine", type)) {
+    for (unsigned i = 0; i < host_count; i++) {
+        if (offers_machine_list_applies_to_domain(offers_per_host[i], d) &&
+            !offers_contain_key_value(offers_per_host[i], "machine", type)) {
             return false;
         }
     }
     return true;
 }
 
-bool machine_find_newest_common_type(const struct domain *d, const char *alias, const char *const *offers,
-                                     unsigned hosts, char type[OFFER_SIZE])
+bool machine_find_newest_common_type(const struct domain *d, const char *alias,
+                                     const char *const *offers_per_host, unsigned host_count,
+                                     char type[OFFER_SIZE])
 {
     char candidate[OFFER_SIZE];
     unsigned first = 0;
 
-    while (first < hosts && !offers_cover_domain_machine_types(offers[first], d)) {
+    while (first < host_count && !offers_machine_list_applies_to_domain(offers_per_host[first], d)) {
         first++;
     }
     type[0] = '\0';
-    for (const char *at = first < hosts ? offers[first] : "";
+    for (const char *at = first < host_count ? offers_per_host[first] : "";
          offers_next_value_for_key(&at, "machine", candidate);) {
         if (is_versioned_type_of_alias(candidate, alias) && strverscmp(candidate, type) > 0 &&
-            all_hosts_offer_machine_type(d, candidate, offers, hosts)) {
+            all_hosts_offer_machine_type(d, candidate, offers_per_host, host_count)) {
             memcpy(type, candidate, strlen(candidate) + 1);
         }
     }

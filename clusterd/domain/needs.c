@@ -64,12 +64,12 @@ static bool is_libvirt_runtime_path(const char *path)
 }
 
 static struct domain_need *add_need(struct needs_collector *t, xmlNode *node, enum need_kind kind,
-                                    const char *what, const char *name)
+                                    const char *description, const char *resource_name)
 {
     struct domain_needs *o = t->out;
     struct domain_need *more;
 
-    if (*name == '\0' || is_libvirt_runtime_path(name)) {
+    if (*resource_name == '\0' || is_libvirt_runtime_path(resource_name)) {
         return NULL;
     }
     more = (o->n & (o->n - 1)) != 0 ? o->v : realloc(o->v, (o->n > 0 ? 2 * o->n : 1) * sizeof *more);
@@ -79,7 +79,8 @@ static struct domain_need *add_need(struct needs_collector *t, xmlNode *node, en
     }
     o->v = more;
     more += o->n++;
-    *more = (struct domain_need){.node = node, .kind = kind, .what = what, .name = name, .format = ""};
+    *more = (struct domain_need){
+        .node = node, .kind = kind, .what = description, .name = resource_name, .format = ""};
     return more;
 }
 
@@ -114,7 +115,7 @@ static void add_disk_needs(struct needs_collector *t)
     }
 }
 
-static void add_qemu_disk_needs(struct needs_collector *t)
+static void add_qemu_commandline_disk_needs(struct needs_collector *t)
 {
     for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(t->d, &k);) {
         struct domain_need *need = add_need(t, k.node, NEED_IMAGE, "the VM's disk",
@@ -132,7 +133,7 @@ static void add_qemu_disk_needs(struct needs_collector *t)
 
 /* ---- firmware, kernel and data files ---- */
 
-static void add_os_needs(struct needs_collector *t)
+static void add_firmware_kernel_and_emulator_needs(struct needs_collector *t)
 {
     xmlNode *os = t->d->os, *root = xmlDocGetRootElement(t->d->tree);
 
@@ -148,9 +149,10 @@ static void add_os_needs(struct needs_collector *t)
 
 /* Adds a data file whose contents are allowed to differ between hosts. Nodes with an older version report
  * no checksum of such files, so requiring identical contents would exclude those nodes. */
-static void add_data_file_need(struct needs_collector *t, xmlNode *n, const char *what, const char *path)
+static void add_data_file_need(struct needs_collector *t, xmlNode *n, const char *description,
+                               const char *path)
 {
-    struct domain_need *need = path[0] == '/' ? add_need(t, n, NEED_FILE, what, path) : NULL;
+    struct domain_need *need = path[0] == '/' ? add_need(t, n, NEED_FILE, description, path) : NULL;
 
     if (need != NULL) {
         need->any_copy = true;
@@ -179,7 +181,7 @@ static const char *file_option_value(struct needs_collector *t, const char *list
     return "";
 }
 
-static void add_qemu_file_needs(struct needs_collector *t, xmlNode *commandline)
+static void add_qemu_commandline_file_needs(struct needs_collector *t, xmlNode *commandline)
 {
     static const struct {
         const char *option, *what;
@@ -213,7 +215,7 @@ static void add_data_file_needs(struct needs_collector *t)
 
     for (xmlNode *n = xmlFirstElementChild(root); n != NULL; n = xmlNextElementSibling(n)) {
         if (xmlStrEqual(n->name, X("commandline"))) {
-            add_qemu_file_needs(t, n);
+            add_qemu_commandline_file_needs(t, n);
         } else if (xmlStrEqual(n->name, X("sysinfo"))) {
             for (xmlNode *entry = xmlFirstElementChild(n); entry != NULL;
                  entry = xmlNextElementSibling(entry)) {
@@ -274,9 +276,10 @@ static bool is_char_device(const char *device)
     return lines[i] != NULL;
 }
 
-static void add_needs_from_table(struct needs_collector *t, xmlNode *n, const char *type)
+static void add_device_needs_from_table(struct needs_collector *t, xmlNode *device_element,
+                                        const char *device_type)
 {
-    const char *device = (const char *)n->name;
+    const char *device = (const char *)device_element->name;
 
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         const struct row *r = &rows[i];
@@ -284,12 +287,12 @@ static void add_needs_from_table(struct needs_collector *t, xmlNode *n, const ch
 
         if ((r->device[0] != '\0' ? strcmp(r->device, device) != 0
                                   : !is_char_device(device) && strcmp(r->at, "rom@file") != 0) ||
-            (r->type[0] != '\0' && strcmp(r->type, type) != 0)) {
+            (r->type[0] != '\0' && strcmp(r->type, device_type) != 0)) {
             continue;
         }
-        name = value_at_path(t, n, r->at);
+        name = value_at_path(t, device_element, r->at);
         if (name[0] == '/' || (r->kind != NEED_PATH && r->kind != NEED_PARENT && name[0] != '\0')) {
-            (void)add_need(t, n, r->kind, r->what, name);
+            (void)add_need(t, device_element, r->kind, r->what, name);
             t->out->fixed = t->out->fixed != NULL ? t->out->fixed : r->fixed;
         }
     }
@@ -309,7 +312,7 @@ static void add_socket_need(struct needs_collector *t, xmlNode *n)
 }
 
 /* Adds a listen address, unless it is a wildcard or loopback address, which every host has. */
-static void add_address_need(struct needs_collector *t, xmlNode *n, const char *address)
+static void add_listen_address_need(struct needs_collector *t, xmlNode *n, const char *address)
 {
     static const char *const any[] = {"", "0.0.0.0", "127.0.0.1", "::", "::1", "localhost"};
 
@@ -329,14 +332,14 @@ static void add_graphics_needs(struct needs_collector *t, xmlNode *n)
         if (l->type == XML_ELEMENT_NODE && xmlStrEqual(l->name, X("listen"))) {
             listed = true;
             if (strcmp(value_at_path(t, l, "@type"), "address") == 0) {
-                add_address_need(t, n, value_at_path(t, l, "@address"));
+                add_listen_address_need(t, n, value_at_path(t, l, "@address"));
             } else if (strcmp(value_at_path(t, l, "@type"), "socket") == 0) {
                 (void)add_need(t, n, NEED_PARENT, "the VM's display socket", value_at_path(t, l, "@socket"));
             }
         }
     }
     if (!listed) {
-        add_address_need(t, n, value_at_path(t, n, "@listen"));
+        add_listen_address_need(t, n, value_at_path(t, n, "@listen"));
     }
 }
 
@@ -385,7 +388,7 @@ static void add_device_needs(struct needs_collector *t, xmlNode *n)
     if (xmlStrEqual(n->name, X("smartcard"))) {
         type = value_at_path(t, n, "@mode");
     }
-    add_needs_from_table(t, n, type);
+    add_device_needs_from_table(t, n, type);
     add_socket_need(t, n);
     if (xmlStrEqual(n->name, X("graphics"))) {
         add_graphics_needs(t, n);
@@ -404,13 +407,13 @@ int domain_needs(const struct domain *d, struct domain_needs *out)
 
     *out = (struct domain_needs){.n = 0};
     out->blocker = domain_find_migration_blocker(d);
-    out->fixed = domain_disk_format_blocker_reason(d);
+    out->fixed = domain_why_disk_format_blocks_migration(d);
     for (size_t i = 0; i < d->n_disks && out->fixed == NULL; i++) { /* G2 */
         out->fixed = d->disks[i].reservations ? FIXED_RESERVATIONS : NULL;
     }
     add_disk_needs(&t);
-    add_qemu_disk_needs(&t);
-    add_os_needs(&t);
+    add_qemu_commandline_disk_needs(&t);
+    add_firmware_kernel_and_emulator_needs(&t);
     add_data_file_needs(&t);
     for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE && !(d->tidy && n->ns != NULL)) {
@@ -428,7 +431,7 @@ void domain_needs_fini(struct domain_needs *n)
 
 /* ---- messages for the operator ---- */
 
-bool need_path_is_in_package_dir(const char *path)
+bool need_path_is_provided_by_distribution(const char *path)
 {
     static const char *const folders[] = {"/usr/",     "/dev/random", "/dev/urandom",
                                           "/dev/null", "/lib/",       "/bin/"};
@@ -441,11 +444,11 @@ bool need_path_is_in_package_dir(const char *path)
     return false;
 }
 
-static bool is_inside_dir(const char *path, const char *folder)
+static bool is_inside_dir(const char *path, const char *dir)
 {
-    size_t n = strlen(folder);
+    size_t n = strlen(dir);
 
-    return strncmp(path, folder, n) == 0 && path[n] == '/';
+    return strncmp(path, dir, n) == 0 && path[n] == '/';
 }
 
 /* Returns advice on how to make the dependency available on every host. */
@@ -461,10 +464,10 @@ static const char *remedy_for_need(const struct domain_need *need)
                                       : "provide this resource on every host that should run the VM";
 }
 
-static void report_vm_cannot_migrate(const char *why, struct buf *said)
+static void report_vm_cannot_migrate(const char *why, struct buf *messages)
 {
     adapt_report_change(
-        said,
+        messages,
         "the VM cannot be live-migrated or saved because %s; 'node drain' leaves the VM on its node "
         "unless you add --blocked shutdown, which restarts it elsewhere",
         why);
@@ -476,10 +479,10 @@ static bool is_on_cluster_volume(const struct domain_need *need, const struct ad
 
     return is_inside_dir(need->name, in->volume_dir) ||
            adapt_map_path_to_volume(need->name, in->volume_dir, in->volume, in->volumes, adapted) ||
-           adapt_find_volume_of_device(need->name, in->volume, in->volumes) != NULL;
+           adapt_find_volume_of_block_device(need->name, in->volume, in->volumes) != NULL;
 }
 
-static bool need_is_reported_as_host_local(const struct domain_need *need)
+static bool need_type_merits_host_local_notice(const struct domain_need *need)
 {
     if (need->kind == NEED_SERVED || need->kind == NEED_PARENT || need->kind == NEED_NETDEV ||
         need->kind == NEED_NETWORK) {
@@ -489,14 +492,14 @@ static bool need_is_reported_as_host_local(const struct domain_need *need)
 }
 
 void domain_report_host_dependencies(const struct domain_needs *n, const struct admission *in,
-                                     struct buf *said)
+                                     struct buf *messages)
 {
     for (size_t i = 0; i < n->n; i++) {
         const struct domain_need *need = &n->v[i];
         char line[1024];
 
-        if (is_on_cluster_volume(need, in) || need_path_is_in_package_dir(need->name) ||
-            !need_is_reported_as_host_local(need)) {
+        if (is_on_cluster_volume(need, in) || need_path_is_provided_by_distribution(need->name) ||
+            !need_type_merits_host_local_notice(need)) {
             continue;
         }
         (void)snprintf(
@@ -507,13 +510,13 @@ void domain_report_host_dependencies(const struct domain_needs *n, const struct 
                 : "%s '%.600s' is local to the host; the VM can run only on hosts that have it (%s)",
             need->what, need->name, remedy_for_need(need));
         xml_printable(line);
-        buf_raw(said, line, strlen(line));
-        buf_raw(said, "\n", 1);
+        buf_raw(messages, line, strlen(line));
+        buf_raw(messages, "\n", 1);
     }
     if (n->fixed != NULL) {
-        report_vm_cannot_migrate(n->fixed, said);
+        report_vm_cannot_migrate(n->fixed, messages);
     }
     if (n->blocker != NULL) {
-        report_vm_cannot_migrate(n->blocker, said);
+        report_vm_cannot_migrate(n->blocker, messages);
     }
 }

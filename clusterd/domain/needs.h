@@ -55,11 +55,11 @@ void domain_needs_fini(struct domain_needs *n);
 
 /* Returns true for a path that the distribution provides on every host, such as QEMU's ROMs or OVMF
  * firmware. */
-bool need_path_is_in_package_dir(const char *path);
+bool need_path_is_provided_by_distribution(const char *path);
 
-/* Appends to `said` a line, with a remedy, for each dependency that restricts the VM to certain hosts or
+/* Appends to `messages` a line, with a remedy, for each dependency that restricts the VM to certain hosts or
  * prevents its migration. Files on volumes are not reported, because every node has them. */
 void domain_report_host_dependencies(const struct domain_needs *n, const struct admission *in,
-                                     struct buf *said);
+                                     struct buf *messages);
 
 #endif

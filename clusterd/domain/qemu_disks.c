@@ -24,12 +24,12 @@ struct property {
     bool nested; /* belongs to a lower block layer, such as file.filename */
 };
 
-static void apply_disk_property(struct qemu_disk *k, const struct property *p, bool drive)
+static void apply_disk_property(struct qemu_disk *k, const struct property *p, bool is_drive_option)
 {
     bool driver = strcmp(p->key, "driver") == 0;
 
     /* file= is a path only in -drive; in -blockdev it refers to another -blockdev argument. */
-    if (strcmp(p->key, "filename") == 0 || (drive && !p->nested && strcmp(p->key, "file") == 0) ||
+    if (strcmp(p->key, "filename") == 0 || (is_drive_option && !p->nested && strcmp(p->key, "file") == 0) ||
         (driver && is_one_of(p->value, " nbd rbd iscsi iser gluster ssh nfs nvme vvfat "))) {
         if (k->path[0] == '\0') {
             memcpy(k->path, p->value, sizeof k->path);
@@ -45,76 +45,76 @@ static void apply_disk_property(struct qemu_disk *k, const struct property *p, b
     }
 }
 
-/* Copies text up to one of the `stop` characters, and returns where it stopped. Inside the text, `escape`
- * followed by one of the `escaped` characters stands for that character. */
-static const char *copy_unescaped_until_delimiter(const char *at, const char *stop, char escape,
-                                                  const char *escaped, char *out, size_t size)
+/* Copies text up to one of the `delimiters` characters, and returns where it stopped. Inside the text,
+ * `escape` followed by one of the `escapable_chars` characters stands for that character. */
+static const char *copy_unescaped_until_delimiter(const char *text, const char *delimiters, char escape,
+                                                  const char *escapable_chars, char *out, size_t size)
 {
     size_t n = 0;
 
-    for (; *at != '\0'; at++) {
-        if (*at == escape && at[1] != '\0' && strchr(escaped, at[1]) != NULL) {
-            at++;
-        } else if (strchr(stop, *at) != NULL) {
+    for (; *text != '\0'; text++) {
+        if (*text == escape && text[1] != '\0' && strchr(escapable_chars, text[1]) != NULL) {
+            text++;
+        } else if (strchr(delimiters, *text) != NULL) {
             break;
         }
         if (n + 1 < size) {
-            out[n++] = *at;
+            out[n++] = *text;
         }
     }
     out[n] = '\0';
-    return at;
+    return text;
 }
 
 /* Parses KEY=VALUE,... where ",," stands for a comma in a value. A key without a value means "on". */
-static void parse_disk_key_value_options(struct qemu_disk *k, const char *at, bool drive)
+static void parse_disk_key_value_options(struct qemu_disk *k, const char *text, bool is_drive_option)
 {
-    while (*at != '\0') {
+    while (*text != '\0') {
         struct property p = {.value = "on"};
         const char *dot;
 
-        at = copy_unescaped_until_delimiter(at, "=,", '\0', "", p.key, sizeof p.key);
-        if (*at == '=') {
-            at = copy_unescaped_until_delimiter(at + 1, ",", ',', ",", p.value, sizeof p.value);
+        text = copy_unescaped_until_delimiter(text, "=,", '\0', "", p.key, sizeof p.key);
+        if (*text == '=') {
+            text = copy_unescaped_until_delimiter(text + 1, ",", ',', ",", p.value, sizeof p.value);
         }
-        at += *at != '\0';
+        text += *text != '\0';
         dot = strrchr(p.key, '.');
         if (dot != NULL) {
             p.nested = true;
             memmove(p.key, dot + 1, strlen(dot));
         }
-        apply_disk_property(k, &p, drive);
+        apply_disk_property(k, &p, is_drive_option);
     }
 }
 
 /* Copies a JSON string or bare value. QEMU's JSON allows single quotes, which JSON libraries reject. */
-static const char *copy_json_scalar(const char *at, char *out, size_t size)
+static const char *copy_json_scalar(const char *json, char *out, size_t size)
 {
-    const char quote[] = {*at, '\0'};
+    const char quote[] = {*json, '\0'};
 
-    if (*at != '"' && *at != '\'') {
-        return copy_unescaped_until_delimiter(at, ",{}[]" BLANKS, '\0', "", out, size);
+    if (*json != '"' && *json != '\'') {
+        return copy_unescaped_until_delimiter(json, ",{}[]" BLANKS, '\0', "", out, size);
     }
-    at = copy_unescaped_until_delimiter(at + 1, quote, '\\', "\\/\"'", out, size);
-    return at + (*at != '\0');
+    json = copy_unescaped_until_delimiter(json + 1, quote, '\\', "\\/\"'", out, size);
+    return json + (*json != '\0');
 }
 
-static void parse_disk_json_options(struct qemu_disk *k, const char *at)
+static void parse_disk_json_options(struct qemu_disk *k, const char *json)
 {
     int depth = 0;
 
-    while (*at != '\0') {
+    while (*json != '\0') {
         struct property p;
 
-        if (*at != '"' && *at != '\'') {
-            depth += (*at == '{') - (*at == '}');
-            at++;
+        if (*json != '"' && *json != '\'') {
+            depth += (*json == '{') - (*json == '}');
+            json++;
             continue;
         }
-        at = copy_json_scalar(at, p.key, sizeof p.key);
-        at += strspn(at, BLANKS);
-        if (*at == ':') {
-            at = copy_json_scalar(at + 1 + strspn(at + 1, BLANKS), p.value, sizeof p.value);
+        json = copy_json_scalar(json, p.key, sizeof p.key);
+        json += strspn(json, BLANKS);
+        if (*json == ':') {
+            json = copy_json_scalar(json + 1 + strspn(json + 1, BLANKS), p.value, sizeof p.value);
             p.nested = depth > 1;
             apply_disk_property(k, &p, false);
         }
@@ -182,7 +182,8 @@ static bool has_writable_qemu_disk_at_path(const struct domain *d, const char *p
     return false;
 }
 
-int qemu_disks_refuse_new_writable(const struct domain *d, const struct domain *old, struct errs *all)
+int qemu_disks_refuse_new_writable(const struct domain *d, const struct domain *previous_definition,
+                                   struct errs *all)
 {
     int rc = 0;
 
@@ -190,7 +191,7 @@ int qemu_disks_refuse_new_writable(const struct domain *d, const struct domain *
         struct err *e = errs_next(all);
 
         if (!k.writable || k.path[0] == '\0' ||
-            (old != NULL && has_writable_qemu_disk_at_path(old, k.path))) {
+            (previous_definition != NULL && has_writable_qemu_disk_at_path(previous_definition, k.path))) {
             continue;
         }
         rc = err_set(e, RC_REFUSED,

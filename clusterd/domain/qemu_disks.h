@@ -23,10 +23,11 @@ struct qemu_disk {
 bool qemu_disk_next(const struct domain *d, struct qemu_disk *k);
 
 /*
- * Adds an error for each writable <qemu:commandline> disk that `old`, the VM's previous definition or
- * NULL, does not have. Returns 0 or RC_REFUSED. Only clients call this: the daemon must still accept
- * existing VMs with such disks, from configuration documents and replicas.
+ * Adds an error for each writable <qemu:commandline> disk that `previous_definition`, the VM's previous
+ * definition or NULL, does not have. Returns 0 or RC_REFUSED. Only clients call this: the daemon must still
+ * accept existing VMs with such disks, from configuration documents and replicas.
  */
-int qemu_disks_refuse_new_writable(const struct domain *d, const struct domain *old, struct errs *all);
+int qemu_disks_refuse_new_writable(const struct domain *d, const struct domain *previous_definition,
+                                   struct errs *all);
 
 #endif

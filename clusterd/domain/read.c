@@ -117,12 +117,12 @@ static const char *network_disk_name(struct reader *r, const xmlNode *source)
     return intern_string(r, xmlStrdup(X(text)));
 }
 
-static struct domain_disk read_disk_image_element(struct reader *r, xmlNode *n, const char *target,
-                                                  unsigned below)
+static struct domain_disk read_disk_image_element(struct reader *r, xmlNode *n, const char *target_dev,
+                                                  unsigned backing_depth)
 {
     const xmlNode *driver = find_child(r, n, "driver");
     struct domain_disk k = {
-        .node = n, .source_node = find_child(r, n, "source"), .target = target, .below = below};
+        .node = n, .source_node = find_child(r, n, "source"), .target = target_dev, .below = backing_depth};
 
     k.device = read_attribute(r, n, "device");
     k.type = read_attribute(r, n, "type");
@@ -132,14 +132,14 @@ static struct domain_disk read_disk_image_element(struct reader *r, xmlNode *n, 
                                               : read_source_location(r, k.source_node);
     k.format = read_attribute(r, driver, "type");
     k.cache = read_attribute(r, driver, "cache");
-    k.writable = below == 0 && find_child(r, n, "readonly") == NULL && strcmp(k.device, "cdrom") != 0;
+    k.writable = backing_depth == 0 && find_child(r, n, "readonly") == NULL && strcmp(k.device, "cdrom") != 0;
     k.shareable = find_child(r, n, "shareable") != NULL;
     k.reservations = find_child(r, find_child(r, n, "source"), "reservations") != NULL;
     k.transient = find_child(r, n, "transient") != NULL;
     return k;
 }
 
-static void read_disk(struct reader *r, xmlNode *disk)
+static void read_disk_and_backing_files(struct reader *r, xmlNode *disk)
 {
     const char *target = read_attribute(r, find_child(r, disk, "target"), "dev");
     unsigned below = 0;
@@ -167,7 +167,7 @@ static const char *read_interface_network_name(struct reader *r, const xmlNode *
     return read_attribute(r, find_child(r, interface, "source"), strcmp(type, "direct") == 0 ? "dev" : type);
 }
 
-static void read_device(struct reader *r, xmlNode *n)
+static void read_interface_hostdev_or_tpm(struct reader *r, xmlNode *n)
 {
     bool tpm = strcmp((const char *)n->name, "tpm") == 0;
     const xmlNode *backend = tpm ? find_child(r, n, "backend") : n;
@@ -196,10 +196,10 @@ static void read_devices(struct reader *r, const xmlNode *devices)
             continue;
         }
         if (xmlStrEqual(n->name, X("disk"))) {
-            read_disk(r, n);
+            read_disk_and_backing_files(r, n);
         } else if (xmlStrEqual(n->name, X("interface")) || xmlStrEqual(n->name, X("hostdev")) ||
                    xmlStrEqual(n->name, X("tpm"))) {
-            read_device(r, n);
+            read_interface_hostdev_or_tpm(r, n);
         }
     }
 }
@@ -208,7 +208,7 @@ static void read_devices(struct reader *r, const xmlNode *devices)
 
 /* Returns true if raw QEMU arguments (<qemu:commandline>) could force image sharing or disable image
  * locking (S8). */
-static bool disables_image_locks(struct reader *r, const xmlNode *root)
+static bool qemu_args_might_disable_image_locks(struct reader *r, const xmlNode *root)
 {
     static const char *const words[] = {"force-share", "share-rw", "locking"};
     const xmlNode *commandline = xml_child(root, "commandline", false);
@@ -262,7 +262,7 @@ int domain_read(struct domain *d, struct _xmlDoc *tree, bool tidy)
     cpu = find_child(&r, root, "cpu");
     d->cpu = read_content(&r, find_child(&r, cpu, "model"));
     d->cpu_xml = serialize_element(&r, cpu);
-    d->unlocked = disables_image_locks(&r, root);
+    d->unlocked = qemu_args_might_disable_image_locks(&r, root);
     read_os(&r, find_child(&r, root, "os"));
     read_devices(&r, find_child(&r, root, "devices"));
     return r.failed ? RC_NO_MEMORY : RC_OK;

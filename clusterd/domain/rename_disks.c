@@ -13,33 +13,35 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-/* If the disk was converted to a raw copy when it moved, returns the <disk> element in `described` that
- * describes the copy. Returns NULL if only its path has changed, or if it has not moved. */
-static const xmlNode *find_raw_copy_disk_element(const struct domain_disk *k, const char *const *names,
-                                                 size_t n, xmlNode *const *described)
+/* If the disk was converted to a raw copy when it moved, returns the <disk> element in `raw_copy_elements`
+ * that describes the copy. Returns NULL if only its path has changed, or if it has not moved. */
+static const xmlNode *find_raw_copy_disk_element(const struct domain_disk *k,
+                                                 const char *const *from_to_pairs, size_t path_count,
+                                                 xmlNode *const *raw_copy_elements)
 {
-    for (size_t i = 0; i + 1 < n; i += 2) {
-        if (described[i / 2] != NULL &&
-            (strcmp(k->source, names[i]) == 0 || strcmp(k->source, names[i + 1]) == 0)) {
-            return described[i / 2];
+    for (size_t i = 0; i + 1 < path_count; i += 2) {
+        if (raw_copy_elements[i / 2] != NULL &&
+            (strcmp(k->source, from_to_pairs[i]) == 0 || strcmp(k->source, from_to_pairs[i + 1]) == 0)) {
+            return raw_copy_elements[i / 2];
         }
     }
     return NULL;
 }
 
-static void point_disk_at_raw_copy(struct xml_edit *edit, const struct domain_disk *k, const xmlNode *copy)
+static void point_disk_at_raw_copy(struct xml_edit *edit, const struct domain_disk *k,
+                                   const xmlNode *raw_copy_element)
 {
     const xmlNode *driver = xml_child(k->node, "driver", false);
     const xmlNode *below = xml_child(k->node, "backingStore", false),
                   *auth = xml_child(k->node, "auth", false);
-    AUTO_XML_TEXT xmlChar *type = xmlGetNoNsProp(copy, X("type"));
+    AUTO_XML_TEXT xmlChar *type = xmlGetNoNsProp(raw_copy_element, X("type"));
 
     edit->failed |= type == NULL;
     if (edit->failed) {
         return;
     }
     xml_edit_set_attribute(edit, k->node, "type", (const char *)type);
-    xml_edit_replace(edit, k->source_node, xml_child(copy, "source", false));
+    xml_edit_replace(edit, k->source_node, xml_child(raw_copy_element, "source", false));
     if (driver != NULL) {
         xml_edit_set_attribute(edit, driver, "type", "raw");
     }
@@ -51,10 +53,10 @@ static void point_disk_at_raw_copy(struct xml_edit *edit, const struct domain_di
     }
 }
 
-char *rename_moved_disks_in_xml(const char *text, const char *const *names, size_t n,
-                                xmlNode *const *described, struct err *e)
+char *rename_moved_disks_in_xml(const char *text, const char *const *from_to_pairs, size_t path_count,
+                                xmlNode *const *raw_copy_elements, struct err *e)
 {
-    char *renamed = rename_paths_in_xml(text, names, n, e), *out = NULL;
+    char *renamed = rename_paths_in_xml(text, from_to_pairs, path_count, e), *out = NULL;
     struct domain d = {.n_disks = 0};
     struct xml_edit edit;
 
@@ -66,7 +68,7 @@ char *rename_moved_disks_in_xml(const char *text, const char *const *names, size
     xml_edit_init(&edit, d.xml, strlen(d.xml));
     for (size_t i = 0; i < d.n_disks; i++) {
         const struct domain_disk *k = &d.disks[i];
-        const xmlNode *copy = find_raw_copy_disk_element(k, names, n, described);
+        const xmlNode *copy = find_raw_copy_disk_element(k, from_to_pairs, path_count, raw_copy_elements);
 
         if (k->below == 0 && k->source_node != NULL && copy != NULL) {
             point_disk_at_raw_copy(&edit, k, copy);

@@ -10,9 +10,9 @@
 /*
  * Appends to `why` a message for each problem that only a restart fixes. A VM started outside the cluster
  * might be using the host's page cache (C4) or running without image locks (S8). d is the definition,
- * which shows whether the owner has accepted the cache mode, and `now` is the running domain. Returns true
+ * which shows whether the owner has accepted the cache mode, and `live` is the running domain. Returns true
  * if there is such a problem, which also rules out live migration.
  */
-bool domain_needs_restart(const struct domain *d, const struct domain *now, struct buf *why);
+bool domain_needs_restart(const struct domain *definition, const struct domain *live, struct buf *why);
 
 #endif

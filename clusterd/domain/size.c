@@ -138,14 +138,14 @@ static void set_element_size_mib(xmlNode *n, uint64_t mib)
     }
 }
 
-/* Returns the root's child element `name`. If it is missing, creates it as the next sibling of `before`,
- * or as the last child if `before` is NULL. */
-static xmlNode *get_or_create_child(struct domain *d, const char *name, xmlNode *before)
+/* Returns the root's child element `name`. If it is missing, creates it as the next sibling of
+ * `previous_sibling`, or as the last child if `previous_sibling` is NULL. */
+static xmlNode *get_or_create_child(struct domain *d, const char *name, xmlNode *previous_sibling)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *n = xml_child(root, name, true);
 
     if (n == NULL && (n = xmlNewDocNode(d->tree, NULL, X(name), NULL)) != NULL) {
-        (void)(before ? xmlAddNextSibling(before, n) : xmlAddChild(root, n));
+        (void)(previous_sibling ? xmlAddNextSibling(previous_sibling, n) : xmlAddChild(root, n));
     }
     return n;
 }
@@ -226,7 +226,7 @@ static void fit_topology_to_vcpu_count(xmlNode *topology, uint32_t cpus)
     set_element_number(topology, "cores", cpus / rest);
 }
 
-static void update_cpu_layout(struct domain *d, uint32_t cpus, xmlNode *cell)
+static void fit_topology_and_numa_to_vcpu_count(struct domain *d, uint32_t cpus, xmlNode *numa_cell)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *each = xml_child(root, "vcpus", true);
     xmlNode *topology = xml_child(xml_child(root, "cpu", true), "topology", true);
@@ -235,9 +235,9 @@ static void update_cpu_layout(struct domain *d, uint32_t cpus, xmlNode *cell)
     if (topology != NULL) {
         fit_topology_to_vcpu_count(topology, cpus);
     }
-    if (cell != NULL) {
+    if (numa_cell != NULL) {
         (void)snprintf(range, sizeof range, cpus > 1 ? "0-%u" : "%u", cpus - 1);
-        (void)xmlSetProp(cell, X("cpus"), X(range));
+        (void)xmlSetProp(numa_cell, X("cpus"), X(range));
     }
     if (each != NULL) { /* remove the outdated <vcpus> list; libvirt regenerates it */
         xmlUnlinkNode(each);
@@ -261,7 +261,7 @@ int domain_set_cpus(struct domain *d, uint32_t cpus, struct err *err)
     } else {
         (void)xmlUnsetProp(vcpu, X("current"));
         set_element_number(vcpu, NULL, cpus);
-        update_cpu_layout(d, cpus, cell);
+        fit_topology_and_numa_to_vcpu_count(d, cpus, cell);
     }
     return 0;
 }

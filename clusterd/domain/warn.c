@@ -8,7 +8,7 @@
 
 /* ---- image formats ---- */
 
-const char *format_migration_blocker_reason(const char *format)
+const char *why_image_format_blocks_migration(const char *format)
 {
     /* QEMU's drivers for these formats block migration, even if the image is read-only. */
     static const char *const formats[][2] = {
@@ -28,25 +28,25 @@ const char *format_migration_blocker_reason(const char *format)
     return NULL;
 }
 
-static const char *image_migration_blocker_reason(const struct domain_disk *k)
+static const char *why_image_blocks_migration(const struct domain_disk *k)
 {
     AUTO_XML_TEXT xmlChar *backing =
         xmlGetNoNsProp(xml_child(k->node, "format", true), (const xmlChar *)"type");
 
     return k->source[0] == '\0'
                ? NULL
-               : format_migration_blocker_reason(backing != NULL ? (const char *)backing : k->format);
+               : why_image_format_blocks_migration(backing != NULL ? (const char *)backing : k->format);
 }
 
-const char *domain_disk_format_blocker_reason(const struct domain *d)
+const char *domain_why_disk_format_blocks_migration(const struct domain *d)
 {
     const char *why = NULL;
 
     for (size_t i = 0; i < d->n_disks && why == NULL; i++) {
-        why = image_migration_blocker_reason(&d->disks[i]);
+        why = why_image_blocks_migration(&d->disks[i]);
     }
     for (struct qemu_disk k = {.node = NULL}; why == NULL && qemu_disk_next(d, &k);) {
-        why = format_migration_blocker_reason(k.format);
+        why = why_image_format_blocks_migration(k.format);
     }
     return why;
 }
@@ -59,7 +59,7 @@ static void warn_of_unmigratable_formats(struct domain_vm *vm)
         const struct domain_disk *k = &vm->domain.disks[i];
 
         top = k->below == 0 ? k : top;
-        if (image_migration_blocker_reason(k) != NULL) {
+        if (why_image_blocks_migration(k) != NULL) {
             adapt_report_change(
                 &vm->adapted,
                 "warning: QEMU cannot migrate or save a VM with the image format of disk '%s'. Stop the "
@@ -81,11 +81,11 @@ static bool parse_other_vm_definition(const struct domain_vm *vm, const char *xm
 }
 
 /* Returns true if one of the domain's first n devices has this MAC address. */
-static bool has_mac(const struct domain *d, size_t n, const char *mac)
+static bool first_devices_have_mac(const struct domain *d, size_t device_count, const char *mac)
 {
     char own[MAC_SIZE];
 
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < device_count; i++) {
         if (mac_of_card(&d->devices[i], own) && strcmp(own, mac) == 0) {
             return true;
         }
@@ -93,13 +93,14 @@ static bool has_mac(const struct domain *d, size_t n, const char *mac)
     return false;
 }
 
-void domain_warn_duplicate_mac(const char *vm, const char *mac, const char *other, struct buf *said)
+void domain_warn_duplicate_mac(const char *vm_name, const char *mac, const char *other_vm_name,
+                               struct buf *warnings)
 {
     adapt_report_change(
-        said,
+        warnings,
         "warning: VM '%s' also has the MAC address %s, so both VMs lose traffic if they run on the same "
         "network. To give this VM a new address, remove its <mac> element: clusterctl vm edit %s",
-        other, mac, vm);
+        other_vm_name, mac, vm_name);
 }
 
 static void warn_if_other_vm_has_mac(struct domain_vm *vm, const struct admission *in, const char *mac)
@@ -108,7 +109,8 @@ static void warn_if_other_vm_has_mac(struct domain_vm *vm, const struct admissio
         CLEANUP(domain_fini) struct domain other = {.tree = NULL};
 
         if (mac_occurs_in_xml_text(in->other[i], mac) &&
-            parse_other_vm_definition(vm, in->other[i], &other) && has_mac(&other, other.n_devices, mac)) {
+            parse_other_vm_definition(vm, in->other[i], &other) &&
+            first_devices_have_mac(&other, other.n_devices, mac)) {
             domain_warn_duplicate_mac(vm->name, mac, other.name, &vm->adapted);
             return;
         }
@@ -123,7 +125,7 @@ static void warn_of_duplicate_macs(struct domain_vm *vm, const struct admission 
         if (!mac_of_card(&vm->domain.devices[i], mac)) {
             continue;
         }
-        if (has_mac(&vm->domain, i, mac)) {
+        if (first_devices_have_mac(&vm->domain, i, mac)) {
             adapt_report_change(
                 &vm->adapted,
                 "warning: two network cards of the VM have the MAC address %s. To get a new address, "
@@ -137,8 +139,8 @@ static void warn_of_duplicate_macs(struct domain_vm *vm, const struct admission 
 
 /* Warns about this VM's disks that `other` has in <qemu:commandline>. This needs the other VM's XML,
  * because the cluster state does not list such disks. */
-static void warn_of_disks_shared_with_vm(struct domain_vm *vm, const struct admission *in,
-                                         const struct domain *other)
+static void warn_of_disks_in_other_vm_commandline(struct domain_vm *vm, const struct admission *in,
+                                                  const struct domain *other)
 {
     for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(other, &k);) {
         char on_volume[ADMIT_PATH_SIZE];
@@ -158,11 +160,11 @@ static void warn_of_disks_shared_with_vm(struct domain_vm *vm, const struct admi
     }
 }
 
-/* Returns true if the XML `other` might name one of this VM's disks in <qemu:commandline>. It only
+/* Returns true if the XML `other_xml` might name one of this VM's disks in <qemu:commandline>. It only
  * searches the text, because parsing thousands of definitions would block the daemon for seconds. */
-static bool other_vm_might_share_disk(const struct domain_vm *vm, const char *other)
+static bool other_vm_might_share_disk(const struct domain_vm *vm, const char *other_xml)
 {
-    const char *arguments = strstr(other, "commandline");
+    const char *arguments = strstr(other_xml, "commandline");
 
     for (unsigned i = 0; arguments != NULL && i < vm->disks; i++) {
         const char *slash = strrchr(vm->disk[i].path, '/'), *file = slash != NULL ? slash : vm->disk[i].path;
@@ -174,7 +176,7 @@ static bool other_vm_might_share_disk(const struct domain_vm *vm, const char *ot
     return false;
 }
 
-static void warn_of_qemu_commandline_conflicts(struct domain_vm *vm, const struct admission *in)
+static void warn_of_qemu_commandline_disks(struct domain_vm *vm, const struct admission *in)
 {
     for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(&vm->domain, &k);) {
         if (k.writable && k.path[0] != '\0') {
@@ -191,7 +193,7 @@ static void warn_of_qemu_commandline_conflicts(struct domain_vm *vm, const struc
 
         if (other_vm_might_share_disk(vm, in->other[i]) &&
             parse_other_vm_definition(vm, in->other[i], &other)) {
-            warn_of_disks_shared_with_vm(vm, in, &other);
+            warn_of_disks_in_other_vm_commandline(vm, in, &other);
         }
     }
 }
@@ -199,6 +201,6 @@ static void warn_of_qemu_commandline_conflicts(struct domain_vm *vm, const struc
 void domain_collect_warnings(struct domain_vm *vm, const struct admission *in)
 {
     warn_of_unmigratable_formats(vm);
-    warn_of_qemu_commandline_conflicts(vm, in);
+    warn_of_qemu_commandline_disks(vm, in);
     warn_of_duplicate_macs(vm, in);
 }

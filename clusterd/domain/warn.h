@@ -10,15 +10,16 @@
 #include "domain/admit.h"
 
 /* Returns why QEMU can neither migrate nor save a VM with an image in this format, or NULL if it can. */
-const char *format_migration_blocker_reason(const char *format);
-/* Returns the reason from format_migration_blocker_reason() for the domain's first image whose format
+const char *why_image_format_blocks_migration(const char *format);
+/* Returns the reason from why_image_format_blocks_migration() for the domain's first image whose format
  * blocks migration, or NULL. */
-const char *domain_disk_format_blocker_reason(const struct domain *d);
+const char *domain_why_disk_format_blocks_migration(const struct domain *d);
 
 /* Appends warnings to vm->adapted about image formats that block migration, disks in <qemu:commandline>,
  * and MAC addresses or disks that the VM shares with the other VMs in in->other. */
 void domain_collect_warnings(struct domain_vm *vm, const struct admission *in);
-/* Appends the warning about a MAC address that the VM named `other` also has. */
-void domain_warn_duplicate_mac(const char *vm, const char *mac, const char *other, struct buf *said);
+/* Appends the warning about a MAC address that the VM named `other_vm_name` also has. */
+void domain_warn_duplicate_mac(const char *vm_name, const char *mac, const char *other_vm_name,
+                               struct buf *warnings);
 
 #endif

@@ -11,17 +11,17 @@
 
 /* ---- locating the elements in the text ---- */
 
-static bool starts_with_markup(const char *p, const char *end, const char *mark)
+static bool starts_with_markup(const char *p, const char *end, const char *prefix)
 {
-    return (size_t)(end - p) >= strlen(mark) && memcmp(p, mark, strlen(mark)) == 0;
+    return (size_t)(end - p) >= strlen(prefix) && memcmp(p, prefix, strlen(prefix)) == 0;
 }
 
-/* Returns the position after the next occurrence of `mark`, or NULL. */
-static const char *skip_past(const char *p, const char *end, const char *mark)
+/* Returns the position after the next occurrence of `terminator`, or NULL. */
+static const char *skip_past(const char *p, const char *end, const char *terminator)
 {
-    const char *found = memmem(p, (size_t)(end - p), mark, strlen(mark));
+    const char *found = memmem(p, (size_t)(end - p), terminator, strlen(terminator));
 
-    return found ? found + strlen(mark) : NULL;
+    return found ? found + strlen(terminator) : NULL;
 }
 
 /* Returns the position after a tag, whose attribute values may contain '>'. Returns NULL if the tag is
@@ -74,23 +74,23 @@ static void *grow_array(struct xml_edit *e, void *items, size_t n, size_t size)
     return more;
 }
 
-static void record_start_tag_position(struct xml_edit *e, size_t begin, size_t inner)
+static void record_start_tag_position(struct xml_edit *e, size_t tag_begin, size_t tag_end)
 {
     struct xml_place *all = grow_array(e, e->place, e->places, sizeof *all);
 
     if (all != NULL) {
         e->place = all;
-        all[e->places++] = (struct xml_place){begin, inner, 0, 0};
+        all[e->places++] = (struct xml_place){tag_begin, tag_end, 0, 0};
     }
 }
 
 /* Records the end tag at [close, end) for the innermost open element. */
-static void record_end_tag_position(struct xml_edit *e, size_t close, size_t end)
+static void record_end_tag_position(struct xml_edit *e, size_t tag_begin, size_t tag_end)
 {
     for (size_t i = e->places; i-- > 0;) {
         if (e->place[i].end == 0) {
-            e->place[i].close = close;
-            e->place[i].end = end;
+            e->place[i].close = tag_begin;
+            e->place[i].end = tag_end;
             return;
         }
     }
@@ -196,7 +196,7 @@ static void put_attribute(struct buf *b, const char *name, const char *value)
     append_string(b, "'");
 }
 
-static void put_element(struct buf *b, const xmlNode *n, unsigned depth)
+static void put_element(struct buf *b, const xmlNode *n, unsigned max_depth)
 {
     append_string(b, "<");
     append_string(b, (const char *)n->name);
@@ -206,14 +206,14 @@ static void put_element(struct buf *b, const xmlNode *n, unsigned depth)
         put_attribute(b, (const char *)a->name, value ? (const char *)value : "");
         xmlFree(value);
     }
-    if (n->children == NULL || depth == 0) {
+    if (n->children == NULL || max_depth == 0) {
         append_string(b, "/>");
         return;
     }
     append_string(b, ">");
     for (const xmlNode *c = n->children; c != NULL; c = c->next) {
         if (c->type == XML_ELEMENT_NODE) {
-            put_element(b, c, depth - 1);
+            put_element(b, c, max_depth - 1);
         } else if (c->type == XML_TEXT_NODE || c->type == XML_CDATA_SECTION_NODE) {
             append_escaped_text(b, c->content ? (const char *)c->content : "");
         }
@@ -246,23 +246,23 @@ static struct buf *queue_replacement(struct xml_edit *e, size_t from, size_t to)
 
 #define DEPTH_MAX 64 /* deepest nesting that is copied */
 
-void xml_edit_replace(struct xml_edit *e, const xmlNode *element, const xmlNode *with)
+void xml_edit_replace(struct xml_edit *e, const xmlNode *element, const xmlNode *replacement)
 {
     const struct xml_place *at = find_element_text_position(e, element);
     struct buf *b = at ? queue_replacement(e, at->begin, at->end) : NULL;
 
     if (b != NULL) {
-        put_element(b, with, DEPTH_MAX);
+        put_element(b, replacement, DEPTH_MAX);
     }
 }
 
-/* Returns the offset at which the white space before `at` begins. */
-static size_t whitespace_start(const struct xml_edit *e, size_t at)
+/* Returns the offset at which the white space before `offset` begins. */
+static size_t whitespace_start(const struct xml_edit *e, size_t offset)
 {
-    while (at > 0 && strchr(BLANKS, e->text[at - 1]) != NULL) {
-        at--;
+    while (offset > 0 && strchr(BLANKS, e->text[offset - 1]) != NULL) {
+        offset--;
     }
-    return at;
+    return offset;
 }
 
 void xml_edit_remove(struct xml_edit *e, const xmlNode *element)
@@ -298,7 +298,7 @@ void xml_edit_append(struct xml_edit *e, const xmlNode *parent, const xmlNode *c
     }
 }
 
-void xml_edit_insert_after(struct xml_edit *e, const xmlNode *element, const xmlNode *with)
+void xml_edit_insert_after(struct xml_edit *e, const xmlNode *element, const xmlNode *new_element)
 {
     const struct xml_place *at = find_element_text_position(e, element);
     size_t blanks = at ? whitespace_start(e, at->begin) : 0;
@@ -306,13 +306,13 @@ void xml_edit_insert_after(struct xml_edit *e, const xmlNode *element, const xml
 
     if (b != NULL) {
         buf_raw(b, e->text + blanks, at->begin - blanks);
-        put_element(b, with, DEPTH_MAX);
+        put_element(b, new_element, DEPTH_MAX);
     }
 }
 
 /* Finds an attribute in the start tag at [*from, *to), and narrows that range to the attribute and the
  * white space before it. */
-static bool find_attribute(const char *text, size_t *from, size_t *to, const char *name)
+static bool narrow_range_to_attribute(const char *text, size_t *from, size_t *to, const char *name)
 {
     size_t at = *from + strcspn(text + *from, BLANKS "/>"), end = *to;
 
@@ -345,7 +345,7 @@ void xml_edit_set_attribute(struct xml_edit *e, const xmlNode *element, const ch
     }
     from = at->begin;
     to = at->inner;
-    found = find_attribute(e->text, &from, &to, name);
+    found = narrow_range_to_attribute(e->text, &from, &to, name);
     if (!found) {
         from = to = whitespace_start(e, at->inner - (e->text[at->inner - 2] == '/' ? 2 : 1));
     }
@@ -402,7 +402,7 @@ void xml_remove_element(xmlNode *n)
     xmlFreeNode(n);
 }
 
-void xml_drop_child(xmlNode *n, const char *name)
+void xml_remove_first_child_named(xmlNode *n, const char *name)
 {
     xmlNode *child = xml_child(n, name, true);
 

@@ -36,14 +36,14 @@ struct xml_edit {
 void xml_edit_init(struct xml_edit *e, const char *text, size_t len);
 void xml_edit_fini(struct xml_edit *e);
 
-/* Replaces the element with a copy of `with`, which may belong to another document. */
-void xml_edit_replace(struct xml_edit *e, const xmlNode *element, const xmlNode *with);
+/* Replaces the element with a copy of `replacement`, which may belong to another document. */
+void xml_edit_replace(struct xml_edit *e, const xmlNode *element, const xmlNode *replacement);
 /* Removes the element and the white space before it. */
 void xml_edit_remove(struct xml_edit *e, const xmlNode *element);
 /* Appends a copy of `child` after the parent's last child. */
 void xml_edit_append(struct xml_edit *e, const xmlNode *parent, const xmlNode *child);
-/* Inserts a copy of `with` after the element. */
-void xml_edit_insert_after(struct xml_edit *e, const xmlNode *element, const xmlNode *with);
+/* Inserts a copy of `new_element` after the element. */
+void xml_edit_insert_after(struct xml_edit *e, const xmlNode *element, const xmlNode *new_element);
 /* Sets an attribute, adding it if necessary. A NULL value removes the attribute. */
 void xml_edit_set_attribute(struct xml_edit *e, const xmlNode *element, const char *name, const char *value);
 /* Sets the text of an element that has no child elements. */
@@ -56,7 +56,7 @@ char *xml_edit_apply(struct xml_edit *e);
 /* Removes an element from its tree, along with its indentation, and frees it. */
 void xml_remove_element(xmlNode *n);
 /* Like xml_remove_element(), for the first child with this name, if there is one. */
-void xml_drop_child(xmlNode *n, const char *name);
+void xml_remove_first_child_named(xmlNode *n, const char *name);
 /* Returns the position after the markup (tag, comment, …) that starts at p, or NULL if it is unterminated
  * or a DOCTYPE. Updates *depth, the number of open elements. */
 const char *xml_skip_markup(const char *p, const char *end, unsigned *depth);

@@ -80,7 +80,7 @@ uint64_t jtime_commit_ms(const struct journal *j)
            (stalled && !jvoters_departure_pending(j) ? j->stall.ring_ms : 0);
 }
 
-static void track_message_stall(struct journal *j, const struct journal_event *event)
+static void track_time_without_messages(struct journal *j, const struct journal_event *event)
 {
     if (event->type == JOURNAL_EV_MESSAGE) {
         j->stall.message_ms = j->now_ms;
@@ -119,7 +119,7 @@ void jtime_note_delay(struct journal *j, uint64_t ms)
  * the other nodes' silence. Also updates the disk latency estimate, which decays over the next few writes,
  * or expires if there are none.
  */
-static void discount_disk_wait(struct journal *j, const struct journal_event *event)
+static void postpone_timeouts_by_own_disk_wait(struct journal *j, const struct journal_event *event)
 {
     uint64_t stood = event->now_ms > j->now_ms ? event->now_ms - j->now_ms : 0;
     uint64_t most = DISK_WAIT_MAX * (uint64_t)j->config.election_ms;
@@ -139,10 +139,10 @@ static void discount_disk_wait(struct journal *j, const struct journal_event *ev
 
 void jtime_advance(struct journal *j, const struct journal_event *event)
 {
-    discount_disk_wait(j, event);
+    postpone_timeouts_by_own_disk_wait(j, event);
     if (event->now_ms > j->now_ms) {
         j->now_ms = event->now_ms;
     }
     jtime_note_delay(j, event->delay_ms);
-    track_message_stall(j, event);
+    track_time_without_messages(j, event);
 }

@@ -15,7 +15,7 @@ static const struct journal_member *witness_member(const struct journal *j)
     return jvoters_find(&j->members, JOURNAL_WITNESS_ID);
 }
 
-bool wit_disk_is_usable(const struct journal *j)
+bool wit_disk_is_current_member(const struct journal *j)
 {
     const struct journal_member *m = witness_member(j);
 
@@ -46,19 +46,19 @@ uint32_t wit_highest_node_id(const struct journal *j)
 
 /* ---- starting an I/O ---- */
 
-uint64_t wit_area_offset(const struct jwitness *w, uint32_t node, uint8_t half, uint64_t at)
+uint64_t wit_area_offset(const struct jwitness *w, uint32_t node, uint8_t half, uint64_t offset_in_half)
 {
-    return WIT_AREAS + (2 * (uint64_t)(node - 1) + half) * w->label.half + at;
+    return WIT_AREAS + (2 * (uint64_t)(node - 1) + half) * w->label.half + offset_in_half;
 }
 
-struct journal_action *wit_begin_io(struct journal *j, enum wit_io_kind doing, enum journal_witness_op op,
+struct journal_action *wit_begin_io(struct journal *j, enum wit_io_kind purpose, enum journal_witness_op op,
                                     uint64_t offset, uint64_t len)
 {
     struct journal_action *a = journal_act(j, JOURNAL_WITNESS_IO);
     struct jwitness *w = &j->wit;
 
     w->busy = true;
-    w->doing = doing;
+    w->doing = purpose;
     w->len = len;
     w->asked_ms = j->now_ms;
     w->seq++;
@@ -72,10 +72,10 @@ struct journal_action *wit_begin_io(struct journal *j, enum wit_io_kind doing, e
     return a;
 }
 
-void wit_begin_buffer_write(struct journal *j, enum wit_io_kind doing, uint64_t offset)
+void wit_begin_writing_out_buffer(struct journal *j, enum wit_io_kind purpose, uint64_t offset)
 {
     struct jwitness *w = &j->wit;
-    struct journal_action *a = wit_begin_io(j, doing, JOURNAL_WITNESS_WRITE, offset, w->out.len);
+    struct journal_action *a = wit_begin_io(j, purpose, JOURNAL_WITNESS_WRITE, offset, w->out.len);
 
     j->oom = j->oom || w->out.failed;
     if (a != NULL) {
@@ -105,24 +105,25 @@ void wit_write_own_header(struct journal *j)
     if (asks && j->promise.term > h.promise) {
         h.promise = j->promise.term;
     }
-    if (w->copy.gen != 0 && (wit_own_copy_is_published(w) || w->copy.last == jlog_last(&j->log))) {
+    if (w->copy.gen != 0 &&
+        (wit_own_header_points_to_current_copy(w) || w->copy.last == jlog_last(&j->log))) {
         h.copy = w->copy;
     }
     wit_encode_header(&w->out, &h);
     w->beat_ms = j->now_ms + witness_heartbeat_interval_ms(j);
-    wit_begin_buffer_write(j, WIT_HEAD, (1 + 2 * (uint64_t)(h.node - 1) + (h.beat & 1)) * WIT_BLOCK);
+    wit_begin_writing_out_buffer(j, WIT_HEAD, (1 + 2 * (uint64_t)(h.node - 1) + (h.beat & 1)) * WIT_BLOCK);
     w->written = h.beat;
     w->look_due = true;
 }
 
-static void poll_headers(struct journal *j)
+static void begin_reading_label_and_headers(struct journal *j)
 {
     struct jwitness *w = &j->wit;
     bool searches = j->role == JOURNAL_SEARCH || j->role == JOURNAL_CANDIDATE;
 
     w->look_due = false;
     w->look_ms = j->now_ms + (searches ? j->config.heartbeat_ms / 2 : witness_heartbeat_interval_ms(j) + 1);
-    w->wrote = wit_own_copy_is_published(w) ? w->copy.last : 0;
+    w->wrote = wit_own_header_points_to_current_copy(w) ? w->copy.last : 0;
     w->looked_at = wit_highest_node_id(j);
     (void)wit_begin_io(j, WIT_LOOK, JOURNAL_WITNESS_READ, 0, (1 + 2 * (uint64_t)w->looked_at) * WIT_BLOCK);
 }
@@ -130,14 +131,14 @@ static void poll_headers(struct journal *j)
 /* Whether the coordinator must write a new label to the witness disk, which then joins as a new witness
  * (A10). This applies if the disk is blank, if its incarnation is not the one in the member list, or if it
  * has no area for some node. */
-static bool format_is_due(const struct journal *j)
+static bool witness_needs_formatting(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
 
     if (j->role != JOURNAL_LEADER || !j->opened) {
         return false;
     }
-    if (w->look_due || w->strange || w->answered_ms == 0 || wit_disk_is_usable(j)) {
+    if (w->look_due || w->strange || w->answered_ms == 0 || wit_disk_is_current_member(j)) {
         return false;
     }
     return w->formatted == 0 || w->label.incarnation != w->formatted;
@@ -155,7 +156,7 @@ static void format_witness(struct journal *j)
     l.incarnation = j->config.session ^ (journal_random_ms(j, 1, UINT32_MAX) << 32) ^ ++w->gens;
     w->formatted = l.incarnation = l.incarnation != 0 ? l.incarnation : 1;
     wit_encode_label(&w->out, &l);
-    wit_begin_buffer_write(j, WIT_FORMAT, 0);
+    wit_begin_writing_out_buffer(j, WIT_FORMAT, 0);
     w->look_due = true;
 }
 
@@ -242,9 +243,9 @@ int jwitness_handle_io_completion(struct journal *j, const struct journal_event 
         w->copy = w->grown;
     } else if (w->doing == WIT_LOOK && is_allowed_to_use_witness(j)) {
         w->copy_first = j->now_ms >= w->beat_ms;
-        wit_evaluate_poll(j, event->done.data);
+        wit_evaluate_label_and_headers(j, event->done.data);
     } else if (w->doing == WIT_SCAN && w->scan.node != 0) {
-        wit_handle_scan_read_result(j, event->done.data, w->len);
+        wit_handle_journal_copy_data(j, event->done.data, w->len);
     }
     return RC_OK;
 }
@@ -254,7 +255,7 @@ static bool header_write_is_due(const struct journal *j)
     const struct jwitness *w = &j->wit;
     bool asks = j->role == JOURNAL_LEADER || (j->role == JOURNAL_CANDIDATE && jstore_promised(j));
 
-    return (j->now_ms >= w->beat_ms && !(w->copy_first && wit_copy_is_due(j))) ||
+    return (j->now_ms >= w->beat_ms && !(w->copy_first && wit_journal_copy_write_is_due(j))) ||
            (asks && j->promise.term > w->own.promise) || w->own.leads != (j->role == JOURNAL_LEADER);
 }
 
@@ -266,16 +267,17 @@ static void start_next_io(struct journal *j)
         w->scan.node = 0; /* this node's Raft role has changed, so stop reading the journal copy */
     }
     if (w->scan.node != 0) {
-        wit_continue_scan(j);
-    } else if (format_is_due(j)) {
+        wit_continue_reading_journal_copy(j);
+    } else if (witness_needs_formatting(j)) {
         format_witness(j);
-    } else if (wit_disk_is_usable(j) && w->own.node != 0 && !w->look_due && header_write_is_due(j)) {
+    } else if (wit_disk_is_current_member(j) && w->own.node != 0 && !w->look_due && header_write_is_due(j)) {
         wit_write_own_header(j);
-    } else if (wit_disk_is_usable(j) && w->own.node != 0 && !w->look_due && wit_copy_is_due(j)) {
-        wit_continue_copy(j);
+    } else if (wit_disk_is_current_member(j) && w->own.node != 0 && !w->look_due &&
+               wit_journal_copy_write_is_due(j)) {
+        wit_write_next_part_of_journal_copy(j);
     }
     if (!w->busy && (w->look_due || j->now_ms >= w->look_ms)) {
-        poll_headers(j);
+        begin_reading_label_and_headers(j);
     }
 }
 
@@ -300,11 +302,12 @@ uint64_t jwitness_next_deadline_ms(const struct journal *j)
     if (w->busy || w->size == 0 || !is_allowed_to_use_witness(j)) {
         return w->here ? w->answered_ms + jtime_allow_disk_ms(j, j->config.commit_ms) + 1 : UINT64_MAX;
     }
-    if (wit_disk_is_usable(j) && w->beat_ms < at) {
+    if (wit_disk_is_current_member(j) && w->beat_ms < at) {
         at = w->beat_ms;
     }
-    if (wit_disk_is_usable(j) && wit_may_write_journal_copy(j) &&
-        !(wit_own_copy_is_published(w) && w->copy.last == jlog_last(&j->log)) && w->follow_ms < at) {
+    if (wit_disk_is_current_member(j) && wit_may_write_journal_copy(j) &&
+        !(wit_own_header_points_to_current_copy(w) && w->copy.last == jlog_last(&j->log)) &&
+        w->follow_ms < at) {
         at = w->follow_ms;
     }
     at = at > w->pause_ms ? at : w->pause_ms;

@@ -96,7 +96,7 @@ uint64_t wit_encode_entry_batch(struct buf *b, const struct wit_copy *c, const s
 /* The result of wit_decode_entry_batch(): the data is not a batch of this journal copy, more data is
  * needed, or a complete batch was decoded. */
 enum wit_batch_status { WIT_NOTHING, WIT_MORE, WIT_BATCH };
-enum wit_batch_status wit_decode_entry_batch(const uint8_t *data, size_t len, uint64_t gen,
+enum wit_batch_status wit_decode_entry_batch(const uint8_t *data, size_t len, uint64_t copy_generation,
                                              struct wit_batch *out);
 
 /* ---- this node's state ---- */
@@ -186,15 +186,16 @@ void jwitness_start_due_io(struct journal *j);
 uint64_t jwitness_next_deadline_ms(const struct journal *j);
 /* Whether the disk is the current witness: its label has the incarnation that the journal's member list
  * records for the witness. */
-bool wit_disk_is_usable(const struct journal *j);
+bool wit_disk_is_current_member(const struct journal *j);
 /* Returns the highest node ID among the members. */
 uint32_t wit_highest_node_id(const struct journal *j);
-/* Returns the disk offset of position `at` in one half of a node's area. */
-uint64_t wit_area_offset(const struct jwitness *w, uint32_t node, uint8_t half, uint64_t at);
-/* These start an I/O on the witness disk. wit_begin_buffer_write() writes the contents of j->wit.out. */
-struct journal_action *wit_begin_io(struct journal *j, enum wit_io_kind doing, enum journal_witness_op op,
+/* Returns the disk offset of position `offset_in_half` in one half of a node's area. */
+uint64_t wit_area_offset(const struct jwitness *w, uint32_t node, uint8_t half, uint64_t offset_in_half);
+/* These start an I/O on the witness disk. wit_begin_writing_out_buffer() writes the contents of j->wit.out.
+ */
+struct journal_action *wit_begin_io(struct journal *j, enum wit_io_kind purpose, enum journal_witness_op op,
                                     uint64_t offset, uint64_t len);
-void wit_begin_buffer_write(struct journal *j, enum wit_io_kind doing, uint64_t offset);
+void wit_begin_writing_out_buffer(struct journal *j, enum wit_io_kind purpose, uint64_t offset);
 void wit_write_own_header(struct journal *j);
 
 /* ---- witness_judge.c: evaluating a poll of the label and headers ---- */
@@ -202,36 +203,36 @@ void wit_write_own_header(struct journal *j);
 bool jwitness_is_needed_for_majority(const struct journal *j);
 /* Acts on a completed read of the label and all headers, which are in `data`: updates the nodes'
  * heartbeats, the witness's vote, and the entries that it acknowledges. */
-void wit_evaluate_poll(struct journal *j, const uint8_t *data);
-void wit_evaluate_vote(struct journal *j);
+void wit_evaluate_label_and_headers(struct journal *j, const uint8_t *data);
+void wit_grant_vote_if_allowed(struct journal *j);
 bool wit_may_load_copy(const struct journal *j);
 
 /* ---- witness_copy.c: this node's copy of its journal ---- */
-/* jwitness_truncate_journal_copy() handles the truncation of this node's log at entry `from`.
+/* jwitness_truncate_journal_copy() handles the truncation of this node's log at entry `first_removed_index`.
  * jwitness_discard_copy() abandons the copy, so that a new one is written. */
-void jwitness_truncate_journal_copy(struct journal *j, uint64_t from);
+void jwitness_truncate_journal_copy(struct journal *j, uint64_t first_removed_index);
 void jwitness_discard_copy(struct journal *j);
 /* Whether this node's header on the disk already points to its current journal copy, so that other nodes
  * can find that copy. */
-bool wit_own_copy_is_published(const struct jwitness *w);
+bool wit_own_header_points_to_current_copy(const struct jwitness *w);
 /* Whether this node is allowed to replace its old copy on the witness with its current log. */
 bool wit_may_write_journal_copy(const struct journal *j);
-bool wit_copy_is_due(const struct journal *j);
-void wit_continue_copy(struct journal *j);
+bool wit_journal_copy_write_is_due(const struct journal *j);
+void wit_write_next_part_of_journal_copy(struct journal *j);
 
 /* ---- witness_take.c: reading the copies and loading missing entries ---- */
-/* Begins to read a node's copy. If `take` is set, reads the whole copy in order to load it. Otherwise only
- * finds its last entry. */
-void wit_begin_copy_scan(struct journal *j, uint32_t node, bool take);
-void wit_continue_scan(struct journal *j);
-void wit_handle_scan_read_result(struct journal *j, const uint8_t *data, uint64_t len);
+/* Begins to read a node's copy. If `load_into_log` is set, reads the whole copy in order to load it.
+ * Otherwise only finds its last entry. */
+void wit_begin_reading_journal_copy(struct journal *j, uint32_t node, bool load_into_log);
+void wit_continue_reading_journal_copy(struct journal *j);
+void wit_handle_journal_copy_data(struct journal *j, const uint8_t *data, uint64_t len);
 /* Returns the node with the most up-to-date copy if that copy is newer than this node's log, otherwise 0. */
 uint32_t wit_node_with_newest_copy(const struct journal *j);
 /* Whether loading the copy needs its snapshot, because this node's log does not contain the snapshot's
  * last entry. */
-bool wit_needs_snapshot(const struct journal *j, const struct wit_copy *c);
+bool wit_loading_copy_needs_its_snapshot(const struct journal *j, const struct wit_copy *c);
 /* Loads the journal copy c into this node's log, once it has been read completely into j->wit.scan.
  * Returns false if the data is inconsistent, or contradicts committed entries. */
-bool wit_load_copy(struct journal *j, const struct wit_copy *c);
+bool wit_load_journal_copy_into_log(struct journal *j, const struct wit_copy *c);
 
 #endif

@@ -11,7 +11,7 @@
 
 #define FOLLOW_MS 1000 /* interval at which a follower writes new entries to its copy */
 
-bool wit_own_copy_is_published(const struct jwitness *w)
+bool wit_own_header_points_to_current_copy(const struct jwitness *w)
 {
     return w->copy.gen != 0 && w->own.copy.gen == w->copy.gen;
 }
@@ -60,7 +60,7 @@ static void begin_new_journal_copy(struct journal *j)
     }
 }
 
-static void write_entries(struct journal *j)
+static void write_next_entry_batch_to_copy(struct journal *j)
 {
     struct jwitness *w = &j->wit;
 
@@ -72,8 +72,9 @@ static void write_entries(struct journal *j)
         jwitness_discard_copy(j); /* this half of the area is full: begin a new copy from a newer snapshot */
         return;
     }
-    wit_begin_buffer_write(j, WIT_ENTRIES, wit_area_offset(w, j->config.node, w->copy.half, w->copy.end));
-    w->look_due = wit_own_copy_is_published(w);
+    wit_begin_writing_out_buffer(j, WIT_ENTRIES,
+                                 wit_area_offset(w, j->config.node, w->copy.half, w->copy.end));
+    w->look_due = wit_own_header_points_to_current_copy(w);
 }
 
 /* Whether the responding nodes lack a majority without the witness, so that commits wait for the copy. */
@@ -92,15 +93,15 @@ static bool commit_needs_witness(const struct journal *j)
     return votes < jvoters_majority(&j->members);
 }
 
-bool wit_copy_is_due(const struct journal *j)
+bool wit_journal_copy_write_is_due(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
 
     if (!wit_may_write_journal_copy(j) ||
-        (w->copy.last == jlog_last(&j->log) && wit_own_copy_is_published(w))) {
+        (w->copy.last == jlog_last(&j->log) && wit_own_header_points_to_current_copy(w))) {
         return false;
     }
-    if (w->copy.gen != 0 && !wit_own_copy_is_published(w)) {
+    if (w->copy.gen != 0 && !wit_own_header_points_to_current_copy(w)) {
         return true;
     }
     return (j->role == JOURNAL_LEADER && w->copy.gen != 0 &&
@@ -108,7 +109,7 @@ bool wit_copy_is_due(const struct journal *j)
            j->now_ms >= w->follow_ms;
 }
 
-void wit_continue_copy(struct journal *j)
+void wit_write_next_part_of_journal_copy(struct journal *j)
 {
     struct jwitness *w = &j->wit;
     struct hash chain;
@@ -124,24 +125,25 @@ void wit_continue_copy(struct journal *j)
         begin_new_journal_copy(j);
     }
     if (!w->busy && w->copy.gen != 0 && w->copy.last < jlog_last(&j->log)) {
-        write_entries(j);
+        write_next_entry_batch_to_copy(j);
     }
-    if (!w->busy && w->copy.gen != 0 && !wit_own_copy_is_published(w)) {
+    if (!w->busy && w->copy.gen != 0 && !wit_own_header_points_to_current_copy(w)) {
         wit_write_own_header(j); /* the copy is complete, so make the header point to it */
     }
 }
 
-static void truncate_copy(const struct journal *j, struct wit_copy *c, uint64_t from)
+static void truncate_copy(const struct journal *j, struct wit_copy *c, uint64_t first_removed_index)
 {
-    if (c->last >= from && jlog_describe(&j->log, from - 1, &c->last_term, &c->last_chain)) {
-        c->last = from - 1; /* the next batch written replaces the entries after this one */
+    if (c->last >= first_removed_index &&
+        jlog_describe(&j->log, first_removed_index - 1, &c->last_term, &c->last_chain)) {
+        c->last = first_removed_index - 1; /* the next batch written replaces the entries after this one */
     }
 }
 
-void jwitness_truncate_journal_copy(struct journal *j, uint64_t from)
+void jwitness_truncate_journal_copy(struct journal *j, uint64_t first_removed_index)
 {
-    truncate_copy(j, &j->wit.copy, from);
-    truncate_copy(j, &j->wit.grown, from);
+    truncate_copy(j, &j->wit.copy, first_removed_index);
+    truncate_copy(j, &j->wit.grown, first_removed_index);
 }
 
 void jwitness_discard_copy(struct journal *j)

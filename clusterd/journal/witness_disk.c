@@ -14,12 +14,12 @@ uint64_t wit_round_up_to_block_size(uint64_t bytes)
     return (bytes + WIT_BLOCK - 1) / WIT_BLOCK * WIT_BLOCK;
 }
 
-static void pad_with_zeros(struct buf *b, size_t to)
+static void pad_with_zeros(struct buf *b, size_t total_len)
 {
     static const uint8_t zeros[512];
 
-    while (b->len < to && !b->failed) {
-        buf_raw(b, zeros, to - b->len < sizeof zeros ? to - b->len : sizeof zeros);
+    while (b->len < total_len && !b->failed) {
+        buf_raw(b, zeros, total_len - b->len < sizeof zeros ? total_len - b->len : sizeof zeros);
     }
 }
 
@@ -193,11 +193,11 @@ bool wit_decode_newest_header(const uint8_t *blocks, uint64_t incarnation, uint3
 }
 
 /* Hashes a batch, excluding the field that stores the hash. */
-static struct hash batch_hash(const uint8_t *data, size_t bytes)
+static struct hash batch_hash(const uint8_t *data, size_t payload_len)
 {
     static const struct hash zero;
 
-    return hash_bytes(hash_bytes(zero, data, BATCH_HEAD - HASH_SIZE), data + BATCH_HEAD, bytes);
+    return hash_bytes(hash_bytes(zero, data, BATCH_HEAD - HASH_SIZE), data + BATCH_HEAD, payload_len);
 }
 
 uint64_t wit_encode_entry_batch(struct buf *b, const struct wit_copy *c, const struct jlog *log)
@@ -231,7 +231,7 @@ uint64_t wit_encode_entry_batch(struct buf *b, const struct wit_copy *c, const s
     return last;
 }
 
-enum wit_batch_status wit_decode_entry_batch(const uint8_t *data, size_t len, uint64_t gen,
+enum wit_batch_status wit_decode_entry_batch(const uint8_t *data, size_t len, uint64_t copy_generation,
                                              struct wit_batch *out)
 {
     struct hash wanted;
@@ -242,7 +242,7 @@ enum wit_batch_status wit_decode_entry_batch(const uint8_t *data, size_t len, ui
         return WIT_MORE;
     }
     rd_init(&r, data, BATCH_HEAD);
-    if (rd_u64(&r) != BATCH_MAGIC || rd_u64(&r) != gen) {
+    if (rd_u64(&r) != BATCH_MAGIC || rd_u64(&r) != copy_generation) {
         return WIT_NOTHING;
     }
     out->prev = rd_u64(&r);

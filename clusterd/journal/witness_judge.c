@@ -14,7 +14,7 @@
 
 /* Whether the heartbeat in the node's header has changed recently. The time limit is extended by the time
  * that the node needs to write its header, and that this node needs to read it. */
-static bool has_heartbeat(const struct journal *j, uint32_t node)
+static bool node_has_recent_disk_heartbeat(const struct journal *j, uint32_t node)
 {
     const struct wit_peer *p = &j->wit.peer[node];
 
@@ -22,17 +22,17 @@ static bool has_heartbeat(const struct journal *j, uint32_t node)
            j->now_ms <= p->beat_ms + jtime_allow_disk_ms(j, j->config.election_ms) + 2 * j->wit.took_ms;
 }
 
-/* Whether the headers show another node as a live coordinator. With `outside`, counts only nodes that this
- * node cannot reach over the network. */
-static bool other_node_leads(const struct journal *j, bool outside)
+/* Whether the headers show another node as a live coordinator. With `only_unreachable`, counts only nodes
+ * that this node cannot reach over the network. */
+static bool headers_show_other_coordinator(const struct journal *j, bool only_unreachable)
 {
     for (uint32_t id = 1; id <= WIT_NODES; id++) {
         const struct jpeer *p = journal_peer_find(j, id);
         /* If the node's messages say that it is looking for a coordinator, its header is outdated. */
         bool resigned = jelect_heard(j, p) && p->searching;
 
-        if (id != j->config.node && j->wit.peer[id].head.leads && has_heartbeat(j, id) && !resigned &&
-            !(outside && journal_in_view(j, id))) {
+        if (id != j->config.node && j->wit.peer[id].head.leads && node_has_recent_disk_heartbeat(j, id) &&
+            !resigned && !(only_unreachable && journal_in_view(j, id))) {
             return true;
         }
     }
@@ -90,19 +90,19 @@ static bool read_label(struct journal *j, const uint8_t *data)
  * for example to a storage snapshot, and has forgotten the votes that it gave. It must then be initialized
  * again, and join as a new witness.
  */
-static bool check_own_header_not_rolled_back(struct journal *j, const struct wit_head *h)
+static bool check_own_header_not_rolled_back(struct journal *j, const struct wit_head *header_on_disk)
 {
     struct jwitness *w = &j->wit;
 
-    if (h->beat < w->beats) {
+    if (header_on_disk->beat < w->beats) {
         (void)snprintf(w->why, sizeof w->why, "the witness disk has lost data that was written to it");
         w->forgetful = w->label.incarnation;
         memset(&w->label, 0, sizeof w->label);
         return false;
     }
-    w->own = *h;
+    w->own = *header_on_disk;
     w->own.node = j->config.node;
-    w->beats = h->beat;
+    w->beats = header_on_disk->beat;
     return true;
 }
 
@@ -129,7 +129,7 @@ static bool read_headers(struct journal *j, const uint8_t *data)
             h.copy = p->head.copy;
         }
         p->head = h;
-        p->scanned = h.copy.gen == 0 || (id == j->config.node && wit_own_copy_is_published(w));
+        p->scanned = h.copy.gen == 0 || (id == j->config.node && wit_own_header_points_to_current_copy(w));
     }
     return true;
 }
@@ -146,8 +146,8 @@ static void update_witness_peer(struct journal *j)
     p->present = true;
     p->heard_ms = p->hello_ms = j->now_ms;
     p->incarnation = j->wit.label.incarnation;
-    p->empty = !wit_disk_is_usable(j);
-    p->searching = !other_node_leads(j, false);
+    p->empty = !wit_disk_is_current_member(j);
+    p->searching = !headers_show_other_coordinator(j, false);
     p->willing = false; /* the witness is never a candidate */
     p->last_term = best != 0 ? j->wit.peer[best].head.copy.last_term : 0;
     p->last_index = best != 0 ? j->wit.peer[best].head.copy.last : 0;
@@ -169,13 +169,13 @@ static bool witness_has_vote(const struct journal *j)
  * node's current log (A3). */
 bool wit_may_load_copy(const struct journal *j)
 {
-    return j->role == JOURNAL_SEARCH && !other_node_leads(j, false) &&
+    return j->role == JOURNAL_SEARCH && !headers_show_other_coordinator(j, false) &&
            (j->promise.node == 0 || j->promise.node == j->config.node);
 }
 
 /* Grants this candidate the witness's vote if its own header holds its current term, all other headers
  * have lower terms, and no journal copy on the witness is newer than its log (A3). */
-void wit_evaluate_vote(struct journal *j)
+void wit_grant_vote_if_allowed(struct journal *j)
 {
     struct jwitness *w = &j->wit;
     struct jprogress *p = jrepl_progress(j, JOURNAL_WITNESS_ID, w->label.incarnation);
@@ -187,7 +187,7 @@ void wit_evaluate_vote(struct journal *j)
     }
     for (uint32_t id = 1; id <= WIT_NODES; id++) {
         if (!w->peer[id].scanned && w->peer[id].head.copy.gen != 0) {
-            wit_begin_copy_scan(j, id, false);
+            wit_begin_reading_journal_copy(j, id, false);
             return;
         }
     }
@@ -203,7 +203,8 @@ void wit_evaluate_vote(struct journal *j)
 static void start_loading_newer_copy_if_allowed(struct journal *j)
 {
     struct jwitness *w = &j->wit;
-    bool may_lack = j->role == JOURNAL_SEARCH && witness_has_vote(j) && !other_node_leads(j, false);
+    bool may_lack =
+        j->role == JOURNAL_SEARCH && witness_has_vote(j) && !headers_show_other_coordinator(j, false);
     uint32_t best = may_lack ? wit_node_with_newest_copy(j) : 0;
 
     if (best != 0 && !wit_may_load_copy(j)) {
@@ -216,7 +217,7 @@ static void start_loading_newer_copy_if_allowed(struct journal *j)
     }
     w->kept_ms = 0;
     if (best != 0) {
-        wit_begin_copy_scan(j, best, true);
+        wit_begin_reading_journal_copy(j, best, true);
     }
 }
 
@@ -237,19 +238,19 @@ static void acknowledge_copied_entries(struct journal *j)
     }
 }
 
-void wit_evaluate_poll(struct journal *j, const uint8_t *data)
+void wit_evaluate_label_and_headers(struct journal *j, const uint8_t *data)
 {
     struct jwitness *w = &j->wit;
 
     w->answered_ms = j->now_ms;
     w->took_ms = j->now_ms - w->asked_ms;
-    if (!read_label(j, data) || (wit_disk_is_usable(j) && !read_headers(j, data))) {
+    if (!read_label(j, data) || (wit_disk_is_current_member(j) && !read_headers(j, data))) {
         w->here = false;
         return;
     }
     w->here = true;
     update_witness_peer(j);
-    if (!wit_disk_is_usable(j)) {
+    if (!wit_disk_is_current_member(j)) {
         j->members_due = true;
         return;
     }
@@ -261,7 +262,7 @@ void wit_evaluate_poll(struct journal *j, const uint8_t *data)
     } else if (j->role == JOURNAL_LEADER) {
         acknowledge_copied_entries(j);
     }
-    wit_evaluate_vote(j);
+    wit_grant_vote_if_allowed(j);
     start_loading_newer_copy_if_allowed(j);
     jelect_consider(j);
 }
@@ -284,10 +285,10 @@ bool jwitness_is_needed_for_majority(const struct journal *j)
 
 bool journal_witness_favours(const struct journal *j)
 {
-    return j->wit.here && wit_disk_is_usable(j) && !other_node_leads(j, true);
+    return j->wit.here && wit_disk_is_current_member(j) && !headers_show_other_coordinator(j, true);
 }
 
-static uint64_t slow_witness_io_duration_ms(const struct journal *j)
+static uint64_t witness_io_duration_ms_if_slow(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
     uint64_t ms = w->busy ? j->now_ms - w->asked_ms : 0;
@@ -300,8 +301,8 @@ static uint64_t slow_witness_io_duration_ms(const struct journal *j)
 void journal_witness_status(const struct journal *j, struct journal_witness_status *s)
 {
     memset(s, 0, sizeof *s);
-    s->here = j->wit.here && wit_disk_is_usable(j);
-    s->slow_ms = s->here ? slow_witness_io_duration_ms(j) : 0;
+    s->here = j->wit.here && wit_disk_is_current_member(j);
+    s->slow_ms = s->here ? witness_io_duration_ms_if_slow(j) : 0;
     memcpy(s->why, j->wit.why, sizeof s->why);
     for (uint32_t id = 1; id <= WIT_NODES && j->wit.peer != NULL; id++) {
         s->beat_ms[id] = j->wit.peer[id].head.node != 0 ? j->wit.peer[id].beat_ms : 0;

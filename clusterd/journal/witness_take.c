@@ -29,7 +29,7 @@ uint32_t wit_node_with_newest_copy(const struct journal *j)
     return best;
 }
 
-bool wit_needs_snapshot(const struct journal *j, const struct wit_copy *c)
+bool wit_loading_copy_needs_its_snapshot(const struct journal *j, const struct wit_copy *c)
 {
     struct hash chain;
     uint64_t term;
@@ -93,7 +93,7 @@ static size_t decode_entries(struct journal *j, const struct wit_copy *c)
 
 /* Appends the entry, first truncating any conflicting entries (A5). Returns false if those are committed
  * (A7), or the entry does not fit the log. */
-static bool append_entry(struct journal *j, const struct journal_entry *e)
+static bool append_copied_entry_to_log(struct journal *j, const struct journal_entry *e)
 {
     const struct journal_entry *own = jlog_at(&j->log, e->index);
 
@@ -114,14 +114,14 @@ static bool append_entry(struct journal *j, const struct journal_entry *e)
     return !j->oom;
 }
 
-bool wit_load_copy(struct journal *j, const struct wit_copy *c)
+bool wit_load_journal_copy_into_log(struct journal *j, const struct wit_copy *c)
 {
     static const struct hash zero;
     struct buf *blob = &j->wit.scan.snapshot;
     size_t n = decode_entries(j, c);
     bool ok = n != SIZE_MAX;
 
-    if (ok && wit_needs_snapshot(j, c)) {
+    if (ok && wit_loading_copy_needs_its_snapshot(j, c)) {
         if (blob->len != c->snapshot.size ||
             (blob->len > 0 && !hash_eq(hash_bytes(zero, blob->data, blob->len), c->snapshot.digest))) {
             return false;
@@ -133,7 +133,7 @@ bool wit_load_copy(struct journal *j, const struct wit_copy *c)
         jsnap_install(j);
     }
     for (size_t i = 0; ok && i < n; i++) {
-        ok = append_entry(j, &j->scratch[i]);
+        ok = append_copied_entry_to_log(j, &j->scratch[i]);
     }
     jvoters_refresh(j);
     if (jlog_last_term(&j->log) > j->promise.term) {
@@ -144,21 +144,21 @@ bool wit_load_copy(struct journal *j, const struct wit_copy *c)
 
 /* ---- reading a copy ---- */
 
-void wit_begin_copy_scan(struct journal *j, uint32_t node, bool take)
+void wit_begin_reading_journal_copy(struct journal *j, uint32_t node, bool load_into_log)
 {
     struct jwitness *w = &j->wit;
     const struct wit_copy *c = &w->peer[node].head.copy;
 
     w->scan.node = node;
-    w->scan.take = take;
-    w->scan.blob = take && wit_needs_snapshot(j, c) && c->snapshot.size > 0;
-    w->scan.at = w->scan.blob ? 0 : take ? wit_round_up_to_block_size(c->snapshot.size) : c->end;
+    w->scan.take = load_into_log;
+    w->scan.blob = load_into_log && wit_loading_copy_needs_its_snapshot(j, c) && c->snapshot.size > 0;
+    w->scan.at = w->scan.blob ? 0 : load_into_log ? wit_round_up_to_block_size(c->snapshot.size) : c->end;
     w->scan.parsed = 0;
     buf_reset(&w->scan.data);
     buf_reset(&w->scan.snapshot);
 }
 
-void wit_continue_scan(struct journal *j)
+void wit_continue_reading_journal_copy(struct journal *j)
 {
     struct jwitness *w = &j->wit;
     const struct wit_copy *c = &w->peer[w->scan.node].head.copy;
@@ -193,12 +193,12 @@ static bool parse_batches(struct jwitness *w, struct wit_copy *c)
     return found == WIT_MORE && w->scan.at < w->label.half;
 }
 
-static void load_scanned_copy(struct journal *j, struct wit_peer *p)
+static void load_fully_read_copy_if_allowed(struct journal *j, struct wit_peer *p)
 {
     if (!wit_may_load_copy(j)) {
         return; /* a coordinator or candidate has appeared meanwhile */
     }
-    if (!wit_load_copy(j, &p->head.copy)) {
+    if (!wit_load_journal_copy_into_log(j, &p->head.copy)) {
         p->bad = true; /* the copy is unusable until its node writes its header again */
         (void)snprintf(j->wit.why, sizeof j->wit.why,
                        "the copy of the cluster state that node %u wrote to the witness disk is unusable",
@@ -206,7 +206,7 @@ static void load_scanned_copy(struct journal *j, struct wit_peer *p)
     }
 }
 
-void wit_handle_scan_read_result(struct journal *j, const uint8_t *data, uint64_t len)
+void wit_handle_journal_copy_data(struct journal *j, const uint8_t *data, uint64_t len)
 {
     struct jwitness *w = &j->wit;
     struct wit_peer *p = &w->peer[w->scan.node];
@@ -233,10 +233,10 @@ void wit_handle_scan_read_result(struct journal *j, const uint8_t *data, uint64_
     }
     p->scanned = true;
     if (w->scan.take) {
-        load_scanned_copy(j, p);
+        load_fully_read_copy_if_allowed(j, p);
     }
     w->scan.node = 0;
     buf_fini(&w->scan.data);
     buf_fini(&w->scan.snapshot);
-    wit_evaluate_vote(j);
+    wit_grant_vote_if_allowed(j);
 }

@@ -28,10 +28,10 @@ struct cert_and_key {
     gnutls_x509_crt_t cert;
 };
 
-static int set_creation_error(struct err *err, const char *what, int tls)
+static int set_creation_error(struct err *err, const char *object_name, int gnutls_rc)
 {
-    return err_set(err, tls == GNUTLS_E_MEMORY_ERROR ? RC_NO_MEMORY : RC_FAILED, "cannot create %s: %s", what,
-                   gnutls_strerror(tls));
+    return err_set(err, gnutls_rc == GNUTLS_E_MEMORY_ERROR ? RC_NO_MEMORY : RC_FAILED, "cannot create %s: %s",
+                   object_name, gnutls_strerror(gnutls_rc));
 }
 
 static int set_subject_name_field(gnutls_x509_crt_t cert, const char *oid, const char *text)
@@ -41,27 +41,28 @@ static int set_subject_name_field(gnutls_x509_crt_t cert, const char *oid, const
 
 /* Generates a key and sets the fields that all certificates share: a random serial number, the subject and
  * the validity period. */
-static int begin_certificate(struct cert_and_key *m, const char *org, const char *name, long days)
+static int generate_key_and_init_certificate(struct cert_and_key *out, const char *org,
+                                             const char *common_name, long valid_days)
 {
     time_t now = time(NULL);
     unsigned char serial[SERIAL_BYTES] = {0};
-    int rc = gnutls_x509_privkey_init(&m->key);
+    int rc = gnutls_x509_privkey_init(&out->key);
 
-    rc = rc == 0 ? gnutls_x509_crt_init(&m->cert) : rc;
-    rc = rc == 0 ? gnutls_x509_privkey_generate(m->key, GNUTLS_PK_ECDSA,
+    rc = rc == 0 ? gnutls_x509_crt_init(&out->cert) : rc;
+    rc = rc == 0 ? gnutls_x509_privkey_generate(out->key, GNUTLS_PK_ECDSA,
                                                 GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0)
                  : rc;
     rc = rc == 0 ? gnutls_rnd(GNUTLS_RND_NONCE, serial, sizeof serial) : rc;
     /* Makes the serial number positive, and of constant length. */
     serial[0] = (unsigned char)((serial[0] & 0x3f) | 0x40);
-    rc = rc == 0 ? gnutls_x509_crt_set_version(m->cert, 3) : rc;
-    rc = rc == 0 ? gnutls_x509_crt_set_serial(m->cert, serial, sizeof serial) : rc;
-    rc = rc == 0 ? gnutls_x509_crt_set_key(m->cert, m->key) : rc;
+    rc = rc == 0 ? gnutls_x509_crt_set_version(out->cert, 3) : rc;
+    rc = rc == 0 ? gnutls_x509_crt_set_serial(out->cert, serial, sizeof serial) : rc;
+    rc = rc == 0 ? gnutls_x509_crt_set_key(out->cert, out->key) : rc;
     /* Backdated, so that hosts with slow clocks accept the certificate immediately. */
-    rc = rc == 0 ? gnutls_x509_crt_set_activation_time(m->cert, now - DAY) : rc;
-    rc = rc == 0 ? gnutls_x509_crt_set_expiration_time(m->cert, now + days * DAY) : rc;
-    rc = rc == 0 ? set_subject_name_field(m->cert, GNUTLS_OID_X520_ORGANIZATION_NAME, org) : rc;
-    return rc == 0 ? set_subject_name_field(m->cert, GNUTLS_OID_X520_COMMON_NAME, name) : rc;
+    rc = rc == 0 ? gnutls_x509_crt_set_activation_time(out->cert, now - DAY) : rc;
+    rc = rc == 0 ? gnutls_x509_crt_set_expiration_time(out->cert, now + valid_days * DAY) : rc;
+    rc = rc == 0 ? set_subject_name_field(out->cert, GNUTLS_OID_X520_ORGANIZATION_NAME, org) : rc;
+    return rc == 0 ? set_subject_name_field(out->cert, GNUTLS_OID_X520_COMMON_NAME, common_name) : rc;
 }
 
 /* Sets the key identifiers, which are needed to build a chain when two CAs have the same name. */
@@ -121,10 +122,10 @@ static void cert_and_key_fini(struct cert_and_key *m)
     gnutls_x509_privkey_deinit(m->key);
 }
 
-static int create_ca(const char *cluster, const char *name, struct pki_pair *ca)
+static int create_ca(const char *cluster_name, const char *common_name, struct pki_pair *ca)
 {
     struct cert_and_key m = {NULL, NULL};
-    int rc = begin_certificate(&m, cluster, name, CA_DAYS);
+    int rc = generate_key_and_init_certificate(&m, cluster_name, common_name, CA_DAYS);
 
     rc = rc == 0 ? gnutls_x509_crt_set_basic_constraints(m.cert, 1, 0) : rc;
     rc = rc == 0 ? gnutls_x509_crt_set_key_usage(m.cert, GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN) : rc;
@@ -153,10 +154,11 @@ int pki_make_ca(const char *cluster, struct pki_pair *ca, struct err *err)
 
 /* Loads into m the libvirt or the QEMU certificate, as `part` selects, from the PEM text `cert`. Also
  * loads its private key unless `key` is NULL. */
-static int load_cert_and_key_part(const char *cert, const char *key, enum pki_part part,
-                                  struct cert_and_key *m)
+static int load_libvirt_or_qemu_cert_and_key(const char *cert, const char *key, enum pki_part part,
+                                             struct cert_and_key *m)
 {
-    char *c = pki_extract_pem_part(cert, part), *k = key != NULL ? pki_extract_pem_part(key, part) : NULL;
+    char *c = pki_extract_libvirt_or_qemu_pem(cert, part),
+         *k = key != NULL ? pki_extract_libvirt_or_qemu_pem(key, part) : NULL;
     gnutls_datum_t cd = {(unsigned char *)c, c != NULL ? (unsigned)strlen(c) : 0};
     gnutls_datum_t kd = {(unsigned char *)k, k != NULL ? (unsigned)strlen(k) : 0};
     int rc = gnutls_x509_privkey_init(&m->key);
@@ -215,28 +217,29 @@ static int read_cluster_name(gnutls_x509_crt_t ca, char *out, size_t size)
     return rc;
 }
 
-static int issue_host_certificate_part(const struct cert_and_key *by, const char *name,
-                                       const char *const *also, unsigned n, struct pki_pair *host)
+static int issue_host_certificate_from_one_ca(const struct cert_and_key *issuer, const char *host_name,
+                                              const char *const *alt_names, unsigned alt_name_count,
+                                              struct pki_pair *host)
 {
     struct cert_and_key m = {NULL, NULL};
     char org[256] = "";
-    int rc = read_cluster_name(by->cert, org, sizeof org);
+    int rc = read_cluster_name(issuer->cert, org, sizeof org);
 
-    rc = rc == 0 ? begin_certificate(&m, org, name, HOST_DAYS) : rc;
+    rc = rc == 0 ? generate_key_and_init_certificate(&m, org, host_name, HOST_DAYS) : rc;
     rc = rc == 0 ? set_key_usage(m.cert) : rc;
-    rc = rc == 0 ? add_subject_alt_name(m.cert, name) : rc;
-    for (unsigned i = 0; i < n && rc == 0; i++) {
-        rc = strcmp(also[i], name) != 0 ? add_subject_alt_name(m.cert, also[i]) : 0;
+    rc = rc == 0 ? add_subject_alt_name(m.cert, host_name) : rc;
+    for (unsigned i = 0; i < alt_name_count && rc == 0; i++) {
+        rc = strcmp(alt_names[i], host_name) != 0 ? add_subject_alt_name(m.cert, alt_names[i]) : 0;
     }
-    rc = rc == 0 ? set_key_identifiers(m.cert, by->cert) : rc;
-    rc = rc == 0 ? gnutls_x509_crt_sign2(m.cert, by->cert, by->key, GNUTLS_DIG_SHA256, 0) : rc;
+    rc = rc == 0 ? set_key_identifiers(m.cert, issuer->cert) : rc;
+    rc = rc == 0 ? gnutls_x509_crt_sign2(m.cert, issuer->cert, issuer->key, GNUTLS_DIG_SHA256, 0) : rc;
     rc = rc == 0 ? export_pem(&m, host) : rc;
     cert_and_key_fini(&m);
     return rc;
 }
 
-int pki_issue_host_certificate(const struct pki_pair *ca, const char *name, const char *const *also,
-                               unsigned n, struct pki_pair *host, struct err *err)
+int pki_issue_host_certificate(const struct pki_pair *ca, const char *host_name, const char *const *alt_names,
+                               unsigned alt_name_count, struct pki_pair *host, struct err *err)
 {
     int rc = 0;
 
@@ -244,8 +247,9 @@ int pki_issue_host_certificate(const struct pki_pair *ca, const char *name, cons
     for (enum pki_part part = 0; part < PKI_PARTS && rc == 0; part++) {
         struct cert_and_key by = {NULL, NULL};
 
-        rc = load_cert_and_key_part(ca->cert, ca->key, part, &by);
-        rc = rc == 0 ? issue_host_certificate_part(&by, name, also, n, host) : rc;
+        rc = load_libvirt_or_qemu_cert_and_key(ca->cert, ca->key, part, &by);
+        rc = rc == 0 ? issue_host_certificate_from_one_ca(&by, host_name, alt_names, alt_name_count, host)
+                     : rc;
         cert_and_key_fini(&by);
     }
     if (rc != 0) {
@@ -282,7 +286,7 @@ char *pki_dh_params(void)
 
 /* ---- reading certificates ---- */
 
-char *pki_extract_pem_part(const char *pem, enum pki_part part)
+char *pki_extract_libvirt_or_qemu_pem(const char *pem, enum pki_part part)
 {
     for (;; part--) {
         const char *last = strstr(pem, END), *next = last != NULL ? strstr(last, END_OF_END) : NULL;
@@ -298,18 +302,18 @@ char *pki_extract_pem_part(const char *pem, enum pki_part part)
     }
 }
 
-static const char *invalid_cert_reason(const struct cert_and_key *ca, const struct cert_and_key *m)
+static const char *invalid_cert_reason(const struct cert_and_key *ca, const struct cert_and_key *host)
 {
     unsigned char a[64], b[64];
     size_t an = sizeof a, bn = sizeof b;
     unsigned status = 0;
 
-    if (gnutls_x509_crt_get_key_id(m->cert, GNUTLS_KEYID_USE_SHA256, a, &an) != 0 ||
-        gnutls_x509_privkey_get_key_id(m->key, GNUTLS_KEYID_USE_SHA256, b, &bn) != 0 || an != bn ||
+    if (gnutls_x509_crt_get_key_id(host->cert, GNUTLS_KEYID_USE_SHA256, a, &an) != 0 ||
+        gnutls_x509_privkey_get_key_id(host->key, GNUTLS_KEYID_USE_SHA256, b, &bn) != 0 || an != bn ||
         memcmp(a, b, an) != 0) {
         return "the private key does not match the certificate";
     }
-    if (gnutls_x509_crt_verify(m->cert, &ca->cert, 1, 0, &status) != 0) {
+    if (gnutls_x509_crt_verify(host->cert, &ca->cert, 1, 0, &status) != 0) {
         return "it cannot be verified";
     }
     return status & GNUTLS_CERT_NOT_ACTIVATED ? "it is not valid yet according to this host's clock"
@@ -324,9 +328,9 @@ int pki_verify_host_certificate(const char *ca, const struct pki_pair *host, str
 
     for (enum pki_part part = 0; part < PKI_PARTS && why == NULL; part++) {
         struct cert_and_key by = {NULL, NULL}, m = {NULL, NULL};
-        int rc = load_cert_and_key_part(ca, NULL, part, &by);
+        int rc = load_libvirt_or_qemu_cert_and_key(ca, NULL, part, &by);
 
-        rc = rc == 0 ? load_cert_and_key_part(host->cert, host->key, part, &m) : rc;
+        rc = rc == 0 ? load_libvirt_or_qemu_cert_and_key(host->cert, host->key, part, &m) : rc;
         why = rc != 0 ? gnutls_strerror(rc) : invalid_cert_reason(&by, &m);
         cert_and_key_fini(&m);
         cert_and_key_fini(&by);
@@ -339,7 +343,7 @@ bool pki_subject_alt_name(const char *cert, unsigned i, char out[256])
     struct cert_and_key m = {NULL, NULL};
     char san[256];
     size_t size = sizeof san;
-    int type = load_cert_and_key_part(cert, NULL, 0, &m);
+    int type = load_libvirt_or_qemu_cert_and_key(cert, NULL, 0, &m);
 
     out[0] = '\0';
     type = type == 0 ? gnutls_x509_crt_get_subject_alt_name(m.cert, i, san, &size, NULL) : type;
@@ -358,7 +362,7 @@ int pki_validity_left_percent(const char *cert)
     time_t now = time(NULL), from, to;
     int percent = 0;
 
-    if (load_cert_and_key_part(cert, NULL, 0, &m) == 0) {
+    if (load_libvirt_or_qemu_cert_and_key(cert, NULL, 0, &m) == 0) {
         from = gnutls_x509_crt_get_activation_time(m.cert);
         to = gnutls_x509_crt_get_expiration_time(m.cert);
         percent = now < to && from < to ? (int)((to - now) * 100 / (to - from)) : 0;
@@ -372,7 +376,7 @@ bool pki_fingerprint(const char *pem, char out[PKI_FINGERPRINT])
     struct cert_and_key m = {NULL, NULL};
     unsigned char sum[32];
     size_t size = sizeof sum;
-    bool is = load_cert_and_key_part(pem, NULL, 0, &m) == 0 &&
+    bool is = load_libvirt_or_qemu_cert_and_key(pem, NULL, 0, &m) == 0 &&
               gnutls_x509_crt_get_fingerprint(m.cert, GNUTLS_DIG_SHA256, sum, &size) == 0;
 
     out[0] = '\0';
@@ -390,7 +394,7 @@ bool pki_issued_by_clusterd(const char *pem)
     size_t size = sizeof by;
     bool is = false;
 
-    if (load_cert_and_key_part(pem, NULL, 0, &m) == 0 &&
+    if (load_libvirt_or_qemu_cert_and_key(pem, NULL, 0, &m) == 0 &&
         gnutls_x509_crt_get_issuer_dn_by_oid(m.cert, GNUTLS_OID_X520_COMMON_NAME, 0, 0, by, &size) == 0) {
         for (unsigned i = 0; i < PKI_PARTS; i++) {
             is = is || strcmp(by, authority[i]) == 0;

@@ -28,11 +28,11 @@ struct pki_pair {
 /* Creates both CAs of a cluster. */
 int pki_make_ca(const char *cluster, struct pki_pair *ca, struct err *err);
 /*
- * Issues the certificates for the host `name` (its `uname -n`). `also` lists n further names and IP
+ * Issues the certificates for the host `host_name` (its `uname -n`). `alt_names` lists n further names and IP
  * addresses of the host. The cluster's name is taken from the CAs.
  */
-int pki_issue_host_certificate(const struct pki_pair *ca, const char *name, const char *const *also,
-                               unsigned n, struct pki_pair *host, struct err *err);
+int pki_issue_host_certificate(const struct pki_pair *ca, const char *host_name, const char *const *alt_names,
+                               unsigned alt_name_count, struct pki_pair *host, struct err *err);
 /* Frees the pair, and overwrites the keys first. */
 void pki_fini(struct pki_pair *pair);
 
@@ -43,7 +43,7 @@ char *pki_dh_params(void);
 
 /* Returns a copy of the libvirt or the QEMU block of a two-block PEM text, or NULL if that block is
  * missing. The caller frees it. */
-char *pki_extract_pem_part(const char *pem, enum pki_part part);
+char *pki_extract_libvirt_or_qemu_pem(const char *pem, enum pki_part part);
 /* Checks that both of a host's certificates were issued by the CAs in `ca`, are valid by this host's
  * clock, and match their private keys. Returns RC_BAD_INPUT with the reason otherwise. */
 int pki_verify_host_certificate(const char *ca, const struct pki_pair *host, struct err *err);

@@ -14,7 +14,7 @@
 
 static int read_cert(const char *pem, enum pki_part part, gnutls_x509_crt_t *cert)
 {
-    char *text = pki_extract_pem_part(pem, part);
+    char *text = pki_extract_libvirt_or_qemu_pem(pem, part);
     gnutls_datum_t d = {(unsigned char *)text, text != NULL ? (unsigned)strlen(text) : 0};
     int rc = gnutls_x509_crt_init(cert);
 
@@ -47,15 +47,15 @@ bool pki_format_certificate_serials(const char *cert, char out[PKI_SERIALS_SIZE]
 
 /* Parses the next valid serial number at *at, and advances *at past it. Returns false at the end of the
  * list. */
-static bool next_serial(const char **at, unsigned char serial[SERIAL_BYTES], size_t *size)
+static bool next_serial(const char **cursor, unsigned char serial[SERIAL_BYTES], size_t *size)
 {
     static const char digits[] = "0123456789abcdef";
 
     for (;;) {
-        const char *word = *at + strspn(*at, " ");
+        const char *word = *cursor + strspn(*cursor, " ");
         size_t n = strcspn(word, " ");
 
-        *at = word + n;
+        *cursor = word + n;
         if (n == 0) {
             return false;
         }
@@ -70,7 +70,7 @@ static bool next_serial(const char **at, unsigned char serial[SERIAL_BYTES], siz
     }
 }
 
-bool pki_is_revoked(const char *cert, const char *list)
+bool pki_is_revoked(const char *cert, const char *revoked_serials)
 {
     char own[PKI_SERIALS_SIZE];
     const char *at = own;
@@ -80,7 +80,7 @@ bool pki_is_revoked(const char *cert, const char *list)
     }
     for (size_t n; *at != '\0'; at += n + (at[n] == ' ')) {
         n = strcspn(at, " ");
-        for (const char *found = list; n > 0 && *found != '\0'; found += strspn(found, " ")) {
+        for (const char *found = revoked_serials; n > 0 && *found != '\0'; found += strspn(found, " ")) {
             size_t m = strcspn(found, " ");
 
             if (m == n && memcmp(found, at, n) == 0) {
@@ -93,7 +93,7 @@ bool pki_is_revoked(const char *cert, const char *list)
 }
 
 /* The CRL stays valid as long as the CA, because an expired CRL would invalidate all certificates. */
-static int fill_crl(gnutls_x509_crl_t crl, gnutls_x509_crt_t ca, const char *list)
+static int fill_crl(gnutls_x509_crl_t crl, gnutls_x509_crt_t ca, const char *revoked_serials)
 {
     time_t now = time(NULL);
     unsigned char serial[SERIAL_BYTES];
@@ -103,16 +103,16 @@ static int fill_crl(gnutls_x509_crl_t crl, gnutls_x509_crt_t ca, const char *lis
     /* backdated, so that hosts with slow clocks accept the CRL. */
     rc = rc == 0 ? gnutls_x509_crl_set_this_update(crl, now - DAY) : rc;
     rc = rc == 0 ? gnutls_x509_crl_set_next_update(crl, gnutls_x509_crt_get_expiration_time(ca)) : rc;
-    while (rc == 0 && next_serial(&list, serial, &size)) {
+    while (rc == 0 && next_serial(&revoked_serials, serial, &size)) {
         rc = gnutls_x509_crl_set_crt_serial(crl, serial, size, now - DAY);
     }
     return rc;
 }
 
-static int create_crl_part(const struct pki_pair *ca, enum pki_part part, const char *list,
-                           gnutls_datum_t *pem)
+static int create_libvirt_or_qemu_crl(const struct pki_pair *ca, enum pki_part part,
+                                      const char *revoked_serials, gnutls_datum_t *pem)
 {
-    char *secret = pki_extract_pem_part(ca->key, part);
+    char *secret = pki_extract_libvirt_or_qemu_pem(ca->key, part);
     gnutls_datum_t d = {(unsigned char *)secret, secret != NULL ? (unsigned)strlen(secret) : 0};
     gnutls_x509_privkey_t key = NULL;
     gnutls_x509_crt_t cert = NULL;
@@ -122,7 +122,7 @@ static int create_crl_part(const struct pki_pair *ca, enum pki_part part, const 
     rc = rc == 0 ? gnutls_x509_privkey_init(&key) : rc;
     rc = rc == 0 ? gnutls_x509_privkey_import(key, &d, GNUTLS_X509_FMT_PEM) : rc;
     rc = rc == 0 ? gnutls_x509_crl_init(&crl) : rc;
-    rc = rc == 0 ? fill_crl(crl, cert, list) : rc;
+    rc = rc == 0 ? fill_crl(crl, cert, revoked_serials) : rc;
     rc = rc == 0 ? gnutls_x509_crl_sign2(crl, cert, key, GNUTLS_DIG_SHA256, 0) : rc;
     rc = rc == 0 ? gnutls_x509_crl_export2(crl, GNUTLS_X509_FMT_PEM, pem) : rc;
     gnutls_x509_crl_deinit(crl);
@@ -135,14 +135,15 @@ static int create_crl_part(const struct pki_pair *ca, enum pki_part part, const 
     return rc;
 }
 
-int pki_create_revocation_list(const struct pki_pair *ca, const char *list, char **crl, struct err *err)
+int pki_create_revocation_list(const struct pki_pair *ca, const char *revoked_serials, char **crl,
+                               struct err *err)
 {
     gnutls_datum_t pem[PKI_PARTS] = {{NULL, 0}};
     int rc = 0;
 
     *crl = NULL;
     for (enum pki_part part = 0; part < PKI_PARTS && rc == 0; part++) {
-        rc = create_crl_part(ca, part, list, &pem[part]);
+        rc = create_libvirt_or_qemu_crl(ca, part, revoked_serials, &pem[part]);
     }
     if (rc == 0 && asprintf(crl, "%.*s%.*s", (int)pem[0].size, (const char *)pem[0].data, (int)pem[1].size,
                             (const char *)pem[1].data) < 0) {

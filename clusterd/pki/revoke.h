@@ -11,11 +11,12 @@
  * empty, if either certificate is missing. */
 bool pki_format_certificate_serials(const char *cert, char out[PKI_SERIALS_SIZE]);
 /* Returns true if either of the host's serial numbers is in the space-separated list. */
-bool pki_is_revoked(const char *cert, const char *list);
+bool pki_is_revoked(const char *cert, const char *revoked_serials);
 /*
  * Creates the certificate revocation lists (CRLs) for libvirt and QEMU, concatenated in that order. Skips
- * words in `list` that are not serial numbers. The caller frees *crl.
+ * words in `revoked_serials` that are not serial numbers. The caller frees *crl.
  */
-int pki_create_revocation_list(const struct pki_pair *ca, const char *list, char **crl, struct err *err);
+int pki_create_revocation_list(const struct pki_pair *ca, const char *revoked_serials, char **crl,
+                               struct err *err);
 
 #endif

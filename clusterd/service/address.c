@@ -5,7 +5,7 @@
 #include "core/network/address.h"
 #include "service/view_impl.h"
 
-int address_check_request(struct call *c)
+int address_check_option_is_in_host_subnet(struct call *c)
 {
     const char *given = event_get(&c->event, "address");
     char address[SUBNET_ADDRESS];
@@ -23,7 +23,7 @@ int address_check_request(struct call *c)
     return rc;
 }
 
-void view_put_address(const struct view *v, struct json_object *cluster)
+void view_put_cluster_floating_address(const struct view *v, struct json_object *cluster)
 {
     const struct address_report *r = v->quorate ? address_current_report(v->s) : NULL;
 
@@ -32,13 +32,13 @@ void view_put_address(const struct view *v, struct json_object *cluster)
              r != NULL && r->error[0] == '\0' ? view_node_name(v, v->s->coordinator) : NULL);
 }
 
-void view_add_cluster_address_problem(const struct view *v, struct json_object *list)
+void view_add_cluster_address_problem(const struct view *v, struct json_object *problems)
 {
     const struct address_report *r = v->quorate ? address_current_report(v->s) : NULL;
     const struct node *n = state_node(v->s, v->s->coordinator);
 
     if (r != NULL && r->error[0] != '\0' && n != NULL) {
-        view_put_problem(list, PROBLEM_ADDRESS_UNASSIGNED, v->cluster,
+        view_put_problem(problems, PROBLEM_ADDRESS_UNASSIGNED, v->cluster,
                          "clusterd retries automatically when the cause is fixed; to use another address: "
                          "clusterctl option set address=IP",
                          "cannot assign the cluster address %s to node '%s': %s", v->s->opt.address, n->name,

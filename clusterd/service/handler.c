@@ -130,7 +130,7 @@ static int add_node_ids_arg_to_event(struct call *c, const char *arg)
     return event_put(&c->event, arg, ids);
 }
 
-static int check_field_level_and_range(struct call *c, const struct field *f)
+static int check_field_feature_level_and_range(struct call *c, const struct field *f)
 {
     const char *key = f->arg.key;
     bool text = f->storage == STORED_TEXT;
@@ -153,7 +153,7 @@ static int add_field_arg_to_event(struct call *c, const struct field *f)
     if (a->type == ARG_FLAG && !arg_flag(c, a->key)) {
         return 0;
     }
-    if (check_field_level_and_range(c, f) != 0) {
+    if (check_field_feature_level_and_range(c, f) != 0) {
         return c->err->rc;
     }
     if (a->type == ARG_FLAG) {

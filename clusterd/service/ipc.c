@@ -84,7 +84,7 @@ static bool is_non_root_peer(int fd)
 /* Limits the sockets of non-root users. libqb waits indefinitely for a client's handshake before it calls
  * on_connection_accept(). Unauthorized users could otherwise exhaust the daemon's descriptors, so that no
  * agent could start. */
-static bool exceeds_non_root_limit(int fd)
+static bool exceeds_non_root_socket_limit(int fd)
 {
     unsigned strangers = 0;
     GHashTableIter i;
@@ -105,7 +105,7 @@ static int32_t add_fd_watch(enum qb_loop_priority priority, int32_t fd, int32_t 
     struct poll_fd *p;
 
     (void)priority;
-    if (exceeds_non_root_limit(fd)) {
+    if (exceeds_non_root_socket_limit(fd)) {
         return -EAGAIN;
     }
     p = g_new0(struct poll_fd, 1);
@@ -166,17 +166,17 @@ static int32_t queue_libqb_idle_job(enum qb_loop_priority priority, void *data, 
 
 /* Checks the groups that the kernel recorded when the client connected. The client cannot forge them, and
  * no user database lookup can block the daemon. */
-static bool peer_is_in_group(int fd, gid_t gid, gid_t group)
+static bool peer_is_in_group(int fd, gid_t peer_primary_gid, gid_t required_gid)
 {
     socklen_t len = 0;
     gid_t *groups;
-    bool found = gid == group;
+    bool found = peer_primary_gid == required_gid;
 
     (void)getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &len); /* fails, but reports the size needed */
     groups = g_malloc0(len);
     if (len > 0 && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &len) == 0) {
         for (size_t i = 0; i < len / sizeof *groups && !found; i++) {
-            found = groups[i] == group;
+            found = groups[i] == required_gid;
         }
     }
     g_free(groups);
@@ -242,7 +242,7 @@ static void on_connection_destroyed(qb_ipcs_connection_t *c)
     (void)c;
 }
 
-static gboolean disconnect_client_when_idle(gpointer data)
+static gboolean disconnect_client_from_idle_callback(gpointer data)
 {
     struct client *cl = data;
 
@@ -256,7 +256,7 @@ static gboolean disconnect_client_when_idle(gpointer data)
 static void schedule_disconnect(struct client *cl)
 {
     if (!cl->drop) {
-        cl->drop = g_idle_add_full(G_PRIORITY_DEFAULT, disconnect_client_when_idle, cl, NULL);
+        cl->drop = g_idle_add_full(G_PRIORITY_DEFAULT, disconnect_client_from_idle_callback, cl, NULL);
     }
 }
 

@@ -9,12 +9,13 @@
 #include "core/timing.h"
 #include "service/handler.h"
 
-/* Records an error if a constraint holds now (`was`) but would not hold after the change (`is`). */
-static void check_timing_constraint_still_holds(struct call *c, const struct timing_constraint *was,
-                                                const struct timing_constraint *is)
+/* Records an error if a constraint holds now (`before_change`) but would not hold after the change
+ * (`after_change`). */
+static void check_timing_constraint_still_holds(struct call *c, const struct timing_constraint *before_change,
+                                                const struct timing_constraint *after_change)
 {
-    if (was->holds && !is->holds) {
-        timing_set_violation_error(is, errs_next(c->all));
+    if (before_change->holds && !after_change->holds) {
+        timing_set_violation_error(after_change, errs_next(c->all));
         (void)errs_keep(c->all, RC_REFUSED);
     }
 }

@@ -71,9 +71,9 @@ static struct json_object *node_name_json_or_null(const struct state *s, uint32_
 }
 
 /* Adds the forecast for the VM's migration. The values are null unless the migration is part of a drain. */
-static void add_migration_forecast_to_row(const struct plan *p, const char *name, struct json_object *row)
+static void add_migration_forecast_to_row(const struct plan *p, const char *vm_name, struct json_object *row)
 {
-    const struct vm *vm = state_vm(p->s, name);
+    const struct vm *vm = state_vm(p->s, vm_name);
     const struct op *o = vm != NULL ? state_op(p->s, vm->op) : NULL,
                     *drain = o ? state_op(p->s, o->parent) : NULL;
     bool known = o != NULL && o->ends_ms != 0;
@@ -84,28 +84,28 @@ static void add_migration_forecast_to_row(const struct plan *p, const char *name
              known && drain != NULL && drain->by_ms != 0 && drain->started_ms + o->ends_ms > drain->by_ms);
 }
 
-/* Adds a VM's row to the dry run's result. `how` is the kind of move, or NULL if the VM cannot move.
+/* Adds a VM's row to the dry run's result. `move_kind` is the kind of move, or NULL if the VM cannot move.
  * `hint` tells the operator how to unblock it, and may be NULL. */
-static void add_vm_row_with_hint(struct plan *p, const char *vm, uint32_t from, uint32_t to, const char *how,
-                                 const char *why, const char *hint)
+static void add_vm_row_with_hint(struct plan *p, const char *vm, uint32_t source_node, uint32_t target_node,
+                                 const char *move_kind, const char *why, const char *hint)
 {
     struct json_object *row = json_object_new_object();
 
     put_text(row, "vm", vm);
-    put_json(row, "from", node_name_json_or_null(p->s, from));
-    put_json(row, "to", node_name_json_or_null(p->s, to));
-    put_json(row, "how", how ? json_object_new_string(how) : NULL);
+    put_json(row, "from", node_name_json_or_null(p->s, source_node));
+    put_json(row, "to", node_name_json_or_null(p->s, target_node));
+    put_json(row, "how", move_kind ? json_object_new_string(move_kind) : NULL);
     put_text(row, "why", why);
-    put_bool(row, "refused", how == NULL);
+    put_bool(row, "refused", move_kind == NULL);
     put_json(row, "hint", hint != NULL ? json_object_new_string(hint) : NULL);
     add_migration_forecast_to_row(p, vm, row);
     append_json(p->rows, row);
 }
 
-static void add_vm_row(struct plan *p, const char *vm, uint32_t from, uint32_t to, const char *how,
-                       const char *why)
+static void add_vm_row(struct plan *p, const char *vm, uint32_t source_node, uint32_t target_node,
+                       const char *move_kind, const char *why)
 {
-    add_vm_row_with_hint(p, vm, from, to, how, why, NULL);
+    add_vm_row_with_hint(p, vm, source_node, target_node, move_kind, why, NULL);
 }
 
 static bool plan_has_row_for_vm(const struct plan *p, const char *vm)
@@ -167,7 +167,7 @@ static void add_migration_row(struct plan *p, const struct vm *vm, const struct 
     const struct op *o = state_op(p->s, vm->op);
     struct migrate_method m = migrate_choose_method(p->s, vm, p->mode, e->to);
     bool explains = p->migrates && o != NULL && o->id >= p->first_index && m.kind == kind;
-    const char *fallback = explains ? fallback_enabling_setting(p->s, vm, o, false) : NULL;
+    const char *fallback = explains ? fallback_find_enabling_setting(p->s, vm, o, false) : NULL;
     char why[3 * TEXT_SIZE], otherwise[TEXT_SIZE] = "";
 
     if (fallback != NULL) {
@@ -203,7 +203,7 @@ static void add_decision_row(struct plan *p, const struct event *e)
 }
 
 /* Adds a row, with the reason, for each VM that could not leave the drained nodes. */
-static void add_blocked_rows(struct plan *p, node_set drained)
+static void add_rows_for_vms_that_cannot_leave(struct plan *p, node_set drained)
 {
     struct waits *waits = core_waits_new(p->s, &p->world);
 
@@ -222,7 +222,7 @@ static void add_blocked_rows(struct plan *p, node_set drained)
 
 /* Returns the node whose drain this decision aborts, or an empty set. The reasons why its VMs are blocked
  * must be collected before the decision is applied. */
-static node_set aborted_drain_node(const struct plan *p, const struct event *e)
+static node_set node_whose_drain_is_aborted(const struct plan *p, const struct event *e)
 {
     const struct op *o = e->kind == EV_OP_END && e->num != OPS_DONE ? state_op(p->s, e->id) : NULL;
 
@@ -239,10 +239,10 @@ struct json_object *plan_finish(struct plan *p, node_set drained)
         (void)core_decide(p->s, &p->world, &d);
         n = d.n;
         for (unsigned i = 0; i < n; i++) {
-            ended |= aborted_drain_node(p, &d.e[i]);
+            ended |= node_whose_drain_is_aborted(p, &d.e[i]);
         }
         if (ended != 0) {
-            add_blocked_rows(p, ended);
+            add_rows_for_vms_that_cannot_leave(p, ended);
         }
         for (unsigned i = 0; i < n; i++) {
             struct applied out;
@@ -255,6 +255,6 @@ struct json_object *plan_finish(struct plan *p, node_set drained)
             break;
         }
     }
-    add_blocked_rows(p, drained);
+    add_rows_for_vms_that_cannot_leave(p, drained);
     return json_object_get(p->rows);
 }

@@ -29,8 +29,8 @@ static const char *describe_copy_mode(const struct vm *vm)
 
 /* A source disk that the cluster did not create is not deleted after the move. Returns how the operator
  * can remove it, or NULL if no manual removal is needed. */
-static const char *manual_removal_hint(const struct vm *vm, const struct volume *from, const char *path,
-                                       char out[PATH_SIZE + 16])
+static const char *how_to_remove_source_disk_manually(const struct vm *vm, const struct volume *from,
+                                                      const char *path, char out[PATH_SIZE + 16])
 {
     char ours[NAME_SIZE + 8];
 
@@ -39,7 +39,7 @@ static const char *manual_removal_hint(const struct vm *vm, const struct volume 
         return NULL;
     }
     if (!storage_has_capabilities(from, STORAGE_ACTIVATE)) {
-        return storage_has_capabilities(from, STORAGE_CREATE) && disk_name_is_generated(path) &&
+        return storage_has_capabilities(from, STORAGE_CREATE) && disk_name_is_cluster_generated(path) &&
                        strstr(path, vm->uuid) != NULL
                    ? NULL
                    : "use your storage system's management tools";
@@ -99,7 +99,7 @@ static const char *describe_firmware_move_method(const struct plan *p, const str
                  "keeps them open; to move them now, add --to NODE";
 }
 
-static struct json_object *list_copied_files(const struct plan *p, const struct vm *vm, const struct op *op)
+static struct json_object *list_files_to_copy(const struct plan *p, const struct vm *vm, const struct op *op)
 {
     const struct state *s = p->s;
     const struct vm_copy *c = vm->copy;
@@ -114,7 +114,7 @@ static struct json_object *list_copied_files(const struct plan *p, const struct 
         view_put_text(o, "path", c->file[i].from);
         view_put_text(o, "from", from != NULL ? from->name : NULL);
         view_put_text(o, "to", to != NULL ? to->name : NULL);
-        view_put_text(o, "stays", manual_removal_hint(vm, from, c->file[i].from, how_to));
+        view_put_text(o, "stays", how_to_remove_source_disk_manually(vm, from, c->file[i].from, how_to));
         view_put_text(o, "method",
                       firmware != NULL ? firmware : describe_target_disk_creation(&c->file[i], to, text));
         append_json(list, o);
@@ -142,7 +142,7 @@ void plan_storage(struct plan *p, const char *name)
     view_put_bool(row, "refused", false);
     view_put_text(row, "hint", NULL);
     view_put_int(row, "limit", copy_bandwidth_limit(p->s, vm->copy));
-    view_put(row, "files", list_copied_files(p, vm, o));
+    view_put(row, "files", list_files_to_copy(p, vm, o));
     append_json(p->rows, row);
 }
 

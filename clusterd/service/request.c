@@ -65,20 +65,21 @@ struct json_object *request_errors(const struct errs *all)
 
 /* ---- notes on corrections made to a request's input, kept until its response is sent ---- */
 
-static void store_adaptation_notes(struct request_ctx *ctx, uint64_t request_id, struct json_object *adapted)
+static void store_notes_on_corrected_input(struct request_ctx *ctx, uint64_t request_id,
+                                           struct json_object *notes)
 {
     char id[24];
 
-    if (adapted != NULL) {
+    if (notes != NULL) {
         (void)snprintf(id, sizeof id, "%" PRIu64, request_id);
         ctx->adapted = ctx->adapted ? ctx->adapted : json_object_new_object();
-        put_json(ctx->adapted, id, json_object_get(adapted));
+        put_json(ctx->adapted, id, json_object_get(notes));
     }
 }
 
 /* Removes and returns the notes that tell the client which corrections were made to its input, such as to
  * a domain XML. Returns NULL if there are none. The caller owns them. */
-static struct json_object *take_adaptation_notes(struct request_ctx *ctx, uint64_t request_id)
+static struct json_object *take_notes_on_corrected_input(struct request_ctx *ctx, uint64_t request_id)
 {
     struct json_object *adapted = NULL;
     char id[24];
@@ -106,7 +107,7 @@ static struct json_object *success_response(struct json_object *result)
 struct json_object *request_answer(struct request_ctx *ctx, uint64_t request_id, int rc,
                                    const struct err *err, uint64_t op)
 {
-    struct json_object *adapted = take_adaptation_notes(ctx, request_id), *result;
+    struct json_object *adapted = take_notes_on_corrected_input(ctx, request_id), *result;
     struct view view;
     const struct op *o;
 
@@ -132,7 +133,7 @@ struct json_object *request_answer(struct request_ctx *ctx, uint64_t request_id,
 }
 
 /* Sets c->command and returns its handler. Returns NULL and sets c->err if the request is invalid. */
-static const struct handler *find_command(struct call *c, struct json_object *request)
+static const struct handler *find_handler_for_request(struct call *c, struct json_object *request)
 {
     const struct handler *handler;
     struct json_object *v, *name;
@@ -180,13 +181,13 @@ static int check_permission(struct call *c)
 
 /* Passes the command's event, c->event, to the shell, which takes ownership and proposes it to the
  * journal. */
-static int send_event(struct call *c, uint64_t request_id)
+static int submit_command_event_to_shell(struct call *c, uint64_t request_id)
 {
     (void)snprintf(c->event.by, sizeof c->event.by, "%s", c->ctx->by);
     if (check_event_size(c) != 0) {
         return c->err->rc;
     }
-    store_adaptation_notes(c->ctx, request_id, c->adapted);
+    store_notes_on_corrected_input(c->ctx, request_id, c->adapted);
     shell_command(c->ctx->shell, request_id, &c->event);
     event_init(&c->event, EV_NONE);
     return 0;
@@ -196,7 +197,7 @@ static int dispatch_request(struct call *c, struct json_object *request, uint64_
                             struct json_object **result)
 {
     struct json_object *args = NULL;
-    const struct handler *handler = find_command(c, request);
+    const struct handler *handler = find_handler_for_request(c, request);
     int rc;
 
     if (handler == NULL) {
@@ -217,7 +218,7 @@ static int dispatch_request(struct call *c, struct json_object *request, uint64_
         view_mask_secrets(&c->view, *result, arg_text(c, "search"));
     }
     if (rc == 0 && handler->kind != EV_NONE) {
-        rc = send_event(c, request_id);
+        rc = submit_command_event_to_shell(c, request_id);
         rc = rc != 0 ? rc : REQUEST_DEFERRED;
     }
     return rc;

@@ -18,9 +18,9 @@ static const char *arg_label(const struct command_arg *a)
     return a->option != NULL ? a->option : a->key;
 }
 
-static int set_bad_value_error(struct call *c, const char *arg, const char *fmt, ...)
+static int set_bad_value_error(struct call *c, const char *arg_name, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-static int set_bad_value_error(struct call *c, const char *arg, const char *fmt, ...)
+static int set_bad_value_error(struct call *c, const char *arg_name, const char *fmt, ...)
 {
     char msg[400];
     va_list ap;
@@ -28,7 +28,7 @@ static int set_bad_value_error(struct call *c, const char *arg, const char *fmt,
     va_start(ap, fmt);
     (void)vsnprintf(msg, sizeof msg, fmt, ap);
     va_end(ap);
-    return err_set(c->err, RC_USAGE, "the value of '%s' %s", arg, msg);
+    return err_set(c->err, RC_USAGE, "the value of '%s' %s", arg_name, msg);
 }
 
 /* Returns true for ASCII and Latin-1 control characters, U+FFFE and U+FFFF, which an XML configuration
@@ -65,16 +65,17 @@ static bool value_can_be_quoted_in_error(struct json_object *o)
     return arg_is_value(o) && json_object_get_string_len(o) <= QUOTED_MAX;
 }
 
-static int set_expected_value_error(struct call *c, const struct command_arg *a, struct json_object *o,
-                                    const char *what, const char *detail)
+static int set_expected_value_error(struct call *c, const struct command_arg *a,
+                                    struct json_object *given_value, const char *expected,
+                                    const char *expected_suffix)
 {
-    return value_can_be_quoted_in_error(o)
-               ? set_bad_value_error(c, arg_label(a), "must be %s%s, not '%s'", what, detail,
-                                     json_object_get_string(o))
-               : set_bad_value_error(c, arg_label(a), "must be %s%s", what, detail);
+    return value_can_be_quoted_in_error(given_value)
+               ? set_bad_value_error(c, arg_label(a), "must be %s%s, not '%s'", expected, expected_suffix,
+                                     json_object_get_string(given_value))
+               : set_bad_value_error(c, arg_label(a), "must be %s%s", expected, expected_suffix);
 }
 
-static int check_name(struct call *c, const struct command_arg *a, struct json_object *o)
+static int check_arg_is_valid_name(struct call *c, const struct command_arg *a, struct json_object *o)
 {
     if (arg_is_value(o) && name_valid(json_object_get_string(o))) {
         return 0;
@@ -89,7 +90,8 @@ static int check_name(struct call *c, const struct command_arg *a, struct json_o
     return RC_USAGE;
 }
 
-static int check_names(struct call *c, const struct command_arg *a, struct json_object *o)
+static int check_arg_is_list_of_valid_names(struct call *c, const struct command_arg *a,
+                                            struct json_object *o)
 {
     size_t n = json_object_is_type(o, json_type_array) ? json_object_array_length(o) : 0;
     int rc = 0;
@@ -98,12 +100,12 @@ static int check_names(struct call *c, const struct command_arg *a, struct json_
         return set_bad_value_error(c, arg_label(a), "must be a list of names");
     }
     for (size_t i = 0; i < n && rc == 0; i++) {
-        rc = check_name(c, a, json_object_array_get_idx(o, i));
+        rc = check_arg_is_valid_name(c, a, json_object_array_get_idx(o, i));
     }
     return rc;
 }
 
-static int check_node(struct call *c, const struct command_arg *a, struct json_object *o)
+static int check_arg_names_existing_node(struct call *c, const struct command_arg *a, struct json_object *o)
 {
     const char *text;
 
@@ -117,7 +119,7 @@ static int check_node(struct call *c, const struct command_arg *a, struct json_o
     return 0;
 }
 
-static int check_nodes(struct call *c, const struct command_arg *a, struct json_object *o)
+static int check_arg_lists_existing_nodes(struct call *c, const struct command_arg *a, struct json_object *o)
 {
     size_t n = json_object_is_type(o, json_type_array) ? json_object_array_length(o) : 0;
     int rc = 0;
@@ -126,7 +128,7 @@ static int check_nodes(struct call *c, const struct command_arg *a, struct json_
         return set_bad_value_error(c, arg_label(a), "must be a list of 1 to %d nodes", NODES_MAX);
     }
     for (size_t i = 0; i < n && rc == 0; i++) {
-        rc = check_node(c, a, json_object_array_get_idx(o, i));
+        rc = check_arg_names_existing_node(c, a, json_object_array_get_idx(o, i));
     }
     return rc;
 }
@@ -140,7 +142,7 @@ static int check_arg_is_allowed_choice(struct call *c, const struct command_arg 
 }
 
 /* Accepts a JSON number or a string of digits, because operation IDs are strings in JSON. */
-static int check_number(struct call *c, const struct command_arg *a, struct json_object *o)
+static int check_arg_is_whole_number(struct call *c, const struct command_arg *a, struct json_object *o)
 {
     const char *text = "";
 
@@ -163,11 +165,12 @@ static int check_number(struct call *c, const struct command_arg *a, struct json
 }
 
 /* The error does not quote the value, because it may be a password. */
-static int check_short_printable_text(struct call *c, const char *arg, struct json_object *o)
+static int check_short_printable_text(struct call *c, const char *arg_name, struct json_object *value)
 {
-    return arg_is_value(o)
+    return arg_is_value(value)
                ? 0
-               : set_bad_value_error(c, arg, "must be text of at most %d bytes without control characters",
+               : set_bad_value_error(c, arg_name,
+                                     "must be text of at most %d bytes without control characters",
                                      EVENT_VALUE_MAX);
 }
 
@@ -241,7 +244,7 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
     case ARG_TIME:
     case ARG_OP:
     case ARG_RULE:
-        return check_number(c, a, o);
+        return check_arg_is_whole_number(c, a, o);
     case ARG_TEXT:
     case ARG_PATH:
     case ARG_ANY_NODE:
@@ -257,14 +260,14 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
     case ARG_ALERT:
     case ARG_SITE:
     case ARG_NETWORK:
-        return check_name(c, a, o);
+        return check_arg_is_valid_name(c, a, o);
     case ARG_VMS:
-        return check_names(c, a, o);
+        return check_arg_is_list_of_valid_names(c, a, o);
     case ARG_NODE:
-        return check_node(c, a, o);
+        return check_arg_names_existing_node(c, a, o);
     case ARG_NODES:
     case ARG_MEMBERS:
-        return check_nodes(c, a, o);
+        return check_arg_lists_existing_nodes(c, a, o);
     case ARG_PAIRS:
     case ARG_OPTIONS:
     case ARG_SETTINGS:

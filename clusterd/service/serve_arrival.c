@@ -53,7 +53,7 @@ static int check_host_is_external(struct call *c, const char *uri)
     return 0;
 }
 
-static int read_network_mappings(struct arriving *from, struct call *c)
+static int read_network_mappings(struct arriving *import, struct call *c)
 {
     struct json_object *pairs = arg_get(c, "networks");
     struct domain_network *list;
@@ -71,15 +71,15 @@ static int read_network_mappings(struct arriving *from, struct call *c)
         list[n++] = (struct domain_network){json_object_iter_peek_name(&it),
                                             json_object_get_string(json_object_iter_peek_value(&it))};
     }
-    from->arrival.network = list;
-    from->arrival.networks = n;
+    import->arrival.network = list;
+    import->arrival.networks = n;
     return 0;
 }
 
 /* Returns the path on a cluster volume that the client gave for an image of the imported VM, or NULL if
  * the image must be copied. The request's "shared" argument has the form {"vda.0": PATH, "vda.1": PATH of
  * its backing file}. The node that imports the VM verifies these paths. */
-static const char *find_shared_image_path(void *call, const struct domain_disk *image)
+static const char *find_image_path_on_cluster_volume(void *call, const struct domain_disk *image)
 {
     struct call *c = call;
     const struct volume *v;
@@ -127,7 +127,7 @@ int arriving_init(struct arriving *from, struct call *c, struct admission *in)
             "cannot generate unique file names for the VM's disks: the kernel returned no random numbers");
     }
     if (arg_get(c, "shared") != NULL && c->view.s->level >= SHARED_LEVEL) {
-        from->arrival.shared = find_shared_image_path;
+        from->arrival.shared = find_image_path_on_cluster_volume;
         from->arrival.context = c;
     }
     in->arrival = &from->arrival;

@@ -34,7 +34,7 @@ static int handle_cluster_create(struct call *c, struct json_object **result)
     return rc;
 }
 
-static node_set parse_member_set_arg(struct call *c, const char *key)
+static node_set parse_node_names_arg_to_set(struct call *c, const char *key)
 {
     struct json_object *names = arg_get(c, key);
     node_set set = 0;
@@ -48,8 +48,8 @@ static node_set parse_member_set_arg(struct call *c, const char *key)
 /* Starts forcing quorum (A16). The client polls `quorum` for the result. */
 static int handle_quorum_force(struct call *c, struct json_object **result)
 {
-    int rc = shell_force(c->ctx->shell, parse_member_set_arg(c, "nodes"), parse_member_set_arg(c, "alive"),
-                         c->ctx->by, c->err);
+    int rc = shell_force(c->ctx->shell, parse_node_names_arg_to_set(c, "nodes"),
+                         parse_node_names_arg_to_set(c, "alive"), c->ctx->by, c->err);
 
     if (rc == 0) {
         view_init(&c->view, c->ctx->shell);
@@ -65,32 +65,33 @@ static int handle_quorum_force(struct call *c, struct json_object **result)
  * unreachable node is still running. */
 #define LIFE_IMAGES_BYTES (EVENT_TEXT_MAX / 2)
 
-/* Returns true if no reachable node has a claim on the VM, and in addition: if `claimed` is set, an
+/* Returns true if no reachable node has a claim on the VM, and in addition: if `must_have_claim` is set, an
  * unreachable node has one; otherwise, no node has one. */
-static bool has_no_reachable_claim(const struct view *v, const struct vm *vm, bool claimed)
+static bool has_no_reachable_claim(const struct view *v, const struct vm *vm, bool must_have_claim)
 {
     for (unsigned i = 0; i < vm->claims; i++) {
         if ((v->world.ring & NODE_BIT(vm->claim[i].node)) != 0) {
             return false;
         }
     }
-    return (vm->claims > 0) == claimed;
+    return (vm->claims > 0) == must_have_claim;
 }
 
 /* Adds to `images` the VM images on the volume that no reachable node can have open, as paths relative to
- * the volume. `claimed` selects the VMs that have a claim, or those that have none. *left is the remaining
- * size limit in bytes. */
-static void add_images_of_unreachable_vms(const struct view *v, const struct volume *vol, bool claimed,
-                                          size_t *left, struct json_object *images)
+ * the volume. `must_have_claim` selects the VMs that have a claim, or those that have none. *left is the
+ * remaining size limit in bytes. */
+static void add_images_of_unreachable_vms(const struct view *v, const struct volume *vol,
+                                          bool must_have_claim, size_t *bytes_left,
+                                          struct json_object *images)
 {
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
 
-        for (unsigned k = 0; k < vm->disks && has_no_reachable_claim(v, vm, claimed); k++) {
+        for (unsigned k = 0; k < vm->disks && has_no_reachable_claim(v, vm, must_have_claim); k++) {
             size_t len = strlen(vm->disk[k]);
 
-            if (len <= *left && vm_volume(v->s, vm->disk[k]) == vol) {
-                *left -= len;
+            if (len <= *bytes_left && vm_volume(v->s, vm->disk[k]) == vol) {
+                *bytes_left -= len;
                 append_text(images, vm->disk[k] + strlen(vol->path));
             }
         }
@@ -99,7 +100,7 @@ static void add_images_of_unreachable_vms(const struct view *v, const struct vol
 
 /* Builds the request for the agent action `host life`, which looks for activity of the unreachable nodes
  * on the volumes (agents/host/host.c). The caller owns it. */
-static struct json_object *build_signs_of_life_request(const struct view *v)
+static struct json_object *build_node_activity_check_request(const struct view *v)
 {
     struct json_object *request = json_object_new_object(), *nodes = json_object_new_array();
     struct json_object *volumes = json_object_new_array();
@@ -131,9 +132,9 @@ static struct json_object *build_signs_of_life_request(const struct view *v)
     return request;
 }
 
-static int handle_signs_of_life(struct call *c, struct json_object **result)
+static int handle_unreachable_node_activity_query(struct call *c, struct json_object **result)
 {
-    AUTO_JSON struct json_object *request = build_signs_of_life_request(&c->view);
+    AUTO_JSON struct json_object *request = build_node_activity_check_request(&c->view);
 
     (void)result;
     shell_ask(
@@ -159,7 +160,7 @@ static int handle_option_set(struct call *c, struct json_object **result)
     if (rc != 0 || arg_flag(c, "force")) {
         return rc;
     }
-    rc = address_check_request(c);
+    rc = address_check_option_is_in_host_subnet(c);
     return rc != 0 ? rc : keep_times_of_cluster(c);
 }
 
@@ -183,7 +184,7 @@ const struct handler cluster_handlers[] = {
     {"quorum", EV_NONE, handle_quorum},
     {"cluster create", EV_NONE, handle_cluster_create},
     {"quorum force", EV_NONE, handle_quorum_force},
-    {"quorum life", EV_NONE, handle_signs_of_life},
+    {"quorum life", EV_NONE, handle_unreachable_node_activity_query},
     {"option list", EV_NONE, handle_option_list},
     {"option set", EV_CMD_OPTION_SET, handle_option_set},
     {"disarm", EV_CMD_DISARM, handle_disarm},

@@ -24,7 +24,7 @@ static struct json_object *first_line(const char *text)
     return text[0] != '\0' ? view_text(text, strcspn(text, "\n")) : NULL;
 }
 
-static void append_blocker_to_answer(void *ctx, const char *reason, const char *hint)
+static void append_reason_and_hint_to_answer(void *ctx, const char *reason, const char *hint)
 {
     struct answer *a = ctx;
     struct json_object *o = json_object_new_object();
@@ -49,7 +49,7 @@ static void append_node_verdict_to_answer(void *ctx, const struct node *n, enum 
     append_json(a->list, o);
 }
 
-static void append_vm_state_to_answer(void *ctx, const struct vm *vm, const char *waits)
+static void append_vm_state_to_answer(void *ctx, const struct vm *vm, const char *wait_reason)
 {
     struct answer *a = ctx;
     struct json_object *o = json_object_new_object();
@@ -57,15 +57,15 @@ static void append_vm_state_to_answer(void *ctx, const struct vm *vm, const char
     view_put_text(o, "vm", vm->name);
     view_put_text(o, "state", vm_state_key(a->v->s, vm));
     view_put_text(o, "wanted", vm_wanted_key(vm->wanted));
-    view_put(o, "waits", first_line(waits));
+    view_put(o, "waits", first_line(wait_reason));
     append_json(a->list, o);
 }
 
 /* Without quorum, the explanation begins with a warning that it may be out of date. */
 static struct explanation begin_explanation_answer(struct answer *a, const struct view *v)
 {
-    static const struct explain_listener listener = {append_blocker_to_answer, append_node_verdict_to_answer,
-                                                     append_vm_state_to_answer};
+    static const struct explain_listener listener = {
+        append_reason_and_hint_to_answer, append_node_verdict_to_answer, append_vm_state_to_answer};
     const struct explanation e = {&a->text, &listener, a};
     char reason[600], names[400];
 

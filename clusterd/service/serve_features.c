@@ -30,7 +30,7 @@ static struct reports collect_feature_reports(const struct state *s)
 
 static int replace_machine_type(struct call *c, struct domain_vm *d, const char *type)
 {
-    return machine_set_domain_type(d->domain.tree, type) && domain_renew(&d->domain) == 0
+    return machine_set_type_in_xml(d->domain.tree, type) && domain_renew(&d->domain) == 0
                ? 0
                : err_set(c->err, RC_NO_MEMORY, "out of memory");
 }
@@ -59,23 +59,24 @@ static int resolve_machine_type_alias(struct call *c, struct domain_vm *d, const
 /* Replaces a machine type that no node supports, so that a replica or backup can start at a site with a
  * different QEMU version. */
 static int replace_unsupported_machine_type(struct call *c, struct domain_vm *d, const struct reports *r,
-                                            const char *had)
+                                            const char *current_type)
 {
     char type[OFFER_SIZE];
 
     for (unsigned i = 0; i < NODES_MAX; i++) {
-        if (offers_contain_key_value(r->offers[i], "machine", had)) {
+        if (offers_contain_key_value(r->offers[i], "machine", current_type)) {
             return 0;
         }
     }
-    if (!machine_find_newest_common_type(&d->domain, machine_alias(had), r->offers, NODES_MAX, type)) {
+    if (!machine_find_newest_common_type(&d->domain, machine_get_family_alias(current_type), r->offers,
+                                         NODES_MAX, type)) {
         return 0;
     }
     adapt_report_change(
         &d->adapted,
         "machine type '%s' is not available on any node, so the VM now has '%s'; the guest may detect "
         "new hardware",
-        had, type);
+        current_type, type);
     return replace_machine_type(c, d, type);
 }
 
@@ -85,8 +86,9 @@ int features_resolve_machine_type(struct call *c, struct domain_vm *d)
     bool has_memory = d->runs || arg_get(c, "from_uri") != NULL || arg_number(c, "saved", 0) != 0;
     char type[OFFER_SIZE];
 
-    machine_type_of(d->domain.tree, type);
-    if (has_memory || machine_alias(type) == NULL || strlen(d->domain.xml) + NAME_SIZE > ADMIT_XML_MAX) {
+    machine_get_type_from_xml(d->domain.tree, type);
+    if (has_memory || machine_get_family_alias(type) == NULL ||
+        strlen(d->domain.xml) + NAME_SIZE > ADMIT_XML_MAX) {
         return 0;
     }
     /* A VM from a replica or backup (the request has "saved") keeps a machine type alias such as 'q35',
@@ -104,9 +106,9 @@ int features_set_machine_type(struct call *c, struct domain *d, const char *valu
     char type[OFFER_SIZE];
     const char *alias;
 
-    machine_type_of(d->tree, type);
-    alias = machine_alias(type);
-    if (!cluster && (machine_alias(value) == NULL || strlen(value) >= NAME_SIZE)) {
+    machine_get_type_from_xml(d->tree, type);
+    alias = machine_get_family_alias(type);
+    if (!cluster && (machine_get_family_alias(value) == NULL || strlen(value) >= NAME_SIZE)) {
         return err_set(
             c->err, RC_USAGE,
             "'%.40s' is not a valid value for machine: use 'cluster', or a type such as pc-q35-7.2", value);
@@ -117,7 +119,7 @@ int features_set_machine_type(struct call *c, struct domain *d, const char *valu
         err_hint(c->err, "to use another type, change <type machine=...>: clusterctl vm edit %s", d->name);
         return RC_REFUSED;
     }
-    if (!cluster && strcmp(machine_alias(value), alias) != 0) {
+    if (!cluster && strcmp(machine_get_family_alias(value), alias) != 0) {
         (void)err_set(c->err, RC_REFUSED,
                       "machine type '%.64s' has a different chipset from the VM's type '%.64s'", value, type);
         err_hint(c->err,
@@ -137,7 +139,7 @@ int features_set_machine_type(struct call *c, struct domain *d, const char *valu
                  d->name);
         return RC_REFUSED;
     }
-    return machine_set_domain_type(d->tree, type) ? 0 : err_set(c->err, RC_NO_MEMORY, "out of memory");
+    return machine_set_type_in_xml(d->tree, type) ? 0 : err_set(c->err, RC_NO_MEMORY, "out of memory");
 }
 
 /* ---- missing features ---- */
@@ -166,7 +168,7 @@ void features_warn_missing(struct call *c, struct domain_vm *d)
     }
 }
 
-int features_add_missing_to_event(struct call *c, const struct domain *d)
+int features_add_missing_per_node_to_event(struct call *c, const struct domain *d)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const char *offers = node_reported_host_features(c->view.s, id);

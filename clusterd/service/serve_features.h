@@ -16,6 +16,6 @@ int features_set_machine_type(struct call *c, struct domain *d, const char *valu
 void features_warn_missing(struct call *c, struct domain_vm *d);
 /* Records in the vm-add event which nodes lack a host feature that the VM needs, so that the VM's first
  * start need not wait for the nodes' own checks. */
-int features_add_missing_to_event(struct call *c, const struct domain *d);
+int features_add_missing_per_node_to_event(struct call *c, const struct domain *d);
 
 #endif

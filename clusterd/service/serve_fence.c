@@ -19,7 +19,7 @@ static int handle_fence_list(struct call *c, struct json_object **result)
 /* Requires --level for a node's second fence device. Devices on the same level must all succeed, while
  * different levels are alternatives, and only the operator knows which is right. If two required devices,
  * such as two power supplies, were treated as alternatives, fencing would leave the node running (S3). */
-static int require_level_for_second_device(struct call *c)
+static int require_fence_level_for_second_device(struct call *c)
 {
     const struct state *s = c->view.s;
     struct json_object *nodes = arg_get(c, "nodes");
@@ -65,7 +65,7 @@ static int handle_fence_add(struct call *c, struct json_object **result)
         c->event.flags |= EVF_FORCE;
         rc = c->view.s->level < 2 ? refuse_level(c->err, "replace", 2, c->view.s->level) : 0;
     }
-    rc = rc != 0 ? rc : require_level_for_second_device(c);
+    rc = rc != 0 ? rc : require_fence_level_for_second_device(c);
     rc = rc != 0 ? rc : fill_fields(c, &fence_type);
     return rc != 0 ? rc : fill_pairs(c, "set", "param.");
 }

@@ -9,12 +9,12 @@
 /* ---- load ---- */
 
 static struct json_object *build_load_json_row(const char *name, const struct load_series *series,
-                                               bool of_node)
+                                               bool is_node)
 {
     struct json_object *o = json_object_new_object();
 
     view_put_text(o, "name", name);
-    view_put_load_figures(o, &series->window, of_node);
+    view_put_load_figures(o, &series->window, is_node);
     return o;
 }
 
@@ -51,18 +51,18 @@ static struct json_object *list_node_and_vm_loads(const struct view *v)
 
 /* Lists the half-hour averages that have samples, oldest first. */
 static struct json_object *build_load_history_json(const struct loads *l, const struct load_series *series,
-                                                   bool of_node)
+                                                   bool is_node)
 {
     struct json_object *list = json_object_new_array();
 
     for (unsigned ago = LOAD_DAY_STEPS; series != NULL && ago-- > 0;) {
-        const struct load *mean = load_mean_at_past_step(l, series, ago);
+        const struct load *mean = load_mean_of_past_half_hour(l, series, ago);
         struct json_object *o = mean != NULL ? json_object_new_object() : NULL;
 
         if (o != NULL) {
             view_put_time(o, "time",
                           l->wall_ms - (int64_t)(l->now_ms % LOAD_STEP_MS) - (int64_t)ago * LOAD_STEP_MS);
-            view_put_load_figures(o, mean, of_node);
+            view_put_load_figures(o, mean, is_node);
             append_json(list, o);
         }
     }
@@ -89,7 +89,7 @@ static int handle_load_query(struct call *c, struct json_object **result)
 
 #define NO_CONTENTION_TEXT "no VM waits for CPU or memory"
 
-static int handle_balance_plan(struct call *c, struct json_object **result)
+static int handle_balance_dry_run(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
     struct json_object *o = json_object_new_object();
@@ -137,7 +137,7 @@ static int handle_node_sleep(struct call *c, struct json_object **result)
     /* Test whether the node can be powered off only if it is online and active, there is quorum, and power
      * saving is enabled. The core refuses all other cases, with more specific errors. */
     if (c->view.quorate && s->opt.power_saving != OPTIMIZE_OFF && n->state == NODE_ONLINE &&
-        n->mode == MODE_ACTIVE && !power_may_sleep(s, &c->view.world, n, why)) {
+        n->mode == MODE_ACTIVE && !power_node_can_be_powered_off(s, &c->view.world, n, why)) {
         return err_set(c->err, RC_REFUSED, "%s", why);
     }
     c->event.node = n->id;
@@ -241,7 +241,7 @@ static int handle_explain_node_loss(struct call *c, struct json_object **result)
 
 const struct handler load_handlers[] = {
     {"load", EV_NONE, handle_load_query},
-    {"balance plan", EV_NONE, handle_balance_plan},
+    {"balance plan", EV_NONE, handle_balance_dry_run},
     {"balance", EV_CMD_VM_MIGRATE, handle_balance},
     {"node sleep", EV_CMD_NODE_DRAIN, handle_node_sleep},
     {"node wake", EV_CMD_NODE_WAKE, handle_node_wake},

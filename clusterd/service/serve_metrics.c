@@ -30,7 +30,7 @@ struct families {
     struct json_object *list, *samples;
 };
 
-static void begin_family(struct families *f, const char *name, const char *type, const char *help)
+static void begin_metric_family(struct families *f, const char *name, const char *type, const char *help)
 {
     struct json_object *o = json_object_new_object();
 
@@ -43,15 +43,15 @@ static void begin_family(struct families *f, const char *name, const char *type,
 }
 
 /* Adds a sample to the current metric family, and returns its labels object so that the caller can add
- * more. `part` is a suffix for the metric's name, such as "_bucket", or NULL. Every sample has a cluster
+ * more. `suffix` is a suffix for the metric's name, such as "_bucket", or NULL. Every sample has a cluster
  * label, because one Prometheus server can monitor several clusters. */
-static struct json_object *add_sample_with_name_suffix(struct families *f, const char *part,
+static struct json_object *add_sample_with_name_suffix(struct families *f, const char *suffix,
                                                        struct json_object *value)
 {
     struct json_object *o = json_object_new_object(), *labels = json_object_new_object();
 
     view_put_text(labels, "cluster", f->v->cluster);
-    view_put_text(o, "part", part);
+    view_put_text(o, "part", suffix);
     view_put(o, "labels", labels);
     view_put(o, "value", value);
     append_json(f->samples, o);
@@ -74,25 +74,26 @@ static __attribute__((sentinel)) void add_sample(struct families *f, uint64_t va
 
 static void add_gauge(struct families *f, const char *name, const char *help, uint64_t value)
 {
-    begin_family(f, name, "gauge", help);
+    begin_metric_family(f, name, "gauge", help);
     add_sample(f, value, NULL);
 }
 
 /* ---- metrics of the local node ---- */
 
-static void add_local_metrics(struct families *f, bool coordinator)
+static void add_local_metrics(struct families *f, bool is_coordinator)
 {
     struct journal_status *j = calloc(1, sizeof *j);
 
-    begin_family(f, "clusterd_build_info", "gauge",
-                 "A label gives the version of clusterd on this node. The metric's value is always 1.");
+    begin_metric_family(
+        f, "clusterd_build_info", "gauge",
+        "A label gives the version of clusterd on this node. The metric's value is always 1.");
     add_sample(f, 1, "version", PACKAGE_VERSION, NULL);
     add_gauge(f, "clusterd_quorate", "Whether this node has quorum.", f->v->quorate);
     add_gauge(
         f, "clusterd_coordinator",
         "Whether this node is the cluster coordinator. Only the coordinator exports node, VM and volume "
         "metrics.",
-        coordinator);
+        is_coordinator);
     if (j != NULL && f->v->journal != NULL) {
         journal_status(f->v->journal, j);
         add_gauge(f, "clusterd_votes", "Number of votes present, as seen by this node.", j->present_votes);
@@ -117,7 +118,7 @@ static struct json_object *json_seconds(uint64_t ms)
     return json_object_new_double_s((double)ms / 1000, text);
 }
 
-static void add_recovery_histogram(struct families *f, const char *cause, const struct tally_times *t)
+static void add_vm_recovery_time_histogram(struct families *f, const char *cause, const struct tally_times *t)
 {
     struct json_object *labels;
     uint64_t n = 0;
@@ -139,64 +140,64 @@ static void add_recovery_histogram(struct families *f, const char *cause, const 
 }
 
 /* Includes counters that are 0, because Prometheus detects an increase only in an existing series. */
-static void add_counters(struct families *f)
+static void add_event_counter_metrics(struct families *f)
 {
     struct tally t;
 
     shell_tally(f->v->shell, &t);
-    begin_family(f, "clusterd_operations_ended_total", "counter",
-                 "Number of operations that finished while this node was the coordinator.");
+    begin_metric_family(f, "clusterd_operations_ended_total", "counter",
+                        "Number of operations that finished while this node was the coordinator.");
     for (unsigned k = OP_NONE + 1; k < OP_KINDS; k++) {
         for (unsigned st = OPS_DONE; st <= OPS_CANCELLED; st++) {
             add_sample(f, t.ended[k][st], "kind", op_row(k)->word, "result", op_state_key((enum op_state)st),
                        NULL);
         }
     }
-    begin_family(f, "clusterd_node_losses_total", "counter",
-                 "Number of node losses while this node was the coordinator.");
+    begin_metric_family(f, "clusterd_node_losses_total", "counter",
+                        "Number of node losses while this node was the coordinator.");
     add_sample(f, t.losses, NULL);
-    begin_family(
+    begin_metric_family(
         f, "clusterd_fences_total", "counter",
         "Number of fencing attempts that finished while this node was the coordinator (the cluster's "
         "elected leader).");
     add_sample(f, t.fences[1], "result", "done", NULL);
     add_sample(f, t.fences[0], "result", "failed", NULL);
-    begin_family(
+    begin_metric_family(
         f, "clusterd_vm_recovery_duration_seconds", "histogram",
         "Downtime of VMs that were restarted after a node loss or an unexpected stop, while this node was "
         "the coordinator.");
-    add_recovery_histogram(f, "node", &t.recovered[TALLY_NODE]);
-    add_recovery_histogram(f, "vm", &t.recovered[TALLY_VM]);
+    add_vm_recovery_time_histogram(f, "node", &t.recovered[TALLY_NODE]);
+    add_vm_recovery_time_histogram(f, "vm", &t.recovered[TALLY_VM]);
 }
 
 /* ---- nodes ---- */
 
 /* Adds a gauge with one sample per node. */
 static void add_node_gauge(struct families *f, const char *name, const char *help,
-                           uint64_t (*number)(const struct state *s, const struct node *n))
+                           uint64_t (*get_value)(const struct state *s, const struct node *n))
 {
-    begin_family(f, name, "gauge", help);
+    begin_metric_family(f, name, "gauge", help);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(f->v->s, id);
 
         if (n != NULL) {
-            add_sample(f, number(f->v->s, n), "node", n->name, NULL);
+            add_sample(f, get_value(f->v->s, n), "node", n->name, NULL);
         }
     }
 }
 
-/* Adds a gauge for a node attribute with a fixed set of values, `words`. Each node gets one sample per
- * value: 1 for the value that the callback `word` returns, and 0 for the others. */
+/* Adds a gauge for a node attribute with a fixed set of values, `possible_values`. Each node gets one sample
+ * per value: 1 for the value that the callback `get_value` returns, and 0 for the others. */
 static void add_node_state_gauge(struct families *f, const char *name, const char *label, const char *help,
-                                 const char *const *words,
-                                 const char *(*word)(const struct state *s, const struct node *n))
+                                 const char *const *possible_values,
+                                 const char *(*get_value)(const struct state *s, const struct node *n))
 {
-    begin_family(f, name, "gauge", help);
+    begin_metric_family(f, name, "gauge", help);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(f->v->s, id);
 
-        for (const char *const *w = words; n != NULL && *w != NULL; w++) {
-            add_sample(f, strcmp(*w, word(f->v->s, n)) == 0, "node", n->name, label, *w, NULL);
+        for (const char *const *w = possible_values; n != NULL && *w != NULL; w++) {
+            add_sample(f, strcmp(*w, get_value(f->v->s, n)) == 0, "node", n->name, label, *w, NULL);
         }
     }
 }
@@ -289,12 +290,12 @@ static node_set nodes_with_host_up(const struct state *s)
     return set;
 }
 
-static bool vm_runs_on_any_of_nodes(const struct vm *vm, node_set there)
+static bool vm_runs_on_any_of_nodes(const struct vm *vm, node_set nodes)
 {
     for (unsigned i = 0; i < vm->claims; i++) {
         const struct claim *c = &vm->claim[i];
 
-        if ((there & NODE_BIT(c->node)) != 0 &&
+        if ((nodes & NODE_BIT(c->node)) != 0 &&
             (c->obs == OBS_RUNNING || (c->obs == OBS_UNKNOWN && c->ran))) {
             return true;
         }
@@ -312,7 +313,7 @@ static void add_vm_metrics(struct families *f)
     node_set there = nodes_with_host_up(s);
     unsigned vms[STATES] = {0};
 
-    begin_family(
+    begin_metric_family(
         f, "clusterd_vm_up", "gauge",
         "1 if the VM is running, 0 if it should be running but is not. Manually suspended VMs and VMs "
         "that should be off have no sample.");
@@ -327,7 +328,7 @@ static void add_vm_metrics(struct families *f)
             add_sample(f, vm_runs_on_any_of_nodes(vm, there), "vm", vm->name, NULL);
         }
     }
-    begin_family(f, "clusterd_vms", "gauge", "Number of VMs in each state.");
+    begin_metric_family(f, "clusterd_vms", "gauge", "Number of VMs in each state.");
     for (unsigned k = 0; k < STATES; k++) {
         add_sample(f, vms[k], "state", states[k], NULL);
     }
@@ -356,23 +357,23 @@ static const struct {
 
 /* Adds one load measurement of a node or VM as a sample. If *name is not NULL, first begins the metric
  * family with that name, and sets *name to NULL so that later calls add to the same family. */
-static void add_load_sample(struct families *f, const char **name, enum load_figure figure,
-                            const struct load_series *series, const char *label, const char *subject)
+static void add_load_sample(struct families *f, const char **unstarted_family_name, enum load_figure figure,
+                            const struct load_series *series, const char *label_name, const char *label_value)
 {
     uint64_t bytes = load_families[figure].bytes;
 
     if (series == NULL) {
         return;
     }
-    if (*name != NULL) {
-        begin_family(f, *name, "gauge", load_families[figure].help);
-        *name = NULL;
+    if (*unstarted_family_name != NULL) {
+        begin_metric_family(f, *unstarted_family_name, "gauge", load_families[figure].help);
+        *unstarted_family_name = NULL;
     }
     view_put_text(add_sample_with_name_suffix(
                       f, NULL,
                       bytes != 0 ? json_object_new_int64((int64_t)series->window.of[figure] * (int64_t)bytes)
-                                 : view_load_figure_json(&series->window, figure)),
-                  label, subject);
+                                 : view_load_measurement_json(&series->window, figure)),
+                  label_name, label_value);
 }
 
 static void add_node_loads(struct families *f)
@@ -414,14 +415,14 @@ static void add_vm_loads(struct families *f)
 
 /* Adds a gauge with one sample per volume. The callback also receives the set of online nodes. */
 static void add_volume_gauge(struct families *f, const char *name, const char *help,
-                             uint64_t (*number)(const struct volume *vol, node_set online))
+                             uint64_t (*get_value)(const struct volume *vol, node_set online))
 {
     const struct state *s = f->v->s;
     node_set online = view_nodes_online(s);
 
-    begin_family(f, name, "gauge", help);
+    begin_metric_family(f, name, "gauge", help);
     for (unsigned i = 0; i < s->volumes; i++) {
-        add_sample(f, number(s->volume[i], online), "volume", s->volume[i]->name, NULL);
+        add_sample(f, get_value(s->volume[i], online), "volume", s->volume[i]->name, NULL);
     }
 }
 
@@ -474,9 +475,10 @@ static void add_volume_metrics(struct families *f)
 
 static void add_fence_device_metrics(struct families *f)
 {
-    begin_family(f, "clusterd_fence_device_up", "gauge",
-                 "1 if the fence device works, 0 if it does not or is untested. It works if its last action "
-                 "succeeded and it has reported ON for each of its nodes while that node was running.");
+    begin_metric_family(
+        f, "clusterd_fence_device_up", "gauge",
+        "1 if the fence device works, 0 if it does not or is untested. It works if its last action "
+        "succeeded and it has reported ON for each of its nodes while that node was running.");
     for (unsigned i = 0; i < f->v->s->fences; i++) {
         const struct fence_device *d = f->v->s->fence[i];
 
@@ -492,7 +494,7 @@ static void add_operation_metrics(struct families *f)
     for (unsigned i = 0; i < f->v->s->ops; i++) {
         ops[f->v->s->op[i].kind] += f->v->s->op[i].state < OPS_DONE;
     }
-    begin_family(f, "clusterd_operations", "gauge", "Number of operations in progress.");
+    begin_metric_family(f, "clusterd_operations", "gauge", "Number of operations in progress.");
     for (unsigned k = OP_NONE + 1; k < OP_KINDS; k++) {
         add_sample(f, ops[k], "kind", op_row(k)->word, NULL);
     }
@@ -528,7 +530,7 @@ static int handle_metrics(struct call *c, struct json_object **result)
     bool coordinator = f.v->quorate && f.v->s->coordinator == f.v->world.self;
 
     add_local_metrics(&f, coordinator);
-    add_counters(&f);
+    add_event_counter_metrics(&f);
     add_vm_loads(&f);
     if (coordinator) {
         add_cluster_wide_metrics(&f);

@@ -35,7 +35,7 @@ int fill_by(struct call *c)
     return ms == 0 ? 0 : event_putf(&c->event, "by_ms", "%llu", (unsigned long long)ms);
 }
 
-static int handle_node_action(struct call *c, struct json_object **result)
+static int handle_drain_resume_or_fence_command(struct call *c, struct json_object **result)
 {
     int rc;
 
@@ -171,12 +171,12 @@ static int handle_node_remove(struct call *c, struct json_object **result)
 
 /* Replaces %s in the template with the node's name. Returns false if there is no %s or the result is too
  * long. */
-static bool expand_uri_template(const char *template, const char *node, char uri[URI_SIZE])
+static bool expand_uri_template(const char *template, const char *node_name, char uri[URI_SIZE])
 {
     const char *at = strstr(template, "%s");
 
     return at != NULL &&
-           snprintf(uri, URI_SIZE, "%.*s%s%s", (int)(at - template), template, node, at + 2) < URI_SIZE;
+           snprintf(uri, URI_SIZE, "%.*s%s%s", (int)(at - template), template, node_name, at + 2) < URI_SIZE;
 }
 
 /* Returns the URI of a node's libvirt, as seen from this host, and the agent that connects to it. Unless a
@@ -220,12 +220,12 @@ const struct handler node_handlers[] = {
     {"node libvirt", EV_NONE, handle_node_libvirt_uri_query},
     {"node list", EV_NONE, handle_node_list},
     {"node show", EV_NONE, handle_node_show},
-    {"node drain", EV_CMD_NODE_DRAIN, handle_node_action},
-    {"node resume", EV_CMD_NODE_RESUME, handle_node_action},
+    {"node drain", EV_CMD_NODE_DRAIN, handle_drain_resume_or_fence_command},
+    {"node resume", EV_CMD_NODE_RESUME, handle_drain_resume_or_fence_command},
     {"node set", EV_CMD_NODE_SET, handle_node_set},
     {"node add", EV_CMD_NODE_ADD, handle_node_add},
     {"node remove", EV_CMD_NODE_REMOVE, handle_node_remove},
-    {"node fence", EV_CMD_NODE_FENCE, handle_node_action},
-    {"node confirm-down", EV_CMD_NODE_CONFIRM_DOWN, handle_node_action},
+    {"node fence", EV_CMD_NODE_FENCE, handle_drain_resume_or_fence_command},
+    {"node confirm-down", EV_CMD_NODE_CONFIRM_DOWN, handle_drain_resume_or_fence_command},
     {.name = NULL},
 };

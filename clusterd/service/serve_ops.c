@@ -34,7 +34,7 @@ static int handle_ops_show(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int handle_command_on_operation_id(struct call *c, struct json_object **result)
+static int handle_ops_cancel_pause_or_resume(struct call *c, struct json_object **result)
 {
     (void)result;
     c->event.id = arg_number(c, "op", 0);
@@ -84,9 +84,9 @@ static int handle_event_history_query(struct call *c, struct json_object **resul
 const struct handler ops_handlers[] = {
     {"ops list", EV_NONE, handle_ops_list},
     {"ops show", EV_NONE, handle_ops_show},
-    {"ops cancel", EV_CMD_OP_CANCEL, handle_command_on_operation_id},
-    {"ops pause", EV_CMD_OP_PAUSE, handle_command_on_operation_id},
-    {"ops resume", EV_CMD_OP_RESUME, handle_command_on_operation_id},
+    {"ops cancel", EV_CMD_OP_CANCEL, handle_ops_cancel_pause_or_resume},
+    {"ops pause", EV_CMD_OP_PAUSE, handle_ops_cancel_pause_or_resume},
+    {"ops resume", EV_CMD_OP_RESUME, handle_ops_cancel_pause_or_resume},
     {"events", EV_NONE, handle_event_history_query},
     {.name = NULL},
 };

@@ -9,7 +9,7 @@
 
 #define STATE_COPY_MAX (IPC_ANSWER_MAX / 2 - 1024) /* bytes; leaves room for the rest of the response */
 
-static int add_move_args_and_plan_command(struct call *c, struct plan *p)
+static int simulate_command_with_migration_args(struct call *c, struct plan *p)
 {
     int rc = fill_by(c);
 
@@ -21,12 +21,12 @@ static int add_move_args_and_plan_command(struct call *c, struct plan *p)
     return rc;
 }
 
-static int plan_vm_storage_migration(struct call *c, struct plan *p, const char *vm)
+static int simulate_vm_storage_migration(struct call *c, struct plan *p, const char *vm_name)
 {
     int rc;
 
     event_init(&c->event, EV_CMD_VM_STORAGE);
-    rc = fill_storage(c, vm);
+    rc = fill_storage(c, vm_name);
     rc = rc != 0 ? rc : plan_command(p, &c->event, c->err);
     event_fini(&c->event);
     return rc;
@@ -42,7 +42,7 @@ static int handle_storage_migration_dry_run(struct call *c, struct json_object *
     for (size_t i = 0; rc == 0 && i < json_object_array_length(vms); i++) {
         const char *name = text_at(vms, i);
 
-        if (plan_vm_storage_migration(c, &p, name) != 0) {
+        if (simulate_vm_storage_migration(c, &p, name) != 0) {
             plan_refused(&p, name, c->err->msg);
         } else {
             plan_storage(&p, name);
@@ -73,7 +73,7 @@ static int handle_vm_migrate_dry_run(struct call *c, struct json_object **result
         event_init(&c->event, EV_CMD_VM_MIGRATE);
         (void)snprintf(c->event.subject, sizeof c->event.subject, "%s", name);
         c->event.to = to ? to->id : 0;
-        if (add_move_args_and_plan_command(c, &p) != 0) {
+        if (simulate_command_with_migration_args(c, &p) != 0) {
             plan_refused(&p, name, c->err->msg);
         }
     }
@@ -99,7 +99,7 @@ static int handle_node_drain_dry_run(struct call *c, struct json_object **result
         event_init(&c->event, EV_CMD_NODE_DRAIN);
         c->event.node = id;
         drained |= NODE_BIT(id);
-        rc = add_move_args_and_plan_command(c, &p);
+        rc = simulate_command_with_migration_args(c, &p);
     }
     if (rc == 0) {
         *result = answer_wrap("plan", plan_finish(&p, drained));

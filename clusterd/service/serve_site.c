@@ -40,11 +40,11 @@ static int handle_site_list(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* Adds the request's argument `arg` to the event under the key `as`. That key must begin with "param.",
- * which keeps the value out of the log. */
-static int add_secret_arg_to_event(struct call *c, const char *arg, const char *as)
+/* Adds the request's argument `arg_name` to the event under the key `event_key`. That key must begin with
+ * "param.", which keeps the value out of the log. */
+static int add_secret_arg_to_event(struct call *c, const char *arg_name, const char *event_key)
 {
-    return arg_text(c, arg) == NULL ? 0 : event_put(&c->event, as, arg_text(c, arg));
+    return arg_text(c, arg_name) == NULL ? 0 : event_put(&c->event, event_key, arg_text(c, arg_name));
 }
 
 /* Chooses the volume for a site's replicas: the site's current volume, or else the default volume. */
@@ -185,7 +185,7 @@ static bool replicates_to_site(const struct state *s, const struct site *site)
 /* Returns false if booting a replica for a test could take capacity that other VMs need: a node is lost or
  * draining, or a VM is waiting to start. Waiting VMs of the lowest priority are ignored, because they are
  * themselves test copies or are not urgent. */
-static bool capacity_is_uncontended(const struct state *s)
+static bool capacity_is_free_for_replica_test(const struct state *s)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(s, id);
@@ -211,7 +211,7 @@ static bool should_test_replicas(const struct view *v, const struct site *site, 
 {
     node_set earlier = volume_verified_nodes(vol) & view_nodes_online(v->s) & (NODE_BIT(v->world.self) - 1);
 
-    return site->prove && v->quorate && earlier == 0 && capacity_is_uncontended(v->s);
+    return site->prove && v->quorate && earlier == 0 && capacity_is_free_for_replica_test(v->s);
 }
 
 static void add_site_to_replication_work_list(const struct view *v, const struct site *site,
@@ -236,7 +236,7 @@ static void add_site_to_replication_work_list(const struct view *v, const struct
 }
 
 /* Returns true if the VM is saved and moving to another site, so its saved memory is sent too (H1). */
-static bool sends_saved_memory(const struct vm *vm)
+static bool failover_includes_saved_memory(const struct vm *vm)
 {
     return vm_is_failing_over(vm) && vm_is_saved(vm);
 }
@@ -247,7 +247,7 @@ static bool is_off_and_idle(const struct vm *vm)
     if (vm->claims != 0 || vm->job != 0 || vm->op != 0 || vm->unseen != 0) {
         return false;
     }
-    if (vm->saved.tag != 0 && !sends_saved_memory(vm)) {
+    if (vm->saved.tag != 0 && !failover_includes_saved_memory(vm)) {
         return false;
     }
     return vm->copy == NULL && vm->abroad == ABROAD_NO && vm->wanted != WANT_RUNNING;
@@ -263,7 +263,7 @@ static bool disks_are_accessible(const struct view *v, const struct vm *vm)
 
 /* Returns true while this node's agent saves the VM and waits for the last changes to reach the other site
  * (H1; agents/move/last_cycle.h). */
-static bool is_saving_for_site(const struct view *v, const struct vm *vm)
+static bool is_being_saved_for_site_failover(const struct view *v, const struct vm *vm)
 {
     const struct job *j = state_job(v->s, vm->job);
 
@@ -289,10 +289,10 @@ static void add_vm_to_replication_work_list(const struct view *v, const struct v
     view_put_bool(o, "suspended",
                   vm->claims == 1 && claim != NULL && claim->obs == OBS_PAUSED && vm->job == 0);
     view_put_bool(o, "off", is_off_and_idle(vm) && disks_are_accessible(v, vm));
-    view_put_bool(o, "leaving", is_saving_for_site(v, vm));
-    view_put(o, "memory", json_object_new_string(sends_saved_memory(vm) ? vm->saved.path : ""));
+    view_put_bool(o, "leaving", is_being_saved_for_site_failover(v, vm));
+    view_put(o, "memory", json_object_new_string(failover_includes_saved_memory(vm) ? vm->saved.path : ""));
     view_put(o, "error", json_object_new_string(vm_is_failing_over(vm) ? vm->error : ""));
-    view_put_int(o, "memory_tag", sends_saved_memory(vm) ? vm->saved.tag : 0);
+    view_put_int(o, "memory_tag", failover_includes_saved_memory(vm) ? vm->saved.tag : 0);
     view_put_bool(o, "paused", r->paused);
     view_put_int(o, "sync", r->sync);
     view_put_int(o, "asked", r->asked);
@@ -309,7 +309,7 @@ static void add_vm_to_replication_work_list(const struct view *v, const struct v
     view_put_int(o, "begin_ms", (uint64_t)r->begin_ms);
     view_put_int(o, "proven_ms", (uint64_t)r->proven_ms);
     view_put(o, "disks", json_object_new_string(r->disks));
-    view_put(o, "folder", json_object_new_string(vm_scratch_path(v->s, vm, v->world.self)));
+    view_put(o, "folder", json_object_new_string(vm_replication_scratch_dir(v->s, vm, v->world.self)));
     append_json(list, o);
 }
 
@@ -335,7 +335,7 @@ static int handle_replication_work_query(struct call *c, struct json_object **re
 }
 
 /* Returns the scratch directory for `vm backup`, which runs on this node. */
-static int handle_scratch_dir_query(struct call *c, struct json_object **result)
+static int handle_backup_scratch_dir_query(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
     const struct vm *vm = state_vm(v->s, arg_text(c, "vm"));
@@ -350,14 +350,15 @@ static int handle_scratch_dir_query(struct call *c, struct json_object **result)
         err_hint(c->err, "run the command on node '%s'", v->s->node[__builtin_ctzll(able) + 1].name);
         return RC_REFUSED;
     }
-    *result = answer_wrap("folder", json_object_new_string(vm_scratch_path(v->s, vm, v->world.self)));
+    *result =
+        answer_wrap("folder", json_object_new_string(vm_replication_scratch_dir(v->s, vm, v->world.self)));
     /* Without quorum the VM is not reported as off, because another node might have started it. */
     view_put_int(*result, "off_since",
                  v->quorate && is_off_and_idle(vm) && disks_are_accessible(v, vm) ? vm->changed : 0);
     return 0;
 }
 
-static int handle_replica_pair(struct call *c, struct json_object **result)
+static int handle_site_pairing_request(struct call *c, struct json_object **result)
 {
     (void)fill_subject(c, result);
     return fill_word(c, "peer");
@@ -468,9 +469,9 @@ const struct handler site_handlers[] = {
     {"replica resume", EV_CMD_REPLICA_SET, handle_replica_pause_or_resume},
     {"replica remove", EV_CMD_REPLICA_REMOVE, handle_replica_remove},
     {"replica work", EV_NONE, handle_replication_work_query},
-    {"replica scratch", EV_NONE, handle_scratch_dir_query},
+    {"replica scratch", EV_NONE, handle_backup_scratch_dir_query},
     {"replica live", EV_NONE, handle_live_site_migration_check},
-    {"replica pair", EV_CMD_SITE_PAIR, handle_replica_pair},
+    {"replica pair", EV_CMD_SITE_PAIR, handle_site_pairing_request},
     {"replica report", EV_CMD_REPLICA_REPORT, handle_replica_report},
     {"replica give", EV_CMD_REPLICA_GIVE, handle_planned_failover_request},
     {"site report", EV_CMD_SITE_REPORT, handle_site_report},

@@ -29,7 +29,7 @@ static void list_disk_names(const struct vm *vm, const struct domain *d, char *o
 /* Adds the disk's image and its backing files to the event. A backing file that other VMs also use, such
  * as a template, is not moved. */
 static int add_disk_files_to_event(struct call *c, const struct vm *vm, const struct domain *d,
-                                   const char *target)
+                                   const char *target_dev)
 {
     char known[160];
     bool found = false;
@@ -38,7 +38,7 @@ static int add_disk_files_to_event(struct call *c, const struct vm *vm, const st
     for (size_t i = 0; i < d->n_disks && rc == 0; i++) {
         const struct domain_disk *k = &d->disks[i];
 
-        if (strcmp(k->target, target) == 0 && disks_have(vm->disk, vm->disks, k->source) &&
+        if (strcmp(k->target, target_dev) == 0 && disks_have(vm->disk, vm->disks, k->source) &&
             (k->below == 0 || copy_find_other_vm_using_disk(c->view.s, vm, k->source) == NULL)) {
             rc = event_put(&c->event, "disk", k->source);
             found = found || k->below == 0;
@@ -46,7 +46,7 @@ static int add_disk_files_to_event(struct call *c, const struct vm *vm, const st
     }
     if (rc == 0 && !found) {
         rc = err_set(c->err, RC_NOT_FOUND, "VM '%s' has no disk '%.63s' on a cluster volume", vm->name,
-                     target);
+                     target_dev);
         list_disk_names(vm, d, known, sizeof known);
         if (known[0] != '\0') {
             err_hint(c->err, "the VM's disks are: %s", known);
@@ -56,12 +56,12 @@ static int add_disk_files_to_event(struct call *c, const struct vm *vm, const st
 }
 
 /* Adds a target volume to the event, with the space needed there if the client measured it. */
-static int add_target_volume_to_event(struct call *c, const char *name)
+static int add_target_volume_to_event(struct call *c, const char *volume_name)
 {
     struct json_object *bytes;
-    int rc = event_put(&c->event, "volume", name);
+    int rc = event_put(&c->event, "volume", volume_name);
 
-    return rc == 0 && json_object_object_get_ex(arg_get(c, "bytes"), name, &bytes)
+    return rc == 0 && json_object_object_get_ex(arg_get(c, "bytes"), volume_name, &bytes)
                ? event_put(&c->event, "bytes", json_object_get_string(bytes))
                : rc;
 }
@@ -100,7 +100,8 @@ static int parse_disk_target_into_event(struct call *c, const char *text)
 }
 
 /* For each pair such as "vda=fast", adds the target volume followed by the disk's files. */
-static int add_disk_moves_to_event(struct call *c, const struct vm *vm, struct json_object *disks)
+static int add_disk_moves_to_event(struct call *c, const struct vm *vm,
+                                   struct json_object *destination_by_disk)
 {
     struct domain d;
     int rc = domain_load(vm->xml, strlen(vm->xml), "the VM's domain XML", &d, c->err);
@@ -108,7 +109,7 @@ static int add_disk_moves_to_event(struct call *c, const struct vm *vm, struct j
     if (rc != 0) {
         return rc;
     }
-    JSON_EACH(disks, it)
+    JSON_EACH(destination_by_disk, it)
     {
         const char *to = json_object_get_string(json_object_iter_peek_value(&it));
 

@@ -91,7 +91,7 @@ struct planning {
     uint32_t node, drain_ms, count;
 };
 
-static void mark_blocked_vm(void *ctx, const struct rolling_move *m)
+static void mark_vm_if_it_blocks_update(void *ctx, const struct rolling_move *m)
 {
     struct planning *p = ctx;
 
@@ -122,11 +122,11 @@ static void add_vm_move_to_plan(void *ctx, const struct rolling_move *m)
     p->count += op_row(m->kind)->moves;
 }
 
-/* Applies the planned moves in p->moves, from index `first` on, to the copy of the state, so that the next
- * host's drain is planned with the VMs on their new nodes. */
-static void simulate_planned_vm_moves(struct planning *p, size_t first)
+/* Applies the planned moves in p->moves, from index `first_move_index` on, to the copy of the state, so that
+ * the next host's drain is planned with the VMs on their new nodes. */
+static void simulate_planned_vm_moves(struct planning *p, size_t first_move_index)
 {
-    for (size_t i = first; i < list_length(p->moves); i++) {
+    for (size_t i = first_move_index; i < list_length(p->moves); i++) {
         struct json_object *o = json_object_array_get_idx(p->moves, i);
         struct vm *vm = state_vm(p->s, get_text(o, "vm"));
         const struct node *to =
@@ -146,7 +146,7 @@ static void simulate_planned_vm_moves(struct planning *p, size_t first)
     state_account(p->s);
 }
 
-static int plan_host_update(struct planning *p, const struct world *w, struct json_object *hosts)
+static int plan_host_update(struct planning *p, const struct world *w, struct json_object *host_rows)
 {
     struct json_object *o = json_object_new_object();
     struct node *n = &p->s->node[p->node];
@@ -155,7 +155,7 @@ static int plan_host_update(struct planning *p, const struct world *w, struct js
     int rc;
 
     p->drain_ms = p->count = 0;
-    rc = rolling_predict_drain(p->s, w, p->node, mark_blocked_vm, p);
+    rc = rolling_predict_drain(p->s, w, p->node, mark_vm_if_it_blocks_update, p);
     rc = rc != 0 ? rc : rolling_predict_drain(p->s, w, p->node, add_vm_move_to_plan, p);
     simulate_planned_vm_moves(p, first);
     view_put_text(o, "node", n->name);
@@ -165,7 +165,7 @@ static int plan_host_update(struct planning *p, const struct world *w, struct js
                  (uint64_t)p->drain_ms + rolling_estimate_host_update_ms(p->view->s, p->node, &guess) -
                      p->view->s->rolling.settle_ms + p->s->rolling.settle_ms);
     view_put_bool(o, "guess", guess);
-    append_json(hosts, o);
+    append_json(host_rows, o);
     p->s->rolling.done |= NODE_BIT(p->node);
     n->mode = n->update.held ? MODE_ACTIVE : n->mode;
     return rc;
@@ -232,7 +232,7 @@ static int plan_all_host_updates(struct call *c, node_set hosts, struct json_obj
     return rc;
 }
 
-static int handle_update_plan(struct call *c, struct json_object **result)
+static int handle_rolling_update_dry_run(struct call *c, struct json_object **result)
 {
     AUTO_JSON struct json_object *o = json_object_new_object();
     node_set hosts = hosts_to_update(c);
@@ -241,7 +241,7 @@ static int handle_update_plan(struct call *c, struct json_object **result)
     int rc;
 
     decide_init(&d, c->view.s, &c->view.world, NULL);
-    view_put_text(o, "obstacle", rolling_cluster_is_unfit(&d, true, why) ? why : NULL);
+    view_put_text(o, "obstacle", rolling_cluster_is_not_ready(&d, true, why) ? why : NULL);
     decide_fini(&d);
     put_json(o, "hosts", json_object_new_array());
     put_json(o, "moves", json_object_new_array());
@@ -255,6 +255,6 @@ static int handle_update_plan(struct call *c, struct json_object **result)
 
 const struct handler update_handlers[] = {
     {"update", EV_CMD_ROLLING_UPDATE, handle_rolling_update},
-    {"update plan", EV_NONE, handle_update_plan},
+    {"update plan", EV_NONE, handle_rolling_update_dry_run},
     {.name = NULL},
 };

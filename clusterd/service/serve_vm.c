@@ -54,7 +54,7 @@ static int handle_vm_show(struct call *c, struct json_object **result)
 /* Returns what the cluster has recorded about the disk images of the VM with this UUID and, by default, of
  * the other VMs. A client uses this to detect outdated images before it adds the VM, which might have been
  * in the cluster before (D10). */
-static int handle_vm_images(struct call *c, struct json_object **result)
+static int handle_recorded_disk_images_query(struct call *c, struct json_object **result)
 {
     const struct state *s = c->view.s;
     const struct vm *vm = state_vm_by_uuid(s, arg_text(c, "uuid"));
@@ -88,16 +88,16 @@ _Static_assert(ADMIT_XML_MAX <= EVENT_TEXT_MAX && ADMIT_PATH_SIZE <= PATH_SIZE &
                    ADMIT_DISKS_MAX <= DISKS_MAX && ADMIT_NETWORKS_MAX <= NETWORKS_MAX,
                "what is admitted fits into the state");
 
-/* Adds the paths of the <shareable/> disks to the event under the key `shared`, and those with SCSI
- * reservations also under the key `reserved`. core/guest/shared_disk.c reads them (S8). */
-static int add_shared_disks_to_event(struct event *e, const struct domain_vm *d, const char *shared,
-                                     const char *reserved)
+/* Adds the paths of the <shareable/> disks to the event under the key `shared_key`, and those with SCSI
+ * reservations also under the key `reserved_key`. core/guest/shared_disk.c reads them (S8). */
+static int add_shared_disks_to_event(struct event *e, const struct domain_vm *d, const char *shared_key,
+                                     const char *reserved_key)
 {
     int rc = 0;
 
     for (unsigned i = 0; i < d->disks && rc == 0; i++) {
-        rc = d->disk[i].shared ? event_put(e, shared, d->disk[i].path) : 0;
-        rc = rc == 0 && d->disk[i].reserved ? event_put(e, reserved, d->disk[i].path) : rc;
+        rc = d->disk[i].shared ? event_put(e, shared_key, d->disk[i].path) : 0;
+        rc = rc == 0 && d->disk[i].reserved ? event_put(e, reserved_key, d->disk[i].path) : rc;
     }
     return rc;
 }
@@ -122,7 +122,7 @@ static int add_domain_to_event(struct call *c, const struct domain_vm *d)
     if (rc == 0 && arg_flag(c, "start")) {
         rc = event_put(e, "start", "1");
     }
-    rc = rc != 0 || e->kind != EV_CMD_VM_ADD ? rc : features_add_missing_to_event(c, &d->domain);
+    rc = rc != 0 || e->kind != EV_CMD_VM_ADD ? rc : features_add_missing_per_node_to_event(c, &d->domain);
     return rc != 0 ? err_set(c->err, rc, "the domain XML of VM '%s' is too large", d->name)
                    : fill_pairs(c, "set", "");
 }
@@ -152,7 +152,7 @@ static int validate_vm_settings(struct call *c, struct err *err)
 
 /* Refuses a disk that another VM writes to (S8). Otherwise QEMU's image locks would reject the second VM
  * only when it starts. */
-static int refuse_disk_used_by_other_vm(const struct call *c, const char *name,
+static int refuse_disk_used_by_other_vm(const struct call *c, const char *vm_name,
                                         const struct domain_path *disk, struct err *err)
 {
     const struct state *s = c->view.s;
@@ -170,7 +170,8 @@ static int refuse_disk_used_by_other_vm(const struct call *c, const char *name,
         bool has = disks_have(vm->disk, vm->disks, path) || /* uses it now, or from its next start */
                    (vm->next != NULL && disks_have(vm->next->disk, vm->next->disks, path));
 
-        if (strcmp(vm->name, name) != 0 && has && !(disk->shared && vm_shares_or_will_share_disk(vm, path))) {
+        if (strcmp(vm->name, vm_name) != 0 && has &&
+            !(disk->shared && vm_shares_or_will_share_disk(vm, path))) {
             (void)err_set(err, RC_REFUSED, "disk '%s' already belongs to VM '%s'", path, vm->name);
             err_hint(err, "two VMs must not write to the same disk image; give this VM its own copy%s",
                      disk->shared || vm_shares_or_will_share_disk(vm, path)
@@ -237,7 +238,7 @@ static void admission_fini(struct admission *in)
 
 /* Returns a Bloom filter of the MAC addresses in a definition. It is cached by the definition's hash, so
  * that adding a VM does not scan the XML of all other VMs. */
-static uint64_t cached_mac_summary(const char *xml, struct hash xml_hash)
+static uint64_t cached_mac_bloom_filter(const char *xml, struct hash xml_hash)
 {
     static struct {
         uint64_t key, summary;
@@ -272,7 +273,7 @@ static void add_domain_warnings(const struct call *c, struct domain_vm *d, const
     }
     for (unsigned i = 0; i < s->vms && other != NULL; i++) {
         const struct vm *vm = s->vm[i];
-        uint64_t summary = cached_mac_summary(vm->xml, vm->xml_hash);
+        uint64_t summary = cached_mac_bloom_filter(vm->xml, vm->xml_hash);
 
         if (summary == UINT64_MAX || mac_bloom_filters_overlap(own, summary)) {
             other[similar.others++] = vm->xml;
@@ -287,18 +288,18 @@ static void add_domain_warnings(const struct call *c, struct domain_vm *d, const
 
 /* Checks an edited definition. The name must not change. Unsupported devices are refused only if the edit
  * adds more of them. */
-static void validate_edited_definition(struct call *c, const struct domain_vm *d, const struct vm *of)
+static void validate_edited_definition(struct call *c, const struct domain_vm *d, const struct vm *edited_vm)
 {
     struct errs was = {.n = 0}, is = {.n = 0};
     struct domain old;
 
-    if (d->name[0] != '\0' && strcmp(d->name, of->name) != 0) {
+    if (d->name[0] != '\0' && strcmp(d->name, edited_vm->name) != 0) {
         (void)errs_keep(c->all, err_set(errs_next(c->all), RC_REFUSED,
                                         "renaming a VM is not supported: the VM is named '%s', but the new "
                                         "domain XML has the name '%s'",
-                                        of->name, d->name));
+                                        edited_vm->name, d->name));
     }
-    if (domain_load(of->xml, strlen(of->xml), "the VM's domain XML", &old, NULL) == 0) {
+    if (domain_load(edited_vm->xml, strlen(edited_vm->xml), "the VM's domain XML", &old, NULL) == 0) {
         (void)domain_check_devices(&old, &was);
         domain_fini(&old);
     }
@@ -308,16 +309,16 @@ static void validate_edited_definition(struct call *c, const struct domain_vm *d
     }
 }
 
-/* Validates a domain XML, and collects all errors in c->all. `of` is the VM being edited, or NULL for a
- * new VM. */
+/* Validates a domain XML, and collects all errors in c->all. `edited_vm` is the VM being edited, or NULL for
+ * a new VM. */
 static int validate_vm_definition(struct call *c, struct domain_vm *d, const struct admission *in,
-                                  const struct vm *of, const char *xml, size_t len)
+                                  const struct vm *edited_vm, const char *xml, size_t len)
 {
     int rc = domain_admit(d, xml, len, in, c->all);
 
     if (d->domain.tree != NULL && strcmp(d->domain.root, "domain") == 0) {
-        if (of != NULL) {
-            validate_edited_definition(c, d, of);
+        if (edited_vm != NULL) {
+            validate_edited_definition(c, d, edited_vm);
         } else {
             (void)domain_check_devices(&d->domain, c->all);
         }
@@ -325,13 +326,14 @@ static int validate_vm_definition(struct call *c, struct domain_vm *d, const str
         (void)domain_check_volumes(d, in, c->all);
         for (unsigned i = 0; i < d->disks; i++) {
             if (d->disk[i].writable) {
-                (void)errs_keep(c->all, refuse_disk_used_by_other_vm(c, of != NULL ? of->name : d->name,
-                                                                     &d->disk[i], errs_next(c->all)));
+                (void)errs_keep(c->all,
+                                refuse_disk_used_by_other_vm(c, edited_vm != NULL ? edited_vm->name : d->name,
+                                                             &d->disk[i], errs_next(c->all)));
             }
         }
         rc = c->all->n > 0 ? c->all->v[0].rc : 0;
     }
-    if (rc == 0 && of == NULL) {
+    if (rc == 0 && edited_vm == NULL) {
         rc = features_resolve_machine_type(c, d);
     }
     if (rc == 0) {
@@ -354,7 +356,7 @@ static int note_host_dependencies(struct call *c, const struct admission *in, st
 
 /* Adds the definition that applies from the VM's next start to the event, under keys that begin with
  * "next.". Long XML is split over several "next.xml" values. */
-static int add_next_definition_to_event(struct event *e, const struct domain_vm *d)
+static int add_pending_definition_to_event(struct event *e, const struct domain_vm *d)
 {
     char part[EVENT_VALUE_MAX + 1];
     int rc = event_putf(e, "next.memory_mib", "%" PRIu64, d->memory_mib);
@@ -375,9 +377,9 @@ static int add_next_definition_to_event(struct event *e, const struct domain_vm 
 }
 
 /* Adds both XML documents that virt-install prints to the event. The first, parsed here from `xml`, is
- * used to install the guest OS. The second, `d`, is used for all later starts. */
-static int add_install_definitions_to_event(struct call *c, const struct domain_vm *d, struct admission in,
-                                            const char *xml, size_t len)
+ * used to install the guest OS. The second, `after_install`, is used for all later starts. */
+static int add_install_definitions_to_event(struct call *c, const struct domain_vm *after_install,
+                                            struct admission in, const char *xml, size_t len)
 {
     struct domain_vm *first = calloc(1, sizeof *first);
     int rc;
@@ -386,15 +388,15 @@ static int add_install_definitions_to_event(struct call *c, const struct domain_
         return err_set(c->err, RC_NO_MEMORY, "out of memory");
     }
     in.first = in.draft = true;
-    in.name = d->name;
+    in.name = after_install->name;
     rc = validate_vm_definition(c, first, &in, NULL, xml, len);
-    if (rc == 0 && strcmp(first->uuid, d->uuid) != 0) {
+    if (rc == 0 && strcmp(first->uuid, after_install->uuid) != 0) {
         rc = err_set(c->err, RC_BAD_INPUT,
                      "the file contains two domain XML documents (as printed by virt-install), but their "
                      "<uuid> values differ");
     }
     rc = rc != 0 ? rc : add_domain_to_event(c, first);
-    rc = rc != 0 ? rc : add_next_definition_to_event(&c->event, d);
+    rc = rc != 0 ? rc : add_pending_definition_to_event(&c->event, after_install);
     rc = rc != 0 ? rc : note_host_dependencies(c, &in, first);
     if (rc == 0 && first->adapted.len > 0) {
         c->adapted = json_lines(&first->adapted);
@@ -465,7 +467,7 @@ static bool start_uses_spare_capacity(const struct call *c, const struct state *
     return core_spare(s, &c->view.world, vm, c->event.to, &after) == 0 && after.nodes < wanted;
 }
 
-static int refuse_start_on_spare_capacity(struct call *c)
+static int refuse_start_if_it_uses_spare_capacity(struct call *c)
 {
     const char *name = c->event.subject;
     uint32_t wanted = c->view.s->opt.spare_nodes;
@@ -500,7 +502,7 @@ static int handle_vm_start_or_migrate(struct call *c, struct json_object **resul
     (void)fill_subject(c, result);
     c->event.to = to ? to->id : 0;
     c->event.flags = arg_flag(c, "force") ? EVF_FORCE : 0; /* start despite a site failover (H2) */
-    if (c->event.kind == EV_CMD_VM_START && refuse_start_on_spare_capacity(c) != 0) {
+    if (c->event.kind == EV_CMD_VM_START && refuse_start_if_it_uses_spare_capacity(c) != 0) {
         return c->err->rc;
     }
     if (arg_flag(c, "confirm_images") && event_put(&c->event, "confirm_images", "yes") != 0) {
@@ -515,7 +517,7 @@ static int handle_vm_start_or_migrate(struct call *c, struct json_object **resul
 }
 
 /* Handles a migration to an external host. */
-static int handle_vm_migrate_to_host(struct call *c, struct json_object **result)
+static int handle_vm_migrate_to_external_host(struct call *c, struct json_object **result)
 {
     int rc;
 
@@ -537,7 +539,7 @@ static int handle_vm_migrate_to_host(struct call *c, struct json_object **result
 static int handle_vm_migrate(struct call *c, struct json_object **result)
 {
     if (arg_get(c, "to_host") != NULL) {
-        return handle_vm_migrate_to_host(c, result);
+        return handle_vm_migrate_to_external_host(c, result);
     }
     if (arg_get(c, "networks") != NULL || arg_get(c, "pool") != NULL || arg_flag(c, "check")) {
         return err_set(c->err, RC_USAGE, "--network and --pool can only be used with --to-host");
@@ -571,7 +573,7 @@ static int handle_vm_stop(struct call *c, struct json_object **result)
 const struct handler vm_handlers[] = {
     {"vm list", EV_NONE, handle_vm_list},
     {"vm show", EV_NONE, handle_vm_show},
-    {"vm images", EV_NONE, handle_vm_images},
+    {"vm images", EV_NONE, handle_recorded_disk_images_query},
     {"vm add", EV_CMD_VM_ADD, handle_vm_add},
     {"vm remove", EV_CMD_VM_REMOVE, fill_subject},
     {"vm start", EV_CMD_VM_START, handle_vm_start_or_migrate},

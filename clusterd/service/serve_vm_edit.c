@@ -12,14 +12,14 @@
 /* ---- editing the definition ---- */
 
 /* Lists the differences between the old and the new domain XML, as readable text. */
-static void list_domain_xml_changes(const char *was, const char *is, struct change_list *list)
+static void list_domain_xml_changes(const char *old_xml, const char *new_xml, struct change_list *list)
 {
     struct domain_changes *all = calloc(1, sizeof *all);
     struct domain a = {.n_disks = 0}, b = {.n_disks = 0};
 
-    if (all != NULL && domain_load(was, strlen(was), "the VM's domain XML", &a, NULL) == 0 &&
-        domain_load(is, strlen(is), "the VM's domain XML", &b, NULL) == 0) {
-        domain_compare(&a, &b, all);
+    if (all != NULL && domain_load(old_xml, strlen(old_xml), "the VM's domain XML", &a, NULL) == 0 &&
+        domain_load(new_xml, strlen(new_xml), "the VM's domain XML", &b, NULL) == 0) {
+        domain_list_changes(&a, &b, all);
         for (unsigned i = 0; i < all->n; i++) {
             change_list_add(list, all->v[i].text, "");
         }
@@ -30,10 +30,10 @@ static void list_domain_xml_changes(const char *was, const char *is, struct chan
     free(all);
 }
 
-/* Validates the edited domain XML `xml`, and adds it to the event with a list of its changes. `was` is the
- * hash of the definition that the edit started from. */
+/* Validates the edited domain XML `xml`, and adds it to the event with a list of its changes. `base_xml_hash`
+ * is the hash of the definition that the edit started from. */
 static int add_edited_definition_to_event(struct call *c, const struct vm *vm, const char *xml, size_t len,
-                                          const char *was)
+                                          const char *base_xml_hash)
 {
     struct change_list list = {.more = 0};
     int rc = fill_definition(c, vm, xml, len);
@@ -42,7 +42,7 @@ static int add_edited_definition_to_event(struct call *c, const struct vm *vm, c
         return rc;
     }
     list_domain_xml_changes(vm->xml, c->event.text, &list);
-    rc = event_put(&c->event, "was", was);
+    rc = event_put(&c->event, "was", base_xml_hash);
     rc = rc != 0 ? rc : event_put(&c->event, "left", list.text);
     return rc != 0 ? err_set(c->err, rc, "the domain XML of VM '%s' is too large", vm->name) : 0;
 }
@@ -84,9 +84,9 @@ static int apply_setting_to_domain_xml(struct call *c, struct domain *d, const c
     return memory ? domain_set_memory(d, n, c->err) : domain_set_cpus(d, (uint32_t)n, c->err);
 }
 
-/* Removes the keys that belong to the domain XML (memory, cpus, machine) from `set`, and turns them into
- * an edit of the VM's definition. The keys that remain in `set` are the VM's cluster settings. */
-static int convert_settings_to_xml_edit(struct call *c, const struct vm *vm, struct json_object *set)
+/* Removes the keys that belong to the domain XML (memory, cpus, machine) from `settings`, and turns them into
+ * an edit of the VM's definition. The keys that remain in `settings` are the VM's cluster settings. */
+static int convert_settings_to_xml_edit(struct call *c, const struct vm *vm, struct json_object *settings)
 {
     static const char *const keys[] = {"memory", "cpus", "machine"};
     const char *xml = vm->next != NULL ? vm->next->xml : vm->xml;
@@ -100,9 +100,9 @@ static int convert_settings_to_xml_edit(struct call *c, const struct vm *vm, str
     for (size_t i = 0; i < sizeof keys / sizeof *keys && rc == 0; i++) {
         struct json_object *value;
 
-        if (json_object_object_get_ex(set, keys[i], &value)) {
+        if (json_object_object_get_ex(settings, keys[i], &value)) {
             rc = apply_setting_to_domain_xml(c, &d, keys[i], json_object_get_string(value));
-            json_object_object_del(set, keys[i]);
+            json_object_object_del(settings, keys[i]);
         }
     }
     if (rc == 0 && domain_renew(&d) != 0) {

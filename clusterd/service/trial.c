@@ -50,9 +50,9 @@ static unsigned hex_digit_value(char c)
     return (unsigned)(c <= '9' ? c - '0' : c - 'a' + 10) & 0xf;
 }
 
-struct trial *trial_new_from_state_copy(struct json_object *copy, const char *volume_dir)
+struct trial *trial_new_from_state_copy(struct json_object *response, const char *volume_dir)
 {
-    const char *hex = get_text(copy, "state");
+    const char *hex = get_text(response, "state");
     size_t len = hex != NULL ? strlen(hex) / 2 : 0;
     uint8_t *data = len > 0 ? malloc(len) : NULL;
     struct state *s;
@@ -68,7 +68,8 @@ struct trial *trial_new_from_state_copy(struct json_object *copy, const char *vo
     return trial_new(s, volume_dir);
 }
 
-struct trial *trial_new_from_node_names(struct json_object *names, unsigned level, const char *volume_dir)
+struct trial *trial_new_from_node_names(struct json_object *names, unsigned feature_level,
+                                        const char *volume_dir)
 {
     struct state *s = state_new();
     size_t n = json_object_array_length(names);
@@ -76,7 +77,7 @@ struct trial *trial_new_from_node_names(struct json_object *names, unsigned leve
     if (s == NULL) {
         return NULL;
     }
-    s->level = level < FEATURE_LEVEL ? level : FEATURE_LEVEL;
+    s->level = feature_level < FEATURE_LEVEL ? feature_level : FEATURE_LEVEL;
     for (uint32_t id = 1; id == 1 || (id <= n && id <= NODES_MAX); id++) {
         s->node[id].id = id;
         s->node[id].state = NODE_ONLINE;

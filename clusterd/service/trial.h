@@ -13,9 +13,10 @@
 struct trial;
 
 /* Starts from the response to a "state copy" request. Returns NULL if this version cannot decode it. */
-struct trial *trial_new_from_state_copy(struct json_object *copy, const char *volume_dir);
+struct trial *trial_new_from_state_copy(struct json_object *response, const char *volume_dir);
 /* Starts from an empty cluster with the named nodes. Names beyond NODES_MAX are ignored. */
-struct trial *trial_new_from_node_names(struct json_object *names, unsigned level, const char *volume_dir);
+struct trial *trial_new_from_node_names(struct json_object *names, unsigned feature_level,
+                                        const char *volume_dir);
 void trial_free(struct trial *t);
 /* Applies one request (args may be NULL). Returns 0, or the code of the first error in `all`. */
 int trial_run_command(struct trial *t, const char *command, struct json_object *args, struct errs *all);

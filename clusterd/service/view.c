@@ -9,7 +9,7 @@
 #include <string.h>
 
 /* Appends the vote counts to the reason why there is no quorum. */
-static void append_vote_counts(struct view *v)
+static void append_votes_to_no_quorum_reason(struct view *v)
 {
     struct journal_status *j = calloc(1, sizeof *j);
     size_t len = strlen(v->problem);
@@ -36,7 +36,7 @@ void view_init(struct view *v, const struct shell *sh)
     shell_world(sh, &v->world);
     v->quorate = shell_quorate(sh, v->problem, sizeof v->problem);
     if (!v->quorate && strstr(v->problem, "votes") == NULL) {
-        append_vote_counts(v);
+        append_votes_to_no_quorum_reason(v);
     }
 }
 
@@ -55,15 +55,16 @@ static void put_disarm_status(struct json_object *o, const struct disarm *p)
 #define STAYS_DOWN "failed VMs are not restarted"
 
 /* Adds how many more votes the cluster can lose, as a number and as a sentence. */
-static void put_quorum_outlook(struct json_object *o, const struct view *v, unsigned present, unsigned needed)
+static void put_votes_that_can_be_lost(struct json_object *o, const struct view *v, unsigned present_votes,
+                                       unsigned needed_votes)
 {
     const char *paused = v->s->disarm.index != 0 ? "; high availability is paused, so " STAYS_DOWN : "";
-    unsigned spare = v->quorate && present > needed ? present - needed : 0;
+    unsigned spare = v->quorate && present_votes > needed_votes ? present_votes - needed_votes : 0;
     char text[160];
 
-    if (!v->quorate && present < needed) {
-        (void)snprintf(text, sizeof text, STAYS_DOWN " until %u more vote%s present", needed - present,
-                       needed - present == 1 ? " is" : "s are");
+    if (!v->quorate && present_votes < needed_votes) {
+        (void)snprintf(text, sizeof text, STAYS_DOWN " until %u more vote%s present",
+                       needed_votes - present_votes, needed_votes - present_votes == 1 ? " is" : "s are");
     } else if (!v->quorate) {
         (void)snprintf(text, sizeof text, STAYS_DOWN " until quorum is restored");
     } else if (spare < 2) {
@@ -90,16 +91,16 @@ struct json_object *view_cluster(const struct view *v)
     view_put_text(o, "name", v->cluster);
     view_put_bool(o, "quorate", v->quorate);
     view_put(o, "coordinator", v->quorate ? view_node_name(v, v->s->coordinator) : NULL);
-    view_put_address(v, o);
+    view_put_cluster_floating_address(v, o);
     view_put_int(o, "term", v->s->term);
     view_put_int(o, "index", v->s->index);
     put_disarm_status(o, &v->s->disarm);
     view_put_int(o, "votes", j ? j->present_votes : 0);
     view_put_int(o, "expected_votes", j ? j->votes : 0);
     view_put_int(o, "quorum", j ? j->quorum : 0);
-    put_quorum_outlook(o, v, j ? j->present_votes : 0, j && j->votes > 0 ? j->quorum : 0);
+    put_votes_that_can_be_lost(o, v, j ? j->present_votes : 0, j && j->votes > 0 ? j->quorum : 0);
     view_put_spare(v, j, o);
-    view_put_optimization_advice(v, o);
+    view_put_balance_and_power_advice(v, o);
     view_put_int(o, "feature_level", v->s->level);
     view_put_text(o, "problem", v->quorate ? NULL : v->problem);
     view_put_text(o, "stopped", j ? j->stopped : NULL);

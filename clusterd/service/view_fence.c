@@ -15,9 +15,9 @@ void view_put_fence_verification(const struct view *v, const struct fence_device
 }
 
 static void report_unverified_fence_device(const struct view *v, const struct fence_device *f, node_set nodes,
-                                           bool refuted, struct json_object *list)
+                                           bool falsely_reported_off, struct json_object *problems)
 {
-    bool failed = !refuted && !fence_is_message(f->agent) && f->error[0] != '\0';
+    bool failed = !falsely_reported_off && !fence_is_message(f->agent) && f->error[0] != '\0';
     char names[150], why[TEXT_SIZE], unused[200] = "", hint[400];
 
     if (nodes == 0) {
@@ -29,7 +29,7 @@ static void report_unverified_fence_device(const struct view *v, const struct fe
                        "add a power fence device (clusterctl fence add --help), then remove this device: "
                        "clusterctl fence remove %s",
                        f->name);
-    } else if (refuted) {
+    } else if (falsely_reported_off) {
         (void)snprintf(
             hint, sizeof hint,
             "check that the device has the right outlet (plug) or address (clusterctl fence list), then "
@@ -46,13 +46,13 @@ static void report_unverified_fence_device(const struct view *v, const struct fe
         fence_find_unverified_in_level(v->s, (uint32_t)__builtin_ctzll(nodes) + 1, f->level) != NULL) {
         (void)snprintf(unused, sizeof unused, "; fencing level %u is not used for %s", f->level, names);
     }
-    view_put_problem(list, PROBLEM_FENCE_DEVICE_UNVERIFIED, f->name, hint, "%s%s%s%s (N5)",
-                     fence_why_unverified(f, refuted, names, why), unused, failed ? "; last error: " : "",
-                     failed ? f->error : "");
+    view_put_problem(problems, PROBLEM_FENCE_DEVICE_UNVERIFIED, f->name, hint, "%s%s%s%s (N5)",
+                     fence_why_unverified(f, falsely_reported_off, names, why), unused,
+                     failed ? "; last error: " : "", failed ? f->error : "");
 }
 
 /* Reports unusable fence devices early, before a host is lost. */
-void view_report_fence_problems(const struct view *v, struct json_object *list)
+void view_report_fence_problems(const struct view *v, struct json_object *problems)
 {
     const char *first = NULL;
     char names[400], hint[160];
@@ -64,10 +64,10 @@ void view_report_fence_problems(const struct view *v, struct json_object *list)
 
         (void)snprintf(hint, sizeof hint, "fix the device, then: clusterctl fence test %s", f->name);
         if (unverified != 0) {
-            report_unverified_fence_device(v, f, unverified & f->refuted, true, list);
-            report_unverified_fence_device(v, f, unverified & ~f->refuted, false, list);
+            report_unverified_fence_device(v, f, unverified & f->refuted, true, problems);
+            report_unverified_fence_device(v, f, unverified & ~f->refuted, false, problems);
         } else if (f->error[0] != '\0') {
-            view_put_problem(list, PROBLEM_FENCE_DEVICE_FAILED, f->name, hint,
+            view_put_problem(problems, PROBLEM_FENCE_DEVICE_FAILED, f->name, hint,
                              "fence device '%s' failed its last test: %s", f->name, f->error);
         } else if (!f->tested && v->s->level >= 2 && v->s->level < FENCE_VERIFY_LEVEL && len < sizeof names) {
             first = first != NULL ? first : f->name;
@@ -76,7 +76,7 @@ void view_report_fence_problems(const struct view *v, struct json_object *list)
     }
     if (first != NULL) {
         (void)snprintf(hint, sizeof hint, "clusterctl fence test %s", first);
-        view_put_problem(list, PROBLEM_FENCE_DEVICE_UNVERIFIED, first, hint,
+        view_put_problem(problems, PROBLEM_FENCE_DEVICE_UNVERIFIED, first, hint,
                          "these fence devices were never tested and may fail when a node is lost: %s", names);
     }
 }

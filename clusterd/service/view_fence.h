@@ -9,6 +9,6 @@
 
 /* Adds the members `verified` and `unverified` to a fence device's JSON document. */
 void view_put_fence_verification(const struct view *v, const struct fence_device *f, struct json_object *o);
-void view_report_fence_problems(const struct view *v, struct json_object *list);
+void view_report_fence_problems(const struct view *v, struct json_object *problems);
 
 #endif

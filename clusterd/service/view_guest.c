@@ -10,7 +10,7 @@ struct json_object *view_app_check(const struct view *v, const struct vm *vm)
     bool failed = vm->check.state == CHECK_FAILED;
 
     view_put_text(o, "probe", vm->set.check);
-    view_put_text(o, "state", app_check_state_key(vm));
+    view_put_text(o, "state", app_check_state_name(vm));
     view_put_time(o, "since", vm->check.since_ms);
     view_put_text(o, "answer", vm->check.answer);
     view_put_text(o, "no_action", failed ? app_check_why_no_action(v->s, vm) : NULL);

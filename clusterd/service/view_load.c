@@ -15,7 +15,7 @@ static const struct {
 #undef X
 };
 
-struct json_object *view_load_figure_json(const struct load *l, enum load_figure figure)
+struct json_object *view_load_measurement_json(const struct load *l, enum load_figure figure)
 {
     double value = (double)l->of[figure] / figures[figure].units;
     char text[64];
@@ -24,11 +24,11 @@ struct json_object *view_load_figure_json(const struct load *l, enum load_figure
     return json_object_new_double_s(value, text);
 }
 
-void view_put_load_figures(struct json_object *o, const struct load *l, bool of_node)
+void view_put_load_figures(struct json_object *o, const struct load *l, bool is_node)
 {
     for (unsigned f = 0; f < LOAD_FIGURES; f++) {
-        if (of_node || f != LOAD_STALL) {
-            view_put(o, figures[f].key, view_load_figure_json(l, (enum load_figure)f));
+        if (is_node || f != LOAD_STALL) {
+            view_put(o, figures[f].key, view_load_measurement_json(l, (enum load_figure)f));
         }
     }
 }
@@ -45,21 +45,21 @@ const struct load_series *view_vm_load_series(const struct view *v, const struct
     return vm->claims != 0 ? load_of_vm(v->world.loads, vm) : NULL;
 }
 
-static struct json_object *load_figures_to_json(const struct load *l, bool of_node)
+static struct json_object *load_figures_to_json(const struct load *l, bool is_node)
 {
     struct json_object *o = json_object_new_object();
 
-    view_put_load_figures(o, l, of_node);
+    view_put_load_figures(o, l, is_node);
     return o;
 }
 
-void view_put_load(struct json_object *o, const struct load_series *series, bool of_node)
+void view_put_recent_and_long_term_load(struct json_object *o, const struct load_series *series, bool is_node)
 {
-    view_put(o, "load", series != NULL ? load_figures_to_json(&series->window, of_node) : NULL);
-    view_put(o, "load_long_term", series != NULL ? load_figures_to_json(&series->long_term, of_node) : NULL);
+    view_put(o, "load", series != NULL ? load_figures_to_json(&series->window, is_node) : NULL);
+    view_put(o, "load_long_term", series != NULL ? load_figures_to_json(&series->long_term, is_node) : NULL);
 }
 
-void view_put_optimization_advice(const struct view *v, struct json_object *o)
+void view_put_balance_and_power_advice(const struct view *v, struct json_object *o)
 {
     struct advice advice = {.kind = ADVICE_NONE};
     char hint[TEXT_SIZE] = "";

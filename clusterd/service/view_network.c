@@ -84,7 +84,7 @@ static void describe_network_risks(uint32_t roles, char out[TEXT_SIZE])
     }
 }
 
-void view_report_network_problems(const struct view *v, struct json_object *list)
+void view_report_network_problems(const struct view *v, struct json_object *problems)
 {
     char names[512], text[TEXT_SIZE], hint[SUBNET_SIZE + 120];
 
@@ -98,7 +98,7 @@ void view_report_network_problems(const struct view *v, struct json_object *list
             char risks[TEXT_SIZE];
 
             describe_network_risks(n->roles, risks);
-            view_put_problem(list, PROBLEM_NETWORK_DOWN, n->name,
+            view_put_problem(problems, PROBLEM_NETWORK_DOWN, n->name,
                              "check the cable, the switch port and the interface on those nodes: ip link",
                              "network '%s' (%s) is down on %s: %s", n->name, text,
                              view_names_text(v, down, names, sizeof names), risks);
@@ -108,7 +108,7 @@ void view_report_network_problems(const struct view *v, struct json_object *list
                 hint, sizeof hint,
                 "give each of those nodes an address in %s; until then, live migrations use another network",
                 n->subnet);
-            view_put_problem(list, PROBLEM_NETWORK_MISSING, n->name, hint,
+            view_put_problem(problems, PROBLEM_NETWORK_MISSING, n->name, hint,
                              "network '%s' (%s) has no IP address on %s", n->name, text,
                              view_names_text(v, missing, names, sizeof names));
         }

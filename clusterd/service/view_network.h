@@ -8,6 +8,6 @@ extern const struct handler network_handlers[]; /* serve_network.c */
 
 struct json_object *view_networks(const struct view *v);
 /* Reports networks whose link is down, and migration networks in which a node has no address. */
-void view_report_network_problems(const struct view *v, struct json_object *list);
+void view_report_network_problems(const struct view *v, struct json_object *problems);
 
 #endif

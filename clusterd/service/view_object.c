@@ -33,7 +33,7 @@ static void put_node_details(const struct view *v, const struct node *n, struct 
     view_put_int(o, "fence_tries", n->fence_tries);
     view_put_bool(o, "unsteady", n->unsteady);
     view_put_text(o, "migration", n->no_live ? "off" : "auto");
-    view_put_load(o, view_node_load_series(v, n), true);
+    view_put_recent_and_long_term_load(o, view_node_load_series(v, n), true);
     if (core_explain_node(v->s, &v->world, n->name, &b) == 0 && !b.failed && b.len > 0) {
         view_put(o, "why", view_text((const char *)b.data, b.len));
     } else {
@@ -78,13 +78,13 @@ struct json_object *view_nodes(const struct view *v)
 
 /* ---- VMs ---- */
 
-static struct json_object *settings_to_json(const struct option_row *rows, unsigned n, const void *base)
+static struct json_object *settings_to_json(const struct option_row *rows, unsigned n, const void *settings)
 {
     struct json_object *o = json_object_new_object();
     char text[OPTION_TEXT_SIZE];
 
     for (unsigned i = 0; i < n; i++) {
-        option_text(&rows[i], base, text, sizeof text);
+        option_text(&rows[i], settings, text, sizeof text);
         view_put_text(o, rows[i].key, text);
     }
     return o;
@@ -104,12 +104,12 @@ static struct json_object *vm_claims_to_json(const struct view *v, const struct 
     return list;
 }
 
-static struct json_object *strings_to_json_array(const char *first, size_t stride, unsigned n)
+static struct json_object *strings_to_json_array(const char *first_string, size_t stride, unsigned n)
 {
     struct json_object *list = json_object_new_array();
 
     for (unsigned i = 0; i < n; i++) {
-        append_text(list, first + i * stride);
+        append_text(list, first_string + i * stride);
     }
     return list;
 }
@@ -127,7 +127,7 @@ static struct json_object *unexpected_stop_to_json(const struct view *v, const s
 
 /* Adds the VM's status fields that were introduced with feature level 3, such as a needed restart, the
  * guest's state and the last unexpected stop. */
-static void put_vm_status_details(const struct view *v, const struct vm *vm, struct json_object *o)
+static void put_vm_health_and_restart_status(const struct view *v, const struct vm *vm, struct json_object *o)
 {
     char why[TEXT_SIZE], gives[TEXT_SIZE];
     node_set to;
@@ -168,7 +168,7 @@ static struct json_object *moving_files_to_json(const struct vm_copy *c)
     return list;
 }
 
-static void put_vm_details(const struct view *v, const struct vm *vm, struct json_object *o)
+static void put_vm_show_details(const struct view *v, const struct vm *vm, struct json_object *o)
 {
     const struct option_row *rows;
     unsigned n;
@@ -186,7 +186,7 @@ static void put_vm_details(const struct view *v, const struct vm *vm, struct jso
     view_put_text(o, "abroad", vm->abroad != ABROAD_NO ? vm->abroad_uri : NULL);
     view_put_text(o, "abroad_why", vm->abroad_text);
     view_put(o, "replica", view_replica(v, vm));
-    view_put_load(o, view_vm_load_series(v, vm), false);
+    view_put_recent_and_long_term_load(o, view_vm_load_series(v, vm), false);
     view_put_fields(v, o, &vm_type, vm);
 }
 
@@ -204,9 +204,9 @@ struct json_object *view_vm(const struct view *v, const struct vm *vm, bool full
     view_put_int(o, "cpus", vm->cpus);
     view_put_id(o, "operation", vm->op);
     view_put_text(o, "error", vm->error);
-    put_vm_status_details(v, vm, o);
+    put_vm_health_and_restart_status(v, vm, o);
     if (full) {
-        put_vm_details(v, vm, o);
+        put_vm_show_details(v, vm, o);
     }
     return o;
 }

@@ -95,9 +95,9 @@ static void put_operation_results(const struct op *op, struct json_object *o)
 }
 
 /* Returns the name of the operation's subject if it is of the given kind, otherwise NULL. */
-static const char *subject_name_if_kind_matches(const struct op *op, enum subject subject)
+static const char *subject_name_if_kind_matches(const struct op *op, enum subject subject_kind)
 {
-    return op_row(op->kind)->subject == subject ? op->subject : NULL;
+    return op_row(op->kind)->subject == subject_kind ? op->subject : NULL;
 }
 
 /* Lists the child operations of a drain or resume. */
@@ -209,7 +209,8 @@ static struct json_object *list_drain_unblocking_hints(const struct view *v, con
 
 /* Explains why a VM still uses the volume after its storage migration has succeeded. Usually a backing
  * file stayed behind, because other VMs share it as a template. */
-static void explain_leftover_file(const struct vm *vm, const struct volume *vol, char out[TEXT_SIZE])
+static void explain_file_left_on_drained_volume(const struct vm *vm, const struct volume *vol,
+                                                char out[TEXT_SIZE])
 {
     (void)snprintf(out, TEXT_SIZE, "some of the VM's files could not be moved");
     for (unsigned i = 0; vol != NULL && i < vm->disks; i++) {
@@ -223,8 +224,8 @@ static void explain_leftover_file(const struct vm *vm, const struct volume *vol,
 
 /* Explains why a VM has not left a volume that is being drained. Uses the result of the VM's last storage
  * migration in this drain or, if there is none, the VM's last error. */
-static void explain_unmoved_vm(const struct state *s, const struct vm *vm, const struct op *drain,
-                               char out[TEXT_SIZE])
+static void explain_why_vm_stays_on_drained_volume(const struct state *s, const struct vm *vm,
+                                                   const struct op *drain, char out[TEXT_SIZE])
 {
     for (unsigned i = s->ops; i > 0; i--) {
         const struct op *o = &s->op[i - 1];
@@ -233,7 +234,7 @@ static void explain_unmoved_vm(const struct state *s, const struct vm *vm, const
             if (o->error[0] != '\0') {
                 (void)snprintf(out, TEXT_SIZE, "%s", o->error);
             } else {
-                explain_leftover_file(vm, state_volume(s, drain->subject), out);
+                explain_file_left_on_drained_volume(vm, state_volume(s, drain->subject), out);
             }
             return;
         }
@@ -254,7 +255,7 @@ static struct json_object *list_vms_blocking_volume_drain(const struct view *v, 
             struct json_object *o = json_object_new_object();
             char why[TEXT_SIZE];
 
-            explain_unmoved_vm(v->s, vm, op, why);
+            explain_why_vm_stays_on_drained_volume(v->s, vm, op, why);
             view_put_text(o, "vm", vm->name);
             view_put_text(o, "why", why);
             append_json(list, o);
@@ -263,7 +264,7 @@ static struct json_object *list_vms_blocking_volume_drain(const struct view *v, 
     return list;
 }
 
-static void put_drain_blockers_and_hints(const struct view *v, const struct op *op, struct json_object *o)
+static void put_vms_blocking_drain_and_hints(const struct view *v, const struct op *op, struct json_object *o)
 {
     struct waits *waits = op->state != OPS_DONE ? core_waits_new(v->s, &v->world) : NULL;
 
@@ -333,7 +334,7 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
     } else if (op->kind == OP_TOGETHER) {
         view_together(v, op, o, full);
     } else if (full && op->kind == OP_DRAIN) {
-        put_drain_blockers_and_hints(v, op, o);
+        put_vms_blocking_drain_and_hints(v, op, o);
     } else if (full && op->kind == OP_VOLUME_DRAIN) {
         view_put(o, "blocked", list_vms_blocking_volume_drain(v, op));
     } else if (full && op->kind == OP_RESUME) {

@@ -15,12 +15,12 @@
 
 /* Reports that this node cannot write its event history. This is the first sign of a full disk, because
  * the journal has reserved space. */
-static void report_unwritable_history(const struct view *v, struct json_object *list)
+static void report_unwritable_history(const struct view *v, struct json_object *problems)
 {
     const char *why = v->shell != NULL ? shell_trail_error(v->shell) : NULL;
 
     if (why != NULL) {
-        view_put_problem(list, PROBLEM_HISTORY_UNWRITABLE, v->cluster,
+        view_put_problem(problems, PROBLEM_HISTORY_UNWRITABLE, v->cluster,
                          "free up space in /var/lib/clusterd on this host, or repair the disk that holds it; "
                          "for details: journalctl -u clusterd",
                          "this node cannot write its event history: %s", why);
@@ -29,7 +29,7 @@ static void report_unwritable_history(const struct view *v, struct json_object *
 
 /* Reports that the witness is slow or unusable from this node. Each node accesses the witness separately,
  * so other nodes might not be affected (A12). */
-static void report_own_witness_problem(const struct view *v, struct json_object *list)
+static void report_local_witness_access_problem(const struct view *v, struct json_object *problems)
 {
     struct journal_witness_status status;
     struct err err;
@@ -38,14 +38,14 @@ static void report_own_witness_problem(const struct view *v, struct json_object 
         return;
     }
     if (err.rc == 0 && status.slow_ms != 0) {
-        view_put_problem(list, PROBLEM_WITNESS_SLOW, v->cluster,
+        view_put_problem(problems, PROBLEM_WITNESS_SLOW, v->cluster,
                          "check the witness storage and this host's connection to it; for the witness "
                          "location: clusterctl quorum witness",
                          "the witness is slow: each request takes %s, which delays failover when a node "
                          "needs the witness vote",
                          duration_text(status.slow_ms).text);
     } else if (err.rc != 0) {
-        view_put_problem(list, PROBLEM_WITNESS_UNREACHABLE, v->cluster,
+        view_put_problem(problems, PROBLEM_WITNESS_UNREACHABLE, v->cluster,
                          err.hint[0] != '\0'
                              ? err.hint
                              : "check the witness storage; to move the witness: clusterctl quorum witness "
@@ -55,14 +55,14 @@ static void report_own_witness_problem(const struct view *v, struct json_object 
 }
 
 /* Reports other nodes that are not writing to the witness (A12). */
-static void report_peers_without_witness(const struct view *v, struct json_object *list)
+static void report_peers_not_reaching_witness(const struct view *v, struct json_object *problems)
 {
     node_set far = view_far_from_witness(v);
     char names[400];
 
     if (far != 0) {
         view_put_problem(
-            list, PROBLEM_WITNESS_UNREACHABLE, v->cluster,
+            problems, PROBLEM_WITNESS_UNREACHABLE, v->cluster,
             "to see the cause, run on each of those nodes: clusterctl status",
             "%s cannot reach the witness and would therefore lose quorum if the other nodes failed",
             view_names_text(v, far, names, sizeof names));
@@ -70,25 +70,25 @@ static void report_peers_without_witness(const struct view *v, struct json_objec
 }
 
 /* Warns about a two-node cluster without a witness, before one of the hosts fails. */
-static void report_missing_witness(const struct view *v, struct json_object *list)
+static void report_two_nodes_without_witness(const struct view *v, struct json_object *problems)
 {
     char text[200], hint[NAME_SIZE + 64];
 
     if (v->quorate && v->s->volumes > 0 &&
         view_witness_advice(v, text, sizeof text, hint, sizeof hint) == 2) {
-        view_put_problem(list, PROBLEM_NO_WITNESS, v->cluster, hint, "%s", text);
+        view_put_problem(problems, PROBLEM_NO_WITNESS, v->cluster, hint, "%s", text);
     }
 }
 
 /* Reports that corosync takes too long to detect a failed node. Its default timeouts grow with the number
  * of nodes (S2, L1). */
-static void report_slow_failure_detection(const struct view *v, struct json_object *list)
+static void report_slow_failure_detection(const struct view *v, struct json_object *problems)
 {
     uint32_t ms = v->shell != NULL ? shell_slow_ring_ms(v->shell) : 0;
 
     if (ms != 0) {
         view_put_problem(
-            list, PROBLEM_SLOW_FAILURE_DETECTION, v->cluster,
+            problems, PROBLEM_SLOW_FAILURE_DETECTION, v->cluster,
             "lower token and token_coefficient in corosync.conf on every node, then run: corosync-cfgtool -R",
             "corosync takes up to %s to detect a failed node. This delays failover. It also makes a node "
             "that loses quorum stop its VMs later than no_quorum_timeout_ms specifies",
@@ -97,20 +97,20 @@ static void report_slow_failure_detection(const struct view *v, struct json_obje
 }
 
 /* Reports that this node is stopping or pausing its VMs for lack of quorum (S2, W5). */
-static void report_self_fencing(const struct view *v, struct json_object *list)
+static void report_self_fencing(const struct view *v, struct json_object *problems)
 {
     const char *what = v->shell != NULL && !v->quorate ? shell_vms_end(v->shell) : NULL;
 
     if (what != NULL) {
         view_put_problem(
-            list, PROBLEM_SELF_FENCING, v->cluster,
+            problems, PROBLEM_SELF_FENCING, v->cluster,
             "restore the network connection to the other nodes; to see which are missing: clusterctl quorum",
             "this node has been without quorum for too long: %s", what);
     }
 }
 
 /* Reports nodes that cannot honor no_quorum=reset, because they have no trusted watchdog (W5). */
-static void report_nodes_without_watchdog(const struct view *v, struct json_object *list)
+static void report_nodes_without_watchdog(const struct view *v, struct json_object *problems)
 {
     node_set without = 0;
     char names[400];
@@ -121,7 +121,7 @@ static void report_nodes_without_watchdog(const struct view *v, struct json_obje
         without |= n != NULL && n->state == NODE_ONLINE && n->armed_ms == 0 ? NODE_BIT(id) : 0;
     }
     if (v->s->opt.no_quorum == NO_QUORUM_RESET && v->s->disarm.index == 0 && without != 0) {
-        view_put_problem(list, PROBLEM_NO_WATCHDOG, v->cluster,
+        view_put_problem(problems, PROBLEM_NO_WATCHDOG, v->cluster,
                          "set 'watchdog' in /etc/clusterd/clusterd.conf on those nodes, or run: clusterctl "
                          "option set no_quorum=stop",
                          "no_quorum=reset needs a watchdog, but none is in use on %s; if quorum is lost, "
@@ -132,13 +132,13 @@ static void report_nodes_without_watchdog(const struct view *v, struct json_obje
 
 /* Reports an unsafe corosync quorum setting. An existing cluster keeps working, because it counts its own
  * votes (A10). */
-static void report_unsafe_quorum_setting(const struct view *v, struct json_object *list)
+static void report_unsafe_quorum_setting(const struct view *v, struct json_object *problems)
 {
     const struct err *odd = v->shell != NULL ? shell_odd_quorum(v->shell) : NULL;
 
     if (odd != NULL && v->s->term != 0) {
         view_put_problem(
-            list, PROBLEM_UNSAFE_QUORUM_SETTING, v->cluster,
+            problems, PROBLEM_UNSAFE_QUORUM_SETTING, v->cluster,
             "remove that setting from corosync.conf on every node. Then, one node at a time: clusterctl node "
             "drain NODE; systemctl restart corosync; clusterctl node resume NODE",
             "corosync is not configured to require a majority of the nodes for quorum: %s", odd->msg);
@@ -146,7 +146,7 @@ static void report_unsafe_quorum_setting(const struct view *v, struct json_objec
 }
 
 /* Reports that high availability is paused (N4). */
-static void report_disarmed_cluster(const struct view *v, struct json_object *list)
+static void report_disarmed_cluster(const struct view *v, struct json_object *problems)
 {
     const struct disarm *p = &v->s->disarm;
     char until[32] = "", since[32] = "?";
@@ -158,14 +158,14 @@ static void report_disarmed_cluster(const struct view *v, struct json_object *li
     if (p->ms != 0) {
         (void)view_local_time(p->since_ms + p->ms, until);
     }
-    view_put_problem(list, PROBLEM_HA_PAUSED, v->cluster, "to resume high availability: clusterctl arm",
+    view_put_problem(problems, PROBLEM_HA_PAUSED, v->cluster, "to resume high availability: clusterctl arm",
                      "high availability is paused (by %s, since %s%s%s): lost nodes are not fenced and VMs "
                      "are not restarted automatically",
                      p->by[0] ? p->by : "root", since, until[0] ? ", until " : "", until);
 }
 
 /* Reports nodes whose older version keeps the feature level from rising (A13). */
-static void report_mixed_versions(const struct view *v, struct json_object *list)
+static void report_mixed_versions(const struct view *v, struct json_object *problems)
 {
     node_set old = 0;
     unsigned newest = v->s->level;
@@ -184,7 +184,7 @@ static void report_mixed_versions(const struct view *v, struct json_object *list
         old |= n != NULL && n->feature_level < newest ? NODE_BIT(id) : 0;
     }
     if (newest > v->s->level && old != 0) {
-        view_put_problem(list, PROBLEM_MIXED_VERSIONS, v->cluster,
+        view_put_problem(problems, PROBLEM_MIXED_VERSIONS, v->cluster,
                          "upgrade clusterd on those nodes; the feature level then rises automatically",
                          "new features are not available yet: the cluster stays at feature level %u instead "
                          "of %u, because an older clusterd version runs on %s",
@@ -192,7 +192,7 @@ static void report_mixed_versions(const struct view *v, struct json_object *list
     }
 }
 
-static bool owner_is_draining(const struct view *v, const struct vm *vm)
+static bool vm_owner_node_is_draining(const struct view *v, const struct vm *vm)
 {
     const struct node *owner = state_node(v->s, vm->owner);
 
@@ -201,7 +201,7 @@ static bool owner_is_draining(const struct view *v, const struct vm *vm)
 
 /* Returns true if the VM should be running but is not, or should leave a draining node, and no operation
  * is in progress for it. False for a VM on a lost node, which is reported with that node instead. */
-static bool vm_is_stuck(const struct view *v, const struct vm *vm)
+static bool vm_should_start_or_move_but_is_idle(const struct view *v, const struct vm *vm)
 {
     const char *state = vm_state_key(v->s, vm);
 
@@ -211,7 +211,7 @@ static bool vm_is_stuck(const struct view *v, const struct vm *vm)
     if (view_start_is_refused(vm) || (vm->claims == 0 && view_image_is_deleted(vm))) {
         return false;
     }
-    if (owner_is_draining(v, vm)) {
+    if (vm_owner_node_is_draining(v, vm)) {
         return true;
     }
     return vm->wanted == WANT_RUNNING && !vm->suspended && strcmp(state, "running") != 0;
@@ -220,15 +220,15 @@ static bool vm_is_stuck(const struct view *v, const struct vm *vm)
 /* Reports a VM that is not running or not leaving its draining node, with the reason. Without a known
  * reason or error it reports nothing, because the cluster is about to start or move the VM. */
 static void report_stuck_vm(const struct view *v, struct waits *waits, const struct vm *vm,
-                            struct json_object *list)
+                            struct json_object *problems)
 {
     const char *why = core_waits_of(waits, vm);
-    bool leaving = owner_is_draining(v, vm);
+    bool leaving = vm_owner_node_is_draining(v, vm);
     char hint[160];
 
     if (why[0] != '\0' || vm->error[0] != '\0') {
         (void)snprintf(hint, sizeof hint, "clusterctl explain vm %s", vm->name);
-        view_put_problem(list, leaving ? PROBLEM_VM_BLOCKS_DRAIN : PROBLEM_VM_NOT_RUNNING, vm->name, hint,
+        view_put_problem(problems, leaving ? PROBLEM_VM_BLOCKS_DRAIN : PROBLEM_VM_NOT_RUNNING, vm->name, hint,
                          "VM '%s' %s (state: %s): %s", vm->name,
                          leaving ? "cannot leave its node, which is being drained"
                                  : "should be running but is not",
@@ -238,7 +238,7 @@ static void report_stuck_vm(const struct view *v, struct waits *waits, const str
 
 /* Returns true if the VM cannot migrate, or can run only on some nodes. This is reported before a drain or
  * node loss makes it urgent. */
-static bool vm_is_immobile(const struct view *v, const struct vm *vm)
+static bool vm_is_unmigratable_or_tied_to_hosts(const struct view *v, const struct vm *vm)
 {
     node_set to;
 
@@ -288,7 +288,8 @@ static bool vm_fits_no_node(const struct view *v, const struct vm *vm)
     return vm->claims == 0 && vm->wanted == WANT_RUNNING && vm_is_tied(v->s, vm, &to, NULL) && to == 0;
 }
 
-static void report_immobile_vm(const struct view *v, const struct vm *vm, struct json_object *list)
+static void report_unmigratable_or_tied_vm(const struct view *v, const struct vm *vm,
+                                           struct json_object *problems)
 {
     const struct node *owner = state_node(v->s, vm->owner);
     char why[TEXT_SIZE], hint[TEXT_SIZE], names[400];
@@ -297,11 +298,11 @@ static void report_immobile_vm(const struct view *v, const struct vm *vm, struct
 
     format_host_dependency_hint(v, vm, hint);
     if (vm_fits_no_node(v, vm)) {
-        view_put_problem(list, PROBLEM_VM_NOT_RUNNING, vm->name, hint,
+        view_put_problem(problems, PROBLEM_VM_NOT_RUNNING, vm->name, hint,
                          "VM '%s' should be running but is not, and cannot run on any node: %s", vm->name,
                          why);
     } else if (tied) {
-        view_put_problem(list, PROBLEM_VM_TIED_TO_HOST, vm->name, hint, "VM '%s' %s%s: %s", vm->name,
+        view_put_problem(problems, PROBLEM_VM_TIED_TO_HOST, vm->name, hint, "VM '%s' %s%s: %s", vm->name,
                          to != 0 ? "can run only on " : "cannot run on any node",
                          view_names_text(v, to, names, sizeof names), why);
     }
@@ -310,24 +311,24 @@ static void report_immobile_vm(const struct view *v, const struct vm *vm, struct
                     "to shut the VM down and start it on another node: clusterctl vm migrate %s; in a drain: "
                     "clusterctl node drain %s --blocked shutdown",
                     vm->name, owner != NULL ? owner->name : "NODE");
-        view_put_problem(list, PROBLEM_VM_CANNOT_MIGRATE, vm->name, hint,
+        view_put_problem(problems, PROBLEM_VM_CANNOT_MIGRATE, vm->name, hint,
                          "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
     }
 }
 
-static void report_vm_needing_restart(const struct vm *vm, struct json_object *list)
+static void report_vm_needing_restart(const struct vm *vm, struct json_object *problems)
 {
     char hint[TEXT_SIZE];
 
     (void)snprintf(hint, sizeof hint,
                    "when downtime is acceptable: clusterctl vm stop %s; then: clusterctl vm start %s",
                    vm->name, vm->name);
-    view_put_problem(list, PROBLEM_VM_NEEDS_RESTART, vm->name, hint, "VM '%s' needs a restart: %s%s",
+    view_put_problem(problems, PROBLEM_VM_NEEDS_RESTART, vm->name, hint, "VM '%s' needs a restart: %s%s",
                      vm->name, vm->restart,
                      vm->stuck_live ? "; live migration is not possible until then" : "");
 }
 
-static void report_hung_guest(const struct vm *vm, struct json_object *list)
+static void report_hung_guest(const struct vm *vm, struct json_object *problems)
 {
     char hint[TEXT_SIZE], since[32] = "?";
 
@@ -336,44 +337,45 @@ static void report_hung_guest(const struct vm *vm, struct json_object *list)
                    "check the VM's console; to reset the VM: clusterctl vm reset %s; to reset it "
                    "automatically in future: clusterctl vm set %s on_hang=reset",
                    vm->name, vm->name);
-    view_put_problem(list, PROBLEM_GUEST_HUNG, vm->name, hint,
+    view_put_problem(problems, PROBLEM_GUEST_HUNG, vm->name, hint,
                      "the guest OS of VM '%s' has not responded since %s", vm->name, since);
 }
 
-static void report_vm_problems(const struct view *v, struct json_object *list)
+static void report_vm_problems(const struct view *v, struct json_object *problems)
 {
-    size_t most = json_object_array_length(list) + VM_PROBLEMS_MAX;
+    size_t most = json_object_array_length(problems) + VM_PROBLEMS_MAX;
     struct waits *waits = core_waits_new(v->s, &v->world);
     unsigned more = 0;
 
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
-        bool amiss = vm_is_stuck(v, vm), bound = vm_is_immobile(v, vm), restart = vm->restart[0] != '\0';
+        bool amiss = vm_should_start_or_move_but_is_idle(v, vm),
+             bound = vm_is_unmigratable_or_tied_to_hosts(v, vm), restart = vm->restart[0] != '\0';
         bool hangs = vm->guest == GUEST_HANGS, fails = vm->check.state == CHECK_FAILED;
 
-        if (json_object_array_length(list) >= most) {
+        if (json_object_array_length(problems) >= most) {
             more += amiss || bound || restart || hangs || fails;
             continue;
         }
         if (amiss && !vm_fits_no_node(v, vm)) {
-            report_stuck_vm(v, waits, vm, list);
+            report_stuck_vm(v, waits, vm, problems);
         }
         if (bound) {
-            report_immobile_vm(v, vm, list);
+            report_unmigratable_or_tied_vm(v, vm, problems);
         }
         if (restart) {
-            report_vm_needing_restart(vm, list);
+            report_vm_needing_restart(vm, problems);
         }
         if (hangs) {
-            report_hung_guest(vm, list);
+            report_hung_guest(vm, problems);
         }
         if (fails) {
-            view_app_check_problem(v, vm, list);
+            view_app_check_problem(v, vm, problems);
         }
     }
     core_waits_free(waits);
     if (more > 0) {
-        view_put_problem(list, PROBLEM_MORE_VM_PROBLEMS, v->cluster,
+        view_put_problem(problems, PROBLEM_MORE_VM_PROBLEMS, v->cluster,
                          "to list all VMs: clusterctl vm list; for details of one: clusterctl explain vm VM",
                          "%u more VMs have problems", more);
     }
@@ -392,7 +394,7 @@ static bool any_node_not_online(const struct state *s)
 
 /* Reports daemons that are reachable but cannot join. The state may show such a node as offline, or not at
  * all. */
-static void report_nodes_unable_to_join(const struct view *v, struct json_object *list)
+static void report_nodes_unable_to_join(const struct view *v, struct json_object *problems)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(v->s, id);
@@ -406,14 +408,14 @@ static void report_nodes_unable_to_join(const struct view *v, struct json_object
         }
         if (v->journal != NULL && journal_is_foreign(v->journal, id)) {
             view_put_problem(
-                list, PROBLEM_NODE_IN_OTHER_CLUSTER, name,
+                problems, PROBLEM_NODE_IN_OTHER_CLUSTER, name,
                 "choose one of the two clusters to discard; its configuration will be lost. On the discarded "
                 "cluster's node: systemctl stop clusterd; move /var/lib/clusterd/clusterd.* to another "
                 "directory; systemctl start clusterd. Then add that node to the remaining cluster, unless it "
                 "is already listed there: clusterctl node add NODE --address ADDRESS",
                 "%s belongs to another cluster, so this cluster ignores it", name);
         } else if (refusal != NULL && (n == NULL || (n->state != NODE_ONLINE && n->state != NODE_JOINING))) {
-            view_put_problem(list, PROBLEM_NODE_CANNOT_JOIN, name,
+            view_put_problem(problems, PROBLEM_NODE_CANNOT_JOIN, name,
                              refusal->hint[0] != '\0' ? refusal->hint
                                                       : "check the log on that host: journalctl -u clusterd",
                              "%s cannot join the cluster: %s", name, refusal->msg);
@@ -458,9 +460,9 @@ struct json_object *view_problems(const struct view *v)
                          shell_alarm(v->shell));
     }
     report_unwritable_history(v, list);
-    report_own_witness_problem(v, list);
-    report_peers_without_witness(v, list);
-    report_missing_witness(v, list);
+    report_local_witness_access_problem(v, list);
+    report_peers_not_reaching_witness(v, list);
+    report_two_nodes_without_witness(v, list);
     report_slow_failure_detection(v, list);
     report_unsafe_quorum_setting(v, list);
     report_self_fencing(v, list);

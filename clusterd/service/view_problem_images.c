@@ -32,7 +32,7 @@ bool view_image_is_deleted(const struct vm *vm)
     return find_deleted_image(vm, &entry);
 }
 
-static void report_deleted_image(const struct vm *vm, struct json_object *list)
+static void report_deleted_image(const struct vm *vm, struct json_object *problems)
 {
     char hint[NAME_SIZE + 160];
     struct image_entry entry;
@@ -42,14 +42,14 @@ static void report_deleted_image(const struct vm *vm, struct json_object *list)
                        "put the file back, or replace the VM with a backup: clusterctl vm remove %s; then: "
                        "clusterctl vm restore DIR",
                        vm->name);
-        view_put_problem(list, PROBLEM_VM_IMAGE_DELETED, vm->name, hint,
+        view_put_problem(problems, PROBLEM_VM_IMAGE_DELETED, vm->name, hint,
                          "VM '%s' cannot start: image '%s' of disk %s was deleted", vm->name, entry.path,
                          entry.target);
     }
 }
 
-static void report_vm_holding_last_disk_copy(const struct view *v, const struct vm *vm,
-                                             struct json_object *list)
+static void report_vm_running_from_deleted_image(const struct view *v, const struct vm *vm,
+                                                 struct json_object *problems)
 {
     char why[TEXT_SIZE], backup[TEXT_SIZE], hint[4 * TEXT_SIZE];
     const struct volume *volume;
@@ -65,7 +65,7 @@ static void report_vm_holding_last_disk_copy(const struct view *v, const struct 
                    "%s/%s-%s.rescued --wait --pivot; or, to discard the data: clusterctl vm stop --force %s",
                    backup, vm->name, lost.target, volume != NULL ? volume->path : "/var/tmp", vm->name,
                    lost.target, vm->name);
-    view_put_problem(list, PROBLEM_VM_HOLDS_LAST_COPY, vm->name, hint,
+    view_put_problem(problems, PROBLEM_VM_HOLDS_LAST_COPY, vm->name, hint,
                      "VM '%s' will lose all data on disk %s when it stops: %s", vm->name, lost.target, why);
 }
 
@@ -81,7 +81,7 @@ static const struct vm *vm_using_disk(const struct state *s, const char *path)
 
 /* Reports an overlay image that is invalid because this VM writes to its backing file. Does so only while
  * the VM runs, because otherwise no node would notice when the operator deletes the overlay. */
-static void report_invalid_overlay(const struct view *v, const struct vm *vm, struct json_object *list)
+static void report_invalid_overlay(const struct view *v, const struct vm *vm, struct json_object *problems)
 {
     const char *at = vm->claims != 0 ? vm->images.record : NULL;
     char hint[IMAGE_PATH_SIZE + 2 * NAME_SIZE + 100];
@@ -93,7 +93,7 @@ static void report_invalid_overlay(const struct view *v, const struct vm *vm, st
         if (clone != NULL && clone != vm) {
             (void)snprintf(hint, sizeof hint,
                            "create that disk again, or remove the VM: clusterctl vm remove %s", clone->name);
-            view_put_problem(list, PROBLEM_OVERLAY_CORRUPT, clone->name, hint,
+            view_put_problem(problems, PROBLEM_OVERLAY_CORRUPT, clone->name, hint,
                              "disk '%s' of VM '%s' is probably corrupt, because VM '%s' writes to that "
                              "disk's backing file",
                              entry.path, clone->name, vm->name);
@@ -104,7 +104,7 @@ static void report_invalid_overlay(const struct view *v, const struct vm *vm, st
                 hint, sizeof hint,
                 "no VM in the cluster uses the overlay; if you do not need its data, delete it: rm '%s'",
                 entry.path);
-            view_put_problem(list, PROBLEM_OVERLAY_LEFT_OVER, vm->name, hint,
+            view_put_problem(problems, PROBLEM_OVERLAY_LEFT_OVER, vm->name, hint,
                              "overlay image '%s' is no longer valid, because VM '%s' writes to the overlay's "
                              "backing file (the VM's disk %s)",
                              entry.path, vm->name, entry.target);
@@ -119,7 +119,7 @@ void view_image_problems(const struct view *v, struct json_object *list)
     char hint[2 * NAME_SIZE + 192];
 
     for (unsigned i = 0; i < v->s->vms; i++) {
-        report_vm_holding_last_disk_copy(v, v->s->vm[i], list);
+        report_vm_running_from_deleted_image(v, v->s->vm[i], list);
         report_deleted_image(v->s->vm[i], list);
     }
     for (unsigned i = 0; i < v->s->vms; i++) {

@@ -18,14 +18,14 @@ static bool has_fence_device(const struct state *s, uint32_t node)
     return false;
 }
 
-static const char *waiting_vms_text(unsigned n, char out[32])
+static const char *waiting_vms_text(unsigned vm_count, char out[32])
 {
-    (void)snprintf(out, 32, n == 1 ? "%u VM is waiting" : "%u VMs are waiting", n);
+    (void)snprintf(out, 32, vm_count == 1 ? "%u VM is waiting" : "%u VMs are waiting", vm_count);
     return out;
 }
 
 /* Reports a lost node: the state of its fencing, and how many VMs are waiting for it (S3). */
-static void report_lost_node(const struct view *v, const struct node *n, struct json_object *list)
+static void report_lost_node(const struct view *v, const struct node *n, struct json_object *problems)
 {
     bool fencing = strcmp(node_state_key(v->s, n), "fencing") == 0;
     /* Keep showing the last fencing error while the next attempt runs, which can take long. */
@@ -42,14 +42,14 @@ static void report_lost_node(const struct view *v, const struct node *n, struct 
         (void)snprintf(wait, sizeof wait, "fencing is in progress (attempt 1)");
         (void)snprintf(hint, sizeof hint,
                        "wait for the result; to follow it: clusterctl events --follow --node %s", n->name);
-    } else if (!fence_is_possible(v->s, n->id) && n->armed_ms != 0) {
+    } else if (!fence_node_has_verified_level(v->s, n->id) && n->armed_ms != 0) {
         (void)snprintf(wait, sizeof wait,
                        "the node's watchdog resets the host at most %s after the node becomes unreachable",
                        duration_text(core_takeover_ms(v->s, n)).text);
     } else if (!has_fence_device(v->s, n->id)) {
         (void)snprintf(wait, sizeof wait,
                        "it has no fence device, so an operator must confirm that it is powered off");
-    } else if (!fence_is_possible(v->s, n->id)) {
+    } else if (!fence_node_has_verified_level(v->s, n->id)) {
         (void)snprintf(wait, sizeof wait,
                        "it has no verified fence device, so an operator must confirm that it is powered off");
     } else if (node_is_disk_fenced(v->s, n->id)) {
@@ -70,7 +70,7 @@ static void report_lost_node(const struct view *v, const struct node *n, struct 
     } else {
         (void)snprintf(wait, sizeof wait, "fencing has not started yet");
     }
-    view_put_problem(list, PROBLEM_NODE_LOST, n->name, hint, "node '%s' is lost%s: %s; %s", n->name,
+    view_put_problem(problems, PROBLEM_NODE_LOST, n->name, hint, "node '%s' is lost%s: %s; %s", n->name,
                      (v->world.beating & NODE_BIT(n->id)) != 0
                          ? " (unreachable, but still running: it writes to the witness)"
                          : "",
@@ -78,7 +78,7 @@ static void report_lost_node(const struct view *v, const struct node *n, struct 
 }
 
 /* Reports a node that was lost repeatedly, in addition to any problem with its current state. */
-static void report_unstable_node(const struct view *v, const struct node *n, struct json_object *list)
+static void report_unstable_node(const struct view *v, const struct node *n, struct json_object *problems)
 {
     char hint[300];
 
@@ -86,14 +86,15 @@ static void report_unstable_node(const struct view *v, const struct node *n, str
         hint, sizeof hint,
         "find and fix the cause (clusterctl events --node %s), then run: clusterctl node resume %s", n->name,
         n->name);
-    view_put_problem(list, PROBLEM_NODE_UNSTABLE, n->name, hint,
+    view_put_problem(problems, PROBLEM_NODE_UNSTABLE, n->name, hint,
                      "node '%s' became unreachable repeatedly; for %s after the last failure, VMs are placed "
                      "on it only if no other node can run them",
                      n->name, duration_text(v->s->opt.unsteady_window_ms).text);
 }
 
 /* Reports an unresponsive libvirtd, with the node's own diagnosis (N6). */
-static void report_unresponsive_libvirt(const struct view *v, const struct node *n, struct json_object *list)
+static void report_unresponsive_libvirt(const struct view *v, const struct node *n,
+                                        struct json_object *problems)
 {
     char outlook[TEXT_SIZE] = "the node is not fenced", hint[300];
 
@@ -105,13 +106,13 @@ static void report_unresponsive_libvirt(const struct view *v, const struct node 
         "check the storage and libvirt on that host: journalctl -u libvirtd; to power the host off "
         "and restart its VMs on other nodes: clusterctl node fence %s",
         n->name);
-    view_put_problem(list, PROBLEM_LIBVIRT_UNRESPONSIVE, n->name, hint,
+    view_put_problem(problems, PROBLEM_LIBVIRT_UNRESPONSIVE, n->name, hint,
                      "libvirt on node '%s' is not responding, so its VMs cannot be managed: %s; %s", n->name,
                      n->libvirt.text, outlook);
 }
 
 /* Reports a node that is reachable but unhealthy. */
-static void report_unhealthy_node(const struct view *v, const struct node *n, struct json_object *list)
+static void report_unhealthy_node(const struct view *v, const struct node *n, struct json_object *problems)
 {
     node_set bit = NODE_BIT(n->id);
     enum problem problem = PROBLEM_NODE_UNRESPONSIVE;
@@ -132,19 +133,19 @@ static void report_unhealthy_node(const struct view *v, const struct node *n, st
                "other nodes meanwhile: if the host's file system is read-only, its corosync exits when a "
                "node leaves or joins";
     } else if ((v->world.blind & bit) != 0 && n->libvirt.health != LIBVIRT_OK) {
-        report_unresponsive_libvirt(v, n, list);
+        report_unresponsive_libvirt(v, n, problems);
         return;
     } else if ((v->world.blind & bit) != 0) {
         problem = PROBLEM_LIBVIRT_UNRESPONSIVE;
         hint = "check libvirt on that host: systemctl status libvirtd";
     }
-    view_put_problem(list, problem, n->name, hint,
+    view_put_problem(problems, problem, n->name, hint,
                      "node '%s' gets no new VMs, and its running VMs are left untouched: %s", n->name,
                      core_ailment(&v->world, n->id));
 }
 
 /* Reports a node whose clusterd was stopped deliberately, and whose corosync has stopped since (N2). */
-static void report_shut_down_node(const struct view *v, const struct node *n, struct json_object *list)
+static void report_shut_down_node(const struct view *v, const struct node *n, struct json_object *problems)
 {
     int64_t gone = v->shell != NULL ? shell_gone_ms(v->shell, n->id) : 0;
     unsigned vms = view_vms_on(v->s, n->id);
@@ -156,17 +157,17 @@ static void report_shut_down_node(const struct view *v, const struct node *n, st
                        vms, vms == 1 ? " restarts" : "s restart");
     }
     view_put_problem(
-        list, PROBLEM_NODE_SHUT_DOWN, n->name,
+        problems, PROBLEM_NODE_SHUT_DOWN, n->name,
         "boot the host; if it is already up, run on it: systemctl start clusterd",
         "node '%s' has shut down; unless it rejoins, it will be treated as failed (declared lost) %s%s%s",
         n->name, gone != 0 ? "at " : "", when, then);
 }
 
 /* Reports an evicted node that has returned without rebooting (A16). */
-static void report_evicted_node(const struct node *n, struct json_object *list)
+static void report_evicted_node(const struct node *n, struct json_object *problems)
 {
     view_put_problem(
-        list, PROBLEM_NODE_EVICTED, n->name,
+        problems, PROBLEM_NODE_EVICTED, n->name,
         "reboot the host, unless the cluster is already fencing it; run on that host: systemctl reboot",
         "node '%s' was evicted by a forced quorum (clusterctl quorum force); until it reboots, it has no "
         "vote and gets no VMs (A16)",
@@ -174,7 +175,7 @@ static void report_evicted_node(const struct node *n, struct json_object *list)
 }
 
 /* Reports an incomplete drain. Stopped VMs count too, if the drain could not assign them to another node. */
-static void report_incomplete_drain(const struct view *v, const struct node *n, struct json_object *list)
+static void report_incomplete_drain(const struct view *v, const struct node *n, struct json_object *problems)
 {
     unsigned left = 0;
     char hint[300];
@@ -187,45 +188,46 @@ static void report_incomplete_drain(const struct view *v, const struct node *n, 
             hint, sizeof hint,
             "to retry: clusterctl node drain %s; to put the node back in service: clusterctl node resume %s",
             n->name, n->name);
-        view_put_problem(list, PROBLEM_DRAIN_INCOMPLETE, n->name, hint,
+        view_put_problem(problems, PROBLEM_DRAIN_INCOMPLETE, n->name, hint,
                          "node '%s' could not be drained: %u VM%s still on it", n->name, left,
                          left == 1 ? " is" : "s are");
     }
 }
 
-/* Reports a node that cannot finish joining, because node `by` might still be running a fence agent
+/* Reports a node that cannot finish joining, because node `fencing_node` might still be running a fence agent
  * against it (N1). */
-static void report_blocked_node_join(const struct node *n, const struct node *by, struct json_object *list)
+static void report_join_blocked_by_fence_attempt(const struct node *n, const struct node *fencing_node,
+                                                 struct json_object *problems)
 {
-    bool lost = by->state == NODE_UNCLEAN;
+    bool lost = fencing_node->state == NODE_UNCLEAN;
     char hint[300];
 
     if (lost) {
         (void)snprintf(hint, sizeof hint,
                        "if you are sure that node '%s' is powered off: clusterctl node confirm-down %s",
-                       by->name, by->name);
+                       fencing_node->name, fencing_node->name);
     } else {
         (void)snprintf(hint, sizeof hint,
                        "wait for the fence agent to finish; to follow it: clusterctl events --follow");
     }
-    view_put_problem(list, PROBLEM_NODE_JOINING, n->name, hint,
+    view_put_problem(problems, PROBLEM_NODE_JOINING, n->name, hint,
                      "node '%s' cannot finish joining yet, because an earlier attempt to fence it may still "
                      "be running on node '%s'%s",
-                     n->name, by->name, lost ? ", which is lost" : "");
+                     n->name, fencing_node->name, lost ? ", which is lost" : "");
 }
 
 /* Formats the deadline and the hint for a node that is absent after a cold start. The host might still be
  * booting, which only an operator can tell. */
-static void format_join_deadline_and_hint(const struct view *v, const struct node *n, char until[64],
+static void format_join_deadline_and_hint(const struct view *v, const struct node *n, char deadline[64],
                                           char hint[200])
 {
-    bool fenced = fence_is_possible(v->s, n->id);
+    bool fenced = fence_node_has_verified_level(v->s, n->id);
     char when[32];
 
     if (view_local_time(v->s->opened_ms != 0 ? v->s->opened_ms + v->s->opt.startup_grace_ms : 0, when)) {
-        (void)snprintf(until, 64, "at %s", when);
+        (void)snprintf(deadline, 64, "at %s", when);
     } else {
-        (void)snprintf(until, 64, "within %s", duration_text(v->s->opt.startup_grace_ms).text);
+        (void)snprintf(deadline, 64, "within %s", duration_text(v->s->opt.startup_grace_ms).text);
     }
     (void)snprintf(hint, 200,
                    fenced ? "unless the host is still booting, fence it: clusterctl node fence %s"
@@ -233,13 +235,13 @@ static void format_join_deadline_and_hint(const struct view *v, const struct nod
                    n->name);
 }
 
-static void report_node_absent_since_start(const struct view *v, const struct node *n,
-                                           struct json_object *list)
+static void report_node_absent_since_cluster_start(const struct view *v, const struct node *n,
+                                                   struct json_object *problems)
 {
     char until[64], hint[200], vms[32];
 
     format_join_deadline_and_hint(v, n, until, hint);
-    view_put_problem(list, PROBLEM_NODE_AWAITED, n->name, hint,
+    view_put_problem(problems, PROBLEM_NODE_AWAITED, n->name, hint,
                      "node '%s' has not joined since the cluster started and will be treated as failed "
                      "(declared lost) %s; %s",
                      n->name, until, waiting_vms_text(view_vms_on(v->s, n->id), vms));
@@ -272,7 +274,7 @@ static bool is_absent_since_quorum_loss(const struct view *v, const struct node 
 
 /* Reports a node whose outdated corosync.conf delays the addition of a new node (A9). */
 static void report_node_blocking_node_add(const struct view *v, const struct node *n,
-                                          struct json_object *list)
+                                          struct json_object *problems)
 {
     char hint[300];
 
@@ -285,7 +287,7 @@ static void report_node_blocking_node_add(const struct view *v, const struct nod
                            "bring the existing node back online, or remove it: clusterctl node remove %s; to "
                            "cancel adding the new node: clusterctl ops cancel %llu",
                            n->name, (unsigned long long)o->id);
-            view_put_problem(list, PROBLEM_NODE_ADD_BLOCKED, n->name, hint,
+            view_put_problem(problems, PROBLEM_NODE_ADD_BLOCKED, n->name, hint,
                              "node '%s' cannot be added until node '%s' has updated its corosync.conf",
                              added->name, n->name);
         }
@@ -294,7 +296,7 @@ static void report_node_blocking_node_add(const struct view *v, const struct nod
 
 /* For a node without a power fence device, returns a volume from which disk fencing cannot cut the node
  * off, or NULL. VMs on that volume cannot restart if the node is lost (D7). */
-static const struct volume *find_unfenced_volume(const struct state *s, uint32_t node)
+static const struct volume *find_volume_not_covered_by_fencing(const struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes && count_power_fences(s, node) == 0; i++) {
         const struct volume *v = s->volume[i];
@@ -308,7 +310,7 @@ static const struct volume *find_unfenced_volume(const struct state *s, uint32_t
 
 /* Reports nodes that are fenced from their disks, and nodes whose disk fencing does not cover all volumes
  * (D7). */
-static void report_disk_fencing_problems(const struct view *v, struct json_object *list)
+static void report_disk_fencing_problems(const struct view *v, struct json_object *problems)
 {
     const struct volume *open = NULL;
     node_set nodes = 0;
@@ -323,19 +325,19 @@ static void report_disk_fencing_problems(const struct view *v, struct json_objec
         if (node_is_disk_fenced(v->s, id)) {
             (void)snprintf(hint, sizeof hint,
                            "drain the node (clusterctl node drain %s), then reboot the host", n->name);
-            view_put_problem(list, PROBLEM_NODE_DISKS_FENCED, n->name, hint,
+            view_put_problem(problems, PROBLEM_NODE_DISKS_FENCED, n->name, hint,
                              "node '%s' was fenced from its disks and cannot use them until it has rebooted",
                              n->name);
         }
-        if (n->armed_ms == 0 &&
-            find_unfenced_volume(v->s, id) != NULL) { /* with a watchdog, VMs could restart (W2) */
-            open = find_unfenced_volume(v->s, id);
+        if (n->armed_ms == 0 && find_volume_not_covered_by_fencing(v->s, id) !=
+                                    NULL) { /* with a watchdog, VMs could restart (W2) */
+            open = find_volume_not_covered_by_fencing(v->s, id);
             nodes |= NODE_BIT(id);
         }
     }
     if (open != NULL) {
         view_put_problem(
-            list, PROBLEM_NO_POWER_FENCE_DEVICE, open->name,
+            problems, PROBLEM_NO_POWER_FENCE_DEVICE, open->name,
             "add a power fence device at a fencing level that the node does not use yet: "
             "clusterctl fence add NAME --agent AGENT --nodes NODE --level LEVEL",
             "the fence devices of %s block disk access instead of cutting power, and do not cover volume "
@@ -346,87 +348,88 @@ static void report_disk_fencing_problems(const struct view *v, struct json_objec
 
 /* Reports a node's TLS or certificate problem. Certificates are renewed years before they expire, so the
  * operator has time to fix a failed renewal. */
-static void report_certificate_problem(const struct node *n, struct json_object *list)
+static void report_certificate_problem(const struct node *n, struct json_object *problems)
 {
     view_put_problem(
-        list, PROBLEM_BAD_CERTIFICATE, n->name,
+        problems, PROBLEM_BAD_CERTIFICATE, n->name,
         "fix the cause, then run on that host: systemctl restart clusterd; to test the "
         "certificates: clusterctl validate",
         "node '%s' has a TLS or certificate problem that can prevent live migration to and from it: %s",
         n->name, n->certificate);
 }
 
-static void report_fenced_node(const struct node *n, struct json_object *list)
+static void report_fenced_node(const struct node *n, struct json_object *problems)
 {
     char hint[200];
 
     (void)snprintf(hint, sizeof hint,
                    "find out why the node was lost (clusterctl events --node %s), then power it on", n->name);
-    view_put_problem(list, PROBLEM_NODE_FENCED, n->name, hint, "node '%s' %s%s", n->name,
+    view_put_problem(problems, PROBLEM_NODE_FENCED, n->name, hint, "node '%s' %s%s", n->name,
                      n->error[0] != '\0' ? "is powered off: " : "was fenced and is powered off", n->error);
 }
 
 /* Reports the node's problems that can occur alongside its main one: it delays a `node add`, was evicted,
  * was lost repeatedly, or has a bad certificate. */
-static void report_secondary_node_problems(const struct view *v, const struct node *n,
-                                           struct json_object *list)
+static void report_additional_node_problems(const struct view *v, const struct node *n,
+                                            struct json_object *problems)
 {
     node_set bit = NODE_BIT(n->id);
 
     if (n->unlisted && (n->state != NODE_ONLINE || (v->world.unstored & bit) != 0)) {
-        report_node_blocking_node_add(v, n, list);
+        report_node_blocking_node_add(v, n, problems);
     }
     if (n->outcast && n->state == NODE_UNCLEAN && (v->world.present & bit) != 0) {
-        report_evicted_node(n, list);
+        report_evicted_node(n, problems);
     }
     if (n->unsteady) {
-        report_unstable_node(v, n, list);
+        report_unstable_node(v, n, problems);
     }
     if (n->certificate[0] != '\0') {
-        report_certificate_problem(n, list);
+        report_certificate_problem(n, problems);
     }
 }
 
 /* Reports the most serious reason, if any, why the node is not fully in service. */
-static void report_node_state_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void report_most_serious_node_problem(const struct view *v, const struct node *n,
+                                             struct json_object *problems)
 {
     node_set bit = NODE_BIT(n->id);
     char vms[32];
 
     if (node_may_come(v->s, n) && (v->world.present & bit) == 0) {
-        report_node_absent_since_start(v, n, list);
+        report_node_absent_since_cluster_start(v, n, problems);
     } else if (n->state == NODE_UNCLEAN) {
-        report_lost_node(v, n, list);
+        report_lost_node(v, n, problems);
     } else if (node_barred_by(v->s, n) != NULL) {
-        report_blocked_node_join(n, node_barred_by(v->s, n), list);
+        report_join_blocked_by_fence_attempt(n, node_barred_by(v->s, n), problems);
     } else if ((v->world.stopped & ~v->world.ring & bit) != 0) {
-        report_shut_down_node(v, n, list);
+        report_shut_down_node(v, n, problems);
     } else if (core_ailment(&v->world, n->id) != NULL) {
-        report_unhealthy_node(v, n, list);
+        report_unhealthy_node(v, n, problems);
     } else if (is_absent_since_quorum_loss(v, n)) {
         view_put_problem(
-            list, PROBLEM_NODE_AWAITED, n->name,
+            problems, PROBLEM_NODE_AWAITED, n->name,
             "check that the host is up, then run on that host: systemctl status corosync clusterd",
             "quorum is restored, but node '%s' has not rejoined; the node will be treated as failed "
             "(declared lost) after a grace period of %s; %s",
             n->name, duration_text(v->s->opt.restart_grace_ms).text,
             waiting_vms_text(view_vms_on(v->s, n->id), vms));
     } else if (n->state == NODE_GRACE) {
-        view_put_problem(list, PROBLEM_DAEMON_LOST, n->name,
+        view_put_problem(problems, PROBLEM_DAEMON_LOST, n->name,
                          "check clusterd on that host: systemctl status clusterd",
                          "clusterd on node '%s' is not responding; its VMs keep running, but the node "
                          "will be fenced unless clusterd returns within %s",
                          n->name, duration_text(v->s->opt.restart_grace_ms).text);
     } else if (n->state == NODE_ONLINE && n->mode == MODE_DRAINING && n->op == 0) {
-        report_incomplete_drain(v, n, list);
+        report_incomplete_drain(v, n, problems);
     } else if (n->state == NODE_OFFLINE && n->fenced) {
-        report_fenced_node(n, list);
+        report_fenced_node(n, problems);
     } else if (n->sleep.state == SLEEP_FAILED) {
-        view_put_problem(list, PROBLEM_NODE_NOT_WOKEN, n->name,
+        view_put_problem(problems, PROBLEM_NODE_NOT_WOKEN, n->name,
                          "power the host on by hand; it then accepts VMs again",
                          "node '%s' could not be woken: %s", n->name, n->error);
     } else if (n->state == NODE_JOINING) {
-        view_put_problem(list, PROBLEM_NODE_JOINING, n->name,
+        view_put_problem(problems, PROBLEM_NODE_JOINING, n->name,
                          "if this takes more than a minute, check on that host: systemctl status libvirtd",
                          "node '%s' is joining and has not yet reported which VMs it runs", n->name);
     }
@@ -434,7 +437,7 @@ static void report_node_state_problem(const struct view *v, const struct node *n
 
 /* Reports the problems that can affect several nodes. Each is reported once, with the names of the
  * affected nodes. */
-static void report_multi_node_problems(const struct view *v, struct json_object *list)
+static void report_overcommit_and_missing_fencing(const struct view *v, struct json_object *problems)
 {
     node_set unfenced = 0, full = 0;
     char names[400];
@@ -449,14 +452,14 @@ static void report_multi_node_problems(const struct view *v, struct json_object 
     }
     if (full != 0) {
         view_put_problem(
-            list, PROBLEM_MEMORY_OVERCOMMITTED, v->cluster,
+            problems, PROBLEM_MEMORY_OVERCOMMITTED, v->cluster,
             "move VMs to other nodes (clusterctl vm migrate VM), or review memory_reserve_mib and "
             "vm_overhead_mib: clusterctl option list",
             "memory is overcommitted on %s: a VM that crashes there may not have enough memory to restart",
             view_names_text(v, full, names, sizeof names));
     }
     if (unfenced != 0) {
-        view_put_problem(list, PROBLEM_NO_FENCE_DEVICE, v->cluster,
+        view_put_problem(problems, PROBLEM_NO_FENCE_DEVICE, v->cluster,
                          "choose a fence agent (clusterctl fence agents), then add a device: clusterctl "
                          "fence add NAME --agent AGENT --nodes NODE",
                          "no fence device is configured for %s: if such a node fails, its VMs are not "
@@ -471,10 +474,10 @@ void view_node_problems(const struct view *v, struct json_object *list)
         const struct node *n = state_node(v->s, id);
 
         if (n != NULL) {
-            report_secondary_node_problems(v, n, list);
-            report_node_state_problem(v, n, list);
+            report_additional_node_problems(v, n, list);
+            report_most_serious_node_problem(v, n, list);
         }
     }
     report_disk_fencing_problems(v, list);
-    report_multi_node_problems(v, list);
+    report_overcommit_and_missing_fencing(v, list);
 }

@@ -12,7 +12,7 @@
 
 /* Warns about a nearly full volume before its VMs pause. A volume without VMs is not reported. */
 static void report_nearly_full_volume(const struct view *v, const struct volume *vol,
-                                      struct json_object *list)
+                                      struct json_object *problems)
 {
     char names[VMS_NAMED * (NAME_SIZE + 2) + 32] = "";
     unsigned vms = 0;
@@ -29,7 +29,7 @@ static void report_nearly_full_volume(const struct view *v, const struct volume 
         (void)snprintf(names + len, sizeof names - len, " and %u more", vms - VMS_NAMED);
     }
     if (vms != 0) {
-        view_put_problem(list, PROBLEM_VOLUME_NEARLY_FULL, vol->name,
+        view_put_problem(problems, PROBLEM_VOLUME_NEARLY_FULL, vol->name,
                          "VMs pause when the volume is full; free up space, enlarge the volume, or move "
                          "disks off it: clusterctl vm migrate VM --storage VOLUME",
                          "volume '%s' is nearly full: %s of %s free; VMs on it: %s", vol->name,
@@ -39,7 +39,7 @@ static void report_nearly_full_volume(const struct view *v, const struct volume 
 
 /* Reports an exclusive volume that is mounted on several nodes, or on none (D5). */
 static void report_exclusive_mount_problem(const struct view *v, const struct volume *vol,
-                                           struct json_object *list)
+                                           struct json_object *problems)
 {
     node_set held = vol->held & ~vol->online;
     char names[400], hint[TEXT_SIZE];
@@ -48,7 +48,7 @@ static void report_exclusive_mount_problem(const struct view *v, const struct vo
         return;
     }
     if (__builtin_popcountll(vol->online) > 1) {
-        view_put_problem(list, PROBLEM_VOLUME_MOUNTED_TWICE, vol->name,
+        view_put_problem(problems, PROBLEM_VOLUME_MOUNTED_TWICE, vol->name,
                          "stop the volume's VMs immediately (clusterctl vm stop VM); then unmount it on "
                          "every node and check the file system, as described in docs/troubleshooting.md",
                          "exclusive volume '%s' is mounted on more than one node: %s", vol->name,
@@ -61,13 +61,13 @@ static void report_exclusive_mount_problem(const struct view *v, const struct vo
                 : "to see what that node is waiting for: clusterctl explain node %s",
             v->s->node[__builtin_ctzll(held) + 1].name);
         view_put_problem(
-            list, PROBLEM_VOLUME_NOT_MOUNTED, vol->name, hint,
+            problems, PROBLEM_VOLUME_NOT_MOUNTED, vol->name, hint,
             "exclusive volume '%s' cannot be mounted on another node while it may still be mounted on %s%s%s",
             vol->name, view_names_text(v, held, names, sizeof names), vol->error[0] ? ": " : "", vol->error);
     } else if (vol->online == 0 && vol->error[0]) {
         text_format(hint, sizeof hint, "fix that error; for details of the volume: clusterctl volume show %s",
                     vol->name);
-        view_put_problem(list, PROBLEM_VOLUME_NOT_MOUNTED, vol->name, hint,
+        view_put_problem(problems, PROBLEM_VOLUME_NOT_MOUNTED, vol->name, hint,
                          "exclusive volume '%s' is not mounted on any node: %s", vol->name, vol->error);
     }
 }
@@ -75,17 +75,17 @@ static void report_exclusive_mount_problem(const struct view *v, const struct vo
 /* Describes the effect of a node's lost access to a volume. Suggests manual fencing only if it is possible
  * and the other nodes would keep quorum. */
 static void describe_volume_access_loss(const struct view *v, const struct volume *vol, const struct node *n,
-                                        char what[TEXT_SIZE], char hint[TEXT_SIZE])
+                                        char effect[TEXT_SIZE], char hint[TEXT_SIZE])
 {
     char why[TEXT_SIZE];
     bool blocked = (vol->lost_long & NODE_BIT(n->id)) != 0 && loss_fence_is_blocked(v->s, &v->world, n, why);
 
     if (blocked) {
-        text_format(what, TEXT_SIZE,
+        text_format(effect, TEXT_SIZE,
                     "its VMs on that volume are stalled, and the node is not fenced automatically: %.300s",
                     why);
     } else {
-        loss_describe_affected_vms(v->s, vol, n->id, what);
+        loss_describe_affected_vms(v->s, vol, n->id, effect);
     }
     text_format(hint, TEXT_SIZE, "restore the node's connection to the storage; %s %s",
                 blocked && node_can_be_safely_fenced(v->s, n, why)
@@ -96,7 +96,7 @@ static void describe_volume_access_loss(const struct view *v, const struct volum
 
 /* Reports each node that has lost access to the volume (D8). */
 static void report_lost_volume_access(const struct view *v, const struct volume *vol,
-                                      struct json_object *list)
+                                      struct json_object *problems)
 {
     for (node_set left = vol->lost; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
@@ -112,7 +112,7 @@ static void report_lost_volume_access(const struct view *v, const struct volume 
         }
         (void)view_local_time(vol->lost_ms[id], since);
         describe_volume_access_loss(v, vol, n, what, hint);
-        view_put_problem(list, PROBLEM_VOLUME_LOST, vol->name, hint,
+        view_put_problem(problems, PROBLEM_VOLUME_LOST, vol->name, hint,
                          "node '%s' lost access to volume '%s' at %s; %s%s%s", n->name, vol->name, since,
                          what, vol->error[0] ? ". " : "", vol->error);
     }
@@ -120,7 +120,7 @@ static void report_lost_volume_access(const struct view *v, const struct volume 
 
 /* Reports a volume whose storage differs between nodes, or is not the expected storage (D9). */
 static void report_wrong_volume_storage(const struct view *v, const struct volume *vol,
-                                        struct json_object *list)
+                                        struct json_object *problems)
 {
     node_set different = vol->id.different;
     char names[400], others[400], hint[TEXT_SIZE];
@@ -132,7 +132,7 @@ static void report_wrong_volume_storage(const struct view *v, const struct volum
                     "if the other cluster no longer uses this storage: clusterctl volume accept %s; "
                     "otherwise: clusterctl volume remove %s",
                     vol->name, vol->name);
-        view_put_problem(list, PROBLEM_VOLUME_IN_OTHER_CLUSTER, vol->name, hint,
+        view_put_problem(problems, PROBLEM_VOLUME_IN_OTHER_CLUSTER, vol->name, hint,
                          "volume '%s' is offline: its storage belongs to cluster '%s'", vol->name,
                          vol->id.owner);
     } else if (vol->id.disputed) {
@@ -140,7 +140,7 @@ static void report_wrong_volume_storage(const struct view *v, const struct volum
                     "mount the same storage on all nodes, or tell the cluster which node sees the right "
                     "storage: clusterctl volume accept %s --node NODE",
                     vol->name);
-        view_put_problem(list, PROBLEM_VOLUME_WRONG_STORAGE, vol->name, hint,
+        view_put_problem(problems, PROBLEM_VOLUME_WRONG_STORAGE, vol->name, hint,
                          "volume '%s' is offline: the nodes see different storage at '%s', and the cluster "
                          "cannot determine which is the right one; no VM starts from this volume",
                          vol->name, vol->source);
@@ -149,7 +149,7 @@ static void report_wrong_volume_storage(const struct view *v, const struct volum
                     "mount the same storage as on %s (compare /etc/fstab and the storage array's LUN "
                     "mappings); the volume then comes online automatically",
                     view_names_text(v, volume_verified_nodes(vol), others, sizeof others));
-        view_put_problem(list, PROBLEM_VOLUME_WRONG_STORAGE, vol->name, hint,
+        view_put_problem(problems, PROBLEM_VOLUME_WRONG_STORAGE, vol->name, hint,
                          "volume '%s' is offline on %s, which %s different storage at '%s' (a snapshot, an "
                          "old mirror or an empty mount point); no VM starts on or migrates to such a node",
                          vol->name, names, verb, vol->source);
@@ -158,7 +158,7 @@ static void report_wrong_volume_storage(const struct view *v, const struct volum
                     "mount the storage that the cluster last used; if you restored the volume on purpose: "
                     "clusterctl volume accept %s",
                     vol->name);
-        view_put_problem(list, PROBLEM_VOLUME_WRONG_STORAGE, vol->name, hint,
+        view_put_problem(problems, PROBLEM_VOLUME_WRONG_STORAGE, vol->name, hint,
                          "volume '%s' is offline: %s %s different storage at '%s' than the cluster last used "
                          "(a snapshot, an old mirror or an empty mount point); no VM starts from it",
                          vol->name, names, verb, vol->source);
@@ -166,19 +166,19 @@ static void report_wrong_volume_storage(const struct view *v, const struct volum
 }
 
 static void report_volume_identity_problems(const struct view *v, const struct volume *vol,
-                                            struct json_object *list)
+                                            struct json_object *problems)
 {
     char names[400];
 
     if (vol->id.different != 0 || vol->id.disputed) {
-        report_wrong_volume_storage(v, vol, list);
+        report_wrong_volume_storage(v, vol, problems);
     }
     for (unsigned i = 0; i < v->s->vms && vol->id.different != 0; i++) {
         const struct vm *vm = v->s->vm[i];
         node_set on = vm_claim_set(vm) & vol->id.different & ~vol->lost;
 
         if (on != 0 && view_is_on_volume(v->s, vm, vol)) {
-            view_put_problem(list, PROBLEM_VM_ON_WRONG_STORAGE, vm->name,
+            view_put_problem(problems, PROBLEM_VM_ON_WRONG_STORAGE, vm->name,
                              "fix the mount on that node before you stop or migrate the VM, because the VM's "
                              "latest writes may have gone to the wrong storage",
                              "VM '%s' is running on %s, where volume '%s' points to different storage than "
@@ -187,7 +187,7 @@ static void report_volume_identity_problems(const struct view *v, const struct v
         }
     }
     if (vol->id.unknown != 0) {
-        view_put_problem(list, PROBLEM_VOLUME_UNVERIFIED, vol->name,
+        view_put_problem(problems, PROBLEM_VOLUME_UNVERIFIED, vol->name,
                          "check the connection to the storage; the cluster retries every 5 s",
                          "cannot check whether volume '%s' is the expected storage on %s, so its VMs cannot "
                          "start or migrate there for now: %s",

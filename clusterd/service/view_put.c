@@ -159,7 +159,7 @@ struct json_object *view_node_names(const struct view *v, node_set set)
     return names;
 }
 
-static void put_choice_field_as_text(struct json_object *o, const struct field *f, uint32_t value)
+static void put_enum_field_as_text(struct json_object *o, const struct field *f, uint32_t value)
 {
     char text[TEXT_SIZE], word[NAME_SIZE];
     struct json_object *list;
@@ -186,7 +186,7 @@ static void put_field(const struct view *v, struct json_object *o, const struct 
     } else if (f->storage == STORED_BOOL) {
         view_put_bool(o, key, value != 0);
     } else if (f->arg.type == ARG_WORD) {
-        put_choice_field_as_text(o, f, (uint32_t)value);
+        put_enum_field_as_text(o, f, (uint32_t)value);
     } else if (f->arg.type == ARG_NODES) {
         put_member_with_constant_key(o, key, view_node_names(v, value));
     } else if (f->arg.type == ARG_TIME) {

@@ -51,16 +51,16 @@ static struct json_object *quorum_member_to_json(const struct view *v, const str
  * - "idle": it works, but has no vote because the number of voting nodes is odd;
  * - "joining": it is about to get a vote;
  * - "missing": this node cannot reach it. */
-static const char *witness_state(const struct journal_status *j, bool here)
+static const char *witness_state(const struct journal_status *j, bool is_reachable)
 {
     for (size_t i = 0; i < j->n_peers; i++) {
-        if (here && is_witness(&j->peers[i])) {
+        if (is_reachable && is_witness(&j->peers[i])) {
             return j->peers[i].member.votes > 0     ? "votes"
                    : count_voting_nodes(j) % 2 != 0 ? "idle"
                                                     : "joining";
         }
     }
-    return here ? "joining" : "missing";
+    return is_reachable ? "joining" : "missing";
 }
 
 static struct json_object *witness_status_to_json(const struct view *v, const struct journal_status *j)
@@ -121,7 +121,7 @@ bool view_half_goes_on(const struct view *v)
     return v->shell != NULL && shell_has_arbiter(v->shell) && journal_halves_count(v->journal);
 }
 
-static node_set nodes_without_witness(const struct view *v, const struct journal_status *j)
+static node_set nodes_not_reaching_witness(const struct view *v, const struct journal_status *j)
 {
     for (size_t i = 0; i < j->n_peers && v->quorate; i++) {
         /* Judge the other nodes only if the witness has a vote, and this node itself already writes to it. */
@@ -140,7 +140,7 @@ node_set view_far_from_witness(const struct view *v)
 
     if (j != NULL && v->journal != NULL) {
         journal_status(v->journal, j);
-        far = nodes_without_witness(v, j);
+        far = nodes_not_reaching_witness(v, j);
     }
     free(j);
     return far;
@@ -149,7 +149,7 @@ node_set view_far_from_witness(const struct view *v)
 static void put_failure_tolerance(struct json_object *o, const struct view *v, const struct journal_status *j)
 {
     unsigned spare = j->present_votes > j->quorum ? j->present_votes - j->quorum : 0, n;
-    node_set far = nodes_without_witness(v, j);
+    node_set far = nodes_not_reaching_witness(v, j);
     char names[600], text[1200] = "";
 
     n = list_present_voters(v, j, names, sizeof names);

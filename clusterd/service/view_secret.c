@@ -7,11 +7,11 @@
 
 #define MESSAGE_SIZE 1024
 
-static void collect_secrets(const struct state *s, struct buf *list)
+static void collect_secrets(const struct state *s, struct buf *secrets)
 {
     for (unsigned i = 0; i < s->fences; i++) {
         for (unsigned k = 0; k < s->fence[i]->params; k++) {
-            secret_collect_from_param(list, SECRET_FENCE, s->fence[i]->param[k].key,
+            secret_collect_from_param(secrets, SECRET_FENCE, s->fence[i]->param[k].key,
                                       s->fence[i]->param[k].value);
         }
     }
@@ -19,14 +19,14 @@ static void collect_secrets(const struct state *s, struct buf *list)
         const struct alert *al = s->alert[i];
 
         for (unsigned k = 0; k < al->params; k++) {
-            secret_collect_from_param(list, SECRET_ALERT, al->param[k].key, al->param[k].value);
+            secret_collect_from_param(secrets, SECRET_ALERT, al->param[k].key, al->param[k].value);
         }
         if (al->program[0] != '\0') {
-            secret_collect_from_param(list, SECRET_ALERT, "recipient", al->recipient);
+            secret_collect_from_param(secrets, SECRET_ALERT, "recipient", al->recipient);
         }
     }
     for (unsigned i = 0; i < s->volumes; i++) {
-        secret_collect_from_agents(list, s->volume[i]->agents);
+        secret_collect_from_agents(secrets, s->volume[i]->agents);
     }
 }
 
@@ -40,7 +40,7 @@ static const char *json_member_text_or_empty(struct json_object *o, const char *
 /* Masks the known secrets only in agent output, which is a whole "error" value or the part of a message
  * after the first colon. The rest is clusterd's fixed wording: if a secret equals a word in it, a reader
  * could tell from the mask which word that is. */
-static void mask_secrets_in_message(struct json_object *o, const char *key, const struct buf *list,
+static void mask_secrets_in_message(struct json_object *o, const char *key, const struct buf *secrets,
                                     char text[MESSAGE_SIZE])
 {
     char *output;
@@ -48,12 +48,12 @@ static void mask_secrets_in_message(struct json_object *o, const char *key, cons
     secret_mask_command(text, MESSAGE_SIZE);
     output = strcmp(key, "error") == 0 ? text : strstr(text, ": ");
     if (output != NULL && json_member_text_or_empty(o, "vm")[0] == '\0') {
-        secret_mask_listed_values(list, output, MESSAGE_SIZE - (size_t)(output - text));
+        secret_mask_listed_values(secrets, output, MESSAGE_SIZE - (size_t)(output - text));
     }
 }
 
 /* Masks a long text, such as that of `explain`, one line at a time. Each line is a message. */
-static void mask_secrets_in_each_line(struct json_object *o, const char *key, const struct buf *list)
+static void mask_secrets_in_each_line(struct json_object *o, const char *key, const struct buf *secrets)
 {
     struct buf masked = BUF_INIT;
 
@@ -62,7 +62,7 @@ static void mask_secrets_in_each_line(struct json_object *o, const char *key, co
         char text[MESSAGE_SIZE];
 
         (void)snprintf(text, sizeof text, "%.*s", (int)len, line);
-        mask_secrets_in_message(o, key, list, text);
+        mask_secrets_in_message(o, key, secrets, text);
         buf_raw(&masked, text, strlen(text));
         buf_raw(&masked, "\n", newline);
         line += len + newline;
@@ -73,15 +73,15 @@ static void mask_secrets_in_each_line(struct json_object *o, const char *key, co
 }
 
 /* Masks the secrets in the string o[key]. Returns true if that might have changed the string. */
-static bool mask_secrets_in_json_member(struct json_object *o, const char *key, const struct buf *list)
+static bool mask_secrets_in_json_member(struct json_object *o, const char *key, const struct buf *secrets)
 {
     char text[MESSAGE_SIZE];
 
     if ((size_t)snprintf(text, sizeof text, "%s", json_member_text_or_empty(o, key)) >= sizeof text) {
-        mask_secrets_in_each_line(o, key, list);
+        mask_secrets_in_each_line(o, key, secrets);
         return true;
     }
-    mask_secrets_in_message(o, key, list, text);
+    mask_secrets_in_message(o, key, secrets, text);
     if (strcmp(text, json_member_text_or_empty(o, key)) == 0) {
         return false;
     }
@@ -89,25 +89,25 @@ static bool mask_secrets_in_json_member(struct json_object *o, const char *key, 
     return true;
 }
 
-static bool event_matches_search(struct json_object *o, const char *search)
+static bool event_matches_search(struct json_object *event, const char *search)
 {
     static const char *const keys[] = {"kind", "node", "vm", "text", "why"};
     bool found = false;
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        found = found || strcasestr(json_member_text_or_empty(o, keys[i]), search) != NULL;
+        found = found || strcasestr(json_member_text_or_empty(event, keys[i]), search) != NULL;
     }
     return found;
 }
 
-static bool mask_secrets_in_message_members(struct json_object *o, const struct buf *list)
+static bool mask_secrets_in_text_fields(struct json_object *o, const struct buf *secrets)
 {
     static const char *const keys[] = {"text", "why", "error", "waits", "reason"};
     bool changed = false;
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         if (json_object_is_type(json_object_object_get(o, keys[i]), json_type_string)) {
-            changed = mask_secrets_in_json_member(o, keys[i], list) || changed;
+            changed = mask_secrets_in_json_member(o, keys[i], secrets) || changed;
         }
     }
     return changed;
@@ -124,11 +124,12 @@ static bool json_member_describes_vms(struct json_object *o, const char *key)
 /* Masks the secrets in a JSON value recursively. Returns false if the value must be removed from its
  * array, because it is an event that no longer matches `search` after masking. */
 /* NOLINTNEXTLINE(misc-no-recursion): as deep as our own answers */
-static bool mask_and_filter_json_tree(struct json_object *value, const struct buf *list, const char *search)
+static bool mask_and_filter_json_tree(struct json_object *value, const struct buf *secrets,
+                                      const char *search)
 {
     if (json_object_is_type(value, json_type_array)) {
         for (size_t i = json_object_array_length(value); i-- > 0;) {
-            if (!mask_and_filter_json_tree(json_object_array_get_idx(value, i), list, search)) {
+            if (!mask_and_filter_json_tree(json_object_array_get_idx(value, i), secrets, search)) {
                 (void)json_object_array_del_idx(value, i, 1);
             }
         }
@@ -139,10 +140,10 @@ static bool mask_and_filter_json_tree(struct json_object *value, const struct bu
     JSON_EACH(value, it)
     {
         if (!json_member_describes_vms(value, json_object_iter_peek_name(&it))) {
-            (void)mask_and_filter_json_tree(json_object_iter_peek_value(&it), list, search);
+            (void)mask_and_filter_json_tree(json_object_iter_peek_value(&it), secrets, search);
         }
     }
-    return !mask_secrets_in_message_members(value, list) || search == NULL ||
+    return !mask_secrets_in_text_fields(value, secrets) || search == NULL ||
            event_matches_search(value, search);
 }
 

@@ -59,7 +59,7 @@ static const char *replica_state_name(const struct vm_replica *r)
     return r->taken_over  ? "taken-over"
            : r->wish != 0 ? "leaving"
            : r->paused    ? "paused"
-                          : replica_health_key(r->health);
+                          : replica_health_name(r->health);
 }
 
 struct json_object *view_replica(const struct view *v, const struct vm *vm)
@@ -81,12 +81,12 @@ struct json_object *view_replica(const struct view *v, const struct vm *vm)
     view_put_text(o, "disks", r->disks);
     view_put_bool(o, "asked", r->asked != 0);
     view_put_bool(o, "planned", r->taken_over && r->wish != 0);
-    view_put_text(o, "folder", vm_scratch_path(v->s, vm, vm_replicating_node(v->s, vm)));
+    view_put_text(o, "folder", vm_replication_scratch_dir(v->s, vm, vm_replicating_node(v->s, vm)));
     return o;
 }
 
 /* Reports a VM that runs here although it has failed over to the other site (H2). */
-static void report_vm_running_at_both_sites(const struct vm *vm, struct json_object *list)
+static void report_vm_running_at_both_sites(const struct vm *vm, struct json_object *problems)
 {
     char hint[4 * NAME_SIZE + 160];
 
@@ -94,32 +94,33 @@ static void report_vm_running_at_both_sites(const struct vm *vm, struct json_obj
                    "keep only one copy. To keep the VM here: clusterctl replica remove --force %s; to keep "
                    "the VM at the other site: clusterctl vm stop --force %s; then: clusterctl vm remove %s",
                    vm->name, vm->name, vm->name);
-    view_put_problem(list, PROBLEM_VM_AT_BOTH_SITES, vm->name, hint,
+    view_put_problem(problems, PROBLEM_VM_AT_BOTH_SITES, vm->name, hint,
                      "VM '%s' is running here, but has also failed over to site '%s' (split brain)", vm->name,
                      vm->replica->site);
 }
 
-static void report_replica_problem(const struct vm *vm, struct json_object *list)
+static void report_replica_problem(const struct vm *vm, struct json_object *problems)
 {
     const struct vm_replica *r = vm->replica;
     bool unproven = r->health == REPLICA_UNPROVEN;
     char hint[NAME_SIZE + 40];
 
     (void)snprintf(hint, sizeof hint, "clusterctl replica show %s", vm->name);
-    view_put_problem(list, unproven ? PROBLEM_REPLICA_TEST_FAILED : PROBLEM_REPLICA_BEHIND, vm->name, hint,
+    view_put_problem(problems, unproven ? PROBLEM_REPLICA_TEST_FAILED : PROBLEM_REPLICA_BEHIND, vm->name,
+                     hint,
                      unproven ? "the replica of VM '%s' failed its boot test at site '%s': %s"
                               : "the replica of VM '%s' at site '%s' is not up to date: %s",
                      vm->name, r->site, r->text);
 }
 
-static void report_site_problems(const struct view *v, struct json_object *list)
+static void report_site_problems(const struct view *v, struct json_object *problems)
 {
     for (unsigned i = 0; i < v->s->sites; i++) {
         const struct site *site = v->s->site[i];
 
         if (site->unproven > 0) {
             view_put_problem(
-                list, PROBLEM_REPLICA_TEST_FAILED, site->name,
+                problems, PROBLEM_REPLICA_TEST_FAILED, site->name,
                 "to list the replicas: clusterctl replica list; to repeat a test: clusterctl replica test VM",
                 "%u replica%s from site '%s' failed the boot test: %s", site->unproven,
                 site->unproven == 1 ? "" : "s", site->name, site->unproven_text);

@@ -39,9 +39,9 @@ static const char *job_node_name(const struct state *s, const struct job *j)
     return n != NULL ? n->name : "?";
 }
 
-static void copy_deadline_if_matching(void *ctx, const struct deadline *d)
+static void get_deadline_duration_if_matching(void *wanted_deadline, const struct deadline *d)
 {
-    struct deadline *wanted = ctx;
+    struct deadline *wanted = wanted_deadline;
 
     if (d->kind == wanted->kind && d->id == wanted->id) {
         wanted->ms = d->ms;
@@ -55,7 +55,7 @@ static void format_job_deadline(const struct state *s, const struct op *op, cons
     struct deadline d = {.kind = DL_JOB, .id = j->id, .ms = j->timeout_ms};
     char at[32];
 
-    core_deadlines(s, copy_deadline_if_matching, &d);
+    core_deadlines(s, get_deadline_duration_if_matching, &d);
     if (op->job_ms != 0 && view_local_time(op->job_ms + d.ms, at)) {
         (void)snprintf(out, 48, "by %s", at);
     } else {
@@ -81,14 +81,15 @@ static const char *why_not_interruptible(const struct view *v, const struct op *
 
 /* ---- cancelled operations ---- */
 
-static unsigned count_unfinished_child_ops(const struct state *s, const struct op *op, int64_t *last_end_ms)
+static unsigned count_unfinished_child_ops(const struct state *s, const struct op *op,
+                                           int64_t *last_child_end_ms)
 {
     unsigned n = 0;
 
     for (unsigned i = 0; i < s->ops && op_row(op->kind)->subject != OF_VM; i++) {
         if (s->op[i].parent == op->id) {
             n += s->op[i].state < OPS_DONE;
-            *last_end_ms = later_time(*last_end_ms, s->op[i].ended_ms);
+            *last_child_end_ms = later_time(*last_child_end_ms, s->op[i].ended_ms);
         }
     }
     return n;
@@ -225,15 +226,15 @@ static void describe_stall(const struct view *v, const struct op *op, const stru
     }
 }
 
-static void report_stalled_operation(const struct view *v, const struct op *op, int64_t since_ms,
-                                     struct json_object *list)
+static void report_stalled_operation(const struct view *v, const struct op *op, int64_t last_progress_ms,
+                                     struct json_object *problems)
 {
     const struct job *j = job_of_operation(v->s, op);
     const struct node *n = state_node(v->s, op->node);
     const char *about = op->subject[0] != '\0' ? op->subject : n != NULL ? n->name : v->cluster;
     char since[32] = "?", detail[TEXT_SIZE], check[NAME_SIZE + 64] = "", cancel[80] = "", hint[TEXT_SIZE];
 
-    (void)view_local_time(since_ms, since);
+    (void)view_local_time(last_progress_ms, since);
     describe_stall(v, op, j, detail);
     if (j != NULL) {
         (void)snprintf(check, sizeof check, "check libvirtd and the storage on node '%s'",
@@ -246,7 +247,7 @@ static void report_stalled_operation(const struct view *v, const struct op *op, 
                        op->id);
     }
     (void)snprintf(hint, sizeof hint, "%s%s", check, cancel);
-    view_put_problem(list, PROBLEM_OPERATION_STALLED, about, hint,
+    view_put_problem(problems, PROBLEM_OPERATION_STALLED, about, hint,
                      "operation %" PRIu64 " (%s '%s') has made no progress since %s%s", op->id,
                      op_row(op->kind)->word, about, since, detail);
 }

@@ -12,7 +12,7 @@
 #define HINT_SIZE  (NAMES_SIZE + PATH_SIZE + 512)
 #define SHOWN_S    86400 /* how long a failure is shown if no host is left in maintenance */
 
-static node_set nodes_held_by_update(const struct state *s)
+static node_set nodes_in_maintenance_for_update(const struct state *s)
 {
     node_set set = 0;
 
@@ -24,11 +24,11 @@ static node_set nodes_held_by_update(const struct state *s)
 
 /* Formats the hint for a rolling update that has stopped: the command that continues with the remaining
  * hosts, and the command that abandons the update. */
-static void format_update_remedy(const struct view *v, char out[HINT_SIZE])
+static void format_stopped_update_hint(const struct view *v, char out[HINT_SIZE])
 {
     static const char *const reboot[] = {"", " --reboot always", " --reboot never"};
     const struct rolling *u = &v->s->rolling;
-    node_set held = nodes_held_by_update(v->s);
+    node_set held = nodes_in_maintenance_for_update(v->s);
     size_t len = (size_t)snprintf(out, HINT_SIZE, "fix the cause, then continue: clusterctl update");
 
     for (node_set left = (u->hosts & ~u->done) | held; left != 0; left &= left - 1) {
@@ -49,14 +49,14 @@ static void format_update_remedy(const struct view *v, char out[HINT_SIZE])
 void view_update_problem(const struct view *v, struct json_object *list)
 {
     const struct rolling *u = &v->s->rolling;
-    node_set held = nodes_held_by_update(v->s), untouched = u->hosts & ~u->done & ~held;
+    node_set held = nodes_in_maintenance_for_update(v->s), untouched = u->hosts & ~u->done & ~held;
     char done[NAMES_SIZE], kept[NAMES_SIZE], rest[NAMES_SIZE], hint[HINT_SIZE];
 
     if (rolling_unfinished_op(v->s) != NULL || u->error[0] == '\0' ||
         (held == 0 && time(NULL) - u->failed_ms / 1000 > SHOWN_S)) {
         return;
     }
-    format_update_remedy(v, hint);
+    format_stopped_update_hint(v, hint);
     view_put_problem(
         list, PROBLEM_UPDATE_FAILED, v->cluster, hint,
         "the rolling update has stopped: %s. Updated: %.200s. In maintenance: %.200s. Not updated: %.200s",
@@ -115,8 +115,9 @@ void view_update(const struct view *v, const struct op *op, struct json_object *
         view_put_text(o, "activity", text);
         rolling_describe_wait_reason(v->s, &v->world, text);
         view_put_text(o, "waits", text);
-    } else if (op->state > OPS_DONE && (op->state == OPS_FAILED || nodes_held_by_update(v->s) != 0)) {
-        format_update_remedy(v, text);
+    } else if (op->state > OPS_DONE &&
+               (op->state == OPS_FAILED || nodes_in_maintenance_for_update(v->s) != 0)) {
+        format_stopped_update_hint(v, text);
         view_put_text(o, "remedy", text);
     }
     if (full) {

@@ -390,7 +390,7 @@ void shell_run_pending_work(struct shell *sh)
 {
     bool more = true;
 
-    load_update_time(&sh->load);
+    load_update_table_clocks(&sh->load);
     for (unsigned turn = 0; turn < TURNS_MAX && more && !sh->base.failed; turn++) {
         persist_reload_journal_if_due(&sh->persist);
         witness_open_or_close_as_needed(&sh->witness);
@@ -407,7 +407,7 @@ void shell_run_pending_work(struct shell *sh)
         fence_probe_query_due_devices(&sh->fence_probe);
         jobs_start(&sh->jobs);
         jobs_cancel(&sh->jobs);
-        jobs_update_bandwidth(&sh->jobs);
+        jobs_update_migration_bandwidth(&sh->jobs);
         run_probes_of_stage(sh, BEFORE_INVENTORY);
         inventory_start_if_due(&sh->inventory);
         run_probes_of_stage(sh, AFTER_INVENTORY);
@@ -423,7 +423,7 @@ void shell_run_pending_work(struct shell *sh)
         more = proposals_flush(&sh->proposals);
         more = decider_make_due_decisions(&sh->decider) || more;
         more = deadlines_propose_expired(&sh->deadlines) || more;
-        more = driver_is_busy(&sh->driver) || more;
+        more = driver_has_pending_work(&sh->driver) || more;
     }
     outbox_flush(&sh->outbox);
     trail_trim_history(&sh->trail);
@@ -467,5 +467,5 @@ uint64_t shell_next_ms(const struct shell *sh)
     for (size_t i = 0; i < sizeof due / sizeof due[0]; i++) {
         next = due[i] < next ? due[i] : next;
     }
-    return driver_is_busy(&sh->driver) ? sh->base.now : next;
+    return driver_has_pending_work(&sh->driver) ? sh->base.now : next;
 }

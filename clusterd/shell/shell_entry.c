@@ -240,7 +240,7 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
         handle_inventory_result(sh, res);
         break;
     case RUN_RECEIVE:
-        jobs_on_preload_done(&sh->jobs, r, res);
+        jobs_on_memory_preload_done(&sh->jobs, r, res);
         break;
     case RUN_ADOPT:
         inventory_on_vm_adoption_done(&sh->inventory, r, res);
@@ -399,7 +399,7 @@ void shell_tick(struct shell *sh)
 
 /* ---- commands ---- */
 
-static int submit_command(struct shell *sh, uint64_t request, struct event *e, struct err *err)
+static int submit_command(struct shell *sh, uint64_t client_request_id, struct event *e, struct err *err)
 {
     char why[JOURNAL_TEXT_MAX];
     int rc;
@@ -434,7 +434,7 @@ static int submit_command(struct shell *sh, uint64_t request, struct event *e, s
         return err_set(err, RC_BUSY, "this node is busy: %u requests are already queued",
                        sh->proposals.queued);
     }
-    rc = propose_event(&sh->proposals, e, request);
+    rc = propose_event(&sh->proposals, e, client_request_id);
     if (rc != 0) {
         return err_set(err, rc, "%s", rc == RC_BAD_INPUT ? "the command is too long" : "out of memory");
     }

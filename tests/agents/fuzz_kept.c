@@ -21,7 +21,7 @@ static void parse(const uint8_t *data, size_t len)
         return;
     }
     assert(k.n <= SNAPSHOT_LIST_MAX);
-    snapshot_list_format(&k, &b);
+    snapshot_list_serialize(&k, &b);
     assert(!b.failed && b.len == len && memcmp(b.data, data, len) == 0);
     while (k.n > 0) {
         assert(snapshot_list_find(&k, k.item[0].kind, k.item[0].name) == &k.item[0]);

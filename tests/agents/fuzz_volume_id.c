@@ -12,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct volume_owner owner;
 
     memcpy(block, data, size < NONCE_BLOCK ? size : NONCE_BLOCK);
-    if (owner_decode((const char *)block, &owner)) {
+    if (owner_parse_file_text((const char *)block, &owner)) {
         assert(strlen(owner.id) == 32 && strlen(owner.name) < sizeof owner.name);
         assert(strpbrk(owner.name, "\n\033") == NULL);
     }

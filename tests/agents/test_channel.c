@@ -63,7 +63,7 @@ static void what_a_host_cannot_do_is_refused_with_the_remedy(void **unused)
 static const char *channel_used(enum channel c, struct route route, bool rdma)
 {
     channel_apply_to_route(c, &route);
-    return channel_name_for_route(&route, rdma);
+    return channel_name_used_for_memory(&route, rdma);
 }
 
 static void memory_goes_as_the_channel_says(void **unused)
@@ -121,24 +121,25 @@ static void a_slow_link_gets_the_best_compression_on_offer(void **unused)
     assert_int_equal(method_for_slow_link(&qemu7), METHOD_MT);
     assert_int_equal(method_for_slow_link(&qemu10), METHOD_ZSTD);
     assert_int_equal(method_for_slow_link(&tunnelled10), METHOD_XBZRLE);
-    assert_int_equal(method_fallback_after(METHOD_MT, &qemu7), METHOD_ZSTD);
-    assert_int_equal(method_fallback_after(METHOD_MT, &tunnelled), METHOD_XBZRLE);
-    assert_int_equal(method_fallback_after(METHOD_ZSTD, &qemu10), METHOD_XBZRLE);
-    assert_int_equal(method_fallback_after(METHOD_XBZRLE, &qemu10), METHOD_SINGLE);
-    assert_int_equal(method_fallback_after(METHOD_PARALLEL, &qemu10), METHOD_SINGLE);
+    assert_int_equal(method_fallback_if_refused(METHOD_MT, &qemu7), METHOD_ZSTD);
+    assert_int_equal(method_fallback_if_refused(METHOD_MT, &tunnelled), METHOD_XBZRLE);
+    assert_int_equal(method_fallback_if_refused(METHOD_ZSTD, &qemu10), METHOD_XBZRLE);
+    assert_int_equal(method_fallback_if_refused(METHOD_XBZRLE, &qemu10), METHOD_SINGLE);
+    assert_int_equal(method_fallback_if_refused(METHOD_PARALLEL, &qemu10), METHOD_SINGLE);
 }
 
 static void only_a_refusal_changes_the_method(void **unused)
 {
     (void)unused;
-    assert_true(method_error_is_unsupported(VIR_ERR_ARGUMENT_UNSUPPORTED,
-                                            "Migration option 'compress' is not supported"));
-    assert_true(method_error_is_unsupported(VIR_ERR_INVALID_ARG, "Unsupported compression method 'zstd'"));
-    assert_true(method_error_is_unsupported(VIR_ERR_INTERNAL_ERROR,
-                                            "unable to execute QEMU command 'migrate-set-parameters'"));
+    assert_true(method_error_means_unsupported(VIR_ERR_ARGUMENT_UNSUPPORTED,
+                                               "Migration option 'compress' is not supported"));
+    assert_true(method_error_means_unsupported(VIR_ERR_INVALID_ARG, "Unsupported compression method 'zstd'"));
+    assert_true(method_error_means_unsupported(VIR_ERR_INTERNAL_ERROR,
+                                               "unable to execute QEMU command 'migrate-set-parameters'"));
+    assert_false(method_error_means_unsupported(VIR_ERR_SYSTEM_ERROR,
+                                                "unable to connect to server: No route to host"));
     assert_false(
-        method_error_is_unsupported(VIR_ERR_SYSTEM_ERROR, "unable to connect to server: No route to host"));
-    assert_false(method_error_is_unsupported(VIR_ERR_INTERNAL_ERROR, "QEMU unexpectedly closed the monitor"));
+        method_error_means_unsupported(VIR_ERR_INTERNAL_ERROR, "QEMU unexpectedly closed the monitor"));
 }
 
 int main(void)

@@ -62,7 +62,7 @@ static int copy(const char *from, const char *to, struct copy_pace *pace)
     int rc;
 
     assert_true(in_fd >= 0 && out_fd >= 0);
-    pace->total = copy_allocated_bytes_of_file(&st);
+    pace->total = copy_estimate_bytes_for_file(&st);
     rc = copy_file_contents(pace, in_fd, from, out_fd, to, &e);
     if (rc != RC_OK) {
         print_message("%s\n", e.msg);
@@ -134,17 +134,17 @@ static void an_image_gets_another_one_below(void **unused)
          "qemu-img create -q -u -f qcow2 -o cluster_size=512 -b base -F qcow2 $D/narrow 1M;"
          "qemu-img create -q -u -f qcow2 -b 'json:{\"driver\":\"qcow2\",\"file\":{\"driver\":\"file\","
          "\"filename\":\"/a/base\"}}' -F qcow2 $D/json 1M");
-    assert_int_equal(image_set_backing_file(path_in(dir, "top"), "/vol/longer-than-before", &e), RC_OK);
+    assert_int_equal(image_change_backing_file(path_in(dir, "top"), "/vol/longer-than-before", &e), RC_OK);
     assert_backing_file(path_in(dir, "top"), "/vol/longer-than-before");
-    assert_int_equal(image_set_backing_file(path_in(dir, "top"), path_in(dir, "base"), &e), RC_OK);
+    assert_int_equal(image_change_backing_file(path_in(dir, "top"), path_in(dir, "base"), &e), RC_OK);
     make("qemu-img check -q $D/top; qemu-img info --backing-chain $D/top >/dev/null");
-    assert_int_equal(image_set_backing_file(path_in(dir, "json"), "/b/other", &e), RC_OK);
+    assert_int_equal(image_change_backing_file(path_in(dir, "json"), "/b/other", &e), RC_OK);
     assert_backing_file(path_in(dir, "json"), "/b/other");
     make("qemu-img info $D/json | grep -qF '\"filename\":\"/b/other\"}}'");
     memset(name + 1, 'x', 500);
-    assert_int_equal(image_set_backing_file(path_in(dir, "narrow"), name, &e), RC_REFUSED);
+    assert_int_equal(image_change_backing_file(path_in(dir, "narrow"), name, &e), RC_REFUSED);
     assert_backing_file(path_in(dir, "narrow"), path_in(dir, "base"));
-    assert_int_equal(image_set_backing_file(path_in(dir, "base"), "/b/other", &e), RC_OK);
+    assert_int_equal(image_change_backing_file(path_in(dir, "base"), "/b/other", &e), RC_OK);
     assert_backing_file(path_in(dir, "base"), "");
 }
 

@@ -88,7 +88,7 @@ char *virConnectBaselineHypervisorCPU(virConnectPtr conn, const char *emulator, 
     cpu_for_each_xpath_match(xmlCPUs[0], "/cpu/feature[@policy='disable']/@name", cpu_words_add, &disabled);
     (void)fputs("<cpu>", out);
     for (size_t i = 0; i < all.count; i++) {
-        (void)fprintf(out, cpu_words_have(&disabled, all.word[i]) ? DISABLE("%s") : REQUIRE("%s"),
+        (void)fprintf(out, cpu_words_contains(&disabled, all.word[i]) ? DISABLE("%s") : REQUIRE("%s"),
                       all.word[i]);
     }
     (void)fputs("</cpu>", out);

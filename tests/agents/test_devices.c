@@ -218,22 +218,22 @@ static void a_drbd_disk_that_is_behind_takes_no_vm(void **unused)
     int rc;
 
     (void)unused;
-    assert_false(drbd_check_disk(makedev(8, 0), id, &rc, &e));
+    assert_false(drbd_identify_and_check_if_drbd(makedev(8, 0), id, &rc, &e));
     make(drbdsetup);
     write_file("show", drbd8);
     write_file("dstate", "UpToDate/DUnknown\n");
-    assert_true(drbd_check_disk(dev, id, &rc, &e));
+    assert_true(drbd_identify_and_check_if_drbd(dev, id, &rc, &e));
     assert_int_equal(rc, RC_OK);
     assert_string_equal(id, "DRBD r0/0 10.77.0.1:7789 10.77.0.2:7789");
     write_file("dstate", "Consistent/DUnknown\n");
-    assert_true(drbd_check_disk(dev, id, &rc, &e));
+    assert_true(drbd_identify_and_check_if_drbd(dev, id, &rc, &e));
     assert_int_equal(rc, RC_REFUSED);
     assert_non_null(strstr(e.msg, "has DRBD state Consistent instead of UpToDate"));
     write_file("dstate", "UpToDate/UpToDate\n");
-    assert_true(drbd_check_disk(makedev(147, 1), id, &rc, &e));
+    assert_true(drbd_identify_and_check_if_drbd(makedev(147, 1), id, &rc, &e));
     assert_int_equal(rc, RC_REFUSED);
     assert_non_null(strstr(e.msg, "resource-and-stonith"));
-    assert_true(drbd_check_disk(makedev(147, 5), id, &rc, &e));
+    assert_true(drbd_identify_and_check_if_drbd(makedev(147, 5), id, &rc, &e));
     assert_int_equal(rc, RC_REFUSED);
 }
 

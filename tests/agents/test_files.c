@@ -154,7 +154,7 @@ static void snapshots_read_as_they_were_written(void **unused)
     snapshot_list_add(&k, KIND_SNAPSHOT, "before the update", "<domainsnapshot>\n</domainsnapshot>")
         ->current = true;
     snapshot_list_add(&k, KIND_CHECKPOINT, "first", "<domaincheckpoint/>")->refused = true;
-    snapshot_list_format(&k, &b);
+    snapshot_list_serialize(&k, &b);
     assert_int_equal(snapshot_list_parse(b.data, b.len, &again, &e), RC_OK);
     assert_int_equal(again.n, 3);
     assert_true(snapshot_list_find(&again, KIND_SNAPSHOT, "before the update")->current);
@@ -330,10 +330,10 @@ static void storage_of_fstab_is_mounted_where_nobody_else_does(void **unused)
     assert_true(netmount_due(fstab, "/mnt/vol10/images", point, sizeof point, &nfs) && nfs);
     assert_string_equal(point, "/mnt");
     assert_true(netmount_due(fstab, "/mnt/two words/x", point, sizeof point, &nfs) && !nfs);
-    assert_false(
-        netmount_due(fstab, "/mnt/vol1/images", point, sizeof point, &nfs)); /* the boot still tries */
-    assert_false(
-        netmount_due(fstab, "/srv/vol1", point, sizeof point, &nfs)); /* somebody may check that disk */
+    /* The boot still tries. */
+    assert_false(netmount_due(fstab, "/mnt/vol1/images", point, sizeof point, &nfs));
+    /* Somebody may check that disk. */
+    assert_false(netmount_due(fstab, "/srv/vol1", point, sizeof point, &nfs));
     assert_false(netmount_due(fstab, "/by/hand", point, sizeof point, &nfs));
     assert_false(netmount_due(fstab, "/else", point, sizeof point, &nfs));
     assert_false(netmount_due("/nonexistent", "/mnt", point, sizeof point, &nfs));

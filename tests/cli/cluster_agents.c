@@ -170,9 +170,10 @@ static void feature_action(const struct agent *a, GString *out)
     }
     g = guest_of(a->uuid);
     if (strcmp(a->action, "start") == 0) {
-        machine_type_of(d.tree, g->machine);
+        machine_get_type_from_xml(d.tree, g->machine);
         if (machine_is_alias(g->machine)) {
-            (void)machine_find_newest_common_type(&d, machine_alias(g->machine), &offered, 1, g->machine);
+            (void)machine_find_newest_common_type(&d, machine_get_family_alias(g->machine), &offered, 1,
+                                                  g->machine);
         }
     } else if (strcmp(a->action, "needs") == 0 && g->node != a->host->id &&
                features_describe_first_missing(&d, offered, text, sizeof text)) {

@@ -169,7 +169,7 @@ static void measure(unsigned received, unsigned full_received)
                    "{'address': '10.9.0.12', 'sent': 40, 'received': 20, 'median_us': 90000, 'mtu': 600}]}",
                    received, full_received);
     host[0].probed = json_tokener_parse(text);
-    setup_measure_network(&plan, &in);
+    setup_summarize_link_measurements(&plan, &in);
     json_object_put(host[0].probed);
 }
 

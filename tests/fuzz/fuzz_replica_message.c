@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct request r;
     size_t len = 0, bytes = 0;
 
-    if (size < MESSAGE_HEAD || message_decode_length(data, &len, &e) != 0) {
+    if (size < MESSAGE_HEAD || message_decode_length_prefix(data, &len, &e) != 0) {
         return 0;
     }
     len = len < size - MESSAGE_HEAD ? len : size - MESSAGE_HEAD;
@@ -30,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     assert(bytes <= MESSAGE_DATA_MAX);
-    if (request_parse_message(m, &r, &e) == 0) {
+    if (request_parse_from_message(m, &r, &e) == 0) {
         check_request(&r);
     }
     (void)message_extract_error(m, &e);

@@ -288,8 +288,8 @@ static void a_delta_arrives(void **state)
     begin_server(&s);
     begin_source(&p, s.port, SECRET);
     assert_int_equal(send_delta(&p.to, fileno(f), &head, NULL, NULL, &e), RC_OK);
-    assert_int_equal(send_delta(&p.to, fileno(f), &head, NULL, NULL, &e),
-                     RC_OK); /* its "done" may get lost */
+    /* Its "done" may get lost. */
+    assert_int_equal(send_delta(&p.to, fileno(f), &head, NULL, NULL, &e), RC_OK);
     assert_int_equal(send_replica_state_request(&p.to, &there, &e), RC_OK);
     assert_true(there.there);
     assert_false(there.taken_over);
@@ -336,7 +336,7 @@ static void each_side_tells_what_the_other_should_know(void **state)
 
     p.to.pending = -1; /* it has not counted again */
     assert_int_equal(send_replica_state_request(&p.to, &there, &e), RC_OK);
-    source_report_read(&word, folder);
+    primary_site_report_read(&word, folder);
     assert_int_equal(word.pending_bytes, 4096);
     assert_int_equal(word.since_ms, head.time_ms);
     assert_true(word.heard_ms > 0);
@@ -608,15 +608,15 @@ static void a_vm_is_handed_over_by_one_command(void **state)
     p.vm.wish = wish[0].number;
     p.vm.asked = 7;
     p.vm.busy = true;
-    assert_int_equal(switchover_report_progress(&p.to, false, &said, &e), RC_OK);
+    assert_int_equal(switchover_report_failover_progress(&p.to, false, &said, &e), RC_OK);
     assert_int_equal(said, OUTCOME_OPEN);
     p.vm.busy = false;
     p.vm.off = true;
-    assert_int_equal(switchover_report_progress(&p.to, true, &said, &e), RC_OK);
+    assert_int_equal(switchover_report_failover_progress(&p.to, true, &said, &e), RC_OK);
     assert_int_equal(said, OUTCOME_OPEN);
     take_it(c.folder);
     end_command(&c);
-    assert_int_equal(switchover_report_progress(&p.to, true, &said, &e), RC_OK);
+    assert_int_equal(switchover_report_failover_progress(&p.to, true, &said, &e), RC_OK);
     assert_int_equal(said, OUTCOME_TAKEN_OVER);
     send_close_connection(&p.to);
     end_server(&s);
@@ -638,10 +638,10 @@ static void a_wish_ends_with_its_command(void **state)
     begin_command(&c);
     p.vm.wish = c.wish.number;
     p.vm.off = true;
-    assert_int_equal(switchover_report_progress(&p.to, true, &said, &e), RC_OK);
+    assert_int_equal(switchover_report_failover_progress(&p.to, true, &said, &e), RC_OK);
     assert_int_equal(said, OUTCOME_OPEN);
     end_command(&c);
-    assert_int_equal(switchover_report_progress(&p.to, true, &said, &e), RC_OK);
+    assert_int_equal(switchover_report_failover_progress(&p.to, true, &said, &e), RC_OK);
     assert_int_equal(said, OUTCOME_CANCELLED);
     send_close_connection(&p.to);
     end_server(&s);

@@ -19,7 +19,7 @@ static int understand(const char *text, struct request *r, struct err *e)
     size_t data = 0;
     int rc = message_parse(text, strlen(text), &m, &data, e);
 
-    rc = rc == RC_OK ? request_parse_message(m, r, e) : rc;
+    rc = rc == RC_OK ? request_parse_from_message(m, r, e) : rc;
     json_object_put(m);
     return rc;
 }
@@ -127,11 +127,11 @@ static void lengths_have_bounds(void **state)
     size_t len;
 
     (void)state;
-    assert_int_equal(message_decode_length(zero, &len, NULL), RC_BAD_INPUT);
-    assert_int_equal(message_decode_length(most, &len, NULL), RC_OK);
+    assert_int_equal(message_decode_length_prefix(zero, &len, NULL), RC_BAD_INPUT);
+    assert_int_equal(message_decode_length_prefix(most, &len, NULL), RC_OK);
     assert_int_equal(len, MESSAGE_MAX);
-    assert_int_equal(message_decode_length(more, &len, NULL), RC_BAD_INPUT);
-    assert_int_equal(message_decode_length(http, &len, NULL), RC_BAD_INPUT);
+    assert_int_equal(message_decode_length_prefix(more, &len, NULL), RC_BAD_INPUT);
+    assert_int_equal(message_decode_length_prefix(http, &len, NULL), RC_BAD_INPUT);
 }
 
 int main(void)

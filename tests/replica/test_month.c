@@ -153,7 +153,7 @@ static void end(unsigned node, const struct work *w)
             r->runs = false;
             rc = result(&guest[i], node, r, &e);
             *(rc == RC_OK ? &done : &lost) += 1;
-            schedule_record_cycle_result(t, schedule_find_work_vm(w, t->uuid), rc, &e,
+            schedule_record_cycle_result(t, schedule_find_vm_in_work_list(w, t->uuid), rc, &e,
                                          rc == RC_OK ? now - guest[i].there : -1, r->begin, now);
         }
     }
@@ -163,9 +163,9 @@ static void report_health(unsigned node, const struct work *w)
 {
     for (unsigned i = 0; i < schedule[node].turns; i++) {
         struct schedule_entry *t = &schedule[node].turn[i];
-        const struct work_vm *vm = schedule_find_work_vm(w, t->uuid);
+        const struct work_vm *vm = schedule_find_vm_in_work_list(w, t->uuid);
 
-        if (vm != NULL && schedule_update_health(t, vm, now)) {
+        if (vm != NULL && schedule_update_replica_health(t, vm, now)) {
             (void)snprintf(t->told_state, sizeof t->told_state, "%s", t->state);
             (void)snprintf(t->told_text, sizeof t->told_text, "%s", t->text);
             (void)snprintf(guest[number(t->uuid)].told, sizeof guest->told, "%s", t->state);

@@ -44,7 +44,7 @@ static void finish(struct schedule_entry *t, int rc, const char *why, int64_t ag
     if (rc != RC_OK) {
         (void)err_set(&e, rc, "%s", why);
     }
-    schedule_record_cycle_result(t, schedule_find_work_vm(&work, t->uuid), rc, &e, age_ms, from, now);
+    schedule_record_cycle_result(t, schedule_find_vm_in_work_list(&work, t->uuid), rc, &e, age_ms, from, now);
 }
 
 static void a_cycle_begins_when_it_is_due(void **state)
@@ -143,12 +143,12 @@ static void a_vm_that_has_gone_is_kept_until_its_cycle_ends(void **state)
 
 static void expect(struct schedule_entry *t, int64_t now, const char *state, const char *text)
 {
-    assert_true(schedule_update_health(t, vm, now));
+    assert_true(schedule_update_replica_health(t, vm, now));
     assert_string_equal(t->state, state);
     assert_string_equal(t->text, text);
     (void)snprintf(t->told_state, sizeof t->told_state, "%s", t->state);
     (void)snprintf(t->told_text, sizeof t->told_text, "%s", t->text);
-    assert_false(schedule_update_health(t, vm, now)); /* said once */
+    assert_false(schedule_update_replica_health(t, vm, now)); /* said once */
 }
 
 static void operators_hear_what_changes(void **state)
@@ -156,7 +156,7 @@ static void operators_hear_what_changes(void **state)
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
 
     (void)state;
-    assert_false(schedule_update_health(t, vm, 0)); /* nothing is known yet */
+    assert_false(schedule_update_replica_health(t, vm, 0)); /* nothing is known yet */
     t->runs = t->copies = true;
     expect(t, 1000, "copying", "");
     finish(t, RC_OK, "", 2000, 0, 10 * MINUTE);
@@ -164,7 +164,7 @@ static void operators_hear_what_changes(void **state)
 
     /* A short cut is nobody's business. */
     finish(t, RC_UNREACHABLE, "the line is dead", -1, 15 * MINUTE, 15 * MINUTE);
-    assert_false(schedule_update_health(t, vm, 15 * MINUTE));
+    assert_false(schedule_update_replica_health(t, vm, 15 * MINUTE));
     expect(t, 26 * MINUTE, "behind", "the line is dead");
     finish(t, RC_OK, "", 2000, 27 * MINUTE, 27 * MINUTE);
     expect(t, 27 * MINUTE, "ok", "");
@@ -198,7 +198,7 @@ static void a_pause_makes_no_replica_late(void **state)
     vm[0].paused = false;
     assert_int_equal(schedule_sync_with_work_list(&schedule, &work, 601 * MINUTE), RC_OK);
     assert_non_null(schedule_pick_next_due_vm(&schedule, &work, 601 * MINUTE));
-    assert_false(schedule_update_health(&schedule.turn[0], vm, 601 * MINUTE));
+    assert_false(schedule_update_replica_health(&schedule.turn[0], vm, 601 * MINUTE));
 }
 
 static void a_site_that_does_not_answer_keeps_a_vm_down(void **state)
@@ -209,12 +209,12 @@ static void a_site_that_does_not_answer_keeps_a_vm_down(void **state)
     vm[0].running = false;
     vm[0].asked = 7;
     assert_null(schedule_pick_next_due_vm(&schedule, &work, 0));
-    assert_false(schedule_update_health(t, vm, 1000)); /* it has been asked a moment ago */
-    schedule_record_takeover_query(t, vm, RC_UNREACHABLE,
-                                   &(struct err){.rc = RC_UNREACHABLE, .msg = "no route to host"}, 1000);
+    assert_false(schedule_update_replica_health(t, vm, 1000)); /* it has been asked a moment ago */
+    schedule_record_takeover_answer(t, vm, RC_UNREACHABLE,
+                                    &(struct err){.rc = RC_UNREACHABLE, .msg = "no route to host"}, 1000);
     expect(t, 2000, "failed", "no route to host");
-    schedule_record_takeover_query(t, vm, RC_OK, NULL, 3000);
-    assert_false(schedule_update_health(t, vm, 3000));
+    schedule_record_takeover_answer(t, vm, RC_OK, NULL, 3000);
+    assert_false(schedule_update_replica_health(t, vm, 3000));
 }
 
 static void a_vm_that_starts_is_no_failure_of_its_last_cycle(void **state)
@@ -230,7 +230,7 @@ static void a_vm_that_starts_is_no_failure_of_its_last_cycle(void **state)
     vm[0].off = false;
     vm[0].running = true;
     finish(t, RC_FAILED, "its process was killed", -1, 0, 1000);
-    assert_false(schedule_update_health(t, vm, 1000));
+    assert_false(schedule_update_replica_health(t, vm, 1000));
     assert_ptr_equal(schedule_pick_next_due_vm(&schedule, &work, 1000), t);
 }
 
@@ -248,7 +248,7 @@ static void what_a_vm_wrote_before_its_end_is_sent_once(void **state)
     assert_non_null(t);
     t->runs = true;
     finish(t, RC_OK, "", 1000, MINUTE, 2 * MINUTE);
-    assert_true(schedule_update_health(t, &vm[0], 2 * MINUTE));
+    assert_true(schedule_update_replica_health(t, &vm[0], 2 * MINUTE));
     assert_string_equal(t->text, "the VM is stopped, and the replica has all its writes");
     assert_null(schedule_pick_next_due_vm(&schedule, &work, 60 * MINUTE));
     vm[0].running = true;
@@ -266,26 +266,26 @@ static void a_vm_that_goes_sends_the_rest_and_then_says_so(void **state)
     vm[0].asked = 7;
     vm[0].wish = 3;
     assert_null(schedule_pick_next_due_vm(&schedule, &work, 0)); /* it is being shut down */
-    assert_true(schedule_is_takeover_query_due(t, vm, 0));
+    assert_true(schedule_must_ask_if_site_took_over(t, vm, 0));
     vm[0].running = false;
     vm[0].off = true;
     assert_int_equal(schedule_sync_with_work_list(&schedule, &work, 1000), RC_OK);
     t = &schedule.turn[0];
     assert_null(schedule_pick_next_due_vm(&schedule, &work, 1000)); /* that may have been called off */
-    assert_true(schedule_is_takeover_query_due(t, vm, 1000));
-    schedule_record_takeover_query(t, vm, RC_OK, NULL, 1000);
+    assert_true(schedule_must_ask_if_site_took_over(t, vm, 1000));
+    schedule_record_takeover_answer(t, vm, RC_OK, NULL, 1000);
     t->wanted = true;
-    assert_false(schedule_is_takeover_query_due(t, vm, 1000));
+    assert_false(schedule_must_ask_if_site_took_over(t, vm, 1000));
     assert_ptr_equal(schedule_pick_next_due_vm(&schedule, &work, 1000), t);
     t->runs = true;
     finish(t, RC_UNREACHABLE, "the line is dead", -1, 1000, 2000);
     assert_false(t->whole);
-    assert_true(schedule_is_takeover_query_due(t, vm, t->due)); /* before each try */
+    assert_true(schedule_must_ask_if_site_took_over(t, vm, t->due)); /* before each try */
     t->wanted = true;
     assert_ptr_equal(schedule_pick_next_due_vm(&schedule, &work, t->due), t);
     finish(t, RC_OK, "", 1000, 8000, 9000);
     assert_true(t->whole);
-    assert_true(schedule_is_takeover_query_due(t, vm, 9000)); /* at once */
+    assert_true(schedule_must_ask_if_site_took_over(t, vm, 9000)); /* at once */
     assert_null(schedule_pick_next_due_vm(&schedule, &work, 9000));
 }
 
@@ -318,9 +318,9 @@ static void a_vm_that_leaves_is_sent_without_a_pause(void **state)
     assert_int_equal(schedule_sync_with_work_list(&schedule, &work, 1000), RC_OK);
     t = schedule_find_entry(&schedule, vm[0].uuid);
     assert_null(schedule_pick_next_due_vm(&schedule, &work, 1000));
-    assert_true(schedule_is_takeover_query_due(t, &vm[0], 1000));
-    schedule_record_takeover_query(t, &vm[0], RC_OK, NULL, 1100);
-    assert_false(schedule_is_takeover_query_due(t, &vm[0], 1100));
+    assert_true(schedule_must_ask_if_site_took_over(t, &vm[0], 1000));
+    schedule_record_takeover_answer(t, &vm[0], RC_OK, NULL, 1100);
+    assert_false(schedule_must_ask_if_site_took_over(t, &vm[0], 1100));
     assert_ptr_equal(schedule_pick_next_due_vm(&schedule, &work, 1100), t);
     t->runs = true;
     finish(t, RC_OK, "", 100, 1100, 1500);

@@ -87,7 +87,7 @@ void play_advice(struct rig *r, char **w, unsigned n)
     struct advice advice;
 
     if (n > 0) {
-        printf("    %s\n", power_may_sleep(r->s, &r->w, &r->s->node[node_id(w[0])], advice.why)
+        printf("    %s\n", power_node_can_be_powered_off(r->s, &r->w, &r->s->node[node_id(w[0])], advice.why)
                                ? "the node may sleep"
                                : advice.why);
         return;

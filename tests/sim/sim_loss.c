@@ -280,7 +280,7 @@ static bool can_be_left(const struct state *st, const struct host *h, unsigned v
     uint32_t node = (uint32_t)h->id + 1;
     bool some = false;
 
-    if (state_node(st, node) == NULL || h->bmc_dead || !fence_is_possible(st, node) ||
+    if (state_node(st, node) == NULL || h->bmc_dead || !fence_node_has_verified_level(st, node) ||
         !has_refuge(st, node)) {
         return false;
     }

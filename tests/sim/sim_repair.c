@@ -36,7 +36,7 @@ static bool needs_confirmation(const struct host *h, const struct state *st, con
     bool fails = n->error[0] != '\0' && sim.now > sim.healed_at + 60 * SECOND;
     bool alone = h->blind && fence_nodes_known_running(st) == NODE_BIT(h->id + 1);
 
-    return !fence_is_possible(st, n->id) ||
+    return !fence_node_has_verified_level(st, n->id) ||
            (fails && (alone || fence_first_unverified_device(st, n->id) != NULL));
 }
 

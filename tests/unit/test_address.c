@@ -41,7 +41,7 @@ static unsigned interface_for(const char *address)
                                                {"10.9.0.0", 31, 3, false}, {"fd00::1", 64, 4, false},
                                                {"10.8.0.9", 32, 5, true}};
     const struct host_address *own =
-        cluster_address_find_subnet(address, "node1", list, sizeof list / sizeof *list, NULL);
+        cluster_address_find_host_ip_in_subnet(address, "node1", list, sizeof list / sizeof *list, NULL);
 
     return own != NULL ? own->interface : 0;
 }

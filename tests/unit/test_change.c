@@ -39,7 +39,7 @@ static void differ(const char *was, const char *is, const char *texts)
     static struct domain_changes all;
     char said[1024] = "";
 
-    domain_compare(&a, &b, &all);
+    domain_list_changes(&a, &b, &all);
     for (unsigned i = 0; i < all.n; i++) {
         size_t len = strlen(said);
 

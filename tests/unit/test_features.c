@@ -155,8 +155,8 @@ static void an_alias_matches_its_own_family_only(void **unused)
 
         load(&given, "qemu", table[i][0]);
         load(&stored, "qemu", table[i][1]);
-        machine_resolve_alias(given.tree, stored.tree);
-        machine_type_of(given.tree, type);
+        machine_resolve_alias_as_in_stored_xml(given.tree, stored.tree);
+        machine_get_type_from_xml(given.tree, type);
         assert_string_equal(type, table[i][2]);
         domain_fini(&given);
         domain_fini(&stored);

@@ -141,8 +141,8 @@ static void a_slow_line_takes_one_at_a_time(void **unused)
 
     (void)unused;
     assert_int_equal(pace_best_parallelism(&slow), 1);
-    assert_in_range(pace_best_parallelism(&small), 4,
-                    LANES_AUTO_MAX); /* the line is idle while each begins */
+    /* The line is idle while each begins. */
+    assert_in_range(pace_best_parallelism(&small), 4, LANES_AUTO_MAX);
     assert_int_equal(pace_best_parallelism(&(struct pace){.begin_ms = 1}), 2);
 }
 
@@ -170,12 +170,13 @@ static void moves_teach(void **unused)
     pace_record_migration(&n, &v, "total_ms=5400 bytes=524288000 rate_mib_s=100.0 line_mib_s=110.0", 5500, 0,
                           7);
     for (int i = 1; i < 10; i++) {
-        assert_int_equal(pace_known_bandwidth(&n), 110 * MIB); /* what is packed shows the speed of CPUs */
+        /* What is packed shows the speed of CPUs. */
+        assert_int_equal(pace_recent_peak_bandwidth_kib_s(&n), 110 * MIB);
         pace_record_migration(&n, &v, "total_ms=5400 bytes=52428800 rate_mib_s=10.0 line_mib_s=0.0 packed=1",
                               5500, 0, 7);
     }
     assert_in_range(v.kib, 480 * MIB, 500 * MIB);
-    assert_int_equal(pace_known_bandwidth(&n), 0); /* the next one measures it anew */
+    assert_int_equal(pace_recent_peak_bandwidth_kib_s(&n), 0); /* the next one measures it anew */
     pace_record_save(&n, &v, "bytes=524288000 save_ms=3000 fsync_ms=1000 checksum_ms=1000", 7);
     pace_record_restore(&n, &v, "checksum_ms=500 restore_ms=1500");
     assert_int_equal(n.save_kib_s, 100 * MIB);

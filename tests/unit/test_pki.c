@@ -154,7 +154,7 @@ static void what_qemu_reads_opens_no_libvirt(void **unused)
     struct pki_pair whole = host;
 
     (void)unused;
-    host.cert = pki_extract_pem_part(whole.cert, PKI_QEMU);
+    host.cert = pki_extract_libvirt_or_qemu_pem(whole.cert, PKI_QEMU);
     assert_true(verify(&ca, "node1", GNUTLS_KP_TLS_WWW_CLIENT) & GNUTLS_CERT_INVALID);
     free(host.cert);
     host = whole;

@@ -80,13 +80,13 @@ static bool is_valid_disk_name(const char *s)
     return *s == '\0';
 }
 
-static bool decode_header_disk_entry(struct rd *r, struct delta_head *h, unsigned i)
+static bool decode_header_disk_entry(struct rd *r, struct delta_head *h, unsigned disk_index)
 {
-    struct delta_disk *d = &h->disk[i];
+    struct delta_disk *d = &h->disk[disk_index];
 
     rd_str(r, d->name, sizeof d->name);
     d->size = rd_u64(r);
-    for (unsigned k = 0; k < i; k++) {
+    for (unsigned k = 0; k < disk_index; k++) {
         if (strcmp(h->disk[k].name, d->name) == 0) {
             return false;
         }
@@ -134,11 +134,11 @@ static bool delta_decode_header(const void *data, size_t len, struct delta_head 
 
 /* ---- records ---- */
 
-static uint64_t compute_record_checksum(const uint8_t *fields, const void *data, size_t stored)
+static uint64_t compute_record_checksum(const uint8_t *fields, const void *data, size_t data_len)
 {
     uint64_t seed = XXH3_64bits(fields, DELTA_RECORD - 8);
 
-    return stored > 0 ? XXH3_64bits_withSeed(data, stored, seed) : seed;
+    return data_len > 0 ? XXH3_64bits_withSeed(data, data_len, seed) : seed;
 }
 
 uint64_t delta_encode_record(struct buf *b, const struct delta_record *r, const void *data)
@@ -181,11 +181,11 @@ static bool is_record_checksum_ok(const uint8_t bytes[DELTA_RECORD], const void 
     return r.sum == compute_record_checksum(bytes, data, r.stored);
 }
 
-uint64_t delta_extend_running_checksum(uint64_t chain, uint64_t sum)
+uint64_t delta_extend_running_checksum(uint64_t running_checksum, uint64_t record_checksum)
 {
-    uint64_t le = htole64(sum);
+    uint64_t le = htole64(record_checksum);
 
-    return XXH3_64bits_withSeed(&le, sizeof le, chain);
+    return XXH3_64bits_withSeed(&le, sizeof le, running_checksum);
 }
 
 /* ---- writing ---- */
@@ -291,13 +291,13 @@ static int append_record(struct delta_writer *w, struct delta_record *r, const v
     return w->out.len >= CHUNK || w->out.failed ? flush_writer(w, e) : RC_OK;
 }
 
-int delta_write_zero_range(struct delta_writer *w, unsigned disk, uint64_t offset, uint64_t len,
+int delta_write_zero_range(struct delta_writer *w, unsigned disk_index, uint64_t offset, uint64_t len,
                            struct err *e)
 {
     int rc = RC_OK;
 
     while (len > 0 && rc == RC_OK) {
-        struct delta_record r = {.kind = DELTA_ZEROS, .disk = (uint8_t)disk, .offset = offset};
+        struct delta_record r = {.kind = DELTA_ZEROS, .disk = (uint8_t)disk_index, .offset = offset};
 
         r.len = len < DELTA_RUN_MAX ? (uint32_t)len : DELTA_RUN_MAX;
         rc = append_record(w, &r, NULL, e);
@@ -312,15 +312,15 @@ static bool is_all_zeros(const char *p, size_t len)
     return len > 0 && p[0] == 0 && memcmp(p, p + 1, len - 1) == 0;
 }
 
-int delta_write_block(struct delta_writer *w, unsigned disk, uint64_t offset, const void *data, uint32_t len,
-                      struct err *e)
+int delta_write_block(struct delta_writer *w, unsigned disk_index, uint64_t offset, const void *data,
+                      uint32_t len, struct err *e)
 {
     struct delta_record r = {
-        .kind = DELTA_PLAIN, .disk = (uint8_t)disk, .len = len, .stored = len, .offset = offset};
+        .kind = DELTA_PLAIN, .disk = (uint8_t)disk_index, .len = len, .stored = len, .offset = offset};
     size_t n;
 
     if (is_all_zeros(data, len)) {
-        return delta_write_zero_range(w, disk, offset, len, e);
+        return delta_write_zero_range(w, disk_index, offset, len, e);
     }
     if (len > DELTA_BLOCK) {
         return err_set(e, RC_BAD_INPUT,
@@ -337,19 +337,19 @@ int delta_write_block(struct delta_writer *w, unsigned disk, uint64_t offset, co
     return append_record(w, &r, data, e);
 }
 
-void delta_get_written_sizes(const struct delta_writer *w, uint64_t *stored, uint64_t *changed)
+void delta_get_written_sizes(const struct delta_writer *w, uint64_t *file_bytes, uint64_t *disk_data_bytes)
 {
-    *stored = (uint64_t)(w->at - w->head_at) + w->out.len;
-    *changed = w->changed;
+    *file_bytes = (uint64_t)(w->at - w->head_at) + w->out.len;
+    *disk_data_bytes = w->changed;
 }
 
-int delta_finish_writer(struct delta_writer *w, bool last, struct err *e)
+int delta_finish_writer(struct delta_writer *w, bool is_last_part, struct err *e)
 {
     struct delta_record end = {.kind = DELTA_END, .offset = w->records};
     CLEANUP(buf_fini) struct buf head = BUF_INIT;
     int rc;
 
-    w->head.last = last;
+    w->head.last = is_last_part;
     (void)delta_encode_record(&w->out, &end, NULL);
     buf_u64(&w->out, delta_extend_running_checksum(w->chain, w->records));
     rc = flush_writer(w, e);
@@ -379,22 +379,22 @@ struct delta_reader {
     uint64_t offset;
 };
 
-static int fail_damaged(const struct delta_reader *r, const char *how, struct err *e)
+static int fail_damaged(const struct delta_reader *r, const char *reason, struct err *e)
 {
-    return err_set(e, RC_BAD_INPUT, "the file of changed disk blocks is damaged: %s after %llu records", how,
-                   (unsigned long long)r->records);
+    return err_set(e, RC_BAD_INPUT, "the file of changed disk blocks is damaged: %s after %llu records",
+                   reason, (unsigned long long)r->records);
 }
 
-/* Reads until at least `want` unread bytes are buffered at r->in + r->from. *have gets the number
- * available, which is less than `want` only at the end of the file. */
-static int fill_buffer(struct delta_reader *r, size_t want, size_t *have, struct err *e)
+/* Reads until at least `wanted_bytes` unread bytes are buffered at r->in + r->from. *have gets the number
+ * available, which is less than `wanted_bytes` only at the end of the file. */
+static int fill_buffer(struct delta_reader *r, size_t wanted_bytes, size_t *available_bytes, struct err *e)
 {
-    if (r->to - r->from < want) {
+    if (r->to - r->from < wanted_bytes) {
         memmove(r->in, r->in + r->from, r->to - r->from);
         r->to -= r->from;
         r->from = 0;
     }
-    while (r->to - r->from < want) {
+    while (r->to - r->from < wanted_bytes) {
         ssize_t n = pread(r->fd, r->in + r->to, CHUNK - r->to, r->at);
 
         if (n < 0 && errno != EINTR) {
@@ -406,23 +406,23 @@ static int fill_buffer(struct delta_reader *r, size_t want, size_t *have, struct
         r->at += n > 0 ? n : 0;
         r->to += n > 0 ? (size_t)n : 0;
     }
-    *have = r->to - r->from;
+    *available_bytes = r->to - r->from;
     return RC_OK;
 }
 
-static int fill_buffer_or_fail(struct delta_reader *r, size_t want, struct err *e)
+static int fill_buffer_or_fail_at_eof(struct delta_reader *r, size_t wanted_bytes, struct err *e)
 {
     size_t have = 0;
-    int rc = fill_buffer(r, want, &have, e);
+    int rc = fill_buffer(r, wanted_bytes, &have, e);
 
-    return rc == RC_OK && have < want ? fail_damaged(r, "unexpected end of file", e) : rc;
+    return rc == RC_OK && have < wanted_bytes ? fail_damaged(r, "unexpected end of file", e) : rc;
 }
 
 static int read_delta_header(struct delta_reader *r, struct delta_head *head, struct err *e)
 {
     uint32_t version;
     size_t len;
-    int rc = fill_buffer_or_fail(r, DELTA_PREFIX, e);
+    int rc = fill_buffer_or_fail_at_eof(r, DELTA_PREFIX, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -438,7 +438,7 @@ static int read_delta_header(struct delta_reader *r, struct delta_head *head, st
         return err_set(e, RC_BAD_INPUT,
                        "the file of changed disk blocks is incomplete or has an unknown format");
     }
-    rc = fill_buffer_or_fail(r, len, e);
+    rc = fill_buffer_or_fail_at_eof(r, len, e);
     if (rc == RC_OK && !delta_decode_header(r->in, len, &r->head)) {
         rc = err_set(e, RC_BAD_INPUT, "the file of changed disk blocks has a damaged header");
     }
@@ -505,8 +505,8 @@ static int check_trailer(struct delta_reader *r, struct err *e)
     return rc;
 }
 
-static int unpack_record(struct delta_reader *r, const struct delta_record *x, struct delta_extent *out,
-                         struct err *e)
+static int unpack_record_to_extent(struct delta_reader *r, const struct delta_record *x,
+                                   struct delta_extent *out, struct err *e)
 {
     const uint8_t *data = r->in + r->from;
 
@@ -527,7 +527,7 @@ int delta_read_next_extent(struct delta_reader *r, struct delta_extent *out, str
 {
     struct delta_record x;
     const uint8_t *bytes;
-    int rc = fill_buffer_or_fail(r, DELTA_RECORD, e);
+    int rc = fill_buffer_or_fail_at_eof(r, DELTA_RECORD, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -536,7 +536,7 @@ int delta_read_next_extent(struct delta_reader *r, struct delta_extent *out, str
     if (!is_valid_record(r, &x)) {
         return fail_damaged(r, "invalid record", e);
     }
-    rc = fill_buffer_or_fail(r, DELTA_RECORD + x.stored, e);
+    rc = fill_buffer_or_fail_at_eof(r, DELTA_RECORD + x.stored, e);
     if (rc != RC_OK) {
         return rc;
     }
@@ -552,7 +552,7 @@ int delta_read_next_extent(struct delta_reader *r, struct delta_extent *out, str
     r->offset = x.offset + x.len;
     r->records++;
     r->chain = delta_extend_running_checksum(r->chain, x.sum);
-    return unpack_record(r, &x, out, e);
+    return unpack_record_to_extent(r, &x, out, e);
 }
 
 void delta_close_reader(struct delta_reader *r)

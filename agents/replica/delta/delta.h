@@ -61,16 +61,16 @@ int delta_open_writer(struct delta_writer **out, int fd, const struct delta_head
  * is compressed if that saves space. Extents must be sorted by disk and then by offset, and must not
  * overlap.
  */
-int delta_write_block(struct delta_writer *w, unsigned disk, uint64_t offset, const void *data, uint32_t len,
-                      struct err *e);
-int delta_write_zero_range(struct delta_writer *w, unsigned disk, uint64_t offset, uint64_t len,
+int delta_write_block(struct delta_writer *w, unsigned disk_index, uint64_t offset, const void *data,
+                      uint32_t len, struct err *e);
+int delta_write_zero_range(struct delta_writer *w, unsigned disk_index, uint64_t offset, uint64_t len,
                            struct err *e);
 /* Gets the size of the delta written so far (*stored), and the uncompressed size of the non-zero disk data
  * in it (*changed). */
-void delta_get_written_sizes(const struct delta_writer *w, uint64_t *stored, uint64_t *changed);
-/* Writes the trailer and the header. `last` is true if this file is the last part of its delta. Frees w,
- * even after an error. */
-int delta_finish_writer(struct delta_writer *w, bool last, struct err *e);
+void delta_get_written_sizes(const struct delta_writer *w, uint64_t *file_bytes, uint64_t *disk_data_bytes);
+/* Writes the trailer and the header. `is_last_part` is true if this file is the last part of its delta. Frees
+ * w, even after an error. */
+int delta_finish_writer(struct delta_writer *w, bool is_last_part, struct err *e);
 void delta_discard_writer(struct delta_writer *w);
 
 /* Opens a delta and validates its header. The input is untrusted: anything malformed gives RC_BAD_INPUT. */

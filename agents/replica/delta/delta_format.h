@@ -44,6 +44,6 @@ void delta_encode_header(struct buf *b, const struct delta_head *head);
 /* Encodes a record and its r->stored bytes of data. Computes and returns the checksum; r->sum is ignored. */
 uint64_t delta_encode_record(struct buf *b, const struct delta_record *r, const void *data);
 /* Adds a record's checksum to the running checksum of all records. */
-uint64_t delta_extend_running_checksum(uint64_t chain, uint64_t sum);
+uint64_t delta_extend_running_checksum(uint64_t running_checksum, uint64_t record_checksum);
 
 #endif

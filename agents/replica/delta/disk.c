@@ -26,7 +26,7 @@ struct disk {
     bool zero;
 };
 
-static int fail_nbd(const struct disk *d, const char *what, struct err *e)
+static int fail_nbd(const struct disk *d, const char *failed_verb, struct err *e)
 {
     int why = nbd_get_errno();
 
@@ -36,7 +36,7 @@ static int fail_nbd(const struct disk *d, const char *what, struct err *e)
                  "free some space on that volume; replication then continues, and no disk changes are lost");
         return RC_IO;
     }
-    return err_set(e, RC_IO, "cannot %s '%s': %s", what, d->path, nbd_get_error());
+    return err_set(e, RC_IO, "cannot %s '%s': %s", failed_verb, d->path, nbd_get_error());
 }
 
 /*
@@ -82,7 +82,7 @@ static int start_qemu_nbd(struct disk *d, struct err *e)
     return size > 0 ? RC_OK : fail_nbd(d, "get the size of", e);
 }
 
-int disk_open(struct disk **out, const char *path, bool write, struct err *e)
+int disk_open(struct disk **out, const char *path, bool writable, struct err *e)
 {
     struct disk *d = calloc(1, sizeof *d);
     int rc;
@@ -92,7 +92,7 @@ int disk_open(struct disk **out, const char *path, bool write, struct err *e)
         free(d);
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    d->write = write;
+    d->write = writable;
     rc = start_qemu_nbd(d, e);
     if (rc != RC_OK) {
         d->write = false;
@@ -149,7 +149,7 @@ static int on_block_status(void *arg, const char *context, uint64_t offset, uint
     return 0;
 }
 
-int disk_query_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *zero, struct err *e)
+int disk_query_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *reads_as_zeros, struct err *e)
 {
     uint64_t ask = d->size - offset < ZERO_MAX ? d->size - offset : ZERO_MAX;
 
@@ -164,7 +164,7 @@ int disk_query_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *zero
         }
     }
     *len = d->to - offset;
-    *zero = d->zero;
+    *reads_as_zeros = d->zero;
     return RC_OK;
 }
 
@@ -201,7 +201,7 @@ int image_sync(const char *path, struct err *e)
                                      : err_set(e, RC_IO, "cannot sync '%s': %s", path, strerror(errno));
 }
 
-int image_create(const char *path, uint64_t size, const char *below, struct err *e)
+int image_create(const char *path, uint64_t size, const char *backing_file, struct err *e)
 {
     struct qcow2 like = {
         .size = size, .version = 3, .cluster_bits = CLUSTER_BITS, .refcount_bits = REFCOUNT_BITS};
@@ -213,7 +213,7 @@ int image_create(const char *path, uint64_t size, const char *below, struct err 
         return err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
     }
     (void)close(fd);
-    rc = qcow2_create_image(path, &like, below, "qcow2", e);
+    rc = qcow2_create_image(path, &like, backing_file, "qcow2", e);
     return rc == RC_OK ? image_sync(path, e) : rc;
 }
 
@@ -233,10 +233,10 @@ int image_commit_to_backing_file(const char *path, struct err *e)
     return program_run((const char *const[]){"qemu-img", "commit", "-q", "-d", "-f", "qcow2", path, NULL}, e);
 }
 
-int image_rebase(const char *path, const char *below, struct err *e)
+int image_rebase(const char *path, const char *new_backing_file, struct err *e)
 {
     int rc = program_run((const char *const[]){"qemu-img", "rebase", "-q", "-u", "-f", "qcow2", "-F", "qcow2",
-                                               "-b", below, path, NULL},
+                                               "-b", new_backing_file, path, NULL},
                          e);
 
     return rc == RC_OK ? image_sync(path, e) : rc;

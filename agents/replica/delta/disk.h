@@ -13,26 +13,27 @@
 
 struct disk;
 
-int disk_open(struct disk **out, const char *path, bool write, struct err *e);
+int disk_open(struct disk **out, const char *path, bool writable, struct err *e);
 int disk_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, struct err *e);
 int disk_write_zeros(struct disk *d, uint64_t offset, uint64_t len, struct err *e);
 int disk_read(struct disk *d, uint64_t offset, void *data, uint32_t len, struct err *e);
 uint64_t disk_size(const struct disk *d);
 /* Gets the length of the extent at `offset`. *zero is true if the extent reads as zeros. */
-int disk_query_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *zero, struct err *e);
+int disk_query_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *reads_as_zeros, struct err *e);
 /* Syncs the image and frees d, even after an error. Accepts NULL. */
 int disk_close(struct disk *d, struct err *e);
 
 /* ---- operations on whole images; each is safe to repeat ---- */
 
 int image_sync(const char *path, struct err *e);
-/* Creates an empty image. `below` is its backing file, or NULL. */
-int image_create(const char *path, uint64_t size, const char *below, struct err *e);
+/* Creates an empty image. `backing_file` is its backing file, or NULL. */
+int image_create(const char *path, uint64_t size, const char *backing_file, struct err *e);
 int image_resize(const char *path, uint64_t size, struct err *e);
 /* Commits the image's data into its backing file. An interruption is harmless, because the image keeps its
  * data, so reads through it never see the partly updated blocks of the backing file. */
 int image_commit_to_backing_file(const char *path, struct err *e);
-/* Changes the image's backing file to `below`, which must have the same contents as the old one. */
-int image_rebase(const char *path, const char *below, struct err *e);
+/* Changes the image's backing file to `new_backing_file`, which must have the same contents as the old one.
+ */
+int image_rebase(const char *path, const char *new_backing_file, struct err *e);
 
 #endif

@@ -40,31 +40,31 @@ static void append_format(struct text *t, const char *fmt, ...)
     va_end(ap);
 }
 
-/* Appends the entries of one kind in `address`, such as its DNS servers, as a YAML list for netplan.
- * `head` is written first, unless there are none. */
-static void append_netplan_list(struct text *t, const char *address, enum guest_address_kind kind,
-                                const char *head, const char *indent)
+/* Appends the entries of one kind in `address_spec`, such as its DNS servers, as a YAML list for netplan.
+ * `heading` is written first, unless there are none. */
+static void append_netplan_list(struct text *t, const char *address_spec, enum guest_address_kind kind,
+                                const char *heading, const char *indent)
 {
     struct guest_address one;
     bool any = false;
 
-    while (guest_address_parse_next_item(&address, &one)) {
+    while (guest_address_parse_next_item(&address_spec, &one)) {
         if (one.kind == kind) {
-            append_format(t, "%s%s- '%s'\n", any ? "" : head, indent, one.text);
+            append_format(t, "%s%s- '%s'\n", any ? "" : heading, indent, one.text);
             any = true;
         }
     }
 }
 
 /* Writes cloud-init's network configuration in version 2, which is netplan's format. */
-static void write_network_config(struct text *t, const char *mac, const char *address)
+static void write_network_config(struct text *t, const char *mac, const char *address_spec)
 {
     struct guest_address one;
-    const char *at = address;
+    const char *at = address_spec;
     bool any = false;
 
     append_format(t, "version: 2\nethernets:\n  card0:\n    match: {macaddress: '%s'}\n", mac);
-    append_netplan_list(t, address, GUEST_ADDRESS, "    addresses:\n", "    ");
+    append_netplan_list(t, address_spec, GUEST_ADDRESS, "    addresses:\n", "    ");
     while (guest_address_parse_next_item(&at, &one)) {
         if (one.kind == GUEST_GATEWAY) {
             append_format(t, "%s    - {to: '%s', via: '%s'}\n", any ? "" : "    routes:\n",
@@ -72,7 +72,7 @@ static void write_network_config(struct text *t, const char *mac, const char *ad
             any = true;
         }
     }
-    append_netplan_list(t, address, GUEST_DNS, "    nameservers:\n      addresses:\n", "      ");
+    append_netplan_list(t, address_spec, GUEST_DNS, "    nameservers:\n      addresses:\n", "      ");
 }
 
 static int make_cloud_init_image(const char *path, const char *mac, const char *address, struct err *err)
@@ -100,9 +100,9 @@ static int make_cloud_init_image(const char *path, const char *mac, const char *
 
 /* ---- adding the cloud-init disk to the VM's definition ---- */
 
-static xmlNode *first_child_named(const xmlNode *devices, const char *name)
+static xmlNode *first_child_named(const xmlNode *parent, const char *name)
 {
-    xmlNode *n = devices != NULL ? devices->children : NULL;
+    xmlNode *n = parent != NULL ? parent->children : NULL;
 
     while (n != NULL && (n->type != XML_ELEMENT_NODE || strcmp((const char *)n->name, name) != 0)) {
         n = n->next;
@@ -183,9 +183,9 @@ struct fat {
     unsigned cluster; /* the next free cluster */
 };
 
-static void put_little_endian(uint8_t *at, unsigned bytes, uint32_t value)
+static void put_little_endian(uint8_t *at, unsigned width, uint32_t value)
 {
-    for (unsigned i = 0; i < bytes; i++) {
+    for (unsigned i = 0; i < width; i++) {
         at[i] = (uint8_t)(value >> (8 * i));
     }
 }
@@ -198,25 +198,25 @@ static void put_space_padded_name(uint8_t *at, unsigned width, const char *name)
     }
 }
 
-static void put_boot_sector(uint8_t *s, const char *label)
+static void put_boot_sector(uint8_t *sector, const char *label)
 {
-    put_little_endian(s, 3, 0x903ceb); /* a jump instruction, which some drivers check */
-    put_space_padded_name(s + 3, 8, "MSDOS5.0");
-    put_little_endian(s + 11, 2, FAT_SECTOR);
-    s[13] = 1; /* sectors per cluster */
-    put_little_endian(s + 14, 2, 1);
-    s[16] = 2;
-    put_little_endian(s + 17, 2, ROOT_ENTRIES);
-    put_little_endian(s + 19, 2, FAT_SECTORS);
-    s[21] = 0xf0;
-    put_little_endian(s + 22, 2, TABLE_SECTORS);
-    put_little_endian(s + 24, 2, 18);
-    put_little_endian(s + 26, 2, 2);
-    s[38] = 0x29;
-    put_little_endian(s + 39, 4, 0x636c7573); /* arbitrary volume serial number */
-    put_space_padded_name(s + 43, 11, label);
-    put_space_padded_name(s + 54, 8, "FAT12");
-    put_little_endian(s + 510, 2, 0xaa55);
+    put_little_endian(sector, 3, 0x903ceb); /* a jump instruction, which some drivers check */
+    put_space_padded_name(sector + 3, 8, "MSDOS5.0");
+    put_little_endian(sector + 11, 2, FAT_SECTOR);
+    sector[13] = 1; /* sectors per cluster */
+    put_little_endian(sector + 14, 2, 1);
+    sector[16] = 2;
+    put_little_endian(sector + 17, 2, ROOT_ENTRIES);
+    put_little_endian(sector + 19, 2, FAT_SECTORS);
+    sector[21] = 0xf0;
+    put_little_endian(sector + 22, 2, TABLE_SECTORS);
+    put_little_endian(sector + 24, 2, 18);
+    put_little_endian(sector + 26, 2, 2);
+    sector[38] = 0x29;
+    put_little_endian(sector + 39, 4, 0x636c7573); /* arbitrary volume serial number */
+    put_space_padded_name(sector + 43, 11, label);
+    put_space_padded_name(sector + 54, 8, "FAT12");
+    put_little_endian(sector + 510, 2, 0xaa55);
 }
 
 /* Records that `next` follows `cluster` in its file, by setting the cluster's 12-bit entry in both FATs. */
@@ -242,7 +242,7 @@ static uint8_t *add_fat_directory_entry(struct fat *f)
 
 /* Writes the directory entries that hold a file's long name. They come before the file's own entry, with
  * the last part of the name first. */
-static void put_fat_long_name(struct fat *f, const char *name, const uint8_t alias[11])
+static void put_fat_long_name(struct fat *f, const char *name, const uint8_t short_name[11])
 {
     static const uint8_t places[PER_PART] = {1, 3, 5, 7, 9, 14, 16, 18, 20, 22, 24, 28, 30};
     size_t len = strlen(name);
@@ -250,7 +250,7 @@ static void put_fat_long_name(struct fat *f, const char *name, const uint8_t ali
     uint8_t sum = 0;
 
     for (unsigned i = 0; i < 11; i++) {
-        sum = (uint8_t)((sum >> 1 | sum << 7) + alias[i]);
+        sum = (uint8_t)((sum >> 1 | sum << 7) + short_name[i]);
     }
     for (unsigned part = parts; part > 0; part--) {
         uint8_t *e = add_fat_directory_entry(f);
@@ -266,14 +266,15 @@ static void put_fat_long_name(struct fat *f, const char *name, const uint8_t ali
     }
 }
 
-static void add_file_to_fat_image(struct fat *f, const struct fat_file *file, unsigned number)
+static void add_file_to_fat_image(struct fat *f, const struct fat_file *file, unsigned file_index)
 {
     size_t size = strlen(file->text);
     unsigned clusters = (unsigned)((size + FAT_SECTOR - 1) / FAT_SECTOR), first = f->cluster;
     char alias[12];
     uint8_t *e;
 
-    (void)snprintf(alias, sizeof alias, "FILE%u      ", number % 10); /* the 8.3 name, which guests ignore */
+    /* The 8.3 name, which guests ignore. */
+    (void)snprintf(alias, sizeof alias, "FILE%u      ", file_index % 10);
     put_fat_long_name(f, file->name, (const uint8_t *)alias);
     e = add_fat_directory_entry(f);
     memcpy(e, alias, 11);
@@ -288,17 +289,17 @@ static void add_file_to_fat_image(struct fat *f, const struct fat_file *file, un
     f->cluster += clusters;
 }
 
-int fat_build_image(uint8_t out[FAT_BYTES], const char *label, const struct fat_file *file, unsigned files)
+int fat_build_image(uint8_t out[FAT_BYTES], const char *label, const struct fat_file *file, unsigned n_files)
 {
     struct fat f = {.out = out, .cluster = 2};
     size_t sectors = DATA;
     uint8_t *e;
 
-    for (unsigned i = 0; i < files; i++) {
+    for (unsigned i = 0; i < n_files; i++) {
         sectors += strlen(file[i].text) / FAT_SECTOR + 1;
         sectors += strlen(file[i].name) > FAT_NAME_MAX ? FAT_SECTORS : 0;
     }
-    if (files > FAT_FILES_MAX || sectors > FAT_SECTORS || strlen(label) > 11) {
+    if (n_files > FAT_FILES_MAX || sectors > FAT_SECTORS || strlen(label) > 11) {
         return -1;
     }
     memset(out, 0, FAT_BYTES);
@@ -308,7 +309,7 @@ int fat_build_image(uint8_t out[FAT_BYTES], const char *label, const struct fat_
     e = add_fat_directory_entry(&f);
     put_space_padded_name(e, 11, label);
     e[11] = 0x08;
-    for (unsigned i = 0; i < files; i++) {
+    for (unsigned i = 0; i < n_files; i++) {
         add_file_to_fat_image(&f, &file[i], i);
     }
     return 0;

@@ -35,6 +35,6 @@ struct fat_file {
 
 /* Builds the image. `label` has at most 11 uppercase letters. Returns 0, or -1 if the label or files do
  * not fit. */
-int fat_build_image(uint8_t out[FAT_BYTES], const char *label, const struct fat_file *file, unsigned files);
+int fat_build_image(uint8_t out[FAT_BYTES], const char *label, const struct fat_file *file, unsigned n_files);
 
 #endif

@@ -36,22 +36,24 @@ struct copy {
 
 /* ---- choosing a replica ---- */
 
-/* Fills `c` for the replica whose directory is named `entry`. Returns false if that name does not have the
- * form NAME-UUID. */
+/* Fills `c` for the replica whose directory is named `replica_dir_name`. Returns false if that name does not
+ * have the form NAME-UUID. */
 static bool init_test_copy(struct copy *c, const struct boot_tester *p, const struct work_site *site,
-                           const char *entry)
+                           const char *replica_dir_name)
 {
-    size_t len = strlen(entry);
+    size_t len = strlen(replica_dir_name);
 
     *c = (struct copy){.p = p, .site = site};
-    if (entry[0] == '.' || len < UUID_LENGTH + 2) {
+    if (replica_dir_name[0] == '.' || len < UUID_LENGTH + 2) {
         return false;
     }
     (void)snprintf(c->name, sizeof c->name, "%.*s-proof",
                    (int)(len - UUID_LENGTH - 1 < NAME_SIZE - 7 ? len - UUID_LENGTH - 1 : NAME_SIZE - 7),
-                   entry);
-    return snprintf(c->replica, PATH, "%s/replicas/%s/%s", site->folder, site->name, entry) < PATH &&
-           snprintf(c->folder, PATH, "%s/replica-proofs/%s/%s", site->folder, site->name, entry) < PATH;
+                   replica_dir_name);
+    return snprintf(c->replica, PATH, "%s/replicas/%s/%s", site->folder, site->name, replica_dir_name) <
+               PATH &&
+           snprintf(c->folder, PATH, "%s/replica-proofs/%s/%s", site->folder, site->name, replica_dir_name) <
+               PATH;
 }
 
 /* True if the replica has a complete recovery point and has not failed over. */
@@ -69,19 +71,21 @@ static int64_t next_test_due_ms(const struct boot_test_result *p)
                                                                                         : BOOT_TEST_EVERY_MS);
 }
 
-static DIR *open_site_dir(const struct work_site *site, const char *what)
+static DIR *open_per_site_subdirectory(const struct work_site *site, const char *subdirectory)
 {
     char path[PATH];
 
-    return snprintf(path, sizeof path, "%s/%s/%s", site->folder, what, site->name) < PATH ? opendir(path)
-                                                                                          : NULL;
+    return snprintf(path, sizeof path, "%s/%s/%s", site->folder, subdirectory, site->name) < PATH
+               ? opendir(path)
+               : NULL;
 }
 
 /* Finds the replica whose test is most overdue. Returns false if none is due. */
-static bool find_due_replica(const struct boot_tester *p, const struct work_site *site, struct copy *found)
+static bool find_replica_due_for_boot_test(const struct boot_tester *p, const struct work_site *site,
+                                           struct copy *found)
 {
     int64_t first = realtime_ms() + 1;
-    AUTO_CLOSEDIR DIR *d = open_site_dir(site, "replicas");
+    AUTO_CLOSEDIR DIR *d = open_per_site_subdirectory(site, "replicas");
     const struct dirent *f;
     struct boot_test_result proof;
     struct copy c;
@@ -102,8 +106,9 @@ static bool find_due_replica(const struct boot_tester *p, const struct work_site
 
 /* ---- the test VM in the cluster ---- */
 
-static int run_command_on_test_vm(const struct copy *c, const char *command, struct json_object *args,
-                                  struct json_object **answer, struct err *e)
+static int run_cluster_command_for_test_vm(const struct copy *c, const char *command,
+                                           struct json_object *args, struct json_object **answer,
+                                           struct err *e)
 {
     AUTO_JSON struct json_object *any = NULL;
 
@@ -119,7 +124,7 @@ static struct json_object *fetch_test_vm_status(const struct copy *c)
     struct json_object *disks;
     const char *disk;
 
-    if (run_command_on_test_vm(c, "vm show", json_object_new_object(), &vm, NULL) != RC_OK) {
+    if (run_cluster_command_for_test_vm(c, "vm show", json_object_new_object(), &vm, NULL) != RC_OK) {
         return NULL;
     }
     disks = get_json(vm, "disks");
@@ -162,7 +167,7 @@ static void delete_console_logs(const struct copy *c)
     }
 }
 
-static int remove_test_vm(const struct copy *c, struct err *e)
+static int stop_and_remove_test_vm(const struct copy *c, struct err *e)
 {
     struct json_object *vm = fetch_test_vm_status(c);
     AUTO_JSON struct json_object *args = json_object_new_object();
@@ -171,12 +176,12 @@ static int remove_test_vm(const struct copy *c, struct err *e)
 
     put_bool(args, "force", true);
     if (vm != NULL) { /* the stop is refused, harmlessly, if the VM is already stopped */
-        (void)run_command_on_test_vm(c, "vm stop", json_object_get(args), NULL, NULL);
+        (void)run_cluster_command_for_test_vm(c, "vm stop", json_object_get(args), NULL, NULL);
     }
     for (unsigned i = 0; vm != NULL && i < END_LOOKS; i++) {
         rc = vm_has_active_operation(vm)
                  ? RC_BUSY
-                 : run_command_on_test_vm(c, "vm remove", json_object_new_object(), NULL, e);
+                 : run_cluster_command_for_test_vm(c, "vm remove", json_object_new_object(), NULL, e);
         if (rc == RC_OK) {
             break;
         }
@@ -192,10 +197,10 @@ static int remove_test_vm(const struct copy *c, struct err *e)
 }
 
 /* Removes the test VM and all its files. */
-static int delete_test_copy(const struct copy *c, struct err *e)
+static int delete_test_vm_and_its_files(const struct copy *c, struct err *e)
 {
     struct store s;
-    int rc = remove_test_vm(c, e);
+    int rc = stop_and_remove_test_vm(c, e);
 
     for (unsigned i = 0; rc == RC_OK && i < END_LOOKS; i++) {
         delete_console_logs(c);
@@ -215,22 +220,23 @@ static int delete_test_copy(const struct copy *c, struct err *e)
 }
 
 /* Removes test copies left by a killed process, or by another node that ran the tests before. */
-static int delete_leftover_copies(const struct boot_tester *p, const struct work_site *site, struct err *e)
+static int delete_leftover_test_copies(const struct boot_tester *p, const struct work_site *site,
+                                       struct err *e)
 {
-    AUTO_CLOSEDIR DIR *d = open_site_dir(site, "replica-proofs");
+    AUTO_CLOSEDIR DIR *d = open_per_site_subdirectory(site, "replica-proofs");
     const struct dirent *f;
     struct copy c;
     int rc = RC_OK;
 
     while (d != NULL && rc == RC_OK && (f = readdir(d)) != NULL) {
-        rc = init_test_copy(&c, p, site, f->d_name) ? delete_test_copy(&c, e) : RC_OK;
+        rc = init_test_copy(&c, p, site, f->d_name) ? delete_test_vm_and_its_files(&c, e) : RC_OK;
     }
     return rc;
 }
 
 /* ---- watching the boot ---- */
 
-static int create_test_copy(const struct copy *c, struct err *e)
+static int create_test_images_and_add_vm(const struct copy *c, struct err *e)
 {
     AUTO_FREE char *xml = NULL;
     AUTO_FREE char *adapted = NULL;
@@ -250,16 +256,16 @@ static int create_test_copy(const struct copy *c, struct err *e)
     return rc;
 }
 
-/* Returns true if the console shows a login prompt. `last` receives the last line, without control
+/* Returns true if the console shows a login prompt. `last_line` receives the last line, without control
  * characters. */
-static bool console_shows_login_prompt(const struct copy *c, char last[200])
+static bool console_shows_login_prompt(const struct copy *c, char last_line[200])
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[PATH + 16];
     bool login = false;
     size_t n = 0;
 
-    last[0] = '\0';
+    last_line[0] = '\0';
     (void)snprintf(path, sizeof path, "%s/" CONSOLE, c->folder);
     if (files_read(path, CONSOLE_MAX, &b, NULL) == RC_OK) {
         login = memmem(b.data, b.len, "login:", 6) != NULL;
@@ -268,8 +274,8 @@ static bool console_shows_login_prompt(const struct copy *c, char last[200])
 
             n = end && i + 1 < b.len && b.data[i + 1] >= ' ' ? 0 : n; /* start over if another line follows */
             if (b.data[i] >= ' ' && b.data[i] < 0x7f && n < 199) {
-                last[n++] = (char)b.data[i];
-                last[n] = '\0';
+                last_line[n++] = (char)b.data[i];
+                last_line[n] = '\0';
             }
         }
     }
@@ -279,25 +285,26 @@ static bool console_shows_login_prompt(const struct copy *c, char last[200])
 /* Asks clusterd whether boot tests are still allowed, and counts consecutive refusals in *times. Returns
  * true from the second refusal on. One is not enough, so that the test is not aborted when another VM
  * waits only briefly for capacity. */
-static bool must_postpone_boot_test(const struct copy *c, unsigned *times)
+static bool must_postpone_boot_test(const struct copy *c, unsigned *consecutive_refusals)
 {
     CLEANUP(work_fini) struct work w = {.sites = 0};
     const struct work_site *site;
 
     if (work_fetch_list_from_daemon(c->p->daemon, &w, NULL) == RC_OK) {
         site = work_find_site_by_name(&w, c->site->name);
-        *times = site != NULL && site->prove ? 0 : *times + 1;
+        *consecutive_refusals = site != NULL && site->prove ? 0 : *consecutive_refusals + 1;
     }
-    return *times > 1;
+    return *consecutive_refusals > 1;
 }
 
 /* Records the result for a test VM that has stopped or never started. */
-static void record_result_of_stopped_vm(struct json_object *vm, bool ran, struct boot_test_result *proof)
+static void record_result_of_stopped_vm(struct json_object *vm, bool was_seen_running,
+                                        struct boot_test_result *proof)
 {
     const char *error = message_get_text(vm, "error");
     struct json_object *ended = get_json(vm, "ended");
 
-    if (ran) {
+    if (was_seen_running) {
         (void)snprintf(
             proof->error, sizeof proof->error, "the test VM stopped before it finished booting%s%s",
             message_get_text(ended, "text")[0] != '\0' ? ": " : "", message_get_text(ended, "text"));
@@ -309,8 +316,8 @@ static void record_result_of_stopped_vm(struct json_object *vm, bool ran, struct
 }
 
 /* Checks the test VM once. Returns true if the result is now known. */
-static bool check_boot_progress(const struct copy *c, struct json_object *vm, bool *ran,
-                                struct boot_test_result *proof)
+static bool poll_whether_boot_result_is_known(const struct copy *c, struct json_object *vm,
+                                              bool *was_seen_running, struct boot_test_result *proof)
 {
     bool runs = strcmp(message_get_text(vm, "state"), "running") == 0;
     char last[200];
@@ -327,9 +334,9 @@ static bool check_boot_progress(const struct copy *c, struct json_object *vm, bo
         (void)snprintf(proof->by, sizeof proof->by, "its console");
         return true;
     }
-    *ran = *ran || runs;
+    *was_seen_running = *was_seen_running || runs;
     if (!runs && !vm_has_active_operation(vm)) {
-        record_result_of_stopped_vm(vm, *ran, proof);
+        record_result_of_stopped_vm(vm, *was_seen_running, proof);
         return true;
     }
     return false;
@@ -362,7 +369,7 @@ static void watch_boot(const struct copy *c, struct boot_test_result *proof)
             return;
         }
         vm = fetch_test_vm_status(c);
-        known = check_boot_progress(c, vm, &ran, proof);
+        known = poll_whether_boot_result_is_known(c, vm, &ran, proof);
     }
     if (!known) {
         record_boot_timeout(c, proof);
@@ -373,11 +380,11 @@ static void run_boot_test(const struct copy *c, struct boot_test_result *proof)
 {
     int64_t begin = realtime_ms();
     struct err e = ERR_INIT;
-    int rc = create_test_copy(c, &e);
+    int rc = create_test_images_and_add_vm(c, &e);
 
     proof->by[0] = proof->waits[0] = '\0';
     if (rc == RC_OK) {
-        rc = run_command_on_test_vm(c, "vm start", json_object_new_object(), NULL, &e);
+        rc = run_cluster_command_for_test_vm(c, "vm start", json_object_new_object(), NULL, &e);
         if (rc != RC_OK) { /* postpone the test: the cluster has no spare capacity */
             (void)snprintf(proof->waits, sizeof proof->waits, "%s", e.msg);
         } else {
@@ -401,7 +408,7 @@ static void run_boot_test(const struct copy *c, struct boot_test_result *proof)
 static void report_test_results(const struct boot_tester *p, const struct work_site *site)
 {
     struct json_object *args = json_object_new_object();
-    AUTO_CLOSEDIR DIR *d = open_site_dir(site, "replicas");
+    AUTO_CLOSEDIR DIR *d = open_per_site_subdirectory(site, "replicas");
     int64_t proven_ms = realtime_ms(), tried_ms = 0;
     unsigned replicas = 0, unproven = 0;
     const struct dirent *f;
@@ -438,14 +445,14 @@ int boot_test_run_next_due(const struct boot_tester *p, const struct work_site *
 {
     struct boot_test_result proof;
     struct copy c;
-    int rc = delete_leftover_copies(p, site, e);
+    int rc = delete_leftover_test_copies(p, site, e);
 
-    if (rc != RC_OK || !find_due_replica(p, site, &c)) {
+    if (rc != RC_OK || !find_replica_due_for_boot_test(p, site, &c)) {
         return rc;
     }
     boot_test_result_read(&proof, c.replica);
     run_boot_test(&c, &proof);
-    rc = delete_test_copy(&c, e);
+    rc = delete_test_vm_and_its_files(&c, e);
     boot_test_result_write(&proof, c.replica);
     report_test_results(p, site);
     return rc == RC_OK ? 1 : rc;

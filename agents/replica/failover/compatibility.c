@@ -54,13 +54,15 @@ static bool has_custom_qemu_args(const struct domain *d)
     return has;
 }
 
-/* Adds an error if the replica's definition (`is`) lacks a device of the original (`was`), or if the
- * original has custom QEMU arguments, which are not replicated. QEMU could then not load the saved memory. */
-static void check_all_devices_replicated(const struct domain *was, const struct domain *is, struct errs *all)
+/* Adds an error if the replica's definition (`replica_domain`) lacks a device of the original
+ * (`original_domain`), or if the original has custom QEMU arguments, which are not replicated. QEMU could
+ * then not load the saved memory. */
+static void check_all_devices_replicated(const struct domain *original_domain,
+                                         const struct domain *replica_domain, struct errs *all)
 {
-    const char *lost = has_custom_qemu_args(was) ? "custom QEMU arguments" : "";
+    const char *lost = has_custom_qemu_args(original_domain) ? "custom QEMU arguments" : "";
 
-    if (count_devices(was) != count_devices(is)) {
+    if (count_devices(original_domain) != count_devices(replica_domain)) {
         lost = "a disk or device that is not replicated";
     }
     if (lost[0] != '\0') {
@@ -70,15 +72,16 @@ static void check_all_devices_replicated(const struct domain *was, const struct 
     }
 }
 
-static int check_host_can_resume_vm(const char *raw, const char *xml, uint64_t *memory_mib, struct errs *all)
+static int check_host_can_resume_vm(const char *original_xml, const char *adapted_xml, uint64_t *memory_mib,
+                                    struct errs *all)
 {
     CLEANUP(domain_fini) struct domain was = {.tree = NULL};
     CLEANUP(domain_fini) struct domain is = {.tree = NULL};
     struct remote here;
     struct err *e = errs_next(all);
-    int rc = domain_load(raw, strlen(raw), "the definition from the other site", &was, e);
+    int rc = domain_load(original_xml, strlen(original_xml), "the definition from the other site", &was, e);
 
-    rc = rc == RC_OK ? domain_load(xml, strlen(xml), "the VM's definition", &is, e) : rc;
+    rc = rc == RC_OK ? domain_load(adapted_xml, strlen(adapted_xml), "the VM's definition", &is, e) : rc;
     if (rc == RC_OK) {
         *memory_mib = domain_get_memory_and_vcpus(&is).current_mib;
         check_all_devices_replicated(&was, &is, all);
@@ -109,7 +112,7 @@ static int join_errors(const struct errs *all, struct err *e)
                          "the VM cannot be resumed from its saved memory at the replica site: %s", text);
 }
 
-int compatibility_check_vm_can_resume(struct store *s, struct json_object *networks, uint64_t *memory_mib,
+int compatibility_check_vm_can_resume(struct store *s, struct json_object *network_map, uint64_t *memory_mib,
                                       struct err *e)
 {
     struct placed_disk *image = calloc(DELTA_DISKS_MAX, sizeof *image);
@@ -123,7 +126,7 @@ int compatibility_check_vm_can_resume(struct store *s, struct json_object *netwo
 
     rc = rc == RC_OK ? store_sanitize_definition(raw, image, images, &judged, e) : rc;
     if (rc == RC_OK && raw != NULL) {
-        xml = adapt_definition_to_site(judged, networks, false, "", e);
+        xml = adapt_definition_to_site(judged, network_map, false, "", e);
         rc = xml != NULL ? check_host_can_resume_vm(raw, xml, memory_mib, &all) : e->rc;
         rc = all.n > 0 ? join_errors(&all, e) : rc;
     }

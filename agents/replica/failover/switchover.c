@@ -35,10 +35,10 @@ struct handled_requests {
     unsigned next;
 };
 
-static bool is_request_handled(const struct handled_requests *a, uint64_t wish)
+static bool is_request_handled(const struct handled_requests *a, uint64_t request_number)
 {
     for (unsigned i = 0; i < FAILOVER_REQUESTS_MAX; i++) {
-        if (a->wish[i] == wish) {
+        if (a->wish[i] == request_number) {
             return true;
         }
     }
@@ -46,8 +46,8 @@ static bool is_request_handled(const struct handled_requests *a, uint64_t wish)
 }
 
 /* Reports to the operator at the replica site why the failover request was refused. */
-static int send_failover_refusal(struct sender *to, const struct failover_request *w, const struct err *why,
-                                 struct err *e)
+static int send_failover_refusal(struct sender *to, const struct failover_request *w,
+                                 const struct err *refusal_reason, struct err *e)
 {
     const struct work_vm *none = to->vm;
     struct work_vm vm = *none;
@@ -57,8 +57,8 @@ static int send_failover_refusal(struct sender *to, const struct failover_reques
 
     (void)snprintf(vm.uuid, sizeof vm.uuid, "%.39s", w->uuid);
     (void)snprintf(vm.name, sizeof vm.name, "%.39s", w->uuid); /* the replica site finds the VM by its UUID */
-    (void)snprintf(text, sizeof text, "%.250s%s%.130s", why->msg, why->hint[0] != '\0' ? "; " : "",
-                   why->hint);
+    (void)snprintf(text, sizeof text, "%.250s%s%.130s", refusal_reason->msg,
+                   refusal_reason->hint[0] != '\0' ? "; " : "", refusal_reason->hint);
     to->vm = &vm;
     rc = send_failover_report(to, &(struct failover_report){.wish = w->number, .refused = true, .text = text},
                               &said, e);
@@ -68,13 +68,13 @@ static int send_failover_refusal(struct sender *to, const struct failover_reques
 
 /* Returns false if `rc` is a temporary error, such as lost quorum. The failover request then stays
  * unanswered, so that this or another node can handle it later. */
-static bool is_non_transient_result(int rc)
+static bool is_success_or_permanent_error(int rc)
 {
     return rc != RC_NO_QUORUM && rc != RC_UNREACHABLE && rc != RC_TIMED_OUT && rc != RC_BUSY;
 }
 
 static int handle_failover_request(struct sender *to, const struct daemon *daemon,
-                                   struct handled_requests *known, const struct failover_request *w,
+                                   struct handled_requests *handled, const struct failover_request *w,
                                    struct err *e)
 {
     struct json_object *args = json_object_new_object();
@@ -89,10 +89,10 @@ static int handle_failover_request(struct sender *to, const struct daemon *daemo
         put_bool(args, "precopy", true);
     }
     rc = daemon_run_command(daemon, "replica give", args, &why);
-    if (!is_non_transient_result(rc)) {
+    if (!is_success_or_permanent_error(rc)) {
         return RC_OK;
     }
-    known->wish[known->next++ % FAILOVER_REQUESTS_MAX] = w->number;
+    handled->wish[handled->next++ % FAILOVER_REQUESTS_MAX] = w->number;
     return rc == RC_OK ? RC_OK : send_failover_refusal(to, w, &why, e);
 }
 
@@ -116,7 +116,7 @@ int switchover_poll_failover_requests(struct sender *to, const struct daemon *da
     }
 }
 
-static void read_vm_statistics(const struct work_vm *vm, struct replica_stats *f)
+static void read_vm_replication_stats(const struct work_vm *vm, struct replica_stats *f)
 {
     char folder[4200];
 
@@ -131,7 +131,7 @@ static int64_t paused_duration_ms(const struct work_vm *vm)
     struct replica_stats f;
     int64_t ms;
 
-    read_vm_statistics(vm, &f);
+    read_vm_replication_stats(vm, &f);
     ms = realtime_ms() - f.point_ms;
     return f.point_ms > 0 && ms > 0 ? ms : 0;
 }
@@ -143,7 +143,7 @@ static bool has_vm_stop_failed(const struct work_vm *vm)
 }
 
 /* Returns a progress message for the operator at the replica site. */
-static const char *failover_progress_message(const struct work_vm *vm, bool whole)
+static const char *failover_progress_message(const struct work_vm *vm, bool all_writes_sent)
 {
     if (has_vm_stop_failed(vm)) {
         return vm->error[0] != '\0'
@@ -154,7 +154,7 @@ static const char *failover_progress_message(const struct work_vm *vm, bool whol
         return vm->leaving ? "the VM keeps running at the primary site while its last changes are sent"
                            : "the VM is shutting down at the primary site";
     }
-    if (!whole) {
+    if (!all_writes_sent) {
         return vm->memory[0] != '\0'
                    ? "the VM's memory was saved at the primary site and is being sent to the replica site"
                    : "the VM is stopped at the primary site, and its last changes are being sent";
@@ -162,21 +162,22 @@ static const char *failover_progress_message(const struct work_vm *vm, bool whol
     return "all of the VM's changes have arrived at the replica site";
 }
 
-int switchover_report_progress(struct sender *to, bool whole, enum failover_outcome *said, struct err *e)
+int switchover_report_failover_progress(struct sender *to, bool all_writes_sent,
+                                        enum failover_outcome *outcome, struct err *e)
 {
     const struct work_vm *vm = to->vm;
     const struct failover_report g = {
         .still_ms = vm->memory[0] != '\0' ? paused_duration_ms(vm) : 0,
         .wish = vm->wish,
-        .whole = whole && vm->off,
+        .whole = all_writes_sent && vm->off,
         .refused = has_vm_stop_failed(vm),
         .ran = vm->ran,
         .memory = vm->memory[0] != '\0',
         .text = to->precopy ? "the VM keeps running at the primary site while its memory is sent"
-                            : failover_progress_message(vm, whole),
+                            : failover_progress_message(vm, all_writes_sent),
     };
 
-    int rc = send_failover_report(to, &g, said, e);
+    int rc = send_failover_report(to, &g, outcome, e);
 
     /* RC_BUSY is not an error here: it means that the replica site is busy taking the VM over, or storing
      * its last changes. */
@@ -189,7 +190,7 @@ static int check_last_disk_writes_sent(const struct work_vm *vm, struct err *e)
 {
     struct replica_stats f;
 
-    read_vm_statistics(vm, &f);
+    read_vm_replication_stats(vm, &f);
     return (uint64_t)f.still == vm->memory_tag
                ? RC_OK
                : err_set(e, RC_REFUSED,
@@ -253,31 +254,31 @@ static void await_save_end(const struct sender *to)
 
     while (vm != NULL && vm->leaving && monotonic_ms() < until &&
            work_fetch_list_from_daemon(to->daemon, &now, &e) == RC_OK) {
-        vm = schedule_find_work_vm(&now, to->vm->uuid);
+        vm = schedule_find_vm_in_work_list(&now, to->vm->uuid);
         ocf_sleep_ms(5L * PRECOPY_POLL_MS);
     }
 }
 
 /* True if the replica site has all disk writes of the paused VM (H1). From then on, QEMU might close its
  * disks at any moment. */
-static bool has_sent_all_writes(const struct sender *to, const struct precopy_progress *p)
+static bool has_sent_all_disk_writes(const struct sender *to, const struct precopy_progress *p)
 {
     struct replica_stats f;
 
-    read_vm_statistics(to->vm, &f);
+    read_vm_replication_stats(to->vm, &f);
     return (uint64_t)f.still == p->tag;
 }
 
 /* Sends the save file as the agent writes it. Returns when the agent has finished, or when a replication
  * cycle is due: after PRECOPY_TURN_MS, or once the guest is paused with disk writes still unsent
- * (`flushed` is false). */
-static int send_growing_save_file(struct sender *to, struct precopy_progress *p, int fd, bool flushed,
-                                  struct err *e)
+ * (`disk_writes_sent` is false). */
+static int send_growing_save_file(struct sender *to, struct precopy_progress *p, int fd,
+                                  bool disk_writes_sent, struct err *e)
 {
     int64_t until = monotonic_ms() + PRECOPY_TURN_MS;
     int rc = RC_OK;
 
-    while (rc == RC_OK && monotonic_ms() < until && (flushed || !p->paused) && !p->ended) {
+    while (rc == RC_OK && monotonic_ms() < until && (disk_writes_sent || !p->paused) && !p->ended) {
         uint64_t written = p->written;
 
         if (written == p->sent) {
@@ -289,19 +290,19 @@ static int send_growing_save_file(struct sender *to, struct precopy_progress *p,
     return rc;
 }
 
-static int run_precopy(struct sender *to, struct precopy_progress *p, struct cycle_status *news,
-                       struct err *e)
+static int send_some_memory_then_run_cycle(struct sender *to, struct precopy_progress *p,
+                                           struct cycle_status *status, struct err *e)
 {
     AUTO_CLOSE int fd = p->written > 0 ? open(p->file, O_RDONLY | O_CLOEXEC) : -1;
-    bool flushed = has_sent_all_writes(to, p);
+    bool flushed = has_sent_all_disk_writes(to, p);
     enum failover_outcome said = OUTCOME_OPEN;
-    int rc = fd >= 0 && !p->paused ? switchover_report_progress(to, false, &said, e) : RC_OK;
+    int rc = fd >= 0 && !p->paused ? switchover_report_failover_progress(to, false, &said, e) : RC_OK;
 
     if (rc == RC_OK && said != OUTCOME_OPEN) {
         p->cancelled = true;
     } else if (rc == RC_OK) {
         rc = fd >= 0 ? send_growing_save_file(to, p, fd, flushed, e) : RC_OK;
-        rc = rc == RC_OK && !flushed && !p->ended ? cycle_run(to, news, e) : rc;
+        rc = rc == RC_OK && !flushed && !p->ended ? cycle_run(to, status, e) : rc;
     }
     if (p->cancelled || p->ended) {
         await_save_end(to);
@@ -309,13 +310,13 @@ static int run_precopy(struct sender *to, struct precopy_progress *p, struct cyc
     return rc;
 }
 
-int switchover_run_precopy_or_cycle(struct sender *to, struct cycle_status *news, struct err *e)
+int switchover_replicate_vm_being_saved(struct sender *to, struct cycle_status *status, struct err *e)
 {
     struct precopy_progress *p = precopy_map_progress_file(to->vm->uuid);
     int rc;
 
     to->precopy = p != NULL;
-    rc = p != NULL ? run_precopy(to, p, news, e) : cycle_run(to, news, e);
+    rc = p != NULL ? send_some_memory_then_run_cycle(to, p, status, e) : cycle_run(to, status, e);
     precopy_unmap_progress_file(p);
     return rc;
 }
@@ -353,7 +354,7 @@ static int request_migration_to_site(struct json_object *request, struct err *e)
     return rc;
 }
 
-int switchover_move_main(void)
+int switchover_migrate_to_site_main(void)
 {
     AUTO_JSON struct json_object *request = json_object_from_fd(STDIN_FILENO);
     AUTO_JSON struct json_object *answer = json_object_new_object();
@@ -436,12 +437,12 @@ static int start_failover_command(struct command *c, const struct work_site *sit
                : err_set(e, RC_FAILED, "cannot start clusterctl at the replica site: %s", strerror(errno));
 }
 
-static int send_command_output(struct wire *wire, const char *text, bool came, struct err *e)
+static int send_command_output(struct wire *wire, const char *text, bool vm_has_arrived, struct err *e)
 {
     struct json_object *m = message_new("said");
 
     put_text(m, "text", text);
-    put_bool(m, "came", came);
+    put_bool(m, "came", vm_has_arrived);
     return wire_send(wire, m, NULL, e);
 }
 
@@ -614,7 +615,7 @@ static void seed_replica_from_old_disks(struct store *s, const char *xml)
  * take hours, so it runs in a child process, which holds the replica's lock. Returns RC_BUSY, so that the
  * other site retries, until a marker file shows that the copy has ended.
  */
-static int start_seeding_replica(struct store *s, struct json_object *vm, struct err *e)
+static int start_seeding_replica_from_old_disks(struct store *s, struct json_object *vm, struct err *e)
 {
     char done[4200];
     pid_t pid;
@@ -648,7 +649,7 @@ int switchover_prepare_failback(const struct daemon *d, const struct work_site *
     rc = rc == RC_OK ? store_open(&s, folder, true, e) : rc;
     if (rc == RC_OK) {
         s.limit = site->share;
-        rc = s.state == STORE_RECEIVING ? start_seeding_replica(&s, vm, e)
+        rc = s.state == STORE_RECEIVING ? start_seeding_replica_from_old_disks(&s, vm, e)
              : was_planned_failover(vm) ? turn_vm_back_into_replica(d, &s, q->name, vm, e)
                                         /* After an unplanned failover, do not reuse the images: they might
                                          * hold writes that exist only here. */

@@ -22,17 +22,18 @@
  * connection fails. */
 int switchover_poll_failover_requests(struct sender *to, const struct daemon *daemon, struct err *e);
 /*
- * Reports the progress of the failover of to->vm to the replica site. `whole` means that the VM is stopped
- * and all its writes have been sent. *said receives the state of the request at the replica site.
+ * Reports the progress of the failover of to->vm to the replica site. `all_writes_sent` means that the VM is
+ * stopped and all its writes have been sent. *said receives the state of the request at the replica site.
  */
-int switchover_report_progress(struct sender *to, bool whole, enum failover_outcome *said, struct err *e);
+int switchover_report_failover_progress(struct sender *to, bool all_writes_sent,
+                                        enum failover_outcome *outcome, struct err *e);
 
 /* Sends the VM's saved memory to the replica site, which must already have all of the VM's disk writes. */
 int switchover_send_memory(struct sender *to, struct err *e);
 /* Use this instead of cycle_run() for a VM whose memory is being saved for a move to the replica site. If
  * the guest keeps running during the save (move/precopy.h), it sends the memory saved so far before it
  * runs the cycle. */
-int switchover_run_precopy_or_cycle(struct sender *to, struct cycle_status *news, struct err *e);
+int switchover_replicate_vm_being_saved(struct sender *to, struct cycle_status *status, struct err *e);
 /* Deletes the VM's saved memory, which is obsolete after the replica site has taken the VM over. */
 void switchover_delete_saved_memory(const struct work_vm *vm);
 
@@ -49,7 +50,7 @@ void switchover_delete_saved_memory(const struct work_vm *vm);
  * "vm", "uuid", "site", "networks" ("OLD=NEW,…"), "dry", "live", "quiet", and "work", which is clusterd's
  * answer to `replica work`.
  */
-int switchover_move_main(void);
+int switchover_migrate_to_site_main(void);
 
 /* ---- migrating a VM to the replica site on the primary site's request: the receiving side ---- */
 

@@ -39,21 +39,22 @@ struct failover_request {
     enum failover_method memory;
 };
 
-/* Rewrites the request's file, to show that the operator's failover command is still waiting. `site` is
+/* Rewrites the request's file, to show that the operator's failover command is still waiting. `site_dir` is
  * the directory …/replicas/SITE. */
-int failover_request_write_heartbeat(const char *site, const struct failover_request *w, struct err *e);
-void failover_request_remove(const char *site, const char *uuid);
+int failover_request_write_heartbeat(const char *site_dir, const struct failover_request *w, struct err *e);
+void failover_request_remove(const char *site_dir, const char *uuid);
 /* Lists the failover requests whose command is still waiting, and returns their number. Blocks for about a
  * second, to see which files are still being rewritten. */
-unsigned failover_request_list(const char *site, struct failover_request out[FAILOVER_REQUESTS_MAX]);
-/* True if the VM's failover command is still waiting, that is, if it rewrites its request file within `ms`
- * milliseconds. */
-bool failover_request_is_active(const char *site, const char *uuid, long ms);
+unsigned failover_request_list_active(const char *site_dir,
+                                      struct failover_request out[FAILOVER_REQUESTS_MAX]);
+/* True if the VM's failover command is still waiting, that is, if it rewrites its request file within
+ * `max_wait_ms` milliseconds. */
+bool failover_request_is_active(const char *site_dir, const char *uuid, long max_wait_ms);
 
 /* Stores a progress report from the primary site. If `text` is NULL, only updates the last report's time,
  * to show that the site is still connected. */
-void failover_request_set_status(const char *site, const char *uuid, const char *text);
+void failover_request_set_status(const char *site_dir, const char *uuid, const char *text);
 /* Gets the primary site's last progress report and returns its time, or 0 if there is none yet. */
-int64_t failover_request_read_status(const char *site, const char *uuid, char text[FAILOVER_STATUS_SIZE]);
+int64_t failover_request_read_status(const char *site_dir, const char *uuid, char text[FAILOVER_STATUS_SIZE]);
 
 #endif

@@ -74,9 +74,10 @@ bool message_has_type(struct json_object *m, const char *type)
     return strcmp(message_get_text(m, "type"), type) == 0;
 }
 
-int message_decode_length(const uint8_t head[MESSAGE_HEAD], size_t *len, struct err *e)
+int message_decode_length_prefix(const uint8_t length_prefix[MESSAGE_HEAD], size_t *len, struct err *e)
 {
-    *len = (size_t)head[0] << 24 | (size_t)head[1] << 16 | (size_t)head[2] << 8 | head[3];
+    *len = (size_t)length_prefix[0] << 24 | (size_t)length_prefix[1] << 16 | (size_t)length_prefix[2] << 8 |
+           length_prefix[3];
     return *len > 0 && *len <= MESSAGE_MAX ? RC_OK
                                            : err_set(e, RC_BAD_INPUT,
                                                      "invalid message length (%zu bytes); check that the "
@@ -84,13 +85,13 @@ int message_decode_length(const uint8_t head[MESSAGE_HEAD], size_t *len, struct 
                                                      *len);
 }
 
-int message_parse(const void *text, size_t len, struct json_object **m, size_t *data, struct err *e)
+int message_parse(const void *text, size_t len, struct json_object **m, size_t *payload_len, struct err *e)
 {
     struct json_tokener *tok = json_tokener_new_ex(DEPTH_MAX);
     uint64_t bytes;
 
     *m = NULL;
-    *data = 0;
+    *payload_len = 0;
     if (tok == NULL) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
@@ -107,7 +108,7 @@ int message_parse(const void *text, size_t len, struct json_object **m, size_t *
         *m = NULL;
         return err_set(e, RC_BAD_INPUT, "cannot parse a message from the other site");
     }
-    *data = (size_t)bytes;
+    *payload_len = (size_t)bytes;
     return RC_OK;
 }
 
@@ -162,7 +163,7 @@ static uint32_t message_get_uint32(struct json_object *m, const char *key)
 }
 
 /* Truncation can split a UTF-8 character in r->text. That is harmless, because the text is only displayed. */
-static void read_failover_fields(struct json_object *m, struct request *r)
+static void read_settings_and_failover_fields(struct json_object *m, struct request *r)
 {
     (void)snprintf(r->priority, sizeof r->priority, "%s", message_get_text(m, "priority"));
     r->every_ms = message_get_uint32(m, "every_ms");
@@ -179,7 +180,7 @@ static void read_failover_fields(struct json_object *m, struct request *r)
     (void)snprintf(r->networks, sizeof r->networks, "%s", message_get_text(m, "networks"));
 }
 
-int request_parse_message(struct json_object *m, struct request *r, struct err *e)
+int request_parse_from_message(struct json_object *m, struct request *r, struct err *e)
 {
     const char *type = message_get_text(m, "type");
     unsigned k = 0;
@@ -211,7 +212,7 @@ int request_parse_message(struct json_object *m, struct request *r, struct err *
     r->part = message_get_uint32(m, "part");
     r->points = message_get_uint32(m, "points");
     r->count = message_get_uint32(m, "count");
-    read_failover_fields(m, r);
+    read_settings_and_failover_fields(m, r);
     r->pending =
         get_typed(m, "pending", json_type_int) != NULL ? (int64_t)message_get_number(m, "pending") : -1;
     if (guest_address_list_is_valid(message_get_text(m, "address"))) {

@@ -36,10 +36,10 @@ bool message_get_bool(struct json_object *m, const char *key);
 bool message_has_type(struct json_object *m, const char *type);
 
 /* Decodes a length prefix. Returns RC_BAD_INPUT if the length is invalid. */
-int message_decode_length(const uint8_t head[MESSAGE_HEAD], size_t *len, struct err *e);
+int message_decode_length_prefix(const uint8_t length_prefix[MESSAGE_HEAD], size_t *len, struct err *e);
 /* Parses a message's JSON into *m, owned by the caller. *data gets the size of the binary payload that
  * follows the JSON. */
-int message_parse(const void *text, size_t len, struct json_object **m, size_t *data, struct err *e);
+int message_parse(const void *text, size_t len, struct json_object **m, size_t *payload_len, struct err *e);
 
 /* The requests that the primary site sends to the replica site. */
 enum request_kind {
@@ -87,6 +87,6 @@ struct request {
 
 /* Validates a message and fills `r`. Returns RC_BAD_INPUT if it is malformed, or RC_USAGE for an unknown
  * request type, which may come from a newer version. */
-int request_parse_message(struct json_object *m, struct request *r, struct err *e);
+int request_parse_from_message(struct json_object *m, struct request *r, struct err *e);
 
 #endif

@@ -97,7 +97,7 @@ void boot_test_result_delete(const char *folder)
 
 /* ---- the primary site's last report ---- */
 
-struct json_object *source_report_json(const struct source_report *w)
+struct json_object *primary_site_report_json(const struct source_report *w)
 {
     struct json_object *o = json_object_new_object();
 
@@ -110,7 +110,7 @@ struct json_object *source_report_json(const struct source_report *w)
     return o;
 }
 
-void source_report_read(struct source_report *w, const char *folder)
+void primary_site_report_read(struct source_report *w, const char *folder)
 {
     AUTO_JSON struct json_object *o = notes_read_json_file(folder, SOURCE_REPORT_FILE);
     bool counted =
@@ -123,9 +123,9 @@ void source_report_read(struct source_report *w, const char *folder)
     (void)snprintf(w->address, sizeof w->address, "%s", message_get_text(o, "address"));
 }
 
-void source_report_write(const struct source_report *w, const char *folder)
+void primary_site_report_write(const struct source_report *w, const char *folder)
 {
-    replace_json_file(folder, SOURCE_REPORT_FILE, source_report_json(w));
+    replace_json_file(folder, SOURCE_REPORT_FILE, primary_site_report_json(w));
 }
 
 /* ---- statistics ---- */
@@ -150,14 +150,14 @@ static const struct {
 
 #define MEMBERS (sizeof members / sizeof *members)
 
-static const char *stats_file_name(bool backup)
+static const char *stats_file_name(bool for_backup)
 {
-    return backup ? "backup.json" : STATE;
+    return for_backup ? "backup.json" : STATE;
 }
 
-void replica_stats_read(struct replica_stats *f, const char *folder, bool backup)
+void replica_stats_read(struct replica_stats *f, const char *folder, bool for_backup)
 {
-    AUTO_JSON struct json_object *o = notes_read_json_file(folder, stats_file_name(backup));
+    AUTO_JSON struct json_object *o = notes_read_json_file(folder, stats_file_name(for_backup));
 
     memset(f, 0, sizeof *f);
     for (size_t i = 0; i < MEMBERS; i++) {
@@ -165,43 +165,43 @@ void replica_stats_read(struct replica_stats *f, const char *folder, bool backup
     }
 }
 
-void replica_stats_write(const struct replica_stats *f, const char *folder, bool backup)
+void replica_stats_write(const struct replica_stats *f, const char *folder, bool for_backup)
 {
     struct json_object *o = json_object_new_object();
 
     for (size_t i = 0; i < MEMBERS; i++) {
         put_int(o, members[i].name, *(const int64_t *)((const char *)f + members[i].at));
     }
-    replace_json_file(folder, stats_file_name(backup), o);
+    replace_json_file(folder, stats_file_name(for_backup), o);
 }
 
-static int64_t update_moving_average(int64_t mean, int64_t next, int64_t n)
+static int64_t update_moving_average(int64_t mean, int64_t new_value, int64_t n_values)
 {
-    return mean + (next - mean) / (n < MEAN_OF ? n : MEAN_OF);
+    return mean + (new_value - mean) / (n_values < MEAN_OF ? n_values : MEAN_OF);
 }
 
-void replica_stats_add_success(struct replica_stats *f, int64_t begin, int64_t now, uint64_t bytes)
+void replica_stats_add_success(struct replica_stats *f, int64_t begin_ms, int64_t now_ms, uint64_t bytes_sent)
 {
     f->cycles_done++;
-    f->last_bytes = (int64_t)bytes;
-    f->last_ms = now - begin;
-    f->line_rate = bytes >= LARGE && f->last_ms > 0 ? f->last_bytes * 1000 / f->last_ms : f->line_rate;
+    f->last_bytes = (int64_t)bytes_sent;
+    f->last_ms = now_ms - begin_ms;
+    f->line_rate = bytes_sent >= LARGE && f->last_ms > 0 ? f->last_bytes * 1000 / f->last_ms : f->line_rate;
     f->copied_bytes = f->copy_bytes = 0;
     f->mean_bytes = update_moving_average(f->mean_bytes, f->last_bytes, f->cycles_done);
     f->mean_ms = update_moving_average(f->mean_ms, f->last_ms, f->cycles_done);
     f->pending_bytes = 0;
-    f->tried_ms = now;
+    f->tried_ms = now_ms;
 }
 
-void replica_stats_add_failure(struct replica_stats *f, int64_t now, uint32_t every_ms)
+void replica_stats_add_failure(struct replica_stats *f, int64_t now_ms, uint32_t cycle_interval_ms)
 {
-    if (f->tried_ms == 0 || now - f->tried_ms > 10 * (int64_t)every_ms) {
+    if (f->tried_ms == 0 || now_ms - f->tried_ms > 10 * (int64_t)cycle_interval_ms) {
         /* Count missed cycles from now on. This is the first attempt, or the gap is so long that the VM
          * must have been stopped or its replication paused. */
-        f->tried_ms = now;
+        f->tried_ms = now_ms;
     }
-    if (every_ms > 0 && now - f->tried_ms >= every_ms) {
+    if (cycle_interval_ms > 0 && now_ms - f->tried_ms >= cycle_interval_ms) {
         f->cycles_missed++;
-        f->tried_ms += every_ms;
+        f->tried_ms += cycle_interval_ms;
     }
 }

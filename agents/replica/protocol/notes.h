@@ -37,16 +37,16 @@ struct source_report {
 /* These read the status file in the replica's directory `folder`. A missing or damaged file gives empty
  * values. */
 void boot_test_result_read(struct boot_test_result *p, const char *folder);
-void source_report_read(struct source_report *w, const char *folder);
+void primary_site_report_read(struct source_report *w, const char *folder);
 /* Write errors are ignored, because these files are only informational. */
 void boot_test_result_write(const struct boot_test_result *p, const char *folder);
-void source_report_write(const struct source_report *w, const char *folder);
+void primary_site_report_write(const struct source_report *w, const char *folder);
 /* Deletes the boot test result, after the VM has failed over to this site. */
 void boot_test_result_delete(const char *folder);
 
 /* Convert to the JSON that `clusterctl replica` shows. The caller owns the result. */
 struct json_object *boot_test_result_json(const struct boot_test_result *p);
-struct json_object *source_report_json(const struct source_report *w);
+struct json_object *primary_site_report_json(const struct source_report *w);
 
 /* ---- statistics ---- */
 
@@ -70,15 +70,16 @@ struct replica_stats {
     int64_t still;
 };
 
-/* Reads a VM's replication statistics or, if `backup` is set, its backup statistics (`backup.json`).
+/* Reads a VM's replication statistics or, if `for_backup` is set, its backup statistics (`for_backup.json`).
  * Missing or damaged values are 0. */
-void replica_stats_read(struct replica_stats *f, const char *folder, bool backup);
+void replica_stats_read(struct replica_stats *f, const char *folder, bool for_backup);
 /* Write errors are ignored, because only statistics are lost. */
-void replica_stats_write(const struct replica_stats *f, const char *folder, bool backup);
-/* Records a successful cycle that ran from `begin` until `now`. */
-void replica_stats_add_success(struct replica_stats *f, int64_t begin, int64_t now, uint64_t bytes);
-/* Records a failed cycle. One missed cycle is counted for each replication interval (`every_ms`) that
- * passes, however many retries fail within it. */
-void replica_stats_add_failure(struct replica_stats *f, int64_t now, uint32_t every_ms);
+void replica_stats_write(const struct replica_stats *f, const char *folder, bool for_backup);
+/* Records a successful cycle that ran from `begin_ms` until `now_ms`. */
+void replica_stats_add_success(struct replica_stats *f, int64_t begin_ms, int64_t now_ms,
+                               uint64_t bytes_sent);
+/* Records a failed cycle. One missed cycle is counted for each replication interval (`cycle_interval_ms`)
+ * that passes, however many retries fail within it. */
+void replica_stats_add_failure(struct replica_stats *f, int64_t now_ms, uint32_t cycle_interval_ms);
 
 #endif

@@ -53,7 +53,7 @@ static bool split_host_port(const char *text, size_t len, char host[256], char p
 }
 
 /* Returns a connected socket, or -1 with errno set. */
-static int connect_with_timeout(const struct addrinfo *to, long ms)
+static int connect_with_timeout(const struct addrinfo *to, long timeout_ms)
 {
     int fd = socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), error = 0;
     struct pollfd p = {fd, POLLOUT, 0};
@@ -67,7 +67,7 @@ static int connect_with_timeout(const struct addrinfo *to, long ms)
     }
     if (error == EINPROGRESS) {
         error = ETIMEDOUT;
-        if (poll(&p, 1, ms > 0 ? (int)ms : 0) > 0) {
+        if (poll(&p, 1, timeout_ms > 0 ? (int)timeout_ms : 0) > 0) {
             (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
         }
     }
@@ -81,9 +81,9 @@ static int connect_with_timeout(const struct addrinfo *to, long ms)
 
 /*
  * Resolves an address (see split_host_port()) and connects to it. Returns a socket owned by the caller, or
- * -1 with the reason in *why. The timeout `ms` does not apply to name resolution.
+ * -1 with the reason in *why. The timeout `timeout_ms` does not apply to name resolution.
  */
-static int connect_to_address(const char *address, long ms, const char **why)
+static int connect_to_address(const char *address, long timeout_ms, const char **why)
 {
     const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     struct addrinfo *list = NULL;
@@ -97,7 +97,7 @@ static int connect_to_address(const char *address, long ms, const char **why)
     rc = getaddrinfo(host, port, &hints, &list);
     *why = rc != 0 ? gai_strerror(rc) : NULL;
     for (const struct addrinfo *to = list; rc == 0 && to != NULL && fd < 0; to = to->ai_next) {
-        fd = connect_with_timeout(to, ms);
+        fd = connect_with_timeout(to, timeout_ms);
         *why = strerror(errno);
     }
     if (rc == 0) {
@@ -110,16 +110,16 @@ static int connect_to_address(const char *address, long ms, const char **why)
 
 /* Reads a certificate or key file, which holds one PEM block for libvirt and one for QEMU, and returns
  * libvirt's block. The caller frees it. */
-static char *read_libvirt_pem(const char *pki, const char *name, struct err *e)
+static char *read_libvirt_pem(const char *pki_dir, const char *file_name, struct err *e)
 {
     char path[4200];
     gnutls_datum_t all;
     char *text, *part = NULL;
 
-    (void)snprintf(path, sizeof path, "%s/%s", pki, name);
+    (void)snprintf(path, sizeof path, "%s/%s", pki_dir, file_name);
     if (gnutls_load_file(path, &all) == 0) {
         text = strndup((const char *)all.data, all.size);
-        part = text != NULL ? pki_extract_pem_part(text, PKI_LIBVIRT) : NULL;
+        part = text != NULL ? pki_extract_libvirt_or_qemu_pem(text, PKI_LIBVIRT) : NULL;
         gnutls_memset(text, 0, text != NULL ? strlen(text) : 0);
         gnutls_memset(all.data, 0, all.size);
         gnutls_free(all.data);
@@ -134,10 +134,11 @@ static char *read_libvirt_pem(const char *pki, const char *name, struct err *e)
 
 /* Sets the certificate chain and key without checking that the chain is consistent. If it is not, the peer
  * then reports that. */
-static int set_tls_credentials(gnutls_certificate_credentials_t cred, const char *chain, const char *secret)
+static int set_tls_credentials(gnutls_certificate_credentials_t cred, const char *chain_pem,
+                               const char *private_key_pem)
 {
-    gnutls_datum_t c = {(unsigned char *)(uintptr_t)chain, (unsigned)strlen(chain)};
-    gnutls_datum_t k = {(unsigned char *)(uintptr_t)secret, (unsigned)strlen(secret)};
+    gnutls_datum_t c = {(unsigned char *)(uintptr_t)chain_pem, (unsigned)strlen(chain_pem)};
+    gnutls_datum_t k = {(unsigned char *)(uintptr_t)private_key_pem, (unsigned)strlen(private_key_pem)};
     gnutls_pcert_st cert[2];
     gnutls_privkey_t key = NULL;
     unsigned n = 2;
@@ -159,10 +160,10 @@ static int set_tls_credentials(gnutls_certificate_credentials_t cred, const char
 }
 
 /* Returns the host's certificate followed by the CA's, owned by the caller. */
-static char *read_certificate_chain(const char *pki, struct err *e)
+static char *read_certificate_chain(const char *pki_dir, struct err *e)
 {
-    char *host = read_libvirt_pem(pki, "host.pem", e),
-         *ca = host != NULL ? read_libvirt_pem(pki, "ca.pem", e) : NULL;
+    char *host = read_libvirt_pem(pki_dir, "host.pem", e),
+         *ca = host != NULL ? read_libvirt_pem(pki_dir, "ca.pem", e) : NULL;
     char *chain = NULL;
 
     if (ca != NULL && asprintf(&chain, "%s%s", host, ca) < 0) {
@@ -174,15 +175,16 @@ static char *read_certificate_chain(const char *pki, struct err *e)
     return chain;
 }
 
-/* Loads this host's libvirt certificate, its key and the CA certificate from the directory `pki`. They are
- * read again for each connection, because hosts renew their certificates. */
-static int load_host_tls_credentials(gnutls_certificate_credentials_t *out, const char *pki, struct err *e)
+/* Loads this host's libvirt certificate, its key and the CA certificate from the directory `pki_dir`. They
+ * are read again for each connection, because hosts renew their certificates. */
+static int load_host_tls_credentials(gnutls_certificate_credentials_t *out, const char *pki_dir,
+                                     struct err *e)
 {
-    struct pki_pair host = {read_certificate_chain(pki, e), NULL};
+    struct pki_pair host = {read_certificate_chain(pki_dir, e), NULL};
     int rc;
 
     *out = NULL;
-    host.key = host.cert != NULL ? read_libvirt_pem(pki, "host.key", e) : NULL;
+    host.key = host.cert != NULL ? read_libvirt_pem(pki_dir, "host.key", e) : NULL;
     if (host.key == NULL) {
         pki_fini(&host);
         return RC_NOT_FOUND;
@@ -193,7 +195,7 @@ static int load_host_tls_credentials(gnutls_certificate_credentials_t *out, cons
     if (rc < 0) {
         gnutls_certificate_free_credentials(*out);
         *out = NULL;
-        return err_set(e, RC_FAILED, "cannot use this host's certificate in '%s': %s", pki,
+        return err_set(e, RC_FAILED, "cannot use this host's certificate in '%s': %s", pki_dir,
                        gnutls_strerror(rc));
     }
     return RC_OK;
@@ -229,7 +231,7 @@ static int verify_peer_cert(gnutls_x509_crt_t host, gnutls_x509_crt_t ca, struct
  * came with it. Returns RC_DENIED if the peer presented no certificate, if it is not valid by this host's
  * clock, or if that CA did not issue it.
  */
-static int verify_peer_and_get_ca(gnutls_session_t tls, char authority[PKI_FINGERPRINT], struct err *e)
+static int verify_peer_and_get_ca(gnutls_session_t tls, char ca_fingerprint[PKI_FINGERPRINT], struct err *e)
 {
     unsigned n = 0;
     const gnutls_datum_t *chain = gnutls_certificate_get_peers(tls, &n);
@@ -237,7 +239,7 @@ static int verify_peer_and_get_ca(gnutls_session_t tls, char authority[PKI_FINGE
     gnutls_datum_t pem = {NULL, 0};
     int rc = RC_DENIED;
 
-    authority[0] = '\0';
+    ca_fingerprint[0] = '\0';
     if (chain == NULL || n != 2) {
         return err_set(e, RC_DENIED,
                        "the remote host did not present a cluster certificate; check that it runs clusterd");
@@ -251,7 +253,7 @@ static int verify_peer_and_get_ca(gnutls_session_t tls, char authority[PKI_FINGE
     } else {
         rc = verify_peer_cert(host, ca, e);
     }
-    if (rc == RC_OK && !pki_fingerprint((const char *)pem.data, authority)) {
+    if (rc == RC_OK && !pki_fingerprint((const char *)pem.data, ca_fingerprint)) {
         rc = err_set(e, RC_DENIED, "cannot read the CA certificate of the other site's host");
     }
     gnutls_free(pem.data);
@@ -289,30 +291,30 @@ static int fail_connection_lost(struct err *e, const char *why)
 }
 
 /* Waits until the socket is ready. Returns RC_TIMED_OUT at the deadline. */
-static int wait_for_socket(int fd, short events, int64_t until)
+static int wait_for_socket(int fd, short events, int64_t deadline_ms)
 {
     struct pollfd p = {fd, events, 0};
-    int64_t left = until - monotonic_ms();
+    int64_t left = deadline_ms - monotonic_ms();
     int rc = poll(&p, 1, left > 0 ? (int)left : 0);
 
     return rc > 0 || (rc < 0 && errno == EINTR) ? RC_OK : rc == 0 ? RC_TIMED_OUT : RC_IO;
 }
 
-/* Handles the result `rc` of a GnuTLS call that did not complete, and waits for the socket if necessary.
- * Returns RC_OK if the call should be retried. */
-static int wait_before_retry(struct wire *w, ssize_t rc, int64_t until, struct err *e)
+/* Handles the result `gnutls_result` of a GnuTLS call that did not complete, and waits for the socket if
+ * necessary. Returns RC_OK if the call should be retried. */
+static int wait_before_retry(struct wire *w, ssize_t gnutls_result, int64_t deadline_ms, struct err *e)
 {
     int waited;
 
-    if (rc == GNUTLS_E_INTERRUPTED || rc == GNUTLS_E_WARNING_ALERT_RECEIVED) {
+    if (gnutls_result == GNUTLS_E_INTERRUPTED || gnutls_result == GNUTLS_E_WARNING_ALERT_RECEIVED) {
         return RC_OK;
     }
-    if (rc != GNUTLS_E_AGAIN) {
-        return fail_connection_lost(e, rc == 0 || rc == GNUTLS_E_PREMATURE_TERMINATION
+    if (gnutls_result != GNUTLS_E_AGAIN) {
+        return fail_connection_lost(e, gnutls_result == 0 || gnutls_result == GNUTLS_E_PREMATURE_TERMINATION
                                            ? "closed by the remote host"
-                                           : gnutls_strerror((int)rc));
+                                           : gnutls_strerror((int)gnutls_result));
     }
-    waited = wait_for_socket(w->fd, gnutls_record_get_direction(w->tls) == 1 ? POLLOUT : POLLIN, until);
+    waited = wait_for_socket(w->fd, gnutls_record_get_direction(w->tls) == 1 ? POLLOUT : POLLIN, deadline_ms);
     return waited == RC_OK          ? RC_OK
            : waited == RC_TIMED_OUT ? err_set(e, RC_TIMED_OUT, "timed out waiting for the other site")
                                     : fail_connection_lost(e, strerror(errno));
@@ -331,7 +333,8 @@ static void init_keepalive_state(struct wire *w)
     (void)pthread_condattr_destroy(&attr);
 }
 
-static int create_tls_connection(struct wire **out, const char *pki, int fd, unsigned end, struct err *e)
+static int create_tls_connection(struct wire **out, const char *pki_dir, int fd, unsigned client_or_server,
+                                 struct err *e)
 {
     struct wire *w = calloc(1, sizeof *w);
     int rc;
@@ -343,19 +346,19 @@ static int create_tls_connection(struct wire **out, const char *pki, int fd, uns
         return RC_NO_MEMORY;
     }
     w->fd = fd;
-    w->answers = end == GNUTLS_SERVER;
+    w->answers = client_or_server == GNUTLS_SERVER;
     init_keepalive_state(w);
     w->out = malloc(MESSAGE_HEAD + MESSAGE_MAX + MESSAGE_DATA_MAX);
     w->text = malloc(MESSAGE_MAX);
     if (w->out == NULL || w->text == NULL) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    rc = load_host_tls_credentials(&w->cred, pki, e);
+    rc = load_host_tls_credentials(&w->cred, pki_dir, e);
     if (rc != RC_OK) {
         return rc;
     }
-    rc = gnutls_init(&w->tls,
-                     end | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL | GNUTLS_NO_TICKETS | GNUTLS_FORCE_CLIENT_CERT);
+    rc = gnutls_init(&w->tls, client_or_server | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL | GNUTLS_NO_TICKETS |
+                                  GNUTLS_FORCE_CLIENT_CERT);
     rc = rc == 0 ? gnutls_priority_set_direct(w->tls, PRIORITY, NULL) : rc;
     rc = rc == 0 ? gnutls_credentials_set(w->tls, GNUTLS_CRD_CERTIFICATE, w->cred) : rc;
     if (rc != 0) {
@@ -365,12 +368,12 @@ static int create_tls_connection(struct wire **out, const char *pki, int fd, uns
     return RC_OK;
 }
 
-static int tls_handshake(struct wire *w, int64_t until, struct err *e)
+static int tls_handshake(struct wire *w, int64_t deadline_ms, struct err *e)
 {
     int rc = RC_OK, tls = gnutls_handshake(w->tls);
 
     while (tls != 0 && rc == RC_OK) {
-        rc = wait_before_retry(w, tls, until, e);
+        rc = wait_before_retry(w, tls, deadline_ms, e);
         tls = rc == RC_OK ? gnutls_handshake(w->tls) : tls;
     }
     return rc;
@@ -395,16 +398,16 @@ static void set_keepalive_and_nonblocking(int fd)
 }
 
 /* Performs the client's handshake and verifies that the server is the paired site. */
-static int client_handshake(struct wire **out, const char *pki, int fd, const char *peer, int64_t until,
-                            struct err *e)
+static int client_handshake(struct wire **out, const char *pki_dir, int fd,
+                            const char *expected_ca_fingerprint, int64_t deadline_ms, struct err *e)
 {
     char authority[WIRE_FINGERPRINT];
-    int rc = create_tls_connection(out, pki, fd, GNUTLS_CLIENT, e);
+    int rc = create_tls_connection(out, pki_dir, fd, GNUTLS_CLIENT, e);
 
     set_keepalive_and_nonblocking(fd);
-    rc = rc == RC_OK ? tls_handshake(*out, until, e) : rc;
+    rc = rc == RC_OK ? tls_handshake(*out, deadline_ms, e) : rc;
     rc = rc == RC_OK ? verify_peer_and_get_ca((*out)->tls, authority, e) : rc;
-    if (rc == RC_OK && strcmp(authority, peer) != 0) {
+    if (rc == RC_OK && strcmp(authority, expected_ca_fingerprint) != 0) {
         rc = err_set(e, RC_DENIED,
                      "the cluster at this address is not the paired site: its certificate authority (CA) "
                      "differs from the one recorded when the sites were paired");
@@ -416,12 +419,12 @@ static int client_handshake(struct wire **out, const char *pki, int fd, const ch
     return rc;
 }
 
-int wire_connect(struct wire **out, const char *pki, const char *address, const char peer[WIRE_FINGERPRINT],
-                 long ms, struct err *e)
+int wire_connect(struct wire **out, const char *pki_dir, const char *address,
+                 const char expected_ca_fingerprint[WIRE_FINGERPRINT], long timeout_ms, struct err *e)
 {
-    int64_t until = monotonic_ms() + ms;
+    int64_t until = monotonic_ms() + timeout_ms;
     const char *why = NULL;
-    int fd = connect_to_address(address, ms, &why);
+    int fd = connect_to_address(address, timeout_ms, &why);
 
     *out = NULL;
     if (fd < 0) {
@@ -430,22 +433,22 @@ int wire_connect(struct wire **out, const char *pki, const char *address, const 
                     "connections from this host");
         return RC_UNREACHABLE;
     }
-    return client_handshake(out, pki, fd, peer, until, e);
+    return client_handshake(out, pki_dir, fd, expected_ca_fingerprint, until, e);
 }
 
-int wire_accept(struct wire **out, const char *pki, int fd, char peer[WIRE_FINGERPRINT], long ms,
-                struct err *e)
+int wire_accept(struct wire **out, const char *pki_dir, int fd, char peer_ca_fingerprint[WIRE_FINGERPRINT],
+                long timeout_ms, struct err *e)
 {
-    int rc = create_tls_connection(out, pki, fd, GNUTLS_SERVER, e);
+    int rc = create_tls_connection(out, pki_dir, fd, GNUTLS_SERVER, e);
 
-    peer[0] = '\0';
+    peer_ca_fingerprint[0] = '\0';
     set_keepalive_and_nonblocking(fd);
     if (rc == RC_OK) {
         gnutls_certificate_server_set_request((*out)->tls, GNUTLS_CERT_REQUEST);
-        rc = tls_handshake(*out, monotonic_ms() + ms, e);
+        rc = tls_handshake(*out, monotonic_ms() + timeout_ms, e);
     }
     if (rc == RC_OK) {
-        rc = verify_peer_and_get_ca((*out)->tls, peer, e);
+        rc = verify_peer_and_get_ca((*out)->tls, peer_ca_fingerprint, e);
         if (rc != RC_OK) {
             /* Tells the peer's operator why the certificate was refused. */
             (void)wire_send(*out, message_from_error(e), NULL, NULL);
@@ -538,12 +541,12 @@ int wire_send(struct wire *w, struct json_object *message, const void *data, str
     return send_all(w, w->out, MESSAGE_HEAD + len + bytes, e);
 }
 
-/* Receives exactly `len` bytes. `first` is the timeout in milliseconds for the first byte; after that, the
- * peer can be silent for at most WIRE_SILENT_MS at a time. */
-static int receive_all(struct wire *w, void *to, size_t len, int64_t first, struct err *e)
+/* Receives exactly `len` bytes. `first_byte_timeout_ms` is the timeout in milliseconds for the first byte;
+ * after that, the peer can be silent for at most WIRE_SILENT_MS at a time. */
+static int receive_all(struct wire *w, void *to, size_t len, int64_t first_byte_timeout_ms, struct err *e)
 {
     uint8_t *data = to;
-    int64_t until = monotonic_ms() + first;
+    int64_t until = monotonic_ms() + first_byte_timeout_ms;
     bool begun = false;
 
     while (len > 0) {
@@ -566,13 +569,13 @@ static int receive_all(struct wire *w, void *to, size_t len, int64_t first, stru
 }
 
 static int receive_one_message(struct wire *w, struct json_object **message, void *data, size_t *len,
-                               int64_t first, struct err *e)
+                               int64_t first_byte_timeout_ms, struct err *e)
 {
     uint8_t head[MESSAGE_HEAD];
     size_t text = 0;
-    int rc = receive_all(w, head, sizeof head, first, e);
+    int rc = receive_all(w, head, sizeof head, first_byte_timeout_ms, e);
 
-    rc = rc == RC_OK ? message_decode_length(head, &text, e) : rc;
+    rc = rc == RC_OK ? message_decode_length_prefix(head, &text, e) : rc;
     rc = rc == RC_OK ? receive_all(w, w->text, text, WIRE_SILENT_MS, e) : rc;
     rc = rc == RC_OK ? message_parse(w->text, text, message, len, e) : rc;
     if (rc == RC_OK && *len > 0) {
@@ -586,7 +589,7 @@ static int receive_one_message(struct wire *w, struct json_object **message, voi
     return rc;
 }
 
-int wire_receive(struct wire *w, struct json_object **message, void *data, size_t *len, long ms,
+int wire_receive(struct wire *w, struct json_object **message, void *data, size_t *len, long timeout_ms,
                  struct err *e)
 {
     size_t none;
@@ -594,7 +597,7 @@ int wire_receive(struct wire *w, struct json_object **message, void *data, size_
     *message = NULL;
     len = len != NULL ? len : &none;
     for (unsigned busy = 0; busy <= BUSY_MAX; busy++) {
-        int rc = receive_one_message(w, message, data, len, ms, e);
+        int rc = receive_one_message(w, message, data, len, timeout_ms, e);
 
         if (rc != RC_OK || !message_has_type(*message, "busy")) {
             return rc;

@@ -38,16 +38,16 @@ static inline bool wire_is_down(int rc)
 
 /*
  * Connects to "HOST", "HOST:PORT", "[IPV6]:PORT" or a bare IPv6 address, using ca.pem, host.pem and
- * host.key from the directory `pki`. `peer` is the CA fingerprint that the other site must have, whatever
- * its address. Fails with RC_UNREACHABLE, or with RC_DENIED if a different site answers or its certificate
- * is invalid.
+ * host.key from the directory `pki_dir`. `expected_ca_fingerprint` is the CA fingerprint that the other site
+ * must have, whatever its address. Fails with RC_UNREACHABLE, or with RC_DENIED if a different site answers
+ * or its certificate is invalid.
  */
-int wire_connect(struct wire **out, const char *pki, const char *address, const char peer[WIRE_FINGERPRINT],
-                 long ms, struct err *e);
-/* Performs the server's handshake on an accepted socket, and takes ownership of `fd`. `peer` receives the
- * client's CA fingerprint; the caller must decide whether that site is authorized. */
-int wire_accept(struct wire **out, const char *pki, int fd, char peer[WIRE_FINGERPRINT], long ms,
-                struct err *e);
+int wire_connect(struct wire **out, const char *pki_dir, const char *address,
+                 const char expected_ca_fingerprint[WIRE_FINGERPRINT], long timeout_ms, struct err *e);
+/* Performs the server's handshake on an accepted socket, and takes ownership of `fd`. `peer_ca_fingerprint`
+ * receives the client's CA fingerprint; the caller must decide whether that site is authorized. */
+int wire_accept(struct wire **out, const char *pki_dir, int fd, char peer_ca_fingerprint[WIRE_FINGERPRINT],
+                long timeout_ms, struct err *e);
 void wire_close(struct wire *w);
 
 /* Sends a message and takes ownership of it. `data` holds as many bytes as its member "bytes" specifies. */
@@ -55,9 +55,9 @@ int wire_send(struct wire *w, struct json_object *message, const void *data, str
 /*
  * Receives a message, owned by the caller. `data` receives its payload and must hold MESSAGE_DATA_MAX
  * bytes. If `data` is NULL, no payload is accepted and `len` may be NULL. Returns RC_TIMED_OUT if the peer
- * is silent for `ms`, or RC_UNREACHABLE if the connection is dead or closed.
+ * is silent for `timeout_ms`, or RC_UNREACHABLE if the connection is dead or closed.
  */
-int wire_receive(struct wire *w, struct json_object **message, void *data, size_t *len, long ms,
+int wire_receive(struct wire *w, struct json_object **message, void *data, size_t *len, long timeout_ms,
                  struct err *e);
 
 /* True if at least the beginning of a message is waiting for wire_receive(). */

@@ -12,7 +12,7 @@
 
 /* Copies a string member. Returns false if it does not fit, because a truncated name would refer to
  * something else. */
-static bool copy_string_member(struct json_object *o, const char *key, char *out, size_t size)
+static bool copy_json_string_member(struct json_object *o, const char *key, char *out, size_t size)
 {
     const char *value = message_get_text(o, key);
 
@@ -30,12 +30,12 @@ static bool parse_site_entry(struct json_object *o, struct work_site *s)
     s->hears = message_get_bool(o, "hears");
     s->prove = message_get_bool(o, "prove");
     s->moves = message_get_bool(o, "moves");
-    return copy_string_member(o, "name", s->name, sizeof s->name) && name_valid(s->name) &&
-           copy_string_member(o, "addresses", s->addresses, sizeof s->addresses) &&
-           copy_string_member(o, "peer", s->peer, sizeof s->peer) &&
-           copy_string_member(o, "secret", s->secret, sizeof s->secret) &&
-           copy_string_member(o, "secret_hash", s->secret_hash, sizeof s->secret_hash) &&
-           copy_string_member(o, "folder", s->folder, sizeof s->folder);
+    return copy_json_string_member(o, "name", s->name, sizeof s->name) && name_valid(s->name) &&
+           copy_json_string_member(o, "addresses", s->addresses, sizeof s->addresses) &&
+           copy_json_string_member(o, "peer", s->peer, sizeof s->peer) &&
+           copy_json_string_member(o, "secret", s->secret, sizeof s->secret) &&
+           copy_json_string_member(o, "secret_hash", s->secret_hash, sizeof s->secret_hash) &&
+           copy_json_string_member(o, "folder", s->folder, sizeof s->folder);
 }
 
 static bool parse_vm_entry(struct json_object *o, struct work_vm *v)
@@ -59,23 +59,23 @@ static bool parse_vm_entry(struct json_object *o, struct work_vm *v)
     v->limit = message_get_number(o, "limit");
     v->begin_ms = (int64_t)message_get_number(o, "begin_ms");
     v->proven_ms = (int64_t)message_get_number(o, "proven_ms");
-    if (!copy_string_member(o, "name", v->name, sizeof v->name) || !name_valid(v->name)) {
+    if (!copy_json_string_member(o, "name", v->name, sizeof v->name) || !name_valid(v->name)) {
         return false;
     }
-    if (!copy_string_member(o, "priority", v->priority, sizeof v->priority)) {
+    if (!copy_json_string_member(o, "priority", v->priority, sizeof v->priority)) {
         return false;
     }
-    if (!copy_string_member(o, "uuid", v->uuid, sizeof v->uuid) || v->uuid[0] == '\0') {
+    if (!copy_json_string_member(o, "uuid", v->uuid, sizeof v->uuid) || v->uuid[0] == '\0') {
         return false;
     }
-    if (!copy_string_member(o, "site", v->site, sizeof v->site) ||
-        !copy_string_member(o, "hours", v->hours, sizeof v->hours) ||
-        !copy_string_member(o, "address", v->address, sizeof v->address)) {
+    if (!copy_json_string_member(o, "site", v->site, sizeof v->site) ||
+        !copy_json_string_member(o, "hours", v->hours, sizeof v->hours) ||
+        !copy_json_string_member(o, "address", v->address, sizeof v->address)) {
         return false;
     }
-    return copy_string_member(o, "memory", v->memory, sizeof v->memory) &&
-           copy_string_member(o, "disks", v->disks, sizeof v->disks) &&
-           copy_string_member(o, "folder", v->folder, sizeof v->folder);
+    return copy_json_string_member(o, "memory", v->memory, sizeof v->memory) &&
+           copy_json_string_member(o, "disks", v->disks, sizeof v->disks) &&
+           copy_json_string_member(o, "folder", v->folder, sizeof v->folder);
 }
 
 int work_parse_list(struct work *w, struct json_object *answer, struct err *e)
@@ -84,7 +84,7 @@ int work_parse_list(struct work *w, struct json_object *answer, struct err *e)
     uint64_t port = message_get_number(answer, "port");
 
     memset(w, 0, sizeof *w);
-    (void)copy_string_member(answer, "cluster", w->cluster, sizeof w->cluster);
+    (void)copy_json_string_member(answer, "cluster", w->cluster, sizeof w->cluster);
     w->port = port > 0 && port <= UINT16_MAX ? (uint16_t)port : WIRE_PORT;
     for (size_t i = 0; i < list_length(sites) && w->sites < WORK_SITES_MAX; i++) {
         w->sites += parse_site_entry(json_object_array_get_idx(sites, i), &w->site[w->sites]);
@@ -115,10 +115,10 @@ const struct work_site *work_find_site_by_name(const struct work *w, const char 
     return NULL;
 }
 
-const struct work_site *work_find_site_by_ca_fingerprint(const struct work *w, const char *peer)
+const struct work_site *work_find_site_by_ca_fingerprint(const struct work *w, const char *ca_fingerprint)
 {
-    for (unsigned i = 0; i < w->sites && peer[0] != '\0'; i++) {
-        if (strcmp(w->site[i].peer, peer) == 0) {
+    for (unsigned i = 0; i < w->sites && ca_fingerprint[0] != '\0'; i++) {
+        if (strcmp(w->site[i].peer, ca_fingerprint) == 0) {
             return &w->site[i];
         }
     }

@@ -35,7 +35,7 @@
  *   "begin_ms"     nothing is sent before this wall-clock time
  *   "proven_ms"    the time of the last successful boot test that clusterd knows of
  *   "disks"        "vda vdb": the disks to replicate; "" for all
- *   "folder"       the volume for the spool (vm_scratch_path())
+ *   "folder"       the volume for the spool (vm_replication_scratch_dir())
  *
  * The replicator (replica.c) reports back with these commands, which clusterd answers once they are
  * committed:
@@ -126,7 +126,7 @@ int work_parse_list(struct work *w, struct json_object *answer, struct err *e);
 void work_fini(struct work *w);
 const struct work_site *work_find_site_by_name(const struct work *w, const char *name);
 /* Returns the site with this CA fingerprint, or NULL. */
-const struct work_site *work_find_site_by_ca_fingerprint(const struct work *w, const char *peer);
+const struct work_site *work_find_site_by_ca_fingerprint(const struct work *w, const char *ca_fingerprint);
 /* Returns the unpaired site whose access key has this secret, or NULL. */
 const struct work_site *work_find_unpaired_site_by_secret(const struct work *w, const char *secret);
 

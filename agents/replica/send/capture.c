@@ -86,7 +86,8 @@ static int write_empty_qcow2(int fd, uint64_t size)
  * Creates an empty qcow2 image of the disk's size, owned by QEMU's user. Running qemu-img would take
  * longer than the whole capture.
  */
-static int create_fleecing_image(const char *path, uint64_t size, uid_t uid, gid_t gid, struct err *e)
+static int create_copy_before_write_image(const char *path, uint64_t size, uid_t uid, gid_t gid,
+                                          struct err *e)
 {
     int rc = RC_OK;
     AUTO_CLOSE int fd = -1;
@@ -112,13 +113,13 @@ static void capture_job_name(char out[64], const struct mark_disk *d)
     (void)snprintf(out, 64, CAPTURE_PREFIX "%s", d->name);
 }
 
-static void fleecing_image_path(const struct capture *c, const struct mark_disk *d, char out[4096])
+static void copy_before_write_image_path(const struct capture *c, const struct mark_disk *d, char out[4096])
 {
     (void)snprintf(out, 4096, "%s/%s.fleece", c->folder, d->name);
 }
 
 /* Turns a failure into RC_BUSY if QEMU's message shows a conflict with another job or backup. */
-static int map_job_conflict_to_busy(int rc, struct err *e)
+static int map_qemu_job_conflict_to_rc_busy(int rc, struct err *e)
 {
     static const char *const words[] = {"busy", "in use", "already running"};
 
@@ -158,13 +159,13 @@ static int check_vm_not_migrating(const struct capture *c, struct err *e)
 
 /* Takes the VM's capture lock. QEMU has only one NBD server, so a VM's replication and its backup cannot
  * capture at the same time. */
-static int lock_capture(struct capture *c, struct err *e)
+static int take_vm_capture_lock(struct capture *c, struct err *e)
 {
     c->turn = c->uuid != NULL ? lock_take(TURNS, c->uuid, TURN_MS, e) : -1;
     return c->uuid == NULL || c->turn >= 0 ? RC_OK : c->turn;
 }
 
-static void unlock_capture(struct capture *c)
+static void release_vm_capture_lock(struct capture *c)
 {
     if (c->turn >= 0) {
         (void)close(c->turn);
@@ -190,7 +191,7 @@ static void defer_signals(struct capture *c)
 /* Releases the lock and restores the signal settings. A signal that arrived meanwhile now takes effect. */
 static void unlock_and_restore_signals(struct capture *c)
 {
-    unlock_capture(c);
+    release_vm_capture_lock(c);
     (void)prctl(PR_SET_PDEATHSIG, c->orphaned);
     if (c->orphaned != 0 && getppid() != c->parent) {
         (void)raise(c->orphaned);
@@ -239,13 +240,13 @@ static int cancel_capture_block_jobs(const struct capture *c, struct err *e)
     return left;
 }
 
-static void delete_fleecing_images(const struct capture *c)
+static void delete_copy_before_write_images(const struct capture *c)
 {
     char path[4096], node[64];
 
     for (unsigned i = 0; i < c->disks->disks; i++) {
         capture_job_name(node, &c->disks->disk[i]);
-        fleecing_image_path(c, &c->disks->disk[i], path);
+        copy_before_write_image_path(c, &c->disks->disk[i], path);
         if (access(path, F_OK) == 0) {
             (void)qmp_call(c->qmp, "blockdev-del", qmp_build_object("node-name:s", node), NULL, NULL);
             (void)unlink(path);
@@ -264,22 +265,22 @@ static int tear_down_capture(struct capture *c, struct err *e)
     }
     if (rc == RC_OK && c->moment) {
         rc = cancel_capture_block_jobs(c, e);
-        delete_fleecing_images(c);
+        delete_copy_before_write_images(c);
     }
     return rc;
 }
 
 /* ---- starting a capture ---- */
 
-static int add_fleecing_image(const struct capture *c, const struct mark_disk *d, struct err *e)
+static int add_copy_before_write_image(const struct capture *c, const struct mark_disk *d, struct err *e)
 {
     struct json_object *file, *cache;
     char path[4096], node[64];
     int rc;
 
     capture_job_name(node, d);
-    fleecing_image_path(c, d, path);
-    rc = create_fleecing_image(path, d->size, c->uid, c->gid, e);
+    copy_before_write_image_path(c, d, path);
+    rc = create_copy_before_write_image(path, d->size, c->uid, c->gid, e);
     if (rc != RC_OK) {
         return rc;
     }
@@ -301,7 +302,7 @@ static int start_nbd_server(const struct capture *c, struct err *e)
 
 /* Creates the new dirty bitmaps and starts the jobs that preserve overwritten blocks, all in one QMP
  * transaction. That moment is the point in time that the capture reads. */
-static int start_bitmaps_and_fleecing_jobs(const struct capture *c, struct err *e)
+static int start_bitmaps_and_copy_before_write(const struct capture *c, struct err *e)
 {
     struct json_object *steps;
     char job[64];
@@ -359,26 +360,26 @@ int capture_begin_disk_export(struct capture *c, struct err *e)
                        "cannot read the VM's changed disk blocks, because the replication agent has not yet "
                        "merged QEMU's dirty bitmaps (which track the changes)");
     }
-    rc = lock_capture(c, e);
+    rc = take_vm_capture_lock(c, e);
     if (rc != RC_OK) {
         return rc;
     }
     rc = check_vm_not_migrating(c, e);
     if (rc != RC_OK) {
-        unlock_capture(c);
+        release_vm_capture_lock(c);
         return rc;
     }
     defer_signals(c);
     rc = start_nbd_server(c, e);
     if (rc != RC_OK) { /* another program's NBD server is running; nothing to undo */
         unlock_and_restore_signals(c);
-        return map_job_conflict_to_busy(rc, e);
+        return map_qemu_job_conflict_to_rc_busy(rc, e);
     }
     c->serving = true;
     for (unsigned i = 0; c->moment && i < c->disks->disks && rc == RC_OK; i++) {
-        rc = add_fleecing_image(c, &c->disks->disk[i], e);
+        rc = add_copy_before_write_image(c, &c->disks->disk[i], e);
     }
-    rc = rc == RC_OK ? start_bitmaps_and_fleecing_jobs(c, e) : rc;
+    rc = rc == RC_OK ? start_bitmaps_and_copy_before_write(c, e) : rc;
     for (unsigned i = 0; i < c->disks->disks && rc == RC_OK; i++) {
         rc = export_disk_over_nbd(c, &c->disks->disk[i], e);
     }
@@ -386,7 +387,7 @@ int capture_begin_disk_export(struct capture *c, struct err *e)
         (void)tear_down_capture(c, NULL);
         unlock_and_restore_signals(c);
     }
-    return map_job_conflict_to_busy(rc, e);
+    return map_qemu_job_conflict_to_rc_busy(rc, e);
 }
 
 /* ---- ending a capture ---- */
@@ -416,7 +417,7 @@ static bool has_leftover_files(const struct capture *c)
     char path[4096];
 
     for (unsigned i = 0; i < c->disks->disks && !left; i++) {
-        fleecing_image_path(c, &c->disks->disk[i], path);
+        copy_before_write_image_path(c, &c->disks->disk[i], path);
         left = access(path, F_OK) == 0;
     }
     return left;
@@ -424,7 +425,7 @@ static bool has_leftover_files(const struct capture *c)
 
 int capture_clean_up_leftovers(struct capture *c, struct err *e)
 {
-    int rc = lock_capture(c, e); /* without the lock, the files could belong to a running capture */
+    int rc = take_vm_capture_lock(c, e); /* without the lock, the files could belong to a running capture */
 
     if (rc == RC_OK && has_leftover_files(c)) {
         /* Stop the NBD server only if this QEMU is listening. The socket might be left from an earlier
@@ -434,7 +435,7 @@ int capture_clean_up_leftovers(struct capture *c, struct err *e)
         c->moment = true;
         rc = tear_down_capture(c, e);
     }
-    unlock_capture(c);
+    release_vm_capture_lock(c);
     return rc;
 }
 
@@ -529,14 +530,14 @@ static int check_capture_abort_conditions(struct capture_reader *r, struct err *
 
 /* Passes one range of a disk to the caller's take() callback. Unless that returns RC_OK, the capture's
  * position stays at the start of the range, so that a later capture can continue there. */
-static int pass_data_to_callback(const struct capture_reader *r, unsigned disk, uint64_t at, const void *data,
-                                 uint64_t len, struct err *e)
+static int pass_data_to_callback(const struct capture_reader *r, unsigned disk, uint64_t offset,
+                                 const void *data, uint64_t len, struct err *e)
 {
     int rc;
 
     r->c->disk = disk;
-    r->c->offset = at;
-    rc = r->take(r->ctx, disk, at, data, len, e);
+    r->c->offset = offset;
+    rc = r->take(r->ctx, disk, offset, data, len, e);
     r->c->offset += rc == RC_OK ? len : 0;
     return rc;
 }
@@ -577,27 +578,28 @@ static int pass_zeros_to_callback(const struct capture_reader *r, unsigned disk,
     return rc;
 }
 
-/* Passes the disk's contents from r->done to `end` to the callback, as a run of zeros if `zeros` is set.
- * `end` is rounded to a block boundary: down for zeros and up for data, so that a block counts as zeros
+/* Passes the disk's contents from r->done to `end` to the callback, as a run of zeros if `is_zero_range` is
+ * set. `end` is rounded to a block boundary: down for zeros and up for data, so that a block counts as zeros
  * only if all of it is zero. */
-static int read_block_aligned_range(struct capture_reader *r, unsigned disk, uint64_t end, bool zeros,
-                                    struct err *e)
+static int read_block_aligned_range(struct capture_reader *r, unsigned disk_index, uint64_t end,
+                                    bool is_zero_range, struct err *e)
 {
     uint64_t from = r->done, over = end % DELTA_BLOCK;
 
     if (end < r->size && over > 0) {
-        end += zeros ? -over : DELTA_BLOCK - over;
+        end += is_zero_range ? -over : DELTA_BLOCK - over;
     }
     end = end < r->size ? end : r->size;
     if (end <= from) {
         return RC_OK;
     }
     r->done = end;
-    return zeros ? pass_zeros_to_callback(r, disk, from, end, e)
-                 : read_disk_data_range(r, disk, from, end, e);
+    return is_zero_range ? pass_zeros_to_callback(r, disk_index, from, end, e)
+                         : read_disk_data_range(r, disk_index, from, end, e);
 }
 
-static int read_extent(struct capture_reader *r, unsigned disk, const struct extent *x, struct err *e)
+static int read_extent_unless_unchanged(struct capture_reader *r, unsigned disk, const struct extent *x,
+                                        struct err *e)
 {
     uint64_t end = x->offset + x->len;
 
@@ -625,7 +627,7 @@ static int read_disk(struct capture_reader *r, unsigned disk, struct err *e)
             return fail_nbd_read(r, e);
         }
         for (size_t i = 0; i < r->extents && rc == RC_OK; i++) {
-            rc = read_extent(r, disk, &r->extent[i], e);
+            rc = read_extent_unless_unchanged(r, disk, &r->extent[i], e);
             at = r->extent[i].offset + r->extent[i].len;
         }
     }

@@ -90,24 +90,24 @@ static void signal_task_alive(const struct cycle *c)
 /* If `rc` is a connection failure, sleeps and returns true so that the caller retries, for up to PATIENT_S
  * in total. This lets a large transfer survive an outage of several minutes. *waited counts the seconds,
  * and must start at 0. */
-static bool wait_for_reconnect(const struct cycle *c, int rc, int *waited)
+static bool sleep_before_retry_if_link_down(const struct cycle *c, int rc, int *seconds_waited)
 {
-    if (!wire_is_down(rc) || *waited >= PATIENT_S) {
+    if (!wire_is_down(rc) || *seconds_waited >= PATIENT_S) {
         return false;
     }
     signal_task_alive(c);
     (void)sleep(AGAIN_S);
-    *waited += AGAIN_S;
+    *seconds_waited += AGAIN_S;
     return true;
 }
 
-static int send_delta_with_retry(struct cycle *c, int fd, bool patient, struct err *e)
+static int send_delta_with_retry(struct cycle *c, int fd, bool wait_out_outage, struct err *e)
 {
     int rc, waited = 0;
 
     do {
         rc = send_delta(c->to, fd, &c->head, NULL, NULL, e);
-    } while (patient && wait_for_reconnect(c, rc, &waited));
+    } while (wait_out_outage && sleep_before_retry_if_link_down(c, rc, &waited));
     return rc;
 }
 
@@ -127,15 +127,15 @@ static void record_delta_sent(struct cycle *c)
     c->there.there = true;
 }
 
-/* Sends all spooled files in order. With `patient`, waits out a network outage of up to PATIENT_S. */
-static int send_spooled_files(struct cycle *c, bool patient, struct err *e)
+/* Sends all spooled files in order. With `wait_out_outage`, waits out a network outage of up to PATIENT_S. */
+static int send_spooled_files(struct cycle *c, bool wait_out_outage, struct err *e)
 {
     int fd, rc;
 
     while ((rc = spool_open_oldest_delta(&c->spool, &c->head, &fd, e)) == RC_OK) {
         off_t size = lseek(fd, 0, SEEK_END);
 
-        rc = send_delta_with_retry(c, fd, patient, e);
+        rc = send_delta_with_retry(c, fd, wait_out_outage, e);
         (void)close(fd);
         if (rc != RC_OK) {
             return rc;
@@ -244,9 +244,9 @@ static int try_make_empty_recovery_point(struct cycle *c, struct err *e)
     return rc == RC_OK ? 1 : rc;
 }
 
-static int make_recovery_point(struct cycle *c, bool still, struct err *e)
+static int make_recovery_point(struct cycle *c, bool nothing_written, struct err *e)
 {
-    int rc = still ? try_make_empty_recovery_point(c, e) : 0;
+    int rc = nothing_written ? try_make_empty_recovery_point(c, e) : 0;
 
     return rc == 0 ? capture_consistent_disk_changes(c, e) : rc == 1 ? finish_recovery_point(c, e) : rc;
 }
@@ -291,7 +291,7 @@ static int fetch_replica_checksums(struct cycle *c, struct err *e)
     c->sums = left < CYCLE_SUMS ? (size_t)left : CYCLE_SUMS;
     do {
         rc = send_block_checksums_request(c->to, d->name, first, c->sums, c->sum, e);
-    } while (wait_for_reconnect(c, rc, &waited));
+    } while (sleep_before_retry_if_link_down(c, rc, &waited));
     return rc;
 }
 
@@ -316,8 +316,8 @@ static int spool_or_count_missing_range(struct cycle *c, unsigned disk, uint64_t
     return RC_OK;
 }
 
-static int spool_zeros_replica_lacks(struct cycle *c, unsigned disk, uint64_t offset, uint64_t len,
-                                     struct err *e)
+static int spool_zeros_where_replica_has_data(struct cycle *c, unsigned disk, uint64_t offset, uint64_t len,
+                                              struct err *e)
 {
     static const struct block_sum zeros;
     int rc = RC_OK;
@@ -352,7 +352,7 @@ static int spool_block_if_replica_differs(void *ctx, unsigned disk, uint64_t off
         return data != NULL ? spool_or_count_missing_range(c, disk, offset, data, len, e) : RC_OK;
     }
     if (data == NULL) {
-        return spool_zeros_replica_lacks(c, disk, offset, len, e);
+        return spool_zeros_where_replica_has_data(c, disk, offset, len, e);
     }
     here = compute_block_checksum(data, len);
     return checksums_equal(&here, &c->sum[block - c->sum_first])
@@ -377,13 +377,13 @@ static int spool_next_part_of_disks(struct cycle *c, struct err *e)
 }
 
 /* Makes the next read of the live disks start at the beginning of the first disk. That read first creates
- * the mark with the number `mark`, unless it is 0. */
-static void restart_reading_at_first_disk(struct cycle *c, uint64_t mark)
+ * the mark with the number `mark_to_create`, unless it is 0. */
+static void restart_reading_at_first_disk(struct cycle *c, uint64_t mark_to_create)
 {
     struct capture *k = &c->vm->capture;
 
     k->since = c->since;
-    k->point = mark;
+    k->point = mark_to_create;
     k->moment = false;
     k->freeze = NULL;
     k->disk = 0;
@@ -475,20 +475,20 @@ static uint64_t min_u64(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-/* Returns the temporary space that a backup of `data` bytes needs. The data waits first in the spool, one
- * delta file at a time, and then in the backup directory until it is applied to the images. */
-static uint64_t temporary_space_needed(const struct cycle *c, uint64_t data)
+/* Returns the temporary space that a backup of `data_bytes` bytes needs. The data waits first in the spool,
+ * one delta file at a time, and then in the backup directory until it is applied to the images. */
+static uint64_t temporary_space_needed(const struct cycle *c, uint64_t data_bytes)
 {
-    return min_u64(data, c->spool.part) + min_u64(data, STORE_DUE_BYTES + c->spool.part);
+    return min_u64(data_bytes, c->spool.part) + min_u64(data_bytes, STORE_DUE_BYTES + c->spool.part);
 }
 
-static bool has_space_for_backup(const struct cycle *c, uint64_t data, uint64_t free_bytes)
+static bool has_space_for_backup(const struct cycle *c, uint64_t data_bytes, uint64_t free_bytes)
 {
-    return data + temporary_space_needed(c, data) + VOLUME_RESERVE <= free_bytes;
+    return data_bytes + temporary_space_needed(c, data_bytes) + VOLUME_RESERVE <= free_bytes;
 }
 
 /* Returns RC_REFUSED if a backup to the VM's own volume would use the space reserved for VMs. */
-static int backup_check_space(struct cycle *c, struct err *e)
+static int check_space_for_backup_on_vm_volume(struct cycle *c, struct err *e)
 {
     const struct mark_disks *d = &c->vm->disks;
     uint64_t data = c->since == 0 ? marks_total_disk_size(d) : marks_dirty_bytes(d, c->since), free_bytes;
@@ -550,7 +550,7 @@ static bool was_any_disk_resized(const struct cycle *c)
  * mark. This also recovers from any earlier failed cycle. Sets *copy if a bulk copy is needed: either that
  * mark is missing, so all blocks must be compared, or the changes exceed c->large.
  */
-static int find_changes_since_replica_point(struct cycle *c, bool *copy, struct err *e)
+static int find_changes_since_replica_point(struct cycle *c, bool *needs_bulk_copy, struct err *e)
 {
     struct capture *k = &c->vm->capture;
     int rc = capture_clean_up_leftovers(k, e);
@@ -564,12 +564,12 @@ static int find_changes_since_replica_point(struct cycle *c, bool *copy, struct 
         marks_newest_bitmap_number(k->disks) > c->number ? marks_newest_bitmap_number(k->disks) : c->number;
     c->base = c->since = c->there.newest;
     rc = was_any_disk_resized(c) ? RC_NOT_FOUND : marks_merge_dirty_bitmaps(k->qmp, k->disks, c->since, e);
-    *copy = c->since == 0 || rc == RC_NOT_FOUND;
+    *needs_bulk_copy = c->since == 0 || rc == RC_NOT_FOUND;
     if (rc == RC_NOT_FOUND) {
         c->since = 0;
         rc = marks_merge_dirty_bitmaps(k->qmp, k->disks, 0, e);
     }
-    *copy = *copy || marks_dirty_bytes(k->disks, c->since) > c->large;
+    *needs_bulk_copy = *needs_bulk_copy || marks_dirty_bytes(k->disks, c->since) > c->large;
     return rc;
 }
 
@@ -579,7 +579,7 @@ int cycle_run_on_opened_vm(struct cycle *c, struct err *e)
     int rc = send_leftover_deltas(c, e);
 
     rc = rc == RC_OK ? find_changes_since_replica_point(c, &copy, e) : rc;
-    rc = rc == RC_OK && is_backup(c) ? backup_check_space(c, e) : rc;
+    rc = rc == RC_OK && is_backup(c) ? check_space_for_backup_on_vm_volume(c, e) : rc;
     if (rc == RC_OK && copy) {
         rc = run_bulk_disk_copy(c, e);
     }
@@ -594,7 +594,7 @@ int cycle_run_on_opened_vm(struct cycle *c, struct err *e)
 }
 
 /* Records for the operator how much data is waiting after a failed cycle. */
-static void record_unsent_bytes(struct cycle *c)
+static void store_unsent_bytes_in_statistics(struct cycle *c)
 {
     struct source *vm = c->vm;
 
@@ -606,7 +606,7 @@ static void record_unsent_bytes(struct cycle *c)
 
 /* Sets the amount of unsent data that the next request reports, so that the replica site can tell the
  * operator how much was lost if this site fails. */
-static void set_unsent_bytes_to_report(struct cycle *c)
+static void set_unsent_bytes_for_replica_site(struct cycle *c)
 {
     struct source *vm = c->vm;
 
@@ -626,7 +626,7 @@ static void report_no_unsent_data(struct cycle *c)
 
 /* If the VM is paused so that its memory can be saved for a move to the replica site, returns the ID of
  * that save, which is waiting for this cycle (H1). Otherwise returns 0. */
-static int64_t id_of_save_awaiting_cycle(struct cycle *c)
+static int64_t id_of_memory_save_awaiting_cycle(struct cycle *c)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[4200];
@@ -666,7 +666,7 @@ static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
      * might pause the guest while they are frozen. */
     c->vm->agent = c->vm->agent && !c->to->precopy;
     if (!c->to->backup) {
-        set_unsent_bytes_to_report(c);
+        set_unsent_bytes_for_replica_site(c);
     }
     told = send_replica_state_request(c->to, &c->there, e);
     c->news->proven_ms = c->there.proven_ms;
@@ -677,7 +677,7 @@ static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
         err_hint(e, "decide which site's copy of the VM to keep, and remove the other copy");
         return RC_REFUSED;
     }
-    still = id_of_save_awaiting_cycle(c);
+    still = id_of_memory_save_awaiting_cycle(c);
     if (still != 0 && still == c->figures.still) {
         return err_set(e, RC_BUSY,
                        "nothing to replicate: the VM is still paused so that its memory can be saved, and "
@@ -691,7 +691,7 @@ static int open_vm_and_run_cycle(struct cycle *c, struct err *e)
     return rc;
 }
 
-int cycle_run(struct sender *to, struct cycle_status *news, struct err *e)
+int cycle_run(struct sender *to, struct cycle_status *status, struct err *e)
 {
     struct cycle *c = calloc(1, sizeof *c);
     struct source vm = {.conn = NULL};
@@ -704,20 +704,20 @@ int cycle_run(struct sender *to, struct cycle_status *news, struct err *e)
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     c->to = to;
-    c->news = news;
+    c->news = status;
     c->vm = &vm;
     c->large = CYCLE_LARGE;
     rc = spool_open(&c->spool, to->vm->folder, to->vm->uuid, e);
     if (rc == RC_OK) {
         c->spool.backup = to->backup;
         replica_stats_read(&c->figures, c->spool.folder, to->backup);
-        news->point_ms = c->figures.point_ms;
+        status->point_ms = c->figures.point_ms;
         rc = open_vm_and_run_cycle(c, e);
         if (rc == RC_OK) {
             replica_stats_add_success(&c->figures, begin, realtime_ms(), c->bytes);
         } else {
             replica_stats_add_failure(&c->figures, realtime_ms(), to->vm->every_ms);
-            record_unsent_bytes(c);
+            store_unsent_bytes_in_statistics(c);
         }
         replica_stats_write(&c->figures, c->spool.folder, to->backup);
     }

@@ -35,6 +35,6 @@ struct cycle_status {
  * RC_NOT_FOUND if the VM is not running here; or an error from send.h or from this host. Calls to->alive()
  * on any progress, because a cycle that stalls for minutes is killed.
  */
-int cycle_run(struct sender *to, struct cycle_status *news, struct err *e);
+int cycle_run(struct sender *to, struct cycle_status *status, struct err *e);
 
 #endif

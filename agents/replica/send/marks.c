@@ -18,11 +18,12 @@ void mark_format_bitmap_name(char out[80], uint64_t number, const struct mark_di
 /* ---- querying the bitmaps ---- */
 
 /* `qdev` is a path such as "/machine/peripheral/virtio-disk0/virtio-backend", or just the device's name. */
-static bool qdev_path_names_device(const char *qdev, const char *device)
+static bool qdev_path_names_device(const char *qdev, const char *device_alias)
 {
-    size_t n = strlen(device);
+    size_t n = strlen(device_alias);
 
-    for (const char *at = strstr(qdev, device); n > 0 && at != NULL; at = strstr(at + 1, device)) {
+    for (const char *at = strstr(qdev, device_alias); n > 0 && at != NULL;
+         at = strstr(at + 1, device_alias)) {
         if ((at == qdev || at[-1] == '/') && (at[n] == '\0' || at[n] == '/')) {
             return true;
         }
@@ -30,10 +31,10 @@ static bool qdev_path_names_device(const char *qdev, const char *device)
     return false;
 }
 
-static int find_disk_block_node(struct json_object *blocks, struct mark_disk *d, struct err *e)
+static int find_disk_block_node(struct json_object *query_block_result, struct mark_disk *d, struct err *e)
 {
-    for (size_t i = 0; i < json_object_array_length(blocks); i++) {
-        struct json_object *b = json_object_array_get_idx(blocks, i);
+    for (size_t i = 0; i < json_object_array_length(query_block_result); i++) {
+        struct json_object *b = json_object_array_get_idx(query_block_result, i);
         struct json_object *in = qmp_get_member(b, "inserted");
 
         if (in != NULL && qdev_path_names_device(qmp_get_member_text(b, "qdev"), d->device)) {
@@ -49,13 +50,13 @@ static int find_disk_block_node(struct json_object *blocks, struct mark_disk *d,
 }
 
 /* Parses a bitmap's name. Returns its disk and sets *number, or returns NULL if the bitmap is not ours. */
-static struct mark_disk *disk_of_bitmap(struct mark_disks *d, const char *bitmap, uint64_t *number)
+static struct mark_disk *disk_of_bitmap(struct mark_disks *d, const char *bitmap_name, uint64_t *mark_number)
 {
     char name[32];
-    bool backup = strncmp(bitmap, PREFIX BACKUP, sizeof PREFIX BACKUP - 1) == 0;
+    bool backup = strncmp(bitmap_name, PREFIX BACKUP, sizeof PREFIX BACKUP - 1) == 0;
 
-    if (sscanf(bitmap, backup ? PREFIX BACKUP "%" SCNu64 "-%31s" : PREFIX "%" SCNu64 "-%31s", number, name) !=
-        2) {
+    if (sscanf(bitmap_name, backup ? PREFIX BACKUP "%" SCNu64 "-%31s" : PREFIX "%" SCNu64 "-%31s",
+               mark_number, name) != 2) {
         return NULL;
     }
     for (unsigned i = 0; i < d->disks; i++) {
@@ -138,13 +139,13 @@ uint64_t marks_total_disk_size(const struct mark_disks *d)
     return sum;
 }
 
-uint64_t marks_dirty_bytes(const struct mark_disks *d, uint64_t since)
+uint64_t marks_dirty_bytes(const struct mark_disks *d, uint64_t since_mark)
 {
     uint64_t sum = 0;
 
     for (unsigned i = 0; i < d->disks; i++) {
         for (unsigned k = 0; k < d->disk[i].marks; k++) {
-            sum += d->disk[i].mark[k].number >= since ? d->disk[i].mark[k].dirty : 0;
+            sum += d->disk[i].mark[k].number >= since_mark ? d->disk[i].mark[k].dirty : 0;
         }
     }
     return sum;
@@ -152,7 +153,8 @@ uint64_t marks_dirty_bytes(const struct mark_disks *d, uint64_t since)
 
 /* ---- changing the bitmaps ---- */
 
-static struct json_object *bitmap_reference(const char *node, uint64_t number, const struct mark_disk *disk)
+static struct json_object *build_qmp_bitmap_reference(const char *node, uint64_t number,
+                                                      const struct mark_disk *disk)
 {
     char name[80];
 
@@ -185,10 +187,10 @@ static const struct mark *find_valid_dirty_bitmap(const struct mark_disk *d, uin
     return counted ? found : NULL;
 }
 
-/* Appends a QMP transaction action that merges all later marks into `keep`, and returns false if there are
- * none. Bitmaps of `keep` in backing files are merged too, because a snapshot starts a new top image with
- * an empty bitmap. */
-static bool add_bitmap_merge_action(const struct mark_disk *d, const struct mark *keep,
+/* Appends a QMP transaction action that merges all later marks into `mark_to_keep`, and returns false if
+ * there are none. Bitmaps of `mark_to_keep` in backing files are merged too, because a snapshot starts a new
+ * top image with an empty bitmap. */
+static bool add_bitmap_merge_action(const struct mark_disk *d, const struct mark *mark_to_keep,
                                     struct json_object *steps)
 {
     struct json_object *from = json_object_new_array();
@@ -197,40 +199,40 @@ static bool add_bitmap_merge_action(const struct mark_disk *d, const struct mark
     for (unsigned i = 0; i < d->marks; i++) {
         const struct mark *m = &d->mark[i];
 
-        if (m != keep && m->number >= keep->number) {
-            append_json(from, bitmap_reference(m->node, m->number, d));
+        if (m != mark_to_keep && m->number >= mark_to_keep->number) {
+            append_json(from, build_qmp_bitmap_reference(m->node, m->number, d));
         }
     }
     if (json_object_array_length(from) == 0) {
         (void)json_object_put(from);
         return false;
     }
-    mark_format_bitmap_name(name, keep->number, d);
+    mark_format_bitmap_name(name, mark_to_keep->number, d);
     append_transaction_action(steps, "block-dirty-bitmap-merge",
                               qmp_build_object("node:s target:s bitmaps:o", d->node, name, from));
     return true;
 }
 
-/* Appends QMP transaction actions that remove our bitmaps, except `keep`, from the top image. Backing
+/* Appends QMP transaction actions that remove our bitmaps, except `mark_to_keep`, from the top image. Backing
  * files are read-only, so they keep theirs. */
-static void add_bitmap_remove_actions(const struct mark_disk *d, const struct mark *keep,
+static void add_bitmap_remove_actions(const struct mark_disk *d, const struct mark *mark_to_keep,
                                       struct json_object *steps)
 {
     for (unsigned i = 0; i < d->marks; i++) {
         const struct mark *m = &d->mark[i];
 
-        if (m != keep && strcmp(m->node, d->node) == 0) {
+        if (m != mark_to_keep && strcmp(m->node, d->node) == 0) {
             append_transaction_action(steps, "block-dirty-bitmap-remove",
-                                      bitmap_reference(m->node, m->number, d));
+                                      build_qmp_bitmap_reference(m->node, m->number, d));
         }
     }
 }
 
-/* Updates the cached list of marks in `d` without querying QEMU, to say that only mark `keep` remains and
- * that it is recording. */
-static void keep_only_one_cached_bitmap(struct mark_disk *d, uint64_t keep)
+/* Updates the cached list of marks in `d` without querying QEMU, to say that only mark `mark_to_keep` remains
+ * and that it is recording. */
+static void forget_cached_marks_except(struct mark_disk *d, uint64_t mark_to_keep)
 {
-    const struct mark *m = keep > 0 ? find_valid_dirty_bitmap(d, keep) : NULL;
+    const struct mark *m = mark_to_keep > 0 ? find_valid_dirty_bitmap(d, mark_to_keep) : NULL;
 
     if (m != NULL) {
         d->mark[0] = *m;
@@ -239,7 +241,7 @@ static void keep_only_one_cached_bitmap(struct mark_disk *d, uint64_t keep)
     d->marks = m != NULL;
 }
 
-int marks_merge_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, uint64_t keep, struct err *e)
+int marks_merge_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, uint64_t mark_to_keep, struct err *e)
 {
     struct json_object *steps = json_object_new_array();
     bool merged = false;
@@ -247,18 +249,18 @@ int marks_merge_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, uint64_
 
     for (unsigned i = 0; i < d->disks && rc == RC_OK; i++) {
         const struct mark_disk *disk = &d->disk[i];
-        const struct mark *m = keep > 0 ? find_valid_dirty_bitmap(disk, keep) : NULL;
+        const struct mark *m = mark_to_keep > 0 ? find_valid_dirty_bitmap(disk, mark_to_keep) : NULL;
 
-        if (keep > 0 && m == NULL) {
+        if (mark_to_keep > 0 && m == NULL) {
             rc = err_set(e, RC_NOT_FOUND,
                          "disk %s: the changes since recovery point %" PRIu64
                          " are unknown, because the dirty bitmap is missing or incomplete",
-                         disk->name, keep);
+                         disk->name, mark_to_keep);
         } else if (m != NULL) {
             merged = add_bitmap_merge_action(disk, m, steps) || merged;
             if (!m->counts) {
                 append_transaction_action(steps, "block-dirty-bitmap-enable",
-                                          bitmap_reference(disk->node, keep, disk));
+                                          build_qmp_bitmap_reference(disk->node, mark_to_keep, disk));
             }
         }
         add_bitmap_remove_actions(disk, m, steps);
@@ -269,21 +271,21 @@ int marks_merge_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, uint64_
     }
     rc = qmp_call(q, "transaction", qmp_build_object("actions:o", steps), NULL, e);
     for (unsigned i = 0; i < d->disks && rc == RC_OK && !merged; i++) {
-        keep_only_one_cached_bitmap(&d->disk[i], keep);
+        forget_cached_marks_except(&d->disk[i], mark_to_keep);
     }
     return rc == RC_OK && merged ? marks_query_dirty_bitmaps(q, d, e) : rc;
 }
 
-bool marks_bitmaps_are_merged(const struct mark_disks *d, uint64_t keep)
+bool marks_bitmaps_are_merged(const struct mark_disks *d, uint64_t into_mark)
 {
     for (unsigned i = 0; i < d->disks; i++) {
         const struct mark_disk *disk = &d->disk[i];
-        const struct mark *m = find_valid_dirty_bitmap(disk, keep);
+        const struct mark *m = find_valid_dirty_bitmap(disk, into_mark);
 
         /* Only the top image is checked: later bitmaps stay in the read-only backing files even after they
          * have been merged. */
         for (unsigned k = 0; k < disk->marks; k++) {
-            if (disk->mark[k].number > keep && strcmp(disk->mark[k].node, disk->node) == 0) {
+            if (disk->mark[k].number > into_mark && strcmp(disk->mark[k].node, disk->node) == 0) {
                 return false;
             }
         }
@@ -294,19 +296,19 @@ bool marks_bitmaps_are_merged(const struct mark_disks *d, uint64_t keep)
     return true;
 }
 
-void marks_add_bitmap_create_actions(const struct mark_disks *d, uint64_t since, uint64_t number,
+void marks_add_bitmap_create_actions(const struct mark_disks *d, uint64_t previous_mark, uint64_t new_mark,
                                      struct json_object *steps)
 {
     for (unsigned i = 0; i < d->disks; i++) {
         const struct mark_disk *disk = &d->disk[i];
-        struct json_object *new = bitmap_reference(disk->node, number, disk);
+        struct json_object *new = build_qmp_bitmap_reference(disk->node, new_mark, disk);
 
         put_json(new, "granularity", json_object_new_int(DELTA_BLOCK));
         put_bool(new, "persistent", disk->keeps);
         append_transaction_action(steps, "block-dirty-bitmap-add", new);
-        if (since > 0) {
+        if (previous_mark > 0) {
             append_transaction_action(steps, "block-dirty-bitmap-disable",
-                                      bitmap_reference(disk->node, since, disk));
+                                      build_qmp_bitmap_reference(disk->node, previous_mark, disk));
         }
     }
 }

@@ -54,26 +54,27 @@ int marks_query_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, struct 
 uint64_t marks_newest_bitmap_number(const struct mark_disks *d);
 /* Returns the total size of the disks. */
 uint64_t marks_total_disk_size(const struct mark_disks *d);
-/* Returns the bytes written since mark `since`, including those that later marks recorded. A block that is
- * in several bitmaps counts once for each, until marks_merge_dirty_bitmaps() has merged them. */
-uint64_t marks_dirty_bytes(const struct mark_disks *d, uint64_t since);
+/* Returns the bytes written since mark `since_mark`, including those that later marks recorded. A block that
+ * is in several bitmaps counts once for each, until marks_merge_dirty_bitmaps() has merged them. */
+uint64_t marks_dirty_bytes(const struct mark_disks *d, uint64_t since_mark);
 /*
- * Merges all later marks into the mark `keep`, makes that one record again, and removes all others. If
- * `keep` is 0, removes all marks. Returns RC_NOT_FOUND and changes nothing if a disk has no valid bitmap
- * for `keep`; the caller must then compare all blocks with the replica. After RC_OK, `d` is up to date,
- * including the dirty bytes of `keep`.
+ * Merges all later marks into the mark `mark_to_keep`, makes that one record again, and removes all others.
+ * If `mark_to_keep` is 0, removes all marks. Returns RC_NOT_FOUND and changes nothing if a disk has no valid
+ * bitmap for `mark_to_keep`; the caller must then compare all blocks with the replica. After RC_OK, `d` is up
+ * to date, including the dirty bytes of `mark_to_keep`.
  */
-int marks_merge_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, uint64_t keep, struct err *e);
+int marks_merge_dirty_bitmaps(const struct qmp *q, struct mark_disks *d, uint64_t mark_to_keep,
+                              struct err *e);
 
-/* True if, according to `d`, `keep` is the newest mark and is recording. Only then is it safe to create
+/* True if, according to `d`, `into_mark` is the newest mark and is recording. Only then is it safe to create
  * the next mark. */
-bool marks_bitmaps_are_merged(const struct mark_disks *d, uint64_t keep);
+bool marks_bitmaps_are_merged(const struct mark_disks *d, uint64_t into_mark);
 
 /* Builds the name of a mark's bitmap on one disk. */
 void mark_format_bitmap_name(char out[80], uint64_t number, const struct mark_disk *disk);
-/* Appends the transaction actions that create mark `number` and stop the recording of mark `since` (0 for
- * none). */
-void marks_add_bitmap_create_actions(const struct mark_disks *d, uint64_t since, uint64_t number,
+/* Appends the transaction actions that create mark `new_mark` and stop the recording of mark `previous_mark`
+ * (0 for none). */
+void marks_add_bitmap_create_actions(const struct mark_disks *d, uint64_t previous_mark, uint64_t new_mark,
                                      struct json_object *steps);
 
 #endif

@@ -13,7 +13,7 @@
 #define LATE_CYCLES 3      /* a replica is "behind" once its newest point is this many intervals old */
 #define LATE_MS     60000  /* a replica whose newest point is younger than this is never "behind" */
 
-const struct work_vm *schedule_find_work_vm(const struct work *w, const char *uuid)
+const struct work_vm *schedule_find_vm_in_work_list(const struct work *w, const char *uuid)
 {
     for (unsigned i = 0; i < w->vms; i++) {
         if (strcmp(w->vm[i].uuid, uuid) == 0) {
@@ -33,7 +33,7 @@ struct schedule_entry *schedule_find_entry(const struct schedule *s, const char 
     return NULL;
 }
 
-int schedule_sync_with_work_list(struct schedule *s, const struct work *w, int64_t now)
+int schedule_sync_with_work_list(struct schedule *s, const struct work *w, int64_t now_ms)
 {
     struct schedule_entry *next = calloc(w->vms + s->turns + 1, sizeof *next);
     unsigned n = 0;
@@ -47,21 +47,21 @@ int schedule_sync_with_work_list(struct schedule *s, const struct work *w, int64
         if (known != NULL) {
             next[n] = *known;
             if ((w->vm[i].off && !known->off) || w->vm[i].asked != known->asked) {
-                next[n].due = now; /* due now: a failover or a VM start might be waiting for it */
+                next[n].due = now_ms; /* due now: a failover or a VM start might be waiting for it */
             }
             next[n].asked = w->vm[i].asked;
             next[n].off = w->vm[i].off;
             next[n].told = known->told && w->vm[i].leaving;
-            next[n].since = w->vm[i].paused ? now : known->since;
+            next[n].since = w->vm[i].paused ? now_ms : known->since;
             next[n++].whole = known->whole && w->vm[i].off && w->vm[i].changed == known->changed;
         } else {
             next[n] = (struct schedule_entry){
-                .due = now, .since = now, .sync = w->vm[i].sync, .asked = w->vm[i].asked};
+                .due = now_ms, .since = now_ms, .sync = w->vm[i].sync, .asked = w->vm[i].asked};
             (void)snprintf(next[n++].uuid, sizeof next->uuid, "%s", w->vm[i].uuid);
         }
     }
     for (unsigned i = 0; i < s->turns; i++) {
-        if (s->turn[i].runs && schedule_find_work_vm(w, s->turn[i].uuid) == NULL) {
+        if (s->turn[i].runs && schedule_find_vm_in_work_list(w, s->turn[i].uuid) == NULL) {
             next[n++] = s->turn[i]; /* keep a removed VM's entry until its task has finished */
         }
     }
@@ -102,21 +102,23 @@ static bool vm_is_allowed_to_send_changes(const struct schedule_entry *t, const 
     return vm->asked == 0 || (vm->wish != 0 && vm->off && t->wanted);
 }
 
-static bool is_cycle_due(const struct schedule_entry *t, const struct work *w, int64_t now)
+static bool is_cycle_due(const struct schedule_entry *t, const struct work *w, int64_t now_ms)
 {
-    const struct work_vm *vm = schedule_find_work_vm(w, t->uuid);
+    const struct work_vm *vm = schedule_find_vm_in_work_list(w, t->uuid);
 
     return !t->runs && vm != NULL && vm_is_allowed_to_send_changes(t, vm) &&
-           (t->due <= now || vm->sync != t->sync);
+           (t->due <= now_ms || vm->sync != t->sync);
 }
 
-bool schedule_is_takeover_query_due(const struct schedule_entry *t, const struct work_vm *vm, int64_t now)
+bool schedule_must_ask_if_site_took_over(const struct schedule_entry *t, const struct work_vm *vm,
+                                         int64_t now_ms)
 {
-    return !t->runs && t->due <= now &&
+    return !t->runs && t->due <= now_ms &&
            (t->whole || (vm->asked != 0 && !vm_is_allowed_to_send_changes(t, vm)));
 }
 
-struct schedule_entry *schedule_pick_next_due_vm(const struct schedule *s, const struct work *w, int64_t now)
+struct schedule_entry *schedule_pick_next_due_vm(const struct schedule *s, const struct work *w,
+                                                 int64_t now_ms)
 {
     struct schedule_entry *next = NULL;
     unsigned running = 0;
@@ -125,12 +127,12 @@ struct schedule_entry *schedule_pick_next_due_vm(const struct schedule *s, const
         struct schedule_entry *t = &s->turn[i];
 
         running += t->runs && !t->copies;
-        if (is_cycle_due(t, w, now) && (next == NULL || t->due < next->due)) {
+        if (is_cycle_due(t, w, now_ms) && (next == NULL || t->due < next->due)) {
             next = t;
         }
     }
     if (next != NULL) {
-        next->rests = schedule_find_work_vm(w, next->uuid)->off;
+        next->rests = schedule_find_vm_in_work_list(w, next->uuid)->off;
     }
     return running < SCHEDULE_PARALLEL ? next : NULL;
 }
@@ -147,37 +149,38 @@ static int64_t retry_delay_ms(const struct schedule_entry *t, const struct work_
 }
 
 void schedule_record_cycle_result(struct schedule_entry *t, const struct work_vm *vm, int rc,
-                                  const struct err *e, int64_t age_ms, int64_t begin, int64_t now)
+                                  const struct err *e, int64_t newest_point_age_ms, int64_t cycle_begin_ms,
+                                  int64_t now_ms)
 {
     t->runs = t->copies = t->wanted = false;
-    t->safe = age_ms >= 0 ? now - age_ms : t->safe;
+    t->safe = newest_point_age_ms >= 0 ? now_ms - newest_point_age_ms : t->safe;
     if (vm == NULL) {
         return;
     }
     if (t->rests && !vm->off) { /* the cycle was killed so that the VM can start */
-        t->due = now;
+        t->due = now_ms;
         return;
     }
     t->whole = rc == RC_OK && t->rests && vm->changed == t->changed;
     if (rc == RC_OK) {
         t->failures = 0;
         t->err = (struct err)ERR_INIT;
-        t->due = vm->wish != 0 ? now : begin + vm->every_ms;
+        t->due = vm->wish != 0 ? now_ms : cycle_begin_ms + vm->every_ms;
     } else {
         t->err = *e;
         t->failures += rc != RC_BUSY;
-        t->due = now + (rc == RC_BUSY ? BUSY_MS : retry_delay_ms(t, vm));
+        t->due = now_ms + (rc == RC_BUSY ? BUSY_MS : retry_delay_ms(t, vm));
     }
 }
 
-void schedule_record_takeover_query(struct schedule_entry *t, const struct work_vm *vm, int rc,
-                                    const struct err *e, int64_t now)
+void schedule_record_takeover_answer(struct schedule_entry *t, const struct work_vm *vm, int rc,
+                                     const struct err *e, int64_t now_ms)
 {
     t->runs = false;
     t->told = vm != NULL && vm->leaving;
     t->failures = rc == RC_OK ? 0 : t->failures + 1;
     t->err = rc == RC_OK ? (struct err)ERR_INIT : *e;
-    t->due = now + (rc != RC_OK ? ASK_MS : vm == NULL || vm->asked != 0 ? 0 : vm->every_ms);
+    t->due = now_ms + (rc != RC_OK ? ASK_MS : vm == NULL || vm->asked != 0 ? 0 : vm->every_ms);
 }
 
 /* True for an error that clears without an operator, such as a network failure or a busy VM. */
@@ -192,9 +195,9 @@ static void set_health(struct schedule_entry *t, const char *state, const char *
     (void)snprintf(t->text, sizeof t->text, "%s", text);
 }
 
-bool schedule_update_health(struct schedule_entry *t, const struct work_vm *vm, int64_t now)
+bool schedule_update_replica_health(struct schedule_entry *t, const struct work_vm *vm, int64_t now_ms)
 {
-    int64_t late = (int64_t)LATE_CYCLES * vm->every_ms, age = now - (t->safe != 0 ? t->safe : t->since);
+    int64_t late = (int64_t)LATE_CYCLES * vm->every_ms, age = now_ms - (t->safe != 0 ? t->safe : t->since);
 
     late = late > LATE_MS ? late : LATE_MS;
     if (vm->asked != 0 ? t->failures == 0 : vm->paused || (!vm->running && !vm->off)) {

@@ -42,29 +42,32 @@ struct schedule {
 
 /* Adds and removes entries so that the schedule has the VMs in clusterd's work list `w`. Returns RC_OK or
  * RC_NO_MEMORY. */
-int schedule_sync_with_work_list(struct schedule *s, const struct work *w, int64_t now);
+int schedule_sync_with_work_list(struct schedule *s, const struct work *w, int64_t now_ms);
 void schedule_fini(struct schedule *s);
 /* Returns the entry of the most overdue VM whose cycle is allowed to start now, or NULL. The caller must
  * set the entry's `runs` flag when it starts the cycle. */
-struct schedule_entry *schedule_pick_next_due_vm(const struct schedule *s, const struct work *w, int64_t now);
+struct schedule_entry *schedule_pick_next_due_vm(const struct schedule *s, const struct work *w,
+                                                 int64_t now_ms);
 /* True if the replica site should now be asked whether it has taken the VM over (H1, H2). */
-bool schedule_is_takeover_query_due(const struct schedule_entry *t, const struct work_vm *vm, int64_t now);
+bool schedule_must_ask_if_site_took_over(const struct schedule_entry *t, const struct work_vm *vm,
+                                         int64_t now_ms);
 /* True if fewer than SCHEDULE_PARALLEL full copies are running, so that another is allowed to start. */
 bool schedule_has_free_full_copy_slot(const struct schedule *s);
 struct schedule_entry *schedule_find_entry(const struct schedule *s, const char *uuid);
 /*
- * Records the result `rc` of the cycle that started at `begin`. age_ms is the age of the replica's newest
- * point, or -1 if unknown.
+ * Records the result `rc` of the cycle that started at `cycle_begin_ms`. age_ms is the age of the replica's
+ * newest point, or -1 if unknown.
  */
 void schedule_record_cycle_result(struct schedule_entry *t, const struct work_vm *vm, int rc,
-                                  const struct err *e, int64_t age_ms, int64_t begin, int64_t now);
+                                  const struct err *e, int64_t newest_point_age_ms, int64_t cycle_begin_ms,
+                                  int64_t now_ms);
 /* Records the result of asking the replica site whether it has taken the VM over (H2). The site is asked
  * when clusterd needs the answer, and periodically while the VM is stopped and runs no cycles. */
-void schedule_record_takeover_query(struct schedule_entry *t, const struct work_vm *vm, int rc,
-                                    const struct err *e, int64_t now);
+void schedule_record_takeover_answer(struct schedule_entry *t, const struct work_vm *vm, int rc,
+                                     const struct err *e, int64_t now_ms);
 /* Updates the replica's health in t->state and t->text. Returns true if it must be reported to clusterd. */
-bool schedule_update_health(struct schedule_entry *t, const struct work_vm *vm, int64_t now);
+bool schedule_update_replica_health(struct schedule_entry *t, const struct work_vm *vm, int64_t now_ms);
 
-const struct work_vm *schedule_find_work_vm(const struct work *w, const char *uuid);
+const struct work_vm *schedule_find_vm_in_work_list(const struct work *w, const char *uuid);
 
 #endif

@@ -20,10 +20,14 @@
 #define PIECES_A_S  4
 #define NS_A_SECOND 1000000000LL
 
-void send_init_sender(struct sender *s, const struct work *work, const struct work_vm *vm, const char *pki)
+void send_init_sender(struct sender *s, const struct work *work, const struct work_vm *vm,
+                      const char *pki_dir)
 {
-    *s = (struct sender){
-        .work = work, .site = work_find_site_by_name(work, vm->site), .vm = vm, .pki = pki, .pending = -1};
+    *s = (struct sender){.work = work,
+                         .site = work_find_site_by_name(work, vm->site),
+                         .vm = vm,
+                         .pki = pki_dir,
+                         .pending = -1};
 }
 
 void send_close_connection(struct sender *s)
@@ -41,9 +45,9 @@ static void signal_task_alive(const struct sender *s)
 
 /* ---- requests and replies ---- */
 
-/* Receives a reply of type `wanted`. Returns the peer's error code for an error reply, or RC_FAILED for
+/* Receives a reply of type `reply_type`. Returns the peer's error code for an error reply, or RC_FAILED for
  * another type. */
-static int receive_reply(struct sender *s, const char *wanted, struct json_object **answer, void *data,
+static int receive_reply(struct sender *s, const char *reply_type, struct json_object **answer, void *data,
                          size_t *len, struct err *e)
 {
     int rc = wire_receive(s->wire, answer, data, len, WIRE_SILENT_MS, e);
@@ -54,9 +58,9 @@ static int receive_reply(struct sender *s, const char *wanted, struct json_objec
     }
     signal_task_alive(s);
     rc = message_extract_error(*answer, e);
-    if (rc == RC_OK && !message_has_type(*answer, wanted)) {
+    if (rc == RC_OK && !message_has_type(*answer, reply_type)) {
         rc = err_set(e, RC_FAILED, "protocol error: the other site replied '%.40s' instead of '%s'",
-                     message_get_text(*answer, "type"), wanted);
+                     message_get_text(*answer, "type"), reply_type);
         err_hint(e, "compare the versions on both sites: clusterctl --version");
     }
     if (rc != RC_OK) {
@@ -97,9 +101,9 @@ static bool nth_site_address(const struct work_site *site, unsigned n, char out[
     return out[0] != '\0';
 }
 
-static int connect_to_site_address(struct sender *s, const char *address, long ms, struct err *e)
+static int connect_to_site_address(struct sender *s, const char *address, long timeout_ms, struct err *e)
 {
-    int rc = wire_connect(&s->wire, s->pki, address, s->site->peer, ms, e);
+    int rc = wire_connect(&s->wire, s->pki, address, s->site->peer, timeout_ms, e);
 
     rc = rc == RC_OK ? exchange_hello(s, e) : rc;
     if (rc != RC_OK) {
@@ -156,7 +160,7 @@ int send_ensure_connected(struct sender *s, struct err *e)
     return s->wire != NULL ? RC_OK : connect_to_site(s, e);
 }
 
-static struct json_object *new_vm_request(const struct sender *s, const char *type)
+static struct json_object *new_request_message_for_vm(const struct sender *s, const char *type)
 {
     struct json_object *m = message_new(type);
 
@@ -167,8 +171,8 @@ static struct json_object *new_vm_request(const struct sender *s, const char *ty
 
 /* Sends the request `m`, taking ownership of it, and receives the reply. Reconnects once if an existing
  * connection has died. */
-static int send_request(struct sender *s, struct json_object *m, const char *wanted,
-                        struct json_object **answer, void *data, size_t *len, struct err *e)
+static int send_request_and_receive_reply(struct sender *s, struct json_object *m, const char *reply_type,
+                                          struct json_object **answer, void *data, size_t *len, struct err *e)
 {
     bool old = s->wire != NULL;
     int rc;
@@ -177,7 +181,7 @@ static int send_request(struct sender *s, struct json_object *m, const char *wan
     for (int tries = 0; tries < 2; tries++) {
         rc = s->wire != NULL ? RC_OK : connect_to_site(s, e);
         rc = rc == RC_OK ? wire_send(s->wire, json_object_get(m), NULL, e) : rc;
-        rc = rc == RC_OK ? receive_reply(s, wanted, answer, data, len, e) : rc;
+        rc = rc == RC_OK ? receive_reply(s, reply_type, answer, data, len, e) : rc;
         if (rc != RC_UNREACHABLE || !old) {
             break;
         }
@@ -190,7 +194,7 @@ static int send_request(struct sender *s, struct json_object *m, const char *wan
 
 int send_replica_state_request(struct sender *s, struct replica_state *out, struct err *e)
 {
-    struct json_object *question = new_vm_request(s, "state");
+    struct json_object *question = new_request_message_for_vm(s, "state");
     AUTO_JSON struct json_object *m = NULL;
     int rc;
 
@@ -198,7 +202,7 @@ int send_replica_state_request(struct sender *s, struct replica_state *out, stru
         message_put_number(question, "pending", (uint64_t)s->pending);
     }
     put_text(question, "address", s->vm->address);
-    rc = send_request(s, question, "state", &m, NULL, NULL, e);
+    rc = send_request_and_receive_reply(s, question, "state", &m, NULL, NULL, e);
 
     *out = (struct replica_state){.there = message_get_bool(m, "there"),
                                   .taken_over = message_get_bool(m, "taken_over"),
@@ -217,7 +221,8 @@ int send_failover_poll(struct sender *s, struct failover_request out[FAILOVER_RE
                        struct err *e)
 {
     AUTO_JSON struct json_object *m = NULL;
-    int rc = send_request(s, message_new("wishes"), "wishes", &m, NULL, NULL, e), used = 0, memory = 0;
+    int rc = send_request_and_receive_reply(s, message_new("wishes"), "wishes", &m, NULL, NULL, e), used = 0,
+        memory = 0;
     const char *list = message_get_text(m, "list");
 
     *n = 0;
@@ -230,10 +235,10 @@ int send_failover_poll(struct sender *s, struct failover_request out[FAILOVER_RE
     return rc;
 }
 
-int send_failover_report(struct sender *s, const struct failover_report *g, enum failover_outcome *said,
+int send_failover_report(struct sender *s, const struct failover_report *g, enum failover_outcome *outcome,
                          struct err *e)
 {
-    struct json_object *m = new_vm_request(s, "give");
+    struct json_object *m = new_request_message_for_vm(s, "give");
     AUTO_JSON struct json_object *answer = NULL;
     int rc;
 
@@ -244,16 +249,16 @@ int send_failover_report(struct sender *s, const struct failover_report *g, enum
     put_bool(m, "memory", g->memory);
     message_put_number(m, "still_ms", (uint64_t)g->still_ms);
     put_text(m, "text", g->text);
-    rc = send_request(s, m, "given", &answer, NULL, NULL, e);
-    *said = message_get_bool(answer, "taken_over")   ? OUTCOME_TAKEN_OVER
-            : message_get_bool(answer, "called_off") ? OUTCOME_CANCELLED
-                                                     : OUTCOME_OPEN;
+    rc = send_request_and_receive_reply(s, m, "given", &answer, NULL, NULL, e);
+    *outcome = message_get_bool(answer, "taken_over")   ? OUTCOME_TAKEN_OVER
+               : message_get_bool(answer, "called_off") ? OUTCOME_CANCELLED
+                                                        : OUTCOME_OPEN;
     return rc;
 }
 
 /* ---- checksums ---- */
 
-static uint64_t read_u64(const uint8_t *p)
+static uint64_t read_u64_little_endian(const uint8_t *p)
 {
     uint64_t v = 0;
 
@@ -263,25 +268,26 @@ static uint64_t read_u64(const uint8_t *p)
     return v;
 }
 
-static int request_checksum_batch(struct sender *s, const char *disk, uint64_t first, size_t n, uint8_t *data,
-                                  struct block_sum *out, struct err *e)
+static int request_checksum_batch(struct sender *s, const char *disk, uint64_t first_block, size_t n_blocks,
+                                  uint8_t *receive_buffer, struct block_sum *out, struct err *e)
 {
-    struct json_object *m = new_vm_request(s, "sums");
+    struct json_object *m = new_request_message_for_vm(s, "sums");
     AUTO_JSON struct json_object *answer = NULL;
     size_t len = 0;
     int rc;
 
     put_text(m, "disk", disk);
-    message_put_number(m, "first", first);
-    message_put_number(m, "count", n);
-    rc = send_request(s, m, "sums", &answer, data, &len, e);
-    if (rc == RC_OK && len != 16 * n) {
+    message_put_number(m, "first", first_block);
+    message_put_number(m, "count", n_blocks);
+    rc = send_request_and_receive_reply(s, m, "sums", &answer, receive_buffer, &len, e);
+    if (rc == RC_OK && len != 16 * n_blocks) {
         return err_set(e, RC_FAILED,
                        "protocol error: the other site sent %zu disk block checksums instead of %zu",
-                       len / 16, n);
+                       len / 16, n_blocks);
     }
-    for (size_t i = 0; rc == RC_OK && i < n; i++) {
-        out[i] = (struct block_sum){read_u64(data + 16 * i), read_u64(data + 16 * i + 8)};
+    for (size_t i = 0; rc == RC_OK && i < n_blocks; i++) {
+        out[i] = (struct block_sum){read_u64_little_endian(receive_buffer + 16 * i),
+                                    read_u64_little_endian(receive_buffer + 16 * i + 8)};
     }
     return rc;
 }
@@ -318,9 +324,9 @@ struct stream {
     uint64_t from; /* the file offset that was reached at time `begin` */
 };
 
-/* Sets the bandwidth limit for this time of day. If it has changed, or on the `first` call, the rate is
- * measured from the current time and offset. */
-static void update_rate_limit(struct stream *t, const struct work_vm *vm, bool first)
+/* Sets the bandwidth limit for this time of day. If it has changed, or on the `is_first_call` call, the rate
+ * is measured from the current time and offset. */
+static void update_rate_limit(struct stream *t, const struct work_vm *vm, bool is_first_call)
 {
     time_t now = time(NULL);
     uint64_t limit = vm->limit;
@@ -329,7 +335,7 @@ static void update_rate_limit(struct stream *t, const struct work_vm *vm, bool f
     if (vm->hours[0] != '\0' && localtime_r(&now, &tm) != NULL) {
         limit = rate_at_minute_of_day(vm->limit, vm->hours, (unsigned)(tm.tm_hour * 60 + tm.tm_min));
     }
-    if (first || limit != t->limit) {
+    if (is_first_call || limit != t->limit) {
         t->limit = limit;
         t->from = t->at;
         (void)clock_gettime(CLOCK_MONOTONIC, &t->begin);
@@ -378,8 +384,8 @@ static int send_file_chunk(struct sender *s, struct stream *t, uint8_t *data, st
 
 /* Sends the rest of the file. Stops early if the other site sends a message, which means that it rejects
  * the data. */
-static int stream_file(struct sender *s, struct stream *t, void (*progress)(void *ctx, uint64_t bytes),
-                       void *ctx, struct err *e)
+static int send_rest_of_file(struct sender *s, struct stream *t, void (*progress)(void *ctx, uint64_t bytes),
+                             void *ctx, struct err *e)
 {
     uint8_t *data = malloc(PIECE_MAX);
     int rc = RC_OK;
@@ -401,17 +407,17 @@ static int stream_file(struct sender *s, struct stream *t, void (*progress)(void
     return rc;
 }
 
-/* Offers the first `size` bytes of `fd` with the message `m`, and sends what the other site lacks. Takes
- * ownership of `m`. */
-static int send_file(struct sender *s, struct json_object *m, int fd, off_t size,
-                     void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
+/* Offers the first `size` bytes of `fd` with the message `offer_message`, and sends what the other site
+ * lacks. Takes ownership of `offer_message`. */
+static int offer_and_send_file(struct sender *s, struct json_object *offer_message, int fd, off_t size,
+                               void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
 {
     struct json_object *answer = NULL;
     struct stream t = {.fd = fd, .size = size > 0 ? (uint64_t)size : 0};
     int rc;
 
-    message_put_number(m, "size", t.size);
-    rc = send_request(s, m, "from", &answer, NULL, NULL, e);
+    message_put_number(offer_message, "size", t.size);
+    rc = send_request_and_receive_reply(s, offer_message, "from", &answer, NULL, NULL, e);
     if (rc != RC_OK) {
         return rc;
     }
@@ -422,7 +428,7 @@ static int send_file(struct sender *s, struct json_object *m, int fd, off_t size
             e, RC_FAILED,
             "protocol error: the other site acknowledged more bytes than the transferred file contains");
     }
-    rc = stream_file(s, &t, progress, ctx, e);
+    rc = send_rest_of_file(s, &t, progress, ctx, e);
     rc = rc == RC_OK ? receive_reply(s, "done", &answer, NULL, NULL, e) : rc;
     if (rc == RC_OK) {
         json_object_put(answer);
@@ -435,7 +441,7 @@ static int send_file(struct sender *s, struct json_object *m, int fd, off_t size
 int send_delta(struct sender *s, int fd, const struct delta_head *head,
                void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
 {
-    struct json_object *m = new_vm_request(s, "offer");
+    struct json_object *m = new_request_message_for_vm(s, "offer");
 
     message_put_number(m, "point", head->point);
     message_put_number(m, "base", head->base);
@@ -444,36 +450,38 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     put_text(m, "priority", s->vm->priority);
     message_put_number(m, "every_ms", s->vm->every_ms);
     message_put_number(m, "limit", s->vm->limit);
-    return send_file(s, m, fd, lseek(fd, 0, SEEK_END), progress, ctx, e);
+    return offer_and_send_file(s, m, fd, lseek(fd, 0, SEEK_END), progress, ctx, e);
 }
 
-int send_memory(struct sender *s, int fd, uint64_t wish, const char *sum, struct err *e)
+int send_memory(struct sender *s, int fd, uint64_t failover_request_number, const char *checksum_hex,
+                struct err *e)
 {
-    struct json_object *m = new_vm_request(s, "memory");
+    struct json_object *m = new_request_message_for_vm(s, "memory");
 
-    message_put_number(m, "wish", wish);
-    put_text(m, "sum", sum);
-    return send_file(s, m, fd, lseek(fd, 0, SEEK_END), NULL, NULL, e);
+    message_put_number(m, "wish", failover_request_number);
+    put_text(m, "sum", checksum_hex);
+    return offer_and_send_file(s, m, fd, lseek(fd, 0, SEEK_END), NULL, NULL, e);
 }
 
-int send_memory_part(struct sender *s, int fd, uint64_t wish, uint64_t bytes, struct err *e)
+int send_memory_part(struct sender *s, int fd, uint64_t failover_request_number, uint64_t bytes_saved_so_far,
+                     struct err *e)
 {
-    struct json_object *m = new_vm_request(s, "memory-part");
+    struct json_object *m = new_request_message_for_vm(s, "memory-part");
 
-    message_put_number(m, "wish", wish);
-    return send_file(s, m, fd, (off_t)bytes, NULL, NULL, e);
+    message_put_number(m, "wish", failover_request_number);
+    return offer_and_send_file(s, m, fd, (off_t)bytes_saved_so_far, NULL, NULL, e);
 }
 
-int send_migration_request(struct sender *s, const char *networks, bool dry, bool live,
+int send_migration_request(struct sender *s, const char *network_map, bool dry_run, bool use_precopy,
                            void (*say)(const char *text), struct err *e)
 {
-    struct json_object *m = new_vm_request(s, live ? "come-live" : "come"), *answer = NULL;
+    struct json_object *m = new_request_message_for_vm(s, use_precopy ? "come-live" : "come"), *answer = NULL;
     int rc;
 
-    put_text(m, "networks", networks);
-    put_bool(m, "dry", dry);
-    rc = send_request(s, m, "said", &answer, NULL, NULL, e);
-    if (rc == RC_USAGE && live) {
+    put_text(m, "networks", network_map);
+    put_bool(m, "dry", dry_run);
+    rc = send_request_and_receive_reply(s, m, "said", &answer, NULL, NULL, e);
+    if (rc == RC_USAGE && use_precopy) {
         rc = err_set(e, RC_REFUSED, "the clusterd version at site '%s' does not support --live", s->vm->site);
         err_hint(e, "upgrade that site, or omit --live");
     }

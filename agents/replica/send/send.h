@@ -42,7 +42,8 @@ struct replica_state { /* `there`: the replica exists; for the other fields see 
 };
 
 /* Initializes the sender without connecting. */
-void send_init_sender(struct sender *s, const struct work *work, const struct work_vm *vm, const char *pki);
+void send_init_sender(struct sender *s, const struct work *work, const struct work_vm *vm,
+                      const char *pki_dir);
 void send_close_connection(struct sender *s);
 
 /* The primary site's report on a failover request (H1). */
@@ -70,7 +71,7 @@ int send_replica_state_request(struct sender *s, struct replica_state *out, stru
 int send_failover_poll(struct sender *s, struct failover_request out[FAILOVER_REQUESTS_MAX], unsigned *n,
                        struct err *e);
 /* Reports on a failover request, and gets its state in *said. It is safe to call this repeatedly. */
-int send_failover_report(struct sender *s, const struct failover_report *g, enum failover_outcome *said,
+int send_failover_report(struct sender *s, const struct failover_report *g, enum failover_outcome *outcome,
                          struct err *e);
 /* Opens the connection if necessary, without sending a request. The first connection to a site also pairs
  * with it. */
@@ -81,18 +82,20 @@ int send_ensure_connected(struct sender *s, struct err *e);
  */
 int send_delta(struct sender *s, int fd, const struct delta_head *head,
                void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e);
-/* Like send_delta(), but sends the VM's saved memory for the failover request with the number `wish`.
- * `sum` is the memory's checksum (agents/disk/state.h). */
-int send_memory(struct sender *s, int fd, uint64_t wish, const char *sum, struct err *e);
-/* Sends the VM's memory file up to offset `bytes`, while the save is still writing it. */
-int send_memory_part(struct sender *s, int fd, uint64_t wish, uint64_t bytes, struct err *e);
+/* Like send_delta(), but sends the VM's saved memory for the failover request with the number
+ * `failover_request_number`. `checksum_hex` is the memory's checksum (agents/disk/state.h). */
+int send_memory(struct sender *s, int fd, uint64_t failover_request_number, const char *checksum_hex,
+                struct err *e);
+/* Sends the VM's memory file up to offset `bytes_saved_so_far`, while the save is still writing it. */
+int send_memory_part(struct sender *s, int fd, uint64_t failover_request_number, uint64_t bytes_saved_so_far,
+                     struct err *e);
 /*
- * Asks the replica site to run its failover command for the VM (H1, switchover.h). `networks` maps this
- * site's network names to that site's, as "OLD=NEW,…", or is "". With `dry`, the site only checks the
- * migration. With `live`, the memory is sent while the VM runs. say() receives the command's output.
+ * Asks the replica site to run its failover command for the VM (H1, switchover.h). `network_map` maps this
+ * site's network names to that site's, as "OLD=NEW,…", or is "". With `dry_run`, the site only checks the
+ * migration. With `use_precopy`, the memory is sent while the VM runs. say() receives the command's output.
  * Returns RC_OK once the VM runs at that site. Closing the connection cancels the migration.
  */
-int send_migration_request(struct sender *s, const char *networks, bool dry, bool live,
+int send_migration_request(struct sender *s, const char *network_map, bool dry_run, bool use_precopy,
                            void (*say)(const char *text), struct err *e);
 /* Gets from the other site the checksums of `n` blocks of the replica's disk, starting at block `first`
  * (store_compute_block_checksums()). A large `n` is split into several requests. */

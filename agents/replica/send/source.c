@@ -34,16 +34,16 @@
 
 /* ---- the VM's disks ---- */
 
-static bool is_disk_selected(const char *only, const char *target)
+static bool is_disk_selected(const char *selected_disks, const char *disk_name)
 {
-    size_t n = strlen(target);
+    size_t n = strlen(disk_name);
 
-    for (const char *at = strstr(only, target); at != NULL; at = strstr(at + 1, target)) {
-        if ((at == only || at[-1] == ' ') && (at[n] == '\0' || at[n] == ' ')) {
+    for (const char *at = strstr(selected_disks, disk_name); at != NULL; at = strstr(at + 1, disk_name)) {
+        if ((at == selected_disks || at[-1] == ' ') && (at[n] == '\0' || at[n] == ' ')) {
             return true;
         }
     }
-    return *only == '\0';
+    return *selected_disks == '\0';
 }
 
 static bool is_file_backed_disk(const struct domain_disk *disk)
@@ -57,7 +57,7 @@ static bool is_regular_unshared_disk(const struct domain_disk *disk)
     return disk->below == 0 && strcmp(disk->device, "disk") == 0 && !(disk->shareable && disk->writable);
 }
 
-int source_check_no_shared_or_lun_disk(const struct source *s, const char *only, struct err *e)
+int source_check_no_shared_or_lun_disk(const struct source *s, const char *selected_disks, struct err *e)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     int rc = domain_load(s->xml, strlen(s->xml), "the VM's definition", &d, e);
@@ -65,7 +65,7 @@ int source_check_no_shared_or_lun_disk(const struct source *s, const char *only,
     for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
         const struct domain_disk *disk = &d.disks[i];
 
-        if (disk->below > 0 || !disk->writable || !is_disk_selected(only, disk->target)) {
+        if (disk->below > 0 || !disk->writable || !is_disk_selected(selected_disks, disk->target)) {
             continue;
         }
         if (disk->shareable) {
@@ -84,7 +84,7 @@ int source_check_no_shared_or_lun_disk(const struct source *s, const char *only,
     return rc;
 }
 
-static int add_disk_to_copy(struct source *s, const struct domain_disk *disk, struct err *e)
+static int add_disk_to_replication_list(struct source *s, const struct domain_disk *disk, struct err *e)
 {
     xmlNode *alias = xml_child(disk->node, "alias", true);
     xmlChar *name = alias != NULL ? xmlGetNoNsProp(alias, X("name")) : NULL;
@@ -133,10 +133,11 @@ static bool has_connected_guest_agent(const struct domain *d)
     return false;
 }
 
-/* Fills s->disks with the writable disks to copy. If the VM is stopped (`offline`), read-only disks count
- * too: the domain is then the helper from make_helper_domain_xml(), which opens some of the VM's writable
- * disks read-only. */
-static int collect_disks_to_copy(struct source *s, const char *only, bool offline, struct err *e)
+/* Fills s->disks with the writable disks to copy. If the VM is stopped (`vm_is_stopped`), read-only disks
+ * count too: the domain is then the helper from make_disks_only_domain_xml(), which opens some of the VM's
+ * writable disks read-only. */
+static int collect_disks_to_copy(struct source *s, const char *selected_disks, bool vm_is_stopped,
+                                 struct err *e)
 {
     AUTO_FREE char *live = virDomainGetXMLDesc(s->dom, 0);
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
@@ -146,15 +147,15 @@ static int collect_disks_to_copy(struct source *s, const char *only, bool offlin
     for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
         const struct domain_disk *disk = &d.disks[i];
 
-        if (is_regular_unshared_disk(disk) && (disk->writable || offline) &&
-            is_disk_selected(only, disk->target)) {
-            rc = add_disk_to_copy(s, disk, e);
+        if (is_regular_unshared_disk(disk) && (disk->writable || vm_is_stopped) &&
+            is_disk_selected(selected_disks, disk->target)) {
+            rc = add_disk_to_replication_list(s, disk, e);
         }
     }
     if (rc == RC_OK && s->disks.disks == 0) {
         rc = err_set(e, RC_REFUSED,
                      "the VM has no writable disk to replicate (disks selected with --disks: %s)",
-                     *only != '\0' ? only : "all");
+                     *selected_disks != '\0' ? selected_disks : "all");
     }
     s->agent = rc == RC_OK && has_connected_guest_agent(&d);
     return rc;
@@ -219,13 +220,13 @@ static int make_socket_dir(struct source *s, const char *uuid, struct err *e)
                : rc;
 }
 
-static int open_domain(struct source *s, const char *uuid, const char *only, const char *folder, bool leaving,
-                       struct err *e)
+static int open_domain_for_capture(struct source *s, const char *uuid, const char *selected_disks,
+                                   const char *spool_dir, bool ignore_vm_lock, struct err *e)
 {
     int rc;
 
     (void)snprintf(s->uuid, sizeof s->uuid, "%s", uuid);
-    if (!leaving && lock_held(CAPTURE_LOCKS, uuid) == 1) {
+    if (!ignore_vm_lock && lock_held(CAPTURE_LOCKS, uuid) == 1) {
         return err_set(e, RC_BUSY, "another operation on the VM is in progress");
     }
     rc = virt_open("qemu:///system", false, &s->conn, e);
@@ -238,20 +239,21 @@ static int open_domain(struct source *s, const char *uuid, const char *only, con
                        : err_set(e, RC_FAILED, "cannot get the VM's state from libvirt: %s", virt_why());
     }
     qmp_init_for_domain(&s->qmp, s->dom);
-    s->capture = (struct capture){.qmp = &s->qmp, .disks = &s->disks, .socket = s->socket, .folder = folder};
+    s->capture =
+        (struct capture){.qmp = &s->qmp, .disks = &s->disks, .socket = s->socket, .folder = spool_dir};
     s->capture.uuid = s->uuid;
-    s->capture.leaving = leaving;
-    rc = collect_disks_to_copy(s, only, s->offline != NULL, e);
+    s->capture.leaving = ignore_vm_lock;
+    rc = collect_disks_to_copy(s, selected_disks, s->offline != NULL, e);
     rc = rc == RC_OK ? read_portable_vm_definition(s, e) : rc;
     rc = rc == RC_OK ? find_qemu_user(s, e) : rc;
     return rc == RC_OK ? make_socket_dir(s, uuid, e) : rc;
 }
 
-int source_open_running_vm(struct source *s, const char *uuid, const char *only, const char *folder,
-                           bool leaving, struct err *e)
+int source_open_running_vm(struct source *s, const char *uuid, const char *selected_disks,
+                           const char *spool_dir, bool ignore_vm_lock, struct err *e)
 {
     memset(s, 0, sizeof *s);
-    return open_domain(s, uuid, only, folder, leaving, e);
+    return open_domain_for_capture(s, uuid, selected_disks, spool_dir, ignore_vm_lock, e);
 }
 
 /* ---- a stopped VM ---- */
@@ -277,7 +279,7 @@ struct offline {
     } image[];
 };
 
-static struct offline *record_image_mtimes(const struct domain *d)
+static struct offline *record_mtimes_and_create_markers(const struct domain *d)
 {
     struct offline *r = calloc(1, sizeof *r + d->n_disks * sizeof r->image[0]);
 
@@ -332,11 +334,11 @@ static void close_stopped_vm_disks(struct source *s)
  * write qcow2 metadata. IDE and SATA disks cannot be read-only, so the disk becomes a virtio disk, with a
  * unique alias.
  */
-static void make_disk_read_only(xmlNode *disk, const char *target)
+static void make_disk_read_only(xmlNode *disk, const char *disk_name)
 {
     char alias[64];
 
-    (void)snprintf(alias, sizeof alias, "ua-%.40s", target);
+    (void)snprintf(alias, sizeof alias, "ua-%.40s", disk_name);
     (void)xmlSetProp(xml_child(disk, "target", true), X("bus"), X("virtio"));
     (void)xmlUnsetProp(xml_child(disk, "target", true), X("rotation_rate"));
     (void)xmlUnsetProp(xml_child(disk, "target", true), X("removable"));
@@ -371,7 +373,7 @@ static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
 
 /* Returns the XML of a helper domain that has only the VM's disks. The caller owns it; NULL if out of
  * memory. */
-static char *make_helper_domain_xml(const struct domain *d)
+static char *make_disks_only_domain_xml(const struct domain *d)
 {
     xmlDoc *doc = xmlNewDoc(X("1.0"));
     xmlNode *root = xmlNewNode(NULL, X("domain")), *os, *type, *devices;
@@ -405,8 +407,8 @@ static char *make_helper_domain_xml(const struct domain *d)
 
 /* The domain is started with libvirt's autodestroy flag, so that it stops when the connection closes, even
  * if this process is killed. */
-static int start_paused_helper_domain(virConnectPtr conn, const char *xml, char uuid[VIR_UUID_STRING_BUFLEN],
-                                      struct err *e)
+static int start_paused_disks_only_domain(virConnectPtr conn, const char *xml,
+                                          char uuid[VIR_UUID_STRING_BUFLEN], struct err *e)
 {
     AUTO_DOMAIN virDomainPtr dom =
         virDomainCreateXML(conn, xml, VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY);
@@ -416,7 +418,7 @@ static int start_paused_helper_domain(virConnectPtr conn, const char *xml, char 
                : err_set(e, RC_BUSY, "cannot open the disks of the stopped VM: %s", virt_why());
 }
 
-bool source_vm_might_start_during_read(const char *definition)
+bool source_image_locks_cannot_block_start(const char *definition)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
 
@@ -434,8 +436,8 @@ bool source_vm_might_start_during_read(const char *definition)
     return false;
 }
 
-int source_open_stopped_vm(struct source *s, const char *definition, const char *only, const char *folder,
-                           struct err *e)
+int source_open_stopped_vm(struct source *s, const char *definition, const char *selected_disks,
+                           const char *spool_dir, struct err *e)
 {
     struct offline *offline = NULL;
     char *xml = NULL;
@@ -444,15 +446,15 @@ int source_open_stopped_vm(struct source *s, const char *definition, const char 
     int rc = domain_load(definition, strlen(definition), "the VM's definition", &d, e);
 
     memset(s, 0, sizeof *s);
-    if (rc == RC_OK &&
-        ((xml = make_helper_domain_xml(&d)) == NULL || (offline = record_image_mtimes(&d)) == NULL)) {
+    if (rc == RC_OK && ((xml = make_disks_only_domain_xml(&d)) == NULL ||
+                        (offline = record_mtimes_and_create_markers(&d)) == NULL)) {
         rc = err_set(e, RC_NO_MEMORY, "out of memory");
     }
     rc = rc == RC_OK ? virt_open("qemu:///system", false, &conn, e) : rc;
-    rc = rc == RC_OK ? start_paused_helper_domain(conn, xml, offline->uuid, e) : rc;
+    rc = rc == RC_OK ? start_paused_disks_only_domain(conn, xml, offline->uuid, e) : rc;
     s->keeper = conn;
     s->offline = offline;
-    rc = rc == RC_OK ? open_domain(s, offline->uuid, only, folder, false, e) : rc;
+    rc = rc == RC_OK ? open_domain_for_capture(s, offline->uuid, selected_disks, spool_dir, false, e) : rc;
     if (rc == RC_OK) {
         free(s->xml);
         s->xml = strdup(definition);
@@ -489,13 +491,13 @@ void source_close(struct source *s)
 
 enum { SAID_FD = 3, UNTIL_FD };
 
-/* Closes all descriptors except the two pipes to the cycle, `said` and `until`, which become SAID_FD and
- * UNTIL_FD. The process that freezes the guest can outlive the cycle, so it must not keep the cycle's
- * locks and other pipes open. */
-static bool close_other_fds(int said, int until)
+/* Closes all descriptors except the two pipes to the cycle, `result_fd` and `thaw_request_fd`, which become
+ * SAID_FD and UNTIL_FD. The process that freezes the guest can outlive the cycle, so it must not keep the
+ * cycle's locks and other pipes open. */
+static bool close_other_fds(int result_fd, int thaw_request_fd)
 {
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-    int fds[] = {null, null, null, said, until};
+    int fds[] = {null, null, null, result_fd, thaw_request_fd};
 
     for (int i = 0; i <= UNTIL_FD; i++) {
         fds[i] = fcntl(fds[i], F_DUPFD, UNTIL_FD + 1);
@@ -537,10 +539,10 @@ static void retry_thawing_guest(const char *uuid)
     }
 }
 
-/* Runs in its own process: freezes the guest's file systems, writes the result to the pipe `said`, and
- * thaws them when the pipe `until` closes or after HOLD_MS. A per-VM lock keeps a delayed thaw from
+/* Runs in its own process: freezes the guest's file systems, writes the result to the pipe `result_fd`, and
+ * thaws them when the pipe `thaw_request_fd` closes or after HOLD_MS. A per-VM lock keeps a delayed thaw from
  * undoing the next cycle's freeze. */
-static void freeze_and_thaw_guest(const char *uuid, int said, int until)
+static void freeze_and_thaw_guest(const char *uuid, int result_fd, int thaw_request_fd)
 {
     struct pollfd end = {.fd = UNTIL_FD, .events = POLLIN};
     virConnectPtr conn;
@@ -550,7 +552,7 @@ static void freeze_and_thaw_guest(const char *uuid, int said, int until)
     (void)setsid();
     (void)signal(SIGTERM, SIG_IGN);
     (void)signal(SIGPIPE, SIG_IGN);
-    if (!close_other_fds(said, until) || lock_take(LOCKS, uuid, LOCK_MS, NULL) < 0 ||
+    if (!close_other_fds(result_fd, thaw_request_fd) || lock_take(LOCKS, uuid, LOCK_MS, NULL) < 0 ||
         virt_open("qemu:///system", false, &conn, NULL) != RC_OK || virt_find(conn, uuid, &dom) != 1) {
         _exit(1);
     }
@@ -596,11 +598,11 @@ static void start_guest_freeze_process(struct freeze *f)
     (void)close(said[0]);
 }
 
-void freeze_or_thaw_guest(void *ctx, bool hold)
+void freeze_or_thaw_guest(void *ctx, bool should_freeze)
 {
     struct freeze *f = ctx;
 
-    if (hold) {
+    if (should_freeze) {
         f->held = false;
         f->pid = -1;
         start_guest_freeze_process(f);

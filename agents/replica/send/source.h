@@ -23,20 +23,20 @@ struct source {
 };
 
 /*
- * Opens a running VM. `only` lists the disks to copy, as in "vda vdb", or is "" for all writable disks.
- * `folder` is the spool directory, which also holds a capture's temporary images. `leaving` means that the
- * VM's lock is ignored, because the agent that holds it is waiting for this cycle
+ * Opens a running VM. `selected_disks` lists the disks to copy, as in "vda vdb", or is "" for all writable
+ * disks. `spool_dir` is the spool directory, which also holds a capture's temporary images. `ignore_vm_lock`
+ * means that the VM's lock is ignored, because the agent that holds it is waiting for this cycle
  * (agents/move/last_cycle.h).
  *
  * Returns RC_OK; RC_NOT_FOUND if the VM is not running here; RC_BUSY if an agent has locked it; RC_REFUSED
  * if a disk cannot be replicated. Always call source_close() afterwards.
  */
-int source_open_running_vm(struct source *s, const char *uuid, const char *only, const char *folder,
-                           bool leaving, struct err *e);
+int source_open_running_vm(struct source *s, const char *uuid, const char *selected_disks,
+                           const char *spool_dir, bool ignore_vm_lock, struct err *e);
 void source_close(struct source *s);
 /* Returns RC_REFUSED if a selected disk is missing from s->disks, because it is a passed-through LUN or is
  * shared. */
-int source_check_no_shared_or_lun_disk(const struct source *s, const char *only, struct err *e);
+int source_check_no_shared_or_lun_disk(const struct source *s, const char *selected_disks, struct err *e);
 
 /* ---- a stopped VM ---- */
 
@@ -53,11 +53,11 @@ int source_check_no_shared_or_lun_disk(const struct source *s, const char *only,
 /* True if the stopped VM could be started while its disks are read, because no image lock is known to
  * prevent that. The caller must then set the callback `stayed_off` of struct sender, which detects such a
  * start. */
-bool source_vm_might_start_during_read(const char *definition);
+bool source_image_locks_cannot_block_start(const char *definition);
 /* Like source_open_running_vm(), for a stopped VM with this definition. Starts a paused QEMU to open the
  * disks. Always call source_close(), which stops it. */
-int source_open_stopped_vm(struct source *s, const char *definition, const char *only, const char *folder,
-                           struct err *e);
+int source_open_stopped_vm(struct source *s, const char *definition, const char *selected_disks,
+                           const char *spool_dir, struct err *e);
 
 /* ---- freezing the guest ---- */
 
@@ -75,8 +75,8 @@ struct freeze {
     int until; /* closing this pipe thaws the guest */
 };
 
-/* The freeze callback of struct capture; `ctx` is a struct freeze. With `hold`, freezes the guest and sets
- * `held` on success. Otherwise thaws it. */
-void freeze_or_thaw_guest(void *ctx, bool hold);
+/* The freeze callback of struct capture; `ctx` is a struct freeze. With `should_freeze`, freezes the guest
+ * and sets `held` on success. Otherwise thaws it. */
+void freeze_or_thaw_guest(void *ctx, bool should_freeze);
 
 #endif

@@ -20,23 +20,23 @@
 #define BACKUP   "backup."
 #define PART_MIN (1ull << 20)
 
-int spool_open(struct spool *s, const char *volume, const char *uuid, struct err *e)
+int spool_open(struct spool *s, const char *volume_path, const char *uuid, struct err *e)
 {
     int n, rc;
 
     memset(s, 0, sizeof *s);
     s->fd = -1;
     s->part = SPOOL_PART;
-    n = snprintf(s->folder, sizeof s->folder, FOLDER "/replica/%.40s", volume, uuid);
+    n = snprintf(s->folder, sizeof s->folder, FOLDER "/replica/%.40s", volume_path, uuid);
     if (n >= (int)sizeof s->folder) {
-        return err_set(e, RC_BAD_INPUT, "volume path '%.100s…' is too long", volume);
+        return err_set(e, RC_BAD_INPUT, "volume path '%.100s…' is too long", volume_path);
     }
     rc = files_mkdirs(s->folder, 0711, e);
     if (rc == RC_OK) {
         char ours[4096];
 
         /* QEMU's user must be able to open files here by name, but not to list them. */
-        (void)snprintf(ours, sizeof ours, FOLDER, volume);
+        (void)snprintf(ours, sizeof ours, FOLDER, volume_path);
         (void)chmod(ours, 0711);
     }
     return rc;
@@ -50,13 +50,13 @@ static void spool_file_path(const struct spool *s, uint64_t point, uint32_t part
                    part);
 }
 
-static int finish_delta_file(struct spool *s, bool last, struct err *e)
+static int finish_delta_file(struct spool *s, bool is_last_part, struct err *e)
 {
     uint64_t stored, changed;
     int rc;
 
     delta_get_written_sizes(s->out, &stored, &changed);
-    rc = delta_finish_writer(s->out, last, e);
+    rc = delta_finish_writer(s->out, is_last_part, e);
     s->out = NULL;
     if (close(s->fd) < 0 && rc == RC_OK) {
         rc = err_set(e, RC_IO, "cannot write to '%s': %s", s->folder, strerror(errno));
@@ -135,8 +135,8 @@ bool spool_current_part_is_full(const struct spool *s)
     return stored >= s->part || (s->out != NULL && stored >= s->fits);
 }
 
-int spool_write_disk_range(struct spool *s, unsigned disk, uint64_t offset, const void *data, uint64_t len,
-                           struct err *e)
+int spool_write_disk_range(struct spool *s, unsigned disk_index, uint64_t offset, const void *data,
+                           uint64_t len, struct err *e)
 {
     int rc = spool_current_part_is_full(s) ? finish_delta_file(s, false, e) : RC_OK;
 
@@ -147,15 +147,15 @@ int spool_write_disk_range(struct spool *s, unsigned disk, uint64_t offset, cons
     if (rc != RC_OK) {
         return rc;
     }
-    return data != NULL ? delta_write_block(s->out, disk, offset, data, (uint32_t)len, e)
-                        : delta_write_zero_range(s->out, disk, offset, len, e);
+    return data != NULL ? delta_write_block(s->out, disk_index, offset, data, (uint32_t)len, e)
+                        : delta_write_zero_range(s->out, disk_index, offset, len, e);
 }
 
-int spool_finish_delta_part(struct spool *s, bool last, struct err *e)
+int spool_finish_delta_part(struct spool *s, bool is_last_part, struct err *e)
 {
     int rc = s->out == NULL ? create_delta_file(s, e) : RC_OK;
 
-    return rc == RC_OK ? finish_delta_file(s, last, e) : rc;
+    return rc == RC_OK ? finish_delta_file(s, is_last_part, e) : rc;
 }
 
 /* ---- the spooled files ---- */
@@ -246,7 +246,7 @@ void spool_delete_all_deltas(const struct spool *s)
     for_each_spooled_file(s, delete_spooled_file, NULL);
 }
 
-static void add_file_size(void *ctx, const char *path, uint64_t point, uint32_t part)
+static void add_file_size_to_total(void *ctx, const char *path, uint64_t point, uint32_t part)
 {
     struct stat st;
 
@@ -259,6 +259,6 @@ uint64_t spool_pending_bytes(const struct spool *s)
 {
     uint64_t bytes = 0;
 
-    for_each_spooled_file(s, add_file_size, &bytes);
+    for_each_spooled_file(s, add_file_size_to_total, &bytes);
     return bytes;
 }

@@ -26,8 +26,8 @@ struct spool {
     uint64_t stored, changed;
 };
 
-/* Opens a VM's spool on the volume at the path `volume`, and creates its directory. */
-int spool_open(struct spool *s, const char *volume, const char *uuid, struct err *e);
+/* Opens a VM's spool on the volume at the path `volume_path`, and creates its directory. */
+int spool_open(struct spool *s, const char *volume_path, const char *uuid, struct err *e);
 void spool_close(struct spool *s);
 
 /* Returns the free space of the spool's volume, or UINT64_MAX if unknown. */
@@ -37,12 +37,13 @@ uint64_t spool_free_bytes(const struct spool *s);
 void spool_begin_delta(struct spool *s, const struct delta_head *head);
 /* Appends a range of a disk to the delta; `data` is NULL for zeros. If the open file is full, first closes
  * it and starts the delta's next file. */
-int spool_write_disk_range(struct spool *s, unsigned disk, uint64_t offset, const void *data, uint64_t len,
-                           struct err *e);
+int spool_write_disk_range(struct spool *s, unsigned disk_index, uint64_t offset, const void *data,
+                           uint64_t len, struct err *e);
 /* True if the open file has reached its size limit. */
 bool spool_current_part_is_full(const struct spool *s);
-/* Closes the open file, or writes an empty one if none is open. `last` marks the point's last part. */
-int spool_finish_delta_part(struct spool *s, bool last, struct err *e);
+/* Closes the open file, or writes an empty one if none is open. `is_last_part` marks the point's last part.
+ */
+int spool_finish_delta_part(struct spool *s, bool is_last_part, struct err *e);
 
 /* Opens the next file to send and reads its header. The caller must close *fd. Returns RC_NOT_FOUND,
  * without setting e, if the spool is empty. */

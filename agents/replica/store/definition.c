@@ -11,7 +11,7 @@
 #define X(text) ((const xmlChar *)(text))
 
 /* Replaces the interface's network or bridge with its name at this site. */
-static void map_nic_network_to_local_name(xmlNode *card, struct json_object *networks)
+static void map_nic_network_to_local_name(xmlNode *card, struct json_object *network_name_map)
 {
     static const char *const names[] = {"network", "bridge", "dev"};
     xmlNode *source = xml_child(card, "source", true);
@@ -20,7 +20,7 @@ static void map_nic_network_to_local_name(xmlNode *card, struct json_object *net
         xmlChar *old = xmlGetNoNsProp(source, X(names[i]));
         struct json_object *name = NULL;
 
-        if (old != NULL && json_object_object_get_ex(networks, (const char *)old, &name)) {
+        if (old != NULL && json_object_object_get_ex(network_name_map, (const char *)old, &name)) {
             (void)xmlSetProp(source, X(names[i]), X(json_object_get_string(name)));
         }
         xmlFree(old);
@@ -28,11 +28,11 @@ static void map_nic_network_to_local_name(xmlNode *card, struct json_object *net
 }
 
 /* Keeps a test copy's interface away from the production networks (H3). */
-static void isolate_nic(xmlNode *card, const char *network)
+static void isolate_nic(xmlNode *card, const char *test_network)
 {
     xmlNode *source = xml_child(card, "source", true), *link = xml_child(card, "link", true);
 
-    if (network[0] == '\0') {
+    if (test_network[0] == '\0') {
         link = link != NULL ? link : xmlNewChild(card, NULL, X("link"), NULL);
         (void)xmlSetProp(link, X("state"), X("down"));
         return;
@@ -41,18 +41,19 @@ static void isolate_nic(xmlNode *card, const char *network)
         xml_remove_element(source);
     }
     (void)xmlSetProp(card, X("type"), X("network"));
-    (void)xmlSetProp(xmlNewChild(card, NULL, X("source"), NULL), X("network"), X(network));
+    (void)xmlSetProp(xmlNewChild(card, NULL, X("source"), NULL), X("network"), X(test_network));
 }
 
-static void adapt_nics_to_site(xmlNode *devices, struct json_object *networks, bool test, const char *network)
+static void adapt_nics_to_site(xmlNode *devices, struct json_object *network_name_map, bool is_test_copy,
+                               const char *test_network)
 {
     for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
         if (n->type != XML_ELEMENT_NODE || strcmp((const char *)n->name, "interface") != 0) {
             continue;
         }
-        map_nic_network_to_local_name(n, networks);
-        if (test) {
-            isolate_nic(n, network);
+        map_nic_network_to_local_name(n, network_name_map);
+        if (is_test_copy) {
+            isolate_nic(n, test_network);
         }
     }
 }
@@ -88,7 +89,7 @@ static bool is_element_named(const xmlNode *n, const char *name)
 }
 
 /* Redirects file-backed serial ports to a pty, because two VMs on one host cannot write to the same file. */
-static void detach_console_files(xmlNode *devices)
+static void redirect_console_files_to_pty(xmlNode *devices)
 {
     for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
         bool is_port = is_element_named(n, "serial") || is_element_named(n, "console");
@@ -109,8 +110,8 @@ static void detach_console_files(xmlNode *devices)
     }
 }
 
-char *adapt_definition_to_site(const char *xml, struct json_object *networks, bool test, const char *network,
-                               struct err *err)
+char *adapt_definition_to_site(const char *xml, struct json_object *network_name_map, bool is_test_copy,
+                               const char *test_network, struct err *err)
 {
     xmlDoc *doc = xml_read(xml, strlen(xml), "the VM's definition", err);
     xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL;
@@ -120,9 +121,9 @@ char *adapt_definition_to_site(const char *xml, struct json_object *networks, bo
         xmlFreeDoc(doc);
         return NULL;
     }
-    adapt_nics_to_site(xml_child(root, "devices", true), networks, test, network);
-    if (test) {
-        detach_console_files(xml_child(root, "devices", true));
+    adapt_nics_to_site(xml_child(root, "devices", true), network_name_map, is_test_copy, test_network);
+    if (is_test_copy) {
+        redirect_console_files_to_pty(xml_child(root, "devices", true));
         drop_uuid(root);
     }
     out = serialize_domain_xml(doc, err);
@@ -148,7 +149,7 @@ static void disconnect_nic(xmlNode *card)
     (void)xmlSetProp(xmlNewChild(card, NULL, X("link"), NULL), X("state"), X("down"));
 }
 
-char *adapt_definition_for_boot_test(const char *xml, const char *console, struct err *err)
+char *adapt_definition_for_boot_test(const char *xml, const char *console_log_path, struct err *err)
 {
     xmlDoc *doc = xml_read(xml, strlen(xml), "the VM's definition", err);
     xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL,
@@ -171,7 +172,7 @@ char *adapt_definition_for_boot_test(const char *xml, const char *console, struc
     }
     serial = xmlNewChild(devices, NULL, X("serial"), NULL);
     (void)xmlSetProp(serial, X("type"), X("file"));
-    (void)xmlSetProp(xmlNewChild(serial, NULL, X("source"), NULL), X("path"), X(console));
+    (void)xmlSetProp(xmlNewChild(serial, NULL, X("source"), NULL), X("path"), X(console_log_path));
     drop_uuid(root);
     out = serialize_domain_xml(doc, err);
     xmlFreeDoc(doc);
@@ -214,13 +215,14 @@ static bool is_one_of(const char *word, word_list *list)
     return *list != NULL;
 }
 
-/* Removes all children that are not in `list`. Also removes namespaced extensions, such as QEMU arguments. */
-static void keep_allowed_children(xmlNode *parent, word_list *list)
+/* Removes all children that are not in `allowed_names`. Also removes namespaced extensions, such as QEMU
+ * arguments. */
+static void keep_allowed_children(xmlNode *parent, word_list *allowed_names)
 {
     for (xmlNode *n = parent->children, *next; n != NULL; n = next) {
         next = n->next;
-        if (n->type != XML_TEXT_NODE &&
-            (n->type != XML_ELEMENT_NODE || n->ns != NULL || !is_one_of((const char *)n->name, list))) {
+        if (n->type != XML_TEXT_NODE && (n->type != XML_ELEMENT_NODE || n->ns != NULL ||
+                                         !is_one_of((const char *)n->name, allowed_names))) {
             xml_remove_element(n);
         }
     }
@@ -280,7 +282,7 @@ static void sanitize_os(xmlNode *os)
 
 /* ---- devices; each function returns false if the device must be removed ---- */
 
-static bool sanitize_disk(xmlNode *n, const struct placed_disk *disk, unsigned disks)
+static bool sanitize_disk(xmlNode *n, const struct placed_disk *disk, unsigned disk_count)
 {
     xmlNode *driver, *source;
     char target[128];
@@ -288,11 +290,11 @@ static bool sanitize_disk(xmlNode *n, const struct placed_disk *disk, unsigned d
     get_attribute(xml_child(n, "target", true), "dev", target);
     if (attribute_is_one_of(n, "device", (word_list[]){"cdrom", "floppy", NULL})) {
         keep_allowed_children(n, of_disk); /* drops <source>, which leaves the drive empty */
-        xml_drop_child(n, "driver");
+        xml_remove_first_child_named(n, "driver");
         (void)xmlSetProp(n, X("type"), X("file"));
         return true;
     }
-    for (unsigned i = 0; i < disks; i++) {
+    for (unsigned i = 0; i < disk_count; i++) {
         if (strcmp(disk[i].name, target) != 0) {
             continue;
         }
@@ -365,7 +367,7 @@ static bool sanitize_rng(xmlNode *n)
     return fine;
 }
 
-static bool sanitize_simple_device(xmlNode *n)
+static bool sanitize_other_device(xmlNode *n)
 {
     static word_list known[] = {"controller", "video", "sound", "memballoon", "watchdog",
                                 "panic",      "iommu", "hub",   "vsock",      NULL};
@@ -378,22 +380,22 @@ static bool sanitize_simple_device(xmlNode *n)
     return is_one_of((const char *)n->name, known) || strcmp((const char *)n->name, "input") == 0;
 }
 
-static bool sanitize_device(xmlNode *n, const struct placed_disk *disk, unsigned disks)
+static bool sanitize_device(xmlNode *n, const struct placed_disk *disk, unsigned disk_count)
 {
     const char *kind = (const char *)n->name;
 
-    return strcmp(kind, "disk") == 0        ? sanitize_disk(n, disk, disks)
+    return strcmp(kind, "disk") == 0        ? sanitize_disk(n, disk, disk_count)
            : strcmp(kind, "interface") == 0 ? sanitize_nic(n)
            : strcmp(kind, "graphics") == 0  ? sanitize_graphics(n)
            : strcmp(kind, "tpm") == 0       ? sanitize_tpm(n)
            : strcmp(kind, "rng") == 0       ? sanitize_rng(n)
            : is_one_of(kind, (word_list[]){"serial", "console", "channel", NULL}) ? sanitize_char_device(n)
-                                                                                  : sanitize_simple_device(n);
+                                                                                  : sanitize_other_device(n);
 }
 
 /* ---- the whole domain ---- */
 
-static void sanitize_domain(xmlNode *domain, const struct placed_disk *disk, unsigned disks)
+static void sanitize_domain(xmlNode *domain, const struct placed_disk *disk, unsigned disk_count)
 {
     xmlNode *os, *devices, *sysinfo;
 
@@ -411,14 +413,14 @@ static void sanitize_domain(xmlNode *domain, const struct placed_disk *disk, uns
     for (xmlNode *n = devices != NULL ? devices->children : NULL, *next; n != NULL; n = next) {
         next = n->next;
         if (n->type != XML_TEXT_NODE &&
-            (n->type != XML_ELEMENT_NODE || n->ns != NULL || !sanitize_device(n, disk, disks))) {
+            (n->type != XML_ELEMENT_NODE || n->ns != NULL || !sanitize_device(n, disk, disk_count))) {
             xml_remove_element(n);
         }
     }
 }
 
-int store_sanitize_definition(const char *xml, const struct placed_disk *disk, unsigned disks, char **out,
-                              struct err *e)
+int store_sanitize_definition(const char *xml, const struct placed_disk *disk, unsigned disk_count,
+                              char **out, struct err *e)
 {
     xmlDoc *doc = xml != NULL ? xml_read(xml, strlen(xml), "the definition from the other site", e) : NULL;
     xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL;
@@ -433,7 +435,7 @@ int store_sanitize_definition(const char *xml, const struct placed_disk *disk, u
     } else if (root == NULL || strcmp((const char *)root->name, "domain") != 0) {
         rc = err_set(e, RC_BAD_INPUT, "the other site sent something that is not a domain XML");
     } else {
-        sanitize_domain(root, disk, disks);
+        sanitize_domain(root, disk, disk_count);
         if (text != NULL && xmlNodeDump(text, doc, root, 0, 0) >= 0) {
             *out = strdup((const char *)xmlBufferContent(text));
         }

@@ -8,18 +8,19 @@
 #include "common/err.h"
 
 /*
- * Renames networks and bridges according to `networks` ({OLD: NEW}, or NULL). With `test`, makes a test
- * copy (H3): it has no UUID, its serial ports write to no file, and its interfaces are disconnected, or
- * attached to `network` if that is not "". Returns the new XML, owned by the caller, or NULL with err set.
+ * Renames networks and bridges according to `network_name_map` ({OLD: NEW}, or NULL). With `is_test_copy`,
+ * makes a test copy (H3): it has no UUID, its serial ports write to no file, and its interfaces are
+ * disconnected, or attached to `test_network` if that is not "". Returns the new XML, owned by the caller, or
+ * NULL with err set.
  */
-char *adapt_definition_to_site(const char *xml, struct json_object *networks, bool test, const char *network,
-                               struct err *err);
+char *adapt_definition_to_site(const char *xml, struct json_object *network_name_map, bool is_test_copy,
+                               const char *test_network, struct err *err);
 
 /*
  * Like adapt_definition_to_site(), for a boot test. The interfaces are disconnected and need none of this
- * site's networks. The first serial port writes to the file `console`.
+ * site's networks. The first serial port writes to the file `console_log_path`.
  */
-char *adapt_definition_for_boot_test(const char *xml, const char *console, struct err *err);
+char *adapt_definition_for_boot_test(const char *xml, const char *console_log_path, struct err *err);
 
 struct _xmlDoc;
 /* Serializes a modified definition. The caller owns the result. */

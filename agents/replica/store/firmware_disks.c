@@ -28,10 +28,10 @@ static const struct {
     {"tpm1", "tpm/tpm-00.permall"},
 };
 
-const char *firmware_disk_state_file_name(const char *name)
+const char *firmware_disk_state_file_name(const char *disk_name)
 {
     for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
-        if (strcmp(known[i].name, name) == 0) {
+        if (strcmp(known[i].name, disk_name) == 0) {
             return known[i].file;
         }
     }
@@ -40,7 +40,8 @@ const char *firmware_disk_state_file_name(const char *name)
 
 /* ---- reading the state files ---- */
 
-static int add_firmware_file(struct firmware_disks *f, const char *name, const char *path, struct err *e)
+static int read_state_file_as_disk(struct firmware_disks *f, const char *disk_name, const char *path,
+                                   struct err *e)
 {
     static const uint8_t zeros[DELTA_BLOCK];
     CLEANUP(buf_fini) struct buf file = BUF_INIT;
@@ -51,13 +52,13 @@ static int add_firmware_file(struct firmware_disks *f, const char *name, const c
         buf_u64(to, file.len);
         buf_raw(to, file.data, file.len);
         buf_raw(to, zeros, (DELTA_BLOCK - to->len % DELTA_BLOCK) % DELTA_BLOCK);
-        f->disk[f->disks++].name = name;
+        f->disk[f->disks++].name = disk_name;
         rc = to->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
     }
     return rc == RC_NOT_FOUND ? RC_OK : rc; /* a missing file is not needed or not created yet */
 }
 
-static int add_tpm_state_file(struct firmware_disks *f, const struct domain *d, struct err *e)
+static int read_tpm_state_as_disk(struct firmware_disks *f, const struct domain *d, struct err *e)
 {
     char folder[FIRMWARE_PATH_SIZE], path[FIRMWARE_PATH_SIZE + 32];
     bool is2;
@@ -67,7 +68,7 @@ static int add_tpm_state_file(struct firmware_disks *f, const struct domain *d, 
     }
     is2 = firmware_is_tpm2(firmware_find_emulated_tpm(d));
     (void)snprintf(path, sizeof path, "%s/%s", folder, is2 ? "tpm2-00.permall" : "tpm-00.permall");
-    return add_firmware_file(f, is2 ? "tpm2" : "tpm1", path, e);
+    return read_state_file_as_disk(f, is2 ? "tpm2" : "tpm1", path, e);
 }
 
 int firmware_disks_read(struct firmware_disks *f, const char *definition, struct err *e)
@@ -77,9 +78,9 @@ int firmware_disks_read(struct firmware_disks *f, const char *definition, struct
 
     memset(f, 0, sizeof *f);
     if (rc == RC_OK && firmware_variables_path(&d)[0] == '/') {
-        rc = add_firmware_file(f, "uefi", firmware_variables_path(&d), e);
+        rc = read_state_file_as_disk(f, "uefi", firmware_variables_path(&d), e);
     }
-    return rc == RC_OK ? add_tpm_state_file(f, &d, e) : rc;
+    return rc == RC_OK ? read_tpm_state_as_disk(f, &d, e) : rc;
 }
 
 void firmware_disks_fini(struct firmware_disks *f)
@@ -119,7 +120,7 @@ static int read_firmware_disk(struct disk *d, uint8_t **data, uint64_t *len, str
 }
 
 /* Recreates a state file from the firmware disk's qcow2 image. */
-static int firmware_disk_unpack(const char *image, const char *path, struct err *e)
+static int restore_state_file_from_image(const char *image, const char *state_file_path, struct err *e)
 {
     struct disk *d = NULL;
     uint8_t *data = NULL;
@@ -128,7 +129,7 @@ static int firmware_disk_unpack(const char *image, const char *path, struct err 
 
     rc = rc == RC_OK ? read_firmware_disk(d, &data, &len, e) : rc;
     (void)disk_close(d, NULL);
-    rc = rc == RC_OK ? files_replace(path, data + LENGTH, len, MODE, e) : rc;
+    rc = rc == RC_OK ? files_replace(state_file_path, data + LENGTH, len, MODE, e) : rc;
     free(data);
     if (rc != RC_OK) {
         err_wrap(e, "cannot restore the firmware state from '%s'", image);
@@ -163,7 +164,7 @@ static int allow_new_firmware_files(const char *folder, struct err *e)
     return files_replace(path, NEW, sizeof NEW - 1, 0644, e);
 }
 
-int store_restore_firmware(const struct placed_disk *disk, unsigned disks, const struct domain *d,
+int store_restore_firmware(const struct placed_disk *disk, unsigned disk_count, const struct domain *d,
                            const char *volume_dir, struct err *e)
 {
     char folder[FIRMWARE_PATH_SIZE], path[PATH];
@@ -173,7 +174,7 @@ int store_restore_firmware(const struct placed_disk *disk, unsigned disks, const
     if (wanted == 0 || !firmware_choose_dir(d, d->name, d->uuid, volume_dir, folder)) {
         return RC_OK;
     }
-    for (unsigned i = 0; i < disks && rc == RC_OK; i++) {
+    for (unsigned i = 0; i < disk_count && rc == RC_OK; i++) {
         const char *file = firmware_disk_state_file_name(disk[i].name);
 
         if (file == NULL) {
@@ -184,7 +185,7 @@ int store_restore_firmware(const struct placed_disk *disk, unsigned disks, const
         rc = rc == RC_OK && strncmp(file, "tpm/", 4) == 0 ? files_mkdirs(path, 0700, e) : rc;
         rename_with_old_suffix(folder, file);
         (void)snprintf(path, sizeof path, "%s/%s", folder, file);
-        rc = rc == RC_OK ? firmware_disk_unpack(disk[i].path, path, e) : rc;
+        rc = rc == RC_OK ? restore_state_file_from_image(disk[i].path, path, e) : rc;
         found++;
     }
     if (rc == RC_OK && found > 0) {
@@ -210,13 +211,13 @@ static void delete_directory(const char *folder)
     (void)rmdir(folder);
 }
 
-void delete_test_copy_firmware(struct json_object *disks)
+void delete_test_copy_firmware(struct json_object *disk_paths)
 {
-    size_t n = list_length(disks);
+    size_t n = list_length(disk_paths);
     char folder[FIRMWARE_PATH_SIZE], tpm[FIRMWARE_PATH_SIZE + sizeof FIRMWARE_TPM];
 
     for (size_t i = 0; i < n; i++) {
-        const char *path = text_at(disks, i);
+        const char *path = text_at(disk_paths, i);
 
         if (path != NULL && firmware_dir_from_path(path, folder)) {
             (void)snprintf(tpm, sizeof tpm, "%s" FIRMWARE_TPM, folder);

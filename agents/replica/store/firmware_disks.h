@@ -31,16 +31,16 @@ struct firmware_disks {
 int firmware_disks_read(struct firmware_disks *f, const char *definition, struct err *e);
 void firmware_disks_fini(struct firmware_disks *f);
 
-/* `name` is a disk's name in a delta. For "uefi", "tpm2" and "tpm1", returns the state file that the disk
- * is restored to, relative to the VM's firmware directory. Returns NULL for an ordinary disk. */
-const char *firmware_disk_state_file_name(const char *name);
+/* `disk_name` is a disk's name in a delta. For "uefi", "tpm2" and "tpm1", returns the state file that the
+ * disk is restored to, relative to the VM's firmware directory. Returns NULL for an ordinary disk. */
+const char *firmware_disk_state_file_name(const char *disk_name);
 
 /* ---- test copies ---- */
 
 /* A test copy starts with a new TPM and new UEFI variables, which are deleted with the copy. */
 
-/* Deletes a removed test VM's firmware state. `disks` is its disk list from `vm show`, or NULL. Errors are
- * ignored, because they leave only small files. */
-void delete_test_copy_firmware(struct json_object *disks);
+/* Deletes a removed test VM's firmware state. `disk_paths` is its disk list from `vm show`, or NULL. Errors
+ * are ignored, because they leave only small files. */
+void delete_test_copy_firmware(struct json_object *disk_paths);
 
 #endif

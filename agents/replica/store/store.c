@@ -27,11 +27,11 @@
 #define HOUR_MS     3600000
 #define BUSY_MS     2000
 
-void store_site_dir(const char *folder, char out[STORE_PATH])
+void store_site_dir(const char *replica_dir, char out[STORE_PATH])
 {
-    const char *end = strrchr(folder, '/');
+    const char *end = strrchr(replica_dir, '/');
 
-    (void)snprintf(out, STORE_PATH, "%.*s", end != NULL ? (int)(end - folder) : 0, folder);
+    (void)snprintf(out, STORE_PATH, "%.*s", end != NULL ? (int)(end - replica_dir) : 0, replica_dir);
 }
 
 void store_format_file_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
@@ -50,9 +50,9 @@ void store_image_path(const struct store *s, const struct layer_disk *d, char ou
     store_format_file_path(s, out, "%s.%u.qcow2", d->name, d->image);
 }
 
-bool store_times_in_different_hours(int64_t before_ms, int64_t time_ms)
+bool store_times_in_different_hours(int64_t previous_ms, int64_t time_ms)
 {
-    return before_ms / HOUR_MS != time_ms / HOUR_MS; /* != also works if the clock was set back */
+    return previous_ms / HOUR_MS != time_ms / HOUR_MS; /* != also works if the clock was set back */
 }
 
 int store_check_writable(const struct store *s, struct err *e)
@@ -216,14 +216,14 @@ static int list_pending_deltas(struct store *s, struct err *e)
 
 /* ---- deleting unused files ---- */
 
-static bool layer_has_disk_image(const struct layer *l, const char *disk, uint32_t image)
+static bool layer_has_disk_image(const struct layer *l, const char *disk_name, uint32_t image_number)
 {
-    const struct layer_disk *d = layer_find_disk(l, disk);
+    const struct layer_disk *d = layer_find_disk(l, disk_name);
 
-    return d != NULL && d->image == image;
+    return d != NULL && d->image == image_number;
 }
 
-static bool is_file_needed(const struct store *s, const char *name)
+static bool is_file_needed(const struct store *s, const char *file_name)
 {
     const struct store_index *h = s->has;
     struct pending_delta w = {.point = 0};
@@ -231,7 +231,8 @@ static bool is_file_needed(const struct store *s, const char *name)
     uint32_t image;
     int end = 0;
 
-    if (sscanf(name, "%31[^.].%" SCNu32 ".qcow2%n", disk, &image, &end) == 2 && end > 0 && !name[end]) {
+    if (sscanf(file_name, "%31[^.].%" SCNu32 ".qcow2%n", disk, &image, &end) == 2 && end > 0 &&
+        !file_name[end]) {
         for (unsigned i = 0; i < h->layers; i++) {
             if (layer_has_disk_image(h->layer[i], disk, image)) {
                 return true;
@@ -240,14 +241,14 @@ static bool is_file_needed(const struct store *s, const char *name)
         return layer_has_disk_image(h->own, disk, image);
     }
     end = 0;
-    if (sscanf(name, "%" SCNu64 ".%" SCNu32 ".%*u.delta%n", &w.point, &w.part, &end) == 2 && end > 0) {
+    if (sscanf(file_name, "%" SCNu64 ".%" SCNu32 ".%*u.delta%n", &w.point, &w.part, &end) == 2 && end > 0) {
         return !is_delta_applied(s, &w);
     }
     end = 0;
-    if (sscanf(name, "%" SCNu64 ".%" SCNu32 ".part%n", &w.point, &w.part, &end) == 2 && end > 0) {
+    if (sscanf(file_name, "%" SCNu64 ".%" SCNu32 ".part%n", &w.point, &w.part, &end) == 2 && end > 0) {
         return w.point > s->newest && s->state == STORE_RECEIVING;
     }
-    if (sscanf(name, "memory.%" SCNu64, &w.point) == 1) {
+    if (sscanf(file_name, "memory.%" SCNu64, &w.point) == 1) {
         return w.point == s->wish;
     }
     return true;
@@ -289,13 +290,14 @@ const struct layer_disk *layer_find_disk(const struct layer *l, const char *disk
     return NULL;
 }
 
-void store_drop_layer(struct store *s, unsigned i)
+void store_drop_layer(struct store *s, unsigned layer_index)
 {
     struct store_index *h = s->has;
 
-    layer_free(h->layer[i]);
+    layer_free(h->layer[layer_index]);
     h->layers--;
-    memmove(h->layer + i, h->layer + i + 1, (h->layers - i) * sizeof(struct layer *));
+    memmove(h->layer + layer_index, h->layer + layer_index + 1,
+            (h->layers - layer_index) * sizeof(struct layer *));
     h->layer[h->layers] = NULL;
 }
 
@@ -362,7 +364,7 @@ static struct layer *parse_layer(struct json_object *o)
     return l;
 }
 
-static bool parse_test_copies(struct store_index *h, struct json_object *doc, unsigned *tests)
+static bool parse_test_copies(struct store_index *h, struct json_object *doc, unsigned *test_count)
 {
     size_t n;
     struct json_object *all = get_list_member(doc, "tests", &n);
@@ -376,12 +378,12 @@ static bool parse_test_copies(struct store_index *h, struct json_object *doc, un
         }
         memcpy(h->test[i].folder, folder, strlen(folder) + 1);
         h->test[i].point = get_uint_member(t, "point");
-        *tests = (unsigned)i + 1;
+        *test_count = (unsigned)i + 1;
     }
     return n <= STORE_TESTS_MAX;
 }
 
-static void read_failover_state(struct store *s, struct json_object *doc)
+static void parse_failover_state(struct store *s, struct json_object *doc)
 {
     const char *wanted = message_get_text(doc, "wanted");
 
@@ -407,7 +409,7 @@ static bool parse_index(struct store *s, struct json_object *doc)
     }
     s->state = strcmp(message_get_text(doc, "state"), "taken-over") == 0 ? STORE_TAKEN_OVER : STORE_RECEIVING;
     s->keep = (uint32_t)get_uint_member(doc, "keep");
-    read_failover_state(s, doc);
+    parse_failover_state(s, doc);
     h->image = (uint32_t)get_uint_member(doc, "image");
     for (size_t i = 0; i < n; i++) {
         h->layer[i] = parse_layer(json_object_array_get_idx(layers, i));
@@ -465,9 +467,9 @@ static void put_number(struct json_object *o, const char *name, uint64_t n)
     put_json(o, name, json_object_new_uint64(n));
 }
 
-static void put_flag_if_true(struct json_object *o, const char *name, bool is)
+static void put_flag_if_true(struct json_object *o, const char *name, bool value)
 {
-    if (is) {
+    if (value) {
         put_bool(o, name, true);
     }
 }
@@ -500,7 +502,7 @@ static struct json_object *serialize_layer(const struct layer *l)
     return o;
 }
 
-static void write_failover_state(const struct store *s, struct json_object *doc)
+static void put_failover_state(const struct store *s, struct json_object *doc)
 {
     if (s->wanted != WANTED_NOT) {
         put_text(doc, "wanted", s->wanted == WANTED_GIVEN ? "given" : "yes");
@@ -525,7 +527,7 @@ static struct json_object *serialize_index(const struct store *s)
     put_number(doc, "version", STORE_VERSION);
     put_text(doc, "state", s->state == STORE_TAKEN_OVER ? "taken-over" : "receiving");
     put_number(doc, "keep", s->keep);
-    write_failover_state(s, doc);
+    put_failover_state(s, doc);
     put_number(doc, "image", h->image);
     for (unsigned i = 0; i < h->layers; i++) {
         append_json(layers, serialize_layer(h->layer[i]));
@@ -587,7 +589,7 @@ static int init_store_from_path(struct store *s, const char *folder, struct err 
     return s->has != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 }
 
-static int load_store_dir(struct store *s, struct err *e)
+static int load_index_and_pending_deltas(struct store *s, struct err *e)
 {
     int rc = load_replica_index(s, e);
 
@@ -614,27 +616,27 @@ static int take_store_lock(struct store *s, struct err *e)
     return fd >= 0 ? RC_OK : fd;
 }
 
-int store_open(struct store *s, const char *folder, bool make, struct err *e)
+int store_open(struct store *s, const char *folder, bool create_if_missing, struct err *e)
 {
     char there[STORE_PATH];
     int rc = init_store_from_path(s, folder, e);
 
     if (rc == RC_OK && store_find_moved_dir(folder, there)) {
         store_close(s);
-        return store_open(s, there, make, e);
+        return store_open(s, there, create_if_missing, e);
     }
 
-    if (rc == RC_OK && !make && access(folder, F_OK) < 0) {
+    if (rc == RC_OK && !create_if_missing && access(folder, F_OK) < 0) {
         rc = err_set(e, RC_NOT_FOUND, "no replica of VM '%s' from site '%s' was found", s->name, s->site);
     }
     rc = rc == RC_OK ? files_mkdirs(folder, STORE_FOLDER_MODE, e) : rc;
     rc = rc == RC_OK ? take_store_lock(s, e) : rc;
     if (rc == RC_OK && store_find_moved_dir(folder, there)) { /* the replica was moved during the lock wait */
         store_close(s);
-        return store_open(s, there, make, e);
+        return store_open(s, there, create_if_missing, e);
     }
-    rc = rc == RC_OK ? load_store_dir(s, e) : rc;
-    if (rc == RC_NOT_FOUND && make) {
+    rc = rc == RC_OK ? load_index_and_pending_deltas(s, e) : rc;
+    if (rc == RC_NOT_FOUND && create_if_missing) {
         rc = store_save_index(s, e);
         rc = rc == RC_OK ? files_sync_folder(folder, e) : rc;
     }
@@ -649,7 +651,7 @@ int store_open_readonly(struct store *s, const char *folder, struct err *e)
     char there[STORE_PATH];
     int rc = init_store_from_path(s, store_find_moved_dir(folder, there) ? there : folder, e);
 
-    rc = rc == RC_OK ? load_store_dir(s, e) : rc;
+    rc = rc == RC_OK ? load_index_and_pending_deltas(s, e) : rc;
     if (rc != RC_OK) {
         store_close(s);
     }
@@ -693,34 +695,34 @@ static bool find_dir_entry_by_uuid(const char *folder, const char *uuid, char ou
     return found;
 }
 
-int store_find_vm_dir_in_parent(const char *above, const char *name, const char *uuid, char out[4096],
+int store_find_vm_dir_in_parent(const char *parent_dir, const char *name, const char *uuid, char out[4096],
                                 struct err *e)
 {
     char last[256];
 
-    if (strlen(above) > 3800) {
-        return err_set(e, RC_BAD_INPUT, "directory path '%.200s…' is too long", above);
+    if (strlen(parent_dir) > 3800) {
+        return err_set(e, RC_BAD_INPUT, "directory path '%.200s…' is too long", parent_dir);
     }
-    if (!find_dir_entry_by_uuid(above, uuid, last)) {
+    if (!find_dir_entry_by_uuid(parent_dir, uuid, last)) {
         (void)snprintf(last, sizeof last, "%s-%s", name, uuid);
     }
-    (void)snprintf(out, 4096, "%s/%s", above, last);
+    (void)snprintf(out, 4096, "%s/%s", parent_dir, last);
     return RC_OK;
 }
 
-int store_find_replica_dir(const char *volume, const char *site, const char *name, const char *uuid,
+int store_find_replica_dir(const char *volume_path, const char *site, const char *name, const char *uuid,
                            char out[4096], struct err *e)
 {
     char folder[3800];
 
-    if (volume[0] == '\0') {
+    if (volume_path[0] == '\0') {
         return err_set(e, RC_REFUSED, "no volume is configured for replicas from site '%s'", site);
     }
-    if (!volume_is_mounted(volume)) {
-        return err_set(e, RC_IO, "the volume for replicas is not mounted at '%.200s'", volume);
+    if (!volume_is_mounted(volume_path)) {
+        return err_set(e, RC_IO, "the volume for replicas is not mounted at '%.200s'", volume_path);
     }
-    if (snprintf(folder, sizeof folder, "%s/replicas/%s", volume, site) >= (int)sizeof folder) {
-        return err_set(e, RC_BAD_INPUT, "volume path '%.200s…' is too long to hold replicas", volume);
+    if (snprintf(folder, sizeof folder, "%s/replicas/%s", volume_path, site) >= (int)sizeof folder) {
+        return err_set(e, RC_BAD_INPUT, "volume path '%.200s…' is too long to hold replicas", volume_path);
     }
     return store_find_vm_dir_in_parent(folder, name, uuid, out, e);
 }

@@ -85,9 +85,9 @@ struct store {
 /* A store that is not open. store_close() accepts it, and also a store that failed to open. */
 #define STORE_INIT ((struct store){.lock = -1})
 
-/* Opens and locks a replica. With `make`, creates a missing one. Returns RC_NOT_FOUND if the replica does
- * not exist, or RC_BUSY if another process holds the lock; the error names that process. */
-int store_open(struct store *s, const char *folder, bool make, struct err *e);
+/* Opens and locks a replica. With `create_if_missing`, creates a missing one. Returns RC_NOT_FOUND if the
+ * replica does not exist, or RC_BUSY if another process holds the lock; the error names that process. */
+int store_open(struct store *s, const char *folder, bool create_if_missing, struct err *e);
 /* Opens a replica read-only, without taking its lock. */
 int store_open_readonly(struct store *s, const char *folder, struct err *e);
 void store_close(struct store *s);
@@ -98,8 +98,8 @@ void store_close(struct store *s);
  * equals `bytes`, nothing is missing. Returns RC_REFUSED if the delta is based on the wrong point, space
  * is short, or the VM has failed over.
  */
-int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base, uint32_t part, uint64_t bytes,
-                               char path[4096], uint64_t *at, struct err *e);
+int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base_point, uint32_t part,
+                               uint64_t bytes, char path[4096], uint64_t *resume_offset, struct err *e);
 /* Validates a completely received delta, syncs it and gives it its final name. The last part creates the
  * point. After an error, the file is deleted. RC_BAD_INPUT means that the file was damaged, and that the
  * sender is allowed to offer it again. */
@@ -110,10 +110,10 @@ int store_commit_delta(struct store *s, uint64_t point, uint32_t part, struct er
 bool store_should_apply_deltas(const struct store *s);
 /* Applies the pending deltas, and creates and expires recovery points. Safe to repeat after a crash. */
 int store_apply_deltas_and_prune(struct store *s, struct err *e);
-/* True if the point at `time_ms` is in another hour than the previous point at `before_ms`. The first
+/* True if the point at `time_ms` is in another hour than the previous point at `previous_ms`. The first
  * point of each hour becomes a recovery point. The primary site also calls this, to decide when to freeze
  * the guest's file systems. */
-bool store_times_in_different_hours(int64_t before_ms, int64_t time_ms);
+bool store_times_in_different_hours(int64_t previous_ms, int64_t time_ms);
 
 /*
  * Fills a disk of a new replica from an offline copy: a raw file, a device or a qcow2 image. An old or
@@ -141,7 +141,7 @@ bool store_has_disk(const struct store *s, const char *disk);
 struct block_sum {
     uint64_t lo, hi;
 };
-int store_compute_block_checksums(struct store *s, const char *disk, uint64_t first, size_t n,
+int store_compute_block_checksums(struct store *s, const char *disk, uint64_t first_block, size_t n,
                                   struct block_sum *out, struct err *e);
 struct block_sum compute_block_checksum(const void *data, size_t len);
 
@@ -166,24 +166,27 @@ struct store_release {
 };
 /* Records that the primary site has released the VM for this failover request: it has sent all writes, and
  * will not start the VM again. Returns RC_REFUSED if the request was cancelled. */
-int store_record_vm_handover(struct store *s, uint64_t wish, const struct store_release *g, struct err *e);
-/* The VM's memory is uploaded in two steps, like a delta (see store_prepare_delta_upload()). `wish` is the
- * failover request's number. In the second step, `sum` is the checksum of the whole file
+int store_record_vm_handover(struct store *s, uint64_t request_number, const struct store_release *handover,
+                             struct err *e);
+/* The VM's memory is uploaded in two steps, like a delta (see store_prepare_delta_upload()). `request_number`
+ * is the failover request's number. In the second step, `sum` is the checksum of the whole file
  * (agents/disk/state.h). */
-int store_prepare_memory_upload(struct store *s, uint64_t wish, uint64_t bytes, char path[4096], uint64_t *at,
-                                struct err *e);
-int store_commit_received_memory(struct store *s, uint64_t wish, const char *sum, struct err *e);
+int store_prepare_memory_upload(struct store *s, uint64_t request_number, uint64_t bytes, char path[4096],
+                                uint64_t *resume_offset, struct err *e);
+int store_commit_received_memory(struct store *s, uint64_t request_number, const char *checksum,
+                                 struct err *e);
 /* After a failover, moves the received memory to the path from which this site's agents restore it. It is
  * restored only once. `xml` is the VM's definition at this site. *tag identifies the saved state, or is 0
  * if there is none and the VM must boot. */
-int store_install_received_memory(struct store *s, const char *xml, uint64_t *tag, struct err *e);
+int store_install_received_memory(struct store *s, const char *xml, uint64_t *saved_state_tag, struct err *e);
 /* Cancels the failover request, so that the primary site is allowed to start the VM again. Returns
  * RC_REFUSED if the VM has already failed over. */
 int store_cancel_failover(struct store *s, struct err *e);
 /* Call this before a planned failover completes. Returns RC_REFUSED unless the primary site has given up
- * the VM for the request with the number `wish`, or the VM has already failed over. */
-int store_check_vm_handed_over(const struct store *s, uint64_t wish, struct err *e);
-int store_update_settings(struct store *s, uint32_t keep, const struct store_settings *t, struct err *e);
+ * the VM for the request with the number `request_number`, or the VM has already failed over. */
+int store_check_vm_handed_over(const struct store *s, uint64_t request_number, struct err *e);
+int store_update_settings(struct store *s, uint32_t points_to_keep, const struct store_settings *t,
+                          struct err *e);
 
 /*
  * Turns the images back into a replica after the VM has failed back. The next replication compares them
@@ -193,24 +196,25 @@ int store_update_settings(struct store *s, uint32_t keep, const struct store_set
 int store_revert_to_replica(struct store *s, struct err *e);
 
 /*
- * Moves the replica to the volume at the path `volume`. `home` is the replica's directory on the volume
- * that is configured for replicas from its site; a file in it records the new location. Close the store
- * afterwards.
+ * Moves the replica to the volume at the path `volume_path`. `configured_replica_dir` is the replica's
+ * directory on the volume that is configured for replicas from its site; a file in it records the new
+ * location. Close the store afterwards.
  */
-int store_move_to_volume(struct store *s, const char *volume, const char *home, struct err *e);
+int store_move_to_volume(struct store *s, const char *volume_path, const char *configured_replica_dir,
+                         struct err *e);
 
 /* ---- finding a replica's directory ---- */
 
 /*
  * Gets the path of a VM's replica, which need not exist yet. The directory keeps the VM's original name
- * after a rename. `volume` is the path of the site's replica volume. Returns RC_REFUSED if `volume` is "",
- * or RC_IO if the volume is not mounted.
+ * after a rename. `volume_path` is the path of the site's replica volume. Returns RC_REFUSED if `volume_path`
+ * is "", or RC_IO if the volume is not mounted.
  */
-int store_find_replica_dir(const char *volume, const char *site, const char *name, const char *uuid,
+int store_find_replica_dir(const char *volume_path, const char *site, const char *name, const char *uuid,
                            char out[4096], struct err *e);
 /* Like store_find_replica_dir(), but looks for the VM's directory NAME-UUID directly in the directory
- * `above`. Returns RC_BAD_INPUT if the path is too long. */
-int store_find_vm_dir_in_parent(const char *above, const char *name, const char *uuid, char out[4096],
+ * `parent_dir`. Returns RC_BAD_INPUT if the path is too long. */
+int store_find_vm_dir_in_parent(const char *parent_dir, const char *name, const char *uuid, char out[4096],
                                 struct err *e);
 
 #endif

@@ -116,21 +116,22 @@ static bool layer_has_same_disks_as_delta(const struct layer *l, const struct de
 
 /* A disk that the layer already has keeps its image, resized if needed. A new disk gets an empty image,
  * backed by the lower layer's image if that layer has the disk. */
-static int prepare_disk_image(const struct store *s, const struct layer *l, const struct layer *below,
-                              const struct delta_disk *d, struct layer_disk *to, struct err *e)
+static int prepare_disk_image(const struct store *s, const struct layer *l, const struct layer *lower_layer,
+                              const struct delta_disk *d, struct layer_disk *out, struct err *e)
 {
-    const struct layer_disk *own = layer_find_disk(l, d->name), *under = layer_find_disk(below, d->name);
+    const struct layer_disk *own = layer_find_disk(l, d->name),
+                            *under = layer_find_disk(lower_layer, d->name);
     char path[STORE_PATH], base[64];
 
     if (own != NULL) {
-        *to = *own;
-        to->size = d->size;
-        store_image_path(s, to, path);
+        *out = *own;
+        out->size = d->size;
+        store_image_path(s, out, path);
         return own->size == d->size ? RC_OK : image_resize(path, d->size, e);
     }
-    *to = (struct layer_disk){.size = d->size, .image = s->has->image++, .below = under != NULL};
-    memcpy(to->name, d->name, sizeof to->name);
-    store_image_path(s, to, path);
+    *out = (struct layer_disk){.size = d->size, .image = s->has->image++, .below = under != NULL};
+    memcpy(out->name, d->name, sizeof out->name);
+    store_image_path(s, out, path);
     if (under != NULL) { /* a relative path, so that it stays valid if the directory is moved */
         (void)snprintf(base, sizeof base, "%s.%" PRIu32 ".qcow2", under->name, under->image);
     }
@@ -225,18 +226,18 @@ static int apply_delta_file(struct layer_writer *w, int fd, struct err *e)
 
 /* ---- applying all pending deltas ---- */
 
-static void delta_path(const struct store *s, const struct pending_delta *w, char path[STORE_PATH])
+static void pending_delta_path(const struct store *s, const struct pending_delta *w, char path[STORE_PATH])
 {
     store_format_file_path(s, path, "%" PRIu64 ".%" PRIu32 ".%" PRIu64 ".delta", w->point, w->part, w->bytes);
 }
 
-static int apply_pending_delta(struct layer_writer *w, const struct pending_delta *one, struct err *e)
+static int apply_pending_delta(struct layer_writer *w, const struct pending_delta *delta, struct err *e)
 {
     char path[STORE_PATH];
     int rc;
     AUTO_CLOSE int fd = -1;
 
-    delta_path(w->s, one, path);
+    pending_delta_path(w->s, delta, path);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
@@ -324,8 +325,8 @@ static unsigned next_layer_to_merge(const struct store *s)
 }
 
 static int merge_overlay_into_lower_image(const struct store *s, const struct layer_disk *upper,
-                                          const struct layer_disk *lower, const struct layer_disk *above,
-                                          struct err *e)
+                                          const struct layer_disk *lower,
+                                          const struct layer_disk *overlay_of_upper, struct err *e)
 {
     char path[STORE_PATH], name[64];
     int rc;
@@ -336,18 +337,18 @@ static int merge_overlay_into_lower_image(const struct store *s, const struct la
     if (rc == RC_OK && upper->size < lower->size) { /* a commit grows the image, but never shrinks it */
         rc = image_resize(path, upper->size, e);
     }
-    if (rc == RC_OK && above != NULL && above->below) {
-        store_image_path(s, above, path);
+    if (rc == RC_OK && overlay_of_upper != NULL && overlay_of_upper->below) {
+        store_image_path(s, overlay_of_upper, path);
         (void)snprintf(name, sizeof name, "%s.%u.qcow2", lower->name, lower->image);
         rc = image_rebase(path, name, e);
     }
     return rc;
 }
 
-static int merge_layer(struct store *s, unsigned i, struct err *e)
+static int merge_layer_with_next_above(struct store *s, unsigned layer_index, struct err *e)
 {
-    struct layer *lower = s->has->layer[i], *upper = s->has->layer[i + 1];
-    const struct layer *above = i + 2 < s->has->layers ? s->has->layer[i + 2] : NULL;
+    struct layer *lower = s->has->layer[layer_index], *upper = s->has->layer[layer_index + 1];
+    const struct layer *above = layer_index + 2 < s->has->layers ? s->has->layer[layer_index + 2] : NULL;
     int rc = RC_OK;
 
     for (unsigned d = 0; d < upper->disks && rc == RC_OK; d++) {
@@ -372,7 +373,7 @@ static int merge_layer(struct store *s, unsigned i, struct err *e)
         upper->xml = lower->xml;
         lower->xml = NULL;
     }
-    store_drop_layer(s, i);
+    store_drop_layer(s, layer_index);
     return store_save_index(s, e);
 }
 
@@ -394,12 +395,12 @@ static int expire_recovery_points(struct store *s, struct err *e)
 
 /* Expires recovery points until only s->keep remain, then merges each layer that neither a recovery point
  * nor a test copy needs with the layer above. */
-static int prune_layers(struct store *s, struct err *e)
+static int expire_points_and_merge_layers(struct store *s, struct err *e)
 {
     int rc = expire_recovery_points(s, e);
 
     for (unsigned i; rc == RC_OK && (i = next_layer_to_merge(s)) < s->has->layers;) {
-        rc = merge_layer(s, i, e);
+        rc = merge_layer_with_next_above(s, i, e);
     }
     if (rc != RC_OK) {
         store_reload_index(s);
@@ -427,7 +428,7 @@ struct block_sum compute_block_checksum(const void *data, size_t len)
     return (struct block_sum){h.low64, h.high64};
 }
 
-static int checksum_disk_block(struct disk *d, uint64_t offset, char *data, struct block_sum *sum,
+static int checksum_disk_block(struct disk *d, uint64_t offset, char *scratch, struct block_sum *sum,
                                struct err *e)
 {
     uint64_t left = disk_size(d) - offset, zeros;
@@ -439,12 +440,12 @@ static int checksum_disk_block(struct disk *d, uint64_t offset, char *data, stru
     if (rc != RC_OK || (zero && zeros >= len)) {
         return rc;
     }
-    rc = disk_read(d, offset, data, len, e);
-    *sum = rc == RC_OK ? compute_block_checksum(data, len) : *sum;
+    rc = disk_read(d, offset, scratch, len, e);
+    *sum = rc == RC_OK ? compute_block_checksum(scratch, len) : *sum;
     return rc;
 }
 
-static int checksum_disk_blocks(struct disk *d, uint64_t first, size_t n, struct block_sum *out,
+static int checksum_disk_blocks(struct disk *d, uint64_t first_block, size_t n, struct block_sum *out,
                                 struct err *e)
 {
     char *data = malloc(DELTA_BLOCK);
@@ -453,8 +454,8 @@ static int checksum_disk_blocks(struct disk *d, uint64_t first, size_t n, struct
     if (data == NULL) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    for (size_t i = 0; i < n && rc == RC_OK && first + i < disk_size(d) / DELTA_BLOCK + 1; i++) {
-        uint64_t at = (first + i) * DELTA_BLOCK;
+    for (size_t i = 0; i < n && rc == RC_OK && first_block + i < disk_size(d) / DELTA_BLOCK + 1; i++) {
+        uint64_t at = (first_block + i) * DELTA_BLOCK;
 
         rc = at < disk_size(d) ? checksum_disk_block(d, at, data, &out[i], e) : RC_OK;
     }
@@ -462,7 +463,7 @@ static int checksum_disk_blocks(struct disk *d, uint64_t first, size_t n, struct
     return rc;
 }
 
-int store_compute_block_checksums(struct store *s, const char *disk, uint64_t first, size_t n,
+int store_compute_block_checksums(struct store *s, const char *disk, uint64_t first_block, size_t n,
                                   struct block_sum *out, struct err *e)
 {
     int rc = store_check_writable(s, e);
@@ -479,7 +480,7 @@ int store_compute_block_checksums(struct store *s, const char *disk, uint64_t fi
     store_image_path(s, k, path);
     rc = disk_open(&d, path, false, e);
     if (rc == RC_OK) {
-        rc = checksum_disk_blocks(d, first, n, out, e);
+        rc = checksum_disk_blocks(d, first_block, n, out, e);
         (void)disk_close(d, NULL);
     }
     return rc;
@@ -492,5 +493,5 @@ int store_apply_deltas_and_prune(struct store *s, struct err *e)
     int rc = store_check_writable(s, e);
 
     rc = rc == RC_OK ? store_flush(s, e) : rc;
-    return rc == RC_OK ? prune_layers(s, e) : rc;
+    return rc == RC_OK ? expire_points_and_merge_layers(s, e) : rc;
 }

@@ -47,8 +47,8 @@ static int find_recovery_point_layer(const struct store *s, uint64_t point, stru
     return RC_NOT_FOUND;
 }
 
-int store_get_recovery_point_images(struct store *s, uint64_t point, struct placed_disk *to, unsigned *disks,
-                                    const char **xml, struct err *e)
+int store_get_recovery_point_images(struct store *s, uint64_t point, struct placed_disk *images,
+                                    unsigned *image_count, const char **xml, struct err *e)
 {
     struct layer *l = s->has->own;
     int rc = RC_OK;
@@ -66,10 +66,10 @@ int store_get_recovery_point_images(struct store *s, uint64_t point, struct plac
         return rc;
     }
     for (unsigned i = 0; i < l->disks; i++) {
-        to[i].name = l->disk[i].name;
-        store_image_path(s, &l->disk[i], to[i].path);
+        images[i].name = l->disk[i].name;
+        store_image_path(s, &l->disk[i], images[i].path);
     }
-    *disks = l->disks;
+    *image_count = l->disks;
     *xml = l == s->has->own ? l->xml : store_domain_xml_for_layer(s, l);
     return *xml != NULL ? RC_OK : err_set(e, RC_NOT_FOUND, "the recovery point contains no VM definition");
 }
@@ -81,8 +81,8 @@ static void test_image_path(const char *folder, const char *disk, char path[STOR
     (void)snprintf(path, STORE_PATH, "%s/%s.qcow2", folder, disk);
 }
 
-static int create_test_overlays(const struct store *s, const struct layer *l, const char *folder, char **xml,
-                                struct err *e)
+static int create_test_overlays(const struct store *s, const struct layer *l, const char *folder,
+                                char **out_xml, struct err *e)
 {
     struct placed_disk *to = calloc(DELTA_DISKS_MAX, sizeof *to);
     const char *from = store_domain_xml_for_layer(s, l);
@@ -99,7 +99,7 @@ static int create_test_overlays(const struct store *s, const struct layer *l, co
         store_image_path(s, &l->disk[i], below);
         rc = image_create(to[i].path, l->disk[i].size, below, e);
     }
-    rc = rc == RC_OK ? store_sanitize_definition(from, to, l->disks, xml, e) : rc;
+    rc = rc == RC_OK ? store_sanitize_definition(from, to, l->disks, out_xml, e) : rc;
     free(to);
     return rc;
 }
@@ -190,26 +190,27 @@ int store_delete_test_copy(struct store *s, const char *folder, struct err *e)
 
 /* ---- failover ---- */
 
-static int create_failover_layer(struct store *s, const struct layer *l, struct err *e)
+static int create_failover_layer(struct store *s, const struct layer *base_layer, struct err *e)
 {
     struct layer *own = calloc(1, sizeof *own);
     char path[STORE_PATH], below[64];
-    const char *xml = store_domain_xml_for_layer(s, l);
+    const char *xml = store_domain_xml_for_layer(s, base_layer);
     int rc = RC_OK;
 
     if (own == NULL || (xml != NULL && (own->xml = strdup(xml)) == NULL)) {
         layer_free(own);
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    own->at = l->at;
-    own->disks = l->disks;
-    for (unsigned i = 0; i < l->disks && rc == RC_OK; i++) {
-        own->disk[i] = l->disk[i];
+    own->at = base_layer->at;
+    own->disks = base_layer->disks;
+    for (unsigned i = 0; i < base_layer->disks && rc == RC_OK; i++) {
+        own->disk[i] = base_layer->disk[i];
         own->disk[i].below = true;
         own->disk[i].image = s->has->image++;
         store_image_path(s, &own->disk[i], path);
-        (void)snprintf(below, sizeof below, "%s.%u.qcow2", l->disk[i].name, l->disk[i].image);
-        rc = image_create(path, l->disk[i].size, below, e);
+        (void)snprintf(below, sizeof below, "%s.%u.qcow2", base_layer->disk[i].name,
+                       base_layer->disk[i].image);
+        rc = image_create(path, base_layer->disk[i].size, below, e);
     }
     if (rc != RC_OK) {
         layer_free(own);
@@ -269,12 +270,12 @@ int store_fail_over_to_point(struct store *s, uint64_t point, char **xml, struct
     return build_failover_definition(s, xml, e);
 }
 
-static int check_images_unused(const struct store *s, const struct layer *own, struct err *e)
+static int check_images_unused(const struct store *s, const struct layer *failover_layer, struct err *e)
 {
     char path[STORE_PATH];
 
-    for (unsigned i = 0; i < own->disks; i++) {
-        store_image_path(s, &own->disk[i], path);
+    for (unsigned i = 0; i < failover_layer->disks; i++) {
+        store_image_path(s, &failover_layer->disk[i], path);
         if (imagelock_is_written(path) == 1) {
             (void)err_set(e, RC_BUSY, "VM '%s' is still running at this site and has '%s' open for writing",
                           s->name, path);
@@ -286,19 +287,19 @@ static int check_images_unused(const struct store *s, const struct layer *own, s
 }
 
 /* Recreates overlays that a storage migration has deleted. Their backing recovery point is still here. */
-static int recreate_missing_overlays(const struct store *s, const struct layer *own, struct err *e)
+static int recreate_missing_overlays(const struct store *s, const struct layer *failover_layer, struct err *e)
 {
-    const struct layer *l = store_find_layer_for_point(s, own->at.point);
+    const struct layer *l = store_find_layer_for_point(s, failover_layer->at.point);
     char path[STORE_PATH], below[64];
     int rc = RC_OK;
 
-    for (unsigned i = 0; i < own->disks && rc == RC_OK; i++) {
-        const struct layer_disk *base = layer_find_disk(l, own->disk[i].name);
+    for (unsigned i = 0; i < failover_layer->disks && rc == RC_OK; i++) {
+        const struct layer_disk *base = layer_find_disk(l, failover_layer->disk[i].name);
 
-        store_image_path(s, &own->disk[i], path);
+        store_image_path(s, &failover_layer->disk[i], path);
         if (base != NULL && access(path, F_OK) < 0 && errno == ENOENT) {
             (void)snprintf(below, sizeof below, "%s.%u.qcow2", base->name, base->image);
-            rc = image_create(path, own->disk[i].size, below, e);
+            rc = image_create(path, failover_layer->disk[i].size, below, e);
         }
     }
     return rc;
@@ -363,7 +364,8 @@ static int detect_standalone_image_format(const char *file, const char **format,
     return RC_OK;
 }
 
-static int get_image_format_and_usage(const char *file, const char **format, uint64_t *bytes, struct err *e)
+static int get_image_format_and_allocated_size(const char *file, const char **format, uint64_t *bytes,
+                                               struct err *e)
 {
     struct stat st;
     int rc = detect_standalone_image_format(file, format, e);
@@ -375,21 +377,21 @@ static int get_image_format_and_usage(const char *file, const char **format, uin
     return rc;
 }
 
-static int copy_image(const struct store *s, const char *file, const char *format, const char *path,
-                      struct err *e)
+static int convert_seed_to_qcow2(const struct store *s, const char *source_path, const char *format,
+                                 const char *target_path, struct err *e)
 {
     uint64_t bytes = 0;
     bool known = true;
-    int rc = format == NULL ? get_image_format_and_usage(file, &format, &bytes, e)
-                            : image_virtual_size(file, format, &bytes, &known, e);
+    int rc = format == NULL ? get_image_format_and_allocated_size(source_path, &format, &bytes, e)
+                            : image_virtual_size(source_path, format, &bytes, &known, e);
 
     if (rc == RC_OK && !known) {
-        rc = err_set(e, RC_FAILED, "qemu-img did not report the size of disk '%s'", file);
+        rc = err_set(e, RC_FAILED, "qemu-img did not report the size of disk '%s'", source_path);
     }
     rc = rc == RC_OK ? store_check_quota_and_space(s, bytes, e) : rc;
     return rc != RC_OK ? rc
                        : program_run((const char *const[]){"qemu-img", "convert", "-q", "-f", format, "-O",
-                                                           "qcow2", file, path, NULL},
+                                                           "qcow2", source_path, target_path, NULL},
                                      e);
 }
 
@@ -404,7 +406,8 @@ static struct layer *ensure_unfinished_layer(const struct store *s)
     return l;
 }
 
-static int add_seeded_disk(struct store *s, const char *name, uint32_t image, uint64_t size, struct err *e)
+static int add_seeded_disk(struct store *s, const char *name, uint32_t image_number, uint64_t size,
+                           struct err *e)
 {
     struct layer *l = ensure_unfinished_layer(s);
     unsigned i = 0;
@@ -420,7 +423,7 @@ static int add_seeded_disk(struct store *s, const char *name, uint32_t image, ui
                        "cannot add a disk: the replica already has the maximum number of disks");
     }
     l->disks += i == l->disks;
-    l->disk[i] = (struct layer_disk){.size = size, .image = image};
+    l->disk[i] = (struct layer_disk){.size = size, .image = image_number};
     (void)snprintf(l->disk[i].name, sizeof l->disk[i].name, "%s", name);
     l->coming++; /* a new point number, so that a transfer begun before the seeding is refused */
     l->parts = 1;
@@ -462,7 +465,7 @@ int store_seed_disk_from_trusted_file(struct store *s, const char *disk, const c
     to.image = s->has->image++;
     (void)snprintf(to.name, sizeof to.name, "%s", disk);
     store_image_path(s, &to, path);
-    rc = copy_image(s, file, format, path, e);
+    rc = convert_seed_to_qcow2(s, file, format, path, e);
     rc = rc == RC_OK ? qcow2_read_header(path, &q, e) : rc;
     rc = rc == RC_OK ? add_seeded_disk(s, disk, to.image, q.size, e) : rc;
     if (rc != RC_OK) {
@@ -485,37 +488,38 @@ int store_seed_disk_from_trusted_file(struct store *s, const char *disk, const c
 #define LOCK   "store.lock" /* not deleted by a move, because a process might be waiting for it */
 #define WISHES ".wishes"    /* the directory of failover requests (failover_request.h) */
 
-bool store_find_moved_dir(const char *folder, char out[STORE_PATH])
+bool store_find_moved_dir(const char *old_dir, char new_dir[STORE_PATH])
 {
     char path[STORE_PATH + 16];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     bool moved;
 
-    (void)snprintf(path, sizeof path, "%.*s/" MOVED, STORE_PATH - 1, folder);
+    (void)snprintf(path, sizeof path, "%.*s/" MOVED, STORE_PATH - 1, old_dir);
     moved = files_read(path, STORE_PATH - 1, &b, NULL) == RC_OK && b.len > 0 && b.data[0] == '/';
-    (void)snprintf(out, STORE_PATH, "%.*s", moved ? (int)b.len : 0, moved ? (const char *)b.data : "");
+    (void)snprintf(new_dir, STORE_PATH, "%.*s", moved ? (int)b.len : 0, moved ? (const char *)b.data : "");
     return moved;
 }
 
-static int write_new_location_file(const char *from, const char *to, struct err *e)
+static int write_new_location_file(const char *old_dir, const char *new_dir, struct err *e)
 {
     char path[STORE_PATH + 16];
 
-    (void)snprintf(path, sizeof path, "%.*s/" MOVED, STORE_PATH - 1, from);
-    return files_replace(path, to, strlen(to), 0600, e);
+    (void)snprintf(path, sizeof path, "%.*s/" MOVED, STORE_PATH - 1, old_dir);
+    return files_replace(path, new_dir, strlen(new_dir), 0600, e);
 }
 
 /* Makes the failover request directory on the new volume a symlink to the one on the volume configured for
  * the site's replicas. The failover command writes its request next to the replica, but the replication
  * daemon polls only the configured volume. */
-static int link_failover_requests_dir(const char *home, const char *to, struct err *e)
+static int link_failover_requests_dir(const char *configured_replica_dir, const char *new_replica_dir,
+                                      struct err *e)
 {
     char site[STORE_PATH], there[STORE_PATH + 16], here[STORE_PATH + 16];
     int rc;
 
-    store_site_dir(home, site);
+    store_site_dir(configured_replica_dir, site);
     (void)snprintf(there, sizeof there, "%s/" WISHES, site);
-    store_site_dir(to, site);
+    store_site_dir(new_replica_dir, site);
     (void)snprintf(here, sizeof here, "%s/" WISHES, site);
     if (strcmp(there, here) == 0) {
         return RC_OK;
@@ -529,7 +533,8 @@ static int link_failover_requests_dir(const char *home, const char *to, struct e
                : rc;
 }
 
-static int check_replica_can_move(const struct store *s, const char *volume, const char *to, struct err *e)
+static int check_replica_can_move(const struct store *s, const char *volume, const char *new_replica_dir,
+                                  struct err *e)
 {
     int rc = store_check_writable(s, e);
 
@@ -539,7 +544,7 @@ static int check_replica_can_move(const struct store *s, const char *volume, con
     if (!volume_is_mounted(volume)) {
         return err_set(e, RC_REFUSED, "no directory volume is mounted at '%.200s' on this host", volume);
     }
-    if (strcmp(s->folder, to) == 0) {
+    if (strcmp(s->folder, new_replica_dir) == 0) {
         return err_set(e, RC_REFUSED, "the replica of VM '%s' is already on the target volume", s->name);
     }
     if (s->tests > 0) {
@@ -555,7 +560,7 @@ static int check_replica_can_move(const struct store *s, const char *volume, con
                          s->name);
 }
 
-static int copy_directory(const struct store *s, const char *to, struct err *e)
+static int copy_replica_directory(const struct store *s, const char *to, struct err *e)
 {
     struct store there = *s;
     char all[STORE_PATH + 8];
@@ -585,36 +590,38 @@ static void delete_replica_data_files(const char *folder)
     }
 }
 
-static void remove_emptied_replica_dir(const char *to)
+static void remove_emptied_replica_dir(const char *dir)
 {
     static const char *const left[] = {LOCK, MOVED};
     char path[STORE_PATH + 16];
 
     for (size_t i = 0; i < sizeof left / sizeof left[0]; i++) {
-        (void)snprintf(path, sizeof path, "%s/%s", to, left[i]);
+        (void)snprintf(path, sizeof path, "%s/%s", dir, left[i]);
         (void)unlink(path);
     }
-    (void)rmdir(to);
+    (void)rmdir(dir);
 }
 
-int store_move_to_volume(struct store *s, const char *volume, const char *home, struct err *e)
+int store_move_to_volume(struct store *s, const char *volume_path, const char *configured_replica_dir,
+                         struct err *e)
 {
     char to[STORE_PATH], path[STORE_PATH + 16];
     int rc;
 
-    if (snprintf(to, sizeof to, "%s/replicas/%s/%s", volume, s->site, strrchr(s->folder, '/') + 1) >=
+    if (snprintf(to, sizeof to, "%s/replicas/%s/%s", volume_path, s->site, strrchr(s->folder, '/') + 1) >=
         (int)sizeof s->folder - 256) {
-        return err_set(e, RC_BAD_INPUT, "volume path '%.200s…' is too long to hold replicas", volume);
+        return err_set(e, RC_BAD_INPUT, "volume path '%.200s…' is too long to hold replicas", volume_path);
     }
-    rc = check_replica_can_move(s, volume, to, e);
+    rc = check_replica_can_move(s, volume_path, to, e);
     if (rc != RC_OK) {
         return rc;
     }
-    rc = copy_directory(s, to, e);
-    rc = rc == RC_OK ? link_failover_requests_dir(home, to, e) : rc;
+    rc = copy_replica_directory(s, to, e);
+    rc = rc == RC_OK ? link_failover_requests_dir(configured_replica_dir, to, e) : rc;
     if (rc != RC_OK) {
         delete_replica_data_files(to);
-        if (strcmp(to, home) != 0) { /* lookups start in `home`, so its `moved` file must stay */
+        if (strcmp(to, configured_replica_dir) !=
+            0) { /* lookups start in `configured_replica_dir`, so its `moved` file must stay */
             remove_emptied_replica_dir(to);
         }
         return rc;
@@ -625,8 +632,8 @@ int store_move_to_volume(struct store *s, const char *volume, const char *home, 
         return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
     }
     rc = write_new_location_file(s->folder, to, e);
-    if (rc == RC_OK && strcmp(home, to) != 0) {
-        rc = write_new_location_file(home, to, e);
+    if (rc == RC_OK && strcmp(configured_replica_dir, to) != 0) {
+        rc = write_new_location_file(configured_replica_dir, to, e);
     }
     if (rc == RC_OK) {
         delete_replica_data_files(s->folder);

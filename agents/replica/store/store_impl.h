@@ -62,11 +62,11 @@ struct placed_disk {
 int store_save_index(struct store *s, struct err *e);
 /* Reloads replica.json after an error, which discards all unsaved changes. */
 void store_reload_index(struct store *s);
-void store_drop_layer(struct store *s, unsigned i); /* does not delete its images */
+void store_drop_layer(struct store *s, unsigned layer_index); /* does not delete its images */
 void layer_free(struct layer *l);
 const struct layer_disk *layer_find_disk(const struct layer *l, const char *disk);
 /* Gets VOLUME/replicas/SITE from a replica's directory. */
-void store_site_dir(const char *folder, char out[STORE_PATH]);
+void store_site_dir(const char *replica_dir, char out[STORE_PATH]);
 void store_format_file_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void store_image_path(const struct store *s, const struct layer_disk *d, char out[STORE_PATH]);
@@ -96,12 +96,12 @@ uint64_t store_dir_bytes(const char *folder);
 
 /* ---- store_copy.c ---- */
 /* Gets the image paths of a recovery point, for reading. After a failover, gets the overlays that the VM
- * writes to instead. `to` must hold DELTA_DISKS_MAX entries. *xml is the unsanitized definition, owned by
+ * writes to instead. `images` must hold DELTA_DISKS_MAX entries. *xml is the unsanitized definition, owned by
  * the store. */
-int store_get_recovery_point_images(struct store *s, uint64_t point, struct placed_disk *to, unsigned *disks,
-                                    const char **xml, struct err *e);
-/* Gets the new location of a replica that has moved out of `folder`. Returns false if it has not moved. */
-bool store_find_moved_dir(const char *folder, char out[STORE_PATH]);
+int store_get_recovery_point_images(struct store *s, uint64_t point, struct placed_disk *images,
+                                    unsigned *image_count, const char **xml, struct err *e);
+/* Gets the new location of a replica that has moved out of `old_dir`. Returns false if it has not moved. */
+bool store_find_moved_dir(const char *old_dir, char new_dir[STORE_PATH]);
 
 /* ---- store_apply.c ---- */
 /* Applies all pending deltas to the images. */
@@ -112,13 +112,13 @@ struct domain;
 /* Restores the firmware state from these images into the VM's firmware directory on the volume. `d` is the
  * definition that the VM will have here: it must already have the VM's name and UUID, and its disks on
  * that volume. */
-int store_restore_firmware(const struct placed_disk *disk, unsigned disks, const struct domain *d,
+int store_restore_firmware(const struct placed_disk *disk, unsigned disk_count, const struct domain *d,
                            const char *volume_dir, struct err *e);
 
 /* ---- definition.c ---- */
 /* Removes all references to host files, devices and programs from a definition that another site has sent,
  * and makes these images its disks. The caller owns *out. */
-int store_sanitize_definition(const char *xml, const struct placed_disk *disk, unsigned disks, char **out,
-                              struct err *e);
+int store_sanitize_definition(const char *xml, const struct placed_disk *disk, unsigned disk_count,
+                              char **out, struct err *e);
 
 #endif

@@ -32,49 +32,50 @@
 #define PLACE "/.clusterd" /* a volume's directory for saved states (see core/apply/job.c) */
 
 /* Returns RC_REFUSED unless the failover request with this number is pending. */
-static int check_request_pending(const struct store *s, uint64_t wish, struct err *e)
+static int check_failover_request_pending(const struct store *s, uint64_t request_number, struct err *e)
 {
-    if (s->wanted == WANTED_NOT || s->wish != wish) {
+    if (s->wanted == WANTED_NOT || s->wish != request_number) {
         return err_set(e, RC_REFUSED, "the planned failover of VM '%s' was cancelled (H1)", s->name);
     }
     return RC_OK;
 }
 
-static void memory_file_path(const struct store *s, const char *end, char path[STORE_PATH])
+static void memory_file_path(const struct store *s, const char *suffix, char path[STORE_PATH])
 {
-    store_format_file_path(s, path, "memory.%" PRIu64 "%s", s->wish, end);
+    store_format_file_path(s, path, "memory.%" PRIu64 "%s", s->wish, suffix);
 }
 
-int store_prepare_memory_upload(struct store *s, uint64_t wish, uint64_t bytes, char path[4096], uint64_t *at,
-                                struct err *e)
+int store_prepare_memory_upload(struct store *s, uint64_t request_number, uint64_t bytes, char path[4096],
+                                uint64_t *resume_offset, struct err *e)
 {
-    int rc = check_request_pending(s, wish, e);
+    int rc = check_failover_request_pending(s, request_number, e);
     struct stat st;
 
-    *at = 0;
+    *resume_offset = 0;
     if (rc != RC_OK) {
         return rc;
     }
     memory_file_path(s, "", path);
     if (stat(path, &st) == 0) {
-        *at = bytes; /* already stored; the "done" reply was lost */
+        *resume_offset = bytes; /* already stored; the "done" reply was lost */
         return RC_OK;
     }
     memory_file_path(s, ".part", path);
     if (lstat(path, &st) == 0 && (uint64_t)st.st_size <= bytes) {
-        *at = (uint64_t)st.st_size;
+        *resume_offset = (uint64_t)st.st_size;
     } else if (unlink(path) < 0 && errno != ENOENT) {
         return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
     }
-    return store_check_quota_and_space(s, bytes - *at, e);
+    return store_check_quota_and_space(s, bytes - *resume_offset, e);
 }
 
-int store_commit_received_memory(struct store *s, uint64_t wish, const char *sum, struct err *e)
+int store_commit_received_memory(struct store *s, uint64_t request_number, const char *checksum,
+                                 struct err *e)
 {
-    int rc = check_request_pending(s, wish, e);
+    int rc = check_failover_request_pending(s, request_number, e);
     char part[STORE_PATH], path[STORE_PATH];
 
-    if (rc == RC_OK && strlen(sum) != sizeof s->memory - 1) {
+    if (rc == RC_OK && strlen(checksum) != sizeof s->memory - 1) {
         rc = err_set(e, RC_BAD_INPUT, "the VM's saved memory arrived without a checksum");
     }
     if (rc != RC_OK) {
@@ -85,7 +86,7 @@ int store_commit_received_memory(struct store *s, uint64_t wish, const char *sum
     if (rename(part, path) < 0 && (errno != ENOENT || access(path, F_OK) < 0)) {
         return err_set(e, RC_IO, "cannot store '%s': %s", path, strerror(errno));
     }
-    (void)snprintf(s->memory, sizeof s->memory, "%s", sum);
+    (void)snprintf(s->memory, sizeof s->memory, "%s", checksum);
     return store_save_index(s, e);
 }
 
@@ -104,7 +105,7 @@ static void delete_received_memory(struct store *s)
 /* ---- installing the memory after a failover ---- */
 
 /* Builds the path VOLUME/.clusterd/UUID.save, and creates its directory. */
-static int saved_state_path(const struct store *s, char out[STORE_PATH], struct err *e)
+static int prepare_saved_state_path(const struct store *s, char out[STORE_PATH], struct err *e)
 {
     const char *of_volume = strstr(s->folder, "/replicas/");
     int rc;
@@ -140,44 +141,44 @@ static int fill_saved_state_meta(const struct store *s, const char *path, const 
     return rc == RC_OK ? state_look_at_disks(&d, st, e) : rc;
 }
 
-static int write_saved_state_metadata(const struct state *st, const char *place, struct err *e)
+static int write_saved_state_metadata(const struct state *st, const char *save_file_path, struct err *e)
 {
     char path[STORE_PATH + 8];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
-    (void)snprintf(path, sizeof path, "%s.meta", place);
+    (void)snprintf(path, sizeof path, "%s.meta", save_file_path);
     state_format(st, &b);
     return b.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : files_replace(path, b.data, b.len, 0600, e);
 }
 
-/* True if the received memory is already at `place`, from where the agents restore it, and has not been
- * restored yet. */
-static bool is_saved_state_installed(const struct store *s, const char *place)
+/* True if the received memory is already at `save_file_path`, from where the agents restore it, and has not
+ * been restored yet. */
+static bool is_saved_state_installed(const struct store *s, const char *save_file_path)
 {
     char path[STORE_PATH + 8];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     CLEANUP(state_fini) struct state st = {0};
 
-    (void)snprintf(path, sizeof path, "%s.meta", place);
-    return access(place, F_OK) == 0 && files_read(path, STATE_META_MAX, &b, NULL) == RC_OK &&
+    (void)snprintf(path, sizeof path, "%s.meta", save_file_path);
+    return access(save_file_path, F_OK) == 0 && files_read(path, STATE_META_MAX, &b, NULL) == RC_OK &&
            state_parse((const char *)b.data, b.len, &st, NULL) == RC_OK &&
            strtoull(st.tag, NULL, 10) == s->wish;
 }
 
-int store_install_received_memory(struct store *s, const char *xml, uint64_t *tag, struct err *e)
+int store_install_received_memory(struct store *s, const char *xml, uint64_t *saved_state_tag, struct err *e)
 {
     char path[STORE_PATH], place[STORE_PATH];
     CLEANUP(state_fini) struct state st = {0};
     int rc;
 
-    *tag = 0;
+    *saved_state_tag = 0;
     if (s->memory[0] == '\0') {
         return RC_OK;
     }
     memory_file_path(s, "", path);
-    rc = saved_state_path(s, place, e);
+    rc = prepare_saved_state_path(s, place, e);
     if (rc != RC_OK || access(path, F_OK) < 0) {
-        *tag = rc == RC_OK && is_saved_state_installed(s, place) ? s->wish : 0;
+        *saved_state_tag = rc == RC_OK && is_saved_state_installed(s, place) ? s->wish : 0;
         return rc;
     }
     rc = fill_saved_state_meta(s, path, xml, &st, e);
@@ -185,7 +186,7 @@ int store_install_received_memory(struct store *s, const char *xml, uint64_t *ta
     if (rc == RC_OK && rename(path, place) < 0) {
         rc = err_set(e, RC_IO, "cannot move '%s' to '%s': %s", path, place, strerror(errno));
     }
-    *tag = rc == RC_OK ? s->wish : 0;
+    *saved_state_tag = rc == RC_OK ? s->wish : 0;
     return rc;
 }
 
@@ -220,23 +221,24 @@ int store_request_failover(struct store *s, struct err *e)
     return set_failover_state(s, WANTED, e);
 }
 
-int store_record_vm_handover(struct store *s, uint64_t wish, const struct store_release *g, struct err *e)
+int store_record_vm_handover(struct store *s, uint64_t request_number, const struct store_release *handover,
+                             struct err *e)
 {
     int rc = store_check_writable(s, e);
 
-    rc = rc == RC_OK ? check_request_pending(s, wish, e) : rc;
+    rc = rc == RC_OK ? check_failover_request_pending(s, request_number, e) : rc;
     if (rc != RC_OK || s->wanted == WANTED_GIVEN) {
         return rc;
     }
-    if (g->memory && s->memory[0] == '\0') {
+    if (handover->memory && s->memory[0] == '\0') {
         return err_set(e, RC_REFUSED, "the saved memory of VM '%s' has not arrived at the replica site",
                        s->name);
     }
-    if (!g->memory) { /* the primary site has discarded the VM's memory */
+    if (!handover->memory) { /* the primary site has discarded the VM's memory */
         delete_received_memory(s);
     }
-    s->ran = g->ran;
-    s->still_ms = g->still_ms;
+    s->ran = handover->ran;
+    s->still_ms = handover->still_ms;
     return set_failover_state(s, WANTED_GIVEN, e);
 }
 
@@ -251,9 +253,9 @@ int store_cancel_failover(struct store *s, struct err *e)
     return set_failover_state(s, WANTED_NOT, e);
 }
 
-int store_check_vm_handed_over(const struct store *s, uint64_t wish, struct err *e)
+int store_check_vm_handed_over(const struct store *s, uint64_t request_number, struct err *e)
 {
-    int rc = s->state == STORE_TAKEN_OVER ? RC_OK : check_request_pending(s, wish, e);
+    int rc = s->state == STORE_TAKEN_OVER ? RC_OK : check_failover_request_pending(s, request_number, e);
 
     if (rc == RC_OK && s->state != STORE_TAKEN_OVER && s->wanted != WANTED_GIVEN) {
         rc = err_set(e, RC_REFUSED,
@@ -264,12 +266,13 @@ int store_check_vm_handed_over(const struct store *s, uint64_t wish, struct err 
     return rc;
 }
 
-int store_update_settings(struct store *s, uint32_t keep, const struct store_settings *t, struct err *e)
+int store_update_settings(struct store *s, uint32_t points_to_keep, const struct store_settings *t,
+                          struct err *e)
 {
-    bool same = s->keep == keep && strcmp(s->terms.priority, t->priority) == 0 &&
+    bool same = s->keep == points_to_keep && strcmp(s->terms.priority, t->priority) == 0 &&
                 s->terms.every_ms == t->every_ms && s->terms.limit == t->limit;
 
-    s->keep = keep;
+    s->keep = points_to_keep;
     s->terms = *t;
     return same ? RC_OK : store_save_index(s, e);
 }

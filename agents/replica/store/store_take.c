@@ -35,9 +35,9 @@
 #define PART_OF_TIME 100
 #define LEAST_MS     5000
 
-static uint64_t directory_size(int at, const char *name)
+static uint64_t directory_size(int parent_fd, const char *name)
 {
-    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    int fd = openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
     AUTO_CLOSEDIR DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
     const struct dirent *f;
     uint64_t sum = 0;
@@ -58,9 +58,9 @@ uint64_t store_dir_bytes(const char *folder)
     return directory_size(AT_FDCWD, folder);
 }
 
-/* Returns the space used by all replicas from this site, from a cache. Then adds `more` bytes, which the
- * caller is about to write, to the cached value. */
-static uint64_t get_and_increase_site_usage(const struct store *s, uint64_t more)
+/* Returns the space used by all replicas from this site, from a cache. Then adds `added_bytes` bytes, which
+ * the caller is about to write, to the cached value. */
+static uint64_t get_and_increase_site_usage(const struct store *s, uint64_t added_bytes)
 {
     static char counted[STORE_PATH];
     static uint64_t takes;
@@ -75,8 +75,8 @@ static uint64_t get_and_increase_site_usage(const struct store *s, uint64_t more
         next_ms = ocf_now_ms();
         next_ms += LEAST_MS + (next_ms - now) * PART_OF_TIME;
     }
-    takes += more;
-    return takes - more;
+    takes += added_bytes;
+    return takes - added_bytes;
 }
 
 int store_check_volume_space(const struct store *s, uint64_t bytes, struct err *e)
@@ -130,14 +130,15 @@ static bool is_delta_part_stored(const struct store *s, uint64_t point, uint32_t
     return (point != 0 && point <= s->newest) || (point == s->coming && part < s->parts);
 }
 
-static int check_delta_order(const struct store *s, uint64_t point, uint64_t base, uint32_t part,
+static int check_delta_order(const struct store *s, uint64_t point, uint64_t base_point, uint32_t part,
                              struct err *e)
 {
     bool fits = part > 0 ? point == s->coming && part == s->parts
-                         : point > s->coming && (base == 0 || base == s->newest || base == s->coming);
+                         : point > s->coming &&
+                               (base_point == 0 || base_point == s->newest || base_point == s->coming);
     /* True if the sender began before the replica was filled from an offline copy of the disks, so that
      * its delta would overwrite that copy. */
-    bool unaware = part == 0 && base == 0 && s->newest == 0 && s->coming != 0;
+    bool unaware = part == 0 && base_point == 0 && s->newest == 0 && s->coming != 0;
 
     if (fits && !unaware) {
         return RC_OK;
@@ -146,27 +147,27 @@ static int check_delta_order(const struct store *s, uint64_t point, uint64_t bas
                   "the replica site received disk changes out of order: part %" PRIu32
                   " of recovery point %" PRIu64 " is based on point %" PRIu64
                   ", but the replica is at point %" PRIu64 " and has %" PRIu32 " parts of point %" PRIu64,
-                  part, point, base, s->newest, s->parts, s->coming);
+                  part, point, base_point, s->newest, s->parts, s->coming);
     err_hint(
         e, "no action is needed: replication will compare the disks at both sites and send the differences");
     return RC_REFUSED;
 }
 
-static void part_file_path(const struct store *s, uint64_t point, uint32_t part, char path[STORE_PATH])
+static void partial_upload_path(const struct store *s, uint64_t point, uint32_t part, char path[STORE_PATH])
 {
     store_format_file_path(s, path, "%" PRIu64 ".%" PRIu32 ".part", point, part);
 }
 
-int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base, uint32_t part, uint64_t bytes,
-                               char path[4096], uint64_t *at, struct err *e)
+int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base_point, uint32_t part,
+                               uint64_t bytes, char path[4096], uint64_t *resume_offset, struct err *e)
 {
     int rc = store_check_writable(s, e);
     struct stat st;
 
-    *at = 0;
-    part_file_path(s, point, part, path);
+    *resume_offset = 0;
+    partial_upload_path(s, point, part, path);
     if (rc == RC_OK && is_delta_part_stored(s, point, part)) {
-        *at = bytes; /* already stored; the "done" reply was lost */
+        *resume_offset = bytes; /* already stored; the "done" reply was lost */
         return RC_OK;
     }
     if (rc == RC_OK &&
@@ -179,7 +180,7 @@ int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base, u
                      "must be between 1 byte and %s",
                      size_text(bytes).text, size_text(STORE_DELTA_MAX).text);
     }
-    rc = rc == RC_OK ? check_delta_order(s, point, base, part, e) : rc;
+    rc = rc == RC_OK ? check_delta_order(s, point, base_point, part, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
@@ -190,11 +191,11 @@ int store_prepare_delta_upload(struct store *s, uint64_t point, uint64_t base, u
         }
     }
     if (lstat(path, &st) == 0 && S_ISREG(st.st_mode) && (uint64_t)st.st_size <= bytes) {
-        *at = (uint64_t)st.st_size;
+        *resume_offset = (uint64_t)st.st_size;
     } else if (unlink(path) < 0 && errno != ENOENT) {
         return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
     }
-    return store_check_quota_and_space(s, bytes - *at, e);
+    return store_check_quota_and_space(s, bytes - *resume_offset, e);
 }
 
 /* ---- validating a delta ---- */
@@ -235,20 +236,20 @@ static int validate_delta_disks(const struct delta_head *h, struct err *e)
 }
 
 /* Validates all extents, and sums the space that they will need in the images. */
-static int validate_extents(struct delta_reader *r, const struct delta_head *h, uint64_t *bytes,
+static int validate_extents(struct delta_reader *r, const struct delta_head *h, uint64_t *space_needed,
                             struct err *e)
 {
     struct delta_extent x;
     int rc;
 
-    *bytes = 0;
+    *space_needed = 0;
     while ((rc = delta_read_next_extent(r, &x, e)) > 0) {
         if (x.disk >= h->disks || x.len > h->disk[x.disk].size || x.offset > h->disk[x.disk].size - x.len) {
             return err_set(
                 e, RC_BAD_INPUT,
                 "the received file of disk changes is invalid: it has data beyond the end of a disk");
         }
-        *bytes += x.zero ? 0 : x.len;
+        *space_needed += x.zero ? 0 : x.len;
     }
     return rc;
 }
@@ -316,7 +317,7 @@ int store_commit_delta(struct store *s, uint64_t point, uint32_t part, struct er
     if (rc != RC_OK || is_delta_part_stored(s, point, part)) {
         return rc;
     }
-    part_file_path(s, point, part, path);
+    partial_upload_path(s, point, part, path);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));

@@ -93,17 +93,17 @@ static int refuse_unsafe_quorum_settings(cmap_handle_t h, struct corosync_info *
     return RC_REFUSED;
 }
 
-static int read_node(cmap_handle_t h, const char *key, unsigned position, struct corosync_info *out,
-                     struct err *err)
+static int read_node_id(cmap_handle_t h, const char *nodeid_key, unsigned nodelist_index,
+                        struct corosync_info *out, struct err *err)
 {
     uint32_t id = 0;
 
-    if (!get_u32(h, key, &id)) {
-        return err_set(err, RC_REFUSED, "cannot read the corosync setting '%s'", key);
+    if (!get_u32(h, nodeid_key, &id)) {
+        return err_set(err, RC_REFUSED, "cannot read the corosync setting '%s'", nodeid_key);
     }
     if (id < 1 || id > NODES_MAX) {
         (void)err_set(err, RC_REFUSED, "nodelist entry %u in corosync.conf has the unsupported nodeid %u",
-                      position, id);
+                      nodelist_index, id);
         err_hint(err, "use node IDs from 1 to %d", NODES_MAX);
         return RC_REFUSED;
     }
@@ -114,14 +114,14 @@ static int read_node(cmap_handle_t h, const char *key, unsigned position, struct
     return 0;
 }
 
-static void read_node_votes(cmap_handle_t h, unsigned position, struct corosync_info *out)
+static void check_node_has_one_vote(cmap_handle_t h, unsigned nodelist_index, struct corosync_info *out)
 {
     char key[CMAP_KEYNAME_MAXLEN + 1];
     uint32_t id = 0, votes = 1;
 
-    (void)snprintf(key, sizeof key, "nodelist.node.%u.nodeid", position);
+    (void)snprintf(key, sizeof key, "nodelist.node.%u.nodeid", nodelist_index);
     (void)get_u32(h, key, &id);
-    (void)snprintf(key, sizeof key, "nodelist.node.%u.quorum_votes", position);
+    (void)snprintf(key, sizeof key, "nodelist.node.%u.quorum_votes", nodelist_index);
     if (get_u32(h, key, &votes) && votes != 1) {
         (void)err_set(
             &out->odd_quorum, RC_REFUSED,
@@ -147,9 +147,9 @@ static int read_nodes(cmap_handle_t h, struct corosync_info *out, struct err *er
             continue;
         }
         if (strcmp(what, "nodeid") == 0) {
-            rc = read_node(h, key, position, out, err);
+            rc = read_node_id(h, key, position, out, err);
         } else if (strcmp(what, "quorum_votes") == 0) {
-            read_node_votes(h, position, out);
+            check_node_has_one_vote(h, position, out);
         }
     }
     (void)cmap_iter_finalize(h, iter);
@@ -189,13 +189,13 @@ static void check_expected_votes(cmap_handle_t h, struct corosync_info *out)
 }
 
 /* Joins the node's ring0_addr to ring7_addr, where set, with commas. Source: corosync.conf(5). */
-static void read_node_link_addresses(cmap_handle_t h, unsigned position, char out[ADDRESS_SIZE])
+static void read_node_link_addresses(cmap_handle_t h, unsigned nodelist_index, char out[ADDRESS_SIZE])
 {
     char key[CMAP_KEYNAME_MAXLEN + 1], one[ADDRESS_SIZE];
     size_t at = 0;
 
     for (unsigned link = 0; link < 8; link++) {
-        (void)snprintf(key, sizeof key, "nodelist.node.%u.ring%u_addr", position, link);
+        (void)snprintf(key, sizeof key, "nodelist.node.%u.ring%u_addr", nodelist_index, link);
         if (get_text(h, key, one, sizeof one) && at + strlen(one) + 1 < ADDRESS_SIZE) {
             at += (size_t)snprintf(out + at, ADDRESS_SIZE - at, "%s%s", at > 0 ? "," : "", one);
         }

@@ -60,19 +60,19 @@ static void edit_line_for_quorum_device(void *edit, const char *line, const char
     }
 }
 
-int device_section_set_disk_witness(const char *text, bool wanted, struct buf *out, struct err *err)
+int device_section_set_disk_witness(const char *conf_text, bool add, struct buf *out, struct err *err)
 {
-    struct edit e = {.out = out, .wanted = wanted};
+    struct edit e = {.out = out, .wanted = add};
     int rc;
 
     buf_init(&e.block);
-    rc = section_edit_each_line(text, edit_line_for_quorum_device, &e, out, err);
+    rc = section_edit_each_line(conf_text, edit_line_for_quorum_device, &e, out, err);
     buf_fini(&e.block);
     if (rc != 0) {
         return rc;
     }
-    if (wanted && e.other) {
+    if (add && e.other) {
         return err_set(err, RC_REFUSED, "the file already has a quorum device other than the disk witness");
     }
-    return !wanted || e.found ? 0 : err_set(err, RC_BAD_INPUT, "the file has no 'quorum' section");
+    return !add || e.found ? 0 : err_set(err, RC_BAD_INPUT, "the file has no 'quorum' section");
 }

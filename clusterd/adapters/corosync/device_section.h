@@ -14,10 +14,10 @@
 #define QUORUM_DEVICE "clusterd" /* the quorum device's `model` and registered name */
 
 /*
- * Appends the corosync.conf in `text` to `out`. If `wanted`, adds clusterd's device section unless it
+ * Appends the corosync.conf in `conf_text` to `out`. If `add`, adds clusterd's device section unless it
  * exists; otherwise removes it. Returns RC_BAD_INPUT if the braces are unbalanced or the `quorum` section
  * is missing, RC_REFUSED if another device is configured, or RC_NO_MEMORY.
  */
-int device_section_set_disk_witness(const char *text, bool wanted, struct buf *out, struct err *err);
+int device_section_set_disk_witness(const char *conf_text, bool add, struct buf *out, struct err *err);
 
 #endif

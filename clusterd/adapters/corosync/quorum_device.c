@@ -35,7 +35,7 @@ struct vote_request {
     bool there, vote, ends;
 };
 
-static struct vote_request get_vote_request(struct quorum_device *d)
+static struct vote_request get_vote_set_by_main_loop(struct quorum_device *d)
 {
     struct vote_request w;
 
@@ -90,7 +90,7 @@ static void on_ring_membership_change(votequorum_handle_t h, uint64_t context, v
         d->ring = ring;
         d->ring_known = true;
         if (d->registered) {
-            (void)cast_vote(d, get_vote_request(d).vote);
+            (void)cast_vote(d, get_vote_set_by_main_loop(d).vote);
         }
     }
 }
@@ -143,7 +143,7 @@ static void unregister_device(struct quorum_device *d)
 }
 
 /* Blocks until the main loop wakes the thread, corosync sends a message, or the poll interval expires. */
-static void wait_for_wakeup(struct quorum_device *d, bool there)
+static void wait_for_wakeup(struct quorum_device *d, bool witness_exists)
 {
     struct pollfd fd[2] = {{.fd = d->wake, .events = POLLIN}, {.fd = -1, .events = POLLIN}};
     eventfd_t n;
@@ -151,7 +151,7 @@ static void wait_for_wakeup(struct quorum_device *d, bool there)
     if (d->connected && votequorum_fd_get(d->h, &fd[1].fd) != CS_OK) {
         fd[1].fd = -1;
     }
-    (void)poll(fd, 2, !there ? -1 : d->registered ? POLL_MS : RETRY_MS);
+    (void)poll(fd, 2, !witness_exists ? -1 : d->registered ? POLL_MS : RETRY_MS);
     if (fd[0].revents != 0) {
         (void)eventfd_read(d->wake, &n);
     }
@@ -161,7 +161,7 @@ static gpointer run_quorum_device_thread(gpointer ctx)
 {
     struct quorum_device *d = ctx;
 
-    for (struct vote_request w = get_vote_request(d); !w.ends; w = get_vote_request(d)) {
+    for (struct vote_request w = get_vote_set_by_main_loop(d); !w.ends; w = get_vote_set_by_main_loop(d)) {
         if (!w.there) {
             unregister_device(d);
         } else if (!register_and_vote(d, w.vote)) {
@@ -190,32 +190,33 @@ struct quorum_device *quorum_device_new(void)
 }
 
 /* Called from the main loop, because only that thread is allowed to write the log. */
-static void log_registration_status_change(struct quorum_device *d, cs_error_t refusal)
+static void log_registration_status_change(struct quorum_device *d, cs_error_t corosync_error)
 {
-    if (refusal != d->logged && refusal != CS_OK) {
-        log_notice("cannot register the witness as corosync's quorum device yet: %s", cs_strerror(refusal));
-    } else if (refusal != d->logged) {
+    if (corosync_error != d->logged && corosync_error != CS_OK) {
+        log_notice("cannot register the witness as corosync's quorum device yet: %s",
+                   cs_strerror(corosync_error));
+    } else if (corosync_error != d->logged) {
         log_notice("registered the witness as corosync's quorum device");
     }
-    d->logged = refusal;
+    d->logged = corosync_error;
 }
 
-void quorum_device_set_vote(struct quorum_device *d, bool there, bool vote)
+void quorum_device_set_vote(struct quorum_device *d, bool witness_exists, bool casts_vote)
 {
     cs_error_t refusal;
     bool news;
 
     g_mutex_lock(&d->lock);
-    news = d->there != there || d->vote != vote;
-    d->there = there;
-    d->vote = vote;
+    news = d->there != witness_exists || d->vote != casts_vote;
+    d->there = witness_exists;
+    d->vote = casts_vote;
     d->told_us = g_get_monotonic_time();
     refusal = d->refusal;
     g_mutex_unlock(&d->lock);
-    if (there) {
+    if (witness_exists) {
         log_registration_status_change(d, refusal);
     }
-    if (there && d->thread == NULL) {
+    if (witness_exists && d->thread == NULL) {
         /* Retried if NULL. */
         d->thread = g_thread_try_new("quorum device", run_quorum_device_thread, d, NULL);
     } else if (news) {

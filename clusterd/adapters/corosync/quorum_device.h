@@ -18,7 +18,7 @@ struct quorum_device *quorum_device_new(void);
 /* quorum_device_set_vote() sets whether a witness exists (`there`) and whether corosync counts its vote on
  * this node (`vote`). The call must be repeated within this time, so that a hung daemon loses the vote. */
 #define QUORUM_DEVICE_HELD_MS 5000
-void quorum_device_set_vote(struct quorum_device *d, bool there, bool vote);
+void quorum_device_set_vote(struct quorum_device *d, bool witness_exists, bool casts_vote);
 /* Unregisters the device if corosync responds promptly, and frees it. d may be NULL. */
 void quorum_device_free(struct quorum_device *d);
 

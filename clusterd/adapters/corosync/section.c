@@ -25,15 +25,15 @@ const char *section_line_end(const char *line)
     return newline != NULL ? newline + 1 : line + strlen(line);
 }
 
-bool section_is_opened_by_line(const char *line, const char *end, const char *word)
+bool section_is_opened_by_line(const char *line, const char *end, const char *section_name)
 {
-    size_t len = word != NULL ? strlen(word) : 0;
+    size_t len = section_name != NULL ? strlen(section_name) : 0;
 
     line = skip_blanks(line, end);
-    if (word == NULL) {
+    if (section_name == NULL) {
         return line < end && *line != '#' && memchr(line, '{', (size_t)(end - line)) != NULL;
     }
-    if ((size_t)(end - line) < len || memcmp(line, word, len) != 0) {
+    if ((size_t)(end - line) < len || memcmp(line, section_name, len) != 0) {
         return false;
     }
     line = skip_blanks(line + len, end);
@@ -62,7 +62,7 @@ bool section_parse_key_value(const char *line, const char *end, const char *key,
     return true;
 }
 
-int section_edit_each_line(const char *text, section_line_fn *edit_line, void *edit, const struct buf *out,
+int section_edit_each_line(const char *text, section_line_fn *edit_line, void *ctx, const struct buf *out,
                            struct err *err)
 {
     unsigned depth = 0;
@@ -74,7 +74,7 @@ int section_edit_each_line(const char *text, section_line_fn *edit_line, void *e
 
         balanced = !closes || depth != 0;
         if (balanced) {
-            edit_line(edit, text, next, depth);
+            edit_line(ctx, text, next, depth);
             depth = closes ? depth - 1 : depth + section_is_opened_by_line(text, next, NULL);
         }
         text = next;

@@ -34,7 +34,7 @@ static bool format_address_if_in_subnet(const struct subnet *net, const struct s
 /* Finds this host's address in the subnet. If there are several, prefers one whose link is up, then the
  * one already in `address`, then the first in the kernel's list, where other software's floating addresses
  * come later. */
-static bool find_host_address(void *ctx, const char *subnet, char address[SUBNET_ADDRESS], bool *up)
+static bool find_host_address(void *ctx, const char *subnet, char address[SUBNET_ADDRESS], bool *link_is_up)
 {
     const unsigned carries = IFF_UP | IFF_RUNNING;
     char known[SUBNET_ADDRESS], one[SUBNET_ADDRESS];
@@ -56,7 +56,7 @@ static bool find_host_address(void *ctx, const char *subnet, char address[SUBNET
         }
         if (worth > best) {
             best = worth;
-            *up = runs;
+            *link_is_up = runs;
             (void)snprintf(address, SUBNET_ADDRESS, "%s", one);
         }
     }
@@ -100,17 +100,17 @@ static bool find_bridge(const char *network, char bridge[IF_NAMESIZE])
 }
 
 /* The first character of a network device's attribute; EOF if it has none. */
-static int read_device_attribute_first_char(const char *device, const char *name)
+static int read_device_attribute_first_char(const char *device, const char *attribute)
 {
     char path[PATH_MAX];
     AUTO_FCLOSE FILE *f = NULL;
 
-    (void)snprintf(path, sizeof path, "/sys/class/net/%s/%s", device, name);
+    (void)snprintf(path, sizeof path, "/sys/class/net/%s/%s", device, attribute);
     f = fopen(path, "re");
     return f != NULL ? fgetc(f) : EOF;
 }
 
-static enum uplink get_uplink_state(void *ctx, const char *name)
+static enum uplink get_uplink_state(void *ctx, const char *vm_network)
 {
     char bridge[IF_NAMESIZE], path[PATH_MAX];
     enum uplink best = UPLINK_NONE;
@@ -118,8 +118,8 @@ static enum uplink get_uplink_state(void *ctx, const char *name)
     DIR *ports;
 
     (void)ctx;
-    if (sscanf(name, "bridge:%15s", bridge) != 1 &&
-        (strncmp(name, "network:", 8) != 0 || !find_bridge(name + 8, bridge))) {
+    if (sscanf(vm_network, "bridge:%15s", bridge) != 1 &&
+        (strncmp(vm_network, "network:", 8) != 0 || !find_bridge(vm_network + 8, bridge))) {
         return UPLINK_NONE;
     }
     (void)snprintf(path, sizeof path, "/sys/class/net/%s/brif", bridge);

@@ -68,7 +68,7 @@ static int find_address_interface(const struct floating *f, const char *address,
         rc =
             err_set(err, RC_FAILED, "cannot list the addresses of host '%s': %s", f->host, g_strerror(error));
     } else {
-        own = cluster_address_find_subnet(address, f->host, list, n, err);
+        own = cluster_address_find_host_ip_in_subnet(address, f->host, list, n, err);
         rc = own != NULL ? 0 : RC_REFUSED;
     }
     *interface = own != NULL ? own->interface : 0;
@@ -169,7 +169,7 @@ static gpointer run_floating_address_thread(gpointer ctx)
     return NULL;
 }
 
-static enum address_state hold_address(void *ctx, const char *address, struct err *err)
+static enum address_state request_or_renew_floating_address(void *ctx, const char *address, struct err *err)
 {
     struct floating *f = ctx;
     enum address_state state;
@@ -198,7 +198,7 @@ static void release_address(void *ctx)
 {
     struct err ignored;
 
-    (void)hold_address(ctx, "", &ignored);
+    (void)request_or_renew_floating_address(ctx, "", &ignored);
 }
 
 static int check_address_is_assignable(void *ctx, const char *address, struct err *err)
@@ -221,8 +221,10 @@ struct floating *floating_new(const char *host)
 
 void floating_init_address_port(struct floating *f, struct address_port *out)
 {
-    *out = (struct address_port){
-        .ctx = f, .hold = hold_address, .release = release_address, .check = check_address_is_assignable};
+    *out = (struct address_port){.ctx = f,
+                                 .hold = request_or_renew_floating_address,
+                                 .release = release_address,
+                                 .check = check_address_is_assignable};
 }
 
 void floating_free(struct floating *f)

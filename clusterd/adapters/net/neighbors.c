@@ -32,19 +32,19 @@ struct channel {
     int fd;
 };
 
-int neighbors_query_interface(unsigned index, struct link *out, struct err *err)
+int neighbors_query_interface(unsigned interface_index, struct link *out, struct err *err)
 {
     AUTO_CLOSE int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    struct ifreq r = {.ifr_ifindex = (int)index};
+    struct ifreq r = {.ifr_ifindex = (int)interface_index};
     bool running = false;
 
     if (fd >= 0 && ioctl(fd, SIOCGIFNAME, &r) == 0 && ioctl(fd, SIOCGIFFLAGS, &r) == 0) {
         running = (r.ifr_flags & IFF_RUNNING) != 0;
     }
     if (fd < 0 || ioctl(fd, SIOCGIFHWADDR, &r) != 0) {
-        return err_set(err, RC_FAILED, "cannot query interface %u: %s", index, g_strerror(errno));
+        return err_set(err, RC_FAILED, "cannot query interface %u: %s", interface_index, g_strerror(errno));
     }
-    out->index = index;
+    out->index = interface_index;
     memcpy(out->name, r.ifr_name, sizeof out->name);
     memcpy(&out->mac, r.ifr_hwaddr.sa_data, sizeof out->mac);
     if (r.ifr_hwaddr.sa_family != ARPHRD_ETHER) {
@@ -122,7 +122,7 @@ static bool send_probe_or_announcement(const struct channel *c, bool announce)
 }
 
 /* Reads one packet. Returns true if its sender uses the probed address. */
-static bool receive_address_conflict(const struct channel *c, struct ether_addr *owner)
+static bool next_packet_shows_address_conflict(const struct channel *c, struct ether_addr *owner_mac)
 {
     union {
         struct ether_arp arp;
@@ -133,11 +133,11 @@ static bool receive_address_conflict(const struct channel *c, struct ether_addr 
     memset(&p, 0, sizeof p);
     len = recv(c->fd, &p, sizeof p, 0);
     if (c->six) {
-        *owner = p.nd.mac;
+        *owner_mac = p.nd.mac;
         return len >= (ssize_t)sizeof p.nd.head && p.nd.head.nd_na_type == ND_NEIGHBOR_ADVERT &&
                memcmp(&p.nd.head.nd_na_target, &c->address, sizeof c->address) == 0;
     }
-    memcpy(owner, p.arp.arp_sha, sizeof *owner);
+    memcpy(owner_mac, p.arp.arp_sha, sizeof *owner_mac);
     return len >= (ssize_t)sizeof p.arp && memcmp(p.arp.arp_spa, &c->address, sizeof p.arp.arp_spa) == 0;
 }
 
@@ -147,7 +147,7 @@ static bool wait_for_address_conflict(const struct channel *c, struct ether_addr
     struct pollfd p = {.fd = c->fd, .events = POLLIN};
 
     for (gint64 left = PROBE_MS; left > 0; left = until - g_get_monotonic_time() / 1000) {
-        if (poll(&p, 1, (int)left) > 0 && receive_address_conflict(c, owner)) {
+        if (poll(&p, 1, (int)left) > 0 && next_packet_shows_address_conflict(c, owner)) {
             return true;
         }
     }

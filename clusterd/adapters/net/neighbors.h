@@ -19,7 +19,7 @@ struct link {
 /* Each function returns 0 on success, or an error code with details in err. */
 
 /* Gets the interface's name and MAC address. Fails unless the interface is Ethernet and has a carrier. */
-int neighbors_query_interface(unsigned index, struct link *out, struct err *err);
+int neighbors_query_interface(unsigned interface_index, struct link *out, struct err *err);
 /* Fails if another machine has the address. Blocks for up to 0.6 s. */
 int neighbors_check_address_unused(const struct link *link, const char *address, struct err *err);
 /* Announces that this link has the address, so that the other machines update their ARP or neighbor

@@ -31,12 +31,12 @@ static void ignore_agent_output_line(void *ctx, const char *line)
     (void)line;
 }
 
-static void on_standby_agent_exit(void *ctx, const struct run_result *res, bool gone)
+static void on_standby_agent_exit(void *ctx, const struct run_result *res, bool reaped)
 {
     struct waiter *w = ctx;
 
     (void)res;
-    if (gone) {
+    if (reaped) {
         (void)g_queue_remove(&w->sb->waiting, w);
         free_standby_agent(w);
     }
@@ -122,10 +122,10 @@ void standby_stop_all_agents(struct standby *sb)
     }
 }
 
-struct program *standby_take_and_run_agent(struct standby *sb, const char *path, const char *input,
-                                           void (*line)(void *ctx, const char *line),
-                                           void (*end)(void *ctx, const struct run_result *res, bool gone),
-                                           void *ctx)
+struct program *
+standby_take_and_run_agent(struct standby *sb, const char *path, const char *input,
+                           void (*on_output_line)(void *ctx, const char *on_output_line),
+                           void (*on_exit)(void *ctx, const struct run_result *res, bool gone), void *ctx)
 {
     struct waiter *w = find_standby_agent(sb, path);
     struct program *p;
@@ -133,7 +133,7 @@ struct program *standby_take_and_run_agent(struct standby *sb, const char *path,
     if (!w) {
         return NULL;
     }
-    if (!program_feed(w->p, input, line, end, ctx)) {
+    if (!program_feed(w->p, input, on_output_line, on_exit, ctx)) {
         stop_standby_agent(w);
         return NULL;
     }
@@ -144,11 +144,11 @@ struct program *standby_take_and_run_agent(struct standby *sb, const char *path,
     return p;
 }
 
-struct standby *standby_new(const char *keeper, const char *lock_path)
+struct standby *standby_new(const char *keeper_path, const char *lock_path)
 {
     struct standby *sb = g_new0(struct standby, 1);
 
-    *sb = (struct standby){.keeper = keeper, .lock_path = lock_path};
+    *sb = (struct standby){.keeper = keeper_path, .lock_path = lock_path};
     g_queue_init(&sb->waiting);
     return sb;
 }

@@ -21,7 +21,7 @@
 struct standby;
 
 /* Both paths are borrowed. */
-struct standby *standby_new(const char *keeper, const char *lock_path);
+struct standby *standby_new(const char *keeper_path, const char *lock_path);
 void standby_free(struct standby *sb);
 /* Starts instances of the agent at `path` until `count` are waiting, or STANDBY_MAX agents in total. */
 void standby_prestart_fence_agents(struct standby *sb, const char *path, unsigned count);
@@ -29,9 +29,9 @@ void standby_prestart_fence_agents(struct standby *sb, const char *path, unsigne
 void standby_stop_all_agents(struct standby *sb);
 /* Sends `input` to a waiting instance of the agent at `path`, and returns that program (program.h), which
  * the caller then owns. Returns NULL if no instance is waiting. */
-struct program *standby_take_and_run_agent(struct standby *sb, const char *path, const char *input,
-                                           void (*line)(void *ctx, const char *line),
-                                           void (*end)(void *ctx, const struct run_result *res, bool gone),
-                                           void *ctx);
+struct program *
+standby_take_and_run_agent(struct standby *sb, const char *path, const char *input,
+                           void (*on_output_line)(void *ctx, const char *on_output_line),
+                           void (*on_exit)(void *ctx, const struct run_result *res, bool gone), void *ctx);
 
 #endif

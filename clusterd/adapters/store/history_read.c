@@ -40,17 +40,17 @@ int history_list(struct history *h)
     return db_exec(&h->db, sql);
 }
 
-/* Adds to the in-memory index the next batch of older rows that describe a recovery, from row ID `listed`
- * downwards. One batch takes a few milliseconds. */
-static int index_older_recoveries(struct history *h, int64_t listed)
+/* Adds to the in-memory index the next batch of older rows that describe a recovery, from row ID
+ * `highest_unindexed_id` downwards. One batch takes a few milliseconds. */
+static int index_older_recovery_rows(struct history *h, int64_t highest_unindexed_id)
 {
     char sql[1024];
 
     (void)snprintf(sql, sizeof sql,
                    "INSERT OR REPLACE INTO told SELECT id FROM history WHERE id > %lld AND id <= %lld"
                    " AND " IS_RECOVERY_ROW("") "; UPDATE listed SET id = %lld",
-                   (long long)listed - HISTORY_LOOKS_MAX, (long long)listed,
-                   (long long)listed - HISTORY_LOOKS_MAX);
+                   (long long)highest_unindexed_id - HISTORY_LOOKS_MAX, (long long)highest_unindexed_id,
+                   (long long)highest_unindexed_id - HISTORY_LOOKS_MAX);
     return db_exec(&h->db, sql);
 }
 
@@ -105,7 +105,7 @@ static int prepare_history_query(struct history *h, const struct history_filter 
 /* Prepares a query for the rows that describe a recovery, newest first. It covers only the rows that are
  * in the in-memory index so far, and sets *from so that these are the rows with a higher ID. */
 static int prepare_recovery_rows_query(struct history *h, const struct history_filter *f, sqlite3_stmt **stmt,
-                                       int64_t *from)
+                                       int64_t *above_row_id)
 {
     char sql[512] = "SELECT max(id) FROM history";
     int64_t newest = 0, listed = 0;
@@ -119,24 +119,24 @@ static int prepare_recovery_rows_query(struct history *h, const struct history_f
     code = db_get_number(&h->db, sql, &newest);
     code = code == SQLITE_OK ? db_get_number(&h->db, "SELECT id FROM listed", &listed) : code;
     if (code == SQLITE_OK && newest <= listed) {
-        code = index_older_recoveries(h, listed);
+        code = index_older_recovery_rows(h, listed);
         listed -= HISTORY_LOOKS_MAX;
     }
     if (code != SQLITE_OK) {
         return code;
     }
-    *from = listed < newest ? listed : newest;
+    *above_row_id = listed < newest ? listed : newest;
     (void)snprintf(sql, sizeof sql,
                    "SELECT time_ms, term, idx, op, kind, node, vm, text, why"
                    " FROM told CROSS JOIN history USING (id)"
                    " WHERE told.id > %lld AND told.id <= %lld ORDER BY told.id DESC",
-                   (long long)*from, (long long)newest);
+                   (long long)*above_row_id, (long long)newest);
     return sqlite3_prepare_v2(h->db.h, sql, -1, stmt, NULL);
 }
 
 /* Computes where the next, older page starts: sets *index to the `before_index` filter value that selects
- * the rows with IDs up to `id`, or to 0 if there are no such rows. */
-static int next_page_index(struct history *h, int64_t id, uint64_t *index)
+ * the rows with IDs up to `newest_row_id`, or to 0 if there are no such rows. */
+static int find_start_of_older_page(struct history *h, int64_t newest_row_id, uint64_t *before_index)
 {
     char sql[256];
     int64_t idx = 0;
@@ -146,9 +146,9 @@ static int next_page_index(struct history *h, int64_t id, uint64_t *index)
         sql, sizeof sql,
         "SELECT idx FROM history WHERE id > %lld AND EXISTS (SELECT * FROM history WHERE id <= %lld)"
         " ORDER BY id LIMIT 1",
-        (long long)id, (long long)id);
+        (long long)newest_row_id, (long long)newest_row_id);
     code = db_get_number(&h->db, sql, &idx);
-    *index = (uint64_t)idx;
+    *before_index = (uint64_t)idx;
     return code;
 }
 
@@ -232,7 +232,7 @@ int history_read(struct history *h, const struct history_filter *f,
         *f->more = p.more ? p.last : 0;
     }
     if (f->more && f->recoveries && !p.more && code == SQLITE_DONE) {
-        int look = next_page_index(h, from, f->more);
+        int look = find_start_of_older_page(h, from, f->more);
 
         code = look == SQLITE_OK ? code : look;
     }

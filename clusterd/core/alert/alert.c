@@ -15,28 +15,28 @@ static const struct {
 
 _Static_assert(EV_COUNT <= 128, "size"); /* struct alert has one bit for each event kind */
 
-static bool wants_event(const struct alert *al, uint32_t kind)
+static bool subscribes_to_event_kind(const struct alert *al, uint32_t kind)
 {
     return kind < EV_COUNT && (al->events[kind / 64] & (UINT64_C(1) << kind % 64)) != 0;
 }
 
-const char *alert_next_subscribed_kind(const struct alert *al, const char *after)
+const char *alert_next_subscribed_kind(const struct alert *al, const char *previous_name)
 {
-    bool behind = after[0] == '\0';
+    bool behind = previous_name[0] == '\0';
 
     for (size_t i = 0; i < CLASSES; i++) {
         if (behind && (al->classes & classes[i].bit) != 0) {
             return classes[i].word;
         }
-        behind = behind || strcmp(classes[i].word, after) == 0;
+        behind = behind || strcmp(classes[i].word, previous_name) == 0;
     }
     for (uint32_t kind = EV_NONE + 1; kind < EV_COUNT; kind++) {
         const char *word = event_key((enum event_kind)kind);
 
-        if (behind && wants_event(al, kind)) {
+        if (behind && subscribes_to_event_kind(al, kind)) {
             return word;
         }
-        behind = behind || strcmp(word, after) == 0;
+        behind = behind || strcmp(word, previous_name) == 0;
     }
     return NULL;
 }
@@ -53,8 +53,9 @@ const char *notice_class_name(const struct notice *n)
 
 bool alert_subscribes_to(const struct alert *al, const struct notice *n)
 {
-    return (n->classes & ALERT_TEST) != 0 ? strcmp(al->name, n->subject) == 0
-                                          : (al->classes & n->classes) != 0 || wants_event(al, n->event);
+    return (n->classes & ALERT_TEST) != 0
+               ? strcmp(al->name, n->subject) == 0
+               : (al->classes & n->classes) != 0 || subscribes_to_event_kind(al, n->event);
 }
 
 const struct notice *alert_next_notice(const struct state *s, const struct alert *al)

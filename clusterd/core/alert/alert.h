@@ -48,7 +48,7 @@ uint32_t alert_kind(const char *word, uint32_t *class);
 bool alert_subscribes_to(const struct alert *al, const struct notice *n);
 /* Iterates over the names of the classes and event kinds that the alert subscribes to. Pass "" to get the
  * first name, and then the previous result. Returns NULL at the end. */
-const char *alert_next_subscribed_kind(const struct alert *al, const char *after);
+const char *alert_next_subscribed_kind(const struct alert *al, const char *previous_name);
 /* Returns the notice's main class for the alert program, such as "node", or "other" if it has no class. */
 const char *notice_class_name(const struct notice *n);
 /* Returns the next notice that the alert must send, or NULL. */

@@ -68,7 +68,7 @@ int notice_add(struct apply *a, const struct notice *n)
 
 /* ---- commands ---- */
 
-static struct alert *require_alert(struct apply *a)
+static struct alert *find_named_alert_or_reject(struct apply *a)
 {
     struct alert *al = state_alert(a->s, a->e->subject);
 
@@ -120,7 +120,7 @@ static bool is_mail_address(const char *text)
     return text[0] != '\0' && text[0] != '-' && text[0] != '@' && strlen(text) < PATH_SIZE;
 }
 
-static int read_alert_target(struct apply *a, struct alert *al)
+static int read_alert_program_or_mail(struct apply *a, struct alert *al)
 {
     const char *program = event_get(a->e, "program"), *mail = event_get(a->e, "mail");
     const char *recipient = event_get(a->e, "recipient");
@@ -200,7 +200,7 @@ int cmd_alert_add(struct apply *a)
     text_copy(al->name, sizeof al->name, a->e->subject);
     al->told = old != NULL ? old->told : a->index;
     al->missed = old != NULL ? old->missed : 0;
-    if (read_alert_target(a, al) == 0 && read_kinds_and_params(a, al) == 0 &&
+    if (read_alert_program_or_mail(a, al) == 0 && read_kinds_and_params(a, al) == 0 &&
         state_add_alert(a->s, al) != 0) {
         (void)reject(a, RC_NO_MEMORY, "out of memory");
     }
@@ -217,7 +217,7 @@ int cmd_alert_add(struct apply *a)
 
 int cmd_alert_remove(struct apply *a)
 {
-    struct alert *al = require_alert(a);
+    struct alert *al = find_named_alert_or_reject(a);
 
     if (al == NULL) {
         return a->out->rc;
@@ -236,7 +236,7 @@ int cmd_alert_test(struct apply *a)
                        .event = a->e->kind,
                        .classes = ALERT_TEST,
                        .good = true};
-    struct alert *al = require_alert(a);
+    struct alert *al = find_named_alert_or_reject(a);
 
     if (al == NULL) {
         return a->out->rc;

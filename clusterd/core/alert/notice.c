@@ -16,14 +16,14 @@
 #include <stdio.h>
 #include <string.h>
 
-static void set_notice(struct notice *n, uint32_t classes, bool good, const char *fmt, ...)
+static void set_notice(struct notice *n, uint32_t classes, bool is_good_news, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
-static void set_notice(struct notice *n, uint32_t classes, bool good, const char *fmt, ...)
+static void set_notice(struct notice *n, uint32_t classes, bool is_good_news, const char *fmt, ...)
 {
     va_list ap;
 
     n->classes |= classes;
-    n->good = good;
+    n->good = is_good_news;
     memset(n->text, 0, sizeof n->text);
     va_start(ap, fmt);
     (void)vsnprintf(n->text, sizeof n->text, fmt, ap);
@@ -95,7 +95,7 @@ static void fill_lost_node_notice(const struct apply *a, const struct node *node
             n, ALERT_NODE | ALERT_PROBLEM, false, "node '%s' is lost%s", node->name,
             state_fences_of(a->s, node->id) == 0 ? " and has no fence device; its VMs cannot be recovered "
                                                    "until an operator confirms that the node is powered off"
-            : !fence_is_possible(a->s, node->id) && node->armed_ms == 0
+            : !fence_node_has_verified_level(a->s, node->id) && node->armed_ms == 0
                 ? " and has no verified fence device; its VMs cannot be recovered until an operator confirms "
                   "that the node is powered off"
                 : "");
@@ -150,7 +150,8 @@ static void fill_node_notice(const struct apply *a, const struct notice_baseline
 
 /* Fills the notice for progress in a rolling update or a scheduled drain. These get notices because they
  * might run unattended. */
-static void fill_planned_work_notice(const struct apply *a, const struct notice_baseline *b, struct notice *n)
+static void fill_rolling_update_or_drain_notice(const struct apply *a, const struct notice_baseline *b,
+                                                struct notice *n)
 {
     const struct event *e = a->e;
     bool due = e->kind == EV_DEADLINE && e->num == DL_SCHEDULE;
@@ -224,7 +225,7 @@ static void fill_vm_op_notice(const struct apply *a, struct vm *vm, const struct
 
 /* Describes the outcome of migrating the VMs of a `together` rule in one notice, instead of one for each
  * VM and attempt. */
-static void fill_group_migration_notice(const struct apply *a, const struct op *o, struct notice *n)
+static void fill_together_rule_migration_notice(const struct apply *a, const struct op *o, struct notice *n)
 {
     set_notice_node(a->s, n, o->state == OPS_DONE ? o->to : o->from);
     text_copy(n->why, sizeof n->why, o->why);
@@ -269,7 +270,7 @@ static void fill_vm_notice(const struct apply *a, const struct notice_baseline *
     char why[TEXT_SIZE];
 
     if (whole != NULL && whole->kind == OP_TOGETHER && whole->state >= OPS_DONE) {
-        fill_group_migration_notice(a, whole, n);
+        fill_together_rule_migration_notice(a, whole, n);
         return;
     }
     if (vm == NULL) {
@@ -387,7 +388,7 @@ int notice_queue_for_changes(struct apply *a, const struct notice_baseline *b)
     text_copy(n.text, sizeof n.text, b->text);
     text_copy(n.why, sizeof n.why, a->e->why);
     fill_node_notice(a, b, &n);
-    fill_planned_work_notice(a, b, &n);
+    fill_rolling_update_or_drain_notice(a, b, &n);
     fill_fence_notice(a, b, &n);
     fill_volume_notice(a, b, &n);
     fill_vm_notice(a, b, &n);

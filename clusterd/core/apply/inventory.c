@@ -35,10 +35,12 @@ void vm_count_restart(struct apply *a, struct vm *vm)
  * restart is not counted if the node might have stopped its VMs because it lost quorum (S2). That is the
  * case if the inventory is the node's first of the term, or has EVF_FORCE.
  */
-static void handle_unexpected_vm_stop(struct apply *a, const struct node *n, struct vm *vm, const char *how)
+static void handle_unexpected_vm_stop(struct apply *a, const struct node *n, struct vm *vm,
+                                      const char *reported_state)
 {
     if (vm->wanted != WANT_RUNNING ||
-        (strcmp(how, "shutdown") == 0 && vm_shut_down(vm, vm_move_waits(a->s, vm))) || vm->op != 0) {
+        (strcmp(reported_state, "shutdown") == 0 && vm_shut_down(vm, vm_move_waits(a->s, vm))) ||
+        vm->op != 0) {
         return;
     }
     tally_record_vm_outage_start(a, vm);
@@ -89,34 +91,37 @@ static bool is_suspended_by_admin(const struct apply *a, const struct vm *vm, co
 }
 
 /* Whether the node reports that it paused the VM because it lost quorum (W5). */
-static bool is_paused_for_quorum(const char *how)
+static bool was_paused_by_quorum_loss(const char *reported_state)
 {
-    return strcmp(how, "halted") == 0;
+    return strcmp(reported_state, "halted") == 0;
 }
 
 /* Converts a VM's state in an inventory to enum obs_state. Two more words count as paused: "suspended" by
  * an administrator (from feature level 3), and "halted" because quorum was lost (from feature level 6). */
-static enum obs_state parse_reported_state(const char *how)
+static enum obs_state parse_reported_state(const char *reported_state)
 {
-    return strcmp(how, "suspended") == 0 || is_paused_for_quorum(how) ? OBS_PAUSED : obs_from_key(how);
+    return strcmp(reported_state, "suspended") == 0 || was_paused_by_quorum_loss(reported_state)
+               ? OBS_PAUSED
+               : obs_from_key(reported_state);
 }
 
 static void update_claim_from_inventory(struct apply *a, struct node *n, struct vm *vm, struct claim *c,
-                                        const char *how)
+                                        const char *reported_state)
 {
     enum obs_state obs;
     bool ran = c->obs == OBS_RUNNING, outdated = a->s->level >= 6 && a->e->kind == EV_INVENTORY && c->ran;
 
-    if (how == NULL) {
+    if (reported_state == NULL) {
         if ((a->e->flags & EVF_COMPLETE) == 0) {
             return;
         }
-        how = "absent";
+        reported_state = "absent";
     }
-    obs = strcmp(how, "shutdown") == 0 ? OBS_ABSENT : parse_reported_state(how);
+    obs = strcmp(reported_state, "shutdown") == 0 ? OBS_ABSENT : parse_reported_state(reported_state);
     obs = loss_adjust_observation(a->s, vm, n->id, obs);
-    vm->suspended = vm->suspended || (strcmp(how, "suspended") == 0 && is_suspended_by_admin(a, vm, c));
-    c->halted = obs == OBS_UNKNOWN ? c->halted : is_paused_for_quorum(how);
+    vm->suspended =
+        vm->suspended || (strcmp(reported_state, "suspended") == 0 && is_suspended_by_admin(a, vm, c));
+    c->halted = obs == OBS_UNKNOWN ? c->halted : was_paused_by_quorum_loss(reported_state);
     claim_seen(a, vm, c, obs); /* valid evidence: the node's own report, and no job is running (C1) */
     if (obs == OBS_ABSENT) {
         vm->changed = a->index;
@@ -124,8 +129,8 @@ static void update_claim_from_inventory(struct apply *a, struct node *n, struct 
             memset(&vm->end, 0, sizeof vm->end); /* the recorded cause belongs to an earlier stop */
         }
         if (ran) {
-            handle_unexpected_vm_stop(a, n, vm, how);
-        } else if (a->s->level >= 2 && strcmp(how, "shutdown") == 0) {
+            handle_unexpected_vm_stop(a, n, vm, reported_state);
+        } else if (a->s->level >= 2 && strcmp(reported_state, "shutdown") == 0) {
             /* The guest shut itself down before the cluster had seen it running. */
             (void)vm_shut_down(vm, vm_move_waits(a->s, vm));
         }
@@ -142,27 +147,27 @@ static void update_claim_from_inventory(struct apply *a, struct node *n, struct 
 /* Raises an alarm for a VM found on a node without a claim. Raises none if fencing has blocked the node's
  * disk access: such a leftover copy is expected, and the cluster just stops it (D7). */
 static void raise_unexpected_vm_alarm(struct apply *a, const struct node *n, const struct vm *vm,
-                                      const char *how)
+                                      const char *reported_state)
 {
     if (vm_is_disk_fenced(a->s, vm, n->id)) {
         return;
     }
-    if (is_paused_for_quorum(how) && vm->owner != 0) {
+    if (was_paused_by_quorum_loss(reported_state) && vm->owner != 0) {
         alarm_raise(a,
                     "VM '%s' was found paused on node '%s', although the cluster believed that the node had "
                     "been powered off; this stale copy will be stopped",
                     vm->name, n->name);
     } else {
         alarm_raise(a, "VM '%s' was found %s on node '%s', where the cluster did not start it", vm->name,
-                    obs_key(parse_reported_state(how)), n->name);
+                    obs_key(parse_reported_state(reported_state)), n->name);
     }
 }
 
 /* Handles a cluster VM found on a node that has no claim. Records a claim, so that the VM is not started
  * anywhere else. */
-static void claim_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, const char *how)
+static void claim_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, const char *reported_state)
 {
-    enum obs_state obs = parse_reported_state(how);
+    enum obs_state obs = parse_reported_state(reported_state);
     struct claim *c;
     bool taken;
 
@@ -173,10 +178,10 @@ static void claim_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, 
                     vm->name, n->name);
         return;
     }
-    raise_unexpected_vm_alarm(a, n, vm, how);
+    raise_unexpected_vm_alarm(a, n, vm, reported_state);
     taken = vm->owner == 0 && (obs == OBS_RUNNING || (obs == OBS_PAUSED && a->s->level >= 2));
     if (taken) {
-        vm->suspended = vm->claims == 0 && strcmp(how, "suspended") == 0;
+        vm->suspended = vm->claims == 0 && strcmp(reported_state, "suspended") == 0;
         /* Adopt a VM that ran before it was added, even if a full disk paused it (REQ-F7). */
         vm->owner = n->id;
         vm_set_wanted_running(vm);
@@ -189,7 +194,7 @@ static void claim_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, 
     c = &vm->claim[vm->claims++];
     c->node = n->id;
     c->index = a->index;
-    c->halted = is_paused_for_quorum(how);
+    c->halted = was_paused_by_quorum_loss(reported_state);
     /* C5, W5: mark a paused copy as never to be resumed. The VM might have run elsewhere since the copy
      * was paused, for example by a failed migration. */
     c->half = !taken && (c->halted || (obs == OBS_PAUSED && vm->abroad == ABROAD_NO && a->s->level >= 7));
@@ -198,11 +203,12 @@ static void claim_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, 
 }
 
 /* Fast path: whether the inventory only confirms that the VM runs on this node, as it does for most VMs. */
-static bool is_unchanged_running(const struct node *n, const struct vm *vm, const char *how)
+static bool report_only_confirms_vm_is_running(const struct node *n, const struct vm *vm,
+                                               const char *reported_state)
 {
     const struct claim *c = &vm->claim[0];
 
-    if (how == NULL || obs_from_key(how) != OBS_RUNNING) {
+    if (reported_state == NULL || obs_from_key(reported_state) != OBS_RUNNING) {
         return false;
     }
     if (vm->claims != 1 || c->node != n->id || c->obs != OBS_RUNNING) {
@@ -220,8 +226,9 @@ static bool is_unchanged_running(const struct node *n, const struct vm *vm, cons
     return vm->saved.tag == 0 && vm->saved.path[0] == '\0';
 }
 
-/* Applies an inventory's report on one VM. `how` is NULL if the inventory does not list the VM. */
-static void update_vm_from_inventory(struct apply *a, struct node *n, struct vm *vm, const char *how)
+/* Applies an inventory's report on one VM. `reported_state` is NULL if the inventory does not list the VM. */
+static void update_vm_from_inventory(struct apply *a, struct node *n, struct vm *vm,
+                                     const char *reported_state)
 {
     const struct event *e = a->e;
     struct claim *c = vm_claim(vm, n->id);
@@ -229,17 +236,18 @@ static void update_vm_from_inventory(struct apply *a, struct node *n, struct vm 
     vm->inventoried = a->index;
     /* An inventory taken before the VM's last change is outdated. While a job runs, only the job's result
      * counts as evidence (C1). */
-    if (vm->job != 0 || e->index < vm->changed || is_unchanged_running(n, vm, how)) {
+    if (vm->job != 0 || e->index < vm->changed || report_only_confirms_vm_is_running(n, vm, reported_state)) {
         return;
     }
     state_touch(a->s, vm);
-    if ((e->flags & EVF_COMPLETE) != 0 && (how == NULL || parse_reported_state(how) != OBS_UNKNOWN)) {
+    if ((e->flags & EVF_COMPLETE) != 0 &&
+        (reported_state == NULL || parse_reported_state(reported_state) != OBS_UNKNOWN)) {
         vm->unseen &= ~NODE_BIT(n->id);
     }
     if (c != NULL) {
-        update_claim_from_inventory(a, n, vm, c, how);
-    } else if (how != NULL && parse_reported_state(how) > OBS_ABSENT) {
-        claim_unexpected_vm(a, n, vm, how);
+        update_claim_from_inventory(a, n, vm, c, reported_state);
+    } else if (reported_state != NULL && parse_reported_state(reported_state) > OBS_ABSENT) {
+        claim_unexpected_vm(a, n, vm, reported_state);
     }
 }
 
@@ -314,7 +322,7 @@ int apply_inventory(struct apply *a)
             update_vm_from_inventory(a, n, vm, e->kv[i].value);
         }
     }
-    replicas_clear_unconfirmed(a, n);
+    replicas_clear_possible_failover_mark(a, n);
     on = state_on(a->s, n->id, &count);
     for (unsigned i = 0; i < count; i++) {
         if (on[i]->inventoried != a->index) {

@@ -15,14 +15,14 @@ static int check_source_is_absolute(struct apply *a, const char *source)
     return 0;
 }
 
-static int check_directory_source(struct apply *a, const char *source, char out[PATH_SIZE])
+static int check_directory_source(struct apply *a, const char *source, char canonical_source[PATH_SIZE])
 {
-    text_copy(out, PATH_SIZE, source);
+    text_copy(canonical_source, PATH_SIZE, source);
     return check_source_is_absolute(a, source);
 }
 
 /* Rejects a source that is nested with another volume's, because a disk would then belong to both volumes. */
-static int check_no_overlap(struct apply *a, const char *source)
+static int check_source_overlaps_no_volume(struct apply *a, const char *source)
 {
     for (unsigned i = 0; i < a->s->volumes; i++) {
         const struct volume *v = a->s->volume[i];
@@ -36,7 +36,7 @@ static int check_no_overlap(struct apply *a, const char *source)
     return 0;
 }
 
-static int check_device_source(struct apply *a, const char *source, char out[PATH_SIZE])
+static int check_device_source(struct apply *a, const char *source, char canonical_source[PATH_SIZE])
 {
     if (check_source_is_absolute(a, source) != 0) {
         return a->out->rc;
@@ -47,13 +47,13 @@ static int check_device_source(struct apply *a, const char *source, char out[PAT
                   "/dev/vg_san");
         return RC_USAGE;
     }
-    text_copy(out, PATH_SIZE, source);
-    return check_no_overlap(a, source);
+    text_copy(canonical_source, PATH_SIZE, source);
+    return check_source_overlaps_no_volume(a, source);
 }
 
-static int check_network_source(struct apply *a, const char *source, char out[PATH_SIZE])
+static int check_network_source(struct apply *a, const char *source, char canonical_source[PATH_SIZE])
 {
-    const char *why = net_source_normalize(source, out), *secret = event_get(a->e, "secret");
+    const char *why = net_source_normalize(source, canonical_source), *secret = event_get(a->e, "secret");
 
     if (why != NULL) {
         (void)reject(a, RC_USAGE, "'%.200s' is not a valid source for a network volume: %s", source, why);
@@ -63,11 +63,11 @@ static int check_network_source(struct apply *a, const char *source, char out[PA
     if (secret != NULL && (strlen(secret) != 36 || strspn(secret, "0123456789abcdef-") != 36)) {
         return reject(a, RC_USAGE, "'%.40s' is not a valid libvirt secret UUID", secret);
     }
-    return check_no_overlap(a, out);
+    return check_source_overlaps_no_volume(a, canonical_source);
 }
 
 /* Validates the block device and the OCF agents of an exclusive volume (D5). */
-static int check_exclusive_source(struct apply *a, const char *source, char out[PATH_SIZE])
+static int check_exclusive_source(struct apply *a, const char *source, char canonical_source[PATH_SIZE])
 {
     const char *agents = event_get(a->e, "agents");
 
@@ -80,7 +80,7 @@ static int check_exclusive_source(struct apply *a, const char *source, char out[
                "use a disk that all nodes can access, such as /dev/mapper/lun7 or /dev/disk/by-id/wwn-0x…");
         return RC_USAGE;
     }
-    text_copy(out, PATH_SIZE, source);
+    text_copy(canonical_source, PATH_SIZE, source);
     a->out->rc = ocf_agents_validate_list(agents != NULL ? agents : "", &a->out->err);
     return a->out->rc;
 }
@@ -99,20 +99,21 @@ static const struct type {
     {"exclusive", 6, "agents", "--agent applies only to volumes of type exclusive", check_exclusive_source},
 };
 
-static int check_volume_type_and_source(struct apply *a, const char *word, const char *source,
-                                        char out[PATH_SIZE])
+static int check_volume_type_and_source(struct apply *a, const char *type_name, const char *source,
+                                        char canonical_source[PATH_SIZE])
 {
     const struct type *type = NULL;
 
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
-        type = strcmp(types[i].word, word) == 0 ? &types[i] : type;
+        type = strcmp(types[i].word, type_name) == 0 ? &types[i] : type;
     }
     if (type == NULL) {
         return reject(a, RC_USAGE,
-                      "'%s' is not a valid volume type; use directory, device, network or exclusive", word);
+                      "'%s' is not a valid volume type; use directory, device, network or exclusive",
+                      type_name);
     }
     if (a->s->level < type->level) {
-        (void)reject(a, RC_REFUSED, "not all nodes support volumes of type %s yet", word);
+        (void)reject(a, RC_REFUSED, "not all nodes support volumes of type %s yet", type_name);
         advise(a, "upgrade clusterd on all nodes; to see their versions: clusterctl node list");
         return RC_REFUSED;
     }
@@ -124,11 +125,11 @@ static int check_volume_type_and_source(struct apply *a, const char *word, const
             return reject(a, RC_USAGE, "%s", types[i].refuse);
         }
     }
-    return type->check(a, source, out);
+    return type->check(a, source, canonical_source);
 }
 
 /* Rejects a name or a source that another volume already has. */
-static int check_not_duplicate(struct apply *a, const char *source)
+static int check_name_and_source_are_unused(struct apply *a, const char *source)
 {
     if (state_volume(a->s, a->e->subject) != NULL) {
         return reject(a, RC_REFUSED, "volume '%s' already exists", a->e->subject);
@@ -158,7 +159,7 @@ int cmd_volume_add(struct apply *a)
         return reject(a, RC_USAGE, "volume '%s' needs an absolute path as its source", a->e->subject);
     }
     if (check_volume_type_and_source(a, type != NULL ? type : "", wanted, source) != 0 ||
-        check_not_duplicate(a, source) != 0) {
+        check_name_and_source_are_unused(a, source) != 0) {
         return a->out->rc;
     }
     v = calloc(1, sizeof *v);
@@ -173,7 +174,7 @@ int cmd_volume_add(struct apply *a)
         text_copy(v->secret, sizeof v->secret, event_get(a->e, "secret"));
     } else if (volume_is_exclusive(v)) {
         text_copy(v->agents, sizeof v->agents, event_get(a->e, "agents"));
-        exclusive_assume_held_by_all_nodes(a->s, v);
+        exclusive_assume_mounted_on_all_nodes(a->s, v);
     }
     if ((a->e->flags & EVF_FORCE) != 0 && a->s->level >= IDENTITY_LEVEL) {
         v->id.accepted = ~(node_set)0; /* accept the storage even if another cluster owns it (D9) */

@@ -22,9 +22,9 @@ void serialize_u64(struct codec *c, uint64_t *v);
 void serialize_i64(struct codec *c, int64_t *v);
 void serialize_u32(struct codec *c, uint32_t *v);
 void serialize_bool(struct codec *c, bool *v);
-/* Encodes `v` or decodes a number, and returns it. Decoding a number that is not below `count` marks the
- * input as corrupt. */
-unsigned serialize_bounded_uint(struct codec *c, unsigned v, unsigned count);
+/* Encodes `v` or decodes a number, and returns it. Decoding a number that is not below `exclusive_limit`
+ * marks the input as corrupt. */
+unsigned serialize_bounded_uint(struct codec *c, unsigned v, unsigned exclusive_limit);
 void serialize_string(struct codec *c, char *s, size_t size);
 /* Encodes or decodes a string of up to `max` bytes. Decoding allocates the string. */
 void serialize_heap_string(struct codec *c, char **s, size_t max);

@@ -42,14 +42,14 @@ void serialize_bool(struct codec *c, bool *v)
     }
 }
 
-unsigned serialize_bounded_uint(struct codec *c, unsigned v, unsigned count)
+unsigned serialize_bounded_uint(struct codec *c, unsigned v, unsigned exclusive_limit)
 {
     if (c->w != NULL) {
         buf_u32(c->w, v);
         return v;
     }
     v = rd_u32(c->r);
-    if (v >= count) {
+    if (v >= exclusive_limit) {
         c->r->bad = true;
         return 0;
     }

@@ -12,58 +12,60 @@
 
 /* ---- choosing the fence device ---- */
 
-/* Finds the node's lowest fence level, from `level` upwards, that has not already blocked the node's disk
- * access. Returns that level's first device by name, or NULL. */
-static const struct fence_device *first_pending_level_device(const struct state *s, uint32_t node,
-                                                             uint64_t level)
+/* Finds the node's lowest fence level, from `min_fence_level` upwards, that has not already blocked the
+ * node's disk access. Returns that level's first device by name, or NULL. */
+static const struct fence_device *first_device_of_unfinished_level(const struct state *s, uint32_t node,
+                                                                   uint64_t min_fence_level)
 {
     const struct fence_device *best = NULL;
 
     for (unsigned i = 0; i < s->fences; i++) {
         const struct fence_device *f = s->fence[i];
 
-        if ((f->nodes & NODE_BIT(node)) != 0 && f->level >= level &&
-            (best == NULL || f->level < best->level) && !fence_level_is_done(s, node, f->level)) {
+        if ((f->nodes & NODE_BIT(node)) != 0 && f->level >= min_fence_level &&
+            (best == NULL || f->level < best->level) &&
+            !fence_level_has_blocked_disk_access(s, node, f->level)) {
             best = f;
         }
     }
     return best;
 }
 
-/* Like first_pending_level_device(), but skips levels with an unverified device, whose plug might belong
- * to another host (N5). */
-static const struct fence_device *first_verified_level_device(const struct state *s, uint32_t node,
-                                                              uint64_t level)
+/* Like first_device_of_unfinished_level(), but skips levels with an unverified device, whose plug might
+ * belong to another host (N5). */
+static const struct fence_device *first_device_of_verified_level(const struct state *s, uint32_t node,
+                                                                 uint64_t min_fence_level)
 {
-    const struct fence_device *f = first_pending_level_device(s, node, level);
+    const struct fence_device *f = first_device_of_unfinished_level(s, node, min_fence_level);
 
     while (f != NULL && fence_find_unverified_in_level(s, node, f->level) != NULL) {
-        f = first_pending_level_device(s, node, (uint64_t)f->level + 1);
+        f = first_device_of_unfinished_level(s, node, (uint64_t)f->level + 1);
     }
     return f;
 }
 
-/* Chooses the fence level for attempt number `try`, cycling through the verified levels. Returns its first
- * device, or NULL. *levels receives the number of verified levels. */
-static const struct fence_device *fence_pick_level(const struct state *s, uint32_t node, uint32_t try,
-                                                   unsigned *levels)
+/* Chooses the fence level for attempt number `attempt`, cycling through the verified levels. Returns its
+ * first device, or NULL. *levels receives the number of verified levels. */
+static const struct fence_device *pick_fence_device_for_attempt(const struct state *s, uint32_t node,
+                                                                uint32_t attempt,
+                                                                unsigned *verified_level_count)
 {
-    const struct fence_device *f = first_verified_level_device(s, node, 0);
+    const struct fence_device *f = first_device_of_verified_level(s, node, 0);
 
-    *levels = 0;
+    *verified_level_count = 0;
     for (const struct fence_device *l = f; l != NULL;
-         l = first_verified_level_device(s, node, (uint64_t)l->level + 1)) {
-        ++*levels;
+         l = first_device_of_verified_level(s, node, (uint64_t)l->level + 1)) {
+        ++*verified_level_count;
     }
-    for (try = *levels == 0 ? 0 : try % *levels; try > 0; try--) {
-        f = first_verified_level_device(s, node, (uint64_t)f->level + 1);
+    for (attempt = *verified_level_count == 0 ? 0 : attempt % *verified_level_count; attempt > 0; attempt--) {
+        f = first_device_of_verified_level(s, node, (uint64_t)f->level + 1);
     }
     return f;
 }
 
 /* Lists f and the following devices of its level, as in "'pdu1' and 'pdu2'". */
-static const char *format_level_devices(const struct state *s, uint32_t node, const struct fence_device *f,
-                                        char out[TEXT_SIZE])
+static const char *format_device_names_of_fence_level(const struct state *s, uint32_t node,
+                                                      const struct fence_device *f, char out[TEXT_SIZE])
 {
     size_t len = 0;
 
@@ -83,7 +85,7 @@ static const char *format_level_devices(const struct state *s, uint32_t node, co
  */
 uint32_t fence_executor(const struct decide *d, const struct fence_device *f, uint32_t target, uint32_t round)
 {
-    node_set able = d->w->present & ~d->w->unstored & fence_capable_executor_nodes(d->s, f, target);
+    node_set able = d->w->present & ~d->w->unstored & fence_nodes_able_to_run_agents(d->s, f, target);
     uint32_t online[NODES_MAX], joining[NODES_MAX], n = 0, m = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -123,7 +125,7 @@ bool fence_is_spent(const struct state *s, const struct node *n)
 {
     unsigned levels;
 
-    (void)fence_pick_level(s, n->id, 0, &levels);
+    (void)pick_fence_device_for_attempt(s, n->id, 0, &levels);
     return n->fence_tries >= op_row(OP_FENCE)->tries * levels;
 }
 
@@ -143,7 +145,7 @@ static void explain_watchdog_wait(struct decide *d, const struct node *n)
 
 /* Whether the node gets a grace period before fencing, because it disappeared when the whole cluster lost
  * quorum or power. If so, records the reason for `explain`. */
-static bool has_rejoin_grace(struct decide *d, const struct node *n)
+static bool node_is_in_rejoin_grace_period(struct decide *d, const struct node *n)
 {
     if (d->s->startup && n->loss < d->s->cold.index && d->s->level >= 2) {
         decide_note(d, "the node was already lost before the cluster restarted; it will be fenced unless it "
@@ -164,7 +166,7 @@ static void explain_unfenceable_node(struct decide *d, const struct node *n)
 
     if (n->armed_ms != 0) {
         explain_watchdog_wait(d, n);
-    } else if (fence_why_node_unverified(d->s, n->id, why) != NULL) {
+    } else if (fence_why_device_unverified_for_node(d->s, n->id, why) != NULL) {
         decide_note(d, "%.250s; power off the host, then run: clusterctl node confirm-down %s", why, n->name);
     } else if (node_is_disk_fenced(d->s, n->id)) {
         decide_note(d,
@@ -199,21 +201,22 @@ static bool fence_must_wait(struct decide *d, const struct node *n)
     return losses_delay_fencing(d, n);
 }
 
-static void emit_fence_job(struct decide *d, const struct node *n, const struct fence_device *f,
-                           uint32_t executor)
+static void emit_fence_job(struct decide *d, const struct node *lost_node, const struct fence_device *f,
+                           uint32_t executor_node)
 {
     char names[TEXT_SIZE];
     struct event *e = decide_emit(d, EV_JOB,
                                   "node '%s' is lost, and its VMs cannot start elsewhere until it is fenced; "
                                   "fencing attempt %u uses device %s from node '%s' (S3)",
-                                  n->name, n->fence_tries + 1, format_level_devices(d->s, n->id, f, names),
-                                  decide_node_name(d, executor));
+                                  lost_node->name, lost_node->fence_tries + 1,
+                                  format_device_names_of_fence_level(d->s, lost_node->id, f, names),
+                                  decide_node_name(d, executor_node));
 
     if (e != NULL) {
         e->num = JOB_FENCE;
-        e->node = executor;
-        e->to = n->id;
-        e->index = n->loss;
+        e->node = executor_node;
+        e->to = lost_node->id;
+        e->index = lost_node->loss;
         text_copy(e->subject, sizeof e->subject, f->name);
     }
 }
@@ -221,10 +224,10 @@ static void emit_fence_job(struct decide *d, const struct node *n, const struct 
 void decide_fence(struct decide *d, const struct node *n)
 {
     unsigned levels;
-    const struct fence_device *f = fence_pick_level(d->s, n->id, n->fence_tries, &levels);
+    const struct fence_device *f = pick_fence_device_for_attempt(d->s, n->id, n->fence_tries, &levels);
     uint32_t executor;
 
-    if (n->state != NODE_UNCLEAN || (f != NULL && !n->fence_wanted && has_rejoin_grace(d, n))) {
+    if (n->state != NODE_UNCLEAN || (f != NULL && !n->fence_wanted && node_is_in_rejoin_grace_period(d, n))) {
         return;
     }
     if ((d->w->present & ~d->w->late & NODE_BIT(n->id)) != 0 && !n->outcast && !n->fence_wanted) {
@@ -263,11 +266,11 @@ const char *decide_unheard(const struct decide *d, uint32_t node)
     if (state_fences_of(d->s, node) == 0) {
         return "the node is lost and has no fence device";
     }
-    if (!fence_is_possible(d->s, node)) {
+    if (!fence_node_has_verified_level(d->s, node)) {
         return "the node is lost, and its fence devices are not known to work for it";
     }
     if (node_is_disk_fenced(d->s, node) &&
-        (count_power_fences(d->s, node) == 0 || first_verified_level_device(d->s, node, 0) == NULL)) {
+        (count_power_fences(d->s, node) == 0 || first_device_of_verified_level(d->s, node, 0) == NULL)) {
         return n->ended ? "fencing has blocked the node's access to the shared disks, but the node may still "
                           "be running"
                         : NULL;
@@ -329,12 +332,12 @@ void fence_ask_status(struct decide *d, const struct op *o, const struct fence_d
 
 const struct fence_device *fence_device_after(const struct state *s, uint32_t node, uint32_t count)
 {
-    const struct fence_device *level = first_pending_level_device(s, node, 0), *f = NULL;
+    const struct fence_device *level = first_device_of_unfinished_level(s, node, 0), *f = NULL;
 
     while (level != NULL) {
         f = fence_next_power_device(s, node, level->level, f != NULL ? f->name : "");
         if (f == NULL) {
-            level = first_pending_level_device(s, node, (uint64_t)level->level + 1);
+            level = first_device_of_unfinished_level(s, node, (uint64_t)level->level + 1);
         } else if (count-- == 0) {
             return f;
         }

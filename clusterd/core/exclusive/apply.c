@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-void exclusive_assume_held_by_all_nodes(const struct state *s, struct volume *v)
+void exclusive_assume_mounted_on_all_nodes(const struct state *s, struct volume *v)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         v->held |= s->node[id].id != 0 && s->node[id].state != NODE_OFFLINE ? NODE_BIT(id) : 0;
@@ -31,7 +31,7 @@ const struct vm *exclusive_find_vm_using_volume(const struct state *s, const str
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
 
-        if (copy_has_files_open(s, vm, v, node) ||
+        if (copy_might_have_files_open_on_volume(s, vm, v, node) ||
             (vm_uses_volume(vm, v) && vm_might_be_using_disks_on_node(s, vm, node))) {
             return vm;
         }
@@ -51,7 +51,7 @@ const struct volume *vm_exclusive(const struct state *s, const struct vm *vm)
     return NULL;
 }
 
-static int check_volume_start(struct apply *a, const struct volume *v)
+static int check_volume_can_be_mounted(struct apply *a, const struct volume *v)
 {
     node_set bit = NODE_BIT(a->e->node), others = v->held & ~bit;
 
@@ -72,7 +72,7 @@ int check_exclusive_job(struct apply *a, const struct volume *v)
 
     switch (a->e->num) {
     case JOB_VOLUME_START:
-        return check_volume_start(a, v);
+        return check_volume_can_be_mounted(a, v);
     case JOB_VOLUME_STOP: /* unmounting might kill any process that has a file open on the volume */
         return user != NULL
                    ? reject(a, RC_REFUSED, "VM '%s' may still be using volume '%s' on node '%s' (D5)",
@@ -170,7 +170,7 @@ void exclusive_apply_job_result(struct apply *a, struct volume *v, const struct 
 
 int check_vm_volumes_mounted(struct apply *a, const struct vm *vm, uint32_t node)
 {
-    for (unsigned i = 0; i < vm->disks && !exclusive_moves_with_vm(a, vm); i++) {
+    for (unsigned i = 0; i < vm->disks && !exclusive_event_moves_volume_with_vm(a, vm); i++) {
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
         if (v != NULL && volume_is_exclusive(v) && (v->online & NODE_BIT(node)) == 0) {

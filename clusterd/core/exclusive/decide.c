@@ -17,13 +17,13 @@ static bool vm_on_volume_should_run(const struct vm *vm, const struct volume *v)
 /* Returns how many of the volume's VMs fit on the node together. Counts only VMs that should be running;
  * *all receives their total. */
 static unsigned count_fitting_vms(const struct decide *d, const struct volume *v, uint32_t node,
-                                  unsigned *all)
+                                  unsigned *total_vms)
 {
     uint64_t mib = place_free_mib(d, node), huge_mib = d->used.huge_mib[node];
     uint32_t cpus = d->total.cpus[node] > d->used.cpus[node] ? d->total.cpus[node] - d->used.cpus[node] : 0;
     unsigned n = 0;
 
-    *all = 0;
+    *total_vms = 0;
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
         bool has_place = (place_occupied(vm) & NODE_BIT(node)) != 0;
@@ -32,7 +32,7 @@ static unsigned count_fitting_vms(const struct decide *d, const struct volume *v
         if (!vm_on_volume_should_run(vm, v)) {
             continue;
         }
-        (*all)++;
+        (*total_vms)++;
         if ((place_possible(vm) & vm_hosts(vm) & NODE_BIT(node)) == 0 ||
             (!has_place && (place_need_mib(d->s, vm) + idle > mib || vm->cpus > cpus))) {
             continue;
@@ -49,20 +49,21 @@ static unsigned count_fitting_vms(const struct decide *d, const struct volume *v
  * `nodes` is empty. Avoids nodes that were lost repeatedly, and those where the volume failed. *all
  * receives the number of VMs that should run, and *most the number that fit on that node. */
 static uint32_t choose_best_node_for_volume(const struct decide *d, const struct volume *v, node_set nodes,
-                                            unsigned *most, unsigned *all)
+                                            unsigned *fitting_vms, unsigned *total_vms)
 {
     uint32_t best = 0;
 
-    *most = *all = 0;
+    *fitting_vms = *total_vms = 0;
     nodes &= (nodes & ~v->failed) != 0 ? ~v->failed : ~(node_set)0;
     nodes &= (nodes & ~d->unsteady) != 0 ? ~d->unsteady : ~(node_set)0;
     for (node_set left = nodes; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
-        unsigned n = count_fitting_vms(d, v, id, all);
+        unsigned n = count_fitting_vms(d, v, id, total_vms);
 
-        if (best == 0 || n > *most || (n == *most && place_free_mib(d, id) > place_free_mib(d, best))) {
+        if (best == 0 || n > *fitting_vms ||
+            (n == *fitting_vms && place_free_mib(d, id) > place_free_mib(d, best))) {
             best = id;
-            *most = n;
+            *fitting_vms = n;
         }
     }
     return best;
@@ -85,8 +86,9 @@ static bool vm_can_leave_drained_node(const struct state *s, const struct vm *vm
 }
 
 /* Returns the draining node that the volume can leave with all its VMs, or 0. If a VM cannot leave, *stays
- * is set to that VM; `stays` may be NULL. */
-static uint32_t drain_source_node(const struct decide *d, const struct volume *v, const struct vm **stays)
+ * is set to that VM; `blocking_vm` may be NULL. */
+static uint32_t draining_node_volume_can_leave(const struct decide *d, const struct volume *v,
+                                               const struct vm **blocking_vm)
 {
     uint32_t from = v->online != 0 ? (uint32_t)__builtin_ctzll(v->online) + 1 : 0;
     const struct op *drain = from != 0 ? decide_node_op(d, from, OP_DRAIN) : NULL;
@@ -98,8 +100,8 @@ static uint32_t drain_source_node(const struct decide *d, const struct volume *v
         const struct vm *vm = d->s->vm[i];
 
         if (vm_uses_volume(vm, v) && !vm_can_leave_drained_node(d->s, vm, drain)) {
-            if (stays != NULL) {
-                *stays = vm;
+            if (blocking_vm != NULL) {
+                *blocking_vm = vm;
             }
             return 0;
         }
@@ -109,7 +111,7 @@ static uint32_t drain_source_node(const struct decide *d, const struct volume *v
 
 /* Returns the node that can take all of the volume's VMs, or 0. Once a node is reserved for one of the
  * VMs, the others go there too. */
-static uint32_t drain_target_node(const struct decide *d, const struct volume *v, uint32_t from)
+static uint32_t choose_drain_target_for_volume(const struct decide *d, const struct volume *v, uint32_t from)
 {
     unsigned most, all;
     uint32_t to;
@@ -129,20 +131,21 @@ static uint32_t drain_target_node(const struct decide *d, const struct volume *v
 /* v's group is the set of exclusive volumes that must move with it. Returns one that is not yet mounted on
  * the group's destination node, or NULL. *to receives the destination, or 0. */
 static const struct volume *find_group_volume_in_transit(const struct decide *d, const struct volume *v,
-                                                         uint32_t *to)
+                                                         uint32_t *destination_node)
 {
     struct volume_group g;
 
-    *to = exclusive_destination_node(d, v);
-    volume_group_collect(d->s, *to != 0 ? v : NULL, &g);
-    return volume_group_find_unmounted(&g, *to);
+    *destination_node = exclusive_destination_node(d, v);
+    volume_group_collect(d->s, *destination_node != 0 ? v : NULL, &g);
+    return volume_group_find_unmounted(&g, *destination_node);
 }
 
 node_set exclusive_usable_nodes(const struct decide *d, const struct vm *vm, const struct volume *v)
 {
-    uint32_t from =
-        vm->claims == 1 && v->online == NODE_BIT(vm->claim[0].node) ? drain_source_node(d, v, NULL) : 0;
-    uint32_t to = from != 0 ? drain_target_node(d, v, from) : 0;
+    uint32_t from = vm->claims == 1 && v->online == NODE_BIT(vm->claim[0].node)
+                        ? draining_node_volume_can_leave(d, v, NULL)
+                        : 0;
+    uint32_t to = from != 0 ? choose_drain_target_for_volume(d, v, from) : 0;
     const struct op *o = vm_current_migration_op(d->s, vm);
 
     if (from != 0 && (o == NULL || o->parent == d->s->node[from].op)) {
@@ -154,8 +157,8 @@ node_set exclusive_usable_nodes(const struct decide *d, const struct vm *vm, con
     return v->online | exclusive_allowed_target_nodes(d, vm, v);
 }
 
-void exclusive_why_unusable(const struct decide *d, const struct volume *v, uint32_t node, bool *soon,
-                            char why[TEXT_SIZE])
+void exclusive_why_unusable(const struct decide *d, const struct volume *v, uint32_t node,
+                            bool *may_be_temporary, char why[TEXT_SIZE])
 {
     node_set held = v->held & ~v->online;
     uint32_t to;
@@ -166,21 +169,21 @@ void exclusive_why_unusable(const struct decide *d, const struct volume *v, uint
     bool answers = holder == 0 || decide_unheard(d, holder) == NULL;
     const struct vm *stays = NULL;
 
-    *soon |= moving != NULL && answers;
+    *may_be_temporary |= moving != NULL && answers;
     if (v->online != 0 && moving != NULL) {
         text_format(why, TEXT_SIZE, "exclusive volume '%s' is moving to node '%s' (D5)", moving->name,
                     decide_node_name(d, to));
         return;
     }
     if (v->online != 0) {
-        *soon |= drain_source_node(d, v, &stays) != 0;
+        *may_be_temporary |= draining_node_volume_can_leave(d, v, &stays) != 0;
         text_format(why, TEXT_SIZE, "exclusive volume '%s' is mounted on node '%s'%s%s%s (D5)", v->name,
                     decide_node_name(d, (uint32_t)__builtin_ctzll(v->online) + 1),
                     stays != NULL ? ", and VM '" : "", stays != NULL ? stays->name : "",
                     stays != NULL ? "' cannot leave that node" : "");
         return;
     }
-    *soon |= (v->failed & NODE_BIT(node)) == 0 && answers;
+    *may_be_temporary |= (v->failed & NODE_BIT(node)) == 0 && answers;
     if (held != 0) {
         text_format(why, TEXT_SIZE, "exclusive volume '%s' may still be mounted on node '%s'%s%.200s (D5)",
                     v->name, decide_node_name(d, (uint32_t)__builtin_ctzll(held) + 1),
@@ -298,7 +301,7 @@ static const char *why_volume_must_unmount(const struct decide *d, const struct 
 
 /* Narrows `nodes` to those that suit the exclusive volumes which share a VM with v: nodes where none of
  * them failed, and of these, nodes that may have one mounted. Skips a step that would leave no node. */
-static node_set prefer_group_nodes(const struct decide *d, const struct volume *v, node_set nodes)
+static node_set prefer_nodes_of_linked_volumes(const struct decide *d, const struct volume *v, node_set nodes)
 {
     struct volume_group g;
     node_set failed, held;
@@ -309,7 +312,7 @@ static node_set prefer_group_nodes(const struct decide *d, const struct volume *
     return (nodes & held) != 0 ? nodes & held : nodes;
 }
 
-static void decide_mount(struct decide *d, const struct volume *v)
+static void decide_where_to_mount_volume(struct decide *d, const struct volume *v)
 {
     node_set nodes = d->open & ~v->wait;
     unsigned most, all;
@@ -327,7 +330,7 @@ static void decide_mount(struct decide *d, const struct volume *v)
         nodes &= (nodes & NODE_BIT(id)) != 0 && node_awaits_key_registration(d->s, id) ? ~NODE_BIT(id)
                                                                                        : ~(node_set)0;
     }
-    to = choose_best_node_for_volume(d, v, prefer_group_nodes(d, v, nodes), &most, &all);
+    to = choose_best_node_for_volume(d, v, prefer_nodes_of_linked_volumes(d, v, nodes), &most, &all);
     if (to != 0) {
         text_format(why, sizeof why,
                     "the volume is not mounted on any node; node '%s' was chosen because it can run %u of "
@@ -352,7 +355,7 @@ void decide_exclusive_volume_jobs(struct decide *d, const struct volume *v)
         }
     }
     if (v->held == 0 && v->busy == 0 && !v->removing) {
-        decide_mount(d, v);
+        decide_where_to_mount_volume(d, v);
     }
     decide_vms_following_volume(d, v);
 }

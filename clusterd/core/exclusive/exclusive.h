@@ -15,7 +15,7 @@
 
 /* Gives every node that is not offline a claim on a new volume, because any of them might already have it
  * mounted (C1, D5). */
-void exclusive_assume_held_by_all_nodes(const struct state *s, struct volume *v);
+void exclusive_assume_mounted_on_all_nodes(const struct state *s, struct volume *v);
 /* Returns a VM that might be using the volume on that node, directly or through an agent's job, or NULL. */
 const struct vm *exclusive_find_vm_using_volume(const struct state *s, const struct volume *v, uint32_t node);
 /* Returns the first exclusive volume that holds a file of the VM, or NULL. */
@@ -46,7 +46,7 @@ void decide_exclusive_volume_jobs(struct decide *d, const struct volume *v);
  * volume can move to together with its VMs. */
 node_set exclusive_usable_nodes(const struct decide *d, const struct vm *vm, const struct volume *v);
 /* Writes why a VM cannot use the volume on that node. Sets *soon if the obstacle may be temporary. */
-void exclusive_why_unusable(const struct decide *d, const struct volume *v, uint32_t node, bool *soon,
-                            char why[TEXT_SIZE]);
+void exclusive_why_unusable(const struct decide *d, const struct volume *v, uint32_t node,
+                            bool *may_be_temporary, char why[TEXT_SIZE]);
 
 #endif

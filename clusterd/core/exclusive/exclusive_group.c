@@ -104,19 +104,19 @@ const struct op *vm_current_migration_op(const struct state *s, const struct vm 
 
 /* Whether a storage migration has moved the VM's disks off the group's volumes, while its UEFI or TPM
  * state is still open on one of them (D4). */
-static bool has_only_firmware_left_on_group(const struct state *s, const struct volume_group *g,
-                                            const struct vm *vm, uint32_t node)
+static bool has_only_firmware_on_volume_group(const struct state *s, const struct volume_group *g,
+                                              const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < g->volumes && vm->copy != NULL && copy_has_postponed_files(vm->copy); i++) {
-        if (copy_has_files_open(s, vm, g->volume[i], node)) {
+        if (copy_might_have_files_open_on_volume(s, vm, g->volume[i], node)) {
             return !volume_group_is_used_by_vm(g, vm);
         }
     }
     return false;
 }
 
-const struct vm *volume_group_find_staying_vm(const struct state *s, const struct volume_group *g,
-                                              uint32_t node)
+const struct vm *volume_group_find_vm_not_leaving_node(const struct state *s, const struct volume_group *g,
+                                                       uint32_t node)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
@@ -126,7 +126,7 @@ const struct vm *volume_group_find_staying_vm(const struct state *s, const struc
             (o == NULL || o->from != node || op_is_spent(o))) {
             return vm;
         }
-        if (has_only_firmware_left_on_group(s, g, vm, node)) {
+        if (has_only_firmware_on_volume_group(s, g, vm, node)) {
             return vm;
         }
     }
@@ -138,7 +138,7 @@ bool vm_is_on_placeholders(const struct vm *vm)
     return vm->claims == 1 && vm->claim[0].placeholders != PLACEHOLDERS_NONE && !vm->claim[0].half;
 }
 
-bool exclusive_move_is_futile(const struct state *s, const struct vm *vm, uint32_t source)
+bool exclusive_move_is_blocked_by_other_vm(const struct state *s, const struct vm *vm, uint32_t source_node)
 {
     struct volume_group g;
 
@@ -148,7 +148,7 @@ bool exclusive_move_is_futile(const struct state *s, const struct vm *vm, uint32
             return false;
         }
     }
-    return volume_group_find_staying_vm(s, &g, source) != NULL;
+    return volume_group_find_vm_not_leaving_node(s, &g, source_node) != NULL;
 }
 
 /* ---- what rules out live migration ---- */

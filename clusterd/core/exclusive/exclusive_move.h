@@ -39,8 +39,8 @@ unsigned exclusive_list_vms_moving_with(const struct state *s, struct vm *vm, st
 /* Returns the VM's unfinished migration, or NULL. */
 const struct op *vm_current_migration_op(const struct state *s, const struct vm *vm);
 /* Returns a VM that uses the group's volumes, exists on the node and is not migrating away, or NULL. */
-const struct vm *volume_group_find_staying_vm(const struct state *s, const struct volume_group *g,
-                                              uint32_t node);
+const struct vm *volume_group_find_vm_not_leaving_node(const struct state *s, const struct volume_group *g,
+                                                       uint32_t node);
 /* Whether the VM's only copy arrived by live migration and has not yet run on its real images (D13). */
 bool vm_is_on_placeholders(const struct vm *vm);
 /* Returns true, with the reason in `why`, if the VM's exclusive volume cannot move by live migration.
@@ -48,22 +48,22 @@ bool vm_is_on_placeholders(const struct vm *vm);
 bool exclusive_prevents_live_migration(const struct state *s, const struct vm *vm, enum migration_mode mode,
                                        char *why);
 /* Whether to abort the VM's live migration, because its exclusive volume cannot follow: another of the
- * volume's VMs stays on `source`. Always false once one of them has arrived on the target. */
-bool exclusive_move_is_futile(const struct state *s, const struct vm *vm, uint32_t source);
+ * volume's VMs stays on `source_node`. Always false once one of them has arrived on the target. */
+bool exclusive_move_is_blocked_by_other_vm(const struct state *s, const struct vm *vm, uint32_t source_node);
 
 /* ---- move_apply.c ---- */
 
 /* Rejects `vm migrate` for a running VM whose exclusive volume cannot move as requested. */
 int exclusive_check_migrate_command(struct apply *a, const struct vm *vm, enum migration_mode mode);
 /* Whether the event is a command or job that moves the VM's exclusive volumes along with the VM. */
-bool exclusive_moves_with_vm(const struct apply *a, const struct vm *vm);
+bool exclusive_event_moves_volume_with_vm(const struct apply *a, const struct vm *vm);
 /* Rejects a job that would resume a VM while it has placeholder files instead of its images, or that would
  * leave it unable to get its images (D13). */
 int placeholders_check_job(struct apply *a, const struct vm *vm, enum job_kind kind);
 void placeholders_record_job_start(const struct apply *a, struct vm *vm, enum job_kind kind);
 /* Rejects cancelling a live migration once the VM has arrived and waits for its exclusive volume. Used as
  * the op_driver's `cancel`. */
-int placeholders_check_op_cancel(struct apply *a, struct op *o);
+int placeholders_reject_cancel_if_arrived(struct apply *a, struct op *o);
 /* Records a failed mount in the migrations that wait for it. */
 void exclusive_record_mount_failure(struct apply *a, const struct volume *v, uint32_t node);
 
@@ -73,7 +73,7 @@ void exclusive_record_mount_failure(struct apply *a, const struct volume *v, uin
 bool exclusive_any_vm_is_in_transit(const struct state *s);
 /* Returns the node where migrated VMs wait, paused, for the group's volumes. Returns 0 if none wait, or if
  * the volumes can no longer be mounted there. */
-uint32_t exclusive_node_awaiting_group(const struct decide *d, const struct volume_group *g);
+uint32_t exclusive_node_with_vms_awaiting_mount(const struct decide *d, const struct volume_group *g);
 /* Returns the node that the volume is moving to, or 0. */
 uint32_t exclusive_destination_node(const struct decide *d, const struct volume *v);
 /* Returns the nodes to which the VM's migration can move the volume. Drains are handled separately. */
@@ -98,12 +98,12 @@ enum placeholder_step decide_step_for_placeholder_vm(struct decide *d, const str
 
 /* Like choose_migration_target(), for the live migration of a VM on an exclusive volume: returns the
  * target node if the migration can begin now, otherwise 0. */
-uint32_t exclusive_choose_live_target(struct decide *d, const struct vm *vm, const struct op *o,
-                                      char why[TEXT_SIZE]);
+uint32_t exclusive_live_migration_target(struct decide *d, const struct vm *vm, const struct op *o,
+                                         char why[TEXT_SIZE]);
 /* Like choose_migration_target(), for the quick migration of a VM on an exclusive volume: returns the
  * target node if the migration can begin now, otherwise 0. */
-uint32_t exclusive_choose_quick_target(struct decide *d, const struct vm *vm, const struct op *o,
-                                       char why[TEXT_SIZE]);
+uint32_t exclusive_quick_migration_target(struct decide *d, const struct vm *vm, const struct op *o,
+                                          char why[TEXT_SIZE]);
 /* Whether a drain migrates all running VMs of this VM's exclusive volume live (REQ-F5). */
 bool exclusive_drain_can_migrate_live(const struct decide *d, const struct vm *vm);
 

@@ -31,7 +31,7 @@ int exclusive_check_migrate_command(struct apply *a, const struct vm *vm, enum m
     return 0;
 }
 
-bool exclusive_moves_with_vm(const struct apply *a, const struct vm *vm)
+bool exclusive_event_moves_volume_with_vm(const struct apply *a, const struct vm *vm)
 {
     const struct event *e = a->e;
 
@@ -40,7 +40,7 @@ bool exclusive_moves_with_vm(const struct apply *a, const struct vm *vm)
             (e->kind == EV_JOB && e->num == JOB_MIGRATE && (e->flags & EVF_VOLUME) != 0));
 }
 
-int placeholders_check_op_cancel(struct apply *a, struct op *o)
+int placeholders_reject_cancel_if_arrived(struct apply *a, struct op *o)
 {
     const struct vm *vm = state_vm(a->s, o->subject);
 
@@ -56,7 +56,7 @@ int placeholders_check_op_cancel(struct apply *a, struct op *o)
 
 /* ---- jobs ---- */
 
-static int check_migration_with_volume(struct apply *a, const struct vm *vm)
+static int check_vm_can_migrate_ahead_of_volume(struct apply *a, const struct vm *vm)
 {
     const struct event *e = a->e;
     struct volume_group g;
@@ -95,7 +95,7 @@ int placeholders_check_job(struct apply *a, const struct vm *vm, enum job_kind k
     const struct claim *c = vm_claim(vm, a->e->node);
 
     if (c == NULL || c->placeholders == PLACEHOLDERS_NONE) {
-        return exclusive_moves_with_vm(a, vm) ? check_migration_with_volume(a, vm) : 0;
+        return exclusive_event_moves_volume_with_vm(a, vm) ? check_vm_can_migrate_ahead_of_volume(a, vm) : 0;
     }
     if (kind == JOB_RESUME) {
         return check_vm_volumes_mounted(a, vm, c->node) != 0 ? a->out->rc
@@ -113,7 +113,7 @@ void placeholders_record_job_start(const struct apply *a, struct vm *vm, enum jo
 {
     struct claim *c = vm_claim(vm, a->e->node);
 
-    if (exclusive_moves_with_vm(a, vm)) {
+    if (exclusive_event_moves_volume_with_vm(a, vm)) {
         vm_claim(vm, a->e->to)->placeholders = PLACEHOLDERS_OPEN;
     } else if (kind == JOB_RESUME && c->placeholders == PLACEHOLDERS_OPEN) {
         c->placeholders = PLACEHOLDERS_REPLACING; /* from now on, the VM counts as using the volume (D5) */

@@ -49,29 +49,32 @@ static bool vm_uses_group_on_other_node(const struct volume_group *g, const stru
     return false;
 }
 
-static unsigned count_failed_saves(const struct state *s, const struct vm *vm, uint64_t since)
+static unsigned count_failed_quick_migrations(const struct state *s, const struct vm *vm,
+                                              uint64_t after_op_id)
 {
     unsigned n = 0;
 
     for (unsigned i = 0; i < s->ops; i++) {
         const struct op *o = &s->op[i];
 
-        n += o->id > since && o->kind == OP_QUICK && o->state > OPS_DONE && strcmp(o->subject, vm->name) == 0;
+        n += o->id > after_op_id && o->kind == OP_QUICK && o->state > OPS_DONE &&
+             strcmp(o->subject, vm->name) == 0;
     }
     return n;
 }
 
-static bool vm_can_follow_volume(const struct state *s, const struct vm *vm, uint64_t since)
+static bool vm_can_follow_volume(const struct state *s, const struct vm *vm, uint64_t after_op_id)
 {
     return vm->op != 0 || vm->wanted != WANT_RUNNING ||
            (vm->fixed[0] == '\0' && vm->set.migration != MIG_NONE && vm_moves_saved(s, vm) &&
-            count_failed_saves(s, vm, since) < DRAIN_TRIES && !vm_state_stays_unresolved(vm));
+            count_failed_quick_migrations(s, vm, after_op_id) < DRAIN_TRIES &&
+            !vm_state_stays_unresolved(vm));
 }
 
 /* `c` is the claim of a migrated VM that waits for the group's volumes. Returns true, with the reason in
  * `why`, if they can no longer be mounted on that node. */
-static bool group_cannot_arrive(const struct decide *d, const struct volume_group *g, const struct claim *c,
-                                char why[TEXT_SIZE])
+static bool volumes_cannot_be_mounted_on_target(const struct decide *d, const struct volume_group *g,
+                                                const struct claim *c, char why[TEXT_SIZE])
 {
     const char *node = decide_node_name(d, c->node);
 
@@ -101,7 +104,7 @@ static bool group_cannot_arrive(const struct decide *d, const struct volume_grou
     return false;
 }
 
-uint32_t exclusive_node_awaiting_group(const struct decide *d, const struct volume_group *g)
+uint32_t exclusive_node_with_vms_awaiting_mount(const struct decide *d, const struct volume_group *g)
 {
     char why[TEXT_SIZE];
 
@@ -111,7 +114,7 @@ uint32_t exclusive_node_awaiting_group(const struct decide *d, const struct volu
 
         if (vm_is_on_placeholders(vm) && volume_group_is_used_by_vm(g, vm) &&
             d->s->node[c->node].state != NODE_UNCLEAN && decide_unheard(d, c->node) == NULL &&
-            !group_cannot_arrive(d, g, c, why)) {
+            !volumes_cannot_be_mounted_on_target(d, g, c, why)) {
             return c->node;
         }
     }
@@ -194,7 +197,7 @@ enum placeholder_step decide_step_for_placeholder_vm(struct decide *d, const str
         return PLACEHOLDERS_HANDLED;
     }
     volume_group_collect(d->s, vm_exclusive(d->s, vm), &g);
-    if (group_cannot_arrive(d, &g, c, reason)) {
+    if (volumes_cannot_be_mounted_on_target(d, &g, c, reason)) {
         text_format(why, TEXT_SIZE, "the VM cannot resume and is restarted from its disks, because %.310s",
                     reason);
         if (o == NULL) {
@@ -228,14 +231,14 @@ enum placeholder_step decide_step_for_placeholder_vm(struct decide *d, const str
 
 /* ---- VMs that are still on the source node ---- */
 
-/* Returns `node` if the VM still uses the group's volumes elsewhere, and can begin a quick migration to
- * `node` now. Otherwise returns 0. */
-static uint32_t target_for_following_volume(const struct decide *d, const struct volume_group *g,
-                                            uint32_t node, const struct vm *vm)
+/* Returns `target_node` if the VM still uses the group's volumes elsewhere, and can begin a quick migration
+ * to `target_node` now. Otherwise returns 0. */
+static uint32_t target_if_vm_must_follow_volume(const struct decide *d, const struct volume_group *g,
+                                                uint32_t target_node, const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
 
-    if (node == 0 || vm->claims != 1 || (c->obs != OBS_RUNNING && c->obs != OBS_PAUSED)) {
+    if (target_node == 0 || vm->claims != 1 || (c->obs != OBS_RUNNING && c->obs != OBS_PAUSED)) {
         return 0;
     }
     if (c->half || vm->saved.tag != 0 || (vm->copy != NULL && vm->copy->unsettled)) {
@@ -244,7 +247,7 @@ static uint32_t target_for_following_volume(const struct decide *d, const struct
     if (vm->op != 0 || vm->job != 0 || vm->wanted != WANT_RUNNING) {
         return 0;
     }
-    return vm_uses_group_on_other_node(g, vm, node) && decide_ready(d, c->node) ? node : 0;
+    return vm_uses_group_on_other_node(g, vm, target_node) && decide_ready(d, c->node) ? target_node : 0;
 }
 
 bool exclusive_vm_must_follow_volume(const struct decide *d, const struct vm *vm)
@@ -252,7 +255,8 @@ bool exclusive_vm_must_follow_volume(const struct decide *d, const struct vm *vm
     struct volume_group g;
 
     volume_group_collect(d->s, vm_exclusive(d->s, vm), &g);
-    return g.volumes > 0 && target_for_following_volume(d, &g, exclusive_node_awaiting_group(d, &g), vm) != 0;
+    return g.volumes > 0 &&
+           target_if_vm_must_follow_volume(d, &g, exclusive_node_with_vms_awaiting_mount(d, &g), vm) != 0;
 }
 
 void decide_vms_following_volume(struct decide *d, const struct volume *v)
@@ -261,13 +265,13 @@ void decide_vms_following_volume(struct decide *d, const struct volume *v)
     uint32_t node;
 
     volume_group_collect(d->s, v, &g);
-    node = exclusive_node_awaiting_group(d, &g);
+    node = exclusive_node_with_vms_awaiting_mount(d, &g);
     for (unsigned i = 0; i < d->s->vms && node != 0; i++) {
         const struct vm *vm = d->s->vm[i];
         const struct volume *first = vm_exclusive(d->s, vm);
 
         if ((first == NULL || first == v) && (!vm->wait || vm->tries <= 1) &&
-            target_for_following_volume(d, &g, node, vm) != 0) {
+            target_if_vm_must_follow_volume(d, &g, node, vm) != 0) {
             (void)decide_emit_begin(d, vm, OP_QUICK, 0, vm->claim[0].node, node,
                                     "another VM is paused on the target node until this VM has left their "
                                     "exclusive volume (D13)");
@@ -288,7 +292,7 @@ static bool node_can_receive_vms(const struct decide *d, uint32_t node)
 
 /* Returns the node where the VM's migration needs the volume, or 0. A saved VM returns to its source if
  * the target has failed. */
-static uint32_t node_needing_vm_volume(const struct decide *d, const struct vm *vm)
+static uint32_t node_where_migration_needs_volume(const struct decide *d, const struct vm *vm)
 {
     const struct op *o = vm_current_migration_op(d->s, vm);
 
@@ -314,7 +318,7 @@ uint32_t exclusive_destination_node(const struct decide *d, const struct volume 
         return 0;
     }
     volume_group_collect(d->s, v, &g);
-    node = exclusive_node_awaiting_group(d, &g);
+    node = exclusive_node_with_vms_awaiting_mount(d, &g);
     if (node != 0) {
         return node;
     }
@@ -322,21 +326,21 @@ uint32_t exclusive_destination_node(const struct decide *d, const struct volume 
         const struct vm *vm = d->s->vm[i];
 
         node = vm->op != 0 && !vm_is_on_placeholders(vm) && volume_group_is_used_by_vm(&g, vm)
-                   ? node_needing_vm_volume(d, vm)
+                   ? node_where_migration_needs_volume(d, vm)
                    : 0;
     }
     for (unsigned i = 0; i < g.volumes && node != 0; i++) {
         held |= g.volume[i]->held & ~NODE_BIT(node);
     }
     for (; held != 0; held &= held - 1) {
-        if (volume_group_find_staying_vm(d->s, &g, node_set_first(held)) != NULL) {
+        if (volume_group_find_vm_not_leaving_node(d->s, &g, node_set_first(held)) != NULL) {
             return 0;
         }
     }
     return node;
 }
 
-static bool leaves_with_volume(const struct decide *d, const struct vm *vm)
+static bool vm_migration_moves_its_volume(const struct decide *d, const struct vm *vm)
 {
     const struct op *o = vm_current_migration_op(d->s, vm);
 
@@ -349,7 +353,7 @@ static bool leaves_with_volume(const struct decide *d, const struct vm *vm)
 
 node_set exclusive_allowed_target_nodes(const struct decide *d, const struct vm *vm, const struct volume *v)
 {
-    bool leaves = leaves_with_volume(d, vm);
+    bool leaves = vm_migration_moves_its_volume(d, vm);
     uint32_t node;
 
     if (d->s->level < EXCLUSIVE_MOVE_LEVEL || !leaves || v->online == 0 || v->held != v->online) {

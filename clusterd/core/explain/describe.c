@@ -13,9 +13,9 @@
 
 #include "common/units.h"
 
-static void append_node_names(const struct state *s, const char *what, node_set set, char *out, size_t size)
+static void append_node_names(const struct state *s, const char *prefix, node_set set, char *out, size_t size)
 {
-    const char *between = what;
+    const char *between = prefix;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         size_t len = strlen(out);

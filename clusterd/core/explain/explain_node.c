@@ -121,7 +121,7 @@ static void explain_rolling_update(const struct explanation *e, const struct sta
     }
 }
 
-static void explain_vms(const struct explanation *e, struct decide *d, const struct node *n)
+static void explain_vms_of_node(const struct explanation *e, struct decide *d, const struct node *n)
 {
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
@@ -170,7 +170,7 @@ void explain_node(const struct state *s, const struct world *w, const struct nod
     if (n->error[0] != '\0') {
         explain_line(e, "last error: %s", n->error);
     }
-    explain_vms(e, &d, n);
+    explain_vms_of_node(e, &d, n);
     decide_fini(&d);
 }
 

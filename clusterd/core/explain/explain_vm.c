@@ -89,7 +89,7 @@ static void explain_guest_cluster(const struct explanation *e, const struct deci
     }
     if (vm->set.check[0] != '\0') {
         explain_line(e, "application check '%s': %s%s%s", vm->set.check,
-                     vm->check.state != CHECK_UNKNOWN ? app_check_state_key(vm) : "no result",
+                     vm->check.state != CHECK_UNKNOWN ? app_check_state_name(vm) : "no result",
                      vm->check.answer[0] != '\0' ? ": " : "", vm->check.answer);
     }
     if (vm->check.state == CHECK_FAILED && app_check_why_no_action(d->s, vm) != NULL) {
@@ -188,8 +188,8 @@ static void add_reason(struct verdict_reasons *r, const char *text)
 }
 
 /* Returns the verdict for a node that the VM is not on, and adds the reasons to r. */
-static enum node_verdict judge_other_node_for_vm(const struct decide *d, const struct vm *vm,
-                                                 const struct node *n, struct verdict_reasons *r)
+static enum node_verdict judge_node_as_destination_for_vm(const struct decide *d, const struct vm *vm,
+                                                          const struct node *n, struct verdict_reasons *r)
 {
     const struct place p = {.need_room = true};
     const struct op *failed = recent_failure_on_node(d->s, vm, n->id);
@@ -221,7 +221,7 @@ static enum node_verdict judge_node_for_vm(const struct decide *d, const struct 
     const struct claim *c = vm_claim(vm, n->id);
 
     if (c == NULL || vm_where(d->s, vm) != n->id) {
-        return judge_other_node_for_vm(d, vm, n, r);
+        return judge_node_as_destination_for_vm(d, vm, n, r);
     }
     if (c->obs == OBS_UNKNOWN || n->state != NODE_ONLINE || node_may_come(d->s, n)) {
         add_reason(r, "the VM may be on this node, but the cluster cannot confirm that now");
@@ -299,7 +299,7 @@ static void explain_replica(const struct explanation *e, const struct vm *vm)
         explain_blocker(e, "", reason, hint);
     } else if (r != NULL) {
         explain_line(e, "replicated to site '%s': %s%s%s", r->site,
-                     r->paused ? "paused" : replica_health_key(r->health), r->text[0] != '\0' ? ": " : "",
+                     r->paused ? "paused" : replica_health_name(r->health), r->text[0] != '\0' ? ": " : "",
                      r->text);
     }
 }

@@ -12,7 +12,7 @@
 
 /* ---- where a VM would go ---- */
 
-static void set_rank_remark(const struct decide *d, const struct vm *vm, struct node_rank *r)
+static void set_remark_on_ranked_node(const struct decide *d, const struct vm *vm, struct node_rank *r)
 {
     text_format(r->remark, sizeof r->remark, "%s",
                 vm_claim(vm, r->node) != NULL                    ? "current node"
@@ -24,8 +24,8 @@ static void set_rank_remark(const struct decide *d, const struct vm *vm, struct 
                                                                  : "");
 }
 
-static int count_spare_nodes_with_vm_on(const struct state *s, const struct world *w, const struct vm *vm,
-                                        uint32_t node)
+static int tolerated_node_failures_if_vm_on_node(const struct state *s, const struct world *w,
+                                                 const struct vm *vm, uint32_t node)
 {
     struct spare sp;
 
@@ -47,7 +47,7 @@ unsigned outlook_rank_nodes(const struct state *s, const struct world *w, const 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (vm_claim(vm, id) != NULL) {
             out[n] = (struct node_rank){id, 0, rating_of_node_for_vm(&d, vm, id), -1, ""};
-            set_rank_remark(&d, vm, &out[n++]);
+            set_remark_on_ranked_node(&d, vm, &out[n++]);
         } else if (s->node[id].id != 0) {
             *(place_fits(&d, vm, id, &p, &soon, why) ? &fit : &excluded) |= NODE_BIT(id);
         }
@@ -56,7 +56,7 @@ unsigned outlook_rank_nodes(const struct state *s, const struct world *w, const 
         uint32_t id = place_best(&d, fit, place_preferred(vm), vm, &ground);
 
         out[n] = (struct node_rank){id, ++rank, rating_of_node_for_vm(&d, vm, id), -1, ""};
-        set_rank_remark(&d, vm, &out[n++]);
+        set_remark_on_ranked_node(&d, vm, &out[n++]);
         fit &= ~NODE_BIT(id);
     }
     for (; excluded != 0; excluded &= excluded - 1) {
@@ -70,7 +70,7 @@ unsigned outlook_rank_nodes(const struct state *s, const struct world *w, const 
     for (unsigned i = 0; i < n; i++) {
         if (out[i].rank != 0 ? out[i].rank <= RANKS_WITH_SPARE : vm_claim(vm, out[i].node) != NULL) {
             out[i].spare_nodes =
-                count_spare_nodes_with_vm_on(s, w, out[i].rank != 0 ? vm : NULL, out[i].node);
+                tolerated_node_failures_if_vm_on_node(s, w, out[i].rank != 0 ? vm : NULL, out[i].node);
         }
     }
     return n;
@@ -82,7 +82,7 @@ uint32_t outlook_estimate_fence_ms(const struct state *s, const struct node *n)
 {
     uint32_t ms = n->pace.fence_ms;
 
-    if (count_power_fences(s, n->id) == 0 || !fence_is_possible(s, n->id)) {
+    if (count_power_fences(s, n->id) == 0 || !fence_node_has_verified_level(s, n->id)) {
         return n->armed_ms != 0 ? core_takeover_ms(s, n) : FENCE_NEVER;
     }
     for (uint32_t id = 1; id <= NODES_MAX && ms == 0;
@@ -101,16 +101,16 @@ struct queues {
 };
 
 static uint64_t queue_start_and_estimate_delay_ms(const struct state *s, struct queues *q,
-                                                  const struct vm *vm, uint32_t start_ms)
+                                                  const struct vm *vm, uint32_t start_duration_ms)
 {
     uint32_t slots = s->opt.starts_per_node, node = vm->plan;
     uint64_t ms =
         q->starts[node] < slots ? 0 : q->work_ms[node] / q->starts[node] * (q->starts[node] / slots);
 
-    q->work_ms[node] += start_ms;
+    q->work_ms[node] += start_duration_ms;
     q->starts[node]++;
     for (unsigned i = 0; i < s->volumes; i++) {
-        uint32_t most = order_start_limit(s, s->volume[i]);
+        uint32_t most = order_volume_start_limit(s, s->volume[i]);
         uint64_t turn_ms = most != 0 && vm_uses_volume(vm, s->volume[i])
                                ? (uint64_t)(q->on_volume[i]++ / most) * BOOT_MS
                                : 0;
@@ -120,7 +120,8 @@ static uint64_t queue_start_and_estimate_delay_ms(const struct state *s, struct 
     return ms;
 }
 
-static void predict_failover(struct decide *d, struct queues *q, uint32_t first_ms, struct vm_failover *f)
+static void predict_failover(struct decide *d, struct queues *q, uint32_t earliest_start_ms,
+                             struct vm_failover *f)
 {
     const struct place p = {.need_room = true};
     uint32_t start_ms = f->vm->pace.start_ms != 0 ? f->vm->pace.start_ms : GUESS_START_MS;
@@ -134,7 +135,7 @@ static void predict_failover(struct decide *d, struct queues *q, uint32_t first_
     }
     f->to = place_of(d, f->vm, &p, &soon, f->why);
     if (f->to != 0) {
-        ms = first_ms + queue_start_and_estimate_delay_ms(d->s, q, f->vm, start_ms) + start_ms;
+        ms = earliest_start_ms + queue_start_and_estimate_delay_ms(d->s, q, f->vm, start_ms) + start_ms;
         f->down_ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
         f->measured = f->vm->pace.start_ms != 0;
     }
@@ -155,22 +156,23 @@ static void simulate_node_loss(struct state *s, struct world *w, struct node *n)
     state_touch_end(s);
 }
 
-int outlook_predict_node_failover(struct state *copy, const struct world *w, uint32_t node, uint32_t first_ms,
+int outlook_predict_node_failover(struct state *scratch_state, const struct world *w, uint32_t node,
+                                  uint32_t earliest_start_ms,
                                   void (*cb)(void *ctx, const struct vm_failover *f), void *ctx)
 {
-    struct queues q = {.on_volume = calloc(copy->volumes + 1, sizeof *q.on_volume)};
-    struct vm **lost = malloc((copy->vms + 1) * sizeof(struct vm *));
+    struct queues q = {.on_volume = calloc(scratch_state->volumes + 1, sizeof *q.on_volume)};
+    struct vm **lost = malloc((scratch_state->vms + 1) * sizeof(struct vm *));
     struct world after = *w;
     struct decide d;
     unsigned n = 0;
 
-    for (unsigned i = 0; i < copy->vms && lost != NULL; i++) {
-        if (vm_claim(copy->vm[i], node) != NULL) {
-            lost[n++] = copy->vm[i];
+    for (unsigned i = 0; i < scratch_state->vms && lost != NULL; i++) {
+        if (vm_claim(scratch_state->vm[i], node) != NULL) {
+            lost[n++] = scratch_state->vm[i];
         }
     }
-    simulate_node_loss(copy, &after, &copy->node[node]);
-    decide_init(&d, copy, &after, NULL);
+    simulate_node_loss(scratch_state, &after, &scratch_state->node[node]);
+    decide_init(&d, scratch_state, &after, NULL);
     d.all = true;
     (void)place_plan(&d, lost, n);
     d.rc = lost == NULL || q.on_volume == NULL ? RC_NO_MEMORY : d.rc;
@@ -180,7 +182,7 @@ int outlook_predict_node_failover(struct state *copy, const struct world *w, uin
             struct vm_failover f = {.vm = lost[i]};
 
             if (lost[i]->unit == (unit <= d.units ? unit : 0)) {
-                predict_failover(&d, &q, first_ms, &f);
+                predict_failover(&d, &q, earliest_start_ms, &f);
                 cb(ctx, &f);
             }
         }

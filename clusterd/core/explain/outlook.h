@@ -36,10 +36,11 @@ struct vm_failover {
 /* Returns the time from detecting the node's loss until its VMs are allowed to start elsewhere, or
  * FENCE_NEVER if an operator would have to confirm that the node is off. */
 uint32_t outlook_estimate_fence_ms(const struct state *s, const struct node *n);
-/* Simulates the loss of the node, and calls cb for each of its VMs in start order. `copy` must be a
+/* Simulates the loss of the node, and calls cb for each of its VMs in start order. `scratch_state` must be a
  * scratch state, because the node is fenced in it. first_ms is the time from the failure until the first
  * VM can start. Returns 0 or RC_NO_MEMORY. */
-int outlook_predict_node_failover(struct state *copy, const struct world *w, uint32_t node, uint32_t first_ms,
+int outlook_predict_node_failover(struct state *scratch_state, const struct world *w, uint32_t node,
+                                  uint32_t earliest_start_ms,
                                   void (*cb)(void *ctx, const struct vm_failover *f), void *ctx);
 
 #endif

@@ -26,18 +26,18 @@ unsigned count_power_fences(const struct state *s, uint32_t node)
     return n;
 }
 
-const struct fence_device *fence_next_power_device(const struct state *s, uint32_t node, uint32_t level,
-                                                   const char *after)
+const struct fence_device *fence_next_power_device(const struct state *s, uint32_t node, uint32_t fence_level,
+                                                   const char *previous_name)
 {
-    const struct fence_device *f = state_fence_next(s, node, level, after);
+    const struct fence_device *f = state_fence_next(s, node, fence_level, previous_name);
 
     while (f != NULL && fence_blocks_disks(s, f)) {
-        f = state_fence_next(s, node, level, f->name);
+        f = state_fence_next(s, node, fence_level, f->name);
     }
     return f;
 }
 
-node_set fence_capable_executor_nodes(const struct state *s, const struct fence_device *f, uint32_t target)
+node_set fence_nodes_able_to_run_agents(const struct state *s, const struct fence_device *f, uint32_t target)
 {
     node_set hands = ~(node_set)0;
 
@@ -48,7 +48,7 @@ node_set fence_capable_executor_nodes(const struct state *s, const struct fence_
     return hands;
 }
 
-bool fence_level_is_done(const struct state *s, uint32_t node, uint32_t level)
+bool fence_level_has_blocked_disk_access(const struct state *s, uint32_t node, uint32_t level)
 {
     const struct fence_device *f = state_fence_next(s, node, level, "");
 
@@ -132,13 +132,14 @@ bool fence_covers_disk(const struct state *s, const struct fence_device *f, cons
     return false;
 }
 
-/* Whether some fence device has blocked the node's access to the LUN. If `could` is set, returns instead
- * whether a device that uses reservation keys would be able to block it. */
-static bool lun_is_fenced(const struct state *s, uint32_t node, const char *lun, size_t len, bool could)
+/* Whether some fence device has blocked the node's access to the LUN. If `only_check_if_possible` is set,
+ * returns instead whether a device that uses reservation keys would be able to block it. */
+static bool lun_is_fenced(const struct state *s, uint32_t node, const char *lun, size_t len,
+                          bool only_check_if_possible)
 {
     for (unsigned i = 0; i < s->fences; i++) {
         const struct fence_device *f = s->fence[i];
-        node_set nodes = !could ? f->cut : fence_has_keys(s, f) ? f->nodes : 0;
+        node_set nodes = !only_check_if_possible ? f->cut : fence_has_keys(s, f) ? f->nodes : 0;
 
         if ((nodes & NODE_BIT(node)) != 0 && fence_covers_lun(s, f, node, lun, len)) {
             return true;
@@ -147,7 +148,8 @@ static bool lun_is_fenced(const struct state *s, uint32_t node, const char *lun,
     return false;
 }
 
-bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32_t node, bool could)
+bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32_t node,
+                           bool only_check_if_possible)
 {
     const char *at = v->luns, *lun;
     size_t len;
@@ -156,7 +158,7 @@ bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32
         return false; /* the node has not reported this volume's LUNs; NFS has none */
     }
     while ((lun = next_lun(&at, &len)) != NULL) {
-        if (!lun_is_fenced(s, node, lun, len, could)) {
+        if (!lun_is_fenced(s, node, lun, len, only_check_if_possible)) {
             return false;
         }
     }
@@ -219,8 +221,8 @@ bool node_awaits_key_registration(const struct state *s, uint32_t node)
     return false;
 }
 
-bool vm_uses_fenced_lun(const struct state *s, const struct vm *vm, const struct fence_device *f,
-                        uint32_t node)
+bool vm_uses_lun_covered_by_fence_device(const struct state *s, const struct vm *vm,
+                                         const struct fence_device *f, uint32_t node)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
@@ -239,7 +241,8 @@ const struct fence_device *vm_find_fence_lacking_node_key(const struct state *s,
         const struct fence_device *f = s->fence[i];
 
         if (fence_has_keys(s, f) && (f->nodes & ~f->keyed & NODE_BIT(node)) != 0 &&
-            ((fence_nodes_awaiting_key(s, f) & NODE_BIT(node)) != 0 || vm_uses_fenced_lun(s, vm, f, node))) {
+            ((fence_nodes_awaiting_key(s, f) & NODE_BIT(node)) != 0 ||
+             vm_uses_lun_covered_by_fence_device(s, vm, f, node))) {
             return f;
         }
     }

@@ -25,21 +25,22 @@ bool fence_blocks_disks(const struct state *s, const struct fence_device *f);
 bool fence_has_keys(const struct state *s, const struct fence_device *f);
 /* Counts the fence devices that can power the node off. */
 unsigned count_power_fences(const struct state *s, uint32_t node);
-/* Returns the node's next device in this fence level that cuts the power, in name order after `after` (""
- * for the first), or NULL. */
-const struct fence_device *fence_next_power_device(const struct state *s, uint32_t node, uint32_t level,
-                                                   const char *after);
+/* Returns the node's next device in this fence level that cuts the power, in name order after `previous_name`
+ * ("" for the first), or NULL. */
+const struct fence_device *fence_next_power_device(const struct state *s, uint32_t node, uint32_t fence_level,
+                                                   const char *previous_name);
 /* Returns the nodes that can run the agents of f's fence level. An agent that uses reservation keys can
  * run only on its device's own nodes, because it needs access to the disks. */
-node_set fence_capable_executor_nodes(const struct state *s, const struct fence_device *f, uint32_t target);
+node_set fence_nodes_able_to_run_agents(const struct state *s, const struct fence_device *f, uint32_t target);
 /* Whether every device of this fence level has already blocked the node's disk access. */
-bool fence_level_is_done(const struct state *s, uint32_t node, uint32_t level);
+bool fence_level_has_blocked_disk_access(const struct state *s, uint32_t node, uint32_t level);
 /* Whether any device has blocked the node's disk access since the node booted. */
 bool node_is_disk_fenced(const struct state *s, uint32_t node);
 
-/* Whether fencing has blocked the node's writes to the whole volume. If `could` is set, returns instead
- * whether the fence devices that use reservation keys would be able to block them. */
-bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32_t node, bool could);
+/* Whether fencing has blocked the node's writes to the whole volume. If `only_check_if_possible` is set,
+ * returns instead whether the fence devices that use reservation keys would be able to block them. */
+bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32_t node,
+                           bool only_check_if_possible);
 /* Whether fencing has blocked the node's writes to all files of the VM, as D7 requires. */
 bool vm_is_disk_fenced(const struct state *s, const struct vm *vm, uint32_t node);
 
@@ -47,8 +48,8 @@ bool vm_is_disk_fenced(const struct state *s, const struct vm *vm, uint32_t node
 bool fence_covers_volume(const struct state *s, const struct fence_device *f, const struct volume *v,
                          uint32_t node);
 /* Whether the device controls the node's access to a volume of the VM. */
-bool vm_uses_fenced_lun(const struct state *s, const struct vm *vm, const struct fence_device *f,
-                        uint32_t node);
+bool vm_uses_lun_covered_by_fence_device(const struct state *s, const struct vm *vm,
+                                         const struct fence_device *f, uint32_t node);
 /* Whether the fence device places SCSI reservations on the disk at `path`. The disk's LUN is taken from
  * the path if it names one, and otherwise from the disk's volume. */
 bool fence_covers_disk(const struct state *s, const struct fence_device *f, const char *path);
@@ -86,17 +87,17 @@ void disk_fence_remove_node(struct state *s, uint32_t node);
 /* These apply the steps of a key registration (JOB_KEY): its start, its result (`why` is NULL on success),
  * and the expiry of the retry delay. */
 int check_key_registration_job(struct apply *a, const struct fence_device *f);
-void apply_key_registration_result(struct apply *a, const struct job *j, const char *why);
+void apply_key_registration_result(struct apply *a, const struct job *j, const char *error);
 int apply_key_retry_timeout(struct apply *a);
 /* Makes all nodes register their keys again, because a registered key has vanished from the disks. */
-void disk_fence_record_keys_lost(struct apply *a, const char *device);
+void disk_fence_record_keys_lost(struct apply *a, const char *fence_device_name);
 /*
- * Checks the addition of device f and the removal of device `old`; either may be NULL. Rejects a new
+ * Checks the addition of device f and the removal of device `removed`; either may be NULL. Rejects a new
  * device if VMs are running on its disks, because the first registered key would block the other nodes'
  * writes. Rejects the removal of a device that still blocks a node.
  */
-int check_disk_fence_device_change(struct apply *a, const struct fence_device *f,
-                                   const struct fence_device *old);
+int check_disk_fence_device_change(struct apply *a, const struct fence_device *added,
+                                   const struct fence_device *removed);
 
 /* ---- decisions (decide/fence.c) ---- */
 

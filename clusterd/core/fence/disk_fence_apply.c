@@ -145,7 +145,7 @@ int check_key_registration_job(struct apply *a, const struct fence_device *f)
     return 0;
 }
 
-void apply_key_registration_result(struct apply *a, const struct job *j, const char *why)
+void apply_key_registration_result(struct apply *a, const struct job *j, const char *error)
 {
     struct fence_device *f = state_fence(a->s, j->subject);
     node_set bit = NODE_BIT(j->node);
@@ -154,7 +154,7 @@ void apply_key_registration_result(struct apply *a, const struct job *j, const c
     if (f == NULL) {
         return;
     }
-    if (why == NULL) {
+    if (error == NULL) {
         f->busy &= ~bit;
         f->failed &= ~bit;
         f->keyed |= bit;
@@ -167,7 +167,7 @@ void apply_key_registration_result(struct apply *a, const struct job *j, const c
     f->failed |= bit;
     f->wait |= bit; /* `busy` stays set until the retry: the agent might still be running */
     text_format(text, sizeof text, "node '%s' could not register its key: %.300s", a->s->node[j->node].name,
-                why);
+                error);
     fence_note(a, f->name, text);
 }
 
@@ -189,9 +189,9 @@ int apply_key_retry_timeout(struct apply *a)
                   "disk reservation key");
 }
 
-void disk_fence_record_keys_lost(struct apply *a, const char *device)
+void disk_fence_record_keys_lost(struct apply *a, const char *fence_device_name)
 {
-    struct fence_device *f = state_fence(a->s, device);
+    struct fence_device *f = state_fence(a->s, fence_device_name);
 
     if (f != NULL) {
         f->keyed = 0;
@@ -217,21 +217,21 @@ static int check_device_removable(struct apply *a, const struct fence_device *ol
     return 0;
 }
 
-int check_disk_fence_device_change(struct apply *a, const struct fence_device *f,
-                                   const struct fence_device *old)
+int check_disk_fence_device_change(struct apply *a, const struct fence_device *added,
+                                   const struct fence_device *removed)
 {
-    if ((old != NULL && check_device_removable(a, old) != 0) ||
-        (f != NULL && shared_disk_check_fence_device(a, f) != 0)) {
+    if ((removed != NULL && check_device_removable(a, removed) != 0) ||
+        (added != NULL && shared_disk_check_fence_device(a, added) != 0)) {
         return a->out->rc;
     }
-    for (unsigned i = 0; i < a->s->vms && f != NULL && fence_has_keys(a->s, f); i++) {
+    for (unsigned i = 0; i < a->s->vms && added != NULL && fence_has_keys(a->s, added); i++) {
         const struct vm *vm = a->s->vm[i];
         uint32_t on = vm->claims > 0 ? vm->claim[0].node : 0;
 
-        if (on != 0 && (old == NULL || (old->keyed & NODE_BIT(on)) == 0) &&
-            vm_uses_fenced_lun(a->s, vm, f, on)) {
+        if (on != 0 && (removed == NULL || (removed->keyed & NODE_BIT(on)) == 0) &&
+            vm_uses_lun_covered_by_fence_device(a->s, vm, added, on)) {
             (void)reject(a, RC_REFUSED, "VM '%s' is running on a disk that fence device '%s' controls",
-                         vm->name, f->name);
+                         vm->name, added->name);
             advise(a, "stop the VMs on that storage, add the device, then start the VMs again; once one node "
                       "registers its key, nodes without a key cannot write");
             return RC_REFUSED;

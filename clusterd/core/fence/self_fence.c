@@ -36,7 +36,7 @@ void core_takeover_parts(const struct state *s, const struct node *n, char *out,
 
 /* Lists the parts of the self-fencing time, like core_takeover_parts(), but in the old wording. The text
  * is stored in the cluster state, so it must not change up to feature level 6 (A13). */
-static void format_legacy_takeover_delay(const struct node *n, char *out, size_t size)
+static void format_self_fence_time_in_old_wording(const struct node *n, char *out, size_t size)
 {
     /* released wording */
     (void)snprintf(
@@ -108,7 +108,7 @@ int deadline_self_fence(struct apply *a)
     if (a->s->level >= 7) {
         core_takeover_parts(a->s, n, parts, sizeof parts);
     } else {
-        format_legacy_takeover_delay(n, parts, sizeof parts);
+        format_self_fence_time_in_old_wording(n, parts, sizeof parts);
     }
     node_down(a, n, false);
     op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);

@@ -28,18 +28,18 @@ node_set fence_unverified_nodes(const struct state *s, const struct fence_device
 /* If the fence level has a device that cuts the power, its devices that block disk access need no
  * verification, because a powered-off host cannot write. */
 const struct fence_device *fence_find_unverified_in_level(const struct state *s, uint32_t node,
-                                                          uint32_t level)
+                                                          uint32_t fence_level)
 {
-    bool power = fence_next_power_device(s, node, level, "") != NULL;
-    const struct fence_device *f = state_fence_next(s, node, level, "");
+    bool power = fence_next_power_device(s, node, fence_level, "") != NULL;
+    const struct fence_device *f = state_fence_next(s, node, fence_level, "");
 
     while (f != NULL && (fence_is_verified(s, f, node) || (power && fence_blocks_disks(s, f)))) {
-        f = state_fence_next(s, node, level, f->name);
+        f = state_fence_next(s, node, fence_level, f->name);
     }
     return f;
 }
 
-bool fence_is_possible(const struct state *s, uint32_t node)
+bool fence_node_has_verified_level(const struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->fences; i++) {
         const struct fence_device *f = s->fence[i];
@@ -51,12 +51,13 @@ bool fence_is_possible(const struct state *s, uint32_t node)
     return false;
 }
 
-const char *fence_why_unverified(const struct fence_device *f, bool refuted, const char *names,
-                                 char out[TEXT_SIZE])
+const char *fence_why_unverified(const struct fence_device *f, bool reported_off_wrongly,
+                                 const char *node_names, char out[TEXT_SIZE])
 {
-    text_format(out, TEXT_SIZE, "fence device '%s' is not confirmed to work for %.150s: %s", f->name, names,
+    text_format(out, TEXT_SIZE, "fence device '%s' is not confirmed to work for %.150s: %s", f->name,
+                node_names,
                 fence_is_message(f->agent) ? FENCE_MESSAGE_WHY
-                : refuted                  ? "the device reported OFF while the node was running"
+                : reported_off_wrongly     ? "the device reported OFF while the node was running"
                 : fence_kind(f->agent) == FENCE_KEYS
                     ? "the node has not yet registered its reservation key on the disks"
                     : "the device has not yet reported this running node as powered ON");
@@ -81,7 +82,7 @@ const struct fence_device *fence_first_unverified_device(const struct state *s, 
     return NULL;
 }
 
-const char *fence_why_node_unverified(const struct state *s, uint32_t node, char out[TEXT_SIZE])
+const char *fence_why_device_unverified_for_node(const struct state *s, uint32_t node, char out[TEXT_SIZE])
 {
     const struct fence_device *f = fence_first_unverified_device(s, node);
 
@@ -107,19 +108,21 @@ node_set fence_nodes_known_running(const struct state *s)
 /* Whether a status report applies to the device's current settings and to the current boot of a running
  * node. */
 static bool status_is_current(const struct state *s, const struct fence_device *f, uint32_t node,
-                              uint64_t since)
+                              uint64_t queried_after_index)
 {
     return s->level >= FENCE_VERIFY_LEVEL && node != 0 &&
-           (f->nodes & fence_nodes_known_running(s) & NODE_BIT(node)) != 0 && since >= f->added &&
-           since >= s->node[node].booted && !fence_is_message(f->agent);
+           (f->nodes & fence_nodes_known_running(s) & NODE_BIT(node)) != 0 &&
+           queried_after_index >= f->added && queried_after_index >= s->node[node].booted &&
+           !fence_is_message(f->agent);
 }
 
-void fence_record_status(struct apply *a, struct fence_device *f, uint32_t node, uint64_t since, bool on)
+void fence_record_status(struct apply *a, struct fence_device *f, uint32_t node, uint64_t queried_after_index,
+                         bool powered_on)
 {
-    if (!status_is_current(a->s, f, node, since)) {
+    if (!status_is_current(a->s, f, node, queried_after_index)) {
         return;
     }
-    if (on) {
+    if (powered_on) {
         f->verified |= NODE_BIT(node);
         f->said_off &= ~NODE_BIT(node);
         f->refuted &= ~NODE_BIT(node);

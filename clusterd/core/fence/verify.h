@@ -24,23 +24,25 @@ bool fence_is_verified(const struct state *s, const struct fence_device *f, uint
 node_set fence_unverified_nodes(const struct state *s, const struct fence_device *f);
 /* Returns an unverified device that prevents this fence level from fencing the node, or NULL. */
 const struct fence_device *fence_find_unverified_in_level(const struct state *s, uint32_t node,
-                                                          uint32_t level);
+                                                          uint32_t fence_level);
 /* Whether at least one of the node's fence levels is fully verified. */
-bool fence_is_possible(const struct state *s, uint32_t node);
-/* Writes a message that explains why the device is unverified for the nodes in `names`. Returns out. */
-const char *fence_why_unverified(const struct fence_device *f, bool refuted, const char *names,
-                                 char out[TEXT_SIZE]);
+bool fence_node_has_verified_level(const struct state *s, uint32_t node);
+/* Writes a message that explains why the device is unverified for the nodes in `node_names`. Returns out. */
+const char *fence_why_unverified(const struct fence_device *f, bool reported_off_wrongly,
+                                 const char *node_names, char out[TEXT_SIZE]);
 /* Returns the first unverified device that makes one of the node's fence levels unusable, or NULL. */
 const struct fence_device *fence_first_unverified_device(const struct state *s, uint32_t node);
 /* Returns a message about the device that fence_first_unverified_device() finds, or NULL if there is none. */
-const char *fence_why_node_unverified(const struct state *s, uint32_t node, char out[TEXT_SIZE]);
+const char *fence_why_device_unverified_for_node(const struct state *s, uint32_t node, char out[TEXT_SIZE]);
 /* Returns the nodes whose clusterd has announced itself and is not known to have stopped. */
 node_set fence_nodes_known_running(const struct state *s);
 
 /* ---- applying events ---- */
 
-/* Records that the device reported the node as on or off, in a query that began after entry `since`. */
-void fence_record_status(struct apply *a, struct fence_device *f, uint32_t node, uint64_t since, bool on);
+/* Records that the device reported the node as on or off, in a query that began after entry
+ * `queried_after_index`. */
+void fence_record_status(struct apply *a, struct fence_device *f, uint32_t node, uint64_t queried_after_index,
+                         bool powered_on);
 /* Copies the verifications from the replaced device `old`, which may be NULL, for each node whose settings
  * are unchanged. */
 void fence_inherit_verification(struct apply *a, struct fence_device *f, const struct fence_device *old);

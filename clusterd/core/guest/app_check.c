@@ -21,7 +21,7 @@ static int64_t reaction_delay_ms(const struct vm *vm)
     return 2 * (int64_t)vm->set.check_interval_ms + 5000;
 }
 
-const char *app_check_state_key(const struct vm *vm)
+const char *app_check_state_name(const struct vm *vm)
 {
     return vm->check.state == CHECK_PASSED ? "passed" : vm->check.state == CHECK_FAILED ? "failed" : "";
 }
@@ -131,7 +131,7 @@ const char *app_check_why_no_action(const struct state *s, const struct vm *vm)
 }
 
 /* Chooses a reset or a shutdown. The VM is shut down only if the cluster would start it again (L1). */
-static enum op_kind choose_recovery_op(const struct decide *d, const struct vm *vm)
+static enum op_kind choose_reset_or_shutdown(const struct decide *d, const struct vm *vm)
 {
     return vm->set.on_check_failed == CHECK_RESET || vm_would_stay_off_if_stopped(d, vm) ? OP_RESET : OP_STOP;
 }
@@ -147,12 +147,12 @@ void app_checks_decide_recovery(struct decide *d)
 
         if (vm->check.state != CHECK_FAILED || app_check_why_no_action(d->s, vm) != NULL ||
             !decide_ready(d, vm->claim[0].node) ||
-            optimize_time_is_within_span(d, vm->check.since_ms, reaction_delay_ms(vm))) {
+            optimize_time_is_recent(d, vm->check.since_ms, reaction_delay_ms(vm))) {
             continue;
         }
         text_format(why, sizeof why, "the application check '%.120s' has failed: %s (on_check_failed=%s)",
                     vm->set.check, vm->check.answer, words[vm->set.on_check_failed & 3]);
-        e = decide_emit_begin(d, vm, choose_recovery_op(d, vm), 0, vm->claim[0].node, 0, why);
+        e = decide_emit_begin(d, vm, choose_reset_or_shutdown(d, vm), 0, vm->claim[0].node, 0, why);
         if (e != NULL) {
             e->flags = EVF_CHECK;
         }

@@ -21,7 +21,7 @@ const struct rule *vm_guests_rule(const struct vm *vm);
 /* Returns the subset of `nodes` that hosts the fewest other members of the VM's guest cluster. */
 node_set member_least_crowded_nodes(const struct vm *vm, node_set nodes);
 /* Returns the nodes that host no more other members of the VM's guest cluster than `node` does. */
-node_set member_no_more_crowded_nodes(const struct vm *vm, uint32_t node);
+node_set member_nodes_with_no_more_members_than(const struct vm *vm, uint32_t node);
 /* For each guest cluster that has several members on one node, begins migrating one of them if another
  * node has fewer. */
 void members_spread_across_nodes(struct decide *d);
@@ -32,13 +32,13 @@ uint32_t member_max_downtime_ms(const struct rule *r);
 const char *member_live_migration_obstacle(const struct state *s, const struct vm *vm);
 /* For a migration in which the VM arrives paused and is resumed afterwards: returns true if that pause
  * would exceed its guest cluster's heartbeat. `why` then receives the reason and the remedy. */
-bool member_pauses_too_long(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
+bool member_paused_arrival_misses_heartbeat(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 /* Whether the VM is a running member of a guest cluster, and so would miss heartbeats if it were saved. */
 bool member_must_not_pause(const struct vm *vm);
 /* These reject a command that would pause a member for too long. `what` names the action in the error
  * message, such as "saved". */
 int member_check_live_migration(struct apply *a, const struct vm *vm);
-int member_check_pause_allowed(struct apply *a, const struct vm *vm, const char *what);
+int member_check_pause_allowed(struct apply *a, const struct vm *vm, const char *action_word);
 
 /* ---- turn.c: one member at a time migrates or is reset (G1) ---- */
 
@@ -50,7 +50,7 @@ const struct vm *turn_find_member_delaying_reset(const struct vm *vm);
  * its operation. */
 bool turn_allows_migration(struct decide *d, const struct vm *vm, const struct op *o);
 /* Whether the VM's node still has to report that the guest agent responds again. */
-bool turn_awaits_agent(const struct vm *vm);
+bool turn_awaits_guest_agent_reply(const struct vm *vm);
 void turn_list_deadlines(const struct vm *vm, void (*cb)(void *ctx, const struct deadline *d), void *ctx);
 int apply_member_turn_timeout(struct apply *a);
 
@@ -58,8 +58,8 @@ int apply_member_turn_timeout(struct apply *a);
 
 /* Reads which disks of the definition d are <shareable/>, and which use SCSI reservations, into the bit
  * masks d->shared and d->reserved. The event lists them under the keys "shared" and "reserved", preceded
- * by `prefix`. */
-void shared_disks_parse(const struct event *e, const char *prefix, struct vm_next *d);
+ * by `key_prefix`. */
+void shared_disks_parse(const struct event *e, const char *key_prefix, struct vm_next *definition);
 bool vm_shares_disk(const struct vm *vm, const char *path);
 /* Whether the VM shares the disk now, or will after a pending edit. */
 bool vm_shares_or_will_share_disk(const struct vm *vm, const char *path);
@@ -71,14 +71,15 @@ bool rule_separates(const struct rule *r, const struct vm *vm, const struct vm *
 /* These reject commands that would let unrelated VMs run on one disk, or use one LUN for both guest
  * reservations and fencing. */
 int shared_disk_check_vm_start(struct apply *a, const struct vm *vm);
-int shared_disk_check_vm_definition(struct apply *a, const struct vm *vm, const struct vm_next *d);
+int shared_disk_check_vm_definition(struct apply *a, const struct vm *vm,
+                                    const struct vm_next *new_definition);
 int shared_disk_check_rule_removal(struct apply *a, const struct rule *r);
 int shared_disk_check_fence_device(struct apply *a, const struct fence_device *f);
 
 /* ---- app_check.c: application checks (G3) ---- */
 
 int apply_app_check_result(struct apply *a);
-const char *app_check_state_key(const struct vm *vm); /* "passed", "failed" or "" */
+const char *app_check_state_name(const struct vm *vm); /* "passed", "failed" or "" */
 /* Whether the VM's check has passed since the VM started on, or migrated to, its current node. */
 bool app_check_passed_on_current_node(const struct vm *vm);
 /* Returns a fault of the VM's node that explains a failed check (a static string), or NULL. */

@@ -27,13 +27,13 @@ const struct rule *vm_guests_rule(const struct vm *vm)
 
 /* ---- placement ---- */
 
-/* Returns the nodes whose entry in `count` is at most `most`. */
-static node_set nodes_with_count_at_most(const unsigned count[NODES_MAX + 1], unsigned most)
+/* Returns the nodes whose entry in `count_by_node` is at most `max_count`. */
+static node_set nodes_with_count_at_most(const unsigned count_by_node[NODES_MAX + 1], unsigned max_count)
 {
     node_set set = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        set |= count[id] <= most ? NODE_BIT(id) : 0;
+        set |= count_by_node[id] <= max_count ? NODE_BIT(id) : 0;
     }
     return set;
 }
@@ -74,7 +74,7 @@ node_set member_least_crowded_nodes(const struct vm *vm, node_set nodes)
     return nodes & nodes_with_count_at_most(count, least);
 }
 
-node_set member_no_more_crowded_nodes(const struct vm *vm, uint32_t node)
+node_set member_nodes_with_no_more_members_than(const struct vm *vm, uint32_t node)
 {
     unsigned count[NODES_MAX + 1];
 
@@ -125,7 +125,7 @@ void members_spread_across_nodes(struct decide *d)
             const struct vm *vm = r->vm[k];
 
             done = optimize_may_rebalance_vm(d, vm) &&
-                   !(vm->error[0] != '\0' && optimize_time_is_within_span(d, vm->moved_ms, RETRY_MS)) &&
+                   !(vm->error[0] != '\0' && optimize_time_is_recent(d, vm->moved_ms, RETRY_MS)) &&
                    move_member_to_less_crowded_node(d, r, vm);
         }
     }
@@ -146,7 +146,7 @@ static uint32_t paused_arrival_downtime_ms(const struct rule *r)
 /* Whether every live migration leaves the VM paused on the target, until a separate job resumes it. That
  * is so for a VM with shared disks, block devices or network disks, because the cluster's test of image
  * locking does not cover them (C5). */
-static bool always_arrives_paused(const struct state *s, const struct vm *vm)
+static bool is_always_paused_after_migration(const struct state *s, const struct vm *vm)
 {
     return vm->shared != 0 || vm_device(s, vm) != NULL;
 }
@@ -159,13 +159,13 @@ const char *member_live_migration_obstacle(const struct state *s, const struct v
         return "the VM is in a guest cluster, and would stay paused until its exclusive volume has followed";
     }
     if (r != NULL && paused_arrival_downtime_ms(r) > r->heartbeat_ms &&
-        (s->opt.live_arrival == ARRIVE_PAUSED || always_arrives_paused(s, vm))) {
+        (s->opt.live_arrival == ARRIVE_PAUSED || is_always_paused_after_migration(s, vm))) {
         return "the VM must arrive paused (C5), and would miss a heartbeat of its guest cluster";
     }
     return NULL;
 }
 
-bool member_pauses_too_long(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
+bool member_paused_arrival_misses_heartbeat(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
 {
     const struct rule *r = vm_guests_rule(vm);
 
@@ -178,9 +178,9 @@ bool member_pauses_too_long(const struct state *s, const struct vm *vm, char why
                 "or stop the VM and start it on the other node",
                 duration_text(paused_arrival_downtime_ms(r)).text, duration_text(r->heartbeat_ms).text,
                 (unsigned long long)r->id,
-                always_arrives_paused(s, vm)           ? ""
-                : s->opt.live_arrival == ARRIVE_PAUSED ? "set the option live_arrival=direct, or "
-                                                       : "use a volume with working image locks, or ",
+                is_always_paused_after_migration(s, vm) ? ""
+                : s->opt.live_arrival == ARRIVE_PAUSED  ? "set the option live_arrival=direct, or "
+                                                        : "use a volume with working image locks, or ",
                 duration_text((SWITCH_MS + PAUSED_ARRIVAL_MS) * 3 / 2).text);
     return true;
 }
@@ -199,20 +199,22 @@ int member_check_live_migration(struct apply *a, const struct vm *vm)
         return 0;
     }
     (void)reject(a, RC_REFUSED, "cannot live-migrate VM '%s': %s", vm->name,
-                 vm_exclusive(a->s, vm) == NULL && member_pauses_too_long(a->s, vm, why) ? why : obstacle);
+                 vm_exclusive(a->s, vm) == NULL && member_paused_arrival_misses_heartbeat(a->s, vm, why)
+                     ? why
+                     : obstacle);
     advise(a, "stop the member in order (clusterctl vm stop %s), then: clusterctl vm start %s --node NODE",
            vm->name, vm->name);
     return RC_REFUSED;
 }
 
-int member_check_pause_allowed(struct apply *a, const struct vm *vm, const char *what)
+int member_check_pause_allowed(struct apply *a, const struct vm *vm, const char *action_word)
 {
     if (!member_must_not_pause(vm)) {
         return 0;
     }
     (void)reject(a, RC_REFUSED,
                  "VM '%s' cannot be %s, because it would miss heartbeats of its guest cluster (rule %llu)",
-                 vm->name, what, (unsigned long long)vm_guests_rule(vm)->id);
+                 vm->name, action_word, (unsigned long long)vm_guests_rule(vm)->id);
     advise(a, "use live migration, or stop the member in order: clusterctl vm stop %s", vm->name);
     return RC_REFUSED;
 }

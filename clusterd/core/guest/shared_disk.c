@@ -20,18 +20,18 @@ static uint64_t disk_mask_for_path(char (*disk)[PATH_SIZE], unsigned disks, cons
     return 0;
 }
 
-void shared_disks_parse(const struct event *e, const char *prefix, struct vm_next *d)
+void shared_disks_parse(const struct event *e, const char *key_prefix, struct vm_next *definition)
 {
-    size_t len = strlen(prefix);
+    size_t len = strlen(key_prefix);
 
-    d->shared = d->reserved = 0;
+    definition->shared = definition->reserved = 0;
     for (unsigned i = 0; i < e->kvs; i++) {
-        const char *key = strncmp(e->kv[i].key, prefix, len) == 0 ? e->kv[i].key + len : "";
+        const char *key = strncmp(e->kv[i].key, key_prefix, len) == 0 ? e->kv[i].key + len : "";
 
         if (strcmp(key, "shared") == 0) {
-            d->shared |= disk_mask_for_path(d->disk, d->disks, e->kv[i].value);
+            definition->shared |= disk_mask_for_path(definition->disk, definition->disks, e->kv[i].value);
         } else if (strcmp(key, "reserved") == 0) {
-            d->reserved |= disk_mask_for_path(d->disk, d->disks, e->kv[i].value);
+            definition->reserved |= disk_mask_for_path(definition->disk, definition->disks, e->kv[i].value);
         }
     }
 }
@@ -51,13 +51,13 @@ bool vm_shares_or_will_share_disk(const struct vm *vm, const char *path)
 
 /* ---- conflicts between VMs ---- */
 
-/* Of the paths in `disk` that the bit mask `which` selects, returns the first that `vm` also has as a
+/* Of the paths in `disk` that the bit mask `disk_mask` selects, returns the first that `vm` also has as a
  * shared disk, now or after a pending edit. Returns NULL if there is none. */
-static const char *first_common_disk(char (*disk)[PATH_SIZE], unsigned disks, uint64_t which,
+static const char *first_common_disk(char (*disk)[PATH_SIZE], unsigned disks, uint64_t disk_mask,
                                      const struct vm *vm)
 {
     for (unsigned i = 0; i < disks; i++) {
-        if ((which & DISK_BIT(i)) != 0 && vm_shares_or_will_share_disk(vm, disk[i])) {
+        if ((disk_mask & DISK_BIT(i)) != 0 && vm_shares_or_will_share_disk(vm, disk[i])) {
             return disk[i];
         }
     }
@@ -75,21 +75,22 @@ struct disk_conflict {
 };
 
 /* Finds a VM outside the guest cluster of `vm` that might be running on one of these shared disks. With
- * `soon`, also finds a VM that should be running. */
+ * `include_vms_to_start`, also finds a VM that should be running. */
 static struct disk_conflict find_disk_conflict(const struct state *s, const struct vm *vm,
-                                               char (*disk)[PATH_SIZE], unsigned disks, uint64_t shared,
-                                               bool soon)
+                                               char (*disk)[PATH_SIZE], unsigned disks, uint64_t shared_mask,
+                                               bool include_vms_to_start)
 {
     unsigned n = 0;
-    struct vm *const *sharing = shared != 0 ? state_subset(s, VMS_SHARING, &n) : NULL;
+    struct vm *const *sharing = shared_mask != 0 ? state_subset(s, VMS_SHARING, &n) : NULL;
 
     for (unsigned i = 0; i < n; i++) {
         const struct vm *other = sharing[i];
         bool fellow =
             other == vm || (vm_guests_rule(vm) != NULL && vm_guests_rule(vm) == vm_guests_rule(other));
-        const char *path = !fellow && (soon ? vm_is_active_or_wanted_running(other) : other->claims != 0)
-                               ? first_common_disk(disk, disks, shared, other)
-                               : NULL;
+        const char *path =
+            !fellow && (include_vms_to_start ? vm_is_active_or_wanted_running(other) : other->claims != 0)
+                ? first_common_disk(disk, disks, shared_mask, other)
+                : NULL;
 
         if (path != NULL) {
             return (struct disk_conflict){other, path};
@@ -144,15 +145,16 @@ int shared_disk_check_vm_start(struct apply *a, const struct vm *vm)
 
 /* Rejects a LUN that both the guests and fence device f use, because the guests' reservations would
  * replace the hosts' (G2). */
-static int check_lun_reservation_conflict(struct apply *a, const char *vm, char (*disk)[PATH_SIZE],
-                                          unsigned disks, uint64_t reserved, const struct fence_device *f)
+static int check_lun_reservation_conflict(struct apply *a, const char *vm_name, char (*disk)[PATH_SIZE],
+                                          unsigned disks, uint64_t reserved_mask,
+                                          const struct fence_device *f)
 {
     for (unsigned i = 0; i < disks; i++) {
-        if ((reserved & DISK_BIT(i)) != 0 && fence_covers_disk(a->s, f, disk[i])) {
+        if ((reserved_mask & DISK_BIT(i)) != 0 && fence_covers_disk(a->s, f, disk[i])) {
             (void)reject(a, RC_REFUSED,
                          "LUN '%.200s' cannot be used both for the SCSI reservations of VM '%s' and by fence "
                          "device '%s' (G2)",
-                         disk[i], vm, f->name);
+                         disk[i], vm_name, f->name);
             advise(a, "give the guest cluster a LUN that no fence device lists");
             return RC_REFUSED;
         }
@@ -162,14 +164,15 @@ static int check_lun_reservation_conflict(struct apply *a, const char *vm, char 
 
 /* Checks an edited definition of a VM that is running or should be running. Such a VM would get the new
  * shared disks immediately, so they must not conflict with other VMs (S8, G2). */
-static int check_active_vm_edit(struct apply *a, const struct vm *vm, const struct vm_next *d)
+static int check_active_vm_edit(struct apply *a, const struct vm *vm, const struct vm_next *new_definition)
 {
     const struct rule *r = vm_guests_rule(vm);
 
     for (unsigned i = 0; r != NULL && i < r->vms; i++) {
         const struct vm *other = r->vm[i];
         const char *lun = other != vm && (other->reserved_on & vm->reserved_on) != 0
-                              ? first_common_disk(d->disk, d->disks, d->reserved, other)
+                              ? first_common_disk(new_definition->disk, new_definition->disks,
+                                                  new_definition->reserved, other)
                               : NULL;
 
         if (lun != NULL) {
@@ -180,19 +183,23 @@ static int check_active_vm_edit(struct apply *a, const struct vm *vm, const stru
             return RC_REFUSED;
         }
     }
-    return refuse_disk_conflict(a, vm, find_disk_conflict(a->s, vm, d->disk, d->disks, d->shared, true));
+    return refuse_disk_conflict(a, vm,
+                                find_disk_conflict(a->s, vm, new_definition->disk, new_definition->disks,
+                                                   new_definition->shared, true));
 }
 
-int shared_disk_check_vm_definition(struct apply *a, const struct vm *vm, const struct vm_next *d)
+int shared_disk_check_vm_definition(struct apply *a, const struct vm *vm,
+                                    const struct vm_next *new_definition)
 {
-    for (unsigned i = 0; i < a->s->fences && d->reserved != 0; i++) {
-        if (check_lun_reservation_conflict(a, a->e->subject, d->disk, d->disks, d->reserved,
-                                           a->s->fence[i]) != 0) {
+    for (unsigned i = 0; i < a->s->fences && new_definition->reserved != 0; i++) {
+        if (check_lun_reservation_conflict(a, a->e->subject, new_definition->disk, new_definition->disks,
+                                           new_definition->reserved, a->s->fence[i]) != 0) {
             return a->out->rc;
         }
     }
-    return vm != NULL && d->shared != 0 && vm_is_active_or_wanted_running(vm) ? check_active_vm_edit(a, vm, d)
-                                                                              : 0;
+    return vm != NULL && new_definition->shared != 0 && vm_is_active_or_wanted_running(vm)
+               ? check_active_vm_edit(a, vm, new_definition)
+               : 0;
 }
 
 int shared_disk_check_fence_device(struct apply *a, const struct fence_device *f)

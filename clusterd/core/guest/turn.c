@@ -22,7 +22,7 @@ void member_take_turn(const struct apply *a, struct vm *vm)
     }
 }
 
-bool turn_awaits_agent(const struct vm *vm)
+bool turn_awaits_guest_agent_reply(const struct vm *vm)
 {
     return vm->turn.awaits_agent && (vm->guest != GUEST_ANSWERS || vm->guest_at < vm->changed);
 }
@@ -35,18 +35,18 @@ static bool turn_awaits_app_check(const struct vm *vm)
 
 /* Returns why the other members must still wait for this VM (a static string). Returns NULL if the VM is
  * responsive, or an operator has stopped it. */
-static const char *why_unresponsive(const struct vm *vm)
+static const char *why_member_is_unresponsive(const struct vm *vm)
 {
     if (vm->claims == 0 && vm->wanted != WANT_RUNNING) {
         return NULL;
     }
     return vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING ? "is not running"
-           : turn_awaits_agent(vm)                            ? "has a guest agent that has not answered"
+           : turn_awaits_guest_agent_reply(vm)                ? "has a guest agent that has not answered"
            : turn_awaits_app_check(vm)                        ? "has not passed its application check"
                                                               : NULL;
 }
 
-static uint32_t settle_time_ms(const struct vm *vm)
+static uint32_t required_responsive_time_ms(const struct vm *vm)
 {
     const struct rule *r = vm_guests_rule(vm);
     uint32_t ms = r != NULL ? REST_HEARTBEATS * r->heartbeat_ms : 0;
@@ -61,12 +61,12 @@ static uint32_t settle_time_ms(const struct vm *vm)
  * changes with each new status report, which restarts the timer. */
 static bool get_turn_timer(const struct vm *vm, struct deadline *out)
 {
-    bool rests = why_unresponsive(vm) == NULL;
+    bool rests = why_member_is_unresponsive(vm) == NULL;
     uint64_t since = vm->guest_at > vm->check.index ? vm->guest_at : vm->check.index;
 
     since = since > vm->changed ? since : vm->changed;
     *out = (struct deadline){DL_TURN, name_hash(vm->name), rests ? 2 * since : 2 * vm->turn.index + 1,
-                             rests ? settle_time_ms(vm) : OVERDUE_MS};
+                             rests ? required_responsive_time_ms(vm) : OVERDUE_MS};
     return vm->turn.index != 0 && (rests ? vm->job == 0 : !vm->turn.overdue && vm->job != vm->turn.index);
 }
 
@@ -89,7 +89,7 @@ int apply_member_turn_timeout(struct apply *a)
         struct vm *vm = timed[i];
 
         if (get_turn_timer(vm, &timer) && timer.id == a->e->id && timer.n == a->e->index) {
-            if (why_unresponsive(vm) == NULL) {
+            if (why_member_is_unresponsive(vm) == NULL) {
                 vm->turn = (struct vm_turn){.index = 0};
             } else {
                 vm->turn.overdue = true;
@@ -152,7 +152,7 @@ bool turn_allows_migration(struct decide *d, const struct vm *vm, const struct o
     if (other == NULL) {
         return true;
     }
-    state = why_unresponsive(other);
+    state = why_member_is_unresponsive(other);
     if (other->turn.overdue && state != NULL) {
         text_format(why, sizeof why,
                     "guest cluster member '%s' %s since it was migrated or reset; repair or stop that VM, or "
@@ -163,7 +163,8 @@ bool turn_allows_migration(struct decide *d, const struct vm *vm, const struct o
         decide_note(d,
                     "guest cluster member '%s' must first be responsive for %s after its migration or reset "
                     "(rule %llu)",
-                    other->name, duration_text(settle_time_ms(other)).text, (unsigned long long)r->id);
+                    other->name, duration_text(required_responsive_time_ms(other)).text,
+                    (unsigned long long)r->id);
     }
     return false;
 }

@@ -85,7 +85,7 @@ static node_set nodes_with_recent_uplink_change(const struct decide *d)
     node_set set = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if (optimize_time_is_within_span(d, d->s->node[id].uplinks.since_ms, d->s->opt.network_loss_ms)) {
+        if (optimize_time_is_recent(d, d->s->node[id].uplinks.since_ms, d->s->opt.network_loss_ms)) {
             set |= NODE_BIT(id);
         }
     }
@@ -124,7 +124,7 @@ void uplinks_decide_migrations(struct decide *d)
 
             if (vm_moves_on_network_loss(d->s, vm) && optimize_vm_can_live_migrate(d, vm) &&
                 vm->claim[0].node == n->id && vm_find_network_without_uplink(d->s, vm, n->id) != NULL &&
-                !optimize_time_is_within_span(d, vm->moved_ms, RETRY_MS)) {
+                !optimize_time_is_recent(d, vm->moved_ms, RETRY_MS)) {
                 migrate_to_working_uplink(d, vm, n);
             }
         }

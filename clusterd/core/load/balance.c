@@ -54,27 +54,27 @@ static const struct node_load *current_node_load(const struct decide *d, uint32_
 
 /* Returns how long the node has been short of the resource, or 0 if that is less than balance_window_ms.
  * For an operator's request, any shortage counts as a full window. */
-static uint64_t shortage_duration_ms(const struct search *se, uint32_t node, enum shortage of)
+static uint64_t shortage_duration_ms(const struct search *se, uint32_t node, enum shortage resource)
 {
     const struct node_load *n = current_node_load(&se->d, node);
     uint64_t window = se->d.s->opt.balance_window_ms, ms;
 
-    if (n == NULL || n->short_since_ms[of] == 0) {
+    if (n == NULL || n->short_since_ms[resource] == 0) {
         return 0;
     }
-    ms = se->d.w->loads->now_ms - n->short_since_ms[of];
+    ms = se->d.w->loads->now_ms - n->short_since_ms[resource];
     return ms >= window ? ms : se->on_request ? window : 0;
 }
 
 /* Returns how many vCPUs wait for the resource, in thousandths. A memory stall is assumed to block all
  * busy vCPUs. */
-static float waiting_vcpus(const struct load *l, enum shortage of)
+static float waiting_vcpus(const struct load *l, enum shortage resource)
 {
     float busy = l->of[LOAD_CPU] > ONE_CPU ? l->of[LOAD_CPU] : ONE_CPU;
 
-    return of == SHORT_OF_CPU     ? l->of[LOAD_READY]
-           : l->of[LOAD_SWAP] > 0 ? busy * l->of[LOAD_STALL] / 1000
-                                  : 0;
+    return resource == SHORT_OF_CPU ? l->of[LOAD_READY]
+           : l->of[LOAD_SWAP] > 0   ? busy * l->of[LOAD_STALL] / 1000
+                                    : 0;
 }
 
 static uint32_t waiting_vcpus_on_node(const struct decide *d, uint32_t node)
@@ -99,14 +99,14 @@ static bool sample_is_current(const struct decide *d, uint32_t node)
     return load != NULL && load->steady && load->vms == keys;
 }
 
-static bool is_within_balance_windows(const struct decide *d, int64_t since_ms, unsigned windows)
+static bool is_less_than_n_balance_windows_ago(const struct decide *d, int64_t wall_time_ms, unsigned windows)
 {
-    return optimize_time_is_within_span(d, since_ms, (int64_t)windows * d->s->opt.balance_window_ms);
+    return optimize_time_is_recent(d, wall_time_ms, (int64_t)windows * d->s->opt.balance_window_ms);
 }
 
 /* Returns the nodes that cannot take part in a balancing migration now. sample_is_current() reads all VMs of
  * a node, so it is called only for the sources here, and for a target once that is chosen. */
-static node_set busy_nodes(const struct decide *d, node_set sources)
+static node_set nodes_unavailable_for_balancing(const struct decide *d, node_set overloaded_nodes)
 {
     node_set set = ~d->open;
 
@@ -120,11 +120,11 @@ static node_set busy_nodes(const struct decide *d, node_set sources)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node_balance *b = &d->s->node[id].balance;
 
-        set |= b->to != 0                                      ? NODE_BIT(id) | NODE_BIT(b->to)
-               : is_within_balance_windows(d, b->failed_ms, 1) ? NODE_BIT(id)
-                                                               : 0;
+        set |= b->to != 0                                               ? NODE_BIT(id) | NODE_BIT(b->to)
+               : is_less_than_n_balance_windows_ago(d, b->failed_ms, 1) ? NODE_BIT(id)
+                                                                        : 0;
         if (current_node_load(d, id) == NULL ||
-            ((sources & ~set & NODE_BIT(id)) != 0 && !sample_is_current(d, id))) {
+            ((overloaded_nodes & ~set & NODE_BIT(id)) != 0 && !sample_is_current(d, id))) {
             set |= NODE_BIT(id);
         }
     }
@@ -134,7 +134,7 @@ static node_set busy_nodes(const struct decide *d, node_set sources)
 /* ---- choosing the VM ---- */
 
 /* Returns false if the migration is not expected to converge. */
-static bool estimate_migration(const struct state *s, struct candidate *c)
+static bool estimate_migration_times_if_converging(const struct state *s, struct candidate *c)
 {
     const struct vm *vm = c->vm;
     const struct pace *pace = &state_measured(s, vm->claim[0].node)->pace;
@@ -155,11 +155,11 @@ static bool estimate_migration(const struct state *s, struct candidate *c)
 /* Estimates by how much the migration reduces the node's waiting vCPUs, in thousandths. For the current
  * waiting, it uses the lower of two values: the last sample, which already shows the effect of earlier
  * migrations, and the average, which ignores spikes. */
-static uint32_t estimate_migration_gain(const struct load_series *node, const struct candidate *c)
+static uint32_t estimate_migration_gain(const struct load_series *source_load, const struct candidate *c)
 {
-    float last = waiting_vcpus(&node->last, c->of), usual = waiting_vcpus(&node->window, c->of);
+    float last = waiting_vcpus(&source_load->last, c->of), usual = waiting_vcpus(&source_load->window, c->of);
     float all = last < usual ? last : usual, freed = (float)c->vm->memory_mib;
-    float part = c->of == SHORT_OF_CPU ? (float)c->demand : all * freed / node->last.of[LOAD_SWAP];
+    float part = c->of == SHORT_OF_CPU ? (float)c->demand : all * freed / source_load->last.of[LOAD_SWAP];
 
     part = part < all ? part : all;
     return (uint32_t)(part < WAITING_MAX ? part : WAITING_MAX);
@@ -167,7 +167,7 @@ static uint32_t estimate_migration_gain(const struct load_series *node, const st
 
 /* Returns how many CPUs the migration frees on the source beyond those needed to end the waiting there. If
  * two VMs would both end the waiting, this favors the one that leaves the node more headroom for peaks. */
-static double cpus_freed_beyond_gain(const struct decide *d, const struct candidate *c)
+static double extra_cpu_headroom_from_migration(const struct decide *d, const struct candidate *c)
 {
     double most = (double)d->s->node[c->vm->claim[0].node].cpus * ONE_CPU * HEADROOM_PERCENT / 100;
     double freed = c->of == SHORT_OF_CPU ? (double)c->demand - c->gain : 0;
@@ -175,13 +175,13 @@ static double cpus_freed_beyond_gain(const struct decide *d, const struct candid
     return (freed < most ? freed : most) / ONE_CPU;
 }
 
-static void add_candidate_if_worthwhile(struct search *se, const struct vm *vm, enum shortage of)
+static void add_candidate_if_worthwhile(struct search *se, const struct vm *vm, enum shortage scarce_resource)
 {
-    uint64_t horizon_ms = shortage_duration_ms(se, vm->claim[0].node, of);
-    struct candidate c = {.vm = vm, .of = of, .demand = load_vm_cpu_demand(se->d.w->loads, vm)};
+    uint64_t horizon_ms = shortage_duration_ms(se, vm->claim[0].node, scarce_resource);
+    struct candidate c = {.vm = vm, .of = scarce_resource, .demand = load_vm_cpu_demand(se->d.w->loads, vm)};
     double gain, cost;
 
-    if (horizon_ms == 0 || !estimate_migration(se->d.s, &c)) {
+    if (horizon_ms == 0 || !estimate_migration_times_if_converging(se->d.s, &c)) {
         return;
     }
     c.gain = estimate_migration_gain(&current_node_load(&se->d, vm->claim[0].node)->series, &c);
@@ -189,7 +189,8 @@ static void add_candidate_if_worthwhile(struct search *se, const struct vm *vm, 
     gain = (double)c.gain / ONE_CPU * (double)horizon_ms;
     /* Copying keeps about half a CPU busy at each end, and all vCPUs wait during the downtime. */
     cost = c.takes_ms + (double)c.still_ms * vm->cpus;
-    c.worth = gain + HEADROOM_WEIGHT * cpus_freed_beyond_gain(&se->d, &c) * (double)horizon_ms - cost;
+    c.worth =
+        gain + HEADROOM_WEIGHT * extra_cpu_headroom_from_migration(&se->d, &c) * (double)horizon_ms - cost;
     if (c.gain >= GAIN_MIN && gain >= PAYBACK * cost) {
         se->candidate[se->candidates++] = c;
     }
@@ -211,7 +212,7 @@ static uint64_t largest_free_cpu(const struct search *se)
     return most;
 }
 
-static int compare_by_worth(const void *a, const void *b)
+static int compare_by_net_gain(const void *a, const void *b)
 {
     const struct candidate *x = a, *y = b;
 
@@ -231,19 +232,19 @@ static void find_migration_candidates(struct search *se)
 
         for (unsigned i = 0; i < n; i++) {
             if (vm_claim(on[i], node) != NULL && load_vm_cpu_demand(se->d.w->loads, on[i]) <= gap &&
-                !is_within_balance_windows(&se->d, on[i]->moved_ms, LONG_WINDOWS) &&
+                !is_less_than_n_balance_windows_ago(&se->d, on[i]->moved_ms, LONG_WINDOWS) &&
                 optimize_may_rebalance_vm(&se->d, on[i])) {
                 add_candidate_if_worthwhile(se, on[i], of);
             }
         }
     }
-    qsort(se->candidate, se->candidates, sizeof *se->candidate, compare_by_worth);
+    qsort(se->candidate, se->candidates, sizeof *se->candidate, compare_by_net_gain);
 }
 
 /* ---- choosing the target ---- */
 
-static bool has_capacity(const struct search *se, const struct candidate *c, uint32_t node,
-                         uint32_t source_percent)
+static bool target_has_capacity_for_candidate(const struct search *se, const struct candidate *c,
+                                              uint32_t node, uint32_t source_cpu_percent)
 {
     const struct node_load *n = current_node_load(&se->d, node);
     uint32_t cpus = se->d.s->node[node].cpus;
@@ -255,7 +256,7 @@ static bool has_capacity(const struct search *se, const struct candidate *c, uin
 
     return n->short_since_ms[SHORT_OF_CPU] == 0 && !r.short_of_memory &&
            n->available_mib >= c->vm->memory_mib && (!r.overloaded || has_own_cpus) &&
-           (c->of == SHORT_OF_MEMORY || r.cpu_percent + MARGIN_PERCENT <= source_percent);
+           (c->of == SHORT_OF_MEMORY || r.cpu_percent + MARGIN_PERCENT <= source_cpu_percent);
 }
 
 /* Returns the best target node for the candidate, or 0. */
@@ -265,13 +266,14 @@ static uint32_t choose_target_node(const struct search *se, const struct candida
              source_percent = rating_of_node_for_vm(&se->d, c->vm, from).cpu_percent;
     node_set preferred = place_preferred(c->vm), nodes = 0;
     node_set allowed = ~(se->busy | se->d.unsteady | se->d.live_closed | NODE_BIT(from)) &
-                       optimize_acceptable_nodes(&se->d, c->vm) &
+                       optimize_acceptable_targets_for_vm(&se->d, c->vm) &
                        ((preferred & NODE_BIT(from)) != 0 ? preferred : ~(node_set)0);
     char why[TEXT_SIZE];
     bool soon = false;
 
     for (node_set left = allowed; left != 0; left &= left - 1) {
-        nodes |= has_capacity(se, c, node_set_first(left), source_percent) ? left & -left : 0;
+        nodes |=
+            target_has_capacity_for_candidate(se, c, node_set_first(left), source_percent) ? left & -left : 0;
     }
     return nodes == 0
                ? 0
@@ -336,7 +338,7 @@ static const char *choose_migration(struct search *se, struct advice *out)
     unsigned checks = SPARE_CHECK_VMS / (se->d.s->vms + 1) + 1;
     const char *why = "no other node has the capacity for one of its VMs without breaking a rule";
 
-    se->busy = busy_nodes(&se->d, se->suffering);
+    se->busy = nodes_unavailable_for_balancing(&se->d, se->suffering);
     if ((se->suffering & ~se->busy) == 0) {
         return "the effect of the last migration or other change on the node is not measured yet";
     }
@@ -364,10 +366,10 @@ static const char *choose_migration(struct search *se, struct advice *out)
     return why;
 }
 
-void balance_recommend_migration(const struct state *s, const struct world *w, bool on_request,
+void balance_recommend_migration(const struct state *s, const struct world *w, bool requested_by_operator,
                                  struct advice *out)
 {
-    struct search se = {.d = {.s = s, .w = w}, .on_request = on_request};
+    struct search se = {.d = {.s = s, .w = w}, .on_request = requested_by_operator};
     char shortage[TEXT_SIZE];
     const char *why;
 
@@ -409,11 +411,11 @@ int balance_fill_migration_event(const struct advice *advice, struct event *e)
 
 /* ---- measuring the result ---- */
 
-static void emit_balance_result(struct decide *d, const struct node *n, bool measured)
+static void emit_balance_result(struct decide *d, const struct node *n, bool gain_was_measured)
 {
     const struct node_balance *b = &n->balance;
     struct event *e =
-        measured
+        gain_was_measured
             ? decide_emit(d, EV_BALANCE_RESULT,
                           "the waiting vCPUs on both nodes went from %.2f to %.2f; the estimate was %.2f",
                           (double)b->before / ONE_CPU,
@@ -438,7 +440,7 @@ void balance_report_migration_effects(struct decide *d)
         bool measured =
             ended && n->balance.to != 0 && sample_is_current(d, id) && sample_is_current(d, n->balance.to);
 
-        if (measured || (ended && !is_within_balance_windows(d, n->balance.ended_ms, 1))) {
+        if (measured || (ended && !is_less_than_n_balance_windows_ago(d, n->balance.ended_ms, 1))) {
             emit_balance_result(d, n, measured);
         }
     }

@@ -105,11 +105,13 @@ static void blend_into_average(struct load *average, const struct load *sample, 
     }
 }
 
-/* Returns the weight of a new sample in a moving average that spans `windows` times balance_window_ms.
- * Until that span is filled, all samples count equally, so that a new average does not start from zero. */
-static float new_sample_weight(const struct load_series *series, const struct options *opt, unsigned windows)
+/* Returns the weight of a new sample in a moving average that spans `balance_windows` times
+ * balance_window_ms. Until that span is filled, all samples count equally, so that a new average does not
+ * start from zero. */
+static float new_sample_weight(const struct load_series *series, const struct options *opt,
+                               unsigned balance_windows)
 {
-    uint32_t span = windows * (opt->balance_window_ms / load_sample_interval_ms(opt));
+    uint32_t span = balance_windows * (opt->balance_window_ms / load_sample_interval_ms(opt));
 
     return 1.0f / (float)(series->samples < span ? series->samples : span);
 }
@@ -143,20 +145,21 @@ static void add_to_series(const struct loads *l, const struct options *opt, stru
     }
 }
 
-static void track_shortage(const struct loads *l, const struct options *opt, uint64_t *since_ms, float share)
+static void track_shortage(const struct loads *l, const struct options *opt, uint64_t *shortage_start_ms,
+                           float waiting_share)
 {
-    bool lasts = *since_ms != 0 && l->now_ms - *since_ms >= opt->balance_window_ms;
+    bool lasts = *shortage_start_ms != 0 && l->now_ms - *shortage_start_ms >= opt->balance_window_ms;
 
-    if (share < (lasts ? SHORT_UNTIL : SHORT_FROM)) {
-        *since_ms = 0;
-    } else if (*since_ms == 0) {
-        *since_ms = l->now_ms;
+    if (waiting_share < (lasts ? SHORT_UNTIL : SHORT_FROM)) {
+        *shortage_start_ms = 0;
+    } else if (*shortage_start_ms == 0) {
+        *shortage_start_ms = l->now_ms;
     }
 }
 
 /* Adds each VM's sample to its series, and XORs the VM's key into *keys. Returns the sum of the samples. */
 static struct load add_vm_samples(struct loads *l, const struct options *opt,
-                                  const struct node_sample *sample, uint64_t *keys)
+                                  const struct node_sample *sample, uint64_t *xor_of_vm_keys)
 {
     struct load sum = {{0}}, one;
     bool has_room = true;
@@ -169,7 +172,7 @@ static struct load add_vm_samples(struct loads *l, const struct options *opt,
             one.of[f] = (float)sample->vm[i].of[f];
             sum.of[f] += one.of[f];
         }
-        *keys ^= key;
+        *xor_of_vm_keys ^= key;
         has_room = has_room && (2 * l->vms < l->slots || rebuild_table(l));
         series = l->slots != 0 ? find_slot_for_key(l, key) : NULL;
         if (series != NULL && (series->key != 0 || has_room)) {
@@ -244,13 +247,13 @@ uint32_t load_vm_cpu_demand(const struct loads *l, const struct vm *vm)
     return (uint32_t)(now < most ? now : most);
 }
 
-const struct load *load_mean_at_past_step(const struct loads *l, const struct load_series *series,
-                                          unsigned steps)
+const struct load *load_mean_of_past_half_hour(const struct loads *l, const struct load_series *series,
+                                               unsigned half_hours_ago)
 {
-    uint64_t now = l->now_ms / LOAD_STEP_MS, step = now - steps;
+    uint64_t now = l->now_ms / LOAD_STEP_MS, step = now - half_hours_ago;
 
-    return series->day != NULL && steps <= now && steps < LOAD_DAY_STEPS && step <= series->day->step &&
-                   series->day->samples[step % LOAD_DAY_STEPS] != 0
+    return series->day != NULL && half_hours_ago <= now && half_hours_ago < LOAD_DAY_STEPS &&
+                   step <= series->day->step && series->day->samples[step % LOAD_DAY_STEPS] != 0
                ? &series->day->mean[step % LOAD_DAY_STEPS]
                : NULL;
 }

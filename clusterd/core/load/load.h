@@ -104,9 +104,9 @@ const struct load_series *load_of_vm(const struct loads *l, const struct vm *vm)
 /* Returns the CPU that the VM would use if it never had to wait, in thousandths of a CPU. Uses the larger
  * of the short and the long average. */
 uint32_t load_vm_cpu_demand(const struct loads *l, const struct vm *vm);
-/* Returns the mean load during a past half hour, or NULL if it has no samples. `steps` counts half hours
- * back; 0 is the current one. */
-const struct load *load_mean_at_past_step(const struct loads *l, const struct load_series *series,
-                                          unsigned steps);
+/* Returns the mean load during a past half hour, or NULL if it has no samples. `half_hours_ago` counts half
+ * hours back; 0 is the current one. */
+const struct load *load_mean_of_past_half_hour(const struct loads *l, const struct load_series *series,
+                                               unsigned half_hours_ago);
 
 #endif

@@ -58,18 +58,18 @@ bool optimize_may_rebalance_vm(const struct decide *d, const struct vm *vm)
     return vm->set.balance != 0 && optimize_vm_can_live_migrate(d, vm);
 }
 
-node_set optimize_acceptable_nodes(const struct decide *d, const struct vm *vm)
+node_set optimize_acceptable_targets_for_vm(const struct decide *d, const struct vm *vm)
 {
-    return member_no_more_crowded_nodes(vm, vm->claim[0].node) & ~vm_nodes_without_uplink(d, vm);
+    return member_nodes_with_no_more_members_than(vm, vm->claim[0].node) & ~vm_nodes_without_uplink(d, vm);
 }
 
 /* Whether the wall clock time since_ms is less than span_ms ago. A future time, which occurs after the
  * clock was set back, also counts if it is less than span_ms ahead. */
-bool optimize_time_is_within_span(const struct decide *d, int64_t since_ms, int64_t span_ms)
+bool optimize_time_is_recent(const struct decide *d, int64_t wall_time_ms, int64_t max_age_ms)
 {
-    int64_t ms = d->w->loads->wall_ms - since_ms;
+    int64_t ms = d->w->loads->wall_ms - wall_time_ms;
 
-    return since_ms != 0 && ms < span_ms && ms > -span_ms;
+    return wall_time_ms != 0 && ms < max_age_ms && ms > -max_age_ms;
 }
 
 uint32_t optimize_required_spare_nodes(const struct state *s)
@@ -99,7 +99,8 @@ static void emit_advised_operation(struct decide *d, const struct advice *advice
 /* Reacts to failed application checks, lost uplinks and guest cluster members that share a node. These
  * take priority over load balancing and power saving. Handles only one of the three per call, because two
  * might choose the same VM. */
-static int decide_guest_repairs(const struct state *s, const struct world *w, struct decisions *out)
+static int decide_reactions_to_guest_problems(const struct state *s, const struct world *w,
+                                              struct decisions *out)
 {
     unsigned before = out->n;
     struct decide d;
@@ -121,7 +122,7 @@ int core_decide_optimizations(const struct state *s, const struct world *w, stru
     unsigned before = out->n;
     struct advice advice;
     struct decide d;
-    int rc = s->level >= GUESTS_LEVEL ? decide_guest_repairs(s, w, out) : 0;
+    int rc = s->level >= GUESTS_LEVEL ? decide_reactions_to_guest_problems(s, w, out) : 0;
 
     if (s->level < LOAD_LEVEL || rc != 0 || out->n > before) {
         return rc;

@@ -42,9 +42,9 @@ bool optimize_vm_can_live_migrate(const struct decide *d, const struct vm *vm);
 bool optimize_may_rebalance_vm(const struct decide *d, const struct vm *vm);
 /* Returns the nodes where the running VM's networks work, and where it would not share a node with more
  * members of its guest cluster than now. */
-node_set optimize_acceptable_nodes(const struct decide *d, const struct vm *vm);
+node_set optimize_acceptable_targets_for_vm(const struct decide *d, const struct vm *vm);
 /* Whether the wall clock time since_ms is less than span_ms ago. False if since_ms is 0. */
-bool optimize_time_is_within_span(const struct decide *d, int64_t since_ms, int64_t span_ms);
+bool optimize_time_is_recent(const struct decide *d, int64_t wall_time_ms, int64_t max_age_ms);
 /* How many node failures the cluster must survive. */
 uint32_t optimize_required_spare_nodes(const struct state *s);
 
@@ -52,7 +52,7 @@ uint32_t optimize_required_spare_nodes(const struct state *s);
 
 /* Finds the most useful migration. With on_request, the shortage need not have lasted for
  * balance_window_ms. */
-void balance_recommend_migration(const struct state *s, const struct world *w, bool on_request,
+void balance_recommend_migration(const struct state *s, const struct world *w, bool requested_by_operator,
                                  struct advice *out);
 /* Turns an EV_OP_BEGIN or EV_CMD_VM_MIGRATE into the advised migration. */
 int balance_fill_migration_event(const struct advice *advice, struct event *e);
@@ -72,6 +72,7 @@ int apply_balance_result(struct apply *a);
 
 void power_recommend_sleep_or_wake(const struct state *s, const struct world *w, struct advice *out);
 /* Whether the other nodes can manage without this node now. If not, `why` receives the reason. */
-bool power_may_sleep(const struct state *s, const struct world *w, const struct node *n, char why[TEXT_SIZE]);
+bool power_node_can_be_powered_off(const struct state *s, const struct world *w, const struct node *n,
+                                   char why[TEXT_SIZE]);
 
 #endif

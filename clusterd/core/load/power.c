@@ -72,21 +72,23 @@ static struct resources required_resources(const struct decide *d)
 }
 
 /* Names the resource that `nodes` would lack after optimize_required_spare_nodes() of them fail, if at
- * most `percent` of their CPUs may be used. Returns NULL if they lack nothing. */
-static const char *lacking_resource(const struct state *s, struct resources need, node_set nodes,
-                                    unsigned percent)
+ * most `max_cpu_percent` of their CPUs may be used. Returns NULL if they lack nothing. */
+static const char *resource_lacking_after_node_failures(const struct state *s, struct resources need,
+                                                        node_set nodes, unsigned max_cpu_percent)
 {
-    return need.cpu * 100 > sum_resource_after_node_failures(s, nodes, usable_cpu) * percent ? "CPU capacity"
-           : need.mib > sum_resource_after_node_failures(s, nodes, node_memory_mib)          ? "memory"
-                                                                                             : NULL;
+    return need.cpu * 100 > sum_resource_after_node_failures(s, nodes, usable_cpu) * max_cpu_percent
+               ? "CPU capacity"
+           : need.mib > sum_resource_after_node_failures(s, nodes, node_memory_mib) ? "memory"
+                                                                                    : NULL;
 }
 
-/* Whether the cluster survives the required number of node failures if the nodes in `without` are off. It
- * simulates the failovers, because total CPU and memory say nothing about rules, volumes and individual VM
- * sizes. */
-static bool tolerates_failures(const struct decide *d, node_set without)
+/* Whether the cluster survives the required number of node failures if the nodes in `powered_off_nodes` are
+ * off. It simulates the failovers, because total CPU and memory say nothing about rules, volumes and
+ * individual VM sizes. */
+static bool tolerates_required_node_failures(const struct decide *d, node_set powered_off_nodes)
 {
-    const struct spare_case what = {.without = without, .enough = optimize_required_spare_nodes(d->s)};
+    const struct spare_case what = {.without = powered_off_nodes,
+                                    .enough = optimize_required_spare_nodes(d->s)};
     struct spare sp;
 
     return core_spare_if(d->s, d->w, &what, &sp) == 0 && (sp.vms == 0 || sp.nodes >= what.enough);
@@ -146,10 +148,12 @@ static void describe_why_node_must_wake(const struct decide *d, uint32_t node, c
             coming |= NODE_BIT(id);
         }
     }
-    what = !sleep_keeps_quorum(s, coming, 0)
-               ? "votes for quorum"
-               : lacking_resource(s, required_resources(d), d->open | coming, WAKE_PERCENT);
-    what = what == NULL && coming == 0 && !tolerates_failures(d, 0) ? "failover capacity" : what;
+    what =
+        !sleep_quorum_would_survive_failures(s, coming, 0)
+            ? "votes for quorum"
+            : resource_lacking_after_node_failures(s, required_resources(d), d->open | coming, WAKE_PERCENT);
+    what =
+        what == NULL && coming == 0 && !tolerates_required_node_failures(d, 0) ? "failover capacity" : what;
     why[0] = '\0';
     if (s->opt.power_saving == OPTIMIZE_OFF) {
         text_format(why, TEXT_SIZE, "power saving was turned off");
@@ -172,7 +176,7 @@ static const struct vm *find_vm_unable_to_leave_node(const struct decide *d, uin
         if ((runs || vm->owner == node) &&
             ((runs && !optimize_may_rebalance_vm(d, vm)) ||
              (place_reachable(d, vm) & ~NODE_BIT(node) &
-              (runs ? optimize_acceptable_nodes(d, vm) : ~(node_set)0)) == 0)) {
+              (runs ? optimize_acceptable_targets_for_vm(d, vm) : ~(node_set)0)) == 0)) {
             return vm;
         }
     }
@@ -182,9 +186,10 @@ static const struct vm *find_vm_unable_to_leave_node(const struct decide *d, uin
 static bool node_may_sleep(const struct decide *d, struct resources need, const struct node *n,
                            char why[TEXT_SIZE])
 {
-    const char *what = !sleep_keeps_quorum(d->s, 0, NODE_BIT(n->id))
-                           ? "votes for quorum"
-                           : lacking_resource(d->s, need, d->open & ~NODE_BIT(n->id), SLEEP_PERCENT);
+    const char *what =
+        !sleep_quorum_would_survive_failures(d->s, 0, NODE_BIT(n->id))
+            ? "votes for quorum"
+            : resource_lacking_after_node_failures(d->s, need, d->open & ~NODE_BIT(n->id), SLEEP_PERCENT);
     const struct vm *vm = what == NULL ? find_vm_unable_to_leave_node(d, n->id) : NULL;
 
     if (vm != NULL) {
@@ -193,7 +198,7 @@ static bool node_may_sleep(const struct decide *d, struct resources need, const 
                     vm->name);
         return false;
     }
-    what = what == NULL && !tolerates_failures(d, NODE_BIT(n->id)) ? "failover capacity" : what;
+    what = what == NULL && !tolerates_required_node_failures(d, NODE_BIT(n->id)) ? "failover capacity" : what;
     if (what != NULL) {
         text_format(why, TEXT_SIZE, "the other nodes would lack the %s to survive the loss of %u node%s",
                     what, optimize_required_spare_nodes(d->s),
@@ -202,7 +207,8 @@ static bool node_may_sleep(const struct decide *d, struct resources need, const 
     return what == NULL;
 }
 
-bool power_may_sleep(const struct state *s, const struct world *w, const struct node *n, char why[TEXT_SIZE])
+bool power_node_can_be_powered_off(const struct state *s, const struct world *w, const struct node *n,
+                                   char why[TEXT_SIZE])
 {
     struct decide d;
     bool may;
@@ -214,7 +220,7 @@ bool power_may_sleep(const struct state *s, const struct world *w, const struct 
 }
 
 /* Whether the node is changing its power state, or did so too recently. */
-static bool power_state_is_settling(const struct node *n, int64_t wall_ms, uint64_t window)
+static bool power_state_changed_recently(const struct node *n, int64_t wall_ms, uint64_t balance_window_ms)
 {
     int64_t ms = wall_ms - n->sleep.changed_ms;
     bool awake = n->sleep.state == SLEEP_AWAKE;
@@ -222,7 +228,8 @@ static bool power_state_is_settling(const struct node *n, int64_t wall_ms, uint6
     if (!awake && n->state != NODE_OFFLINE) {
         return true;
     }
-    return n->sleep.changed_ms != 0 && ms >= 0 && (uint64_t)ms < window * (awake ? CALM_WINDOWS : 1);
+    return n->sleep.changed_ms != 0 && ms >= 0 &&
+           (uint64_t)ms < balance_window_ms * (awake ? CALM_WINDOWS : 1);
 }
 
 /* Whether every running node has been measured for long enough, and no VM waits for CPU or memory. */
@@ -235,7 +242,7 @@ static bool load_is_stable(const struct decide *d)
         const struct node *n = &d->s->node[id];
         const struct node_load *load = load_of_node(l, &d->s->opt, id);
 
-        if (n->id != 0 && power_state_is_settling(n, l->wall_ms, window)) {
+        if (n->id != 0 && power_state_changed_recently(n, l->wall_ms, window)) {
             return false;
         }
         if ((d->open & NODE_BIT(id)) != 0 &&

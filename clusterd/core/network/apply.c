@@ -16,7 +16,7 @@ static bool is_loopback_or_link_local(const struct subnet *net)
     return loopback || link_local;
 }
 
-static int check_subnet(struct apply *a, char text[SUBNET_SIZE])
+static int check_subnet(struct apply *a, char canonical_subnet[SUBNET_SIZE])
 {
     const char *given = event_get(a->e, "subnet");
     struct subnet net;
@@ -32,12 +32,12 @@ static int check_subnet(struct apply *a, char text[SUBNET_SIZE])
                       "subnet %.60s is a loopback or link-local range, which cannot be used between nodes",
                       given);
     }
-    subnet_format(&net, text);
+    subnet_format(&net, canonical_subnet);
     for (unsigned i = 0; i < a->s->networks; i++) {
         const struct network *other = a->s->network[i];
 
-        if (strcmp(other->subnet, text) == 0 && strcmp(other->name, a->e->subject) != 0) {
-            (void)reject(a, RC_REFUSED, "network '%s' already uses subnet %s", other->name, text);
+        if (strcmp(other->subnet, canonical_subnet) == 0 && strcmp(other->name, a->e->subject) != 0) {
+            (void)reject(a, RC_REFUSED, "network '%s' already uses subnet %s", other->name, canonical_subnet);
             advise(a, "give that network several roles instead, for example with --role migration,storage");
             return RC_REFUSED;
         }
@@ -46,18 +46,18 @@ static int check_subnet(struct apply *a, char text[SUBNET_SIZE])
 }
 
 /* Validates the network's roles, and the options that apply only to the migration role. */
-static int check_roles_and_limit(struct apply *a, uint32_t set, uint64_t limit)
+static int check_roles_and_limit(struct apply *a, uint32_t role_bits, uint64_t bandwidth_limit)
 {
-    if (set == 0) {
+    if (role_bits == 0) {
         (void)reject(a, RC_USAGE, "'%.100s' is not a valid list of network roles",
                      event_get(a->e, "roles") != NULL ? event_get(a->e, "roles") : "");
         advise(a, "valid roles: migration, storage, clients, heartbeat, management");
         return RC_USAGE;
     }
-    if ((set & ROLE_MIGRATION) == 0 && (limit != 0 || event_get_u64(a->e, "order", 0) != 0)) {
+    if ((role_bits & ROLE_MIGRATION) == 0 && (bandwidth_limit != 0 || event_get_u64(a->e, "order", 0) != 0)) {
         return reject(a, RC_USAGE, "--order and --limit apply only to networks with the migration role");
     }
-    if (limit != 0 && limit < NETWORK_LIMIT_MIN) {
+    if (bandwidth_limit != 0 && bandwidth_limit < NETWORK_LIMIT_MIN) {
         return reject(a, RC_USAGE, "the bandwidth limit must be at least 1 MiB/s");
     }
     return 0;

@@ -5,22 +5,23 @@
 
 /* ---- running migrations ---- */
 
-static unsigned count_migrations(const struct state *s, const struct decisions *more, const char *network,
-                                 node_set ends)
+static unsigned count_migrations_on_network(const struct state *s, const struct decisions *pending_decisions,
+                                            const char *network, node_set source_or_target_nodes)
 {
     unsigned n = 0;
 
     for (unsigned i = 0; i < s->jobs; i++) {
         const struct job *j = &s->job[i];
 
-        n += strcmp(j->network, network) == 0 && ((NODE_BIT(j->node) | NODE_BIT(j->to)) & ends) != 0;
+        n += strcmp(j->network, network) == 0 &&
+             ((NODE_BIT(j->node) | NODE_BIT(j->to)) & source_or_target_nodes) != 0;
     }
-    for (unsigned i = 0; more != NULL && i < more->n; i++) {
-        const struct event *e = &more->e[i];
+    for (unsigned i = 0; pending_decisions != NULL && i < pending_decisions->n; i++) {
+        const struct event *e = &pending_decisions->e[i];
         const char *taken = e->kind == EV_JOB && e->num == JOB_MIGRATE ? event_get(e, "network") : NULL;
 
         n += taken != NULL && strcmp(taken, network) == 0 &&
-             ((NODE_BIT(e->node) | NODE_BIT(e->to)) & ends) != 0;
+             ((NODE_BIT(e->node) | NODE_BIT(e->to)) & source_or_target_nodes) != 0;
     }
     return n;
 }
@@ -46,7 +47,8 @@ unsigned network_op_bandwidth_limit_mib(const struct state *s, const struct job 
  * own limit if that is lower. */
 static unsigned job_bandwidth_limit_mib(const struct state *s, const struct job *j, const struct network *n)
 {
-    unsigned moves = count_migrations(s, NULL, n->name, ~(node_set)0) + (strcmp(j->network, n->name) != 0);
+    unsigned moves =
+        count_migrations_on_network(s, NULL, n->name, ~(node_set)0) + (strcmp(j->network, n->name) != 0);
     unsigned share = limit_to_mib(n->limit / (moves > 0 ? moves : 1)),
              own = network_op_bandwidth_limit_mib(s, j);
 
@@ -69,8 +71,9 @@ static bool network_is_up_on_node(const struct network *n, uint32_t node)
     return node != 0 && (n->up & NODE_BIT(node)) != 0;
 }
 
-unsigned network_list_migration_candidates(const struct state *s, const struct decisions *more, uint32_t from,
-                                           uint32_t to, const struct network *way[NETWORKS_KEPT])
+unsigned network_list_migration_candidates(const struct state *s, const struct decisions *pending_decisions,
+                                           uint32_t from, uint32_t to,
+                                           const struct network *candidates[NETWORKS_KEPT])
 {
     node_set ends = (from != 0 ? NODE_BIT(from) : 0) | (to != 0 ? NODE_BIT(to) : 0);
     unsigned load[NETWORKS_KEPT], n = 0;
@@ -83,14 +86,14 @@ unsigned network_list_migration_candidates(const struct state *s, const struct d
             !network_is_up_on_node(net, to)) {
             continue;
         }
-        moves = count_migrations(s, more, net->name, ends);
-        for (; at > 0 && (way[at - 1]->order > net->order ||
-                          (way[at - 1]->order == net->order && load[at - 1] > moves));
+        moves = count_migrations_on_network(s, pending_decisions, net->name, ends);
+        for (; at > 0 && (candidates[at - 1]->order > net->order ||
+                          (candidates[at - 1]->order == net->order && load[at - 1] > moves));
              at--) {
-            way[at] = way[at - 1];
+            candidates[at] = candidates[at - 1];
             load[at] = load[at - 1];
         }
-        way[at] = net;
+        candidates[at] = net;
         load[at] = moves;
         n++;
     }
@@ -155,18 +158,20 @@ void network_choose_for_migration(struct decide *d, struct event *job)
     }
 }
 
-/* Returns the network that the job would get if it began now, or its current one, `own`, if that is as
- * good. */
-static const char *best_network_for_job(const struct state *s, const struct job *j, const char *own)
+/* Returns the network that the job would get if it began now, or its current one, `current_network`, if that
+ * is as good. */
+static const char *best_network_for_job(const struct state *s, const struct job *j,
+                                        const char *current_network)
 {
     const struct network *way[NETWORKS_KEPT];
     node_set ends = NODE_BIT(j->node) | NODE_BIT(j->to);
     unsigned n = network_list_migration_candidates(s, NULL, j->node, j->to, way);
 
     for (unsigned i = 0; i < n && way[i]->order == way[0]->order; i++) {
-        if (strcmp(way[i]->name, own) == 0 &&
-            count_migrations(s, NULL, own, ends) <= count_migrations(s, NULL, way[0]->name, ends)) {
-            return own;
+        if (strcmp(way[i]->name, current_network) == 0 &&
+            count_migrations_on_network(s, NULL, current_network, ends) <=
+                count_migrations_on_network(s, NULL, way[0]->name, ends)) {
+            return current_network;
         }
     }
     return n > 0 ? way[0]->name : "";

@@ -36,9 +36,10 @@ void networks_remove_node(struct state *s, uint32_t node);
 /* ---- choose_network.c ---- */
 
 /* Lists the networks that a live migration between these nodes can use, best first, and returns their
- * number. `more` holds decisions that are not applied yet, or is NULL. */
-unsigned network_list_migration_candidates(const struct state *s, const struct decisions *more, uint32_t from,
-                                           uint32_t to, const struct network *way[NETWORKS_KEPT]);
+ * number. `pending_decisions` holds decisions that are not applied yet, or is NULL. */
+unsigned network_list_migration_candidates(const struct state *s, const struct decisions *pending_decisions,
+                                           uint32_t from, uint32_t to,
+                                           const struct network *candidates[NETWORKS_KEPT]);
 /* Chooses the network for a JOB_MIGRATE event, and adds the reason to job->why. The event's source and
  * target must already be set. */
 void network_choose_for_migration(struct decide *d, struct event *job);

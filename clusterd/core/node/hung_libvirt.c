@@ -67,14 +67,14 @@ int apply_libvirt_hang_timeout(struct apply *a, struct node *n)
 
 /* Whether libvirt responds on all other nodes. If not, the hangs might have a common cause, such as a
  * faulty update or hung storage, and fencing would take down one host after another (N6). */
-static bool other_libvirtds_respond(const struct state *s, const struct node *n, node_set silent,
-                                    char why[TEXT_SIZE])
+static bool other_libvirtds_respond(const struct state *s, const struct node *n,
+                                    node_set unresponsive_libvirtds, char why[TEXT_SIZE])
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *other = state_node(s, id);
 
         if (other != NULL && other != n && other->state != NODE_OFFLINE &&
-            (other->libvirt.health != LIBVIRT_OK || (silent & NODE_BIT(id)) != 0)) {
+            (other->libvirt.health != LIBVIRT_OK || (unresponsive_libvirtds & NODE_BIT(id)) != 0)) {
             text_format(why, TEXT_SIZE,
                         "libvirt on node '%s' is not responding either, which suggests a common cause",
                         other->name);
@@ -109,21 +109,21 @@ static bool fencing_helps_vms(const struct state *s, const struct node *n, char 
     return restarts;
 }
 
-static bool state_allows_fence(const struct state *s, const struct node *n, node_set silent,
-                               char why[TEXT_SIZE])
+static bool state_allows_fencing_for_hang(const struct state *s, const struct node *n,
+                                          node_set unresponsive_libvirtds, char why[TEXT_SIZE])
 {
     if (s->disarm.index != 0) {
         text_format(why, TEXT_SIZE, "high availability is paused");
         return false;
     }
-    return other_libvirtds_respond(s, n, silent, why) && node_can_be_safely_fenced(s, n, why) &&
-           fencing_helps_vms(s, n, why);
+    return other_libvirtds_respond(s, n, unresponsive_libvirtds, why) &&
+           node_can_be_safely_fenced(s, n, why) && fencing_helps_vms(s, n, why);
 }
 
 bool libvirt_hang_allows_fencing(const struct state *s, const struct node *n, char why[TEXT_SIZE])
 {
     text_format(why, TEXT_SIZE, "libvirtd has not been hung for libvirt_fence_ms since its restart");
-    return libvirt_hang_exceeds_timeout(s, n) && state_allows_fence(s, n, 0, why);
+    return libvirt_hang_exceeds_timeout(s, n) && state_allows_fencing_for_hang(s, n, 0, why);
 }
 
 /* Whether another node must have capacity for the VM before the VM's node is fenced. A VM on an exclusive
@@ -136,7 +136,8 @@ static bool vm_needs_failover_capacity(const struct state *s, const struct vm *v
 
 static bool can_fence_now(struct decide *d, const struct node *n, char why[TEXT_SIZE])
 {
-    return state_allows_fence(d->s, n, d->w->blind, why) && quorum_holds_without_node(d, n->id, why) &&
+    return state_allows_fencing_for_hang(d->s, n, d->w->blind, why) &&
+           quorum_holds_without_node(d, n->id, why) &&
            vms_fit_elsewhere(d, n->id, vm_needs_failover_capacity, true, why);
 }
 

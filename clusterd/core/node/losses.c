@@ -27,19 +27,20 @@ void losses_record_node_loss(struct apply *a, struct node *n)
 /* Whether at least half of the nodes were lost at about the same time as n. *lost receives their number,
  * including n, and *of the number of nodes that were up before. A single node never counts as half,
  * because quorum decides immediately in a two-node cluster. */
-static bool half_of_nodes_lost(const struct state *s, const struct node *n, unsigned *lost, unsigned *of)
+static bool half_of_nodes_lost(const struct state *s, const struct node *n, unsigned *lost_count,
+                               unsigned *up_before_count)
 {
-    *lost = *of = 0;
+    *lost_count = *up_before_count = 0;
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *m = state_node(s, id);
         bool there = m != NULL && m->state != NODE_OFFLINE && m->state != NODE_UNCLEAN;
         bool with = m != NULL && m->state == NODE_UNCLEAN && m->lost_ms[0] != 0 &&
                     llabs(m->lost_ms[0] - n->lost_ms[0]) <= SIMULTANEOUS_MS;
 
-        *lost += with;
-        *of += with || there;
+        *lost_count += with;
+        *up_before_count += with || there;
     }
-    return n->lost_ms[0] != 0 && *lost >= 2 && 2 * *lost >= *of;
+    return n->lost_ms[0] != 0 && *lost_count >= 2 && 2 * *lost_count >= *up_before_count;
 }
 
 int apply_outage_grace_start(struct apply *a)
@@ -159,7 +160,7 @@ int apply_node_unsteady(struct apply *a)
     return 0;
 }
 
-void losses_reset(struct node *n)
+void losses_clear_node_history(struct node *n)
 {
     memset(n->lost_ms, 0, sizeof n->lost_ms);
     n->unsteady = false;
@@ -200,6 +201,6 @@ int apply_node_stable_timeout(struct apply *a, struct node *n)
                       "the timer to clear the node's unstable status is ignored, because the status was "
                       "cleared or renewed after the timer started");
     }
-    losses_reset(n);
+    losses_clear_node_history(n);
     return 0;
 }

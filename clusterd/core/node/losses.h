@@ -16,7 +16,7 @@ unsigned losses_count_recent(const struct state *s, const struct node *n);
 void losses_decide_node_unstable(struct decide *d, const struct node *n);
 int apply_node_unsteady(struct apply *a);
 /* Clears the node's loss history, so that it no longer counts as unstable. */
-void losses_reset(struct node *n);
+void losses_clear_node_history(struct node *n);
 
 /* These list and apply the timers DL_OUTAGE (the fencing delay) and DL_STEADY (the node is stable again). */
 void losses_list_deadlines(const struct state *s, const struct node *n,

@@ -77,7 +77,7 @@ void choices_format(const char *choices, uint32_t bits, char out[TEXT_SIZE])
     }
 }
 
-static uint64_t parse_number(const struct command_arg *arg, const char *text)
+static uint64_t parse_argument_to_stored_number(const struct command_arg *arg, const char *text)
 {
     if (arg->type == ARG_WORD) {
         uint32_t bits = choices_parse(arg->choices, text);
@@ -95,13 +95,13 @@ static void set_field(const struct field *f, const char *text, void *object)
     case STORED_NOT:
         break;
     case STORED_BOOL:
-        *(bool *)at = parse_number(&f->arg, text) != 0;
+        *(bool *)at = parse_argument_to_stored_number(&f->arg, text) != 0;
         break;
     case STORED_32:
-        *(uint32_t *)at = (uint32_t)parse_number(&f->arg, text);
+        *(uint32_t *)at = (uint32_t)parse_argument_to_stored_number(&f->arg, text);
         break;
     case STORED_64:
-        *(uint64_t *)at = parse_number(&f->arg, text);
+        *(uint64_t *)at = parse_argument_to_stored_number(&f->arg, text);
         break;
     case STORED_TEXT:
         text_copy(at, f->size, text);

@@ -38,18 +38,18 @@ static void serialize_volume_access_losses(struct codec *c, void *object)
     }
 }
 
-static void serialize_params(struct codec *c, unsigned *params, struct kv **param)
+static void serialize_params(struct codec *c, unsigned *count, struct kv **pairs)
 {
-    *params = serialize_bounded_uint(c, *params, EVENT_KV_MAX + 1);
+    *count = serialize_bounded_uint(c, *count, EVENT_KV_MAX + 1);
     if (c->r != NULL) {
-        *param = codec_alloc_array(c, *params, sizeof **param);
-        if (*param == NULL) {
-            *params = 0;
+        *pairs = codec_alloc_array(c, *count, sizeof **pairs);
+        if (*pairs == NULL) {
+            *count = 0;
         }
     }
-    for (unsigned i = 0; i < *params; i++) {
-        serialize_heap_string(c, &(*param)[i].key, 2 * NAME_SIZE); /* room for KEY.NODE after a node rename */
-        serialize_heap_string(c, &(*param)[i].value, EVENT_VALUE_MAX);
+    for (unsigned i = 0; i < *count; i++) {
+        serialize_heap_string(c, &(*pairs)[i].key, 2 * NAME_SIZE); /* room for KEY.NODE after a node rename */
+        serialize_heap_string(c, &(*pairs)[i].value, EVENT_VALUE_MAX);
     }
 }
 

@@ -110,7 +110,7 @@ static void serialize_claims(struct codec *c, void *object)
 
 /* Encodes or decodes a flag that says whether an optional structure exists. Returns the structure, newly
  * allocated when decoding, or NULL if it does not exist. */
-static void *serialize_presence_flag(struct codec *c, void *structure, size_t size)
+static void *serialize_whether_struct_exists(struct codec *c, void *structure, size_t size)
 {
     bool exists = structure != NULL;
 
@@ -121,7 +121,7 @@ static void *serialize_presence_flag(struct codec *c, void *structure, size_t si
 static void serialize_pending_definition(struct codec *c, void *object)
 {
     struct vm *vm = object;
-    struct vm_next *d = vm->next = serialize_presence_flag(c, vm->next, sizeof *d);
+    struct vm_next *d = vm->next = serialize_whether_struct_exists(c, vm->next, sizeof *d);
 
     if (d == NULL) {
         return;
@@ -180,7 +180,7 @@ static void serialize_missing_resource_reasons(struct codec *c, void *object)
 static void serialize_storage_migration(struct codec *c, void *object)
 {
     struct vm *vm = object;
-    struct vm_copy *v = vm->copy = serialize_presence_flag(c, vm->copy, sizeof *v);
+    struct vm_copy *v = vm->copy = serialize_whether_struct_exists(c, vm->copy, sizeof *v);
 
     if (v == NULL) {
         return;
@@ -206,7 +206,7 @@ static void serialize_storage_migration(struct codec *c, void *object)
     C_STR(c, v->error);
 }
 
-static void serialize_target_disk_ids(struct codec *c, void *object)
+static void serialize_storage_target_disk_ids(struct codec *c, void *object)
 {
     struct vm *vm = object;
 
@@ -220,7 +220,7 @@ static void serialize_target_disk_ids(struct codec *c, void *object)
 static void serialize_external_migration(struct codec *c, void *object)
 {
     struct vm *vm = object;
-    struct vm_away *w = vm->away = serialize_presence_flag(c, vm->away, sizeof *w);
+    struct vm_away *w = vm->away = serialize_whether_struct_exists(c, vm->away, sizeof *w);
 
     if (w == NULL) {
         return;
@@ -238,13 +238,13 @@ static void serialize_replica(struct codec *c, void *object)
 {
     struct vm *vm = object;
 
-    vm->replica = serialize_presence_flag(c, vm->replica, sizeof *vm->replica);
+    vm->replica = serialize_whether_struct_exists(c, vm->replica, sizeof *vm->replica);
     if (vm->replica != NULL) {
         c_fields(c, &replica_type, vm->replica);
     }
 }
 
-static void serialize_image_record(struct codec *c, void *object)
+static void serialize_last_used_disk_images(struct codec *c, void *object)
 {
     struct vm *vm = object;
     bool recorded = vm->images.record != NULL;
@@ -318,7 +318,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, pace.still_ms), .level = 6},
     {MEMBER(vm, processor), .level = 6},
     {MEMBER(vm, cpu_model), .level = 6},
-    {.codec = serialize_image_record, .level = IMAGES_LEVEL},
+    {.codec = serialize_last_used_disk_images, .level = IMAGES_LEVEL},
     {MEMBER(vm, images.learned), .level = IMAGES_LEVEL},
     {MEMBER(vm, images.sealed), .level = IMAGES_LEVEL},
     {MEMBER(vm, images.launches), .level = IMAGES_LEVEL},
@@ -331,7 +331,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, machine), .level = 7},
     {.codec = serialize_missing_resource_reasons, .level = 7},
     {MEMBER(vm, lacks_feature), .level = 7},
-    {.codec = serialize_target_disk_ids, .level = 7},
+    {.codec = serialize_storage_target_disk_ids, .level = 7},
     {MEMBER(vm, moved_ms), .level = 7},
     {MEMBER(vm, pace.start_ms), .level = 7},
     {MEMBER(vm, blocks_update), .level = 7},

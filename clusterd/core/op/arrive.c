@@ -67,7 +67,8 @@ void apply_vm_import_result(struct apply *a, struct vm *vm)
         memset(vm->abroad_text, 0, sizeof vm->abroad_text);
         vm_reset_failures(vm); /* forget the failed attempts to fetch the VM */
         if (a->s->level >= 7) {
-            external_record_leftovers(a, vm); /* schedule deletion of the agent's list of images (D3) */
+            /* Schedule deletion of the agent's list of images (D3). */
+            external_schedule_old_file_deletion(a, vm);
         }
         if (o != NULL && o->kind == OP_ARRIVE) {
             o->tries = 0;
@@ -113,7 +114,7 @@ static void handle_import_end(struct apply *a, const struct op *o)
 
 /* If no node has capacity for the VM any more, schedules a job that only finds out where the VM is (H1).
  * Returns false if no node can run that job. */
-static bool emit_locate_job(struct decide *d, const struct vm *vm)
+static bool emit_job_to_locate_incoming_vm(struct decide *d, const struct vm *vm)
 {
     const struct place p = {.prefer = vm->owner};
     char why[TEXT_SIZE];
@@ -152,7 +153,7 @@ static void emit_import_job(struct decide *d, const struct vm *vm, const struct 
         (void)decide_emit_job(d, vm, JOB_TAKE_OVER, node, text);
     } else if (!soon && import_has_not_started(vm)) {
         decide_op_failed(d, o, why);
-    } else if (soon || !emit_locate_job(d, vm)) {
+    } else if (soon || !emit_job_to_locate_incoming_vm(d, vm)) {
         decide_note(d, "%s", why);
     }
 }

@@ -107,18 +107,18 @@ static void handle_confirm_down_end(struct apply *a, const struct op *o)
 
 /* ---- reports of the fence devices ---- */
 
-/* Adds one device's answer to o->phase. `said` is CONFIRM_ON, CONFIRM_OFF, or 0 for no usable answer. The
+/* Adds one device's answer to o->phase. `answer` is CONFIRM_ON, CONFIRM_OFF, or 0 for no usable answer. The
  * node is off once all power devices of one fence level report OFF (N3, S3). */
-static void record_device_answer(struct apply *a, struct op *o, const struct job *j, uint32_t said,
-                                 const char *text)
+static void record_device_answer(struct apply *a, struct op *o, const struct job *j, uint32_t answer,
+                                 const char *error)
 {
     const struct fence_device *f = state_fence(a->s, j->subject);
 
-    if (said == CONFIRM_ON || (said == 0 && (o->phase & CONFIRM_ON) == 0)) {
-        text_copy(o->error, sizeof o->error, text);
+    if (answer == CONFIRM_ON || (answer == 0 && (o->phase & CONFIRM_ON) == 0)) {
+        text_copy(o->error, sizeof o->error, error);
     }
-    if (said != CONFIRM_OFF) {
-        o->phase |= said | CONFIRM_OPEN;
+    if (answer != CONFIRM_OFF) {
+        o->phase |= answer | CONFIRM_OPEN;
     }
     if (f == NULL || fence_next_power_device(a->s, j->to, f->level, f->name) == NULL) {
         o->phase |= (o->phase & CONFIRM_OPEN) == 0 ? CONFIRM_OFF : 0;
@@ -127,15 +127,15 @@ static void record_device_answer(struct apply *a, struct op *o, const struct job
     o->tries++;
 }
 
-static void handle_power_status_result(struct apply *a, struct op *o, const struct job *j, enum power said,
-                                       const char *why)
+static void handle_power_status_result(struct apply *a, struct op *o, const struct job *j, enum power power,
+                                       const char *error)
 {
     const struct fence_device *f = state_fence(a->s, j->subject);
     char text[TEXT_SIZE];
 
-    if (said == POWER_UNKNOWN) {
-        record_device_answer(a, o, j, 0, why);
-    } else if (said == POWER_ON) { /* evidence that the node is not down (N3) */
+    if (power == POWER_UNKNOWN) {
+        record_device_answer(a, o, j, 0, error);
+    } else if (power == POWER_ON) { /* evidence that the node is not down (N3) */
         text_format(text, sizeof text,
                     WORDING(a->s, "fence device '%s' reports that node '%s' is powered on",
                             "fence device '%s' says that node '%s' is on"),

@@ -57,12 +57,14 @@ static void read_drain_settings(const struct event *e, struct op *o, int64_t sta
     text_copy(o->blocked, sizeof o->blocked, blocked ? blocked : "wait");
 }
 
-static void start_scheduled_drain(struct apply *a, struct op *o, const char *missed)
+static void start_scheduled_drain(struct apply *a, struct op *o, const char *why_too_late)
 {
     struct node *n = state_node(a->s, o->node);
 
-    if (missed != NULL || n == NULL || n->op != 0 || (rolling_pending_nodes(a->s) & NODE_BIT(n->id)) != 0) {
-        op_finish(a, o, OPS_FAILED, missed != NULL ? missed : "the node is busy with another operation");
+    if (why_too_late != NULL || n == NULL || n->op != 0 ||
+        (rolling_pending_nodes(a->s) & NODE_BIT(n->id)) != 0) {
+        op_finish(a, o, OPS_FAILED,
+                  why_too_late != NULL ? why_too_late : "the node is busy with another operation");
     } else {
         drain_start(a, n, o, false);
     }
@@ -167,7 +169,8 @@ static int begin_automatic_drain(struct apply *a)
     if ((a->e->flags & EVF_SLEEP) != 0) {
         return sleep_begin_node_drain(a);
     }
-    if ((a->e->flags & EVF_LOSS) == 0 || n->op != 0 || !loss_allows_evacuation(a->s, n, false, why)) {
+    if ((a->e->flags & EVF_LOSS) == 0 || n->op != 0 ||
+        !loss_allows_node_drain_or_fence(a->s, n, false, why)) {
         return reject(a, RC_REFUSED,
                       "node '%s' has lost access to its storage, but cannot be drained: %s (D8)", n->name,
                       n->op != 0 || (a->e->flags & EVF_LOSS) == 0
@@ -270,16 +273,16 @@ static bool vm_might_restart_on_draining_node(const struct decide *d, const stru
 
 /* Returns false once the node is empty and all its VMs have arrived elsewhere. Otherwise *moving says
  * whether any VM can still make progress, and *stuck is a blocked VM or NULL. */
-static bool drain_has_work_left(struct decide *d, const struct node *n, const struct op *drain, bool *moving,
-                                const struct vm **stuck)
+static bool drain_has_work_left(struct decide *d, const struct node *n, const struct op *drain,
+                                bool *can_progress, const struct vm **blocked_vm)
 {
     bool rest = false;
 
-    *moving = false;
-    *stuck = NULL;
+    *can_progress = false;
+    *blocked_vm = NULL;
     for (unsigned i = 0; i < d->s->ops && drain->phase != DRAIN_HOST_LATE; i++) {
         if (d->s->op[i].parent == drain->id && d->s->op[i].state < OPS_DONE) {
-            rest = *moving = true;
+            rest = *can_progress = true;
         }
     }
     for (unsigned i = 0; i < d->s->vms; i++) {
@@ -296,9 +299,9 @@ static bool drain_has_work_left(struct decide *d, const struct node *n, const st
         }
         rest = true;
         if (blocked) {
-            *stuck = vm;
+            *blocked_vm = vm;
         } else {
-            *moving = true;
+            *can_progress = true;
         }
     }
     return rest;

@@ -21,12 +21,12 @@ static const struct op *latest_drain(const struct state *s, uint32_t node)
     return NULL;
 }
 
-static void append_remedy(char out[TEXT_SIZE], const char *way)
+static void append_remedy(char out[TEXT_SIZE], const char *remedy)
 {
     char before[TEXT_SIZE];
 
     text_copy(before, sizeof before, out);
-    text_format(out, TEXT_SIZE, "%s%s%s", before, before[0] != '\0' ? "; or " : "", way);
+    text_format(out, TEXT_SIZE, "%s%s%s", before, before[0] != '\0' ? "; or " : "", remedy);
 }
 
 /* Suggests remedies for a VM whose settings forbid migration, or whose migrations have failed too often. */
@@ -63,8 +63,8 @@ static void suggest_setting_changes(const struct decide *d, const struct vm *vm,
 
 /* Whether `other`, which a rule keeps together with `vm`, is bound to a node other than `node` and will
  * stay there. */
-static bool partner_blocks_node(const struct decide *d, const struct vm *vm, const struct vm *other,
-                                uint32_t node)
+static bool together_vm_is_bound_elsewhere(const struct decide *d, const struct vm *vm,
+                                           const struct vm *other, uint32_t node)
 {
     node_set bound = place_bound_for(d->s, other);
 
@@ -80,9 +80,10 @@ static bool rule_excludes_node(const struct decide *d, const struct vm *vm, cons
         return r->possible != 0 && (r->possible & NODE_BIT(node)) == 0;
     }
     for (unsigned i = 0; i < r->vms; i++) {
-        if (r->vm[i] != vm && (r->kind != RULE_TOGETHER ? (place_occupied(r->vm[i]) & NODE_BIT(node)) != 0 &&
-                                                              rule_separates(r, vm, r->vm[i])
-                                                        : partner_blocks_node(d, vm, r->vm[i], node))) {
+        if (r->vm[i] != vm &&
+            (r->kind != RULE_TOGETHER
+                 ? (place_occupied(r->vm[i]) & NODE_BIT(node)) != 0 && rule_separates(r, vm, r->vm[i])
+                 : together_vm_is_bound_elsewhere(d, vm, r->vm[i], node))) {
             return true;
         }
     }

@@ -30,24 +30,27 @@ static enum exit_method exit_method_of(enum op_kind kind)
 /* Estimates the duration and downtime of a quick migration. Either the memory is written and then read
  * while the VM is paused, or both happen in parallel while the VM keeps running. */
 static void estimate_quick_migration(const struct decide *d, const struct vm *vm, const struct pace *p,
-                                     struct leaving_vm *v)
+                                     struct leaving_vm *estimate)
 {
-    uint32_t writes = transfer_ms(v->kib, p->save_kib_s), reads = transfer_ms(v->kib, p->restore_kib_s);
+    uint32_t writes = transfer_ms(estimate->kib, p->save_kib_s),
+             reads = transfer_ms(estimate->kib, p->restore_kib_s);
     bool runs_on = quick_can_save_while_running(d, vm);
 
-    v->still_ms[WAY_QUICK] = QUICK_MORE_MS + (runs_on ? 0 : writes + reads);
-    v->takes_ms[WAY_QUICK] = QUICK_MORE_MS + (!runs_on ? writes + reads : writes > reads ? writes : reads);
+    estimate->still_ms[WAY_QUICK] = QUICK_MORE_MS + (runs_on ? 0 : writes + reads);
+    estimate->takes_ms[WAY_QUICK] = QUICK_MORE_MS + (!runs_on         ? writes + reads
+                                                     : writes > reads ? writes
+                                                                      : reads);
 }
 
 static void estimate_vm_move_times(const struct decide *d, const struct vm *vm, const struct pace *p,
-                                   struct leaving_vm *v)
+                                   struct leaving_vm *estimate)
 {
-    v->kib = vm->pace.kib != 0 ? vm->pace.kib : vm->memory_mib * 1024;
-    v->dirty_kib_s = vm->pace.dirty_kib_s;
-    v->takes_ms[WAY_LIVE] = p->begin_ms != 0 ? p->begin_ms : GUESS_BEGIN_MS;
-    v->still_ms[WAY_LIVE] = vm->pace.still_ms != 0 ? vm->pace.still_ms : GUESS_DOWNTIME_MS;
-    estimate_quick_migration(d, vm, p, v);
-    v->takes_ms[WAY_STOP] = v->still_ms[WAY_STOP] = GUESS_STOP_MS;
+    estimate->kib = vm->pace.kib != 0 ? vm->pace.kib : vm->memory_mib * 1024;
+    estimate->dirty_kib_s = vm->pace.dirty_kib_s;
+    estimate->takes_ms[WAY_LIVE] = p->begin_ms != 0 ? p->begin_ms : GUESS_BEGIN_MS;
+    estimate->still_ms[WAY_LIVE] = vm->pace.still_ms != 0 ? vm->pace.still_ms : GUESS_DOWNTIME_MS;
+    estimate_quick_migration(d, vm, p, estimate);
+    estimate->takes_ms[WAY_STOP] = estimate->still_ms[WAY_STOP] = GUESS_STOP_MS;
 }
 
 /* Sets the VM's default method of leaving and its alternatives. A VM whose job is running has no
@@ -57,7 +60,7 @@ static void set_allowed_exit_methods(const struct decide *d, const struct vm *vm
 {
     const struct op *o = state_op(d->s, vm->op);
 
-    v->way = exit_method_of(o != NULL ? o->kind : drain_op_kind_without_deadline(d, vm, drain));
+    v->way = exit_method_of(o != NULL ? o->kind : drain_op_kind_ignoring_deadline(d, vm, drain));
     v->may = WAY_BIT(v->way);
     if (o != NULL && vm->job != 0) {
         int64_t gone = d->s->time_ms - o->job_ms;
@@ -104,11 +107,11 @@ static unsigned list_vms_in_leave_order(const struct state *s, uint32_t node, st
 
 /* Returns the time until the drain's deadline. A drain that has begun gets some slack, so that a small
  * delay does not change a VM's method. */
-static uint32_t time_to_deadline_ms(const struct state *s, const struct op *drain, bool begun)
+static uint32_t time_to_deadline_ms(const struct state *s, const struct op *drain, bool moves_have_begun)
 {
     int64_t all = drain->by_ms - drain->started_ms, left = drain->by_ms - s->time_ms;
 
-    left += begun ? all * LATE_PERCENT / 100 : 0;
+    left += moves_have_begun ? all * LATE_PERCENT / 100 : 0;
     return left < 0 ? 0 : left > INT32_MAX ? INT32_MAX : (uint32_t)left;
 }
 
@@ -122,28 +125,31 @@ static bool has_child_ops(const struct state *s, const struct op *drain)
     return false;
 }
 
-static void forecast_drain(struct decide *d, const struct op *drain, struct vm **vm, struct leaving_vm *v)
+static void forecast_drain(struct decide *d, const struct op *drain, struct vm **scratch_vms,
+                           struct leaving_vm *scratch_forecasts)
 {
     const struct pace *p = &state_measured(d->s, drain->node)->pace;
-    unsigned n = list_vms_in_leave_order(d->s, drain->node, vm);
+    unsigned n = list_vms_in_leave_order(d->s, drain->node, scratch_vms);
     struct exit_capacity l = {.lanes = max_parallel_migrations(d->s, drain->node)};
 
-    memset(v, 0, n * sizeof *v);
+    memset(scratch_forecasts, 0, n * sizeof *scratch_forecasts);
     pace_get_bandwidth(p, &l);
     for (unsigned i = 0; i < n; i++) {
-        estimate_vm_move_times(d, vm[i], p, &v[i]);
-        set_allowed_exit_methods(d, vm[i], drain, &v[i]);
+        estimate_vm_move_times(d, scratch_vms[i], p, &scratch_forecasts[i]);
+        set_allowed_exit_methods(d, scratch_vms[i], drain, &scratch_forecasts[i]);
     }
     if (drain->by_ms == 0) {
-        (void)forecast_end_times(v, n, &l);
+        (void)forecast_end_times(scratch_forecasts, n, &l);
     } else {
-        (void)forecast_fit_methods_to_deadline(v, n, &l,
+        (void)forecast_fit_methods_to_deadline(scratch_forecasts, n, &l,
                                                time_to_deadline_ms(d->s, drain, has_child_ops(d->s, drain)));
     }
     for (unsigned i = 0; i < n; i++) {
-        vm[i]->leaves =
-            (struct vm_leaves){v[i].way, v[i].end_ms, v[i].still_ms[v[i].way],
-                               (v[i].may & WAY_BIT(WAY_QUICK)) != 0 ? v[i].takes_ms[WAY_QUICK] : 0};
+        scratch_vms[i]->leaves = (struct vm_leaves){scratch_forecasts[i].way, scratch_forecasts[i].end_ms,
+                                                    scratch_forecasts[i].still_ms[scratch_forecasts[i].way],
+                                                    (scratch_forecasts[i].may & WAY_BIT(WAY_QUICK)) != 0
+                                                        ? scratch_forecasts[i].takes_ms[WAY_QUICK]
+                                                        : 0};
     }
 }
 
@@ -155,28 +161,29 @@ static bool needs_forecast(const struct state *s, const struct op *drain)
            (drain->by_ms != 0 || !has_child_ops(s, drain));
 }
 
-bool drain_switch_method_for_deadline(struct decide *d, const struct vm *vm, const struct op *o)
+bool drain_switch_method_for_deadline(struct decide *d, const struct vm *vm, const struct op *migration)
 {
-    const struct op *drain = state_op(d->s, o->parent);
+    const struct op *drain = state_op(d->s, migration->parent);
     enum exit_method way = vm->leaves.way;
 
     if (drain == NULL || drain->kind != OP_DRAIN || drain->by_ms == 0) {
         return false;
     }
-    if (o->state != OPS_QUEUED || !needs_forecast(d->s, drain)) {
+    if (migration->state != OPS_QUEUED || !needs_forecast(d->s, drain)) {
         return false;
     }
-    if (way == exit_method_of(o->kind) || (way != WAY_QUICK && way != WAY_STOP)) {
+    if (way == exit_method_of(migration->kind) || (way != WAY_QUICK && way != WAY_STOP)) {
         return false;
     }
-    decide_op_end(d, o, OPS_CANCELLED,
+    decide_op_end(d, migration, OPS_CANCELLED,
                   "this migration would miss the drain deadline, so a faster method is used instead");
     return true;
 }
 
-void drain_limit_migration_time(struct decide *d, const struct vm *vm, const struct op *o, struct event *job)
+void drain_limit_migration_time(struct decide *d, const struct vm *vm, const struct op *migration,
+                                struct event *job)
 {
-    const struct op *drain = state_op(d->s, o->parent);
+    const struct op *drain = state_op(d->s, migration->parent);
     const struct vm_leaves *l = &vm->leaves;
     int64_t left, least = (int64_t)l->end_ms * 5 / 4; /* allow 25% for forecast error */
 
@@ -216,22 +223,22 @@ void drain_update_forecasts(struct decide *d)
 }
 
 void drain_add_forecast_to_event(struct decide *d, const struct vm *vm, const struct op *drain,
-                                 struct event *begins)
+                                 struct event *begin_event)
 {
     const struct vm_leaves *l = &vm->leaves;
     int64_t late = d->s->time_ms + l->end_ms - drain->by_ms;
     size_t len;
 
-    if (begins == NULL || !needs_forecast(d->s, drain) || l->way == WAY_STAY) {
+    if (begin_event == NULL || !needs_forecast(d->s, drain) || l->way == WAY_STAY) {
         return;
     }
-    if (event_putf(begins, "ends_ms", "%u", l->end_ms) != 0 ||
-        event_putf(begins, "still_ms", "%u", l->still_ms) != 0) {
+    if (event_putf(begin_event, "ends_ms", "%u", l->end_ms) != 0 ||
+        event_putf(begin_event, "still_ms", "%u", l->still_ms) != 0) {
         d->rc = RC_NO_MEMORY;
     }
-    len = strlen(begins->why);
+    len = strlen(begin_event->why);
     if (drain->by_ms != 0) {
-        text_format(begins->why + len, sizeof begins->why - len,
+        text_format(begin_event->why + len, sizeof begin_event->why - len,
                     late > 0 ? "; expected to leave the node in %s (after the deadline), with %s of downtime"
                              : "; expected to leave the node in %s, with %s of downtime",
                     duration_text(l->end_ms).text, duration_text(l->still_ms).text);

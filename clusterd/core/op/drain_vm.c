@@ -36,7 +36,7 @@ enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm)
     if (vm_stuck_live(vm) != NULL || vm_exclusive(d->s, vm) != NULL) {
         return vm_moves_saved(d->s, vm) ? OP_QUICK : OP_NONE;
     }
-    if (live_has_no_target(d, vm->claim[0].node)) {
+    if (live_migration_has_no_target(d, vm->claim[0].node)) {
         return vm->set.migration == MIG_AUTO && vm_moves_saved(d->s, vm) ? OP_QUICK : OP_NONE;
     }
     return vm->set.migration == MIG_AUTO && vm->set.priority <= d->s->opt.quick_priority ? OP_QUICK : OP_LIVE;
@@ -67,7 +67,7 @@ static bool live_replaces_quick(const struct decide *d, const struct vm *vm)
 {
     return !vm_moves_saved(d->s, vm) && vm->claim[0].obs == OBS_RUNNING && vm_stuck_live(vm) == NULL &&
            vm_exclusive(d->s, vm) == NULL && member_live_migration_obstacle(d->s, vm) == NULL &&
-           !live_has_no_target(d, vm->claim[0].node);
+           !live_migration_has_no_target(d, vm->claim[0].node);
 }
 
 bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct op *drain)
@@ -148,8 +148,8 @@ static enum op_kind drain_op_kind_if_savable(const struct decide *d, const struc
     return way == OP_LIVE && strcmp(drain->blocked, "quick") == 0 ? OP_QUICK : OP_NONE;
 }
 
-enum op_kind drain_op_kind_without_deadline(const struct decide *d, const struct vm *vm,
-                                            const struct op *drain)
+enum op_kind drain_op_kind_ignoring_deadline(const struct decide *d, const struct vm *vm,
+                                             const struct op *drain)
 {
     enum op_kind kind = drain_op_kind_if_savable(d, vm, drain);
 
@@ -167,7 +167,7 @@ enum op_kind drain_op_kind_without_deadline(const struct decide *d, const struct
 
 enum op_kind drain_choose_op_kind(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
-    enum op_kind kind = drain_op_kind_without_deadline(d, vm, drain);
+    enum op_kind kind = drain_op_kind_ignoring_deadline(d, vm, drain);
 
     if (drain->by_ms == 0 || vm_claim(vm, drain->node) == NULL) {
         return kind;
@@ -206,7 +206,7 @@ bool vm_state_stays_unresolved(const struct vm *vm)
 
 static const char *why_vm_cannot_leave_node(const struct decide *d, const struct vm *vm)
 {
-    bool off = vm->claims == 1 && live_has_no_target(d, vm->claim[0].node) &&
+    bool off = vm->claims == 1 && live_migration_has_no_target(d, vm->claim[0].node) &&
                (vm_preferred_move_kind(d, vm) == OP_NONE ||
                 (vm->claim[0].obs == OBS_RUNNING && !vm_moves_saved(d->s, vm)));
     bool failed = vm->error[0] != '\0'; /* a cancelled migration leaves no error */
@@ -252,7 +252,7 @@ static const char *why_vm_cannot_leave_node(const struct decide *d, const struct
 /* Whether another VM of this VM's 'together' rule is being shut down, so that the rule will soon stop
  * tying this VM to the node. If the host is going down, a shutdown that begins in this round of decisions
  * counts too. */
-static bool partner_is_stopping(const struct decide *d, const struct vm *vm, const struct op *drain)
+static bool together_partner_is_stopping(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     struct vm *group[RULE_VMS_MAX];
     unsigned n = place_group((struct vm *)(uintptr_t)vm, group);
@@ -271,7 +271,7 @@ static bool partner_is_stopping(const struct decide *d, const struct vm *vm, con
 }
 
 enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct vm *vm,
-                                           const struct op *drain, uint32_t *to, bool *soon,
+                                           const struct op *drain, uint32_t *to, bool *obstacle_is_temporary,
                                            char why[TEXT_SIZE])
 {
     enum op_kind kind = drain_choose_op_kind(d, vm, drain);
@@ -281,7 +281,7 @@ enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct 
                             .alone = kind == OP_STOP};
 
     *to = 0;
-    *soon = false;
+    *obstacle_is_temporary = false;
     if (kind == OP_NONE) {
         text_format(why, TEXT_SIZE,
                     drain->phase == DRAIN_HOST_STAYS && strcmp(drain->blocked, "shutdown") == 0 &&
@@ -294,12 +294,13 @@ enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct 
     if (kind == OP_STOP && drain->phase != DRAIN_HOST_STAYS) {
         return OP_STOP;
     }
-    *to = place_of(d, vm, &p, soon, why);
+    *to = place_of(d, vm, &p, obstacle_is_temporary, why);
     if (*to != 0) {
         return kind;
     }
-    *soon = *soon || (kind != OP_STOP && vm->rules > 0 && partner_is_stopping(d, vm, drain));
-    return (drain->phase != DRAIN_HOST_STAYS || rolling_owns_drain(d->s, drain)) && !*soon &&
+    *obstacle_is_temporary = *obstacle_is_temporary ||
+                             (kind != OP_STOP && vm->rules > 0 && together_partner_is_stopping(d, vm, drain));
+    return (drain->phase != DRAIN_HOST_STAYS || rolling_owns_drain(d->s, drain)) && !*obstacle_is_temporary &&
                    drain_may_shut_down(d, vm, drain)
                ? OP_STOP
                : OP_NONE;
@@ -379,12 +380,12 @@ static const char *migration_method_reason(const struct decide *d, const struct 
         return kind == OP_LIVE ? "together with its exclusive volume"
                                : "because the VM's exclusive volume must move with it";
     }
-    if (kind == OP_QUICK && live_has_no_target(d, drain->node)) {
+    if (kind == OP_QUICK && live_migration_has_no_target(d, drain->node)) {
         return d->s->opt.migration_transport == MEMORY_BY_TLS
                    ? "because live migration is disabled or nodes lack TLS certificates"
                    : "because live migration is disabled";
     }
-    if (kind != drain_op_kind_without_deadline(d, vm, drain)) {
+    if (kind != drain_op_kind_ignoring_deadline(d, vm, drain)) {
         return "because live migration would miss the drain deadline";
     }
     if (kind != drain_requested_op_kind(d, vm, drain)) {
@@ -489,7 +490,7 @@ void drain_decide_vm_move(struct decide *d, const struct vm *vm, const struct op
             decide_emit_begin(
                 d, vm, kind, drain->id, drain->node, to,
                 drain->phase != DRAIN_HOST_STAYS ? HOST_SHUTDOWN_REASON
-                : drain_op_kind_without_deadline(d, vm, drain) != OP_STOP
+                : drain_op_kind_ignoring_deadline(d, vm, drain) != OP_STOP
                     ? "shutting down the VM, because the drain of its node would otherwise miss the deadline"
                     : "shutting down the VM, because its node is being drained and the VM cannot be "
                       "migrated"));

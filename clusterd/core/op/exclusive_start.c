@@ -29,31 +29,32 @@ static uint32_t group_migration_target(const struct decide *d, const struct volu
 
 /* Like choose_migration_target(), but ignores migrations_per_node: the VMs of an exclusive volume stay
  * paused on the target until the last one has left the source, so none should wait. Fails the operation if
- * the chosen node is not `to`. */
+ * the chosen node is not `required_target`. */
 static uint32_t choose_target_ignoring_slot_limit(struct decide *d, const struct vm *vm, const struct op *o,
-                                                  uint32_t to, char why[TEXT_SIZE])
+                                                  uint32_t required_target, char why[TEXT_SIZE])
 {
-    uint32_t from = vm->claim[0].node, leaving = d->leaving[from], arriving = d->arriving[to], chosen;
+    uint32_t from = vm->claim[0].node, leaving = d->leaving[from], arriving = d->arriving[required_target],
+             chosen;
 
-    d->leaving[from] = d->arriving[to] = 0;
+    d->leaving[from] = d->arriving[required_target] = 0;
     chosen = choose_migration_target(d, vm, o, from, why);
     d->leaving[from] += leaving;
-    d->arriving[to] += arriving;
-    if (chosen != 0 && chosen != to) {
+    d->arriving[required_target] += arriving;
+    if (chosen != 0 && chosen != required_target) {
         text_format(why, TEXT_SIZE, "the VM's exclusive volume is already moving to node '%s'",
-                    decide_node_name(d, to));
+                    decide_node_name(d, required_target));
         decide_op_failed(d, o, why);
     }
-    return chosen == to ? to : 0;
+    return chosen == required_target ? required_target : 0;
 }
 
 /* Returns true, with the reason in `why`, if the exclusive volumes in g and their VMs cannot leave the
- * node by live migration. `begun` means that one of the VMs is already migrating. */
+ * node by live migration. `move_has_begun` means that one of the VMs is already migrating. */
 static bool group_cannot_leave_live(const struct decide *d, const struct volume_group *g, const struct vm *vm,
-                                    bool begun, char why[TEXT_SIZE])
+                                    bool move_has_begun, char why[TEXT_SIZE])
 {
     uint32_t from = vm->claim[0].node;
-    const struct vm *stayer = volume_group_find_staying_vm(d->s, g, from);
+    const struct vm *stayer = volume_group_find_vm_not_leaving_node(d->s, g, from);
 
     for (unsigned i = 0; i < g->volumes; i++) {
         if (g->volume[i]->held != NODE_BIT(from)) {
@@ -62,7 +63,7 @@ static bool group_cannot_leave_live(const struct decide *d, const struct volume_
             return true;
         }
     }
-    if (stayer != NULL && (!begun || exclusive_move_is_futile(d->s, vm, from))) {
+    if (stayer != NULL && (!move_has_begun || exclusive_move_is_blocked_by_other_vm(d->s, vm, from))) {
         text_format(why, TEXT_SIZE, "VM '%s' uses the same exclusive volume, and is not migrating",
                     stayer->name);
         return true;
@@ -94,7 +95,8 @@ static bool group_fits_target(struct decide *d, const struct volume_group *g, co
 }
 
 /* Prefixes `why`, which explains the choice of node, with the migration method and its reason. */
-static void prefix_method_reason(const struct volume_group *g, const char *method, char why[TEXT_SIZE])
+static void prepend_migration_method_to_reason(const struct volume_group *g, const char *method,
+                                               char why[TEXT_SIZE])
 {
     char choice[TEXT_SIZE];
 
@@ -103,8 +105,8 @@ static void prefix_method_reason(const struct volume_group *g, const char *metho
                 g->volumes > 1 ? " (and others)" : "", method, choice[0] != '\0' ? "; " : "", choice);
 }
 
-uint32_t exclusive_choose_live_target(struct decide *d, const struct vm *vm, const struct op *o,
-                                      char why[TEXT_SIZE])
+uint32_t exclusive_live_migration_target(struct decide *d, const struct vm *vm, const struct op *o,
+                                         char why[TEXT_SIZE])
 {
     struct volume_group g;
     uint32_t to;
@@ -126,20 +128,20 @@ uint32_t exclusive_choose_live_target(struct decide *d, const struct vm *vm, con
         to = to != 0 && group_fits_target(d, &g, o, to) ? to : 0;
     }
     if (to != 0) {
-        prefix_method_reason(&g, "the VM is paused until the target has mounted it (D13)", why);
+        prepend_migration_method_to_reason(&g, "the VM is paused until the target has mounted it (D13)", why);
     }
     return to;
 }
 
-uint32_t exclusive_choose_quick_target(struct decide *d, const struct vm *vm, const struct op *o,
-                                       char why[TEXT_SIZE])
+uint32_t exclusive_quick_migration_target(struct decide *d, const struct vm *vm, const struct op *o,
+                                          char why[TEXT_SIZE])
 {
     char reason[TEXT_SIZE], method[TEXT_SIZE] = "the VM is saved on it";
     struct volume_group g;
     uint32_t to;
 
     volume_group_collect(d->s, vm_exclusive(d->s, vm), &g);
-    to = exclusive_node_awaiting_group(d, &g);
+    to = exclusive_node_with_vms_awaiting_mount(d, &g);
     if (to != 0 && to != vm->claim[0].node) {
         text_format(why, TEXT_SIZE, "another VM is paused on node '%s' until this VM has left their volume",
                     decide_node_name(d, to));
@@ -150,7 +152,7 @@ uint32_t exclusive_choose_quick_target(struct decide *d, const struct vm *vm, co
         text_format(method, sizeof method, "the VM is saved on it (no live migration: %.200s)", reason);
     }
     if (to != 0) {
-        prefix_method_reason(&g, method, why);
+        prepend_migration_method_to_reason(&g, method, why);
     }
     return to;
 }
@@ -163,7 +165,7 @@ bool exclusive_drain_can_migrate_live(const struct decide *d, const struct vm *v
     bool wanted = mode == MIG_LIVE;
     struct volume_group g;
 
-    if (d->s->level < EXCLUSIVE_MOVE_LEVEL || mode == MIG_QUICK || live_has_no_target(d, from) ||
+    if (d->s->level < EXCLUSIVE_MOVE_LEVEL || mode == MIG_QUICK || live_migration_has_no_target(d, from) ||
         exclusive_prevents_live_migration(d->s, vm, MIG_AUTO, NULL)) {
         return false;
     }

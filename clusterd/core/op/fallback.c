@@ -8,17 +8,17 @@
 #define FALLBACK_LEVEL 7
 
 /* Returns the name of the most specific setting or option that requests quick migration after a failed
- * live migration, or NULL. `busy` means that the guest dirties its memory too fast. */
+ * live migration, or NULL. `dirties_too_fast` means that the guest dirties its memory too fast. */
 static const char *setting_requesting_fallback(const struct state *s, const struct vm *vm,
-                                               const struct op *parent, bool busy)
+                                               const struct op *parent, bool dirties_too_fast)
 {
     if (s->level >= FALLBACK_LEVEL && parent != NULL && strcmp(parent->blocked, "quick") == 0) {
         return "--blocked quick";
     }
-    if (busy && vm->set.on_busy == VM_BUSY_STAY) {
+    if (dirties_too_fast && vm->set.on_busy == VM_BUSY_STAY) {
         return NULL;
     }
-    if (busy && (vm->set.on_busy == VM_BUSY_QUICK || s->opt.on_busy == BUSY_QUICK)) {
+    if (dirties_too_fast && (vm->set.on_busy == VM_BUSY_QUICK || s->opt.on_busy == BUSY_QUICK)) {
         return "on_busy=quick";
     }
     return vm->set.on_live_failed == LIVE_FAILED_QUICK ? "on_live_failed=quick" : NULL;
@@ -32,8 +32,8 @@ static bool parent_op_forbids_fallback(const struct op *parent)
            (parent->kind == OP_DRAIN && parent->phase == DRAIN_HOST_LATE);
 }
 
-const char *fallback_enabling_setting(const struct state *s, const struct vm *vm, const struct op *o,
-                                      bool busy)
+const char *fallback_find_enabling_setting(const struct state *s, const struct vm *vm, const struct op *o,
+                                           bool dirties_too_fast)
 {
     const struct op *parent = state_op(s, o->parent);
     bool only_live =
@@ -47,7 +47,7 @@ const char *fallback_enabling_setting(const struct state *s, const struct vm *vm
                                        vm_find_volume_lost_on_node(s, vm, o->from) != NULL)) {
         return NULL;
     }
-    return setting_requesting_fallback(s, vm, parent, busy);
+    return setting_requesting_fallback(s, vm, parent, dirties_too_fast);
 }
 
 static bool result_has_value(const struct event *result, const char *key, const char *value)
@@ -66,11 +66,13 @@ static bool migration_certainly_failed(const struct event *result)
             result_has_value(result, "switched", "no"));
 }
 
-bool fallback_try_quick_migration(struct apply *a, const struct vm *vm, const struct job *j, const char *why)
+bool fallback_try_quick_migration(struct apply *a, const struct vm *vm, const struct job *j,
+                                  const char *error)
 {
     struct op *o = state_op(a->s, j->op);
     bool busy = event_get(a->e, "busy") != NULL;
-    const char *cause = o != NULL && o->id == vm->op ? fallback_enabling_setting(a->s, vm, o, busy) : NULL;
+    const char *cause =
+        o != NULL && o->id == vm->op ? fallback_find_enabling_setting(a->s, vm, o, busy) : NULL;
 
     if (cause == NULL || !(busy || migration_certainly_failed(a->e))) {
         return false;
@@ -79,9 +81,9 @@ bool fallback_try_quick_migration(struct apply *a, const struct vm *vm, const st
     o->to = o->to != 0 ? o->to : j->to;
     if (a->s->level >= FALLBACK_LEVEL) {
         text_format(o->why, sizeof o->why, "live migration failed, so quick migration is used (%s): %.300s",
-                    cause, why);
+                    cause, error);
     } else {
-        text_format(o->why, sizeof o->why, "%s", why);
+        text_format(o->why, sizeof o->why, "%s", error);
     }
     return true;
 }

@@ -29,7 +29,7 @@ static int reject_unverified_fencing(struct apply *a, const struct node *n)
 {
     char why[TEXT_SIZE];
 
-    (void)reject(a, RC_REFUSED, "%s (N5)", fence_why_node_unverified(a->s, n->id, why));
+    (void)reject(a, RC_REFUSED, "%s (N5)", fence_why_device_unverified_for_node(a->s, n->id, why));
     if ((fence_nodes_known_running(a->s) & NODE_BIT(n->id)) != 0) {
         advise(a, "fix the fence device, then test it: clusterctl fence test %s",
                fence_first_unverified_device(a->s, n->id)->name);
@@ -54,7 +54,7 @@ static int begin_requested_fence(struct apply *a)
     if (n->state == NODE_OFFLINE) {
         return reject(a, RC_REFUSED, "node '%s' is already offline", n->name);
     }
-    if (!fence_is_possible(a->s, n->id)) {
+    if (!fence_node_has_verified_level(a->s, n->id)) {
         return reject_unverified_fencing(a, n);
     }
     if (!node_has_others(a->s, n->id)) { /* nobody could fence it, so it would stay lost forever (L2) */
@@ -91,7 +91,7 @@ static int begin_automatic_fence(struct apply *a)
         return begin_fence_for_hung_libvirt(a, n);
     }
     if (drain == NULL || (drain->flags & a->e->flags & EVF_LOSS) == 0 ||
-        !loss_allows_evacuation(a->s, n, true, why)) {
+        !loss_allows_node_drain_or_fence(a->s, n, true, why)) {
         return reject(a, RC_REFUSED,
                       "node '%s' has lost access to its storage, but cannot be fenced now: %s (D8)", n->name,
                       why);
@@ -128,8 +128,8 @@ static void decide_fence_op_step(struct decide *d, const struct op *o)
     }
     if (state_fences_of(d->s, n->id) == 0) {
         decide_op_end(d, o, OPS_FAILED, "the node no longer has a fence device");
-    } else if (!fence_is_possible(d->s, n->id)) {
-        decide_op_end(d, o, OPS_FAILED, fence_why_node_unverified(d->s, n->id, why));
+    } else if (!fence_node_has_verified_level(d->s, n->id)) {
+        decide_op_end(d, o, OPS_FAILED, fence_why_device_unverified_for_node(d->s, n->id, why));
     } else if (fence_is_spent(d->s, n) && !fence_runs(d->s, n->id)) {
         text_format(why, sizeof why, "fencing failed after %u attempts: %.300s", n->fence_tries, n->error);
         decide_op_end(d, o, OPS_FAILED, why);

@@ -36,18 +36,18 @@ static void fail_fence_test(struct apply *a, struct op *o, const struct job *j, 
 
 /* Handles the status from a disk fence device, for which ON means that the node can write to the disks
  * (D7). */
-static void handle_disk_fence_status(struct apply *a, struct op *o, const struct job *j, enum power said)
+static void handle_disk_fence_status(struct apply *a, struct op *o, const struct job *j, enum power status)
 {
     const struct fence_device *f = state_fence(a->s, o->subject);
 
-    if (said == POWER_OFF && (f->keyed & NODE_BIT(j->to)) != 0) {
+    if (status == POWER_OFF && (f->keyed & NODE_BIT(j->to)) != 0) {
         fail_fence_test(
             a, o, j,
             WORDING(a->s,
                     "the node's reservation key is missing from its disks and will be registered again (D7)",
                     "D7: its disks have lost the key that it had registered; it does so again"));
         disk_fence_record_keys_lost(a, f->name);
-    } else if (said == POWER_OFF && (f->failed & NODE_BIT(j->to)) != 0) {
+    } else if (status == POWER_OFF && (f->failed & NODE_BIT(j->to)) != 0) {
         fail_fence_test(a, o, j,
                         WORDING(a->s, "the node's reservation key is not registered on the disks (D7)",
                                 "D7: its key is not registered with the disks"));
@@ -59,22 +59,22 @@ static void handle_disk_fence_status(struct apply *a, struct op *o, const struct
 /* Handles a fence device's answer about one node. A device that reports an online node as OFF must be
  * connected to the wrong machine, so the test fails (S1). */
 static void handle_fence_test_power_status(struct apply *a, struct op *o, const struct job *j,
-                                           enum power said, const char *why)
+                                           enum power power, const char *error)
 {
     const struct node *n = state_node(a->s, j->to);
     struct fence_device *f = state_fence(a->s, o->subject);
 
-    if (f != NULL && said != POWER_UNKNOWN) {
+    if (f != NULL && power != POWER_UNKNOWN) {
         /* The answer counts towards the device's verification (N5). */
-        fence_record_status(a, f, j->to, j->id, said == POWER_ON);
+        fence_record_status(a, f, j->to, j->id, power == POWER_ON);
     }
-    if (said == POWER_UNKNOWN) {
-        fail_fence_test(a, o, j, why);
+    if (power == POWER_UNKNOWN) {
+        fail_fence_test(a, o, j, error);
     } else if (a->s->level < 2) {
         op_finish(a, o, OPS_DONE, NULL);
     } else if (f != NULL && fence_blocks_disks(a->s, f)) {
-        handle_disk_fence_status(a, o, j, said);
-    } else if (said == POWER_OFF && n != NULL && n->state == NODE_ONLINE && node_has_come(a->s, n)) {
+        handle_disk_fence_status(a, o, j, power);
+    } else if (power == POWER_OFF && n != NULL && n->state == NODE_ONLINE && node_has_come(a->s, n)) {
         fail_fence_test(
             a, o, j,
             WORDING(

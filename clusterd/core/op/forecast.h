@@ -36,16 +36,16 @@ struct exit_capacity {
 };
 
 /* Sets end_ms of each VM. Returns the latest of these times, ignoring VMs that stay. */
-uint32_t forecast_end_times(struct leaving_vm *v, unsigned n, const struct exit_capacity *l);
+uint32_t forecast_end_times(struct leaving_vm *v, unsigned n, const struct exit_capacity *capacity);
 /*
  * Like forecast_end_times(), but switches VMs to a faster method from v[].may if some VM would otherwise miss
  * the deadline. Switches as few as possible, starting with those that save the most time per millisecond of
  * added downtime. Returns the number of VMs that are still late.
  */
-unsigned forecast_fit_methods_to_deadline(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
-                                          uint32_t within_ms);
+unsigned forecast_fit_methods_to_deadline(struct leaving_vm *v, unsigned n,
+                                          const struct exit_capacity *capacity, uint32_t within_ms);
 /* Returns the number of simultaneous migrations that empties a node soonest if all its VMs are like
  * `typical`. Prefers fewer migrations if the difference is small. */
-uint32_t forecast_best_parallelism(const struct leaving_vm *typical, const struct exit_capacity *l);
+uint32_t forecast_best_parallelism(const struct leaving_vm *typical, const struct exit_capacity *capacity);
 
 #endif

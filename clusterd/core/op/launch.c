@@ -26,7 +26,7 @@ static bool take_start_slot(struct decide *d, const struct vm *vm, uint32_t node
 
     if (may) {
         d->starts[node]++;
-        order_reserve_start(d, vm);
+        order_reserve_start_on_volumes(d, vm);
     } else if (has_free_start_slot(d, vm, node) && order_note_why_start_waits(d, vm)) {
         return false; /* a VM waiting for another VM or a volume must not hold back other starts */
     } else if (vm->nodes_lost_in_start > 0) {
@@ -56,7 +56,7 @@ void decide_launch_on_node(struct decide *d, const struct vm *vm, uint32_t node,
     place_take(d, vm, node);
     if (take_start_slot(d, vm, node)) {
         text_copy(text, sizeof text, why);
-        order_append_skipped_wait_reason(d->s, vm, text);
+        order_append_unmet_dependency_note(d->s, vm, text);
         order_append_priority_reason(vm, text);
         (void)decide_emit_job(d, vm, kind, node, text);
     }

@@ -38,7 +38,7 @@ static bool is_undeletable_disk(const struct state *s, const char *disk)
     const struct volume *v = vm_volume(s, disk);
 
     return s->level >= TARGETS_LEVEL && v != NULL && !storage_has_capabilities(v, STORAGE_FILES) &&
-           !(storage_has_capabilities(v, STORAGE_CREATE) && disk_name_is_generated(disk));
+           !(storage_has_capabilities(v, STORAGE_CREATE) && disk_name_is_cluster_generated(disk));
 }
 
 /* Appends the names of the disks for which is_undeletable_disk() is true to `text`. */
@@ -56,7 +56,7 @@ static void list_undeletable_disks(const struct state *s, const struct vm *vm, c
 
 /* ---- the command ---- */
 
-static int read_network_mappings(struct apply *a, struct vm_away *w)
+static int read_network_mappings(struct apply *a, struct vm_away *migration)
 {
     size_t len = 0;
 
@@ -67,18 +67,18 @@ static int read_network_mappings(struct apply *a, struct vm_away *w)
             continue;
         }
         if (strpbrk(kv->key, " =") != NULL || strpbrk(kv->value, " =") != NULL ||
-            len + strlen(kv->key) + strlen(kv->value) + 2 >= sizeof w->networks) {
+            len + strlen(kv->key) + strlen(kv->value) + 2 >= sizeof migration->networks) {
             return reject(a, RC_BAD_INPUT, "'%s=%s' is not a valid network mapping (OLD=NEW)", kv->key + 8,
                           kv->value);
         }
-        text_format(w->networks + len, sizeof w->networks - len, "%s%s=%s", len > 0 ? " " : "", kv->key + 8,
-                    kv->value);
-        len = strlen(w->networks);
+        text_format(migration->networks + len, sizeof migration->networks - len, "%s%s=%s",
+                    len > 0 ? " " : "", kv->key + 8, kv->value);
+        len = strlen(migration->networks);
     }
     return 0;
 }
 
-static int read_leave_arguments(struct apply *a, struct vm_away *w)
+static int read_external_migration_arguments(struct apply *a, struct vm_away *migration)
 {
     const char *uri = event_get(a->e, "uri"), *pool = event_get(a->e, "pool");
 
@@ -89,11 +89,11 @@ static int read_leave_arguments(struct apply *a, struct vm_away *w)
         advise(a, "use a URI such as qemu+ssh://HOST/system");
         return RC_BAD_INPUT;
     }
-    text_copy(w->pool, sizeof w->pool, pool);
-    w->limit = event_get_u64(a->e, "limit", 0);
-    w->keep = event_get(a->e, "keep") != NULL;
-    w->check = event_get(a->e, "check") != NULL;
-    return read_network_mappings(a, w);
+    text_copy(migration->pool, sizeof migration->pool, pool);
+    migration->limit = event_get_u64(a->e, "limit", 0);
+    migration->keep = event_get(a->e, "keep") != NULL;
+    migration->check = event_get(a->e, "check") != NULL;
+    return read_network_mappings(a, migration);
 }
 
 static int check_vm_can_leave_cluster(struct apply *a, const struct vm *vm)
@@ -155,7 +155,7 @@ static int begin_external_migration(struct apply *a)
     if (w == NULL) {
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
-    o = read_leave_arguments(a, w) == 0 ? vm_begin_op(a, vm, OP_LEAVE) : NULL;
+    o = read_external_migration_arguments(a, w) == 0 ? vm_begin_op(a, vm, OP_LEAVE) : NULL;
     if (o == NULL) {
         free(w);
         return a->out->rc;
@@ -238,21 +238,21 @@ static void clear_external_state(struct vm *vm)
     memset(vm->abroad_text, 0, sizeof vm->abroad_text);
 }
 
-static bool is_file_to_delete(const struct state *s, const struct kv *kv)
+static bool result_pair_names_file_to_delete(const struct state *s, const struct kv *kv)
 {
     return strcmp(kv->key, "behind") == 0 && !is_undeletable_disk(s, kv->value);
 }
 
 /* Schedules the deletion of the old files that the job's result lists under the key "behind". Only copied
  * files are listed; a file on storage that both sides share now belongs to the external host (D3). */
-void external_record_leftovers(struct apply *a, struct vm *vm)
+void external_schedule_old_file_deletion(struct apply *a, struct vm *vm)
 {
     struct vm_copied *file;
     struct vm_copy *c;
     unsigned n = 0, had;
 
     for (unsigned i = 0; i < a->e->kvs; i++) {
-        n += is_file_to_delete(a->s, &a->e->kv[i]);
+        n += result_pair_names_file_to_delete(a->s, &a->e->kv[i]);
     }
     had = vm->copy != NULL ? vm->copy->files : 0; /* files left by an earlier migration */
     if (n == 0 || had + n > COPIES_MAX || (vm->away != NULL && vm->away->keep)) {
@@ -269,7 +269,7 @@ void external_record_leftovers(struct apply *a, struct vm *vm)
     memset(file + had, 0, n * sizeof *file);
     c->file = file;
     for (unsigned i = 0; i < a->e->kvs; i++) {
-        if (is_file_to_delete(a->s, &a->e->kv[i])) {
+        if (result_pair_names_file_to_delete(a->s, &a->e->kv[i])) {
             text_copy(c->file[c->files].from, PATH_SIZE, a->e->kv[i].value);
             c->file[c->files++].is = COPIED_WASTE;
         }
@@ -277,9 +277,10 @@ void external_record_leftovers(struct apply *a, struct vm *vm)
     vm->copy = c;
 }
 
-/* Whether the job's result shows that the external host has the VM. `there` is the VM's state on that host.
+/* Whether the job's result shows that the external host has the VM. `remote_vm_state` is the VM's state on
+ * that host.
  */
-static bool result_confirms_hand_over(const struct event *e, const struct job *j, const char *there)
+static bool result_confirms_hand_over(const struct event *e, const struct job *j, const char *remote_vm_state)
 {
     if (e->num != 0) {
         return false;
@@ -287,7 +288,8 @@ static bool result_confirms_hand_over(const struct event *e, const struct job *j
     if (j->kind == JOB_HAND_OVER) {
         return e->obs == OBS_ABSENT;
     }
-    return j->kind == JOB_ASK && (strcmp(there, "running") == 0 || strcmp(there, "off") == 0);
+    return j->kind == JOB_ASK &&
+           (strcmp(remote_vm_state, "running") == 0 || strcmp(remote_vm_state, "off") == 0);
 }
 
 void external_apply_job_result(struct apply *a, struct vm *vm, const struct job *j)
@@ -312,7 +314,7 @@ void external_apply_job_result(struct apply *a, struct vm *vm, const struct job 
             WORDING(a->s,
                     "the VM now belongs to a host outside the cluster and is waiting to be resumed there",
                     "it is that host's, and is to run there"));
-        external_record_leftovers(a, vm);
+        external_schedule_old_file_deletion(a, vm);
     } else if (vm->abroad == ABROAD_GOES) {
         text_copy(
             vm->abroad_text, sizeof vm->abroad_text,
@@ -332,7 +334,7 @@ void external_apply_job_result(struct apply *a, struct vm *vm, const struct job 
 
 /* Returns the node that should contact the external host, or 0. Attempts alternate between the VM's last
  * node and another ready node, in case only one of them can reach that host. */
-static uint32_t choose_contact_node(const struct decide *d, const struct vm *vm)
+static uint32_t choose_node_to_contact_external_host(const struct decide *d, const struct vm *vm)
 {
     uint32_t first = vm->claims != 0 ? vm->claim[0].node : vm->owner;
 
@@ -352,7 +354,7 @@ static uint32_t choose_contact_node(const struct decide *d, const struct vm *vm)
 static void emit_external_job(struct decide *d, const struct vm *vm, const struct op *o, enum job_kind kind,
                               const char *why)
 {
-    uint32_t node = choose_contact_node(d, vm);
+    uint32_t node = choose_node_to_contact_external_host(d, vm);
     char text[TEXT_SIZE];
     struct event *e;
 
@@ -374,14 +376,15 @@ static void emit_external_job(struct decide *d, const struct vm *vm, const struc
 
 /* Returns a node that has the VM's volumes and can delete its old files (D3). Returns 0 and sets *soon if
  * such a node should be ready shortly, as after an election or a power failure. */
-static uint32_t choose_delete_node(const struct decide *d, const struct vm *vm, bool *soon)
+static uint32_t choose_node_to_delete_old_files(const struct decide *d, const struct vm *vm,
+                                                bool *node_ready_soon)
 {
     const struct place p = {.prefer = vm->owner};
     char why[TEXT_SIZE];
-    uint32_t node = place_choose(d, vm, &p, soon, why);
+    uint32_t node = place_choose(d, vm, &p, node_ready_soon, why);
     const struct volume *v;
 
-    node = node != 0 || *soon ? node : choose_contact_node(d, vm);
+    node = node != 0 || *node_ready_soon ? node : choose_node_to_contact_external_host(d, vm);
     v = node != 0 && d->s->level >= IDENTITY_LEVEL ? copy_find_unverified_volume(d->s, vm, node) : NULL;
     if (v == NULL) {
         return node;
@@ -389,15 +392,15 @@ static uint32_t choose_delete_node(const struct decide *d, const struct vm *vm, 
     /* The node has not verified that volume v is the right storage, so a job there would be rejected (D9).
      * Set *soon only if v will be usable there shortly. Do not wait for an exclusive volume that is
      * mounted elsewhere, because it does not move automatically (L2). */
-    *soon = volume_is_exclusive(v) ? volume_is_being_verified(v, node)
-                                   : volume_unavailability_is_temporary(v, node, why);
+    *node_ready_soon = volume_is_exclusive(v) ? volume_is_being_verified(v, node)
+                                              : volume_unavailability_is_temporary(v, node, why);
     return copy_choose_node(d, vm, true);
 }
 
 static void finish_external_migration(struct decide *d, const struct vm *vm, const struct op *o)
 {
     bool waste = copy_list_deletable(d->s, vm, NULL) > 0, soon = false;
-    uint32_t node = waste ? choose_delete_node(d, vm, &soon) : 0;
+    uint32_t node = waste ? choose_node_to_delete_old_files(d, vm, &soon) : 0;
     int state_length = (int)strcspn(vm->abroad_text, ";"); /* without any appended "; not deleted: ..." */
     char why[TEXT_SIZE];
 
@@ -407,7 +410,7 @@ static void finish_external_migration(struct decide *d, const struct vm *vm, con
                     decide_node_name(d, vm->copy->agent_on));
         return;
     }
-    if ((o->phase & DELETED) == 0 && node != 0 && copy_volume_group_is_busy(d->s, vm, why)) {
+    if ((o->phase & DELETED) == 0 && node != 0 && copy_lvm_volume_group_is_busy(d->s, vm, why)) {
         decide_note(d, "%s", why);
         return;
     }

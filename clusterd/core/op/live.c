@@ -11,7 +11,7 @@
 
 /* Whether the cluster has yet to finish testing that disk image locks on the VM's volumes work between
  * nodes x and y. */
-static bool lock_test_pending(const struct decide *d, const struct vm *vm, uint32_t x, uint32_t y)
+static bool image_lock_test_is_pending(const struct decide *d, const struct vm *vm, uint32_t x, uint32_t y)
 {
     node_set both = NODE_BIT(x) | NODE_BIT(y);
 
@@ -70,10 +70,10 @@ static bool migrate_after_storage_loss(struct decide *d, const struct vm *vm, co
 
 /* Emits the live migration of a VM whose exclusive volume moves to the target too. The VM arrives paused,
  * with empty placeholder files in place of its disk images until the volume is mounted there (D13). */
-static void emit_migration_with_volume(struct decide *d, const struct vm *vm, const struct op *o)
+static void emit_migration_of_vm_and_its_volume(struct decide *d, const struct vm *vm, const struct op *o)
 {
     char why[TEXT_SIZE];
-    uint32_t to = exclusive_choose_live_target(d, vm, o, why);
+    uint32_t to = exclusive_live_migration_target(d, vm, o, why);
     struct event *e = to != 0 ? decide_emit_job(d, vm, JOB_MIGRATE, vm->claim[0].node, why) : NULL;
 
     if (e != NULL) {
@@ -98,7 +98,7 @@ static void emit_live_migration(struct decide *d, const struct vm *vm, const str
     if (to == 0) {
         return;
     }
-    if (direct && lock_test_pending(d, vm, from, to)) {
+    if (direct && image_lock_test_is_pending(d, vm, from, to)) {
         decide_note(d, "still testing whether disk image locks work between nodes '%s' and '%s' (C5)",
                     decide_node_name(d, from), decide_node_name(d, to));
         return;
@@ -106,7 +106,7 @@ static void emit_live_migration(struct decide *d, const struct vm *vm, const str
     /* Unless disk image locks are known to work between the two nodes, the VM arrives paused. That applies
      * even to a guest cluster member (C5). */
     paused = !direct || !vm_locks_proven(d->s, vm, from, to);
-    if (paused && (o->flags & EVF_LOSS) == 0 && member_pauses_too_long(d->s, vm, why)) {
+    if (paused && (o->flags & EVF_LOSS) == 0 && member_paused_arrival_misses_heartbeat(d->s, vm, why)) {
         decide_op_failed(d, o, why);
         return;
     }
@@ -150,7 +150,7 @@ static void decide_live_migration_step(struct decide *d, const struct vm *vm, co
     } else if (drain_switch_method_for_deadline(d, vm, o)) {
         return;
     } else if (vm_exclusive(d->s, vm) != NULL) {
-        emit_migration_with_volume(d, vm, o);
+        emit_migration_of_vm_and_its_volume(d, vm, o);
     } else {
         emit_live_migration(d, vm, o);
     }
@@ -158,5 +158,5 @@ static void decide_live_migration_step(struct decide *d, const struct vm *vm, co
 
 const struct op_driver op_live = {.command = EV_CMD_VM_MIGRATE,
                                   .begin = migrate_begin,
-                                  .cancel = placeholders_check_op_cancel,
+                                  .cancel = placeholders_reject_cancel_if_arrived,
                                   .next_of_vm = decide_live_migration_step};

@@ -31,7 +31,7 @@ int cmd_node_set(struct apply *a)
     return 0;
 }
 
-const struct node *live_find_disabled_endpoint(const struct state *s, uint32_t from, uint32_t to)
+const struct node *live_migration_find_disabled_node(const struct state *s, uint32_t from, uint32_t to)
 {
     const struct node *n = state_node(s, from), *m = state_node(s, to);
 
@@ -43,7 +43,7 @@ static bool lacks_tls(const struct state *s, const struct node *n)
     return n != NULL && n->no_tls && s->opt.migration_transport == MEMORY_BY_TLS;
 }
 
-const struct node *live_find_endpoint_without_tls(const struct state *s, uint32_t from, uint32_t to)
+const struct node *live_migration_find_node_without_tls(const struct state *s, uint32_t from, uint32_t to)
 {
     const struct node *n = state_node(s, from), *m = state_node(s, to);
 
@@ -74,7 +74,7 @@ void live_migration_explain_exclusion(const struct node *n, char why[TEXT_SIZE])
     }
 }
 
-bool live_has_no_target(const struct decide *d, uint32_t from)
+bool live_migration_has_no_target(const struct decide *d, uint32_t from)
 {
     return d->live_closed != 0 &&
            ((d->live_closed & NODE_BIT(from)) != 0 || (d->open & ~d->live_closed & ~NODE_BIT(from)) == 0);

@@ -93,7 +93,8 @@ void member_purge_node(struct apply *a, struct node *n)
     memset(n, 0, sizeof *n);
 }
 
-const struct node *member_node_if_change_committed(struct decide *d, const struct op *o, bool member)
+const struct node *member_get_node_once_journal_updated(struct decide *d, const struct op *o,
+                                                        bool being_added)
 {
     const struct node *n = state_node(d->s, o->node);
 
@@ -101,5 +102,5 @@ const struct node *member_node_if_change_committed(struct decide *d, const struc
         decide_op_end(d, o, OPS_FAILED, "the node no longer exists in the cluster");
         return NULL;
     }
-    return ((d->w->members & NODE_BIT(n->id)) != 0) == member ? n : NULL;
+    return ((d->w->members & NODE_BIT(n->id)) != 0) == being_added ? n : NULL;
 }

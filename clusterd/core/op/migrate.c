@@ -16,7 +16,7 @@ enum migration_mode migrate_requested_mode(const struct event *e)
     return mode == NULL ? MIG_AUTO : strcmp(mode, "quick") == 0 ? MIG_QUICK : MIG_LIVE;
 }
 
-static struct migrate_method make_method(enum op_kind kind, const char *reason, const char *detail)
+static struct migrate_method make_migration_method(enum op_kind kind, const char *reason, const char *detail)
 {
     return (struct migrate_method){kind, reason, detail};
 }
@@ -25,32 +25,33 @@ struct migrate_method migrate_choose_method(const struct state *s, const struct 
                                             enum migration_mode mode, uint32_t to)
 {
     const struct node *closed =
-        vm->claims != 0 ? live_find_disabled_endpoint(s, vm->claim[0].node, to) : NULL;
+        vm->claims != 0 ? live_migration_find_disabled_node(s, vm->claim[0].node, to) : NULL;
 
     if (vm->claims == 0) {
-        return make_method(OP_MOVE, "the VM is stopped", "");
+        return make_migration_method(OP_MOVE, "the VM is stopped", "");
     }
     if (vm->fixed[0] != '\0' && s->level >= op_row(OP_RESTART)->since) {
-        return make_method(OP_RESTART, "the VM cannot be live-migrated or saved: ", vm->fixed);
+        return make_migration_method(OP_RESTART, "the VM cannot be live-migrated or saved: ", vm->fixed);
     }
     if (vm_stuck_live(vm) != NULL) {
-        return make_method(OP_QUICK, "live migration is not possible: ", vm_stuck_live(vm));
+        return make_migration_method(OP_QUICK, "live migration is not possible: ", vm_stuck_live(vm));
     }
     if (vm->suspended) {
-        return make_method(OP_QUICK, "the VM is suspended", "");
+        return make_migration_method(OP_QUICK, "the VM is suspended", "");
     }
     if (mode == MIG_QUICK || (mode == MIG_AUTO && vm->set.migration == MIG_QUICK)) {
-        return make_method(OP_QUICK, mode == MIG_QUICK ? "--quick was given" : "the VM has migration=quick",
-                           "");
+        return make_migration_method(
+            OP_QUICK, mode == MIG_QUICK ? "--quick was given" : "the VM has migration=quick", "");
     }
     if (exclusive_prevents_live_migration(s, vm, mode, NULL)) {
-        return make_method(OP_QUICK, "not all VMs on its exclusive volume can be live-migrated", "");
+        return make_migration_method(OP_QUICK, "not all VMs on its exclusive volume can be live-migrated",
+                                     "");
     }
     if (closed != NULL) {
-        return make_method(OP_QUICK, "live migration is disabled on ", closed->name);
+        return make_migration_method(OP_QUICK, "live migration is disabled on ", closed->name);
     }
-    return make_method(OP_LIVE, mode == MIG_LIVE ? "--live was given" : "nothing prevents live migration",
-                       "");
+    return make_migration_method(
+        OP_LIVE, mode == MIG_LIVE ? "--live was given" : "nothing prevents live migration", "");
 }
 
 enum op_kind migrate_op_kind(const struct state *s, const struct vm *vm, enum migration_mode mode,
@@ -102,8 +103,8 @@ static int choose_and_check_migration_kind(struct apply *a, const struct vm *vm,
         return RC_REFUSED;
     }
     *kind = migrate_op_kind(a->s, vm, migrate_requested_mode(a->e), a->e->to);
-    closed =
-        live && *kind == OP_QUICK ? live_find_disabled_endpoint(a->s, vm->claim[0].node, a->e->to) : NULL;
+    closed = live && *kind == OP_QUICK ? live_migration_find_disabled_node(a->s, vm->claim[0].node, a->e->to)
+                                       : NULL;
     if (closed != NULL) {
         (void)reject(a, RC_REFUSED,
                      "VM '%s' cannot be live-migrated, because live migration is disabled on node '%s'",
@@ -114,7 +115,8 @@ static int choose_and_check_migration_kind(struct apply *a, const struct vm *vm,
                closed->name);
         return RC_REFUSED;
     }
-    closed = *kind == OP_LIVE ? live_find_endpoint_without_tls(a->s, vm->claim[0].node, a->e->to) : NULL;
+    closed =
+        *kind == OP_LIVE ? live_migration_find_node_without_tls(a->s, vm->claim[0].node, a->e->to) : NULL;
     if (closed != NULL) { /* TLS is required, so do not silently use another method */
         (void)reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated over TLS: node '%s': %.300s", vm->name,
                      closed->name, closed->certificate);
@@ -236,13 +238,14 @@ static bool vm_move_is_forbidden(const struct vm *vm, const struct op *o)
 
 /* Whether the current round of decisions has ended another VM's migration in the same OP_TOGETHER
  * operation without success. The state does not show that yet. */
-static bool sibling_op_failed_this_round(const struct decide *d, const struct op *part)
+static bool sibling_op_failed_this_round(const struct decide *d, const struct op *child_op)
 {
-    for (unsigned i = 0; d->out != NULL && op_is_part_of_group_migration(d->s, part) && i < d->out->n; i++) {
+    for (unsigned i = 0; d->out != NULL && op_is_part_of_group_migration(d->s, child_op) && i < d->out->n;
+         i++) {
         const struct event *e = &d->out->e[i];
         const struct op *ended = e->kind == EV_OP_END && e->num != OPS_DONE ? state_op(d->s, e->id) : NULL;
 
-        if (ended != NULL && ended->parent == part->parent) {
+        if (ended != NULL && ended->parent == child_op->parent) {
             return true;
         }
     }

@@ -106,7 +106,7 @@ static int node_add_cancel(struct apply *a, struct op *o)
 
 static void decide_node_add_step(struct decide *d, const struct op *o)
 {
-    const struct node *n = member_node_if_change_committed(d, o, true);
+    const struct node *n = member_get_node_once_journal_updated(d, o, true);
     struct event *e =
         n == NULL ? NULL
                   : decide_emit(d, EV_NODE_ADDED,

@@ -129,7 +129,7 @@ static int refuse_node_remove_cancel(struct apply *a, struct op *o)
 
 static void decide_node_remove_step(struct decide *d, const struct op *o)
 {
-    const struct node *n = member_node_if_change_committed(d, o, false);
+    const struct node *n = member_get_node_once_journal_updated(d, o, false);
     struct event *e =
         n == NULL ? NULL
                   : decide_emit(d, EV_NODE_REMOVED, "node '%s' is no longer a cluster member (A9)", n->name);

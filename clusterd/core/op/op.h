@@ -83,7 +83,7 @@ int vm_begin_start_op(struct apply *a, struct vm *vm, uint32_t to);
 
 /* save.c: marks the VM as suspended by an operator, if a job's result shows that it was paused through
  * libvirt during a live migration to another site. */
-void save_record_operator_suspend(const struct apply *a, struct vm *vm, enum obs_state seen);
+void save_record_operator_suspend(const struct apply *a, struct vm *vm, enum obs_state observed_state);
 
 /* ---- arrive.c: migration from an external host (H1) ---- */
 
@@ -104,7 +104,7 @@ int check_external_job(struct apply *a, const struct vm *vm);
 void external_record_job_start(struct apply *a, struct vm *vm, enum job_kind kind);
 void external_apply_job_result(struct apply *a, struct vm *vm, const struct job *j);
 /* Schedules the deletion of the old files that the job's result lists under the key "behind" (D3). */
-void external_record_leftovers(struct apply *a, struct vm *vm);
+void external_schedule_old_file_deletion(struct apply *a, struct vm *vm);
 /* Records that the deletion of the VM's old files was attempted (D3). */
 void external_record_files_deleted(struct apply *a, struct vm *vm);
 /* Handles `vm remove` for a VM that might be on the external host: cancels its operation, and leaves the
@@ -133,7 +133,7 @@ void decide_step_to_get_vm_running(struct decide *d, const struct vm *vm, const 
 /* ---- vm/order.c: start order (start_after) and start limits per volume ---- */
 
 /* Validates `list` as the VM's new start_after setting. Returns 0, or rejects the command. */
-int order_check_start_after_list(struct apply *a, const char *vm, const char *list);
+int order_check_start_after_list(struct apply *a, const char *vm_name, const char *list);
 /* Counts a cold start of the VM against the start limits of its volumes. */
 void order_count_start(struct apply *a, const struct vm *vm);
 /* Reverses order_count_start() for a start that left no QEMU running, so that it delays no other VM (L1). */
@@ -151,20 +151,20 @@ uint32_t order_volume_start_delay_ms(const struct state *s, const struct volume 
 /* The time window for start limits. A booting guest is assumed to keep its disks busy for this long. */
 #define BOOT_MS 20000
 /* Returns how many VMs are allowed to start from the volume within BOOT_MS, or 0 if there is no limit. */
-uint32_t order_start_limit(const struct state *s, const struct volume *v);
+uint32_t order_volume_start_limit(const struct state *s, const struct volume *v);
 /* Returns the new value of v->slow, the number of times that the volume's start limit is halved, after a
  * write with this latency. */
 uint32_t order_next_start_throttle_level(const struct state *s, const struct volume *v, uint64_t latency_ms);
 /* Counts the VMs that are booting from each volume, at the start of a round of decisions. */
 void order_count_booting_vms_per_volume(const struct state *s);
 /* order_allows_start() says whether start_after and the volumes' start limits allow the VM to start now.
- * order_reserve_start() counts its start against those limits. order_note_why_start_waits() records what
- * the VM waits for, and returns whether it waits. */
+ * order_reserve_start_on_volumes() counts its start against those limits. order_note_why_start_waits()
+ * records what the VM waits for, and returns whether it waits. */
 bool order_allows_start(const struct decide *d, const struct vm *vm);
-void order_reserve_start(const struct decide *d, const struct vm *vm);
+void order_reserve_start_on_volumes(const struct decide *d, const struct vm *vm);
 bool order_note_why_start_waits(struct decide *d, const struct vm *vm);
 /* Appends a remark to `why` if the VM starts although a VM in its start_after list is not running. */
-void order_append_skipped_wait_reason(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
+void order_append_unmet_dependency_note(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 /* order_inherit_priorities() passes the start priority of each of the n VMs on to the VMs in its
  * start_after setting, for one round of decisions. order_reset_priorities() undoes that. */
 void order_inherit_priorities(const struct state *s, struct vm *const *vm, unsigned n);
@@ -221,27 +221,28 @@ struct op *together_running_op(const struct state *s, const struct vm *vm);
 unsigned together_list_vms(const struct state *s, const struct op *o, struct vm *out[RULE_VMS_MAX]);
 /* Whether the VM is in a group migration (OP_TOGETHER) that also moves exclusive volumes. */
 bool together_op_moves_volume(const struct state *s, const struct vm *vm);
-/* Called when the target of migration `part` is unusable. If that migration belongs to a group migration
+/* Called when the target of migration `child_op` is unusable. If that migration belongs to a group migration
  * (OP_TOGETHER), all VMs of the group move back without a retry. */
-void together_abort_group_migration(const struct state *s, const struct op *part);
+void together_abort_group_migration(const struct state *s, const struct op *child_op);
 /* Whether the operation is one VM's migration within a group migration (OP_TOGETHER). */
 bool op_is_part_of_group_migration(const struct state *s, const struct op *o);
 /* Whether the VM must stay on its source node until the group migration's next attempt, because another VM
  * of the group is not migrating or has failed to. */
-bool together_child_op_must_not_start(const struct state *s, const struct vm *vm, const struct op *part);
-void together_handle_child_op_start(struct op *o, struct op *part);
-void together_handle_child_op_end(struct apply *a, const struct op *part, enum op_state st,
+bool together_child_op_must_not_start(const struct state *s, const struct vm *vm, const struct op *child_op);
+void together_handle_child_op_start(struct op *group_op, struct op *child_op);
+void together_handle_child_op_end(struct apply *a, const struct op *child_op, enum op_state st,
                                   const char *error);
 
 /* quick.c: whether the VM could keep running during its save, for at least one target node. */
 bool quick_can_save_while_running(const struct decide *d, const struct vm *vm);
 /* fallback.c: returns the setting or option that would turn this live migration into a quick migration
- * after a failure, or NULL. `busy` means that the guest dirties its memory too fast. */
-const char *fallback_enabling_setting(const struct state *s, const struct vm *vm, const struct op *o,
-                                      bool busy);
-/* Handles a migration job that failed with the error `why`. Returns true if its operation continues as a
+ * after a failure, or NULL. `dirties_too_fast` means that the guest dirties its memory too fast. */
+const char *fallback_find_enabling_setting(const struct state *s, const struct vm *vm, const struct op *o,
+                                           bool dirties_too_fast);
+/* Handles a migration job that failed with the error `error`. Returns true if its operation continues as a
  * quick migration. */
-bool fallback_try_quick_migration(struct apply *a, const struct vm *vm, const struct job *j, const char *why);
+bool fallback_try_quick_migration(struct apply *a, const struct vm *vm, const struct job *j,
+                                  const char *error);
 
 /* move.c: assigns a stopped VM to another node. `o` is the VM's OP_MOVE, which fails if no node fits; it
  * is NULL in a drain. `op` is the ID of the operation that the assignment belongs to: that OP_MOVE or the
@@ -274,9 +275,9 @@ enum op_kind drain_requested_op_kind(const struct decide *d, const struct vm *vm
 /* Whether the drain first tries to migrate the VM live, by preference or because it cannot be saved. */
 bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* These return the operation by which the VM leaves its node, or OP_NONE if it must not move.
- * drain_op_kind_without_deadline() ignores the drain's deadline. */
-enum op_kind drain_op_kind_without_deadline(const struct decide *d, const struct vm *vm,
-                                            const struct op *drain);
+ * drain_op_kind_ignoring_deadline() ignores the drain's deadline. */
+enum op_kind drain_op_kind_ignoring_deadline(const struct decide *d, const struct vm *vm,
+                                             const struct op *drain);
 enum op_kind drain_choose_op_kind(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Returns the nodes to which this drain has failed to move the VM, so that they are avoided. Returns the
  * empty set if no other node could take the VM, so that they are tried again. */
@@ -293,7 +294,7 @@ bool vm_would_stay_off_if_stopped(const struct decide *d, const struct vm *vm);
 /* Returns how a running VM leaves its node now, and its target in *to. For OP_NONE, `why` has the
  * obstacle, and *soon says whether it might be temporary. */
 enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct vm *vm,
-                                           const struct op *drain, uint32_t *to, bool *soon,
+                                           const struct op *drain, uint32_t *to, bool *obstacle_is_temporary,
                                            char why[TEXT_SIZE]);
 /* drain_decide_vm_move() decides the VM's next step in a drain. drain_stop_ambiguous_vm() shuts the VM
  * down on a host that is going down, although another node cannot report whether it has a copy. */
@@ -310,20 +311,21 @@ bool vm_state_stays_unresolved(const struct vm *vm);
 /* Forecasts how and when each VM will leave its draining node, and stores that in vm->leaves. Called at
  * the start of a round of decisions. */
 void drain_update_forecasts(struct decide *d);
-/* Adds the VM's forecast to `begins`, the event that begins the VM's migration or shutdown in the drain.
- * `begins` can be NULL. */
+/* Adds the VM's forecast to `begin_event`, the event that begins the VM's migration or shutdown in the drain.
+ * `begin_event` can be NULL. */
 void drain_add_forecast_to_event(struct decide *d, const struct vm *vm, const struct op *drain,
-                                 struct event *begins);
+                                 struct event *begin_event);
 /* Writes a summary such as "; the drain took 12 s (deadline: 20 s, estimate: 14 s); …", or "" if the drain
  * had no deadline or no forecast. */
 void drain_describe_outcome(const struct state *s, const struct op *drain, char out[TEXT_SIZE]);
 /* Cancels a queued migration that would miss the drain's deadline, so that a faster method is used.
  * Returns whether it did. */
-bool drain_switch_method_for_deadline(struct decide *d, const struct vm *vm, const struct op *o);
+bool drain_switch_method_for_deadline(struct decide *d, const struct vm *vm, const struct op *migration);
 
 /* In a drain with a deadline, limits the live migration job's time so that a quick migration can still
  * finish in time. */
-void drain_limit_migration_time(struct decide *d, const struct vm *vm, const struct op *o, struct event *job);
+void drain_limit_migration_time(struct decide *d, const struct vm *vm, const struct op *migration,
+                                struct event *job);
 
 /* ---- slots.c: limits on simultaneous migrations ---- */
 
@@ -338,10 +340,10 @@ bool take_migration_slot(struct decide *d, uint32_t from, uint32_t to);
 
 int cmd_node_set(struct apply *a);
 /* Returns the first of the two nodes on which live migration is disabled, or NULL. */
-const struct node *live_find_disabled_endpoint(const struct state *s, uint32_t from, uint32_t to);
+const struct node *live_migration_find_disabled_node(const struct state *s, uint32_t from, uint32_t to);
 /* Returns the first of the two nodes that lacks the certificate required by migration_transport=tls, or
  * NULL. */
-const struct node *live_find_endpoint_without_tls(const struct state *s, uint32_t from, uint32_t to);
+const struct node *live_migration_find_node_without_tls(const struct state *s, uint32_t from, uint32_t to);
 /* Returns the nodes that cannot take part in a live migration, because it is disabled there or because
  * they lack a required TLS certificate. */
 node_set live_migration_excluded_nodes(const struct state *s);
@@ -349,7 +351,7 @@ node_set live_migration_excluded_nodes(const struct state *s);
 void live_migration_explain_exclusion(const struct node *n, char why[TEXT_SIZE]);
 /* Whether no VM can leave the node by live migration, because this node or all other available nodes are
  * in live_migration_excluded_nodes(). */
-bool live_has_no_target(const struct decide *d, uint32_t from);
+bool live_migration_has_no_target(const struct decide *d, uint32_t from);
 /* Whether the VM would move by live migration, but cannot move to this node because the node is in
  * live_migration_excluded_nodes(). */
 bool live_excludes_target(const struct decide *d, const struct vm *vm, uint32_t node);
@@ -364,7 +366,7 @@ void drain_suggest_remedy(const struct decide *d, const struct vm *vm, char out[
 
 /* Lets the node accept VMs again. With keep_homes, the VMs that were drained from it remain eligible for
  * failback. */
-void resume_node(const struct apply *a, struct node *n, bool keep_homes);
+void resume_node(const struct apply *a, struct node *n, bool keep_failback_pending);
 /* Whether a failback skips the VM, because it is running and cannot or should not migrate back. */
 bool failback_skips_vm(const struct decide *d, const struct vm *vm);
 /* Begins the node's postponed failback (--failback later) during the quiet hours. */
@@ -377,8 +379,9 @@ void failback_vm(struct decide *d, const struct vm *vm, const struct op *resume)
 /* Whether the node has a power fence device or a Wake-on-LAN address. */
 bool sleep_can_wake(const struct state *s, const struct node *n);
 /* Whether the running nodes would keep quorum after spare_nodes failures (at least one). The nodes in
- * `with` count as running, and those in `without` do not. */
-bool sleep_keeps_quorum(const struct state *s, node_set with, node_set without);
+ * `assumed_running` count as running, and those in `assumed_off` do not. */
+bool sleep_quorum_would_survive_failures(const struct state *s, node_set assumed_running,
+                                         node_set assumed_off);
 /* These handle the start and the end of a drain that empties a node to power it off (EVF_SLEEP). */
 int sleep_begin_node_drain(struct apply *a);
 void sleep_handle_drain_end(struct apply *a, struct node *n, const struct op *drain);
@@ -406,7 +409,7 @@ bool vm_uses_volume(const struct vm *vm, const struct volume *v);
 int volume_drain_record_vm_refusal(struct apply *a);
 /* Called when an operation that a volume drain began for the VM has finished. If the VM still has files on
  * the volume, the drain does not try again to move them. */
-void volume_drain_handle_child_op_end(const struct state *s, struct vm *vm, const struct op *part,
+void volume_drain_handle_child_op_end(const struct state *s, struct vm *vm, const struct op *child_op,
                                       enum op_state st);
 
 /* ---- storage_next.c: the steps of a storage migration (struct vm_copy) ---- */
@@ -419,9 +422,9 @@ bool storage_decide_disks_in_use_check(struct decide *d, const struct vm *vm);
 /* Schedules the cleanup after a storage migration: deleting old files, or copying a stopped VM's firmware
  * state. Returns whether it scheduled a job. */
 bool storage_decide_cleanup(struct decide *d, const struct vm *vm);
-/* Chooses a node to copy the files in vm->copy or, if `deletes` is set, to delete them. The node must have
- * all their volumes. Returns 0 if no node qualifies. */
-uint32_t copy_choose_node(const struct decide *d, const struct vm *vm, bool deletes);
+/* Chooses a node to copy the files in vm->copy or, if `for_deletion` is set, to delete them. The node must
+ * have all their volumes. Returns 0 if no node qualifies. */
+uint32_t copy_choose_node(const struct decide *d, const struct vm *vm, bool for_deletion);
 
 /* ---- volume_remove.c ---- */
 
@@ -445,8 +448,9 @@ struct op *member_find_active_node_op(struct apply *a, const struct node *n, enu
 int member_check_removal_against_rules(struct apply *a, const struct node *n);
 /* Deletes the node and every reference to it, because its ID may be reused. */
 void member_purge_node(struct apply *a, struct node *n);
-/* Returns the operation's node once the journal has added it (`member` is true) or removed it (false).
+/* Returns the operation's node once the journal has added it (`being_added` is true) or removed it (false).
  * Returns NULL until then. */
-const struct node *member_node_if_change_committed(struct decide *d, const struct op *o, bool member);
+const struct node *member_get_node_once_journal_updated(struct decide *d, const struct op *o,
+                                                        bool being_added);
 
 #endif

@@ -6,29 +6,29 @@
 #define MEASURE_EVERY 10          /* measure the link's bandwidth at least once in this many migrations */
 #define SMALL_KIB     (16 * 1024) /* a smaller transfer is too short to measure the bandwidth */
 
-static void update_average(uint32_t *average, uint64_t seen)
+static void update_average(uint32_t *average, uint64_t sample)
 {
-    uint64_t now = seen > UINT32_MAX ? UINT32_MAX : seen;
+    uint64_t now = sample > UINT32_MAX ? UINT32_MAX : sample;
 
     *average = (uint32_t)(*average == 0 ? now : (2 * (uint64_t)*average + now) / 3);
 }
 
 /* Updates an average bandwidth. A value below half or above twice the average replaces it, because the
  * link has probably changed. */
-static void update_bandwidth_average(uint32_t *average, uint64_t seen)
+static void update_bandwidth_average(uint32_t *average, uint64_t sample)
 {
-    if (seen < *average / 2 || seen / 2 > *average) {
+    if (sample < *average / 2 || sample / 2 > *average) {
         *average = 0;
     }
-    update_average(average, seen);
+    update_average(average, sample);
 }
 
 /* Returns a pointer to the digits after "KEY=", or NULL if the key is missing. */
-static const char *find_number_after_key(const char *said, const char *key)
+static const char *find_number_after_key(const char *statistics, const char *key)
 {
     size_t len = strlen(key);
 
-    for (const char *at = said; at != NULL; at = strchr(at, ' '), at = at != NULL ? at + 1 : NULL) {
+    for (const char *at = statistics; at != NULL; at = strchr(at, ' '), at = at != NULL ? at + 1 : NULL) {
         if (strncmp(at, key, len) == 0 && at[len] == '=' && at[len + 1] >= '0' && at[len + 1] <= '9') {
             return at + len + 1;
         }
@@ -37,36 +37,36 @@ static const char *find_number_after_key(const char *said, const char *key)
 }
 
 /* Parses a decimal number such as "12.5" into thousandths. NULL gives 0. */
-static uint64_t parse_thousandths(const char *at)
+static uint64_t parse_thousandths(const char *text)
 {
     uint64_t n = 0, part = 1000;
 
-    for (; at != NULL && *at >= '0' && *at <= '9' && n < UINT64_MAX / 100000; at++) {
-        n = n * 10 + (uint64_t)(*at - '0') * 1000;
+    for (; text != NULL && *text >= '0' && *text <= '9' && n < UINT64_MAX / 100000; text++) {
+        n = n * 10 + (uint64_t)(*text - '0') * 1000;
     }
-    if (at != NULL && *at == '.') {
-        while (*++at >= '0' && *at <= '9' && part >= 10) {
+    if (text != NULL && *text == '.') {
+        while (*++text >= '0' && *text <= '9' && part >= 10) {
             part /= 10;
-            n += (uint64_t)(*at - '0') * part;
+            n += (uint64_t)(*text - '0') * part;
         }
     }
     return n;
 }
 
-uint64_t pace_parse_number(const char *said, const char *key)
+uint64_t pace_parse_number(const char *statistics, const char *key)
 {
-    return parse_thousandths(find_number_after_key(said, key)) / 1000;
+    return parse_thousandths(find_number_after_key(statistics, key)) / 1000;
 }
 
 /* Returns the agent's "bytes" figure in KiB. pace_parse_number() truncates values above 1.67 TiB. Below
  * feature level 7 it must still be used, so that all nodes compute the same state. */
-static uint64_t parse_sent_kib(const char *said, unsigned level)
+static uint64_t parse_sent_kib(const char *statistics, unsigned feature_level)
 {
-    const char *at = find_number_after_key(said, "bytes");
+    const char *at = find_number_after_key(statistics, "bytes");
     uint64_t bytes = 0;
 
-    if (level < 7) {
-        return pace_parse_number(said, "bytes") / 1024;
+    if (feature_level < 7) {
+        return pace_parse_number(statistics, "bytes") / 1024;
     }
     for (; at != NULL && *at >= '0' && *at <= '9' && bytes < UINT64_MAX / 100; at++) {
         bytes = bytes * 10 + (uint64_t)(*at - '0');
@@ -75,40 +75,43 @@ static uint64_t parse_sent_kib(const char *said, unsigned level)
 }
 
 /* Reads a figure in MiB/s, such as "12.5", and returns it in KiB/s. */
-static uint64_t parse_rate_kib_s(const char *said, const char *key)
+static uint64_t parse_rate_kib_s(const char *statistics, const char *key)
 {
-    uint64_t thousandths = parse_thousandths(find_number_after_key(said, key));
+    uint64_t thousandths = parse_thousandths(find_number_after_key(statistics, key));
 
     return thousandths < UINT32_MAX ? thousandths * 1024 / 1000 : UINT32_MAX;
 }
 
-/* Updates the node's bandwidth statistics. `peak` is 0 if the link was not measured because all memory was
- * compressed. */
-static void update_bandwidth(struct pace *n, uint64_t kib, uint64_t peak, uint64_t rate, unsigned others)
+/* Updates the node's bandwidth statistics. `peak_kib_s` is 0 if the link was not measured because all memory
+ * was compressed. */
+static void update_bandwidth(struct pace *node_pace, uint64_t kib, uint64_t peak_kib_s, uint64_t rate_kib_s,
+                             unsigned other_migrations)
 {
-    n->unseen = peak != 0 ? 0 : n->unseen + 1;
+    node_pace->unseen = peak_kib_s != 0 ? 0 : node_pace->unseen + 1;
     if (kib < SMALL_KIB) {
         return;
     }
-    if (peak != 0) {
-        update_average(&n->peak_kib_s, peak * (others + 1));
+    if (peak_kib_s != 0) {
+        update_average(&node_pace->peak_kib_s, peak_kib_s * (other_migrations + 1));
     }
-    if (rate != 0) {
-        update_bandwidth_average(&n->line_kib_s, rate * (others + 1));
+    if (rate_kib_s != 0) {
+        update_bandwidth_average(&node_pace->line_kib_s, rate_kib_s * (other_migrations + 1));
     }
-    if (rate != 0 && others == 0) {
-        update_bandwidth_average(&n->one_kib_s, rate);
+    if (rate_kib_s != 0 && other_migrations == 0) {
+        update_bandwidth_average(&node_pace->one_kib_s, rate_kib_s);
     }
 }
 
-void pace_record_migration(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms,
-                           unsigned others, unsigned level)
+void pace_record_migration(struct pace *node_pace, struct vm_pace *vm, const char *statistics,
+                           uint32_t took_ms, unsigned other_migrations, unsigned feature_level)
 {
-    uint64_t kib = parse_sent_kib(said, level), rate = parse_rate_kib_s(said, "rate_mib_s");
-    uint64_t dirty = parse_rate_kib_s(said, "dirty_mib_s"), still = pace_parse_number(said, "downtime_ms");
+    uint64_t kib = parse_sent_kib(statistics, feature_level),
+             rate = parse_rate_kib_s(statistics, "rate_mib_s");
+    uint64_t dirty = parse_rate_kib_s(statistics, "dirty_mib_s"),
+             still = pace_parse_number(statistics, "downtime_ms");
     uint64_t sent_ms = rate != 0 ? kib * 1000 / rate : 0, again = dirty * sent_ms / 1000;
-    uint64_t peak = parse_rate_kib_s(said, "line_mib_s"), bandwidth;
-    bool packed = pace_parse_number(said, "packed") != 0;
+    uint64_t peak = parse_rate_kib_s(statistics, "line_mib_s"), bandwidth;
+    bool packed = pace_parse_number(statistics, "packed") != 0;
 
     if (still != 0) {
         update_average(&vm->still_ms, still);
@@ -117,71 +120,76 @@ void pace_record_migration(struct pace *n, struct vm_pace *vm, const char *said,
         return;
     }
     if (packed) { /* compressed: use the amount that the link could have sent in that time */
-        bandwidth = n->line_kib_s != 0 ? n->line_kib_s : peak * (others + 1);
-        kib = bandwidth != 0 ? sent_ms * bandwidth / (others + 1) / 1000 : kib;
-        rate = bandwidth / (others + 1);
+        bandwidth = node_pace->line_kib_s != 0 ? node_pace->line_kib_s : peak * (other_migrations + 1);
+        kib = bandwidth != 0 ? sent_ms * bandwidth / (other_migrations + 1) / 1000 : kib;
+        rate = bandwidth / (other_migrations + 1);
     }
     kib -= again < kib / 2 ? again : kib / 2; /* subtract resent pages, to get the memory size */
     update_average(&vm->kib, kib);
     /* The latest value, not an average. */
     vm->dirty_kib_s = (uint32_t)(dirty < UINT32_MAX ? dirty : UINT32_MAX);
-    update_average(&n->kib, kib);
-    update_average(&n->dirty_kib_s, dirty);
-    update_average(&n->begin_ms, took_ms > sent_ms ? took_ms - sent_ms : 1);
-    update_bandwidth(n, kib, peak, rate, others);
+    update_average(&node_pace->kib, kib);
+    update_average(&node_pace->dirty_kib_s, dirty);
+    update_average(&node_pace->begin_ms, took_ms > sent_ms ? took_ms - sent_ms : 1);
+    update_bandwidth(node_pace, kib, peak, rate, other_migrations);
 }
 
-void pace_record_aborted_migration(struct pace *n, const char *said, unsigned others, unsigned level)
+void pace_record_aborted_migration(struct pace *node_pace, const char *statistics, unsigned other_migrations,
+                                   unsigned feature_level)
 {
-    uint64_t kib = parse_sent_kib(said, level);
+    uint64_t kib = parse_sent_kib(statistics, feature_level);
 
-    if (kib != 0 && pace_parse_number(said, "packed") == 0) {
-        update_bandwidth(n, kib, parse_rate_kib_s(said, "line_mib_s"), parse_rate_kib_s(said, "rate_mib_s"),
-                         others);
+    if (kib != 0 && pace_parse_number(statistics, "packed") == 0) {
+        update_bandwidth(node_pace, kib, parse_rate_kib_s(statistics, "line_mib_s"),
+                         parse_rate_kib_s(statistics, "rate_mib_s"), other_migrations);
     }
 }
 
-void pace_record_save(struct pace *n, struct vm_pace *vm, const char *said, unsigned level)
+void pace_record_save(struct pace *node_pace, struct vm_pace *vm, const char *statistics,
+                      unsigned feature_level)
 {
-    uint64_t kib = parse_sent_kib(said, level);
-    uint64_t ms = pace_parse_number(said, "save_ms") + pace_parse_number(said, "fsync_ms") +
-                  pace_parse_number(said, "checksum_ms");
+    uint64_t kib = parse_sent_kib(statistics, feature_level);
+    uint64_t ms = pace_parse_number(statistics, "save_ms") + pace_parse_number(statistics, "fsync_ms") +
+                  pace_parse_number(statistics, "checksum_ms");
 
     if (kib != 0 && ms != 0) {
-        update_average(&n->save_kib_s, kib * 1000 / ms);
+        update_average(&node_pace->save_kib_s, kib * 1000 / ms);
         update_average(&vm->kib, kib);
     }
 }
 
-void pace_record_restore(struct pace *n, const struct vm_pace *vm, const char *said)
+void pace_record_restore(struct pace *node_pace, const struct vm_pace *vm, const char *statistics)
 {
-    uint64_t ms = pace_parse_number(said, "checksum_ms") + pace_parse_number(said, "restore_ms");
+    uint64_t ms = pace_parse_number(statistics, "checksum_ms") + pace_parse_number(statistics, "restore_ms");
 
     if (vm->kib != 0 && ms != 0) {
-        update_average(&n->restore_kib_s, (uint64_t)vm->kib * 1000 / ms);
+        update_average(&node_pace->restore_kib_s, (uint64_t)vm->kib * 1000 / ms);
     }
 }
 
-void pace_get_bandwidth(const struct pace *n, struct exit_capacity *l)
+void pace_get_bandwidth(const struct pace *node_pace, struct exit_capacity *capacity)
 {
-    l->kib_s = n->line_kib_s != 0 ? n->line_kib_s : n->one_kib_s != 0 ? n->one_kib_s : GUESS_KIB_S;
-    l->one_kib_s = n->one_kib_s;
+    capacity->kib_s = node_pace->line_kib_s != 0  ? node_pace->line_kib_s
+                      : node_pace->one_kib_s != 0 ? node_pace->one_kib_s
+                                                  : GUESS_KIB_S;
+    capacity->one_kib_s = node_pace->one_kib_s;
 }
 
-uint32_t pace_known_bandwidth(const struct pace *n)
+uint32_t pace_recent_peak_bandwidth_kib_s(const struct pace *node_pace)
 {
-    return n->unseen % MEASURE_EVERY == MEASURE_EVERY - 1 ? 0 : n->peak_kib_s;
+    return node_pace->unseen % MEASURE_EVERY == MEASURE_EVERY - 1 ? 0 : node_pace->peak_kib_s;
 }
 
-uint32_t pace_best_parallelism(const struct pace *n)
+uint32_t pace_best_parallelism(const struct pace *node_pace)
 {
-    struct leaving_vm typical = {.kib = n->kib, .dirty_kib_s = n->dirty_kib_s, .way = WAY_LIVE};
+    struct leaving_vm typical = {
+        .kib = node_pace->kib, .dirty_kib_s = node_pace->dirty_kib_s, .way = WAY_LIVE};
     struct exit_capacity l = {.lanes = 1};
 
-    if (n->line_kib_s == 0) {
+    if (node_pace->line_kib_s == 0) {
         return LANES_UNKNOWN;
     }
-    pace_get_bandwidth(n, &l);
-    typical.takes_ms[WAY_LIVE] = n->begin_ms;
+    pace_get_bandwidth(node_pace, &l);
+    typical.takes_ms[WAY_LIVE] = node_pace->begin_ms;
     return forecast_best_parallelism(&typical, &l);
 }

@@ -44,28 +44,31 @@ struct vm_pace {
 #define GUESS_STOP_MS     60000 /* for a guest to shut down and boot elsewhere */
 
 /*
- * Records a successful live migration. `said` is the agent's statistics ("total_ms=… bytes=… rate_mib_s=…
- * dirty_mib_s=… downtime_ms=…"); figures may be missing. took_ms is the job's duration, `others` the
- * number of other migrations that left the node at the same time, and `level` the cluster's feature level.
+ * Records a successful live migration. `statistics` is the agent's statistics ("total_ms=… bytes=…
+ * rate_mib_s=… dirty_mib_s=… downtime_ms=…"); figures may be missing. took_ms is the job's duration,
+ * `other_migrations` the number of other migrations that left the node at the same time, and `feature_level`
+ * the cluster's feature level.
  */
-void pace_record_migration(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms,
-                           unsigned others, unsigned level);
-/* Records the bandwidth of an aborted live migration. `said` is "bytes=… rate_mib_s=… …". */
-void pace_record_aborted_migration(struct pace *n, const char *said, unsigned others, unsigned level);
+void pace_record_migration(struct pace *node_pace, struct vm_pace *vm, const char *statistics,
+                           uint32_t took_ms, unsigned other_migrations, unsigned feature_level);
+/* Records the bandwidth of an aborted live migration. `statistics` is "bytes=… rate_mib_s=… …". */
+void pace_record_aborted_migration(struct pace *node_pace, const char *statistics, unsigned other_migrations,
+                                   unsigned feature_level);
 /* These update the statistics from the agent's figures for a save ("bytes=… save_ms=… fsync_ms=…
  * checksum_ms=…") and for a restore ("checksum_ms=… restore_ms=…"). A restore reports no size, so vm->kib
  * is used. */
-void pace_record_save(struct pace *n, struct vm_pace *vm, const char *said, unsigned level);
-void pace_record_restore(struct pace *n, const struct vm_pace *vm, const char *said);
+void pace_record_save(struct pace *node_pace, struct vm_pace *vm, const char *statistics,
+                      unsigned feature_level);
+void pace_record_restore(struct pace *node_pace, const struct vm_pace *vm, const char *statistics);
 /* Returns the number after "KEY=" in an agent's statistics, or 0 if the key is missing. */
-uint64_t pace_parse_number(const char *said, const char *key);
+uint64_t pace_parse_number(const char *statistics, const char *key);
 /* Sets the bandwidths in *l to the measured values, or to the default. */
-void pace_get_bandwidth(const struct pace *n, struct exit_capacity *l);
+void pace_get_bandwidth(const struct pace *node_pace, struct exit_capacity *capacity);
 /* Returns the link's peak bandwidth in KiB/s. Returns 0 if it is unknown, or so old that the next
  * migration should measure it again. */
-uint32_t pace_known_bandwidth(const struct pace *n);
+uint32_t pace_recent_peak_bandwidth_kib_s(const struct pace *node_pace);
 /* Returns the best number of simultaneous migrations for a node with these statistics, or 2 if there are
  * none. */
-uint32_t pace_best_parallelism(const struct pace *n);
+uint32_t pace_best_parallelism(const struct pace *node_pace);
 
 #endif

@@ -130,7 +130,7 @@ static void decide_quick_migration_step(struct decide *d, const struct vm *vm, c
         decide_op_failed(d, o, "the VM is in a guest cluster now, so it is not saved");
         return;
     }
-    to = vm_exclusive(d->s, vm) != NULL ? exclusive_choose_quick_target(d, vm, o, why)
+    to = vm_exclusive(d->s, vm) != NULL ? exclusive_quick_migration_target(d, vm, o, why)
                                         : choose_migration_target(d, vm, o, c->node, why);
     if (to != 0) {
         emit_save_job(d, vm, to, why);

@@ -35,12 +35,12 @@ static int check_deferred_failback_allowed(struct apply *a)
     return a->out->rc;
 }
 
-void resume_node(const struct apply *a, struct node *n, bool keep_homes)
+void resume_node(const struct apply *a, struct node *n, bool keep_failback_pending)
 {
     n->mode = MODE_ACTIVE;
     n->until_boot = false;
     n->update.held = n->update.changed = false;
-    for (unsigned i = 0; !keep_homes && i < a->s->vms; i++) {
+    for (unsigned i = 0; !keep_failback_pending && i < a->s->vms; i++) {
         if (a->s->vm[i]->home == n->id) {
             a->s->vm[i]->home = 0;
         }
@@ -55,7 +55,7 @@ static int begin_node_resume(struct apply *a)
     bool later = failback != NULL && strcmp(failback, "later") == 0;
     struct op *o = NULL, *old;
 
-    if (n == NULL || rolling_check_not_updating(a, n) != 0) {
+    if (n == NULL || rolling_reject_if_node_is_updating(a, n) != 0) {
         return a->out->rc;
     }
     if (n->sleep.state != SLEEP_AWAKE) { /* the host may be about to power off (N7) */
@@ -67,7 +67,7 @@ static int begin_node_resume(struct apply *a)
         return a->out->rc;
     }
     if (n->unsteady && n->mode == MODE_ACTIVE && !now && !later) {
-        losses_reset(n);
+        losses_clear_node_history(n);
         return 0;
     }
     /* An active node can be resumed only to fail its VMs back, as after a reboot has ended a drain with
@@ -100,7 +100,7 @@ static int begin_node_resume(struct apply *a)
         op_finish(a, old, OPS_CANCELLED, "the node was resumed");
         o = state_op(a->s, id);
     }
-    losses_reset(n);
+    losses_clear_node_history(n);
     n->op = o ? o->id : 0;
     n->home_later = later;
     /* The operator has dealt with the failed update. */
@@ -152,7 +152,7 @@ bool failback_skips_vm(const struct decide *d, const struct vm *vm)
     /* A VM on an exclusive volume stays with the volume and its other VMs (D5). */
     return vm->claims != 0 &&
            (vm_preferred_move_kind(d, vm) == OP_NONE || vm_exclusive(d->s, vm) != NULL ||
-            (vm->home != 0 && (optimize_acceptable_nodes(d, vm) & NODE_BIT(vm->home)) == 0));
+            (vm->home != 0 && (optimize_acceptable_targets_for_vm(d, vm) & NODE_BIT(vm->home)) == 0));
 }
 
 void failback_vm(struct decide *d, const struct vm *vm, const struct op *resume)

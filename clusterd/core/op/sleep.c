@@ -21,7 +21,8 @@ bool sleep_can_wake(const struct state *s, const struct node *n)
     return n->sleep.mac[0] != '\0' || fence_device_after(s, n->id, 0) != NULL;
 }
 
-bool sleep_keeps_quorum(const struct state *s, node_set with, node_set without)
+bool sleep_quorum_would_survive_failures(const struct state *s, node_set assumed_running,
+                                         node_set assumed_off)
 {
     unsigned all = 0, running = 0;
 
@@ -30,7 +31,8 @@ bool sleep_keeps_quorum(const struct state *s, node_set with, node_set without)
         bool runs = n->state == NODE_ONLINE && n->sleep.state == SLEEP_AWAKE;
 
         all += n->id != 0;
-        running += n->id != 0 && (runs || (with & NODE_BIT(id)) != 0) && (without & NODE_BIT(id)) == 0;
+        running += n->id != 0 && (runs || (assumed_running & NODE_BIT(id)) != 0) &&
+                   (assumed_off & NODE_BIT(id)) == 0;
     }
     return running >= all / 2 + 1 + (s->opt.spare_nodes > 1 ? s->opt.spare_nodes : 1);
 }
@@ -128,7 +130,7 @@ static bool node_can_be_powered_off(const struct state *s, const struct node *n)
 {
     return n->sleep.state == SLEEP_EMPTYING && n->mode == MODE_DRAINED && n->op == 0 &&
            !node_holds_vms(s, n->id) && !node_holds_mounts(s, n->id) &&
-           sleep_keeps_quorum(s, 0, NODE_BIT(n->id));
+           sleep_quorum_would_survive_failures(s, 0, NODE_BIT(n->id));
 }
 
 void sleep_decide_power_off(struct decide *d, const struct node *n)

@@ -10,13 +10,14 @@ uint32_t max_parallel_migrations(const struct state *s, uint32_t node)
                                            : pace_best_parallelism(&s->node[node].pace);
 }
 
-static bool migration_limit_reached(struct decide *d, uint32_t node, uint32_t moves, const char *way)
+static bool migration_limit_reached(struct decide *d, uint32_t node, uint32_t running_migrations,
+                                    const char *direction_word)
 {
-    if (d->s->shows_all || moves < max_parallel_migrations(d->s, node)) {
+    if (d->s->shows_all || running_migrations < max_parallel_migrations(d->s, node)) {
         return false;
     }
-    decide_note(d, "migration limit reached: %u in progress %s node '%s' (migrations_per_node)", moves, way,
-                decide_node_name(d, node));
+    decide_note(d, "migration limit reached: %u in progress %s node '%s' (migrations_per_node)",
+                running_migrations, direction_word, decide_node_name(d, node));
     return true;
 }
 

@@ -42,12 +42,13 @@ static const char *requested_volume_for_file(const struct event *e, const char *
 
 /* The event's key=value pair kv[i] names a target volume. If the next pair has the key "target", returns
  * its value: an existing disk on that volume to copy into. Otherwise returns NULL. */
-static const char *target_disk_after_volume_arg(const struct apply *a, unsigned i)
+static const char *target_disk_after_volume_arg(const struct apply *a, unsigned volume_pair_index)
 {
     const struct event *e = a->e;
 
-    return a->s->level >= TARGETS_LEVEL && i + 1 < e->kvs && strcmp(e->kv[i + 1].key, "target") == 0
-               ? e->kv[i + 1].value
+    return a->s->level >= TARGETS_LEVEL && volume_pair_index + 1 < e->kvs &&
+                   strcmp(e->kv[volume_pair_index + 1].key, "target") == 0
+               ? e->kv[volume_pair_index + 1].value
                : NULL;
 }
 
@@ -67,22 +68,23 @@ static const char *requested_target_disk_for_file(const struct apply *a, const c
     return NULL;
 }
 
-static int check_target_volume(struct apply *a, const struct vm *vm, const char *name, const char *target)
+static int check_target_volume(struct apply *a, const struct vm *vm, const char *volume_name,
+                               const char *target_disk)
 {
-    const struct volume *v = state_volume(a->s, name);
+    const struct volume *v = state_volume(a->s, volume_name);
     uint32_t node = vm->claims ? vm->claim[0].node : 0;
 
     if (v == NULL) {
         (void)reject(a, RC_NOT_FOUND, WORDING(a->s, "volume '%s' does not exist", "there is no volume '%s'"),
-                     name);
+                     volume_name);
         advise(a, "list the volumes: clusterctl volume list");
         return RC_NOT_FOUND;
     }
-    if ((target != NULL ? check_named_target(a, vm, v, target) : check_takes_disks(a, v)) != 0) {
+    if ((target_disk != NULL ? check_named_target(a, vm, v, target_disk) : check_takes_disks(a, v)) != 0) {
         return a->out->rc;
     }
     if (v->removing || v->drains_to[0] != '\0') {
-        (void)reject(a, RC_REFUSED, "volume '%s' is being %s", name,
+        (void)reject(a, RC_REFUSED, "volume '%s' is being %s", volume_name,
                      v->removing ? "removed" : WORDING(a->s, "drained", "emptied"));
         advise(a, "choose another volume, or find that operation (clusterctl ops list) and cancel it: "
                   "clusterctl ops cancel ID");
@@ -92,15 +94,15 @@ static int check_target_volume(struct apply *a, const struct vm *vm, const char 
         (void)reject(a, RC_REFUSED,
                      WORDING(a->s, "volume '%s' is not online on node '%s', which hosts VM '%s'%s%.300s",
                              "volume '%s' is not online on node '%s', where VM '%s' is%s%.300s"),
-                     name, a->s->node[node].name, vm->name, v->error[0] ? ": " : "", v->error);
+                     volume_name, a->s->node[node].name, vm->name, v->error[0] ? ": " : "", v->error);
         advise(a,
                "migrate the VM to a node where the volume is online (clusterctl vm migrate %s), or check the "
                "volume: clusterctl volume show %s",
-               vm->name, name);
+               vm->name, volume_name);
         return RC_REFUSED;
     }
     if (a->e->to != 0 && a->e->to <= NODES_MAX && (v->online & NODE_BIT(a->e->to)) == 0) {
-        return reject(a, RC_REFUSED, "volume '%s' is not online on node '%s'", name,
+        return reject(a, RC_REFUSED, "volume '%s' is not online on node '%s'", volume_name,
                       a->s->node[a->e->to].name);
     }
     return 0;
@@ -233,19 +235,20 @@ static int check_move_to_target_node(struct apply *a, const struct vm *vm)
 
 /* Writes the path of the VM's firmware directory, or "" if it has none. Returns the volume of
  * the VM's first disk. */
-static const struct volume *find_firmware_dir(const struct state *s, const struct vm *vm,
-                                              char folder[PATH_SIZE])
+static const struct volume *find_firmware_dir_and_first_disk_volume(const struct state *s,
+                                                                    const struct vm *vm,
+                                                                    char firmware_dir[PATH_SIZE])
 {
     const struct volume *first = NULL;
 
-    memset(folder, 0, PATH_SIZE);
+    memset(firmware_dir, 0, PATH_SIZE);
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
         char path[PATH_SIZE];
 
         if (v != NULL && copy_build_firmware_dir_path(vm, v->path, path) &&
             path_is_below(vm->disk[i], path)) {
-            text_copy(folder, PATH_SIZE, path);
+            text_copy(firmware_dir, PATH_SIZE, path);
         } else if (first == NULL) {
             first = v;
         }
@@ -255,11 +258,11 @@ static const struct volume *find_firmware_dir(const struct state *s, const struc
          * postponed in the same way, so skip entries that are among the VM's disks. */
         if (vm->copy->file[i].is == COPIED_LATER &&
             (s->level < STORAGE_FIRMWARE_LEVEL || !disks_have(vm->disk, vm->disks, vm->copy->file[i].from))) {
-            text_copy(folder, PATH_SIZE, vm->copy->file[i].from);
+            text_copy(firmware_dir, PATH_SIZE, vm->copy->file[i].from);
         }
     }
-    if (folder[0] == '\0' && first != NULL && volume_has_files(first)) {
-        (void)copy_build_firmware_dir_path(vm, first->path, folder);
+    if (firmware_dir[0] == '\0' && first != NULL && volume_has_files(first)) {
+        (void)copy_build_firmware_dir_path(vm, first->path, firmware_dir);
     }
     return first;
 }
@@ -301,13 +304,13 @@ static void carry_over_undeleted_files(const struct state *s, const struct vm *v
  * VM's name, because a device's name may be meaningless or unsuitable for a file. The prefix "vm-" avoids
  * names that LVM reserves, such as "snapshot…". If the storage cannot record a disk's owner in a tag, as
  * LVM can, the name includes the VM's UUID instead (D3). */
-static bool generate_disk_copy_name(const struct vm *vm, const struct volume *to, const char *tag,
+static bool generate_disk_copy_name(const struct vm *vm, const struct volume *to, const char *migration_tag,
                                     char out[PATH_SIZE])
 {
     bool file = storage_has_capabilities(to, STORAGE_FILES),
          uuid = !file && !storage_has_capabilities(to, STORAGE_ACTIVATE);
     int n = snprintf(out, PATH_SIZE, "%s/%s%s%s%s.m%s%s", to->path, file ? "" : "vm-", vm->name,
-                     uuid ? "-" : "", uuid ? vm->uuid : "", tag, file ? ".img" : "");
+                     uuid ? "-" : "", uuid ? vm->uuid : "", migration_tag, file ? ".img" : "");
 
     return n > 0 && n < PATH_SIZE;
 }
@@ -339,9 +342,10 @@ static bool assign_unique_copy_name(const struct state *s, const struct vm *vm, 
     return false;
 }
 
-static int reject_path_too_long(struct apply *a, const char *what, const struct volume *to)
+static int reject_path_too_long(struct apply *a, const char *file_description, const struct volume *to)
 {
-    (void)reject(a, RC_REFUSED, "the path of %.250s would be too long on volume '%s'", what, to->name);
+    (void)reject(a, RC_REFUSED, "the path of %.250s would be too long on volume '%s'", file_description,
+                 to->name);
     advise(a, "choose a volume with a shorter path: clusterctl volume list");
     return RC_REFUSED;
 }
@@ -386,8 +390,8 @@ static int add_disk_to_copy_plan(struct apply *a, const struct vm *vm, struct vm
 
 /* Adds the VM's firmware directory and saved state to the plan c. They move to the same volume as its
  * first disk (D4, C6). */
-static int add_firmware_and_saved_state(struct apply *a, const struct vm *vm, struct vm_copy *c,
-                                        const struct volume *to, const char *folder)
+static int add_firmware_and_saved_state_to_plan(struct apply *a, const struct vm *vm, struct vm_copy *c,
+                                                const struct volume *to, const char *firmware_dir)
 {
     const struct volume *from = vm_volume(a->s, vm->saved.path);
     struct vm_copied *f;
@@ -398,8 +402,8 @@ static int add_firmware_and_saved_state(struct apply *a, const struct vm *vm, st
             return reject_path_too_long(a, WORDING(a->s, "the VM's saved state", "its saved state"), to);
         }
     }
-    if (folder[0] != '\0' && !path_is_below(folder, to->path)) {
-        f = add_file_to_copy_plan(c, folder);
+    if (firmware_dir[0] != '\0' && !path_is_below(firmware_dir, to->path)) {
+        f = add_file_to_copy_plan(c, firmware_dir);
         if (f == NULL || !copy_build_firmware_dir_path(vm, to->path, f->to)) {
             return reject_path_too_long(
                 a, WORDING(a->s, "the VM's firmware directory", "the folder of its firmware"), to);
@@ -461,17 +465,18 @@ static int check_volumes_mounted_on_one_node(struct apply *a, const struct vm_co
 
 /* Whether an earlier storage migration left the firmware directory behind, on a volume other than `to`
  * (D4). */
-static bool firmware_left_behind(const struct state *s, const struct vm *vm, const char *folder,
+static bool firmware_left_behind(const struct state *s, const struct vm *vm, const char *firmware_dir,
                                  const struct volume *to)
 {
-    return s->level >= STORAGE_FIRMWARE_LEVEL && to != NULL && volume_has_files(to) && folder[0] != '\0' &&
-           disks_contain_path(vm->disk, vm->disks, folder) && !path_is_below(folder, to->path);
+    return s->level >= STORAGE_FIRMWARE_LEVEL && to != NULL && volume_has_files(to) &&
+           firmware_dir[0] != '\0' && disks_contain_path(vm->disk, vm->disks, firmware_dir) &&
+           !path_is_below(firmware_dir, to->path);
 }
 
 static int choose_files_to_copy(struct apply *a, const struct vm *vm, struct vm_copy *c)
 {
     char folder[PATH_SIZE];
-    const struct volume *first = find_firmware_dir(a->s, vm, folder), *to = NULL;
+    const struct volume *first = find_firmware_dir_and_first_disk_volume(a->s, vm, folder), *to = NULL;
     unsigned before;
 
     carry_over_undeleted_files(a->s, vm, c);
@@ -500,7 +505,8 @@ static int choose_files_to_copy(struct apply *a, const struct vm *vm, struct vm_
     if (vm_is_saved(vm) && moves_non_file_disk(a->s, c)) {
         return refuse_vm_with_saved_state(a, vm);
     }
-    return to != NULL && volume_has_files(to) ? add_firmware_and_saved_state(a, vm, c, to, folder) : 0;
+    return to != NULL && volume_has_files(to) ? add_firmware_and_saved_state_to_plan(a, vm, c, to, folder)
+                                              : 0;
 }
 
 static struct vm_copy *create_copy_plan(struct apply *a, const struct vm *vm)

@@ -65,17 +65,18 @@ static const char *why_live_migration_impossible(const struct decide *d, const s
             return "the VM uses an exclusive volume";
         }
     }
-    return pinned != NULL                             ? pinned
-           : vm_stuck_live(vm) != NULL                ? vm_stuck_live(vm)
-           : vm->claim[0].obs != OBS_RUNNING          ? "the VM is suspended"
-           : live_has_no_target(d, vm->claim[0].node) ? "it is disabled on the VM's node or on all others"
-                                                      : NULL;
+    return pinned != NULL                    ? pinned
+           : vm_stuck_live(vm) != NULL       ? vm_stuck_live(vm)
+           : vm->claim[0].obs != OBS_RUNNING ? "the VM is suspended"
+           : live_migration_has_no_target(d, vm->claim[0].node)
+               ? "it is disabled on the VM's node or on all others"
+               : NULL;
 }
 
 /* Whether the VM can be saved and then restored on its own node (L1). An open CD-ROM image prevents this:
  * it would be copied with the firmware state, but the saved state would still name the old file. */
 static bool can_save_and_restore_in_place(const struct decide *d, const struct vm *vm,
-                                          const struct vm_copied *f)
+                                          const struct vm_copied *firmware_dir)
 {
     const struct place p = {.need_room = true};
     uint32_t at = vm->claim[0].node;
@@ -83,7 +84,7 @@ static bool can_save_and_restore_in_place(const struct decide *d, const struct v
     bool soon = false;
 
     for (unsigned i = 0; i < vm->copy->files; i++) {
-        if (vm->copy->file[i].is == COPIED_LATER && &vm->copy->file[i] != f) {
+        if (vm->copy->file[i].is == COPIED_LATER && &vm->copy->file[i] != firmware_dir) {
             return false;
         }
     }
@@ -93,8 +94,8 @@ static bool can_save_and_restore_in_place(const struct decide *d, const struct v
 }
 
 /* Returns the target node for the live migration, or 0 with the reason in `why`. */
-static uint32_t choose_live_migration_target(const struct decide *d, const struct vm *vm, bool *soon,
-                                             char why[TEXT_SIZE])
+static uint32_t choose_live_migration_target(const struct decide *d, const struct vm *vm,
+                                             bool *obstacle_is_temporary, char why[TEXT_SIZE])
 {
     struct place p = {.avoid = NODE_BIT(vm->claim[0].node), .need_room = true};
     const char *never = why_live_migration_impossible(d, vm);
@@ -107,10 +108,10 @@ static uint32_t choose_live_migration_target(const struct decide *d, const struc
     }
     /* Placement checks only the volumes in the VM's definition, which in a dry run still names the old
      * ones. So skip nodes that have not verified the new volumes. */
-    while ((to = place_choose(d, vm, &p, soon, why)) != 0 &&
+    while ((to = place_choose(d, vm, &p, obstacle_is_temporary, why)) != 0 &&
            copy_find_unverified_volume(d->s, vm, to) != NULL) {
         missing = copy_find_unverified_volume(d->s, vm, to);
-        *soon |= volume_unavailability_is_temporary(missing, to, why);
+        *obstacle_is_temporary |= volume_unavailability_is_temporary(missing, to, why);
         p.avoid |= NODE_BIT(to);
     }
     if (to == 0 && missing != NULL) {
@@ -141,13 +142,13 @@ static bool all_disks_end_up_on_volume(const struct vm *vm, const struct volume 
 }
 
 static void choose_firmware_move_method(const struct decide *d, const struct vm *vm,
-                                        const struct vm_copied *f, struct firmware_method *m)
+                                        const struct vm_copied *firmware_dir, struct firmware_method *m)
 {
     static const char stay[] = FIRMWARE " stay on the old volume, because they are open and live migration "
                                         "is not possible: ";
     const char *at = decide_node_name(d, vm->claim[0].node);
-    const struct volume *to = vm_volume(d->s, f->to);
-    bool savable = can_save_and_restore_in_place(d, vm, f);
+    const struct volume *to = vm_volume(d->s, firmware_dir->to);
+    bool savable = can_save_and_restore_in_place(d, vm, firmware_dir);
     char reason[TEXT_SIZE], remedy[2 * NAME_SIZE + 80];
 
     memset(m, 0, sizeof *m);
@@ -194,7 +195,8 @@ void storage_firmware_explain_method(const struct decide *d, const struct vm *vm
 
 /* Returns a copy of the operation with this source, target and reason. The copy names no operator, so the
  * migration code treats it as begun by the cluster. */
-static struct op copy_op_as_automatic_move(const struct op *o, uint32_t from, uint32_t to, const char *why)
+static struct op clone_op_as_automatic_migration(const struct op *o, uint32_t from, uint32_t to,
+                                                 const char *why)
 {
     struct op step = *o;
 
@@ -208,7 +210,7 @@ static struct op copy_op_as_automatic_move(const struct op *o, uint32_t from, ui
 static void decide_firmware_live_migration(struct decide *d, const struct vm *vm, const struct op *o,
                                            uint32_t to, const char *why)
 {
-    struct op step = copy_op_as_automatic_move(o, vm->claim[0].node, to, why);
+    struct op step = clone_op_as_automatic_migration(o, vm->claim[0].node, to, why);
 
     step.tries = 0;
     op_row(OP_LIVE)->driver->next_of_vm(d, vm, &step);
@@ -224,7 +226,7 @@ static bool node_can_copy_vm_files(const struct decide *d, const struct vm *vm, 
 /* Copies the saved VM's firmware state, then restores the VM. The copy is skipped unless it can run
  * immediately, because the VM is down meanwhile. The restore uses the firmware directory that the
  * definition names, whether or not the copy has succeeded. */
-bool storage_firmware_decide_restore(struct decide *d, const struct vm *vm, const struct op *o)
+bool storage_firmware_decide_step_while_saved(struct decide *d, const struct vm *vm, const struct op *o)
 {
     struct op step;
 
@@ -237,14 +239,14 @@ bool storage_firmware_decide_restore(struct decide *d, const struct vm *vm, cons
                               "the VM is saved, so " FIRMWARE " can be copied (D4)");
         return true;
     }
-    step = copy_op_as_automatic_move(o, o->from, o->from,
-                                     "the VM was saved on this node to move its firmware state (D4)");
+    step = clone_op_as_automatic_migration(o, o->from, o->from,
+                                           "the VM was saved on this node to move its firmware state (D4)");
     decide_step_to_get_vm_running(d, vm, &step);
     return true;
 }
 
 static void begin_firmware_move(struct decide *d, const struct vm *vm, const struct op *o,
-                                const struct vm_copied *f)
+                                const struct vm_copied *firmware_dir)
 {
     uint32_t busy = vm->copy->agent_on;
     char why[TEXT_SIZE];
@@ -263,7 +265,7 @@ static void begin_firmware_move(struct decide *d, const struct vm *vm, const str
         }
         return;
     }
-    choose_firmware_move_method(d, vm, f, &m);
+    choose_firmware_move_method(d, vm, firmware_dir, &m);
     if (m.kind == METHOD_LIVE) {
         decide_firmware_live_migration(d, vm, o, m.to, m.why);
     } else if (m.kind == METHOD_SAVE) {

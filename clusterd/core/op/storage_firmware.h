@@ -24,7 +24,7 @@
  * restore, or not at all, and why. */
 void storage_firmware_explain_method(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE]);
 /* Decides the next step while the VM has a saved state from this operation. Returns false if it has none. */
-bool storage_firmware_decide_restore(struct decide *d, const struct vm *vm, const struct op *o);
+bool storage_firmware_decide_step_while_saved(struct decide *d, const struct vm *vm, const struct op *o);
 /* After the disks have moved, decides the next firmware step or finishes the operation. Returns false if
  * the firmware state needs no step. */
 bool storage_firmware_decide_step(struct decide *d, const struct vm *vm, const struct op *o);

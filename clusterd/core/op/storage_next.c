@@ -10,13 +10,14 @@
 #include <string.h>
 
 /* Whether a job copies a VM's disks and counts against a limit. If v is NULL, it counts if the node that
- * runs it (`at`) is `node`. Otherwise it counts if it copies from or to volume v. */
-static bool is_matching_copy_job(const struct state *s, uint64_t kind, const char *name, uint32_t at,
-                                 uint32_t node, const struct volume *v)
+ * runs it (`job_node`) is `wanted_node`. Otherwise it counts if it copies from or to volume v. */
+static bool is_matching_copy_job(const struct state *s, uint64_t job_kind, const char *vm_name,
+                                 uint32_t job_node, uint32_t wanted_node, const struct volume *wanted_volume)
 {
-    const struct vm *vm = kind == JOB_MIRROR || kind == JOB_COPY ? state_vm(s, name) : NULL;
+    const struct vm *vm = job_kind == JOB_MIRROR || job_kind == JOB_COPY ? state_vm(s, vm_name) : NULL;
 
-    return vm != NULL && (v != NULL ? copy_involves_volume(vm->copy, v) : at == node);
+    return vm != NULL &&
+           (wanted_volume != NULL ? copy_involves_volume(vm->copy, wanted_volume) : job_node == wanted_node);
 }
 
 /* Counts the running disk copies on the node or, if v is set, on the volume. Includes this round's
@@ -38,7 +39,7 @@ static unsigned count_running_copies(const struct decide *d, uint32_t node, cons
     return n;
 }
 
-static bool has_copy_slot(struct decide *d, const struct vm *vm, uint32_t node)
+static bool is_below_storage_migration_limit(struct decide *d, const struct vm *vm, uint32_t node)
 {
     uint32_t max = d->s->opt.storage_migrations;
 
@@ -61,11 +62,11 @@ static bool has_copy_slot(struct decide *d, const struct vm *vm, uint32_t node)
 
 /* Whether the VM's LVM volume groups are free: no running or newly decided job of another VM changes them
  * (D6). */
-static bool volume_groups_are_free(struct decide *d, const struct vm *vm)
+static bool lvm_volume_groups_are_free(struct decide *d, const struct vm *vm)
 {
     char why[TEXT_SIZE];
 
-    if (copy_volume_group_is_busy(d->s, vm, why)) {
+    if (copy_lvm_volume_group_is_busy(d->s, vm, why)) {
         decide_note(d, "%s", why);
         return false;
     }
@@ -93,11 +94,11 @@ static unsigned rank_copy_node(const struct decide *d, uint32_t node, uint32_t p
  * involved and the VM is running, only its own node qualifies, because its logical volumes are active only
  * there. The node must have confirmed the identity of the VM's block devices, unless it only deletes disks
  * outside LVM. */
-uint32_t copy_choose_node(const struct decide *d, const struct vm *vm, bool deletes)
+uint32_t copy_choose_node(const struct decide *d, const struct vm *vm, bool for_deletion)
 {
     uint32_t prefer = vm->claims ? vm->claim[0].node : vm->owner, best = 0;
     bool group = copy_uses_lvm(d->s, vm->copy), there = vm->claims != 0 && group;
-    bool needs_devices = !deletes || group;
+    bool needs_devices = !for_deletion || group;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (!decide_ready(d, id) || core_ailment(d->w, id) != NULL || (there && id != prefer)) {
@@ -118,7 +119,7 @@ uint32_t copy_choose_node(const struct decide *d, const struct vm *vm, bool dele
 
 /* Waits until the node reports whether it already runs the VM (C1). Fails the operation if the node cannot
  * report (L2). */
-static void await_inventory(struct decide *d, const struct op *o, uint32_t node)
+static void await_vm_report_from_node(struct decide *d, const struct op *o, uint32_t node)
 {
     char why[TEXT_SIZE];
 
@@ -133,8 +134,8 @@ static void await_inventory(struct decide *d, const struct op *o, uint32_t node)
 
 /* Whether the node has verified that it sees the volume's shared storage, or will shortly. Otherwise `why`
  * has the reason. */
-static bool volume_ready_soon(const struct decide *d, const struct volume *v, uint32_t node,
-                              char why[TEXT_SIZE])
+static bool volume_is_or_will_be_ready_on_node(const struct decide *d, const struct volume *v, uint32_t node,
+                                               char why[TEXT_SIZE])
 {
     bool soon = false;
 
@@ -154,7 +155,7 @@ static void await_volume(struct decide *d, const struct op *o, const struct volu
 {
     char why[TEXT_SIZE];
 
-    if (volume_ready_soon(d, v, node, why)) {
+    if (volume_is_or_will_be_ready_on_node(d, v, node, why)) {
         decide_note(d, "%s", why);
     } else {
         decide_op_end(d, o, OPS_FAILED, why);
@@ -163,8 +164,8 @@ static void await_volume(struct decide *d, const struct op *o, const struct volu
 
 /* Whether the node will be able to copy the stopped VM without an operator's help. Otherwise `why` has the
  * reason. */
-static bool can_copy_soon(const struct decide *d, const struct vm *vm, const struct node *n,
-                          char why[TEXT_SIZE])
+static bool node_can_copy_vm_disks_soon(const struct decide *d, const struct vm *vm, const struct node *n,
+                                        char why[TEXT_SIZE])
 {
     const char *unheard = decide_unheard(d, n->id);
 
@@ -179,7 +180,7 @@ static bool can_copy_soon(const struct decide *d, const struct vm *vm, const str
     }
     for (unsigned i = 0; i < d->s->volumes; i++) {
         if (copy_involves_volume(vm->copy, d->s->volume[i]) &&
-            !volume_ready_soon(d, d->s->volume[i], n->id, why)) {
+            !volume_is_or_will_be_ready_on_node(d, d->s->volume[i], n->id, why)) {
             return false;
         }
     }
@@ -200,7 +201,7 @@ static void await_node_able_to_copy(struct decide *d, const struct vm *vm, const
         if (n == NULL) {
             continue;
         }
-        if (can_copy_soon(d, vm, n, why)) {
+        if (node_can_copy_vm_disks_soon(d, vm, n, why)) {
             decide_note(
                 d, "no healthy, online node can access all the volumes that this storage migration needs");
             return;
@@ -213,7 +214,8 @@ static void await_node_able_to_copy(struct decide *d, const struct vm *vm, const
 
 /* Whether an agent might still be changing one of the VM's volume groups on a node that cannot report (D6,
  * L2). */
-static bool lvm_group_busy_on_silent_node(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
+static bool lvm_group_busy_on_unresponsive_node(const struct decide *d, const struct vm *vm,
+                                                char why[TEXT_SIZE])
 {
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *other = d->s->vm[i];
@@ -246,20 +248,20 @@ static void decide_disk_copy(struct decide *d, const struct vm *vm, const struct
         decide_op_failed(d, o,
                          "the storage migration was interrupted, because contact with clusterd on the "
                          "copying node was lost; start the migration again");
-    } else if (copy_target_is_used(d->s, vm, why)) {
+    } else if (copy_named_target_disk_is_in_use(d->s, vm, why)) {
         decide_op_end(d, o, OPS_FAILED, why);
     } else if (node == 0) {
         await_node_able_to_copy(d, vm, o);
     } else if (unverified != NULL) {
         await_volume(d, o, unverified, node);
     } else if (vm->claims == 0 && vm->unseen != 0) {
-        await_inventory(d, o, (uint32_t)__builtin_ctzll(vm->unseen) + 1);
-    } else if (!has_copy_slot(d, vm, node)) {
+        await_vm_report_from_node(d, o, (uint32_t)__builtin_ctzll(vm->unseen) + 1);
+    } else if (!is_below_storage_migration_limit(d, vm, node)) {
         return;
     } else if (copy_needs_non_file_target_disks(d->s, vm->copy) && (o->phase & STORAGE_MADE) == 0) {
-        if (lvm_group_busy_on_silent_node(d, vm, why)) {
+        if (lvm_group_busy_on_unresponsive_node(d, vm, why)) {
             decide_op_end(d, o, OPS_FAILED, why);
-        } else if (volume_groups_are_free(d, vm)) {
+        } else if (lvm_volume_groups_are_free(d, vm)) {
             (void)decide_emit_job(d, vm, JOB_MAKE_DISKS, node,
                                   "the target disks must be created or checked before the copy (D6, D12)");
         }
@@ -280,7 +282,7 @@ static void decide_steps_after_disk_copy(struct decide *d, const struct vm *vm, 
     uint32_t node = waste ? copy_choose_node(d, vm, true) : 0;
     char why[TEXT_SIZE], hint[TEXT_SIZE];
 
-    if (node != 0 && volume_groups_are_free(d, vm)) {
+    if (node != 0 && lvm_volume_groups_are_free(d, vm)) {
         (void)decide_emit_job(
             d, vm, JOB_DELETE, node,
             "the VM's definition now uses the new disk files, so the old ones can be deleted (D3)");
@@ -305,7 +307,7 @@ void storage_decide_migration_step(struct decide *d, const struct vm *vm, const 
 {
     bool moved = vm->copy == NULL || copy_is_done(vm->copy);
 
-    if (storage_firmware_decide_restore(d, vm, o)) {
+    if (storage_firmware_decide_step_while_saved(d, vm, o)) {
         return;
     }
     if (vm->claims != 0 && vm_is_saved(vm)) { /* only a start is allowed to resume it (S7) */
@@ -365,7 +367,7 @@ bool storage_decide_cleanup(struct decide *d, const struct vm *vm)
     }
     later = vm->claims == 0 && copy_has_postponed_files(vm->copy);
     node = copy_choose_node(d, vm, !later);
-    if (node == 0 || (!later && !volume_groups_are_free(d, vm))) {
+    if (node == 0 || (!later && !lvm_volume_groups_are_free(d, vm))) {
         return false;
     }
     return decide_emit_job(d, vm, later ? JOB_COPY : JOB_DELETE, node,

@@ -20,7 +20,7 @@
  * in it. */
 #define TRY_FAILED 1u
 
-static uint32_t current_node(const struct vm *vm)
+static uint32_t vm_current_or_assigned_node(const struct vm *vm)
 {
     return vm->claims != 0 ? vm->claim[0].node : vm->owner;
 }
@@ -90,15 +90,15 @@ bool op_is_part_of_group_migration(const struct state *s, const struct op *o)
 /* ---- the command ---- */
 
 /* Returns an exclusive volume that must move for the VM to move, or NULL. A stopped VM moves no volume. */
-static const struct volume *volume_to_move(const struct state *s, struct vm *vm, uint32_t to)
+static const struct volume *exclusive_volume_that_must_move(const struct state *s, struct vm *vm, uint32_t to)
 {
     struct vm *group[RULE_VMS_MAX];
     unsigned n = s->level >= EXCLUSIVE_MOVE_LEVEL ? place_group(vm, group) : 0;
 
     for (unsigned i = 0; i < n; i++) {
-        uint32_t at = current_node(group[i]);
+        uint32_t at = vm_current_or_assigned_node(group[i]);
 
-        if (group[i]->claims != 0 && (to != 0 ? at != to : at == current_node(vm)) &&
+        if (group[i]->claims != 0 && (to != 0 ? at != to : at == vm_current_or_assigned_node(vm)) &&
             vm_exclusive(s, group[i]) != NULL) {
             return vm_exclusive(s, group[i]);
         }
@@ -111,13 +111,13 @@ bool together_vm_needs_group_move(const struct state *s, struct vm *vm, uint32_t
     struct vm *group[RULE_VMS_MAX];
     unsigned n = s->level >= op_row(OP_TOGETHER)->since ? place_group(vm, group) : 1;
 
-    if (volume_to_move(s, vm, to) != NULL) {
+    if (exclusive_volume_that_must_move(s, vm, to) != NULL) {
         return exclusive_list_vms_moving_with(s, vm, group) > 1;
     }
     for (unsigned i = 1; i < n; i++) {
-        uint32_t at = current_node(group[i]);
+        uint32_t at = vm_current_or_assigned_node(group[i]);
 
-        if (to != 0 ? at != to : at == current_node(vm)) { /* this VM has to move too */
+        if (to != 0 ? at != to : at == vm_current_or_assigned_node(vm)) { /* this VM has to move too */
             return true;
         }
     }
@@ -126,7 +126,7 @@ bool together_vm_needs_group_move(const struct state *s, struct vm *vm, uint32_t
 
 /* Handles a migrate command for a VM whose group is already migrating. If it names the same target or
  * none, it shares operation `o`, as when one command names several of the VMs. Otherwise it is rejected. */
-static int join_running_move(struct apply *a, const struct vm *vm, const struct op *o)
+static int join_running_group_migration(struct apply *a, const struct vm *vm, const struct op *o)
 {
     if (o->cancel || (a->e->to != 0 && a->e->to != o->to)) {
         (void)reject(a, RC_REFUSED,
@@ -141,12 +141,12 @@ static int join_running_move(struct apply *a, const struct vm *vm, const struct 
     return 0;
 }
 
-static int check_group_member(struct apply *a, struct vm *vm, uint32_t to)
+static int check_group_member_can_move(struct apply *a, struct vm *vm, uint32_t to)
 {
     enum op_kind kind;
     char why[TEXT_SIZE];
 
-    if (current_node(vm) == to) {
+    if (vm_current_or_assigned_node(vm) == to) {
         return 0;
     }
     if ((vm->claims != 0 && migrate_check_vm_can_move(a, vm, &kind) != 0) || to == 0) {
@@ -166,7 +166,7 @@ static int check_group_member(struct apply *a, struct vm *vm, uint32_t to)
 /* Checks each VM as if all others were already on the target, because VMs that fit alone might not fit
  * together. *bad receives the VM that was rejected. */
 static int check_group_can_move_to_node(struct apply *a, struct vm **group, unsigned n, uint32_t to,
-                                        const struct vm **bad)
+                                        const struct vm **rejected_vm)
 {
     const struct usage was = a->s->used;
 
@@ -179,10 +179,10 @@ static int check_group_can_move_to_node(struct apply *a, struct vm **group, unsi
         }
     }
     for (unsigned i = 0; i < n && a->out->rc == 0; i++) {
-        *bad = check_vm_not_busy(a, group[i]) != 0 ? group[i] : NULL;
+        *rejected_vm = check_vm_not_busy(a, group[i]) != 0 ? group[i] : NULL;
     }
     for (unsigned i = 0; i < n && a->out->rc == 0; i++) {
-        *bad = check_group_member(a, group[i], to) != 0 ? group[i] : NULL;
+        *rejected_vm = check_group_member_can_move(a, group[i], to) != 0 ? group[i] : NULL;
     }
     for (unsigned i = 0; i < n; i++) {
         group[i]->plan = 0;
@@ -194,13 +194,13 @@ static int check_group_can_move_to_node(struct apply *a, struct vm **group, unsi
 int together_begin_group_migration(struct apply *a, struct vm *vm)
 {
     struct vm *group[RULE_VMS_MAX];
-    const struct volume *volume = volume_to_move(a->s, vm, a->e->to);
+    const struct volume *volume = exclusive_volume_that_must_move(a->s, vm, a->e->to);
     unsigned n = volume != NULL ? exclusive_list_vms_moving_with(a->s, vm, group) : place_group(vm, group);
     struct op *o = together_running_op(a->s, vm);
     const struct vm *bad = NULL;
 
     if (o != NULL) {
-        return join_running_move(a, vm, o);
+        return join_running_group_migration(a, vm, o);
     }
     if (check_group_can_move_to_node(a, group, n, a->e->to, &bad) != 0) {
         if (volume != NULL && bad != vm) {
@@ -222,7 +222,7 @@ int together_begin_group_migration(struct apply *a, struct vm *vm)
     }
     op_become(a, o, OPS_RUNNING);
     o->flags |= volume != NULL ? EVF_VOLUME : 0;
-    o->from = current_node(vm);
+    o->from = vm_current_or_assigned_node(vm);
     o->to = a->e->to;
     o->limit = event_get_u64(a->e, "limit", 0);
     migrate_record_method(a, o);
@@ -244,12 +244,12 @@ static void start_moving_back(struct op *o)
     o->phase |= TRY_FAILED;
 }
 
-void together_abort_group_migration(const struct state *s, const struct op *part)
+void together_abort_group_migration(const struct state *s, const struct op *child_op)
 {
-    struct op *o = op_is_part_of_group_migration(s, part) ? state_op(s, part->parent) : NULL;
+    struct op *o = op_is_part_of_group_migration(s, child_op) ? state_op(s, child_op->parent) : NULL;
 
     if (o != NULL && !op_is_spent(o)) {
-        text_copy(o->error, sizeof o->error, part->error);
+        text_copy(o->error, sizeof o->error, child_op->error);
         start_moving_back(o);
     }
 }
@@ -271,52 +271,55 @@ static int cancel_group_migration(struct apply *a, struct op *o)
 
 /* ---- the start and end of each VM's migration ---- */
 
-void together_handle_child_op_start(struct op *o, struct op *part)
+void together_handle_child_op_start(struct op *group_op, struct op *child_op)
 {
-    o->to = o->to != 0 ? o->to : part->to;
-    o->phase &= ~TRY_FAILED;
-    if (part->kind == OP_LIVE) {
-        part->mode = o->mode == MIG_LIVE ? MIG_LIVE : MIG_AUTO;
-        part->limit = o->limit;
-        text_copy(part->method, sizeof part->method, o->method);
+    group_op->to = group_op->to != 0 ? group_op->to : child_op->to;
+    group_op->phase &= ~TRY_FAILED;
+    if (child_op->kind == OP_LIVE) {
+        child_op->mode = group_op->mode == MIG_LIVE ? MIG_LIVE : MIG_AUTO;
+        child_op->limit = group_op->limit;
+        text_copy(child_op->method, sizeof child_op->method, group_op->method);
     }
 }
 
 /* Whether a running VM of the group is neither on the target node nor migrating there, because an
  * unrelated operation began on it first. */
-static bool member_stays_behind(const struct state *s, const struct op *part)
+static bool member_stays_behind(const struct state *s, const struct op *child_op)
 {
     struct vm *group[RULE_VMS_MAX];
-    unsigned n = together_list_vms(s, state_op(s, part->parent), group);
+    unsigned n = together_list_vms(s, state_op(s, child_op->parent), group);
 
     for (unsigned i = 0; i < n; i++) {
         const struct op *o = state_op(s, group[i]->op);
 
-        if (group[i]->claims != 0 && current_node(group[i]) != part->to &&
-            (o == NULL || o->parent != part->parent)) {
+        if (group[i]->claims != 0 && vm_current_or_assigned_node(group[i]) != child_op->to &&
+            (o == NULL || o->parent != child_op->parent)) {
             return true;
         }
     }
     return false;
 }
 
-bool together_child_op_must_not_start(const struct state *s, const struct vm *vm, const struct op *part)
+bool together_child_op_must_not_start(const struct state *s, const struct vm *vm, const struct op *child_op)
 {
-    return op_is_part_of_group_migration(s, part) && vm->claims == 1 && vm->claim[0].node == part->from &&
-           ((state_op(s, part->parent)->phase & TRY_FAILED) != 0 || member_stays_behind(s, part));
+    return op_is_part_of_group_migration(s, child_op) && vm->claims == 1 &&
+           vm->claim[0].node == child_op->from &&
+           ((state_op(s, child_op->parent)->phase & TRY_FAILED) != 0 || member_stays_behind(s, child_op));
 }
 
-void together_handle_child_op_end(struct apply *a, const struct op *part, enum op_state st, const char *error)
+void together_handle_child_op_end(struct apply *a, const struct op *child_op, enum op_state st,
+                                  const char *error)
 {
-    struct op *o = state_op(a->s, part->parent);
+    struct op *o = state_op(a->s, child_op->parent);
 
     if (o == NULL || o->kind != OP_TOGETHER || st == OPS_DONE) {
         return;
     }
     if (o->error[0] == '\0' && !o->cancel) {
-        text_format(o->error, sizeof o->error, "VM '%s': %.300s", part->subject, error != NULL ? error : "");
+        text_format(o->error, sizeof o->error, "VM '%s': %.300s", child_op->subject,
+                    error != NULL ? error : "");
     }
-    if (st == OPS_CANCELLED && part->cancel && !op_is_spent(o)) {
+    if (st == OPS_CANCELLED && child_op->cancel && !op_is_spent(o)) {
         start_moving_back(o); /* an operator cancelled one VM's migration, so all VMs move back */
         for (unsigned i = 0; i < a->s->ops; i++) {
             if (a->s->op[i].parent == o->id && a->s->op[i].state == OPS_QUEUED) {
@@ -350,32 +353,32 @@ static bool vm_is_busy(const struct decide *d, const struct vm *vm)
            (vm->claims == 1 && c->obs != OBS_RUNNING && c->obs != OBS_PAUSED);
 }
 
-static void adjust_vm_reservation_on_node(struct decide *d, struct vm *vm, uint32_t node, bool there)
+static void adjust_vm_reservation_on_node(struct decide *d, struct vm *vm, uint32_t node, bool reserve)
 {
     if (vm->claims != 0 && (vm->reserved_on & NODE_BIT(node)) == 0) {
-        d->used.mib[node] += there ? place_need_mib(d->s, vm) : -place_need_mib(d->s, vm);
-        d->used.huge_mib[node] += there ? vm->reserved_huge_mib : -vm->reserved_huge_mib;
-        d->used.cpus[node] += there ? vm->cpus : -vm->cpus;
-        vm->plan = there ? node : 0;
+        d->used.mib[node] += reserve ? place_need_mib(d->s, vm) : -place_need_mib(d->s, vm);
+        d->used.huge_mib[node] += reserve ? vm->reserved_huge_mib : -vm->reserved_huge_mib;
+        d->used.cpus[node] += reserve ? vm->cpus : -vm->cpus;
+        vm->plan = reserve ? node : 0;
     }
 }
 
 /* Whether the node can take this VM. A stopped VM needs no capacity, but the node must be able to start
  * it. */
-static bool group_member_fits_on_node(struct decide *d, const struct vm *vm, uint32_t node, bool *soon,
-                                      char why[TEXT_SIZE])
+static bool group_member_fits_on_node(struct decide *d, const struct vm *vm, uint32_t node,
+                                      bool *might_fit_soon, char why[TEXT_SIZE])
 {
     const struct place p = {.need_room = vm->claims != 0};
 
-    if (current_node(vm) == node || (vm->claims == 0 && place_reachable(d, vm) == 0)) {
+    if (vm_current_or_assigned_node(vm) == node || (vm->claims == 0 && place_reachable(d, vm) == 0)) {
         return true;
     }
-    return !place_rules_bar(d->s, vm, node, false, why) && place_fits(d, vm, node, &p, soon, why);
+    return !place_rules_bar(d->s, vm, node, false, why) && place_fits(d, vm, node, &p, might_fit_soon, why);
 }
 
 /* Whether the node can take all VMs of the group together. */
 static bool group_fits(struct decide *d, const struct op *o, struct vm **group, unsigned n, uint32_t node,
-                       bool *soon, char why[TEXT_SIZE])
+                       bool *might_fit_soon, char why[TEXT_SIZE])
 {
     char reason[TEXT_SIZE];
     bool fit = true;
@@ -384,7 +387,7 @@ static bool group_fits(struct decide *d, const struct op *o, struct vm **group, 
         adjust_vm_reservation_on_node(d, group[i], node, true);
     }
     for (unsigned i = 0; i < n && fit; i++) {
-        fit = group_member_fits_on_node(d, group[i], node, soon, reason);
+        fit = group_member_fits_on_node(d, group[i], node, might_fit_soon, reason);
         if (!fit) {
             text_format(why, TEXT_SIZE,
                         "no node can run all VMs of the %s; on node '%s', VM '%s' is blocked: %.200s",
@@ -399,7 +402,7 @@ static bool group_fits(struct decide *d, const struct op *o, struct vm **group, 
 
 /* Returns the best node for the whole group, or 0 with the reason in `why`. */
 static uint32_t choose_group_target(struct decide *d, const struct op *o, struct vm **group, unsigned n,
-                                    bool *soon, char why[TEXT_SIZE])
+                                    bool *might_fit_soon, char why[TEXT_SIZE])
 {
     node_set fit = 0, preferred = 0;
     enum place_ground ground;
@@ -414,7 +417,7 @@ static uint32_t choose_group_target(struct decide *d, const struct op *o, struct
             continue;
         }
         text_copy(reason, sizeof reason, "no other node is available");
-        fit |= group_fits(d, o, group, n, id, soon, reason) && is_open ? NODE_BIT(id) : 0;
+        fit |= group_fits(d, o, group, n, id, might_fit_soon, reason) && is_open ? NODE_BIT(id) : 0;
         if ((fit & NODE_BIT(id)) == 0 && is_open >= open) {
             open = is_open;
             text_format(why, TEXT_SIZE, "%s", reason);
@@ -427,11 +430,11 @@ static uint32_t choose_group_target(struct decide *d, const struct op *o, struct
 }
 
 static void begin_member_move(struct decide *d, const struct vm *vm, const struct op *o, uint32_t to,
-                              bool back)
+                              bool returning_to_source)
 {
     char why[TEXT_SIZE];
 
-    if (back) {
+    if (returning_to_source) {
         text_format(why, sizeof why, "moving the VM back, because not all VMs of its %s could be migrated",
                     group_name(o));
     } else if (strcmp(vm->name, o->subject) == 0) {
@@ -451,24 +454,25 @@ static void begin_member_move(struct decide *d, const struct vm *vm, const struc
     (void)decide_emit_begin(d, vm, migrate_op_kind(d->s, vm, o->mode, to), o->id, vm->claim[0].node, to, why);
 }
 
-/* Finishes the group migration. `apart` is a VM that ended up on a different node than its group.
- * `trouble` is an obstacle that stopped the move, such as an unavailable target node. Each can be NULL. */
-static void finish_group_move(struct decide *d, const struct op *o, const struct vm *apart,
-                              const char *trouble)
+/* Finishes the group migration. `separated_vm` is a VM that ended up on a different node than its group.
+ * `obstacle` is an obstacle that stopped the move, such as an unavailable target node. Each can be NULL. */
+static void finish_group_move(struct decide *d, const struct op *o, const struct vm *separated_vm,
+                              const char *obstacle)
 {
-    const char *error = o->cancel                                ? "cancelled by the operator"
-                        : o->error[0] != '\0' || trouble == NULL ? o->error
-                                                                 : trouble;
+    const char *error = o->cancel                                 ? "cancelled by the operator"
+                        : o->error[0] != '\0' || obstacle == NULL ? o->error
+                                                                  : obstacle;
     char why[TEXT_SIZE];
 
-    if (apart == NULL && trouble == NULL && !op_is_spent(o)) {
+    if (separated_vm == NULL && obstacle == NULL && !op_is_spent(o)) {
         text_format(why, sizeof why, "all VMs of the %s are on the same node", group_name(o));
         decide_op_end(d, o, OPS_DONE, why);
         return;
     }
-    if (apart != NULL) {
+    if (separated_vm != NULL) {
         text_format(why, sizeof why, "%.250s; VM '%s' is now separated from its %s, on node '%s'", error,
-                    apart->name, group_name(o), decide_node_name(d, current_node(apart)));
+                    separated_vm->name, group_name(o),
+                    decide_node_name(d, vm_current_or_assigned_node(separated_vm)));
     } else {
         text_format(why, sizeof why, "%.250s; all VMs of the %s are on node '%s'", error, group_name(o),
                     decide_node_name(d, o->from));
@@ -494,7 +498,7 @@ static const char *why_node_unavailable(const struct decide *d, uint32_t node, c
 
 /* Returns why the VM's state cannot be determined, or NULL. The operation does not wait for such a VM
  * (L2). */
-static const char *why_vm_stuck(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
+static const char *why_vm_state_is_unknown(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
 {
     uint32_t mute = vm_unheard(d, vm);
     char text[TEXT_SIZE];
@@ -512,42 +516,46 @@ static const char *why_vm_stuck(const struct decide *d, const struct vm *vm, cha
     return NULL;
 }
 
-/* Returns a VM of the group that is not on the node, or NULL. With `stuck`, searches only the VMs whose
- * state cannot be determined, and writes the reason to `why`. Without it, searches only the other VMs. */
-static const struct vm *find_vm_off_node(const struct decide *d, struct vm *const *group, unsigned n,
-                                         uint32_t node, bool stuck, char why[TEXT_SIZE])
+/* Returns a VM of the group that is not on the node, or NULL. With `with_unknown_state`, searches only the
+ * VMs whose state cannot be determined, and writes the reason to `why`. Without it, searches only the other
+ * VMs. */
+static const struct vm *find_group_vm_not_on_node(const struct decide *d, struct vm *const *group, unsigned n,
+                                                  uint32_t node, bool with_unknown_state, char why[TEXT_SIZE])
 {
     for (unsigned i = 0; i < n; i++) {
-        if (current_node(group[i]) != node && (why_vm_stuck(d, group[i], why) != NULL) == stuck) {
+        if (vm_current_or_assigned_node(group[i]) != node &&
+            (why_vm_state_is_unknown(d, group[i], why) != NULL) == with_unknown_state) {
             return group[i];
         }
     }
     return NULL;
 }
 
-/* Begins to move each VM of the group that can move and is not on node `to` yet. `back` means that the VMs
- * return to their source node. */
+/* Begins to move each VM of the group that can move and is not on node `to` yet. `returning_to_source` means
+ * that the VMs return to their source node. */
 static void begin_member_moves(struct decide *d, const struct op *o, struct vm *const *group, unsigned n,
-                               uint32_t to, bool back)
+                               uint32_t to, bool returning_to_source)
 {
     char why[TEXT_SIZE];
 
     for (unsigned i = 0; i < n; i++) {
-        if (current_node(group[i]) != to && group[i]->claims != 0 && group[i]->wait &&
-            why_vm_stuck(d, group[i], why) == NULL) {
+        if (vm_current_or_assigned_node(group[i]) != to && group[i]->claims != 0 && group[i]->wait &&
+            why_vm_state_is_unknown(d, group[i], why) == NULL) {
             return; /* wait for the retry delay */
         }
     }
     for (unsigned i = 0; i < n; i++) {
-        if (current_node(group[i]) != to && why_vm_stuck(d, group[i], why) == NULL) {
-            begin_member_move(d, group[i], o, to, back);
+        if (vm_current_or_assigned_node(group[i]) != to &&
+            why_vm_state_is_unknown(d, group[i], why) == NULL) {
+            begin_member_move(d, group[i], o, to, returning_to_source);
         }
     }
 }
 
 /* Fails the operation if a migrated VM still has placeholder files instead of its disk images, because it
  * can then neither resume nor return (D13). Returns true if any VM has such files. */
-static bool fail_if_on_placeholders(struct decide *d, const struct op *o, struct vm *const *group, unsigned n)
+static bool fail_if_vm_still_has_placeholder_disks(struct decide *d, const struct op *o,
+                                                   struct vm *const *group, unsigned n)
 {
     char why[TEXT_SIZE];
 
@@ -565,7 +573,8 @@ static bool fail_if_on_placeholders(struct decide *d, const struct op *o, struct
 }
 
 /* Fails the operation, and returns true, if all VMs reached the target but one had to be rebooted (D13). */
-static bool fail_if_restarted(struct decide *d, const struct op *o, struct vm *const *group, unsigned n)
+static bool fail_if_vm_had_to_restart(struct decide *d, const struct op *o, struct vm *const *group,
+                                      unsigned n)
 {
     char why[TEXT_SIZE];
 
@@ -601,7 +610,7 @@ static void decide_group_migration_step(struct decide *d, const struct op *o)
             return; /* a VM of the group is still migrating or otherwise busy */
         }
     }
-    if (fail_if_on_placeholders(d, o, group, n)) {
+    if (fail_if_vm_still_has_placeholder_disks(d, o, group, n)) {
         return;
     }
     if (n > 0 && to == 0 && !back) {
@@ -613,23 +622,23 @@ static void decide_group_migration_step(struct decide *d, const struct op *o)
             return;
         }
     }
-    stuck = find_vm_off_node(d, group, n, to, true, why);
-    if (!back && (stuck != NULL || find_vm_off_node(d, group, n, to, false, reason) != NULL)) {
+    stuck = find_group_vm_not_on_node(d, group, n, to, true, why);
+    if (!back && (stuck != NULL || find_group_vm_not_on_node(d, group, n, to, false, reason) != NULL)) {
         trouble = stuck != NULL ? why : why_node_unavailable(d, to, why);
     }
     if (back || trouble != NULL) {
         back = true;
         to = o->from;
-        stuck = find_vm_off_node(d, group, n, to, true, reason);
+        stuck = find_group_vm_not_on_node(d, group, n, to, true, reason);
     }
-    if (find_vm_off_node(d, group, n, to, false, reason) != NULL &&
+    if (find_group_vm_not_on_node(d, group, n, to, false, reason) != NULL &&
         o->tries < op_row(o->kind)->tries + TRIES_BACK &&
         (!back || (stuck == NULL && why_node_unavailable(d, to, reason) == NULL))) {
         begin_member_moves(d, o, group, n, to, back);
-    } else if (back || find_vm_off_node(d, group, n, to, false, reason) != NULL ||
-               !fail_if_restarted(d, o, group, n)) {
-        finish_group_move(d, o, stuck != NULL ? stuck : find_vm_off_node(d, group, n, to, false, reason),
-                          trouble);
+    } else if (back || find_group_vm_not_on_node(d, group, n, to, false, reason) != NULL ||
+               !fail_if_vm_had_to_restart(d, o, group, n)) {
+        finish_group_move(
+            d, o, stuck != NULL ? stuck : find_group_vm_not_on_node(d, group, n, to, false, reason), trouble);
     }
 }
 

@@ -165,7 +165,7 @@ int check_vm_target_node(struct apply *a, const struct vm *vm, uint32_t id)
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
-        if (v != NULL && volume_is_exclusive(v) && exclusive_moves_with_vm(a, vm)) {
+        if (v != NULL && volume_is_exclusive(v) && exclusive_event_moves_volume_with_vm(a, vm)) {
             continue;
         }
         if (v != NULL && (v->online & NODE_BIT(id)) == 0 && volume_is_exclusive(v)) {

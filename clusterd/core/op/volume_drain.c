@@ -118,13 +118,13 @@ static bool only_firmware_remains(const struct state *s, const struct vm *vm, co
     return later;
 }
 
-void volume_drain_handle_child_op_end(const struct state *s, struct vm *vm, const struct op *part,
+void volume_drain_handle_child_op_end(const struct state *s, struct vm *vm, const struct op *child_op,
                                       enum op_state st)
 {
-    const struct op *drain = state_op(s, part->parent);
+    const struct op *drain = state_op(s, child_op->parent);
     const struct volume *v =
         drain != NULL && drain->kind == OP_VOLUME_DRAIN ? state_volume(s, drain->subject) : NULL;
-    bool goes_on = part->kind == OP_STORAGE && st == OPS_DONE && vm->claims != 0;
+    bool goes_on = child_op->kind == OP_STORAGE && st == OPS_DONE && vm->claims != 0;
 
     if (v != NULL && vm_uses_volume(vm, v) && !(goes_on && only_firmware_remains(s, vm, v))) {
         vm->stays = drain->id; /* skip the VM from now on: each is tried only once (L2) */
@@ -183,8 +183,8 @@ static bool firmware_copy_is_pending(const struct vm *vm)
 }
 
 /* Whether the VM has a job from outside this drain, on a node that cannot report the job's result (L2). */
-static bool has_unrelated_job_on_silent_node(const struct decide *d, const struct vm *vm,
-                                             const struct op *drain)
+static bool has_other_job_on_unresponsive_node(const struct decide *d, const struct vm *vm,
+                                               const struct op *drain)
 {
     const struct job *j = state_job(d->s, vm->job);
     const struct op *part = state_op(d->s, vm->op);
@@ -209,7 +209,7 @@ static bool vm_is_temporarily_busy(const struct decide *d, const struct vm *vm, 
     const struct claim *c = &vm->claim[0];
 
     if (vm->op != 0 || vm->job != 0) {
-        return !has_unrelated_job_on_silent_node(d, vm, drain);
+        return !has_other_job_on_unresponsive_node(d, vm, drain);
     }
     if (vm_unheard(d, vm) != 0 ||
         (vm->copy != NULL && vm->copy->agent_on != 0 && decide_unheard(d, vm->copy->agent_on) != NULL)) {

@@ -223,18 +223,18 @@ bool vm_host_differs(const struct state *s, const struct vm *vm, const struct ev
                    sizeof vm->fixed - 1) != 0;
 }
 
-static int set_node_host_files_checksum(struct vm *vm, uint32_t node, uint64_t files)
+static int set_node_host_files_checksum(struct vm *vm, uint32_t node, uint64_t checksum)
 {
     bool any = false;
 
-    if (vm->files == NULL && files != 0) {
+    if (vm->files == NULL && checksum != 0) {
         vm->files = calloc(NODES_MAX + 1, sizeof *vm->files);
         if (vm->files == NULL) {
             return RC_NO_MEMORY;
         }
     }
     if (vm->files != NULL) {
-        vm->files[node] = files;
+        vm->files[node] = checksum;
         for (uint32_t id = 1; id <= NODES_MAX; id++) {
             any = any || vm->files[id] != 0;
         }
@@ -246,16 +246,17 @@ static int set_node_host_files_checksum(struct vm *vm, uint32_t node, uint64_t f
     return 0;
 }
 
-/* Records that the node lacks a host resource of the VM, with `text` as that node's reason (feature level
- * 7). `feature` means that it lacks only a hardware or QEMU feature. Returns false if memory runs out. */
-static bool record_missing_resource(struct vm *vm, uint32_t node, const char *text, bool feature)
+/* Records that the node lacks a host resource of the VM, with `reason` as that node's reason (feature level
+ * 7). `lacks_only_feature` means that it lacks only a hardware or QEMU feature. Returns false if memory runs
+ * out. */
+static bool record_missing_resource(struct vm *vm, uint32_t node, const char *reason, bool lacks_only_feature)
 {
     char why[TEXT_SIZE], *copy;
 
     if (vm->lacks_why == NULL) {
         vm->lacks_why = calloc(NODES_MAX + 1, sizeof *vm->lacks_why);
     }
-    text_copy(why, sizeof why, text);
+    text_copy(why, sizeof why, reason);
     copy = vm->lacks_why != NULL ? strdup(why) : NULL;
     if (copy == NULL) {
         return false;
@@ -263,7 +264,7 @@ static bool record_missing_resource(struct vm *vm, uint32_t node, const char *te
     free(vm->lacks_why[node]);
     vm->lacks_why[node] = copy;
     vm->lacks |= NODE_BIT(node);
-    vm->lacks_feature |= feature ? NODE_BIT(node) : 0;
+    vm->lacks_feature |= lacks_only_feature ? NODE_BIT(node) : 0;
     return true;
 }
 

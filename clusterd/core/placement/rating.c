@@ -42,11 +42,12 @@ uint64_t rating_node_cpu_demand(const struct decide *d, uint32_t node)
     return cpu > 0 ? (uint64_t)cpu : 0;
 }
 
-static struct rating rate_node(const struct decide *d, const struct vm *vm, uint32_t demand, uint32_t node)
+static struct rating rate_node(const struct decide *d, const struct vm *vm, uint32_t vm_cpu_demand,
+                               uint32_t node)
 {
     const struct node_load *n = load_of_node(d->w->loads, &d->s->opt, node);
     uint64_t cpu =
-        rating_node_cpu_demand(d, node) + ((place_occupied(vm) & NODE_BIT(node)) == 0 ? demand : 0);
+        rating_node_cpu_demand(d, node) + ((place_occupied(vm) & NODE_BIT(node)) == 0 ? vm_cpu_demand : 0);
     uint32_t cpus = d->s->node[node].cpus != 0 ? d->s->node[node].cpus : 1;
     int32_t queued = expected_loads(d)->starts[node];
     struct rating r = {.free_mib = place_free_mib(d, node),
@@ -67,31 +68,32 @@ struct rating rating_of_node_for_vm(const struct decide *d, const struct vm *vm,
 }
 
 /* Whether a is better than b. *ground receives the deciding criterion. */
-static bool rating_is_better(const struct rating *a, const struct rating *b, enum place_ground *ground)
+static bool rating_is_better(const struct rating *a, const struct rating *b,
+                             enum place_ground *deciding_criterion)
 {
     if (a->overloaded != b->overloaded) {
-        *ground = GROUND_NOT_OVERLOADED;
+        *deciding_criterion = GROUND_NOT_OVERLOADED;
         return b->overloaded;
     }
     if (a->start_turns != b->start_turns) {
-        *ground = GROUND_START_QUEUE;
+        *deciding_criterion = GROUND_START_QUEUE;
         return a->start_turns < b->start_turns;
     }
     if (a->load_class != b->load_class) {
-        *ground = GROUND_LOAD;
+        *deciding_criterion = GROUND_LOAD;
         return a->load_class < b->load_class;
     }
-    *ground = GROUND_ROOM;
+    *deciding_criterion = GROUND_ROOM;
     return a->free_mib > b->free_mib;
 }
 
 uint32_t rating_choose_best_node(const struct decide *d, node_set nodes, const struct vm *vm,
-                                 enum place_ground *ground)
+                                 enum place_ground *deciding_criterion)
 {
     uint32_t emptiest = node_set_first(nodes), best, demand;
     struct rating of_emptiest, of_best;
 
-    *ground = GROUND_ROOM;
+    *deciding_criterion = GROUND_ROOM;
     for (node_set left = nodes; left != 0; left &= left - 1) {
         uint32_t id = node_set_first(left);
 
@@ -106,11 +108,11 @@ uint32_t rating_choose_best_node(const struct decide *d, node_set nodes, const s
     for (node_set left = nodes; left != 0; left &= left - 1) {
         struct rating r = rate_node(d, vm, demand, node_set_first(left));
 
-        if (rating_is_better(&r, &of_best, ground)) {
+        if (rating_is_better(&r, &of_best, deciding_criterion)) {
             best = node_set_first(left);
             of_best = r;
         }
     }
-    (void)rating_is_better(&of_best, &of_emptiest, ground);
+    (void)rating_is_better(&of_best, &of_emptiest, deciding_criterion);
     return best;
 }

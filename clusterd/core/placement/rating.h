@@ -29,7 +29,7 @@ struct rating rating_of_node_for_vm(const struct decide *d, const struct vm *vm,
 /* Returns the best node of a non-empty set. *ground receives the first criterion by which it beats the
  * node with the most free memory. */
 uint32_t rating_choose_best_node(const struct decide *d, node_set nodes, const struct vm *vm,
-                                 enum place_ground *ground);
+                                 enum place_ground *deciding_criterion);
 /* Returns the CPU that the node and its VMs are expected to need, in thousandths of a CPU. */
 uint64_t rating_node_cpu_demand(const struct decide *d, uint32_t node);
 /* Updates the node's expected load when this round places the VM there (sign 1), or releases the VM's

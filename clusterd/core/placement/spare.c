@@ -108,14 +108,14 @@ static uint32_t place_vm_on_surviving_node(struct decide *d, const struct failov
 
 /* Returns the next VM to place, from n linked lists of items that are each in placement order. list[i] is
  * the index of the head of list i, and is advanced. Returns NULL when all lists are empty. */
-static const struct failover_item *take_next_vm_to_place(const struct spare_search *r, unsigned *list,
+static const struct failover_item *take_next_vm_to_place(const struct spare_search *r, unsigned *list_heads,
                                                          unsigned n)
 {
-    unsigned *least = list;
+    unsigned *least = list_heads;
     const struct failover_item *it;
 
     for (unsigned i = 1; i < n; i++) {
-        least = list[i] < *least ? &list[i] : least;
+        least = list_heads[i] < *least ? &list_heads[i] : least;
     }
     it = *least < r->items ? &r->item[*least] : NULL;
     *least = it != NULL ? it->next : *least;
@@ -156,31 +156,33 @@ static unsigned simulate_loss_of_nodes(struct spare_search *r, node_set lost)
     return now.without;
 }
 
-/* Simulates the loss of `lost` plus every subset of n nodes from `of`. */
-static void simulate_all_losses(struct spare_search *r, node_set of, unsigned n, node_set lost)
+/* Simulates the loss of `already_chosen` plus every subset of n nodes from `candidates`. */
+static void simulate_all_losses(struct spare_search *r, node_set candidates, unsigned more_losses,
+                                node_set already_chosen)
 {
-    if (n == 0) {
-        (void)simulate_loss_of_nodes(r, lost);
+    if (more_losses == 0) {
+        (void)simulate_loss_of_nodes(r, already_chosen);
         return;
     }
-    for (; (unsigned)__builtin_popcountll(of) >= n; of &= of - 1) {
-        simulate_all_losses(r, of & (of - 1), n - 1, lost | (of & -of));
+    for (; (unsigned)__builtin_popcountll(candidates) >= more_losses; candidates &= candidates - 1) {
+        simulate_all_losses(r, candidates & (candidates - 1), more_losses - 1,
+                            already_chosen | (candidates & -candidates));
     }
 }
 
-static bool too_many_node_sets_to_simulate(const struct spare_search *r, unsigned n)
+static bool too_many_node_sets_to_simulate(const struct spare_search *r, unsigned lost_count)
 {
     unsigned nodes = (unsigned)__builtin_popcountll(r->alive);
     uint64_t sets = 1;
 
-    for (unsigned i = 0; i < n && sets <= WORK_MAX; i++) {
+    for (unsigned i = 0; i < lost_count && sets <= WORK_MAX; i++) {
         sets = sets * (nodes - i) / (i + 1);
     }
-    return n == 1 ? sets * DOWN_COST * r->down > WORK_MAX
-                  : sets * (SET_COST + r->items + DOWN_COST * r->down) > WORK_MAX;
+    return lost_count == 1 ? sets * DOWN_COST * r->down > WORK_MAX
+                           : sets * (SET_COST + r->items + DOWN_COST * r->down) > WORK_MAX;
 }
 
-static void compute_capacity_bound(struct spare_search *r)
+static void compute_conservative_capacity_estimate(struct spare_search *r)
 {
     const struct decide *d = &r->d;
     struct bound *b = &r->bound;
@@ -211,29 +213,30 @@ static void compute_capacity_bound(struct spare_search *r)
 
 /* Whether the conservative estimate (struct bound) shows that all VMs still fit after the loss of any n
  * nodes. *worst receives the n nodes whose loss costs the most capacity. */
-static bool bound_guarantees_capacity(struct spare_search *r, unsigned n, node_set *worst)
+static bool estimate_guarantees_capacity(struct spare_search *r, unsigned lost_count,
+                                         node_set *costliest_nodes)
 {
     const struct bound *b = &r->bound;
     uint64_t takes = 0, needs;
 
     if (!r->bounded) {
-        compute_capacity_bound(r);
+        compute_conservative_capacity_estimate(r);
     }
     needs = b->needs[0];
-    *worst = 0;
+    *costliest_nodes = 0;
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         takes += b->takes[id];
         needs += (r->lost & NODE_BIT(id)) != 0 ? b->needs[id] : 0;
     }
-    for (; n > 0; n--) {
+    for (; lost_count > 0; lost_count--) {
         uint32_t most = 0;
 
-        for (node_set left = r->alive & ~*worst; left != 0; left &= left - 1) {
+        for (node_set left = r->alive & ~*costliest_nodes; left != 0; left &= left - 1) {
             uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
 
             most = most == 0 || b->needs[id] + b->takes[id] > b->needs[most] + b->takes[most] ? id : most;
         }
-        *worst |= NODE_BIT(most);
+        *costliest_nodes |= NODE_BIT(most);
         needs += b->needs[most] + b->takes[most];
     }
     return needs <= takes;
@@ -247,7 +250,7 @@ static bool tolerates_n_node_losses(struct spare_search *r, unsigned n)
         simulate_all_losses(r, r->alive, n, 0);
         return r->out->without == 0;
     }
-    if (bound_guarantees_capacity(r, n, &worst)) {
+    if (estimate_guarantees_capacity(r, n, &worst)) {
         return true;
     }
     (void)simulate_loss_of_nodes(r, worst); /* only to list the VMs that would not fit */
@@ -263,7 +266,7 @@ static uint32_t vm_current_node(const struct state *s, const struct vm *vm)
 }
 
 static struct failover_item describe_vm_for_simulation(const struct spare_search *r, struct vm *vm,
-                                                       uint32_t on)
+                                                       uint32_t node)
 {
     return (struct failover_item){.vm = vm,
                                   .mib = place_need_mib(r->d.s, vm),
@@ -273,42 +276,42 @@ static struct failover_item describe_vm_for_simulation(const struct spare_search
                                   .at = r->items,
                                   .ruled = vm->rules > 0,
                                   .nodes = place_reachable(&r->d, vm),
-                                  .on = on};
+                                  .on = node};
 }
 
-static void add_vm_to_simulation(struct spare_search *r, struct vm *vm, uint32_t on)
+static void add_vm_to_simulation(struct spare_search *r, struct vm *vm, uint32_t node)
 {
-    const struct failover_item it = describe_vm_for_simulation(r, vm, on);
+    const struct failover_item it = describe_vm_for_simulation(r, vm, node);
 
-    if (on != 0 || it.nodes != 0) {
+    if (node != 0 || it.nodes != 0) {
         r->item[r->items++] = it;
-        r->down += on == 0;
+        r->down += node == 0;
     }
 }
 
 /* Places the VM that the caller wants to start or migrate, before any failure is simulated. Returns false
  * if it does not fit. */
-static bool place_requested_vm(struct spare_search *r, struct vm *more, uint32_t to)
+static bool place_requested_vm(struct spare_search *r, struct vm *vm, uint32_t to)
 {
-    struct failover_item it = describe_vm_for_simulation(r, more, 0);
+    struct failover_item it = describe_vm_for_simulation(r, vm, 0);
     uint32_t node;
 
-    for (node_set left = vm_claim_set(more) & more->reserved_on; left != 0;
+    for (node_set left = vm_claim_set(vm) & vm->reserved_on; left != 0;
          left &= left - 1) { /* a migration frees its capacity on the source node */
-        r->d.used.mib[node_set_first(left)] -= more->reserved_mib;
-        r->d.used.huge_mib[node_set_first(left)] -= more->reserved_huge_mib;
-        r->d.used.cpus[node_set_first(left)] -= more->reserved_cpus;
+        r->d.used.mib[node_set_first(left)] -= vm->reserved_mib;
+        r->d.used.huge_mib[node_set_first(left)] -= vm->reserved_huge_mib;
+        r->d.used.cpus[node_set_first(left)] -= vm->reserved_cpus;
     }
     it.nodes &= to != 0 ? NODE_BIT(to) : ~(node_set)0;
     node = place_vm_on_surviving_node(&r->d, &it, 0);
-    more->plan = 0;
-    if (more->set.priority != PRIO_NONE) {
-        add_vm_to_simulation(r, more, node);
+    vm->plan = 0;
+    if (vm->set.priority != PRIO_NONE) {
+        add_vm_to_simulation(r, vm, node);
     }
     return node != 0;
 }
 
-static void count_tolerated_node_losses(struct spare_search *r, unsigned enough)
+static void count_tolerated_node_losses(struct spare_search *r, unsigned stop_at_count)
 {
     unsigned nodes = (unsigned)__builtin_popcountll(r->alive);
 
@@ -320,7 +323,8 @@ static void count_tolerated_node_losses(struct spare_search *r, unsigned enough)
         r->item[i].next = r->first[r->item[i].on];
         r->first[r->item[i].on] = i;
     }
-    while (r->items > 0 && r->out->nodes + 1 < nodes && (enough == 0 || r->out->nodes < enough) &&
+    while (r->items > 0 && r->out->nodes + 1 < nodes &&
+           (stop_at_count == 0 || r->out->nodes < stop_at_count) &&
            tolerates_n_node_losses(r, r->out->nodes + 1)) {
         r->out->nodes++;
     }

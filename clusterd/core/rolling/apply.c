@@ -70,7 +70,7 @@ static struct node *host_being_updated(const struct state *s)
 
 /* ---- beginning and finishing an update ---- */
 
-static void restart_timer(const struct apply *a)
+static void restart_step_timer(const struct apply *a)
 {
     a->s->rolling.timer = a->index;
     a->s->rolling.expired = false;
@@ -85,17 +85,17 @@ static void enter_step(const struct apply *a, enum rolling_step step)
     u->outcome = STEP_OPEN;
     u->jobs = 0;
     u->error[0] = '\0';
-    restart_timer(a);
+    restart_step_timer(a);
 }
 
-static void start_scheduled_rolling_update(struct apply *a, struct op *o, const char *missed)
+static void start_scheduled_rolling_update(struct apply *a, struct op *o, const char *why_too_late)
 {
     (void)o;
     enter_step(a, ROLLING_CHECK);
     a->s->rolling.began_ms = a->e->time_ms;
     /* A late start is fine within a maintenance window. */
-    if (missed != NULL && a->s->rolling.until_ms == 0) {
-        text_copy(a->s->rolling.abort, sizeof a->s->rolling.abort, missed);
+    if (why_too_late != NULL && a->s->rolling.until_ms == 0) {
+        text_copy(a->s->rolling.abort, sizeof a->s->rolling.abort, why_too_late);
     }
 }
 
@@ -220,21 +220,21 @@ int cmd_op_pause(struct apply *a)
     }
     if (a->s->rolling.paused != pause) {
         a->s->rolling.paused = pause;
-        restart_timer(a);
+        restart_step_timer(a);
     }
     a->out->op = o->id;
     return 0;
 }
 
-void rolling_abort_update(struct state *s, const struct node *n, const char *what)
+void rolling_abort_update(struct state *s, const struct node *n, const char *what_happened_to_node)
 {
     if (rolling_running_op(s) != NULL && s->rolling.abort[0] == '\0') {
         text_format(s->rolling.abort, sizeof s->rolling.abort, "node '%s' %s during the update", n->name,
-                    what);
+                    what_happened_to_node);
     }
 }
 
-int rolling_check_not_updating(struct apply *a, const struct node *n)
+int rolling_reject_if_node_is_updating(struct apply *a, const struct node *n)
 {
     if (host_being_updated(a->s) != n || a->s->rolling.step == ROLLING_PREPARE) {
         return 0;
@@ -267,7 +267,7 @@ static int begin_drain(struct apply *a, struct node *n)
     return 0;
 }
 
-static bool step_decision_is_current(const struct apply *a, const struct op *o, const struct node *n)
+static bool step_change_event_is_still_valid(const struct apply *a, const struct op *o, const struct node *n)
 {
     const struct rolling *u = &a->s->rolling;
 
@@ -287,7 +287,7 @@ int apply_rolling_step(struct apply *a)
     struct node *n = state_node(a->s, e->node);
     struct op *o = rolling_running_op(a->s);
 
-    if (o == NULL || n == NULL || !step_decision_is_current(a, o, n)) {
+    if (o == NULL || n == NULL || !step_change_event_is_still_valid(a, o, n)) {
         return reject(a, RC_REFUSED, "the update is no longer at the step that this decision follows");
     }
     if (e->num == ROLLING_DRAIN && begin_drain(a, n) != 0) {
@@ -324,7 +324,7 @@ void rolling_handle_child_op_end(struct apply *a, const struct op *o)
     if (rolling_owns_drain(a->s, o)) {
         u->outcome = o->state == OPS_DONE ? STEP_DONE : STEP_FAILED;
         text_copy(u->error, sizeof u->error, o->error);
-        restart_timer(a);
+        restart_step_timer(a);
     } else if (rolling_owns_drain(a->s, state_op(a->s, o->parent)) && op_row(o->kind)->moves &&
                o->state == OPS_DONE) {
         u->moves++;
@@ -370,7 +370,7 @@ int rolling_apply_job_start(struct apply *a, enum job_kind kind)
         return reject(a, RC_REFUSED, "the update is no longer at the step that this decision follows");
     }
     /* Check again, because the state might have changed since the job was decided (N8). */
-    if (changes && rolling_host_must_stay_up(a->s, n, why)) {
+    if (changes && rolling_host_is_unsafe_to_take_down(a->s, n, why)) {
         return reject(a, RC_REFUSED, "%.300s (N8)", why);
     }
     if (state_add_job(a->s, a->index, kind) == NULL) {
@@ -378,7 +378,7 @@ int rolling_apply_job_start(struct apply *a, enum job_kind kind)
     }
     n->update.changed = n->update.changed || changes;
     u->jobs++;
-    restart_timer(a);
+    restart_step_timer(a);
     return 0;
 }
 
@@ -395,7 +395,7 @@ void rolling_handle_job_end(struct apply *a, const struct job *j, const char *fa
                  : found != NULL && strcmp(found, "reboot") == 0 ? STEP_NEEDS_REBOOT
                                                                  : STEP_DONE;
     text_copy(u->error, sizeof u->error, failure);
-    restart_timer(a);
+    restart_step_timer(a);
 }
 
 /* ---- timeouts (L2) ---- */

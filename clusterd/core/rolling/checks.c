@@ -8,7 +8,7 @@
 
 #define GUESS_HOST_MS 600000 /* default time to install, reboot and verify a host */
 
-bool rolling_host_must_stay_up(const struct state *s, const struct node *n, char why[TEXT_SIZE])
+bool rolling_host_is_unsafe_to_take_down(const struct state *s, const struct node *n, char why[TEXT_SIZE])
 {
     if (n->mode != MODE_DRAINED || n->op != 0 || node_holds_vms(s, n->id) || node_holds_mounts(s, n->id)) {
         text_format(why, TEXT_SIZE, "node '%s' still has a VM or an exclusive volume", n->name);
@@ -54,7 +54,8 @@ static bool node_is_not_ready(const struct decide *d, const struct node *n, char
     return ailment != NULL || !decide_ready(d, n->id);
 }
 
-bool rolling_host_is_unfit(const struct decide *d, const struct node *n, char why[TEXT_SIZE])
+bool rolling_node_is_unready_or_lacks_volume(const struct decide *d, const struct node *n,
+                                             char why[TEXT_SIZE])
 {
     return node_is_not_ready(d, n, why) || node_lacks_shared_volume(d->s, n, why);
 }
@@ -98,7 +99,7 @@ static bool has_outdated_replica(const struct state *s, char why[TEXT_SIZE])
     return false;
 }
 
-bool rolling_cluster_is_unfit(const struct decide *d, bool may_sleep, char why[TEXT_SIZE])
+bool rolling_cluster_is_not_ready(const struct decide *d, bool allow_sleeping_nodes, char why[TEXT_SIZE])
 {
     const struct state *s = d->s;
 
@@ -110,11 +111,11 @@ bool rolling_cluster_is_unfit(const struct decide *d, bool may_sleep, char why[T
         const struct node *n = state_node(s, id);
         bool for_votes; /* an operator drained the node, so it must be up to vote, but needs no volumes */
 
-        if (n == NULL || (may_sleep && n->sleep.state == SLEEP_OFF)) {
+        if (n == NULL || (allow_sleeping_nodes && n->sleep.state == SLEEP_OFF)) {
             continue;
         }
         for_votes = n->mode != MODE_ACTIVE && !n->update.held;
-        if (for_votes ? node_is_not_ready(d, n, why) : rolling_host_is_unfit(d, n, why)) {
+        if (for_votes ? node_is_not_ready(d, n, why) : rolling_node_is_unready_or_lacks_volume(d, n, why)) {
             return true;
         }
     }
@@ -155,7 +156,7 @@ uint32_t rolling_next_host(const struct state *s, node_set pending)
 
 /* The duration depends more on what is installed than on the host, so prefer the longest time that any
  * host has taken in the current update. */
-uint32_t rolling_estimate_host_update_ms(const struct state *s, uint32_t node, bool *guess)
+uint32_t rolling_estimate_host_update_ms(const struct state *s, uint32_t node, bool *is_default_guess)
 {
     node_set timed = s->rolling.done & ~s->rolling.skipped;
     uint64_t ms = timed == 0 ? s->node[node].update.took_ms : 0;
@@ -166,14 +167,14 @@ uint32_t rolling_estimate_host_update_ms(const struct state *s, uint32_t node, b
 
         ms = took_ms > ms ? took_ms : ms;
     }
-    *guess = ms == 0;
+    *is_default_guess = ms == 0;
     ms = (ms != 0 ? ms : GUESS_HOST_MS) + s->rolling.settle_ms;
     return ms < INT32_MAX ? (uint32_t)ms : INT32_MAX;
 }
 
 /* ---- predicting a drain ---- */
 
-static bool vm_target_lacks_capacity(const struct decide *d, const struct vm *vm)
+static bool any_target_node_lacks_capacity_for_vm(const struct decide *d, const struct vm *vm)
 {
     for (node_set left = place_reachable(d, vm); left != 0; left &= left - 1) {
         if (place_barred(d->s, &d->used, vm, node_set_first(left), NULL) == BAR_ROOM) {
@@ -188,7 +189,7 @@ static void predict_move(struct decide *d, struct vm *vm, struct rolling_move *m
     *m = (struct rolling_move){.vm = vm, .end_ms = vm->leaves.end_ms, .still_ms = vm->leaves.still_ms};
     m->kind = drain_choose_vm_op_and_target(d, vm, d->assumed, &m->to, &m->soon, m->why);
     m->no_room = m->to == 0 && op_row(drain_choose_op_kind(d, vm, d->assumed))->moves &&
-                 vm_target_lacks_capacity(d, vm);
+                 any_target_node_lacks_capacity_for_vm(d, vm);
     if (m->kind == OP_STOP && m->to != 0) {
         place_take(d, vm, m->to);
     }

@@ -55,7 +55,8 @@ static struct event *go_to_step(const struct step_context *t, enum rolling_step 
     return e;
 }
 
-static void emit_current_step_job(const struct step_context *t, const struct node *on, uint32_t to)
+static void emit_current_step_job(const struct step_context *t, const struct node *executor,
+                                  uint32_t canary_target)
 {
     const struct rolling_row *row = &rolling_table[t->u->step];
     char why[TEXT_SIZE];
@@ -66,8 +67,8 @@ static void emit_current_step_job(const struct step_context *t, const struct nod
                     t->n->name);
         return;
     }
-    if (!decide_ready(t->d, on->id)) {
-        (void)rolling_host_is_unfit(t->d, on, why);
+    if (!decide_ready(t->d, executor->id)) {
+        (void)rolling_node_is_unready_or_lacks_volume(t->d, executor, why);
         wait_or_time_out(t, why);
         return;
     }
@@ -76,8 +77,8 @@ static void emit_current_step_job(const struct step_context *t, const struct nod
                                     : "clusterd restarted before it reported the result of this step");
     if (e != NULL) {
         e->num = row->job;
-        e->node = on->id;
-        e->to = to;
+        e->node = executor->id;
+        e->to = canary_target;
         e->id = t->o->id;
         text_copy(e->subject, sizeof e->subject, t->n->name);
     }
@@ -149,7 +150,7 @@ static bool cluster_is_ready(const struct step_context *t)
 {
     char why[TEXT_SIZE];
 
-    if (rolling_cluster_is_unfit(t->d, false, why)) {
+    if (rolling_cluster_is_not_ready(t->d, false, why)) {
         wait_or_time_out(t, why);
         return false;
     }
@@ -191,7 +192,7 @@ static void finish_update(const struct step_context *t)
     decide_op_end(t->d, t->o, OPS_DONE, why);
 }
 
-static void decide_check_step(const struct step_context *t)
+static void decide_cluster_check_step(const struct step_context *t)
 {
     node_set pending = t->u->hosts & ~t->u->done;
     struct step_context next = *t;
@@ -240,7 +241,7 @@ static void decide_drain_step(const struct step_context *t)
     }
 }
 
-static void decide_blocked_step(const struct step_context *t)
+static void decide_step_waiting_for_blocked_vms(const struct step_context *t)
 {
     if (node_holds_vms(t->d->s, t->n->id) || t->n->op != 0 || !decide_ready(t->d, t->n->id)) {
         wait_or_time_out(t, "VMs are still on the node; migrate or stop them to let the update continue");
@@ -260,12 +261,12 @@ static void decide_record_host_state_step(const struct step_context *t)
     }
 }
 
-static void run_step_job_when_host_is_free(const struct step_context *t)
+static void emit_step_job_once_host_can_go_down(const struct step_context *t)
 {
     char why[TEXT_SIZE];
 
-    if (rolling_host_must_stay_up(t->d->s, t->n,
-                                  why)) { /* the host must be empty, and all nodes online (N8) */
+    if (rolling_host_is_unsafe_to_take_down(t->d->s, t->n,
+                                            why)) { /* the host must be empty, and all nodes online (N8) */
         wait_or_time_out(t, why);
     } else {
         emit_current_step_job(t, t->n, 0);
@@ -279,7 +280,7 @@ static void decide_install_step(const struct step_context *t)
 
     if (u->outcome == STEP_OPEN) {
         if (u->jobs > 0 || !fail_if_window_too_short(t, 0)) {
-            run_step_job_when_host_is_free(t);
+            emit_step_job_once_host_can_go_down(t);
         }
     } else if (u->reboot == REBOOT_ALWAYS || (needs_reboot && u->reboot == REBOOT_AUTO)) {
         (void)go_to_step(t, ROLLING_REBOOT, needs_reboot ? "the update needs a reboot" : "--reboot always");
@@ -302,7 +303,7 @@ static void decide_reboot_step(const struct step_context *t)
     } else if (t->u->outcome != STEP_OPEN) {
         wait_or_time_out(t, "the host has not shut down for its reboot");
     } else {
-        run_step_job_when_host_is_free(t);
+        emit_step_job_once_host_can_go_down(t);
     }
 }
 
@@ -324,7 +325,7 @@ static void decide_verify_step(const struct step_context *t)
 
     /* The host must have its volumes only if the update will resume it. If an operator had drained it,
      * only its vote is needed. */
-    if ((t->n->update.held && rolling_host_is_unfit(t->d, t->n, why)) ||
+    if ((t->n->update.held && rolling_node_is_unready_or_lacks_volume(t->d, t->n, why)) ||
         rolling_any_node_is_not_ready(t->d, why)) {
         wait_or_time_out(t, why);
     } else if (t->u->outcome == STEP_OPEN) {
@@ -348,7 +349,7 @@ static void decide_canary_step(const struct step_context *t)
     }
 }
 
-static void decide_settle_step(const struct step_context *t)
+static void decide_step_watching_updated_host(const struct step_context *t)
 {
     const char *ailment = core_ailment(t->d->w, t->n->id);
     bool ready = decide_ready(t->d, t->n->id); /* briefly false after each election */
@@ -356,7 +357,8 @@ static void decide_settle_step(const struct step_context *t)
 
     if (t->n->state != NODE_ONLINE || t->n->session != t->u->session) {
         fail_update(t, "node '%s' did not stay healthy: its clusterd stopped or restarted", t->n->name);
-    } else if ((ailment != NULL || (ready && t->n->update.held)) && rolling_host_is_unfit(t->d, t->n, why)) {
+    } else if ((ailment != NULL || (ready && t->n->update.held)) &&
+               rolling_node_is_unready_or_lacks_volume(t->d, t->n, why)) {
         fail_update(t, "node '%s' did not stay healthy: %s", t->n->name, why);
     } else if (ready && t->u->expired) {
         (void)go_to_step(t, ROLLING_CHECK, "the host has passed all checks");
@@ -375,17 +377,17 @@ static bool canary_vm_is_on_host(const struct rolling *u)
 void rolling_decide_next_step(struct decide *d, const struct op *o)
 {
     static void (*const steps[ROLLING_STEPS])(const struct step_context *t) = {
-        [ROLLING_CHECK] = decide_check_step,
+        [ROLLING_CHECK] = decide_cluster_check_step,
         [ROLLING_PREPARE] = decide_prepare_step,
         [ROLLING_DRAIN] = decide_drain_step,
-        [ROLLING_BLOCKED] = decide_blocked_step,
+        [ROLLING_BLOCKED] = decide_step_waiting_for_blocked_vms,
         [ROLLING_RECORD] = decide_record_host_state_step,
         [ROLLING_INSTALL] = decide_install_step,
         [ROLLING_REBOOT] = decide_reboot_step,
         [ROLLING_VERIFY] = decide_verify_step,
         [ROLLING_CANARY_IN] = decide_canary_step,
         [ROLLING_CANARY_OUT] = decide_canary_step,
-        [ROLLING_SETTLE] = decide_settle_step};
+        [ROLLING_SETTLE] = decide_step_watching_updated_host};
     const struct rolling *u = &d->s->rolling;
     const struct step_context t = {d, o, u, state_node(d->s, u->node)};
     const struct rolling_row *row = &rolling_table[u->step];

@@ -51,10 +51,11 @@ int rolling_apply_job_start(struct apply *a, enum job_kind kind);
 void rolling_handle_job_end(struct apply *a, const struct job *j, const char *failure);
 /* Must be called for every operation that finishes, so that the update sees its drain and migrations. */
 void rolling_handle_child_op_end(struct apply *a, const struct op *o);
-/* Makes a running update fail because of an event on a node. `what` describes it, as in "was lost". */
-void rolling_abort_update(struct state *s, const struct node *n, const char *what);
+/* Makes a running update fail because of an event on a node. `what_happened_to_node` describes it, as in "was
+ * lost". */
+void rolling_abort_update(struct state *s, const struct node *n, const char *what_happened_to_node);
 /* Rejects a command that would give VMs to the node while it is being updated (N8). */
-int rolling_check_not_updating(struct apply *a, const struct node *n);
+int rolling_reject_if_node_is_updating(struct apply *a, const struct node *n);
 void rolling_list_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d),
                             void *ctx);
 int apply_rolling_step_timeout(struct apply *a);
@@ -71,20 +72,21 @@ void rolling_describe_wait_reason(const struct state *s, const struct world *w, 
 
 /* Whether it is unsafe to install on the host or reboot it now, because it is not empty or another node is
  * not online (N8). */
-bool rolling_host_must_stay_up(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
+bool rolling_host_is_unsafe_to_take_down(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
 /* Whether any node is offline, unhealthy or not ready to run jobs. */
 bool rolling_any_node_is_not_ready(const struct decide *d, char why[TEXT_SIZE]);
 /* Whether the cluster is not healthy enough to take a host out of service. If may_sleep is set, nodes that
  * are powered off to save energy are ignored. */
-bool rolling_cluster_is_unfit(const struct decide *d, bool may_sleep, char why[TEXT_SIZE]);
+bool rolling_cluster_is_not_ready(const struct decide *d, bool allow_sleeping_nodes, char why[TEXT_SIZE]);
 /* Whether the node is offline, unhealthy or not ready to run jobs, or cannot use a shared volume. */
-bool rolling_host_is_unfit(const struct decide *d, const struct node *n, char why[TEXT_SIZE]);
+bool rolling_node_is_unready_or_lacks_volume(const struct decide *d, const struct node *n,
+                                             char why[TEXT_SIZE]);
 
 /* Returns the host in `pending` that is updated next. */
 uint32_t rolling_next_host(const struct state *s, node_set pending);
 /* Estimates the time from the start of the installation until the host has passed its checks and stayed
  * healthy for settle_ms. Sets *guess if a default is used, because no update has been timed yet. */
-uint32_t rolling_estimate_host_update_ms(const struct state *s, uint32_t node, bool *guess);
+uint32_t rolling_estimate_host_update_ms(const struct state *s, uint32_t node, bool *is_default_guess);
 
 /* What a drain of the node would do with one of its running VMs. */
 struct rolling_move {

@@ -66,31 +66,32 @@ static struct site *find_or_add_site(struct apply *a)
 }
 
 /*
- * Checks that `peer`, the fingerprint of another cluster's certificate authority (CA), matches the one
- * stored for site `known` (NULL for a new site) and belongs to no other site. A NULL `peer` passes: the
- * site is then already paired, or will present its CA later.
+ * Checks that `fingerprint`, the fingerprint of another cluster's certificate authority (CA), matches the one
+ * stored for site `existing_site` (NULL for a new site) and belongs to no other site. A NULL `fingerprint`
+ * passes: the site is then already paired, or will present its CA later.
  */
-static int check_ca_fingerprint(struct apply *a, const struct site *known, const char *peer)
+static int check_ca_fingerprint(struct apply *a, const struct site *existing_site, const char *fingerprint)
 {
-    if (peer == NULL) {
+    if (fingerprint == NULL) {
         return 0;
     }
-    if (!is_sha256_hex(peer)) {
+    if (!is_sha256_hex(fingerprint)) {
         return reject(
             a, RC_USAGE,
             "the site's CA fingerprint must be the SHA-256 hash of its CA certificate (64 hex digits)");
     }
-    if (known != NULL && known->peer[0] != '\0' && strcmp(known->peer, peer) != 0) {
+    if (existing_site != NULL && existing_site->peer[0] != '\0' &&
+        strcmp(existing_site->peer, fingerprint) != 0) {
         (void)reject(a, RC_REFUSED,
                      "site '%s' is registered with a different certificate authority (CA), so this is not "
                      "the same cluster",
-                     known->name);
+                     existing_site->name);
         advise(a, "if that cluster was reinstalled, remove its old entry first: clusterctl site remove %s",
-               known->name);
+               existing_site->name);
         return RC_REFUSED;
     }
     for (unsigned i = 0; i < a->s->sites; i++) {
-        if (a->s->site[i] != known && strcmp(a->s->site[i]->peer, peer) == 0) {
+        if (a->s->site[i] != existing_site && strcmp(a->s->site[i]->peer, fingerprint) == 0) {
             return reject(a, RC_REFUSED, "this certificate authority (CA) already belongs to site '%s'",
                           a->s->site[i]->name);
         }
@@ -98,10 +99,10 @@ static int check_ca_fingerprint(struct apply *a, const struct site *known, const
     return 0;
 }
 
-static void set_ca_fingerprint(struct site *site, const char *peer)
+static void set_ca_fingerprint(struct site *site, const char *fingerprint)
 {
-    if (peer != NULL) {
-        text_copy(site->peer, sizeof site->peer, peer);
+    if (fingerprint != NULL) {
+        text_copy(site->peer, sizeof site->peer, fingerprint);
     }
 }
 
@@ -110,13 +111,13 @@ static bool is_paired(const struct site *site)
     return site != NULL && site->peer[0] != '\0';
 }
 
-static void set_test_boot_results(struct site *site, uint32_t received, uint32_t unproven, int64_t proven_ms,
-                                  const char *text)
+static void set_test_boot_results(struct site *site, uint32_t replica_count, uint32_t failed_count,
+                                  int64_t all_booted_since_ms, const char *failure_text)
 {
-    site->received = received;
-    site->unproven = unproven;
-    site->proven_ms = proven_ms;
-    text_copy(site->unproven_text, sizeof site->unproven_text, text);
+    site->received = replica_count;
+    site->unproven = failed_count;
+    site->proven_ms = all_booted_since_ms;
+    text_copy(site->unproven_text, sizeof site->unproven_text, failure_text);
 }
 
 int cmd_site_accept(struct apply *a)

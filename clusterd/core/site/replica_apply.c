@@ -11,7 +11,7 @@
 
 static const char *const healths[REPLICA_HEALTHS] = {"new", "copying", "ok", "behind", "failed", "unproven"};
 
-const char *replica_health_key(uint32_t health)
+const char *replica_health_name(uint32_t health)
 {
     return healths[health < REPLICA_HEALTHS ? health : REPLICA_NEW];
 }
@@ -28,7 +28,7 @@ static bool volume_can_hold_scratch_files(const struct volume *v)
     return v != NULL && storage_has_capabilities(v, STORAGE_FILES | STORAGE_TWO_HOSTS);
 }
 
-const char *vm_scratch_path(const struct state *s, const struct vm *vm, uint32_t node)
+const char *vm_replication_scratch_dir(const struct state *s, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
@@ -328,7 +328,7 @@ void replicas_mark_unconfirmed(struct apply *a)
     }
 }
 
-void replicas_clear_unconfirmed(struct apply *a, const struct node *n)
+void replicas_clear_possible_failover_mark(struct apply *a, const struct node *n)
 {
     unsigned count;
     struct vm *const *asked = state_subset(a->s, VMS_ASKED, &count);

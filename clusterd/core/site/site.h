@@ -26,13 +26,13 @@
  * volume can have this path, but the AppArmor rules for volumes match it. */
 #define REPLICA_LOCAL_SCRATCH "/var/lib/clusterd/volumes/.local"
 
-const char *replica_health_key(uint32_t health); /* new, copying, ok, behind, failed or unproven */
+const char *replica_health_name(uint32_t health); /* new, copying, ok, behind, failed or unproven */
 /* Whether the VM might be running at its replica site (H2). */
 bool vm_may_be_at_site(const struct vm *vm);
 
 /* The directory in which this node keeps the temporary files and statistics of the VM's replica and backups.
  */
-const char *vm_scratch_path(const struct state *s, const struct vm *vm, uint32_t node);
+const char *vm_replication_scratch_dir(const struct state *s, const struct vm *vm, uint32_t node);
 /* Returns the node that replicates the VM, or 0 if no node is online. */
 uint32_t vm_replicating_node(const struct state *s, const struct vm *vm);
 
@@ -67,7 +67,7 @@ struct vm_replica *find_replica_or_reject(struct apply *a, struct vm **vm);
 void replicas_mark_unconfirmed(struct apply *a);
 /* Clears the mark of replicas_mark_unconfirmed() if node n has been running since before the mark was set.
  * That shows that not all hosts were off. */
-void replicas_clear_unconfirmed(struct apply *a, const struct node *n);
+void replicas_clear_possible_failover_mark(struct apply *a, const struct node *n);
 /* Rejects `vm start` for a VM that might be running at its replica site, unless --force was given (H2). */
 int replica_check_vm_may_start(struct apply *a, struct vm *vm);
 /* Returns true, with the reason in `why`, if the VM must not start because of a possible failover (H2). */

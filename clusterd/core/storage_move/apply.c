@@ -27,7 +27,8 @@ static bool definition_has_path(const struct vm *vm, const char *path)
 void copy_follow(struct vm *vm)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
-        (void)copy_revoke_target(vm, vm->disk[i]); /* now in use, so never overwrite it (D12) */
+        /* Now in use, so never overwrite it (D12). */
+        (void)copy_forbid_overwriting_target_disk(vm, vm->disk[i]);
     }
     for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
         struct vm_copied *f = &vm->copy->file[i];
@@ -134,9 +135,9 @@ void copy_begins(struct apply *a, struct vm *vm, enum job_kind kind)
 /* ---- results ---- */
 
 /* Returns the number that follows the key, such as " ms=", or 0 if the key is missing. */
-static uint64_t parse_number_after_key(const char *said, const char *key)
+static uint64_t parse_number_after_key(const char *statistics, const char *key)
 {
-    const char *at = strstr(said, key);
+    const char *at = strstr(statistics, key);
     uint64_t n = 0;
 
     for (at = at != NULL ? at + strlen(key) : ""; *at >= '0' && *at <= '9' && n < UINT64_MAX / 16; at++) {
@@ -217,7 +218,7 @@ static bool reported_definition_is_committed(const struct apply *a, const struct
     return said != NULL && strcmp(said, hash) == 0;
 }
 
-static bool reports_move_as_settled(const struct apply *a, const struct vm *vm)
+static bool result_confirms_which_files_vm_uses(const struct apply *a, const struct vm *vm)
 {
     const char *settled = event_get(a->e, "settled");
 
@@ -253,7 +254,7 @@ static void clear_deleted_files(struct vm_copy *c)
     }
 }
 
-static void mark_targets_prepared(struct state *s, const struct vm *vm, const struct job *j)
+static void mark_target_disks_prepared(struct state *s, const struct vm *vm, const struct job *j)
 {
     struct op *o = state_op(s, vm->op);
 
@@ -292,7 +293,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
     if (j->kind == JOB_MIRROR || j->kind == JOB_SETTLE) {
         bool untouched = j->kind == JOB_MIRROR && why != NULL && begun != NULL && strcmp(begun, "no") == 0;
 
-        c->unsettled = vm->claims != 0 && !untouched && !reports_move_as_settled(a, vm);
+        c->unsettled = vm->claims != 0 && !untouched && !result_confirms_which_files_vm_uses(a, vm);
         if (why == NULL && c->unsettled && j->kind == JOB_SETTLE) {
             why = WORDING(
                 a->s, "the VM's definition could not be updated with the disk paths that the running VM uses",
@@ -319,7 +320,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
     c->tries = 0;
     c->error[0] = '\0';
     if (j->kind == JOB_MAKE_DISKS) {
-        mark_targets_prepared(a->s, vm, j);
+        mark_target_disks_prepared(a->s, vm, j);
         copy_remember_targets(a, vm);
         return true;
     }

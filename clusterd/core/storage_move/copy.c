@@ -9,7 +9,7 @@
 
 /* Returns the length of a file name without the suffix that an earlier storage migration added, such as
  * ".m4-123" or ".m4-123-5". */
-static size_t length_without_tag(const char *name, size_t len)
+static size_t length_without_migration_tag(const char *name, size_t len)
 {
     size_t n = len;
 
@@ -19,38 +19,41 @@ static size_t length_without_tag(const char *name, size_t len)
     return n < len && n > 2 && name[n - 1] == 'm' && name[n - 2] == '.' ? n - 2 : len;
 }
 
-void copy_format_migration_tag(uint64_t term, uint64_t index, unsigned again, char out[COPY_TAG_SIZE])
+void copy_format_migration_tag(uint64_t term, uint64_t index, unsigned duplicate_number,
+                               char out[COPY_TAG_SIZE])
 {
     int n = snprintf(out, COPY_TAG_SIZE, "%llu-%llu", (unsigned long long)term, (unsigned long long)index);
 
-    if (again > 0) {
-        (void)snprintf(out + n, COPY_TAG_SIZE - (size_t)n, "-%u", again);
+    if (duplicate_number > 0) {
+        (void)snprintf(out + n, COPY_TAG_SIZE - (size_t)n, "-%u", duplicate_number);
     }
 }
 
-bool copy_build_target_path(const char *from, const char *volume, const char *to_volume, const char *tag,
-                            char out[PATH_SIZE])
+bool copy_build_target_path(const char *from, const char *from_volume_path, const char *to_volume_path,
+                            const char *tag, char out[PATH_SIZE])
 {
-    const char *inner = path_is_below(from, volume) ? from + strlen(volume) : strrchr(from, '/');
+    const char *inner =
+        path_is_below(from, from_volume_path) ? from + strlen(from_volume_path) : strrchr(from, '/');
     const char *name = strrchr(inner, '/') + 1, *dot = strrchr(name, '.');
-    size_t stem = length_without_tag(name, dot != NULL && dot > name ? (size_t)(dot - name) : strlen(name));
+    size_t stem =
+        length_without_migration_tag(name, dot != NULL && dot > name ? (size_t)(dot - name) : strlen(name));
     int n;
 
-    if (dot != NULL && length_without_tag(name, strlen(name)) <= stem) {
+    if (dot != NULL && length_without_migration_tag(name, strlen(name)) <= stem) {
         dot = NULL; /* this dot begins the migration suffix, not an extension */
     }
     memset(out, 0, PATH_SIZE);
-    n = snprintf(out, PATH_SIZE, "%s%.*s.m%s%s", to_volume, (int)(name - inner + (ptrdiff_t)stem), inner, tag,
-                 dot != NULL && dot > name ? dot : "");
+    n = snprintf(out, PATH_SIZE, "%s%.*s.m%s%s", to_volume_path, (int)(name - inner + (ptrdiff_t)stem), inner,
+                 tag, dot != NULL && dot > name ? dot : "");
     return n > 0 && n < PATH_SIZE;
 }
 
-bool copy_build_firmware_dir_path(const struct vm *vm, const char *volume, char out[PATH_SIZE])
+bool copy_build_firmware_dir_path(const struct vm *vm, const char *volume_path, char out[PATH_SIZE])
 {
     int n;
 
     memset(out, 0, PATH_SIZE);
-    n = snprintf(out, PATH_SIZE, "%s/firmware/%s-%s", volume, vm->name, vm->uuid);
+    n = snprintf(out, PATH_SIZE, "%s/firmware/%s-%s", volume_path, vm->name, vm->uuid);
     return n > 0 && n < PATH_SIZE;
 }
 
@@ -74,10 +77,10 @@ void copy_list_path_pairs_for_job(const struct vm_copy *c, enum job_kind kind, s
     }
 }
 
-static bool has_file_in_state(const struct vm_copy *c, enum copied is)
+static bool has_file_in_state(const struct vm_copy *c, enum copied state)
 {
     for (unsigned i = 0; i < c->files; i++) {
-        if (c->file[i].is == is) {
+        if (c->file[i].is == state) {
             return true;
         }
     }
@@ -138,11 +141,12 @@ bool copy_path_is_deletable(const struct state *s, const char *path)
         return false;
     }
     return (storage_has_capabilities(v, STORAGE_FILES) || storage_has_capabilities(v, STORAGE_ACTIVATE) ||
-            (s->level >= TARGETS_LEVEL && disk_name_is_generated(path))) &&
+            (s->level >= TARGETS_LEVEL && disk_name_is_cluster_generated(path))) &&
            !copy_path_is_in_use(s, path);
 }
 
-bool copy_has_files_open(const struct state *s, const struct vm *vm, const struct volume *v, uint32_t node)
+bool copy_might_have_files_open_on_volume(const struct state *s, const struct vm *vm, const struct volume *v,
+                                          uint32_t node)
 {
     const struct vm_copy *c = vm->copy;
 

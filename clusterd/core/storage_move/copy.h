@@ -13,20 +13,21 @@
 
 /*
  * Formats the tag that makes a copy's name unique: the journal term and index of the command (D3). The
- * term is needed because indices repeat after a forced quorum (A16). If `again` is not 0, it is appended,
- * to tell apart files that would otherwise get the same name.
+ * term is needed because indices repeat after a forced quorum (A16). If `duplicate_number` is not 0, it is
+ * appended, to tell apart files that would otherwise get the same name.
  */
-void copy_format_migration_tag(uint64_t term, uint64_t index, unsigned again, char out[COPY_TAG_SIZE]);
+void copy_format_migration_tag(uint64_t term, uint64_t index, unsigned duplicate_number,
+                               char out[COPY_TAG_SIZE]);
 /*
- * Builds the path of a copy of `from`, a file below the volume path `volume`, on `to_volume`. The relative
- * path is kept, with ".m" and the tag inserted before the extension, replacing any earlier tag. Returns
- * false if the path is too long.
+ * Builds the path of a copy of `from`, a file below the volume path `from_volume_path`, on `to_volume_path`.
+ * The relative path is kept, with ".m" and the tag inserted before the extension, replacing any earlier tag.
+ * Returns false if the path is too long.
  */
-bool copy_build_target_path(const char *from, const char *volume, const char *to_volume, const char *tag,
-                            char out[PATH_SIZE]);
+bool copy_build_target_path(const char *from, const char *from_volume_path, const char *to_volume_path,
+                            const char *tag, char out[PATH_SIZE]);
 /* Builds the path of the VM's firmware directory (domain/firmware.h) on that volume. Returns false if it
  * is too long. */
-bool copy_build_firmware_dir_path(const struct vm *vm, const char *volume, char out[PATH_SIZE]);
+bool copy_build_firmware_dir_path(const struct vm *vm, const char *volume_path, char out[PATH_SIZE]);
 
 /* Appends the source and target path of each file that a job of this kind handles, one path per line.
  * JOB_MIRROR and JOB_MAKE_DISKS get the files that have not moved yet. JOB_COPY and JOB_MIGRATE also get
@@ -60,7 +61,8 @@ bool copy_cleanup_is_due(const struct state *s, const struct vm *vm);
 bool copy_involves_volume(const struct vm_copy *c, const struct volume *v);
 /* Whether the VM's QEMU or an agent might have a file of its storage migration open on that volume and
  * node (D5). */
-bool copy_has_files_open(const struct state *s, const struct vm *vm, const struct volume *v, uint32_t node);
+bool copy_might_have_files_open_on_volume(const struct state *s, const struct vm *vm, const struct volume *v,
+                                          uint32_t node);
 /* Returns the copy's bandwidth limit in bytes per second, or 0 if it has none. */
 uint64_t copy_bandwidth_limit(const struct state *s, const struct vm_copy *c);
 
@@ -79,7 +81,7 @@ const struct volume *copy_find_common_lvm_volume(const struct state *s, const st
                                                  const struct vm *b);
 /* Whether another VM's job might be modifying an LVM volume group that this VM's storage migration uses
  * (D6). */
-bool copy_volume_group_is_busy(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
+bool copy_lvm_volume_group_is_busy(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 
 /* ---- copy_target.c ---- */
 
@@ -92,9 +94,9 @@ typedef void disk_user_fn(void *ctx, const char *path, const char *user);
 void copy_for_each_disk_user(const struct state *s, const struct vm *vm, disk_user_fn *visit, void *ctx);
 /* Whether an existing disk that the operator named as a target of the VM's storage migration has come into
  * use since the command (D12). */
-bool copy_target_is_used(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
+bool copy_named_target_disk_is_in_use(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 /* A VM is allowed to overwrite a target disk that holds a partial copy from its failed storage migration.
  * This withdraws that permission for `path` (D12). Returns false if the VM did not have it. */
-bool copy_revoke_target(struct vm *vm, const char *path);
+bool copy_forbid_overwriting_target_disk(struct vm *vm, const char *path);
 
 #endif

@@ -76,7 +76,7 @@ const struct volume *copy_find_common_lvm_volume(const struct state *s, const st
 }
 
 /* Returns the node whose agent might be modifying a volume group for this VM, or 0. */
-static uint32_t node_modifying_group(const struct state *s, const struct vm *vm)
+static uint32_t node_modifying_lvm_group_for_vm(const struct state *s, const struct vm *vm)
 {
     const struct job *j = state_job(s, vm->job);
 
@@ -86,11 +86,11 @@ static uint32_t node_modifying_group(const struct state *s, const struct vm *vm)
                                                       : 0;
 }
 
-bool copy_volume_group_is_busy(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
+bool copy_lvm_volume_group_is_busy(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
 {
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *other = s->vm[i];
-        uint32_t node = node_modifying_group(s, other);
+        uint32_t node = node_modifying_lvm_group_for_vm(s, other);
         const struct volume *v = node != 0 ? copy_find_common_lvm_volume(s, vm, other) : NULL;
 
         if (v != NULL) {
@@ -108,11 +108,12 @@ int check_groups(struct apply *a, const struct vm *vm)
     const struct op *o = state_op(a->s, vm->op);
     char why[TEXT_SIZE];
 
-    if (a->e->num != JOB_SETTLE && a->e->num != JOB_DELETE && copy_target_is_used(a->s, vm, why)) {
+    if (a->e->num != JOB_SETTLE && a->e->num != JOB_DELETE &&
+        copy_named_target_disk_is_in_use(a->s, vm, why)) {
         return reject(a, RC_REFUSED, "%s", why);
     }
     if (copy_job_modifies_volume_groups((enum job_kind)a->e->num)) {
-        return copy_volume_group_is_busy(a->s, vm, why) ? reject(a, RC_REFUSED, "%s", why) : 0;
+        return copy_lvm_volume_group_is_busy(a->s, vm, why) ? reject(a, RC_REFUSED, "%s", why) : 0;
     }
     return a->e->num != JOB_SETTLE && copy_needs_non_file_target_disks(a->s, vm->copy) &&
                    (o == NULL || (o->phase & STORAGE_MADE) == 0)

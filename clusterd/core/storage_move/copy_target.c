@@ -24,24 +24,26 @@ struct user_search {
     const struct vm_copy *copy; /* may be NULL */
 };
 
-static bool is_on_copy_volume(const struct user_search *w, const char *file)
+static bool is_on_volume_of_storage_migration(const struct user_search *w, const char *file)
 {
     const struct volume *v = w->copy != NULL ? vm_volume(w->s, file) : NULL;
 
     return v != NULL && copy_involves_volume(w->copy, v);
 }
 
-static void visit_disk_user(const struct user_search *w, const char *path, const char *kind, const char *name)
+static void visit_disk_user(const struct user_search *w, const char *path, const char *user_kind,
+                            const char *user_name)
 {
     char user[NAME_SIZE + 40];
 
-    if (path[0] != '\0' && (disk_is_device_or_network(path) || is_on_copy_volume(w, path))) {
-        (void)snprintf(user, sizeof user, name != NULL ? "%s '%s'" : "%s", kind, name);
+    if (path[0] != '\0' && (disk_is_device_or_network(path) || is_on_volume_of_storage_migration(w, path))) {
+        (void)snprintf(user, sizeof user, user_name != NULL ? "%s '%s'" : "%s", user_kind, user_name);
         w->visit(w->ctx, path, user);
     }
 }
 
-static void visit_disks_used_by_vm(const struct user_search *w, const struct vm *vm, bool with_copy)
+static void visit_disks_used_by_vm(const struct user_search *w, const struct vm *vm,
+                                   bool include_storage_migration)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
         visit_disk_user(w, vm->disk[i], "VM", vm->name);
@@ -49,7 +51,7 @@ static void visit_disks_used_by_vm(const struct user_search *w, const struct vm 
     for (unsigned i = 0; vm->next != NULL && i < vm->next->disks; i++) {
         visit_disk_user(w, vm->next->disk[i], "the pending definition of VM", vm->name);
     }
-    for (unsigned i = 0; with_copy && vm->copy != NULL && i < vm->copy->files; i++) {
+    for (unsigned i = 0; include_storage_migration && vm->copy != NULL && i < vm->copy->files; i++) {
         visit_disk_user(w, vm->copy->file[i].from, "a storage migration of VM", vm->name);
         visit_disk_user(w, vm->copy->file[i].to, "a storage migration of VM", vm->name);
     }
@@ -114,7 +116,7 @@ static bool target_disk_is_in_use(const struct state *s, const struct vm *vm, co
     return c.user[0] != '\0';
 }
 
-bool copy_target_is_used(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
+bool copy_named_target_disk_is_in_use(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
 {
     for (unsigned i = 0; s->level >= TARGETS_LEVEL && i < vm->copy->files; i++) {
         const struct vm_copied *f = &vm->copy->file[i];
@@ -158,7 +160,7 @@ static bool is_canonical_path(const char *path, const struct volume *v)
            strstr(name, "//") == NULL && strstr(name, "/.") == NULL;
 }
 
-static int check_targets_unique_and_in_limit(struct apply *a, const char *path)
+static int check_target_disk_count_and_uniqueness(struct apply *a, const char *path)
 {
     unsigned same = 0, all = 0;
 
@@ -206,7 +208,7 @@ int check_named_target(struct apply *a, const struct vm *vm, const struct volume
         advise(a, "name an unused disk: clusterctl vm migrate %s --disk DISK=VOLUME:DEVICE", vm->name);
         return RC_REFUSED;
     }
-    return check_targets_unique_and_in_limit(a, path);
+    return check_target_disk_count_and_uniqueness(a, path);
 }
 
 /* ---- targets that might hold a partial copy ---- */
@@ -216,7 +218,7 @@ static uint64_t hash_target_path(const char *path)
     return hash_bytes((struct hash){0, 0}, path, strlen(path)).lo;
 }
 
-bool copy_revoke_target(struct vm *vm, const char *path)
+bool copy_forbid_overwriting_target_disk(struct vm *vm, const char *path)
 {
     uint64_t key = vm->targets > 0 ? hash_target_path(path) : 0;
 
@@ -230,10 +232,11 @@ bool copy_revoke_target(struct vm *vm, const char *path)
     return false;
 }
 
-static void record_overwritable_target(struct state *s, struct vm *vm, const char *path, uint64_t id)
+static void record_overwritable_target(struct state *s, struct vm *vm, const char *path,
+                                       uint64_t disk_identity_hash)
 {
     for (unsigned i = 0; i < s->vms; i++) {
-        if (copy_revoke_target(s->vm[i], path)) {
+        if (copy_forbid_overwriting_target_disk(s->vm[i], path)) {
             state_touch(s, s->vm[i]);
         }
     }
@@ -241,7 +244,7 @@ static void record_overwritable_target(struct state *s, struct vm *vm, const cha
         vm->targets--;
         memmove(&vm->target[0], &vm->target[1], vm->targets * sizeof vm->target[0]);
     }
-    vm->target[vm->targets++] = (struct vm_target){.path = hash_target_path(path), .id = id};
+    vm->target[vm->targets++] = (struct vm_target){.path = hash_target_path(path), .id = disk_identity_hash};
 }
 
 void copy_remember_targets(struct apply *a, struct vm *vm)

@@ -30,7 +30,7 @@ int apply_vm_migration_blocker_report(struct apply *a)
     if (vm == NULL) {
         return a->out->rc;
     }
-    if (!vm_report_is_current(e, vm)) {
+    if (!report_is_about_current_vm_run(e, vm)) {
         return reject(a, RC_REFUSED,
                       "the report of migration blockers is out of date: VM '%s' has stopped or is migrating",
                       vm->name);

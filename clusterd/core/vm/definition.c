@@ -117,14 +117,15 @@ int definition_check(struct apply *a, const struct vm_next *d)
     return shared_disk_check_vm_definition(a, vm, d);
 }
 
-/* Whether the n paths in `of` include a block device or network disk that is missing from the paths in
- * `disk`. The nodes must then confirm the identity of the VM's devices again (D1). Either list may be
+/* Whether the n paths in `other_list` include a block device or network disk that is missing from the paths
+ * in `list`. The nodes must then confirm the identity of the VM's devices again (D1). Either list may be
  * NULL. */
-static bool list_lacks_non_file_disk(char (*disk)[PATH_SIZE], unsigned disks, char (*of)[PATH_SIZE],
-                                     unsigned n)
+static bool list_lacks_non_file_disk(char (*list)[PATH_SIZE], unsigned list_count,
+                                     char (*other_list)[PATH_SIZE], unsigned other_count)
 {
-    for (unsigned i = 0; of != NULL && i < n; i++) {
-        if (disk_is_device_or_network(of[i]) && (disk == NULL || !disks_have(disk, disks, of[i]))) {
+    for (unsigned i = 0; other_list != NULL && i < other_count; i++) {
+        if (disk_is_device_or_network(other_list[i]) &&
+            (list == NULL || !disks_have(list, list_count, other_list[i]))) {
             return true;
         }
     }
@@ -182,7 +183,7 @@ static bool all_disks_are_on_volumes(const struct state *s, char (*disk)[PATH_SI
  * Makes the pending definition current once the VM has no claim and no saved state, so that nothing
  * depends on the old definition.
  */
-static void apply_pending_if_stopped(const struct state *s, struct vm *vm)
+static void apply_pending_definition_if_stopped(const struct state *s, struct vm *vm)
 {
     bool due = given_is_due(vm);
 
@@ -212,16 +213,17 @@ static void apply_pending_if_stopped(const struct state *s, struct vm *vm)
 }
 
 /* Each of the n VMs might be allowed to overwrite target disks that hold its partial copies. Withdraws
- * that permission for disks that now belong to one of the `touched` VMs that this journal entry changed.
- * Such a disk holds real data, even after that VM is gone (D12). */
-static void revoke_used_targets(struct state *s, struct vm *const *vm, unsigned n, unsigned touched)
+ * that permission for disks that now belong to one of the `changed_vm_count` VMs that this journal entry
+ * changed. Such a disk holds real data, even after that VM is gone (D12). */
+static void forbid_overwriting_targets_now_in_use(struct state *s, struct vm *const *vm, unsigned n,
+                                                  unsigned changed_vm_count)
 {
     for (unsigned i = 0; i < n; i++) {
-        for (unsigned k = 0; k < touched && vm[i]->targets > 0; k++) {
+        for (unsigned k = 0; k < changed_vm_count && vm[i]->targets > 0; k++) {
             const struct vm *user = s->touched_all ? s->vm[k] : s->touched[k];
 
             for (unsigned d = 0; d < user->disks; d++) {
-                if (copy_revoke_target(vm[i], user->disk[d])) {
+                if (copy_forbid_overwriting_target_disk(vm[i], user->disk[d])) {
                     state_touch(s, vm[i]);
                 }
             }
@@ -236,7 +238,7 @@ void definitions_settle(struct apply *a)
     for (unsigned i = 0; i < n && a->s->level >= 3; i++) {
         struct vm *vm = a->s->touched_all ? a->s->vm[i] : a->s->touched[i];
 
-        apply_pending_if_stopped(a->s, vm);
+        apply_pending_definition_if_stopped(a->s, vm);
         copy_release_targets(a->s, vm);
     }
     if (a->s->level >= TARGETS_LEVEL && n > 0) {
@@ -245,8 +247,8 @@ void definitions_settle(struct apply *a)
 
         /* Check the changed VMs as well as VMS_TARGETS, because a VM that got its first target disk from
          * this journal entry is not in that list yet. */
-        revoke_used_targets(a->s, a->s->touched_all ? a->s->vm : a->s->touched, n, n);
-        revoke_used_targets(a->s, with_targets, listed, n);
+        forbid_overwriting_targets_now_in_use(a->s, a->s->touched_all ? a->s->vm : a->s->touched, n, n);
+        forbid_overwriting_targets_now_in_use(a->s, with_targets, listed, n);
     }
 }
 
@@ -320,7 +322,7 @@ void definition_left(struct vm *vm, const char *left)
  * to be a template that every node has. So only a file that was put outside the volumes while the VM ran
  * ties the VM to its node.
  */
-static bool is_tracked_disk(const struct state *s, const struct vm *vm, const struct kv *kv)
+static bool report_pair_names_vm_disk(const struct state *s, const struct vm *vm, const struct kv *kv)
 {
     bool known = strcmp(kv->key, "disk") == 0;
 
@@ -353,22 +355,23 @@ static int keep_non_disk_fields(const struct vm *vm, struct vm_next *d)
     return 0;
 }
 
-/* Keeps the pending definition valid when the current one is replaced by `now`, which reflects the running
- * VM. If `now` has other disks or networks, the pending changes are abandoned with an alarm instead,
- * because they would undo those device changes. */
-static void rebase_pending_definition(struct apply *a, struct vm *vm, const struct vm_next *now)
+/* Keeps the pending definition valid when the current one is replaced by `new_definition`, which reflects the
+ * running VM. If `new_definition` has other disks or networks, the pending changes are abandoned with an
+ * alarm instead, because they would undo those device changes. */
+static void rebase_pending_definition(struct apply *a, struct vm *vm, const struct vm_next *new_definition)
 {
     struct vm_next *next = vm->next;
     char left[TEXT_SIZE];
 
-    if (given_follows(vm, now) || next == NULL || !vm_next_counts(vm) ||
-        hash_eq(now->xml_hash, vm->xml_hash)) {
+    if (given_follows(vm, new_definition) || next == NULL || !vm_next_counts(vm) ||
+        hash_eq(new_definition->xml_hash, vm->xml_hash)) {
         return;
     }
-    if (now->disks == vm->disks && now->networks == vm->networks &&
-        memcmp(now->disk, vm->disk, now->disks * sizeof *now->disk) == 0 &&
-        memcmp(now->network, vm->network, now->networks * sizeof *now->network) == 0) {
-        next->based_on = now->xml_hash;
+    if (new_definition->disks == vm->disks && new_definition->networks == vm->networks &&
+        memcmp(new_definition->disk, vm->disk, new_definition->disks * sizeof *new_definition->disk) == 0 &&
+        memcmp(new_definition->network, vm->network,
+               new_definition->networks * sizeof *new_definition->network) == 0) {
+        next->based_on = new_definition->xml_hash;
         return;
     }
     text_copy(left, sizeof left, next->left);
@@ -388,7 +391,7 @@ static void read_disks_from_event(struct apply *a, const struct vm *vm, struct v
 {
     d->disks = 0;
     for (unsigned i = 0; i < a->e->kvs && d->disks < DISKS_MAX; i++) {
-        if (is_tracked_disk(a->s, vm, &a->e->kv[i])) {
+        if (report_pair_names_vm_disk(a->s, vm, &a->e->kv[i])) {
             text_copy(d->disk[d->disks++], PATH_SIZE, a->e->kv[i].value);
         }
     }
@@ -412,7 +415,7 @@ static bool event_refers_to_pending_definition(const struct event *e, const stru
 /* Replaces the pending definition with a version that also includes the changes made to the running VM.
  * That version is valid only once the definition from which the node derived it has become the current one
  * (S6). */
-static int update_pending_from_report(struct apply *a, struct vm *vm)
+static int update_pending_definition_from_report(struct apply *a, struct vm *vm)
 {
     struct vm_next *d = event_refers_to_pending_definition(a->e, vm) ? definition_read(a) : NULL;
 
@@ -431,7 +434,7 @@ static int update_pending_from_report(struct apply *a, struct vm *vm)
     return 0;
 }
 
-static int update_from_running_vm(struct apply *a, struct vm *vm, bool whole)
+static int update_definition_from_running_vm(struct apply *a, struct vm *vm, bool covers_all_settings)
 {
     const struct event *e = a->e;
     struct vm_next *d = definition_read(a);
@@ -439,7 +442,7 @@ static int update_from_running_vm(struct apply *a, struct vm *vm, bool whole)
     if (d == NULL) {
         return a->out->rc;
     }
-    if (!whole && keep_non_disk_fields(vm, d) != 0) {
+    if (!covers_all_settings && keep_non_disk_fields(vm, d) != 0) {
         next_free(d);
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
@@ -449,12 +452,12 @@ static int update_from_running_vm(struct apply *a, struct vm *vm, bool whole)
         drop_pending_definition(vm); /* the running VM already has the pending changes */
     }
     rebase_pending_definition(a, vm, d);
-    if (whole) {
+    if (covers_all_settings) {
         given_compare(a, vm, d);
     } else {
         definition_take(vm, d);
     }
-    if (whole) {
+    if (covers_all_settings) {
         text_copy(vm->restart, sizeof vm->restart, event_get(e, "restart"));
         vm->stuck_live = event_get_u64(e, "stuck_live", 0) == 1;
     }
@@ -500,9 +503,9 @@ int apply_vm_disks(struct apply *a)
                       vm->name, e->node);
     }
     if (whole && event_get(e, "left") != NULL) {
-        return update_pending_from_report(a, vm);
+        return update_pending_definition_from_report(a, vm);
     }
-    if (update_from_running_vm(a, vm, whole) != 0 || images_sync_with_definition(a, vm) != 0) {
+    if (update_definition_from_running_vm(a, vm, whole) != 0 || images_sync_with_definition(a, vm) != 0) {
         return a->out->rc;
     }
     copy_committed(a, vm);

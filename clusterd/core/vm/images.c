@@ -36,7 +36,7 @@ static int set_vm_image_record(struct apply *a, struct vm *vm, const char *text)
 
 /* Whether the files' modification times can be recorded as final ("sealed"), because no QEMU can write to
  * the files: the VM is off, or the reporting node has just stopped it. */
-static bool image_record_may_be_sealed(const struct apply *a, const struct vm *vm)
+static bool image_file_times_are_final(const struct apply *a, const struct vm *vm)
 {
     const struct job *j = state_job(a->s, vm->job);
 
@@ -56,7 +56,7 @@ int apply_vm_images_report(struct apply *a)
     }
     /* A late report must not replace a newer record (D10). */
     if (e->node != e->origin || e->index < vm->images.changed ||
-        (sealed ? !image_record_may_be_sealed(a, vm) : c == NULL || c->half || c->index > e->index)) {
+        (sealed ? !image_file_times_are_final(a, vm) : c == NULL || c->half || c->index > e->index)) {
         return reject(a, RC_REFUSED, "the report on the disk images of VM '%s' is out of date", vm->name);
     }
     if (set_vm_image_record(a, vm, e->text) != 0) {
@@ -215,9 +215,9 @@ node_set vm_nodes_with_volumes_online(const struct state *s, const struct vm *vm
 
 /* ---- disks of other VMs ---- */
 
-static bool vm_has_backing_file_of_vm(const struct vm *other, const struct vm *vm)
+static bool vm_is_overlay_on_disk_of_other_vm(const struct vm *overlay_vm, const struct vm *base_vm)
 {
-    const char *at = other->images.record;
+    const char *at = overlay_vm->images.record;
     struct image_entry entry;
 
     /* Search the text before parsing it, because each VM start runs this function for every other VM. */
@@ -225,7 +225,7 @@ static bool vm_has_backing_file_of_vm(const struct vm *other, const struct vm *v
         return false;
     }
     while (image_list_parse_next_entry(&at, &entry)) {
-        if (entry.kind == IMAGE_BACKING && disks_have(vm->disk, vm->disks, entry.path)) {
+        if (entry.kind == IMAGE_BACKING && disks_have(base_vm->disk, base_vm->disks, entry.path)) {
             return true;
         }
     }
@@ -235,27 +235,27 @@ static bool vm_has_backing_file_of_vm(const struct vm *other, const struct vm *v
 /* Whether a disk of the VM is in the same directory as this file or, with any_directory, on the same
  * volume. */
 static bool has_disk_in_same_dir_or_volume(const struct state *s, const struct vm *vm, const char *path,
-                                           bool any_directory)
+                                           bool whole_volume)
 {
     const char *slash = strrchr(path, '/');
 
     for (unsigned i = 0; i < vm->disks && slash != NULL; i++) {
-        if (any_directory ? vm_volume(s, vm->disk[i]) == vm_volume(s, path)
-                          : strncmp(vm->disk[i], path, (size_t)(slash + 1 - path)) == 0) {
+        if (whole_volume ? vm_volume(s, vm->disk[i]) == vm_volume(s, path)
+                         : strncmp(vm->disk[i], path, (size_t)(slash + 1 - path)) == 0) {
             return true;
         }
     }
     return false;
 }
 
-/* Without `thorough`, as in an automatic start, the stored image records say which disks of other VMs
- * might be overlays, because reading every image's header would slow down a recovery. */
-void images_list_disks_of_other_vms(const struct state *s, const struct vm *vm, uint32_t node, bool thorough,
-                                    struct buf *out)
+/* Without `include_all_stopped_vms`, as in an automatic start, the stored image records say which disks of
+ * other VMs might be overlays, because reading every image's header would slow down a recovery. */
+void images_list_disks_of_other_vms(const struct state *s, const struct vm *vm, uint32_t node,
+                                    bool include_all_stopped_vms, struct buf *out)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *other = s->vm[i];
-        bool clone = vm == NULL || (other != vm && vm_has_backing_file_of_vm(other, vm));
+        bool clone = vm == NULL || (other != vm && vm_is_overlay_on_disk_of_other_vm(other, vm));
 
         for (unsigned k = 0; k < other->disks && other != vm; k++) {
             const char *path = other->disk[k];
@@ -264,9 +264,9 @@ void images_list_disks_of_other_vms(const struct state *s, const struct vm *vm, 
             if (v == NULL || !volume_has_files(v) || (v->online & NODE_BIT(node)) == 0) {
                 continue;
             }
-            if (clone ||
-                (other->claims == 0 && (thorough || (!other->images.learned &&
-                                                     has_disk_in_same_dir_or_volume(s, vm, path, true))))) {
+            if (clone || (other->claims == 0 &&
+                          (include_all_stopped_vms ||
+                           (!other->images.learned && has_disk_in_same_dir_or_volume(s, vm, path, true))))) {
                 image_list_add_path(out, IMAGE_OTHER, path);
             } else if (has_disk_in_same_dir_or_volume(s, vm, path, false)) {
                 image_list_add_path(out, IMAGE_SKIP, path);
@@ -325,21 +325,21 @@ int last_copy_reject_if_held_by_vm(struct apply *a, const struct vm *vm)
 }
 
 /* Whether the operation terminates the VM's QEMU process without an operator's --force. */
-static bool op_terminates_qemu(const struct op *o)
+static bool op_terminates_qemu_without_force(const struct op *o)
 {
     return o->kind == OP_STOP ? (o->flags & EVF_FORCE) == 0 || op_is_automatic(o)
                               : o->kind == OP_SAVE || op_row(o->kind)->moves;
 }
 
-bool images_job_needs_last_copy_check(const struct state *s, const struct vm *vm, enum job_kind kind,
-                                      uint32_t node)
+bool images_job_could_destroy_last_copy(const struct state *s, const struct vm *vm, enum job_kind kind,
+                                        uint32_t node)
 {
     const struct op *o = state_op(s, vm->op);
 
     if (kind != JOB_STOP && kind != JOB_SAVE && kind != JOB_MIGRATE) {
         return false;
     }
-    if (o == NULL || !(op_terminates_qemu(o) || o->kind == OP_STORAGE)) {
+    if (o == NULL || !(op_terminates_qemu_without_force(o) || o->kind == OP_STORAGE)) {
         return false;
     }
     if (vm->claims == 0 || vm->claim[0].node != node || vm->claim[0].half) {
@@ -353,7 +353,7 @@ bool images_job_needs_last_copy_check(const struct state *s, const struct vm *vm
 
 int images_check_job_keeps_last_copy(struct apply *a, const struct vm *vm, enum job_kind kind)
 {
-    return images_job_needs_last_copy_check(a->s, vm, kind, a->e->node)
+    return images_job_could_destroy_last_copy(a->s, vm, kind, a->e->node)
                ? last_copy_reject_if_held_by_vm(a, vm)
                : 0;
 }
@@ -365,7 +365,7 @@ bool decide_to_protect_last_image_copy(struct decide *d, const struct vm *vm, co
     if (!last_copy_describe_data_loss_risk(d->s, vm, why, hint)) {
         return false;
     }
-    if (o != NULL && op_terminates_qemu(o) && vm->claims == 1) {
+    if (o != NULL && op_terminates_qemu_without_force(o) && vm->claims == 1) {
         decide_op_end(d, o, OPS_FAILED, why);
         return true;
     }
@@ -427,7 +427,7 @@ bool images_handle_job_result(struct apply *a, struct vm *vm, const struct job *
     if (job_launches_vm(j->kind)) {
         return handle_launch_result(a, vm, o);
     }
-    if (a->e->num == 0 || o == NULL || !images_job_needs_last_copy_check(a->s, vm, j->kind, j->node) ||
+    if (a->e->num == 0 || o == NULL || !images_job_could_destroy_last_copy(a->s, vm, j->kind, j->node) ||
         vm->claims != 1 || !last_copy_describe_data_loss_risk(a->s, vm, why, hint)) {
         return false;
     }

@@ -53,13 +53,14 @@ int images_check_job_keeps_last_copy(struct apply *a, const struct vm *vm, enum 
  * outdated or deleted, and the operation has therefore failed. */
 bool images_handle_job_result(struct apply *a, struct vm *vm, const struct job *j);
 /* Whether the job must leave the VM running if one of its images has been deleted or replaced (D11). */
-bool images_job_needs_last_copy_check(const struct state *s, const struct vm *vm, enum job_kind kind,
-                                      uint32_t node);
+bool images_job_could_destroy_last_copy(const struct state *s, const struct vm *vm, enum job_kind kind,
+                                        uint32_t node);
 /* Appends the disks of other VMs that might be overlays of this VM's disks (IMAGE_OTHER), and disks in the
  * same directories that are known not to be (IMAGE_SKIP). vm is NULL for a VM that is not added yet. With
- * `thorough`, used for an operator's command, the disks of all stopped VMs count as possible overlays. */
-void images_list_disks_of_other_vms(const struct state *s, const struct vm *vm, uint32_t node, bool thorough,
-                                    struct buf *out);
+ * `include_all_stopped_vms`, used for an operator's command, the disks of all stopped VMs count as possible
+ * overlays. */
+void images_list_disks_of_other_vms(const struct state *s, const struct vm *vm, uint32_t node,
+                                    bool include_all_stopped_vms, struct buf *out);
 
 /* ---- the last copy of a deleted image (D11) ---- */
 

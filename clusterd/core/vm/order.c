@@ -70,9 +70,9 @@ static void format_dependency_chain(const struct dependency_path *w, char *out, 
     }
 }
 
-int order_check_start_after_list(struct apply *a, const char *vm, const char *list)
+int order_check_start_after_list(struct apply *a, const char *vm_name, const char *list)
 {
-    struct dependency_path w = {.goal = vm, .mark = a->index};
+    struct dependency_path w = {.goal = vm_name, .mark = a->index};
     char name[NAME_SIZE], text[sizeof a->out->err.msg];
 
     for (const char *at = list; list_next(&at, name);) {
@@ -87,7 +87,7 @@ int order_check_start_after_list(struct apply *a, const char *vm, const char *li
         (void)reject(a, RC_REFUSED,
                      w.n > CHAIN_MAX ? "start_after: the chain of dependencies is too long: %s%s"
                                      : "start_after: circular dependency: %s%s",
-                     vm, text);
+                     vm_name, text);
         advise(a, "clear the setting on one of these VMs: clusterctl vm set VM start_after=");
         return a->out->rc;
     }
@@ -176,7 +176,7 @@ const struct vm *order_find_awaited_dependency(const struct state *s, const stru
     return NULL;
 }
 
-void order_append_skipped_wait_reason(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
+void order_append_unmet_dependency_note(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
 {
     const char *at = vm->set.start_after;
     char name[NAME_SIZE], text[TEXT_SIZE];
@@ -201,8 +201,9 @@ uint32_t order_priority(const struct vm *vm)
     return vm->ahead_of != NULL ? vm->ahead_of->set.priority : vm->set.priority;
 }
 
-/* Gives the VM's dependencies, recursively, at least the priority of VM `by`. With `by` NULL, undoes that. */
-static void raise_dependency_priority(const struct state *s, const struct vm *vm, const struct vm *by)
+/* Gives the VM's dependencies, recursively, at least the priority of VM `dependent`. With `dependent` NULL,
+ * undoes that. */
+static void raise_dependency_priority(const struct state *s, const struct vm *vm, const struct vm *dependent)
 {
     const char *at = vm->set.start_after;
     char name[NAME_SIZE];
@@ -210,11 +211,11 @@ static void raise_dependency_priority(const struct state *s, const struct vm *vm
     while (list_next(&at, name)) {
         struct vm *first = state_vm(s, name);
 
-        if (first != NULL && (by == NULL ? first->ahead_of != NULL
-                                         : first->claims == 0 && is_expected_to_run(s, first) &&
-                                               order_priority(first) < by->set.priority)) {
-            first->ahead_of = by;
-            raise_dependency_priority(s, first, by);
+        if (first != NULL && (dependent == NULL ? first->ahead_of != NULL
+                                                : first->claims == 0 && is_expected_to_run(s, first) &&
+                                                      order_priority(first) < dependent->set.priority)) {
+            first->ahead_of = dependent;
+            raise_dependency_priority(s, first, dependent);
         }
     }
 }
@@ -283,12 +284,12 @@ int deadline_expire_start_after_wait(struct apply *a)
 /* ---- start limits per volume ---- */
 
 /* Returns the volume of this disk, or NULL if an earlier disk of the VM is on the same volume. */
-static const struct volume *disk_volume_unless_repeated(const struct state *s, const struct vm *vm,
-                                                        unsigned disk)
+static const struct volume *volume_if_first_vm_disk_on_it(const struct state *s, const struct vm *vm,
+                                                          unsigned disk_index)
 {
-    const struct volume *v = vm_volume(s, vm->disk[disk]);
+    const struct volume *v = vm_volume(s, vm->disk[disk_index]);
 
-    for (unsigned i = 0; v != NULL && i < disk; i++) {
+    for (unsigned i = 0; v != NULL && i < disk_index; i++) {
         v = vm_volume(s, vm->disk[i]) == v ? NULL : v;
     }
     return v;
@@ -304,7 +305,7 @@ static uint32_t count_running_starts(const struct state *s, const struct volume 
         const struct vm *vm = s->job[i].kind == JOB_START ? state_vm(s, s->job[i].subject) : NULL;
 
         for (unsigned k = 0; vm != NULL && k < vm->disks; k++) {
-            n += disk_volume_unless_repeated(s, vm, k) == v;
+            n += volume_if_first_vm_disk_on_it(s, vm, k) == v;
         }
     }
     return n;
@@ -317,7 +318,7 @@ static uint32_t configured_start_limit(const struct state *s)
     return s->level >= 6 ? s->opt.starts_per_volume : 0;
 }
 
-uint32_t order_start_limit(const struct state *s, const struct volume *v)
+uint32_t order_volume_start_limit(const struct state *s, const struct volume *v)
 {
     uint32_t most = configured_start_limit(s),
              throttled = s->opt.start_latency_ms != 0 ? most >> v->slow : most;
@@ -357,7 +358,7 @@ static void begin_start_count_window(struct apply *a, struct volume *v)
 void order_count_start(struct apply *a, const struct vm *vm)
 {
     for (unsigned i = 0; a->s->level >= 6 && i < vm->disks; i++) {
-        struct volume *v = (struct volume *)(uintptr_t)disk_volume_unless_repeated(a->s, vm, i);
+        struct volume *v = (struct volume *)(uintptr_t)volume_if_first_vm_disk_on_it(a->s, vm, i);
 
         if (v != NULL && start_window_remaining_ms(a->s, v) == 0) {
             begin_start_count_window(a, v);
@@ -371,7 +372,7 @@ void order_count_start(struct apply *a, const struct vm *vm)
 void order_uncount_start(struct apply *a, const struct vm *vm, const struct job *j)
 {
     for (unsigned i = 0; j->kind == JOB_START && vm->claims == 0 && i < vm->disks; i++) {
-        struct volume *v = (struct volume *)(uintptr_t)disk_volume_unless_repeated(a->s, vm, i);
+        struct volume *v = (struct volume *)(uintptr_t)volume_if_first_vm_disk_on_it(a->s, vm, i);
 
         if (v != NULL && v->starts > 0 && v->starts_since <= j->id) {
             v->starts--;
@@ -381,7 +382,7 @@ void order_uncount_start(struct apply *a, const struct vm *vm, const struct job 
 
 uint32_t order_volume_start_delay_ms(const struct state *s, const struct volume *v)
 {
-    uint32_t max = order_start_limit(s, v);
+    uint32_t max = order_volume_start_limit(s, v);
 
     return max != 0 && v->starts >= max ? (uint32_t)start_window_remaining_ms(s, v) : 0;
 }
@@ -413,7 +414,7 @@ static const struct volume *find_volume_at_start_limit(const struct state *s, co
     for (unsigned i = 0; configured_start_limit(s) != 0 && !vm_is_saved(vm) && i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
 
-        if (v != NULL && v->booting >= order_start_limit(s, v)) {
+        if (v != NULL && v->booting >= order_volume_start_limit(s, v)) {
             return v;
         }
     }
@@ -427,10 +428,10 @@ bool order_allows_start(const struct decide *d, const struct vm *vm)
     return find_volume_at_start_limit(d->s, vm) == NULL && order_find_awaited_dependency(d->s, d, vm) == NULL;
 }
 
-void order_reserve_start(const struct decide *d, const struct vm *vm)
+void order_reserve_start_on_volumes(const struct decide *d, const struct vm *vm)
 {
     for (unsigned i = 0; d->out != NULL && !vm_is_saved(vm) && i < vm->disks; i++) {
-        struct volume *v = (struct volume *)(uintptr_t)disk_volume_unless_repeated(d->s, vm, i);
+        struct volume *v = (struct volume *)(uintptr_t)volume_if_first_vm_disk_on_it(d->s, vm, i);
 
         if (v != NULL) {
             v->booting++; /* not stored: recounted in each round of decisions */
@@ -452,7 +453,7 @@ bool order_note_why_start_waits(struct decide *d, const struct vm *vm)
                     "the start is queued because volume '%s' is slow: a write took %s, so the limit for "
                     "starts from it "
                     "within 20 s is %u (start_latency_ms)",
-                    v->name, duration_text(v->latency_ms).text, order_start_limit(d->s, v));
+                    v->name, duration_text(v->latency_ms).text, order_volume_start_limit(d->s, v));
     } else if (v != NULL) {
         decide_note(
             d, "the start is queued because %u VMs are already starting from volume '%s' (starts_per_volume)",

@@ -61,25 +61,25 @@ static int compare_feature_names(const char *a, const char *b)
     return order != 0 ? order : (a_len > b_len) - (a_len < b_len);
 }
 
-/* Whether the host fails to provide the feature `used`. `offered` is the host's feature of the same name,
+/* Whether the host fails to provide the feature `required`. `offered` is the host's feature of the same name,
  * or NULL. A numeric feature (NAME=N) that the host does not report counts as unknown, not as missing. */
-static bool feature_is_unsatisfied(const char *used, const char *offered)
+static bool feature_is_unsatisfied(const char *required, const char *offered)
 {
     if (offered == NULL) {
-        return feature_numeric_value(used) == 0;
+        return feature_numeric_value(required) == 0;
     }
-    return feature_numeric_value(offered) < feature_numeric_value(used);
+    return feature_numeric_value(offered) < feature_numeric_value(required);
 }
 
-/* Counts the words of `used` that `offered` does not satisfy. Both lists are sorted. The first NAMED_MAX are
- * written to `out`, which may be NULL. */
-static unsigned count_missing_features(const char *used, const char *offered, char *out, size_t size)
+/* Counts the words of `required` that `offered` does not satisfy. Both lists are sorted. The first NAMED_MAX
+ * are written to `out`, which may be NULL. */
+static unsigned count_missing_features(const char *required, const char *offered, char *out, size_t size)
 {
     size_t len = 0, offer_len = 0, at = 0;
     const char *offer = next_word(&offered, &offer_len);
     unsigned missing = 0;
 
-    for (const char *word; (word = next_word(&used, &len)) != NULL;) {
+    for (const char *word; (word = next_word(&required, &len)) != NULL;) {
         while (offer != NULL && compare_feature_names(offer, word) < 0) {
             offer = next_word(&offered, &offer_len);
         }
@@ -410,7 +410,7 @@ int apply_node_host_features_report(struct apply *a)
     return 0;
 }
 
-bool vm_report_is_current(const struct event *e, const struct vm *vm)
+bool report_is_about_current_vm_run(const struct event *e, const struct vm *vm)
 {
     const struct claim *c = vm_claim(vm, e->node);
 
@@ -424,7 +424,7 @@ int apply_vm_machine_type_report(struct apply *a)
     if (vm == NULL) {
         return a->out->rc;
     }
-    if (!vm_report_is_current(a->e, vm)) {
+    if (!report_is_about_current_vm_run(a->e, vm)) {
         return reject(a, RC_REFUSED,
                       "the machine type report is out of date: VM '%s' is no longer running on node %u",
                       vm->name, a->e->node);
@@ -443,7 +443,7 @@ int apply_vm_cpu_report(struct apply *a)
     if (vm == NULL) {
         return a->out->rc;
     }
-    if (!vm_report_is_current(e, vm)) {
+    if (!report_is_about_current_vm_run(e, vm)) {
         return reject(a, RC_REFUSED, "the CPU report is out of date: VM '%s' is no longer running on node %u",
                       vm->name, e->node);
     }

@@ -44,7 +44,7 @@ void processors_update_compatibility(struct state *s);
 
 /* Whether a node's report still describes the VM, because the VM has not moved or restarted since that
  * node began its check. */
-bool vm_report_is_current(const struct event *e, const struct vm *vm);
+bool report_is_about_current_vm_run(const struct event *e, const struct vm *vm);
 int apply_node_cpu_report(struct apply *a);
 int apply_vm_cpu_report(struct apply *a);
 int apply_node_host_features_report(struct apply *a);

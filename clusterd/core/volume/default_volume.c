@@ -13,15 +13,15 @@ const char *default_volume(const struct state *s, uint32_t node)
     return name[0] != '\0' ? name : NULL;
 }
 
-int default_volume_check_new_value(struct apply *a, const char *old, const char *name)
+int default_volume_check_new_value(struct apply *a, const char *old_name, const char *new_name)
 {
-    const struct volume *v = state_volume(a->s, name);
+    const struct volume *v = state_volume(a->s, new_name);
 
-    if (name[0] == '\0' || strcmp(old, name) == 0) {
+    if (new_name[0] == '\0' || strcmp(old_name, new_name) == 0) {
         return 0;
     }
     if (v == NULL) {
-        (void)reject(a, RC_NOT_FOUND, "volume '%s' does not exist", name);
+        (void)reject(a, RC_NOT_FOUND, "volume '%s' does not exist", new_name);
         advise(a, "list the volumes: clusterctl volume list");
         return RC_NOT_FOUND;
     }

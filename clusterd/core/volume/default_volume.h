@@ -5,8 +5,8 @@
 
 /* Returns the node's default volume, or else the cluster's, or NULL. Node 0 selects the cluster's. */
 const char *default_volume(const struct state *s, uint32_t node);
-/* Validates a change of the setting from `old` to `name`. Returns 0, or rejects the command. */
-int default_volume_check_new_value(struct apply *a, const char *old, const char *name);
+/* Validates a change of the setting from `old_name` to `new_name`. Returns 0, or rejects the command. */
+int default_volume_check_new_value(struct apply *a, const char *old_name, const char *new_name);
 /* Applies `node set NODE default_volume=VALUE`. */
 int default_volume_set(struct apply *a, struct node *n, const char *value);
 /* Clears every setting that names this volume, because the volume is removed. */

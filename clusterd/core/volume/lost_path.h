@@ -41,9 +41,10 @@ bool vm_must_leave_after_loss(const struct state *s, const struct vm *vm, uint32
  * and the others keep quorum (D8, N6). Otherwise `why` has the reason. */
 bool node_can_be_safely_fenced(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
 /* After a node has lost a volume, its other VMs are drained and it is then fenced, so that the VMs on that
- * volume can restart elsewhere. Returns whether the drain is allowed now or, if `fence` is set, whether
- * the fence is. If not, `why` receives the reason. */
-bool loss_allows_evacuation(const struct state *s, const struct node *n, bool fence, char why[TEXT_SIZE]);
+ * volume can restart elsewhere. Returns whether the drain is allowed now or, if `for_fence_step` is set,
+ * whether the fence is. If not, `why` receives the reason. */
+bool loss_allows_node_drain_or_fence(const struct state *s, const struct node *n, bool for_fence_step,
+                                     char why[TEXT_SIZE]);
 void loss_for_each_deadline(const struct state *s, const struct volume *v,
                             void (*cb)(void *ctx, const struct deadline *d), void *ctx);
 int deadline_mark_storage_loss_long(struct apply *a);
@@ -72,7 +73,8 @@ bool quorum_holds_without_node(const struct decide *d, uint32_t node, char why[T
  * nodes after a fence (L1). With `alone`, each VM is placed as for a restart on its own, ignoring
  * 'together' rules and the CPU features that it uses now. */
 typedef bool (*vm_filter)(const struct state *s, const struct vm *vm, uint32_t node);
-bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool alone, char why[TEXT_SIZE]);
+bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter vm_is_selected, bool restart_each_alone,
+                       char why[TEXT_SIZE]);
 /* If VMs that have lost their storage cannot leave the node by live migration, begins to drain the node's
  * other VMs. The node is fenced afterwards. */
 void decide_node_drain_on_storage_loss(struct decide *d, const struct node *n);

@@ -55,14 +55,14 @@ static void clear_loss(struct volume *v, uint32_t node)
 }
 
 /* Lets the node's VMs that use the volume retry immediately, and resets their failure counts. Without
- * `all`, this applies only to VMs with storage_loss=move. */
-static void cancel_retry_delays(struct apply *a, const struct volume *v, uint32_t node, bool all)
+ * `for_all_vms`, this applies only to VMs with storage_loss=move. */
+static void cancel_retry_delays(struct apply *a, const struct volume *v, uint32_t node, bool for_all_vms)
 {
     for (unsigned i = 0; i < a->s->vms; i++) {
         struct vm *vm = a->s->vm[i];
 
         if (vm_claim(vm, node) != NULL && vm_uses_volume(vm, v) &&
-            (all || vm_moves_on_storage_loss(a->s, vm))) {
+            (for_all_vms || vm_moves_on_storage_loss(a->s, vm))) {
             vm->wait = false;
             vm->tries = vm->conflicts = 0;
             resume_reset_failure_counts(vm);
@@ -315,13 +315,15 @@ static bool quorum_survives_without_node(const struct state *s, const struct nod
 }
 
 /* Whether this VM prevents draining and fencing its node after storage loss. It does if it must wait there
- * for its volume to return. If `fence` is set, so does a VM with working storage that has not left yet. */
-static bool vm_blocks_evacuation(const struct state *s, const struct vm *vm, const struct node *n, bool fence,
-                                 char why[TEXT_SIZE])
+ * for its volume to return. If `for_fence_step` is set, so does a VM with working storage that has not left
+ * yet. */
+static bool vm_blocks_evacuation(const struct state *s, const struct vm *vm, const struct node *n,
+                                 bool for_fence_step, char why[TEXT_SIZE])
 {
     const struct volume *v = vm_claim(vm, n->id) != NULL ? vm_find_volume_lost_on_node(s, vm, n->id) : NULL;
 
-    if (vm_claim(vm, n->id) == NULL || vm_must_leave_after_loss(s, vm, n->id) || (v == NULL && !fence)) {
+    if (vm_claim(vm, n->id) == NULL || vm_must_leave_after_loss(s, vm, n->id) ||
+        (v == NULL && !for_fence_step)) {
         return false;
     }
     text_format(
@@ -339,8 +341,8 @@ bool node_can_be_safely_fenced(const struct state *s, const struct node *n, char
 
     if (state_fences_of(s, n->id) == 0) {
         text_format(why, TEXT_SIZE, "the node has no fence device");
-    } else if (!fence_is_possible(s, n->id)) {
-        (void)fence_why_node_unverified(s, n->id, why);
+    } else if (!fence_node_has_verified_level(s, n->id)) {
+        (void)fence_why_device_unverified_for_node(s, n->id, why);
     } else if (other != NULL) {
         text_format(why, TEXT_SIZE, "VMs are moved off only one failing node at a time, and node '%s' is %s",
                     other->name,
@@ -355,7 +357,8 @@ bool node_can_be_safely_fenced(const struct state *s, const struct node *n, char
     return false;
 }
 
-bool loss_allows_evacuation(const struct state *s, const struct node *n, bool fence, char why[TEXT_SIZE])
+bool loss_allows_node_drain_or_fence(const struct state *s, const struct node *n, bool for_fence_step,
+                                     char why[TEXT_SIZE])
 {
     if (s->disarm.index != 0) {
         text_format(why, TEXT_SIZE, "high availability is paused (N4)");
@@ -363,11 +366,11 @@ bool loss_allows_evacuation(const struct state *s, const struct node *n, bool fe
         text_format(why, TEXT_SIZE, "the node is %s", node_state_text(s, n));
     } else if (!node_can_be_safely_fenced(s, n, why)) {
         return false;
-    } else if (fence && s->level < EXCLUSIVE_MOVE_LEVEL && node_holds_mounts(s, n->id)) {
+    } else if (for_fence_step && s->level < EXCLUSIVE_MOVE_LEVEL && node_holds_mounts(s, n->id)) {
         text_format(why, TEXT_SIZE, "an exclusive volume may be mounted on the node (D5)");
     } else {
         for (unsigned i = 0; i < s->vms; i++) {
-            if (vm_blocks_evacuation(s, s->vm[i], n, fence, why)) {
+            if (vm_blocks_evacuation(s, s->vm[i], n, for_fence_step, why)) {
                 return false;
             }
         }

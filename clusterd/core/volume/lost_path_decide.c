@@ -19,18 +19,18 @@
 
 /* Counts the VM's failed live migrations off the node since this loss. *tried receives their targets. */
 static unsigned count_failed_migrations(const struct state *s, const struct vm *vm, uint32_t node,
-                                        node_set *tried)
+                                        node_set *failed_targets)
 {
     const struct volume *v = vm_find_volume_lost_on_node(s, vm, node);
     unsigned tries = 0;
 
-    *tried = 0;
+    *failed_targets = 0;
     for (unsigned i = 0; i < s->ops && v != NULL; i++) {
         const struct op *o = &s->op[i];
 
         if (o->kind == OP_LIVE && o->from == node && o->id > v->lost_at[node] && o->tries > 0 &&
             (o->flags & EVF_LOSS) != 0 && strcmp(o->subject, vm->name) == 0) {
-            *tried |= o->tried;
+            *failed_targets |= o->tried;
             tries++;
         }
     }
@@ -39,10 +39,10 @@ static unsigned count_failed_migrations(const struct state *s, const struct vm *
 
 /* Whether a live migration is still worth trying. The attempts are limited (L2). */
 static bool live_migration_is_worth_trying(const struct state *s, const struct vm *vm, uint32_t node,
-                                           node_set *tried)
+                                           node_set *failed_targets)
 {
     const struct claim *c = vm_claim(vm, node);
-    unsigned tries = count_failed_migrations(s, vm, node, tried);
+    unsigned tries = count_failed_migrations(s, vm, node, failed_targets);
 
     if (vm->fixed[0] != '\0' || vm_stuck_live(vm) != NULL || vm->set.migration == MIG_NONE ||
         vm->set.migration == MIG_QUICK || tries >= LIVE_TRIES) {
@@ -82,15 +82,15 @@ static void explain_storage_wait(struct decide *d, const struct vm *vm, const st
 }
 
 static void start_live_migration_after_loss(struct decide *d, const struct vm *vm, const struct volume *v,
-                                            uint32_t from, node_set tried)
+                                            uint32_t from, node_set failed_targets)
 {
-    struct place p = {.avoid = NODE_BIT(from), .tried = tried, .need_room = true};
+    struct place p = {.avoid = NODE_BIT(from), .tried = failed_targets, .need_room = true};
     char why[TEXT_SIZE], text[TEXT_SIZE];
     struct event *e;
     bool soon = false;
     uint32_t to = place_choose(d, vm, &p, &soon, why);
 
-    if (to == 0 && tried != 0) { /* only the failed targets remain, so try them again */
+    if (to == 0 && failed_targets != 0) { /* only the failed targets remain, so try them again */
         p.tried = 0;
         to = place_choose(d, vm, &p, &soon, why);
     }
@@ -274,9 +274,10 @@ static bool operator_cancelled_loss_drain(const struct state *s, const struct vm
     return false;
 }
 
-bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool alone, char why[TEXT_SIZE])
+bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter vm_is_selected, bool restart_each_alone,
+                       char why[TEXT_SIZE])
 {
-    const struct place p = {.avoid = NODE_BIT(node), .need_room = true, .alone = alone};
+    const struct place p = {.avoid = NODE_BIT(node), .need_room = true, .alone = restart_each_alone};
     struct usage before = d->used;
     node_set live_closed = d->live_closed;
     bool fit = true, soon = false;
@@ -287,7 +288,7 @@ bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool a
         const struct vm *vm = d->s->vm[i];
         uint32_t to;
 
-        if (vm_claim(vm, node) == NULL || !leaves(d->s, vm, node)) {
+        if (vm_claim(vm, node) == NULL || !vm_is_selected(d->s, vm, node)) {
             continue;
         }
         to = place_choose(d, vm, &p, &soon, reason);
@@ -330,13 +331,13 @@ static bool vm_is_tied_to_stalled_vm(const struct state *s, const struct vm *vm,
 
 /* Whether this drain, real or hypothetical, can move all VMs off the node except those that have lost
  * their storage and await the fence. *rest says whether any such movable VM is still there. */
-static bool unstalled_vms_can_leave_node(struct decide *d, const struct op *drain, bool *rest,
-                                         char why[TEXT_SIZE])
+static bool vms_with_storage_can_leave_node(struct decide *d, const struct op *drain, bool *some_remain,
+                                            char why[TEXT_SIZE])
 {
     char note[TEXT_SIZE];
     bool noting = d->noting;
 
-    *rest = false;
+    *some_remain = false;
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
 
@@ -346,7 +347,7 @@ static bool unstalled_vms_can_leave_node(struct decide *d, const struct op *drai
         if (vm_is_tied_to_stalled_vm(d->s, vm, drain->node, why)) {
             return false;
         }
-        *rest = d->noting = true;
+        *some_remain = d->noting = true;
         memcpy(note, d->note, sizeof note);
         if (drain_vm_is_blocked(d, vm, drain)) {
             text_format(why, TEXT_SIZE, "fencing would also stop VM '%s': %.250s", vm->name, d->note);
@@ -359,15 +360,17 @@ static bool unstalled_vms_can_leave_node(struct decide *d, const struct op *drai
     return true;
 }
 
-static bool evacuation_is_possible(struct decide *d, const struct vm *stuck, const struct op *drain,
-                                   bool *rest, char why[TEXT_SIZE])
+static bool node_can_be_drained_and_fenced(struct decide *d, const struct vm *stalled_vm,
+                                           const struct op *drain, bool *other_vms_remain,
+                                           char why[TEXT_SIZE])
 {
     const struct node *n = &d->s->node[drain->node];
     const struct op fence = {.kind = OP_DRAIN, .node = n->id, .blocked = "shutdown"};
     bool volumes_move = d->s->level >= EXCLUSIVE_MOVE_LEVEL, possible;
 
-    if (!quorum_holds_without_node(d, n->id, why) || operator_cancelled_loss_drain(d->s, stuck, n->id, why) ||
-        !loss_allows_evacuation(d->s, n, false, why)) {
+    if (!quorum_holds_without_node(d, n->id, why) ||
+        operator_cancelled_loss_drain(d->s, stalled_vm, n->id, why) ||
+        !loss_allows_node_drain_or_fence(d->s, n, false, why)) {
         return false;
     }
     /* Pretend that the node is being drained, because only then does placement allow an exclusive volume
@@ -375,7 +378,7 @@ static bool evacuation_is_possible(struct decide *d, const struct vm *stuck, con
     d->assumed = volumes_move ? &fence : NULL;
     possible = vms_fit_elsewhere(d, n->id, vm_must_leave_after_loss, false, why);
     d->assumed = volumes_move ? drain : NULL;
-    possible = possible && unstalled_vms_can_leave_node(d, drain, rest, why);
+    possible = possible && vms_with_storage_can_leave_node(d, drain, other_vms_remain, why);
     d->assumed = NULL;
     return possible;
 }
@@ -396,12 +399,12 @@ static bool node_awaits_exclusive_unmount(const struct state *s, uint32_t node)
 }
 
 static struct event *emit_storage_loss_operation(struct decide *d, enum op_kind kind, uint32_t node,
-                                                 const char *vm, const char *then)
+                                                 const char *vm_name, const char *action_text)
 {
     struct event *e = decide_emit(
         d, EV_OP_BEGIN,
-        "VM '%s' cannot be live-migrated off node '%s', which has lost access to its volume; %s (D8)", vm,
-        decide_node_name(d, node), then);
+        "VM '%s' cannot be live-migrated off node '%s', which has lost access to its volume; %s (D8)",
+        vm_name, decide_node_name(d, node), action_text);
 
     if (e != NULL) {
         e->num = kind;
@@ -411,7 +414,7 @@ static struct event *emit_storage_loss_operation(struct decide *d, enum op_kind 
     return e;
 }
 
-static struct op make_storage_loss_drain_op(uint32_t node)
+static struct op make_hypothetical_storage_loss_drain(uint32_t node)
 {
     return (struct op){.kind = OP_DRAIN, .node = node, .blocked = "wait", .flags = EVF_LOSS};
 }
@@ -420,7 +423,7 @@ static struct op make_storage_loss_drain_op(uint32_t node)
  * should begin now. Otherwise returns NULL, and records any obstacle in d->note. */
 static const struct vm *vm_requiring_evacuation(struct decide *d, const struct node *n)
 {
-    const struct op would = make_storage_loss_drain_op(n->id);
+    const struct op would = make_hypothetical_storage_loss_drain(n->id);
     const struct vm *stuck = first_vm_needing_node_fence(d->s, n->id);
     char why[TEXT_SIZE];
     bool rest;
@@ -433,7 +436,7 @@ static const struct vm *vm_requiring_evacuation(struct decide *d, const struct n
                     "VM '%s' has lost its storage and cannot be live-migrated; to restart it elsewhere, its "
                     "node will be fenced after all other VMs have left (D8)",
                     stuck->name);
-    } else if (!evacuation_is_possible(d, stuck, &would, &rest, why)) {
+    } else if (!node_can_be_drained_and_fenced(d, stuck, &would, &rest, why)) {
         decide_note(
             d, "VM '%s' cannot be live-migrated off the node, and the node is not being fenced: %.250s (D8)",
             stuck->name, why);
@@ -469,10 +472,10 @@ void loss_decide_next_drain_step(struct decide *d, const struct op *drain)
             n == NULL || n->state != NODE_ONLINE
                 ? "the node was lost during the drain; its VMs are handled by failover instead"
                 : "fencing is no longer needed to move a VM that lost its storage off the node (D8)");
-    } else if (!evacuation_is_possible(d, stuck, drain, &rest, why)) {
+    } else if (!node_can_be_drained_and_fenced(d, stuck, drain, &rest, why)) {
         decide_op_end(d, drain, OPS_FAILED, why);
     } else if (!rest && !node_awaits_exclusive_unmount(d->s, n->id) &&
-               loss_allows_evacuation(d->s, n, true, why)) {
+               loss_allows_node_drain_or_fence(d->s, n, true, why)) {
         (void)emit_storage_loss_operation(
             d, OP_FENCE, n->id, stuck->name,
             "all VMs left on the node have lost their storage, so the node is fenced to restart them "
@@ -483,14 +486,14 @@ void loss_decide_next_drain_step(struct decide *d, const struct op *drain)
 bool loss_fence_is_blocked(const struct state *s, const struct world *w, const struct node *n,
                            char why[TEXT_SIZE])
 {
-    const struct op would = make_storage_loss_drain_op(n->id);
+    const struct op would = make_hypothetical_storage_loss_drain(n->id);
     const struct vm *stuck =
         n->state == NODE_ONLINE && n->op == 0 ? first_vm_needing_node_fence(s, n->id) : NULL;
     struct decide d;
     bool rest, blocked;
 
     decide_init(&d, s, w, NULL);
-    blocked = stuck != NULL && !evacuation_is_possible(&d, stuck, &would, &rest, why);
+    blocked = stuck != NULL && !node_can_be_drained_and_fenced(&d, stuck, &would, &rest, why);
     decide_fini(&d);
     return blocked;
 }

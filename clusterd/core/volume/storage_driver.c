@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-static bool is_volume_group(const struct volume *v)
+static bool is_lvm_volume_group(const struct volume *v)
 {
     return path_is_below(v->path, "/dev") && strchr(v->path + sizeof "/dev", '/') == NULL &&
            strcmp(v->path, "/dev/mapper") != 0;
@@ -30,7 +30,7 @@ static const struct {
     struct storage_driver driver;
 } drivers[] = {
     {"device",
-     is_volume_group,
+     is_lvm_volume_group,
      {"LVM", "block devices", STORAGE_CREATE | STORAGE_COPY_INTO | STORAGE_TWO_HOSTS | STORAGE_ACTIVATE}},
     {"device", NULL, {"LUN", "block devices", STORAGE_COPY_INTO | STORAGE_TWO_HOSTS}},
     {"network",

@@ -11,7 +11,7 @@
 
 /* ---- mounts ---- */
 
-bool identity_report_has_new_data(const struct volume *v, const struct event *e)
+bool identity_report_adds_nonce_flag_or_id(const struct volume *v, const struct event *e)
 {
     return (!v->id.has_nonce && event_get(e, "has_nonce") != NULL) ||
            (v->id.storage[0] == '\0' && event_get(e, "storage_id") != NULL);
@@ -52,7 +52,8 @@ static void adopt_node_storage(struct volume *v, uint32_t node)
     v->error[0] = '\0';
 }
 
-static void record_successful_mount(struct apply *a, struct volume *v, const struct job *j, bool first)
+static void record_successful_mount(struct apply *a, struct volume *v, const struct job *j,
+                                    bool is_first_mount)
 {
     bool accepted = identity_job_may_adopt_storage(v, j);
 
@@ -67,7 +68,7 @@ static void record_successful_mount(struct apply *a, struct volume *v, const str
     }
     identity_record_report(a, v);
     v->id.owner[0] = '\0';
-    if (v->id.has_nonce && !first && !accepted) {
+    if (v->id.has_nonce && !is_first_mount && !accepted) {
         v->id.unverified |= NODE_BIT(j->node);
     }
 }
@@ -86,7 +87,8 @@ static void record_mount_failure(struct apply *a, struct volume *v, const struct
     }
 }
 
-void identity_record_volume_job_result(struct apply *a, struct volume *v, const struct job *j, bool first)
+void identity_record_volume_job_result(struct apply *a, struct volume *v, const struct job *j,
+                                       bool is_first_mount)
 {
     node_set bit = NODE_BIT(j->node), different = v->id.different & bit;
 
@@ -94,7 +96,7 @@ void identity_record_volume_job_result(struct apply *a, struct volume *v, const 
         return;
     }
     if (a->e->num == 0 && (v->online & bit) != 0) {
-        record_successful_mount(a, v, j, first);
+        record_successful_mount(a, v, j, is_first_mount);
     } else if (j->kind == JOB_VOLUME_START) {
         record_mount_failure(a, v, j);
     } else if ((v->online & bit) == 0) {
@@ -112,12 +114,13 @@ bool identity_event_shows_other_storage(const struct event *e)
 
 /* ---- volume accept ---- */
 
-/* Returns a VM that would lose its disks if the volume switched to the storage that `node` sees, because
- * another node runs the VM from the current storage. Returns NULL if there is none. */
-static const struct vm *vm_on_original_storage(const struct state *s, const struct volume *v, uint32_t node)
+/* Returns a VM that would lose its disks if the volume switched to the storage that `new_storage_node` sees,
+ * because another node runs the VM from the current storage. Returns NULL if there is none. */
+static const struct vm *find_vm_running_on_current_storage(const struct state *s, const struct volume *v,
+                                                           uint32_t new_storage_node)
 {
     for (unsigned i = 0; i < s->vms; i++) {
-        if ((vm_claim_set(s->vm[i]) & volume_verified_nodes(v) & ~NODE_BIT(node)) != 0 &&
+        if ((vm_claim_set(s->vm[i]) & volume_verified_nodes(v) & ~NODE_BIT(new_storage_node)) != 0 &&
             vm_uses_volume(s->vm[i], v)) {
             return s->vm[i];
         }
@@ -128,7 +131,7 @@ static const struct vm *vm_on_original_storage(const struct state *s, const stru
 static int check_storage_can_be_accepted(struct apply *a, const struct volume *v, uint32_t node)
 {
     const char *holder = a->s->node[node_set_first(volume_verified_nodes(v))].name;
-    const struct vm *vm = node != 0 ? vm_on_original_storage(a->s, v, node) : NULL;
+    const struct vm *vm = node != 0 ? find_vm_running_on_current_storage(a->s, v, node) : NULL;
 
     if (node == 0 || (volume_verified_nodes(v) & NODE_BIT(node)) != 0 ||
         ((v->id.different | v->online) & NODE_BIT(node)) == 0) {
@@ -163,11 +166,11 @@ static int check_storage_can_be_accepted(struct apply *a, const struct volume *v
 
 /* Chooses among the nodes that see different storage. Prefers those that have mounted it, and then the
  * node where the command was given. */
-static uint32_t choose_node_with_different_storage(const struct volume *v, uint32_t origin)
+static uint32_t choose_node_with_different_storage(const struct volume *v, uint32_t command_node)
 {
     node_set nodes = (v->id.different & v->online) != 0 ? v->id.different & v->online : v->id.different;
 
-    return origin != 0 && (nodes & NODE_BIT(origin)) != 0 ? origin : node_set_first(nodes);
+    return command_node != 0 && (nodes & NODE_BIT(command_node)) != 0 ? command_node : node_set_first(nodes);
 }
 
 int cmd_volume_accept(struct apply *a)

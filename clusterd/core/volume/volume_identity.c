@@ -72,9 +72,10 @@ const struct volume *copy_find_unverified_volume(const struct state *s, const st
     return NULL;
 }
 
-bool vm_storage_is_shared(const struct state *s, const struct vm *vm, uint32_t x, uint32_t y)
+bool vm_storage_is_same_on_both_nodes(const struct state *s, const struct vm *vm, uint32_t node_a,
+                                      uint32_t node_b)
 {
-    node_set both = NODE_BIT(x) | NODE_BIT(y);
+    node_set both = NODE_BIT(node_a) | NODE_BIT(node_b);
 
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
@@ -87,7 +88,7 @@ bool vm_storage_is_shared(const struct state *s, const struct vm *vm, uint32_t x
     return s->level >= IDENTITY_LEVEL;
 }
 
-bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t node)
+bool vm_has_different_storage_on_node(const struct state *s, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
         if ((s->volume[i]->id.different & NODE_BIT(node)) != 0 && vm_uses_volume(vm, s->volume[i])) {
@@ -154,7 +155,7 @@ int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node)
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
-        if (v != NULL && volume_is_exclusive(v) && exclusive_moves_with_vm(a, vm)) {
+        if (v != NULL && volume_is_exclusive(v) && exclusive_event_moves_volume_with_vm(a, vm)) {
             /* This exclusive volume moves with the VM, and is checked before the VM resumes (D13). */
             continue;
         }

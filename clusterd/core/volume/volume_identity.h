@@ -47,9 +47,10 @@ const struct volume *copy_find_unverified_volume(const struct state *s, const st
 /* Returns the first of the VM's volumes that is being verified on the node, or NULL. */
 const struct volume *vm_volume_being_verified(const struct state *s, const struct vm *vm, uint32_t node);
 /* Whether every volume of the VM was verified to be the same storage on both nodes. */
-bool vm_storage_is_shared(const struct state *s, const struct vm *vm, uint32_t x, uint32_t y);
+bool vm_storage_is_same_on_both_nodes(const struct state *s, const struct vm *vm, uint32_t node_a,
+                                      uint32_t node_b);
 /* Whether, for one of the VM's volumes, the node sees storage other than the volume's correct storage. */
-bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t node);
+bool vm_has_different_storage_on_node(const struct state *s, const struct vm *vm, uint32_t node);
 /* Returns a VM with a job on the node that might be about to open the VM's files on the volume, or NULL. A
  * new mount must wait for that job. */
 const struct vm *volume_find_vm_opening_files(const struct state *s, const struct volume *v, uint32_t node);
@@ -71,9 +72,10 @@ uint32_t nonce_choose_writer_node(const struct volume *v);
 bool nonce_new_round_is_due(const struct volume *v);
 /* Returns the lowest nonce that the node must find if it reads now. */
 uint64_t nonce_expected_by_node(const struct volume *v, uint32_t node);
-/* Whether a node that expected nonce `expected` and read `found` must report this, because the report
- * would change the cluster state. */
-bool nonce_read_changes_state(const struct volume *v, uint32_t node, uint64_t expected, uint64_t found);
+/* Whether a node that expected nonce `expected_nonce` and read `found_nonce` must report this, because the
+ * report would change the cluster state. */
+bool nonce_read_changes_state(const struct volume *v, uint32_t node, uint64_t expected_nonce,
+                              uint64_t found_nonce);
 int apply_volume_nonce_report(struct apply *a);
 int apply_volume_unverified(struct apply *a);
 /* Stops the current attempt to replace the nonce. The announced nonce does not become current, and reading
@@ -86,19 +88,20 @@ void identity_mark_different(struct apply *a, struct volume *v, uint32_t node);
 void identity_clear_node(struct volume *v, uint32_t node);
 /* Cancels the retry delay of the volume's VMs whose starts have failed (L1). */
 void volume_reset_vm_start_retries(struct apply *a, const struct volume *v);
-void describe_nonce_event(const struct event *e, const char *node, char *out, size_t size);
+void describe_nonce_event(const struct event *e, const char *node_name, char *out, size_t size);
 
 /* ---- volume_accept.c ---- */
 
 /* Whether e, the result of a volume's `monitor` action, reports something that the state lacks: that the
  * volume has a nonce, or its storage ID. Older versions did not record these. */
-bool identity_report_has_new_data(const struct volume *v, const struct event *e);
+bool identity_report_adds_nonce_flag_or_id(const struct volume *v, const struct event *e);
 /* Whether j is a mount job that follows an operator's `volume accept` for its node, so that whatever
  * storage it finds becomes the volume's correct storage. */
 bool identity_job_may_adopt_storage(const struct volume *v, const struct job *j);
 /* Updates the node's verification status from a->e, the result of a job that mounts, unmounts or probes
- * the volume. `first` means that the volume was never mounted before. */
-void identity_record_volume_job_result(struct apply *a, struct volume *v, const struct job *j, bool first);
+ * the volume. `is_first_mount` means that the volume was never mounted before. */
+void identity_record_volume_job_result(struct apply *a, struct volume *v, const struct job *j,
+                                       bool is_first_mount);
 /* Whether the mount that e reports found storage other than the volume's. False for an empty mount point,
  * which means that the node has lost the volume (D8). */
 bool identity_event_shows_other_storage(const struct event *e);

@@ -21,7 +21,7 @@ uint32_t nonce_choose_writer_node(const struct volume *v)
 /* Returns the nodes that have yet to read the new nonce and confirm or contradict it. A verified node is
  * included even if its last read failed; otherwise a writer that has mounted a copy of the storage would
  * confirm its own nonce. */
-static node_set awaited_readers(const struct volume *v)
+static node_set nodes_yet_to_read_pending_nonce(const struct volume *v)
 {
     node_set readers = volume_verified_nodes(v) | (v->online & v->id.eligible & ~v->id.unknown);
 
@@ -35,7 +35,7 @@ bool nonce_new_round_is_due(const struct volume *v)
     if (v->id.writer == 0) {
         return (waiting & ~v->id.eligible) != 0 || (v->id.current == 0 && !v->id.full);
     }
-    return v->id.written && ((waiting & ~v->id.eligible) != 0 || awaited_readers(v) == 0);
+    return v->id.written && ((waiting & ~v->id.eligible) != 0 || nodes_yet_to_read_pending_nonce(v) == 0);
 }
 
 uint64_t nonce_expected_by_node(const struct volume *v, uint32_t node)
@@ -48,37 +48,38 @@ uint64_t nonce_expected_by_node(const struct volume *v, uint32_t node)
     /* Only one of the verified nodes must find the new nonce; the others are asked only if a node has
      * missed it. So replacing a nonce takes three journal entries in a cluster of any size. */
     others = volume_usable_nodes(v) & ~NODE_BIT(v->id.writer);
-    return (awaited_readers(v) & NODE_BIT(node)) != 0 &&
+    return (nodes_yet_to_read_pending_nonce(v) & NODE_BIT(node)) != 0 &&
                    ((others & NODE_BIT(node)) == 0 || node == node_set_first(others) || v->id.dissent != 0)
                ? v->id.pending
                : v->id.current;
 }
 
-static bool read_confirms_nonce(const struct volume *v, uint32_t node, uint64_t found)
+static bool read_confirms_nonce(const struct volume *v, uint32_t node, uint64_t found_nonce)
 {
-    return v->id.writer != 0 && v->id.writer != node && v->id.written && found >= v->id.pending;
+    return v->id.writer != 0 && v->id.writer != node && v->id.written && found_nonce >= v->id.pending;
 }
 
 /* Whether this read verifies the node: the nonce was announced after the node mounted the volume, and is
  * current now (D9). */
-static bool read_verifies_node(const struct volume *v, uint32_t node, uint64_t found)
+static bool read_verifies_node(const struct volume *v, uint32_t node, uint64_t found_nonce)
 {
     return (v->id.unverified & v->id.eligible & NODE_BIT(node)) != 0 && v->id.current >= v->id.pending &&
-           found >= v->id.current;
+           found_nonce >= v->id.current;
 }
 
-bool nonce_read_changes_state(const struct volume *v, uint32_t node, uint64_t expected, uint64_t found)
+bool nonce_read_changes_state(const struct volume *v, uint32_t node, uint64_t expected_nonce,
+                              uint64_t found_nonce)
 {
     node_set bit = NODE_BIT(node);
 
-    if (found < expected) {
+    if (found_nonce < expected_nonce) {
         return ((v->id.different | v->id.dissent) & bit) == 0 || (v->id.unknown & bit) != 0;
     }
-    return ((v->id.unknown | v->id.different) & bit) != 0 || read_confirms_nonce(v, node, found) ||
-           read_verifies_node(v, node, found);
+    return ((v->id.unknown | v->id.different) & bit) != 0 || read_confirms_nonce(v, node, found_nonce) ||
+           read_verifies_node(v, node, found_nonce);
 }
 
-static void close_round(struct volume *v)
+static void close_nonce_round(struct volume *v)
 {
     v->id.writer = 0;
     v->id.written = false;
@@ -87,7 +88,7 @@ static void close_round(struct volume *v)
 
 void nonce_abandon_round(struct volume *v)
 {
-    close_round(v);
+    close_nonce_round(v);
     v->id.eligible = 0;
 }
 
@@ -130,16 +131,16 @@ static void make_pending_nonce_current(struct volume *v)
     v->id.current = v->id.pending;
     v->id.unverified &= ~NODE_BIT(v->id.writer);
     v->id.disputed = false;
-    close_round(v);
+    close_nonce_round(v);
 }
 
 /* Ends the attempt to replace the nonce, if no second node has found the new nonce and no node is left to
  * read it. The outcome depends on how many nodes read an older nonce instead. */
-static void close_unconfirmed_round(struct apply *a, struct volume *v)
+static void close_nonce_round_if_no_reader_left(struct apply *a, struct volume *v)
 {
     uint32_t writer = v->id.writer, dissenter = node_set_first(v->id.dissent);
 
-    if (writer == 0 || !v->id.written || awaited_readers(v) != 0) {
+    if (writer == 0 || !v->id.written || nodes_yet_to_read_pending_nonce(v) != 0) {
         return;
     }
     if (__builtin_popcountll(v->id.dissent) > 1) {
@@ -167,14 +168,14 @@ static int apply_nonce_announcement(struct apply *a, struct volume *v)
             "the node was not chosen to start the check that all nodes see the same storage for volume '%s'",
             v->name);
     }
-    close_round(v);
+    close_nonce_round(v);
     v->id.writer = a->e->node;
     v->id.pending++;
     v->id.eligible = v->online & ~v->id.different;
     return 0;
 }
 
-static bool is_current_round(const struct apply *a, const struct volume *v)
+static bool report_is_for_pending_nonce(const struct apply *a, const struct volume *v)
 {
     return v->id.writer == a->e->node && v->id.pending == a->e->index;
 }
@@ -264,7 +265,7 @@ static int apply_nonce_round_step(struct apply *a, struct volume *v)
         return apply_nonce_announcement(a, v);
     case NONCE_WRITTEN:
     case NONCE_FULL:
-        if (!is_current_round(a, v)) {
+        if (!report_is_for_pending_nonce(a, v)) {
             return reject(a, RC_REFUSED,
                           "the report is out of date, because this check of shared access to volume '%s' has "
                           "already ended",
@@ -288,7 +289,7 @@ static int apply_nonce_round_step(struct apply *a, struct volume *v)
     case NONCE_STEPS:
         break;
     }
-    close_unconfirmed_round(a, v);
+    close_nonce_round_if_no_reader_left(a, v);
     return 0;
 }
 
@@ -336,32 +337,32 @@ int apply_volume_unverified(struct apply *a)
     v->id.unverified |= NODE_BIT(node);
     v->id.unknown |= NODE_BIT(node);
     text_copy(v->id.error, sizeof v->id.error, "the node cannot write its journal");
-    close_unconfirmed_round(a, v);
+    close_nonce_round_if_no_reader_left(a, v);
     return 0;
 }
 
-void describe_nonce_event(const struct event *e, const char *node, char *out, size_t size)
+void describe_nonce_event(const struct event *e, const char *node_name, char *out, size_t size)
 {
     if (e->num == NONCE_UNKNOWN) {
         text_format(out, size, "cannot confirm that node '%s' sees the shared storage of volume '%s': %s",
-                    node, e->subject, e->text != NULL ? e->text : "no reason given");
+                    node_name, e->subject, e->text != NULL ? e->text : "no reason given");
     } else if (e->num == NONCE_REMOUNTED) {
         text_format(out, size, "a different file system was mounted at the path of volume '%s' on node '%s'",
-                    e->subject, node);
+                    e->subject, node_name);
     } else if (e->num == NONCE_ANNOUNCE || e->num == NONCE_FULL) {
         text_format(out, size,
                     "node '%s' %s a new test value to volume '%s' (used to verify that all nodes see the "
                     "same storage)",
-                    node, e->num == NONCE_FULL ? "has no free space to write" : "is about to write",
+                    node_name, e->num == NONCE_FULL ? "has no free space to write" : "is about to write",
                     e->subject);
     } else if (e->id < e->index) {
         text_format(out, size,
                     "node '%s' read test value %llu from volume '%s' while verifying shared access, but "
                     "expected %llu",
-                    node, (unsigned long long)e->id, e->subject, (unsigned long long)e->index);
+                    node_name, (unsigned long long)e->id, e->subject, (unsigned long long)e->index);
     } else {
         text_format(out, size,
-                    "node '%s' read test value %llu from volume '%s' while verifying shared access", node,
-                    (unsigned long long)e->id, e->subject);
+                    "node '%s' read test value %llu from volume '%s' while verifying shared access",
+                    node_name, (unsigned long long)e->id, e->subject);
     }
 }

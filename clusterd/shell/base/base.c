@@ -31,16 +31,17 @@ void base_fail_fatally(struct base *b, const char *fmt, ...)
     base_log(b, LOG_L_ERROR, "alarm: clusterd is exiting: %s", text);
 }
 
-void base_fail_on_unreadable_journal(struct base *b, const char *what, uint64_t index, const struct err *err)
+void base_fail_on_unreadable_journal(struct base *b, const char *item_kind, uint64_t index,
+                                     const struct err *err)
 {
     if (err->rc != RC_REFUSED) {
-        base_fail_fatally(b, "cannot read %s %llu: %s", what, (unsigned long long)index, err->msg);
+        base_fail_fatally(b, "cannot read %s %llu: %s", item_kind, (unsigned long long)index, err->msg);
         return;
     }
     b->outdated = !b->failed;
     base_fail_fatally(
-        b, "cannot use %s %llu: %s; %s; nothing was changed on this node, and its VMs keep running", what,
-        (unsigned long long)index, err->msg, err->hint);
+        b, "cannot use %s %llu: %s; %s; nothing was changed on this node, and its VMs keep running",
+        item_kind, (unsigned long long)index, err->msg, err->hint);
 }
 
 void base_update_time(struct base *b)

@@ -29,7 +29,8 @@ void base_log(struct base *b, enum log_level level, const char *fmt, ...)
 void base_fail_fatally(struct base *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Like base_fail_fatally(), for unreadable data. RC_REFUSED in err means that a newer version wrote the data
  * (A13). */
-void base_fail_on_unreadable_journal(struct base *b, const char *what, uint64_t index, const struct err *err);
+void base_fail_on_unreadable_journal(struct base *b, const char *item_kind, uint64_t index,
+                                     const struct err *err);
 /* Updates b->now from the clock. A jump of STALL_MS or more means that this daemon was stalled, and sets
  * b->awake_ms, because the other nodes' silence during that time proves nothing. */
 void base_update_time(struct base *b);

@@ -71,40 +71,40 @@ bool local_state_self_is_removed(const struct local_state *r)
     return removed;
 }
 
-unsigned local_state_count_votes(const struct local_state *r, node_set nodes, unsigned *all)
+unsigned local_state_count_votes(const struct local_state *r, node_set nodes, unsigned *total_votes)
 {
     const struct journal_members *m = journal_members(r->j);
     unsigned votes = 0;
 
-    *all = 0;
+    *total_votes = 0;
     for (size_t i = 0; i < m->n; i++) {
         bool in = m->v[i].kind == JOURNAL_WITNESS
                       ? nodes != 0 && journal_witness_favours(r->j)
                       : m->v[i].node <= NODES_MAX && (nodes & NODE_BIT(m->v[i].node)) != 0;
 
-        *all += m->v[i].votes;
+        *total_votes += m->v[i].votes;
         votes += in ? m->v[i].votes : 0;
     }
     return votes;
 }
 
-bool local_state_replace(struct local_state *r, struct state *fresh, uint64_t index)
+bool local_state_replace(struct local_state *r, struct state *new_state, uint64_t applied_index)
 {
-    if (fresh == NULL) {
+    if (new_state == NULL) {
         base_fail_fatally(r->base, "out of memory");
         return false;
     }
-    local_state_keep_old_if_newer(r, r->st, fresh);
-    r->st = fresh;
-    r->applied = index;
+    local_state_keep_old_if_newer(r, r->st, new_state);
+    r->st = new_state;
+    r->applied = applied_index;
     r->rebuild = false;
     r->listener.renewed(r->listener.ctx);
     return true;
 }
 
-void local_state_keep_old_if_newer(struct local_state *r, struct state *old, const struct state *fresh)
+void local_state_keep_old_if_newer(struct local_state *r, struct state *old, const struct state *replacement)
 {
-    if (r->known == NULL && old->index > fresh->index) {
+    if (r->known == NULL && old->index > replacement->index) {
         r->known = old;
     } else {
         state_free(old);
@@ -116,7 +116,7 @@ const struct state *local_state_last_known(const struct local_state *r)
     return r->known != NULL ? r->known : r->st;
 }
 
-void local_state_drop_last_known(struct local_state *r)
+void local_state_drop_old_if_caught_up(struct local_state *r)
 {
     if (r->known != NULL && (local_state_is_current(r) || r->st->index >= r->known->index)) {
         state_free(r->known);

@@ -73,13 +73,13 @@ bool local_state_self_is_removed(const struct local_state *r);
 /* Returns the votes of the members in `nodes`, and stores the votes of all members in *all (A9). The
  * witness's vote is included if `nodes` is not empty, the witness is usable, and no node outside this
  * partition is known to be coordinator with the help of that vote (A12). */
-unsigned local_state_count_votes(const struct local_state *r, node_set nodes, unsigned *all);
-/* Replaces the state with `fresh`, the state after entry `index`, and takes ownership. If `fresh` is NULL
- * because its allocation failed, calls base_fail_fatally() and returns false. */
-bool local_state_replace(struct local_state *r, struct state *fresh, uint64_t index);
-/* Takes ownership of the state `old`, which `fresh` replaces. Keeps it as r->known if it has applied more
- * entries than `fresh` and no state is kept yet; otherwise frees it. */
-void local_state_keep_old_if_newer(struct local_state *r, struct state *old, const struct state *fresh);
+unsigned local_state_count_votes(const struct local_state *r, node_set nodes, unsigned *total_votes);
+/* Replaces the state with `new_state`, the state after entry `applied_index`, and takes ownership. If
+ * `new_state` is NULL because its allocation failed, calls base_fail_fatally() and returns false. */
+bool local_state_replace(struct local_state *r, struct state *new_state, uint64_t applied_index);
+/* Takes ownership of the state `old`, which `replacement` replaces. Keeps it as r->known if it has applied
+ * more entries than `replacement` and no state is kept yet; otherwise frees it. */
+void local_state_keep_old_if_newer(struct local_state *r, struct state *old, const struct state *replacement);
 /*
  * Returns the newest state that this node has had, which can be one from before a reset. Self-fencing
  * looks up this node's VMs and no_quorum_timeout_ms in it, because a node whose journal was set aside
@@ -88,6 +88,6 @@ void local_state_keep_old_if_newer(struct local_state *r, struct state *old, con
 const struct state *local_state_last_known(const struct local_state *r);
 /* Frees r->known, the state from before a reset, once the new state has caught up with it or is up to date
  * with the coordinator. */
-void local_state_drop_last_known(struct local_state *r);
+void local_state_drop_old_if_caught_up(struct local_state *r);
 
 #endif

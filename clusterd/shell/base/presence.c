@@ -19,20 +19,20 @@
 /* ---- this node ---- */
 
 /* Tracks since when a condition holds. Returns true once it has held for UNHEALTHY_MS. */
-static bool condition_has_lasted(const struct presence *p, uint64_t *since_ms, bool is_so)
+static bool condition_has_lasted_long_enough(const struct presence *p, uint64_t *since_ms, bool holds_now)
 {
-    *since_ms = !is_so ? 0 : *since_ms != 0 ? *since_ms : p->base->now;
-    return is_so && p->base->now >= *since_ms + UNHEALTHY_MS;
+    *since_ms = !holds_now ? 0 : *since_ms != 0 ? *since_ms : p->base->now;
+    return holds_now && p->base->now >= *since_ms + UNHEALTHY_MS;
 }
 
-static void send_health_report(struct presence *p, bool blind, bool unstored)
+static void send_health_report(struct presence *p, bool libvirt_unresponsive, bool journal_unwritable)
 {
     uint8_t text[] = {SHELL_AILS, SHELL_MESSAGE_FORMAT, 0};
 
-    if (condition_has_lasted(p, &p->blind_ms, blind)) {
+    if (condition_has_lasted_long_enough(p, &p->blind_ms, libvirt_unresponsive)) {
         text[2] |= 1u << AIL_BLIND;
     }
-    if (condition_has_lasted(p, &p->unstored_ms, unstored)) {
+    if (condition_has_lasted_long_enough(p, &p->unstored_ms, journal_unwritable)) {
         text[2] |= 1u << AIL_UNSTORED;
     }
     /* If no coordinator is in contact, send the report even without a problem. Its delivery shows that
@@ -44,9 +44,9 @@ static void send_health_report(struct presence *p, bool blind, bool unstored)
 
 /* ---- all nodes ---- */
 
-static bool has_reported_problem(const struct presence *p, uint32_t node, enum health_problem what)
+static bool has_reported_problem(const struct presence *p, uint32_t node, enum health_problem problem)
 {
-    uint64_t ms = p->peer[node].said_ms[what];
+    uint64_t ms = p->peer[node].said_ms[problem];
 
     return ms != 0 && p->base->now < ms + UNHEALTHY_MS;
 }
@@ -183,7 +183,7 @@ static bool worlds_are_equal(const struct world *a, const struct world *b)
            memcmp(a, b, offsetof(struct world, witness)) == 0;
 }
 
-bool presence_refresh_if_due(struct presence *p, bool blind, bool unstored)
+bool presence_refresh_if_due(struct presence *p, bool libvirt_unresponsive, bool journal_unwritable)
 {
     struct world w = p->world;
 
@@ -192,7 +192,7 @@ bool presence_refresh_if_due(struct presence *p, bool blind, bool unstored)
     }
     if (p->base->now >= p->said_ms + CHECK_INTERVAL_MS) {
         p->said_ms = p->base->now;
-        send_health_report(p, blind, unstored);
+        send_health_report(p, libvirt_unresponsive, journal_unwritable);
     }
     p->look_ms = p->said_ms + CHECK_INTERVAL_MS; /* a check between reports does not delay the next */
     compute_presence_and_health(p, &w);
@@ -211,7 +211,7 @@ uint64_t presence_next_wakeup_ms(const struct presence *p)
 
 /* ---- input ---- */
 
-void presence_on_membership(struct presence *p, node_set group, node_set ring, bool quorate)
+void presence_on_membership(struct presence *p, node_set daemon_nodes, node_set corosync_nodes, bool quorate)
 {
     if (quorate && !p->quorate && p->base->now >= p->alone_ms + ALONE_MS) {
         p->gathered_ms = p->base->now;
@@ -219,14 +219,14 @@ void presence_on_membership(struct presence *p, node_set group, node_set ring, b
     } else if (!quorate && p->quorate) {
         p->alone_ms = p->base->now;
     }
-    p->seen |= ring;
+    p->seen |= corosync_nodes;
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if ((group & ~p->group & NODE_BIT(id)) != 0) {
+        if ((daemon_nodes & ~p->group & NODE_BIT(id)) != 0) {
             p->peer[id].came_ms = p->base->now;
         }
     }
-    p->group = group;
-    p->ring = ring;
+    p->group = daemon_nodes;
+    p->ring = corosync_nodes;
     p->quorate = quorate;
     p->formed_ms = p->base->now;
     p->look_ms = 0;
@@ -235,27 +235,27 @@ void presence_on_membership(struct presence *p, node_set group, node_set ring, b
     }
 }
 
-void presence_note_message(struct presence *p, uint32_t node)
+void presence_note_message(struct presence *p, uint32_t sender)
 {
-    if (node >= 1 && node <= NODES_MAX) {
-        if (node_daemon_is_silent(p, node)) {
+    if (sender >= 1 && sender <= NODES_MAX) {
+        if (node_daemon_is_silent(p, sender)) {
             p->look_ms = 0;
         }
-        if (node == p->base->cfg.self && p->base->now > p->peer[node].heard_ms + HELD_MS) {
+        if (sender == p->base->cfg.self && p->base->now > p->peer[sender].heard_ms + HELD_MS) {
             p->steady_ms = p->base->now;
             p->said_ms = p->base->now + PROOF_MS - CHECK_INTERVAL_MS;
             if (p->look_ms != 0) { /* do not postpone a check that is already due (A15) */
                 p->look_ms = p->said_ms + CHECK_INTERVAL_MS;
             }
         }
-        p->peer[node].heard_ms = p->word_ms = p->base->now;
+        p->peer[sender].heard_ms = p->word_ms = p->base->now;
     }
 }
 
-void presence_note_unhealthy(struct presence *p, uint32_t node, unsigned what)
+void presence_note_unhealthy(struct presence *p, uint32_t node, unsigned problem_bits)
 {
     for (int ail = 0; ail < HEALTH_PROBLEMS && node >= 1 && node <= NODES_MAX; ail++) {
-        if ((what & 1u << ail) != 0) {
+        if ((problem_bits & 1u << ail) != 0) {
             p->look_ms = has_reported_problem(p, node, (enum health_problem)ail) ? p->look_ms : 0;
             p->peer[node].said_ms[ail] = p->base->now;
         }

@@ -56,14 +56,15 @@ struct presence {
 };
 
 void presence_fini(struct presence *p);
-/* Recomputes the world when due, and reports this node's health to the others. `blind` means that libvirt
- * does not respond, `unstored` that the journal cannot be written. Returns true if the world has changed. */
-bool presence_refresh_if_due(struct presence *p, bool blind, bool unstored);
+/* Recomputes the world when due, and reports this node's health to the others. `libvirt_unresponsive` means
+ * that libvirt does not respond, `journal_unwritable` that the journal cannot be written. Returns true if the
+ * world has changed. */
+bool presence_refresh_if_due(struct presence *p, bool libvirt_unresponsive, bool journal_unwritable);
 uint64_t presence_next_wakeup_ms(const struct presence *p);
-void presence_on_membership(struct presence *p, node_set group, node_set ring, bool quorate);
-void presence_note_message(struct presence *p, uint32_t node);
-/* Records a node's health report; `what` holds bits of enum health_problem. */
-void presence_note_unhealthy(struct presence *p, uint32_t node, unsigned what);
+void presence_on_membership(struct presence *p, node_set daemon_nodes, node_set corosync_nodes, bool quorate);
+void presence_note_message(struct presence *p, uint32_t sender);
+/* Records a node's health report; `problem_bits` holds bits of enum health_problem. */
+void presence_note_unhealthy(struct presence *p, uint32_t node, unsigned problem_bits);
 void presence_on_event_applied(struct presence *p, const struct event *e, const struct applied *a);
 /* Returns true if corosync claims quorum but delivers no messages, not even this node's own. corosync then
  * keeps forming new rings, which happens when the nodes' node lists differ (A9). */

@@ -27,9 +27,9 @@ static unsigned find_or_take_slot(struct progress *p, uint64_t op)
     return slot;
 }
 
-static void record_time_if_progressed(struct progress *p, unsigned slot, bool changed)
+static void record_time_if_progressed(struct progress *p, unsigned slot, bool progressed)
 {
-    if (changed) {
+    if (progressed) {
         p->last[slot].advanced_ms = p->base->p.clock.wall_ms(p->base->p.clock.ctx);
     }
 }
@@ -42,19 +42,19 @@ static void multicast_and_free_buffer(struct progress *p, struct buf *b)
     buf_fini(b);
 }
 
-void progress_record_fraction(struct progress *p, uint64_t op, double fraction, bool tell)
+void progress_record_fraction(struct progress *p, uint64_t op, double fraction, bool multicast)
 {
     unsigned slot = find_or_take_slot(p, op);
     struct buf b = BUF_INIT;
 
-    if (tell && p->last[slot].ms != 0 && p->base->now < p->last[slot].ms + PROGRESS_MS && fraction < 1) {
+    if (multicast && p->last[slot].ms != 0 && p->base->now < p->last[slot].ms + PROGRESS_MS && fraction < 1) {
         return;
     }
     /* A tiny difference is not progress: this node also receives its own multicast, with a rounded value. */
     record_time_if_progressed(p, slot, fabs(fraction - p->last[slot].fraction) > 1e-5);
     p->last[slot].fraction = fraction;
     p->last[slot].ms = p->base->now;
-    if (tell) {
+    if (multicast) {
         buf_u8(&b, SHELL_PROGRESS);
         buf_u8(&b, SHELL_MESSAGE_FORMAT);
         buf_u64(&b, op);
@@ -81,12 +81,13 @@ static void update_copy_rate(struct progress *p, unsigned slot, uint64_t remaini
     was->rate = (uint64_t)rate;
 }
 
-void progress_record_bytes(struct progress *p, uint64_t op, uint64_t remaining, uint64_t total, bool tell)
+void progress_record_bytes(struct progress *p, uint64_t op, uint64_t remaining, uint64_t total,
+                           bool multicast)
 {
     unsigned slot = find_or_take_slot(p, op);
     struct buf b = BUF_INIT;
 
-    if (tell && p->last[slot].bytes_ms != 0 && p->base->now < p->last[slot].bytes_ms + PROGRESS_MS) {
+    if (multicast && p->last[slot].bytes_ms != 0 && p->base->now < p->last[slot].bytes_ms + PROGRESS_MS) {
         return;
     }
     record_time_if_progressed(
@@ -95,7 +96,7 @@ void progress_record_bytes(struct progress *p, uint64_t op, uint64_t remaining, 
     p->last[slot].bytes.remaining = remaining;
     p->last[slot].bytes.total = total;
     p->last[slot].bytes_ms = p->last[slot].ms = p->base->now;
-    if (tell) {
+    if (multicast) {
         buf_u8(&b, SHELL_BYTES);
         buf_u8(&b, SHELL_MESSAGE_FORMAT);
         buf_u64(&b, op);
@@ -105,24 +106,25 @@ void progress_record_bytes(struct progress *p, uint64_t op, uint64_t remaining, 
     }
 }
 
-void progress_record_migration_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_t pass, bool tell)
+void progress_record_migration_pass(struct progress *p, uint64_t op, uint64_t dirty_bytes_per_s,
+                                    uint32_t pass, bool multicast)
 {
     unsigned slot = find_or_take_slot(p, op);
     struct progress_live *live = &p->last[slot].live;
     struct buf b = BUF_INIT;
 
-    if (tell && p->last[slot].live_ms != 0 && p->base->now < p->last[slot].live_ms + PROGRESS_MS) {
+    if (multicast && p->last[slot].live_ms != 0 && p->base->now < p->last[slot].live_ms + PROGRESS_MS) {
         return;
     }
     record_time_if_progressed(p, slot, pass != live->pass);
-    live->dirty = dirty;
+    live->dirty = dirty_bytes_per_s;
     live->pass = pass;
     p->last[slot].live_ms = p->last[slot].ms = p->base->now;
-    if (tell) {
+    if (multicast) {
         buf_u8(&b, SHELL_PASS);
         buf_u8(&b, SHELL_MESSAGE_FORMAT);
         buf_u64(&b, op);
-        buf_u64(&b, dirty);
+        buf_u64(&b, dirty_bytes_per_s);
         buf_u32(&b, pass);
         multicast_and_free_buffer(p, &b);
     }

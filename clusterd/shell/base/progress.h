@@ -41,19 +41,20 @@ struct progress {
     } last[PROGRESS_MAX];
 };
 
-/* Records the fraction done. `tell` means that a local agent reported it, so it is multicast to the other
- * nodes. */
-void progress_record_fraction(struct progress *p, uint64_t op, double fraction, bool tell);
+/* Records the fraction done. `multicast` means that a local agent reported it, so it is multicast to the
+ * other nodes. */
+void progress_record_fraction(struct progress *p, uint64_t op, double fraction, bool multicast);
 /* Like progress_record_fraction(), for the number of bytes to copy. */
-void progress_record_bytes(struct progress *p, uint64_t op, uint64_t remaining, uint64_t total, bool tell);
+void progress_record_bytes(struct progress *p, uint64_t op, uint64_t remaining, uint64_t total,
+                           bool multicast);
 /* Returns the fraction done, from 0 to 1, or a negative value if it is unknown. */
 double progress_get_fraction(const struct progress *p, uint64_t op);
 /* Returns zeros if the amount is unknown. */
 struct progress_bytes progress_get_bytes(const struct progress *p, uint64_t op);
 
 /* Like progress_record_fraction(), for a live migration's memory pass and dirty rate. */
-void progress_record_migration_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_t pass,
-                                    bool tell);
+void progress_record_migration_pass(struct progress *p, uint64_t op, uint64_t dirty_bytes_per_s,
+                                    uint32_t pass, bool multicast);
 /* Records a step that was taken to make a live migration converge, from a committed EV_VM_STEP. It is not
  * multicast, because every node applies the entry. */
 void progress_record_migration_step(struct progress *p, uint64_t op, const char *text);

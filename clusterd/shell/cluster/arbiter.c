@@ -92,7 +92,7 @@ static uint64_t own_tie_break_start_ms(const struct arbiter *ar)
 /* Returns the time until which fence devices are only asked for the power state, instead of powering nodes
  * off. If several nodes are absent, a failed network switch is more likely than several dead hosts.
  * Returns 0 for a single absent node, which is powered off immediately. */
-static uint64_t outage_grace_end_ms(const struct arbiter *ar)
+static uint64_t earliest_power_off_ms(const struct arbiter *ar)
 {
     return __builtin_popcountll(ar->absent) > 1 ? ar->presence->formed_ms + ar->local->st->opt.outage_grace_ms
                                                 : 0;
@@ -165,7 +165,7 @@ static void start_power_off(struct arbiter *ar, uint32_t node)
     }
     r = run_new(ar->runs, RUN_ARBITER);
     if (r != NULL) {
-        r->status_only = ar->base->now < outage_grace_end_ms(ar);
+        r->status_only = ar->base->now < earliest_power_off_ms(ar);
         r->job.kind = r->status_only ? JOB_FENCE_STATUS : JOB_FENCE;
         r->job.to = node;
         r->job.timeout_ms = ar->local->st->opt.fence_timeout_ms;
@@ -206,7 +206,7 @@ void arbiter_on_fence_agent_done(struct arbiter *ar, struct run *r, const struct
     }
     if (r->status_only && !(res->started && !res->timed_out && fencing_reports_off(res))) {
         if (r->job.kind == JOB_FENCE_STATUS) {
-            ar->target[node].next_ms = outage_grace_end_ms(ar);
+            ar->target[node].next_ms = earliest_power_off_ms(ar);
             run_free(ar->runs, r);
             return;
         }

@@ -16,33 +16,34 @@ void deadlines_fini(struct deadlines *dl)
 
 /* ---- backoff for volumes that keep failing ---- */
 
-static struct volume_backoff *find_volume_backoff(const struct deadlines *dl, uint64_t id)
+static struct volume_backoff *find_volume_backoff(const struct deadlines *dl, uint64_t deadline_id)
 {
     for (unsigned i = 0; i < dl->retries; i++) {
-        if (dl->retried[i].id == id) {
+        if (dl->retried[i].id == deadline_id) {
             return &dl->retried[i];
         }
     }
     return NULL;
 }
 
-/* Returns true if the volume of the DL_VOLUME deadline `id` is gone or being removed. A removal is retried
- * without backoff, because an operator is waiting for it. */
-static bool volume_is_being_removed(const struct deadlines *dl, uint64_t id)
+/* Returns true if the volume of the DL_VOLUME deadline `deadline_id` is gone or being removed. A removal is
+ * retried without backoff, because an operator is waiting for it. */
+static bool volume_is_being_removed(const struct deadlines *dl, uint64_t deadline_id)
 {
     const struct state *s = dl->local->st;
 
     for (unsigned i = 0; i < s->volumes; i++) {
-        if ((name_hash(s->volume[i]->name) ^ id) <= NODES_MAX) { /* id is the name's hash XOR a node ID */
+        if ((name_hash(s->volume[i]->name) ^ deadline_id) <=
+            NODES_MAX) { /* id is the name's hash XOR a node ID */
             return s->volume[i]->removing;
         }
     }
     return true;
 }
 
-/* Returns true if VMs have migrated ahead of the volume of deadline `id`, and stay paused until it is
- * mounted. The mount is then retried without backoff (D13). */
-static bool volume_has_waiting_vms(const struct deadlines *dl, uint64_t id)
+/* Returns true if VMs have migrated ahead of the volume of deadline `deadline_id`, and stay paused until it
+ * is mounted. The mount is then retried without backoff (D13). */
+static bool volume_has_waiting_vms(const struct deadlines *dl, uint64_t deadline_id)
 {
     const struct state *s = dl->local->st;
     struct volume_group g;
@@ -52,7 +53,7 @@ static bool volume_has_waiting_vms(const struct deadlines *dl, uint64_t id)
 
         volume_group_collect(s, vm_is_on_placeholders(vm) ? vm_exclusive(s, vm) : NULL, &g);
         for (unsigned k = 0; k < g.volumes; k++) {
-            if ((name_hash(g.volume[k]->name) ^ vm->claim[0].node) == id) {
+            if ((name_hash(g.volume[k]->name) ^ vm->claim[0].node) == deadline_id) {
                 return true;
             }
         }
@@ -61,20 +62,20 @@ static bool volume_has_waiting_vms(const struct deadlines *dl, uint64_t id)
 }
 
 /* Counts a retry. If memory runs out, the volume is simply retried without backoff. */
-static void count_volume_retry(struct deadlines *dl, uint64_t id)
+static void count_volume_retry(struct deadlines *dl, uint64_t deadline_id)
 {
-    struct volume_backoff *r = find_volume_backoff(dl, id), *more;
+    struct volume_backoff *r = find_volume_backoff(dl, deadline_id), *more;
 
     for (unsigned i = 0; i < dl->retries && r == NULL; i++) {
         if (dl->base->now > dl->retried[i].at_ms + RETRY_FRESH_MS) { /* reuse an expired entry */
             r = &dl->retried[i];
-            *r = (struct volume_backoff){.id = id};
+            *r = (struct volume_backoff){.id = deadline_id};
         }
     }
     if (r == NULL && (more = realloc(dl->retried, (dl->retries + 1) * sizeof *more)) != NULL) {
         dl->retried = more;
         r = &more[dl->retries++];
-        *r = (struct volume_backoff){.id = id};
+        *r = (struct volume_backoff){.id = deadline_id};
     }
     if (r != NULL) {
         r->times = dl->base->now > r->at_ms + RETRY_FRESH_MS ? 1 : r->times + 1;
@@ -129,9 +130,9 @@ struct collected {
     bool failed;
 };
 
-static void collect_deadline(void *ctx, const struct deadline *d)
+static void add_timer_for_deadline(void *timer_list, const struct deadline *d)
 {
-    struct collected *c = ctx;
+    struct collected *c = timer_list;
     uint64_t from;
 
     if ((d->kind == DL_ARM || d->kind == DL_STEADY || d->kind == DL_SCHEDULE) &&
@@ -164,7 +165,7 @@ static void rebuild_timers(struct deadlines *dl)
     bool same_term = dl->term == dl->local->term;
 
     dl->term_ms = same_term ? dl->term_ms : dl->base->now;
-    core_deadlines(dl->local->st, collect_deadline, &c);
+    core_deadlines(dl->local->st, add_timer_for_deadline, &c);
     if (c.failed) {
         free(c.v);
         base_fail_fatally(dl->base, "out of memory");
@@ -213,9 +214,9 @@ bool deadlines_propose_expired(struct deadlines *dl)
             w->due_ms = dl->base->now + dl->local->st->opt.restart_grace_ms;
             continue;
         }
-        if (!w->put_off && w->due_ms < lease_catch_up_end_ms(dl->lease)) {
+        if (!w->put_off && w->due_ms < lease_catch_up_after_hang_end_ms(dl->lease)) {
             /* This daemon hung, so a message that cancels the deadline might still be queued. */
-            w->due_ms = lease_catch_up_end_ms(dl->lease);
+            w->due_ms = lease_catch_up_after_hang_end_ms(dl->lease);
             w->put_off = true; /* only once, or a slow disk could postpone it forever */
         }
         if (dl->base->now < w->due_ms) {

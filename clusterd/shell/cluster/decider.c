@@ -12,7 +12,7 @@
 
 /* Appends to the reason of an EV_NODE_LOST how long ago the node's last message arrived, which the core
  * does not know. */
-static void append_last_contact(const struct decider *dc, struct event *e)
+static void append_last_contact_to_reason(const struct decider *dc, struct event *e)
 {
     uint64_t heard = e->node <= NODES_MAX ? dc->presence->peer[e->node].heard_ms : 0;
     size_t len = strlen(e->why);
@@ -38,7 +38,7 @@ static void propose_decisions(struct decider *dc, struct decisions *d)
         e->seq = 0;
         e->time_ms = dc->base->p.clock.wall_ms(dc->base->p.clock.ctx);
         if (e->kind == EV_NODE_LOST) {
-            append_last_contact(dc, e);
+            append_last_contact_to_reason(dc, e);
         }
         if (driver_propose_event(dc->driver, e, &index) != 0) {
             dc->dirty = true;
@@ -49,7 +49,7 @@ static void propose_decisions(struct decider *dc, struct decisions *d)
     }
 }
 
-static bool may_decide(const struct decider *dc)
+static bool is_ready_to_decide(const struct decider *dc)
 {
     return local_state_is_coordinator(dc->local) && local_state_is_current(dc->local) &&
            dc->local->applied >= dc->decided && !dc->digest->disputed;
@@ -59,7 +59,7 @@ static bool may_decide(const struct decider *dc)
  * applied. Optimization thus never delays a recovery. */
 static uint64_t next_optimization_ms(const struct decider *dc)
 {
-    return may_decide(dc) && !dc->dirty && !dc->base->leaving && dc->local->st->level >= LOAD_LEVEL
+    return is_ready_to_decide(dc) && !dc->dirty && !dc->base->leaving && dc->local->st->level >= LOAD_LEVEL
                ? dc->optimize_ms
                : NEVER;
 }
@@ -73,7 +73,7 @@ bool decider_make_due_decisions(struct decider *dc)
 
     if (optimizes) {
         dc->optimize_ms = dc->base->now + load_sample_interval_ms(&dc->local->st->opt) / OPTIMIZE_PER_SAMPLE;
-    } else if (!may_decide(dc) || !dc->dirty || dc->base->now < dc->decide_ms) {
+    } else if (!is_ready_to_decide(dc) || !dc->dirty || dc->base->now < dc->decide_ms) {
         return false;
     }
     dc->dirty = false;

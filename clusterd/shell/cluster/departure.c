@@ -10,7 +10,7 @@
 
 /* Returns true if this node is migrating a VM that arrives paused. The target resumes the VM only after
  * this node's agent reports success; without that report, the VM would count as crashed (C5). */
-static bool has_paused_migration(const struct departure *dp)
+static bool migrates_vm_that_arrives_paused(const struct departure *dp)
 {
     for (const struct run *r = dp->runs->first; r != NULL; r = r->next) {
         if (r->job.kind == JOB_MIGRATE && (r->job.flags & EVF_PAUSED) != 0) {
@@ -26,11 +26,11 @@ void departure_begin(struct departure *dp)
 
     dp->base->leaving = true;
     driver_feed(dp->driver, &ends, NULL);
-    dp->base->leave_ms = dp->base->now + (has_paused_migration(dp) ? LEAVE_LONG_MS : LEAVE_MS);
+    dp->base->leave_ms = dp->base->now + (migrates_vm_that_arrives_paused(dp) ? LEAVE_LONG_MS : LEAVE_MS);
     dp->last_ms = dp->base->now + LEAVE_LONG_MS;
 }
 
-static bool is_online_or_joining(const struct departure *dp)
+static bool own_node_is_online_or_joining(const struct departure *dp)
 {
     const struct node *self = local_state_self(dp->local);
 
@@ -40,16 +40,16 @@ static bool is_online_or_joining(const struct departure *dp)
 /*
  * Chooses the final announcement (N2): EV_NODE_LEFT if this node has no VMs or mounts, otherwise
  * EV_NODE_STOPPED, which keeps the host from being fenced. EV_NODE_STOPPED is also used when time is
- * nearly up (`late`), because a long-running agent can keep EV_NODE_LEFT from being accepted.
+ * nearly up (`deadline_is_near`), because a long-running agent can keep EV_NODE_LEFT from being accepted.
  */
-static enum event_kind choose_departure_event(const struct departure *dp, bool late)
+static enum event_kind choose_departure_event(const struct departure *dp, bool deadline_is_near)
 {
     bool can_stop = dp->local->st->level >= event_level(EV_NODE_STOPPED);
 
-    if (!is_online_or_joining(dp)) {
+    if (!own_node_is_online_or_joining(dp)) {
         return EV_NONE;
     }
-    if ((!late || !can_stop) && !node_holds_vms(dp->local->st, dp->base->cfg.self) &&
+    if ((!deadline_is_near || !can_stop) && !node_holds_vms(dp->local->st, dp->base->cfg.self) &&
         !node_holds_mounts(dp->local->st, dp->base->cfg.self)) {
         return EV_NODE_LEFT;
     }
@@ -58,7 +58,7 @@ static enum event_kind choose_departure_event(const struct departure *dp, bool l
 
 /* Returns true if the other present nodes need this node's vote for a majority. Only a coordinator can
  * suspend that vote. */
-static bool own_vote_is_needed(const struct departure *dp)
+static bool other_nodes_need_own_vote(const struct departure *dp)
 {
     unsigned all, others = local_state_count_votes(dp->local,
                                                    dp->presence->group & ~NODE_BIT(dp->base->cfg.self), &all);
@@ -71,13 +71,13 @@ static bool own_vote_is_needed(const struct departure *dp)
  * wait would be too long. Without one, this node cannot announce that it is leaving, and the others would
  * lose its vote. The coordinator is briefly missing when corosync reloads its node list or removes a dead
  * host (A9), or when the coordinator has also left and disks are slow. */
-static uint64_t term_reopen_wait_ms(const struct departure *dp)
+static uint64_t coordinator_wait_end_ms(const struct departure *dp)
 {
     uint32_t ring = dp->presence->quorate ? dp->base->p.msg.ring_ms(dp->base->p.msg.ctx) : 0;
     uint64_t from = dp->lease->open_ms + ring, formed = dp->presence->formed_ms;
     uint64_t until = (formed > from ? formed : from) + REOPENS_MS;
 
-    if (dp->presence->quorate && own_vote_is_needed(dp)) {
+    if (dp->presence->quorate && other_nodes_need_own_vote(dp)) {
         until = dp->last_ms - LEAVE_MS;
     }
     return !journal_is_open(dp->local->j) && dp->local->st->term != 0 && until < dp->last_ms ? until : 0;
@@ -85,7 +85,7 @@ static uint64_t term_reopen_wait_ms(const struct departure *dp)
 
 /* Extends the shutdown deadline if the coordinator still counts as active but its messages have stopped,
  * which can last long if earlier messages were slow. corosync might be removing a dead host, so the node
- * waits for the new ring, as in term_reopen_wait_ms() (A9). */
+ * waits for the new ring, as in coordinator_wait_end_ms() (A9). */
 static void delay_shutdown_for_ring_change(struct departure *dp)
 {
     uint64_t until =
@@ -100,14 +100,14 @@ static void delay_shutdown_for_ring_change(struct departure *dp)
 /* Returns the time by which watchdog heartbeats will have been answered in corosync's current ring, or 0
  * if no node sends any. This node must not exit earlier: that causes another ring change, and two changes
  * without an answer in between would outlast the other nodes' watchdog leases (W1). */
-static uint64_t heartbeats_answered_ms(const struct departure *dp)
+static uint64_t heartbeat_answers_expected_by_ms(const struct departure *dp)
 {
     return dp->lease->pulse->asked_ms != 0 ? dp->presence->formed_ms + ANSWERED_MS : 0;
 }
 
 void departure_advance_shutdown(struct departure *dp)
 {
-    bool said = dp->said_ms != 0 && !is_online_or_joining(dp); /* the departure event is committed */
+    bool said = dp->said_ms != 0 && !own_node_is_online_or_joining(dp); /* the departure event is committed */
     bool late;
     struct event e;
 
@@ -118,9 +118,10 @@ void departure_advance_shutdown(struct departure *dp)
         delay_shutdown_for_ring_change(dp);
     }
     late = dp->base->now + ANNOUNCE_RESERVE_MS >= dp->base->leave_ms;
-    if (!said && dp->base->now < term_reopen_wait_ms(dp)) {
-        if (dp->base->leave_ms < term_reopen_wait_ms(dp) + LEAVE_MS) { /* allow time to announce afterwards */
-            dp->base->leave_ms = term_reopen_wait_ms(dp) + LEAVE_MS;
+    if (!said && dp->base->now < coordinator_wait_end_ms(dp)) {
+        if (dp->base->leave_ms <
+            coordinator_wait_end_ms(dp) + LEAVE_MS) { /* allow time to announce afterwards */
+            dp->base->leave_ms = coordinator_wait_end_ms(dp) + LEAVE_MS;
         }
         return;
     }
@@ -129,7 +130,7 @@ void departure_advance_shutdown(struct departure *dp)
         bool works = dp->runs->first != NULL && !(late && word == EV_NODE_STOPPED);
 
         if (works || dp->proposals->queue != NULL || !local_state_is_current(dp->local) ||
-            dp->base->now < heartbeats_answered_ms(dp)) {
+            dp->base->now < heartbeat_answers_expected_by_ms(dp)) {
             return;
         }
         if (word != EV_NONE) {
@@ -148,7 +149,7 @@ void departure_advance_shutdown(struct departure *dp)
             return;
         }
     }
-    if (said && dp->base->now < dp->base->leave_ms && heartbeats_answered_ms(dp) > dp->base->now) {
+    if (said && dp->base->now < dp->base->leave_ms && heartbeat_answers_expected_by_ms(dp) > dp->base->now) {
         return; /* corosync's ring has just changed, so let watchdog heartbeats be answered first (W1) */
     }
     driver_resign_as_coordinator(dp->driver);
@@ -157,13 +158,14 @@ void departure_advance_shutdown(struct departure *dp)
 
 uint64_t departure_next_wakeup_ms(const struct departure *dp)
 {
-    uint64_t next = dp->base->leave_ms, now = dp->base->now, reopens, answered = heartbeats_answered_ms(dp);
+    uint64_t next = dp->base->leave_ms, now = dp->base->now, reopens,
+             answered = heartbeat_answers_expected_by_ms(dp);
 
     if (!dp->base->leaving || dp->may_exit) {
         return NEVER;
     }
     next = dp->said_ms > now && dp->said_ms < next ? dp->said_ms : next;
     next = answered > now && answered < next ? answered : next;
-    reopens = term_reopen_wait_ms(dp);
+    reopens = coordinator_wait_end_ms(dp);
     return reopens > now && reopens < next ? reopens : next;
 }

@@ -76,7 +76,7 @@ static void fail_node_removal_operation(struct members *ms, const struct op *o, 
 /* Suspends the vote of each node that an operator has asked to fence, so that the others keep quorum. A
  * new coordinator repeats this from the state. Restores the vote if the node was not fenced or the command
  * was refused (A9). */
-static void suspend_votes_for_fence(struct members *ms)
+static void suspend_votes_of_nodes_to_fence(struct members *ms)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(ms->local->st, id);
@@ -100,7 +100,7 @@ static bool witness_is_configured(const struct members *ms)
 
 /* Adds or removes the witness as a journal member (A12). The removal waits while the present nodes need
  * its vote. */
-static void sync_witness_member(struct members *ms)
+static void add_or_remove_witness_member(struct members *ms)
 {
     bool wanted = witness_is_configured(ms);
     struct journal_event ev = {.type = wanted ? JOURNAL_EV_MEMBER_ADD : JOURNAL_EV_MEMBER_REMOVE,
@@ -113,7 +113,7 @@ static void sync_witness_member(struct members *ms)
 }
 
 /* Keeps qnetd as a journal member while corosync uses it and the number of votes is even (A11). */
-static void sync_arbiter_member(struct members *ms)
+static void add_or_remove_arbiter_member(struct members *ms)
 {
     unsigned votes;
     bool has = local_state_has_member(ms->local, JOURNAL_ARBITER_ID), wanted;
@@ -133,7 +133,7 @@ static void sync_arbiter_member(struct members *ms)
  * is made at a time: the next one follows after it is committed. */
 static void request_member_change(struct members *ms)
 {
-    suspend_votes_for_fence(ms);
+    suspend_votes_of_nodes_to_fence(ms);
     if (restore_suspended_vote(ms)) {
         return;
     }
@@ -171,8 +171,8 @@ static void request_member_change(struct members *ms)
         }
         return;
     }
-    sync_witness_member(ms);
-    sync_arbiter_member(ms);
+    add_or_remove_witness_member(ms);
+    add_or_remove_arbiter_member(ms);
 }
 
 /* ---- corosync's node list ---- */
@@ -219,9 +219,11 @@ static bool corosync_counts_witness(const struct members *ms)
 }
 
 /* Hashes the node list, to detect changes. */
-static struct hash nodelist_hash(const struct member_node list[], unsigned n, bool witness, bool all)
+static struct hash nodelist_hash(const struct member_node list[], unsigned n, bool counts_witness,
+                                 bool all_nodes_wrote_list)
 {
-    struct hash h = hash_bytes((struct hash){witness, 0}, &all, sizeof all);
+    struct hash h =
+        hash_bytes((struct hash){counts_witness, 0}, &all_nodes_wrote_list, sizeof all_nodes_wrote_list);
 
     for (unsigned i = 0; i < n; i++) {
         h = hash_bytes(h, &list[i].id, sizeof list[i].id);

@@ -37,10 +37,10 @@ uint64_t members_next_wakeup_ms(const struct members *ms);
 /* members_order.c: operator commands that need no coordinator. They return 0, or set err. */
 /* Creates the cluster although some configured nodes are absent. */
 int members_create_cluster(struct members *ms, struct err *err);
-/* Forces quorum without the nodes in `down`. `by` names who has confirmed that they are powered off. `off`
- * is true if their fence devices reported them off (A11). `alive` has the nodes that still show signs of
- * life; these do not count as powered off. */
-int members_force_quorum(struct members *ms, node_set down, node_set alive, const char *by, bool off,
-                         struct err *err);
+/* Forces quorum without the nodes in `confirmed_off`. `confirmed_by` names who has confirmed that they are
+ * powered off. `devices_report_off` is true if their fence devices reported them off (A11). `possibly_alive`
+ * has the nodes that still show signs of life; these do not count as powered off. */
+int members_force_quorum(struct members *ms, node_set confirmed_off, node_set possibly_alive,
+                         const char *confirmed_by, bool devices_report_off, struct err *err);
 
 #endif

@@ -69,13 +69,13 @@ int members_create_cluster(struct members *ms, struct err *err)
 /* ---- forced quorum (A16) ---- */
 
 /* Checks that a surviving node's version can read the forced quorum event (A13). */
-static int check_survivor_feature_level(const struct members *ms, uint32_t id, struct err *err)
+static int check_survivor_feature_level(const struct members *ms, uint32_t node_id, struct err *err)
 {
     unsigned needed = event_level(EV_QUORUM_FORCED);
-    const struct node *n = state_node(ms->local->st, id);
-    unsigned known = id == ms->base->cfg.self ? ms->base->cfg.feature_level
-                     : n != NULL              ? n->feature_level
-                                              : needed;
+    const struct node *n = state_node(ms->local->st, node_id);
+    unsigned known = node_id == ms->base->cfg.self ? ms->base->cfg.feature_level
+                     : n != NULL                   ? n->feature_level
+                                                   : needed;
     char name[NAME_SIZE];
 
     if (known >= needed) {
@@ -83,7 +83,7 @@ static int check_survivor_feature_level(const struct members *ms, uint32_t id, s
     }
     (void)err_set(err, RC_REFUSED,
                   "%s supports only feature level %u, but forcing quorum requires level %u (A13)",
-                  status_node_name(ms->status, id, name), known, needed);
+                  status_node_name(ms->status, node_id, name), known, needed);
     err_hint(err, "upgrade clusterd on that node, or power the node off so that it is evicted with the other "
                   "absent nodes; then run: clusterctl quorum force");
     return RC_REFUSED;
@@ -118,10 +118,10 @@ static int explain_uncounted_voter(const struct members *ms, const struct journa
     return rc;
 }
 
-/* Checks that quorum can be forced from this node. `down` has the nodes confirmed to be powered off. The
- * absent members, which will be evicted, are added to *given. */
-static int check_can_force_quorum(const struct members *ms, const struct journal_status *s, node_set down,
-                                  node_set *given, struct err *err)
+/* Checks that quorum can be forced from this node. `confirmed_off` has the nodes confirmed to be powered off.
+ * The absent members, which will be evicted, are added to *given. */
+static int check_can_force_quorum(const struct members *ms, const struct journal_status *s,
+                                  node_set confirmed_off, node_set *to_evict, struct err *err)
 {
     char name[NAME_SIZE];
 
@@ -154,7 +154,7 @@ static int check_can_force_quorum(const struct members *ms, const struct journal
             return RC_REFUSED;
         }
         if (!p->present) {
-            if ((down & bit) == 0) {
+            if ((confirmed_off & bit) == 0) {
                 /* Absent non-voters must also be confirmed as powered off, because the absent voters might
                  * have given one of them a vote in the meantime (A9). */
                 (void)err_set(err, RC_REFUSED, "%s is absent, but you did not confirm that it is powered off",
@@ -163,8 +163,8 @@ static int check_can_force_quorum(const struct members *ms, const struct journal
                               "that it is powered off");
                 return RC_REFUSED;
             }
-            *given |= bit;
-        } else if ((down & bit) != 0) {
+            *to_evict |= bit;
+        } else if ((confirmed_off & bit) != 0) {
             return err_set(err, RC_REFUSED, "%s is online, so it cannot be evicted (N3)",
                            status_node_name(ms->status, id, name));
         } else if (!p->counted) {
@@ -180,13 +180,14 @@ static int check_can_force_quorum(const struct members *ms, const struct journal
             return RC_REFUSED;
         }
     }
-    return *given != 0
+    return *to_evict != 0
                ? 0
                : err_set(err, RC_REFUSED, "no voting node is absent, so there is no need to force quorum");
 }
 
-static int start_forced_quorum(struct members *ms, const struct journal_status *s, node_set given,
-                               node_set alive, const char *by, bool off, struct err *err)
+static int start_forced_quorum(struct members *ms, const struct journal_status *s, node_set to_evict,
+                               node_set possibly_alive, const char *confirmed_by, bool devices_report_off,
+                               struct err *err)
 {
     struct journal_event ev = {.type = JOURNAL_EV_FORCE};
     uint32_t nodes[NODES_MAX + 1];
@@ -196,31 +197,32 @@ static int start_forced_quorum(struct members *ms, const struct journal_status *
     int rc;
 
     event_init(&e, EV_QUORUM_FORCED);
-    e.id = given;
+    e.id = to_evict;
     e.index = s->last;
     e.num = ms->local->st->term;
     e.origin = ms->base->cfg.self;
     e.session = ms->base->cfg.session;
     e.time_ms = ms->base->p.clock.wall_ms(ms->base->p.clock.ctx);
     age_ms = e.time_ms - ms->local->st->time_ms;
-    (void)snprintf(e.by, sizeof e.by, "%s", by);
+    (void)snprintf(e.by, sizeof e.by, "%s", confirmed_by);
     (void)snprintf(e.why, sizeof e.why,
                    "%s; the cluster continues from this node's journal, which ends at entry %llu and was "
                    "last changed %s earlier (%s)",
-                   off ? "this partition has half of the votes, and the other nodes are powered off"
+                   devices_report_off
+                       ? "this partition has half of the votes, and the other nodes are powered off"
                        : "the nodes that hold most of the votes are permanently gone",
                    (unsigned long long)s->last, duration_text(age_ms > 0 ? age_ms : 0).text,
-                   off ? "A11" : "A16");
-    if (off) {
+                   devices_report_off ? "A11" : "A16");
+    if (devices_report_off) {
         base_add_event_field(ms->base, &e, "off", "1");
     }
-    if (alive != 0) {
-        base_add_event_field(ms->base, &e, "alive", "%llu", (unsigned long long)alive);
+    if (possibly_alive != 0) {
+        base_add_event_field(ms->base, &e, "alive", "%llu", (unsigned long long)possibly_alive);
     }
     event_encode(&e, &b);
     event_fini(&e);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if ((given & NODE_BIT(id)) != 0) {
+        if ((to_evict & NODE_BIT(id)) != 0) {
             nodes[ev.force.n++] = id;
         }
     }
@@ -243,7 +245,7 @@ static int start_forced_quorum(struct members *ms, const struct journal_status *
                                        "the cluster database, force quorum on that node");
     }
     ms->expect_ms = ms->base->now; /* lower corosync's expected votes without the usual delay */
-    base_log(ms->base, LOG_L_WARNING, "alarm: quorum was forced by %s", by);
+    base_log(ms->base, LOG_L_WARNING, "alarm: quorum was forced by %s", confirmed_by);
     return 0;
 }
 
@@ -263,8 +265,8 @@ static int check_can_evict_live_nodes(const struct members *ms, node_set alive, 
     return RC_REFUSED;
 }
 
-int members_force_quorum(struct members *ms, node_set down, node_set alive, const char *by, bool off,
-                         struct err *err)
+int members_force_quorum(struct members *ms, node_set confirmed_off, node_set possibly_alive,
+                         const char *confirmed_by, bool devices_report_off, struct err *err)
 {
     struct journal_status *status = malloc(sizeof *status);
     node_set given = 0;
@@ -274,12 +276,13 @@ int members_force_quorum(struct members *ms, node_set down, node_set alive, cons
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
     journal_status(ms->local->j, status);
-    rc = check_can_force_quorum(ms, status, down, &given, err);
+    rc = check_can_force_quorum(ms, status, confirmed_off, &given, err);
     if (rc == 0) {
-        rc = check_can_evict_live_nodes(ms, alive & given, err);
+        rc = check_can_evict_live_nodes(ms, possibly_alive & given, err);
     }
     if (rc == 0) {
-        rc = start_forced_quorum(ms, status, given, alive & given, by, off, err);
+        rc = start_forced_quorum(ms, status, given, possibly_alive & given, confirmed_by, devices_report_off,
+                                 err);
     }
     free(status);
     return rc;

@@ -12,13 +12,14 @@
 #define SHUTDOWN_END_PERCENT 95
 #define LATE_PERCENT         300 /* % of the timeout until which a killed agent's request might still run */
 
-static uint32_t agent_timeout_ms(const struct self_stop *s, unsigned percent, uint32_t least)
+static uint32_t agent_timeout_ms(const struct self_stop *s, unsigned no_quorum_timeout_percent,
+                                 uint32_t min_ms)
 {
-    uint64_t end = lease_time_at_timeout_percent(s->lease, percent);
+    uint64_t end = lease_time_at_timeout_percent(s->lease, no_quorum_timeout_percent);
     uint32_t past = lease_overdue_ms(s->lease);
 
-    least = past > least ? past : least;
-    return end > s->base->now + least ? (uint32_t)(end - s->base->now) : least;
+    min_ms = past > min_ms ? past : min_ms;
+    return end > s->base->now + min_ms ? (uint32_t)(end - s->base->now) : min_ms;
 }
 
 /* ---- policy (W5) ---- */
@@ -41,7 +42,7 @@ enum no_quorum self_stop_policy(const struct self_stop *s)
 }
 
 /* Returns true if paused VMs are allowed to stay paused instead of being killed. */
-static bool keeps_paused_vms(const struct self_stop *s)
+static bool vms_are_allowed_to_stay_paused(const struct self_stop *s)
 {
     return self_stop_policy(s) == NO_QUORUM_PAUSE && !(s->forced && peers_rely_on_self_fencing(s));
 }
@@ -146,7 +147,7 @@ static bool stop_or_pause_vm(struct self_stop *s, const struct vm *vm, const str
 {
     bool comes = list != NULL && listing_obs(list, vm->uuid) == OBS_INCOMING;
 
-    if (keeps_paused_vms(s) && is_vm_paused(s, list, vm->uuid)) {
+    if (vms_are_allowed_to_stay_paused(s) && is_vm_paused(s, list, vm->uuid)) {
         return false;
     }
     if (agent_is_working_on_vm(s, vm)) {
@@ -154,7 +155,7 @@ static bool stop_or_pause_vm(struct self_stop *s, const struct vm *vm, const str
     }
     if (self_stop_policy(s) == NO_QUORUM_RESET && !s->forced) {
         s->reset_ms = s->reset_ms != 0 ? s->reset_ms : s->base->now;
-    } else if (keeps_paused_vms(s) && !s->forced && !comes) {
+    } else if (vms_are_allowed_to_stay_paused(s) && !s->forced && !comes) {
         pause_vm(s, vm);
     } else {
         stop_vm(s, vm); /* includes VMs that could not be paused in time */
@@ -164,8 +165,8 @@ static bool stop_or_pause_vm(struct self_stop *s, const struct vm *vm, const str
 
 /* Stops VMs that clusterd started but the state does not list, because the journal was lost. Returns true
  * if there are any. */
-static bool stop_unlisted_vms(struct self_stop *s, const struct state *st, const struct listing *list,
-                              bool *open)
+static bool stop_vms_unknown_to_state(struct self_stop *s, const struct state *st, const struct listing *list,
+                                      bool *work_remains)
 {
     struct vm vm = {0};
     bool any = false;
@@ -179,7 +180,7 @@ static bool stop_unlisted_vms(struct self_stop *s, const struct state *st, const
         any = true;
         memcpy(vm.uuid, v->uuid, sizeof vm.uuid);
         memcpy(vm.name, v->uuid, sizeof v->uuid);
-        *open = stop_or_pause_vm(s, &vm, list) || *open;
+        *work_remains = stop_or_pause_vm(s, &vm, list) || *work_remains;
     }
     return any;
 }
@@ -228,7 +229,7 @@ void self_stop_on_inventory(struct self_stop *s, const struct listing *list)
         any = true;
         open = stop_or_pause_vm(s, vm, list) || open;
     }
-    any = ((told || (list != NULL && s->forced)) && stop_unlisted_vms(s, st, list, &open)) || any;
+    any = ((told || (list != NULL && s->forced)) && stop_vms_unknown_to_state(s, st, list, &open)) || any;
     /* A node that has mounted an exclusive volume must still be reset by its watchdog, because other nodes
      * mount the volume once that reset is due (W1, D5). */
     s->ended = told && !any && !any_vm_agent_runs(s) && !node_holds_mounts(st, s->base->cfg.self);
@@ -241,7 +242,7 @@ void self_stop_on_inventory(struct self_stop *s, const struct listing *list)
 /* Begins the last stage of self-fencing, in which VMs are killed. Cancels running agents, such as a slow
  * shutdown or a start. Without waiting for an inventory, kills the VMs that the state places here and
  * those already asked to shut down. */
-static void begin_kill_stage(struct self_stop *s)
+static void begin_killing_vms(struct self_stop *s)
 {
     s->forced = true;
     for (struct run *r = s->runs->first; r != NULL; r = r->next) {
@@ -295,7 +296,7 @@ static void begin_self_stop(struct self_stop *s)
 
 void self_stop_enforce_lease(struct self_stop *s)
 {
-    local_state_drop_last_known(s->local);
+    local_state_drop_old_if_caught_up(s->local);
     lease_update_contact_and_grace(s->lease);
     status_log_disk_failure(s->status);
     if (s->begun && s->base->now < lease_self_fencing_due_ms(s->lease)) {
@@ -308,7 +309,7 @@ void self_stop_enforce_lease(struct self_stop *s)
         begin_self_stop(s);
     }
     if (!s->forced && s->base->now >= lease_time_at_timeout_percent(s->lease, FORCE_PERCENT)) {
-        begin_kill_stage(s);
+        begin_killing_vms(s);
     }
     if (!s->runs->inventory && s->base->now >= s->look_ms) {
         inventory_start(s->inventory);
@@ -340,8 +341,9 @@ const char *self_stop_status_text(const struct self_stop *s)
     if (s->reset_ms != 0) {
         return "the watchdog will reset this host, which kills its VMs (no_quorum=reset)";
     }
-    return keeps_paused_vms(s) ? "the VMs on this node are paused until quorum is restored (no_quorum=pause)"
-                               : "the VMs on this node are being stopped";
+    return vms_are_allowed_to_stay_paused(s)
+               ? "the VMs on this node are paused until quorum is restored (no_quorum=pause)"
+               : "the VMs on this node are being stopped";
 }
 
 void self_stop_fini(struct self_stop *s)

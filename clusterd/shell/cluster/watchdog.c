@@ -49,12 +49,13 @@ static uint32_t wanted_self_fence_ms(const struct watchdog *w)
     return lease_duration_ms(w->lease) + get_watchdog_port(w)->timeout_ms;
 }
 
-static bool must_announce_self_fence_time(const struct watchdog *w, const struct node *self, uint32_t wanted)
+static bool must_announce_self_fence_time(const struct watchdog *w, const struct node *self,
+                                          uint32_t wanted_ms)
 {
     if (self == NULL || (self->state != NODE_ONLINE && self->state != NODE_JOINING)) {
         return false;
     }
-    if (self->armed_ms == wanted || w->local->st->level < event_level(EV_NODE_ARMED)) {
+    if (self->armed_ms == wanted_ms || w->local->st->level < event_level(EV_NODE_ARMED)) {
         return false;
     }
     if (w->base->leaving || w->base->now < w->again_ms) {
@@ -64,7 +65,7 @@ static bool must_announce_self_fence_time(const struct watchdog *w, const struct
         return false;
     }
     /* A nonzero time is announced only after a majority has answered one of this daemon's heartbeats. */
-    return wanted == 0 || w->pulse->held_ms != 0;
+    return wanted_ms == 0 || w->pulse->held_ms != 0;
 }
 
 static void announce_self_fence_time(struct watchdog *w)
@@ -87,18 +88,18 @@ static void announce_self_fence_time(struct watchdog *w)
     event_fini(&e);
 }
 
-static void log_feeding_change(struct watchdog *w, bool starved)
+static void log_if_feeding_stopped_or_resumed(struct watchdog *w, bool feeding_stopped)
 {
-    if (starved && !w->starved) {
+    if (feeding_stopped && !w->starved) {
         base_log(w->base, LOG_L_ERROR,
                  "alarm: self-fencing: this node has lost contact with the majority and still has VMs; the "
                  "watchdog will reset this host in %.1f s%s (W1)",
                  get_watchdog_port(w)->timeout_ms / 1e3,
                  w->self_stop->reset_ms != 0 ? " because no_quorum=reset is set" : "");
-    } else if (!starved && w->starved) {
+    } else if (!feeding_stopped && w->starved) {
         base_log(w->base, LOG_L_NOTICE, "self-fencing is cancelled: clusterd is feeding the watchdog again");
     }
-    w->starved = starved;
+    w->starved = feeding_stopped;
 }
 
 /* Disarms the watchdog when the daemon shuts down, or when clusterd.conf no longer names the watchdog.
@@ -115,7 +116,7 @@ static void release_watchdog(struct watchdog *w)
  * Returns until when this node is allowed to feed the watchdog. A new daemon keeps the previous daemon's
  * lease until its own session is in the state, because the state might be outdated before that.
  */
-static uint64_t feed_until_ms(struct watchdog *w)
+static uint64_t watchdog_feed_deadline_ms(struct watchdog *w)
 {
     uint64_t bound = max_feed_time_after_heartbeat(w), until, empty = w->base->now + EMPTY_MS;
 
@@ -145,7 +146,7 @@ void watchdog_update_feed_deadline(struct watchdog *w)
         w->pulse->bound = false;
         return;
     }
-    until = feed_until_ms(w);
+    until = watchdog_feed_deadline_ms(w);
     if (until == NO_LIMIT && (w->base->leaving || get_watchdog_port(w)->retired)) {
         release_watchdog(w);
         return;
@@ -154,7 +155,7 @@ void watchdog_update_feed_deadline(struct watchdog *w)
         w->until_ms = until;
         get_watchdog_port(w)->lease(get_watchdog_port(w)->ctx, until, max_feed_time_after_heartbeat(w));
     }
-    log_feeding_change(w, w->base->now >= until);
+    log_if_feeding_stopped_or_resumed(w, w->base->now >= until);
 }
 
 uint64_t watchdog_next_wakeup_ms(const struct watchdog *w)

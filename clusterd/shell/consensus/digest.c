@@ -49,32 +49,32 @@ struct weight {
 };
 
 /* The witness holds no state, so it is not counted. */
-static void count_member_and_its_votes(struct weight *t, const struct journal_member *m)
+static void count_member_and_its_votes(struct weight *sum, const struct journal_member *m)
 {
-    t->votes += m->kind == JOURNAL_NODE ? m->votes : 0;
-    t->nodes += m->kind == JOURNAL_NODE && m->incarnation != 0;
+    sum->votes += m->kind == JOURNAL_NODE ? m->votes : 0;
+    sum->nodes += m->kind == JOURNAL_NODE && m->incarnation != 0;
 }
 
 /* Counts the members that reported the same digest as r for its entry. *silent gets the present members
  * that have not reported yet, and *all every member that has ever joined. */
 static struct weight count_members_with_same_digest(const struct digest *d, const struct digest_report *r,
-                                                    struct weight *silent, struct weight *all)
+                                                    struct weight *not_reported, struct weight *all_members)
 {
     const struct journal_members *m = journal_members(d->local->j);
     struct weight same = {0};
 
-    *silent = *all = same;
+    *not_reported = *all_members = same;
     for (size_t i = 0; i < m->n; i++) {
         const struct journal_member *member = &m->v[i];
         const struct digest_report *said;
 
-        count_member_and_its_votes(all, member);
+        count_member_and_its_votes(all_members, member);
         if (member->node > NODES_MAX) {
             continue;
         }
         said = find_digest_report(d, member->node, r->term, r->index);
         if (said == NULL && (d->presence->group & NODE_BIT(member->node)) != 0) {
-            count_member_and_its_votes(silent, member);
+            count_member_and_its_votes(not_reported, member);
         } else if (said != NULL && hash_eq(said->digest, r->digest)) {
             count_member_and_its_votes(&same, member);
         }
@@ -82,9 +82,9 @@ static struct weight count_members_with_same_digest(const struct digest *d, cons
     return same;
 }
 
-static bool is_majority(struct weight t, struct weight all)
+static bool is_majority(struct weight part, struct weight total)
 {
-    return 2 * t.votes > all.votes && 2 * t.nodes > all.nodes;
+    return 2 * part.votes > total.votes && 2 * part.nodes > total.nodes;
 }
 
 static struct weight sum_vote_and_node_counts(struct weight a, struct weight b)
@@ -100,7 +100,7 @@ static void raise_mismatch_alarm(struct digest *d, uint64_t index, const char *t
     }
 }
 
-static void handle_mismatch(struct digest *d, const struct digest_report *own, uint32_t node,
+static void handle_mismatch(struct digest *d, const struct digest_report *own, uint32_t other_node,
                             const struct digest_report *other)
 {
     struct weight all, silent, mine = count_members_with_same_digest(d, own, &silent, &all),
@@ -130,7 +130,7 @@ static void handle_mismatch(struct digest *d, const struct digest_report *own, u
         snprintf(text, sizeof text,
                  "the cluster state of node %u differs from the majority's; that node will copy the "
                  "majority's state automatically (A14)",
-                 node);
+                 other_node);
         raise_mismatch_alarm(d, own->index, text);
     } else if (!is_majority(sum_vote_and_node_counts(mine, silent), all) &&
                !is_majority(sum_vote_and_node_counts(theirs, silent), all)) {
@@ -138,7 +138,7 @@ static void handle_mismatch(struct digest *d, const struct digest_report *own, u
         snprintf(text, sizeof text,
                  "this node and node %u have different versions of the cluster state, and no majority agrees "
                  "with either; the cluster makes no decisions, and VMs keep running (A14)",
-                 node);
+                 other_node);
         raise_mismatch_alarm(d, own->index, text);
     }
 }
@@ -196,7 +196,7 @@ static void send_digest(struct digest *d)
 
 /* Returns true if a later committed entry also records a daemon's start (EV_NODE_UP). When many daemons
  * start together, one digest after the last start checks them all. */
-static bool another_join_follows(const struct local_state *r)
+static bool later_node_up_is_committed(const struct local_state *r)
 {
     const struct journal_entry *entry;
     bool found = false;
@@ -216,7 +216,7 @@ static bool another_join_follows(const struct local_state *r)
 void digest_applied(struct digest *d, const struct event *e)
 {
     if (d->local->st->index > d->local->replayed && digest_is_due_after_event(d->local->st, e) &&
-        !(e->kind == EV_NODE_UP && another_join_follows(d->local))) {
+        !(e->kind == EV_NODE_UP && later_node_up_is_committed(d->local))) {
         send_digest(d);
     }
 }

@@ -116,12 +116,12 @@ static void apply_entries_up_to(struct driver *d, uint64_t index)
 
 /* ---- actions ---- */
 
-static void on_role_change(struct driver *d, const struct journal_action *a, bool known)
+static void on_role_change(struct driver *d, const struct journal_action *a, bool coordinator_known)
 {
-    bool new_term = known && a->role.term != d->local->term;
+    bool new_term = coordinator_known && a->role.term != d->local->term;
 
     d->local->term = new_term ? a->role.term : d->local->term;
-    d->local->coordinator = known ? a->role.node : 0;
+    d->local->coordinator = coordinator_known ? a->role.node : 0;
     d->local->listener.changed(d->local->listener.ctx, new_term);
     if (a->type == JOURNAL_SEARCHING) {
         base_log(d->base, LOG_L_INFO, "no coordinator: %s", a->text);
@@ -262,7 +262,7 @@ void driver_deliver_io_results(struct driver *d)
 
         base_update_time(d->base); /* disk I/O may have taken long */
         driver_feed(d, &ev, NULL);
-        persist_answer_fini(&ev);
+        persist_io_result_fini(&ev);
         d->persist->answer[i].type = JOURNAL_EV_TICK;
         if (ev.type == JOURNAL_EV_START) {
             witness_on_journal_reload(d->witness);
@@ -278,7 +278,7 @@ void driver_deliver_io_results(struct driver *d)
     }
 }
 
-bool driver_is_busy(const struct driver *d)
+bool driver_has_pending_work(const struct driver *d)
 {
     return d->persist->answers > 0 || d->witness->news.type != 0 || d->unsettled;
 }

@@ -34,7 +34,7 @@ void driver_deliver_io_results(struct driver *d);
 /* Runs the journal's timers, and writes the entries received or proposed since the last tick. */
 void driver_run_journal_timers(struct driver *d);
 /* Returns true if driver_deliver_io_results() or driver_run_journal_timers() has work to do. */
-bool driver_is_busy(const struct driver *d);
+bool driver_has_pending_work(const struct driver *d);
 /* Appends an event to the journal, and sets *index to its position. Returns an error such as RC_BUSY if
  * the journal cannot take it now. */
 int driver_propose_event(struct driver *d, const struct event *e, uint64_t *index);

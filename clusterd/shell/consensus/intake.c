@@ -8,7 +8,7 @@
 
 /* Returns true if the proposal has its session's next sequence number. Only EV_NODE_UP may begin a
  * session, or restart one after the node was considered down. */
-static bool is_next_in_sequence(const struct intake *in, const struct event *e, bool *repeat)
+static bool is_next_in_sequence(const struct intake *in, const struct event *e, bool *is_duplicate)
 {
     const struct node *n = state_node(in->local->st, e->origin);
     struct taken last = in->taken[e->origin];
@@ -16,7 +16,7 @@ static bool is_next_in_sequence(const struct intake *in, const struct event *e, 
     if (last.session == 0 && n != NULL) {
         last = (struct taken){n->session, n->seq};
     }
-    *repeat = last.session == e->session && e->seq <= last.seq;
+    *is_duplicate = last.session == e->session && e->seq <= last.seq;
     if (last.session != e->session) {
         return e->kind == EV_NODE_UP;
     }
@@ -27,12 +27,12 @@ static bool is_next_in_sequence(const struct intake *in, const struct event *e, 
  * quorum without its vote (A9). The sender repeats the proposal until then. EVF_FORCE skips the wait: a
  * stopping daemon with running VMs uses it when time is nearly up, because its host would otherwise be
  * fenced. */
-static bool quorum_allows_proposal(struct intake *in, const struct event *e)
+static bool proposal_keeps_quorum(struct intake *in, const struct event *e)
 {
     struct journal_event ev = {.type = JOURNAL_EV_MEMBER_LEAVES, .member = {e->node}};
     const struct node *n = state_node(in->local->st, e->node);
     bool ordered = e->kind == EV_CMD_NODE_FENCE && n != NULL && n->state != NODE_OFFLINE &&
-                   fence_is_possible(in->local->st, n->id);
+                   fence_node_has_verified_level(in->local->st, n->id);
     bool stops = e->kind == EV_NODE_STOPPED;
     bool leaves = e->kind == EV_NODE_LEFT || ordered || stops;
 
@@ -56,7 +56,7 @@ bool intake_accept_proposal(struct intake *in, uint32_t from, const void *data, 
     }
     who = event_who(e.kind);
     if (e.origin == from && e.session != 0 && (who == 'C' || (who == 'F' && e.node == from)) &&
-        is_next_in_sequence(in, &e, &repeat) && quorum_allows_proposal(in, &e)) {
+        is_next_in_sequence(in, &e, &repeat) && proposal_keeps_quorum(in, &e)) {
         e.time_ms = in->base->p.clock.wall_ms(in->base->p.clock.ctx);
         in->taken[from] = (struct taken){e.session, e.seq}; /* first, as proposing can apply the entry */
         taken = driver_propose_event(in->driver, &e, &index) == 0;

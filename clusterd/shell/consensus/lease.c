@@ -22,7 +22,7 @@ bool lease_daemon_was_hung(const struct lease *l)
     return l->base->now > l->looked_ms + HUNG_MS;
 }
 
-uint64_t lease_catch_up_end_ms(const struct lease *l)
+uint64_t lease_catch_up_after_hang_end_ms(const struct lease *l)
 {
     return l->woke_ms != 0 ? l->woke_ms + LISTEN_MS : 0;
 }
@@ -40,7 +40,8 @@ static uint64_t last_time_in_majority_ring(const struct lease *l)
     unsigned all, here = local_state_count_votes(l->local, l->presence->ring, &all);
     uint64_t own;
 
-    if (!l->presence->quorate || lease_daemon_was_hung(l) || l->base->now < lease_catch_up_end_ms(l)) {
+    if (!l->presence->quorate || lease_daemon_was_hung(l) ||
+        l->base->now < lease_catch_up_after_hang_end_ms(l)) {
         return 0; /* after a hang, the messages being read are old */
     }
     if (2 * here <= all || journal_others_went_on(l->local->j)) {
@@ -53,22 +54,23 @@ static uint64_t last_time_in_majority_ring(const struct lease *l)
     return own > l->presence->formed_ms ? own : l->presence->formed_ms;
 }
 
-bool lease_is_held_by_ring(const struct lease *l)
+bool lease_relies_on_corosync_ring(const struct lease *l)
 {
     return !journal_is_open(l->local->j) && l->base->now <= last_time_in_majority_ring(l) + SPARED_MS;
 }
 
-/* Returns the later of two contacts with a majority (S2): `open`, the last contact in a term with an
- * active coordinator, and `gathered`, the last moment in a corosync ring with a majority. The latter is
- * backdated by LATE_PERCENT of the current no_quorum_timeout_ms, which might just have changed. */
-static uint64_t combine_term_and_ring_contact(const struct lease *l, uint64_t open, uint64_t gathered)
+/* Returns the later of two contacts with a majority (S2): `term_contact_ms`, the last contact in a term with
+ * an active coordinator, and `ring_contact_ms`, the last moment in a corosync ring with a majority. The
+ * latter is backdated by LATE_PERCENT of the current no_quorum_timeout_ms, which might just have changed. */
+static uint64_t combine_term_and_ring_contact(const struct lease *l, uint64_t term_contact_ms,
+                                              uint64_t ring_contact_ms)
 {
     uint64_t late = percent_of_no_quorum_timeout(l, LATE_PERCENT);
 
-    return gathered > open + late ? gathered - late : open;
+    return ring_contact_ms > term_contact_ms + late ? ring_contact_ms - late : term_contact_ms;
 }
 
-static uint64_t last_open_term_ms(const struct lease *l)
+static uint64_t last_contact_in_active_term_ms(const struct lease *l)
 {
     uint64_t open = !journal_is_open(l->local->j) ? 0 : journal_heard_ms(l->local->j);
 
@@ -79,7 +81,7 @@ static uint64_t last_open_term_ms(const struct lease *l)
  * update_last_contact(), but the last contact with the coordinator is read from the journal again. */
 uint64_t lease_last_contact_ms(const struct lease *l)
 {
-    uint64_t heard = combine_term_and_ring_contact(l, last_open_term_ms(l), l->gathered_ms),
+    uint64_t heard = combine_term_and_ring_contact(l, last_contact_in_active_term_ms(l), l->gathered_ms),
              held = l->pulse->held_ms;
 
     held = (held > l->pulse->since_ms ? held : l->pulse->since_ms) + PULSE_LATE_MS;
@@ -169,7 +171,7 @@ static bool update_last_contact(struct lease *l)
     uint64_t before = combine_term_and_ring_contact(l, l->open_ms, l->gathered_ms);
     uint64_t gathered = local_state_has_coordinator(l->local) ? 0 : last_time_in_majority_ring(l);
 
-    l->open_ms = last_open_term_ms(l);
+    l->open_ms = last_contact_in_active_term_ms(l);
     l->gathered_ms = gathered > l->gathered_ms ? gathered : l->gathered_ms;
     return lease_last_contact_ms(l) > before;
 }
@@ -179,12 +181,12 @@ static bool update_last_contact(struct lease *l)
  * healthy, with messages queued or an election pending. If the daemon hangs again during that wait, the
  * wait restarts only once, because a disk can hang any number of times.
  */
-static void update_hang_grace(struct lease *l, bool news)
+static void postpone_self_fencing_after_hang(struct lease *l, bool had_new_contact)
 {
     bool woke = lease_daemon_was_hung(l);
     bool deaf = l->looked_ms < hang_grace_end_ms(l) && l->base->now >= l->looked_ms + LISTEN_MS / 2;
 
-    l->listened = news ? 0 : l->listened;
+    l->listened = had_new_contact ? 0 : l->listened;
     if ((l->listened == 0 && woke) || (l->listened == 1 && deaf)) {
         l->listened++;
         l->listen_ms = l->base->now + LISTEN_MS;
@@ -195,5 +197,5 @@ static void update_hang_grace(struct lease *l, bool news)
 
 void lease_update_contact_and_grace(struct lease *l)
 {
-    update_hang_grace(l, update_last_contact(l));
+    postpone_self_fencing_after_hang(l, update_last_contact(l));
 }

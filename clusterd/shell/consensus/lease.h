@@ -48,11 +48,11 @@ uint64_t lease_end_ms(const struct lease *l);
 bool lease_is_expired(const struct lease *l);
 /* Returns true if there is no active coordinator, but this node's corosync ring has a majority of the
  * voters. No other node can then take over its VMs, so they keep running. */
-bool lease_is_held_by_ring(const struct lease *l);
+bool lease_relies_on_corosync_ring(const struct lease *l);
 /* Returns true if this daemon has hung since the last check, usually on disk I/O. */
 bool lease_daemon_was_hung(const struct lease *l);
 /* Returns until when this daemon reads queued messages after its last hang, or 0 if it never hung. */
-uint64_t lease_catch_up_end_ms(const struct lease *l);
+uint64_t lease_catch_up_after_hang_end_ms(const struct lease *l);
 /* Returns corosync's time to remove a dead host, if that delays self-fencing beyond no_quorum_timeout_ms;
  * otherwise 0. */
 uint32_t lease_ring_timeout_if_too_slow(const struct lease *l);

@@ -8,7 +8,7 @@
 #define RELOAD_MAX_MS 10000
 #define HEAR_MS       3000 /* minimum delay of a reload after a hang, so the lease can be renewed (S2) */
 
-void persist_answer_fini(struct journal_event *ev)
+void persist_io_result_fini(struct journal_event *ev)
 {
     if (ev->type == JOURNAL_EV_SNAPSHOT_DATA) {
         free((void *)(uintptr_t)ev->data.data);
@@ -18,7 +18,7 @@ void persist_answer_fini(struct journal_event *ev)
 void persist_fini(struct persist *ps)
 {
     for (unsigned i = 0; i < ps->answers; i++) {
-        persist_answer_fini(&ps->answer[i]);
+        persist_io_result_fini(&ps->answer[i]);
     }
     free(ps->answer);
 }
@@ -152,7 +152,7 @@ void persist_queue_snapshot_part(struct persist *ps, uint64_t index, uint64_t of
     uint8_t *piece = malloc(len ? len : 1);
 
     if (piece != NULL && persist_read_snapshot_part(ps, index, offset, piece, len) == 0) {
-        ev.data.data = piece; /* freed by persist_answer_fini() */
+        ev.data.data = piece; /* freed by persist_io_result_fini() */
         ev.data.len = len;
     } else {
         free(piece);
@@ -162,10 +162,11 @@ void persist_queue_snapshot_part(struct persist *ps, uint64_t index, uint64_t of
 
 /* ---- reading ---- */
 
-void persist_schedule_reload(struct persist *ps, uint64_t ms)
+void persist_schedule_reload(struct persist *ps, uint64_t delay_ms)
 {
     base_update_time(ps->base); /* count from the end of the last attempt */
-    ps->reload_ms = ps->base->now + (lease_daemon_was_hung(ps->lease) && ms < HEAR_MS ? HEAR_MS : ms);
+    ps->reload_ms =
+        ps->base->now + (lease_daemon_was_hung(ps->lease) && delay_ms < HEAR_MS ? HEAR_MS : delay_ms);
 }
 
 /* Loads the store's contents into the journal. The state is replaced too if the store is empty or has a
@@ -210,11 +211,12 @@ int persist_load_journal_at_startup(struct persist *ps, const struct journal_loa
 
 /* Schedules a retry after the disk disappeared or became read-only. Exiting would get the host fenced and
  * kill its VMs, so the daemon keeps running and reports the problem. */
-static void schedule_retry_after_disk_error(struct persist *ps, const char *what, const struct err *err)
+static void schedule_retry_after_disk_error(struct persist *ps, const char *failed_action,
+                                            const struct err *err)
 {
     char text[sizeof ps->error];
 
-    snprintf(text, sizeof text, "the journal cannot be %s: %s", what, err->msg);
+    snprintf(text, sizeof text, "the journal cannot be %s: %s", failed_action, err->msg);
     if (strcmp(text, ps->error) != 0) {
         memcpy(ps->error, text, sizeof text);
         base_log(ps->base, LOG_L_ERROR, "alarm: %s; check this host's disk", text);
@@ -227,7 +229,7 @@ static void schedule_retry_after_disk_error(struct persist *ps, const char *what
 
 /* Remembers the term of the journal's last forced quorum, which would be lost when the journal is set
  * aside (A16). */
-static void remember_forced_term(struct persist *ps)
+static void remember_term_of_forced_quorum(struct persist *ps)
 {
     uint64_t forced = journal_members(ps->local->j)->forced;
 
@@ -238,7 +240,7 @@ bool persist_move_journal_aside(struct persist *ps, const char *why)
 {
     struct err err = ERR_INIT;
 
-    remember_forced_term(ps);
+    remember_term_of_forced_quorum(ps);
     base_log(ps->base, LOG_L_ERROR, "alarm: moving the journal aside and starting with an empty one: %s",
              why);
     if (ps->base->p.store.set_aside(ps->base->p.store.ctx, why, &err) != 0) {
@@ -265,7 +267,7 @@ void persist_reload_journal_if_due(struct persist *ps)
         return;
     }
     ps->reload_ms = NEVER;
-    remember_forced_term(ps); /* loading may set a damaged store aside */
+    remember_term_of_forced_quorum(ps); /* loading may set a damaged store aside */
     memset(&load, 0, sizeof load);
     rc = ps->base->p.store.load(ps->base->p.store.ctx, &load, &err);
     if (rc == RC_IO) {

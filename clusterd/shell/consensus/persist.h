@@ -31,14 +31,14 @@ void persist_queue_snapshot_part(struct persist *ps, uint64_t index, uint64_t of
 /* Copies a part of the stored snapshot. Fails if the snapshot is gone or damaged; a damaged one is
  * replaced by a new snapshot. */
 int persist_read_snapshot_part(struct persist *ps, uint64_t index, uint64_t offset, void *out, size_t len);
-/* Schedules a reload of the store after `ms`. */
-void persist_schedule_reload(struct persist *ps, uint64_t ms);
+/* Schedules a reload of the store after `delay_ms`. */
+void persist_schedule_reload(struct persist *ps, uint64_t delay_ms);
 /* Reloads the store if a reload is due. */
 void persist_reload_journal_if_due(struct persist *ps);
 /* Moves a wrong or obsolete journal aside. Returns false on failure; the move is then retried before the
  * next reload. */
 bool persist_move_journal_aside(struct persist *ps, const char *why);
 /* Frees the data owned by an I/O result in persist.answer. */
-void persist_answer_fini(struct journal_event *ev);
+void persist_io_result_fini(struct journal_event *ev);
 
 #endif

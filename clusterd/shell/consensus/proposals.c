@@ -28,7 +28,7 @@ void proposals_init(struct proposals *q, struct base *base, struct local_state *
     *q = (struct proposals){base, local, outbox, intake, .queue_end = &q->queue};
 }
 
-int propose_event(struct proposals *q, struct event *e, uint64_t request)
+int propose_event(struct proposals *q, struct event *e, uint64_t client_request_id)
 {
     struct proposal *p = calloc(1, sizeof *p);
     struct buf b = BUF_INIT;
@@ -47,7 +47,7 @@ int propose_event(struct proposals *q, struct event *e, uint64_t request)
     q->seq++;
     p->seq = e->seq;
     p->kind = e->kind;
-    p->request = request;
+    p->request = client_request_id;
     p->asked_ms = event_who(e->kind) == 'C' ? q->base->now : NEVER;
     p->data = b.data;
     p->len = b.len;
@@ -57,10 +57,10 @@ int propose_event(struct proposals *q, struct event *e, uint64_t request)
     return 0;
 }
 
-int propose_event_about_subject(struct proposals *q, const char *subject, const struct event *fact,
+int propose_event_about_subject(struct proposals *q, const char *subject, const struct event *template_event,
                                 const char *text)
 {
-    CLEANUP(event_fini) struct event e = *fact;
+    CLEANUP(event_fini) struct event e = *template_event;
     int rc = text != NULL ? event_set_text(&e, text) : 0;
 
     e.node = q->base->cfg.self;
@@ -198,7 +198,7 @@ static uint64_t command_expiry_ms(const struct proposals *q, const struct propos
     return p->asked_ms == NEVER ? NEVER : p->asked_ms + (ms < COMMAND_MAX_MS ? ms : COMMAND_MAX_MS);
 }
 
-static void expire_commands(struct proposals *q)
+static void fail_timed_out_commands(struct proposals *q)
 {
     struct err err = ERR_INIT;
 
@@ -226,7 +226,7 @@ static int put_soft_reboot_count(const struct proposals *q, struct event *e)
 }
 
 /* Fills in EV_NODE_UP. Returns false if out of memory. */
-static bool fill_node_up_event(struct proposals *q, struct event *e, uint64_t after)
+static bool fill_node_up_event(struct proposals *q, struct event *e, uint64_t previous_session)
 {
     if (event_put(e, "name", q->base->cfg.name) != 0 || event_put(e, "boot", q->base->cfg.boot) != 0) {
         return false;
@@ -236,14 +236,14 @@ static bool fill_node_up_event(struct proposals *q, struct event *e, uint64_t af
         return false;
     }
     if (event_putf(e, "feature_level", "%u", q->base->cfg.feature_level) != 0 ||
-        event_putf(e, "after", "%llu", (unsigned long long)after) != 0) {
+        event_putf(e, "after", "%llu", (unsigned long long)previous_session) != 0) {
         return false;
     }
     return put_soft_reboot_count(q, e) == 0 && event_put(e, "version", PACKAGE_VERSION) == 0;
 }
 
 /* Proposes EV_NODE_UP until the state shows this daemon's session as joining or online. */
-static void announce_session(struct proposals *q)
+static void propose_node_up_if_needed(struct proposals *q)
 {
     const struct node *n = state_node(q->local->st, q->base->cfg.self);
     struct proposal *waits = q->queue;
@@ -289,11 +289,11 @@ static void announce_session(struct proposals *q)
 }
 
 /* Reports this node's corosync address and soft reboot count when they differ from the state (A9). */
-static void announce_address(struct proposals *q)
+static void propose_node_address_if_changed(struct proposals *q)
 {
     const struct node *n = local_state_self(q->local);
-    /* Huge pages are reported here and not in announce_session(), because the feature level might reach 8
-     * only after the session is announced. */
+    /* Huge pages are reported here and not in propose_node_up_if_needed(), because the feature level might
+     * reach 8 only after the session is announced. */
     uint64_t hugepages_mib = q->local->st->level >= 8 ? q->base->cfg.hugepages_mib : 0;
     struct event e;
 
@@ -344,9 +344,9 @@ bool proposals_flush(struct proposals *q)
     bool known = local_state_self(q->local) != NULL;
     bool own = local_state_is_coordinator(q->local), done = false;
 
-    expire_commands(q);
-    announce_session(q);
-    announce_address(q);
+    fail_timed_out_commands(q);
+    propose_node_up_if_needed(q);
+    propose_node_address_if_changed(q);
     if (q->queue == NULL || q->local->coordinator == 0 || !journal_is_open(q->local->j)) {
         return false;
     }

@@ -40,12 +40,12 @@ struct proposals {
 void proposals_init(struct proposals *q, struct base *base, struct local_state *local, struct outbox *outbox,
                     struct intake *intake);
 void proposals_fini(struct proposals *q);
-/* Assigns e (borrowed) a sequence number and queues a copy. `request` identifies a client's command, or is
- * 0. */
-int propose_event(struct proposals *q, struct event *e, uint64_t request);
-/* Proposes a copy of `fact` with this node's ID, the subject and the text (may be NULL). `fact` itself
- * must have no text or key-value pairs. */
-int propose_event_about_subject(struct proposals *q, const char *subject, const struct event *fact,
+/* Assigns e (borrowed) a sequence number and queues a copy. `client_request_id` identifies a client's
+ * command, or is 0. */
+int propose_event(struct proposals *q, struct event *e, uint64_t client_request_id);
+/* Proposes a copy of `template_event` with this node's ID, the subject and the text (may be NULL).
+ * `template_event` itself must have no text or key-value pairs. */
+int propose_event_about_subject(struct proposals *q, const char *subject, const struct event *template_event,
                                 const char *text);
 /* Returns true if a proposal of this kind is still queued. */
 bool proposal_waits(const struct proposals *q, enum event_kind kind);

@@ -32,25 +32,26 @@ static bool might_have_unapplied_node_loss(const struct pulse *p)
     return false;
 }
 
-static bool node_may_be_answered(const struct pulse *p, uint32_t id)
+static bool is_allowed_to_answer_heartbeat_of(const struct pulse *p, uint32_t node_id)
 {
-    const struct node *n = state_node(p->local->st, id);
+    const struct node *n = state_node(p->local->st, node_id);
 
     return n != NULL && n->state != NODE_UNCLEAN && n->state != NODE_OFFLINE;
 }
 
-/* Selects which heartbeats of the nodes `first` to `last` are answered in the next message. A coordinator
- * answers only those that arrived before a majority last acknowledged its journal messages, because no
- * other coordinator can have existed until then. */
-static void select_heartbeats_to_answer(struct pulse *p, uint32_t first, uint32_t last)
+/* Selects which heartbeats of the nodes `first_node` to `last_node` are answered in the next message. A
+ * coordinator answers only those that arrived before a majority last acknowledged its journal messages,
+ * because no other coordinator can have existed until then. */
+static void select_heartbeats_to_answer(struct pulse *p, uint32_t first_node, uint32_t last_node)
 {
     uint64_t until = local_state_is_coordinator(p->local) ? journal_heard_ms(p->local->j) : p->base->now;
 
     if (p->local->rebuild || !journal_is_voter(p->local->j) || might_have_unapplied_node_loss(p)) {
         return;
     }
-    for (uint32_t id = first; id <= last; id++) {
-        if (p->heard[id].sent_ms != 0 && p->heard[id].heard_ms <= until && node_may_be_answered(p, id)) {
+    for (uint32_t id = first_node; id <= last_node; id++) {
+        if (p->heard[id].sent_ms != 0 && p->heard[id].heard_ms <= until &&
+            is_allowed_to_answer_heartbeat_of(p, id)) {
             p->answered[id] = p->heard[id];
         }
     }
@@ -74,7 +75,7 @@ static uint64_t members_hash(const struct pulse *p)
 
 /* Returns the send time of this node's newest heartbeat that a majority of the votes has answered, or 0.
  * An answer to a later heartbeat also counts for the earlier ones. */
-static uint64_t majority_answered_ms(const struct pulse *p)
+static uint64_t newest_majority_answered_heartbeat_ms(const struct pulse *p)
 {
     const struct journal_members *m = journal_members(p->local->j);
     uint64_t members = members_hash(p), best = 0;
@@ -96,21 +97,22 @@ static uint64_t majority_answered_ms(const struct pulse *p)
     return best;
 }
 
-static void advance_answered_time(struct pulse *p, uint64_t ms)
+static void advance_last_answered_heartbeat(struct pulse *p, uint64_t sent_ms)
 {
-    p->held_ms = ms > p->held_ms && ms <= p->base->now ? ms : p->held_ms;
+    p->held_ms = sent_ms > p->held_ms && sent_ms <= p->base->now ? sent_ms : p->held_ms;
 }
 
 /* ---- messages ---- */
 
-void pulse_write_header(struct buf *b, uint64_t session, uint64_t sent_ms, bool leads, uint64_t members)
+void pulse_write_header(struct buf *b, uint64_t session, uint64_t sent_ms, bool is_coordinator,
+                        uint64_t member_list_hash)
 {
     buf_u8(b, SHELL_PULSE);
     buf_u8(b, SHELL_MESSAGE_FORMAT);
     buf_u64(b, session);
     buf_u64(b, sent_ms);
-    buf_u8(b, leads);
-    buf_u64(b, members);
+    buf_u8(b, is_coordinator);
+    buf_u64(b, member_list_hash);
 }
 
 static void send_heartbeat(struct pulse *p)
@@ -145,8 +147,9 @@ void pulse_send_heartbeat_if_due(struct pulse *p)
         return;
     }
     if (local_state_is_coordinator(p->local) &&
-        node_may_be_answered(p, p->base->cfg.self)) { /* not if this coordinator is to be fenced */
-        advance_answered_time(p, journal_heard_ms(p->local->j));
+        is_allowed_to_answer_heartbeat_of(p,
+                                          p->base->cfg.self)) { /* not if this coordinator is to be fenced */
+        advance_last_answered_heartbeat(p, journal_heard_ms(p->local->j));
     }
     if (p->base->now >= p->next_ms) {
         p->next_ms = p->base->now + PULSE_MS;
@@ -160,12 +163,12 @@ uint64_t pulse_next_wakeup_ms(const struct pulse *p)
     return heartbeats_are_needed(p) ? p->next_ms : NEVER;
 }
 
-static void record_heartbeat_answer(struct pulse *p, uint32_t from, uint64_t members, bool leads,
-                                    uint64_t sent_ms)
+static void record_heartbeat_answer(struct pulse *p, uint32_t from, uint64_t member_list_hash,
+                                    bool from_coordinator, uint64_t sent_ms)
 {
-    p->voter[from].members = members;
+    p->voter[from].members = member_list_hash;
     p->voter[from].sent_ms = sent_ms;
-    advance_answered_time(p, leads ? sent_ms : majority_answered_ms(p));
+    advance_last_answered_heartbeat(p, from_coordinator ? sent_ms : newest_majority_answered_heartbeat_ms(p));
 }
 
 bool pulse_on_message(struct pulse *p, uint32_t from, struct rd *r)

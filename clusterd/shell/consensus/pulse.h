@@ -44,7 +44,8 @@ struct pulse {
 };
 
 /* Writes the header of a SHELL_PULSE message. */
-void pulse_write_header(struct buf *b, uint64_t session, uint64_t sent_ms, bool leads, uint64_t members);
+void pulse_write_header(struct buf *b, uint64_t session, uint64_t sent_ms, bool is_coordinator,
+                        uint64_t member_list_hash);
 /* Parses a SHELL_PULSE message. If a coordinator sent it, returns the send time of the newest heartbeat of
  * node `self` and `session` that it answers; otherwise 0. */
 uint64_t pulse_parse_coordinator_answer(struct rd *r, uint32_t self, uint64_t session);

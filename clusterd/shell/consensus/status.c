@@ -68,7 +68,7 @@ bool status_has_quorum(const struct status *s, char *why, size_t size)
     }
     if (s->persist->error[0] != '\0') {
         snprintf(why, size, "%s%s", s->persist->error,
-                 lease_is_held_by_ring(s->lease)
+                 lease_relies_on_corosync_ring(s->lease)
                      ? "; VMs on this node keep running as long as corosync has "
                        "quorum, but cannot be managed until the journal is usable again"
                      : "");
@@ -121,7 +121,7 @@ uint64_t status_next_wakeup_ms(const struct status *s)
 
 void status_log_disk_failure(struct status *s)
 {
-    bool spared = s->persist->error[0] != '\0' && lease_is_held_by_ring(s->lease);
+    bool spared = s->persist->error[0] != '\0' && lease_relies_on_corosync_ring(s->lease);
     char why[sizeof s->persist->error + 200];
 
     if (spared && !s->spared && !status_has_quorum(s, why, sizeof why)) {

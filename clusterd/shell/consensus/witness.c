@@ -25,7 +25,7 @@ static void queue_witness_size_event(struct witness_link *w, uint64_t size)
     queue_event_for_journal(w, &(struct journal_event){.type = JOURNAL_EV_WITNESS, .witness = {size}});
 }
 
-static void free_io(struct witness_link *w)
+static void free_io_request(struct witness_link *w)
 {
     free(w->io.data);
     memset(&w->io, 0, sizeof w->io);
@@ -36,7 +36,7 @@ void witness_fini(struct witness_link *w)
     if (w->phase != WITNESS_CLOSED) {
         w->base->p.witness.close(w->base->p.witness.ctx);
     }
-    free_io(w);
+    free_io_request(w);
 }
 
 /* ---- open and close ---- */
@@ -51,7 +51,7 @@ static void close_disk(struct witness_link *w)
     }
     w->phase = WITNESS_CLOSED;
     w->size = 0;
-    free_io(w);
+    free_io_request(w);
 }
 
 /* Closes the disk after a failure, and schedules a retry with backoff. */
@@ -141,7 +141,7 @@ bool witness_waits_for_volume(const struct witness_link *w, const struct volume 
 
 /* Clears the error once I/O has succeeded for as long as the last retry delay. One success is not enough,
  * because on a full volume reads succeed and only writes fail. */
-static void note_io_success(struct witness_link *w)
+static void clear_error_if_io_is_stable(struct witness_link *w)
 {
     if (w->error.rc != 0 && w->base->now < w->open_ms + w->pause_ms) {
         return;
@@ -154,13 +154,13 @@ static void note_io_success(struct witness_link *w)
     w->error.msg[0] = '\0';
 }
 
-static void finish_io(struct witness_link *w, bool ok)
+static void finish_io_request(struct witness_link *w, bool ok)
 {
     struct journal_event ev = {.type = JOURNAL_EV_WITNESS_DONE,
                                .done = {.seq = w->io.seq, .ok = ok, .data = w->io.data}};
 
     if (ok) {
-        note_io_success(w);
+        clear_error_if_io_is_stable(w);
     }
     w->io.busy = false; /* the data stays valid until the next request */
     if (w->io.forgotten) {
@@ -189,12 +189,12 @@ static void start_next_io_chunk(struct witness_link *w)
     int rc;
 
     if (left == 0 || w->io.forgotten) {
-        finish_io(w, true);
+        finish_io_request(w, true);
         return;
     }
     w->io.piece = left < WITNESS_PIECE ? (size_t)left : WITNESS_PIECE;
     if (w->io.op == JOURNAL_WITNESS_COPY && !read_next_snapshot_chunk(w)) {
-        finish_io(w, false); /* a newer snapshot has replaced this one */
+        finish_io_request(w, false); /* a newer snapshot has replaced this one */
         return;
     }
     if (w->io.op == JOURNAL_WITNESS_READ) {
@@ -216,7 +216,7 @@ void witness_start_io(struct witness_link *w, const struct journal_action *a)
     if (w->phase != WITNESS_OPEN || w->news.type != 0) {
         return; /* a queued event tells the journal that the disk is gone or changed */
     }
-    free_io(w);
+    free_io_request(w);
     if (a->io.op == JOURNAL_WITNESS_COPY && room > WITNESS_PIECE) {
         room = WITNESS_PIECE;
     }

@@ -51,12 +51,12 @@ static struct vm_nic *list_vm_nics(const struct state *st, unsigned *n)
 
 /* Returns true if the network was missing at the previous check. The sorted b->missing is searched from
  * index *at, which is advanced, so names must be queried in ascending order. */
-static bool network_was_missing(const struct bridges *b, unsigned *at, const char *name)
+static bool network_was_missing(const struct bridges *b, unsigned *search_index, const char *name)
 {
-    while (*at < b->missings && strcmp(b->missing[*at], name) < 0) {
-        (*at)++;
+    while (*search_index < b->missings && strcmp(b->missing[*search_index], name) < 0) {
+        (*search_index)++;
     }
-    return *at < b->missings && strcmp(b->missing[*at], name) == 0;
+    return *search_index < b->missings && strcmp(b->missing[*search_index], name) == 0;
 }
 
 /* Appends the name to b->missing. Returns false if memory runs out; the next check then tries again. */
@@ -72,7 +72,7 @@ static bool record_missing_network(struct bridges *b, const char *name)
 }
 
 void bridges_detect_changes(struct bridges *b, const struct base *base, const struct state *st,
-                            void (*changed)(void *arg, const struct vm *vm), void *arg)
+                            void (*on_vm_network_change)(void *arg, const struct vm *vm), void *arg)
 {
     const struct network_port *port = &base->cfg.networks;
     struct bridges now = {.look_ms = base->now + CHECK_INTERVAL_MS};
@@ -89,7 +89,7 @@ void bridges_detect_changes(struct bridges *b, const struct base *base, const st
 
         for (end = i; end < cards && strcmp(card[end].name, card[i].name) == 0; end++) {
             if (missing != was) {
-                changed(arg, card[end].vm);
+                on_vm_network_change(arg, card[end].vm);
             }
         }
     }

@@ -17,10 +17,10 @@ struct bridges {
 
 void bridges_schedule_first_check(struct bridges *b, uint64_t now);
 void bridges_fini(struct bridges *b);
-/* When a check is due, calls `changed` for each VM whose network has appeared or disappeared since the
- * last check. */
+/* When a check is due, calls `on_vm_network_change` for each VM whose network has appeared or disappeared
+ * since the last check. */
 void bridges_detect_changes(struct bridges *b, const struct base *base, const struct state *st,
-                            void (*changed)(void *arg, const struct vm *vm), void *arg);
+                            void (*on_vm_network_change)(void *arg, const struct vm *vm), void *arg);
 /* Calls cb once for each network that any VM uses, in order of name. */
 void bridges_for_each_vm_network(const struct state *st, void (*cb)(void *arg, const char *name), void *arg);
 uint64_t bridges_next_wakeup_ms(const struct bridges *b, const struct base *base);

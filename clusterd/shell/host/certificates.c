@@ -55,9 +55,10 @@ static uint64_t certificates_next_wakeup_ms(const void *module)
     return certificate_check_is_due(c) ? c->base->now : c->look_ms;
 }
 
-/* Writes a message to `trouble` if this host's setup conflicts with migration_transport=tls, so that the
- * operator learns of it before a migration fails. `serials` is empty if the host has no certificate. */
-static void check_tls_requirement(const struct certificates *c, const char *serials, char trouble[TEXT_SIZE])
+/* Writes a message to `problem_text` if this host's setup conflicts with migration_transport=tls, so that the
+ * operator learns of it before a migration fails. `cert_serials` is empty if the host has no certificate. */
+static void check_tls_requirement(const struct certificates *c, const char *cert_serials,
+                                  char problem_text[TEXT_SIZE])
 {
     const char *uri = c->base->cfg.migration_uri != NULL ? c->base->cfg.migration_uri : "";
 
@@ -65,36 +66,36 @@ static void check_tls_requirement(const struct certificates *c, const char *seri
         return;
     }
     if (uri[0] != '\0') {
-        (void)snprintf(trouble, TEXT_SIZE,
+        (void)snprintf(problem_text, TEXT_SIZE,
                        "migration_uri '%.200s' in the node's clusterd.conf conflicts with "
                        "migration_transport=tls; remove migration_uri",
                        uri);
-    } else if (serials[0] == '\0') {
-        (void)snprintf(trouble, TEXT_SIZE,
+    } else if (cert_serials[0] == '\0') {
+        (void)snprintf(problem_text, TEXT_SIZE,
                        "the node has no certificate, but migration_transport=tls requires one; to issue it, "
                        "run: clusterctl cluster setup NAME HOST…");
     }
 }
 
-static bool certificate_status_has_changed(const struct node *self, const char *serials, const char *trouble,
-                                           bool no_tls)
+static bool certificate_status_has_changed(const struct node *self, const char *cert_serials,
+                                           const char *problem_text, bool lacks_required_cert)
 {
-    if (strcmp(self->certificate, trouble) != 0 || self->no_tls != no_tls) {
+    if (strcmp(self->certificate, problem_text) != 0 || self->no_tls != lacks_required_cert) {
         return true;
     }
-    return serials[0] != '\0' && strcmp(self->serials, serials) != 0;
+    return cert_serials[0] != '\0' && strcmp(self->serials, cert_serials) != 0;
 }
 
-static bool propose_certificate_status(struct certificates *c, struct event *e, const char *serials,
-                                       const char *trouble, bool no_tls)
+static bool propose_certificate_status(struct certificates *c, struct event *e, const char *cert_serials,
+                                       const char *problem_text, bool lacks_required_cert)
 {
-    if (serials[0] != '\0' && event_put(e, "serials", serials) != 0) {
+    if (cert_serials[0] != '\0' && event_put(e, "serials", cert_serials) != 0) {
         return false;
     }
-    if (no_tls && event_put(e, "tls", "no") != 0) {
+    if (lacks_required_cert && event_put(e, "tls", "no") != 0) {
         return false;
     }
-    if (trouble[0] != '\0' && event_set_text(e, trouble) != 0) {
+    if (problem_text[0] != '\0' && event_set_text(e, problem_text) != 0) {
         return false;
     }
     return propose_event(c->proposals, e, 0) == 0;

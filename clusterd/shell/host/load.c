@@ -2,7 +2,7 @@
 
 #include "common/cleanup.h"
 
-void load_update_time(struct load_watch *w)
+void load_update_table_clocks(struct load_watch *w)
 {
     w->table.now_ms = w->base->now + 1;
     w->table.wall_ms = w->base->p.clock.wall_ms(w->base->p.clock.ctx);
@@ -47,7 +47,7 @@ bool load_on_message(struct load_watch *w, uint32_t from, struct rd *r)
         }
     }
     if (rd_done(r)) {
-        load_update_time(w);
+        load_update_table_clocks(w);
         loads_add_node_sample(&w->table, w->local->st, from, &sample);
     }
     return rd_done(r);
@@ -60,7 +60,7 @@ static uint64_t load_next_wakeup_ms(const void *module)
     return w->read_ms + load_sample_interval_ms(&w->local->st->opt);
 }
 
-static void load_start_sampling(void *module)
+static void load_start_sampling_if_due(void *module)
 {
     struct load_watch *w = module;
     struct run_spec spec = {.agent = "VirtualMachine", .action = "load", .timeout_ms = AGENT_LOOK_MS};
@@ -111,7 +111,7 @@ const struct probe load_probe = {
     .fact = EV_BALANCE_RESULT, /* never proposed; only sets the feature level that sampling requires */
     .purpose = RUN_LOAD,
     .one_at_a_time = true,
-    .consider = load_start_sampling,
+    .consider = load_start_sampling_if_due,
     .next_ms = load_next_wakeup_ms,
     .done = load_on_agent_done,
     .fini = load_watch_fini,

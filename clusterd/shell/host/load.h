@@ -21,7 +21,7 @@ struct load_watch {
 extern const struct probe load_probe;
 
 /* Sets the current monotonic and wall clock time in w->table, which holds the load samples of all nodes. */
-void load_update_time(struct load_watch *w);
+void load_update_table_clocks(struct load_watch *w);
 /* Handles a SHELL_LOAD message. Returns false if it is malformed. */
 bool load_on_message(struct load_watch *w, uint32_t from, struct rd *r);
 

@@ -53,29 +53,29 @@ static uint32_t clamp_to_u32(double value)
 
 /* Returns the counter's increase multiplied by `factor`. Returns 0 if the counter has decreased, as it
  * does when a vCPU or network interface is unplugged. */
-static uint32_t counter_rate(uint64_t before, uint64_t now, double factor)
+static uint32_t counter_rate(uint64_t old_count, uint64_t new_count, double factor)
 {
-    return now > before ? clamp_to_u32((double)(now - before) * factor) : 0;
+    return new_count > old_count ? clamp_to_u32((double)(new_count - old_count) * factor) : 0;
 }
 
-bool load_counters_compute_rates(const struct load_counters *before, const struct load_counters *now,
+bool load_counters_compute_rates(const struct load_counters *before, const struct load_counters *after,
                                  const struct state *s, uint32_t node, struct node_sample *out)
 {
     double us, share, kib_s;
 
-    if (before->time_us == 0 || now->time_us <= before->time_us) {
+    if (before->time_us == 0 || after->time_us <= before->time_us) {
         return false;
     }
-    us = (double)(now->time_us - before->time_us);
+    us = (double)(after->time_us - before->time_us);
     share = ONE_CPU / us;
     kib_s = 1e6 / 1024 / us;
-    out->cpu = counter_rate(before->cpu_us, now->cpu_us, share);
-    out->stall = counter_rate(before->stall_us, now->stall_us, share);
-    out->available_mib = clamp_to_u32((double)now->available_kib / 1024);
+    out->cpu = counter_rate(before->cpu_us, after->cpu_us, share);
+    out->stall = counter_rate(before->stall_us, after->stall_us, share);
+    out->available_mib = clamp_to_u32((double)after->available_kib / 1024);
     out->vms = 0;
-    for (unsigned i = 0; i < now->vms; i++) {
-        const struct vm_counters *v = &now->vm[i], *old = bsearch(v, before->vm, before->vms, sizeof *v,
-                                                                  compare_counters_by_uuid);
+    for (unsigned i = 0; i < after->vms; i++) {
+        const struct vm_counters *v = &after->vm[i], *old = bsearch(v, before->vm, before->vms, sizeof *v,
+                                                                    compare_counters_by_uuid);
         const struct vm *vm = state_vm_by_uuid(s, v->uuid);
 
         if (old != NULL && old->pid == v->pid && vm != NULL && vm_claim(vm, node) != NULL) {

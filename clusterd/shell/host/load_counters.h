@@ -21,8 +21,8 @@ void load_counters_fini(struct load_counters *c);
  * out. Call load_counters_fini() on *c in any case. */
 bool load_counters_parse(const char *output, struct load_counters *c);
 /* Computes the rates between two readings, for the host and for the VMs with a claim on `node`. Returns
- * false if `before` is empty or not older than `now`. */
-bool load_counters_compute_rates(const struct load_counters *before, const struct load_counters *now,
+ * false if `before` is empty or not older than `after`. */
+bool load_counters_compute_rates(const struct load_counters *before, const struct load_counters *after,
                                  const struct state *s, uint32_t node, struct node_sample *out);
 
 #endif

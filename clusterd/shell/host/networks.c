@@ -11,22 +11,22 @@ static bool has_networks_to_check(const struct networks *n)
     return n->base->cfg.networks.find != NULL && n->local->st->networks > 0;
 }
 
-/* Returns true if a link that was reported as down has been up for BACK_MS. `place` is the network's index
- * in the state; the timing restarts when a different network gets that index. */
-static bool link_has_stayed_up(struct networks *n, unsigned place, const struct network *net, bool up)
+/* Returns true if a link that was reported as down has been up for BACK_MS. `network_index` is the network's
+ * index in the state; the timing restarts when a different network gets that index. */
+static bool link_has_stayed_up(struct networks *n, unsigned network_index, const struct network *net, bool up)
 {
-    if (strcmp(n->up_of[place], net->name) != 0) {
-        (void)snprintf(n->up_of[place], sizeof n->up_of[place], "%s", net->name);
-        n->up_ms[place] = 0;
+    if (strcmp(n->up_of[network_index], net->name) != 0) {
+        (void)snprintf(n->up_of[network_index], sizeof n->up_of[network_index], "%s", net->name);
+        n->up_ms[network_index] = 0;
     }
-    n->up_ms[place] = !up ? 0 : n->up_ms[place] != 0 ? n->up_ms[place] : n->base->now;
-    return up && n->base->now >= n->up_ms[place] + BACK_MS;
+    n->up_ms[network_index] = !up ? 0 : n->up_ms[network_index] != 0 ? n->up_ms[network_index] : n->base->now;
+    return up && n->base->now >= n->up_ms[network_index] + BACK_MS;
 }
 
 /* Checks one network, and adds any change to the event. */
-static void add_network_change_to_event(struct networks *n, unsigned place, struct event *e)
+static void add_network_change_to_event(struct networks *n, unsigned network_index, struct event *e)
 {
-    const struct network *net = n->local->st->network[place];
+    const struct network *net = n->local->st->network[network_index];
     node_set self = NODE_BIT(n->base->cfg.self);
     const char *known = net->address[n->base->cfg.self];
     char address[SUBNET_ADDRESS] = "";
@@ -38,7 +38,7 @@ static void add_network_change_to_event(struct networks *n, unsigned place, stru
     if (!n->base->cfg.networks.find(n->base->cfg.networks.ctx, net->subnet, address, &up)) {
         return;
     }
-    if (told && !was && known[0] != '\0' && !link_has_stayed_up(n, place, net, up)) {
+    if (told && !was && known[0] != '\0' && !link_has_stayed_up(n, network_index, net, up)) {
         up = false;
     }
     if (!told || up != was || strcmp(address, known) != 0) {

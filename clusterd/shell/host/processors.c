@@ -23,7 +23,7 @@ static const struct claim *local_claim_if_vm_is_idle(const struct processors *p,
     return vm != NULL && vm->claims == 1 && vm->job == 0 ? vm_claim(vm, p->base->cfg.self) : NULL;
 }
 
-static bool has_unknown_cpu(const struct processors *p, const struct vm *vm)
+static bool vm_cpu_features_are_unknown(const struct processors *p, const struct vm *vm)
 {
     const struct claim *c = local_claim_if_vm_is_idle(p, vm);
 
@@ -64,8 +64,9 @@ static bool host_lacks_features_for_a_vm(const struct processors *p)
 }
 
 /* Writes the UUIDs of this node's VMs whose machine type or CPU features are unknown, and that have
- * changed since journal entry `index`. Returns their number. */
-static unsigned list_unreported_vm_uuids(const struct processors *p, uint64_t index, char *out, size_t size)
+ * changed since journal entry `changed_after_index`. Returns their number. */
+static unsigned list_vms_with_unknown_cpu_or_machine(const struct processors *p, uint64_t changed_after_index,
+                                                     char *out, size_t size)
 {
     unsigned n = 0, vms;
     struct vm *const *here = state_on(p->local->st, p->base->cfg.self, &vms);
@@ -78,7 +79,8 @@ static unsigned list_unreported_vm_uuids(const struct processors *p, uint64_t in
         const struct vm *vm = here[i < vms ? i : i - vms];
         bool machine = has_unknown_machine_type(p, vm);
 
-        if ((i < vms ? machine : !machine && has_unknown_cpu(p, vm)) && vm->changed > index) {
+        if ((i < vms ? machine : !machine && vm_cpu_features_are_unknown(p, vm)) &&
+            vm->changed > changed_after_index) {
             at += (size_t)snprintf(out + at, size - at, "%s ", vm->uuid);
             n++;
         }
@@ -103,7 +105,7 @@ static void processors_check_if_due(void *module)
     if (!whole && p->whole_ms > p->base->now + RETRY_MS && host_lacks_features_for_a_vm(p)) {
         schedule_full_check_within(p, RETRY_MS);
     }
-    asked = list_unreported_vm_uuids(p, whole ? 0 : p->index, list, sizeof list);
+    asked = list_vms_with_unknown_cpu_or_machine(p, whole ? 0 : p->index, list, sizeof list);
     if (asked == 0 && !whole) {
         return;
     }
@@ -180,7 +182,7 @@ static void report_host_cpu_features(struct processors *p, const char *features,
     event_fini(&e);
 }
 
-static void report_vm_cpu_features(struct processors *p, uint64_t index, const char *uuid,
+static void report_vm_cpu_features(struct processors *p, uint64_t check_start_index, const char *uuid,
                                    const struct lists *l)
 {
     const struct state *st = p->local->st;
@@ -188,12 +190,12 @@ static void report_vm_cpu_features(struct processors *p, uint64_t index, const c
     bool uses_none = l->features[0] == '\0';
     struct event e;
 
-    if (!has_unknown_cpu(p, vm) || (uses_none && st->level < HOST_CPU_LEVEL)) {
+    if (!vm_cpu_features_are_unknown(p, vm) || (uses_none && st->level < HOST_CPU_LEVEL)) {
         return;
     }
     event_init(&e, EV_VM_PROCESSOR);
     e.node = p->base->cfg.self;
-    e.index = index;
+    e.index = check_start_index;
     e.id = uses_none ? 0 : processor_hash_features_and_models(l->features, "");
     e.num = l->host_cpu && st->level >= HOST_CPU_LEVEL;
     snprintf(e.subject, sizeof e.subject, "%s", vm->name);
@@ -221,16 +223,17 @@ static void report_host_capabilities(struct processors *p, const char *offers)
 }
 
 /* value: "UUID TYPE" */
-static void report_vm_machine_type(struct processors *p, uint64_t index, const char *value)
+static void report_vm_machine_type(struct processors *p, uint64_t check_start_index,
+                                   const char *uuid_and_type)
 {
     char uuid[UUID_SIZE], type[NAME_SIZE];
     const struct vm *vm =
-        sscanf(value, "%36s %63s", uuid, type) == 2 ? state_vm_by_uuid(p->local->st, uuid) : NULL;
+        sscanf(uuid_and_type, "%36s %63s", uuid, type) == 2 ? state_vm_by_uuid(p->local->st, uuid) : NULL;
     struct event e;
 
     event_init(&e, EV_VM_MACHINE);
     e.node = p->base->cfg.self;
-    e.index = index;
+    e.index = check_start_index;
     if (vm != NULL && has_unknown_machine_type(p, vm)) {
         snprintf(e.subject, sizeof e.subject, "%s", vm->name);
         propose_feature_report(p, &e, type);
@@ -258,7 +261,8 @@ static void append_cpu_features(const struct processors *p, struct lists *l, con
     }
 }
 
-static void handle_agent_output_line(struct processors *p, uint64_t index, const char *line, struct lists *l)
+static void handle_agent_output_line(struct processors *p, uint64_t check_start_index, const char *line,
+                                     struct lists *l)
 {
     size_t len = strlen(line);
     const char *value;
@@ -272,11 +276,11 @@ static void handle_agent_output_line(struct processors *p, uint64_t index, const
     } else if ((value = line_value_for_key(line, &len, RESULT_offers)) != NULL) {
         append_space_separated(l->offers, sizeof l->offers, value);
     } else if ((value = line_value_for_key(line, &len, RESULT_machine)) != NULL) {
-        report_vm_machine_type(p, index, value);
+        report_vm_machine_type(p, check_start_index, value);
     } else if (line_value_for_key(line, &len, RESULT_host) != NULL) {
         report_host_cpu_features(p, l->features, l->models);
     } else if ((value = line_value_for_key(line, &len, RESULT_vm)) != NULL) {
-        report_vm_cpu_features(p, index, value, l);
+        report_vm_cpu_features(p, check_start_index, value, l);
     } else if (line_value_for_key(line, &len, RESULT_end) != NULL) {
         if (l->offers[0] != '\0') {
             report_host_capabilities(p, l->offers);

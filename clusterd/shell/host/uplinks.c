@@ -15,10 +15,10 @@ struct survey {
     char lost[UPLINKS_SIZE];
 };
 
-static bool has_had_uplink(const struct uplinks *u, uint64_t hash)
+static bool has_had_uplink(const struct uplinks *u, uint64_t network_name_hash)
 {
     for (unsigned i = 0; i < u->hads; i++) {
-        if (u->had[i] == hash) {
+        if (u->had[i] == network_name_hash) {
             return true;
         }
     }

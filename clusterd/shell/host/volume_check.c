@@ -24,12 +24,12 @@ void volume_checks_fini(struct volume_checks *vc)
 
 /* ---- agent parameters ---- */
 
-static void put_cluster_id(struct volume_checks *vc, const char *name, struct params *param)
+static void put_cluster_id(struct volume_checks *vc, const char *param_name, struct params *param)
 {
     struct journal_status status;
 
     journal_status(vc->local->j, &status);
-    params_put(param, name, "%016llx%016llx", (unsigned long long)status.cluster.hi,
+    params_put(param, param_name, "%016llx%016llx", (unsigned long long)status.cluster.hi,
                (unsigned long long)status.cluster.lo);
 }
 
@@ -118,11 +118,11 @@ static uint64_t nonce_renewal_period_ms(const struct volume_checks *vc)
     return ms > RENEW_MS ? ms : RENEW_MS;
 }
 
-/* Runs the agent to write (NONCE_WRITTEN) or read (NONCE_READ) a nonce. `key` names the agent parameter
- * that carries the nonce to write or to wait for. `key` is NULL if this node has read that nonce before:
- * the agent then just reads the volume's current nonce. */
+/* Runs the agent to write (NONCE_WRITTEN) or read (NONCE_READ) a nonce. `nonce_param_name` names the agent
+ * parameter that carries the nonce to write or to wait for. `nonce_param_name` is NULL if this node has read
+ * that nonce before: the agent then just reads the volume's current nonce. */
 static void run_verify_agent(struct volume_checks *vc, const struct volume *v, enum nonce_step step,
-                             uint64_t nonce, const char *key)
+                             uint64_t nonce, const char *nonce_param_name)
 {
     struct run *r = run_new(vc->runs, RUN_VERIFY);
     struct params param = {0};
@@ -134,8 +134,8 @@ static void run_verify_agent(struct volume_checks *vc, const struct volume *v, e
     r->result.num = step;
     r->result.index = nonce;
     volume_checks_put_params(vc, v, NULL, &param);
-    if (key != NULL) {
-        params_put(&param, key, "%llu", (unsigned long long)nonce);
+    if (nonce_param_name != NULL) {
+        params_put(&param, nonce_param_name, "%llu", (unsigned long long)nonce);
     }
     params_put(&param, VOLUME_PARAM(node_id), "%u", vc->base->cfg.self);
     if (run_volume_agent(vc->runs, r, v, "verify", VERIFY_MS, &param) != 0) {
@@ -145,7 +145,7 @@ static void run_verify_agent(struct volume_checks *vc, const struct volume *v, e
     }
 }
 
-static void report_nonce_step(struct volume_checks *vc, const struct volume *v, struct event *e)
+static void propose_nonce_event(struct volume_checks *vc, const struct volume *v, struct event *e)
 {
     e->kind = EV_VOLUME_NONCE;
     e->node = vc->base->cfg.self;
@@ -177,7 +177,7 @@ static void announce_nonce_if_due(struct volume_checks *vc, const struct volume 
     schedule_wakeup_by(vc, c->announce_ms);
     event_init(&e, EV_VOLUME_NONCE);
     e.num = NONCE_ANNOUNCE;
-    report_nonce_step(vc, v, &e);
+    propose_nonce_event(vc, v, &e);
     event_fini(&e);
 }
 
@@ -256,19 +256,19 @@ uint64_t volume_checks_next_wakeup_ms(const struct volume_checks *vc)
     return vc->checks > 0 && local_state_is_current(vc->local) ? vc->next_ms : NEVER;
 }
 
-/* For each volume of the VM `name`, makes a check due now: the announcement of a new nonce if `round` is
- * true, otherwise a read of the current nonce. */
-static void expedite_checks_of_vm_volumes(struct volume_checks *vc, const char *name, bool round)
+/* For each volume of the VM `vm_name`, makes a check due now: the announcement of a new nonce if
+ * `renew_nonce` is true, otherwise a read of the current nonce. */
+static void expedite_checks_of_vm_volumes(struct volume_checks *vc, const char *vm_name, bool renew_nonce)
 {
     const struct state *st = vc->local->st;
-    const struct vm *vm = state_vm(st, name);
+    const struct vm *vm = state_vm(st, vm_name);
 
     for (unsigned i = 0; vm != NULL && i < vm->disks; i++) {
         const struct volume *v = vm_volume(st, vm->disk[i]);
         struct volume_check *c = v != NULL ? find_volume_check(vc, v->name) : NULL;
 
         if (c != NULL) {
-            *(round ? &c->renew_ms : &c->read_ms) = 0;
+            *(renew_nonce ? &c->renew_ms : &c->read_ms) = 0;
         }
     }
 }
@@ -332,7 +332,7 @@ void volume_checks_on_agent_done(struct volume_checks *vc, struct run *r, const 
 
     if (needs_nonce_check(vc, v) && c != NULL && !r->cancelled) {
         if (parse_nonce_result_into_event(vc, v, res, &r->result)) {
-            report_nonce_step(vc, v, &r->result);
+            propose_nonce_event(vc, v, &r->result);
         }
         if (r->result.num == NONCE_REMOUNTED) { /* recheck, as the report is rejected during a volume job */
             c->read_ms = vc->base->now + RETRY_MS;

@@ -15,7 +15,7 @@
 #define TIMED_STARTS        4     /* number of simultaneous VM starts at which latency checks begin */
 #define STAMP_MS            2000  /* liveness stamp interval; agents/host/inspect_storage.c watches longer */
 
-static bool is_online_here(const struct volumes *vs, const struct volume *v)
+static bool volume_is_online_here(const struct volumes *vs, const struct volume *v)
 {
     return v != NULL && !v->removing && (v->online & ~v->busy & NODE_BIT(vs->base->cfg.self)) != 0;
 }
@@ -48,7 +48,7 @@ static void start_volume_check(struct volumes *vs, const struct volume *v)
 {
     struct run *r;
 
-    if (!is_online_here(vs, v) || volume_has_running_agent(vs, v, RUN_VOLUME) ||
+    if (!volume_is_online_here(vs, v) || volume_has_running_agent(vs, v, RUN_VOLUME) ||
         vs->local->st->level < event_level(EV_VOLUME_SEEN)) {
         return;
     }
@@ -64,7 +64,7 @@ static void start_volume_check(struct volumes *vs, const struct volume *v)
 
 /* ---- waiting for storage ---- */
 
-static bool may_check_volumes(const struct volumes *vs)
+static bool is_ready_to_check_volumes(const struct volumes *vs)
 {
     return !vs->base->leaving && local_state_self(vs->local) != NULL && local_state_is_current(vs->local);
 }
@@ -72,14 +72,15 @@ static bool may_check_volumes(const struct volumes *vs)
 /* Returns true if this node should poll the volume's storage: the volume failed to start here and awaits a
  * retry, or it holds a witness that cannot be opened. The witness's vote might be needed to elect a
  * coordinator. */
-static bool waits_for_storage(const struct volumes *vs, const struct volume *v)
+static bool volume_waits_for_storage(const struct volumes *vs, const struct volume *v)
 {
     return !vs->base->leaving && !v->removing && !volume_is_exclusive(v) &&
            (witness_waits_for_volume(vs->witness, v) ||
-            (may_check_volumes(vs) && (v->wait & ~v->online & ~v->busy & NODE_BIT(vs->base->cfg.self)) != 0));
+            (is_ready_to_check_volumes(vs) &&
+             (v->wait & ~v->online & ~v->busy & NODE_BIT(vs->base->cfg.self)) != 0));
 }
 
-static void poll_storage(struct volumes *vs, const struct volume *v)
+static void try_mounting_volume_storage(struct volumes *vs, const struct volume *v)
 {
     struct params param = {0};
     struct run *r = volume_has_running_agent(vs, v, RUN_SEEK) ? NULL : run_new(vs->runs, RUN_SEEK);
@@ -100,10 +101,10 @@ static void poll_storage(struct volumes *vs, const struct volume *v)
 
 /* Returns the element of vs->missing that holds this hash of a volume name, or NULL. A hash of 0 finds a
  * free one. */
-static uint64_t *find_missing_volume_slot(struct volumes *vs, uint64_t hash)
+static uint64_t *find_missing_volume_slot(struct volumes *vs, uint64_t volume_name_hash)
 {
     for (unsigned i = 0; i < VOLUMES_MISSING_MAX; i++) {
-        if (vs->missing[i] == hash) {
+        if (vs->missing[i] == volume_name_hash) {
             return &vs->missing[i];
         }
     }
@@ -139,17 +140,17 @@ void volumes_on_storage_poll_done(struct volumes *vs, struct run *r, const struc
  * node's path has failed, and not the storage (D8). */
 static bool volume_is_lost_on_another_node(const struct volumes *vs, const struct volume *v)
 {
-    return v->lost != 0 && may_check_volumes(vs) && is_online_here(vs, v);
+    return v->lost != 0 && is_ready_to_check_volumes(vs) && volume_is_online_here(vs, v);
 }
 
-static void poll_all_volumes(struct volumes *vs)
+static void poll_missing_and_lost_volumes(struct volumes *vs)
 {
     for (unsigned i = 0; i < vs->local->st->volumes; i++) {
         const struct volume *v = vs->local->st->volume[i];
 
-        if (waits_for_storage(vs, v)) {
+        if (volume_waits_for_storage(vs, v)) {
             vs->seek_ms = vs->base->now + POLL_INTERVAL_MS;
-            poll_storage(vs, v);
+            try_mounting_volume_storage(vs, v);
         } else if (volume_is_lost_on_another_node(vs, v)) {
             vs->seek_ms = vs->base->now + POLL_INTERVAL_MS;
             start_volume_check(vs, v);
@@ -165,17 +166,18 @@ static const struct volume *volume_for_liveness_stamp(const struct volumes *vs)
     const struct state *st = vs->local->st;
     const struct volume *v = NULL;
 
-    for (unsigned i = 0; i < st->volumes && v == NULL && state_absent(st) != NULL && may_check_volumes(vs);
-         i++) {
-        v = strcmp(st->volume[i]->type, "directory") == 0 && is_online_here(vs, st->volume[i]) ? st->volume[i]
-                                                                                               : NULL;
+    for (unsigned i = 0;
+         i < st->volumes && v == NULL && state_absent(st) != NULL && is_ready_to_check_volumes(vs); i++) {
+        v = strcmp(st->volume[i]->type, "directory") == 0 && volume_is_online_here(vs, st->volume[i])
+                ? st->volume[i]
+                : NULL;
     }
     return v;
 }
 
 /* Returns true if this node has the lowest ID of those where the volume is online. All nodes see the same
  * free space and latency, so only that node reports them. */
-static bool is_reporting_node(const struct volumes *vs, const struct volume *v)
+static bool this_node_reports_volume_usage(const struct volumes *vs, const struct volume *v)
 {
     return (v->online & (NODE_BIT(vs->base->cfg.self) - 1)) == 0;
 }
@@ -197,7 +199,8 @@ static bool needs_latency_check(const struct volumes *vs, const struct volume *v
     if (!volume_has_files(v) || now_ms < v->starts_ms || now_ms - v->starts_ms >= 2 * BOOT_MS) {
         return false;
     }
-    return is_reporting_node(vs, v) && is_online_here(vs, v) && may_check_volumes(vs);
+    return this_node_reports_volume_usage(vs, v) && volume_is_online_here(vs, v) &&
+           is_ready_to_check_volumes(vs);
 }
 
 void volumes_check_if_due(struct volumes *vs)
@@ -219,9 +222,9 @@ void volumes_check_if_due(struct volumes *vs)
         runs_cancel_by_purpose(vs->runs, RUN_SEEK);
     }
     if (vs->base->now >= vs->seek_ms) {
-        poll_all_volumes(vs);
+        poll_missing_and_lost_volumes(vs);
     }
-    if (!may_check_volumes(vs) || vs->base->now < vs->look_ms) {
+    if (!is_ready_to_check_volumes(vs) || vs->base->now < vs->look_ms) {
         return;
     }
     /* Randomized, so that the nodes' checks do not all write to the storage simultaneously. */
@@ -238,10 +241,10 @@ uint64_t volumes_next_wakeup_ms(const struct volumes *vs)
     uint64_t next;
 
     for (unsigned i = 0; i < vs->local->st->volumes && !some; i++) {
-        some = waits_for_storage(vs, vs->local->st->volume[i]) ||
+        some = volume_waits_for_storage(vs, vs->local->st->volume[i]) ||
                volume_is_lost_on_another_node(vs, vs->local->st->volume[i]);
     }
-    next = may_check_volumes(vs) ? vs->look_ms : NEVER;
+    next = is_ready_to_check_volumes(vs) ? vs->look_ms : NEVER;
     for (unsigned i = 0; i < vs->local->st->volumes && vs->time_ms < next; i++) {
         next = needs_latency_check(vs, vs->local->st->volume[i]) ? vs->time_ms : next;
     }
@@ -251,7 +254,7 @@ uint64_t volumes_next_wakeup_ms(const struct volumes *vs)
 
 void volumes_check_for_vm(struct volumes *vs, const struct vm *vm)
 {
-    for (unsigned i = 0; i < vm->disks && may_check_volumes(vs); i++) {
+    for (unsigned i = 0; i < vm->disks && is_ready_to_check_volumes(vs); i++) {
         const struct volume *v = vm_volume(vs->local->st, vm->disk[i]);
 
         if (v != NULL) {
@@ -285,21 +288,23 @@ void volumes_on_event_applied(struct volumes *vs, const struct event *e, const s
     }
 }
 
-static bool measurement_differs_notably(uint64_t known, uint64_t now, uint64_t least)
+static bool measurement_differs_notably(uint64_t reported, uint64_t measured, uint64_t min_difference)
 {
-    uint64_t by = known > now ? known - now : now - known;
+    uint64_t by = reported > measured ? reported - measured : measured - reported;
 
-    return by > known / 16 && by > least;
+    return by > reported / 16 && by > min_difference;
 }
 
 /* Returns true if the free space has changed enough to report. Smaller changes count when the volume is
  * nearly full. */
-static bool free_space_differs(uint64_t known, uint64_t now, uint64_t size)
+static bool free_space_differs(uint64_t reported_free, uint64_t measured_free, uint64_t volume_size)
 {
-    uint64_t low = volume_low_bytes(size);
+    uint64_t low = volume_low_bytes(volume_size);
 
-    return (now < low && known >= low) ||
-           measurement_differs_notably(known, now, now < low || known < low ? low / 64 : size / 1024);
+    return (measured_free < low && reported_free >= low) ||
+           measurement_differs_notably(reported_free, measured_free,
+                                       measured_free < low || reported_free < low ? low / 64
+                                                                                  : volume_size / 1024);
 }
 
 /* Returns true if a successful volume check has found something that the state does not have yet. Every
@@ -314,10 +319,10 @@ static bool has_changes_to_report(const struct volumes *vs, const struct volume 
     if (v->lost != 0 && (v->written & NODE_BIT(vs->base->cfg.self)) == 0) {
         return true; /* proves that the storage is still writable (D8) */
     }
-    if (identity_report_has_new_data(v, e)) {
+    if (identity_report_adds_nonce_flag_or_id(v, e)) {
         return true;
     }
-    return is_reporting_node(vs, v) &&
+    return this_node_reports_volume_usage(vs, v) &&
            ((event_get(e, "latency_ms") != NULL &&
              order_next_start_throttle_level(vs->local->st, v, event_get_u64(e, "latency_ms", 0)) !=
                  v->slow) ||
@@ -325,16 +330,17 @@ static bool has_changes_to_report(const struct volumes *vs, const struct volume 
             free_space_differs(v->free_bytes, event_get_u64(e, "free_bytes", v->free_bytes), size));
 }
 
-/* Reports the result of a check. `why` describes the failure, or is NULL if the volume works. */
-static void report_volume_state(struct volumes *vs, struct run *r, const char *why)
+/* Reports the result of a check. `failure_reason` describes the failure, or is NULL if the volume works. */
+static void report_volume_state(struct volumes *vs, struct run *r, const char *failure_reason)
 {
     struct event *e = &r->result;
 
     e->kind = EV_VOLUME_SEEN;
     e->node = vs->base->cfg.self;
-    e->num = why != NULL;
+    e->num = failure_reason != NULL;
     (void)snprintf(e->subject, sizeof e->subject, "%s", r->job.subject);
-    if ((why != NULL && event_set_text(e, why) != 0) || propose_event(vs->proposals, e, 0) != 0) {
+    if ((failure_reason != NULL && event_set_text(e, failure_reason) != 0) ||
+        propose_event(vs->proposals, e, 0) != 0) {
         base_fail_fatally(vs->base, "cannot report the status of volume '%s' to the cluster", r->job.subject);
     }
 }
@@ -344,7 +350,7 @@ void volumes_on_monitor_done(struct volumes *vs, struct run *r, const struct run
     const struct volume *v = state_volume(vs->local->st, r->job.subject);
     bool works = !res->timed_out && res->code == 0;
 
-    if (is_online_here(vs, v) && res->started && !r->cancelled) {
+    if (volume_is_online_here(vs, v) && res->started && !r->cancelled) {
         if (!works && !r->monitor_repeated &&
             !(res->timed_out && vs->local->st->level >= 6)) { /* a timed-out check is not repeated */
             r->monitor_repeated = true;
@@ -352,7 +358,7 @@ void volumes_on_monitor_done(struct volumes *vs, struct run *r, const struct run
                 return;
             }
         }
-        run_collect_results(vs->runs, r, res);
+        run_copy_output_to_result_event(vs->runs, r, res);
         if (!works) {
             report_volume_state(vs, r,
                                 res->code == NOT_MOUNTED ? "the volume is no longer mounted" : res->reason);

@@ -21,7 +21,7 @@ bool cancel_should_interrupt_agent(const struct jobs *js, const struct run *r)
 /* A preload reads a VM's memory on the target node while the source is still saving it. Stopping it is
  * safe once the saved state is committed, because the VM can then be restored from its file (S7). If it
  * kept running, every later agent for the VM on this node would wait behind it. */
-bool cancel_should_stop_preload(const struct jobs *js, const struct run *r)
+bool cancel_should_stop_memory_preload(const struct jobs *js, const struct run *r)
 {
     const struct vm *vm = state_vm(js->local->st, r->job.subject);
     const struct op *o = state_op(js->local->st, r->job.op);

@@ -8,6 +8,6 @@
 bool cancel_should_interrupt_agent(const struct jobs *js, const struct run *r);
 /* For a run that loads a VM's memory ahead of its restore: returns true if the save has completed, and the
  * operation has ended or was cancelled, so that the run is no longer needed. */
-bool cancel_should_stop_preload(const struct jobs *js, const struct run *r);
+bool cancel_should_stop_memory_preload(const struct jobs *js, const struct run *r);
 
 #endif

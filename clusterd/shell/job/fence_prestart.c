@@ -30,7 +30,7 @@ static bool cluster_is_silent(struct fence_prestart *d)
 }
 
 /* Returns the nodes that might have failed and would then be fenced. */
-static node_set suspected_nodes(const struct fence_prestart *d, bool quiet)
+static node_set suspected_nodes(const struct fence_prestart *d, bool all_are_silent)
 {
     const struct state *s = d->local->st;
     node_set found = 0;
@@ -41,7 +41,7 @@ static node_set suspected_nodes(const struct fence_prestart *d, bool quiet)
             n->state == NODE_ONLINE || n->state == NODE_UNCLEAN || (n->state == NODE_GRACE && !n->stopped);
         bool gone = (d->presence->group & NODE_BIT(id)) == 0;
 
-        if (runs && (gone || quiet) && id != d->base->cfg.self && !fence_runs(s, id)) {
+        if (runs && (gone || all_are_silent) && id != d->base->cfg.self && !fence_runs(s, id)) {
             found |= NODE_BIT(id);
         }
     }
@@ -50,7 +50,7 @@ static node_set suspected_nodes(const struct fence_prestart *d, bool quiet)
 
 /* Returns true if this node would run the fencing: it is the coordinator, or the likely successor of a
  * suspected coordinator (the lowest node ID, A3). */
-static bool would_run_fencing(const struct fence_prestart *d, node_set doubted)
+static bool would_run_fencing(const struct fence_prestart *d, node_set suspects)
 {
     uint32_t first = d->local->coordinator;
     node_set others;
@@ -59,7 +59,7 @@ static bool would_run_fencing(const struct fence_prestart *d, node_set doubted)
         return first != 0;
     }
     others = d->presence->group & ~NODE_BIT(first);
-    return (doubted & NODE_BIT(first)) != 0 && (others & -others) == NODE_BIT(d->base->cfg.self);
+    return (suspects & NODE_BIT(first)) != 0 && (others & -others) == NODE_BIT(d->base->cfg.self);
 }
 
 static void prestart_agents(const struct fence_prestart *d, node_set nodes)

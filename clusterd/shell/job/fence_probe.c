@@ -14,7 +14,7 @@
 #define PAUSE_MS     2000  /* delay between the first and the second round of queries */
 #define PAUSE_MAX_MS 60000 /* PAUSE_MS doubles with each round, up to this limit */
 
-static bool may_probe(const struct jobs *js)
+static bool is_ready_to_query_devices(const struct jobs *js)
 {
     return js->local->st->level >= FENCE_VERIFY_LEVEL && !js->base->leaving && js->presence->quorate &&
            journal_is_open(js->local->j) && local_state_self(js->local) != NULL;
@@ -129,7 +129,7 @@ static struct fence_pending *find_or_create_probe_schedule(struct fence_probe *f
     return p;
 }
 
-static void probe_device(struct fence_probe *fp, const struct fence_device *f)
+static void query_device_if_due(struct fence_probe *fp, const struct fence_device *f)
 {
     struct jobs *js = fp->jobs;
     node_set missing = unverified_nodes(js, f);
@@ -153,14 +153,14 @@ static void probe_device(struct fence_probe *fp, const struct fence_device *f)
     }
 }
 
-/* Frees the query schedules of devices that have no unverified nodes left, or every schedule if `all` is
+/* Frees the query schedules of devices that have no unverified nodes left, or every schedule if `free_all` is
  * true. */
-static void free_unneeded_probe_schedules(struct fence_probe *fp, bool all)
+static void free_unneeded_probe_schedules(struct fence_probe *fp, bool free_all)
 {
     for (struct fence_pending **at = &fp->first; *at != NULL;) {
         struct fence_pending *p = *at;
 
-        if (all || unverified_nodes(fp->jobs, state_fence(fp->jobs->local->st, p->name)) == 0) {
+        if (free_all || unverified_nodes(fp->jobs, state_fence(fp->jobs->local->st, p->name)) == 0) {
             *at = p->next;
             free(p);
         } else {
@@ -169,7 +169,7 @@ static void free_unneeded_probe_schedules(struct fence_probe *fp, bool all)
     }
 }
 
-static void cancel_queries(struct jobs *js, bool all)
+static void cancel_unneeded_queries(struct jobs *js, bool cancel_all)
 {
     const struct state *s = js->local->st;
 
@@ -180,13 +180,13 @@ static void cancel_queries(struct jobs *js, bool all)
             continue;
         }
         f = state_fence(s, r->device);
-        if (all || f == NULL || f->added > r->index || job_needs_device(s, f)) {
+        if (cancel_all || f == NULL || f->added > r->index || job_needs_device(s, f)) {
             run_cancel(js->runs, r);
         }
     }
 }
 
-static void refute_off_report(struct jobs *js, const struct fence_device *f)
+static void report_device_wrongly_shows_self_off(struct jobs *js, const struct fence_device *f)
 {
     struct event e;
 
@@ -208,16 +208,16 @@ void fence_probe_query_due_devices(struct fence_probe *fp)
 {
     struct jobs *js = fp->jobs;
     const struct state *s = js->local->st;
-    bool may = may_probe(js);
+    bool may = is_ready_to_query_devices(js);
 
-    cancel_queries(js, !may);
+    cancel_unneeded_queries(js, !may);
     free_unneeded_probe_schedules(fp, !may);
     for (unsigned i = 0; i < s->fences && may; i++) {
         if ((s->fence[i]->said_off & NODE_BIT(js->base->cfg.self)) != 0 &&
             !proposal_waits(js->proposals, EV_FENCE_REFUTED)) {
-            refute_off_report(js, s->fence[i]);
+            report_device_wrongly_shows_self_off(js, s->fence[i]);
         }
-        probe_device(fp, s->fence[i]);
+        query_device_if_due(fp, s->fence[i]);
     }
 }
 
@@ -231,7 +231,7 @@ uint64_t fence_probe_next_wakeup_ms(const struct fence_probe *fp)
     return next;
 }
 
-static bool answer_changes_state(const struct fence_device *f, uint32_t node, uint64_t answer)
+static bool power_answer_changes_cluster_state(const struct fence_device *f, uint32_t node, uint64_t answer)
 {
     if (answer == FENCE_SAYS_OFF) {
         return ((f->said_off | f->refuted | f->cut) & NODE_BIT(node)) == 0;
@@ -253,7 +253,7 @@ void fence_probe_on_agent_done(struct fence_probe *fp, struct run *r, const stru
     e.num = ended && res->code == 0 ? FENCE_SAYS_ON : ended && fencing_reports_off(res) ? FENCE_SAYS_OFF : 1;
     text_copy(e.subject, sizeof e.subject, r->device);
     if (!r->cancelled && (unverified_nodes(js, f) & NODE_BIT(e.to)) != 0 &&
-        answer_changes_state(f, e.to, e.num) &&
+        power_answer_changes_cluster_state(f, e.to, e.num) &&
         ((e.num == 1 && event_set_text(&e, fencing_status_error(res)) != 0) ||
          propose_event(js->proposals, &e, 0) != 0)) {
         base_fail_fatally(js->base, "cannot report the status of fence device '%s' to the cluster",

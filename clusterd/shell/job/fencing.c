@@ -187,7 +187,7 @@ void fencing_finish_job_as_failed(struct jobs *js, struct run *r, const char *wh
  * supplies on two PDUs), so each cuts the power in turn. A device that has cut the power might have
  * restored it meanwhile, so all but the last are then queried once more (S3).
  */
-static void continue_with_next_device(struct jobs *js, struct run *r)
+static void continue_fencing_with_next_device(struct jobs *js, struct run *r)
 {
     const struct state *st = js->local->st;
     const struct fence_device *f = state_fence(st, r->device), *next;
@@ -255,7 +255,7 @@ void fencing_on_status_query_done(struct jobs *js, struct run *r, const struct r
 
     if (res->started && !res->timed_out && fencing_reports_off(res)) {
         if (r->code == 0) {
-            continue_with_next_device(js, r);
+            continue_fencing_with_next_device(js, r);
         } else {
             retry_power_off_once(js, r);
         }

@@ -30,13 +30,13 @@ struct jobs {
 
 /* Returns true if the job creates a VM that must not exist on any node yet, as a start or restore does
  * (C1). */
-bool job_is_launch(enum job_kind k);
+bool job_creates_vm_on_node(enum job_kind k);
 /* Returns the VM state to report for a job that did nothing. */
 enum obs_state job_vm_state_if_not_started(const struct job *j);
 /* Describes the error rc that kept a job's program from starting. */
 const char *job_why_not_started(int rc);
-/* Proposes the job's result and frees r. `num` is the action's exit code, and `obs` the VM's observed
+/* Proposes the job's result and frees r. `exit_code` is the action's exit code, and `obs` the VM's observed
  * state. */
-void job_finish(struct jobs *js, struct run *r, uint64_t num, enum obs_state obs, const char *reason);
+void job_finish(struct jobs *js, struct run *r, uint64_t exit_code, enum obs_state obs, const char *reason);
 
 #endif

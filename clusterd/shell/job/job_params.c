@@ -36,15 +36,15 @@ static bool job_has_flag(const struct vm_call *c, uint32_t flag)
 
 /* ---- cluster options ---- */
 
-/* Passes a cluster option to the agent. `offset` is its position in struct options. */
-static void put_cluster_option_param(struct vm_call *c, const char *name, size_t offset)
+/* Passes a cluster option to the agent. `option_offset` is its position in struct options. */
+static void put_cluster_option_param(struct vm_call *c, const char *name, size_t option_offset)
 {
     char text[OPTION_TEXT_SIZE];
     unsigned n;
     const struct option_row *rows = option_rows(&n);
 
     for (unsigned i = 0; i < n; i++) {
-        if (rows[i].offset == offset) {
+        if (rows[i].offset == option_offset) {
             option_text(&rows[i], &c->st->opt, text, sizeof text);
             params_put(&c->param, name, "%s", text);
         }
@@ -128,11 +128,11 @@ static void put_stop_params(struct vm_call *c)
 
 /* If the VM moves to another site with its memory, its last writes must arrive there before its QEMU exits
  * (H1). */
-static void put_final_replication_params(struct vm_call *c)
+static void put_last_replica_cycle_param(struct vm_call *c)
 {
     if (vm_is_failing_over(c->vm)) {
         params_put(&c->param, VM_PARAM(last_cycle), "%s/.clusterd/replica/%s",
-                   vm_scratch_path(c->st, c->vm, c->js->base->cfg.self), c->vm->uuid);
+                   vm_replication_scratch_dir(c->st, c->vm, c->js->base->cfg.self), c->vm->uuid);
     }
 }
 
@@ -143,7 +143,7 @@ static void put_save_params(struct vm_call *c)
     params_put(&c->param, VM_PARAM(warm), "%d",
                job_has_flag(c, EVF_WARM) || vm_is_failing_over_live(c->st, c->vm));
     params_put(&c->param, VM_PARAM(again), "%d", c->r->save_taken_over);
-    put_final_replication_params(c);
+    put_last_replica_cycle_param(c);
 }
 
 /* Returns the tag of the saved state to restore, which is the ID of the job that saved it (S7). If the
@@ -200,7 +200,7 @@ static void put_resume_params(struct vm_call *c)
 /* ---- live migration ---- */
 
 /* Passes the configured migration_uri, or else the target's corosync addresses. */
-static void put_migration_route(struct vm_call *c)
+static void put_migration_uri_or_addresses(struct vm_call *c)
 {
     const struct node *n = state_node(c->st, c->r->job.to);
     const char *uri = c->js->base->cfg.migration_uri;
@@ -226,7 +226,7 @@ static void put_migration_method(struct vm_call *c)
 
 /* Lists the networks that the migration is allowed to use, with their bandwidth shares. Returns false if
  * the list is empty or is the same as the one last sent to the agent. */
-static bool list_migration_networks(const struct state *st, struct run *r, char out[WAYS_SIZE])
+static bool list_migration_networks_if_changed(const struct state *st, struct run *r, char out[WAYS_SIZE])
 {
     const struct job *current = state_job(st, r->job.id); /* r->job may have an old network */
     struct hash now;
@@ -245,7 +245,7 @@ static void put_migration_networks(struct vm_call *c)
     unsigned own = network_op_bandwidth_limit_mib(c->st, &c->r->job);
     char ways[WAYS_SIZE];
 
-    if (list_migration_networks(c->st, c->r, ways)) {
+    if (list_migration_networks_if_changed(c->st, c->r, ways)) {
         params_put(&c->param, VM_PARAM(migration_networks), "%s", ways);
     }
     if (own != 0) {
@@ -254,14 +254,15 @@ static void put_migration_networks(struct vm_call *c)
     c->spec.is_told = true;
 }
 
-void jobs_update_bandwidth(struct jobs *js)
+void jobs_update_migration_bandwidth(struct jobs *js)
 {
     const struct runner_port *runner = &js->base->p.run;
     char ways[WAYS_SIZE];
 
     for (struct run *r = js->runs->first; r != NULL; r = r->next) {
         if (r->purpose == RUN_JOB && r->job.kind == JOB_MIGRATE && !r->cancelled && runner->tell != NULL &&
-            state_job(js->local->st, r->job.id) != NULL && list_migration_networks(js->local->st, r, ways)) {
+            state_job(js->local->st, r->job.id) != NULL &&
+            list_migration_networks_if_changed(js->local->st, r, ways)) {
             runner->tell(runner->ctx, r->id, ways);
         }
     }
@@ -302,11 +303,11 @@ static void put_migrate_params(struct vm_call *c)
     params_put(&c->param, META_PARAM(migrate_source), "%s", cfg->name);
     params_put(&c->param, META_PARAM(migrate_target), "%s", local_state_node_name(c->js->local, j->to));
     put_cpu_features(&c->param, c->st, c->vm);
-    put_migration_route(c);
+    put_migration_uri_or_addresses(c);
     put_migration_method(c);
     params_put(&c->param, VM_PARAM(migrate_stop_max_ms), "%u", c->vm->set.migrate_downtime_ms);
     params_put(&c->param, VM_PARAM(migrate_line_kib_s), "%u",
-               pace_known_bandwidth(&c->st->node[cfg->self].pace));
+               pace_recent_peak_bandwidth_kib_s(&c->st->node[cfg->self].pace));
     params_put(&c->param, VM_PARAM(migrate_post_copy), "%d", c->vm->set.post_copy != 0);
     if (vm_guests_rule(c->vm) != NULL && !job_has_flag(c, EVF_LOSS)) {
         params_put(&c->param, VM_PARAM(heartbeat_ms), "%u", vm_guests_rule(c->vm)->heartbeat_ms);
@@ -314,7 +315,7 @@ static void put_migrate_params(struct vm_call *c)
     if (job_has_flag(c, EVF_PAUSED)) {
         params_put(&c->param, VM_PARAM(migrate_paused), "1");
     }
-    if (vm_storage_is_shared(c->st, c->vm, j->node, j->to) || !job_has_flag(c, EVF_PAUSED) ||
+    if (vm_storage_is_same_on_both_nodes(c->st, c->vm, j->node, j->to) || !job_has_flag(c, EVF_PAUSED) ||
         job_has_flag(c, EVF_LOSS | EVF_VOLUME)) {
         /* Disable libvirt's check that the disks are on shared storage, because it recognizes only a few
          * file systems. clusterd has its own proof: both nodes have read the same nonce (D9), or each has
@@ -330,7 +331,7 @@ static void put_migrate_params(struct vm_call *c)
 
 /* ---- external hosts ---- */
 
-static void put_vm_takeover_params(struct vm_call *c)
+static void put_import_from_external_host_params(struct vm_call *c)
 {
     params_put(&c->param, VM_PARAM(remote_uri), "%s", c->vm->abroad_uri);
     params_put(&c->param, VM_PARAM(limit), "%llu", (unsigned long long)c->vm->abroad_limit);
@@ -450,7 +451,8 @@ static void append_disk_user(void *ctx, const char *path, const char *user)
 
 /* Lists the disks and files that the job must not overwrite (D3, D12). Returns false if the job copies
  * nothing. */
-static bool list_disk_users(const struct state *st, const struct run *r, const struct vm *vm, struct buf *b)
+static bool list_disks_in_use_and_their_users(const struct state *st, const struct run *r,
+                                              const struct vm *vm, struct buf *b)
 {
     bool copies = r->job.kind == JOB_MAKE_DISKS || r->job.kind == JOB_MIRROR || r->job.kind == JOB_COPY;
 
@@ -489,7 +491,7 @@ static bool list_images_to_check(const struct jobs *js, const struct run *r, con
                    : vm->images.record == NULL                                           ? "first"
                                                                                          : "start");
         params_put(param, VM_PARAM(images_sealed), "%d", vm->images.sealed && vm->images.launches == 1);
-    } else if (images_job_needs_last_copy_check(st, vm, r->job.kind, self)) {
+    } else if (images_job_could_destroy_last_copy(st, vm, r->job.kind, self)) {
         params_put(param, VM_PARAM(image_check), "guard");
     }
     return starts || vm->images.learned;
@@ -505,7 +507,7 @@ static void (*const put_by_kind[JOB_KINDS])(struct vm_call *c) = {
     [JOB_RESTORE] = put_restore_params,
     [JOB_RESUME] = put_resume_params,
     [JOB_MIGRATE] = put_migrate_params,
-    [JOB_TAKE_OVER] = put_vm_takeover_params,
+    [JOB_TAKE_OVER] = put_import_from_external_host_params,
     [JOB_HAND_OVER] = put_external_host_params,
     [JOB_ASK] = put_external_host_params,
     [JOB_RELEASE] = put_external_host_params,
@@ -531,7 +533,7 @@ int job_run_vm_agent(struct jobs *js, struct run *r)
         return RC_NOT_FOUND;
     }
     if (r->job.kind == JOB_PROBE) {
-        return job_run_state_check(js, r, vm);
+        return job_run_vm_state_check(js, r, vm);
     }
     volume_checks_put_vm_params(js->volumes->checks, vm, r->job.kind, &c.param);
     put_cluster_options_for_job(&c);
@@ -544,7 +546,7 @@ int job_run_vm_agent(struct jobs *js, struct run *r)
     if (list_images_to_check(js, r, vm, &images, &c.param)) {
         c.spec.images = image_list_text(&images);
     }
-    if (list_disk_users(c.st, r, vm, &users)) {
+    if (list_disks_in_use_and_their_users(c.st, r, vm, &users)) {
         c.spec.disk_users = (const char *)users.data;
         put_nodes_with_stale_locks(&c);
     }
@@ -555,7 +557,7 @@ int job_run_vm_agent(struct jobs *js, struct run *r)
     return run_vm_agent_with_spec(js->runs, r, vm, &c.spec, &c.param);
 }
 
-int job_run_state_check(struct jobs *js, struct run *r, const struct vm *vm)
+int job_run_vm_state_check(struct jobs *js, struct run *r, const struct vm *vm)
 {
     struct params param = {0};
 
@@ -589,7 +591,7 @@ int job_run_canary_migration(struct jobs *js, struct run *r)
     params_put(&c.param, META_PARAM(migrate_target), "%s", local_state_node_name(js->local, r->job.to));
     params_put(&c.param, VM_PARAM(uuid), "%s", CANARY_UUID);
     params_put(&c.param, VM_PARAM(again), "%d", r->job.node == c.st->rolling.node);
-    put_migration_route(&c);
+    put_migration_uri_or_addresses(&c);
     put_cluster_option_param(&c, VM_PARAM(migrate_transport), offsetof(struct options, migration_transport));
     return run_agent(js->runs, r, &c.spec, &c.param);
 }

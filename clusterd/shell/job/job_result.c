@@ -42,7 +42,7 @@ static void log_agent_output(struct jobs *js, const struct run *r, const char *o
  * finish the save and stop the VM, leaving its memory in a temporary file. The second agent only completes
  * or cancels that save, and starts no new one (C2). Returns true if it was started.
  */
-static bool take_over_killed_save(struct jobs *js, struct run *r, const struct run_result *res)
+static bool start_agent_to_finish_killed_save(struct jobs *js, struct run *r, const struct run_result *res)
 {
     bool killed = res->started && !res->timed_out && res->code < 0;
 
@@ -64,7 +64,7 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
         res->started && !res->timed_out && res->code == 0 ? parse_vm_state_from_output(res) : OBS_UNKNOWN;
     char begun[8], cold[300];
 
-    if (take_over_killed_save(js, r, res)) {
+    if (start_agent_to_finish_killed_save(js, r, res)) {
         return;
     }
     r->code = !res->started ? CODE_NOT_STARTED : res->timed_out ? CODE_TIMED_OUT : res->code;
@@ -82,7 +82,7 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
         r->code = 1;
         snprintf(r->reason, sizeof r->reason, "%s", fencing_status_error(res));
     }
-    run_collect_results(js->runs, r, res);
+    run_copy_output_to_result_event(js->runs, r, res);
     log_agent_output(js, r, res->output);
     if (r->job.kind == JOB_VOLUME_LOOK && (!res->started || res->timed_out) && js->local->st->level >= 7) {
         base_add_event_field(js->base, &r->result, "unfinished", "yes");
@@ -93,14 +93,14 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
         inventory_request_refresh(js->inventory, true); /* check whether libvirt responds */
     }
     if (vm != NULL && r->code != 0 &&
-        (job_is_launch(r->job.kind) || r->job.kind == JOB_RESUME ||
+        (job_creates_vm_on_node(r->job.kind) || r->job.kind == JOB_RESUME ||
          event_get(&r->result, "different") != NULL)) {
         volumes_check_for_vm(js->volumes, vm);
     }
-    if (vm != NULL && r->code != 0 && job_is_launch(r->job.kind)) {
+    if (vm != NULL && r->code != 0 && job_creates_vm_on_node(r->job.kind)) {
         places_recheck_vm(js->places, vm);
     }
-    if (vm != NULL && obs == OBS_UNKNOWN && job_run_state_check(js, r, vm) == 0) {
+    if (vm != NULL && obs == OBS_UNKNOWN && job_run_vm_state_check(js, r, vm) == 0) {
         return; /* the job finishes after the state check */
     }
     if (r->job.kind == JOB_FENCE) {
@@ -117,18 +117,19 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
 
 /* A failed save or resume can itself stop the VM, and the host would attribute that stop to an operator.
  * After these jobs, the cause of a stop is therefore relevant only if the guest crashed. */
-static bool stop_cause_is_relevant_to_job(const struct job *job, const struct listed_vm *end)
+static bool stop_cause_is_relevant_to_job(const struct job *job, const struct listed_vm *stopped_vm)
 {
-    return (job->kind != JOB_SAVE && job->kind != JOB_RESUME) || strcmp(end->cause, "internal-error") == 0;
+    return (job->kind != JOB_SAVE && job->kind != JOB_RESUME) ||
+           strcmp(stopped_vm->cause, "internal-error") == 0;
 }
 
 /* Returns true if an incoming VM never arrived: it was never seen running here, and the host knows no
  * cause for its stop. */
-static bool vm_never_arrived(const struct vm *vm, uint32_t self, const struct listed_vm *end)
+static bool vm_never_arrived(const struct vm *vm, uint32_t self, const struct listed_vm *stopped_vm)
 {
     const struct claim *c = vm != NULL ? vm_claim(vm, self) : NULL;
 
-    return c != NULL && !c->ran && strcmp(end->cause, "unknown") == 0;
+    return c != NULL && !c->ran && strcmp(stopped_vm->cause, "unknown") == 0;
 }
 
 static void handle_vm_state_check_result(struct jobs *js, struct run *r, const struct run_result *res)
@@ -193,7 +194,7 @@ void jobs_on_agent_done(struct jobs *js, struct run *r, const struct run_result 
     }
 }
 
-void jobs_on_preload_done(struct jobs *js, struct run *r, const struct run_result *res)
+void jobs_on_memory_preload_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
     if (!res->started || res->timed_out || res->code != 0) {
         base_log(js->base, LOG_L_NOTICE,

@@ -9,6 +9,6 @@
 
 void jobs_on_agent_done(struct jobs *js, struct run *r, const struct run_result *res);
 /* Handles the exit of the agent that preloaded a VM's memory. */
-void jobs_on_preload_done(struct jobs *js, struct run *r, const struct run_result *res);
+void jobs_on_memory_preload_done(struct jobs *js, struct run *r, const struct run_result *res);
 
 #endif

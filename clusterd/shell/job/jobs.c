@@ -80,7 +80,7 @@ static void start_job(struct jobs *js, const struct job *job)
     base_log(js->base, LOG_L_INFO, "started job %llu (%s '%s') on this node as one step of an operation",
              (unsigned long long)job->id, job_row(job->kind)->word, job->subject);
     /* Fail a start or restore while libvirt is not responding, because the agent would hang too. */
-    if (job_is_launch(job->kind) && js->inventory->failed) {
+    if (job_creates_vm_on_node(job->kind) && js->inventory->failed) {
         job_finish(js, r, CODE_NOT_STARTED, job_vm_state_if_not_started(job), "libvirt is not responding");
         return;
     }
@@ -105,7 +105,7 @@ static void refuse_job(struct jobs *js, const struct job *job, const char *why)
  * Starts reading a VM's memory on this node while job `j` is still saving it on another node, if that job
  * created a claim here (C1). No job waits for this preload; the restore job checks what was loaded.
  */
-static void start_preload(struct jobs *js, const struct job *j)
+static void start_memory_preload(struct jobs *js, const struct job *j)
 {
     const struct vm *vm = state_vm(js->local->st, j->subject);
     const struct claim *c = vm != NULL ? vm_claim(vm, js->base->cfg.self) : NULL;
@@ -133,7 +133,7 @@ void jobs_start(struct jobs *js)
 
         if (j->id > js->local->job_mark && j->kind == JOB_SAVE && (j->flags & EVF_WARM) != 0 &&
             j->to == js->base->cfg.self) {
-            start_preload(js, j);
+            start_memory_preload(js, j);
         }
         if (j->id <= js->local->job_mark || j->node != js->base->cfg.self ||
             j->session != js->base->cfg.session) {
@@ -147,7 +147,7 @@ void jobs_start(struct jobs *js)
             start_job(js, j);
         } else if (job_is_of_rolling(j->kind)) {
             continue; /* the next daemon on this node repeats this rolling update step */
-        } else if (job_row(j->kind)->subject != OF_VM || job_is_launch(j->kind)) {
+        } else if (job_row(j->kind)->subject != OF_VM || job_creates_vm_on_node(j->kind)) {
             /* A pending job would keep this node from leaving cleanly (N2). */
             refuse_job(js, j, "clusterd is stopping on the node that was to perform this action");
         }
@@ -178,14 +178,15 @@ static bool cancel_if_job_is_gone(struct jobs *js, struct run *r)
 /* Cancels the agent that reads a VM's memory during its save, if the save has failed or the memory is no
  * longer needed here. While the VM's state on the source node is unknown, the save does not count as
  * failed, because it might have succeeded (S7). */
-static void cancel_preload_if_unneeded(struct jobs *js, struct run *r)
+static void cancel_memory_preload_if_unneeded(struct jobs *js, struct run *r)
 {
     const struct vm *vm = state_vm(js->local->st, r->job.subject);
     const struct claim *source = vm != NULL ? vm_claim(vm, r->job.node) : NULL;
     bool failed = state_job(js->local->st, r->job.id) == NULL && (vm == NULL || vm->saved.tag != r->job.id) &&
                   (source == NULL || source->obs != OBS_UNKNOWN);
 
-    if (local_state_is_current(js->local) && (failed || cancel_should_stop_preload(js, r)) && !r->cancelled) {
+    if (local_state_is_current(js->local) && (failed || cancel_should_stop_memory_preload(js, r)) &&
+        !r->cancelled) {
         run_cancel(js->runs, r);
     }
 }
@@ -205,7 +206,7 @@ static bool cancel_copy_blocking_remount(struct jobs *js, struct run *r)
     return v != NULL;
 }
 
-static bool sends_to_lost_node(const struct run *r, const struct node *to)
+static bool job_sends_data_to_lost_node(const struct run *r, const struct node *target)
 {
     bool copies = job_row(r->job.kind)->time == TIME_COPY;
     bool warm = r->job.kind == JOB_SAVE && (r->job.flags & EVF_WARM) != 0;
@@ -213,7 +214,7 @@ static bool sends_to_lost_node(const struct run *r, const struct node *to)
     if (r->job.kind != JOB_MIGRATE && !copies && !warm) {
         return false;
     }
-    return to != NULL && (to->state == NODE_UNCLEAN || to->state == NODE_OFFLINE);
+    return target != NULL && (target->state == NODE_UNCLEAN || target->state == NODE_OFFLINE);
 }
 
 /* Cancels running jobs that cannot succeed or are no longer needed. For example, a migration whose target
@@ -230,7 +231,7 @@ void jobs_cancel(struct jobs *js)
         bool copies = job_row(r->job.kind)->time == TIME_COPY;
 
         if (r->purpose == RUN_RECEIVE) {
-            cancel_preload_if_unneeded(js, r);
+            cancel_memory_preload_if_unneeded(js, r);
             continue;
         }
         if (r->purpose == RUN_JOB && (r->job.kind == JOB_SAVE || r->job.kind == JOB_MIGRATE || copies) &&
@@ -253,20 +254,20 @@ void jobs_cancel(struct jobs *js)
         if (r->purpose != RUN_JOB || r->cancelled || cancel_copy_blocking_remount(js, r)) {
             continue;
         }
-        if (vm != NULL &&
-            vm_storage_differs(js->local->st, vm, to->id)) { /* the target sees different storage (D9) */
+        if (vm != NULL && vm_has_different_storage_on_node(
+                              js->local->st, vm, to->id)) { /* the target sees different storage (D9) */
             base_log(js->base, LOG_L_NOTICE,
                      "aborting action %s '%s': node '%s' and the other nodes use different storage for the "
                      "VM's volume",
                      job_row(r->job.kind)->word, r->job.subject, to->name);
             run_cancel(js->runs, r);
         } else if (vm != NULL && (r->job.flags & EVF_VOLUME) != 0 &&
-                   exclusive_move_is_futile(js->local->st, vm, r->job.node)) {
+                   exclusive_move_is_blocked_by_other_vm(js->local->st, vm, r->job.node)) {
             base_log(js->base, LOG_L_NOTICE,
                      "aborting the live migration of VM '%s': another VM on its exclusive volume is staying",
                      vm->name);
             run_cancel(js->runs, r);
-        } else if (sends_to_lost_node(r, to) || cancel_should_interrupt_agent(js, r) ||
+        } else if (job_sends_data_to_lost_node(r, to) || cancel_should_interrupt_agent(js, r) ||
                    (o != NULL && copies && o->state >= OPS_DONE)) {
             base_log(js->base, LOG_L_NOTICE, "aborting job %s '%s': %s", job_row(r->job.kind)->word,
                      r->job.subject, o != NULL && o->cancel ? "cancelled" : "the target node is lost");

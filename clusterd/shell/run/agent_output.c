@@ -12,15 +12,15 @@ static const struct result_row rows[RESULT_COUNT] = {
 #undef X
 };
 
-const char *output_next_line(const char **at, size_t *len)
+const char *output_next_line(const char **cursor, size_t *len)
 {
-    const char *line = *at;
+    const char *line = *cursor;
 
     if (line == NULL || *line == '\0') {
         return NULL;
     }
     *len = strcspn(line, "\n");
-    *at = line[*len] != '\0' ? line + *len + 1 : NULL;
+    *cursor = line[*len] != '\0' ? line + *len + 1 : NULL;
     return line;
 }
 

@@ -13,7 +13,7 @@
 
 /* Returns the next line and stores its length in *len, or returns NULL at the end. *at is the read
  * position: set it to the start of the output before the first call. */
-const char *output_next_line(const char **at, size_t *len);
+const char *output_next_line(const char **cursor, size_t *len);
 /* Returns true if the line begins with `key:`. */
 bool line_has_key(const char *line, size_t len, enum agent_result key);
 /* Returns the value of a `key: value` line and updates *len to its length. Returns NULL if the line has

@@ -61,9 +61,9 @@ void remote_fini(struct remote *rm)
 
 /* ---- the requesting node ---- */
 
-static void send_client_error(struct remote *rm, uint64_t request, const struct err *err)
+static void send_client_error(struct remote *rm, uint64_t client_request_id, const struct err *err)
 {
-    rm->base->p.client.answer(rm->base->p.client.ctx, request, err->rc, err, 0);
+    rm->base->p.client.answer(rm->base->p.client.ctx, client_request_id, err->rc, err, 0);
 }
 
 static void fail_request(struct remote *rm, struct outgoing_request *q, const struct err *err)
@@ -76,27 +76,27 @@ static void fail_request(struct remote *rm, struct outgoing_request *q, const st
 
 /* Checks for errors that are known without contacting the node: its clusterd is absent, or the request is
  * too long. */
-static int check_request_can_be_sent(const struct remote *rm, uint32_t node, const char *text,
+static int check_request_can_be_sent(const struct remote *rm, uint32_t node, const char *request_json,
                                      struct err *err)
 {
     if ((rm->presence->group & NODE_BIT(node)) == 0) {
         (void)err_set(err, RC_UNREACHABLE, "clusterd on that node is not reachable");
         err_hint(err, "check that the host is powered on, then run there: systemctl status clusterd");
-    } else if (strlen(text) > EVENT_TEXT_MAX) {
+    } else if (strlen(request_json) > EVENT_TEXT_MAX) {
         (void)err_set(err, RC_BAD_INPUT, "the request is longer than %d bytes", EVENT_TEXT_MAX);
     }
     return err->rc;
 }
 
-void remote_send_request(struct remote *rm, uint64_t request, uint32_t node, const char *action,
-                         const char *text, uint32_t timeout_ms)
+void remote_send_request(struct remote *rm, uint64_t client_request_id, uint32_t node, const char *action,
+                         const char *request_json, uint32_t timeout_ms)
 {
     struct outgoing_request *q = NULL;
     struct err err = ERR_INIT;
     struct buf b = BUF_INIT;
 
-    if (check_request_can_be_sent(rm, node, text, &err) != 0) {
-        send_client_error(rm, request, &err);
+    if (check_request_can_be_sent(rm, node, request_json, &err) != 0) {
+        send_client_error(rm, client_request_id, &err);
         return;
     }
     while (rm->last_id == 0) { /* random start, so that replies to an earlier daemon match nothing */
@@ -109,14 +109,14 @@ void remote_send_request(struct remote *rm, uint64_t request, uint32_t node, con
     buf_u64(&b, ++rm->last_id);
     buf_u32(&b, timeout_ms);
     buf_str(&b, action);
-    buf_str(&b, text);
+    buf_str(&b, request_json);
     if (b.failed || (q = calloc(1, sizeof *q)) == NULL) {
         (void)err_set(&err, RC_NO_MEMORY, "out of memory");
-        send_client_error(rm, request, &err);
+        send_client_error(rm, client_request_id, &err);
     } else {
         *q = (struct outgoing_request){.next = rm->asked,
                                        .id = rm->last_id,
-                                       .request = request,
+                                       .request = client_request_id,
                                        .node = node,
                                        .until_ms = rm->base->now + REMOTE_HEARD_MS,
                                        .answer = BUF_INIT};
@@ -137,19 +137,19 @@ static struct outgoing_request *find_outgoing_request(const struct remote *rm, u
 }
 
 static void receive_reply_piece(struct remote *rm, struct outgoing_request *q, const uint8_t *part,
-                                size_t len, size_t total)
+                                size_t len, size_t total_reply_len)
 {
     struct err err = ERR_INIT;
     uint64_t request = q->request;
 
     buf_raw(&q->answer, part, len);
-    if (q->answer.len >= total) {
+    if (q->answer.len >= total_reply_len) {
         buf_u8(&q->answer, '\0');
     }
     if (q->answer.failed) {
         (void)err_set(&err, RC_NO_MEMORY, "out of memory");
         fail_request(rm, q, &err);
-    } else if (q->answer.len > total) {
+    } else if (q->answer.len > total_reply_len) {
         rm->base->p.client.told(rm->base->p.client.ctx, request, (const char *)q->answer.data);
         free_outgoing_request(rm, q);
     }
@@ -157,7 +157,7 @@ static void receive_reply_piece(struct remote *rm, struct outgoing_request *q, c
 
 /* Sends the next piece of a reply once corosync has delivered the previous piece to this node, its sender.
  * A reply thus never floods the ring. */
-static void continue_reply(struct remote *rm, uint32_t to, uint64_t id);
+static void send_next_piece_or_finish_reply(struct remote *rm, uint32_t to, uint64_t id);
 
 bool remote_on_reply(struct remote *rm, uint32_t from, struct rd *r)
 {
@@ -184,15 +184,15 @@ bool remote_on_reply(struct remote *rm, uint32_t from, struct rd *r)
         fail_request(rm, q, &err);
     }
     if (from == rm->base->cfg.self && word == REMOTE_PART) {
-        continue_reply(rm, to, id);
+        send_next_piece_or_finish_reply(rm, to, id);
     }
     return true;
 }
 
 /* ---- the serving node ---- */
 
-static void send_reply(struct remote *rm, uint32_t to, uint64_t id, enum remote_reply_kind word, size_t n,
-                       const void *data, size_t len)
+static void send_reply(struct remote *rm, uint32_t to, uint64_t id, enum remote_reply_kind kind,
+                       size_t timeout_ms_or_total_len, const void *data, size_t len)
 {
     struct buf b = BUF_INIT;
 
@@ -200,8 +200,8 @@ static void send_reply(struct remote *rm, uint32_t to, uint64_t id, enum remote_
     buf_u8(&b, SHELL_MESSAGE_FORMAT);
     buf_u32(&b, to);
     buf_u64(&b, id);
-    buf_u8(&b, (uint8_t)word);
-    buf_u32(&b, (uint32_t)n);
+    buf_u8(&b, (uint8_t)kind);
+    buf_u32(&b, (uint32_t)timeout_ms_or_total_len);
     buf_blob(&b, data, len);
     if (!b.failed) { /* if encoding failed, the requester times out */
         outbox_send(rm->outbox, b.data, b.len);
@@ -222,7 +222,7 @@ static void send_next_reply_piece(struct remote *rm, struct incoming_request *e)
     e->sent += len;
 }
 
-static void continue_reply(struct remote *rm, uint32_t to, uint64_t id)
+static void send_next_piece_or_finish_reply(struct remote *rm, uint32_t to, uint64_t id)
 {
     struct incoming_request *e = rm->errands;
 
@@ -237,9 +237,10 @@ static void continue_reply(struct remote *rm, uint32_t to, uint64_t id)
 }
 
 static void start_host_program(struct remote *rm, uint32_t from, uint64_t id, const char *action,
-                               const char *text, uint32_t timeout_ms)
+                               const char *request_json, uint32_t timeout_ms)
 {
-    struct run_spec spec = {.agent = "host", .action = action, .timeout_ms = timeout_ms, .request = text};
+    struct run_spec spec = {
+        .agent = "host", .action = action, .timeout_ms = timeout_ms, .request = request_json};
     struct incoming_request *e = calloc(1, sizeof *e);
     struct run *r = e != NULL ? run_new(rm->runs, RUN_HOST) : NULL;
     struct params none = {0};

@@ -30,11 +30,11 @@ struct remote {
 };
 
 void remote_fini(struct remote *rm);
-/* Sends a request to a node. `text` is the program's JSON request, of at most EVENT_TEXT_MAX bytes. The
- * reply arrives through client_port.told. An error arrives through client_port.answer, possibly before
+/* Sends a request to a node. `request_json` is the program's JSON request, of at most EVENT_TEXT_MAX bytes.
+ * The reply arrives through client_port.told. An error arrives through client_port.answer, possibly before
  * this call returns. */
-void remote_send_request(struct remote *rm, uint64_t request, uint32_t node, const char *action,
-                         const char *text, uint32_t timeout_ms);
+void remote_send_request(struct remote *rm, uint64_t client_request_id, uint32_t node, const char *action,
+                         const char *request_json, uint32_t timeout_ms);
 /* These handle SHELL_ASK and SHELL_TELL messages. They return false if the message is malformed. */
 bool remote_on_request(struct remote *rm, uint32_t from, struct rd *r);
 bool remote_on_reply(struct remote *rm, uint32_t from, struct rd *r);

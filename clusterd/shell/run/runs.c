@@ -220,7 +220,7 @@ int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, con
 
 /* ---- results ---- */
 
-void run_collect_results(struct runs *rs, struct run *r, const struct run_result *res)
+void run_copy_output_to_result_event(struct runs *rs, struct run *r, const struct run_result *res)
 {
     if (output_copy(res->output, TO_JOB, rs->local->st->level, &r->result) != 0) {
         base_fail_fatally(rs->base, "out of memory");

@@ -129,6 +129,6 @@ int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, con
                      uint32_t timeout_ms, struct params *param);
 /* Copies those `key: value` results of the agent that belong in a job's result event (TO_JOB in
  * common/agent_protocol.h) to r->result. */
-void run_collect_results(struct runs *rs, struct run *r, const struct run_result *res);
+void run_copy_output_to_result_event(struct runs *rs, struct run *r, const struct run_result *res);
 
 #endif

@@ -45,7 +45,7 @@ static void begin_check_grace_period(const struct app_checks *c, struct checked_
 
 /* Adds or updates the record that tracks the VM's application check. If memory runs out, the VM is not
  * checked. */
-static void track_vm(struct app_checks *c, const struct vm *vm)
+static void track_app_check_of_vm(struct app_checks *c, const struct vm *vm)
 {
     struct checked_vm *v = find_checked_vm(c, vm->uuid), *more;
     uint64_t check = name_hash(vm->set.check);
@@ -76,7 +76,7 @@ static void refresh_checked_vm_list(struct app_checks *c)
     }
     for (unsigned i = 0; i < n; i++) {
         if (needs_app_check(c, here[i])) {
-            track_vm(c, here[i]);
+            track_app_check_of_vm(c, here[i]);
         }
     }
 }
@@ -177,12 +177,12 @@ void app_checks_mark_volume_healthy(struct app_checks *c, const char *volume)
 }
 
 static void report_check_state(struct app_checks *c, const struct vm *vm, enum check_state state,
-                               const char *answer)
+                               const char *check_output)
 {
     struct event e;
 
-    if (state == vm->check.state &&
-        (state == CHECK_UNKNOWN ? strcmp(answer, vm->check.answer) == 0 : vm->check.index > vm->changed)) {
+    if (state == vm->check.state && (state == CHECK_UNKNOWN ? strcmp(check_output, vm->check.answer) == 0
+                                                            : vm->check.index > vm->changed)) {
         return;
     }
     event_init(&e, EV_VM_CHECK);
@@ -190,14 +190,14 @@ static void report_check_state(struct app_checks *c, const struct vm *vm, enum c
     e.index = c->index;
     e.num = state;
     memcpy(e.subject, vm->name, sizeof e.subject);
-    if (event_put(&e, "check", vm->set.check) == 0 && event_set_text(&e, answer) == 0) {
+    if (event_put(&e, "check", vm->set.check) == 0 && event_set_text(&e, check_output) == 0) {
         (void)propose_event(c->proposals, &e, 0); /* on failure, the next probe reports again */
     }
     event_fini(&e);
 }
 
 static void handle_failed_app_check(struct app_checks *c, struct checked_vm *v, const struct vm *vm,
-                                    const char *answer)
+                                    const char *check_output)
 {
     const char *fault = app_check_find_host_fault(c->local->st, vm);
 
@@ -219,11 +219,11 @@ static void handle_failed_app_check(struct app_checks *c, struct checked_vm *v, 
         volumes_check_for_vm(c->volumes, vm);
     }
     if (v->failures >= vm->set.check_failures && v->storage_worked) {
-        report_check_state(c, vm, CHECK_FAILED, answer);
+        report_check_state(c, vm, CHECK_FAILED, check_output);
     }
 }
 
-static void handle_check_line(struct app_checks *c, const char *line)
+static void handle_app_check_result_line(struct app_checks *c, const char *line)
 {
     char uuid[40], word[16], answer[sizeof((struct vm *)0)->check.answer] = "";
     struct checked_vm *v =
@@ -249,7 +249,7 @@ static void app_checks_on_agent_done(void *module, struct run *r, const struct r
     size_t len;
 
     while (res->started && (line = output_next_line(&at, &len)) != NULL) {
-        handle_check_line(c, line);
+        handle_app_check_result_line(c, line);
     }
     run_free(c->runs, r);
 }

@@ -46,7 +46,7 @@ bool firmware_copy_is_pending(struct firmware *f, const struct vm *vm)
 
 /* Forgets which VMs' firmware state was copied, for VMs that were removed or that this node has since
  * reported on. */
-static void drop_records_of_vms_no_longer_new(struct firmware *f)
+static void forget_copies_of_reported_vms(struct firmware *f)
 {
     for (unsigned i = f->looked.vms; i-- > 0;) {
         const struct vm *vm = state_vm_by_uuid(f->local->st, f->looked.vm[i].uuid);
@@ -65,7 +65,7 @@ void firmware_on_copy_done(struct firmware *f, struct run *r, const struct run_r
                  "volume failed: %s",
                  r->uuid, res->reason);
     } else {
-        drop_records_of_vms_no_longer_new(f);
+        forget_copies_of_reported_vms(f);
         noted_set_vm_value(&f->looked, r->uuid, 1);
     }
     run_free(f->runs, r);

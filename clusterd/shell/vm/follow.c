@@ -14,17 +14,18 @@ void follow_fini(struct follow *d)
 
 /* Combines a running VM's revision (from the inventory) and the hash of its definition into a nonzero key.
  * The VM need not be compared with its definition again while this key stays the same. */
-static uint64_t matched_definition_key(const struct follow *d, uint64_t rev, struct hash xml)
+static uint64_t matched_definition_key(const struct follow *d, uint64_t vm_revision,
+                                       struct hash definition_hash)
 {
     /* The feature level is included so that VMs are compared again at a higher level, which might record
      * more details. */
-    uint64_t key = (rev ^ xml.lo) + d->local->st->level;
+    uint64_t key = (vm_revision ^ definition_hash.lo) + d->local->st->level;
 
     return key != 0 ? key : 1;
 }
 
 /* Drops the records of VMs that are no longer on this host. */
-static void drop_absent_vms(struct follow *d, const struct listing *list)
+static void drop_records_of_absent_vms(struct follow *d, const struct listing *list)
 {
     for (unsigned i = d->settled.vms; i-- > 0;) {
         if (listing_obs(list, d->settled.vm[i].uuid) == OBS_ABSENT) {
@@ -43,7 +44,7 @@ static bool definition_is_being_compared(const struct follow *d, const struct vm
     return false;
 }
 
-static void start_definition_comparison(struct follow *d, const struct vm *vm, uint64_t rev)
+static void start_definition_comparison(struct follow *d, const struct vm *vm, uint64_t vm_revision)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "disks", .timeout_ms = AGENT_LOOK_MS};
     struct run *r = run_new(d->runs, RUN_FOLLOW);
@@ -52,7 +53,7 @@ static void start_definition_comparison(struct follow *d, const struct vm *vm, u
     if (r == NULL) {
         return;
     }
-    r->rev = rev;
+    r->rev = vm_revision;
     run_put_xml_comparison_params(d->runs, r, vm, &spec, &param);
     run_read_only_vm_agent(d->runs, r, vm, &spec, &param);
 }
@@ -64,7 +65,7 @@ void follow_compare_changed_vms(struct follow *d, const struct listing *list)
     if (d->local->st->level < event_level(EV_VM_DISKS)) {
         return;
     }
-    drop_absent_vms(d, list);
+    drop_records_of_absent_vms(d, list);
     for (unsigned i = 0; i < list->n; i++) {
         const struct vm *vm = list->vm[i].rev != 0 ? state_vm_by_uuid(d->local->st, list->vm[i].uuid) : NULL;
         const struct claim *c = vm != NULL ? vm_claim(vm, d->base->cfg.self) : NULL;
@@ -101,11 +102,11 @@ static bool append_percent_decoded(struct buf *b, const char *text, size_t len)
     return true;
 }
 
-/* Moves the collected XML into the event. `value` is the XML's size in bytes as the agent reported it; a
- * different size means truncation and returns RC_CORRUPT. Size 0 leaves the event's text NULL. */
-static int move_collected_xml_to_event(struct event *e, struct buf *xml, const char *value)
+/* Moves the collected XML into the event. `reported_size` is the XML's size in bytes as the agent reported
+ * it; a different size means truncation and returns RC_CORRUPT. Size 0 leaves the event's text NULL. */
+static int move_collected_xml_to_event(struct event *e, struct buf *xml, const char *reported_size)
 {
-    size_t size = strtoul(value, NULL, 10); /* 0 if the agent printed "as defined" (no change) */
+    size_t size = strtoul(reported_size, NULL, 10); /* 0 if the agent printed "as defined" (no change) */
     int rc = xml->len != size ? RC_CORRUPT : 0;
 
     if (rc == 0 && size > 0) {
@@ -117,14 +118,15 @@ static int move_collected_xml_to_event(struct event *e, struct buf *xml, const c
 }
 
 /*
- * Parses the agent's output into `e` for the current definition and `next` for a pending edit. An event's
- * text stays NULL if the agent printed no XML for it. Returns RC_NOT_FOUND if the output does not describe
- * the definition.
+ * Parses the agent's output into `definition_event` for the current definition and `pending_edit_event` for a
+ * pending edit. An event's text stays NULL if the agent printed no XML for it. Returns RC_NOT_FOUND if the
+ * output does not describe the definition.
  */
-static int parse_definitions_from_output(const char *output, struct event *e, struct event *next)
+static int parse_definitions_from_output(const char *output, struct event *definition_event,
+                                         struct event *pending_edit_event)
 {
     struct buf xml = BUF_INIT;
-    struct event *of = e; /* the event that receives the next `key: value` lines */
+    struct event *of = definition_event; /* the event that receives the next `key: value` lines */
     const char *line, *value;
     bool told = false;
     size_t len;
@@ -134,14 +136,14 @@ static int parse_definitions_from_output(const char *output, struct event *e, st
         if ((value = line_value_for_key(line, &len, RESULT_xml)) != NULL) {
             rc = append_percent_decoded(&xml, value, len) ? 0 : RC_BAD_INPUT;
         } else if ((value = line_value_for_key(line, &len, RESULT_moved)) != NULL) {
-            snprintf(e->why, sizeof e->why, "%.*s", (int)len, value);
-            of = e; /* a stop prints a second report if files moved after QEMU exited (D4) */
+            snprintf(definition_event->why, sizeof definition_event->why, "%.*s", (int)len, value);
+            of = definition_event; /* a stop prints a second report if files moved after QEMU exited (D4) */
         } else if ((value = line_value_for_key(line, &len, RESULT_disks)) != NULL) {
-            rc = move_collected_xml_to_event(e, &xml, value);
-            of = next;
+            rc = move_collected_xml_to_event(definition_event, &xml, value);
+            of = pending_edit_event;
             told = true;
         } else if ((value = line_value_for_key(line, &len, RESULT_next)) != NULL) {
-            rc = move_collected_xml_to_event(next, &xml, value);
+            rc = move_collected_xml_to_event(pending_edit_event, &xml, value);
         } else {
             rc = line_copy_result_to_event(line, len, TO_DEFINITION, of);
         }
@@ -153,7 +155,7 @@ static int parse_definitions_from_output(const char *output, struct event *e, st
 
 /* Returns true if `e` and the state disagree on whether and why the VM needs a restart to match its
  * definition, or if the VM has never been compared with its definition. */
-static bool restart_status_changed(const struct vm *vm, const struct event *e)
+static bool need_for_vm_restart_changed(const struct vm *vm, const struct event *e)
 {
     const char *restart = event_get(e, "restart");
 
@@ -181,41 +183,42 @@ static int copy_definition_to_event(struct event *e, const struct vm *vm)
  * the running VM. It is proposed before the current definition, so that the edit always has every change
  * that the definition has. */
 static int propose_pending_edit(struct follow *d, const struct run *r, const struct vm *vm,
-                                struct event *next)
+                                struct event *pending_edit_event)
 {
     char hash[33];
     int rc;
 
     hash_hex(r->next_hash, hash);
-    next->num = r->xml_hash.hi; /* the hash of the definition that the edit is now based on */
-    next->id = r->xml_hash.lo;
-    rc = event_put(next, "next", hash);
-    return rc == 0 && vm->next != NULL ? propose_event(d->proposals, next, 0) : rc;
+    pending_edit_event->num = r->xml_hash.hi; /* the hash of the definition that the edit is now based on */
+    pending_edit_event->id = r->xml_hash.lo;
+    rc = event_put(pending_edit_event, "next", hash);
+    return rc == 0 && vm->next != NULL ? propose_event(d->proposals, pending_edit_event, 0) : rc;
 }
 
-/* Proposes the VM's changed definition (`e`) and its changed pending edit (`next`), if there are any
- * changes. */
-static int propose_definition_changes(struct follow *d, struct run *r, const struct vm *vm, struct event *e,
-                                      struct event *next)
+/* Proposes the VM's changed definition (`definition_event`) and its changed pending edit
+ * (`pending_edit_event`), if there are any changes. */
+static int propose_definition_changes(struct follow *d, struct run *r, const struct vm *vm,
+                                      struct event *definition_event, struct event *pending_edit_event)
 {
     const struct hash zero = {0, 0};
-    bool news = d->local->st->level >= 3 && restart_status_changed(vm, e);
+    bool news = d->local->st->level >= 3 && need_for_vm_restart_changed(vm, definition_event);
     char hash[33];
     int rc = 0;
 
-    if (e->text != NULL) {
-        r->xml_hash = hash_bytes(zero, e->text, strlen(e->text)); /* the VM's hash once this is committed */
-        news = news || strcmp(e->text, vm->xml) != 0;
+    if (definition_event->text != NULL) {
+        /* The VM's hash once this is committed. */
+        r->xml_hash = hash_bytes(zero, definition_event->text, strlen(definition_event->text));
+        news = news || strcmp(definition_event->text, vm->xml) != 0;
     } else if (news) {
-        rc = copy_definition_to_event(e, vm);
+        rc = copy_definition_to_event(definition_event, vm);
     }
-    if (rc == 0 && next->text != NULL) {
-        rc = propose_pending_edit(d, r, vm, next);
-    } else if (rc == 0 && event_get(e, "next_is") != NULL) {
+    if (rc == 0 && pending_edit_event->text != NULL) {
+        rc = propose_pending_edit(d, r, vm, pending_edit_event);
+    } else if (rc == 0 && event_get(definition_event, "next_is") != NULL) {
         hash_hex(r->next_hash, hash);
-        rc = event_put(e, "next", hash);
+        rc = event_put(definition_event, "next", hash);
     }
-    return rc == 0 && news ? propose_event(d->proposals, e, 0) : rc;
+    return rc == 0 && news ? propose_event(d->proposals, definition_event, 0) : rc;
 }
 
 static void init_definition_event(const struct follow *d, const struct run *r, const struct vm *vm,
@@ -254,7 +257,7 @@ int follow_report_definition_changes(struct follow *d, struct run *r, const char
 }
 
 /* Reports a snapshot problem as a cluster event, or only in this node's log if that is not possible. */
-static void report_snapshot_event(struct follow *d, const struct run *r, const char *text, int len)
+static void report_vm_snapshot_problem(struct follow *d, const struct run *r, const char *text, int len)
 {
     char said[TEXT_SIZE];
     struct event e;
@@ -279,7 +282,7 @@ static bool handle_snapshot_output(struct follow *d, const struct run *r, const 
 
     while ((line = output_next_line(&output, &len)) != NULL) {
         if ((value = line_value_for_key(line, &len, RESULT_event)) != NULL) {
-            report_snapshot_event(d, r, value, (int)len);
+            report_vm_snapshot_problem(d, r, value, (int)len);
         } else if ((value = line_value_for_key(line, &len, RESULT_note)) != NULL) {
             base_log(d->base, LOG_L_WARNING, "VM '%s': %.*s", r->job.subject, (int)len, value);
         } else if (line_value_for_key(line, &len, RESULT_again) != NULL) {

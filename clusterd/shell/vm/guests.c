@@ -66,8 +66,8 @@ static void track_guest(struct guests *g, const struct vm *vm, const struct clai
         memcpy(v->uuid, vm->uuid, sizeof v->uuid);
     }
     if (v != NULL) {
-        v->came_ms = turn_awaits_agent(vm) && !v->awaited ? g->base->now : v->came_ms;
-        v->awaited = turn_awaits_agent(vm);
+        v->came_ms = turn_awaits_guest_agent_reply(vm) && !v->awaited ? g->base->now : v->came_ms;
+        v->awaited = turn_awaits_guest_agent_reply(vm);
     }
     if (v != NULL && (vm->op != 0 || vm->job != 0)) { /* an operation may slow the guest down */
         v->lived_ms = g->base->now;
@@ -192,60 +192,61 @@ struct guest_sample {
 };
 
 /* Returns true if a guest with a silent agent shows disk, network or display activity. */
-static bool shows_activity(struct guest_seen *v, const struct guest_sample *w, uint64_t now)
+static bool guest_shows_activity(struct guest_seen *guest, const struct guest_sample *sample, uint64_t now_ms)
 {
-    bool new_picture = w->picture != v->picture[0] && w->picture != v->picture[1];
-    bool sends = w->sent - v->sent > IDLE_PACKETS_PER_S * ((now - v->sent_ms) / 1000 + 1);
-    bool does = w->done != v->done || sends || new_picture;
+    bool new_picture = sample->picture != guest->picture[0] && sample->picture != guest->picture[1];
+    bool sends = sample->sent - guest->sent > IDLE_PACKETS_PER_S * ((now_ms - guest->sent_ms) / 1000 + 1);
+    bool does = sample->done != guest->done || sends || new_picture;
 
-    v->done = w->done;
-    v->sent = w->sent;
-    v->sent_ms = now;
+    guest->done = sample->done;
+    guest->sent = sample->sent;
+    guest->sent_ms = now_ms;
     if (new_picture) {
-        v->picture[1] = v->picture[0];
-        v->picture[0] = w->picture;
+        guest->picture[1] = guest->picture[0];
+        guest->picture[0] = sample->picture;
     }
     return does;
 }
 
-static enum guest_state assess_guest_responsiveness(struct guests *g, struct guest_seen *v,
-                                                    const struct vm *vm, const struct guest_sample *w)
+static enum guest_state assess_guest_responsiveness(struct guests *g, struct guest_seen *guest,
+                                                    const struct vm *vm, const struct guest_sample *sample)
 {
-    bool answers = strcmp(w->word, "answers") == 0, silent = strcmp(w->word, "silent") == 0;
-    bool closed = !answers && !silent, was_closed = v->closed;
+    bool answers = strcmp(sample->word, "answers") == 0, silent = strcmp(sample->word, "silent") == 0;
+    bool closed = !answers && !silent, was_closed = guest->closed;
 
-    v->closed = closed;
-    v->answers = answers;
-    v->answered = (v->answered || answers) && !(closed && was_closed);
-    if (!silent || shows_activity(v, w, g->base->now)) {
-        v->lived_ms = g->base->now;
-        v->silent = 0;
-        return answers                                    ? GUEST_ANSWERS
-               : !v->answered || vm->guest == GUEST_HANGS ? GUEST_UNKNOWN
-                                                          : (enum guest_state)vm->guest;
+    guest->closed = closed;
+    guest->answers = answers;
+    guest->answered = (guest->answered || answers) && !(closed && was_closed);
+    if (!silent || guest_shows_activity(guest, sample, g->base->now)) {
+        guest->lived_ms = g->base->now;
+        guest->silent = 0;
+        return answers                                        ? GUEST_ANSWERS
+               : !guest->answered || vm->guest == GUEST_HANGS ? GUEST_UNKNOWN
+                                                              : (enum guest_state)vm->guest;
     }
-    v->silent++;
-    return v->answered && v->silent >= SILENT_CHECKS &&
-                   g->base->now >= v->lived_ms + g->local->st->opt.guest_hang_ms
+    guest->silent++;
+    return guest->answered && guest->silent >= SILENT_CHECKS &&
+                   g->base->now >= guest->lived_ms + g->local->st->opt.guest_hang_ms
                ? GUEST_HANGS
                : (enum guest_state)vm->guest;
 }
 
 static void report_guest_state(struct guests *g, const struct guest_seen *v, const struct vm *vm,
-                               enum guest_state is)
+                               enum guest_state new_state)
 {
     char text[200];
-    const struct event e = {.kind = EV_VM_GUEST, .index = g->index, .num = is};
+    const struct event e = {.kind = EV_VM_GUEST, .index = g->index, .num = new_state};
 
-    if (is == vm->guest && (is != GUEST_HANGS || guest_hangs(vm)) &&
-        !(is == GUEST_ANSWERS && v->answers && turn_awaits_agent(vm))) {
+    if (new_state == vm->guest && (new_state != GUEST_HANGS || guest_hangs(vm)) &&
+        !(new_state == GUEST_ANSWERS && v->answers && turn_awaits_guest_agent_reply(vm))) {
         return;
     }
     snprintf(text, sizeof text,
              "the guest agent stopped responding, and the VM has shown no disk, network or display activity "
              "for %s",
              duration_text((int64_t)(g->base->now - v->lived_ms)).text);
-    if (propose_event_about_subject(g->proposals, vm->name, &e, is == GUEST_HANGS ? text : NULL) != 0) {
+    if (propose_event_about_subject(g->proposals, vm->name, &e, new_state == GUEST_HANGS ? text : NULL) !=
+        0) {
         base_fail_fatally(g->base, "cannot report the guest status of VM '%s' to the cluster", vm->name);
     }
 }

@@ -72,21 +72,23 @@ static uint64_t hash_of_reasons_to_recheck_images(const struct image_watch *im, 
 
 /* ---- running the agent ---- */
 
-static unsigned count_running_image_agents(const struct image_watch *im, const char *subject)
+static unsigned count_running_image_agents(const struct image_watch *im, const char *vm_name_or_null)
 {
     unsigned n = 0;
 
     for (const struct run *r = im->runs->first; r != NULL; r = r->next) {
-        n += r->purpose == RUN_IMAGES && (subject == NULL || strcmp(r->job.subject, subject) == 0);
+        n += r->purpose == RUN_IMAGES &&
+             (vm_name_or_null == NULL || strcmp(r->job.subject, vm_name_or_null) == 0);
     }
     return n;
 }
 
-void images_put_cache_validity_param(const struct local_state *r, uint64_t since, struct params *param)
+void images_put_cache_validity_param(const struct local_state *r, uint64_t min_journal_index,
+                                     struct params *param)
 {
     params_put(param, VM_PARAM(images_time), "%llu %llu %llu",
                (unsigned long long)r->base->cfg.session + r->renewals, (unsigned long long)r->applied,
-               (unsigned long long)since);
+               (unsigned long long)min_journal_index);
 }
 
 static void examine_vm_images(struct image_watch *im, const struct vm *vm)
@@ -219,23 +221,23 @@ static void images_on_event_applied(void *module, const struct event *e)
 
 /* ---- the agent's output ---- */
 
-static void report_image_record(struct image_watch *im, const struct run *r, const struct vm *vm,
-                                const char *record, bool sealed)
+static void propose_image_list_if_changed(struct image_watch *im, const struct run *r, const struct vm *vm,
+                                          const char *image_list, bool has_final_mtimes)
 {
-    const struct event e = {.kind = EV_VM_IMAGES, .index = r->index, .num = sealed};
+    const struct event e = {.kind = EV_VM_IMAGES, .index = r->index, .num = has_final_mtimes};
 
-    if (vm->images.learned && vm->images.launches == 0 && vm->images.sealed == sealed &&
-        strcmp(vm->images.record, record) == 0) {
+    if (vm->images.learned && vm->images.launches == 0 && vm->images.sealed == has_final_mtimes &&
+        strcmp(vm->images.record, image_list) == 0) {
         return;
     }
-    if (propose_event_about_subject(im->proposals, vm->name, &e, record) != 0) {
+    if (propose_event_about_subject(im->proposals, vm->name, &e, image_list) != 0) {
         base_fail_fatally(im->base, "cannot report the disk images of VM '%s' to the cluster", vm->name);
     }
 }
 
 /* Proposes the list of the VM's image files (its image record) that the agent printed. Returns false if
  * the list is incomplete, or the VM has changed since the agent started. */
-static bool handle_image_record(struct image_watch *im, const struct run *r, const char *output)
+static bool report_image_list_from_output(struct image_watch *im, const struct run *r, const char *output)
 {
     const struct vm *vm = state_vm(im->local->st, r->job.subject);
     struct buf record = BUF_INIT;
@@ -256,7 +258,7 @@ static bool handle_image_record(struct image_watch *im, const struct run *r, con
     buf_u8(&record, 0);
     whole = !record.failed && record.len <= IMAGE_RECORD_MAX && image_list_is_valid((char *)record.data);
     if (whole) {
-        report_image_record(im, r, vm, (const char *)record.data, strcmp(end, "stopped") == 0);
+        propose_image_list_if_changed(im, r, vm, (const char *)record.data, strcmp(end, "stopped") == 0);
     }
     buf_fini(&record);
     return whole;
@@ -270,7 +272,7 @@ void images_on_agent_done(struct image_watch *im, const struct run *r, const str
     /* Ignore the image list that a failed start printed, because QEMU might not have opened those files. */
     if (r->purpose == RUN_JOB && res->started && im->local->st->level >= IMAGES_LEVEL &&
         (!job_row(r->job.kind)->brings_up || (res->code == 0 && !res->timed_out))) {
-        (void)handle_image_record(im, r, res->output);
+        (void)report_image_list_from_output(im, r, res->output);
     }
 }
 
@@ -282,7 +284,7 @@ static void images_on_check_done(void *module, struct run *r, const struct run_r
     char uuid[40];
     size_t len;
 
-    if (vm != NULL && !handle_image_record(im, r, at)) {
+    if (vm != NULL && !report_image_list_from_output(im, r, at)) {
         bool outdated = vm->images.changed > r->index || !hash_eq(vm->xml_hash, r->xml_hash);
 
         if (outdated) {

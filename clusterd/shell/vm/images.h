@@ -29,7 +29,8 @@ extern const struct probe images_probe;
  * VM's image files, proposes that list. */
 void images_on_agent_done(struct image_watch *im, const struct run *r, const struct run_result *res);
 /* Adds the parameter that tells the agent how recent its cached data about other VMs' disks must be. The
- * agent reads those disks again if it last did so before journal entry `since` (D10). */
-void images_put_cache_validity_param(const struct local_state *r, uint64_t since, struct params *param);
+ * agent reads those disks again if it last did so before journal entry `min_journal_index` (D10). */
+void images_put_cache_validity_param(const struct local_state *r, uint64_t min_journal_index,
+                                     struct params *param);
 
 #endif

@@ -32,7 +32,7 @@ static bool has_vm_jobs(const struct inventory *inv)
 
 /* Returns true if this node has not reported its VMs in this term. The coordinator decides nothing about
  * them until then (C3). */
-static bool needs_first_report(const struct inventory *inv)
+static bool has_not_reported_vms_this_term(const struct inventory *inv)
 {
     const struct node *n = local_state_self(inv->local);
 
@@ -40,31 +40,31 @@ static bool needs_first_report(const struct inventory *inv)
            n->inventory_term != inv->local->st->term;
 }
 
-/* Schedules another inventory after a growing delay, or resets the delay if `again` is false. */
-static void schedule_retry(struct inventory *inv, bool again)
+/* Schedules another inventory after a growing delay, or resets the delay if `retry_needed` is false. */
+static void schedule_or_reset_inventory_retry(struct inventory *inv, bool retry_needed)
 {
     uint32_t pause = inv->pause_ms ? inv->pause_ms + PAUSE_MIN_MS : PAUSE_MIN_MS;
 
-    inv->pause_ms = !again ? 0 : pause < PAUSE_MAX_MS ? pause : PAUSE_MAX_MS;
-    inv->due_ms = again ? inv->base->now + inv->pause_ms : 0;
+    inv->pause_ms = !retry_needed ? 0 : pause < PAUSE_MAX_MS ? pause : PAUSE_MAX_MS;
+    inv->due_ms = retry_needed ? inv->base->now + inv->pause_ms : 0;
 }
 
-void inventory_request_refresh(struct inventory *inv, bool at_once)
+void inventory_request_refresh(struct inventory *inv, bool immediately)
 {
-    if (at_once || !inv->again) {
-        inv->asked_ms = at_once ? 0 : inv->base->now;
+    if (immediately || !inv->again) {
+        inv->asked_ms = immediately ? 0 : inv->base->now;
     }
     inv->again = true;
 }
 
 /* Requests an inventory, because a new VM cannot start until each node has reported whether it runs there
  * (C1). While many VMs are being added, the inventory waits for the last of them. */
-static void request_inventory_for_new_vm(struct inventory *inv, bool at_once)
+static void request_inventory_for_new_vm(struct inventory *inv, bool immediately)
 {
     if (local_state_bulk_add_end_ms(inv->local) != 0) {
         inv->deferred = true;
     } else {
-        inventory_request_refresh(inv, at_once);
+        inventory_request_refresh(inv, immediately);
     }
 }
 
@@ -103,7 +103,7 @@ void inventory_start(struct inventory *inv)
     if (run_agent(inv->runs, r, &spec, &param) != 0) {
         run_free(inv->runs, r);
         inv->runs->inventory = false;
-        schedule_retry(inv, true);
+        schedule_or_reset_inventory_retry(inv, true);
     }
 }
 
@@ -124,7 +124,7 @@ static uint64_t next_inventory_due_ms(const struct inventory *inv)
     if (inv->pause_ms > 0) {
         return inv->due_ms < regular ? inv->due_ms : regular;
     }
-    return needs_first_report(inv) ? 0 : regular;
+    return has_not_reported_vms_this_term(inv) ? 0 : regular;
 }
 
 bool inventory_has_unseen_vms(const struct inventory *inv)
@@ -155,7 +155,7 @@ static bool may_start_inventory(const struct inventory *inv)
 /* During this daemon's shutdown, cancels definition comparisons and a hung inventory, if this node has no
  * VMs (N2). The exit waits for all programs, so a hung libvirt would delay it until the host powers off
  * and counts as lost. */
-static void cancel_checks_for_exit(struct inventory *inv)
+static void cancel_vm_checks_for_daemon_exit(struct inventory *inv)
 {
     if (node_holds_vms(inv->local->st, inv->base->cfg.self) || inventory_has_unseen_vms(inv) ||
         lease_is_expired(inv->lease)) {
@@ -170,7 +170,7 @@ static void cancel_checks_for_exit(struct inventory *inv)
 void inventory_start_if_due(struct inventory *inv)
 {
     if (inv->base->leaving) {
-        cancel_checks_for_exit(inv);
+        cancel_vm_checks_for_daemon_exit(inv);
     }
     if (may_start_inventory(inv) && inv->base->now >= next_inventory_due_ms(inv)) {
         inventory_start(inv);
@@ -215,9 +215,9 @@ static enum obs_state vm_state_to_report(const struct inventory *inv, const stru
 static void flush_writes_if_vm_stopped(struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
     if (listing_obs(list, vm->uuid) != OBS_ABSENT) {
-        writes_invalidate_sync(inv->writes, vm->uuid);
+        writes_forget_flush_of_vm(inv->writes, vm->uuid);
     } else if (has_unflushed_writes(inv, list, vm) && !vm_is_being_worked_on(inv, vm)) {
-        writes_start_flush_if_idle(inv->writes, vm);
+        writes_start_flush_if_vm_has_no_agent(inv->writes, vm);
     }
 }
 
@@ -323,7 +323,7 @@ static bool vm_is_unrelated_to_this_node(const struct inventory *inv, const stru
 /* Adds the VMs that are not absent to e. Sets *differs if the state disagrees with the inventory, and
  * *open if some VM's state is unknown. */
 static int collect_vm_states(struct inventory *inv, const struct listing *list, struct event *e,
-                             bool *differs, bool *open)
+                             bool *differs_from_state, bool *any_unknown)
 {
     for (unsigned i = 0; i < inv->local->st->vms; i++) {
         const struct vm *vm = inv->local->st->vm[i];
@@ -333,7 +333,7 @@ static int collect_vm_states(struct inventory *inv, const struct listing *list, 
         int rc = 0;
 
         if (vm_is_unrelated_to_this_node(inv, list, vm)) {
-            *open = *open || vm->changed > inv->index || vm_is_being_worked_on(inv, vm);
+            *any_unknown = *any_unknown || vm->changed > inv->index || vm_is_being_worked_on(inv, vm);
             continue;
         }
         obs = vm_state_to_report(inv, list, vm);
@@ -363,12 +363,12 @@ static int collect_vm_states(struct inventory *inv, const struct listing *list, 
             /* The VM changed meanwhile, and its start waits for this report (C1). */
             request_inventory_for_new_vm(inv, true);
         } else if (obs == OBS_UNKNOWN) {
-            *open = true;
+            *any_unknown = true;
         } else if (copies || /* a disk copy agent that outlived its job has exited (D3) */
                    obs != (c != NULL ? c->obs : OBS_ABSENT) ||
                    (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0 ||
                    (c != NULL && c->arrived != 0)) { /* a migration here needs confirming (L1) */
-            *differs = true;
+            *differs_from_state = true;
         }
     }
     return 0;
@@ -381,11 +381,11 @@ static void propose_inventory(struct inventory *inv, const struct listing *list)
 
     if (local_state_self(inv->local) == NULL || inv->term != inv->local->st->term ||
         !local_state_is_current(inv->local)) {
-        schedule_retry(inv, false);
+        schedule_or_reset_inventory_retry(inv, false);
         return;
     }
     if (inv->base->p.run.fence_orphans(inv->base->p.run.ctx)) {
-        schedule_retry(inv, true);
+        schedule_or_reset_inventory_retry(inv, true);
         return;
     }
     if (request_stop_causes(inv, list)) {
@@ -400,13 +400,13 @@ static void propose_inventory(struct inventory *inv, const struct listing *list)
     if (collect_vm_states(inv, list, &e, &differs, &open) != 0) {
         base_log(inv->base, LOG_L_ERROR,
                  "the list of VMs on this host is too large to report to the cluster");
-    } else if (needs_first_report(inv) || differs) {
+    } else if (has_not_reported_vms_this_term(inv) || differs) {
         propose_event(inv->proposals, &e, 0);
     }
     inv->ends_vms = inv->ends_vms && open;
     event_fini(&e);
     follow_compare_changed_vms(inv->follow, list);
-    schedule_retry(inv, open);
+    schedule_or_reset_inventory_retry(inv, open);
 }
 
 /*
@@ -414,7 +414,7 @@ static void propose_inventory(struct inventory *inv, const struct listing *list)
  * cannot rejoin until then (N1). This must work even if libvirt never responds, so the report is an
  * EV_INVENTORY without EVF_COMPLETE, which says nothing about VMs.
  */
-static void report_orphan_fence_exit(struct inventory *inv)
+static void report_leftover_fence_agent_exit(struct inventory *inv)
 {
     const struct state *st = inv->local->st;
     bool waited_for = false;
@@ -468,8 +468,8 @@ int inventory_parse_agent_result(struct inventory *inv, const struct run_result 
 void inventory_report_to_cluster(struct inventory *inv, const struct listing *found)
 {
     if (inv->failed) {
-        report_orphan_fence_exit(inv);
-        schedule_retry(inv, true);
+        report_leftover_fence_agent_exit(inv);
+        schedule_or_reset_inventory_retry(inv, true);
     } else {
         propose_inventory(inv, found);
     }

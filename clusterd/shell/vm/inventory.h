@@ -33,8 +33,8 @@ struct inventory {
 void inventory_start_if_due(struct inventory *inv);
 uint64_t inventory_next_wakeup_ms(const struct inventory *inv);
 void inventory_start(struct inventory *inv);
-/* Requests an inventory before the regular interval: immediately if `at_once`, otherwise soon. */
-void inventory_request_refresh(struct inventory *inv, bool at_once);
+/* Requests an inventory before the regular interval: immediately if `immediately`, otherwise soon. */
+void inventory_request_refresh(struct inventory *inv, bool immediately);
 /* Returns true if this node has not yet reported whether it runs some newly added VM (C1). */
 bool inventory_has_unseen_vms(const struct inventory *inv);
 /* Parses the agent's output into *list. Returns 0 or an error code. The caller frees *list with

@@ -87,22 +87,22 @@ bool listing_vm_has_autostart(const struct listing *list, const char *uuid)
 }
 
 /* Finds the next space-separated word in [*at, end). Returns false if there is none. */
-static bool next_word(const char **at, const char *end, const char **w, size_t *len)
+static bool next_word(const char **cursor, const char *end, const char **word, size_t *len)
 {
-    while (*at < end && **at == ' ') {
-        (*at)++;
+    while (*cursor < end && **cursor == ' ') {
+        (*cursor)++;
     }
-    *w = *at;
-    while (*at < end && **at != ' ') {
-        (*at)++;
+    *word = *cursor;
+    while (*cursor < end && **cursor != ' ') {
+        (*cursor)++;
     }
-    *len = (size_t)(*at - *w);
+    *len = (size_t)(*cursor - *word);
     return *len > 0;
 }
 
-static bool word_equals(const char *w, size_t len, const char *what)
+static bool word_equals(const char *w, size_t len, const char *expected)
 {
-    return len == strlen(what) && memcmp(w, what, len) == 0;
+    return len == strlen(expected) && memcmp(w, expected, len) == 0;
 }
 
 static bool uuid_valid(const char *w, size_t len)
@@ -224,11 +224,11 @@ static bool parse_optional_vm_fields(const char *at, const char *end, struct lis
     return true;
 }
 
-static bool starts_with(const char *line, const char *end, const char *with)
+static bool starts_with(const char *line, const char *end, const char *prefix)
 {
-    size_t len = strlen(with);
+    size_t len = strlen(prefix);
 
-    return (size_t)(end - line) >= len && memcmp(line, with, len) == 0;
+    return (size_t)(end - line) >= len && memcmp(line, prefix, len) == 0;
 }
 
 /* Parses "UUID STATE NAME pid=PID lock=free|held [rev=HEX] [marked] [autostart] [defined] [cause=WORD
@@ -272,20 +272,20 @@ static bool parse_vm_line(const char *at, const char *end, struct listed_vm *vm,
     return word_equals(w, len, "lock=free");
 }
 
-static bool parse_line(struct listing *list, unsigned *cap, const char *line, const char *end, bool *ended,
-                       bool *no_memory)
+static bool parse_vm_or_end_line(struct listing *list, unsigned *vm_capacity, const char *line,
+                                 const char *line_end, bool *saw_end_line, bool *no_memory)
 {
     unsigned n;
 
-    if (starts_with(line, end, "end ")) {
-        *ended = true;
-        return parse_decimal(line + 4, (size_t)(end - line) - 4, &n) && n == list->n;
+    if (starts_with(line, line_end, "end ")) {
+        *saw_end_line = true;
+        return parse_decimal(line + 4, (size_t)(line_end - line) - 4, &n) && n == list->n;
     }
-    if (!starts_with(line, end, "vm ") || list->n >= EVENT_KV_MAX) {
+    if (!starts_with(line, line_end, "vm ") || list->n >= EVENT_KV_MAX) {
         return false;
     }
-    if (list->n == *cap) {
-        unsigned more = *cap ? 2 * *cap : 16;
+    if (list->n == *vm_capacity) {
+        unsigned more = *vm_capacity ? 2 * *vm_capacity : 16;
         struct listed_vm *vm = realloc(list->vm, more * sizeof *vm);
 
         if (vm == NULL) {
@@ -293,14 +293,14 @@ static bool parse_line(struct listing *list, unsigned *cap, const char *line, co
             return false;
         }
         list->vm = vm;
-        *cap = more;
+        *vm_capacity = more;
     }
     memset(&list->vm[list->n], 0, sizeof list->vm[0]);
     /* list->n is incremented even if parsing fails, so that listing_fini() frees the entry's `why` text. */
-    return parse_vm_line(line + 3, end, &list->vm[list->n++], no_memory);
+    return parse_vm_line(line + 3, line_end, &list->vm[list->n++], no_memory);
 }
 
-static bool parse_lines(const char *text, struct listing *list, unsigned *lines, bool *no_memory)
+static bool parse_lines(const char *text, struct listing *list, unsigned *line_count, bool *no_memory)
 {
     unsigned cap = 0;
     bool ended = false;
@@ -311,8 +311,8 @@ static bool parse_lines(const char *text, struct listing *list, unsigned *lines,
         if (end == NULL || ended) { /* truncated output, or text after the "end" line */
             return false;
         }
-        if (++*lines > 1) {
-            if (!parse_line(list, &cap, line, end, &ended, no_memory)) {
+        if (++*line_count > 1) {
+            if (!parse_vm_or_end_line(list, &cap, line, end, &ended, no_memory)) {
                 return false;
             }
         } else if (word_equals(line, (size_t)(end - line), "libvirt: ok")) {

@@ -228,7 +228,7 @@ static void start_next_dependency_check(struct places *p)
 /* Returns true if another check is allowed to start. Agents that have run for HUNG_MS count only against
  * AGENTS_MAX, because one can hang on a host file for up to HASH_MS, and other VMs must not wait that long
  * for their check (L1). */
-static bool may_start_agent(const struct places *p)
+static bool can_start_another_dependency_check(const struct places *p)
 {
     unsigned all = 0, recent = 0;
 
@@ -241,7 +241,7 @@ static bool may_start_agent(const struct places *p)
 
 /* At startup, marks all existing definitions as checked by the previous daemon. VMs with host dependencies
  * are still checked periodically. */
-static void init_on_first_call(struct places *p)
+static void init_checked_definitions_once(struct places *p)
 {
     if (!p->began) {
         bridges_schedule_first_check(&p->bridges, p->base->now);
@@ -252,7 +252,7 @@ static void init_on_first_call(struct places *p)
     p->began = true;
 }
 
-static bool vm_is_limited_by_more_than_features(const struct state *st, const struct vm *vm)
+static bool vm_lacks_files_or_devices_on_a_node(const struct state *st, const struct vm *vm)
 {
     node_set to;
     bool tied = vm_is_tied(st, vm, &to, NULL);
@@ -269,7 +269,7 @@ static bool vm_is_limited_by_more_than_features(const struct state *st, const st
  * thousands of VMs, and are checked only every SLOW_ROUNDS times: block devices that are the same on all
  * hosts (also checked at each start), and missing host features (also checked whenever this host's
  * features change). */
-static bool is_due_this_round(const struct places *p, const struct vm *vm)
+static bool periodic_dependency_check_is_due(const struct places *p, const struct vm *vm)
 {
     const struct state *st = p->local->st;
     const node_set self = NODE_BIT(p->base->cfg.self);
@@ -278,7 +278,7 @@ static bool is_due_this_round(const struct places *p, const struct vm *vm)
     if (vm_device(st, vm) == NULL) {
         return vm_takes_of_host(vm) || (slow && (vm->lacks_feature & self) != 0);
     }
-    return slow || (vm_hosts_silent(st, vm) & self) != 0 || vm_is_limited_by_more_than_features(st, vm);
+    return slow || (vm_hosts_silent(st, vm) & self) != 0 || vm_lacks_files_or_devices_on_a_node(st, vm);
 }
 
 static void on_network_changed(void *arg, const struct vm *vm)
@@ -291,11 +291,11 @@ static void places_check_dependencies_if_due(void *module)
     struct places *p = module;
     const struct state *st = p->local->st;
 
-    init_on_first_call(p);
+    init_checked_definitions_once(p);
     /* Recheck VMs whose networks changed (REQ-L10). */
     bridges_detect_changes(&p->bridges, p->base, st, on_network_changed, p);
     for (unsigned i = 0; p->base->now >= p->look_ms && i < st->vms; i++) {
-        if (is_due_this_round(p, st->vm[i])) {
+        if (periodic_dependency_check_is_due(p, st->vm[i])) {
             queue_vm_check_if_not_queued(p, st->vm[i]);
         }
     }
@@ -303,7 +303,7 @@ static void places_check_dependencies_if_due(void *module)
         p->look_ms = p->base->now + CHECK_INTERVAL_MS;
         p->rounds++;
     }
-    while (p->dues > 0 && may_start_agent(p) && !p->base->failed &&
+    while (p->dues > 0 && can_start_another_dependency_check(p) && !p->base->failed &&
            (p->dues >= DEFINITIONS_MAX || local_state_bulk_add_end_ms(p->local) == 0)) {
         start_next_dependency_check(p);
     }

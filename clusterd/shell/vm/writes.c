@@ -25,7 +25,7 @@ int writes_run_flush_agent(struct writes *w, struct run *r, const struct vm *vm)
     return run_vm_agent(w->runs, r, vm, "sync", AGENT_LOOK_MS, &param);
 }
 
-void writes_start_flush_if_idle(struct writes *w, const struct vm *vm)
+void writes_start_flush_if_vm_has_no_agent(struct writes *w, const struct vm *vm)
 {
     struct run *r;
 
@@ -58,7 +58,7 @@ bool writes_handle_flush_result(struct writes *w, const struct run *r, const str
     return true;
 }
 
-void writes_invalidate_sync(struct writes *w, const char *uuid)
+void writes_forget_flush_of_vm(struct writes *w, const char *uuid)
 {
     noted_remove_vm(&w->synced, uuid);
 }

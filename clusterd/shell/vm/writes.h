@@ -25,10 +25,10 @@ bool writes_are_unflushed(const struct writes *w, const struct vm *vm);
 /* Starts syncing the VM's images as run r. Returns 0 if the agent was started. */
 int writes_run_flush_agent(struct writes *w, struct run *r, const struct vm *vm);
 /* Starts a background sync, unless an agent is already working on the VM. */
-void writes_start_flush_if_idle(struct writes *w, const struct vm *vm);
+void writes_start_flush_if_vm_has_no_agent(struct writes *w, const struct vm *vm);
 /* Handles the agent's result. Returns true if all writes have reached the volumes. */
 bool writes_handle_flush_result(struct writes *w, const struct run *r, const struct run_result *res);
 /* Discards the record of a sync, because the VM exists here again and might write to its disks. */
-void writes_invalidate_sync(struct writes *w, const char *uuid);
+void writes_forget_flush_of_vm(struct writes *w, const char *uuid);
 
 #endif
