@@ -136,6 +136,19 @@ static void firmware_comes_from_packages_alone(void **unused)
     lacks(x, "fwcfg");
 }
 
+static void a_repeated_element_cannot_name_a_host_file(void **unused)
+{
+    const char *x = define("<rng><backend model='builtin'/><backend model='random'>/etc/a</backend></rng>"
+                           "<tpm><backend type='emulator'/><backend><device path='/etc/b'/></backend></tpm>",
+                           "<os><kernel/><kernel>/etc/c</kernel><nvram/><nvram>/etc/d</nvram></os>"
+                           "<os><initrd>/etc/e</initrd></os>"
+                           "<sysinfo type='smbios'/><sysinfo type='fwcfg'><entry file='/etc/f'/></sysinfo>");
+
+    (void)unused;
+    lacks(x, "/etc/");
+    lacks(define("<disk><source file='/etc/g'/></disk>", "<devices/>"), "/etc/");
+}
+
 static void what_is_no_definition_is_refused(void **unused)
 {
     static const char *const bad[] = {"", "<domain>", "<network/>",
@@ -157,6 +170,7 @@ int main(void)
         cmocka_unit_test(disks_are_those_of_the_replica),
         cmocka_unit_test(devices_of_a_host_are_left_out),
         cmocka_unit_test(firmware_comes_from_packages_alone),
+        cmocka_unit_test(a_repeated_element_cannot_name_a_host_file),
         cmocka_unit_test(what_is_no_definition_is_refused),
     };
 

@@ -228,6 +228,20 @@ static void keep_allowed_children(xmlNode *parent, word_list *allowed_names)
     }
 }
 
+/* Keeps only the first child of each of these names, because only that one is checked. libvirt would merge
+ * the others. */
+static void remove_repeated_children(xmlNode *parent, word_list *names)
+{
+    for (xmlNode *n = parent->children, *next; n != NULL; n = next) {
+        const char *name = (const char *)n->name;
+
+        next = n->next;
+        if (n->type == XML_ELEMENT_NODE && is_one_of(name, names) && xml_child(parent, name, true) != n) {
+            xml_remove_element(n);
+        }
+    }
+}
+
 static void get_attribute(const xmlNode *n, const char *name, char out[128])
 {
     xmlChar *value = n != NULL ? xmlGetNoNsProp(n, X(name)) : NULL;
@@ -262,6 +276,8 @@ static void sanitize_os(xmlNode *os)
     char template[128];
 
     keep_allowed_children(os, of_os);
+    remove_repeated_children(os, files);
+    remove_repeated_children(os, (word_list[]){"nvram", NULL});
     for (word_list *f = files; *f != NULL; f++) {
         xmlNode *n = xml_child(os, *f, true);
         xmlChar *path = n != NULL ? xmlNodeGetContent(n) : NULL;
@@ -348,6 +364,7 @@ static bool sanitize_tpm(xmlNode *n)
     xmlNode *backend = xml_child(n, "backend", true);
 
     keep_allowed_children(n, of_tpm);
+    remove_repeated_children(n, of_tpm);
     if (backend != NULL) {
         keep_allowed_children(backend, (word_list[]){NULL});
     }
@@ -363,6 +380,7 @@ static bool sanitize_rng(xmlNode *n)
                 attribute_is_one_of(backend, "model", (word_list[]){"random", "builtin", NULL});
 
     keep_allowed_children(n, of_plain);
+    remove_repeated_children(n, of_plain);
     xmlFree(from);
     return fine;
 }
@@ -400,6 +418,7 @@ static void sanitize_domain(xmlNode *domain, const struct placed_disk *disk, uns
     xmlNode *os, *devices, *sysinfo;
 
     keep_allowed_children(domain, of_domain);
+    remove_repeated_children(domain, of_domain);
     (void)xmlUnsetProp(domain, X("id")); /* the runtime ID from the other site */
     os = xml_child(domain, "os", true);
     devices = xml_child(domain, "devices", true);
