@@ -93,7 +93,7 @@ static uint64_t app_check_interval_ms(const struct vm *vm)
 static void start_due_app_checks(struct app_checks *c)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "checks", .timeout_ms = RUN_MS};
-    char list[PROBED_MAX * (sizeof c->vm->uuid + APP_CHECK_SIZE + 1)] = "";
+    char list[EVENT_VALUE_MAX + 1] = ""; /* a longer agent parameter would be truncated */
     struct run *r = run_new(c->runs, RUN_APP_CHECKS);
     struct params param = {0};
     size_t len = 0;
@@ -103,7 +103,7 @@ static void start_due_app_checks(struct app_checks *c)
         const struct vm *vm = state_vm_by_uuid(c->local->st, v->uuid);
 
         /* VMs that are nearly due are included, so that one agent run serves many. */
-        v->probing = probed < PROBED_MAX &&
+        v->probing = probed < PROBED_MAX && len + strlen(v->uuid) + strlen(vm->set.check) + 2 < sizeof list &&
                      (v->probed_ms == 0 || v->probed_ms + app_check_interval_ms(vm) * 3 / 4 <= c->base->now);
         if (v->probing) {
             len += (size_t)snprintf(list + len, sizeof list - len, "%s %s\n", v->uuid, vm->set.check);
