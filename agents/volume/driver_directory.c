@@ -201,7 +201,7 @@ static int keep_mount_or_unmount_stale(const struct volume *v, int *still_mounte
 
 /* Checks that the mounted volume is writable. Then makes this host's VMs on block devices open their lock
  * files on it (disk_keeper.h). */
-static int check_writable_and_open_vm_lock_files(const struct volume *v)
+static int verify_writable_then_open_lock_files(const struct volume *v)
 {
     int rc = filesystem_check_writable(v);
 
@@ -224,7 +224,7 @@ static int start_directory_volume(const struct volume *v)
         rc = bind_mount_source(v);
     }
     if (rc == OCF_SUCCESS) {
-        rc = check_writable_and_open_vm_lock_files(v);
+        rc = verify_writable_then_open_lock_files(v);
         if (rc != OCF_SUCCESS && !mounted) {
             (void)umount2(v->path, UMOUNT_NOFOLLOW); /* a failed start leaves no mount */
         }
@@ -253,7 +253,7 @@ static int monitor_directory_volume(const struct volume *v)
     if (rc == OCF_SUCCESS && !same) {
         return fail_other_filesystem_mounted(v);
     }
-    return rc == OCF_SUCCESS ? check_writable_and_open_vm_lock_files(v) : rc;
+    return rc == OCF_SUCCESS ? verify_writable_then_open_lock_files(v) : rc;
 }
 
 static int stop_directory_volume(const struct volume *v)

@@ -63,7 +63,7 @@ int volume_id_check_listed_volumes(const char *volume_dir, const char *cluster_i
 /* ---- incoming live migrations ---- */
 
 /*
- * These functions keep a delayed live migration off a volume that this node has not verified yet (D9).
+ * These functions refuse a live migration that arrives late, if this node has not verified its volume (D9).
  *
  * An interrupted migration can remain pending in the source's libvirt, and deliver the VM after the target
  * has rebooted and mounted the volume again. No cluster job checks the storage on the target then; only

@@ -426,7 +426,7 @@ struct result_row {
     X(files, .to = TO_HOST) /* checksum of the VM's dependencies outside the volumes */                      \
     X(own, .to = TO_HOST)   /* describes the VM's first dependency outside the volumes */                    \
     X(fixed, .to = TO_HOST) /* why the VM can neither migrate live nor be saved */                           \
-    /* Like `fixed`, for the reasons in domain/blockers.h. The action `disks` prints it for a running VM. */ \
+    /* The device or setting that prevents a running VM's migration, from the action `disks`.           */   \
     X(blocker, .to = TO_HOST | TO_SHELL, .level = 8, .stored_as = "fixed")                                   \
     X(unnamed, .to = TO_HOST)             /* a file that the VM has open was deleted or replaced */          \
     X(lacks, .to = TO_SHELL)              /* the resource that the host lacks */                             \

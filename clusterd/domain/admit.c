@@ -375,7 +375,8 @@ static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct
     if (!in->first && !in->has_old_nodes) {
         adapt_make_local_media_optional(d, in->volume_dir, &vm->adapted);
     }
-    if (!in->first) { /* a VM being installed needs its medium, and must stop when it reboots */
+    /* Not for the definition of an installer's first boot, which must stop when the guest reboots. */
+    if (!in->first) {
         adapt_set_reboot_action_to_restart(d, &vm->adapted);
     }
     rc = ran ? domain_renew(d) : refresh_domain_if_adapted(vm, &seen);

@@ -406,8 +406,8 @@ static struct layer *ensure_unfinished_layer(const struct store *s)
     return l;
 }
 
-static int add_seeded_disk(struct store *s, const char *name, uint32_t image_number, uint64_t size,
-                           struct err *e)
+static int register_precopied_disk_image(struct store *s, const char *name, uint32_t image_number,
+                                         uint64_t size, struct err *e)
 {
     struct layer *l = ensure_unfinished_layer(s);
     unsigned i = 0;
@@ -467,7 +467,7 @@ int store_seed_disk_from_trusted_file(struct store *s, const char *disk, const c
     store_image_path(s, &to, path);
     rc = convert_seed_to_qcow2(s, file, format, path, e);
     rc = rc == RC_OK ? qcow2_read_header(path, &q, e) : rc;
-    rc = rc == RC_OK ? add_seeded_disk(s, disk, to.image, q.size, e) : rc;
+    rc = rc == RC_OK ? register_precopied_disk_image(s, disk, to.image, q.size, e) : rc;
     if (rc != RC_OK) {
         store_reload_index(s);
     }

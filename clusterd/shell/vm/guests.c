@@ -47,7 +47,7 @@ static const struct claim *local_claim_if_vm_is_running(const struct guests *g, 
 }
 
 /* Adds or updates the guest's record. If memory runs out, the guest is not checked. */
-static void track_guest(struct guests *g, const struct vm *vm, const struct claim *c)
+static void update_guest_health_record(struct guests *g, const struct vm *vm, const struct claim *c)
 {
     struct guest_seen *v = find_guest(g, vm->uuid), *more;
 
@@ -90,7 +90,7 @@ static void update_guest_list(struct guests *g)
         const struct claim *c = local_claim_if_vm_is_running(g, here[i]);
 
         if (c != NULL) {
-            track_guest(g, here[i], c);
+            update_guest_health_record(g, here[i], c);
         }
     }
 }
