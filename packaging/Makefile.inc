@@ -6,6 +6,10 @@ dist_ufw_DATA = packaging/ufw/clusterd
 firewallddir = $(prefix)/lib/firewalld/services
 dist_firewalld_DATA = packaging/firewalld/clusterd.xml
 
+# Restarts corosync when it dies.
+corosyncdropindir = $(systemdsystemunitdir)/corosync.service.d
+dist_corosyncdropin_DATA = packaging/corosync-restart.conf
+
 # For monitoring: docs/monitoring.md.
 prometheusdir = $(pkgdatadir)/prometheus
 dist_prometheus_DATA = packaging/prometheus/clusterd.rules.yml

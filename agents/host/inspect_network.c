@@ -2,7 +2,9 @@
 #include <arpa/inet.h>
 #include <corosync/cmap.h>
 #include <dirent.h>
+#include <glob.h>
 #include <ifaddrs.h>
+#include <limits.h>
 #include <net/if.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -49,6 +51,44 @@ static int64_t read_interface_sysfs_value(const char *interface, const char *att
 
     (void)snprintf(path, sizeof path, "/sys/class/net/%s/%s", interface, attribute);
     return read_number_from_file(path);
+}
+
+static bool file_begins_with(const char *directory, const char *name, const char *prefix)
+{
+    char path[PATH_MAX], line[32] = "";
+    FILE *file;
+
+    (void)snprintf(path, sizeof path, "%s/%s", directory, name);
+    file = fopen(path, "re");
+    if (file == NULL) {
+        return false;
+    }
+    (void)!fgets(line, sizeof line, file);
+    (void)fclose(file);
+    return strncmp(line, prefix, strlen(prefix)) == 0;
+}
+
+/* Returns "slow" or "fast" if the interface is an LACP bond, or a bridge or VLAN above one; otherwise NULL.
+ */
+static const char *find_lacp_rate(const char *interface)
+{
+    char pattern[128 + IF_NAMESIZE];
+    const char *rate = NULL;
+
+    for (int depth = 0; depth <= 3 && rate == NULL; depth++) {
+        glob_t found = {0};
+
+        (void)snprintf(pattern, sizeof pattern, "/sys/class/net/%s/%.*sbonding", interface,
+                       depth * (int)strlen("lower_*/"), "lower_*/lower_*/lower_*/");
+        (void)glob(pattern, 0, NULL, &found);
+        for (size_t i = 0; i < found.gl_pathc && rate == NULL; i++) {
+            if (file_begins_with(found.gl_pathv[i], "mode", "802.3ad")) {
+                rate = file_begins_with(found.gl_pathv[i], "lacp_rate", "fast") ? "fast" : "slow";
+            }
+        }
+        globfree(&found);
+    }
+    return rate;
 }
 
 /* Returns the 4 or 16 bytes of an IP address, or NULL for another address family. */
@@ -98,6 +138,7 @@ static void append_interface_address(struct json_object *list, const struct ifad
     put_text(o, "network", text);
     put_int(o, "mtu", read_interface_sysfs_value(i->ifa_name, "mtu"));
     put_int(o, "speed", read_interface_sysfs_value(i->ifa_name, "speed")); /* in Mbit/s, or -1 if unknown */
+    put_text(o, "lacp_rate", find_lacp_rate(i->ifa_name));
     put_bool(o, "inner", is_host_only_bridge(i->ifa_name));
     append_json(list, o);
 }

@@ -110,6 +110,27 @@ static void check_host_os_state(const struct inspected *h, struct json_object *f
     }
 }
 
+/* A bond needs time to drop a port that fails with its carrier up, and corosync must outlast that. */
+static void check_only_link_on_lacp_bond(const struct inspected *h, const struct ring *corosync_advice,
+                                         int64_t token_ms, struct findings *f)
+{
+    if (corosync_advice->links > 1 || !corosync_advice->network.uses_lacp) {
+        return;
+    }
+    if (corosync_advice->network.uses_slow_lacp) {
+        findings_add(
+            f, WARNING, h->host, "bond",
+            "add a second corosync link, or set the fast LACP rate on all hosts and switches",
+            "corosync's only link is an LACP bond that needs 90 s to drop a failed port; a host would be "
+            "fenced before that");
+    } else if (token_ms < corosync_advice->proposed.token) {
+        findings_add(
+            f, WARNING, h->host, "bond", corosync_advice->remedy,
+            "corosync's only link is an LACP bond that needs 3 s to drop a failed port; a host might be "
+            "fenced before that, unless you add a second link or raise the token timeout");
+    }
+}
+
 /* Checks for mistakes in a handwritten corosync.conf that corosync does not report. */
 static void check_corosync_conf(const struct inspected *h, const struct ring *corosync_advice,
                                 struct findings *f)
@@ -129,12 +150,13 @@ static void check_corosync_conf(const struct inspected *h, const struct ring *co
                      "interface subsection: %s",
                      out_text(conf, "ignored"));
     }
-    if (token_ms >
-        corosync_advice->proposed.most_ms) { /* detection takes 2.2 token timeouts (token + consensus) */
+    /* Detection takes 2.2 token timeouts (token + consensus). */
+    if (token_ms > corosync_advice->proposed.most_ms) {
         findings_add(f, WARNING, h->host, "token", corosync_advice->remedy,
                      "corosync needs %.0f s to detect a failed host; %.1f s is enough for this cluster",
                      (double)token_ms * 2.2 / 1000, corosync_advice->proposed.timeout_ms * 2.2 / 1000);
     }
+    check_only_link_on_lacp_bond(h, corosync_advice, token_ms, f);
 }
 
 static const char *host_identifier(const struct inspected *host, const void *topic_and_key)

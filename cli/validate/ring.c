@@ -1,6 +1,7 @@
 #include "ring.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "common/json.h"
@@ -48,6 +49,21 @@ static void add_host_link_measurements(const struct inspected *host, struct json
     }
 }
 
+static void add_host_lacp_bonds(const struct inspected *host, struct json_object *link_addresses,
+                                struct totem_network *network)
+{
+    struct json_object *own = out_get(judge_get_host_topic_facts(host, "network"), "addresses");
+
+    for (size_t i = 0; i < out_length(own); i++) {
+        struct json_object *a = json_object_array_get_idx(own, i);
+
+        if (!out_is_null(a, "lacp_rate") && out_has(link_addresses, judge_get_text_or_dash(a, "address"))) {
+            network->uses_lacp = true;
+            network->uses_slow_lacp |= strcmp(judge_get_text_or_dash(a, "lacp_rate"), "slow") == 0;
+        }
+    }
+}
+
 struct totem_network ring_summarize_link_measurements(const struct inspection *in,
                                                       struct json_object *addresses)
 {
@@ -55,6 +71,7 @@ struct totem_network ring_summarize_link_measurements(const struct inspection *i
 
     for (unsigned i = 0; i < in->hosts; i++) {
         add_host_link_measurements(&in->host[i], addresses, &n);
+        add_host_lacp_bonds(&in->host[i], addresses, &n);
     }
     return n;
 }
@@ -110,6 +127,7 @@ void ring_init(struct ring *r, const struct inspection *in)
     if (r->network.round_trip_us == 0) {
         r->network.round_trip_us = worst_round_trip_seen_by_corosync_us(in);
     }
+    r->links = (unsigned)links;
     r->proposed = totem_derive_settings(r->nodes, (unsigned)links, &r->network);
     (void)snprintf(r->remedy, sizeof r->remedy,
                    "on all hosts, set token: %u and token_coefficient: %u in the totem section of "

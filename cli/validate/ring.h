@@ -15,6 +15,7 @@ struct totem_network ring_summarize_link_measurements(const struct inspection *i
 
 struct ring {
     unsigned nodes; /* number of nodes in corosync.conf; 0 if no host belongs to a cluster */
+    unsigned links;
     struct totem_network network;
     struct totem proposed;
     char remedy[200]; /* advice for the operator on how to set the proposed token timeout */

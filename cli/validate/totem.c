@@ -11,9 +11,13 @@
  * rotation ends before corosync would retransmit the token. */
 #define ROTATIONS 5
 
-#define PING_MS         200
-#define ONLY_LINK_MS    2000
-#define LARGE_NODES     32 /* corosync.conf(5) recommends send_join from this many nodes on */
+#define PING_MS      200
+#define ONLY_LINK_MS 2000
+/* knet notices a second failure slowly for 10 s after the first. With two links, a link therefore counts as
+ * up only after this many replies, so that a flapping link does not attract the traffic. */
+#define STEADY_PONGS    30
+#define LACP_TOKEN_MS   3000 /* outlasts the 3 s in which a bond at the fast LACP rate drops a silent port */
+#define LARGE_NODES     32   /* corosync.conf(5) recommends send_join from this many nodes on */
 #define SEND_JOIN_MS    40
 #define JOIN_MS         50 /* corosync's default */
 #define RETRANSMITS_MAX 30
@@ -39,13 +43,17 @@ static unsigned link_timeout_ms(const struct totem_network *network)
  * second, so the timeout grows when nodes are added. The consensus timeout is left unset, because its
  * default (1.2 times the token timeout) grows too, whereas a fixed value would not.
  */
-static void derive_token_timeouts(struct totem *t, unsigned nodes, const struct totem_network *network)
+static void derive_token_timeouts(struct totem *t, unsigned nodes, unsigned links,
+                                  const struct totem_network *network)
 {
     unsigned hop_ms = MAX(1, howmany(network->round_trip_us / 2, 1000)) + NODE_MS;
 
     /* The token must not time out while corosync changes from a failed link to another. Allow for that
      * even with one link, because a second can be added later. */
     t->token = MAX(TOKEN_MS, link_timeout_ms(network) * 5 / 2);
+    if (links < 2 && network->uses_lacp) {
+        t->token = MAX(t->token, LACP_TOKEN_MS);
+    }
     t->token_coefficient = ROTATIONS * hop_ms;
     t->timeout_ms = t->token + (MAX(nodes, 2) - 2) * t->token_coefficient;
     t->least_ms = nodes * t->token_coefficient;
@@ -97,7 +105,7 @@ struct totem totem_derive_settings(unsigned node_count, unsigned link_count,
     if (link_count < 2) { /* no other link to change to, so wait longer before declaring it down */
         t.knet_ping_timeout = MAX(ONLY_LINK_MS, 2 * t.knet_ping_timeout);
     }
-    derive_token_timeouts(&t, node_count, network);
+    derive_token_timeouts(&t, node_count, link_count, network);
     derive_join_timeouts(&t, node_count, network);
     derive_mtu_and_window_sizes(&t, network);
     return t;
@@ -129,8 +137,8 @@ void totem_write_settings(const struct totem *t, unsigned link_count, struct buf
     for (unsigned i = 0; i < link_count; i++) {
         (void)snprintf(section, sizeof section,
                        "  interface {\n    linknumber: %u\n    knet_ping_interval: %u\n"
-                       "    knet_ping_timeout: %u\n    knet_pong_count: 1\n  }\n",
-                       i, t->knet_ping_interval, t->knet_ping_timeout);
+                       "    knet_ping_timeout: %u\n    knet_pong_count: %d\n  }\n",
+                       i, t->knet_ping_interval, t->knet_ping_timeout, link_count > 1 ? STEADY_PONGS : 1);
         buf_raw(out, section, strlen(section));
     }
 }

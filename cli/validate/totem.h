@@ -7,6 +7,7 @@
 
 #include "common/buf.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* The worst values measured on any of corosync's links. Zero means not measured; a fast Ethernet LAN is
@@ -15,6 +16,8 @@ struct totem_network {
     unsigned round_trip_us; /* median round trip time between the slowest pair of hosts */
     unsigned loss_percent;
     unsigned mtu;
+    bool uses_lacp;      /* a link runs over an LACP bond on some host */
+    bool uses_slow_lacp; /* such a bond has the slow LACP rate, and drops a silent port only after 90 s */
 };
 
 /* Settings for the totem section of corosync.conf, named as in corosync.conf(5). Times are in ms. Zero

@@ -83,9 +83,16 @@ static void bare_hosts_become_a_cluster(void **unused)
     buf_fini(&b);
 }
 
-#define PINGS         " interface { linknumber: 0 knet_ping_interval: 200"
-#define LINK(timeout) PINGS " knet_ping_timeout: " #timeout " knet_pong_count: 1 }"
-#define LARGE(join)   " join: " #join " send_join: 40"
+#define NETWORK(us, loss, bytes)                                                                             \
+    {                                                                                                        \
+        .round_trip_us = (us), .loss_percent = (loss), .mtu = (bytes)                                        \
+    }
+#define SECTION(link, timeout, pongs)                                                                        \
+    " interface { linknumber: " #link " knet_ping_interval: 200 knet_ping_timeout: " #timeout                \
+    " knet_pong_count: " #pongs " }"
+#define LINK(timeout)      SECTION(0, timeout, 1)
+#define TWO_LINKS(timeout) SECTION(0, timeout, 30) SECTION(1, timeout, 30)
+#define LARGE(join)        " join: " #join " send_join: 40"
 
 static void settings_follow_the_network_and_the_node_count(void **unused)
 {
@@ -93,30 +100,34 @@ static void settings_follow_the_network_and_the_node_count(void **unused)
         unsigned nodes, links;
         struct totem_network network;
         unsigned timeout_ms;
-        const char *text; /* with the first link only */
+        const char *text;
     } rows[] = {
-        {1, 1, {0, 0, 0}, 1000, " token: 1000 token_coefficient: 20" LINK(2000)},
-        {2, 1, {200, 0, 1500}, 1000, " token: 1000 token_coefficient: 20" LINK(2000)},
-        {3, 2, {200, 0, 9000}, 1020, " token: 1000 token_coefficient: 20" LINK(400)},
-        {16, 1, {200, 0, 1500}, 1280, " token: 1000 token_coefficient: 20" LINK(2000)},
-        {32, 1, {200, 0, 1500}, 1600, " token: 1000 token_coefficient: 20" LARGE(130) LINK(2000)},
-        {64, 2, {200, 0, 1500}, 2240, " token: 1000 token_coefficient: 20" LARGE(130) LINK(400)},
-        {3, 1, {5000, 0, 1500}, 1030, " token: 1000 token_coefficient: 30" LINK(2000)},
-        {64, 2, {5000, 0, 1500}, 2860, " token: 1000 token_coefficient: 30" LARGE(130) LINK(400)},
-        {2, 2, {50000, 0, 1500}, 1250, " token: 1250 token_coefficient: 140 join: 100" LINK(500)},
-        {16, 1, {50000, 0, 1500}, 3210, " token: 1250 token_coefficient: 140 join: 100" LINK(2000)},
-        {64, 1, {50000, 0, 1500}, 9930, " token: 1250 token_coefficient: 140" LARGE(180) LINK(2000)},
-        {3, 1, {200, 0, 1280}, 1020, " token: 1000 token_coefficient: 20 netmtu: 54240" LINK(2000)},
-        {3,
-         2,
-         {200, 2, 9000},
-         2520,
-         " token: 2500 token_coefficient: 20 token_retransmits_before_loss_const: 14"
-         " netmtu: 1350 window_size: 189 max_messages: 63" LINK(1000)},
+        {1, 1, NETWORK(0, 0, 0), 1000, " token: 1000 token_coefficient: 20" LINK(2000)},
+        {2, 1, NETWORK(200, 0, 1500), 1000, " token: 1000 token_coefficient: 20" LINK(2000)},
+        {3, 2, NETWORK(200, 0, 9000), 1020, " token: 1000 token_coefficient: 20" TWO_LINKS(400)},
+        {16, 1, NETWORK(200, 0, 1500), 1280, " token: 1000 token_coefficient: 20" LINK(2000)},
+        {32, 1, NETWORK(200, 0, 1500), 1600, " token: 1000 token_coefficient: 20" LARGE(130) LINK(2000)},
+        {64, 2, NETWORK(200, 0, 1500), 2240, " token: 1000 token_coefficient: 20" LARGE(130) TWO_LINKS(400)},
+        {3, 1, NETWORK(5000, 0, 1500), 1030, " token: 1000 token_coefficient: 30" LINK(2000)},
+        {64, 2, NETWORK(5000, 0, 1500), 2860, " token: 1000 token_coefficient: 30" LARGE(130) TWO_LINKS(400)},
+        {2, 2, NETWORK(50000, 0, 1500), 1250, " token: 1250 token_coefficient: 140 join: 100" TWO_LINKS(500)},
+        {16, 1, NETWORK(50000, 0, 1500), 3210, " token: 1250 token_coefficient: 140 join: 100" LINK(2000)},
+        {64, 1, NETWORK(50000, 0, 1500), 9930, " token: 1250 token_coefficient: 140" LARGE(180) LINK(2000)},
+        {3, 1, NETWORK(200, 0, 1280), 1020, " token: 1000 token_coefficient: 20 netmtu: 54240" LINK(2000)},
         {3,
          1,
-         {200, 60, 68},
-         2520,
+         {.round_trip_us = 200, .uses_lacp = true},
+         3020,
+         " token: 3000 token_coefficient: 20" LINK(2000)},
+        {3,
+         2,
+         {.round_trip_us = 200, .uses_lacp = true},
+         1020,
+         " token: 1000 token_coefficient: 20" TWO_LINKS(400)},
+        {3, 2, NETWORK(200, 2, 9000), 2520,
+         " token: 2500 token_coefficient: 20 token_retransmits_before_loss_const: 14"
+         " netmtu: 1350 window_size: 189 max_messages: 63" TWO_LINKS(1000)},
+        {3, 1, NETWORK(200, 60, 68), 2520,
          " token: 2500 token_coefficient: 20 token_retransmits_before_loss_const: 30"
          " netmtu: 426 window_size: 300 max_messages: 100" LINK(2000)},
     };
@@ -127,7 +138,7 @@ static void settings_follow_the_network_and_the_node_count(void **unused)
         struct buf b = BUF_INIT;
         char text[512] = "";
 
-        totem_write_settings(&t, 1, &b);
+        totem_write_settings(&t, rows[i].links, &b);
         buf_u8(&b, '\0');
         for (char *word = strtok((char *)b.data, " \n"); word != NULL; word = strtok(NULL, " \n")) {
             (void)snprintf(text + strlen(text), sizeof text - strlen(text), " %s", word);
@@ -140,8 +151,8 @@ static void settings_follow_the_network_and_the_node_count(void **unused)
 
 static void the_token_timeout_stays_right_as_the_cluster_grows(void **unused)
 {
-    static const struct totem_network networks[] = {
-        {200, 0, 1500}, {5000, 3, 1280}, {50000, 0, 1500}, {900000, 0, 0}};
+    static const struct totem_network networks[] = {NETWORK(200, 0, 1500), NETWORK(5000, 3, 1280),
+                                                    NETWORK(50000, 0, 1500), NETWORK(900000, 0, 0)};
 
     (void)unused;
     for (size_t i = 0; i < sizeof networks / sizeof *networks; i++) {
