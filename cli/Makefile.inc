@@ -29,6 +29,7 @@ libcli_a_SOURCES = \
 	cli/cmd/option.c \
 	cli/cmd/parameters.c cli/cmd/parameters.h \
 	cli/cmd/quorum.c \
+	cli/cmd/signs_of_life.c cli/cmd/signs_of_life.h \
 	cli/cmd/replica.c \
 	cli/cmd/rule.c \
 	cli/cmd/seed.c \

@@ -1,5 +1,6 @@
 /* node.c - nodes: looking at them, maintenance, fencing. */
 #include "cli.h"
+#include "signs_of_life.h"
 #include "request/client.h"
 #include "view/lists.h"
 #include "load.h"
@@ -211,20 +212,47 @@ static int run_fence(struct cli *c)
     return rc != 0 ? rc : one(c, "node fence", "fence node", client_args("node", c->arg[0], NULL));
 }
 
+/* K4: a node that keeps its VMs would go on writing to their disks after a wrong confirmation. */
+static int refuse_if_node_shows_life(struct cli *c, struct json_object *quorum)
+{
+    AUTO_JSON struct json_object *absent = json_object_new_array(), *alive = json_object_new_array();
+    struct life life = {.absent = absent, .alive = alive};
+
+    append_text(absent, c->arg[0]);
+    life_find_signs(c, quorum, c->arg[0], &life);
+    if (out_length(alive) == 0) {
+        return 0;
+    }
+    return cli_refuse(c, RC_REFUSED,
+                      "repair the network, or power the host off and try again; if you are sure that it is "
+                      "already off, add --force",
+                      "cannot confirm the power-off of node '%s': it may still be running: %s (K4)",
+                      c->arg[0], life.said);
+}
+
 static int run_confirm(struct cli *c)
 {
-    struct json_object *args = client_args("node", c->arg[0], NULL);
-    int rc =
-        cli_confirm(c,
-                    "You confirm that node '%s' is powered off. Its VMs will then restart on other nodes. If "
-                    "the node is still running, the VMs run twice and their disks are corrupted.",
-                    c->arg[0]);
+    AUTO_JSON struct json_object *quorum = NULL;
+    struct json_object *args;
+    bool keeps_vms;
+    int rc;
 
-    put_bool(args, "force", cli_flag(c, "force"));
+    (void)client_call(c, "quorum", NULL, &quorum, NULL);
+    keeps_vms = life_node_keeps_vms(quorum, c->arg[0]);
+    rc = keeps_vms && !cli_flag(c, "force") ? refuse_if_node_shows_life(c, quorum) : 0;
     if (rc != 0) {
-        json_object_put(args);
         return rc;
     }
+    rc =
+        cli_confirm(c,
+                    "You confirm that node '%s' is powered off. Its VMs will then restart on other nodes. If "
+                    "the node is still running, the VMs run twice and their disks are corrupted.%s",
+                    c->arg[0], keeps_vms ? " This host keeps its VMs running while it is isolated." : "");
+    if (rc != 0) {
+        return rc;
+    }
+    args = client_args("node", c->arg[0], NULL);
+    put_bool(args, "force", cli_flag(c, "force"));
     return one(c, "node confirm-down", "confirm the power-off of node", args);
 }
 

@@ -3,6 +3,7 @@
 #include "request/client.h"
 #include "output/output.h"
 #include "request/query.h"
+#include "signs_of_life.h"
 #include "witness.h"
 
 #include <inttypes.h>
@@ -32,6 +33,21 @@ static void print_members(struct json_object *list)
                                               : "");
     }
     table_print(t, 0);
+}
+
+static void print_network_outage(struct json_object *groups)
+{
+    if (out_length(groups) > 0) {
+        printf("\nIf the whole cluster network fails:\n");
+    }
+    for (size_t i = 0; i < out_length(groups); i++) {
+        struct json_object *group = json_object_array_get_idx(groups, i);
+
+        printf("  on %s: %s\n", out_join(out_get(group, "nodes")), out_text(group, "text"));
+        if (!out_is_null(group, "hint")) {
+            printf("  hint: %s\n", out_text(group, "hint"));
+        }
+    }
 }
 
 static void print_quorum(struct json_object *q)
@@ -64,6 +80,9 @@ static void print_quorum(struct json_object *q)
     }
     printf("\n");
     print_members(out_get(q, "members"));
+    if (out_bool(q, "quorate")) {
+        print_network_outage(out_get(q, "network_outage"));
+    }
 }
 
 static int run_quorum(struct cli *c)
@@ -139,86 +158,6 @@ static int find_absent(struct cli *c, struct json_object *q, struct json_object 
 
 /* ---- signs of life ---- */
 
-struct life {
-    struct json_object *absent; /* names; borrowed */
-    struct json_object *alive;  /* those of them that may be alive; owned */
-    char said[320];             /* the signs in words, as far as they fit */
-};
-
-/* node NULL: the sign does not say whose it is, so it may be of any absent node. */
-static void add_sign(struct life *l, const char *node, const char *words)
-{
-    size_t at = strlen(l->said);
-    bool news = false;
-
-    for (size_t i = 0; i < out_length(l->absent); i++) {
-        struct json_object *name = json_object_array_get_idx(l->absent, i);
-        const char *text = json_object_get_string(name);
-
-        if ((node == NULL || strcmp(node, text) == 0) && !out_has(l->alive, text)) {
-            append_json(l->alive, json_object_get(name));
-            news = true;
-        }
-    }
-    if ((news || node == NULL) && (at == 0 || at + 2 + strlen(words) < sizeof l->said)) {
-        (void)snprintf(l->said + at, sizeof l->said - at, "%s%s", at > 0 ? "; " : "", words);
-    }
-}
-
-/* Those of `host life` (agents/host/host.h): the ones that name a node, or the others. */
-static void add_volume_signs(struct life *l, struct json_object *signs, bool named)
-{
-    char words[300];
-
-    for (size_t i = 0; i < out_length(signs); i++) {
-        struct json_object *s = json_object_array_get_idx(signs, i);
-
-        if (named && !out_is_null(s, "node")) {
-            (void)snprintf(words, sizeof words,
-                           strcmp(out_text(s, "kind"), "stamp") == 0
-                               ? "%s is still updating its heartbeat file on volume '%s'"
-                               : "%s holds a disk lock on volume '%s'",
-                           out_text(s, "node"), out_text(s, "volume"));
-            add_sign(l, out_text(s, "node"), words);
-        } else if (!named && !out_is_null(s, "image")) {
-            (void)snprintf(words, sizeof words, "image '%s' is locked", out_text(s, "image"));
-            add_sign(l, NULL, words);
-        }
-    }
-}
-
-/* A16. What cannot be checked is said, and stops nothing: the storage may be gone with the majority. */
-static void find_life(struct cli *c, struct json_object *q, struct life *l)
-{
-    struct json_object *members = out_get(q, "members"), *found = NULL;
-    struct err err = ERR_INIT;
-    char words[300];
-
-    for (size_t i = 0; i < out_length(members); i++) {
-        struct json_object *m = json_object_array_get_idx(members, i);
-
-        if (out_bool(m, "cut_off")) {
-            (void)snprintf(words, sizeof words, "%s is still writing to the witness", out_text(m, "name"));
-            add_sign(l, out_text(m, "name"), words);
-        }
-    }
-    if (isatty(STDERR_FILENO)) { /* it takes some seconds */
-        cli_note(c, "checking the shared volumes for activity from %s", out_join(l->absent));
-    }
-    if (client_call(c, "quorum life", NULL, &found, &err) != 0) {
-        cli_note(c, "warning: cannot check whether the absent nodes are still using the shared volumes: %s",
-                 err.msg);
-    } else if (out_length(out_get(found, "unread")) > 0) {
-        cli_note(c,
-                 "warning: cannot check whether the absent nodes are still using these volumes, because this "
-                 "node cannot read them: %s",
-                 out_join(out_get(found, "unread")));
-    }
-    add_volume_signs(l, out_get(found, "signs"), true);
-    add_volume_signs(l, out_get(found, "signs"), false);
-    json_object_put(found);
-}
-
 static int check_life(struct cli *c, const struct life *l)
 {
     if (out_length(l->alive) == 0) {
@@ -283,12 +222,15 @@ static int prepare_force(struct cli *c, struct json_object *q, struct json_objec
 
     put_json(args, "nodes", l.absent);
     if (rc == 0) {
-        find_life(c, q, &l);
+        life_find_signs(c, q, NULL, &l);
         rc = check_life(c, &l);
     }
     for (size_t i = 0; i < out_length(l.absent) && rc == 0; i++) {
         const char *name = text_at(l.absent, i);
 
+        if (life_node_keeps_vms(q, name)) {
+            cli_note(c, "node '%s' keeps its VMs running while it is isolated (no_quorum=keep)", name);
+        }
         rc = confirm_down(c, name, out_has(l.alive, name));
     }
     if (rc == 0) {

@@ -182,6 +182,10 @@ static void diff_rows(struct changes *d, const char *vm, struct json_object *now
         } else {
             c = diff_change(d, '~', "option", key, "option set", with_pair(forced(), key, b));
         }
+        if (strcmp(key, "no_quorum") == 0 && out_get(wanted, key) == NULL) { /* K1 */
+            say(c, "%s -> %s (the file does not set it; a network outage will then stop VMs)", a, b);
+            continue;
+        }
         say(c, vm ? "%s: %s -> %s" : "%.0s%s -> %s", key, a, b);
     }
 }

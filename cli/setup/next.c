@@ -126,8 +126,8 @@ static void print_small_cluster_warning(const struct setup_plan *plan)
                "host:\n\n   clusterctl cluster join HOST\n");
     } else if (plan->nodes == 2) {
         printf("\nTWO HOSTS: VMs can migrate, and either host can be rebooted cleanly. But if one host "
-               "crashes, the\nother loses quorum: it stops its VMs within 30 s, and they stay off until both "
-               "hosts are back.\nTo keep the surviving host running, add a witness (a third vote, stored in "
+               "crashes, the\nother loses quorum: it cannot start or restart any VM until both "
+               "hosts are back.\nTo allow failover, add a witness (a third vote, stored in "
                "a small file on a volume):\n\n   clusterctl quorum witness add VOLUME\n");
     }
 }

@@ -1,9 +1,11 @@
 #include "setup.h"
 
 #include "address.h"
+#include "core/options.h"
 #include "host/ask.h"
 #include "next.h"
 #include "output/output.h"
+#include "request/client.h"
 #include "roles.h"
 
 #include <inttypes.h>
@@ -140,6 +142,39 @@ static void summarize_network_for_corosync_conf(struct cli *c, struct setup *s)
     }
 }
 
+/* K1: chooses no_quorum=keep for a new cluster. The built-in default stays `stop`, so that an upgrade
+ * changes nothing. A failure is only a warning, because the cluster works. */
+static void keep_vms_running_without_quorum(struct cli *c)
+{
+    AUTO_JSON struct json_object *result = NULL;
+    struct json_object *args = json_object_new_object();
+    struct err err = ERR_INIT;
+
+    setup_wait_for_feature_level(c, KEEP_LEVEL);
+    put_json(args, "set", client_args("no_quorum", "keep", NULL));
+    if (client_call(c, "option set", args, &result, &err) != 0) {
+        cli_note(c,
+                 "warning: a network outage will stop the VMs, because no_quorum=keep could not be set: %s",
+                 err.msg);
+    }
+}
+
+/* Whether the cluster was not running before this setup, and has no VMs. That includes a setup that is
+ * repeated after it failed to start the cluster. */
+static bool is_new_cluster(struct cli *c, const struct setup *s)
+{
+    AUTO_JSON struct json_object *status = NULL;
+
+    if (!s->plan.exists) {
+        return true;
+    }
+    if (out_int(out_get(s->v.in.status, "cluster"), "term") != 0 ||
+        client_call(c, "status", NULL, &status, NULL) != 0) {
+        return false;
+    }
+    return out_length(out_get(status, "vms")) == 0 && out_length(out_get(status, "volumes")) == 0;
+}
+
 static int configure_cluster(struct cli *c, struct setup *s)
 {
     struct err err = ERR_INIT;
@@ -156,6 +191,9 @@ static int configure_cluster(struct cli *c, struct setup *s)
     }
     cli_note(c, "waiting for quorum");
     rc = setup_wait_for_nodes_and_quorum(c, &s->plan, &quorum);
+    if (rc == 0 && is_new_cluster(c, s)) {
+        keep_vms_running_without_quorum(c);
+    }
     rc = rc != 0 ? rc : setup_address_set_and_wait_until_held(c);
     rc = rc != 0 ? rc : setup_roles_add_cluster_networks(c, s->new_networks);
     if (rc == 0) {

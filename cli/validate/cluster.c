@@ -232,6 +232,7 @@ void cluster_collect_validation_data(struct cli *c, struct inspection *in)
         in->options = json_object_get(out_get(result, "options"));
     }
     json_object_put(result);
+    (void)client_call(c, "quorum", NULL, &in->quorum, NULL);
     in->fences = cluster_test_fences(c);
     cluster_fetch_watchdog_wait_times(c, out_get(in->status, "nodes"));
     fetch_volume_details(c, out_get(in->status, "volumes"));

@@ -32,6 +32,7 @@ struct inspection {
     struct json_object *models;  /* by VM name (KVM only): a CPU model, "host-model" or "host-passthrough" */
     struct json_object *stops;   /* by VM name: its stop_timeout_ms */
     struct json_object *options; /* from `option list` */
+    struct json_object *quorum;  /* `clusterctl --json quorum` */
     /* The cluster's volumes, from the status. They remain available when `status` is dropped in order to
      * validate only the hosts. */
     struct json_object *volumes;

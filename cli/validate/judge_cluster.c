@@ -18,7 +18,8 @@ static void check_cluster_vote_count(struct findings *f, int64_t votes, const ch
         findings_add(f, WARNING, NULL, "size",
                      "add a witness (clusterctl quorum witness add VOLUME), or add a third host, which can "
                      "be small and stay drained",
-                     "only two %s: if one fails, the other loses quorum and stops its VMs too", voters_noun);
+                     "only two %s: if one fails, the other loses quorum and cannot restart its VMs",
+                     voters_noun);
     } else if (votes > 2) {
         findings_add(f, PASSED, NULL, "size", NULL,
                      "%" PRId64 " %s: %" PRId64 " can fail at the same time without loss of quorum", votes,
@@ -41,6 +42,22 @@ static void judge_quorum(struct findings *f, struct json_object *cluster)
     } else {
         findings_add(f, PASSED, NULL, "quorum", NULL,
                      "all %" PRId64 " votes are present, %" PRId64 " are needed", all, needed);
+    }
+}
+
+/* Warns about nodes whose VMs would not survive a total loss of the cluster network. */
+static void check_network_outage(struct findings *f, struct json_object *groups)
+{
+    for (size_t i = 0; i < out_length(groups); i++) {
+        struct json_object *group = json_object_array_get_idx(groups, i);
+        const char *action = judge_get_text_or_dash(group, "action");
+        bool survives = strcmp(action, "keep") == 0 || strcmp(action, "takeover") == 0;
+        bool warns = !survives && !out_is_null(group, "hint");
+
+        findings_add(f, warns ? WARNING : PASSED, NULL, "network outage",
+                     warns ? judge_get_text_or_dash(group, "hint") : NULL,
+                     "if the whole cluster network fails, on %s %s", out_join(out_get(group, "nodes")),
+                     judge_get_text_or_dash(group, "text"));
     }
 }
 
@@ -230,6 +247,7 @@ void judge_cluster(const struct inspection *in, struct findings *f)
     }
     judge_quorum(f, cluster);
     check_cluster_vote_count(f, out_int(cluster, "expected_votes"), "nodes");
+    check_network_outage(f, out_get(in->quorum, "network_outage"));
     check_node_states(f, nodes);
     check_nodes_can_be_fenced(f, in->fences, nodes);
     report_other_status_problems(f, in->status, in->fences);

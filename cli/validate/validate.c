@@ -282,6 +282,7 @@ void validate_fini(struct validation *v)
     json_object_put(v->in.models);
     json_object_put(v->in.stops);
     json_object_put(v->in.options);
+    json_object_put(v->in.quorum);
     json_object_put(v->in.volumes);
     json_object_put(v->in.networks);
     findings_fini(&v->findings);

@@ -102,7 +102,9 @@ const struct command node_commands[] = {
      .details = "Use this for a lost node that cannot be fenced. Check the machine first: if it is still "
                 "running, its VMs will run twice and can corrupt their disks. The command is always refused "
                 "while the node is in the corosync membership. Without --force, it is also refused while the "
-                "node writes to the witness, or a fence device reports that it is on. Asks for confirmation.",
+                "node writes to the witness, or a fence device reports that it is on. Asks for confirmation.\n\n"
+                "With no_quorum=keep, activity on the shared volumes also needs --force, and a heartbeat on the "
+                "witness cannot be overruled.",
      .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS},
              {.option = "force", .key = "force",
               .help = "skip the checks that the node is off: do not query its fence devices, and ignore its "
@@ -252,8 +254,8 @@ const struct command arm_commands[] = {
                 "commands still work. The command is refused while a node is unclean (lost but not yet "
                 "fenced). Running it again can only extend the pause.\n\n"
                 "A node that is lost during the pause is fenced when the pause ends, unless it has rejoined "
-                "or you have confirmed that it is off. A node that loses quorum still stops its VMs within "
-                "no_quorum_timeout_ms.",
+                "or you have confirmed that it is off. A node that loses quorum still follows the option "
+                "no_quorum.",
      .arg = {{.option = "for", .value = "DURATION", .type = ARG_DURATION, .key = "for_ms",
               .help = "resume high availability automatically after this time: a number with s, m, h or d, "
                       "at most 30d"}}},

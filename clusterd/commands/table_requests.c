@@ -10,7 +10,8 @@ const struct command command_requests[] = {
      .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST},
              {.key = "action", .type = ARG_WORD, .choices = "inspect|probe|packages", .needed = IN_REQUEST},
              {.key = "request", .type = ARG_FILE, .needed = IN_REQUEST}}}, /* see agents/host/host.h */
-    {.name = "quorum life"}, /* checks the shared volumes for activity by absent nodes */
+    {.name = "quorum life", /* checks the shared volumes for activity by absent nodes, or by one of them */
+     .arg = {{.key = "node", .type = ARG_NODE}}},
     {.name = "node libvirt", .arg = {{.key = "node", .type = ARG_NODE}}},
     {.name = "vm images",
      .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}, /* see cli/vm/disk_images.h */

@@ -68,7 +68,8 @@ const struct command option_commands[] = {
      .details = "If one change is refused, none is applied. A timeout that conflicts with other timeouts is "
                 "refused, and the error suggests a fix. `clusterctl validate --timing` shows the allowed "
                 "ranges.\n\n"
-                "With no_quorum=pause, a node without quorum keeps its VMs paused in memory until quorum "
+                "With no_quorum=keep, a node without quorum leaves its VMs running; `clusterctl quorum` shows "
+                "the exceptions. With no_quorum=pause, it keeps them paused in memory until quorum "
                 "returns. no_quorum=reset needs a watchdog on every node; the command lists the nodes that "
                 "have none.",
      .arg = {{.word = "KEY=VALUE…", .type = ARG_OPTIONS, .many = true, .key = "set", .needed = ON_LINE},

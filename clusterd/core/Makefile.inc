@@ -49,6 +49,7 @@ libcore_a_SOURCES = \
 	clusterd/core/fence/disk_fence.c clusterd/core/fence/disk_fence.h \
 	clusterd/core/fence/disk_fence_apply.c \
 	clusterd/core/fence/fence.c clusterd/core/fence/fence.h \
+	clusterd/core/fence/policy.c clusterd/core/fence/policy.h \
 	clusterd/core/fence/self_fence.c \
 	clusterd/core/fence/verify.c clusterd/core/fence/verify.h \
 	clusterd/core/guest/app_check.c \
@@ -72,6 +73,7 @@ libcore_a_SOURCES = \
 	clusterd/core/network/network.h \
 	clusterd/core/node/certificate.c clusterd/core/node/certificate.h \
 	clusterd/core/node/hung_libvirt.c clusterd/core/node/hung_libvirt.h \
+	clusterd/core/node/isolation.c clusterd/core/node/isolation.h \
 	clusterd/core/node/losses.c clusterd/core/node/losses.h \
 	clusterd/core/objects/argument.h \
 	clusterd/core/objects/field.c clusterd/core/objects/field.h \

@@ -97,6 +97,8 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
      * have restarted elsewhere (D7). */
     bool dead = (obs == OBS_RUNNING || obs == OBS_PAUSED) && vm_is_disk_fenced(a->s, vm, node);
 
+    /* The same holds on a node that kept its VMs running, but was declared down (K4). */
+    dead = dead || (obs == OBS_RUNNING && c->superseded);
     /* If the VM ran with empty placeholder files instead of its images, its memory no longer matches its
      * disks (D13). */
     dead = dead || (obs == OBS_RUNNING && c->placeholders == PLACEHOLDERS_OPEN);

@@ -45,6 +45,10 @@ struct world {
     node_set
         coming; /* absent since all had lost the quorum: they may come back a little later than the others */
     node_set beating; /* out of the ring, and their heartbeat on the witness moves: cut off, and alive (N3) */
+    node_set fading;  /* out of the ring so briefly that it is not known yet whether they are `beating` */
+    node_set impaired; /* `beating`, but they have lost an uplink or volume, or are stopping VMs (K9) */
+    node_set
+        straggling;   /* not steadily back since an outage of the whole cluster, for rejoin_grace_ms (K8) */
     node_set members; /* of the journal, those expected and not come yet included (A9, A13) */
     node_set unborn;  /* of them, those that have never come, and the cluster began without */
     bool witness;     /* … and the disk witness is one of them, or may be (A12) */
@@ -91,7 +95,7 @@ enum deadline_kind {
     DL_DRAIN,      /* id = drain, n = 0: its host goes down, and nothing more is moved from there (REQ-F4) */
     DL_COPY,       /* id = hash of the VM's name, n = copy->tries: pause before the next one */
     DL_ALERT,      /* id = hash of the alert's name, n = tries: pause before its next one */
-    DL_OUTAGE,     /* id = node, n = loss: it was lost with half of the nodes, and is fenced now */
+    DL_OUTAGE,     /* id = node, n = loss: its time to rejoin before it is fenced is over */
     DL_STEADY,     /* id = node, n = time of its last loss: it takes VMs again */
     DL_ORDER,      /* id = op, n = 0: a start does not wait any longer for other VMs (L2) */
     DL_BOOT,       /* id = hash of the volume's name, n = starts_since: the next VMs may start from it */

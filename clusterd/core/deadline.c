@@ -1,6 +1,7 @@
 /* deadline.c - the times that the state waits for, and what follows when they are over (N2, L2). */
 #include "core/alert/alert.h"
 #include "core/fence/disk_fence.h"
+#include "core/fence/policy.h"
 #include "core/guest/guest.h"
 #include "core/node/hung_libvirt.h"
 #include "core/node/losses.h"
@@ -112,9 +113,8 @@ static void disk_fence_deadlines(const struct state *s, void (*cb)(void *ctx, co
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = &s->node[id];
 
-        if (n->id != 0 && n->state == NODE_UNCLEAN && !n->ended &&
-            state_fences_of(s, id) > count_power_fences(s, id)) {
-            cb(ctx, &(struct deadline){DL_ENDED, id, n->loss, s->opt.no_quorum_timeout_ms + ENDED_MARGIN_MS});
+        if (n->id != 0 && disk_fence_timer_runs(s, n)) {
+            cb(ctx, &(struct deadline){DL_ENDED, id, n->loss, node_max_stop_ms(s, n) + ENDED_MARGIN_MS});
         }
         for (unsigned i = 0; i < s->fences && (waits & NODE_BIT(id)) != 0; i++) {
             if ((s->fence[i]->wait & NODE_BIT(id)) != 0) {
@@ -157,7 +157,7 @@ void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct de
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = &s->node[id];
 
-        if (n->id != 0 && n->state == NODE_GRACE && !n->stopped) {
+        if (n->id != 0 && n->state == NODE_GRACE && !n->stopped && !node_is_isolated(n)) {
             cb(ctx, &(struct deadline){DL_GRACE, id, n->loss, s->opt.restart_grace_ms});
         }
         if (n->id != 0 && n->state == NODE_UNCLEAN && n->armed_ms != 0) {

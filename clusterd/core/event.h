@@ -30,7 +30,7 @@
  * change while the VM runs, and why it ended. 4: disks that
  * move, and VMs that come from hosts outside of the cluster or go there. 5: alerts. 6: a disk witness, hosts
  * that reset themselves, guests that hang, an order of starts, replicas at other sites. 7: volumes, disk
- * images and fence devices are verified. 8: guests that get their host's CPU. */
+ * images and fence devices are verified. 8: guests that get their host's CPU; no_quorum=keep. */
 #ifndef FEATURE_LEVEL
 #define FEATURE_LEVEL 8
 #endif
@@ -246,7 +246,13 @@
     /* node; text = the networks of VMs that have no uplink there, one for each line */                      \
     X(EV_NODE_UPLINKS, "node-uplinks", 'F', 7)                                                               \
     /* why a running VM can neither migrate live nor be saved: node, subject, index; text, or none */        \
-    X(EV_VM_BLOCKER, "vm-blocker", 'F', 8)
+    X(EV_VM_BLOCKER, "vm-blocker", 'F', 8)                                                                   \
+    /* K8: it is absent, and gets time to rejoin before it counts as lost: node, id = its session */         \
+    X(EV_NODE_ISOLATED, "node-isolated", 'D', 8)                                                             \
+    /* K2: node has applied the options and fence devices up to entry `index` */                             \
+    X(EV_NODE_POLICY, "node-policy", 'F', 8)                                                                 \
+    /* node had no quorum for num ms: text = when, and what it did; subject = a VM, or none */               \
+    X(EV_QUORUM_OUTAGE, "quorum-outage", 'F', 8)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

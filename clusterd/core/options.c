@@ -323,6 +323,9 @@ static int check_choice(unsigned level, const char *key, const char *value, stru
     if (strcmp(key, "migrations_per_node") == 0 && strcmp(value, "auto") == 0 && level < MOVES_AUTO_LEVEL) {
         return refuse_level(err, "migrations_per_node=auto", MOVES_AUTO_LEVEL, level);
     }
+    if (strcmp(key, "no_quorum") == 0 && strcmp(value, "keep") == 0 && level < KEEP_LEVEL) {
+        return refuse_level(err, "no_quorum=keep", KEEP_LEVEL, level);
+    }
     return newer && level < NO_QUORUM_LEVEL ? refuse_level(err, value, NO_QUORUM_LEVEL, level) : 0;
 }
 

@@ -77,11 +77,16 @@
       "milliseconds; 0: latency is ignored")                                                                 \
     X(network_loss_ms, 30000, 10000, 3600000, 7,                                                             \
       "with network_loss=move, the delay between a bridge losing its uplink and the migration of its VMs, "  \
-      "in milliseconds")
+      "in milliseconds")                                                                                     \
+    X(rejoin_grace_ms, 120000, 0, 86400000, KEEP_LEVEL,                                                      \
+      "with no_quorum=keep, the delay before fencing a node that is slow to return after an outage or "      \
+      "still "                                                                                               \
+      "writes to the witness, in milliseconds; 0: no delay")
 /* X(field, default, "choice|choice", level, help) for words; the field holds the choice's number, from 0 */
 #define OPTION_WORDS(X)                                                                                      \
-    X(no_quorum, 0, "stop|pause|reset", 1,                                                                   \
-      "action when a node loses quorum: shut down its VMs, pause them, or reset the host by watchdog")       \
+    X(no_quorum, 0, "stop|pause|reset|keep", 1,                                                              \
+      "action when a node loses quorum: shut down its VMs, pause them, reset the host by watchdog, or keep " \
+      "them running")                                                                                        \
     X(quick_priority, 1, "none|low|medium|high", 1,                                                          \
       "a drain moves VMs of this priority or lower by quick migration (save and restore)")                   \
     X(live_arrival, 0, "direct|paused", 2,                                                                   \
@@ -194,6 +199,8 @@
 
 /* The feature level since which no_quorum may be more than "stop". */
 #define NO_QUORUM_LEVEL 6
+/* The feature level of no_quorum=keep (K1). */
+#define KEEP_LEVEL 8
 
 #define OPTION_TEXT_SIZE 256 /* any value as text, with its NUL */
 

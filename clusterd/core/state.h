@@ -108,6 +108,13 @@ struct node_uplinks {
     int64_t since_ms;        /* wall clock when the last one was added */
 };
 
+/* K2: a policy for the loss of quorum that has been replaced, but that the node might still follow. */
+struct node_policy {
+    uint64_t replaced; /* the last entry that replaced one; 0: the node has acknowledged the current one */
+    uint32_t stop_ms;  /* time until its VMs are stopped, or NEVER_STOPS */
+    bool keeps;        /* no_quorum=keep */
+};
+
 struct node {
     uint32_t id; /* 0: this slot is free */
     char name[NAME_SIZE];
@@ -158,14 +165,23 @@ struct node {
     struct node_uplinks uplinks;
     char default_volume[NAME_SIZE]; /* empty: the option of that name applies */
     bool has_run_vms;               /* level 8: distinguishes maintenance from a node that only votes */
+    struct node_policy earlier;     /* level 8 */
+    /* K4: it was taken to be off, and has not reported all of its VMs since. Level 8. */
+    bool declared_down;
 };
+
+/* K8: it is absent, and the cluster waits for it instead of declaring it lost (node/isolation.h). */
+static inline bool node_is_isolated(const struct node *n)
+{
+    return n->state == NODE_GRACE && n->patience != PATIENCE_NONE;
+}
 
 enum vm_wanted { WANT_STOPPED, WANT_RUNNING, WANT_SAVED, WANT_PAUSED };
 enum priority { PRIO_NONE, PRIO_LOW, PRIO_MEDIUM, PRIO_HIGH };
 enum live_arrival { ARRIVE_DIRECT, ARRIVE_PAUSED }; /* the option's choices */
 enum quick_method { QUICK_COLD, QUICK_WARM };
 #define QUICK_WARM_LEVEL 6
-enum no_quorum { NO_QUORUM_STOP, NO_QUORUM_PAUSE, NO_QUORUM_RESET };
+enum no_quorum { NO_QUORUM_STOP, NO_QUORUM_PAUSE, NO_QUORUM_RESET, NO_QUORUM_KEEP };
 enum vm_cpu { CPU_DEFINITION, CPU_CLUSTER };                          /* the setting's */
 enum on_hang { HANG_REPORT, HANG_RESET };                             /* the setting's */
 enum storage_loss { LOSS_WAIT, LOSS_MOVE };                           /* the option's, and … */
@@ -201,6 +217,7 @@ struct claim {
     /* D8: consecutive resumes that failed with an I/O error although the storage worked. Level 7. */
     uint32_t stale_resumes;
     uint32_t failed_resumes;        /* since it last ran, not counting I/O errors (vm/resume.h); level 8 */
+    bool superseded;                /* K4: it outlived the release of its claim, and must stop; level 8 */
     enum placeholders placeholders; /* level 7 */
     uint32_t mounts_failed;         /* on this node, while the VM waited on placeholders; level 7 */
     /* Index of the entry that ended a migration which may have brought the VM here. 0: there is none, or the
@@ -910,7 +927,7 @@ struct state {
     bool look_all;             /* … or all of them, and the nodes */
     bool look_nodes;           /* the nodes and volumes once more */
     uint64_t looked_term;      /* of the last look; another term looks at all … */
-    unsigned char looked[128]; /* … and so does another struct world */
+    unsigned char looked[160]; /* … and so does another struct world */
     uint64_t room;             /* grows when something was given back that a VM may wait for */
     struct vm_list subset[VM_SUBSETS];
     struct vm_list on[NODES_MAX + 1];

@@ -55,7 +55,7 @@ const char *node_state_key(const struct state *s, const struct node *n)
     if (n->stopped) {
         return "daemon-stopped";
     }
-    if (!node_is_here(s, n) || n->patience == PATIENCE_RUNS) {
+    if (!node_is_here(s, n) || n->patience == PATIENCE_RUNS || node_is_isolated(n)) {
         return "awaited"; /* since the cold start, or since half of the nodes were lost: it may be off */
     }
     if (n->state == NODE_UNCLEAN) {

@@ -18,14 +18,16 @@
     X(NODE_JOINING, NODE_ONLINE,                                                                             \
       "the node has reported which VMs it runs (C3) and no fence agent is acting on it (N1)")                \
     X(NODE_JOINING, NODE_OFFLINE, "the node leaves the cluster cleanly with no VMs (N2)")                    \
-    X(NODE_JOINING, NODE_GRACE, "clusterd is down but corosync is running (N2)")                             \
+    X(NODE_JOINING, NODE_GRACE,                                                                              \
+      "clusterd is down but corosync is running (N2), or the node is isolated (K8)")                         \
     X(NODE_JOINING, NODE_UNCLEAN,                                                                            \
       "the node drops out of the corosync membership (N2), is fenced by an operator, or is evicted when an " \
       "operator forces quorum (A16)")                                                                        \
     X(NODE_ONLINE, NODE_JOINING, "clusterd on the node reconnects")                                          \
     X(NODE_ONLINE, NODE_OFFLINE,                                                                             \
       "the node leaves cleanly with no VMs (N2), or is found powered off when the cluster starts (S3)")      \
-    X(NODE_ONLINE, NODE_GRACE, "clusterd is down but corosync is running (N2)")                              \
+    X(NODE_ONLINE, NODE_GRACE,                                                                               \
+      "clusterd is down but corosync is running (N2), or the node is isolated (K8)")                         \
     X(NODE_ONLINE, NODE_UNCLEAN,                                                                             \
       "the node drops out of the corosync membership (N2), is fenced by an operator, or is evicted when an " \
       "operator forces quorum (A16)")                                                                        \
@@ -34,7 +36,7 @@
       "restart_grace_ms expires or corosync stops (N2), an operator fences the node, or forced quorum "      \
       "evicts it (A16)")                                                                                     \
     X(NODE_GRACE, NODE_OFFLINE,                                                                              \
-      "clusterd was stopped cleanly, and the node is found powered off when the cluster starts (S3)")        \
+      "the node is found powered off when the cluster starts (S3), or while it is isolated (K8)")            \
     X(NODE_UNCLEAN, NODE_JOINING,                                                                            \
       "the node rejoins; if it has rebooted, the VMs that it ran before are known to be stopped (N1)")       \
     X(NODE_UNCLEAN, NODE_OFFLINE,                                                                            \

@@ -474,6 +474,18 @@ struct journal_witness_status {
     uint64_t slow_ms;                /* so long it takes for one answer; 0: it is quick */
 };
 void journal_witness_status(const struct journal *j, struct journal_witness_status *s);
+/* K5: bytes that a node leaves in its witness header for the others. The journal does not interpret them. */
+#define JOURNAL_WITNESS_NOTE_MAX 1536
+struct journal_witness_note {
+    size_t len;
+    uint8_t data[JOURNAL_WITNESS_NOTE_MAX];
+};
+/* Sets the note for this node's next headers. One that is too long is left out. */
+void journal_witness_write_note(struct journal *j, const void *data, size_t len);
+/* Returns the note in the node's newest header (borrowed) and that header's number, or NULL if there is no
+ * header. */
+const struct journal_witness_note *journal_witness_read_note(const struct journal *j, uint32_t node,
+                                                             uint64_t *beat);
 /* Its vote counts: it has one, and has not lost its journal since (A10). */
 bool journal_is_voter(const struct journal *j);
 /* The effective members: the last CONFIG in the log, committed or not (A9). Borrowed. */

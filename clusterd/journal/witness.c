@@ -100,7 +100,8 @@ void wit_write_own_header(struct journal *j)
                          .beat = (w->own.beat > w->beats ? w->own.beat : w->beats) + 1,
                          .promise = w->own.promise,
                          .leads = j->role == JOURNAL_LEADER,
-                         .copy = w->own.copy};
+                         .copy = w->own.copy,
+                         .note = w->note};
 
     if (asks && j->promise.term > h.promise) {
         h.promise = j->promise.term;
@@ -114,6 +115,14 @@ void wit_write_own_header(struct journal *j)
     wit_begin_writing_out_buffer(j, WIT_HEAD, (1 + 2 * (uint64_t)(h.node - 1) + (h.beat & 1)) * WIT_BLOCK);
     w->written = h.beat;
     w->look_due = true;
+}
+
+void journal_witness_write_note(struct journal *j, const void *data, size_t len)
+{
+    j->wit.note.len = len <= sizeof j->wit.note.data ? len : 0;
+    if (j->wit.note.len > 0) {
+        memcpy(j->wit.note.data, data, len);
+    }
 }
 
 static void begin_reading_label_and_headers(struct journal *j)

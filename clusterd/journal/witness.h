@@ -12,7 +12,7 @@
  *   disk is initialized.
  * - Then each node has two blocks for its header ("head"). They are written alternately, so a torn write
  *   never destroys a header that was relied on. A header holds a heartbeat, the highest term for which the
- *   node has requested the witness's vote, and the location of the node's journal copy.
+ *   node has requested the witness's vote, the location of the node's journal copy, and a note.
  * - From 1 MiB on, each node has an area for a copy of its journal: a snapshot, followed by batches of
  *   entries. The area has two halves, so a new copy is complete before a header refers to it.
  *
@@ -66,6 +66,7 @@ struct wit_head {
     uint64_t promise;     /* the highest term in which the node requested the witness's vote */
     bool leads;           /* the node is the coordinator in term `promise` */
     struct wit_copy copy;
+    struct journal_witness_note note;
 };
 
 struct wit_batch {
@@ -141,8 +142,9 @@ struct jwitness {
     uint64_t formatted;
     /* This node's header as it is stored on the disk. own.node is 0 until the header has been read. */
     struct wit_head own;
-    uint64_t beats;   /* this node's highest heartbeat number known to be on the disk */
-    uint64_t written; /* the heartbeat number in the header that is being written */
+    struct journal_witness_note note; /* for this node's next header */
+    uint64_t beats;                   /* this node's highest heartbeat number known to be on the disk */
+    uint64_t written;                 /* the heartbeat number in the header that is being written */
     /* The journal copy that this run of the daemon writes. copy.gen is 0 if there is none. */
     struct wit_copy copy;
     struct wit_copy grown; /* The value that `copy` gets once the current batch has been written. */

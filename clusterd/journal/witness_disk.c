@@ -127,6 +127,7 @@ void wit_encode_header(struct buf *b, const struct wit_head *h)
     b->failed = b->failed || members.failed;
     buf_blob(b, members.data, members.len);
     buf_fini(&members);
+    buf_blob(b, h->note.data, h->note.len); /* in place of padding, which older versions ignore */
     pad_block_and_append_hash(b);
 }
 
@@ -153,6 +154,22 @@ static bool decode_copy_descriptor(struct rd *r, struct wit_copy *c)
     return c->end % WIT_BLOCK == 0 && c->end >= wit_round_up_to_block_size(c->snapshot.size);
 }
 
+/* An older version's padding reads as an empty note. */
+static bool decode_note(struct rd *r, struct journal_witness_note *note)
+{
+    size_t len = 0;
+    const uint8_t *data = rd_blob(r, &len);
+
+    if (r->bad || len > sizeof note->data) {
+        return false;
+    }
+    note->len = len;
+    if (len > 0) {
+        memcpy(note->data, data, len);
+    }
+    return true;
+}
+
 static bool decode_header_block(const uint8_t *block, struct wit_head *h)
 {
     const uint8_t *members;
@@ -173,7 +190,8 @@ static bool decode_header_block(const uint8_t *block, struct wit_head *h)
         return false;
     }
     members = rd_blob(&r, &len);
-    return !r.bad && (h->copy.gen == 0 || journal_members_decode(&h->copy.snapshot.members, members, len));
+    return decode_note(&r, &h->note) &&
+           (h->copy.gen == 0 || journal_members_decode(&h->copy.snapshot.members, members, len));
 }
 
 bool wit_decode_newest_header(const uint8_t *blocks, uint64_t incarnation, uint32_t node, struct wit_head *h)

@@ -308,3 +308,13 @@ void journal_witness_status(const struct journal *j, struct journal_witness_stat
         s->beat_ms[id] = j->wit.peer[id].head.node != 0 ? j->wit.peer[id].beat_ms : 0;
     }
 }
+
+const struct journal_witness_note *journal_witness_read_note(const struct journal *j, uint32_t node,
+                                                             uint64_t *beat)
+{
+    if (j->wit.peer == NULL || node > WIT_NODES || j->wit.peer[node].head.node == 0) {
+        return NULL;
+    }
+    *beat = j->wit.peer[node].head.beat;
+    return &j->wit.peer[node].head.note;
+}

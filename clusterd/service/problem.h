@@ -33,6 +33,7 @@
     X(NODE_FENCED, "node-fenced") /* the node was powered off */ \
     X(NODE_DISKS_FENCED, "node-disks-fenced") /* rejoined, but has no disk access until it reboots */ \
     X(NODE_SHUT_DOWN, "node-shut-down") /* clusterd and corosync were stopped; not yet declared lost */ \
+    X(NODE_ISOLATED, "node-isolated") /* unreachable, but not fenced yet because it keeps its VMs (K8) */ \
     X(NODE_AWAITED, "node-awaited") /* absent since a cold start or quorum loss; not yet declared lost */ \
     X(NODE_NOT_WOKEN, "node-not-woken") /* it was powered off to save power, and did not wake */ \
     X(NODE_JOINING, "node-joining") \

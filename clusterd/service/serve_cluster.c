@@ -65,12 +65,12 @@ static int handle_quorum_force(struct call *c, struct json_object **result)
  * unreachable node is still running. */
 #define LIFE_IMAGES_BYTES (EVENT_TEXT_MAX / 2)
 
-/* Returns true if no reachable node has a claim on the VM, and in addition: if `must_have_claim` is set, an
- * unreachable node has one; otherwise, no node has one. */
-static bool has_no_reachable_claim(const struct view *v, const struct vm *vm, bool must_have_claim)
+/* Returns true if only `absent` nodes have a claim on the VM, and in addition: if `must_have_claim` is set,
+ * one of them has one; otherwise, no node has one. */
+static bool has_no_reachable_claim(node_set absent, const struct vm *vm, bool must_have_claim)
 {
     for (unsigned i = 0; i < vm->claims; i++) {
-        if ((v->world.ring & NODE_BIT(vm->claim[i].node)) != 0) {
+        if ((absent & NODE_BIT(vm->claim[i].node)) == 0) {
             return false;
         }
     }
@@ -78,16 +78,16 @@ static bool has_no_reachable_claim(const struct view *v, const struct vm *vm, bo
 }
 
 /* Adds to `images` the VM images on the volume that no reachable node can have open, as paths relative to
- * the volume. `must_have_claim` selects the VMs that have a claim, or those that have none. *left is the
- * remaining size limit in bytes. */
-static void add_images_of_unreachable_vms(const struct view *v, const struct volume *vol,
+ * the volume. `must_have_claim` selects the VMs that have a claim, or those that have none. *bytes_left is
+ * the remaining size limit in bytes. */
+static void add_images_of_unreachable_vms(const struct view *v, node_set absent, const struct volume *vol,
                                           bool must_have_claim, size_t *bytes_left,
                                           struct json_object *images)
 {
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
 
-        for (unsigned k = 0; k < vm->disks && has_no_reachable_claim(v, vm, must_have_claim); k++) {
+        for (unsigned k = 0; k < vm->disks && has_no_reachable_claim(absent, vm, must_have_claim); k++) {
             size_t len = strlen(vm->disk[k]);
 
             if (len <= *bytes_left && vm_volume(v->s, vm->disk[k]) == vol) {
@@ -99,15 +99,17 @@ static void add_images_of_unreachable_vms(const struct view *v, const struct vol
 }
 
 /* Builds the request for the agent action `host life`, which looks for activity of the unreachable nodes
- * on the volumes (agents/host/host.c). The caller owns it. */
-static struct json_object *build_node_activity_check_request(const struct view *v)
+ * on the volumes (agents/host/host.c), or only of `only_node` if that is not NULL. The caller owns it. */
+static struct json_object *build_node_activity_check_request(const struct view *v,
+                                                             const struct node *only_node)
 {
     struct json_object *request = json_object_new_object(), *nodes = json_object_new_array();
     struct json_object *volumes = json_object_new_array();
+    node_set absent = ~v->world.ring & (only_node != NULL ? NODE_BIT(only_node->id) : ~(node_set)0);
     size_t left = LIFE_IMAGES_BYTES;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if (state_node(v->s, id) != NULL && (v->world.ring & NODE_BIT(id)) == 0) {
+        if (state_node(v->s, id) != NULL && (absent & NODE_BIT(id)) != 0) {
             append_text(nodes, v->s->node[id].name);
         }
     }
@@ -120,8 +122,10 @@ static struct json_object *build_node_activity_check_request(const struct view *
         }
         o = json_object_new_object();
         images = json_object_new_array();
-        add_images_of_unreachable_vms(v, vol, true, &left, images);
-        add_images_of_unreachable_vms(v, vol, false, &left, images);
+        add_images_of_unreachable_vms(v, absent, vol, true, &left, images);
+        if (only_node == NULL) { /* a majority elsewhere might have started any VM */
+            add_images_of_unreachable_vms(v, absent, vol, false, &left, images);
+        }
         put_text(o, "name", vol->name);
         put_text(o, "source", vol->source);
         put_json(o, "images", images);
@@ -134,7 +138,9 @@ static struct json_object *build_node_activity_check_request(const struct view *
 
 static int handle_unreachable_node_activity_query(struct call *c, struct json_object **result)
 {
-    AUTO_JSON struct json_object *request = build_node_activity_check_request(&c->view);
+    const char *name = arg_text(c, "node");
+    const struct node *only_node = name != NULL ? state_node_by_name(c->view.s, name) : NULL;
+    AUTO_JSON struct json_object *request = build_node_activity_check_request(&c->view, only_node);
 
     (void)result;
     shell_ask(

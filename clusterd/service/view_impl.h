@@ -66,6 +66,8 @@ void view_alert_problems(const struct view *v, struct json_object *list);
 /* view_site.c */
 void view_replica_problems(const struct view *v, struct json_object *list);
 
+/* view_outage.c: what a total loss of the cluster network would do, as a list of groups of nodes. */
+struct json_object *view_network_outage(const struct view *v);
 /* view_quorum.c: nodes that do not reach the witness, though it votes: left alone with half of the votes they
  * stop. */
 node_set view_far_from_witness(const struct view *v);

@@ -102,10 +102,11 @@ static void report_self_fencing(const struct view *v, struct json_object *proble
     const char *what = v->shell != NULL && !v->quorate ? shell_vms_end(v->shell) : NULL;
 
     if (what != NULL) {
-        view_put_problem(
-            problems, PROBLEM_SELF_FENCING, v->cluster,
-            "restore the network connection to the other nodes; to see which are missing: clusterctl quorum",
-            "this node has been without quorum for too long: %s", what);
+        view_put_problem(problems, PROBLEM_SELF_FENCING, v->cluster,
+                         v->world.present == 0 ? "check corosync on this host: systemctl status corosync"
+                                               : "restore the network connection to the other nodes; to see "
+                                                 "which are missing: clusterctl quorum",
+                         "this node has been without quorum for too long: %s", what);
     }
 }
 
@@ -446,8 +447,11 @@ struct json_object *view_problems(const struct view *v)
             list, PROBLEM_NO_QUORUM, v->cluster,
             v->world.present == 0 ? "check corosync on this host: systemctl status corosync"
                                   : "to see the votes: clusterctl quorum",
-            "no quorum: %s; changes are refused, and this status may be out of date (reachable nodes: %s)",
-            v->problem, view_who_answers(v, names));
+            "no quorum: %s; changes are refused, and this status may be out of date (reachable nodes: %s)%s",
+            v->problem, view_who_answers(v, names),
+            v->shell != NULL && shell_keeps_vms_running(v->shell)
+                ? "; the VMs on this node keep running (no_quorum=keep)"
+                : "");
     } else if (v->s->startup && v->s->level < 2 &&
                any_node_not_online(v->s)) { /* for later levels, see report_node_absent_since_start() */
         view_put_problem(list, PROBLEM_CLUSTER_STARTING, v->cluster,

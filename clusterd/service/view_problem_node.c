@@ -272,6 +272,28 @@ static bool is_absent_since_quorum_loss(const struct view *v, const struct node 
            (v->world.coming & ~v->world.present & NODE_BIT(n->id)) != 0;
 }
 
+/* Reports a node that is not fenced yet, because its VMs are probably running (K8). */
+static void report_isolated_node(const struct view *v, const struct node *n, struct json_object *problems)
+{
+    char hint[300], outlook[120] = "it is not fenced while none of its VMs could restart elsewhere";
+
+    if (n->patience == PATIENCE_RUNS) {
+        (void)snprintf(outlook, sizeof outlook,
+                       "it has up to %s to rejoin before it is fenced (rejoin_grace_ms)",
+                       duration_text(v->s->opt.rejoin_grace_ms).text);
+    }
+    (void)snprintf(
+        hint, sizeof hint,
+        "restore the host's connection to the cluster network; to power it off and restart its VMs "
+        "on other nodes now: clusterctl node fence %s",
+        n->name);
+    view_put_problem(
+        problems, PROBLEM_NODE_ISOLATED, n->name, hint, "node '%s' is unreachable, and %s; %s", n->name,
+        (v->world.beating & NODE_BIT(n->id)) != 0 ? "keeps its VMs running: it still writes to the witness"
+                                                  : "might be keeping its VMs running",
+        outlook);
+}
+
 /* Reports a node whose outdated corosync.conf delays the addition of a new node (A9). */
 static void report_node_blocking_node_add(const struct view *v, const struct node *n,
                                           struct json_object *problems)
@@ -400,6 +422,8 @@ static void report_most_serious_node_problem(const struct view *v, const struct 
         report_node_absent_since_cluster_start(v, n, problems);
     } else if (n->state == NODE_UNCLEAN) {
         report_lost_node(v, n, problems);
+    } else if (node_is_isolated(n)) {
+        report_isolated_node(v, n, problems);
     } else if (node_barred_by(v->s, n) != NULL) {
         report_join_blocked_by_fence_attempt(n, node_barred_by(v->s, n), problems);
     } else if ((v->world.stopped & ~v->world.ring & bit) != 0) {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/units.h"
+#include "core/fence/policy.h"
 
 static bool is_witness(const struct journal_peer_status *p)
 {
@@ -31,6 +32,7 @@ static node_set nodes_writing_to_witness(const struct view *v)
 
 static struct json_object *quorum_member_to_json(const struct view *v, const struct journal_peer_status *p)
 {
+    const struct node *node = is_witness(p) ? NULL : state_node(v->s, p->member.node);
     struct json_object *o = json_object_new_object();
 
     view_put(o, "name",
@@ -41,6 +43,7 @@ static struct json_object *quorum_member_to_json(const struct view *v, const str
     view_put_bool(o, "counted", p->counted);
     view_put_bool(o, "catching_up", p->lagging);
     view_put_bool(o, "cut_off", !is_witness(p) && (v->world.beating & NODE_BIT(p->member.node)) != 0);
+    view_put_bool(o, "keeps_vms", node != NULL && node_might_keep_vms(v->s, node));
     return o;
 }
 
@@ -229,6 +232,7 @@ struct json_object *view_quorum(const struct view *v)
     view_put_time(o, "time", v->s->time_ms);
     view_put(o, "witness", j != NULL ? witness_status_to_json(v, j) : NULL);
     view_put(o, "members", list);
+    view_put(o, "network_outage", view_network_outage(v));
     if (j != NULL) {
         put_failure_tolerance(o, v, j);
     }

@@ -16,6 +16,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/cluster/departure.c clusterd/shell/cluster/departure.h \
 	clusterd/shell/cluster/members.c clusterd/shell/cluster/members.h \
 	clusterd/shell/cluster/members_order.c \
+	clusterd/shell/cluster/witness_pulse.c clusterd/shell/cluster/witness_pulse.h \
 	clusterd/shell/cluster/self_stop.c clusterd/shell/cluster/self_stop.h \
 	clusterd/shell/cluster/watchdog.c clusterd/shell/cluster/watchdog.h \
 	clusterd/shell/consensus/counts.c clusterd/shell/consensus/counts.h \
@@ -66,5 +67,6 @@ libshell_a_SOURCES = \
 	clusterd/shell/vm/libvirt_watch.c clusterd/shell/vm/libvirt_watch.h \
 	clusterd/shell/vm/listing.c clusterd/shell/vm/listing.h \
 	clusterd/shell/vm/noted.c clusterd/shell/vm/noted.h \
+	clusterd/shell/vm/outage.c clusterd/shell/vm/outage.h \
 	clusterd/shell/vm/places.c clusterd/shell/vm/places.h \
 	clusterd/shell/vm/writes.c clusterd/shell/vm/writes.h

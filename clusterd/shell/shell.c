@@ -201,6 +201,11 @@ static void init_reporting_modules(struct shell *sh)
     sh->places = (struct places){
         .base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
     sh->networks = (struct networks){.base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals};
+    sh->outage = (struct outage){.base = &sh->base,
+                                 .local = &sh->replica,
+                                 .lease = &sh->lease,
+                                 .proposals = &sh->proposals,
+                                 .quorum_ms = sh->base.now};
     sh->inventory = (struct inventory){.base = &sh->base,
                                        .local = &sh->replica,
                                        .lease = &sh->lease,
@@ -208,7 +213,8 @@ static void init_reporting_modules(struct shell *sh)
                                        .runs = &sh->runs,
                                        .follow = &sh->follow,
                                        .firmware = &sh->firmware,
-                                       .writes = &sh->writes};
+                                       .writes = &sh->writes,
+                                       .outage = &sh->outage};
     sh->app_checks = (struct app_checks){.base = &sh->base,
                                          .local = &sh->replica,
                                          .proposals = &sh->proposals,
@@ -260,7 +266,14 @@ static void init_acting_modules(struct shell *sh)
                                        .lease = &sh->lease,
                                        .status = &sh->status,
                                        .runs = &sh->runs,
-                                       .inventory = &sh->inventory};
+                                       .inventory = &sh->inventory,
+                                       .outage = &sh->outage};
+    sh->witness_pulse = (struct witness_pulse){.base = &sh->base,
+                                               .local = &sh->replica,
+                                               .presence = &sh->presence,
+                                               .pulse = &sh->pulse,
+                                               .self_stop = &sh->self_stop,
+                                               .volumes = &sh->volumes};
     sh->watchdog = (struct watchdog){.base = &sh->base,
                                      .local = &sh->replica,
                                      .pulse = &sh->pulse,
@@ -360,6 +373,7 @@ void shell_free(struct shell *sh)
         volume_checks_fini(&sh->volume_checks);
         fence_probe_fini(&sh->fence_probe);
         self_stop_fini(&sh->self_stop);
+        outage_fini(&sh->outage);
         writes_fini(&sh->writes);
         runs_fini(&sh->runs);
         proposals_fini(&sh->proposals);
@@ -396,6 +410,7 @@ void shell_run_pending_work(struct shell *sh)
         witness_open_or_close_as_needed(&sh->witness);
         driver_run_journal_timers(&sh->driver);
         driver_deliver_io_results(&sh->driver);
+        witness_pulse_exchange_notes(&sh->witness_pulse);
         if (presence_refresh_if_due(&sh->presence, sh->inventory.failed, sh->persist.error[0] != '\0')) {
             decider_wake(&sh->decider);
         }
@@ -415,6 +430,7 @@ void shell_run_pending_work(struct shell *sh)
         volume_checks_run_if_due(&sh->volume_checks);
         remote_expire_requests(&sh->remote);
         self_stop_enforce_lease(&sh->self_stop);
+        outage_track_quorum(&sh->outage);
         departure_advance_shutdown(&sh->departure);
         status_log_no_quorum(&sh->status);
         members_sync_with_state(&sh->members);

@@ -207,6 +207,7 @@ static void handle_inventory_result(struct shell *sh, const struct run_result *r
     struct listing found = {0};
     int rc = inventory_parse_agent_result(&sh->inventory, res, &found);
 
+    outage_record_inventory(&sh->outage, rc == 0 ? &found : NULL);
     self_stop_on_inventory(&sh->self_stop, rc == 0 ? &found : NULL);
     inventory_report_to_cluster(&sh->inventory, &found);
     listing_fini(&found);

@@ -41,6 +41,7 @@
 #include "shell/cluster/self_stop.h"
 #include "shell/host/uplinks.h"
 #include "shell/cluster/watchdog.h"
+#include "shell/cluster/witness_pulse.h"
 
 struct shell {
     struct base base;
@@ -71,6 +72,7 @@ struct shell {
     struct places places;
     struct networks networks;
     struct address address;
+    struct outage outage;
     struct inventory inventory;
     struct libvirt_watch libvirt_watch;
     struct guests guests;
@@ -83,6 +85,7 @@ struct shell {
     struct fence_probe fence_probe;
     struct self_stop self_stop;
     struct watchdog watchdog;
+    struct witness_pulse witness_pulse;
     struct decider decider;
     struct deadlines deadlines;
     struct members members;

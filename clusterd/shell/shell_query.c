@@ -74,6 +74,16 @@ const char *shell_vms_end(const struct shell *sh)
     return self_stop_status_text(&sh->self_stop);
 }
 
+bool shell_keeps_vms_running(const struct shell *sh)
+{
+    return self_stop_policy(&sh->self_stop) == NO_QUORUM_KEEP;
+}
+
+enum obs_state shell_own_vm_state(const struct shell *sh, const struct vm *vm)
+{
+    return outage_vm_state(&sh->outage, vm->uuid);
+}
+
 uint32_t shell_ring_ms(const struct shell *sh)
 {
     return sh->base.p.msg.ring_ms(sh->base.p.msg.ctx);

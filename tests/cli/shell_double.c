@@ -229,6 +229,18 @@ uint32_t shell_ring_ms(const struct shell *sh)
     return double_slow_ring_ms;
 }
 
+bool shell_keeps_vms_running(const struct shell *sh)
+{
+    (void)sh;
+    return false;
+}
+
+enum obs_state shell_own_vm_state(const struct shell *sh, const struct vm *vm)
+{
+    (void)sh, (void)vm;
+    return OBS_UNKNOWN;
+}
+
 const char *shell_vms_end(const struct shell *sh)
 {
     (void)sh;

@@ -5,6 +5,7 @@ EXTRA_DIST += tests/models/README.md tests/models/run tests/models/raft.h \
 	tests/models/claims.pml \
 	tests/models/exclusive.pml \
 	tests/models/force.pml \
+	tests/models/keep.pml \
 	tests/models/lease.pml \
 	tests/models/members.pml \
 	tests/models/memoryless.pml \

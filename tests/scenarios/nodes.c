@@ -167,22 +167,41 @@ void play_ails(struct rig *r, char **w, unsigned n)
     }
 }
 
+static node_set parse_nodes(char **w, unsigned n)
+{
+    node_set nodes = 0;
+
+    for (unsigned i = 0; i < n; i++) {
+        nodes |= NODE_BIT(node_id(w[i]));
+    }
+    return nodes;
+}
+
 /* coming N…: all had lost the quorum, and these are not back yet; coming: that was a while ago */
 void verb_coming(struct rig *r, char **w, unsigned n)
 {
-    r->w.coming = 0;
-    for (unsigned i = 0; i < n; i++) {
-        r->w.coming |= NODE_BIT(node_id(w[i]));
-    }
+    r->w.coming = parse_nodes(w, n);
 }
 
 /* beating N…: out of the ring, and their heartbeat on the witness moves; beating: nobody's does */
 void verb_beating(struct rig *r, char **w, unsigned n)
 {
-    r->w.beating = 0;
-    for (unsigned i = 0; i < n; i++) {
-        r->w.beating |= NODE_BIT(node_id(w[i]));
-    }
+    r->w.beating = parse_nodes(w, n);
+}
+
+void verb_fading(struct rig *r, char **w, unsigned n)
+{
+    r->w.fading = parse_nodes(w, n);
+}
+
+void verb_impaired(struct rig *r, char **w, unsigned n)
+{
+    r->w.impaired = parse_nodes(w, n);
+}
+
+void verb_straggling(struct rig *r, char **w, unsigned n)
+{
+    r->w.straggling = parse_nodes(w, n);
 }
 
 void verb_members(struct rig *r, char **w, unsigned n)

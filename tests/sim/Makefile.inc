@@ -54,7 +54,7 @@ simulated_world = \
 	tests/sim/sim_served.c tests/sim/sim_settled.c \
 	tests/sim/sim_site.c \
 	tests/sim/sim_effect.c tests/sim/sim_effect.h \
-	tests/sim/sim_known.c \
+	tests/sim/sim_keep.c tests/sim/sim_known.c \
 	tests/sim/sim_witness.c \
 	tests/sim/sim_alone.c \
 	tests/sim/sim_loss.c tests/sim/sim_stale.c \

@@ -287,6 +287,18 @@ void lun_happens(struct host *h, uint64_t request);
 void lun_answers(struct host *h, uint64_t request);
 void lun_host_died(struct host *h);
 void lun_fault(void);
+
+/* sim_keep.c: no_quorum=keep. */
+bool keep_is_played(void);
+/* Sometimes fills in a command that changes no_quorum. */
+bool keep_wish(struct event *e, const struct state *st);
+/* Whether S2 does not require the host to stop its VMs now. */
+bool keep_allows_running(const struct host *h);
+/* Called when the host stops or pauses a VM for lack of quorum. */
+void keep_check_self_stop(const struct host *h, int vm);
+/* Sometimes replaces the notes in the witness headers that the host has just read. `blocks` may be NULL. */
+void keep_replay_notes(const struct host *h, uint8_t *blocks, size_t len);
+
 void lun_heal(void);
 void lun_break(void); /* for good */
 void lun_fini(void);

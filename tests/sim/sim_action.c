@@ -95,6 +95,9 @@ static void disks(struct agent *a)
         a->code = 7;
     } else {
         tell_disks(a, a->about);
+        if (sim.vm[a->about].has_device) {
+            agent_say(a, "blocker: it uses a passthrough device of its host\n");
+        }
         if (chance(10)) {
             agent_say(a, "event: a checkpoint of it is dropped\n");
         }

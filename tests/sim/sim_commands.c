@@ -300,7 +300,7 @@ static void one_wish(struct host *h)
         (chance(sim.grows ? 200 : 0) && member_wish(&e, shell_state(h->sh))) ||
         (chance(150) && site_wish(&e, shell_state(h->sh))) ||
         (chance(30) && network_wish(&e, shell_state(h->sh))) || guest_wish(&e, h) || update_wish(&e, h) ||
-        load_wish(&e, h)) {
+        load_wish(&e, h) || keep_wish(&e, shell_state(h->sh))) {
         ; /* that is it */
     } else if (chance(60)) {
         place_wish(&e, shell_state(h->sh));

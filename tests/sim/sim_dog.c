@@ -62,9 +62,9 @@ static void lease(void *ctx, uint64_t until_ms, uint64_t span_ms)
 {
     struct host *h = ctx;
 
-    (void)span_ms;
     if (daemon_effect(h)) {
         h->dog.until_ms = until_ms;
+        h->dog.span_ms = span_ms;
     }
 }
 
@@ -95,6 +95,7 @@ struct watchdog_port dog_port(struct host *h)
                                   .lease = lease,
                                   .release = release,
                                   .held_ms = held_ms,
+                                  .span_ms = held_ms != 0 ? h->dog.span_ms : 0,
                                   .timeout_ms = (uint32_t)sim.dog_ms,
                                   .trusted = true};
 }

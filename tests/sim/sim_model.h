@@ -176,6 +176,7 @@ struct host {
     struct {
         bool armed;
         uint64_t until_ms, petted_at; /* its lease, by the host's clock; 0: none */
+        uint64_t span_ms;             /* how long each answered heartbeat extends the lease */
         uint32_t wait_ms;             /* it bites so long after it was petted */
     } dog;
     struct net net;

@@ -135,6 +135,7 @@ void check_needed(const struct host *h, int vm)
     uint64_t delay = net_delay_us(h->served_at);
     uint64_t since = delay > 0 && h->woke_at > h->served_at ? h->woke_at : h->served_at;
 
+    keep_check_self_stop(h, vm);
     if (sim.vm[vm].q[h->id] == Q_NONE) {
         return; /* by the state that it had: nothing is there to be ended */
     }
@@ -200,7 +201,7 @@ void check_ended(struct host *h)
     uint64_t bound;
 
     note_served(h);
-    if (!h->on || h->sh == NULL || h->paused || h->daemon_paused) {
+    if (!h->on || h->sh == NULL || h->paused || h->daemon_paused || keep_allows_running(h)) {
         check_excuse(h);
         return;
     }

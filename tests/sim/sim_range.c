@@ -187,7 +187,8 @@ static unsigned print_missing(const struct record *r)
     FAULTS(X)
 #undef X
     for (int k = EV_OPEN; k < EV_COUNT; k++) {
-        if (r->applied[k] == 0) {
+        /* The counts come from the audit trail, which omits EV_NODE_POLICY. */
+        if (r->applied[k] == 0 && k != EV_NODE_POLICY) {
             printf("never reached: %s\n", event_key((enum event_kind)k));
             missing++;
         }

@@ -20,13 +20,18 @@ static void setup_options(struct event *e, unsigned level)
     event_put(e, "fence_timeout_ms", "4000");
     event_put(e, "monitor_interval_ms", "2000");
     if (level >= 6) {
+        const char *way = ways[draw(4)];
+
         event_put(e, "outage_grace_ms", "2000");
         event_put(e, "unsteady_window_ms", "60000");
         event_put(e, "guest_hang_ms", "8000");
-        event_put(e, "no_quorum", ways[draw(4)]);
+        event_put(e, "no_quorum", level >= KEEP_LEVEL && keep_is_played() ? "keep" : way);
         event_put(e, "storage_loss", chance(600) ? "move" : "wait");
         event_put(e, "storage_loss_ms", "2000");
         event_put(e, "migration_transport", chance(300) ? "tls" : "auto");
+    }
+    if (level >= KEEP_LEVEL) {
+        event_put(e, "rejoin_grace_ms", "4000");
     }
     if (level >= 7 && chance(600)) {
         event_put(e, "libvirt_fence_ms", "1000");

@@ -173,6 +173,7 @@
     X(witness_ios)                                                                                           \
     X(witness_cuts)                                                                                          \
     X(witness_hangs)                                                                                         \
+    X(witness_replayed)                                                                                      \
     X(witness_late)                                                                                          \
     X(witness_torn)                                                                                          \
     X(witness_failed)                                                                                        \

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "journal/witness.h"
 #include "sim.h"
 
 #define BLOCK  4096
@@ -334,6 +335,7 @@ void lun_answers(struct host *h, uint64_t number)
         if (r->asked == ASKED_OPEN) {
             shell_witness_opened(h->sh, sim.witness.disk[r->disk].size, &err);
         } else {
+            keep_replay_notes(h, r->asked == ASKED_READ && r->offset < WIT_AREAS ? r->data : NULL, r->len);
             shell_witness_done(h->sh, r->data, &err);
         }
         daemon_left(h);

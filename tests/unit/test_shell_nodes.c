@@ -655,6 +655,27 @@ static void a_fence_ends_with_its_loss(void **state)
     kit_close(&k);
 }
 
+/* K8: the power-off might arrive after the network is repaired. */
+static void a_node_that_loses_quorum_cancels_its_fence_agent(void **state)
+{
+    struct kit_run *r;
+    struct kit k;
+
+    (void)state;
+    two_nodes(&k);
+    add_device(&k);
+    shell_view(k.sh, 1, 1, true, 3);
+    kit_pass(&k, 1000);
+    r = kit_find(&k, "off");
+    assert_non_null(r);
+    shell_view(k.sh, 1, 1, false, 4);
+    kit_pass(&k, 1000);
+    assert_false(r->cancelled);
+    kit_pass(&k, 1100);
+    assert_true(r->cancelled);
+    kit_close(&k);
+}
+
 static void two_nodes_and_a_device(struct kit *k)
 {
     two_nodes(k);
@@ -1399,6 +1420,7 @@ int main(void)
         cmocka_unit_test(a_query_gives_way_to_a_fence),
         cmocka_unit_test(a_failed_off_proves_nothing),
         cmocka_unit_test(a_fence_ends_with_its_loss),
+        cmocka_unit_test(a_node_that_loses_quorum_cancels_its_fence_agent),
         cmocka_unit_test(agents_wait_at_the_first_doubt),
         cmocka_unit_test(a_pause_between_rare_heartbeats_is_no_doubt),
         cmocka_unit_test(no_agent_waits_while_nothing_is_fenced),

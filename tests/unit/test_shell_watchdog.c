@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <cmocka.h>
 
+#include "core/fence/policy.h"
 #include "tests/unit/shell_kit.h"
 
 #define BITES_MS 3000
@@ -72,6 +73,52 @@ static void a_node_that_is_lost_is_not_answered(void **state)
     assert_int_equal(send_pulse_request(&k, 600), 600);
     k.sh->replica.st->node[2].state = NODE_UNCLEAN;
     assert_int_equal(send_pulse_request(&k, 700), 600);
+    kit_close(&k);
+}
+
+/* K5: the witness can deliver an old heartbeat after a newer one. */
+static void a_replayed_heartbeat_is_ignored(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    kit_add_node(&k);
+    k.sh->replica.st->node[2].state = NODE_ONLINE;
+    assert_int_equal(send_pulse_request(&k, 600), 600);
+    assert_int_equal(send_pulse_request(&k, 500), 600);
+    kit_close(&k);
+}
+
+/* K7: the other voters are no majority, so none of them could take over after the watchdog's time. */
+static void a_keeping_node_does_not_arm_a_useless_watchdog(void **state)
+{
+    struct dog d;
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    has_watchdog(&k, &d, true);
+    assert_int_not_equal(self(&k)->armed_ms, 0);
+    assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, NULL, NULL, "no_quorum", "keep", NULL), 0);
+    kit_pass(&k, 1100);
+    kit_pass(&k, 100);
+    assert_int_equal(self(&k)->armed_ms, 0);
+    assert_true(d.until_ms == UINT64_MAX);
+    kit_close(&k);
+}
+
+/* K2 */
+static void a_node_acknowledges_a_stricter_policy(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, NULL, NULL, "no_quorum", "keep", NULL), 0);
+    assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, NULL, NULL, "no_quorum", "stop", NULL), 0);
+    kit_pass(&k, 1000);
+    assert_false(node_might_keep_vms(shell_state(k.sh), self(&k)));
     kit_close(&k);
 }
 
@@ -196,6 +243,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_that_is_lost_is_not_answered),
+        cmocka_unit_test(a_replayed_heartbeat_is_ignored),
+        cmocka_unit_test(a_keeping_node_does_not_arm_a_useless_watchdog),
+        cmocka_unit_test(a_node_acknowledges_a_stricter_policy),
         cmocka_unit_test(a_promise_binds_until_it_is_withdrawn),
         cmocka_unit_test(a_coordinator_that_counts_as_lost_does_not_answer_itself),
         cmocka_unit_test(nobody_relies_on_a_watchdog_that_is_not_trusted),

@@ -137,6 +137,12 @@ static void fill_node_notice(const struct apply *a, const struct notice_baseline
     if (node != NULL && a->e->kind == EV_NODE_LIBVIRT) {
         set_notice(n, ALERT_NODE | ALERT_PROBLEM, node->libvirt.health == LIBVIRT_OK, "%s", b->text);
     }
+    if (node != NULL && a->e->kind == EV_NODE_ISOLATED) {
+        set_notice(n, ALERT_NODE | ALERT_PROBLEM, false, "%s", b->text);
+    }
+    if (node != NULL && a->e->kind == EV_QUORUM_OUTAGE && a->e->subject[0] == '\0') {
+        set_notice(n, ALERT_NODE | ALERT_PROBLEM, true, "%s", b->text);
+    }
     if (node != NULL && a->e->kind == EV_NODE_UPLINKS) {
         set_notice(n, ALERT_NODE | ALERT_PROBLEM, a->e->text == NULL, "%s", b->text);
     }

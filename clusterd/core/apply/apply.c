@@ -1,11 +1,13 @@
 #include "core/network/address.h"
 #include "core/alert/alert.h"
 #include "core/node/certificate.h"
+#include "core/fence/policy.h"
 #include "core/fence/verify.h"
 #include "core/guest/guest.h"
 #include "core/node/hung_libvirt.h"
 #include "core/vm/blocker.h"
 #include "core/vm/images.h"
+#include "core/node/isolation.h"
 #include "core/node/losses.h"
 #include "core/vm/processor.h"
 #include "core/network/network.h"
@@ -275,6 +277,8 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_NODE_UPLINKS] = REACH_CLUSTER,
     [EV_CMD_WITNESS_ADD] = REACH_NAMED,
     [EV_NODE_ARMED] = REACH_NAMED,
+    [EV_NODE_POLICY] = REACH_NAMED,
+    [EV_QUORUM_OUTAGE] = REACH_NAMED,
     [EV_WITNESS_REMOVED] = REACH_NAMED,
     [EV_CMD_SITE_ACCEPT] = REACH_NAMED,
     [EV_CMD_SITE_ADD] = REACH_NAMED,
@@ -378,6 +382,9 @@ static int dispatch(struct apply *a)
         [EV_NODE_AWAITED] = apply_outage_grace_start,
         [EV_NODE_UNSTEADY] = apply_node_unsteady,
         [EV_NODE_ARMED] = apply_node_armed,
+        [EV_NODE_ISOLATED] = apply_node_isolated,
+        [EV_NODE_POLICY] = apply_node_policy_acknowledged,
+        [EV_QUORUM_OUTAGE] = apply_nothing,
         [EV_FENCE_SEEN] = apply_fence_status_report,
         [EV_FENCE_REFUTED] = apply_false_power_off_report,
         [EV_WITNESS_REMOVED] = apply_witness_removed,

@@ -1,6 +1,7 @@
 /* command.c - what an operator asked for: checked, refused with a reason, or begun. */
 #include "core/network/address.h"
 #include "core/alert/alert.h"
+#include "core/fence/policy.h"
 #include "core/volume/default_volume.h"
 #include "core/op/op.h"
 #include "core/network/network.h"
@@ -91,10 +92,26 @@ static int cmd_arm(struct apply *a)
     return 0;
 }
 
+/* K2: runs a command that might change what a node does without quorum. */
+static int change_policy(struct apply *a)
+{
+    struct policies before;
+    int rc;
+
+    policies_capture(a->s, &before);
+    if (a->e->kind == EV_CMD_OPTION_SET) {
+        rc = cmd_option_set(a);
+    } else {
+        rc = a->e->kind == EV_CMD_FENCE_ADD ? cmd_fence_add(a) : cmd_fence_remove(a);
+    }
+    policies_remember_lenient(a, &before);
+    return rc;
+}
+
 int apply_command(struct apply *a)
 {
     static int (*const commands[EV_COUNT])(struct apply *) = {
-        [EV_CMD_OPTION_SET] = cmd_option_set,
+        [EV_CMD_OPTION_SET] = change_policy,
         [EV_CMD_NODE_SET] = cmd_node_set,
         [EV_CMD_VM_ADD] = cmd_vm_add,
         [EV_CMD_VM_REMOVE] = cmd_vm_remove,
@@ -102,8 +119,8 @@ int apply_command(struct apply *a)
         [EV_CMD_VM_RECLAIM] = cmd_vm_reclaim,
         [EV_CMD_VM_EDIT] = cmd_vm_edit,
         [EV_CMD_VOLUME_ADD] = cmd_volume_add,
-        [EV_CMD_FENCE_ADD] = cmd_fence_add,
-        [EV_CMD_FENCE_REMOVE] = cmd_fence_remove,
+        [EV_CMD_FENCE_ADD] = change_policy,
+        [EV_CMD_FENCE_REMOVE] = change_policy,
         [EV_CMD_OP_CANCEL] = cmd_op_cancel,
         [EV_CMD_OP_PAUSE] = cmd_op_pause,
         [EV_CMD_OP_RESUME] = cmd_op_pause,

@@ -152,7 +152,12 @@ static void raise_unexpected_vm_alarm(struct apply *a, const struct node *n, con
     if (vm_is_disk_fenced(a->s, vm, n->id)) {
         return;
     }
-    if (was_paused_by_quorum_loss(reported_state) && vm->owner != 0) {
+    if (n->declared_down && vm->owner != 0) {
+        alarm_raise(a,
+                    "VM '%s' was found on node '%s', although the cluster believed that the node had been "
+                    "powered off; this stale copy will be stopped (K4)",
+                    vm->name, n->name);
+    } else if (was_paused_by_quorum_loss(reported_state) && vm->owner != 0) {
         alarm_raise(a,
                     "VM '%s' was found paused on node '%s', although the cluster believed that the node had "
                     "been powered off; this stale copy will be stopped",
@@ -198,6 +203,7 @@ static void claim_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, 
     /* C5, W5: mark a paused copy as never to be resumed. The VM might have run elsewhere since the copy
      * was paused, for example by a failed migration. */
     c->half = !taken && (c->halted || (obs == OBS_PAUSED && vm->abroad == ABROAD_NO && a->s->level >= 7));
+    c->superseded = n->declared_down && !taken && vm->owner != 0;
     claim_seen(a, vm, c, obs);
     vm->changed = a->index;
 }
@@ -303,6 +309,19 @@ int apply_vm_ended(struct apply *a)
     return 0;
 }
 
+/* Whether every cluster VM that a complete inventory lists has a claim on the node. */
+static bool all_listed_vms_are_claimed(const struct apply *a)
+{
+    for (unsigned i = 0; i < a->e->kvs; i++) {
+        const struct vm *vm = state_vm_by_uuid(a->s, a->e->kv[i].key);
+
+        if (vm != NULL && vm_claim(vm, a->e->node) == NULL) {
+            return false;
+        }
+    }
+    return (a->e->flags & EVF_COMPLETE) != 0;
+}
+
 int apply_inventory(struct apply *a)
 {
     const struct event *e = a->e;
@@ -322,6 +341,7 @@ int apply_inventory(struct apply *a)
             update_vm_from_inventory(a, n, vm, e->kv[i].value);
         }
     }
+    n->declared_down = n->declared_down && !all_listed_vms_are_claimed(a);
     replicas_clear_possible_failover_mark(a, n);
     on = state_on(a->s, n->id, &count);
     for (unsigned i = 0; i < count; i++) {

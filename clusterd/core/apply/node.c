@@ -1,6 +1,7 @@
 /* node.c - nodes come and go (N1, N2). */
 #include "core/fence/disk_fence.h"
 #include "core/exclusive/exclusive.h"
+#include "core/fence/policy.h"
 #include "core/fence/verify.h"
 #include "core/node/losses.h"
 #include "core/volume/lost_path.h"
@@ -96,6 +97,7 @@ void node_down(struct apply *a, struct node *n, bool fenced)
 {
     uint64_t loss = n->loss;
 
+    n->declared_down = a->e->kind != EV_NODE_LEFT && node_might_keep_vms(a->s, n);
     node_become(a, n, NODE_OFFLINE);
     n->session = 0;
     n->loss = 0;
@@ -327,6 +329,7 @@ int apply_node_up(struct apply *a)
     disk_fence_reset_joined_node(a->s, n->id, new_boot);
     node_drop_jobs(a, n->id, true);
     if (new_boot) {
+        n->declared_down = false;
         exclusive_release_node_holds(a->s, n->id);
         loss_clear_for_down_node(a->s, n->id);
         node_disarm(a, n);
@@ -360,7 +363,7 @@ int apply_node_lost(struct apply *a)
     bool daemon_only = a->e->num == 0;
 
     if (n == NULL || (n->state == NODE_OFFLINE && !(n->outcast && daemon_only)) || n->state == NODE_UNCLEAN ||
-        (daemon_only && n->state == NODE_GRACE)) {
+        (daemon_only && n->state == NODE_GRACE && !node_is_isolated(n))) {
         return reject(a, RC_REFUSED, "node %u is already offline or lost", a->e->node);
     }
     if (n->session != a->e->id) {

@@ -4,6 +4,7 @@
  */
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
+#include "core/node/isolation.h"
 #include "core/node/losses.h"
 
 #include <stdio.h>
@@ -153,6 +154,9 @@ static bool node_is_in_rejoin_grace_period(struct decide *d, const struct node *
     } else if ((d->w->coming & NODE_BIT(n->id)) != 0) {
         decide_note(d, "the node has been absent since the cluster lost quorum; it will be fenced unless it "
                        "rejoins within restart_grace_ms");
+    } else if (node_is_keeping_straggler(d->s, d->w, n)) {
+        decide_note(d, "the node has been absent since the cluster lost quorum; it will be fenced unless it "
+                       "rejoins within rejoin_grace_ms");
     } else {
         return false;
     }
@@ -256,6 +260,9 @@ const char *decide_unheard(const struct decide *d, uint32_t node)
     const struct node *n = state_node(d->s, node);
     const char *ails = core_ailment(d->w, node);
 
+    if (ails == NULL && n != NULL && node_is_isolated(n) && n->patience == PATIENCE_OVER) {
+        return "the node is isolated, and is not fenced while none of its VMs could restart elsewhere";
+    }
     if (ails != NULL || n == NULL || n->state != NODE_UNCLEAN || node_may_come(d->s, n) ||
         (d->w->coming & NODE_BIT(node)) != 0) {
         return ails;
@@ -271,9 +278,10 @@ const char *decide_unheard(const struct decide *d, uint32_t node)
     }
     if (node_is_disk_fenced(d->s, node) &&
         (count_power_fences(d->s, node) == 0 || first_device_of_verified_level(d->s, node, 0) == NULL)) {
-        return n->ended ? "fencing has blocked the node's access to the shared disks, but the node may still "
-                          "be running"
-                        : NULL;
+        return !disk_fence_timer_runs(d->s, n)
+                   ? "fencing has blocked the node's access to the shared disks, but the node may still "
+                     "be running"
+                   : NULL;
     }
     if (d->s->disarm.index != 0 && !n->fence_wanted) {
         return fencing_paused;

@@ -1,6 +1,7 @@
 /* node.c - nodes that are gone (N1, N2), or do not come after a cold start. */
 #include "core/fence/disk_fence.h"
 #include "core/node/hung_libvirt.h"
+#include "core/node/isolation.h"
 #include "core/node/losses.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
@@ -31,6 +32,18 @@ const char *core_ailment(const struct world *w, uint32_t node)
 static bool is_booting(const struct state *s, const struct node *n)
 {
     return n->state == NODE_GRACE ? s->level >= 2 && n->loss < s->cold.index : !node_has_come(s, n);
+}
+
+/* Says why the cluster does not wait, or no longer waits, for a node outside the membership. */
+static const char *loss_detail(const struct decide *d, const struct node *n)
+{
+    if (n->stopped) {
+        return "; its clusterd was stopped and did not restart in time";
+    }
+    if (d->s->opt.no_quorum == NO_QUORUM_KEEP && (d->w->impaired & NODE_BIT(n->id)) != 0) {
+        return "; it reports on the witness that it cannot serve its VMs";
+    }
+    return node_is_isolated(n) ? "; it did not rejoin in time, or stopped writing to the witness" : "";
 }
 
 static void decide_lost(struct decide *d, const struct node *n)
@@ -78,7 +91,10 @@ static void decide_lost(struct decide *d, const struct node *n)
                        "keep running unmanaged (A15)");
         return;
     }
-    if (n->state == NODE_GRACE && ring) {
+    if (isolation_delays_loss(d, n)) {
+        return;
+    }
+    if (n->state == NODE_GRACE && ring && !node_is_isolated(n)) {
         decide_note(d, "clusterd on the node is not responding, but corosync is still running; waiting up to "
                        "restart_grace_ms for the node to rejoin");
         return;
@@ -87,7 +103,7 @@ static void decide_lost(struct decide *d, const struct node *n)
         d, EV_NODE_LOST,
         ring ? "clusterd on node '%s' is not responding, but corosync is still running%s (N2)"
              : "node '%s' dropped out of the corosync membership without leaving the cluster cleanly%s (N2)",
-        n->name, !ring && n->stopped ? "; its clusterd was stopped and did not restart in time" : "");
+        n->name, ring ? "" : loss_detail(d, n));
     if (e != NULL) {
         e->node = n->id;
         e->num = ring ? 0 : 1;

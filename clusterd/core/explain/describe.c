@@ -460,6 +460,9 @@ static bool describe_node_event(const struct state *s, const struct event *e, ch
         text_format(out, size, "certificates of node '%s': %s", name, e->text != NULL ? e->text : "valid");
     } else if (e->kind == EV_NODE_LIBVIRT) {
         text_format(out, size, "node '%s': %s", name, e->text != NULL ? e->text : "libvirt responds again");
+    } else if (e->kind == EV_QUORUM_OUTAGE) {
+        text_format(out, size, "node '%s' had no quorum for %s: %s", name,
+                    duration_text((int64_t)(e->num & INT64_MAX)).text, e->text != NULL ? e->text : "?");
     } else if (e->kind == EV_NODE_UPLINKS) {
         char lost[TEXT_SIZE];
 
@@ -491,6 +494,8 @@ static bool describe_membership_event(const struct state *s, const struct event 
 {
     static const char *const phrases[EV_COUNT] = {
         [EV_NODE_LOST] = "is lost",
+        [EV_NODE_ISOLATED] = "is unreachable; it has time to rejoin before it is fenced",
+        [EV_NODE_POLICY] = "has applied the changed settings for a loss of quorum",
         [EV_NODE_LEFT] = "left the cluster cleanly",
         [EV_NODE_DRAINED] = "is drained",
         [EV_NODE_DOWN] = "is confirmed as powered off",

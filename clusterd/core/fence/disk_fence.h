@@ -79,6 +79,8 @@ void disk_fence_mark_keys_unregistered(struct state *s, const struct fence_devic
 /* Applies a successful fence job. Returns false if the job cut the power, which the caller must record;
  * true if the job only concerned disk access. */
 bool disk_fence_apply_job_result(struct apply *a, struct node *n, const struct job *j);
+/* Whether the lost node can be relied on to stop its VMs, and that time (DL_ENDED) is still running. */
+bool disk_fence_timer_runs(const struct state *s, const struct node *n);
 /* Applies DL_ENDED: a lost node has had enough time to stop its VMs itself (S2). */
 int apply_vms_stopped_timeout(struct apply *a);
 void disk_fence_reset_joined_node(struct state *s, uint32_t node, bool new_boot);

@@ -1,5 +1,6 @@
 /* disk_fence_apply.c - applies the results of disk fencing and of reservation key registrations (D7). */
 #include "core/fence/disk_fence.h"
+#include "core/fence/policy.h"
 #include "core/fence/verify.h"
 #include "core/guest/guest.h"
 
@@ -77,6 +78,20 @@ bool disk_fence_apply_job_result(struct apply *a, struct node *n, const struct j
     return true;
 }
 
+/* K2: evicted nodes might be a majority by their own journals, and then never stop their VMs. */
+static bool might_never_stop_vms(const struct state *s, const struct node *n)
+{
+    return s->level >= KEEP_LEVEL && (n->outcast || node_max_stop_ms(s, n) == NEVER_STOPS);
+}
+
+bool disk_fence_timer_runs(const struct state *s, const struct node *n)
+{
+    if (n->state != NODE_UNCLEAN || n->ended || might_never_stop_vms(s, n)) {
+        return false;
+    }
+    return state_fences_of(s, n->id) > count_power_fences(s, n->id);
+}
+
 int apply_vms_stopped_timeout(struct apply *a)
 {
     struct node *n = state_node(a->s, (uint32_t)a->e->id);
@@ -85,6 +100,10 @@ int apply_vms_stopped_timeout(struct apply *a)
         return reject(
             a, RC_REFUSED,
             "the timer is ignored, because the node failure that started it has already been handled");
+    }
+    if (might_never_stop_vms(a->s, n)) {
+        return reject(a, RC_REFUSED,
+                      "the timer is ignored, because node '%s' might keep its VMs running (K2)", n->name);
     }
     n->ended = true;
     release_disk_fenced_vms(a, n);

@@ -7,6 +7,8 @@
  */
 #include "core/node/losses.h"
 
+#include "core/fence/disk_fence.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -57,12 +59,13 @@ int apply_outage_grace_start(struct apply *a)
     return 0;
 }
 
-/* Asks the node's fence devices, once per loss, whether it is powered off. If it is, the cluster need not
- * wait for it to rejoin (L1). */
-static void query_power_status(struct decide *d, const struct node *n)
+void losses_query_power_status(struct decide *d, const struct node *n)
 {
     struct event *e;
 
+    if (count_power_fences(d->s, n->id) == 0) {
+        return;
+    }
     for (unsigned i = 0; i < d->s->ops; i++) {
         const struct op *o = &d->s->op[i];
 
@@ -111,7 +114,7 @@ bool losses_delay_fencing(struct decide *d, const struct node *n)
     decide_note(d, "at least half of the nodes were lost simultaneously, which may be a network failure; "
                    "fencing of this node is delayed by outage_grace_ms so that it can rejoin");
     if (n->patience == PATIENCE_RUNS) {
-        query_power_status(d, n);
+        losses_query_power_status(d, n);
     }
     return true;
 }
@@ -176,7 +179,9 @@ void losses_list_deadlines(const struct state *s, const struct node *n,
     uint32_t ms = s->opt.unsteady_window_ms;
 
     if (n->patience == PATIENCE_RUNS) {
-        cb(ctx, &(struct deadline){DL_OUTAGE, n->id, n->loss, s->opt.outage_grace_ms});
+        uint32_t grace_ms = node_is_isolated(n) ? s->opt.rejoin_grace_ms : s->opt.outage_grace_ms;
+
+        cb(ctx, &(struct deadline){DL_OUTAGE, n->id, n->loss, grace_ms});
     }
     if (n->unsteady) {
         ms = gone <= 0 ? ms : gone >= ms ? 1 : ms - (uint32_t)gone;

@@ -351,6 +351,10 @@ static const struct field node_fields[] = {
     {MEMBER(node, update.changed), .level = 7},
     {MEMBER(node, update.took_ms), .level = 7},
     {MEMBER(node, has_run_vms), .level = HOST_CPU_LEVEL},
+    {MEMBER(node, earlier.replaced), .level = KEEP_LEVEL},
+    {MEMBER(node, earlier.stop_ms), .level = KEEP_LEVEL},
+    {MEMBER(node, earlier.keeps), .level = KEEP_LEVEL},
+    {MEMBER(node, declared_down), .level = KEEP_LEVEL},
 };
 const struct object_type node_type = {"node add", node_fields, sizeof node_fields / sizeof node_fields[0]};
 

@@ -100,6 +100,7 @@ static void serialize_claims(struct codec *c, void *object)
         }
         if (c->level >= 8) {
             serialize_u32(c, &vm->claim[i].failed_resumes);
+            serialize_bool(c, &vm->claim[i].superseded);
         }
         if (c->r != NULL && vm->claim[i].node == 0) {
             c->r->bad = true;

@@ -5,6 +5,7 @@
  * (N3). The cluster can also begin the operation, and then relies only on the node's fence devices (S3).
  */
 #include "core/fence/disk_fence.h"
+#include "core/fence/policy.h"
 #include "core/fence/verify.h"
 #include "core/op/op.h"
 
@@ -26,7 +27,7 @@ static int begin_confirm_down(struct apply *a)
 /* Whether the cluster is waiting for the node to join or rejoin, instead of fencing it. */
 static bool cluster_awaits_node_join(const struct state *s, const struct node *n)
 {
-    return node_may_come(s, n) || (n->state == NODE_UNCLEAN && n->patience == PATIENCE_RUNS);
+    return node_may_come(s, n) || n->patience == PATIENCE_RUNS;
 }
 
 /* Begins the cluster's own check of whether the node is already off (S3, L1). Only the reports of the
@@ -57,7 +58,7 @@ static bool confirmation_is_current(const struct state *s, const struct node *n,
     if (o->kind != OP_CONFIRM || o->node != n->id || o->state >= OPS_DONE) {
         return false;
     }
-    if (n->state != NODE_UNCLEAN && !node_may_come(s, n)) {
+    if (n->state != NODE_UNCLEAN && !node_is_isolated(n) && !node_may_come(s, n)) {
         return false;
     }
     return n->loss < o->id && !op_is_refuted(o);
@@ -176,13 +177,18 @@ static void decide_confirm_down_step(struct decide *d, const struct op *o)
         decide_op_end(d, o, OPS_FAILED, "the node is not down: it is still in the corosync membership (N3)");
         return;
     }
-    if ((d->w->beating & NODE_BIT(n->id)) != 0 && (o->flags & EVF_FORCE) == 0) {
+    /* K4: a node that keeps its VMs would go on writing to their disks, so --force does not apply. */
+    if ((d->w->beating & NODE_BIT(n->id)) != 0 &&
+        ((o->flags & EVF_FORCE) == 0 || node_might_keep_vms(d->s, n))) {
         decide_op_end(
             d, o, OPS_FAILED,
             "the node is isolated but still running: it keeps updating its heartbeat on the witness (N3)");
         return;
     }
-    if (n->state == NODE_GRACE && !node_may_come(d->s, n)) {
+    if ((d->w->fading & NODE_BIT(n->id)) != 0 && node_might_keep_vms(d->s, n)) {
+        return; /* wait until it is known whether the heartbeat continues */
+    }
+    if (n->state == NODE_GRACE && !node_is_isolated(n) && !node_may_come(d->s, n)) {
         return; /* wait until the node is marked as lost */
     }
     f = fence_device_after(d->s, n->id, o->tries);

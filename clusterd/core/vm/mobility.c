@@ -168,7 +168,8 @@ static void settle(struct decide *d, const struct vm *vm)
         if (c->obs == OBS_INCOMING || runs != NULL || (i > 0 && decide_ready(d, vm->claim[0].node))) {
             stop_half(
                 d, vm, c,
-                c->halted ? GIVEN_UP
+                c->superseded ? "the node was declared down while it kept this copy of the VM running (K4)"
+                : c->halted   ? GIVEN_UP
                 : runs != NULL
                     ? "the VM is running on another node; a migration left an incomplete copy of it on this "
                       "node (C5)"

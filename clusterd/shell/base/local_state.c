@@ -1,5 +1,7 @@
 #include "shell/base/local_state.h"
 
+#include <string.h>
+
 #define COORDINATOR_FRESH_MS 500 /* a healthy coordinator sends heartbeats more often */
 
 #define MANY_ADDITIONS   16
@@ -17,6 +19,20 @@ const struct node *local_state_self(const struct local_state *r)
     const struct node *n = state_node(r->st, r->base->cfg.self);
 
     return n != NULL && n->session == r->base->cfg.session ? n : NULL;
+}
+
+const struct node *local_state_own_node_of_this_boot(const struct local_state *r)
+{
+    const struct node *n = state_node(local_state_last_known(r), r->base->cfg.self);
+
+    return n != NULL && strcmp(n->boot, r->base->cfg.boot) == 0 ? n : NULL;
+}
+
+bool local_state_has_joined(const struct local_state *r)
+{
+    const struct node *n = local_state_self(r);
+
+    return n != NULL && (n->state == NODE_ONLINE || n->state == NODE_JOINING) && local_state_is_current(r);
 }
 
 bool local_state_is_current(const struct local_state *r)

@@ -49,6 +49,11 @@ void local_state_fini(struct local_state *r);
 /* Returns this node's record in the state, or NULL if the state has not yet recorded the start of this
  * daemon (its session). */
 const struct node *local_state_self(const struct local_state *r);
+/* Returns this node's entry in the last known state if that describes the current boot, even if it is from
+ * an earlier daemon. Otherwise returns NULL. */
+const struct node *local_state_own_node_of_this_boot(const struct local_state *r);
+/* Returns true if the state is current, and has this daemon as joining or online. */
+bool local_state_has_joined(const struct local_state *r);
 /* Returns true if the state is up to date, so that jobs are allowed to start (C2): the term's OPEN entry
  * is committed, the coordinator was in contact within the election timeout, and all entries known to be
  * committed are applied. */

@@ -15,6 +15,12 @@
 #define BEAT_MS      2000 /* maximum age of a live node's witness heartbeat, written several times a second */
 #define LAST_MS      500 /* a witness heartbeat read this long after a node left the ring shows it is alive */
 #define ALONE_MS     2000 /* shortest quorum loss that counts, as corosync's flag lags behind ring changes */
+/* A running node's witness heartbeat is younger than this. A crashed node's is older by the time that
+ * corosync reports the loss. */
+#define FRESH_MS        1000
+#define FADING_CHECK_MS 100   /* interval of checks while it is unclear whether a node has crashed */
+#define OUTAGE_MS       5000  /* a shorter loss of the majority is part of an ordinary failover (K8) */
+#define SETTLE_MS       30000 /* after an outage, switch ports might flap for this long (K8) */
 
 /* ---- this node ---- */
 
@@ -85,6 +91,51 @@ static node_set nodes_expected_back(const struct presence *p)
     return since != 0 && p->base->now < since + p->local->st->opt.restart_grace_ms ? ~p->seen : 0;
 }
 
+static bool group_has_majority(const struct presence *p)
+{
+    unsigned all, here = local_state_count_votes(p->local, p->group, &all);
+
+    return p->quorate && (2 * here > all || (p->base->cfg.arbiter && 2 * here == all));
+}
+
+/* A restarted daemon does not know whether there was an outage, so it waits for the nodes that are absent.
+ * After a reboot, startup_grace_ms applies instead. */
+static void expect_stragglers(struct presence *p)
+{
+    if (!p->had_majority) {
+        p->stragglers = local_state_own_node_of_this_boot(p->local) != NULL ? ~p->group : 0;
+        p->majority_ms = p->base->now;
+    } else if (p->base->now >= p->minority_ms + OUTAGE_MS) {
+        p->stragglers = ~(node_set)0;
+        p->settle_ms = SETTLE_MS;
+        p->majority_ms = p->base->now;
+    }
+}
+
+/* Returns the nodes that might still be returning from an outage of the whole cluster (K8). */
+static node_set update_stragglers(struct presence *p)
+{
+    bool majority = group_has_majority(p);
+
+    if (majority && !p->has_majority) {
+        expect_stragglers(p);
+    } else if (!majority && p->has_majority) {
+        p->minority_ms = p->base->now;
+    }
+    p->has_majority = majority;
+    p->had_majority = p->had_majority || majority;
+    for (node_set left = p->stragglers & p->group; left != 0; left &= left - 1) {
+        uint32_t node = node_set_first(left);
+        uint64_t since = p->peer[node].came_ms > p->majority_ms ? p->peer[node].came_ms : p->majority_ms;
+
+        p->stragglers &= p->base->now >= since + p->settle_ms ? ~NODE_BIT(node) : ~(node_set)0;
+    }
+    if (p->base->now >= p->majority_ms + p->local->st->opt.rejoin_grace_ms) {
+        p->stragglers = 0;
+    }
+    return p->local->st->opt.no_quorum == NO_QUORUM_KEEP ? p->stragglers : 0;
+}
+
 /* Returns true if the node's clusterd was stopped deliberately (N2). This stays true for restart_grace_ms
  * after its corosync stops, because an upgrade restarts corosync too. */
 static bool was_stopped_cleanly(struct presence *p, uint32_t node)
@@ -109,15 +160,18 @@ static void check_witness_heartbeats(struct presence *p, struct world *w)
     struct journal_witness_status s;
 
     journal_witness_status(p->local->j, &s);
-    p->writing = w->beating = 0;
+    p->writing = w->beating = w->fading = 0;
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         uint64_t gone = p->peer[id].gone_ms;
 
         if (s.here && s.beat_ms[id] != 0 && p->base->now < s.beat_ms[id] + BEAT_MS) {
             p->writing |= NODE_BIT(id);
             w->beating |= gone != 0 && s.beat_ms[id] > gone + LAST_MS ? NODE_BIT(id) : 0;
+            w->fading |= gone != 0 && p->base->now < s.beat_ms[id] + FRESH_MS ? NODE_BIT(id) : 0;
         }
     }
+    w->fading &= ~w->beating;
+    w->impaired = w->beating & (p->degraded | p->stopping);
 }
 
 /* Returns true during quiet_hours, by this host's local time. */
@@ -157,6 +211,7 @@ static void compute_presence_and_health(struct presence *p, struct world *w)
     w->barred &= w->present;
     w->quiet = in_quiet_hours(p);
     check_witness_heartbeats(p, w);
+    w->straggling = update_stragglers(p) & ~(w->beating & p->stopping);
 }
 
 /* Logs each health problem once, when it begins. `status` shows it for as long as it lasts. */
@@ -196,6 +251,9 @@ bool presence_refresh_if_due(struct presence *p, bool libvirt_unresponsive, bool
     }
     p->look_ms = p->said_ms + CHECK_INTERVAL_MS; /* a check between reports does not delay the next */
     compute_presence_and_health(p, &w);
+    if (w.fading != 0 && p->look_ms > p->base->now + FADING_CHECK_MS) {
+        p->look_ms = p->base->now + FADING_CHECK_MS;
+    }
     if (worlds_are_equal(&w, &p->world)) {
         return false;
     }
@@ -310,6 +368,19 @@ bool presence_corosync_delivery_is_stuck(const struct presence *p)
 const struct err *presence_join_refusal(const struct presence *p, uint32_t node)
 {
     return node <= NODES_MAX && (p->group & NODE_BIT(node)) != 0 ? p->peer[node].refusal : NULL;
+}
+
+bool presence_has_lost_quorum(const struct presence *p)
+{
+    return !p->quorate && p->base->now >= p->alone_ms + ALONE_MS;
+}
+
+uint64_t presence_recent_witness_heartbeat_ms(const struct presence *p, uint32_t node)
+{
+    struct journal_witness_status s;
+
+    journal_witness_status(p->local->j, &s);
+    return s.here && p->base->now < s.beat_ms[node] + FRESH_MS ? s.beat_ms[node] : 0;
 }
 
 void presence_get_cluster_health(const struct presence *p, struct world *w)

@@ -31,8 +31,14 @@ struct presence {
     /* `alone_ms` is when corosync last lost quorum. `gathered_ms` is when it last regained quorum after an
      * outage of at least ALONE_MS. */
     uint64_t alone_ms, gathered_ms;
-    node_set seen;    /* nodes seen in the ring since gathered_ms */
-    uint64_t word_ms; /* when the last message arrived from any node, including this one */
+    node_set seen; /* nodes seen in the ring since gathered_ms */
+    /* K8: whether the daemons in `group` have a majority, whether they ever had one since this daemon
+     * started, and when they last lost and regained it. */
+    bool has_majority, had_majority;
+    uint64_t minority_ms, majority_ms;
+    node_set stragglers; /* nodes that are not steadily back since the last outage */
+    uint32_t settle_ms;  /* how long a straggler must be in `group` to count as steadily back */
+    uint64_t word_ms;    /* when the last message arrived from any node, including this one */
 
     /* Computed from corosync's reports and the nodes' messages. */
     struct world world; /* `members` is unset here; see presence_get_cluster_health() */
@@ -47,6 +53,8 @@ struct presence {
         struct err *refusal;  /* owned; why its last EV_NODE_UP was rejected, or NULL */
     } peer[NODES_MAX + 1];
     node_set writing; /* nodes whose heartbeat on the witness advances (A12) */
+    /* By their notes on the witness, these nodes have lost an uplink or volume, or are stopping VMs (K9). */
+    node_set degraded, stopping;
     /* `look_ms` is when the world is next recomputed. `said_ms` is when this node last reported its
      * health. */
     uint64_t look_ms, said_ms;
@@ -72,6 +80,11 @@ bool presence_corosync_delivery_is_stuck(const struct presence *p);
 /* Returns why a present node's last EV_NODE_UP was rejected, or NULL if it was not. The result is
  * borrowed. */
 const struct err *presence_join_refusal(const struct presence *p, uint32_t node);
+/* Returns true if corosync has had no quorum for longer than an ordinary change of the membership takes. */
+bool presence_has_lost_quorum(const struct presence *p);
+/* Returns when the node's heartbeat on the witness last advanced, or 0 if that is too long ago for a running
+ * node. */
+uint64_t presence_recent_witness_heartbeat_ms(const struct presence *p, uint32_t node);
 void presence_get_cluster_health(const struct presence *p, struct world *w);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
+#include "core/node/isolation.h"
 #include "shell/job/fencing.h"
 
 #define CHECK_INTERVAL_MS 200   /* long enough to learn the peers' journal positions, or for an election */
@@ -254,6 +255,19 @@ static void force_quorum(struct arbiter *ar)
     }
 }
 
+/* Returns true if an absent node has not rejoined since an outage, and keeps its VMs running (K8). */
+static bool awaits_keeping_straggler(const struct arbiter *ar)
+{
+    for (node_set left = ar->absent; left != 0; left &= left - 1) {
+        const struct node *n = state_node(ar->local->st, node_set_first(left));
+
+        if (n != NULL && node_is_keeping_straggler(ar->local->st, &ar->presence->world, n)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void advance_tie_break(struct arbiter *ar)
 {
     const char *why = why_tie_break_is_blocked(ar);
@@ -265,7 +279,7 @@ static void advance_tie_break(struct arbiter *ar)
     /* A node that disappeared when quorum was lost might just be slower to reconnect, so it gets a grace
      * period. */
     if (ar->base->now < own_tie_break_start_ms(ar) || peer_has_newer_journal(ar) ||
-        (ar->presence->world.coming & ar->absent) != 0) {
+        (ar->presence->world.coming & ar->absent) != 0 || awaits_keeping_straggler(ar)) {
         return;
     }
     for (uint32_t node = 1; node <= NODES_MAX; node++) {

@@ -89,6 +89,10 @@ static uint64_t deadline_duration_with_backoff(const struct deadlines *dl, const
     const struct volume_backoff *r = d->kind == DL_VOLUME ? find_volume_backoff(dl, d->id) : NULL;
     uint64_t ms = d->ms;
 
+    if (d->kind == DL_ENDED) {
+        /* The lost node has the same corosync timeouts. */
+        return ms + lease_slow_ring_extension_ms(dl->lease);
+    }
     if (r != NULL && volume_has_waiting_vms(dl, d->id)) {
         return ms;
     }

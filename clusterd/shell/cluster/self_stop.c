@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "common/units.h"
-#include "core/fence/disk_fence.h"
 #include "core/timing.h"
 #include "shell/run/agent_output.h"
 
@@ -24,27 +23,25 @@ static uint32_t agent_timeout_ms(const struct self_stop *s, unsigned no_quorum_t
 
 /* ---- policy (W5) ---- */
 
-/* Returns true if other nodes are allowed to restart this node's VMs after a timeout, and so rely on the
- * VMs being stopped here. That is the case with a watchdog (W2) or disk fencing (D7). */
-static bool peers_rely_on_self_fencing(const struct self_stop *s)
-{
-    const struct state *st = local_state_last_known(s->local);
-    uint32_t self = s->base->cfg.self;
-
-    return s->lease->pulse->bound || state_fences_of(st, self) > count_power_fences(st, self);
-}
-
 enum no_quorum self_stop_policy(const struct self_stop *s)
 {
     enum no_quorum way = (enum no_quorum)local_state_last_known(s->local)->opt.no_quorum;
 
+    if (way == NO_QUORUM_KEEP && lease_is_relied_on(s->lease)) {
+        return NO_QUORUM_STOP;
+    }
     return way == NO_QUORUM_RESET && !s->lease->pulse->bound ? NO_QUORUM_STOP : way;
+}
+
+bool self_stop_is_stopping_vms(const struct self_stop *s)
+{
+    return s->begun;
 }
 
 /* Returns true if paused VMs are allowed to stay paused instead of being killed. */
 static bool vms_are_allowed_to_stay_paused(const struct self_stop *s)
 {
-    return self_stop_policy(s) == NO_QUORUM_PAUSE && !(s->forced && peers_rely_on_self_fencing(s));
+    return self_stop_policy(s) == NO_QUORUM_PAUSE && !(s->forced && lease_is_relied_on(s->lease));
 }
 
 /* ---- remembering paused VMs, because libvirt may hang later ---- */
@@ -103,6 +100,7 @@ static void pause_vm(struct self_stop *s, const struct vm *vm)
         return;
     }
     base_log(s->base, LOG_L_WARNING, "no quorum: pausing VM '%s'", vm->name);
+    outage_record_action(s->outage, vm, OUTAGE_PAUSED);
     if (run_vm_agent(s->runs, r, vm, "pause", agent_timeout_ms(s, SHUTDOWN_END_PERCENT, 100), &param) != 0) {
         run_free(s->runs, r);
     }
@@ -125,6 +123,7 @@ static void stop_vm(struct self_stop *s, const struct vm *vm)
     }
     base_log(s->base, LOG_L_WARNING, "no quorum: VM '%s' is being %s", vm->name,
              r->force ? "killed" : "shut down");
+    outage_record_action(s->outage, vm, r->force ? OUTAGE_KILLED : OUTAGE_SHUT_DOWN);
     if (run_vm_agent(s->runs, r, vm, "stop", timeout, &param) != 0) {
         run_free(s->runs, r);
     }
@@ -294,15 +293,39 @@ static void begin_self_stop(struct self_stop *s)
              ways[self_stop_policy(s)], local_state_last_known(s->local)->opt.no_quorum_timeout_ms);
 }
 
+/* K3: leaves the VMs alone, and only takes inventories for `status` and for the record of the outage. */
+static void keep_vms_running(struct self_stop *s)
+{
+    if (!s->keeping) {
+        s->keeping = true;
+        s->look_ms = s->base->now;
+        base_log(s->base, LOG_L_WARNING,
+                 "no quorum for %s: the VMs on this node keep running (no_quorum=keep)",
+                 duration_text((int64_t)(s->base->now - lease_last_contact_ms(s->lease))).text);
+    }
+    if (!s->runs->inventory && s->base->now >= s->look_ms && !s->base->leaving) {
+        s->look_ms = s->base->now + local_state_last_known(s->local)->opt.monitor_interval_ms;
+        inventory_start(s->inventory);
+    }
+}
+
 void self_stop_enforce_lease(struct self_stop *s)
 {
+    bool keeps;
+
     local_state_drop_old_if_caught_up(s->local);
     lease_update_contact_and_grace(s->lease);
     status_log_disk_failure(s->status);
-    if (s->begun && s->base->now < lease_self_fencing_due_ms(s->lease)) {
+    keeps = self_stop_policy(s) == NO_QUORUM_KEEP;
+    if (s->begun && (keeps || s->base->now < lease_self_fencing_due_ms(s->lease))) {
         cancel_self_stop(s);
     }
+    s->keeping = s->keeping && keeps && lease_is_expired(s->lease);
     if (!lease_is_expired(s->lease)) {
+        return;
+    }
+    if (keeps) {
+        keep_vms_running(s);
         return;
     }
     if (!s->begun) {
@@ -324,6 +347,9 @@ uint64_t self_stop_next_wakeup_ms(const struct self_stop *s)
         return lease_end_ms(s->lease);
     }
     next = s->runs->inventory ? NEVER : s->look_ms;
+    if (s->keeping) {
+        return s->base->leaving ? NEVER : next;
+    }
     if (!s->forced && lease_time_at_timeout_percent(s->lease, FORCE_PERCENT) < next) {
         next = lease_time_at_timeout_percent(s->lease, FORCE_PERCENT);
     }

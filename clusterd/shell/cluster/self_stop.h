@@ -10,6 +10,9 @@
  *
  * With no_quorum=reset, the watchdog is no longer fed, and the VMs are killed at 85% if it has not fired
  * yet. If the cluster does not rely on this node's watchdog, "reset" acts like "stop".
+ *
+ * With no_quorum=keep, the VMs are only observed (K3). If other nodes are allowed to restart them after a
+ * timeout, "keep" acts like "stop", but heartbeats through the witness renew the lease (K5).
  */
 #ifndef CLUSTERD_SHELL_SELF_STOP_H
 #define CLUSTERD_SHELL_SELF_STOP_H
@@ -24,6 +27,8 @@ struct self_stop {
     struct status *status;
     struct runs *runs;
     struct inventory *inventory;
+    struct outage *outage;
+    bool keeping; /* the lease has expired, and the VMs are left running (K3) */
     /* Whether this node has begun to shut its VMs down, and whether it has begun to kill them. */
     bool begun, forced;
     bool ended;        /* no VM is left, and no agent is working on one (C4) */
@@ -34,6 +39,8 @@ struct self_stop {
 
 /* Returns the no_quorum policy in effect on this node. */
 enum no_quorum self_stop_policy(const struct self_stop *s);
+/* Returns true if this node has begun to stop or pause its VMs. */
+bool self_stop_is_stopping_vms(const struct self_stop *s);
 void self_stop_enforce_lease(struct self_stop *s);
 /* Stops or pauses the VMs that an inventory found. `list` is NULL if the inventory failed. */
 void self_stop_on_inventory(struct self_stop *s, const struct listing *list);

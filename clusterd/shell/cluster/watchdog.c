@@ -1,7 +1,5 @@
 #include "shell/cluster/watchdog.h"
 
-#include <string.h>
-
 #define EMPTY_MS 60000 /* on a node without VMs, a clusterd that hangs this long causes a reset */
 #define AGAIN_MS 1000
 #define NO_LIMIT UINT64_MAX /* no limit, because no node relies on the watchdog */
@@ -11,20 +9,16 @@ static const struct watchdog_port *get_watchdog_port(const struct watchdog *w)
     return &w->base->p.watchdog;
 }
 
-/* Returns this node's record in the state if it was made during the host's current boot, even by an
- * earlier daemon process; otherwise NULL. */
-static const struct node *own_node_if_same_boot(const struct watchdog *w)
+static bool holds_watchdog(const struct watchdog *w)
 {
-    const struct node *n = state_node(local_state_last_known(w->local), w->base->cfg.self);
-
-    return n != NULL && strcmp(n->boot, w->base->cfg.boot) == 0 ? n : NULL;
+    return get_watchdog_port(w)->lease != NULL && !w->released;
 }
 
 /* Returns how long after the last answered heartbeat this node is allowed to feed the watchdog, or
  * NO_LIMIT. */
 static uint64_t max_feed_time_after_heartbeat(const struct watchdog *w)
 {
-    const struct node *n = own_node_if_same_boot(w);
+    const struct node *n = local_state_own_node_of_this_boot(w->local);
     uint64_t bound = NO_LIMIT, asked;
 
     if (n != NULL && n->armed_ms != 0) {
@@ -37,6 +31,19 @@ static uint64_t max_feed_time_after_heartbeat(const struct watchdog *w)
     return bound;
 }
 
+/* K7: with no_quorum=keep, an armed watchdog would only stop VMs that no other node could take over. */
+static bool is_watchdog_useless_for_failover(const struct watchdog *w)
+{
+    const struct journal_members *m = journal_members(w->local->j);
+    unsigned all = 0, others = 0;
+
+    for (size_t i = 0; i < m->n; i++) {
+        all += m->v[i].votes;
+        others += m->v[i].node != w->base->cfg.self ? m->v[i].votes : 0;
+    }
+    return w->local->st->opt.no_quorum == NO_QUORUM_KEEP && 2 * others <= all;
+}
+
 /* Returns the self-fencing time to announce: how long after its last answered heartbeat this node is
  * certain to be reset. It is 0 if there is no trusted watchdog (W4, W6) or the cluster is disarmed (N4). */
 static uint32_t wanted_self_fence_ms(const struct watchdog *w)
@@ -44,6 +51,9 @@ static uint32_t wanted_self_fence_ms(const struct watchdog *w)
     const struct state *s = w->local->st;
 
     if (get_watchdog_port(w)->lease == NULL || !get_watchdog_port(w)->trusted || s->disarm.index != 0) {
+        return 0;
+    }
+    if (is_watchdog_useless_for_failover(w)) {
         return 0;
     }
     return lease_duration_ms(w->lease) + get_watchdog_port(w)->timeout_ms;
@@ -113,20 +123,29 @@ static void release_watchdog(struct watchdog *w)
 }
 
 /*
- * Returns until when this node is allowed to feed the watchdog. A new daemon keeps the previous daemon's
- * lease until its own session is in the state, because the state might be outdated before that.
+ * Like max_feed_time_after_heartbeat(). A new daemon uses the previous daemon's limit until its own session
+ * is in the state, because the state might be outdated before that (K6).
  */
-static uint64_t watchdog_feed_deadline_ms(struct watchdog *w)
+static uint64_t feed_span_ms(struct watchdog *w)
 {
-    uint64_t bound = max_feed_time_after_heartbeat(w), until, empty = w->base->now + EMPTY_MS;
+    const struct watchdog_port *port = get_watchdog_port(w);
 
     w->joined = w->joined || local_state_self(w->local) != NULL;
-    if (!w->joined) {
-        until = get_watchdog_port(w)->held_ms != 0 ? get_watchdog_port(w)->held_ms : NO_LIMIT;
-    } else if (bound == NO_LIMIT) {
-        until = NO_LIMIT;
-    } else {
-        until = w->pulse->held_ms != 0 ? w->pulse->held_ms + bound : get_watchdog_port(w)->held_ms;
+    if (w->joined) {
+        return max_feed_time_after_heartbeat(w);
+    }
+    return port->held_ms == 0 || port->held_ms == NO_LIMIT ? NO_LIMIT : port->span_ms;
+}
+
+/* Returns until when this node is allowed to feed the watchdog. */
+static uint64_t watchdog_feed_deadline_ms(struct watchdog *w, uint64_t span_ms)
+{
+    uint64_t inherited = get_watchdog_port(w)->held_ms, until = inherited, empty = w->base->now + EMPTY_MS;
+
+    if (span_ms == NO_LIMIT) {
+        until = !w->joined && inherited != 0 ? inherited : NO_LIMIT;
+    } else if (w->pulse->held_ms != 0 && (w->joined || w->pulse->held_ms + span_ms > inherited)) {
+        until = w->pulse->held_ms + span_ms;
     }
     w->pulse->bound = until != NO_LIMIT;
     if (w->self_stop->reset_ms != 0 && w->self_stop->reset_ms < until) {
@@ -138,29 +157,30 @@ static uint64_t watchdog_feed_deadline_ms(struct watchdog *w)
 
 void watchdog_update_feed_deadline(struct watchdog *w)
 {
-    uint64_t until;
+    uint64_t until, span_ms;
 
-    w->pulse->wanted = get_watchdog_port(w)->lease != NULL && !w->released;
     announce_self_fence_time(w);
-    if (!w->pulse->wanted) {
+    w->pulse->wanted = holds_watchdog(w) || lease_is_renewed_by_heartbeats(w->lease);
+    if (!holds_watchdog(w)) {
         w->pulse->bound = false;
         return;
     }
-    until = watchdog_feed_deadline_ms(w);
+    span_ms = feed_span_ms(w);
+    until = watchdog_feed_deadline_ms(w, span_ms);
     if (until == NO_LIMIT && (w->base->leaving || get_watchdog_port(w)->retired)) {
         release_watchdog(w);
         return;
     }
     if (until != w->until_ms) {
         w->until_ms = until;
-        get_watchdog_port(w)->lease(get_watchdog_port(w)->ctx, until, max_feed_time_after_heartbeat(w));
+        get_watchdog_port(w)->lease(get_watchdog_port(w)->ctx, until, span_ms);
     }
     log_if_feeding_stopped_or_resumed(w, w->base->now >= until);
 }
 
 uint64_t watchdog_next_wakeup_ms(const struct watchdog *w)
 {
-    if (!w->pulse->wanted || w->until_ms == NO_LIMIT || w->starved) {
+    if (!holds_watchdog(w) || w->until_ms == NO_LIMIT || w->starved) {
         return NEVER;
     }
     return w->until_ms > w->base->now + EMPTY_MS / 2 ? w->until_ms - EMPTY_MS / 2 : w->until_ms;

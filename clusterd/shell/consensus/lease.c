@@ -1,5 +1,6 @@
 #include "shell/consensus/lease.h"
 
+#include "core/fence/disk_fence.h"
 #include "core/timing.h"
 
 #define RING_MS      2000 /* time for a new ring's quorum and first messages to arrive */
@@ -77,6 +78,23 @@ static uint64_t last_contact_in_active_term_ms(const struct lease *l)
     return open > l->open_ms ? open : l->open_ms;
 }
 
+bool lease_is_relied_on(const struct lease *l)
+{
+    const struct state *st = local_state_last_known(l->local);
+    const struct node *self = local_state_own_node_of_this_boot(l->local);
+    uint32_t id = l->base->cfg.self;
+
+    if (l->pulse->bound || (self != NULL && self->armed_ms != 0)) {
+        return true;
+    }
+    return state_fences_of(st, id) > count_power_fences(st, id);
+}
+
+bool lease_is_renewed_by_heartbeats(const struct lease *l)
+{
+    return local_state_last_known(l->local)->opt.no_quorum == NO_QUORUM_KEEP && lease_is_relied_on(l);
+}
+
 /* Returns the last contact with a majority. The last moment in a majority ring is taken from the last
  * update_last_contact(), but the last contact with the coordinator is read from the journal again. */
 uint64_t lease_last_contact_ms(const struct lease *l)
@@ -85,14 +103,15 @@ uint64_t lease_last_contact_ms(const struct lease *l)
              held = l->pulse->held_ms;
 
     held = (held > l->pulse->since_ms ? held : l->pulse->since_ms) + PULSE_LATE_MS;
+    if (lease_is_renewed_by_heartbeats(l) && (l->pulse->bound || held > heard)) {
+        return held < l->base->now ? held : l->base->now;
+    }
     return l->pulse->bound && held < heard ? held : heard; /* a watchdog needs answered heartbeats (W1) */
 }
 
 /* ---- expiry ---- */
 
-/* Returns how much a slow corosync extends the lease. Its timeouts grow with the number of nodes
- * (corosync.conf(5), token_coefficient). */
-static uint64_t slow_ring_extension_ms(const struct lease *l)
+uint64_t lease_slow_ring_extension_ms(const struct lease *l)
 {
     uint64_t ring = l->base->p.msg.ring_ms(l->base->p.msg.ctx) + RING_MS,
              begin = percent_of_no_quorum_timeout(l, BEGIN_PERCENT);
@@ -104,14 +123,15 @@ uint32_t lease_ring_timeout_if_too_slow(const struct lease *l)
 {
     uint32_t ring = l->base->p.msg.ring_ms(l->base->p.msg.ctx);
 
-    return slow_ring_extension_ms(l) > 0 && ring > RING_MS
+    return lease_slow_ring_extension_ms(l) > 0 && ring > RING_MS
                ? ring
                : 0; /* corosync is fast, so only a short no_quorum_timeout_ms causes the extension */
 }
 
 uint64_t lease_time_at_timeout_percent(const struct lease *l, unsigned percent)
 {
-    return lease_last_contact_ms(l) + slow_ring_extension_ms(l) + percent_of_no_quorum_timeout(l, percent);
+    return lease_last_contact_ms(l) + lease_slow_ring_extension_ms(l) +
+           percent_of_no_quorum_timeout(l, percent);
 }
 
 uint32_t lease_overdue_ms(const struct lease *l)
@@ -123,7 +143,7 @@ uint32_t lease_overdue_ms(const struct lease *l)
 
 uint32_t lease_duration_ms(const struct lease *l)
 {
-    return (uint32_t)(PULSE_LATE_MS + slow_ring_extension_ms(l) + percent_of_no_quorum_timeout(l, 100));
+    return (uint32_t)(PULSE_LATE_MS + lease_slow_ring_extension_ms(l) + percent_of_no_quorum_timeout(l, 100));
 }
 
 /*

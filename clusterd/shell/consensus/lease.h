@@ -31,6 +31,14 @@ struct lease {
 
 /* Updates the lease from the latest contact with other nodes. */
 void lease_update_contact_and_grace(struct lease *l);
+/* Returns true if other nodes are allowed to restart this node's VMs after a timeout, and so rely on the
+ * VMs being stopped here. That is the case with a watchdog (W2) or disk fencing (D7). */
+bool lease_is_relied_on(const struct lease *l);
+/* Returns true if answered heartbeats renew the lease even without a term or a ring (K5). */
+bool lease_is_renewed_by_heartbeats(const struct lease *l);
+/* Returns how much a slow corosync extends the lease. Its timeouts grow with the number of nodes
+ * (corosync.conf(5), token_coefficient). */
+uint64_t lease_slow_ring_extension_ms(const struct lease *l);
 /* Returns the start of the lease: the last contact with a majority. */
 uint64_t lease_last_contact_ms(const struct lease *l);
 /* Returns the time when this percentage of no_quorum_timeout_ms has passed since the start of the lease. */

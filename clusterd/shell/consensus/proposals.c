@@ -318,6 +318,17 @@ static void propose_node_address_if_changed(struct proposals *q)
     event_fini(&e);
 }
 
+/* Lets the cluster forget the earlier settings that this node might have followed without quorum (K2). */
+static void acknowledge_policy(struct proposals *q)
+{
+    const struct event e = {.kind = EV_NODE_POLICY, .index = q->local->applied};
+
+    if (local_state_has_joined(q->local) && local_state_self(q->local)->earlier.replaced != 0 &&
+        !q->base->leaving && !proposal_waits(q, EV_NODE_POLICY)) {
+        (void)propose_event_about_subject(q, "", &e, NULL);
+    }
+}
+
 /* ---- sending ---- */
 
 static uint64_t next_resend_ms(const struct proposals *q)
@@ -347,6 +358,7 @@ bool proposals_flush(struct proposals *q)
     fail_timed_out_commands(q);
     propose_node_up_if_needed(q);
     propose_node_address_if_changed(q);
+    acknowledge_policy(q);
     if (q->queue == NULL || q->local->coordinator == 0 || !journal_is_open(q->local->j)) {
         return false;
     }

@@ -4,32 +4,50 @@
 
 /* ---- answering other nodes ---- */
 
-/* Returns true if the entry might declare a node lost. While such an entry is stored but not applied, no
- * heartbeat is answered. */
-static bool entry_might_declare_node_lost(const struct journal_entry *entry)
-{
-    struct event e;
-    bool may;
+#define ALL_NODES (~(node_set)0)
 
-    if (entry->kind != JOURNAL_DATA) {
-        return false;
-    }
-    may = event_decode(&e, entry->payload, entry->len, NULL) != 0 || e.kind == EV_NODE_LOST ||
-          e.kind == EV_DEADLINE || e.kind == EV_CMD_NODE_FENCE || e.kind == EV_QUORUM_FORCED;
-    event_fini(&e);
-    return may;
+static node_set set_of_node(uint64_t id)
+{
+    return id >= 1 && id <= NODES_MAX ? NODE_BIT(id) : 0;
 }
 
-static bool might_have_unapplied_node_loss(const struct pulse *p)
+/* Returns the nodes that the event might declare lost or down. */
+static node_set nodes_lost_by_event(const struct event *e)
+{
+    switch ((int)e->kind) {
+    case EV_QUORUM_FORCED:
+        return ALL_NODES;
+    case EV_NODE_LOST:
+        return e->num != 0 ? set_of_node(e->node) : 0;
+    case EV_NODE_DOWN:
+    case EV_CMD_NODE_FENCE:
+        return set_of_node(e->node);
+    case EV_OP_BEGIN:
+        return e->num == OP_FENCE ? set_of_node(e->node) : 0;
+    case EV_DEADLINE:
+        return e->num == DL_GRACE ? set_of_node(e->id) : 0;
+    default:
+        return 0;
+    }
+}
+
+/* Returns the nodes that an entry which is stored but not applied might declare lost. That entry might be
+ * committed already, so their heartbeats are not answered (W1, K6). */
+static node_set nodes_lost_by_unapplied_entries(const struct pulse *p)
 {
     const struct journal_entry *entry;
+    node_set lost = 0;
 
     for (uint64_t i = p->local->applied + 1; (entry = journal_entry_at(p->local->j, i)) != NULL; i++) {
-        if (entry_might_declare_node_lost(entry)) {
-            return true;
+        struct event e;
+
+        if (entry->kind == JOURNAL_DATA) {
+            lost |=
+                event_decode(&e, entry->payload, entry->len, NULL) == 0 ? nodes_lost_by_event(&e) : ALL_NODES;
+            event_fini(&e);
         }
     }
-    return false;
+    return lost;
 }
 
 static bool is_allowed_to_answer_heartbeat_of(const struct pulse *p, uint32_t node_id)
@@ -45,12 +63,14 @@ static bool is_allowed_to_answer_heartbeat_of(const struct pulse *p, uint32_t no
 static void select_heartbeats_to_answer(struct pulse *p, uint32_t first_node, uint32_t last_node)
 {
     uint64_t until = local_state_is_coordinator(p->local) ? journal_heard_ms(p->local->j) : p->base->now;
+    node_set lost;
 
-    if (p->local->rebuild || !journal_is_voter(p->local->j) || might_have_unapplied_node_loss(p)) {
+    if (p->local->rebuild || !journal_is_voter(p->local->j)) {
         return;
     }
+    lost = nodes_lost_by_unapplied_entries(p);
     for (uint32_t id = first_node; id <= last_node; id++) {
-        if (p->heard[id].sent_ms != 0 && p->heard[id].heard_ms <= until &&
+        if (p->heard[id].sent_ms != 0 && p->heard[id].heard_ms <= until && (lost & NODE_BIT(id)) == 0 &&
             is_allowed_to_answer_heartbeat_of(p, id)) {
             p->answered[id] = p->heard[id];
         }
@@ -115,30 +135,40 @@ void pulse_write_header(struct buf *b, uint64_t session, uint64_t sent_ms, bool 
     buf_u64(b, member_list_hash);
 }
 
-static void send_heartbeat(struct pulse *p)
+static bool heartbeats_are_needed(const struct pulse *p)
+{
+    return p->wanted || (p->asked_ms != 0 && p->base->now < p->asked_ms + ASKED_MS);
+}
+
+void pulse_write_message(struct pulse *p, struct buf *b, bool with_answers)
 {
     bool leads = local_state_is_coordinator(p->local);
-    struct buf b = BUF_INIT;
 
-    pulse_write_header(&b, p->base->cfg.session, p->wanted ? p->base->now : 0, leads, members_hash(p));
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+    if (!heartbeats_are_needed(p)) {
+        return;
+    }
+    select_heartbeats_to_answer(p, 1, NODES_MAX);
+    pulse_write_header(b, p->base->cfg.session, p->wanted ? p->base->now : 0, leads, members_hash(p));
+    for (uint32_t id = 1; id <= NODES_MAX && with_answers; id++) {
         if (p->answered[id].sent_ms != 0 && p->base->now < p->answered[id].heard_ms + ASKED_MS) {
-            buf_u32(&b, id);
-            buf_u64(&b, p->answered[id].session);
-            buf_u64(&b, p->answered[id].sent_ms);
+            buf_u32(b, id);
+            buf_u64(b, p->answered[id].session);
+            buf_u64(b, p->answered[id].sent_ms);
         }
     }
+}
+
+static void send_heartbeat(struct pulse *p)
+{
+    struct buf b = BUF_INIT;
+
+    pulse_write_message(p, &b, true);
     if (b.failed) {
         base_fail_fatally(p->base, "out of memory");
     } else {
         outbox_send(p->outbox, b.data, b.len);
     }
     buf_fini(&b);
-}
-
-static bool heartbeats_are_needed(const struct pulse *p)
-{
-    return p->wanted || (p->asked_ms != 0 && p->base->now < p->asked_ms + ASKED_MS);
 }
 
 void pulse_send_heartbeat_if_due(struct pulse *p)
@@ -153,7 +183,6 @@ void pulse_send_heartbeat_if_due(struct pulse *p)
     }
     if (p->base->now >= p->next_ms) {
         p->next_ms = p->base->now + PULSE_MS;
-        select_heartbeats_to_answer(p, 1, NODES_MAX);
         send_heartbeat(p);
     }
 }
@@ -166,9 +195,25 @@ uint64_t pulse_next_wakeup_ms(const struct pulse *p)
 static void record_heartbeat_answer(struct pulse *p, uint32_t from, uint64_t member_list_hash,
                                     bool from_coordinator, uint64_t sent_ms)
 {
-    p->voter[from].members = member_list_hash;
-    p->voter[from].sent_ms = sent_ms;
+    /* Answers come by two paths (K5), so an older one might arrive later. */
+    if (sent_ms >= p->voter[from].sent_ms || p->voter[from].sent_ms > p->base->now) {
+        p->voter[from].members = member_list_hash;
+        p->voter[from].sent_ms = sent_ms;
+    }
     advance_last_answered_heartbeat(p, from_coordinator ? sent_ms : newest_majority_answered_heartbeat_ms(p));
+}
+
+/* Heartbeats come by two paths (K5), so a repeated or older one is ignored. The last one blocks them only
+ * briefly, in case its time was damaged. */
+static bool is_new_heartbeat(const struct pulse *p, uint32_t from, const struct beat *beat)
+{
+    const struct beat *last = &p->heard[from];
+
+    if (beat->sent_ms == 0) {
+        return false;
+    }
+    return beat->session != last->session || beat->sent_ms > last->sent_ms ||
+           p->base->now >= last->heard_ms + ASKED_MS;
 }
 
 bool pulse_on_message(struct pulse *p, uint32_t from, struct rd *r)
@@ -180,7 +225,7 @@ bool pulse_on_message(struct pulse *p, uint32_t from, struct rd *r)
     if (r->bad || from < 1 || from > NODES_MAX) {
         return false;
     }
-    if (beat.sent_ms != 0) {
+    if (is_new_heartbeat(p, from, &beat)) {
         /* A coordinator can answer only older heartbeats, so do that first. */
         select_heartbeats_to_answer(p, from, from);
         p->heard[from] = beat;

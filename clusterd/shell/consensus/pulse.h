@@ -26,7 +26,7 @@ struct pulse {
     struct base *base;
     struct local_state *local;
     struct outbox *outbox;
-    bool wanted;       /* this node has a watchdog */
+    bool wanted;       /* this node needs answers: it has a watchdog, or keeps its VMs under a lease (K5) */
     bool bound;        /* the other nodes rely on this node's watchdog (watchdog.h) */
     uint64_t next_ms;  /* when to send the next message */
     uint64_t asked_ms; /* when a heartbeat that needs an answer last arrived from any node, or 0 */
@@ -49,6 +49,8 @@ void pulse_write_header(struct buf *b, uint64_t session, uint64_t sent_ms, bool 
 /* Parses a SHELL_PULSE message. If a coordinator sent it, returns the send time of the newest heartbeat of
  * node `self` and `session` that it answers; otherwise 0. */
 uint64_t pulse_parse_coordinator_answer(struct rd *r, uint32_t self, uint64_t session);
+/* Appends this node's SHELL_PULSE message, or nothing if no node needs heartbeats. */
+void pulse_write_message(struct pulse *p, struct buf *b, bool with_answers);
 /* Sends this node's heartbeat and answers when they are due. */
 void pulse_send_heartbeat_if_due(struct pulse *p);
 /* Handles a SHELL_PULSE message. Returns false if it is malformed. */

@@ -72,6 +72,22 @@ static void uplinks_check_if_due(void *module)
     }
 }
 
+bool uplinks_local_vm_has_lost_one(const struct base *base, const struct state *st)
+{
+    const struct network_port *port = &base->cfg.networks;
+
+    for (unsigned i = 0; i < st->vms && port->uplink != NULL; i++) {
+        const struct vm *vm = st->vm[i];
+
+        for (unsigned k = 0; k < vm->networks && vm_claim(vm, base->cfg.self) != NULL; k++) {
+            if (port->uplink(port->ctx, vm->network[k]) == UPLINK_DOWN) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void uplinks_fini(void *module)
 {
     free(((struct uplinks *)module)->had);

@@ -20,4 +20,7 @@ struct uplinks {
 
 extern const struct probe uplinks_probe;
 
+/* Returns true if a network of a VM on this node has no carrier now. This needs no quorum (K9). */
+bool uplinks_local_vm_has_lost_one(const struct base *base, const struct state *st);
+
 #endif

@@ -69,6 +69,20 @@ static bool is_ready_to_check_volumes(const struct volumes *vs)
     return !vs->base->leaving && local_state_self(vs->local) != NULL && local_state_is_current(vs->local);
 }
 
+/* Returns true if this node has no quorum, and might have VMs that it keeps running. It then goes on
+ * checking its volumes, which also writes its liveness stamps (K4, K9). */
+static bool keeps_vms_without_quorum(const struct volumes *vs)
+{
+    return vs->local->st->opt.no_quorum == NO_QUORUM_KEEP && !journal_is_open(vs->local->j) &&
+           !vs->base->leaving && local_state_own_node_of_this_boot(vs->local) != NULL;
+}
+
+bool volumes_have_failed_without_quorum(const struct volumes *vs)
+{
+    return keeps_vms_without_quorum(vs) && vs->failed_ms != 0 &&
+           vs->base->now < vs->failed_ms + POLL_INTERVAL_MS + AGENT_LOOK_MS;
+}
+
 /* Returns true if this node should poll the volume's storage: the volume failed to start here and awaits a
  * retry, or it holds a witness that cannot be opened. The witness's vote might be needed to elect a
  * coordinator. */
@@ -143,6 +157,12 @@ static bool volume_is_lost_on_another_node(const struct volumes *vs, const struc
     return v->lost != 0 && is_ready_to_check_volumes(vs) && volume_is_online_here(vs, v);
 }
 
+static bool needs_frequent_check(const struct volumes *vs, const struct volume *v)
+{
+    return volume_is_lost_on_another_node(vs, v) ||
+           (keeps_vms_without_quorum(vs) && volume_is_online_here(vs, v));
+}
+
 static void poll_missing_and_lost_volumes(struct volumes *vs)
 {
     for (unsigned i = 0; i < vs->local->st->volumes; i++) {
@@ -151,7 +171,7 @@ static void poll_missing_and_lost_volumes(struct volumes *vs)
         if (volume_waits_for_storage(vs, v)) {
             vs->seek_ms = vs->base->now + POLL_INTERVAL_MS;
             try_mounting_volume_storage(vs, v);
-        } else if (volume_is_lost_on_another_node(vs, v)) {
+        } else if (needs_frequent_check(vs, v)) {
             vs->seek_ms = vs->base->now + POLL_INTERVAL_MS;
             start_volume_check(vs, v);
         }
@@ -160,14 +180,16 @@ static void poll_missing_and_lost_volumes(struct volumes *vs)
 
 /* Returns the volume that this node writes to as a sign of life while another node is absent, or NULL. The
  * absent node might be running in another partition, and `quorum force` there sees from these writes that
- * this node is alive (A16). */
+ * this node is alive (A16). So does `node confirm-down`, if this node is the one without quorum (K4). */
 static const struct volume *volume_for_liveness_stamp(const struct volumes *vs)
 {
     const struct state *st = vs->local->st;
     const struct volume *v = NULL;
 
-    for (unsigned i = 0;
-         i < st->volumes && v == NULL && state_absent(st) != NULL && is_ready_to_check_volumes(vs); i++) {
+    if (!keeps_vms_without_quorum(vs) && (state_absent(st) == NULL || !is_ready_to_check_volumes(vs))) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < st->volumes && v == NULL; i++) {
         v = strcmp(st->volume[i]->type, "directory") == 0 && volume_is_online_here(vs, st->volume[i])
                 ? st->volume[i]
                 : NULL;
@@ -242,7 +264,7 @@ uint64_t volumes_next_wakeup_ms(const struct volumes *vs)
 
     for (unsigned i = 0; i < vs->local->st->volumes && !some; i++) {
         some = volume_waits_for_storage(vs, vs->local->st->volume[i]) ||
-               volume_is_lost_on_another_node(vs, vs->local->st->volume[i]);
+               needs_frequent_check(vs, vs->local->st->volume[i]);
     }
     next = is_ready_to_check_volumes(vs) ? vs->look_ms : NEVER;
     for (unsigned i = 0; i < vs->local->st->volumes && vs->time_ms < next; i++) {
@@ -359,7 +381,10 @@ void volumes_on_monitor_done(struct volumes *vs, struct run *r, const struct run
             }
         }
         run_copy_output_to_result_event(vs->runs, r, res);
-        if (!works) {
+        if (keeps_vms_without_quorum(vs)) { /* a report would be outdated by the time it is committed */
+            vs->failed_ms = works ? vs->failed_ms : vs->base->now;
+            vs->look_ms = works ? vs->look_ms : 0;
+        } else if (!works) {
             report_volume_state(vs, r,
                                 res->code == NOT_MOUNTED ? "the volume is no longer mounted" : res->reason);
         } else if (has_changes_to_report(vs, v, &r->result)) {

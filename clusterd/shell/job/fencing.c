@@ -7,7 +7,11 @@
 
 #include "core/fence/disk_fence.h"
 #include "core/fence/fence.h"
+#include "core/fence/policy.h"
 #include "shell/run/agent_output.h"
+
+/* A host's last write to the witness is read within this time after its end. */
+#define LAST_HEARTBEAT_MS 1000
 
 /*
  * Adds the target's reservation key for fence_scsi, unless one is configured (D7). The agent's own keys
@@ -139,11 +143,18 @@ void fencing_cancel_if_obsolete(struct jobs *js, struct run *r)
     const struct node *to = state_node(js->local->st, r->job.to);
     bool over = to == NULL || to->loss != r->job.loss;
     bool leaves = js->base->leaving && js->base->now + LEAVE_MS / 2 >= js->base->leave_ms;
+    const char *why = NULL;
 
-    if (!r->cancelled && (over || leaves)) {
+    if (over) {
+        why = "the node has rejoined or is known to be down";
+    } else if (leaves) {
+        why = "clusterd is stopping on this node";
+    } else if (presence_has_lost_quorum(js->presence)) {
+        why = "this node has lost quorum"; /* K8: the power-off might arrive after the network is repaired */
+    }
+    if (!r->cancelled && why != NULL) {
         base_log(js->base, LOG_L_NOTICE, "cancelling the fencing of node '%s': %s",
-                 local_state_node_name(js->local, r->job.to),
-                 over ? "the node has rejoined or is known to be down" : "clusterd is stopping on this node");
+                 local_state_node_name(js->local, r->job.to), why);
         run_cancel(js->runs, r);
     }
 }
@@ -183,6 +194,37 @@ void fencing_finish_job_as_failed(struct jobs *js, struct run *r, const char *wh
 }
 
 /*
+ * K4: finishes the job once all devices report OFF, unless the target still writes to the witness. A wrong
+ * plug would otherwise start a second copy of VMs that the target keeps running. While the last heartbeat
+ * might predate the power-off, the device is queried again.
+ */
+static void finish_unless_target_is_alive(struct jobs *js, struct run *r)
+{
+    const struct node *target = state_node(js->local->st, r->job.to);
+    const struct fence_device *f = state_fence(js->local->st, r->device);
+    bool cut_power = f != NULL && fence_next_power_device(js->local->st, r->job.to, f->level, "") != NULL;
+    bool keeps = cut_power && target != NULL && node_might_keep_vms(js->local->st, target);
+    uint64_t beat_ms = keeps ? presence_recent_witness_heartbeat_ms(js->presence, target->id) : 0;
+    int rc;
+
+    r->off_ms = r->off_ms != 0 ? r->off_ms : js->base->now;
+    if (beat_ms == 0) {
+        job_finish(js, r, 0, OBS_UNKNOWN, r->reason);
+        return;
+    }
+    if (beat_ms > r->off_ms + LAST_HEARTBEAT_MS) {
+        fencing_finish_job_as_failed(js, r,
+                                     "the device reports OFF, but the node still writes its heartbeat to the "
+                                     "witness; check that the device controls this host (K4)");
+        return;
+    }
+    rc = r->cancelled ? RC_FAILED : fencing_run_agent_action(js, r, "status");
+    if (rc != 0) {
+        fencing_finish_job_as_failed(js, r, job_why_not_started(rc));
+    }
+}
+
+/*
  * Continues after r->device has reported OFF. Other devices of its level might also power the node (two
  * supplies on two PDUs), so each cuts the power in turn. A device that has cut the power might have
  * restored it meanwhile, so all but the last are then queried once more (S3).
@@ -201,7 +243,7 @@ static void continue_fencing_with_next_device(struct jobs *js, struct run *r)
         next = state_fence_next(st, node, f->level, "");
     }
     if (next != NULL && r->status_only && state_fence_next(st, node, next->level, next->name) == NULL) {
-        job_finish(js, r, 0, OBS_UNKNOWN, r->reason);
+        finish_unless_target_is_alive(js, r);
         return;
     }
     if (!r->status_only && (job == NULL || job->orphan || !js->presence->quorate)) {
@@ -254,7 +296,9 @@ void fencing_on_status_query_done(struct jobs *js, struct run *r, const struct r
     char reason[TEXT_SIZE];
 
     if (res->started && !res->timed_out && fencing_reports_off(res)) {
-        if (r->code == 0) {
+        if (r->off_ms != 0) {
+            finish_unless_target_is_alive(js, r);
+        } else if (r->code == 0) {
             continue_fencing_with_next_device(js, r);
         } else {
             retry_power_off_once(js, r);

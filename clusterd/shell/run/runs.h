@@ -59,6 +59,7 @@ struct run {
     /* For JOB_SAVE, set if the first agent was killed and a second agent has taken over. */
     bool save_taken_over;
     bool off_repeated; /* fencing: `off` has failed once, and runs a second time */
+    uint64_t off_ms;   /* fencing: when the last device first reported OFF, or 0 */
     int code;          /* the main action's exit code, kept while follow-up programs run */
     char reason[TEXT_SIZE];
     uint64_t created_ms;

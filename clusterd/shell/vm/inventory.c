@@ -262,18 +262,26 @@ static bool request_stop_causes(struct inventory *inv, const struct listing *lis
 static bool report_stop_cause(struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
     const struct listed_vm *end = listing_find_stopped_vm(list, vm->uuid);
+    char why[TEXT_SIZE];
+    bool for_quorum;
     struct event e;
 
-    if (end == NULL || inv->local->st->level < 3) {
+    if (inv->local->st->level < 3) {
+        return false;
+    }
+    /* The agent names no cause if this node ordered the stop. */
+    for_quorum = end == NULL && !listing_vm_was_shut_down(list, vm->uuid) &&
+                 outage_take_stop_reason(inv->outage, vm->uuid, why);
+    if (end == NULL && !for_quorum) {
         return false;
     }
     event_init(&e, EV_VM_ENDED);
     e.node = inv->base->cfg.self;
     e.index = inv->index;
-    e.flags = inv->ends_vms ? EVF_FORCE : 0;
+    e.flags = inv->ends_vms || for_quorum ? EVF_FORCE : 0;
     snprintf(e.subject, sizeof e.subject, "%s", vm->name);
-    base_add_event_field(inv->base, &e, "cause", "%s", end->cause);
-    if (event_set_text(&e, end->why) != 0 || propose_event(inv->proposals, &e, 0) != 0) {
+    base_add_event_field(inv->base, &e, "cause", "%s", for_quorum ? "no-quorum" : end->cause);
+    if (event_set_text(&e, for_quorum ? why : end->why) != 0 || propose_event(inv->proposals, &e, 0) != 0) {
         base_fail_fatally(inv->base, "cannot report to the cluster that VM '%s' has stopped", vm->name);
     }
     event_fini(&e);

@@ -7,6 +7,7 @@
 
 #include "shell/vm/firmware.h"
 #include "shell/vm/follow.h"
+#include "shell/vm/outage.h"
 #include "shell/vm/writes.h"
 
 struct inventory {
@@ -18,6 +19,7 @@ struct inventory {
     struct follow *follow;
     struct firmware *firmware;
     struct writes *writes;
+    struct outage *outage;
     bool again;        /* another inventory is requested */
     bool deferred;     /* an inventory is requested, but waits while many VMs are being added */
     bool failed;       /* the last inventory failed, as when libvirt does not respond */

@@ -1,0 +1,131 @@
+#include "core/node/isolation.h"
+
+#include "common/units.h"
+#include "core/exclusive/exclusive.h"
+#include "core/fence/policy.h"
+#include "core/node/losses.h"
+
+static bool waits_for_isolated_nodes(const struct state *s)
+{
+    return s->opt.no_quorum == NO_QUORUM_KEEP && s->opt.rejoin_grace_ms != 0;
+}
+
+bool node_is_keeping_straggler(const struct state *s, const struct world *w, const struct node *n)
+{
+    if (!waits_for_isolated_nodes(s) || n->outcast || (w->straggling & NODE_BIT(n->id)) == 0) {
+        return false;
+    }
+    /* A timed node keeps its VMs only while it reaches the witness (K5). */
+    return !node_is_timed(s, n) || (w->beating & NODE_BIT(n->id)) != 0;
+}
+
+/* Whether the witness shows that the node is running and can serve its VMs (K9). */
+static bool is_healthy_on_witness(const struct world *w, const struct node *n)
+{
+    return (w->beating & ~w->impaired & NODE_BIT(n->id)) != 0;
+}
+
+/* A VM on an exclusive volume cannot be placed before the fence, so it is assumed to fit. */
+static bool vm_could_restart_elsewhere(struct decide *d, const struct vm *vm, uint32_t node)
+{
+    const struct place p = {.avoid = NODE_BIT(node), .need_room = true, .alone = true};
+    node_set live_closed = d->live_closed;
+    char why[TEXT_SIZE];
+    bool soon = false, fits;
+
+    if (!vm_comes_back(vm) || vm_exclusive(d->s, vm) != NULL) {
+        return vm_comes_back(vm);
+    }
+    d->live_closed = 0; /* a restart needs no live migration */
+    fits = place_choose(d, vm, &p, &soon, why) != 0;
+    d->live_closed = live_closed;
+    return fits;
+}
+
+/* Whether fencing would stop VMs, and none of them could restart. */
+static bool fencing_would_only_stop_vms(struct decide *d, const struct node *n)
+{
+    bool stops_some = false;
+
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+
+        if (vm_claim(vm, n->id) == NULL || vm->wanted != WANT_RUNNING) {
+            continue;
+        }
+        if (vm_could_restart_elsewhere(d, vm, n->id)) {
+            return false;
+        }
+        stops_some = true;
+    }
+    return stops_some;
+}
+
+static void emit_node_isolated(struct decide *d, const struct node *n, const char *reason)
+{
+    struct event *e = decide_emit(d, EV_NODE_ISOLATED,
+                                  "%s; the node keeps its VMs running (no_quorum=keep), and has up to %s to "
+                                  "rejoin before it is fenced (rejoin_grace_ms, K8)",
+                                  reason, duration_text(d->s->opt.rejoin_grace_ms).text);
+
+    if (e != NULL) {
+        e->node = n->id;
+        e->id = n->session;
+    }
+}
+
+/* Whether the wait continues after rejoin_grace_ms. */
+static bool extends_wait(struct decide *d, const struct node *n)
+{
+    if (!is_healthy_on_witness(d->w, n) || !fencing_would_only_stop_vms(d, n)) {
+        return false;
+    }
+    d->nodes_wait = true; /* a change to any VM might free capacity */
+    decide_note(d,
+                "the node is isolated but running, and is not fenced because none of its VMs could restart "
+                "elsewhere; to fence it anyway: clusterctl node fence %s",
+                n->name);
+    return true;
+}
+
+bool isolation_delays_loss(struct decide *d, const struct node *n)
+{
+    bool running = is_healthy_on_witness(d->w, n);
+    const char *reason = running ? "the node is unreachable, but still writes its heartbeat to the witness"
+                                 : "the node has not rejoined since the cluster regained quorum";
+
+    if (!waits_for_isolated_nodes(d->s) || n->outcast) {
+        return false;
+    }
+    if (node_is_isolated(n) && n->patience == PATIENCE_OVER) {
+        return extends_wait(d, n);
+    }
+    if (!running && !node_is_keeping_straggler(d->s, d->w, n)) {
+        if ((d->w->fading & NODE_BIT(n->id)) != 0) {
+            decide_note(d, "checking whether the node still writes its heartbeat to the witness");
+        }
+        return (d->w->fading & NODE_BIT(n->id)) != 0;
+    }
+    decide_note(d, "%s; waiting up to rejoin_grace_ms before it is fenced", reason);
+    if (!node_is_isolated(n)) {
+        emit_node_isolated(d, n, reason);
+    } else if (((d->w->beating | d->w->fading | d->w->ring) & NODE_BIT(n->id)) == 0) {
+        losses_query_power_status(d, n);
+    }
+    return true;
+}
+
+int apply_node_isolated(struct apply *a)
+{
+    struct node *n = state_node(a->s, a->e->node);
+
+    if (n == NULL || n->state == NODE_OFFLINE || n->state == NODE_UNCLEAN || node_is_isolated(n)) {
+        return reject(a, RC_REFUSED, "node %u is already offline, lost or isolated", a->e->node);
+    }
+    if (n->session != a->e->id) {
+        return reject(a, RC_REFUSED, "node '%s' has rejoined since it was detected as isolated", n->name);
+    }
+    node_lose(a, n, NODE_GRACE);
+    n->patience = PATIENCE_RUNS;
+    return 0;
+}

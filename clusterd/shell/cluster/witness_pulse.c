@@ -1,0 +1,73 @@
+#include "shell/cluster/witness_pulse.h"
+
+#define RENEW_MS   250
+#define UPLINKS_MS 2000
+
+static void read_note(struct witness_pulse *wp, uint32_t node, const struct journal_witness_note *note)
+{
+    node_set bit = NODE_BIT(node);
+    unsigned flags = note->len > 0 ? note->data[0] : 0;
+    struct rd r;
+
+    wp->presence->degraded = (wp->presence->degraded & ~bit) | ((flags & NOTE_DEGRADED) != 0 ? bit : 0);
+    wp->presence->stopping = (wp->presence->stopping & ~bit) | ((flags & NOTE_STOPPING) != 0 ? bit : 0);
+    rd_init(&r, note->data, note->len);
+    (void)rd_u8(&r);
+    if (rd_u8(&r) == SHELL_PULSE && rd_u8(&r) == SHELL_MESSAGE_FORMAT) {
+        (void)pulse_on_message(wp->pulse, node, &r);
+    }
+}
+
+/* Includes this node's own note, because a dead corosync does not return its messages to it. */
+static void read_new_notes(struct witness_pulse *wp)
+{
+    for (uint32_t node = 1; node <= NODES_MAX; node++) {
+        uint64_t beat = 0;
+        const struct journal_witness_note *note = journal_witness_read_note(wp->local->j, node, &beat);
+
+        if (note != NULL && beat != wp->read_beat[node]) {
+            wp->read_beat[node] = beat;
+            read_note(wp, node, note);
+        }
+    }
+}
+
+static uint8_t own_note_flags(struct witness_pulse *wp)
+{
+    if (journal_is_open(wp->local->j)) {
+        wp->uplink_lost = false;
+    } else if (wp->base->now >= wp->uplinks_ms) {
+        wp->uplinks_ms = wp->base->now + UPLINKS_MS;
+        wp->uplink_lost = uplinks_local_vm_has_lost_one(wp->base, wp->local->st);
+    }
+    return (
+        uint8_t)((wp->uplink_lost || volumes_have_failed_without_quorum(wp->volumes) ? NOTE_DEGRADED : 0) |
+                 (self_stop_is_stopping_vms(wp->self_stop) ? NOTE_STOPPING : 0));
+}
+
+static void renew_own_note(struct witness_pulse *wp)
+{
+    struct buf b = BUF_INIT;
+
+    buf_u8(&b, own_note_flags(wp));
+    /* K6: a journal that was restored from a backup has forgotten which nodes it declared lost. The other
+     * nodes notice that only when this node joins. */
+    pulse_write_message(wp->pulse, &b, local_state_own_node_of_this_boot(wp->local) != NULL);
+    journal_witness_write_note(wp->local->j, b.data, b.failed ? 0 : b.len);
+    buf_fini(&b);
+}
+
+void witness_pulse_exchange_notes(struct witness_pulse *wp)
+{
+    const struct state *st = local_state_last_known(wp->local);
+
+    if (st->witness.index == 0 || st->opt.no_quorum != NO_QUORUM_KEEP) {
+        journal_witness_write_note(wp->local->j, NULL, 0);
+        return;
+    }
+    read_new_notes(wp);
+    if (wp->base->now >= wp->write_ms) {
+        wp->write_ms = wp->base->now + RENEW_MS;
+        renew_own_note(wp);
+    }
+}

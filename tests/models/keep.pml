@@ -1,0 +1,109 @@
+/*
+ * keep.pml - no_quorum=keep together with a takeover after a timeout, as with disk fencing (K2, K3, K5).
+ *
+ * Invariant (S3): when the takeover deadline has passed, the lost node X no longer runs its VM.
+ *
+ * X follows the last policy that it has learned. A policy is the time after its last answered heartbeat at which X
+ * stops the VM: SHORT, LONG, or NEVER for a keeping node without a disk fence. The operator changes the policy at any
+ * time. X might learn a change late or never, and its acknowledgement might be committed after further changes.
+ *
+ * Answers pass through the witness. X can read an answer any number of times, however late, as from a stale copy of
+ * the disk. After a forced quorum, the evicted voters go on answering X. lease.pml covers clock drift and elections.
+ *
+ * Seeded errors:
+ *   BUG_FORGET   the deadline uses only the current policy
+ *   BUG_OLD_ACK  an acknowledgement of an earlier change counts
+ *   BUG_REPLAY   the lease runs from the time of reading an answer
+ *   BUG_SLOT     X runs while its slot on the witness shows no eviction, as with sbd
+ *   BUG_EVICTED  the deadline runs for an evicted node
+ *
+ * @holds
+ * @breaks -DBUG_FORGET
+ * @breaks -DBUG_OLD_ACK
+ * @breaks -DBUG_REPLAY
+ * @breaks -DBUG_SLOT
+ * @breaks -DBUG_EVICTED
+ */
+#define SHORT 2
+#define LONG 4
+#define NEVER 9
+#define CHANGES 3
+#define NONE 255
+
+#define MAX(a, b) ((a) > (b) -> (a) : (b))
+
+/* The committed state. */
+byte policy[CHANGES + 1] = SHORT; /* by the number of the change */
+byte changes;
+byte earlier, replaced; /* the most lenient earlier policy, and the last change that replaced one */
+bool lost, evicted;
+byte waited; /* ticks since X was declared lost */
+
+/* X. */
+byte learned;              /* the last change that it has applied */
+byte acknowledged = NONE;  /* an acknowledgement that is not committed yet */
+byte lease_age;            /* ticks since it sent its newest answered heartbeat, up to LONG */
+byte answer_age = LONG;    /* the same for the answer on X's copy of the witness */
+bool running = true;
+
+#ifdef BUG_FORGET
+#define DEADLINE policy[changes]
+#else
+#define DEADLINE MAX(policy[changes], earlier)
+#endif
+
+#ifdef BUG_EVICTED
+#define TIMER_RUNS (lost && DEADLINE != NEVER)
+#else
+#define TIMER_RUNS (lost && DEADLINE != NEVER && !evicted)
+#endif
+
+inline change_policy(next)
+{
+    if :: next < policy[changes] -> earlier = MAX(earlier, policy[changes]); replaced = changes + 1 :: else fi;
+    changes++;
+    policy[changes] = next;
+    waited = 0
+}
+
+active proctype world()
+{
+    do
+    :: d_step {
+        if :: lease_age < LONG -> lease_age++ :: else fi;
+        if :: answer_age < LONG -> answer_age++ :: else fi;
+        if :: lease_age >= policy[learned] -> running = false :: else fi;
+        if :: TIMER_RUNS && waited < LONG -> waited++ :: else fi;
+        assert(!(TIMER_RUNS && waited >= DEADLINE && running)) /* S3 */
+    }
+    /* -- heartbeats -- */
+    :: d_step { !lost || evicted -> answer_age = 0 }
+    :: d_step { answer_age < LONG ->
+#ifdef BUG_REPLAY
+        lease_age = 0
+#else
+        lease_age = (answer_age < lease_age -> answer_age : lease_age)
+#endif
+    }
+#ifdef BUG_SLOT
+    :: d_step { lease_age = 0 } /* a stale copy of the witness never shows the eviction */
+#endif
+    /* -- the policy -- */
+    :: d_step { changes < CHANGES -> change_policy(SHORT) }
+    :: d_step { changes < CHANGES -> change_policy(LONG) }
+    :: d_step { changes < CHANGES -> change_policy(NEVER) }
+    :: d_step { !lost && learned < changes -> learned++ }
+    :: d_step { !lost -> acknowledged = learned }
+    :: d_step { acknowledged != NONE ->
+#ifdef BUG_OLD_ACK
+        earlier = 0;
+#else
+        if :: acknowledged >= replaced -> earlier = 0 :: else fi;
+#endif
+        acknowledged = NONE
+    }
+    /* -- the loss -- */
+    :: d_step { !lost -> lost = true }
+    :: d_step { !lost -> lost = true; evicted = true }
+    od
+}

@@ -1,0 +1,74 @@
+/* sim_keep.c - no_quorum=keep in one seed of three: its invariant, changes of the option, and a split
+ * witness. */
+#include <string.h>
+
+#include "journal/internal.h"
+#include "sim.h"
+
+#define SPLIT_PERIOD_US (20 * SECOND)
+
+bool keep_is_played(void)
+{
+    return sim.seed % 3 == 0;
+}
+
+/* K2: a node can be isolated before it learns of the change. */
+bool keep_wish(struct event *e, const struct state *st)
+{
+    if (!keep_is_played() || st->level < KEEP_LEVEL ||
+        !chance(st->opt.no_quorum == NO_QUORUM_KEEP ? 20 : 200)) {
+        return false;
+    }
+    e->kind = EV_CMD_OPTION_SET;
+    event_put(e, "no_quorum", st->opt.no_quorum == NO_QUORUM_KEEP ? "stop" : "keep");
+    return true;
+}
+
+static bool follows_keep(const struct host *h)
+{
+    return local_state_last_known(&h->sh->replica)->opt.no_quorum == NO_QUORUM_KEEP;
+}
+
+/* With a watchdog, the VMs may run while heartbeats are answered (K5). dog_took() checks the takeover. */
+bool keep_allows_running(const struct host *h)
+{
+    return follows_keep(h) && (!h->sh->pulse.bound || h->sh->base.now < h->sh->pulse.held_ms + PULSE_LATE_MS);
+}
+
+void keep_check_self_stop(const struct host *h, int vm)
+{
+    if (follows_keep(h) && sim.dog_ms == 0) {
+        fail("K3: %s stops %s for lack of quorum, although no_quorum=keep and it has no watchdog", h->name,
+             sim.vm[vm].name);
+    }
+}
+
+/*
+ * In every third period, a host sees the other nodes' headers advance, but their notes stay as it last read
+ * them. That is worse for K5 than a stale copy of the disk, and leaves the witness's vote intact (A12).
+ */
+void keep_replay_notes(const struct host *h, uint8_t *blocks, size_t len)
+{
+    const struct jwitness *w = &h->sh->replica.j->wit;
+    bool is_split = keep_is_played() && chaos() && (sim.now / SPLIT_PERIOD_US + (uint64_t)h->id) % 3 == 0;
+
+    for (size_t at = 0; is_split && blocks != NULL && w->peer != NULL && at < len; at += WIT_BLOCK) {
+        uint8_t pair[2 * WIT_BLOCK] = {0};
+        struct wit_head head;
+
+        memcpy(pair, blocks + at, WIT_BLOCK);
+        for (uint32_t node = 1; node <= (uint32_t)sim.n; node++) {
+            struct buf b = BUF_INIT;
+
+            if (node == (uint32_t)h->id + 1 ||
+                !wit_decode_newest_header(pair, w->own.incarnation, node, &head)) {
+                continue;
+            }
+            head.note = w->peer[node].head.note;
+            wit_encode_header(&b, &head);
+            memcpy(blocks + at, b.data, WIT_BLOCK);
+            buf_fini(&b);
+            sim.stats.witness_replayed++;
+        }
+    }
+}
