@@ -3,11 +3,27 @@
 #include "request/client.h"
 #include "output/output.h"
 #include "request/query.h"
+#include "signs_of_life.h"
 
 #include <inttypes.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+
+/* Operators often pause high availability for network work, and expect that to protect the VMs. */
+static void warn_if_outage_stops_vms(struct cli *c)
+{
+    AUTO_JSON struct json_object *quorum = NULL;
+    struct json_object *groups;
+
+    (void)client_call(c, "quorum", NULL, &quorum, NULL);
+    groups = out_get(quorum, "network_outage");
+    if (out_length(groups) > 0 &&
+        !life_node_keeps_vms(quorum, text_at(out_get(json_object_array_get_idx(groups, 0), "nodes"), 0))) {
+        cli_note(c,
+                 "warning: a network outage still stops or pauses the VMs; for details: clusterctl quorum");
+    }
+}
 
 static int run_disarm(struct cli *c)
 {
@@ -24,6 +40,7 @@ static int run_disarm(struct cli *c)
         printf("%s\n", span ? "high availability resumes automatically after that time; to resume it "
                               "earlier: clusterctl arm"
                             : "to resume high availability: clusterctl arm");
+        warn_if_outage_stops_vms(c);
     }
     json_object_put(result);
     return rc;

@@ -170,11 +170,13 @@ static void handle_vm_state_check_result(struct jobs *js, struct run *r, const s
 void jobs_on_agent_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
     if (r->cancelled && r->job.kind == JOB_FENCE) { /* no further fencing step is started */
-        fencing_finish_job_as_failed(js, r,
-                                     js->base->leaving
-                                         ? "clusterd is stopping on the node that was to perform this action"
-                                         : "fencing was cancelled because it is no longer needed: the node "
-                                           "has rejoined or is known to be down");
+        fencing_finish_job_as_failed(
+            js, r,
+            js->base->leaving ? "clusterd is stopping on the node that was to perform this action"
+            : presence_has_lost_quorum(js->presence)
+                ? "fencing was cancelled because the node that ran it lost quorum (K8)"
+                : "fencing was cancelled because it is no longer needed: the node "
+                  "has rejoined or is known to be down");
     } else if (js->base->leaving && job_is_of_rolling(r->job.kind) && (r->cancelled || res->code != 0)) {
         run_free(js->runs, r); /* the next daemon repeats this update step; a package install continues */
     } else if (r->job.kind == JOB_ALERT) {

@@ -1,4 +1,4 @@
-"""What the tests of no_quorum=keep share."""
+"""What the tests of no_quorum=keep and of network outages share."""
 
 import json
 import time
