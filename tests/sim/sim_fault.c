@@ -136,6 +136,7 @@ static void suspend_by_hand(void)
         if ((w->suspended & here) != 0 && chance(500)) {
             sim.stats.resumed_by_hand++;
             world_set(vm, h->id, Q_RUNNING);
+            w->came[h->id] = sim.now; /* S2: a node without quorum needs time to notice it */
         } else if (w->q[h->id] == Q_RUNNING && chance(300)) {
             sim.stats.suspended_by_hand++;
             world_set(vm, h->id, Q_PAUSED);

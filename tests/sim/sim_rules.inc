@@ -117,6 +117,7 @@
 {"node-isolated node: the node is unreachable, but still writes its heartbeat to the witness*", true},
 {"node-isolated rejected: *", true},
 {"vm-blocker rejected: *", true},
+{"job stop: the node was declared down while it kept this copy of the VM running (K#)", true},
 {"node-policy rejected: *", true},
 {"node-unsteady node: node _ was lost # time*", false},
 {"node-unsteady rejected: the request to mark node # as unstable is obsolete: the node is already marked, or its failure count was reset", true},
