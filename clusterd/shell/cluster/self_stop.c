@@ -279,7 +279,7 @@ static void cancel_self_stop(struct self_stop *s)
     inventory_request_refresh(s->inventory, true);
 }
 
-static void begin_self_stop(struct self_stop *s)
+static void begin_self_stop(struct self_stop *s, enum no_quorum policy)
 {
     static const char *const ways[] = {
         [NO_QUORUM_STOP] = "stopping the VMs on this node",
@@ -289,8 +289,8 @@ static void begin_self_stop(struct self_stop *s)
     s->begun = true;
     s->look_ms = s->base->now;
     base_log(s->base, LOG_L_WARNING, "no quorum for %s: %s (no_quorum_timeout_ms=%u)",
-             duration_text((int64_t)(s->base->now - lease_last_contact_ms(s->lease))).text,
-             ways[self_stop_policy(s)], local_state_last_known(s->local)->opt.no_quorum_timeout_ms);
+             duration_text((int64_t)(s->base->now - lease_last_contact_ms(s->lease))).text, ways[policy],
+             local_state_last_known(s->local)->opt.no_quorum_timeout_ms);
 }
 
 /* K3: leaves the VMs alone, and only takes inventories for `status` and for the record of the outage. */
@@ -311,12 +311,14 @@ static void keep_vms_running(struct self_stop *s)
 
 void self_stop_enforce_lease(struct self_stop *s)
 {
+    enum no_quorum policy;
     bool keeps;
 
     local_state_drop_old_if_caught_up(s->local);
     lease_update_contact_and_grace(s->lease);
     status_log_disk_failure(s->status);
-    keeps = self_stop_policy(s) == NO_QUORUM_KEEP;
+    policy = self_stop_policy(s);
+    keeps = policy == NO_QUORUM_KEEP;
     if (s->begun && (keeps || s->base->now < lease_self_fencing_due_ms(s->lease))) {
         cancel_self_stop(s);
     }
@@ -329,7 +331,7 @@ void self_stop_enforce_lease(struct self_stop *s)
         return;
     }
     if (!s->begun) {
-        begin_self_stop(s);
+        begin_self_stop(s, policy);
     }
     if (!s->forced && s->base->now >= lease_time_at_timeout_percent(s->lease, FORCE_PERCENT)) {
         begin_killing_vms(s);
