@@ -48,7 +48,10 @@ static void record_source_can_no_longer_send_vm(struct apply *a, struct vm *vm, 
         if (vm_runs_on_source) {
             claim_drop(vm, c->node); /* the target is off, and the VM stayed on the source */
         } else {
-            node_lose_again(a, n); /* treat it as lost: it might have booted and received the VM */
+            /* Treat it as lost: it might have booted and received the VM. Its new boot ID must then not
+             * release this claim (C1). */
+            c->arrived = a->s->level >= 8 ? a->index : c->arrived;
+            node_lose_again(a, n);
         }
     }
 }
