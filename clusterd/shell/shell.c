@@ -367,7 +367,7 @@ void shell_free(struct shell *sh)
     if (sh != NULL) {
         deadlines_fini(&sh->deadlines);
         remote_fini(&sh->remote);
-        follow_fini(&sh->follow);
+        follow_records_fini(&sh->follow);
         probes_fini(sh);
         firmware_fini(&sh->firmware);
         volume_checks_fini(&sh->volume_checks);

@@ -7,7 +7,7 @@
 
 #include "shell/run/agent_output.h"
 
-void follow_fini(struct follow *d)
+void follow_records_fini(struct follow *d)
 {
     noted_fini(&d->settled);
 }

@@ -26,7 +26,7 @@ struct follow {
     struct noted settled;
 };
 
-void follow_fini(struct follow *d);
+void follow_records_fini(struct follow *d);
 /* Starts comparing each running VM with its stored definition, if either might have changed since they
  * last matched. */
 void follow_compare_changed_vms(struct follow *d, const struct listing *list);
