@@ -254,11 +254,14 @@ void model_compare(const struct model *m, uint64_t point, const char *disk, cons
     }
     assert_int_equal(disk_size(image), d->size);
     assert_int_equal(disk_read(image, 0, data, (uint32_t)d->size, &e), RC_OK);
-    for (uint64_t i = 0; i < d->size; i++) {
-        if (data[i] != d->data[i]) {
-            fail_msg("point %" PRIu64 ", %s (%s): byte %" PRIu64 " is %u instead of %u", point, disk, path, i,
-                     data[i], d->data[i]);
+    if (memcmp(data, d->data, d->size) != 0) {
+        uint64_t i = 0;
+
+        while (data[i] == d->data[i]) {
+            i++;
         }
+        fail_msg("point %" PRIu64 ", %s (%s): byte %" PRIu64 " is %u instead of %u", point, disk, path, i,
+                 data[i], d->data[i]);
     }
     free(data);
     (void)disk_close(image, NULL);
