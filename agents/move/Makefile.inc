@@ -17,6 +17,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/mirror_bitmap.c \
 	agents/move/mirror_disks.c \
 	agents/move/mirror_exact.c \
+	agents/move/mirror_undo.c \
 	agents/move/mirror_watch.c \
 	agents/move/placeholder.h \
 	agents/move/placeholder_create.c \

@@ -196,7 +196,8 @@ static bool abort_block_copies(void)
             (void)virDomainBlockJobAbort(m.dom, m.v[i].disk, VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
         }
     }
-    return poll_jobs_while(any_block_job_exists, POLL_MS) && exact_remove_overlays(&m, &why) == RC_OK;
+    return poll_jobs_while(any_block_job_exists, POLL_MS) &&
+           mirrors_undo_unrecorded_steps(&m, &why) == RC_OK && exact_remove_overlays(&m, &why) == RC_OK;
 }
 
 /* Switches all disks to their new files, which equal the old ones because the guest is paused (D2).

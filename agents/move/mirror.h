@@ -114,6 +114,12 @@ void mirrors_remove_bandwidth_limit(const struct mirrors *m);
  * RC_TIMED_OUT. */
 int mirrors_fail_guest_writes_too_fast(unsigned long long bytes_left, struct err *e);
 
+/* ---- mirror_undo.c ---- */
+
+/* Undoes what a libvirtd that died has done in QEMU without recording it. Call this after all block copies
+ * have ended. Fails if QEMU may still use another file than the one that libvirt names. */
+int mirrors_undo_unrecorded_steps(const struct mirrors *m, struct err *e);
+
 /* ---- mirror_backing.c ---- */
 
 /* Decides which backing files of a disk are copied, and which backing file the disk's copy gets. */

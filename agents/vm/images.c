@@ -13,6 +13,7 @@
 #include "base/files.h"
 #include "disk/image_set.h"
 #include "vm/action.h"
+#include "vm/ownership.h"
 
 #define LIST_MAX    (16u << 20)
 #define SKEW_NS     UINT64_C(5000000000) /* tolerance for file times, which each host sets by its own clock */
@@ -454,6 +455,7 @@ static int report_running_vm_images(struct images_scan *c, bool only_if_image_lo
     }
     rc = rc == RC_OK ? find_overlays(c, true) : rc;
     if (rc == RC_OK) {
+        ownership_repair(&vm.domain, pid);
         record_obsolete_overlays(c, pid);
         rc = print_image_record(c, "running");
     }

@@ -592,7 +592,6 @@ static int resume(struct action *a)
     if (state == VIRT_PAUSED) {
         bool halted = virt_is_halted(a->dom);
 
-        vm_take_images(a->dom);
         if (virDomainResume(a->dom) < 0) {
             int rc = fail_resume(a->dom);
             AUTO_FREE char *answer = NULL;

@@ -1,12 +1,9 @@
 #include "vm/vm.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <libvirt/virterror.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/fsuid.h>
 #include <sys/types.h>
 #include <unistd.h>
 
@@ -17,6 +14,7 @@
 #include "common/rc.h"
 #include "common/units.h"
 #include "vm/cause.h"
+#include "vm/ownership.h"
 #include "volume/imagelock.h"
 #include "volume/mounts.h"
 
@@ -261,7 +259,7 @@ int vm_fail_start(const char *what)
 }
 
 /* All images that only its guest writes to; ends with the first that fails. */
-static int each_image(virDomainPtr dom, int (*look)(const char *image, pid_t qemu), pid_t qemu)
+static int each_image(virDomainPtr dom, int (*look)(const char *image))
 {
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
     int rc = OCF_SUCCESS;
@@ -271,15 +269,14 @@ static int each_image(virDomainPtr dom, int (*look)(const char *image, pid_t qem
         const struct domain_disk *d = &live.disks[i];
 
         if (d->writable && !d->shareable && strcmp(d->type, "file") == 0 && *d->source) {
-            rc = look(d->source, qemu);
+            rc = look(d->source);
         }
     }
     return rc;
 }
 
-static int check_unwritten(const char *image, pid_t unused)
+static int check_unwritten(const char *image)
 {
-    (void)unused;
     return imagelock_is_written(image) == 1 ? vm_fail_locked(image) : OCF_SUCCESS;
 }
 
@@ -290,69 +287,27 @@ int vm_fail_resume(virDomainPtr dom)
     if (strstr(virt_why(), "Failed to get \"") == NULL || strstr(virt_why(), "using the image [") != NULL) {
         return vm_fail_start("resume");
     }
-    rc = each_image(dom, check_unwritten, 0); /* QEMU 10 does not name the image whose lock it cannot get */
+    rc = each_image(dom, check_unwritten); /* QEMU 10 does not name the image whose lock it cannot get */
     return rc != OCF_SUCCESS ? rc : vm_fail_locked("");
 }
 
-static int check_exclusive(const char *image, pid_t unused)
+static int check_exclusive(const char *image)
 {
-    (void)unused;
     return imagelock_conflicts(image) ? vm_fail_locked(image) : OCF_SUCCESS;
 }
 
 int vm_check_exclusive(virDomainPtr dom)
 {
-    return each_image(dom, check_exclusive, 0);
-}
-
-/*
- * libvirt gives a VM's disks to QEMU's user when the VM begins, and to whom they belonged when it ends. Where
- * a file cannot remember who has it (NFS), the end on one host takes it from the QEMU that has begun on
- * another one meanwhile.
- */
-
-/* As that user, whose rights may come from the server alone. */
-static bool can_write(const char *path, uid_t uid, gid_t gid)
-{
-    AUTO_CLOSE int fd = -1;
-    int why;
-
-    (void)setfsgid(gid);
-    (void)setfsuid(uid);
-    fd = open(path, O_RDWR | O_CLOEXEC);
-    why = errno;
-    (void)setfsuid(geteuid());
-    (void)setfsgid(getegid());
-    return fd >= 0 || (why != EACCES && why != EPERM);
-}
-
-/* The file is given to the user of that QEMU, unless that can write to it already. RC_OK, or RC_DENIED. */
-static int owner_give(const char *path, pid_t qemu, struct err *e)
-{
-    uid_t uid;
-    gid_t gid;
-
-    if (qemu_user(qemu, &uid, &gid) != RC_OK || can_write(path, uid, gid) || chown(path, uid, gid) == 0) {
-        return RC_OK;
-    }
-    return err_set(e, RC_DENIED,
-                   "the QEMU user cannot write to '%s', and changing the file's owner failed: %s", path,
-                   strerror(errno));
-}
-
-static int take_image(const char *image, pid_t qemu)
-{
-    struct err e = ERR_INIT;
-
-    if (owner_give(image, qemu, &e) != RC_OK) {
-        ocf_say("note: %s", e.msg);
-    }
-    return OCF_SUCCESS;
+    return each_image(dom, check_exclusive);
 }
 
 void vm_take_images(virDomainPtr dom)
 {
-    (void)each_image(dom, take_image, qemu_find(vm.uuid));
+    CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
+
+    if (vm_parse_live(dom, &live, NULL) == RC_OK) {
+        ownership_repair(&live, qemu_find(vm.uuid));
+    }
 }
 
 int vm_find_before_launch(virConnectPtr conn, virDomainPtr *dom)

@@ -383,6 +383,29 @@ def a_mix_of_old_and_new_files_is_told():
 
 
 @test
+def a_pivot_that_libvirt_missed_is_undone():
+    """D2: QEMU has switched to the new file and libvirt names the old one, as when libvirtd dies during a pivot."""
+    for state in ("paused", "running"):
+        moving = Moving()
+        before = moving.start().vm.evidence()
+        name, new = moving.vm.name, moving.pairs[0][1]
+        host(1).run("mkdir", "-p", f"{SECOND}/{name}")
+        host(1).run("virsh", "blockcopy", name, "vda", "--dest", new, "--format", "raw", "--transient-job", "--wait")
+        if state == "paused":
+            host(1).run("virsh", "suspend", name)
+        job, = json.loads(host(1).run("virsh", "qemu-monitor-command", name, "query-jobs").stdout)["return"]
+        host(1).run("virsh", "qemu-monitor-command", name,
+                    json.dumps({"execute": "job-complete", "arguments": {"id": job["id"]}}))
+        until("libvirt has ended the job", lambda name=name: "<mirror" not in host(1).run("virsh", "dumpxml", name).stdout)
+        answer = moving.vm.ok(1, "settle", **moving.parameters())
+        for line in ("settled: yes", f"state: {state}", "disks: as defined"):
+            expect(line in answer.out, answer)
+        expect(new not in host(1).run("virsh", "qemu-monitor-command", name, "query-named-block-nodes").stdout)
+        moving.goes_on(before)
+        host(1).run("rm", new)
+
+
+@test
 def snapshots_follow_a_backing_file_in_a_mix():
     """The agent has died after vdb switched to copies of its overlay and its backing file; vda has not switched."""
     moving = Moving()

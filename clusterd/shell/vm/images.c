@@ -62,7 +62,7 @@ static uint64_t hash_of_reasons_to_recheck_images(const struct image_watch *im, 
     uint64_t part[3] = {vm->xml_hash.lo, vm->images.changed, 0};
 
     if (vm_runs_on_this_node(im, vm)) {
-        part[1] = vm->claim[0].index;
+        part[1] = vm->changed; /* a QEMU that exited on another node may have changed the files' owner */
         part[2] = noted_get_vm_value(&im->follow->settled, vm->uuid);
     } else if (!must_record_final_image_times(im, vm)) {
         return 0;

@@ -1,0 +1,52 @@
+#include "vm/ownership.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/fsuid.h>
+#include <unistd.h>
+
+#include "base/ocf.h"
+#include "base/qemu.h"
+#include "common/cleanup.h"
+#include "common/rc.h"
+
+/* Opens the file as that user, because only a file server may know the user's rights. */
+static bool is_denied_to_user(const char *path, uid_t uid, gid_t gid)
+{
+    AUTO_CLOSE int fd = -1;
+    int error;
+
+    (void)setfsgid(gid);
+    (void)setfsuid(uid);
+    fd = open(path, O_RDWR | O_CLOEXEC);
+    error = errno;
+    (void)setfsuid(geteuid());
+    (void)setfsgid(getegid());
+    return fd < 0 && (error == EACCES || error == EPERM);
+}
+
+void ownership_repair_file(const char *path, pid_t qemu)
+{
+    uid_t uid;
+    gid_t gid;
+
+    if (*path == '/' && qemu_user(qemu, &uid, &gid) == RC_OK && is_denied_to_user(path, uid, gid) &&
+        chown(path, uid, gid) < 0) {
+        ocf_say("note: the QEMU user cannot write to '%s', and changing the file's owner failed: %s", path,
+                strerror(errno));
+    }
+}
+
+void ownership_repair(const struct domain *d, pid_t qemu)
+{
+    /* libvirt leaves the owner of read-only and shared files alone when a QEMU exits. */
+    for (size_t i = 0; i < d->n_disks; i++) {
+        const struct domain_disk *disk = &d->disks[i];
+
+        if (disk->writable && !disk->shareable && strcmp(disk->type, "file") == 0) {
+            ownership_repair_file(disk->source, qemu);
+        }
+    }
+    ownership_repair_file(*d->nvram.source != '\0' ? d->nvram.source : d->nvram_text, qemu);
+}

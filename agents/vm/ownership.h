@@ -1,0 +1,21 @@
+/*
+ * ownership.h - keeps a running VM's files accessible to its QEMU.
+ *
+ * libvirt gives a VM's files to QEMU's user when the VM starts, and back to root when its QEMU exits. So a
+ * QEMU that exits on one host, as in any migration, takes the files from the QEMU that runs the VM on
+ * another host. That QEMU pauses the guest or aborts when it next reopens a file.
+ */
+#ifndef CLUSTERD_AGENTS_VM_OWNERSHIP_H
+#define CLUSTERD_AGENTS_VM_OWNERSHIP_H
+
+#include <sys/types.h>
+
+#include "domain/domain.h"
+
+/* Gives the file to the user of process `qemu`, unless that user can already write to it. Prints a note
+ * after a failure. */
+void ownership_repair_file(const char *path, pid_t qemu);
+/* Does the same for each file that the VM writes to. */
+void ownership_repair(const struct domain *d, pid_t qemu);
+
+#endif
