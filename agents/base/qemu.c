@@ -475,11 +475,12 @@ void qemu_signal(const char *uuid, int sig)
 
 /* ---- libvirt's log of a QEMU process ---- */
 
-#define LOG_DIR "/var/log/libvirt/qemu"
-#define RUN_DIR "/run/libvirt/qemu"
-#define LOG_MAX (16u << 20) /* virtlogd begins another one after 2 MiB */
-#define SHUT    ": shutting down, reason="
-#define HEARD_S 600 /* what a guest may take to shut down once it was asked to */
+#define LOG_DIR        "/var/log/libvirt/qemu"
+#define RUN_DIR        "/run/libvirt/qemu"
+#define LOG_MAX        (16u << 20) /* virtlogd begins another one after 2 MiB */
+#define SIGNAL_DELAY_S 2
+#define SHUT           ": shutting down, reason="
+#define HEARD_S        600 /* what a guest may take to shut down once it was asked to */
 
 static bool line_has(const char *line, size_t len, const char *what)
 {
@@ -503,16 +504,45 @@ static const char *take_last(const char *text, size_t *len, size_t *line_len)
     return line;
 }
 
+/* Returns the time at the start of a line of libvirt ("DATE TIME") or QEMU ("DATETTIME"), or 0. */
+static time_t line_time(const char *line)
+{
+    struct tm t = {0};
+    const char *rest = strptime(line, "%Y-%m-%d", &t);
+
+    return rest != NULL && *rest != '\0' && strptime(rest + 1, "%H:%M:%S", &t) != NULL ? timegm(&t) : 0;
+}
+
+static bool line_gives_reason(const char *line, size_t len, const char *reason)
+{
+    const char *said = memmem(line, len, SHUT, strlen(SHUT));
+
+    return said != NULL && (size_t)(line + len - said) == strlen(SHUT) + strlen(reason) &&
+           line_ends(line, len, reason);
+}
+
+/* Returns true if the log ends with libvirt's reason and QEMU's immediate response to the signal that
+ * follows. Without that response, libvirtd may have died before it sent the signal, and the guest ran on. */
+static bool ends_with_reason_and_exit(const char *log, size_t left, const char *reason)
+{
+    size_t exit_len, shut_len;
+    const char *exit_line = take_last(log, &left, &exit_len), *shut_line = take_last(log, &left, &shut_len);
+
+    return line_has(exit_line, exit_len, "terminating on signal") &&
+           line_gives_reason(shut_line, shut_len, reason) &&
+           line_time(exit_line) - line_time(shut_line) <= SIGNAL_DELAY_S;
+}
+
 bool ending_reason_is(const char *log, const char *reason)
 {
     size_t left = strlen(log), len;
 
     while (left > 0) {
-        const char *line = take_last(log, &left, &len), *said = memmem(line, len, SHUT, strlen(SHUT));
+        const char *line = take_last(log, &left, &len);
 
-        if (said != NULL) { /* QEMU may have had a word after it */
-            said += strlen(SHUT);
-            return (size_t)(line + len - said) == strlen(reason) && line_ends(line, len, reason);
+        /* If libvirtd dies while it stops QEMU, the next one logs a second reason when it finds QEMU gone. */
+        if (line_has(line, len, SHUT)) { /* QEMU may have had a word after it */
+            return line_gives_reason(line, len, reason) || ends_with_reason_and_exit(log, left, reason);
         }
         if (line_has(line, len, ": starting up libvirt")) {
             break;

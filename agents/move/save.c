@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -37,9 +38,10 @@
 #include "move/save_files.h"
 #include "move/warm.h"
 
-#define ABORTED_MS 200 /* time for libvirt to roll back an aborted save */
-#define CANCEL_MS  5000
-#define POLL_MS    10
+#define ABORTED_MS   200 /* time for libvirt to roll back an aborted save */
+#define CANCEL_MS    5000
+#define POLL_MS      10
+#define CLOCK_SKEW_S 5 /* between the file servers of a disk and of the save file */
 
 /* ---- saving ---- */
 
@@ -313,6 +315,28 @@ static bool was_save_completed(void)
                : ending_was(s.live.name, "from snapshot", 0) || ending_was(s.live.name, "saved", 0);
 }
 
+/*
+ * S7: the disks' fingerprints are recorded only now, possibly long after the save. So this refuses an image
+ * that was modified after the save file, for example because somebody ran the VM without the cluster.
+ */
+static int check_images_older_than_save_file(struct err *e)
+{
+    struct stat saved, image;
+
+    if (stat(files.tmp, &saved) < 0) {
+        return err_set(e, RC_IO, "cannot access '%s': %s", files.tmp, strerror(errno));
+    }
+    for (size_t i = 0; i < s.live.n_disks; i++) {
+        const struct domain_disk *disk = &s.live.disks[i];
+
+        if (disk->writable && stat(disk->source, &image) == 0 && S_ISREG(image.st_mode) &&
+            image.st_mtime > saved.st_mtime + CLOCK_SKEW_S) {
+            return err_set(e, RC_REFUSED, "disk '%s' was modified after the save", disk->source);
+        }
+    }
+    return RC_OK;
+}
+
 /* Reads the domain XML from the save file into s.live, and checks that the save completed. Two things show
  * that: libvirt refuses to read an incomplete file, and the QEMU log says why QEMU exited. */
 static int read_saved_xml_and_check_complete(struct err *e)
@@ -331,6 +355,7 @@ static int read_saved_xml_and_check_complete(struct err *e)
     if (rc == RC_OK && !was_save_completed()) {
         rc = err_set(e, RC_REFUSED, "the QEMU log does not show that the save completed");
     }
+    rc = rc == RC_OK ? check_images_older_than_save_file(e) : rc;
     return rc == RC_OK ? domain_add_backing_chains(&s.live) : rc;
 }
 

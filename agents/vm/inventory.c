@@ -121,7 +121,7 @@ int inventory_add_qemu(struct inventory *inv, const struct qemu *q)
     return RC_OK;
 }
 
-int inventory_add_lock(struct inventory *inv, const char *uuid)
+int inventory_add_lock(struct inventory *inv, const char *uuid, const char *holder)
 {
     struct inventory_vm *v = entry(inv, uuid);
 
@@ -129,6 +129,7 @@ int inventory_add_lock(struct inventory *inv, const char *uuid)
         return RC_NO_MEMORY;
     }
     v->seen.locked = true;
+    (void)snprintf(v->lock_holder, sizeof v->lock_holder, "%s", holder);
     return RC_OK;
 }
 
@@ -191,6 +192,29 @@ static const char *state_word(const struct inventory_vm *v, enum virt_state stat
                                                 : virt_state_word(state);
 }
 
+/* Prints why the cluster cannot rely on the VM's state, if that is so. */
+static void print_why_unsettled(const struct inventory_vm *v, enum virt_state state, FILE *out)
+{
+    const char *process = v->seen.exits     ? "its QEMU process is exiting, and may be stuck on storage"
+                          : v->seen.pid > 0 ? "its QEMU process exists"
+                                            : "it has no QEMU process";
+    char why[256];
+
+    if (v->seen.locked) {
+        (void)snprintf(why, sizeof why,
+                       "agent process %s is still waiting for libvirt, which reports state %s",
+                       v->lock_holder, virt_state_word(v->seen.said));
+    } else if (state == VIRT_UNKNOWN || state == VIRT_STARTING || state == VIRT_SAVING ||
+               state == VIRT_STOPPING) {
+        (void)snprintf(why, sizeof why, "libvirt reports state %s, and %s", virt_state_word(v->seen.said),
+                       process);
+    } else {
+        return;
+    }
+    (void)fputs(" why=", out);
+    put_text(why, out);
+}
+
 void inventory_print(const struct inventory *inv, bool detail, FILE *out)
 {
     size_t n = 0;
@@ -215,6 +239,8 @@ void inventory_print(const struct inventory *inv, bool detail, FILE *out)
         if (detail && v->ended && state == VIRT_ABSENT) {
             (void)fprintf(out, " cause=%s why=", cause_keyword(v->cause.kind));
             put_text(v->cause.text, out);
+        } else if (detail && inv->answered) {
+            print_why_unsettled(v, state, out);
         }
         (void)fputc('\n', out);
         n++;

@@ -32,11 +32,13 @@ struct inventory_vm {
     bool halted;    /* … or because clusterd has paused it for want of a quorum (W5) */
     bool ended;     /* if it is absent: `cause` is known */
     struct cause cause;
+    char lock_holder[64]; /* "PID (ACTION)" of the agent that holds its lock; may be empty */
     struct inventory_seen seen;
 };
 
 struct inventory {
     bool answered;
+    char error[208];          /* " (libvirt's error)" if it returned one, otherwise "" */
     struct inventory_vm *vms; /* owned */
     size_t n;
 };
@@ -54,7 +56,7 @@ void inventory_fini(struct inventory *inv);
  */
 int inventory_add_answer(struct inventory *inv, const char *text, size_t len);
 int inventory_add_qemu(struct inventory *inv, const struct qemu *q);
-int inventory_add_lock(struct inventory *inv, const char *uuid);
+int inventory_add_lock(struct inventory *inv, const char *uuid, const char *holder);
 int inventory_add_end(struct inventory *inv, const char *uuid, const char *name, const struct cause *c);
 /* True when libvirt and /proc disagree on some VM that no agent is at work on. */
 bool inventory_doubts(const struct inventory *inv);
@@ -66,7 +68,8 @@ bool inventory_doubts(const struct inventory *inv);
  * What is absent is not listed, but for a VM whose guest has shut itself down, where that was asked (its
  * STATE is shutdown), and for one that libvirt would start at this host's boot. In detail, each VM is listed
  * whose end was asked for and is known, with its cause (cause.h), and STATE may be suspended: paused by hand;
- * or halted: paused by clusterd for want of a quorum. Bytes of NAME and TEXT outside of printable ASCII, and
+ * or halted: paused by clusterd for want of a quorum. A VM whose state is unsettled has why=TEXT alone. Bytes
+ * of NAME and TEXT outside of printable ASCII, and
  * '%', stand as %XX.
  */
 void inventory_print(const struct inventory *inv, bool detail, FILE *out);

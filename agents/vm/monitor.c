@@ -161,21 +161,23 @@ static int say_active(virConnectPtr conn)
     return rc;
 }
 
-/* In a child: a line "UUID STATE marked|- NAME" for each active domain, then what ask_defined() says. */
+/* In a child: a line "UUID STATE marked|- NAME" for each active domain, then what ask_defined() says. After a
+ * failure, the last line is libvirt's error. */
 static int ask_all(void)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
-    int rc;
+    int rc =
+        virt_open(ocf_get("hypervisor"), true, &conn, NULL) == RC_OK ? say_active(conn) : OCF_ERR_GENERIC;
 
-    if (virt_open(ocf_get("hypervisor"), true, &conn, NULL) != RC_OK) {
-        return OCF_ERR_GENERIC;
-    }
-    rc = say_active(conn);
     if (rc == OCF_SUCCESS && ocf_bool("definitions")) {
         rc = ask_defined(conn, "defined",
                          VIR_CONNECT_LIST_DOMAINS_PERSISTENT | VIR_CONNECT_LIST_DOMAINS_INACTIVE);
     }
-    return rc == OCF_SUCCESS ? ask_defined(conn, "autostart", VIR_CONNECT_LIST_DOMAINS_AUTOSTART) : rc;
+    rc = rc == OCF_SUCCESS ? ask_defined(conn, "autostart", VIR_CONNECT_LIST_DOMAINS_AUTOSTART) : rc;
+    if (rc != OCF_SUCCESS) {
+        printf("\n%s", virt_why());
+    }
+    return rc;
 }
 
 /* Changes when the file, or what is in the folder, does; 0: it is not there. */
@@ -223,7 +225,11 @@ static int take_locks(struct inventory *inv)
         }
         de->d_name[QEMU_UUID_SIZE - 1] = '\0';
         if (qemu_uuid(de->d_name, uuid) && lock_held(ocf_get("lock_dir"), uuid) != 0) {
-            rc = inventory_add_lock(inv, uuid); /* not readable counts as held */
+            char holder[64];
+            time_t since;
+
+            (void)lock_last(ocf_get("lock_dir"), uuid, holder, sizeof holder, &since);
+            rc = inventory_add_lock(inv, uuid, holder); /* not readable counts as held */
         }
     }
     return rc;
@@ -247,6 +253,17 @@ static int take_endings(struct inventory *inv)
     return rc;
 }
 
+static void keep_libvirt_error(struct inventory *inv, struct buf *output)
+{
+    const char *last_line;
+
+    buf_u8(output, 0);
+    last_line = output->failed ? NULL : strrchr((const char *)output->data, '\n');
+    if (last_line != NULL) {
+        (void)snprintf(inv->error, sizeof inv->error, " (%.200s)", last_line + 1);
+    }
+}
+
 /*
  * The order matters (C3): locks, libvirt, /proc. An agent that outlived its daemon and ends while we look has
  * either still held its lock, or libvirt already knew what it did. Read the other way round, neither would
@@ -257,8 +274,12 @@ static int take(struct inventory *inv)
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     AUTO_FREE struct qemu *list = NULL;
     int rc = take_locks(inv), n;
+    int code = bounded_ask(ask_all, ask_ms(), &b);
 
-    inv->answered = bounded_ask(ask_all, ask_ms(), &b) == OCF_SUCCESS;
+    inv->answered = code == OCF_SUCCESS;
+    if (code > 0) {
+        keep_libvirt_error(inv, &b);
+    }
     if (rc == RC_OK && inv->answered) {
         rc = inventory_add_answer(inv, (const char *)b.data, b.len);
         inv->answered = rc != RC_IO; /* an answer that makes no sense is none */
@@ -294,11 +315,12 @@ static int list_inventory(struct action *a)
                       rc == RC_NO_MEMORY ? "out of memory" : QEMU_BLIND);
     } else {
         inventory_print(&inv, ocf_bool("detail"), stdout);
-        rc = inv.answered ? OCF_SUCCESS
-                          : ocf_fail(OCF_ERR_GENERIC,
-                                     "cannot list the VMs on this host: libvirtd is not responding at '%s'; "
-                                     "check or restart libvirtd",
-                                     ocf_get("hypervisor"));
+        rc = inv.answered
+                 ? OCF_SUCCESS
+                 : ocf_fail(OCF_ERR_GENERIC,
+                            "cannot list the VMs on this host: libvirtd is not responding at '%s'%s; "
+                            "check or restart libvirtd",
+                            ocf_get("hypervisor"), inv.error);
     }
     inventory_fini(&inv);
     return rc;

@@ -1,5 +1,6 @@
 /* claim.c - updates a VM's claims, the nodes where the VM might exist, from committed evidence (C1). */
 #include "core/fence/disk_fence.h"
+#include "core/vm/open_save.h"
 #include "core/vm/processor.h"
 
 #include <string.h>
@@ -11,6 +12,7 @@ static void claim_drop(struct vm *vm, uint32_t node)
             memmove(&vm->claim[i], &vm->claim[i + 1], (vm->claims - i - 1) * sizeof vm->claim[0]);
             vm->claims--;
             vm->unclear_looks = 0;
+            vm->unclear_why[0] = '\0';
             memset(&vm->claim[vm->claims], 0, sizeof vm->claim[0]);
             if (vm->claims == 0) {
                 guest_forget(vm);
@@ -112,7 +114,13 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
     c->half = c->half || dead;
     if (obs != OBS_UNKNOWN && vm->unclear_looks != 0) {
         vm->unclear_looks = 0;
+        vm->unclear_why[0] = '\0';
         vm->wait = false; /* the state is known now, so stop waiting to probe it again */
+    }
+    /* The QEMU that is being saved may run until the save ends. Any other that runs outdates the save (S7).
+     */
+    if (obs == OBS_RUNNING && (node != vm->open_save.node || c->index > vm->open_save.job)) {
+        open_save_forget(vm);
     }
     if (obs == OBS_RUNNING) {
         vm->nodes_lost_in_start = 0;
@@ -169,6 +177,9 @@ static bool release_claim_of_down_node(struct apply *a, struct vm *vm, uint32_t 
 
     vm->unseen &= ~NODE_BIT(node);
     copy_node_down(vm, node);
+    if (vm->open_save.node == node) {
+        open_save_forget(vm);
+    }
     if (c == NULL) {
         return false;
     }

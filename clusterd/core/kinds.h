@@ -223,7 +223,10 @@ struct job_row {
       .since = 7, .time = TIME_UPDATE)                                                                       \
     /* a VM that the cluster does not manage migrates to `to` */                                             \
     X(JOB_CANARY, 36, .word = "canary", .action = "canary", .subject = OF_NODE, .since = 7,                  \
-      .time = TIME_UPDATE)
+      .time = TIME_UPDATE)                                                                                   \
+    /* C6: completes or aborts a JOB_SAVE whose result was lost */                                           \
+    X(JOB_FINISH_SAVE, 37, .word = "finish-save", .noun = "save recovery", .action = "save",                 \
+      .state = "saving", .subject = OF_VM, .since = 8, .time = TIME_MOVE, .needs = NEEDS_NOT_AWAY)
 
 enum job_kind {
 #define X(kind, number, ...) kind = number,

@@ -232,6 +232,12 @@ struct saved_state {
     char path[PATH_SIZE];
 };
 
+/* A save whose outcome is not known yet (vm/open_save.h). Level 8. */
+struct open_save {
+    uint64_t job; /* 0: there is none */
+    uint32_t node;
+};
+
 /* What has to be before a next definition counts: the VM is installed first, by the one that it has. */
 enum next_after {
     AFTER_NOTHING, /* it only has to be off */
@@ -439,6 +445,7 @@ struct vm {
     /* Node that alone has a file of it, such as a disk that came to lie on no shared volume; 0: none. */
     uint32_t disk_only_on;
     struct saved_state saved;
+    struct open_save open_save;
     uint64_t op;        /* running operation or 0 */
     uint64_t job;       /* job in flight or 0 */
     bool wait;          /* the pause before a next try runs (deadline DL_VM) */
@@ -446,6 +453,7 @@ struct vm {
     uint32_t tries;     /* failed in a row, moves too; resets when it has started. The pauses grow with it */
     uint32_t conflicts; /* C7: launches in a row that an image lock of somebody else refused */
     uint32_t unclear_looks;       /* probes in a row that could not tell; the next one waits longer */
+    char unclear_why[256];        /* the reason that the last of them gave; level 8 */
     uint32_t nodes_lost_in_start; /* nodes in a row that went down while it was being launched there */
     uint32_t restarts;            /* restarts within the window that began at restart_since_ms */
     int64_t restart_since_ms;

@@ -71,6 +71,7 @@
     X(VM_BLOCKS_DRAIN, "vm-blocks-drain") \
     X(VM_TIED_TO_HOST, "vm-tied-to-host") /* needs a disk, file or device that some nodes lack */ \
     X(VM_CANNOT_MIGRATE, "vm-cannot-migrate") /* neither live nor quick migration is possible */ \
+    X(VM_STATE_UNKNOWN, "vm-state-unknown") /* its node responds, but cannot tell whether the VM runs */ \
     X(VM_NEEDS_RESTART, "vm-needs-restart") \
     X(VM_ON_WRONG_STORAGE, "vm-on-wrong-storage") /* its node has mounted the wrong storage */ \
     X(VM_IMAGE_OUTDATED, "vm-image-outdated") /* a disk image is outdated, so the VM stays off (D10) */ \

@@ -342,6 +342,37 @@ static void report_hung_guest(const struct vm *vm, struct json_object *problems)
                      "the guest OS of VM '%s' has not responded since %s", vm->name, since);
 }
 
+#define UNCLEAR_LOOKS_REPORTED 4 /* failed state checks of a VM in a row, which take about 15 s */
+
+/* Returns the node that has repeatedly failed to determine the VM's state, or NULL. A node that is lost is
+ * reported separately. */
+static const struct node *node_unsure_of_vm(const struct view *v, const struct vm *vm)
+{
+    for (unsigned i = 0; i < vm->claims && vm->unclear_looks >= UNCLEAR_LOOKS_REPORTED; i++) {
+        const struct node *n = state_node(v->s, vm->claim[i].node);
+
+        if (vm->claim[i].obs == OBS_UNKNOWN && n != NULL && n->state == NODE_ONLINE) {
+            return n;
+        }
+    }
+    return NULL;
+}
+
+static void report_vm_of_unknown_state(const struct vm *vm, const struct node *n,
+                                       struct json_object *problems)
+{
+    char hint[TEXT_SIZE];
+
+    text_format(
+        hint, sizeof hint,
+        "on node '%s', restart libvirtd, which stops no VM: systemctl restart libvirtd; if that does not "
+        "help, stop the VM: clusterctl vm stop %s --force",
+        n->name, vm->name);
+    view_put_problem(problems, PROBLEM_VM_STATE_UNKNOWN, vm->name, hint,
+                     "node '%s' cannot determine whether it is running VM '%s'%s%s", n->name, vm->name,
+                     vm->unclear_why[0] != '\0' ? ": " : "", vm->unclear_why);
+}
+
 static void report_vm_problems(const struct view *v, struct json_object *problems)
 {
     size_t most = json_object_array_length(problems) + VM_PROBLEMS_MAX;
@@ -353,10 +384,14 @@ static void report_vm_problems(const struct view *v, struct json_object *problem
         bool amiss = vm_should_start_or_move_but_is_idle(v, vm),
              bound = vm_is_unmigratable_or_tied_to_hosts(v, vm), restart = vm->restart[0] != '\0';
         bool hangs = vm->guest == GUEST_HANGS, fails = vm->check.state == CHECK_FAILED;
+        const struct node *unsure = node_unsure_of_vm(v, vm);
 
         if (json_object_array_length(problems) >= most) {
-            more += amiss || bound || restart || hangs || fails;
+            more += amiss || bound || restart || hangs || fails || unsure != NULL;
             continue;
+        }
+        if (unsure != NULL) {
+            report_vm_of_unknown_state(vm, unsure, problems);
         }
         if (amiss && !vm_fits_no_node(v, vm)) {
             report_stuck_vm(v, waits, vm, problems);

@@ -222,6 +222,24 @@ def a_save_outlives_an_upgrade_of_libvirt():
 
 
 @test
+def a_completed_save_is_recovered_unless_the_disk_has_changed():
+    """S7: libvirt has completed the save, but the agent died before it recorded the disks' fingerprints."""
+    vm, before = saved_somewhere()
+    meta, disk = host(1).file(f"{vm.state}.meta"), host(1).file(vm.disk)
+    meta.unlink()
+    vm.ok(1, "save", again="1")
+    vm.ok(2, "restore")
+    vm.ok(2, "resume")
+    expect(vm.booted().evidence()["boots"] == before["boots"], "it has kept its memory")
+    vm.ok(2, "save")
+    meta.unlink()
+    os.utime(disk, (time.time() + 60,) * 2)
+    answer = vm(2, "save", again="1")
+    os.utime(disk)
+    expect(answer.rc == 1 and not meta.exists(), answer)
+
+
+@test
 def a_save_that_nobody_waits_for_does_not_end_the_guest():
     """S7: the daemon that has launched it is gone, so nobody would ever restore what it saves."""
     vm = Vm("g1").fresh(1).booted()

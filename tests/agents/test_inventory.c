@@ -1,5 +1,6 @@
 /* test_inventory.c - what the agents say of the VMs on a host, and why they ended (C3). */
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 #include "agents/base/qemu.h"
@@ -125,7 +126,7 @@ static void inventory_lines(void **unused)
     (void)unused;
     inventory_init(&inv);
     inv.answered = true;
-    assert_int_equal(inventory_add_lock(&inv, UUID), 0);
+    assert_int_equal(inventory_add_lock(&inv, UUID, "7 (save)"), 0);
     assert_int_equal(inventory_add_answer(&inv, answer, sizeof answer - 1), 0);
     assert_int_equal(inventory_add_qemu(&inv, &q), 0);
     assert_int_equal(inventory_add_qemu(&inv, &stray), 0);
@@ -169,6 +170,26 @@ static void inventory_lines(void **unused)
     inventory_fini(&inv);
 }
 
+static void an_unsettled_state_has_its_reason(void **unused)
+{
+    static const char answer[] = UUID " running - web\n"
+                                      "22222222-2222-2222-2222-222222222222 paused - gone\n";
+    const struct qemu q = {42, UUID, "web", false, false};
+    struct inventory inv;
+    char text[1024];
+
+    (void)unused;
+    inventory_init(&inv);
+    inv.answered = true;
+    assert_int_equal(inventory_add_lock(&inv, UUID, "7 (migrate_to)"), 0);
+    assert_int_equal(inventory_add_answer(&inv, answer, sizeof answer - 1), 0);
+    assert_int_equal(inventory_add_qemu(&inv, &q), 0);
+    print_to(&inv, true, text, sizeof text);
+    assert_non_null(strstr(text, "lock=held why=agent%20process%207%20(migrate_to)"));
+    assert_non_null(strstr(text, "unknown gone pid=0 lock=free why=libvirt%20reports%20state%20paused"));
+    inventory_fini(&inv);
+}
+
 #define ENDED "2026-12-18 00:16:09.882+0000: shutting down, reason="
 
 static void a_log_tells_why_a_life_ended(void **unused)
@@ -180,6 +201,11 @@ static void a_log_tells_why_a_life_ended(void **unused)
     assert_false(ending_reason_is(ENDED "saved\n", "migrated"));
     assert_false(ending_reason_is(ENDED "saved\n" ENDED "crashed\n", "saved")); /* it has run since */
     assert_false(ending_reason_is(ENDED "saved\nt: starting up libvirt\n", "saved"));
+    /* libvirtd died after it had stopped QEMU; or before, and QEMU was stopped much later. */
+    assert_true(ending_reason_is(
+        ENDED "saved\n2026-12-18T00:16:10.1Z qemu: terminating on signal 15\n" ENDED "unknown\n", "saved"));
+    assert_false(ending_reason_is(
+        ENDED "saved\n2026-12-18T00:17:10.1Z qemu: terminating on signal 15\n" ENDED "unknown\n", "saved"));
     assert_false(ending_reason_is("", "saved"));
     assert_false(ending_was("no such domain", "saved", 0));
 }
@@ -273,6 +299,7 @@ int main(void)
         cmocka_unit_test(a_vm_paused_by_a_migration_may_have_moved),
         cmocka_unit_test(a_vm_that_never_changed_sides_is_known),
         cmocka_unit_test(inventory_lines),
+        cmocka_unit_test(an_unsettled_state_has_its_reason),
         cmocka_unit_test(a_reason_comes_before_its_options),
         cmocka_unit_test(a_log_tells_why_a_life_ended),
         cmocka_unit_test(an_old_stop_does_not_explain_an_end),

@@ -171,11 +171,11 @@ void play_end(struct rig *r, char **words, unsigned n)
 static enum obs_state good_end(const struct job *j, const struct vm *vm)
 {
     static const enum obs_state ends[JOB_KINDS] = {
-        [JOB_START] = OBS_RUNNING,    [JOB_RESUME] = OBS_RUNNING, [JOB_RESET] = OBS_RUNNING,
-        [JOB_RESTORE] = OBS_PAUSED,   [JOB_STOP] = OBS_ABSENT,    [JOB_SAVE] = OBS_ABSENT,
-        [JOB_MIGRATE] = OBS_ABSENT,   [JOB_PROBE] = OBS_ABSENT,   [JOB_UPDATE] = OBS_RUNNING,
-        [JOB_TAKE_OVER] = OBS_PAUSED, [JOB_MIRROR] = OBS_PAUSED,  [JOB_SETTLE] = OBS_PAUSED,
-        [JOB_COPY] = OBS_ABSENT,
+        [JOB_START] = OBS_RUNNING,    [JOB_RESUME] = OBS_RUNNING,     [JOB_RESET] = OBS_RUNNING,
+        [JOB_RESTORE] = OBS_PAUSED,   [JOB_STOP] = OBS_ABSENT,        [JOB_SAVE] = OBS_ABSENT,
+        [JOB_MIGRATE] = OBS_ABSENT,   [JOB_PROBE] = OBS_ABSENT,       [JOB_UPDATE] = OBS_RUNNING,
+        [JOB_TAKE_OVER] = OBS_PAUSED, [JOB_MIRROR] = OBS_PAUSED,      [JOB_SETTLE] = OBS_PAUSED,
+        [JOB_COPY] = OBS_ABSENT,      [JOB_FINISH_SAVE] = OBS_ABSENT,
     };
 
     if (j->kind == JOB_DELETE || j->kind == JOB_MAKE_DISKS) { /* wherever the VM is */

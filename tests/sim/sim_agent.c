@@ -329,8 +329,8 @@ static void effect(struct agent *a)
         step(a, sim.now + between(10, 100) * MS); /* more is to come */
         return;
     }
-    if (a->act == ACT_SAVE && !launcher_lives(a)) {
-        remove_agent(a); /* it is cancelled with its daemon, and the VM goes on */
+    if (a->act == ACT_SAVE && !launcher_lives(a) && chance(500)) {
+        remove_agent(a); /* it is cancelled with its daemon, unless libvirt has just completed the save */
         return;
     }
     if (a->act == ACT_TRY && world_lock_taken(a) != a->force && sim.now < a->wait_until) {

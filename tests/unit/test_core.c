@@ -487,7 +487,7 @@ static void the_digest_covers_every_field(void **unused)
     vm->next = calloc(1, sizeof *vm->next);
     vm->next->xml = strdup("<domain/>");
     FILL(vm->name), FILL(vm->uuid), FILL(vm->saved.path), FILL(vm->error);
-    FILL(vm->set.start_after), FILL(vm->set.check);
+    FILL(vm->set.start_after), FILL(vm->set.check), FILL(vm->unclear_why);
     FILL(vm->restart), FILL(vm->end.cause), FILL(vm->end.text), FILL(vm->lacks_what), FILL(vm->tied);
     FLIP(s, vm, struct vm, END(struct vm, name), END(struct vm, uuid), FIELD(struct vm, xml),
          GAP(struct vm, cpus, disks), FIELD(struct vm, disks), FIELD(struct vm, networks),
@@ -498,7 +498,8 @@ static void the_digest_covers_every_field(void **unused)
          GAP(struct vm, claim[2].node, claim[2].index), GAP(struct vm, claim[2].ran, claim[2].arrived),
          GAP(struct vm, claim[3].node, claim[3].index), GAP(struct vm, claim[3].ran, claim[3].arrived),
          FIELD(struct vm, claims), GAP(struct vm, claims, saved), END(struct vm, saved.path),
-         GAP(struct vm, saved.path, op), GAP(struct vm, ended, tries),
+         GAP(struct vm, saved.path, open_save), GAP(struct vm, open_save.node, op),
+         GAP(struct vm, ended, tries), END(struct vm, unclear_why),
          GAP(struct vm, restarts, restart_since_ms), END(struct vm, error), GAP(struct vm, error, restart),
          END(struct vm, restart), GAP(struct vm, suspended, end), GAP(struct vm, end.node, end.cause),
          END(struct vm, end.cause), END(struct vm, end.text), GAP(struct vm, end.text, lacks),

@@ -10,6 +10,7 @@
 #include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
+#include "core/vm/open_save.h"
 #include "core/network/network.h"
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
@@ -387,6 +388,7 @@ static int check_vm_job(struct apply *a, enum job_kind kind, const struct vm *vm
         [JOB_ASK] = check_external_job,
         [JOB_RELEASE] = check_external_job,
         [JOB_MAKE_DISKS] = check_copy,
+        [JOB_FINISH_SAVE] = open_save_check_job,
     };
     const struct job_row *row = job_row(kind);
     const struct op *o = state_op(a->s, vm->op);
@@ -463,6 +465,9 @@ static void enter_claims(struct apply *a, struct vm *vm, enum claim_entry enters
     } else if ((e->flags & EVF_WARM) != 0 && e->num == JOB_SAVE) {
         claim_enter(a, vm, e->to); /* C1: its memory is read there into a QEMU that never runs on its own */
         mark_halves(a, vm);
+    } else if (e->num == JOB_FINISH_SAVE) {
+        claim_enter(a, vm,
+                    vm->open_save.node); /* C1: the agent restores the VM if it cannot store the state */
     } else if (enters == ENTERS_TARGET) {
         claim_enter(a, vm, e->to); /* C5: both ends hold claims until the committed end */
         vm_claim(vm, e->to)->from = e->node;
@@ -507,6 +512,7 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
     if (kind == JOB_SAVE) {
         vm_saved_path(a->s, vm, vm->saved.path);
     }
+    open_save_record_job_start(a, vm, kind);
     vm->suspended = vm->suspended && kind != JOB_START; /* what it had in memory is gone */
     vm->job = a->index;
     vm->changed = a->index;

@@ -4,6 +4,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "core/vm/images.h"
+#include "core/vm/open_save.h"
 #include "core/vm/resume.h"
 #include "core/volume/lost_path.h"
 #include "core/network/network.h"
@@ -77,8 +78,7 @@ static void result_save(struct apply *a, struct vm *vm, const struct job *j)
 {
     /* Its success says that QEMU has ended (C4), also where what it left could not be looked at. */
     if (a->e->num == 0 && (a->e->obs == OBS_ABSENT || a->e->obs == OBS_UNKNOWN)) {
-        vm->saved.tag = j->id;
-        vm->saved.consumed = false;
+        vm_record_saved_state(vm, j->kind == JOB_SAVE ? j->id : vm->open_save.job);
     }
 }
 
@@ -88,8 +88,7 @@ static void result_restore(const struct apply *a, struct vm *vm, const struct jo
     bool there = a->e->num == 0 && a->e->obs == OBS_PAUSED;
 
     if (there && claim_may_be_received(a->s, vm, j->node)) { /* so it was saved */
-        vm->saved.tag = vm->claim[0].index;
-        vm->saved.consumed = false;
+        vm_record_saved_state(vm, vm->claim[0].index);
     }
     if (there && claim_is_received(vm, j->node)) {
         vm->claim[0].half = false;
@@ -137,6 +136,9 @@ static const char *vm_failure(const struct apply *a, const struct vm *vm, const 
 
     if (j->kind == JOB_RESTORE && obs == OBS_ABSENT && vm->saved.tag == 0) {
         return NULL; /* S7: it was not saved after all, and has crashed */
+    }
+    if (j->kind == JOB_FINISH_SAVE) {
+        return NULL; /* the operation sees whether the VM is saved, and can still try to save it */
     }
     if (a->e->num != 0) {
         return a->e->text ? a->e->text : NO_REASON(a->s);
@@ -207,6 +209,9 @@ static void result_probe(struct apply *a, struct vm *vm, enum obs_state seen, bo
     }
     vm->wait = seen == OBS_UNKNOWN; /* look again, but not in a busy loop */
     vm->unclear_looks += vm->wait && a->s->level >= 2;
+    if (vm->wait && a->s->level >= 8) {
+        text_copy(vm->unclear_why, sizeof vm->unclear_why, a->e->text != NULL ? a->e->text : "");
+    }
 }
 
 /* It had ended before, or while the job was at work, and not by that. Or the cluster has ended it now, and
@@ -217,7 +222,8 @@ static void result_end(struct apply *a, struct vm *vm, const struct job *j)
 
     if (cause != NULL) {
         vm_note_end(a, vm, cause, event_get(a->e, "why"));
-    } else if (vm->claims == 0 && (j->kind == JOB_STOP || j->kind == JOB_SAVE)) {
+    } else if (vm->claims == 0 && (j->kind == JOB_STOP || j->kind == JOB_SAVE ||
+                                   (j->kind == JOB_FINISH_SAVE && a->e->num == 0))) {
         memset(&vm->end, 0, sizeof vm->end);
     }
 }
@@ -256,7 +262,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     store_op_results(a, j);
     if (j->kind == JOB_MIGRATE) {
         result_migrate(a, vm, j);
-    } else if (j->kind == JOB_SAVE) {
+    } else if (j->kind == JOB_SAVE || j->kind == JOB_FINISH_SAVE) {
         result_save(a, vm, j);
     } else if (j->kind == JOB_RESTORE) {
         result_restore(a, vm, j);
@@ -265,6 +271,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     } else if (j->kind == JOB_UPDATE && a->e->num == 0) {
         definition_left(vm, event_get(a->e, "left"));
     }
+    open_save_record_job_end(vm, j, seen);
     external_apply_job_result(a, vm, j);
     save_record_operator_suspend(a, vm, late ? OBS_UNKNOWN : seen);
     c = vm_claim(vm, j->node); /* another one may have gone */
@@ -365,8 +372,7 @@ static bool late_success(struct apply *a)
     }
     if (strcmp(memory, "saved") == 0 && n->loss != 0 && vm->changed == n->loss && e->id < n->loss &&
         claim_saved_from(vm, n->id, e->id) && vm->saved.tag == 0 && vm->saved.path[0] != '\0') {
-        vm->saved.tag = e->id;
-        vm->saved.consumed = false;
+        vm_record_saved_state(vm, e->id);
         return true;
     }
     for (unsigned i = 0; i < vm->claims && strcmp(memory, "arrived") == 0; i++) {
@@ -466,6 +472,7 @@ int apply_job_overdue(struct apply *a)
 
         vm->job = 0;
         vm->changed = a->index;
+        open_save_record_job_end(vm, &gone, OBS_UNKNOWN);
         if (c != NULL) {
             claim_seen(a, vm, c, OBS_UNKNOWN);
         }

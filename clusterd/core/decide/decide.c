@@ -315,7 +315,7 @@ static bool is_settled(const struct decide *d, const struct vm *vm)
     if (vm->job != 0) {
         return true; /* its end is such a fact */
     }
-    if (vm->op != 0 || vm->abroad != ABROAD_NO || copy_cleanup_is_due(d->s, vm) ||
+    if (vm->op != 0 || vm->open_save.job != 0 || vm->abroad != ABROAD_NO || copy_cleanup_is_due(d->s, vm) ||
         (n != NULL && n->op != 0) || (home != NULL && home->op != 0)) {
         return false;
     }

@@ -78,6 +78,7 @@ static const char *job_verb_phrase(enum job_kind kind)
         [JOB_KEY] = "register the disk reservation key for fence device",
         [JOB_VOLUME_LOOK] = "check the status of volume",
         [JOB_MAKE_DISKS] = "prepare target disks for",
+        [JOB_FINISH_SAVE] = "check the interrupted save of",
         [JOB_POWER_OFF] = "shut down host",
         [JOB_POWER_ON] = "power a host on with device",
         [JOB_WAKE_ON_LAN] = "send a Wake-on-LAN packet to",

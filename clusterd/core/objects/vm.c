@@ -353,6 +353,9 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, has_host_cpu), .level = HOST_CPU_LEVEL},
     {MEMBER(vm, blocker), .level = 8},
     {MEMBER(vm, fixed_by_blocker), .level = 8},
+    {MEMBER(vm, open_save.job), .level = 8},
+    {MEMBER(vm, open_save.node), .level = 8, .range = NODES_MAX + 1},
+    {MEMBER(vm, unclear_why), .level = 8},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

@@ -10,6 +10,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
+#include "core/vm/open_save.h"
 #include "core/vm/resume.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
@@ -117,8 +118,9 @@ static bool learn(struct decide *d, const struct vm *vm)
             return true;
         }
         if (vm->wait) {
-            decide_note(d, "node '%s' cannot determine yet whether it is running the VM",
-                        decide_node_name(d, c->node));
+            decide_note(d, "node '%s' cannot determine yet whether it is running the VM%s%s",
+                        decide_node_name(d, c->node), vm->unclear_why[0] != '\0' ? ": " : "",
+                        vm->unclear_why);
         } else {
             (void)decide_emit_job(d, vm, JOB_PROBE, c->node,
                                   "it is unknown whether the VM exists on the node (C1)");
@@ -612,7 +614,7 @@ void decide_vm(struct decide *d, const struct vm *vm)
         return;
     }
     if (!is_clear(d, vm) || awaits_volume(d, vm, o) || storage_decide_disks_in_use_check(d, vm) ||
-        (o == NULL && storage_decide_cleanup(d, vm))) {
+        decide_to_finish_open_save(d, vm) || (o == NULL && storage_decide_cleanup(d, vm))) {
         return;
     }
     if (o != NULL) {

@@ -146,6 +146,14 @@ static void put_save_params(struct vm_call *c)
     put_last_replica_cycle_param(c);
 }
 
+/* Leaves out the parameter `warm`, so that the agent never resumes the VM. */
+static void put_finish_save_params(struct vm_call *c)
+{
+    params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path);
+    params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)c->vm->open_save.job);
+    params_put(&c->param, VM_PARAM(again), "1");
+}
+
 /* Returns the tag of the saved state to restore, which is the ID of the job that saved it (S7). If the
  * save's result never arrived, that ID is taken from this node's claim, which the save job created. */
 static uint64_t saved_state_tag(const struct jobs *js, const struct vm *vm)
@@ -504,6 +512,7 @@ static void (*const put_by_kind[JOB_KINDS])(struct vm_call *c) = {
     [JOB_START] = put_start_params,
     [JOB_STOP] = put_stop_params,
     [JOB_SAVE] = put_save_params,
+    [JOB_FINISH_SAVE] = put_finish_save_params,
     [JOB_RESTORE] = put_restore_params,
     [JOB_RESUME] = put_resume_params,
     [JOB_MIGRATE] = put_migrate_params,

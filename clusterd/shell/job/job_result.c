@@ -46,7 +46,8 @@ static bool start_agent_to_finish_killed_save(struct jobs *js, struct run *r, co
 {
     bool killed = res->started && !res->timed_out && res->code < 0;
 
-    if (r->job.kind != JOB_SAVE || !killed || r->cancelled || r->save_taken_over) {
+    if ((r->job.kind != JOB_SAVE && r->job.kind != JOB_FINISH_SAVE) || !killed || r->cancelled ||
+        r->save_taken_over) {
         return false;
     }
     r->save_taken_over = true;
@@ -136,8 +137,11 @@ static void handle_vm_state_check_result(struct jobs *js, struct run *r, const s
 {
     const struct vm *vm = state_vm(js->local->st, r->job.subject);
     enum obs_state obs = OBS_UNKNOWN;
+    char why_unknown[TEXT_SIZE];
     struct listing list;
 
+    text_copy(why_unknown, sizeof why_unknown,
+              res->reason[0] != '\0' ? res->reason : "libvirt cannot determine the state of the VM");
     if (res->started && !res->timed_out && res->code == 0 && listing_parse(res->output, &list, NULL) == 0) {
         const struct listed_vm *end = list.reachable ? listing_find_stopped_vm(&list, r->uuid) : NULL;
 
@@ -154,6 +158,9 @@ static void handle_vm_state_check_result(struct jobs *js, struct run *r, const s
             base_add_event_field(js->base, &r->result, "cause", "%s", end->cause);
             base_add_event_field(js->base, &r->result, "why", "%s", end->why);
         }
+        if (listing_why_vm_is_unknown(&list, r->uuid) != NULL) {
+            text_copy(why_unknown, sizeof why_unknown, listing_why_vm_is_unknown(&list, r->uuid));
+        }
         listing_fini(&list);
     }
     if (r->job.kind == JOB_PROBE) {
@@ -161,8 +168,7 @@ static void handle_vm_state_check_result(struct jobs *js, struct run *r, const s
             obs = OBS_UNKNOWN; /* the VM changed meanwhile; at feature level 1 the core misses that (C1) */
         }
         r->code = obs == OBS_UNKNOWN ? 1 : 0;
-        snprintf(r->reason, sizeof r->reason, "%s",
-                 obs == OBS_UNKNOWN ? "libvirt cannot determine the state of the VM" : "");
+        text_copy(r->reason, sizeof r->reason, obs == OBS_UNKNOWN ? why_unknown : "");
     }
     job_finish(js, r, (uint64_t)(int64_t)r->code, obs, r->reason);
 }

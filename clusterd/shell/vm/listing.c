@@ -79,6 +79,13 @@ const struct listed_vm *listing_find_stopped_vm(const struct listing *list, cons
     return vm != NULL && vm->cause[0] != '\0' && vm->obs == OBS_ABSENT ? vm : NULL;
 }
 
+const char *listing_why_vm_is_unknown(const struct listing *list, const char *uuid)
+{
+    const struct listed_vm *vm = find_listed_vm(list, uuid);
+
+    return vm != NULL && vm->obs == OBS_UNKNOWN ? vm->why : NULL;
+}
+
 bool listing_vm_has_autostart(const struct listing *list, const char *uuid)
 {
     const struct listed_vm *vm = find_listed_vm(list, uuid);

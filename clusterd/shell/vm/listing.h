@@ -21,7 +21,7 @@ struct listed_vm {
     /* Why an absent VM stopped; listed only on request. Empty if the cause is unknown or a cluster job
      * stopped it. */
     char cause[NAME_SIZE];
-    char *why; /* owned; a description of `cause` for people, or NULL */
+    char *why; /* owned; describes `cause`, or why the state is unknown; or NULL */
 };
 
 struct listing {
@@ -45,6 +45,8 @@ bool listing_vm_is_suspended(const struct listing *list, const char *uuid);
 bool listing_vm_paused_for_no_quorum(const struct listing *list, const char *uuid);
 /* Returns the VM's entry if it is absent and the cause is known, otherwise NULL. */
 const struct listed_vm *listing_find_stopped_vm(const struct listing *list, const char *uuid);
+/* Returns why the VM's state is unknown, or NULL if it is known or the agent gave no reason. */
+const char *listing_why_vm_is_unknown(const struct listing *list, const char *uuid);
 /* Returns true if libvirt's autostart is enabled for the VM (S1). */
 bool listing_vm_has_autostart(const struct listing *list, const char *uuid);
 /* Returns true if the VM is off but defined in libvirt, so that it could be started outside the cluster
