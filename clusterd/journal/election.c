@@ -356,9 +356,13 @@ void jelect_on_hello(struct journal *j, const struct jmsg *m)
 
 void jelect_on_stand(struct journal *j, const struct jmsg *m)
 {
+    struct jprogress *progress = jrepl_progress(j, m->from, m->incarnation);
     struct jpeer *p = journal_peer(j, m->from);
     struct jmsg out;
 
+    if (j->role == JOURNAL_CANDIDATE && m->term == j->promise.term && progress != NULL) {
+        progress->rival = true;
+    }
     if (p != NULL) {
         jelect_note(p, m, 0); /* its promise to itself */
     }
@@ -451,8 +455,35 @@ void jelect_acquit(struct journal *j, const struct jmsg *m)
     }
 }
 
+/* Returns true if every voter in the view stands in this term, so that nobody can win it. */
+static bool is_vote_split(struct journal *j)
+{
+    bool any = false;
+
+    if (j->role != JOURNAL_CANDIDATE || j->stand_due || j->force.under_way) {
+        return false;
+    }
+    for (size_t i = 0; i < j->members.n; i++) {
+        const struct journal_member *m = &j->members.v[i];
+        const struct jprogress *p;
+
+        if (m->votes == 0 || m->node == j->config.node || !journal_in_view(j, m->node)) {
+            continue;
+        }
+        p = jrepl_progress(j, m->node, m->incarnation);
+        if (p == NULL || !p->rival) {
+            return false;
+        }
+        any = true;
+    }
+    return any;
+}
+
 void jelect_timers(struct journal *j)
 {
+    if (is_vote_split(j)) {
+        jelect_search(j, "the vote was split");
+    }
     if (j->role == JOURNAL_FOLLOWER && j->now_ms - j->heard_ms > journal_allow_ms(j, j->config.election_ms)) {
         j->suspect.session = j->coordinator_session;
         j->suspect.heard_ms = j->heard_ms;

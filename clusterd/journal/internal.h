@@ -169,6 +169,7 @@ struct jprogress {
     uint32_t node;
     uint64_t incarnation;
     bool granted;      /* candidate: it gave us its vote */
+    bool rival;        /* candidate: it stands in the same term */
     uint64_t match;    /* durable there, equal to ours */
     uint64_t stamp_ms; /* send time of the newest append that it answered */
     uint64_t kept_ms;  /* when it had all that was committed a heartbeat before: it can store */

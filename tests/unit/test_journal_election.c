@@ -219,6 +219,29 @@ static void a3_who_has_heard_all_stands_as_soon_as_corosync_has_quorum(void **un
     kit_end(&k);
 }
 
+/* Both survivors stand while corosync delivers nothing. Their timeouts have grown with that delay. */
+static void a3_a_split_vote_is_repeated_without_a_timeout(void **unused)
+{
+    (void)unused;
+    for (unsigned present = 2; present <= 3; present++) {
+        struct kit k;
+        struct jmsg m;
+
+        kit_begin(&k, 1, 3);
+        kit_view(&k, true, present, 1U, 2U, 3U);
+        for (uint32_t node = 2; node <= present; node++) {
+            kit_hello(&k, node, 0, 0, 0);
+        }
+        assert_int_equal(k.j->promise.term, 1);
+        m = kit_from(&k, 2, JMSG_STAND, 0, 1);
+        kit_hear(&k, &m);
+        kit_hello(&k, 2, 1, 0, 0);
+        assert_int_equal(k.j->role, JOURNAL_CANDIDATE);
+        assert_int_equal(k.j->promise.term, present == 2 ? 2 : 1); /* node 3 can still decide term 1 */
+        kit_end(&k);
+    }
+}
+
 static void a3_an_amnesiac_in_the_view_delays_nobody(void **unused)
 {
     struct kit k;
@@ -679,6 +702,7 @@ int main(void)
         cmocka_unit_test(a2_a_member_sees_the_term_open_only_with_its_entry_committed),
         cmocka_unit_test(a3_the_best_log_stands_first_and_ties_go_to_the_lowest_id),
         cmocka_unit_test(a3_who_has_heard_all_stands_as_soon_as_corosync_has_quorum),
+        cmocka_unit_test(a3_a_split_vote_is_repeated_without_a_timeout),
         cmocka_unit_test(a3_an_amnesiac_in_the_view_delays_nobody),
         cmocka_unit_test(a3_one_without_a_vote_stands_where_its_log_is_the_best),
         cmocka_unit_test(a3_nobody_stands_while_a_majority_hears_its_coordinator),
