@@ -617,6 +617,13 @@ static int on_event(struct journal *j, const struct journal_event *event)
         return jsnap_create(j);
     case JOURNAL_EV_FORCE:
         return jforce_begin(j, event);
+    case JOURNAL_EV_DISCARD:
+        if (j->role == JOURNAL_LEADER) {
+            return RC_USAGE; /* it must resign first */
+        }
+        j->role = JOURNAL_WAITING;
+        j->loaded = j->starting = false;
+        return RC_OK;
     }
     return RC_USAGE;
 }

@@ -241,9 +241,10 @@ enum journal_event_type {
     JOURNAL_EV_ENDS, /* this daemon is to end, and will: if its vote rests, it does not wake any more */
     JOURNAL_EV_SNAPSHOT_TAKEN, /* taken: the store holds a snapshot, durably */
     JOURNAL_EV_SNAPSHOT_DATA,  /* data: the answer to JOURNAL_READ_SNAPSHOT */
-    JOURNAL_EV_RESIGN, /* a planned hand-over: give the role up; another one is elected (A3, no exception) */
-    JOURNAL_EV_CREATE, /* `cluster create`: first creation although configured nodes are absent */
-    JOURNAL_EV_FORCE,  /* force: `quorum force`, on a survivor (A16) */
+    JOURNAL_EV_RESIGN,  /* a planned hand-over: give the role up; another one is elected (A3, no exception) */
+    JOURNAL_EV_CREATE,  /* `cluster create`: first creation although configured nodes are absent */
+    JOURNAL_EV_FORCE,   /* force: `quorum force`, on a survivor (A16) */
+    JOURNAL_EV_DISCARD, /* the caller sets the store aside: take no part until journal_load() (A14) */
 };
 
 enum journal_persisted {

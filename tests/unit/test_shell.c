@@ -174,6 +174,7 @@ static void without_a_journal_its_vms_end_as_well(void **state)
     k.fsync_fails = true;
     (void)kit_command(&k, EV_CMD_OPTION_SET, "", NULL, "starts_per_node", "9", NULL);
     assert_int_equal(k.set_asides, 1);
+    shell_view(k.sh, 1, 1, false, 2);
     empty = state_new(); /* as when it is taken in again by a coordinator that it then loses */
     assert_non_null(empty);
     local_state_keep_old_if_newer(&k.sh->replica, k.sh->replica.st, empty);

@@ -331,6 +331,8 @@ static void an_old_word_of_its_own_is_no_sign_of_a_ring(void **state)
     kit_pass(&k, 4000);
     assert_false(shell_quorate(k.sh, why, sizeof why));
     assert_non_null(strstr(why, "nodelist")); /* A9 */
+    shell_message(k.sh, 2, word, sizeof word);
+    kit_pass(&k, 50);
     shell_message(k.sh, 1, word, sizeof word);
     shell_message(k.sh, 1, word, sizeof word);
     kit_pass(&k, 50);
@@ -338,6 +340,59 @@ static void an_old_word_of_its_own_is_no_sign_of_a_ring(void **state)
     k.silent = false; /* no other ring has come: it had only hung */
     kit_pass(&k, 1500);
     assert_in_range(k.sh->lease.gathered_ms, k.now - 1000, k.now);
+    kit_close(&k);
+}
+
+/* S2: the journal is unusable, and corosync is slow to return this node's own messages. */
+static void other_nodes_messages_bridge_a_slow_ring(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    follow(&k);
+    k.sh->replica.st->opt.no_quorum_timeout_ms = 5000;
+    k.disk_full = k.disk_gone = true;
+    led(&k, 3000, 3, 2);
+    k.silent = true;
+    led(&k, 8000, 3, 2);
+    assert_false(k.sh->self_stop.begun);
+    led(&k, 6000, 3, 2); /* a node that cannot send at all will be declared lost */
+    assert_true(k.sh->self_stop.begun);
+    kit_close(&k);
+}
+
+/* S2: its corosync ring has a majority, but readmission is slow. The old member list expires, though. */
+static void a_node_with_a_discarded_journal_keeps_its_vms_for_a_while(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    follow(&k);
+    driver_discard_journal(&k.sh->driver, "its state differs");
+    unled(&k, 55);
+    assert_int_equal(journal_members(k.sh->replica.j)->n, 0);
+    assert_false(k.sh->self_stop.begun);
+    unled(&k, 20);
+    assert_true(k.sh->self_stop.begun);
+    kit_close(&k);
+}
+
+/* A14: the disk fails while a node with a wrong state discards its journal. */
+static void a_discarded_journal_follows_nobody(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    follow(&k);
+    k.disk_gone = true;
+    driver_discard_journal(&k.sh->driver, "its state differs");
+    led(&k, 3000, 2, 1);
+    assert_false(journal_is_open(k.sh->replica.j));
+    assert_false(shell_may_exit(k.sh));
+    k.disk_gone = false;
+    kit_pass(&k, 11000);
+    assert_int_equal(k.set_asides, 1);
+    assert_int_equal(k.sh->replica.j->role, JOURNAL_EMPTY);
     kit_close(&k);
 }
 
@@ -1140,6 +1195,9 @@ int main(void)
         cmocka_unit_test(what_runs_without_a_claim_is_ended),
         cmocka_unit_test(what_runs_without_libvirt_is_killed),
         cmocka_unit_test(who_is_too_slow_to_end_its_vms_gets_more_time),
+        cmocka_unit_test(other_nodes_messages_bridge_a_slow_ring),
+        cmocka_unit_test(a_node_with_a_discarded_journal_keeps_its_vms_for_a_while),
+        cmocka_unit_test(a_discarded_journal_follows_nobody),
         cmocka_unit_test(a_command_that_timed_out_does_not_happen_later),
         cmocka_unit_test(slow_messages_extend_the_time_of_a_command),
         cmocka_unit_test(a_leaving_node_waits_for_a_slow_ring),

@@ -89,7 +89,12 @@ bool local_state_self_is_removed(const struct local_state *r)
 
 unsigned local_state_count_votes(const struct local_state *r, node_set nodes, unsigned *total_votes)
 {
-    const struct journal_members *m = journal_members(r->j);
+    return local_state_count_votes_in(r, journal_members(r->j), nodes, total_votes);
+}
+
+unsigned local_state_count_votes_in(const struct local_state *r, const struct journal_members *m,
+                                    node_set nodes, unsigned *total_votes)
+{
     unsigned votes = 0;
 
     *total_votes = 0;

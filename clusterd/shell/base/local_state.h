@@ -79,6 +79,9 @@ bool local_state_self_is_removed(const struct local_state *r);
  * witness's vote is included if `nodes` is not empty, the witness is usable, and no node outside this
  * partition is known to be coordinator with the help of that vote (A12). */
 unsigned local_state_count_votes(const struct local_state *r, node_set nodes, unsigned *total_votes);
+/* The same for another member list than the journal's. */
+unsigned local_state_count_votes_in(const struct local_state *r, const struct journal_members *m,
+                                    node_set nodes, unsigned *total_votes);
 /* Replaces the state with `new_state`, the state after entry `applied_index`, and takes ownership. If
  * `new_state` is NULL because its allocation failed, calls base_fail_fatally() and returns false. */
 bool local_state_replace(struct local_state *r, struct state *new_state, uint64_t applied_index);

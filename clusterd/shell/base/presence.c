@@ -9,8 +9,8 @@
 #define LATE_MS      30000 /* time allowed for a present node to report its VMs; normally it takes a second */
 #define BACK_MS      5000  /* like LATE_MS, for a lost node that returns: shorter, as its VMs might be down */
 #define SILENT_MS    60000 /* silence until a daemon counts as absent; longer than a disk hang and reset */
-#define HELD_MS      1500  /* a longer gap in this node's own messages means that a ring is forming */
-#define PROOF_MS     250   /* after a gap in own messages, delay of the next one, which tests the ring (S2) */
+#define HELD_MS      1500  /* a longer gap between messages means that a ring is forming */
+#define PROOF_MS     250   /* after such a gap, delay of the next own message, which tests the ring (S2) */
 #define DEAF_MS      3000  /* silence beyond corosync's ring timeout until its delivery counts as stuck */
 #define BEAT_MS      2000 /* maximum age of a live node's witness heartbeat, written several times a second */
 #define LAST_MS      500 /* a witness heartbeat read this long after a node left the ring shows it is alive */
@@ -299,7 +299,7 @@ void presence_note_message(struct presence *p, uint32_t sender)
         if (node_daemon_is_silent(p, sender)) {
             p->look_ms = 0;
         }
-        if (sender == p->base->cfg.self && p->base->now > p->peer[sender].heard_ms + HELD_MS) {
+        if (p->base->now > p->word_ms + HELD_MS) {
             p->steady_ms = p->base->now;
             p->said_ms = p->base->now + PROOF_MS - CHECK_INTERVAL_MS;
             if (p->look_ms != 0) { /* do not postpone a check that is already due (A15) */

@@ -27,7 +27,7 @@ struct presence {
     node_set group, ring;
     bool quorate;       /* the ring has quorum */
     uint64_t formed_ms; /* when corosync reported this ring */
-    uint64_t steady_ms; /* since when corosync has delivered this node's own messages without a gap */
+    uint64_t steady_ms; /* since when corosync has delivered messages without a gap */
     /* `alone_ms` is when corosync last lost quorum. `gathered_ms` is when it last regained quorum after an
      * outage of at least ALONE_MS. */
     uint64_t alone_ms, gathered_ms;

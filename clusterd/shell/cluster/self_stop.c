@@ -267,7 +267,10 @@ static void begin_killing_vms(struct self_stop *s)
 /* Cancels self-fencing after quorum has returned. */
 static void cancel_self_stop(struct self_stop *s)
 {
-    base_log(s->base, LOG_L_NOTICE, "quorum is restored: no more VMs will be stopped or paused");
+    bool by_heartbeats = !journal_is_open(s->local->j) && lease_is_renewed_by_heartbeats(s->lease);
+
+    base_log(s->base, LOG_L_NOTICE, "%s: no more VMs will be stopped or paused",
+             by_heartbeats ? "a majority answers this node's heartbeats again" : "quorum is restored");
     s->begun = s->forced = s->ended = false;
     s->reset_ms = 0;
     buf_reset(&s->paused);

@@ -314,10 +314,13 @@ void driver_resign_as_coordinator(struct driver *d)
 
 void driver_discard_journal(struct driver *d, const char *why)
 {
+    struct journal_event discard = {.type = JOURNAL_EV_DISCARD};
+
     driver_resign_as_coordinator(d);
+    /* A14: a disk error can delay the next two steps. The old journal must not vote or commit meanwhile. */
+    driver_feed(d, &discard, NULL);
+    lease_remember_members(d->persist->lease);
     persist_move_journal_aside(d->persist, why);
-    /* Reload immediately, because the journal would otherwise accept messages for the store that was set
-     * aside. */
     persist_reload_journal_if_due(d->persist);
 }
 

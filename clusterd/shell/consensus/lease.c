@@ -3,13 +3,15 @@
 #include "core/fence/disk_fence.h"
 #include "core/timing.h"
 
-#define RING_MS      2000 /* time for a new ring's quorum and first messages to arrive */
-#define HUNG_MS      1500 /* a longer gap between lease checks means a hang; they run every second */
-#define LISTEN_MS    1500 /* wait after a hang; fits an election, below half the minimum timeout */
-#define FORMED_MS    1200 /* the part of LISTEN_MS that corosync can use to form a new ring */
-#define SPARED_MS    2000 /* validity of proof of a majority ring; health reports renew it each second */
-#define STEADY_MS    200  /* own messages prove nothing this soon after a gap: the ring might change */
-#define LATE_PERCENT 20   /* % of the timeout to backdate ring contact; messages can predate a split */
+#define RING_MS      2000  /* time for a new ring's quorum and first messages to arrive */
+#define HUNG_MS      1500  /* a longer gap between lease checks means a hang; they run every second */
+#define LISTEN_MS    1500  /* wait after a hang; fits an election, below half the minimum timeout */
+#define FORMED_MS    1200  /* the part of LISTEN_MS that corosync can use to form a new ring */
+#define SPARED_MS    2000  /* validity of proof of a majority ring; health reports renew it each second */
+#define STEADY_MS    200   /* messages prove nothing this soon after a gap: the ring might change */
+#define OWN_MS       10000 /* other nodes' messages count for this long after one of this node's own */
+#define READMIT_MS   60000 /* validity of a discarded journal's member list */
+#define LATE_PERCENT 20    /* % of the timeout to backdate ring contact; messages can predate a split */
 
 static uint64_t percent_of_no_quorum_timeout(const struct lease *l, unsigned percent)
 {
@@ -28,18 +30,34 @@ uint64_t lease_catch_up_after_hang_end_ms(const struct lease *l)
     return l->woke_ms != 0 ? l->woke_ms + LISTEN_MS : 0;
 }
 
+void lease_remember_members(struct lease *l)
+{
+    if (journal_members(l->local->j)->n > 0) {
+        l->former_members = *journal_members(l->local->j);
+        l->former_until_ms = l->base->now + READMIT_MS;
+    }
+}
+
+const struct journal_members *lease_members(const struct lease *l)
+{
+    const struct journal_members *m = journal_members(l->local->j);
+
+    return m->n == 0 && l->base->now < l->former_until_ms ? &l->former_members : m;
+}
+
 /*
  * Returns the last moment when this node was known to be in a corosync ring that has a majority, by both
- * corosync's and the journal's votes; otherwise 0. The proof is the ring's formation, or the delivery of
- * one of this node's own messages.
+ * corosync's and the journal's votes; otherwise 0. The proof is the ring's formation, or the delivery of a
+ * message. Other nodes' messages bridge the wait for a slow own message, but no more than that, because a
+ * node that cannot send is soon declared lost.
  *
  * While this node is in such a ring, no other node can take over its VMs, even if a full disk, slow disks
  * or stopped daemons prevent the election of a coordinator.
  */
 static uint64_t last_time_in_majority_ring(const struct lease *l)
 {
-    unsigned all, here = local_state_count_votes(l->local, l->presence->ring, &all);
-    uint64_t own;
+    unsigned all, here = local_state_count_votes_in(l->local, lease_members(l), l->presence->ring, &all);
+    uint64_t own = l->presence->peer[l->base->cfg.self].heard_ms, delivered;
 
     if (!l->presence->quorate || lease_daemon_was_hung(l) ||
         l->base->now < lease_catch_up_after_hang_end_ms(l)) {
@@ -48,11 +66,11 @@ static uint64_t last_time_in_majority_ring(const struct lease *l)
     if (2 * here <= all || journal_others_went_on(l->local->j)) {
         return 0;
     }
-    own = l->presence->peer[l->base->cfg.self].heard_ms;
-    if (own < l->presence->steady_ms + STEADY_MS) {
-        own = 0;
+    delivered = l->presence->word_ms < own + OWN_MS ? l->presence->word_ms : own;
+    if (delivered < l->presence->steady_ms + STEADY_MS) {
+        delivered = 0;
     }
-    return own > l->presence->formed_ms ? own : l->presence->formed_ms;
+    return delivered > l->presence->formed_ms ? delivered : l->presence->formed_ms;
 }
 
 bool lease_relies_on_corosync_ring(const struct lease *l)

@@ -27,10 +27,18 @@ struct lease {
      * listen_ms, and stops no VM before then. */
     uint64_t looked_ms, listen_ms;
     unsigned listened; /* how often a hang has postponed self-fencing since the last contact */
+    /* The members of a discarded journal, and until when they are used. */
+    struct journal_members former_members;
+    uint64_t former_until_ms;
 };
 
 /* Updates the lease from the latest contact with other nodes. */
 void lease_update_contact_and_grace(struct lease *l);
+/* Keeps the member list while the node waits to be readmitted with an empty journal. Call it only if the
+ * journal is discarded because of a local fault: a removed or evicted node has an outdated list. */
+void lease_remember_members(struct lease *l);
+/* Returns the members of which a ring must have a majority. */
+const struct journal_members *lease_members(const struct lease *l);
 /* Returns true if other nodes are allowed to restart this node's VMs after a timeout, and so rely on the
  * VMs being stopped here. That is the case with a watchdog (W2) or disk fencing (D7). */
 bool lease_is_relied_on(const struct lease *l);

@@ -82,6 +82,9 @@ void persist_write_journal(struct persist *ps, const struct journal_persist *p)
                  err.hint[0] ? "; " : "", err.hint);
         base_log(ps->base, LOG_L_ERROR, "%s", ps->error);
     }
+    if (fsync_failed) {
+        lease_remember_members(ps->lease);
+    }
     ev.persisted.seq = p->seq;
     ev.persisted.result = rc == 0        ? JOURNAL_PERSIST_OK
                           : fsync_failed ? JOURNAL_FSYNC_FAILED
