@@ -32,6 +32,7 @@ libcore_a_SOURCES = \
 	clusterd/core/decide/decide.c clusterd/core/decide/decide.h \
 	clusterd/core/decide/fence.c \
 	clusterd/core/decide/node.c \
+	clusterd/core/decide/rejections.c clusterd/core/decide/rejections.h \
 	clusterd/core/decide/volume.c \
 	clusterd/core/event.c clusterd/core/event.h \
 	clusterd/core/exclusive/apply.c \

@@ -31,6 +31,7 @@
 {"op-begin fence: * (N#)", true},
 {"op-end operation: the VM cannot be resumed until *|op-end operation: the VM may be running on external *", true},
 {"op-end operation: the VM cannot be saved*", true},
+{"op-end operation: its next step was rejected for *", true},
 {"update-step update: the host has passed all checks", false},
 {"update-step update: the host has rebooted and joined the cluster", false},
 {"update-step update: *|update-step rejected: *", false},

@@ -9,6 +9,9 @@
  * because each attempt adds a journal entry. */
 #define DECIDE_PAUSE_MS  200u
 #define DECIDE_DOUBLINGS 7
+/* L2: core_decide() skips VMs that no event has affected. If it skips one wrongly, that VM waits this long.
+ */
+#define REVIEW_MS 60000
 
 /* Appends to the reason of an EV_NODE_LOST how long ago the node's last message arrived, which the core
  * does not know. */
@@ -64,12 +67,23 @@ static uint64_t next_optimization_ms(const struct decider *dc)
                : NEVER;
 }
 
-bool decider_make_due_decisions(struct decider *dc)
+/* Requests a round for all VMs. Like optimization, it waits until nothing else has to be decided. */
+static void request_review_if_due(struct decider *dc)
+{
+    if (dc->base->now >= next_optimization_ms(dc) && dc->base->now >= dc->review_ms) {
+        dc->review_ms = dc->base->now + REVIEW_MS;
+        dc->local->st->look_all = true;
+        dc->dirty = true;
+    }
+}
+
+static bool make_decisions(struct decider *dc)
 {
     bool optimizes = dc->base->now >= next_optimization_ms(dc);
     struct decisions d = {NULL, 0, 0};
     struct world w;
     bool some = false;
+    int rc;
 
     if (optimizes) {
         dc->optimize_ms = dc->base->now + load_sample_interval_ms(&dc->local->st->opt) / OPTIMIZE_PER_SAMPLE;
@@ -79,8 +93,8 @@ bool decider_make_due_decisions(struct decider *dc)
     dc->dirty = false;
     dc->moved = dc->refused = false;
     presence_get_cluster_health(dc->presence, &w);
-    if ((optimizes ? core_decide_optimizations(dc->local->st, &w, &d) : core_decide(dc->local->st, &w, &d)) !=
-        0) {
+    rc = optimizes ? core_decide_optimizations(dc->local->st, &w, &d) : core_decide(dc->local->st, &w, &d);
+    if (rc != 0 || rejections_fail_stuck_ops(&dc->rejections, dc->local->st, dc->base->now, &d) != 0) {
         /* The decisions may be incomplete, so none is proposed. */
         base_fail_fatally(dc->base, "out of memory");
     } else {
@@ -89,6 +103,12 @@ bool decider_make_due_decisions(struct decider *dc)
     }
     decisions_fini(&d);
     return some;
+}
+
+bool decider_make_due_decisions(struct decider *dc)
+{
+    request_review_if_due(dc);
+    return make_decisions(dc);
 }
 
 uint64_t decider_next_wakeup_ms(const struct decider *dc)
@@ -118,5 +138,8 @@ void decider_on_event_applied(struct decider *dc, const struct event *e, const s
         dc->refused = true;
         dc->decide_ms = dc->base->now + (DECIDE_PAUSE_MS << dc->rounds_without_effect);
         dc->rounds_without_effect += dc->rounds_without_effect < DECIDE_DOUBLINGS;
+    }
+    if (ours && rejections_record(&dc->rejections, dc->local->st, e, a, dc->base->now)) {
+        decider_wake(dc);
     }
 }

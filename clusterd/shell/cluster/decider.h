@@ -2,6 +2,7 @@
 #ifndef CLUSTERD_SHELL_DECIDER_H
 #define CLUSTERD_SHELL_DECIDER_H
 
+#include "core/decide/rejections.h"
 #include "shell/consensus/digest.h"
 
 struct decider {
@@ -14,10 +15,12 @@ struct decider {
     uint64_t decided;     /* journal index of the last proposed decision */
     uint64_t decide_ms;   /* earliest time of the next round, after rejected decisions */
     uint64_t optimize_ms; /* when core_decide_optimizations() is due */
+    uint64_t review_ms;   /* when core_decide() next examines all VMs */
     /* Both are cleared when a round of decisions begins. `moved` is set when an entry is accepted.
      * `refused` is set when one of this node's decisions is rejected before any entry was accepted. */
     bool moved, refused;
     unsigned rounds_without_effect; /* consecutive rounds that changed nothing */
+    struct rejections rejections;
 };
 
 /* Returns true if any decision was made. */

@@ -1,0 +1,111 @@
+/* L2: no VM waits forever because of a mistake in the coordinator's decisions. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "core/state_edit.h"
+#include "tests/unit/shell_kit.h"
+
+static bool rejects_stops;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
+void __real_core_apply(struct state *s, const struct event *e, uint64_t term, uint64_t index,
+                       struct applied *out);
+void __wrap_core_apply(struct state *s, const struct event *e, uint64_t term, uint64_t index,
+                       struct applied *out);
+
+/* Stands for any condition that core_apply() checks and core_decide() does not know. */
+void __wrap_core_apply(struct state *s, const struct event *e, uint64_t term, uint64_t index,
+                       struct applied *out)
+{
+    struct event changed = *e;
+
+    if (rejects_stops && e->kind == EV_JOB && e->num == JOB_STOP) {
+        changed.node = 9;
+    }
+    __real_core_apply(s, &changed, term, index, out);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+static void run_vm(struct kit *k)
+{
+    rejects_stops = false;
+    kit_add_vm(k);
+    kit_end(k, kit_find(k, "start"), 0, "state: running\n");
+}
+
+static void pass_seconds(struct kit *k, unsigned seconds)
+{
+    for (; seconds > 0; seconds--) {
+        kit_pass(k, 1000);
+        kit_end(k, kit_find(k, "inventory"), 0, RUNS);
+    }
+}
+
+static uint64_t begin_rejected_stop(struct kit *k)
+{
+    run_vm(k);
+    rejects_stops = true;
+    assert_int_equal(kit_command(k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
+    return k->answer_op;
+}
+
+static void an_operation_fails_if_its_step_is_always_rejected(void **state)
+{
+    const struct op *o;
+    struct kit k;
+    uint64_t id = begin_rejected_stop(&k);
+
+    (void)state;
+    pass_seconds(&k, 29);
+    assert_int_equal(state_op(shell_state(k.sh), id)->state, OPS_QUEUED);
+    pass_seconds(&k, 30);
+    o = state_op(shell_state(k.sh), id);
+    assert_int_equal(o->state, OPS_FAILED);
+    assert_non_null(strstr(o->error, "its next step was rejected for "));
+    assert_non_null(strstr(o->error, "node 9 is not online"));
+    kit_close(&k);
+}
+
+static void an_operation_survives_brief_rejections(void **state)
+{
+    struct kit k;
+    uint64_t id = begin_rejected_stop(&k);
+
+    (void)state;
+    pass_seconds(&k, 20);
+    rejects_stops = false;
+    pass_seconds(&k, 10);
+    kit_end(&k, kit_find(&k, "stop"), 0, "state: absent\n");
+    assert_int_equal(state_op(shell_state(k.sh), id)->state, OPS_DONE);
+    kit_close(&k);
+}
+
+static void an_overlooked_vm_is_examined_within_a_minute(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    run_vm(&k);
+    pass_seconds(&k, 20);
+    state_vm(k.sh->replica.st, "web")->wanted = WANT_STOPPED; /* no event marks the VM as changed */
+    pass_seconds(&k, 10);
+    assert_null(kit_find(&k, "stop"));
+    pass_seconds(&k, 50);
+    assert_non_null(kit_find(&k, "stop"));
+    kit_close(&k);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_operation_fails_if_its_step_is_always_rejected),
+        cmocka_unit_test(an_operation_survives_brief_rejections),
+        cmocka_unit_test(an_overlooked_vm_is_examined_within_a_minute),
+    };
+
+    return cmocka_run_group_tests_name("shell decider", tests, NULL, NULL);
+}
