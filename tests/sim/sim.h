@@ -293,7 +293,7 @@ bool keep_is_played(void);
 /* Sometimes fills in a command that changes no_quorum. */
 bool keep_wish(struct event *e, const struct state *st);
 /* Whether S2 does not require the host to stop its VMs now. */
-bool keep_allows_running(const struct host *h);
+uint64_t keep_allowed_running_at(const struct host *h);
 /* Called when the host stops or pauses a VM for lack of quorum. */
 void keep_check_self_stop(const struct host *h, int vm);
 /* Sometimes replaces the notes in the witness headers that the host has just read. `blocks` may be NULL. */
@@ -362,6 +362,8 @@ void check_images(int vm, int host); /* a cold start */
 void check_abroad_runs(int vm, bool was_paused);
 /* D2: it is to run on: what it writes from now on has to be found by its next start. */
 void check_followed(int vm, int host);
+/* A disk that has switched to a copy which the definition does not name yet, or -1. */
+int images_unrecorded_disk(const struct vm_world *w, int host);
 /* D3: nothing is left of disks that have moved, nor of moves that have failed. */
 bool images_tidy(const struct vm_world *w, char *why, size_t size);
 /* The VM was removed while old files could not be deleted: they are the operator's now. */
@@ -604,6 +606,8 @@ void effect_power_off(const struct agent *a);
 /* sim_raft.c */
 void raft_init(void);
 void raft_fini(void);
+uint64_t raft_stored_at(uint64_t term, uint64_t index); /* when the first disk had the entry, or 0 */
+bool raft_led_in_earlier_boot(const struct host *h, uint64_t term);
 void raft_stored(const struct host *h, const struct journal_persist *p); /* its disk has it */
 void raft_step(struct host *h);                                          /* after each call into its shell */
 

@@ -195,17 +195,24 @@ void check_abroad_runs(int vm, bool was_paused)
     }
 }
 
+int images_unrecorded_disk(const struct vm_world *w, int host)
+{
+    for (unsigned d = 0; d < w->disks; d++) {
+        if (w->files[w->image[host].of[d]].copy && w->defined.of[d] < w->image[host].of[d]) {
+            return (int)d;
+        }
+    }
+    return -1;
+}
+
 void check_followed(int vm, int host)
 {
     const struct vm_world *w = &sim.vm[vm];
+    int d = !w->lied && !sim.forced && w->known ? images_unrecorded_disk(w, host) : -1;
 
-    for (unsigned d = 0; d < w->disks && !w->lied && !sim.forced && w->known; d++) {
-        const struct image *f = &w->files[w->image[host].of[d]];
-
-        if (f->copy && w->defined.of[d] < w->image[host].of[d]) {
-            fail("D2: %s goes on at %s with %s, and its definition names %s", w->name, sim.hosts[host].name,
-                 f->path, w->files[w->defined.of[d]].path);
-        }
+    if (d >= 0) {
+        fail("D2: %s goes on at %s with %s, and its definition names %s", w->name, sim.hosts[host].name,
+             w->files[w->image[host].of[d]].path, w->files[w->defined.of[d]].path);
     }
 }
 

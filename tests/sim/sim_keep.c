@@ -29,10 +29,18 @@ static bool follows_keep(const struct host *h)
     return local_state_last_known(&h->sh->replica)->opt.no_quorum == NO_QUORUM_KEEP;
 }
 
-/* With a watchdog, the VMs may run while heartbeats are answered (K5). dog_took() checks the takeover. */
-bool keep_allows_running(const struct host *h)
+/*
+ * Returns from when S2's time counts for a keeping node, or 0. With a watchdog, that is its last answered
+ * heartbeat, however late the answers came (K5). dog_took() checks the takeover.
+ */
+uint64_t keep_allowed_running_at(const struct host *h)
 {
-    return follows_keep(h) && (!h->sh->pulse.bound || h->sh->base.now < h->sh->pulse.held_ms + PULSE_LATE_MS);
+    uint64_t lease_ms = h->sh->pulse.held_ms + PULSE_LATE_MS;
+
+    if (!follows_keep(h) || (h->sh->pulse.bound && h->sh->pulse.held_ms == 0)) {
+        return 0;
+    }
+    return !h->sh->pulse.bound || h->sh->base.now < lease_ms ? sim.now : (lease_ms - h->clock_base) * MS;
 }
 
 void keep_check_self_stop(const struct host *h, int vm)

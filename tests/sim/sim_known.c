@@ -147,6 +147,14 @@ static void leaves(struct host *t, const struct node *n)
     }
 }
 
+/* The entry that declares the node lost is older than that moment, however long its commit took. */
+static bool was_decided_before(uint64_t moment, const struct node *n)
+{
+    uint64_t stored_at = raft_stored_at(check_term(n->loss), n->loss);
+
+    return stored_at != 0 && stored_at < moment;
+}
+
 /* A15: it is there, and says that it does nothing: that is no reason to fence it. */
 static void check_observer(const struct state *st, const struct host *t, const struct node *n)
 {
@@ -164,7 +172,7 @@ static void check_observer(const struct state *st, const struct host *t, const s
             h->sh->presence.peer[n->id].said_ms[AIL_OBSERVING] != 0 &&
             host_clock_ms(h) < h->sh->presence.peer[n->id].said_ms[AIL_OBSERVING] + 2500 &&
             (h->net.members & NODE_BIT(n->id)) != 0 && host_clock_ms(h) > h->sh->replica.j->lead_ms + 1000 &&
-            sim.now > h->net.told_at + 2 * SECOND) {
+            sim.now > h->net.told_at + 2 * SECOND && !was_decided_before(h->net.told_at, n)) {
             fail("A15: %s only observes, and counts as lost", t->name);
         }
     }
@@ -349,7 +357,9 @@ static void note_term(const struct state *st)
     if (st->term != sim.effects->term) {
         sim.effects->last_term = sim.effects->term;
         sim.effects->term = st->term;
-        if (by >= 0 && sim.hosts[by].on && !is_known(st, by)) {
+        /* A term is first seen after a reboot if its coordinator died while opening it. */
+        if (by >= 0 && sim.hosts[by].on && !is_known(st, by) &&
+            !raft_led_in_earlier_boot(&sim.hosts[by], st->term)) {
             sim.effects->cold_at = sim.now; /* of this call it is not known when: its disk may be slow */
             sim.effects->cold_term = st->term;
         } else if (sim.effects->level < 2) { /* which knows of a cold start for one term only */

@@ -10,7 +10,7 @@
 static bool gathered(const struct host *h, bool told)
 {
     const struct net *net = &h->net;
-    const struct journal_members *m = h->sh != NULL ? journal_members(h->sh->replica.j) : NULL;
+    const struct journal_members *m = h->sh != NULL ? lease_members(&h->sh->lease) : NULL;
     unsigned votes = 0;
 
     if (m == NULL || !net->joined || (told && !net->quorate) || net->ring == NULL || net->ring->broken) {
@@ -198,13 +198,15 @@ void check_halted(const struct agent *a)
 
 void check_ended(struct host *h)
 {
-    uint64_t bound;
+    uint64_t bound, kept_at;
 
     note_served(h);
-    if (!h->on || h->sh == NULL || h->paused || h->daemon_paused || keep_allows_running(h)) {
+    if (!h->on || h->sh == NULL || h->paused || h->daemon_paused) {
         check_excuse(h);
         return;
     }
+    kept_at = keep_allowed_running_at(h);
+    h->open_at = kept_at > h->open_at ? kept_at : h->open_at;
     bound = bound_us(h);
     if (h->bound == 0 || bound < h->bound) { /* it has only now been told how long it may wait */
         check_excuse(h);

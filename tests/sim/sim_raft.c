@@ -12,7 +12,9 @@
 struct slot {
     uint64_t term, index;
     struct hash chain;
-    int leader; /* host + 1 */
+    uint64_t stored_at; /* when the first disk had it */
+    int leader;         /* host + 1 */
+    uint64_t powers;    /* of that host, when it was elected */
     bool used;
 };
 
@@ -80,11 +82,17 @@ void raft_stored(const struct host *h, const struct journal_persist *p)
 
         if (hash_eq(s->chain, none)) {
             s->chain = e->chain;
+            s->stored_at = sim.now;
         } else if (!hash_eq(s->chain, e->chain)) {
             fail("log matching: %s stores another entry of term %llu at %llu", h->name,
                  (unsigned long long)e->term, (unsigned long long)i);
         }
     }
+}
+
+uint64_t raft_stored_at(uint64_t term, uint64_t index)
+{
+    return slot_of(term, index)->stored_at;
 }
 
 /* Leader completeness: what was committed in an earlier term is in its log. The chain vouches for all that
@@ -117,8 +125,16 @@ static void elected(struct host *h, uint64_t term)
     sim.stats.elections += s->leader == 0;
     sim.stats.witness_decides += s->leader == 0 && lun_decided(h);
     s->leader = h->id + 1;
+    s->powers = h->powers;
     member_elected(h, term);
     check_complete(h, term);
+}
+
+bool raft_led_in_earlier_boot(const struct host *h, uint64_t term)
+{
+    const struct slot *s = slot_of(term, 0);
+
+    return s->leader == h->id + 1 && s->powers != h->powers;
 }
 
 void raft_step(struct host *h)
