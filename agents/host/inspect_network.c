@@ -55,17 +55,10 @@ static int64_t read_interface_sysfs_value(const char *interface, const char *att
 
 static bool file_begins_with(const char *directory, const char *name, const char *prefix)
 {
-    char path[PATH_MAX], line[32] = "";
-    FILE *file;
+    char path[PATH_MAX], line[32];
 
     (void)snprintf(path, sizeof path, "%s/%s", directory, name);
-    file = fopen(path, "re");
-    if (file == NULL) {
-        return false;
-    }
-    (void)!fgets(line, sizeof line, file);
-    (void)fclose(file);
-    return strncmp(line, prefix, strlen(prefix)) == 0;
+    return read_first_line_of_file(path, line, sizeof line) && strncmp(line, prefix, strlen(prefix)) == 0;
 }
 
 /* Returns "slow" or "fast" if the interface is an LACP bond, or a bridge or VLAN above one; otherwise NULL.

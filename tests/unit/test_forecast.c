@@ -176,14 +176,14 @@ static void moves_teach(void **unused)
                               5500, 0, 7);
     }
     assert_in_range(v.kib, 480 * MIB, 500 * MIB);
-    assert_int_equal(pace_recent_peak_bandwidth_kib_s(&n), 0); /* the next one measures it anew */
+    assert_int_equal(pace_recent_peak_bandwidth_kib_s(&n), 0); /* the next one measures it again */
     pace_record_save(&n, &v, "bytes=524288000 save_ms=3000 fsync_ms=1000 checksum_ms=1000", 7);
     pace_record_restore(&n, &v, "checksum_ms=500 restore_ms=1500");
     assert_int_equal(n.save_kib_s, 100 * MIB);
     assert_in_range(n.restore_kib_s, 200 * MIB, 250 * MIB);
 }
 
-/* Its first migration began anew with packed memory: how long that took on this line is what counts. */
+/* Its first migration restarted with packed memory: how long that took on this line is what counts. */
 static void a_slow_line_teaches(void **unused)
 {
     struct pace n = {0};

@@ -26,6 +26,11 @@ unsigned count_power_fences(const struct state *s, uint32_t node)
     return n;
 }
 
+bool node_has_disk_fence(const struct state *s, uint32_t node)
+{
+    return state_fences_of(s, node) > count_power_fences(s, node);
+}
+
 const struct fence_device *fence_next_power_device(const struct state *s, uint32_t node, uint32_t fence_level,
                                                    const char *previous_name)
 {

@@ -25,6 +25,8 @@ bool fence_blocks_disks(const struct state *s, const struct fence_device *f);
 bool fence_has_keys(const struct state *s, const struct fence_device *f);
 /* Counts the fence devices that can power the node off. */
 unsigned count_power_fences(const struct state *s, uint32_t node);
+/* Whether the node has a fence device that blocks its disk access. */
+bool node_has_disk_fence(const struct state *s, uint32_t node);
 /* Returns the node's next device in this fence level that cuts the power, in name order after `previous_name`
  * ("" for the first), or NULL. */
 const struct fence_device *fence_next_power_device(const struct state *s, uint32_t node, uint32_t fence_level,

@@ -89,7 +89,7 @@ bool disk_fence_timer_runs(const struct state *s, const struct node *n)
     if (n->state != NODE_UNCLEAN || n->ended || might_never_stop_vms(s, n)) {
         return false;
     }
-    return state_fences_of(s, n->id) > count_power_fences(s, n->id);
+    return node_has_disk_fence(s, n->id);
 }
 
 int apply_vms_stopped_timeout(struct apply *a)

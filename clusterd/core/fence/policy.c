@@ -2,20 +2,15 @@
 
 #include "core/fence/disk_fence.h"
 
-static bool has_disk_fence(const struct state *s, const struct node *n)
-{
-    return state_fences_of(s, n->id) > count_power_fences(s, n->id);
-}
-
 bool node_is_timed(const struct state *s, const struct node *n)
 {
-    return n->armed_ms != 0 || has_disk_fence(s, n);
+    return n->armed_ms != 0 || node_has_disk_fence(s, n->id);
 }
 
 static struct node_policy current_policy(const struct state *s, const struct node *n)
 {
     bool keeps = s->opt.no_quorum == NO_QUORUM_KEEP;
-    bool never_stops = keeps && !has_disk_fence(s, n);
+    bool never_stops = keeps && !node_has_disk_fence(s, n->id);
 
     return (struct node_policy){.keeps = keeps,
                                 .stop_ms = never_stops ? NEVER_STOPS : s->opt.no_quorum_timeout_ms};

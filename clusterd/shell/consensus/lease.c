@@ -98,14 +98,12 @@ static uint64_t last_contact_in_active_term_ms(const struct lease *l)
 
 bool lease_is_relied_on(const struct lease *l)
 {
-    const struct state *st = local_state_last_known(l->local);
     const struct node *self = local_state_own_node_of_this_boot(l->local);
-    uint32_t id = l->base->cfg.self;
 
     if (l->pulse->bound || (self != NULL && self->armed_ms != 0)) {
         return true;
     }
-    return state_fences_of(st, id) > count_power_fences(st, id);
+    return node_has_disk_fence(local_state_last_known(l->local), l->base->cfg.self);
 }
 
 bool lease_is_renewed_by_heartbeats(const struct lease *l)
