@@ -3,7 +3,6 @@
 #include "request/client.h"
 #include "output/output.h"
 #include "request/query.h"
-#include "signs_of_life.h"
 
 #include <inttypes.h>
 #include <stdint.h>
@@ -18,10 +17,16 @@ static void warn_if_outage_stops_vms(struct cli *c)
 
     (void)client_call(c, "quorum", NULL, &quorum, NULL);
     groups = out_get(quorum, "network_outage");
-    if (out_length(groups) > 0 &&
-        !life_node_keeps_vms(quorum, text_at(out_get(json_object_array_get_idx(groups, 0), "nodes"), 0))) {
-        cli_note(c,
-                 "warning: a network outage still stops or pauses the VMs; for details: clusterctl quorum");
+    for (size_t i = 0; i < out_length(groups); i++) {
+        struct json_object *group = json_object_array_get_idx(groups, i);
+        const char *action = out_text(group, "action");
+
+        if (strcmp(action, "keep") != 0 && strcmp(action, "takeover") != 0) {
+            cli_note(c,
+                     "warning: a network outage still stops or pauses the VMs on %s; for details: clusterctl "
+                     "quorum",
+                     out_join(out_get(group, "nodes")));
+        }
     }
 }
 

@@ -224,8 +224,9 @@ static int refuse_if_node_shows_life(struct cli *c, struct json_object *quorum)
         return 0;
     }
     return cli_refuse(c, RC_REFUSED,
-                      "repair the network, or power the host off and try again; if you are sure that it is "
-                      "already off, add --force",
+                      life.on_witness ? "repair the network, or power the host off and try again"
+                                      : "repair the network, or power the host off and try again; if you are "
+                                        "sure that it is already off, add --force",
                       "cannot confirm the power-off of node '%s': it may still be running: %s (K4)",
                       c->arg[0], life.said);
 }

@@ -59,7 +59,8 @@ void life_find_signs(struct cli *c, struct json_object *quorum, const char *only
     for (size_t i = 0; i < out_length(members); i++) {
         struct json_object *m = json_object_array_get_idx(members, i);
 
-        if (out_bool(m, "cut_off")) {
+        if (out_bool(m, "cut_off") && out_has(l->absent, out_text(m, "name"))) {
+            l->on_witness = true;
             (void)snprintf(words, sizeof words, "%s is still writing to the witness", out_text(m, "name"));
             add_sign(l, out_text(m, "name"), words);
         }

@@ -10,6 +10,7 @@
 struct life {
     struct json_object *absent; /* the names of the nodes to check; borrowed */
     struct json_object *alive;  /* the names of those that might be running; owned by the caller */
+    bool on_witness;            /* one of them is still writing to the witness */
     char said[320];             /* the signs that were found, as text for a message */
 };
 

@@ -52,10 +52,9 @@ static void check_network_outage(struct findings *f, struct json_object *groups)
         struct json_object *group = json_object_array_get_idx(groups, i);
         const char *action = judge_get_text_or_dash(group, "action");
         bool survives = strcmp(action, "keep") == 0 || strcmp(action, "takeover") == 0;
-        bool warns = !survives && !out_is_null(group, "hint");
 
-        findings_add(f, warns ? WARNING : PASSED, NULL, "network outage",
-                     warns ? judge_get_text_or_dash(group, "hint") : NULL,
+        findings_add(f, survives ? PASSED : WARNING, NULL, "network outage",
+                     survives ? NULL : judge_get_text_or_dash(group, "hint"),
                      "if the whole cluster network fails, on %s %s", out_join(out_get(group, "nodes")),
                      judge_get_text_or_dash(group, "text"));
     }

@@ -110,22 +110,46 @@ static void check_host_os_state(const struct inspected *h, struct json_object *f
     }
 }
 
+/* Returns the host's token timeout, or 0 if the host is not a cluster node. */
+static int64_t host_token_timeout_ms(const struct inspected *h)
+{
+    struct json_object *conf = out_get(judge_get_host_topic_facts(h, "membership"), "corosync");
+    struct json_object *running = judge_get_host_topic_facts(h, "timing");
+
+    if (conf == NULL || out_bool(conf, "free")) {
+        return 0;
+    }
+    return out_int(out_is_null(running, "token_ms") ? conf : running, "token_ms");
+}
+
+static bool some_token_timeout_is_below(const struct inspection *in, int64_t needed_ms)
+{
+    for (unsigned i = 0; i < in->hosts; i++) {
+        int64_t token_ms = host_token_timeout_ms(&in->host[i]);
+
+        if (token_ms != 0 && token_ms < needed_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A bond needs time to drop a port that fails with its carrier up, and corosync must outlast that. */
-static void check_only_link_on_lacp_bond(const struct inspected *h, const struct ring *corosync_advice,
-                                         int64_t token_ms, struct findings *f)
+static void check_only_link_on_lacp_bond(const struct inspection *in, const struct ring *corosync_advice,
+                                         struct findings *f)
 {
     if (corosync_advice->links > 1 || !corosync_advice->network.uses_lacp) {
         return;
     }
     if (corosync_advice->network.uses_slow_lacp) {
         findings_add(
-            f, WARNING, h->host, "bond",
+            f, WARNING, NULL, "bond",
             "add a second corosync link, or set the fast LACP rate on all hosts and switches",
             "corosync's only link is an LACP bond that needs 90 s to drop a failed port; a host would be "
             "fenced before that");
-    } else if (token_ms < corosync_advice->proposed.token) {
+    } else if (some_token_timeout_is_below(in, corosync_advice->proposed.token)) {
         findings_add(
-            f, WARNING, h->host, "bond", corosync_advice->remedy,
+            f, WARNING, NULL, "bond", corosync_advice->remedy,
             "corosync's only link is an LACP bond that needs 3 s to drop a failed port; a host might be "
             "fenced before that, unless you add a second link or raise the token timeout");
     }
@@ -136,8 +160,7 @@ static void check_corosync_conf(const struct inspected *h, const struct ring *co
                                 struct findings *f)
 {
     struct json_object *conf = out_get(judge_get_host_topic_facts(h, "membership"), "corosync");
-    struct json_object *running = judge_get_host_topic_facts(h, "timing");
-    int64_t token_ms = out_int(out_is_null(running, "token_ms") ? conf : running, "token_ms");
+    int64_t token_ms = host_token_timeout_ms(h);
 
     if (conf == NULL || out_bool(conf, "free")) {
         return; /* not a cluster node: `cluster setup` will write a new corosync.conf */
@@ -156,7 +179,6 @@ static void check_corosync_conf(const struct inspected *h, const struct ring *co
                      "corosync needs %.0f s to detect a failed host; %.1f s is enough for this cluster",
                      (double)token_ms * 2.2 / 1000, corosync_advice->proposed.timeout_ms * 2.2 / 1000);
     }
-    check_only_link_on_lacp_bond(h, corosync_advice, token_ms, f);
 }
 
 static const char *host_identifier(const struct inspected *host, const void *topic_and_key)
@@ -234,6 +256,7 @@ void judge_system(const struct inspection *in, struct findings *f)
             check_corosync_conf(h, &ring, f);
         }
     }
+    check_only_link_on_lacp_bond(in, &ring, f);
     for (size_t i = 0; i < sizeof versions / sizeof *versions; i++) {
         check_software_version(in, &versions[i], f);
     }

@@ -1,6 +1,7 @@
 /* view_outage.c - predicts what a total loss of the cluster network would do to each node's VMs. */
 #include "service/view_impl.h"
 
+#include "core/fence/disk_fence.h"
 #include "core/fence/policy.h"
 
 enum prediction {
@@ -15,7 +16,8 @@ enum prediction {
     PREDICTIONS
 };
 
-#define KEEP_HINT "to keep them running: clusterctl option set no_quorum=keep"
+#define KEEP_HINT    "to keep them running: clusterctl option set no_quorum=keep"
+#define UPGRADE_HINT "to keep them running, upgrade all nodes, then run: clusterctl option set no_quorum=keep"
 
 static const struct {
     const char *action; /* for programs: the value of no_quorum that the node would follow, or "takeover" */
@@ -48,6 +50,14 @@ static const struct {
          NULL},
 };
 
+/* While high availability is paused, an online node withdraws its watchdog within moments (N4). */
+static bool node_stays_timed(const struct state *s, const struct node *n)
+{
+    bool withdraws_watchdog = s->disarm.index != 0 && n->state == NODE_ONLINE;
+
+    return withdraws_watchdog ? node_has_disk_fence(s, n->id) : node_is_timed(s, n);
+}
+
 static enum prediction predict_for_node(const struct view *v, const struct node *n, unsigned node_count)
 {
     bool has_witness = v->s->witness.index != 0;
@@ -58,7 +68,7 @@ static enum prediction predict_for_node(const struct view *v, const struct node 
     if (v->s->opt.no_quorum != NO_QUORUM_KEEP) {
         return v->s->opt.no_quorum == NO_QUORUM_RESET && n->armed_ms != 0 ? RESETS : SHUTS_DOWN;
     }
-    if (node_is_timed(v->s, n) && !has_witness) {
+    if (node_stays_timed(v->s, n) && !has_witness) {
         return STOPS_FOR_LACK_OF_WITNESS;
     }
     if (node_count == 2 && has_witness) {
@@ -67,7 +77,7 @@ static enum prediction predict_for_node(const struct view *v, const struct node 
     if (node_count == 2 && v->shell != NULL && shell_has_arbiter(v->shell)) {
         return LOSER_OF_QNETD_IS_FENCED;
     }
-    return node_is_timed(v->s, n) ? KEEPS_WHILE_REACHING_WITNESS : KEEPS;
+    return node_stays_timed(v->s, n) ? KEEPS_WHILE_REACHING_WITNESS : KEEPS;
 }
 
 static struct json_object *prediction_to_json(const struct view *v, enum prediction p, node_set nodes)
@@ -77,7 +87,7 @@ static struct json_object *prediction_to_json(const struct view *v, enum predict
     view_put(o, "nodes", view_node_names(v, nodes));
     view_put_text(o, "action", predictions[p].action);
     view_put_text(o, "text", predictions[p].text);
-    view_put_text(o, "hint", v->s->level >= KEEP_LEVEL ? predictions[p].hint : NULL);
+    view_put_text(o, "hint", v->s->level >= KEEP_LEVEL ? predictions[p].hint : UPGRADE_HINT);
     return o;
 }
 

@@ -128,6 +128,36 @@ static void test_a_corosync_conf_that_is_slow_and_partly_ignored(void **state)
     judged_fini(&j);
 }
 
+/* Judges two nodes, of which node2 has its only corosync link on an LACP bond. `text` is part of the
+ * expected warning, or NULL if there should be none. */
+static void expect_bond_warning(const char *lacp_rate, unsigned token_ms, const char *text)
+{
+    char conf[300], hosts[1000];
+    struct judged j;
+
+    (void)snprintf(conf, sizeof conf,
+                   "'system': {}, 'membership': {'corosync': {'free': false, 'token_ms': %u, 'nodes': "
+                   "[{'addresses': ['10.0.0.1']}, {'addresses': ['10.0.0.2']}]}}",
+                   token_ms);
+    (void)snprintf(hosts, sizeof hosts,
+                   "{'node1': {%s}, 'node2': {%s, 'network': {'addresses': [{'address': '10.0.0.2', "
+                   "'lacp_rate': '%s'}, {'address': '10.9.0.2', 'lacp_rate': 'slow'}]}}}",
+                   conf, conf, lacp_rate);
+    judged_init(&j, hosts, NULL, judge_system);
+    assert_null(judged_seen(&j, WARNING, "node2", "bond"));
+    assert_int_equal(judged_seen(&j, WARNING, NULL, "bond") != NULL, text != NULL);
+    assert_true(text == NULL || strstr(judged_seen(&j, WARNING, NULL, "bond"), text) != NULL);
+    judged_fini(&j);
+}
+
+static void test_a_bond_that_is_slower_than_corosync_is_reported_once(void **state)
+{
+    (void)state;
+    expect_bond_warning("slow", 3000, "needs 90 s");
+    expect_bond_warning("fast", 1000, "needs 3 s");
+    expect_bond_warning("fast", 3000, NULL);
+}
+
 /* libvirt compares its hosts' UUIDs, and refuses to move a VM to "the same host". */
 static void test_copies_of_a_host_are_found(void **state)
 {
@@ -381,6 +411,7 @@ int main(void)
         cmocka_unit_test(test_hosts_of_one_kind_pass),
         cmocka_unit_test(test_versions_that_differ_are_named_with_their_hosts),
         cmocka_unit_test(test_a_corosync_conf_that_is_slow_and_partly_ignored),
+        cmocka_unit_test(test_a_bond_that_is_slower_than_corosync_is_reported_once),
         cmocka_unit_test(test_copies_of_a_host_are_found),
         cmocka_unit_test(test_corosync_3_0_is_too_old),
         cmocka_unit_test(test_many_hosts_are_told_apart),
