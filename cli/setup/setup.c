@@ -159,22 +159,6 @@ static void keep_vms_running_without_quorum(struct cli *c)
     }
 }
 
-/* Whether the cluster was not running before this setup, and has no VMs. That includes a setup that is
- * repeated after it failed to start the cluster. */
-static bool is_new_cluster(struct cli *c, const struct setup *s)
-{
-    AUTO_JSON struct json_object *status = NULL;
-
-    if (!s->plan.exists) {
-        return true;
-    }
-    if (out_int(out_get(s->v.in.status, "cluster"), "term") != 0 ||
-        client_call(c, "status", NULL, &status, NULL) != 0) {
-        return false;
-    }
-    return out_length(out_get(status, "vms")) == 0 && out_length(out_get(status, "volumes")) == 0;
-}
-
 static int configure_cluster(struct cli *c, struct setup *s)
 {
     struct err err = ERR_INIT;
@@ -191,7 +175,7 @@ static int configure_cluster(struct cli *c, struct setup *s)
     }
     cli_note(c, "waiting for quorum");
     rc = setup_wait_for_nodes_and_quorum(c, &s->plan, &quorum);
-    if (rc == 0 && is_new_cluster(c, s)) {
+    if (rc == 0 && s->plan.empty) {
         keep_vms_running_without_quorum(c);
     }
     rc = rc != 0 ? rc : setup_address_set_and_wait_until_held(c);
