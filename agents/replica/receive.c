@@ -260,7 +260,7 @@ static void site_replicas_dir(const struct receiver *r, char out[4096])
     (void)snprintf(out, 4096, "%.3900s/replicas/%s", r->site->folder, r->site->name);
 }
 
-static int answer_failover_poll(struct receiver *r, struct json_object **answer)
+static int answer_failover_poll(struct receiver *r, const struct request *q, struct json_object **answer)
 {
     struct failover_request wish[FAILOVER_REQUESTS_MAX];
     char site[4096], list[FAILOVER_REQUESTS_MAX * 64] = "";
@@ -275,6 +275,9 @@ static int answer_failover_poll(struct receiver *r, struct json_object **answer)
 
         (void)snprintf(list + used, sizeof list - used, " %s %" PRIu64 " %d", wish[i].uuid, wish[i].number,
                        (int)wish[i].memory);
+        if (q->no_quorum) {
+            failover_request_mark_no_quorum(site, wish[i].uuid);
+        }
     }
     *answer = message_new("wishes");
     put_text(*answer, "list", list);
@@ -480,7 +483,7 @@ static int answer_request(struct receiver *r, const struct request *q, struct er
     failover_request_set_status(site, q->vm, NULL);
     switch (q->kind) {
     case REQUEST_WISHES:
-        rc = answer_failover_poll(r, &m);
+        rc = answer_failover_poll(r, q, &m);
         break;
     case REQUEST_GIVE:
         rc = answer_failover_report(r, q, &m, e);

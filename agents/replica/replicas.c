@@ -378,7 +378,7 @@ static int request_failover(struct json_object *request, struct json_object *res
  * - Request: "folder", "wish" (the failover request's number), "memory" and "precopy".
  * - Result: "state", which is "wanted" (pending), "given" (the primary site has released the VM) or
  *   "called-off"; "ran" (the VM was running); "said" and "said_ms" (the primary site's last progress
- *   report and its time); and "still_ms". */
+ *   report and its time); "no_quorum" (a node there is running without quorum); and "still_ms". */
 static int poll_and_refresh_failover_request(struct json_object *request, struct json_object *result,
                                              struct err *err)
 {
@@ -395,6 +395,7 @@ static int poll_and_refresh_failover_request(struct json_object *request, struct
     store_site_dir(s.folder, site);
     put_int(result, "said_ms", failover_request_read_status(site, s.uuid, said));
     put_text(result, "said", said);
+    put_bool(result, "no_quorum", failover_request_is_marked_no_quorum(site, s.uuid));
     put_text(result, "state", !stands ? "called-off" : s.wanted == WANTED_GIVEN ? "given" : "wanted");
     put_bool(result, "ran", s.ran);
     put_int(result, "still_ms", s.still_ms);

@@ -102,8 +102,8 @@ static int confirm_data_loss(struct failover *f, struct json_object *replica, st
     format_data_loss(replica, out_int(point, "time_ms"), newest, bytes, sizeof bytes);
     (void)snprintf(text, sizeof text,
                    "VM '%s' will be recovered at this site with its data as of %s. Data written in the last "
-                   "%s is lost%s. The VM must be off at site '%s' and stay off: a site without quorum does "
-                   "not respond, but can still run VMs.%s",
+                   "%s is lost%s. The VM must be off at site '%s' and stay off: a site that is unreachable "
+                   "can still run VMs.%s",
                    out_text(replica, "vm"), when, duration_text(lost).text, bytes, out_text(replica, "site"),
                    alive);
     if (f->vouched || cli_flag(f->c, "unplanned")) {

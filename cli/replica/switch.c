@@ -50,6 +50,17 @@ static int report_handover_timeout(struct handover_request *a, const char *why)
         "%s: site '%s' %s", a->name, a->site, why);
 }
 
+/* K4: a site without quorum might keep its VMs running. */
+static int refuse_because_site_is_running(struct handover_request *a)
+{
+    return cli_refuse(a->c, RC_REFUSED,
+                      "restore that site's quorum and try again; or power off its hosts, then run the "
+                      "failover again with --unplanned",
+                      "%s: site '%s' is running, but has no quorum to hand over the VM, which may still be "
+                      "running there (K4)",
+                      a->name, a->site);
+}
+
 /* Evaluates the primary site's latest response. Returns 1 to poll again, or the code of the printed error.
  * Returns 0 if the VM was handed over, and fills *out. Also returns 0, without filling *out, if the site
  * has not responded at all within FIRST_REPLY_MS. */
@@ -76,8 +87,11 @@ static int check_handover_reply(struct handover_request *a, struct json_object *
                                         out_int(answer, "still_ms")};
         return 0;
     }
+    if (a->last == 0 && now - a->begun < FIRST_REPLY_MS) {
+        return 1;
+    }
     if (a->last == 0) {
-        return now - a->begun < FIRST_REPLY_MS ? 1 : 0;
+        return out_bool(answer, "no_quorum") ? refuse_because_site_is_running(a) : 0;
     }
     if (a->c->timeout_ms >= 0 && now - a->begun > a->c->timeout_ms) {
         return report_handover_timeout(a, "did not hand over the VM before the timeout");

@@ -214,6 +214,13 @@ static bool should_test_replicas(const struct view *v, const struct site *site, 
     return site->prove && v->quorate && earlier == 0 && capacity_is_free_for_replica_test(v->s);
 }
 
+/* The coordinator polls a site for failover requests (H1). So does a node that keeps its VMs without
+ * quorum, so that the site does not take it for dead (K4). */
+static bool polls_for_failover_requests(const struct view *v)
+{
+    return v->quorate ? v->s->coordinator == v->world.self : v->s->opt.no_quorum == NO_QUORUM_KEEP;
+}
+
 static void add_site_to_replication_work_list(const struct view *v, const struct site *site,
                                               struct json_object *list)
 {
@@ -228,8 +235,7 @@ static void add_site_to_replication_work_list(const struct view *v, const struct
     view_put(o, "secret_hash", json_object_new_string(site->secret_hash));
     view_put(o, "folder", json_object_new_string(here ? vol->path : ""));
     view_put_int(o, "share", site->share);
-    view_put_bool(o, "hears",
-                  v->quorate && v->s->coordinator == v->world.self && replicates_to_site(v->s, site));
+    view_put_bool(o, "hears", polls_for_failover_requests(v) && replicates_to_site(v->s, site));
     view_put_bool(o, "prove", here && should_test_replicas(v, site, vol));
     view_put_bool(o, "moves", here && site->moves);
     append_json(list, o);

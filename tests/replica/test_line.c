@@ -600,7 +600,7 @@ static void a_vm_is_handed_over_by_one_command(void **state)
     begin_source(&p, s.port, SECRET);
     send_first(&p);
     begin_command(&c);
-    assert_int_equal(send_failover_poll(&p.to, wish, &n, &e), RC_OK);
+    assert_int_equal(send_failover_poll(&p.to, false, wish, &n, &e), RC_OK);
     assert_int_equal(n, 1);
     assert_string_equal(wish[0].uuid, UUID);
     assert_int_equal(wish[0].number, c.wish.number);
@@ -691,6 +691,48 @@ static void the_operator_hears_why_a_vm_stays(void **state)
     store_close(&now);
 }
 
+static void *end_line_once_marked(void *arg)
+{
+    struct command *c = arg;
+
+    for (int i = 0; i < 400 && !failover_request_is_marked_no_quorum(c->site, UUID); i++) {
+        (void)usleep(50000);
+    }
+    (void)shutdown(c->server->listener, SHUT_RDWR);
+    (void)shutdown(c->server->line, SHUT_RDWR);
+    return NULL;
+}
+
+/* K4: the request stays pending, because other nodes of the primary site might have quorum. */
+static void a_node_without_quorum_reports_that_it_is_running(void **state)
+{
+    const struct daemon daemon = {own_clusterd, NULL};
+    struct server s = {.lines = 1};
+    struct err e = ERR_INIT;
+    struct command c;
+    struct source p;
+    struct store now;
+    pthread_t thread;
+
+    (void)state;
+    own.rc = RC_NO_QUORUM;
+    begin_server(&s);
+    begin_source(&p, s.port, SECRET);
+    send_first(&p);
+    begin_command(&c);
+    c.server = &s;
+    assert_int_equal(pthread_create(&thread, NULL, end_line_once_marked, &c), 0);
+    assert_int_equal(switchover_poll_failover_requests(&p.to, &daemon, &e), RC_UNREACHABLE);
+    (void)pthread_join(thread, NULL);
+    send_close_connection(&p.to);
+    end_server(&s);
+    end_command(&c);
+    assert_true(failover_request_is_marked_no_quorum(c.site, UUID));
+    assert_int_equal(store_open_readonly(&now, c.folder, &e), RC_OK);
+    assert_int_equal(now.wanted, WANTED);
+    store_close(&now);
+}
+
 /* What Berlin still has of a VM that it has handed over to Paris is what the first copy is compared with. */
 static void a_vm_that_comes_home_is_compared_with_its_old_disks(void **state)
 {
@@ -756,6 +798,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_vm_is_handed_over_by_one_command, begin, end),
         cmocka_unit_test_setup_teardown(a_wish_ends_with_its_command, begin, end),
         cmocka_unit_test_setup_teardown(the_operator_hears_why_a_vm_stays, begin, end),
+        cmocka_unit_test_setup_teardown(a_node_without_quorum_reports_that_it_is_running, begin, end),
         cmocka_unit_test_setup_teardown(a_vm_that_comes_home_is_compared_with_its_old_disks, begin, end),
     };
 

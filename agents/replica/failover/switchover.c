@@ -33,6 +33,7 @@
 struct handled_requests {
     uint64_t wish[FAILOVER_REQUESTS_MAX];
     unsigned next;
+    bool no_quorum; /* since the last poll, a request has failed for lack of quorum or of clusterd (K4) */
 };
 
 static bool is_request_handled(const struct handled_requests *a, uint64_t request_number)
@@ -90,6 +91,7 @@ static int handle_failover_request(struct sender *to, const struct daemon *daemo
     }
     rc = daemon_run_command(daemon, "replica give", args, &why);
     if (!is_success_or_permanent_error(rc)) {
+        handled->no_quorum = handled->no_quorum || rc == RC_NO_QUORUM || rc == RC_UNREACHABLE;
         return RC_OK;
     }
     handled->wish[handled->next++ % FAILOVER_REQUESTS_MAX] = w->number;
@@ -103,8 +105,9 @@ int switchover_poll_failover_requests(struct sender *to, const struct daemon *da
     for (;;) {
         struct failover_request wish[FAILOVER_REQUESTS_MAX];
         unsigned n = 0;
-        int rc = send_failover_poll(to, wish, &n, e);
+        int rc = send_failover_poll(to, known.no_quorum, wish, &n, e);
 
+        known.no_quorum = false;
         for (unsigned i = 0; i < n && rc == RC_OK; i++) {
             if (!is_request_handled(&known, wish[i].number)) {
                 rc = handle_failover_request(to, daemon, &known, &wish[i], e);

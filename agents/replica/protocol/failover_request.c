@@ -57,6 +57,8 @@ void failover_request_remove(const char *site_dir, const char *uuid)
     (void)unlink(path);
     request_file_path(site_dir, uuid, ".said", path);
     (void)unlink(path);
+    request_file_path(site_dir, uuid, ".no-quorum", path);
+    (void)unlink(path);
 }
 
 /* ---- used by the node that is connected to the primary site ---- */
@@ -151,4 +153,20 @@ int64_t failover_request_read_status(const char *site_dir, const char *uuid, cha
         when = (int64_t)st.st_mtim.tv_sec * 1000 + st.st_mtim.tv_nsec / 1000000;
     }
     return when;
+}
+
+void failover_request_mark_no_quorum(const char *site_dir, const char *uuid)
+{
+    char path[4096];
+
+    request_file_path(site_dir, uuid, ".no-quorum", path);
+    (void)files_replace(path, "", 0, FILE_MODE, NULL);
+}
+
+bool failover_request_is_marked_no_quorum(const char *site_dir, const char *uuid)
+{
+    char path[4096];
+
+    request_file_path(site_dir, uuid, ".no-quorum", path);
+    return access(path, F_OK) == 0;
 }

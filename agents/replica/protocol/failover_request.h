@@ -4,8 +4,8 @@
  *
  * Both use the directory VOLUME/replicas/SITE/.wishes. While the command waits, it keeps rewriting a file
  * there that is named after the VM's UUID. A second file, UUID.said, holds the primary site's progress
- * reports. Neither file is authoritative: the request itself is recorded in replica.json
- * (store_request_failover()).
+ * reports, and UUID.no-quorum exists if a node without quorum has seen the request. None of the files is
+ * authoritative: the request itself is recorded in replica.json (store_request_failover()).
  */
 #ifndef CLUSTERD_REPLICA_FAILOVER_REQUEST_H
 #define CLUSTERD_REPLICA_FAILOVER_REQUEST_H
@@ -56,5 +56,9 @@ bool failover_request_is_active(const char *site_dir, const char *uuid, long max
 void failover_request_set_status(const char *site_dir, const char *uuid, const char *text);
 /* Gets the primary site's last progress report and returns its time, or 0 if there is none yet. */
 int64_t failover_request_read_status(const char *site_dir, const char *uuid, char text[FAILOVER_STATUS_SIZE]);
+/* Records that a node of the primary site is running, but has no quorum to hand over the VM (K4). This is
+ * not a refusal, because the site's other nodes might have quorum. */
+void failover_request_mark_no_quorum(const char *site_dir, const char *uuid);
+bool failover_request_is_marked_no_quorum(const char *site_dir, const char *uuid);
 
 #endif

@@ -172,6 +172,7 @@ static void read_settings_and_failover_fields(struct json_object *m, struct requ
     r->whole = message_get_bool(m, "whole");
     r->refused = message_get_bool(m, "refused");
     r->ran = message_get_bool(m, "ran");
+    r->no_quorum = message_get_bool(m, "no_quorum");
     r->memory = message_get_bool(m, "memory");
     r->still_ms = (int64_t)message_get_number(m, "still_ms");
     r->dry = message_get_bool(m, "dry");

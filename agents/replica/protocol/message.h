@@ -75,6 +75,7 @@ struct request {
      * `text` has the reason for a refusal, and otherwise describes the progress. */
     uint64_t wish;
     bool whole, refused, ran;
+    bool no_quorum;     /* the polling node is running, but cannot hand over VMs (K4) */
     bool memory;        /* the VM is to resume from the memory that was sent */
     char sum[33];       /* checksum of the VM's saved memory, in hex */
     int64_t still_ms;   /* how long the VM has been paused */

@@ -217,14 +217,17 @@ int send_replica_state_request(struct sender *s, struct replica_state *out, stru
 
 /* ---- planned failover ---- */
 
-int send_failover_poll(struct sender *s, struct failover_request out[FAILOVER_REQUESTS_MAX], unsigned *n,
-                       struct err *e)
+int send_failover_poll(struct sender *s, bool no_quorum, struct failover_request out[FAILOVER_REQUESTS_MAX],
+                       unsigned *n, struct err *e)
 {
+    struct json_object *poll = message_new("wishes");
     AUTO_JSON struct json_object *m = NULL;
-    int rc = send_request_and_receive_reply(s, message_new("wishes"), "wishes", &m, NULL, NULL, e), used = 0,
-        memory = 0;
-    const char *list = message_get_text(m, "list");
+    int rc, used = 0, memory = 0;
+    const char *list;
 
+    put_bool(poll, "no_quorum", no_quorum);
+    rc = send_request_and_receive_reply(s, poll, "wishes", &m, NULL, NULL, e);
+    list = message_get_text(m, "list");
     *n = 0;
     while (rc == RC_OK && *n < FAILOVER_REQUESTS_MAX &&
            sscanf(list, " %39s %" SCNu64 " %d%n", out[*n].uuid, &out[*n].number, &memory, &used) == 3) {

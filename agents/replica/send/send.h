@@ -67,9 +67,9 @@ enum failover_outcome { OUTCOME_OPEN, OUTCOME_TAKEN_OVER, OUTCOME_CANCELLED };
  */
 int send_replica_state_request(struct sender *s, struct replica_state *out, struct err *e);
 /* Polls for failover requests. The other site replies immediately if there are any, and otherwise after a
- * delay. */
-int send_failover_poll(struct sender *s, struct failover_request out[FAILOVER_REQUESTS_MAX], unsigned *n,
-                       struct err *e);
+ * delay. `no_quorum` reports that this node is running, but cannot handle them (K4). */
+int send_failover_poll(struct sender *s, bool no_quorum, struct failover_request out[FAILOVER_REQUESTS_MAX],
+                       unsigned *n, struct err *e);
 /* Reports on a failover request, and gets its state in *said. It is safe to call this repeatedly. */
 int send_failover_report(struct sender *s, const struct failover_report *g, enum failover_outcome *outcome,
                          struct err *e);
