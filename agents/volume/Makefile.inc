@@ -1,5 +1,6 @@
 libagents_a_SOURCES += \
 	agents/volume/disk_id.c agents/volume/disk_id.h \
+	agents/volume/down_notice.c agents/volume/down_notice.h \
 	agents/volume/drbd.c agents/volume/drbd.h \
 	agents/volume/imagelock.c agents/volume/imagelock.h \
 	agents/volume/lvm.c agents/volume/lvm.h \

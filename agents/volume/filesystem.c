@@ -19,6 +19,7 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 #include "volume/disk_id.h"
+#include "volume/down_notice.h"
 #include "volume/driver.h"
 #include "volume/imagelock.h"
 
@@ -63,7 +64,7 @@ static int overwrite_write_test_file_in_place(const struct volume *v, const char
  * does not mean that a volume works. */
 static int write_and_read_back_test_file(const struct volume *v)
 {
-    char folder[PATH_MAX + 16], text[400];
+    char folder[PATH_MAX + 16], text[STAMP_FILE_MAX];
     struct err e = ERR_INIT;
     struct timespec now;
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -72,6 +73,9 @@ static int write_and_read_back_test_file(const struct volume *v)
     (void)snprintf(folder, sizeof folder, "%s/.clusterd", v->path);
     (void)clock_gettime(CLOCK_REALTIME, &now);
     n = snprintf(text, sizeof text, "%s %lld.%09ld\n", v->node, (long long)now.tv_sec, now.tv_nsec);
+    if (*ocf_get("down_notice") != '\0') {
+        n += snprintf(text + n, sizeof text - (size_t)n, "down %.4096s\n", ocf_get("down_notice"));
+    }
     if (mkdir(folder, 0700) < 0 && errno != EEXIST) {
         rc = err_set(&e, RC_IO, "cannot create '%s': %s", folder, strerror(errno));
     } else if ((why = overwrite_write_test_file_in_place(v, text, (size_t)n)) == ENOSPC || why == EDQUOT) {
@@ -127,6 +131,9 @@ int filesystem_check_writable(const struct volume *v)
         ocf_say("latency_ms: %ld", ocf_now_ms() - begin_ms);
         print_luns(v);
         verify_report_that_volume_has_nonce();
+        if (*ocf_get("down_query") != '\0' && down_notice_is_on_volume(v->path, ocf_get("down_query"))) {
+            ocf_say("declared_down: yes");
+        }
         rc = print_free_and_total_space(v);
     }
     return rc;

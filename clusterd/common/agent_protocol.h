@@ -303,6 +303,12 @@
       "refuse incoming live migrations until a test shows that this node sees the shared storage",           \
       "If set, VMs on a volume that just came online here cannot migrate here yet. This node must first "    \
       "read a newly written test value (nonce) to show that it sees the shared storage, not a copy.")        \
+    X(down_notice, OCF_STRING, "", false, false, "hosts that the cluster has declared down",                 \
+      "NODE INDEX BOOT BOOT …: this node's ID, its journal index, and the boot IDs of those hosts. The "   \
+      "monitor action adds the text to this node's heartbeat file.")                                         \
+    X(down_query, OCF_STRING, "", false, false, "look for a notice that this host was declared down",        \
+      "NODES INDEX BOOT: the monitor action reports whether a node in the bit set NODES has written a "      \
+      "notice for this boot ID, with a higher journal index.")                                               \
     X(node_id, OCF_INTEGER, "0", false, false, "ID of this node",                                            \
       "ID of this node. To check that they all see the same storage, the nodes write to a shared test "      \
       "file. The ID selects this node's blocks in that file.")                                               \
@@ -464,6 +470,8 @@ struct result_row {
     X(nonce, .to = TO_SHELL)                                                                                 \
     X(full, .to = TO_SHELL)      /* there is no space for the next nonce */                                  \
     X(remounted, .to = TO_SHELL) /* another file system is mounted at the path */                            \
+    /* Result of SharedVolume's `monitor`: another node's heartbeat file says so about this host (K4). */    \
+    X(declared_down, .to = TO_SHELL)                                                                         \
     /* Results of `host certificates`. */                                                                    \
     X(serials, .to = TO_SHELL)                                                                               \
     X(trouble, .to = TO_SHELL)                                                                               \

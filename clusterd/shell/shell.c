@@ -267,7 +267,8 @@ static void init_acting_modules(struct shell *sh)
                                        .status = &sh->status,
                                        .runs = &sh->runs,
                                        .inventory = &sh->inventory,
-                                       .outage = &sh->outage};
+                                       .outage = &sh->outage,
+                                       .volumes = &sh->volumes};
     sh->witness_pulse = (struct witness_pulse){.base = &sh->base,
                                                .local = &sh->replica,
                                                .presence = &sh->presence,

@@ -15,6 +15,11 @@ tests_agents_test_files_SOURCES = tests/agents/test_files.c tests/agents/folder.
 tests_agents_test_files_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS)
 tests_agents_test_files_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS)
 
+check_PROGRAMS += tests/agents/test_down_notice
+tests_agents_test_down_notice_SOURCES = tests/agents/test_down_notice.c tests/agents/folder.c tests/agents/folder.h
+tests_agents_test_down_notice_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_agents_test_down_notice_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/agents/test_causes
 tests_agents_test_causes_SOURCES = tests/agents/test_causes.c
 tests_agents_test_causes_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -27,10 +27,17 @@ enum no_quorum self_stop_policy(const struct self_stop *s)
 {
     enum no_quorum way = (enum no_quorum)local_state_last_known(s->local)->opt.no_quorum;
 
-    if (way == NO_QUORUM_KEEP && lease_is_relied_on(s->lease)) {
+    if (way == NO_QUORUM_KEEP &&
+        (lease_is_relied_on(s->lease) || volumes_show_node_declared_down(s->volumes))) {
         return NO_QUORUM_STOP;
     }
     return way == NO_QUORUM_RESET && !s->lease->pulse->bound ? NO_QUORUM_STOP : way;
+}
+
+/* K4: a node that was declared down does not wait for its lease, because its VMs might be restarting. */
+static bool is_policy_due(const struct self_stop *s)
+{
+    return lease_is_expired(s->lease) || volumes_show_node_declared_down(s->volumes);
 }
 
 bool self_stop_is_stopping_vms(const struct self_stop *s)
@@ -213,7 +220,7 @@ void self_stop_on_inventory(struct self_stop *s, const struct listing *list)
     uint32_t pause = st->opt.no_quorum_timeout_ms / 40;
     bool told = list != NULL && list->reachable, any = !told, open = !told;
 
-    if (!s->begun || !lease_is_expired(s->lease)) { /* after a stall, queued messages are read first */
+    if (!s->begun || !is_policy_due(s)) { /* after a stall, queued messages are read first */
         return;
     }
     if (told) {
@@ -296,6 +303,16 @@ static void begin_self_stop(struct self_stop *s, enum no_quorum policy)
              local_state_last_known(s->local)->opt.no_quorum_timeout_ms);
 }
 
+/* K4: a clean shutdown would write to disks that another copy of the VM might be using. */
+static void kill_vms_of_declared_down_node(struct self_stop *s)
+{
+    base_log(s->base, LOG_L_ERROR,
+             "alarm: a shared volume shows that the cluster has declared this node down; killing its VMs, "
+             "because they may be restarted on other nodes (K4)");
+    s->begun = true;
+    begin_killing_vms(s);
+}
+
 /* K3: leaves the VMs alone, and only takes inventories for `status` and for the record of the outage. */
 static void keep_vms_running(struct self_stop *s)
 {
@@ -315,18 +332,22 @@ static void keep_vms_running(struct self_stop *s)
 void self_stop_enforce_lease(struct self_stop *s)
 {
     enum no_quorum policy;
-    bool keeps;
+    bool keeps, declared_down;
 
     local_state_drop_old_if_caught_up(s->local);
     lease_update_contact_and_grace(s->lease);
     status_log_disk_failure(s->status);
     policy = self_stop_policy(s);
     keeps = policy == NO_QUORUM_KEEP;
-    if (s->begun && (keeps || s->base->now < lease_self_fencing_due_ms(s->lease))) {
+    declared_down = volumes_show_node_declared_down(s->volumes);
+    if (declared_down && !s->forced) {
+        kill_vms_of_declared_down_node(s);
+    }
+    if (s->begun && !declared_down && (keeps || s->base->now < lease_self_fencing_due_ms(s->lease))) {
         cancel_self_stop(s);
     }
     s->keeping = s->keeping && keeps && lease_is_expired(s->lease);
-    if (!lease_is_expired(s->lease)) {
+    if (!is_policy_due(s)) {
         return;
     }
     if (keeps) {
@@ -348,7 +369,7 @@ uint64_t self_stop_next_wakeup_ms(const struct self_stop *s)
 {
     uint64_t next;
 
-    if (!lease_is_expired(s->lease)) {
+    if (!is_policy_due(s)) {
         return lease_end_ms(s->lease);
     }
     next = s->runs->inventory ? NEVER : s->look_ms;

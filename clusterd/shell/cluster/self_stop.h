@@ -12,11 +12,13 @@
  * yet. If the cluster does not rely on this node's watchdog, "reset" acts like "stop".
  *
  * With no_quorum=keep, the VMs are only observed (K3). If other nodes are allowed to restart them after a
- * timeout, "keep" acts like "stop", but heartbeats through the witness renew the lease (K5).
+ * timeout, "keep" acts like "stop", but heartbeats through the witness renew the lease (K5). A node that
+ * learns from a volume that it was declared down kills its VMs immediately (K4).
  */
 #ifndef CLUSTERD_SHELL_SELF_STOP_H
 #define CLUSTERD_SHELL_SELF_STOP_H
 
+#include "shell/host/volumes.h"
 #include "shell/vm/inventory.h"
 #include "shell/consensus/status.h"
 
@@ -28,6 +30,7 @@ struct self_stop {
     struct runs *runs;
     struct inventory *inventory;
     struct outage *outage;
+    struct volumes *volumes;
     bool keeping; /* the lease has expired, and the VMs are left running (K3) */
     /* Whether this node has begun to shut its VMs down, and whether it has begun to kill them. */
     bool begun, forced;

@@ -6,6 +6,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/op/op.h"
 #include "core/volume/volume_identity.h"
+#include "shell/run/agent_output.h"
 
 #define CHECK_INTERVAL_MS   60000 /* average interval of the regular check */
 #define NOT_MOUNTED         7     /* OCF_NOT_RUNNING */
@@ -31,6 +32,67 @@ static bool volume_has_running_agent(const struct volumes *vs, const struct volu
     return false;
 }
 
+/* Returns true if this node has no quorum, and might have VMs that it keeps running. It then goes on
+ * checking its volumes, which also writes its liveness stamps (K4, K9). */
+static bool keeps_vms_without_quorum(const struct volumes *vs)
+{
+    return vs->local->st->opt.no_quorum == NO_QUORUM_KEEP && !journal_is_open(vs->local->j) &&
+           !vs->base->leaving && local_state_own_node_of_this_boot(vs->local) != NULL;
+}
+
+/* ---- notices to hosts that were declared down (K4, agents/volume/down_notice.h) ---- */
+
+static void put_down_notice(const struct volumes *vs, struct params *param)
+{
+    const struct state *st = vs->local->st;
+    char boots[NODES_MAX * sizeof st->node[0].boot + 1] = "";
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(st, id);
+
+        if (n != NULL && n->state == NODE_OFFLINE && n->declared_down && n->boot[0] != '\0') {
+            text_format(boots + strlen(boots), sizeof boots - strlen(boots), " %s", n->boot);
+        }
+    }
+    if (boots[0] != '\0') {
+        params_put(param, VOLUME_PARAM(down_notice), "%u %llu%s", vs->base->cfg.self,
+                   (unsigned long long)st->index, boots);
+    }
+}
+
+/* Returns the index that a notice must exceed, or 0 if this node cannot judge notices. It is that of the
+ * last stored entry, because a restarted daemon might not have applied its own return yet. */
+static uint64_t down_query_index(const struct volumes *vs)
+{
+    struct journal_status status;
+
+    if (!keeps_vms_without_quorum(vs) || vs->local->rebuild || !journal_is_voter(vs->local->j)) {
+        return 0;
+    }
+    journal_status(vs->local->j, &status);
+    return status.last;
+}
+
+static void put_down_query(const struct volumes *vs, uint64_t index, struct params *param)
+{
+    node_set trusted = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(vs->local->st, id);
+
+        trusted |= n != NULL && !n->outcast ? NODE_BIT(id) : 0;
+    }
+    params_put(param, VOLUME_PARAM(down_query), "%llu %llu %s", (unsigned long long)trusted,
+               (unsigned long long)index, vs->base->cfg.boot);
+}
+
+bool volumes_show_node_declared_down(const struct volumes *vs)
+{
+    return vs->down_after != 0 && vs->down_after == down_query_index(vs);
+}
+
+/* ---- checks ---- */
+
 /*
  * Runs the monitor action. The `source` parameter (the directory that the volume is mounted from) is
  * omitted, so that a remount of that directory does not count as a failure. The volume's own mount might
@@ -41,6 +103,11 @@ static int run_volume_monitor_action(struct volumes *vs, struct run *r, const st
     struct params param = {0};
 
     volume_checks_put_params(vs->checks, v, NULL, &param);
+    put_down_notice(vs, &param);
+    r->down_after = down_query_index(vs);
+    if (r->down_after != 0) {
+        put_down_query(vs, r->down_after, &param);
+    }
     return run_volume_agent(vs->runs, r, v, "monitor", AGENT_LOOK_MS, &param);
 }
 
@@ -67,14 +134,6 @@ static void start_volume_check(struct volumes *vs, const struct volume *v)
 static bool is_ready_to_check_volumes(const struct volumes *vs)
 {
     return !vs->base->leaving && local_state_self(vs->local) != NULL && local_state_is_current(vs->local);
-}
-
-/* Returns true if this node has no quorum, and might have VMs that it keeps running. It then goes on
- * checking its volumes, which also writes its liveness stamps (K4, K9). */
-static bool keeps_vms_without_quorum(const struct volumes *vs)
-{
-    return vs->local->st->opt.no_quorum == NO_QUORUM_KEEP && !journal_is_open(vs->local->j) &&
-           !vs->base->leaving && local_state_own_node_of_this_boot(vs->local) != NULL;
 }
 
 bool volumes_have_failed_without_quorum(const struct volumes *vs)
@@ -371,7 +430,11 @@ void volumes_on_monitor_done(struct volumes *vs, struct run *r, const struct run
 {
     const struct volume *v = state_volume(vs->local->st, r->job.subject);
     bool works = !res->timed_out && res->code == 0;
+    char value[8];
 
+    if (res->started && works && output_find_value(res->output, RESULT_declared_down, value, sizeof value)) {
+        vs->down_after = r->down_after;
+    }
     if (volume_is_online_here(vs, v) && res->started && !r->cancelled) {
         if (!works && !r->monitor_repeated &&
             !(res->timed_out && vs->local->st->level >= 6)) { /* a timed-out check is not repeated */

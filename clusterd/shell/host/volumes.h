@@ -32,8 +32,9 @@ struct volumes {
     /* While another node is absent, this node periodically writes to one volume to show that it is alive
      * (A16). This is when the next write is due. */
     uint64_t stamp_ms;
-    uint64_t time_ms;   /* next latency check of volumes that VMs are booting from */
-    uint64_t failed_ms; /* when a check last failed while this node kept its VMs without quorum, or 0 */
+    uint64_t time_ms;    /* next latency check of volumes that VMs are booting from */
+    uint64_t failed_ms;  /* when a check last failed while this node kept its VMs without quorum, or 0 */
+    uint64_t down_after; /* a notice says that this node was declared down after this journal index, or 0 */
     uint64_t missing[VOLUMES_MISSING_MAX]; /* name hashes of volumes with missing storage; 0 is a free slot */
 };
 
@@ -41,6 +42,8 @@ void volumes_check_if_due(struct volumes *vs);
 uint64_t volumes_next_wakeup_ms(const struct volumes *vs);
 /* Returns true if this node has no quorum, and one of its volumes has recently failed a check (K9). */
 bool volumes_have_failed_without_quorum(const struct volumes *vs);
+/* Returns true if this node has no quorum, and has read on a volume that it was declared down (K4). */
+bool volumes_show_node_declared_down(const struct volumes *vs);
 /* Handles an applied entry. A volume that another node has lost is checked here immediately (D8). */
 void volumes_on_event_applied(struct volumes *vs, const struct event *e, const struct applied *a);
 /* Checks the VM's volumes immediately, after the VM failed to start here or had an I/O error. */

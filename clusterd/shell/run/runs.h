@@ -56,6 +56,7 @@ struct run {
     char device[NAME_SIZE];
     bool status_only;      /* fencing: only query the power state, do not power off */
     bool monitor_repeated; /* RUN_VOLUME: the monitor has failed once, and runs a second time */
+    uint64_t down_after;   /* RUN_VOLUME: the journal index in its parameter down_query, or 0 */
     /* For JOB_SAVE, set if the first agent was killed and a second agent has taken over. */
     bool save_taken_over;
     bool off_repeated; /* fencing: `off` has failed once, and runs a second time */
