@@ -11,5 +11,6 @@ EXTRA_DIST += tests/models/README.md tests/models/run tests/models/raft.h \
 	tests/models/memoryless.pml \
 	tests/models/migrate.pml \
 	tests/models/switch.pml \
+	tests/models/voters.pml \
 	tests/models/warm.pml \
 	tests/models/witness.pml
