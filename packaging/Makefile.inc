@@ -9,6 +9,8 @@ dist_firewalld_DATA = packaging/firewalld/clusterd.xml
 # Restarts corosync when it dies.
 corosyncdropindir = $(systemdsystemunitdir)/corosync.service.d
 dist_corosyncdropin_DATA = packaging/corosync-restart.conf
+TESTS += tests/packaging/drop-in
+EXTRA_DIST += tests/packaging/drop-in
 
 # For monitoring: docs/monitoring.md.
 prometheusdir = $(pkgdatadir)/prometheus

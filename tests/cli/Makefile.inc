@@ -51,6 +51,12 @@ tests_cli_test_changes_SOURCES = tests/cli/test_changes.c
 tests_cli_test_changes_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_cli_test_changes_LDADD = libcli.a $(CMOCKA_LIBS) $(JSON_LIBS)
 
+check_PROGRAMS += tests/cli/test_config_diff
+tests_cli_test_config_diff_SOURCES = tests/cli/test_config_diff.c
+tests_cli_test_config_diff_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli
+tests_cli_test_config_diff_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
+tests_cli_test_config_diff_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
+
 check_PROGRAMS += tests/cli/test_metrics
 tests_cli_test_metrics_SOURCES = tests/cli/test_metrics.c
 tests_cli_test_metrics_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli

@@ -94,6 +94,7 @@ tests_unit_test_shell_quorum_LDADD = libshell.a libjournal.a libcore.a libcommon
 check_PROGRAMS += tests/unit/test_shell_nodes
 tests_unit_test_shell_nodes_SOURCES = tests/unit/test_shell_nodes.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_nodes_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_shell_nodes_LDFLAGS = -Wl,--wrap=journal_witness_status
 tests_unit_test_shell_nodes_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_witness
 tests_unit_test_witness_SOURCES = tests/unit/test_witness.c tests/unit/shell_kit.c tests/unit/shell_kit.h
@@ -135,3 +136,8 @@ check_PROGRAMS += tests/unit/test_shell_watchdog
 tests_unit_test_shell_watchdog_SOURCES = tests/unit/test_shell_watchdog.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_watchdog_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_shell_watchdog_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_shell_keep
+tests_unit_test_shell_keep_SOURCES = tests/unit/test_shell_keep.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
+tests_unit_test_shell_keep_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_shell_keep_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(CMOCKA_LIBS)

@@ -676,6 +676,47 @@ static void a_node_that_loses_quorum_cancels_its_fence_agent(void **state)
     kit_close(&k);
 }
 
+static uint64_t node2_heartbeat_ms; /* when node 2 last wrote to the witness; 0 if there is no witness */
+
+void __wrap_journal_witness_status(const struct journal *j, struct journal_witness_status *s);
+void __wrap_journal_witness_status(const struct journal *j, struct journal_witness_status *s)
+{
+    (void)j;
+    *s = (struct journal_witness_status){.here = node2_heartbeat_ms != 0, .beat_ms[2] = node2_heartbeat_ms};
+}
+
+/* Fences node 2 with a device that reports OFF, while the node writes to the witness for `writes_ms` more.
+ * Returns the node's state afterwards. */
+static enum node_state fence_node_that_writes_for(unsigned writes_ms)
+{
+    struct kit k;
+    const struct node *n = two_nodes(&k);
+    enum node_state result;
+
+    assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, NULL, NULL, "no_quorum", "keep", NULL), 0);
+    add_device(&k);
+    shell_view(k.sh, 1, 1, true, 3);
+    kit_pass(&k, 1000);
+    kit_end(&k, kit_find(&k, "off"), 0, "");
+    for (unsigned ms = 0; ms < 2500; ms += 100) {
+        node2_heartbeat_ms = ms <= writes_ms ? k.now : node2_heartbeat_ms;
+        kit_end(&k, kit_find(&k, "status"), 2, "Status: OFF\n");
+        kit_pass(&k, 100);
+    }
+    node2_heartbeat_ms = 0;
+    result = n->state;
+    kit_close(&k);
+    return result;
+}
+
+/* K4: the device is on the wrong plug. */
+static void a_moving_heartbeat_overrules_off(void **state)
+{
+    (void)state;
+    assert_int_equal(fence_node_that_writes_for(500), NODE_OFFLINE); /* a write that was in progress */
+    assert_int_equal(fence_node_that_writes_for(2500), NODE_UNCLEAN);
+}
+
 static void two_nodes_and_a_device(struct kit *k)
 {
     two_nodes(k);
@@ -1421,6 +1462,7 @@ int main(void)
         cmocka_unit_test(a_failed_off_proves_nothing),
         cmocka_unit_test(a_fence_ends_with_its_loss),
         cmocka_unit_test(a_node_that_loses_quorum_cancels_its_fence_agent),
+        cmocka_unit_test(a_moving_heartbeat_overrules_off),
         cmocka_unit_test(agents_wait_at_the_first_doubt),
         cmocka_unit_test(a_pause_between_rare_heartbeats_is_no_doubt),
         cmocka_unit_test(no_agent_waits_while_nothing_is_fenced),

@@ -108,6 +108,24 @@ static void a_keeping_node_does_not_arm_a_useless_watchdog(void **state)
     kit_close(&k);
 }
 
+/* K3: the others might commit the entry after this node has lost contact with them. */
+static void a_node_is_timed_as_soon_as_it_proposes_to_arm(void **state)
+{
+    struct dog d;
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    has_watchdog(&k, &d, false);
+    assert_false(lease_is_relied_on(&k.sh->lease));
+    k.sh->base.p.watchdog.trusted = true;
+    watchdog_update_feed_deadline(&k.sh->watchdog);
+    assert_true(proposal_waits(&k.sh->proposals, EV_NODE_ARMED));
+    assert_int_equal(self(&k)->armed_ms, 0);
+    assert_true(lease_is_relied_on(&k.sh->lease));
+    kit_close(&k);
+}
+
 /* K2 */
 static void a_node_acknowledges_a_stricter_policy(void **state)
 {
@@ -245,6 +263,7 @@ int main(void)
         cmocka_unit_test(a_node_that_is_lost_is_not_answered),
         cmocka_unit_test(a_replayed_heartbeat_is_ignored),
         cmocka_unit_test(a_keeping_node_does_not_arm_a_useless_watchdog),
+        cmocka_unit_test(a_node_is_timed_as_soon_as_it_proposes_to_arm),
         cmocka_unit_test(a_node_acknowledges_a_stricter_policy),
         cmocka_unit_test(a_promise_binds_until_it_is_withdrawn),
         cmocka_unit_test(a_coordinator_that_counts_as_lost_does_not_answer_itself),

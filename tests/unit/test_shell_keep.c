@@ -1,0 +1,425 @@
+/* A node that keeps its VMs without quorum: what it writes, whom it answers, and what it believes (K1 to K9).
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "core/fence/policy.h"
+#include "core/state_edit.h"
+#include "journal/internal.h"
+#include "tests/unit/shell_kit.h"
+
+#define MARKED "libvirt: ok\nvm " UUID " running web pid=12 lock=free marked\nend 1\n"
+
+/* Starts node 1 of three online nodes with no_quorum=keep. It hears nobody. */
+static struct state *start_isolated(struct kit *k)
+{
+    struct journal_load load = kit_stored(3, FEATURE_LEVEL);
+    struct state *st;
+
+    assert_int_equal(kit_start_as(k, 0, &load, NULL), 0);
+    st = k->sh->replica.st;
+    st->opt.no_quorum = NO_QUORUM_KEEP;
+    st->node[1] = (struct node){.id = 1, .name = "node1", .state = NODE_ONLINE, .boot = "b", .session = 6};
+    st->node[2] = (struct node){.id = 2, .name = "node2", .state = NODE_ONLINE, .boot = "b2", .session = 72};
+    st->node[3] = (struct node){.id = 3, .name = "node3", .state = NODE_ONLINE, .boot = "b3", .session = 73};
+    shell_view(k->sh, 1, 1, false, 2);
+    kit_pass(k, 100);
+    return st;
+}
+
+static void add_volume(struct state *st)
+{
+    struct volume *v = malloc(sizeof *v);
+
+    *v = (struct volume){.name = "v", .type = "directory", .path = "/v", .online = 7};
+    assert_int_equal(state_add_volume(st, v), 0);
+}
+
+/* Stores an entry that is not known to be committed. */
+static void store_entry(struct kit *k, const struct event *e)
+{
+    struct jlog *log = &k->sh->replica.j->log;
+    struct journal_entry entry = {.term = 1, .index = jlog_last(log) + 1, .kind = JOURNAL_DATA};
+    struct buf b = BUF_INIT;
+
+    event_encode(e, &b);
+    entry.payload = b.data;
+    entry.len = (uint32_t)b.len;
+    assert_true(jlog_append(log, &entry));
+    buf_fini(&b);
+}
+
+/* ---- K1 ---- */
+
+static void keep_is_neither_the_default_nor_known_to_old_nodes(void **state)
+{
+    struct options o;
+
+    (void)state;
+    options_init(&o);
+    assert_int_equal(o.no_quorum, NO_QUORUM_STOP);
+    assert_int_not_equal(options_set(&o, KEEP_LEVEL - 1, "no_quorum", "keep", NULL), 0);
+    assert_int_equal(options_set(&o, KEEP_LEVEL, "no_quorum", "keep", NULL), 0);
+}
+
+/* ---- K2 ---- */
+
+static void a_shorter_timeout_counts_only_once_a_node_has_acknowledged_it(void **state)
+{
+    const struct state *st;
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    kit_add_node(&k);
+    st = shell_state(k.sh);
+    assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, NULL, NULL, "no_quorum_timeout_ms", "20000", NULL),
+                     0);
+    kit_pass(&k, 1000);
+    assert_int_equal(node_max_stop_ms(st, state_node(st, 1)), 20000);
+    assert_int_equal(node_max_stop_ms(st, state_node(st, 2)), 30000);
+    kit_close(&k);
+}
+
+/* ---- K3 ---- */
+
+static void only_a_node_without_a_disk_fence_keeps_its_vms(void **state)
+{
+    struct fence_device *san = malloc(sizeof *san);
+    struct kit k;
+    struct state *st = start_isolated(&k);
+
+    (void)state;
+    for (int s = 0; s < 60; s++) {
+        kit_pass(&k, 1000);
+        kit_end(&k, kit_find(&k, "inventory"), 0, MARKED);
+    }
+    assert_null(kit_find(&k, "stop"));
+    *san = (struct fence_device){.name = "san", .agent = "fence_scsi", .nodes = NODE_BIT(1)};
+    assert_int_equal(state_add_fence(st, san), 0);
+    kit_pass(&k, 100);
+    kit_end(&k, kit_find(&k, "inventory"), 0, MARKED);
+    assert_non_null(kit_find(&k, "stop"));
+    kit_close(&k);
+}
+
+/* ---- K4 ---- */
+
+static struct kit_run *next_volume_check(struct kit *k)
+{
+    kit_pass(k, 2100);
+    assert_non_null(kit_find(k, "monitor"));
+    return kit_find(k, "monitor");
+}
+
+static void a_keeping_node_writes_its_heartbeat_file(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    add_volume(start_isolated(&k));
+    for (int i = 0; i < 4; i++) {
+        kit_end(&k, next_volume_check(&k), 0, "");
+    }
+    kit_close(&k);
+}
+
+static void the_heartbeat_file_names_the_hosts_that_were_declared_down(void **state)
+{
+    struct kit k;
+    struct state *st = start_isolated(&k);
+
+    (void)state;
+    st->node[2].declared_down = true; /* it has returned, and is about to report its VMs */
+    st->node[3].declared_down = true;
+    st->node[3].state = NODE_OFFLINE;
+    add_volume(st);
+    assert_string_equal(event_get(&next_volume_check(&k)->param, "down_notice"), "1 1 b3");
+    kit_close(&k);
+}
+
+static void a_node_that_was_declared_down_kills_its_vms_before_its_lease_ends(void **state)
+{
+    struct kit k;
+    struct state *st = start_isolated(&k);
+    struct kit_run *check;
+
+    (void)state;
+    st->node[3].outcast = true;
+    store_entry(&k, &(struct event){.kind = EV_NODE_UP, .node = 1});
+    add_volume(st);
+    check = next_volume_check(&k);
+    assert_string_equal(event_get(&check->param, "down_query"), "3 2 b");
+    kit_end(&k, check, 0, "declared_down: yes\n");
+    kit_pass(&k, 100);
+    kit_end(&k, kit_find(&k, "inventory"), 0, MARKED);
+    assert_false(lease_is_expired(&k.sh->lease));
+    assert_non_null(kit_find(&k, "stop"));
+    assert_string_equal(event_get(&kit_find(&k, "stop")->param, "force"), "1");
+    kit_close(&k);
+}
+
+/* The node might have rejoined while the check was hanging. */
+static void a_notice_from_before_the_last_entry_is_ignored(void **state)
+{
+    struct kit_run *check;
+    struct kit k;
+
+    (void)state;
+    add_volume(start_isolated(&k));
+    check = next_volume_check(&k);
+    store_entry(&k, &(struct event){.kind = EV_NODE_UP, .node = 1});
+    kit_end(&k, check, 0, "declared_down: yes\n");
+    kit_pass(&k, 100);
+    assert_false(self_stop_is_stopping_vms(&k.sh->self_stop));
+    kit_close(&k);
+}
+
+/* ---- K5 ---- */
+
+struct answer {
+    uint32_t from;
+    bool from_coordinator;
+    uint64_t member_list_hash;
+    uint64_t session, sent_ms; /* of this node's heartbeat */
+};
+
+static void receive_answer(struct kit *k, struct answer a)
+{
+    struct buf b = BUF_INIT;
+
+    pulse_write_header(&b, 70 + a.from, 0, a.from_coordinator, a.member_list_hash);
+    buf_u32(&b, 1);
+    buf_u64(&b, a.session);
+    buf_u64(&b, a.sent_ms);
+    shell_message(k->sh, a.from, b.data, b.len);
+    buf_fini(&b);
+}
+
+static uint64_t own_member_list_hash(struct kit *k)
+{
+    struct buf b = BUF_INIT;
+    uint64_t hash;
+    struct rd r;
+
+    k->sh->pulse.wanted = true;
+    pulse_write_message(&k->sh->pulse, &b, false);
+    rd_init(&r, b.data + b.len - sizeof hash, sizeof hash);
+    hash = rd_u64(&r);
+    buf_fini(&b);
+    return hash;
+}
+
+static void a_stale_answer_does_not_renew_the_lease(void **state)
+{
+    struct answer answer = {.from = 2, .from_coordinator = true};
+    struct kit k;
+
+    (void)state;
+    start_isolated(&k);
+    answer.session = k.sh->base.cfg.session;
+    answer.sent_ms = k.now;
+    for (int i = 0; i < 2; i++) {
+        kit_pass(&k, 5000);
+        receive_answer(&k, answer);
+        assert_int_equal(k.sh->pulse.held_ms, answer.sent_ms);
+    }
+    kit_close(&k);
+}
+
+/* Its time might be from the clock of an earlier boot. */
+static void an_answer_to_an_earlier_daemon_does_not_count(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    start_isolated(&k);
+    receive_answer(&k, (struct answer){.from = 2, .from_coordinator = true, .session = 6, .sent_ms = k.now});
+    assert_int_equal(k.sh->pulse.held_ms, 0);
+    kit_close(&k);
+}
+
+static void only_a_majority_with_the_same_voters_renews_the_lease(void **state)
+{
+    struct answer answer = {.from = 2};
+    uint64_t hash;
+    struct kit k;
+
+    (void)state;
+    start_isolated(&k);
+    hash = own_member_list_hash(&k);
+    answer.session = k.sh->base.cfg.session;
+    answer.sent_ms = k.now;
+    answer.member_list_hash = hash;
+    receive_answer(&k, answer);
+    answer.from = 3;
+    answer.member_list_hash = hash + 1;
+    receive_answer(&k, answer);
+    assert_int_equal(k.sh->pulse.held_ms, 0);
+    answer.member_list_hash = hash;
+    receive_answer(&k, answer);
+    assert_int_equal(k.sh->pulse.held_ms, answer.sent_ms);
+    kit_close(&k);
+}
+
+/* ---- K6 ---- */
+
+static void receive_heartbeats(struct kit *k)
+{
+    for (uint32_t from = 2; from <= 3; from++) {
+        struct buf b = BUF_INIT;
+
+        pulse_write_header(&b, 70 + from, 500, false, 0);
+        shell_message(k->sh, from, b.data, b.len);
+        buf_fini(&b);
+    }
+    kit_pass(k, 2 * PULSE_MS);
+}
+
+static void a_stored_entry_silences_a_voter_only_for_the_node_that_it_declares_lost(void **state)
+{
+    static const struct {
+        struct event entry;
+        bool answers_2, answers_3;
+    } cases[] = {
+        {{.kind = EV_DEADLINE, .num = DL_VM, .id = 3}, true, true},
+        {{.kind = EV_DEADLINE, .num = DL_GRACE, .id = 3}, true, false},
+        {{.kind = EV_OP_BEGIN, .num = OP_FENCE, .node = 3}, true, false},
+        {{.kind = EV_QUORUM_FORCED}, false, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct kit k;
+
+        start_isolated(&k);
+        store_entry(&k, &cases[i].entry);
+        receive_heartbeats(&k);
+        assert_int_equal(k.sh->pulse.answered[2].sent_ms != 0, cases[i].answers_2);
+        assert_int_equal(k.sh->pulse.answered[3].sent_ms != 0, cases[i].answers_3);
+        kit_close(&k);
+    }
+}
+
+/* Returns the note that this node would write to a witness. */
+static struct journal_witness_note own_note(struct kit *k)
+{
+    k->sh->replica.st->witness.index = 1;
+    k->sh->witness_pulse.write_ms = 0;
+    witness_pulse_exchange_notes(&k->sh->witness_pulse);
+    k->sh->replica.st->witness.index = 0;
+    return k->sh->replica.j->wit.note;
+}
+
+/* Its journal might have been restored from a backup. */
+static void a_voter_that_has_not_joined_since_its_boot_does_not_answer_on_the_witness(void **state)
+{
+    const size_t answer_len = sizeof(uint32_t) + 2 * sizeof(uint64_t);
+    struct kit k;
+    struct state *st = start_isolated(&k);
+    size_t joined_len;
+
+    (void)state;
+    receive_heartbeats(&k);
+    joined_len = own_note(&k).len;
+    strcpy(st->node[1].boot, "earlier");
+    assert_int_equal(own_note(&k).len, joined_len - 2 * answer_len);
+    kit_close(&k);
+}
+
+static void record_feed_deadline(void *ctx, uint64_t until_ms, uint64_t span_ms)
+{
+    (void)span_ms;
+    *(uint64_t *)ctx = until_ms;
+}
+
+static void a_restarted_daemon_renews_the_watchdog_lease(void **state)
+{
+    uint64_t until_ms = 0, sent_ms;
+    struct kit k;
+
+    (void)state;
+    start_isolated(&k);
+    k.sh->base.p.watchdog = (struct watchdog_port){.ctx = &until_ms,
+                                                   .lease = record_feed_deadline,
+                                                   .held_ms = k.now + 5000,
+                                                   .span_ms = 20000,
+                                                   .timeout_ms = 10000,
+                                                   .trusted = true};
+    kit_pass(&k, 100);
+    assert_int_equal(until_ms, k.sh->base.p.watchdog.held_ms);
+    sent_ms = k.now;
+    receive_answer(&k, (struct answer){2, true, 0, k.sh->base.cfg.session, sent_ms});
+    kit_pass(&k, 100);
+    assert_int_equal(until_ms, sent_ms + 20000);
+    kit_close(&k);
+}
+
+/* ---- K8 ---- */
+
+/* Lets these nodes be present for some time. Returns the nodes that would then get rejoin_grace_ms. */
+static node_set stragglers_after(struct kit *k, node_set present, unsigned ms)
+{
+    shell_view(k->sh, present, present, __builtin_popcountll(present) > 1, k->now);
+    kit_pass(k, ms);
+    return k->sh->presence.world.straggling & 7;
+}
+
+static void after_an_outage_a_node_is_awaited_until_its_port_has_settled(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    start_isolated(&k);
+    assert_int_equal(stragglers_after(&k, 7, 1000), 0);
+    assert_int_equal(stragglers_after(&k, 1, 10000), 0);
+    assert_int_equal(stragglers_after(&k, 3, 1000), 7); /* the first majority might dissolve again */
+    assert_int_equal(stragglers_after(&k, 3, 30000), NODE_BIT(3));
+    assert_int_equal(stragglers_after(&k, 7, 10000), NODE_BIT(3));
+    assert_int_equal(stragglers_after(&k, 3, 1000), NODE_BIT(3));
+    assert_int_equal(stragglers_after(&k, 7, 31000), 0);
+    kit_close(&k);
+}
+
+/* ---- K9 ---- */
+
+static void a_node_reports_a_failed_volume_on_the_witness(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    add_volume(start_isolated(&k));
+    assert_int_equal(own_note(&k).data[0], 0);
+    kit_end(&k, next_volume_check(&k), 1, "");
+    kit_end(&k, kit_find(&k, "monitor"), 1, "");
+    assert_int_equal(own_note(&k).data[0], NOTE_DEGRADED);
+    kit_close(&k);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(keep_is_neither_the_default_nor_known_to_old_nodes),
+        cmocka_unit_test(a_shorter_timeout_counts_only_once_a_node_has_acknowledged_it),
+        cmocka_unit_test(only_a_node_without_a_disk_fence_keeps_its_vms),
+        cmocka_unit_test(a_keeping_node_writes_its_heartbeat_file),
+        cmocka_unit_test(the_heartbeat_file_names_the_hosts_that_were_declared_down),
+        cmocka_unit_test(a_node_that_was_declared_down_kills_its_vms_before_its_lease_ends),
+        cmocka_unit_test(a_notice_from_before_the_last_entry_is_ignored),
+        cmocka_unit_test(a_stale_answer_does_not_renew_the_lease),
+        cmocka_unit_test(an_answer_to_an_earlier_daemon_does_not_count),
+        cmocka_unit_test(only_a_majority_with_the_same_voters_renews_the_lease),
+        cmocka_unit_test(a_stored_entry_silences_a_voter_only_for_the_node_that_it_declares_lost),
+        cmocka_unit_test(a_voter_that_has_not_joined_since_its_boot_does_not_answer_on_the_witness),
+        cmocka_unit_test(a_restarted_daemon_renews_the_watchdog_lease),
+        cmocka_unit_test(after_an_outage_a_node_is_awaited_until_its_port_has_settled),
+        cmocka_unit_test(a_node_reports_a_failed_volume_on_the_witness),
+    };
+
+    return cmocka_run_group_tests_name("shell keep", tests, NULL, NULL);
+}
