@@ -105,6 +105,16 @@ static bool may_be_saved(const struct decide *d, const struct vm *vm, const stru
            !decide_ready(d, vm->claim[0].node);
 }
 
+/* Returns true if the claim is for an incomplete copy of the VM whose state stays unknown, while the complete
+ * VM is on another node. libvirt can wait forever for memory that a dead agent no longer sends (L2). */
+static bool is_stuck_incomplete_copy(const struct decide *d, const struct vm *vm, const struct claim *c)
+{
+    const struct claim *runs = claim_with(d, vm, OBS_RUNNING);
+    const struct claim *whole = runs != NULL ? runs : claim_with(d, vm, OBS_PAUSED);
+
+    return c->half && vm->unclear_looks >= UNCLEAR_LOOKS_STOP && whole != NULL && !whole->half;
+}
+
 /* Asks ready nodes for what is not known of the VM there. True: something is not known, so wait. */
 static bool learn(struct decide *d, const struct vm *vm)
 {
@@ -121,6 +131,9 @@ static bool learn(struct decide *d, const struct vm *vm)
             decide_note(d, "node '%s' cannot determine yet whether it is running the VM%s%s",
                         decide_node_name(d, c->node), vm->unclear_why[0] != '\0' ? ": " : "",
                         vm->unclear_why);
+        } else if (is_stuck_incomplete_copy(d, vm, c)) {
+            stop_half(d, vm, c,
+                      "an interrupted migration left an incomplete copy of the VM, which must not run (C5)");
         } else {
             (void)decide_emit_job(d, vm, JOB_PROBE, c->node,
                                   "it is unknown whether the VM exists on the node (C1)");

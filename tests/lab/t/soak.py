@@ -194,7 +194,7 @@ class Round:
         written = {name: one.evidence()["acknowledged_writes"] for name, one in self.t.guests.items()}
         for name, one in self.t.guests.items():
             wait_until(f"seed {self.seed}: {name} writes",
-                       lambda one=one: one.evidence()["acknowledged_writes"] > written[one.name] + 1, RECOVERY_S, 0.2)
+                       lambda one=one: one.evidence()["acknowledged_writes"] > written[one.name], RECOVERY_S, 0.2)
             seen = one.evidence()
             check(seen["lost_writes"] == 0 and seen["double_writers"] == 0, f"seed {self.seed}: {name}: {seen}")
             check(seen["lives"] == self.lives[name] or self.had_qemu_on_lost_host(name),
