@@ -7,23 +7,6 @@
 
 #include "common/net_disk.h"
 
-/* Whether the VM's definition contains the path, or a path below it. A TPM directory appears only in the
- * XML. */
-static bool definition_has_path(const struct vm *vm, const char *path)
-{
-    size_t n = strlen(path);
-
-    if (disks_contain_path(vm->disk, vm->disks, path)) {
-        return true;
-    }
-    for (const char *at = vm->xml; n > 0 && at != NULL && (at = strstr(at, path)) != NULL; at += n) {
-        if (at[n] == '/') {
-            return true;
-        }
-    }
-    return false;
-}
-
 void copy_follow(struct vm *vm)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
@@ -36,9 +19,9 @@ void copy_follow(struct vm *vm)
         if (f->is == COPIED_WASTE) {
             continue;
         }
-        if (f->to[0] != '\0' && definition_has_path(vm, f->to)) {
+        if (f->to[0] != '\0' && copy_definition_has_path(vm, f->to)) {
             f->is = COPIED;
-        } else if (f->is == COPIED && definition_has_path(vm, f->from)) {
+        } else if (f->is == COPIED && copy_definition_has_path(vm, f->from)) {
             f->is = COPIED_NOT;
         }
     }
@@ -169,7 +152,7 @@ static void update_status_of_remaining_files(struct apply *a, struct vm *vm, enu
         struct vm_copied *f = &vm->copy->file[i];
 
         if (kind != JOB_COPY && f->is == COPIED_NOT) {
-            if (definition_has_path(vm, f->from) || (stays != NULL && strcmp(stays, f->from) == 0)) {
+            if (copy_definition_has_path(vm, f->from) || (stays != NULL && strcmp(stays, f->from) == 0)) {
                 f->is = COPIED_LATER; /* QEMU has the file open (D4) */
             } else { /* a backing file merged into the copy, or an unused firmware directory */
                 f->is = COPIED;

@@ -7,6 +7,8 @@
 #include "core/state_edit.h"
 #include "core/volume/storage_driver.h"
 
+#define NEWER_CLAIM_LEVEL 8
+
 /* Returns the length of a file name without the suffix that an earlier storage migration added, such as
  * ".m4-123" or ".m4-123-5". */
 static size_t length_without_migration_tag(const char *name, size_t len)
@@ -145,14 +147,46 @@ bool copy_path_is_deletable(const struct state *s, const char *path)
            !copy_path_is_in_use(s, path);
 }
 
+bool copy_definition_has_path(const struct vm *vm, const char *path)
+{
+    size_t n = strlen(path);
+
+    if (disks_contain_path(vm->disk, vm->disks, path)) {
+        return true;
+    }
+    for (const char *at = vm->xml; n > 0 && at != NULL && (at = strstr(at, path)) != NULL; at += n) {
+        if (at[n] == '/') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A QEMU process that is newer than the storage migration has opened only what the definition names. */
+static bool might_have_postponed_file_open(const struct state *s, const struct vm *vm,
+                                           const struct claim *claim)
+{
+    bool is_newer = s->level >= NEWER_CLAIM_LEVEL && claim->index > vm->copy->tag;
+
+    for (unsigned i = 0; i < vm->copy->files; i++) {
+        const struct vm_copied *f = &vm->copy->file[i];
+
+        if (f->is == COPIED_LATER && (!is_newer || copy_definition_has_path(vm, f->from))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool copy_might_have_files_open_on_volume(const struct state *s, const struct vm *vm, const struct volume *v,
                                           uint32_t node)
 {
     const struct vm_copy *c = vm->copy;
+    const struct claim *claim = vm_claim(vm, node);
 
     return s->level >= TARGETS_LEVEL && copy_involves_volume(c, v) &&
            (c->agent_on == node ||
-            (vm_claim(vm, node) != NULL && (c->unsettled || copy_has_postponed_files(c))));
+            (claim != NULL && (c->unsettled || might_have_postponed_file_open(s, vm, claim))));
 }
 
 bool copy_vm_block_devices_are_identified(const struct state *s, const struct vm *vm, uint32_t node)

@@ -44,6 +44,9 @@ unsigned copy_list_deletable(const struct state *s, const struct vm *vm, struct 
 const struct vm *copy_find_other_vm_using_disk(const struct state *s, const struct vm *vm, const char *path);
 /* Whether the list of disks contains the path, or a path below it. */
 bool disks_contain_path(char (*disk)[PATH_SIZE], unsigned disks, const char *path);
+/* Whether the VM's definition contains the path, or a path below it. A TPM directory appears only in the
+ * XML. */
+bool copy_definition_has_path(const struct vm *vm, const char *path);
 /* Whether any current or pending VM definition contains the path, or a path below it. */
 bool copy_path_is_in_use(const struct state *s, const char *path);
 /* Whether no VM uses the path and the cluster is allowed to delete it. It is not allowed to delete
