@@ -11,6 +11,7 @@
 #define ENTRIES_MAX 500 /* in a second; in a large cluster a few for each thing that there is */
 #define CONVERGE_US                                                                                          \
     (300 * SECOND) /* L1 and L2's bound: the longest job's deadline fits in, and a pause after ten tries */
+#define TURN_OVERDUE_US (240 * SECOND) /* as in core/guest/turn.c */
 
 /* The daemons that are there agree; NULL and why. */
 static const struct state *agreed(char *why, size_t size)
@@ -390,6 +391,20 @@ static bool no_majority(void)
     return 2 * most <= sim.n;
 }
 
+/* G1: a member of a guest cluster may begin to migrate late, and the others then wait until it is overdue. */
+static uint64_t converge_limit_us(void)
+{
+    char why[512];
+    const struct state *st = sim.now > sim.healed_at + CONVERGE_US ? agreed(why, sizeof why) : NULL;
+
+    for (unsigned i = 0; st != NULL && i < st->vms; i++) {
+        if (st->vm[i]->turn.index != 0) {
+            return CONVERGE_US + TURN_OVERDUE_US;
+        }
+    }
+    return CONVERGE_US;
+}
+
 void check_look(void)
 {
     char why[512];
@@ -415,8 +430,9 @@ void check_look(void)
                 check_digest(&sim.hosts[i]);
             }
         }
-    } else if (sim.now > sim.healed_at + CONVERGE_US) {
-        fail("not settled %llu s after the last fault: %s", (unsigned long long)(CONVERGE_US / SECOND), why);
+    } else if (sim.now > sim.healed_at + converge_limit_us()) {
+        fail("not settled %llu s after the last fault: %s",
+             (unsigned long long)(converge_limit_us() / SECOND), why);
     }
 }
 
