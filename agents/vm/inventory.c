@@ -8,7 +8,7 @@
 
 enum virt_state inventory_settle(const struct inventory_seen *s)
 {
-    if (!s->answered || s->pid < 0) {
+    if (!s->answered || s->pid < 0 || s->migrates) {
         return VIRT_UNKNOWN;
     }
     if (s->said == VIRT_ABSENT) {
@@ -204,6 +204,8 @@ static void print_why_unsettled(const struct inventory_vm *v, enum virt_state st
         (void)snprintf(why, sizeof why,
                        "agent process %s is still waiting for libvirt, which reports state %s",
                        v->lock_holder, virt_state_word(v->seen.said));
+    } else if (v->seen.migrates) {
+        (void)snprintf(why, sizeof why, "libvirt is still running a migration whose agent was killed");
     } else if (state == VIRT_UNKNOWN || state == VIRT_STARTING || state == VIRT_SAVING ||
                state == VIRT_STOPPING) {
         (void)snprintf(why, sizeof why, "libvirt reports state %s, and %s", virt_state_word(v->seen.said),

@@ -11,6 +11,7 @@
 #include "vm/cause.h"
 #include "vm/failed_guest.h"
 #include "vm/inventory.h"
+#include "vm/orphan_migration.h"
 
 /* What is left for libvirt to answer in; the rest is for /proc and for saying so. */
 #define SPARE_MS 300
@@ -253,6 +254,21 @@ static int take_endings(struct inventory *inv)
     return rc;
 }
 
+/* Marks the VMs that libvirt is migrating without an agent. The migration is aborted only if the cluster
+ * has asked about that VM, which it does when it finds the VM's state unknown. */
+static void take_orphan_migrations(struct inventory *inv)
+{
+    for (size_t i = 0; i < inv->n; i++) {
+        struct inventory_vm *v = &inv->vms[i];
+
+        v->seen.migrates =
+            v->seen.said != VIRT_ABSENT && !v->seen.locked && orphan_migration_exists(v->uuid, v->name);
+        if (v->seen.migrates && strstr(ocf_get("ended"), v->uuid) != NULL) {
+            orphan_migration_abort(v->uuid, ask_ms() / 3);
+        }
+    }
+}
+
 static void keep_libvirt_error(struct inventory *inv, struct buf *output)
 {
     const char *last_line;
@@ -285,6 +301,7 @@ static int take(struct inventory *inv)
         inv->answered = rc != RC_IO; /* an answer that makes no sense is none */
         rc = rc == RC_IO ? RC_OK : rc;
         take_revisions(inv);
+        take_orphan_migrations(inv);
     }
     n = qemu_scan(&list);
     if (n < 0) {

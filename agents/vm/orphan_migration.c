@@ -1,0 +1,52 @@
+#include "vm/orphan_migration.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/buf.h"
+#include "common/rc.h"
+#include "domain/domain.h"
+#include "base/bounded.h"
+#include "base/files.h"
+#include "base/ocf.h"
+#include "base/virt.h"
+
+#define STATUS_FILE_MAX (4 * DOMAIN_XML_MAX)
+
+static const char *uuid_to_abort;
+
+bool orphan_migration_exists(const char *uuid, const char *name)
+{
+    static const char job[] = "async='migration out'";
+    CLEANUP(buf_fini) struct buf status = BUF_INIT;
+    char last_action[128], path[PATH_MAX];
+    time_t noted;
+
+    if (!lock_last(ocf_get("lock_dir"), uuid, last_action, sizeof last_action, &noted) ||
+        strstr(last_action, "(migrate_to)") == NULL) {
+        return false;
+    }
+    /* libvirt's status file is read, because a query for the job would block if QEMU hangs. */
+    (void)snprintf(path, sizeof path, "%s/%s.xml", ocf_get("libvirt_run_dir"), name);
+    return files_read(path, STATUS_FILE_MAX, &status, NULL) == RC_OK && status.len > 0 &&
+           memmem(status.data, status.len, job, sizeof job - 1) != NULL;
+}
+
+static int abort_job(void)
+{
+    AUTO_CONNECTION virConnectPtr conn = NULL;
+    AUTO_DOMAIN virDomainPtr dom = NULL;
+    bool found = virt_open(ocf_get("hypervisor"), false, &conn, NULL) == RC_OK &&
+                 virt_find(conn, uuid_to_abort, &dom) > 0;
+
+    return found && virDomainAbortJob(dom) == 0 ? OCF_SUCCESS : OCF_ERR_GENERIC;
+}
+
+void orphan_migration_abort(const char *uuid, long timeout_ms)
+{
+    CLEANUP(buf_fini) struct buf unused = BUF_INIT;
+
+    uuid_to_abort = uuid;
+    (void)bounded_ask(abort_job, timeout_ms, &unused);
+}
