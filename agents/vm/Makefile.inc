@@ -26,7 +26,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/vm/lifecycle.c \
 	agents/vm/lock_disks.c \
 	agents/vm/monitor.c \
-	agents/vm/orphan_migration.c agents/vm/orphan_migration.h \
+	agents/vm/orphans.c agents/vm/orphans.h \
 	agents/vm/ownership.c agents/vm/ownership.h \
 	agents/vm/reopen.c agents/vm/reopen.h \
 	agents/vm/preflight.c \

@@ -19,7 +19,7 @@ struct inventory_seen {
     pid_t pid;            /* of its QEMU; 0 none; negative: /proc could not be read */
     bool exits;           /* no guest runs in that one any more (C4) */
     bool locked;          /* an agent is at work on it */
-    bool migrates;        /* a migration whose agent was killed may still move it (orphan_migration.h) */
+    bool migrates;        /* a migration whose agent was killed may still move it (orphans.h) */
 };
 
 struct inventory_vm {

@@ -11,7 +11,7 @@
 #include "vm/cause.h"
 #include "vm/failed_guest.h"
 #include "vm/inventory.h"
-#include "vm/orphan_migration.h"
+#include "vm/orphans.h"
 
 /* What is left for libvirt to answer in; the rest is for /proc and for saying so. */
 #define SPARE_MS 300
@@ -269,6 +269,17 @@ static void take_orphan_migrations(struct inventory *inv)
     }
 }
 
+static void take_orphan_starts(struct inventory *inv)
+{
+    for (size_t i = 0; i < inv->n; i++) {
+        struct inventory_vm *v = &inv->vms[i];
+
+        if (v->seen.said == VIRT_STARTING && v->seen.pid == 0 && orphan_start_discard(v->name)) {
+            v->seen.said = VIRT_ABSENT;
+        }
+    }
+}
+
 static void keep_libvirt_error(struct inventory *inv, struct buf *output)
 {
     const char *last_line;
@@ -309,6 +320,9 @@ static int take(struct inventory *inv)
     }
     for (int i = 0; rc == RC_OK && i < n; i++) {
         rc = inventory_add_qemu(inv, &list[i]);
+    }
+    if (rc == RC_OK) {
+        take_orphan_starts(inv);
     }
     return rc == RC_OK ? take_endings(inv) : rc;
 }

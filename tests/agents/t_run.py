@@ -523,3 +523,20 @@ def images_below_a_disk_are_named_to_libvirt():
                                     encoding="utf-8")
     answer = vm.fails(1, "start", "Image is not in qcow2 format", **options)
     expect("{" not in answer.reason and len(answer.reason) < 200, answer)
+
+
+@test
+def a_start_that_died_with_libvirtd_is_absent():
+    """libvirtd died before it launched QEMU. Its successor lists the domain as starting, and cannot destroy it."""
+    vm = Vm("g1").fresh(1)
+    path = host(1).file(f"/run/libvirt/qemu/{vm.name}.xml")
+    running = path.read_text(encoding="utf-8")
+    vm.ok(1, "stop", **QUICK_STOP)
+    path.write_text(re.sub("<domstatus [^>]*>", "<domstatus state='paused' reason='starting up' pid='0'>", running),
+                    encoding="utf-8")
+    host(1).service("libvirtd", "restart")
+    expect(vm.name in host(1).run("virsh", "list").stdout, "libvirt lists it")
+    for _ in range(2):
+        expect(vm.line(1) is None, vm.line(1))
+    host(1).service("libvirtd", "restart")
+    expect(vm.name not in host(1).run("virsh", "list").stdout, "a restart of libvirtd removes it")

@@ -1,8 +1,9 @@
-#include "vm/orphan_migration.h"
+#include "vm/orphans.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "common/buf.h"
 #include "common/rc.h"
@@ -49,4 +50,27 @@ void orphan_migration_abort(const char *uuid, long timeout_ms)
 
     uuid_to_abort = uuid;
     (void)bounded_ask(abort_job, timeout_ms, &unused);
+}
+
+static bool is_earlier(struct timespec a, struct timespec b)
+{
+    return a.tv_sec < b.tv_sec || (a.tv_sec == b.tv_sec && a.tv_nsec < b.tv_nsec);
+}
+
+bool orphan_start_discard(const char *name)
+{
+    const char *directory = ocf_get("libvirt_run_dir");
+    char path[PATH_MAX], discarded[PATH_MAX];
+    struct stat daemon, status;
+
+    (void)snprintf(path, sizeof path, "%s/driver.pid", directory); /* written when libvirtd starts */
+    if (stat(path, &daemon) < 0) {
+        return false;
+    }
+    (void)snprintf(path, sizeof path, "%s/%s.xml", directory, name);
+    (void)snprintf(discarded, sizeof discarded, "%s/%s.discarded", directory, name);
+    if (stat(path, &status) == 0) {
+        return is_earlier(status.st_mtim, daemon.st_mtim) && rename(path, discarded) == 0;
+    }
+    return stat(discarded, &status) == 0 && is_earlier(daemon.st_mtim, status.st_ctim);
 }
