@@ -137,8 +137,10 @@ static const char *vm_failure(const struct apply *a, const struct vm *vm, const 
     if (j->kind == JOB_RESTORE && obs == OBS_ABSENT && vm->saved.tag == 0) {
         return NULL; /* S7: it was not saved after all, and has crashed */
     }
-    if (j->kind == JOB_FINISH_SAVE) {
-        return NULL; /* the operation sees whether the VM is saved, and can still try to save it */
+    /* The operation sees whether the VM is saved, and can still try to save it. But a paused VM must resume
+     * first: its QEMU may have inactive disks, and would then crash in another save. */
+    if (j->kind == JOB_FINISH_SAVE && obs != OBS_PAUSED) {
+        return NULL;
     }
     if (a->e->num != 0) {
         return a->e->text ? a->e->text : NO_REASON(a->s);
