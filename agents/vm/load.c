@@ -63,15 +63,45 @@ static uint64_t ticks_to_us(uint64_t ticks)
     return ticks * (1000000 / (uint64_t)sysconf(_SC_CLK_TCK));
 }
 
-/* Returns the time that the vCPU threads have waited for a host CPU (libvirt's vcpu.N.delay). QEMU names
- * these threads "CPU 0/KVM", "CPU 0/TCG" or "ALL CPUs/TCG". */
-static uint64_t vcpu_wait_us(struct buf *scratch, pid_t pid)
+/* Gets the cgroup (version 2) of the thread in the directory `task`, or "". */
+static void find_cgroup(struct buf *scratch, const char *task, char cgroup[PATH_MAX])
+{
+    const char *path = text_after(read_file_text(scratch, "%s/cgroup", task), "0::");
+
+    (void)snprintf(cgroup, PATH_MAX, "%.*s", path != NULL ? (int)strcspn(path, "\n") : 0,
+                   path != NULL ? path : "");
+}
+
+static uint64_t throttled_us(struct buf *scratch, const char *cgroup)
+{
+    return number_after_words(
+        text_after(read_file_text(scratch, "/sys/fs/cgroup%s/cpu.stat", cgroup), "\nthrottled_usec"), 0);
+}
+
+/* Returns the time for which quotas above a vCPU's cgroup have throttled the VM as a whole. libvirt puts
+ * "qemu" into the name of the VM's topmost cgroup. */
+static uint64_t vm_throttled_us(struct buf *scratch, char *vcpu_cgroup)
+{
+    uint64_t us = 0;
+
+    for (char *slash; (slash = strrchr(vcpu_cgroup, '/')) != NULL;) {
+        *slash = '\0';
+        us += strstr(vcpu_cgroup, "qemu") != NULL ? throttled_us(scratch, vcpu_cgroup) : 0;
+    }
+    return us;
+}
+
+/* Returns the time that the vCPU threads have waited to run (libvirt's vcpu.N.delay). *capped_us receives how
+ * much of it is due to the VM's own CPU quotas. QEMU names these threads "CPU 0/KVM", "CPU 0/TCG" or
+ * "ALL CPUs/TCG". */
+static uint64_t vcpu_wait_us(struct buf *scratch, pid_t pid, uint64_t *capped_us)
 {
     AUTO_CLOSEDIR DIR *tasks = NULL;
     const struct dirent *de;
     uint64_t ns = 0;
-    char path[64];
+    char path[64], task[sizeof path + NAME_MAX + 1], cgroup[PATH_MAX] = "";
 
+    *capped_us = 0;
     (void)snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
     tasks = opendir(path);
     while (tasks != NULL && (de = readdir(tasks)) != NULL) {
@@ -79,9 +109,13 @@ static uint64_t vcpu_wait_us(struct buf *scratch, pid_t pid)
             de->d_name[0] != '.' ? read_file_text(scratch, "%s/%s/comm", path, de->d_name) : "";
 
         if (strncmp(name, "CPU ", 4) == 0 || strncmp(name, "ALL CPUs", 8) == 0) {
-            ns += number_after_words(read_file_text(scratch, "%s/%s/schedstat", path, de->d_name), 1);
+            (void)snprintf(task, sizeof task, "%s/%s", path, de->d_name);
+            ns += number_after_words(read_file_text(scratch, "%s/schedstat", task), 1);
+            find_cgroup(scratch, task, cgroup);
+            *capped_us += strstr(cgroup, "/vcpu") != NULL ? throttled_us(scratch, cgroup) : 0;
         }
     }
+    *capped_us += vm_throttled_us(scratch, cgroup);
     return ns / 1000;
 }
 
@@ -157,7 +191,7 @@ static void print_vm_usage_counters(struct buf *scratch, const struct qemu *q, u
     /* The process name may contain ')'. */
     const char *stat = strrchr(read_file_text(scratch, "/proc/%d/stat", (int)q->pid), ')');
     uint64_t cpu = ticks_to_us(number_after_words(stat, 12) + number_after_words(stat, 13) + vhost_ticks),
-             swap, disk;
+             swap, disk, capped;
     const char *io;
 
     if (stat == NULL) {
@@ -168,9 +202,10 @@ static void print_vm_usage_counters(struct buf *scratch, const struct qemu *q, u
     io = read_file_text(scratch, "/proc/%d/io", (int)q->pid);
     disk = number_after_words(text_after(io, "\nread_bytes:"), 0) +
            number_after_words(text_after(io, "\nwrite_bytes:"), 0);
-    printf("vm %s %d %" PRIu64 " %" PRIu64, q->uuid, (int)q->pid, cpu, vcpu_wait_us(scratch, q->pid));
-    printf(" %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", swap, disk,
-           vm_network_traffic_bytes(scratch, q->name, proc_net_dev_text));
+    printf("vm %s %d %" PRIu64 " %" PRIu64, q->uuid, (int)q->pid, cpu,
+           vcpu_wait_us(scratch, q->pid, &capped));
+    printf(" %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", swap, disk,
+           vm_network_traffic_bytes(scratch, q->name, proc_net_dev_text), capped);
 }
 
 static void print_host_usage_counters(struct buf *scratch)
@@ -225,7 +260,8 @@ static int run_report_load_action(struct action *a)
 const struct action_row action_load = {
     .name = "load",
     .timeout_s = 20,
-    .description = "prints counters for each running VM (vm UUID PID CPU_US READY_US SWAP_KIB DISK_BYTES "
-                   "NETWORK_BYTES), then for the host (host TIME_US CPU_US MEMORY_STALL_US AVAILABLE_KIB).",
+    .description =
+        "prints counters for each running VM (vm UUID PID CPU_US READY_US SWAP_KIB DISK_BYTES "
+        "NETWORK_BYTES THROTTLED_US), then for the host (host TIME_US CPU_US MEMORY_STALL_US AVAILABLE_KIB).",
     .run = run_report_load_action,
 };

@@ -43,7 +43,8 @@ struct script {
     char unknown[64];      /* the request that is refused */
     char needs[HOSTS_MAX + 1][400];
     char offers[HOSTS_MAX + 1][400];
-    unsigned load[HOSTS_MAX + 1][2]; /* the percent of a CPU that each VM there uses, and waits for */
+    /* The percent of a CPU that each VM there uses, waits for, and loses to its quota. */
+    unsigned load[HOSTS_MAX + 1][3];
     bool measures;
     unsigned configured_votes; /* corosync.conf's expected_votes; 0: it has none */
 };

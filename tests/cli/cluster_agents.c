@@ -78,8 +78,9 @@ static void say_load(const struct agent *a, GString *out)
     g_hash_table_iter_init(&it, guests);
     while (g_hash_table_iter_next(&it, &uuid, &value)) {
         if (((const struct guest *)value)->node == a->host->id) {
-            g_string_append_printf(out, "vm %s 7 %lu %lu 0 %lu %lu\n", (const char *)uuid,
-                                   s * load[0] * 10000, s * load[1] * 10000, s << 20, s << 12);
+            g_string_append_printf(out, "vm %s 7 %lu %lu 0 %lu %lu %lu\n", (const char *)uuid,
+                                   s * load[0] * 10000, s * load[1] * 10000, s << 20, s << 12,
+                                   s * load[2] * 10000);
         }
     }
     g_string_append_printf(out, "host %lu 0 0 4000000\n", s * 1000000);

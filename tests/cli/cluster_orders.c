@@ -17,7 +17,7 @@
  *   room BYTES  so much is free on each volume, of 1000000000
  *   needs N WORDS  what VMs take from host N from now on, as the agent says it; '|' ends a line
  *   offers N WORDS  host N's features (domain/features.h) from now on; it reports them immediately
- *   load N CPU READY  each VM on host N uses and waits for so many percent of a CPU; all hosts report load
+ *   load N CPU READY [THROTTLED]  percent of a CPU for each VM on host N; all hosts report load
  *   lacks N     host N finds no new volume's storage; 0: all do
  *   late N      host N's volume agents do not finish; 0: they do again
  *   unknown REQUEST…   the daemon does not know this request, like an older one
@@ -123,7 +123,8 @@ static void order_with_argument(const char *word, char *rest)
         unsigned *load = script.load[rest[0] - '0'];
 
         load[0] = (unsigned)strtoul(rest + 1, &rest, 10);
-        load[1] = (unsigned)strtoul(rest, NULL, 10);
+        load[1] = (unsigned)strtoul(rest, &rest, 10);
+        load[2] = (unsigned)strtoul(rest, NULL, 10);
         script.measures = true;
     } else if (strcmp(word, "unknown") == 0) {
         (void)snprintf(script.unknown, sizeof script.unknown, "%s", rest);

@@ -20,6 +20,15 @@ static int compare_counters_by_uuid(const void *a, const void *b)
     return strcmp(((const struct vm_counters *)a)->uuid, ((const struct vm_counters *)b)->uuid);
 }
 
+static bool parse_vm_line(const char *line, struct vm_counters *v)
+{
+    v->throttled_us = 0; /* older agents do not print it */
+    return sscanf(line,
+                  "vm %39s %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64,
+                  v->uuid, &v->pid, &v->cpu_us, &v->ready_us, &v->swap_kib, &v->disk_bytes, &v->network_bytes,
+                  &v->throttled_us) >= 7;
+}
+
 bool load_counters_parse(const char *output, struct load_counters *c)
 {
     char text[LINE_SIZE];
@@ -28,13 +37,8 @@ bool load_counters_parse(const char *output, struct load_counters *c)
 
     *c = (struct load_counters){.vm = malloc(LOAD_VMS_MAX * sizeof *c->vm)};
     while (c->vm != NULL && (line = output_next_line(&output, &len)) != NULL) {
-        struct vm_counters *v = &c->vm[c->vms];
-
         (void)snprintf(text, sizeof text, "%.*s", (int)(len < LINE_SIZE ? len : LINE_SIZE), line);
-        if (c->vms < LOAD_VMS_MAX &&
-            sscanf(text, "vm %39s %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64,
-                   v->uuid, &v->pid, &v->cpu_us, &v->ready_us, &v->swap_kib, &v->disk_bytes,
-                   &v->network_bytes) == 7) {
+        if (c->vms < LOAD_VMS_MAX && parse_vm_line(text, &c->vm[c->vms])) {
             c->vms++;
         } else if (sscanf(text, "host %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64, &c->time_us, &c->cpu_us,
                           &c->stall_us, &c->available_kib) == 4) { /* the "host" line comes last */
@@ -56,6 +60,15 @@ static uint32_t clamp_to_u32(double value)
 static uint32_t counter_rate(uint64_t old_count, uint64_t new_count, double factor)
 {
     return new_count > old_count ? clamp_to_u32((double)(new_count - old_count) * factor) : 0;
+}
+
+/* Returns the rate at which the VM has waited because the host lacked CPUs. */
+static uint32_t ready_rate(const struct vm_counters *old, const struct vm_counters *now, double factor)
+{
+    uint32_t waited = counter_rate(old->ready_us, now->ready_us, factor);
+    uint32_t throttled = counter_rate(old->throttled_us, now->throttled_us, factor);
+
+    return waited > throttled ? waited - throttled : 0;
 }
 
 bool load_counters_compute_rates(const struct load_counters *before, const struct load_counters *after,
@@ -82,7 +95,7 @@ bool load_counters_compute_rates(const struct load_counters *before, const struc
             out->vm[out->vms++] = (struct vm_sample){
                 load_table_key_for_vm(vm),
                 {[LOAD_CPU] = counter_rate(old->cpu_us, v->cpu_us, share),
-                 [LOAD_READY] = counter_rate(old->ready_us, v->ready_us, share),
+                 [LOAD_READY] = ready_rate(old, v, share),
                  [LOAD_SWAP] = clamp_to_u32((double)v->swap_kib / 1024),
                  [LOAD_DISK] = counter_rate(old->disk_bytes, v->disk_bytes, kib_s),
                  [LOAD_NETWORK] = counter_rate(old->network_bytes, v->network_bytes, kib_s)}};

@@ -7,6 +7,7 @@
 struct vm_counters {
     char uuid[40];
     uint64_t pid, cpu_us, ready_us, swap_kib, disk_bytes, network_bytes;
+    uint64_t throttled_us; /* the part of ready_us that the VM's own CPU quota has caused */
 };
 
 struct load_counters {
