@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/secret.h"
+#include "core/decide/decide.h"
 #include "core/state_edit.h"
 
 #define TRIM_MS      (10 * 60 * 1000)
@@ -11,7 +12,7 @@
 
 void trail_init(struct trail *t, struct base *base, struct local_state *local)
 {
-    *t = (struct trail){base, local, base->now + TRIM_MS};
+    *t = (struct trail){.base = base, .local = local, .trim_ms = base->now + TRIM_MS};
 }
 
 static bool get_vm_name_of_event(const struct trail *t, const struct event *e, const struct job *job,
@@ -98,6 +99,22 @@ void trail_begin_history_row(const struct trail *t, const struct event *e, struc
     }
 }
 
+/* A daemon repeats its join request until it has joined. Returns true if the request has failed in the same
+ * way as that daemon's previous one. */
+static bool repeats_failed_join(struct trail *t, const struct event *e, const struct applied *a)
+{
+    uint64_t before;
+    bool joined;
+
+    if (e->kind != EV_NODE_UP || e->origin > NODES_MAX) {
+        return false;
+    }
+    before = t->failed_join[e->origin];
+    joined = a->rc == 0 && t->local->st->node[e->origin].state == NODE_JOINING;
+    t->failed_join[e->origin] = joined ? 0 : (name_hash(a->err.msg) ^ e->session) | 1;
+    return !joined && t->failed_join[e->origin] == before;
+}
+
 void trail_write_history_row(struct trail *t, const struct event *e, const struct journal_entry *entry,
                              const struct applied *a, struct history_row *row)
 {
@@ -105,7 +122,7 @@ void trail_write_history_row(struct trail *t, const struct event *e, const struc
     size_t len = strlen(row->text);
     const char *why;
 
-    if (a->routine) {
+    if (a->routine || repeats_failed_join(t, e, a)) {
         base_log(t->base, LOG_L_DEBUG, "%s", row->text);
         return;
     }

@@ -8,6 +8,8 @@ struct trail {
     struct base *base;
     struct local_state *local;
     uint64_t trim_ms; /* when old rows are next deleted */
+    /* By node: a hash of its last join request, if that had no effect; otherwise 0. */
+    uint64_t failed_join[NODES_MAX + 1];
 };
 
 void trail_init(struct trail *t, struct base *base, struct local_state *local);
