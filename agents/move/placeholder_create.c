@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/program.h"
+#include "disk/image.h"
 #include "domain/xml_read.h"
 #include "vm/action.h"
 #include "vm/reopen.h"
@@ -27,6 +28,8 @@
 #define NO_PROGRAM "couldn't find command: "
 /* From this version on, libvirt opens a writable raw image read-write immediately. */
 #define RAW_OPEN_RW 9010000
+
+enum { CLUSTER_BITS_MIN = 9, CLUSTER_BITS_DEFAULT = 16, CLUSTER_BITS_MAX = 21 };
 
 /* Returns the path relative to the directory, or NULL if the path is not inside it. */
 static const char *path_relative_to_dir(const char *directory, const char *path)
@@ -193,15 +196,34 @@ static mode_t placeholder_mode(const xmlNode *image)
                : S_ISVTX | 0444;
 }
 
+/* The placeholder needs the real image's cluster size and subclusters. QEMU keeps the placeholder's alignment
+ * for discarding and zeroing, and aborts on a request that does not suit the real image. A source with an
+ * older version sends neither attribute. */
+static int format_qcow2_placeholder(int fd, const xmlNode *image, struct err *e)
+{
+    const char *bits_text = placeholder_attribute(image, "cluster_bits");
+    unsigned long bits = *bits_text != '\0' ? strtoul(bits_text, NULL, 10) : CLUSTER_BITS_DEFAULT;
+    const struct qcow2 options = {.size = strtoull(placeholder_attribute(image, "bytes"), NULL, 10),
+                                  .version = 3,
+                                  .cluster_bits = (unsigned)bits,
+                                  .refcount_bits = 16,
+                                  .extended_l2 = *placeholder_attribute(image, "extended_l2") != '\0'};
+    char path[64];
+
+    if (bits < CLUSTER_BITS_MIN || bits > CLUSTER_BITS_MAX) {
+        return err_set(e, RC_BAD_INPUT, "image '%s' has an invalid cluster size",
+                       placeholder_attribute(image, "path"));
+    }
+    (void)snprintf(path, sizeof path, "/proc/%d/fd/%d", (int)getpid(), fd);
+    return qcow2_create_image(path, &options, NULL, NULL, e);
+}
+
 static int format_placeholder_image(int fd, const xmlNode *image, struct err *e)
 {
     const char *bytes = placeholder_attribute(image, "bytes");
-    char path[64];
-    const char *const args[] = {"qemu-img", "create", "-q", "-f", "qcow2", "--", path, bytes, NULL};
 
-    (void)snprintf(path, sizeof path, "/proc/%d/fd/%d", (int)getpid(), fd);
     if (strcmp(placeholder_attribute(image, "format"), "qcow2") == 0) {
-        return program_run(args, e);
+        return format_qcow2_placeholder(fd, image, e);
     }
     return ftruncate(fd, strtoll(bytes, NULL, 10)) == 0
                ? RC_OK

@@ -16,6 +16,7 @@
 
 #include "base/ocf.h"
 #include "common/rc.h"
+#include "disk/image.h"
 #include "disk/image_set.h"
 #include "domain/xml_edit.h"
 #include "domain/xml_read.h"
@@ -27,10 +28,6 @@
 #define X(text)       ((const xmlChar *)(text))
 #define USERS_WAIT_MS 3000 /* wait for the volume's users: the cluster's own checks open files briefly */
 #define USERS_POLL_MS 200
-
-/* Offsets in a qcow2 header. */
-enum { QCOW2_VERSION = 4, QCOW2_SIZE = 24, QCOW2_CRYPT = 32, QCOW2_FEATURES = 72, QCOW2_HEADER = 80 };
-#define QCOW2_DATA_FILE 4u /* a bit in the incompatible features field */
 
 static bool disk_is_on_volume(const struct domain_disk *k, const char *volume)
 {
@@ -48,41 +45,31 @@ static const char *disk_image_format(const struct domain_disk *k)
     return format != NULL ? placeholder_attribute(format, "type") : image_format(k);
 }
 
-static uint64_t read_big_endian(const uint8_t *bytes, unsigned n)
+/* Checks that the image can have a placeholder, and reads its options; a raw image has only a size. The size
+ * must be exact, because an emulated IDE or SCSI disk keeps the placeholder's size. */
+static int check_image_and_read_options(const struct domain_disk *k, struct stat *st, struct qcow2 *options,
+                                        struct err *e)
 {
-    uint64_t value = 0;
-
-    for (unsigned i = 0; i < n; i++) {
-        value = value << 8 | bytes[i];
-    }
-    return value;
-}
-
-/* Checks that the image can have a placeholder, and gets its virtual size. The size must be exact, because
- * an emulated IDE or SCSI disk keeps the placeholder's size. */
-static int check_image_and_get_size(const struct domain_disk *k, struct stat *st,
-                                    unsigned long long *virtual_size, struct err *e)
-{
-    AUTO_CLOSE int fd = open(k->source, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     bool qcow2 = strcmp(disk_image_format(k), "qcow2") == 0;
-    uint8_t header[QCOW2_HEADER] = {0};
+    AUTO_CLOSE int fd = open(k->source, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
-    if (fd < 0 || fstat(fd, st) < 0 || (qcow2 && pread(fd, header, sizeof header, 0) < 0)) {
+    if (fd < 0 || fstat(fd, st) < 0) {
         return err_set(e, RC_IO, "cannot read image '%s': %s", k->source, strerror(errno));
     }
     if (!S_ISREG(st->st_mode) || (!qcow2 && strcmp(disk_image_format(k), "raw") != 0)) {
         return err_set(e, RC_REFUSED, "image '%s' is neither a raw nor a qcow2 file", k->source);
     }
+    *options = (struct qcow2){.size = (uint64_t)st->st_size};
+    if (qcow2 && qcow2_read_header(k->source, options, e) != RC_OK) {
+        return RC_IO;
+    }
     if (xml_child(k->node, "encryption", true) != NULL ||
-        xml_child(k->source_node, "encryption", true) != NULL ||
-        read_big_endian(header + QCOW2_CRYPT, 4) != 0) {
+        xml_child(k->source_node, "encryption", true) != NULL || options->encrypted) {
         return err_set(e, RC_REFUSED, "image '%s' is encrypted", k->source);
     }
-    if (read_big_endian(header + QCOW2_VERSION, 4) >= 3 &&
-        (read_big_endian(header + QCOW2_FEATURES, 8) & QCOW2_DATA_FILE) != 0) {
+    if (options->data_file) {
         return err_set(e, RC_REFUSED, "image '%s' has an external data file", k->source);
     }
-    *virtual_size = qcow2 ? read_big_endian(header + QCOW2_SIZE, 8) : (unsigned long long)st->st_size;
     return RC_OK;
 }
 
@@ -97,7 +84,7 @@ static bool put_number_attribute(xmlNode *n, const char *name, unsigned long lon
 /* Adds an <image> element to `list` that describes the placeholder for disk image k. Returns false if out
  * of memory. */
 static bool add_image_element(xmlNode *list, const struct domain_disk *k, const char *volume,
-                              unsigned long long virtual_size, ino_t inode)
+                              const struct qcow2 *options, ino_t inode)
 {
     xmlNode *n = xmlNewChild(list, NULL, X("image"), NULL);
 
@@ -106,7 +93,12 @@ static bool add_image_element(xmlNode *list, const struct domain_disk *k, const 
         xmlNewProp(n, X("format"), X(disk_image_format(k))) == NULL) {
         return false;
     }
-    return put_number_attribute(n, "bytes", virtual_size) && put_number_attribute(n, "inode", inode) &&
+    if (options->cluster_bits != 0 &&
+        (!put_number_attribute(n, "cluster_bits", options->cluster_bits) ||
+         xmlNewProp(n, X("extended_l2"), X(options->extended_l2 ? "yes" : "")) == NULL)) {
+        return false;
+    }
+    return put_number_attribute(n, "bytes", options->size) && put_number_attribute(n, "inode", inode) &&
            xmlNewProp(n, X("writable"), X(k->writable ? "yes" : "")) != NULL;
 }
 
@@ -117,20 +109,20 @@ static int check_and_list_volume_images(const struct domain *d, const char *volu
 {
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *k = &d->disks[i];
-        unsigned long long bytes = 0;
+        struct qcow2 options = {0};
         struct stat st = {0};
 
         if (!disk_is_on_volume(k, volume)) {
             continue;
         }
-        if (check_image_and_get_size(k, &st, &bytes, e) != RC_OK) {
+        if (check_image_and_read_options(k, &st, &options, e) != RC_OK) {
             return RC_REFUSED;
         }
         if (qemu_has_open(qemu, &st) != 1 && qemu_find(d->uuid) == qemu) {
             return err_set(e, RC_REFUSED, "image '%s' was replaced while VM '%s' was running", k->source,
                            d->name);
         }
-        if (list != NULL && !add_image_element(list, k, volume, bytes, st.st_ino)) {
+        if (list != NULL && !add_image_element(list, k, volume, &options, st.st_ino)) {
             return err_set(e, RC_NO_MEMORY, "out of memory");
         }
     }

@@ -6,7 +6,7 @@
  *
  *   <placeholders>
  *     <volume path= device= bytes= luns= fstype= agents=/>
- *     <image path= volume= format= bytes= inode= writable=/>
+ *     <image path= volume= format= bytes= inode= writable= cluster_bits= extended_l2=/>
  *   </placeholders>
  *
  * The domain has this element until all its images are reopened.
