@@ -204,6 +204,13 @@ static int check_backing_files(struct dependency_check *l, const struct domain_n
     return rc;
 }
 
+static bool is_on_volume_path(const struct dependency_check *l, const char *path)
+{
+    size_t dir = strlen(l->mounts.volumes);
+
+    return strncmp(path, l->mounts.volumes, dir) == 0 && path[dir] == '/';
+}
+
 /* Returns true if the path is on a volume that is not mounted here, for example a single-node volume (D5).
  * The cluster knows that already, and only a node with the mount can check the file. */
 static bool is_on_unmounted_volume(const struct dependency_check *l, const char *path)
@@ -211,7 +218,7 @@ static bool is_on_unmounted_volume(const struct dependency_check *l, const char 
     size_t dir = strlen(l->mounts.volumes);
     char volume[PATH_MAX];
 
-    if (strncmp(path, l->mounts.volumes, dir) != 0 || path[dir] != '/') {
+    if (!is_on_volume_path(l, path)) {
         return false;
     }
     (void)snprintf(volume, sizeof volume, "%.*s", (int)(dir + 1 + strcspn(path + dir + 1, "/")), path);
@@ -253,6 +260,9 @@ static int check_file_dependency(struct dependency_check *l, const struct domain
             record_missing_file(l, need, path);
         }
         return RC_OK;
+    }
+    if (is_placeholder(&st) && is_on_volume_path(l, path)) {
+        return RC_OK; /* it stands in for a file on a volume that is about to be mounted (D13) */
     }
     if (!mount_table_map_path_to_volume(&l->mounts, real, NULL) && !need->optional && !need->any_copy &&
         !need_path_is_provided_by_distribution(real)) {
@@ -409,7 +419,7 @@ static int check_dependency(struct dependency_check *l, const struct domain_need
     if (need->kind == NEED_FILE) {
         return check_file_dependency(l, need, need->name, "raw", false, 0);
     }
-    why = need->optional ? NULL : why_dependency_unavailable(need);
+    why = need->optional || is_on_unmounted_volume(l, need->name) ? NULL : why_dependency_unavailable(need);
     if (why != NULL) {
         record_missing_dependency(l, need, need->name, why);
     }

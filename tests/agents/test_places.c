@@ -46,7 +46,7 @@ static void expand_directories(const char *text, char *out, size_t size)
     out[n] = '\0';
 }
 
-static void check_dependencies(const char *inside)
+static void check_dependencies_with_volumes(const char *inside, const char *volume_dir)
 {
     char xml[4096], sums[64];
     struct err e = ERR_INIT;
@@ -57,11 +57,16 @@ static void check_dependencies(const char *inside)
     (void)snprintf(sums, sizeof sums, "%s/sums", host);
     assert_int_equal(domain_load(xml, strlen(xml), "test", &d, &e), RC_OK);
     assert_int_equal(domain_needs(&d, &needs), RC_OK);
-    if (host_dependencies_check(&needs, "/dev", sums, 0, &found, &e) != RC_OK) {
+    if (host_dependencies_check(&needs, volume_dir, sums, 0, &found, &e) != RC_OK) {
         fail_msg("%s", e.msg);
     }
     domain_needs_fini(&needs);
     domain_fini(&d);
+}
+
+static void check_dependencies(const char *inside)
+{
+    check_dependencies_with_volumes(inside, "/dev");
 }
 
 static void assert_mentions(const char *text, const char *words)
@@ -95,6 +100,25 @@ static void a_link_leads_where_it_leads(void **unused)
     assert_mentions(found.own, "");
     assert_mentions(found.lacks,
                     "the VM's disk '$V/to-none' is a symbolic link to '$H/none', which does not exist");
+}
+
+/* Otherwise the VM would be tied to a file that disappears when its volume is mounted (D13). */
+static void a_placeholder_is_not_a_host_file(void **unused)
+{
+    (void)unused;
+    make("mkdir $H/lun; touch $H/lun/disk; chmod 1444 $H/lun/disk");
+    check_dependencies_with_volumes(DOMAIN(DISK("raw", "$H/lun/disk")), host);
+    assert_mentions(found.own, "");
+    assert_mentions(found.lacks, "");
+    assert_int_equal(found.files, 0);
+}
+
+static void an_unmounted_volume_lacks_nothing(void **unused)
+{
+    (void)unused;
+    check_dependencies_with_volumes(
+        DOMAIN("<serial type='file'><source path='$H/lun/logs/console'/></serial>"), host);
+    assert_mentions(found.lacks, "");
 }
 
 static void a_chain_is_followed_to_its_end(void **unused)
@@ -303,6 +327,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_link_leads_where_it_leads),
+        cmocka_unit_test(an_unmounted_volume_lacks_nothing),
+        cmocka_unit_test(a_placeholder_is_not_a_host_file),
         cmocka_unit_test(firmware_data_files_must_exist),
         cmocka_unit_test(a_host_lists_its_offers),
         cmocka_unit_test(uncertain_offers_are_left_out),
