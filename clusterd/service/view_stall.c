@@ -252,6 +252,21 @@ static void report_stalled_operation(const struct view *v, const struct op *op, 
                      op_row(op->kind)->word, about, since, detail);
 }
 
+/* The coordinator starts a scheduled operation by its own clock, which may differ from this host's. */
+static void report_overdue_operation(const struct view *v, const struct op *op, struct json_object *problems)
+{
+    const struct node *n = state_node(v->s, op->node), *coordinator = state_node(v->s, v->s->coordinator);
+    char at[32] = "?", hint[TEXT_SIZE];
+
+    (void)view_local_time(op->at_ms, at);
+    (void)snprintf(hint, sizeof hint,
+                   "compare the clocks of this host and of the coordinator '%s': clusterctl validate",
+                   coordinator != NULL ? coordinator->name : "?");
+    view_put_problem(problems, PROBLEM_OPERATION_STALLED, n != NULL ? n->name : v->cluster, hint,
+                     "operation %" PRIu64 " (%s) was scheduled for %s, but has not started", op->id,
+                     op_row(op->kind)->word, at);
+}
+
 /* Reports nothing without quorum, because no operation can continue then and the missing quorum is
  * reported separately. */
 void view_stall_problems(const struct view *v, struct json_object *list)
@@ -262,6 +277,9 @@ void view_stall_problems(const struct view *v, struct json_object *list)
     for (unsigned i = 0; i < v->s->ops && v->quorate; i++) {
         int64_t since = stalled_since(v, &scan, &v->s->op[i]);
 
+        if (op_is_scheduled(&v->s->op[i]) && scan.now_ms - v->s->op[i].at_ms > JOB_STALL_MS) {
+            report_overdue_operation(v, &v->s->op[i], list);
+        }
         if (since != 0 && n++ < STALLS_MAX) {
             report_stalled_operation(v, &v->s->op[i], since, list);
         }

@@ -461,6 +461,14 @@ static void an_operation_without_progress_is_a_problem(void **unused)
     assert_true(status_says("has made no progress"));
     double_state()->op[0].ended_ms = seconds_ago(10); /* it waits for its turn, and the queue moves */
     assert_false(status_says("no progress"));
+
+    double_reset();
+    double_state()->level = FEATURE_LEVEL;
+    assert_int_equal(command("update", "\"at_ms\":4000000000000"), REQUEST_DEFERRED);
+    assert_false(status_says("has not started"));
+    state_op(double_state(), double_applied.op)->at_ms =
+        seconds_ago(90); /* the coordinator's clock is behind */
+    assert_true(status_says("has not started"));
 }
 
 static void a_cancelled_operation_says_what_it_waits_for(void **unused)

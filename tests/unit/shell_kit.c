@@ -156,7 +156,7 @@ static uint64_t kit_now_ms(void *ctx)
 
 static int64_t kit_wall_ms(void *ctx)
 {
-    return (int64_t)((struct kit *)ctx)->now;
+    return (int64_t)((struct kit *)ctx)->now + ((struct kit *)ctx)->wall_offset_ms;
 }
 
 static uint64_t kit_random(void *ctx)

@@ -29,6 +29,7 @@ struct kit {
     struct shell *sh;
     struct buf sent; /* blobs */
     uint64_t now;
+    int64_t wall_offset_ms; /* the wall clock minus `now` */
     struct kit_run run[KIT_RUNS_MAX];
     unsigned runs;
     char ready[NAME_SIZE]; /* the fence agent that was to wait, last, … */

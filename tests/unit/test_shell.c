@@ -685,6 +685,34 @@ static void a_guest_hangs_only_after_several_silent_looks(void **state)
     kit_close(&k);
 }
 
+/* The coordinator's clock is three hours behind when a drain is scheduled, and is then corrected. */
+static void a_scheduled_operation_follows_the_wall_clock(void **state)
+{
+    const int64_t behind_ms = 3 * 3600000;
+    struct event drain;
+    uint64_t op;
+    char at[32];
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    (void)snprintf(at, sizeof at, "%lld", (long long)k.now + behind_ms + 120000);
+    event_init(&drain, EV_CMD_NODE_DRAIN);
+    drain.node = 1;
+    assert_int_equal(event_put(&drain, "at_ms", at), 0);
+    shell_command(k.sh, 1, &drain);
+    kit_pass(&k, 100);
+    op = k.answer_op;
+    k.wall_offset_ms = behind_ms;
+    kit_pass(&k, 110000);
+    assert_int_equal(shell_state(k.sh)->scheduled, 1);
+    assert_int_equal(state_op(shell_state(k.sh), op)->tries, 0); /* reading the clock needs no event */
+    kit_pass(&k, 11000);
+    assert_int_equal(shell_state(k.sh)->scheduled, 0);
+    assert_int_not_equal(state_node(shell_state(k.sh), 1)->mode, MODE_ACTIVE);
+    kit_close(&k);
+}
+
 /* N4: the cluster was idle for most of the pause when its coordinator changes. */
 static void a_pause_is_no_longer_than_asked_for(void **state)
 {
@@ -741,6 +769,7 @@ int main(void)
         cmocka_unit_test(an_older_build_does_not_start_on_a_newer_store),
         cmocka_unit_test(what_is_refused_for_ever_is_tried_ever_less),
         cmocka_unit_test(a_guest_hangs_only_after_several_silent_looks),
+        cmocka_unit_test(a_scheduled_operation_follows_the_wall_clock),
         cmocka_unit_test(a_pause_is_no_longer_than_asked_for),
     };
 

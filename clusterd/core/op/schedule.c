@@ -1,7 +1,7 @@
 /* schedule.c - keeps an operation queued until a time that the operator has set (REQ-F12). */
 #include "core/op/op.h"
 
-#define WAIT_MAX_MS (6 * 3600000) /* timers ignore wall clock changes, so recheck the clock this often */
+#define WAIT_MAX_MS (6 * 3600000) /* keeps the duration within 32 bits; the shell watches the wall clock */
 #define LATE_MAX_MS 3600000
 
 bool schedule_op_if_time_given(struct apply *a, struct op *o)

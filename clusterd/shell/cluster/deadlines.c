@@ -7,6 +7,7 @@
 
 #define RETRY_RARE_MS  120000
 #define RETRY_FRESH_MS (RETRY_RARE_MS + 60000) /* the backoff restarts after this long without a retry */
+#define WALL_CLOCK_MS  30000 /* how often a scheduled operation checks the wall clock, which may be set */
 
 void deadlines_fini(struct deadlines *dl)
 {
@@ -92,6 +93,9 @@ static uint64_t deadline_duration_with_backoff(const struct deadlines *dl, const
     if (d->kind == DL_ENDED) {
         /* The lost node has the same corosync timeouts. */
         return ms + lease_slow_ring_extension_ms(dl->lease);
+    }
+    if (d->kind == DL_SCHEDULE) {
+        return ms < WALL_CLOCK_MS ? ms : WALL_CLOCK_MS;
     }
     if (r != NULL && volume_has_waiting_vms(dl, d->id)) {
         return ms;
@@ -194,6 +198,20 @@ static void rebuild_timers(struct deadlines *dl)
     dl->index = dl->local->applied;
 }
 
+/* Restarts the timer of a scheduled operation, and returns true, if the wall clock has not reached its time.
+ */
+static bool postpone_until_scheduled_time(const struct deadlines *dl, struct deadline_timer *w)
+{
+    const struct op *o = w->kind == DL_SCHEDULE ? state_op(dl->local->st, w->id) : NULL;
+    int64_t left_ms = o != NULL ? o->at_ms - dl->base->p.clock.wall_ms(dl->base->p.clock.ctx) : 0;
+
+    if (left_ms <= 0) {
+        return false;
+    }
+    w->due_ms = dl->base->now + (uint64_t)(left_ms < WALL_CLOCK_MS ? left_ms : WALL_CLOCK_MS);
+    return true;
+}
+
 bool deadlines_propose_expired(struct deadlines *dl)
 {
     struct world world;
@@ -223,7 +241,7 @@ bool deadlines_propose_expired(struct deadlines *dl)
             w->due_ms = lease_catch_up_after_hang_end_ms(dl->lease);
             w->put_off = true; /* only once, or a slow disk could postpone it forever */
         }
-        if (dl->base->now < w->due_ms) {
+        if (dl->base->now < w->due_ms || postpone_until_scheduled_time(dl, w)) {
             continue;
         }
         event_init(&e, EV_DEADLINE);
