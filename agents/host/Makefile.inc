@@ -23,11 +23,13 @@ agents_host_host_SOURCES = \
 	agents/host/update.c agents/host/update.h \
 	agents/host/update_apt.c \
 	agents/host/update_list.c \
+	agents/host/update_reboot.c \
 	agents/host/update_replay.c \
 	agents/host/update_task.c \
 	agents/host/update_verify.c
 agents_host_host_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_OCF_DIR='"$(ocfdir)"' -I$(top_builddir) \
 	-DCLUSTERD_STATE_DIR='"$(localstatedir)/lib/clusterd"' -DCLUSTERD_HOST_PROGRAM='"$(pkglibexecdir)/host"' \
+	-DCLUSTERD_CACHE_DIR='"$(localstatedir)/cache/clusterd"' \
 	-DCLUSTERD_CTL_PROGRAM='"$(sbindir)/clusterctl"' -DCLUSTERD_DAEMON_PROGRAM='"$(sbindir)/clusterd"'
 agents_host_host_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(CMAP_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS) $(GNUTLS_CFLAGS) $(FENCING_CFLAGS)
 agents_host_host_LDADD = libagents.a libjson.a libdomain.a libpki.a libcommon.a $(JSON_LIBS) $(CMAP_LIBS) $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS) $(GNUTLS_LIBS) $(FENCING_LIBS)

@@ -74,6 +74,12 @@ int diagnose_and_restart_libvirtd(bool may_restart);
  * address from stdin. Both return the exit status. */
 int power_off_this_host(void);
 int wake_on_lan(void);
+/* Runs `systemctl VERB`, where VERB is "reboot" or "poweroff". If a program inhibits the shutdown, retries
+ * for at most `wait_ms` and 15 s. Waiting longer would be unsafe, because the cluster checked before the call
+ * that it can do without this host (N7, N8). */
+int power_shut_down(const char *verb, long wait_ms, struct err *err);
+/* Waits for at most `wait_ms` until no program inhibits a shutdown. */
+void power_await_inhibitors(long wait_ms);
 
 /*
  * The topics of `inspect`. Each fills `facts` with observations and leaves their evaluation to clusterctl.

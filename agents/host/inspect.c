@@ -64,22 +64,6 @@ static void put_qemu_version(struct json_object *facts, const char *architecture
                         "--version");
 }
 
-/* True if /run/reboot-required exists, or if the newest installed kernel, which /vmlinuz links to, is
- * newer than the running release `running_release`. */
-bool is_reboot_due(const char *running_release)
-{
-    char to[512];
-    ssize_t n = readlink("/vmlinuz", to, sizeof to - 1);
-    const char *newest;
-
-    if (access("/run/reboot-required", F_OK) == 0) {
-        return true;
-    }
-    to[n > 0 ? n : 0] = '\0';
-    newest = strstr(to, "vmlinuz-");
-    return newest != NULL && strverscmp(newest + strlen("vmlinuz-"), running_release) > 0;
-}
-
 static void put_unattended_upgrades_status(struct json_object *facts)
 {
     static const char *const ask[] = {"apt-config", "shell",

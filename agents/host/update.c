@@ -8,14 +8,15 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/program.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "host/read.h"
 
-#define DRY_RUN   "dry-run" /* DRY_RUN and PLANNED name the package lists stored in UPDATE_DIR */
-#define PLANNED   "planned"
-#define ANSWER_MS 12000 /* wait for the package list; clusterd gives the action `packages` 24 s */
-#define STEP_MS   (115L * 60 * 1000) /* slightly less than clusterd's timeout for a step */
+#define DRY_RUN    "dry-run" /* DRY_RUN and PLANNED name the package lists stored in UPDATE_DIR */
+#define PLANNED    "planned"
+#define ANSWER_MS  12000 /* wait for the package list; clusterd gives the action `packages` 24 s */
+#define STEP_MS    (115L * 60 * 1000) /* slightly less than clusterd's timeout for a step */
+#define INHIBIT_MS 300000L /* how long an installation then waits for programs that block a shutdown */
 
 /* ---- the tasks, which run in a separate process (update_task.c) ---- */
 
@@ -26,38 +27,83 @@ static int check_program_is_executable(const char *program, struct err *err)
                : err_set(err, RC_NOT_FOUND, "'%s' is not the absolute path of an executable file", program);
 }
 
-static int64_t count_upgrades_missing_from_plan(struct json_object *planned_packages)
+static int64_t count_upgrades_missing_from_plan(struct json_object *upgrades, struct json_object *planned)
 {
-    AUTO_JSON struct json_object *now = NULL;
-    struct err ignored = ERR_INIT;
     int64_t n = 0;
 
-    (void)apt_list_upgrades(false, &now, &ignored);
-    for (size_t i = 0; i < list_length(now); i++) {
-        n += !apt_list_has_package(planned_packages, json_object_array_get_idx(now, i));
+    for (size_t i = 0; i < list_length(upgrades); i++) {
+        n += !apt_list_has_package(planned, json_object_array_get_idx(upgrades, i));
     }
     return n;
+}
+
+/* Checks that apt can install the packages in `stored`, removes those that are no longer due, and downloads
+ * the rest. */
+static int check_and_download_packages(struct json_object *stored, struct err *err)
+{
+    struct json_object *remaining = NULL;
+    int rc = apt_list_packages_left_to_install(get_json(stored, "packages"), &remaining, err);
+
+    put_json(stored, "packages", remaining);
+    return rc != 0 ? rc : apt_install(remaining, true, err);
+}
+
+static int plan_all_upgrades(struct json_object *stored, struct json_object *upgrades, struct err *err)
+{
+    int rc;
+
+    update_remove_state_file(DRY_RUN); /* its indexes are about to be replaced */
+    put_int(stored, "time_ms", (int64_t)time(NULL) * 1000);
+    put_json(stored, "packages", json_object_get(upgrades));
+    rc = apt_copy_host_indexes(err);
+    return rc != 0 ? rc : check_and_download_packages(stored, err);
+}
+
+static int plan_upgrades_of_dry_run(struct json_object *stored, struct json_object *upgrades,
+                                    struct json_object *result, struct err *err)
+{
+    struct err cause = ERR_INIT;
+
+    if (check_and_download_packages(stored, &cause) != 0) {
+        return err_set(err, RC_FAILED,
+                       "the last dry run is outdated; repeat it: clusterctl update --dry-run; cause: %.200s",
+                       cause.msg);
+    }
+    put_json(result, "dry_run_ms", json_object_get(get_json(stored, "time_ms")));
+    put_int(result, "newer", count_upgrades_missing_from_plan(upgrades, get_json(stored, "packages")));
+    return 0;
+}
+
+static void put_reboot_need(struct json_object *result)
+{
+    enum reboot_need need = host_reboot_need();
+
+    put_bool(result, "needs_reboot", need == REBOOT_NEEDED);
+    put_bool(result, "reboot_unknown", need == REBOOT_UNKNOWN);
 }
 
 static int list_upgradable_packages(struct json_object *request, struct json_object *result, struct err *err)
 {
     bool dry_run = get_bool(request, "dry_run");
     AUTO_JSON struct json_object *stored = dry_run ? NULL : update_load_state_file(DRY_RUN);
-    struct json_object *list = NULL;
+    AUTO_JSON struct json_object *upgrades = NULL, *kept_back = NULL;
+    struct json_object *list;
+    int rc = apt_refresh_host_indexes(err);
 
-    if (stored != NULL) {
-        put_json(result, "dry_run_ms", json_object_get(get_json(stored, "time_ms")));
-        put_int(result, "newer", count_upgrades_missing_from_plan(get_json(stored, "packages")));
-    } else if (apt_list_upgrades(true, &list, err) == 0) {
+    rc = rc != 0 ? rc : apt_list_upgrades(&upgrades, &kept_back, err);
+    if (rc == 0 && stored != NULL) {
+        rc = plan_upgrades_of_dry_run(stored, upgrades, result, err);
+    } else if (rc == 0) {
         stored = json_object_new_object();
-        put_int(stored, "time_ms", (int64_t)time(NULL) * 1000);
-        put_json(stored, "packages", list);
-    } else {
-        return RC_FAILED;
+        rc = plan_all_upgrades(stored, upgrades, err);
+    }
+    if (rc != 0) {
+        return rc;
     }
     list = get_json(stored, "packages");
     put_json(result, "packages", json_object_get(list));
-    put_bool(result, "needs_reboot", host_needs_reboot());
+    put_json(result, "kept_back", STEAL(kept_back));
+    put_reboot_need(result);
     for (size_t i = 0; i < list_length(list) && get_bool(request, "replay"); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
@@ -65,8 +111,9 @@ static int list_upgradable_packages(struct json_object *request, struct json_obj
             put_json(result, "replay", replay_journal_and_compare_versions(get_text(o, "to")));
         }
     }
-    if (!dry_run && list_length(list) == 0) {
-        update_remove_state_file(DRY_RUN); /* nothing to install, so no later step would remove it */
+    if (!dry_run && list_length(list) == 0) { /* nothing to install, so no later step would remove these */
+        update_remove_state_file(DRY_RUN);
+        apt_discard_indexes_and_downloads();
     }
     put_text(stored, "list", get_text(request, "list"));
     return update_save_state_file(dry_run ? DRY_RUN : PLANNED, stored, err);
@@ -88,7 +135,10 @@ static int download_or_install_planned_packages(struct json_object *request, boo
     update_remove_state_file(DRY_RUN);
     rc = apt_list_packages_left_to_install(get_json(planned, "packages"), &remaining, err);
     put_int(result, "packages", (int64_t)list_length(remaining));
-    rc = rc != 0 || list_length(remaining) == 0 ? rc : apt_install(remaining, download_only, err);
+    rc = rc != 0 ? rc : apt_install(remaining, download_only, err);
+    if (rc == 0 && (!download_only || list_length(remaining) == 0)) {
+        apt_discard_indexes_and_downloads();
+    }
     return rc != 0 ? rc : apt_check_no_partial_installs(err);
 }
 
@@ -123,6 +173,7 @@ int update_list_planned_packages(struct json_object *request, struct json_object
     int rc;
 
     if (get_text(request, "program") != NULL) {
+        put_bool(result, "reboot_unknown", !read_is_program_installed("needrestart"));
         return check_program_is_executable(get_text(request, "program"), err);
     }
     if (get_text(request, "list") == NULL) {
@@ -153,7 +204,8 @@ static int run_download_step(const struct step *s, struct err *err)
         return check_program_is_executable(get_text(s->request, "program"), err);
     }
     rc = task_start_and_await_result("download", s->id, s->request, STEP_MS, result, err);
-    if (rc == 0 && json_object_get_int(get_json(result, "packages")) == 0 && !host_needs_reboot()) {
+    if (rc == 0 && json_object_get_int(get_json(result, "packages")) == 0 &&
+        host_reboot_need() != REBOOT_NEEDED) {
         printf("update: none\n");
     }
     return rc;
@@ -169,17 +221,20 @@ static int run_install_step(const struct step *s, struct err *err)
     AUTO_JSON struct json_object *result = json_object_new_object();
     int rc = task_start_and_await_result("install", s->id, s->request, STEP_MS, result, err);
 
-    if (rc == 0 && host_needs_reboot()) {
+    if (rc != 0) {
+        return rc;
+    }
+    /* Wait here and not in the reboot step, so that the cluster is checked again before the reboot (N8). */
+    power_await_inhibitors(s->patience_ms < INHIBIT_MS ? s->patience_ms : INHIBIT_MS);
+    if (host_reboot_need() != REBOOT_NOT_NEEDED) {
         printf("update: reboot\n");
     }
-    return rc;
+    return 0;
 }
 
-/* Asks systemd to reboot. systemd first stops clusterd, which leaves the cluster cleanly (N2). */
 static int run_reboot_step(const struct step *s, struct err *err)
 {
-    (void)s;
-    return program_run((const char *const[]){"systemctl", "--no-block", "reboot", NULL}, err);
+    return power_shut_down("reboot", s->patience_ms, err);
 }
 
 static int run_verify_host_state_step(const struct step *s, struct err *err)

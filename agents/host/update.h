@@ -5,6 +5,7 @@
  *     update_task.c    runs long tasks in a process that outlives clusterd
  *     update_apt.c     lists, downloads and installs packages
  *     update_list.c    parses apt's list of packages
+ *     update_reboot.c  finds out whether the host needs a reboot
  *     update_replay.c  compares the decisions of two versions of clusterd
  *     update_verify.c  compares the host with its state before the update
  *
@@ -23,16 +24,18 @@
  * The action `packages` lists the pending upgrades. clusterctl repeats it while the result is {"pending":
  * true}.
  * - Request: {"list": NUMBER, "dry_run": BOOL, "replay": BOOL, "program": optional PATH}
- * - Result: {"packages": [{"name", "from", "to"}…], "needs_reboot", "dry_run_ms", "newer", "replay"}
+ * - Result: {"packages": [{"name", "from", "to"}…], "kept_back": [NAME…], "needs_reboot", "reboot_unknown",
+ *   "dry_run_ms", "newer", "replay"}
  *
  * A dry run stores the packages that it has found. A real run reuses those if they exist, and otherwise
- * lists them again. It stores them as the plan, which the later steps refer to by the number in "list".
+ * lists them again. It stores them as the plan, which the later steps refer to by the number in "list". Both
+ * download the packages.
  */
 int update_list_planned_packages(struct json_object *request, struct json_object *result, struct err *err);
 /*
  * clusterd runs `host update-STEP` as a job. It reads one line, "ID LIST CHANGED PATIENCE_MS [PROGRAM]".
  * ID identifies the update, and LIST its package list. CHANGED is 1 if an installation has begun on this
- * host and was not verified. PATIENCE_MS is how long the verification retries. PROGRAM is run instead of
+ * host and was not verified. PATIENCE_MS is how long a step retries at most. PROGRAM is run instead of
  * apt. Returns the exit status.
  */
 int update_run_named_step(const char *step);
@@ -64,13 +67,20 @@ int task_run_program(const char *const *args, struct err *err);
 /* Parses the output of `apt-get --simulate` into [{"name", "from", "to"}…]; a new package has no "from".
  * The caller owns the result. Returns NULL if a package line is malformed. */
 struct json_object *apt_parse_package_list(const char *text);
+/* Parses the names of the packages that `apt-get upgrade` keeps back. The caller owns the result. */
+struct json_object *apt_parse_kept_back(const char *text);
 bool apt_list_has_package(struct json_object *list, struct json_object *package);
 
 /* ---- update_apt.c; the caller owns the lists ---- */
 
-/* Lists the packages that an upgrade would install. With `refresh_indexes`, first downloads the package
- * indexes. */
-int apt_list_upgrades(bool refresh_indexes, struct json_object **list, struct err *err);
+int apt_refresh_host_indexes(struct err *err);
+/* Lists the packages that an upgrade would install with the host's indexes, and the names of those that it
+ * would keep back. */
+int apt_list_upgrades(struct json_object **list, struct json_object **kept_back, struct err *err);
+/* Replaces the update's own copy of the indexes, which the following functions use. */
+int apt_copy_host_indexes(struct err *err);
+void apt_discard_indexes_and_downloads(void);
+int apt_download_package(const char *name, const char *version, const char *directory, struct err *err);
 /* Lists the packages of `planned` that are not yet installed. Fails if apt would also have to install a
  * package that is not in `planned`. */
 int apt_list_packages_left_to_install(struct json_object *planned, struct json_object **remaining,
@@ -78,7 +88,17 @@ int apt_list_packages_left_to_install(struct json_object *planned, struct json_o
 int apt_install(struct json_object *list, bool download_only, struct err *err);
 /* Fails if a package is half installed. */
 int apt_check_no_partial_installs(struct err *err);
-bool host_needs_reboot(void);
+
+/* ---- update_reboot.c ---- */
+
+enum reboot_need {
+    REBOOT_NOT_NEEDED,
+    REBOOT_NEEDED,
+    REBOOT_UNKNOWN /* needrestart is missing, has failed or cannot find the kernel */
+};
+enum reboot_need host_reboot_need(void);
+/* Compares two kernel releases, as `uname -r` prints them. */
+bool is_newer_kernel(const char *release, const char *than);
 
 /* ---- update_replay.c ---- */
 

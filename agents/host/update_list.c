@@ -51,6 +51,23 @@ struct json_object *apt_parse_package_list(const char *text)
     return STEAL(list);
 }
 
+struct json_object *apt_parse_kept_back(const char *text)
+{
+    static const char heading[] = "The following packages have been kept back:";
+    struct json_object *list = json_object_new_array();
+    const char *at = strstr(text, heading);
+    char name[128];
+    int len;
+
+    /* The names follow on indented lines. With APT::Get::Show-Versions, each has "(OLD => NEW)" after it. */
+    for (at = at != NULL ? at + strlen(heading) : ""; strncmp(at, "\n ", 2) == 0; at = strchrnul(at, '\n')) {
+        for (at++; *at == ' ' && sscanf(at, "%*[ ]" NAME "%n", name, &len) == 1; at += len) {
+            append_text(list, name);
+        }
+    }
+    return list;
+}
+
 bool apt_list_has_package(struct json_object *list, struct json_object *package)
 {
     for (size_t i = 0; i < list_length(list); i++) {

@@ -53,11 +53,8 @@ static int replay_with_old_and_new_clusterd(const char *new_version, struct buf 
                               state_dir, err);
         rc = rc != 0 ? rc : replay_journal(CLUSTERD_DAEMON_PROGRAM, old_output, err);
     }
-    rc = rc != 0 ? rc
-                 : run_shell_script("cd " WORK_DIR
-                                    "; apt-get download -oAPT::Sandbox::User=root \"clusterd=$1\"; "
-                                    "dpkg-deb --extract clusterd_*.deb new",
-                                    new_version, err);
+    rc = rc != 0 ? rc : apt_download_package("clusterd", new_version, WORK_DIR, err);
+    rc = rc != 0 ? rc : run_shell_script("cd " WORK_DIR "; dpkg-deb --extract clusterd_*.deb new", "", err);
     return rc != 0 ? rc : replay_journal(WORK_DIR "/new" CLUSTERD_DAEMON_PROGRAM, new_output, err);
 }
 

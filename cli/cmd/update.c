@@ -104,6 +104,7 @@ static int fetch_update_plan(struct update *u)
     put_list_if_not_empty(args, "idle", list_up_to_date_hosts(u));
     query_option(u->c, "settle", args);
     query_option(u->c, "blocked", args);
+    query_option(u->c, "reboot", args);
     json_object_put(STEAL(u->plan));
     rc = query_get(u->c, "update plan", args, &u->plan, "plan the update");
     if (rc == 0) {
@@ -216,6 +217,20 @@ static bool is_update_blocked(const struct update *u)
     return !out_is_null(u->plan, "obstacle") && !cli_flag(u->c, "at");
 }
 
+/* Offers only the values of --blocked that would help all refused VMs. */
+static const char *hint_for_refused_vms(const struct update *u, size_t refused)
+{
+    AUTO_JSON struct json_object *waiting = list_planned_vms_with_flag(u, "may_wait"),
+                                 *stopping = list_planned_vms_with_flag(u, "may_shut_down");
+
+    if (out_length(waiting) < refused) {
+        return "remove the obstacles that the plan names, or stop these VMs";
+    }
+    return out_length(stopping) < refused
+               ? "remove the obstacles that the plan names, stop these VMs, or use --blocked wait"
+               : "remove the obstacles that the plan names, or add --blocked wait or --blocked shutdown";
+}
+
 static int check_update_plan_can_run(const struct update *u)
 {
     AUTO_JSON struct json_object *refused = list_planned_vms_with_flag(u, "refused");
@@ -225,12 +240,9 @@ static int check_update_plan_can_run(const struct update *u)
                           out_text(u->plan, "obstacle"));
     }
     if (out_length(refused) > 0) {
-        return cli_refuse(
-            u->c, RC_REFUSED,
-            cli_flag(u->c, "blocked") && strcmp(cli_value(u->c, "blocked"), "quick") != 0
-                ? "remove the obstacles that the plan names, or stop these VMs"
-                : "remove the obstacles that the plan names, or add --blocked wait or --blocked shutdown",
-            "cannot update the hosts: these VMs cannot leave their nodes: %s", out_join(refused));
+        return cli_refuse(u->c, RC_REFUSED, hint_for_refused_vms(u, out_length(refused)),
+                          "cannot update the hosts: these VMs cannot leave their nodes: %s",
+                          out_join(refused));
     }
     return 0;
 }

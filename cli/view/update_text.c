@@ -130,6 +130,49 @@ static void print_journal_replay_result(struct json_object *replay)
     }
 }
 
+static const char *warning_label(void)
+{
+    static char label[32];
+
+    (void)snprintf(label, sizeof label, "%swarning%s", colour(COLOUR_YELLOW), colour(COLOUR_NONE));
+    return label;
+}
+
+/* Returns whether any host has such packages. */
+static bool warn_of_kept_back_packages(struct json_object *packages_by_host)
+{
+    bool some = false;
+
+    JSON_EACH(packages_by_host, it)
+    {
+        struct json_object *names = out_get(json_object_iter_peek_value(&it), "kept_back");
+
+        if (out_length(names) > 0) {
+            printf("%s: apt keeps back these updates on node '%s': %s\n", warning_label(),
+                   json_object_iter_peek_name(&it), out_join(names));
+            some = true;
+        }
+    }
+    return some;
+}
+
+static void warn_of_unknown_reboot_need(struct json_object *packages_by_host)
+{
+    AUTO_JSON struct json_object *hosts = json_object_new_array();
+
+    JSON_EACH(packages_by_host, it)
+    {
+        if (out_bool(json_object_iter_peek_value(&it), "reboot_unknown")) {
+            append_text(hosts, json_object_iter_peek_name(&it));
+        }
+    }
+    if (out_length(hosts) > 0) {
+        printf("%s: needrestart is missing or cannot check %s, so every installation there counts as "
+               "needing a reboot\nhint: on those hosts, run: apt-get install needrestart; needrestart -b\n",
+               warning_label(), out_join(hosts));
+    }
+}
+
 static void print_update_plan_notes(struct json_object *packages_by_host)
 {
     int64_t dry_run_ms = 0, newer = 0;
@@ -153,6 +196,12 @@ static void print_update_plan_notes(struct json_object *packages_by_host)
                " newer updates are left out; to include them, repeat: clusterctl update --dry-run\n",
                newer);
     }
+    if (warn_of_kept_back_packages(packages_by_host)) {
+        printf("hint: these packages are on hold or need a removal; to install them, drain the node and run "
+               "there: "
+               "apt-mark unhold PACKAGE; apt-get dist-upgrade\n");
+    }
+    warn_of_unknown_reboot_need(packages_by_host);
 }
 
 void update_print_plan(struct json_object *plan, struct json_object *packages_by_host)
@@ -160,7 +209,7 @@ void update_print_plan(struct json_object *plan, struct json_object *packages_by
     struct json_object *hosts = out_get(plan, "hosts"), *risks = out_get(plan, "risks");
 
     if (out_length(hosts) == 0) {
-        printf("nothing to install, and no reboot is needed\n");
+        printf("nothing to install, and no host is rebooted\n");
         print_update_plan_notes(packages_by_host);
         return;
     }
@@ -175,7 +224,7 @@ void update_print_plan(struct json_object *plan, struct json_object *packages_by
            out_bool(json_object_array_get_idx(hosts, 0), "guess") ? " (no update has been timed yet)" : "",
            out_int(plan, "migrations"));
     for (size_t i = 0; i < out_length(risks); i++) {
-        printf("%swarning%s: %s\n", colour(COLOUR_YELLOW), colour(COLOUR_NONE), text_at(risks, i));
+        printf("%s: %s\n", warning_label(), text_at(risks, i));
     }
     (void)fflush(stdout);
 }

@@ -21,6 +21,7 @@ const struct command command_requests[] = {
      .arg = {{.key = "nodes", .type = ARG_NODES},
              {.key = "idle", .type = ARG_NODES}, /* nodes with nothing to install */
              {.key = "settle_ms", .type = ARG_DURATION},
+             {.key = "reboot", .type = ARG_WORD, .choices = "auto|always|never"},
              {.key = "blocked", .type = ARG_WORD, .choices = "wait|quick|shutdown"}}},
     {.name = "explain where", .look = true, .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}}},
     {.name = "explain loss", .look = true, .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST}}},

@@ -106,15 +106,24 @@ static void add_vm_move_to_plan(void *ctx, const struct rolling_move *m)
     struct json_object *o = json_object_new_object();
     bool named = m->vm->blocks_update == p->s->rolling.op && !op_row(m->kind)->moves;
     bool awaited = named && strcmp(p->s->rolling.blocked, "wait") == 0;
+    bool refused = m->no_room || (m->kind == OP_NONE && !awaited);
+    bool stays_off = refused && !m->may_stop && m->vm->set.priority == PRIO_NONE &&
+                     strcmp(p->s->rolling.blocked, "shutdown") == 0;
+    char why[TEXT_SIZE + 32];
 
+    (void)snprintf(why, sizeof why, "%s%s", m->why, stays_off ? " (priority=none)" : "");
     view_put_text(o, "vm", m->vm->name);
     view_put(o, "from", view_node_name(p->view, p->node));
     view_put(o, "to", view_node_name(p->view, m->to));
     view_put_text(o, "how", m->kind != OP_NONE ? op_row(m->kind)->word : awaited ? "wait" : NULL);
     view_put(o, "still_ms", op_row(m->kind)->moves ? json_object_new_int64(m->still_ms) : NULL);
     view_put_bool(o, "blocked", named);
-    view_put_bool(o, "refused", m->no_room || (m->kind == OP_NONE && !awaited));
-    view_put_text(o, "why", m->to == 0 ? m->why : NULL);
+    view_put_bool(o, "refused", refused);
+    if (refused) {
+        view_put_bool(o, "may_wait", !m->no_room);
+        view_put_bool(o, "may_shut_down", !m->no_room && m->may_stop);
+    }
+    view_put_text(o, "why", m->to == 0 ? why : NULL);
     append_json(p->moves, o);
     if (m->kind != OP_NONE && m->end_ms > p->drain_ms && m->end_ms < INT32_MAX) {
         p->drain_ms = m->end_ms;
@@ -171,8 +180,27 @@ static int plan_host_update(struct planning *p, const struct world *w, struct js
     return rc;
 }
 
+/* Appends the problems of `status` that would hinder the recovery from a failure during the update. */
+static void append_recovery_problems(const struct view *v, struct json_object *risks)
+{
+    static const char *const codes[] = {"no-fence-device",     "no-power-fence-device",
+                                        "fence-device-failed", "fence-device-unverified",
+                                        "no-watchdog",         "witness-unreachable"};
+    AUTO_JSON struct json_object *problems = view_problems(v);
+
+    for (size_t i = 0; i < list_length(problems); i++) {
+        struct json_object *problem = json_object_array_get_idx(problems, i);
+
+        for (size_t k = 0; k < sizeof codes / sizeof *codes; k++) {
+            if (strcmp(get_text(problem, "code"), codes[k]) == 0) {
+                append_text(risks, get_text(problem, "text"));
+            }
+        }
+    }
+}
+
 /* Lists the risks of a further node failure while the largest of these hosts is out of service. */
-static struct json_object *list_update_risks(const struct view *v, node_set hosts)
+static struct json_object *list_update_risks(const struct view *v, node_set hosts, bool may_reboot)
 {
     struct json_object *list = json_object_new_array();
     unsigned votes = (unsigned)__builtin_popcountll(v->world.members) - 1 + v->world.witness;
@@ -184,7 +212,7 @@ static struct json_object *list_update_risks(const struct view *v, node_set host
 
         largest = v->s->node[id].memory_mib > v->s->node[largest].memory_mib ? id : largest;
     }
-    if (votes - 1 < votes / 2 + 1) {
+    if (may_reboot && votes - 1 < votes / 2 + 1) {
         append_text(list, "while a host reboots, the failure of another one can cost the cluster its quorum");
     }
     if (core_spare_if(v->s, &v->world, &(struct spare_case){.without = NODE_BIT(largest), .enough = 1},
@@ -192,6 +220,7 @@ static struct json_object *list_update_risks(const struct view *v, node_set host
         spare.vms != 0 && spare.nodes == 0) {
         append_text(list, "while a host is updated, not all VMs could restart if another one fails");
     }
+    append_recovery_problems(v, list);
     return list;
 }
 
@@ -236,6 +265,7 @@ static int handle_rolling_update_dry_run(struct call *c, struct json_object **re
 {
     AUTO_JSON struct json_object *o = json_object_new_object();
     node_set hosts = hosts_to_update(c);
+    bool may_reboot = arg_text(c, "reboot") == NULL || strcmp(arg_text(c, "reboot"), "never") != 0;
     char why[TEXT_SIZE];
     struct decide d;
     int rc;
@@ -247,7 +277,8 @@ static int handle_rolling_update_dry_run(struct call *c, struct json_object **re
     put_json(o, "moves", json_object_new_array());
     rc = hosts != 0 ? plan_all_host_updates(c, hosts, o) : 0;
     if (rc == 0) {
-        put_json(o, "risks", hosts != 0 ? list_update_risks(&c->view, hosts) : json_object_new_array());
+        put_json(o, "risks",
+                 hosts != 0 ? list_update_risks(&c->view, hosts, may_reboot) : json_object_new_array());
         *result = STEAL(o);
     }
     return rc;

@@ -112,8 +112,13 @@ tests_agents_test_guest_agent_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(V
 TESTS += tests/agents/drbd tests/agents/processors
 EXTRA_DIST += tests/agents/drbd tests/agents/processors
 
-TESTS += tests/agents/processes
-EXTRA_DIST += tests/agents/processes
+check_PROGRAMS += tests/agents/test_reboot
+tests_agents_test_reboot_SOURCES = tests/agents/test_reboot.c agents/host/update_reboot.c
+tests_agents_test_reboot_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
+tests_agents_test_reboot_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
+
+TESTS += tests/agents/processes tests/agents/update
+EXTRA_DIST += tests/agents/processes tests/agents/update
 
 check_PROGRAMS += tests/agents/test_served
 tests_agents_test_served_SOURCES = tests/agents/test_served.c tests/agents/shell.h

@@ -283,7 +283,7 @@ static void act(struct agent *a, struct run_result *r, GString *out)
         (void)snprintf(r->reason, sizeof r->reason, "\x1b[31m\xff\xfe <garbage> \x01");
         script.garbage = false;
     } else if (strcmp(a->action, "packages") == 0) {
-        g_string_append(out, "{\"rc\": 0, \"result\": {}}\n");
+        g_string_append_printf(out, "{\"rc\": 0, \"result\": {%s}}\n", script.packages);
     } else if (g_str_has_prefix(a->action, "update-") || strcmp(a->action, "canary") == 0) {
         r->code = strcmp(a->action, "update-install") == 0 && a->fails_update;
         (void)snprintf(r->reason, sizeof r->reason, "%s",

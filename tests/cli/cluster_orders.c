@@ -135,6 +135,8 @@ static void order_with_argument(const char *word, char *rest)
     } else if (strcmp(word, "fail") == 0 || strcmp(word, "broken") == 0) {
         script.keeps_failing = strcmp(word, "broken") == 0;
         (void)sscanf(rest, "%31s %255[^\n]", script.fail_action, script.fail_reason);
+    } else if (strcmp(word, "packages") == 0) {
+        (void)snprintf(script.packages, sizeof script.packages, "%s", rest);
     } else if (strcmp(word, "stays") == 0) {
         (void)snprintf(script.stays, sizeof script.stays, "%s", rest);
     } else if (node_of(rest) != 0) {

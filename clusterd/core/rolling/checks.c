@@ -186,7 +186,10 @@ static bool any_target_node_lacks_capacity_for_vm(const struct decide *d, const 
 
 static void predict_move(struct decide *d, struct vm *vm, struct rolling_move *m)
 {
+    const struct op stopping = {.kind = OP_DRAIN, .node = d->assumed->node, .blocked = "shutdown"};
+
     *m = (struct rolling_move){.vm = vm, .end_ms = vm->leaves.end_ms, .still_ms = vm->leaves.still_ms};
+    m->may_stop = drain_may_shut_down(d, vm, &stopping);
     m->kind = drain_choose_vm_op_and_target(d, vm, d->assumed, &m->to, &m->soon, m->why);
     m->no_room = m->to == 0 && op_row(drain_choose_op_kind(d, vm, d->assumed))->moves &&
                  any_target_node_lacks_capacity_for_vm(d, vm);

@@ -95,8 +95,9 @@ struct rolling_move {
     /* The target node. If this is 0 and `kind` is OP_STOP, the VM stays off until its host is back. */
     uint32_t to;
     uint32_t end_ms, still_ms;
-    bool soon;    /* the obstacle might be temporary */
-    bool no_room; /* the obstacle is a lack of capacity */
+    bool soon;     /* the obstacle might be temporary */
+    bool no_room;  /* the obstacle is a lack of capacity */
+    bool may_stop; /* --blocked shutdown would shut the VM down */
     char why[TEXT_SIZE];
 };
 /* Predicts a drain of the node, and calls cb for each running VM. Although `s` is const, this overwrites
