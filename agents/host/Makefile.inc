@@ -13,6 +13,7 @@ agents_host_host_SOURCES = \
 	agents/host/inspect_exposure.c \
 	agents/host/inspect_hypervisor.c \
 	agents/host/inspect_network.c \
+	clusterd/common/carrier.c \
 	clusterd/common/netlink.c \
 	agents/host/inspect_storage.c \
 	agents/host/libvirtd.c \

@@ -14,6 +14,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "common/carrier.h"
 #include "common/cleanup.h"
 #include "common/netlink.h"
 #include "host/corosync_conf.h"
@@ -149,6 +150,18 @@ static struct json_object *list_bridges(void)
         }
     }
     if_freenameindex(all);
+    return list;
+}
+
+static struct json_object *list_unwatched_bridges(struct json_object *bridges)
+{
+    struct json_object *list = json_object_new_array();
+
+    for (size_t i = 0; i < list_length(bridges); i++) {
+        if (carrier_below(CARRIER_SYSFS, text_at(bridges, i)) == CARRIER_UNWATCHED) {
+            append_text(list, text_at(bridges, i));
+        }
+    }
     return list;
 }
 
@@ -428,6 +441,7 @@ void inspect_network(struct json_object *request, struct json_object *facts)
     freeifaddrs(all);
     put_json(facts, "addresses", addresses);
     put_json(facts, "bridges", list_bridges());
+    put_json(facts, "unwatched_bridges", list_unwatched_bridges(get_json(facts, "bridges")));
     put_bool(facts, "corosync", corosync);
     put_json(facts, "firewalls", network_list_active_firewalls());
     /* Ignore a corosync that listens only on 127.0.0.1, as with Debian's sample configuration. */

@@ -229,6 +229,7 @@ static void check_host_network_interfaces(const struct inspection *in, const str
                                           struct findings *f)
 {
     struct json_object *list = out_get(judge_get_host_topic_facts(host, "network"), "addresses");
+    struct json_object *unwatched = out_get(judge_get_host_topic_facts(host, "network"), "unwatched_bridges");
     unsigned addresses = 0, others = 0;
 
     for (unsigned i = 0; i < in->hosts; i++) {
@@ -244,6 +245,11 @@ static void check_host_network_interfaces(const struct inspection *in, const str
                          "check for a faulty cable, or a port that is fixed to this speed (ethtool)",
                          "the link runs at only %" PRId64 " Mbit/s, so live migrations will be slow", speed);
         }
+    }
+    if (out_length(unwatched) > 0) {
+        findings_add(f, PASSED, host->host, "uplinks", NULL,
+                     "the uplink of bridge %s is not watched, because no port leads to a physical device",
+                     out_join(unwatched));
     }
     if (addresses == 0) {
         findings_add(f, FAILED, host->host, "addresses", "configure a static IP address on this host",

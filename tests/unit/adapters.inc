@@ -52,6 +52,10 @@ tests_unit_test_quorum_device_LDFLAGS = -Wl,--wrap=votequorum_initialize,--wrap=
 tests_unit_test_quorum_device_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GLIB_CFLAGS) $(VOTEQUORUM_CFLAGS)
 tests_unit_test_quorum_device_LDADD = libadapters.a libcommon.a $(CMOCKA_LIBS) $(GLIB_LIBS) $(QB_LIBS) \
 	$(COROSYNC_LIBS)
+check_PROGRAMS += tests/unit/test_carrier
+tests_unit_test_carrier_SOURCES = tests/unit/test_carrier.c
+tests_unit_test_carrier_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_carrier_LDADD = libadapters.a libcommon.a $(CMOCKA_LIBS) $(GLIB_LIBS)
 check_PROGRAMS += tests/unit/test_corosync
 tests_unit_test_corosync_SOURCES = tests/unit/test_corosync.c tests/unit/corosync_double.c tests/unit/corosync_double.h
 tests_unit_test_corosync_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GLIB_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(CMAP_CFLAGS)

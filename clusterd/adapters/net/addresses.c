@@ -1,14 +1,13 @@
 #include "adapters/net/addresses.h"
 
 #include <arpa/inet.h>
-#include <dirent.h>
 #include <ifaddrs.h>
-#include <limits.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "common/carrier.h"
 #include "common/cleanup.h"
 #include "common/netlink.h"
 
@@ -52,6 +51,7 @@ static bool find_host_address(void *ctx, const char *subnet, char address[SUBNET
         int worth = 0;
 
         if (format_address_if_in_subnet(&net, i->ifa_addr, one) && !netlink_is_floating_address(i)) {
+            runs = runs && carrier_below(CARRIER_SYSFS, i->ifa_name) != CARRIER_DOWN;
             worth = 1 + 2 * runs + (strcmp(one, known) == 0);
         }
         if (worth > best) {
@@ -99,41 +99,18 @@ static bool find_bridge(const char *network, char bridge[IF_NAMESIZE])
     return false;
 }
 
-/* The first character of a network device's attribute; EOF if it has none. */
-static int read_device_attribute_first_char(const char *device, const char *attribute)
-{
-    char path[PATH_MAX];
-    AUTO_FCLOSE FILE *f = NULL;
-
-    (void)snprintf(path, sizeof path, "/sys/class/net/%s/%s", device, attribute);
-    f = fopen(path, "re");
-    return f != NULL ? fgetc(f) : EOF;
-}
-
 static enum uplink get_uplink_state(void *ctx, const char *vm_network)
 {
-    char bridge[IF_NAMESIZE], path[PATH_MAX];
-    enum uplink best = UPLINK_NONE;
-    const struct dirent *port;
-    DIR *ports;
+    static const enum uplink states[] = {
+        [CARRIER_UNWATCHED] = UPLINK_NONE, [CARRIER_DOWN] = UPLINK_DOWN, [CARRIER_UP] = UPLINK_UP};
+    char bridge[IF_NAMESIZE];
 
     (void)ctx;
     if (sscanf(vm_network, "bridge:%15s", bridge) != 1 &&
         (strncmp(vm_network, "network:", 8) != 0 || !find_bridge(vm_network + 8, bridge))) {
         return UPLINK_NONE;
     }
-    (void)snprintf(path, sizeof path, "/sys/class/net/%s/brif", bridge);
-    ports = opendir(path);
-    while (ports != NULL && best != UPLINK_UP && (port = readdir(ports)) != NULL) {
-        if (port->d_name[0] != '.' && strncmp(port->d_name, "vnet", 4) != 0 &&
-            read_device_attribute_first_char(port->d_name, "tun_flags") == EOF) {
-            best = read_device_attribute_first_char(port->d_name, "carrier") == '1' ? UPLINK_UP : UPLINK_DOWN;
-        }
-    }
-    if (ports != NULL) {
-        (void)closedir(ports);
-    }
-    return best;
+    return states[carrier_below(CARRIER_SYSFS, bridge)];
 }
 
 void addresses_init_network_port(struct network_port *out)

@@ -12,6 +12,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "common/carrier.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
 
@@ -49,6 +50,9 @@ int neighbors_query_interface(unsigned interface_index, struct link *out, struct
     memcpy(&out->mac, r.ifr_hwaddr.sa_data, sizeof out->mac);
     if (r.ifr_hwaddr.sa_family != ARPHRD_ETHER) {
         return err_set(err, RC_FAILED, "interface %s is not an Ethernet interface", out->name);
+    }
+    if (running && carrier_below(CARRIER_SYSFS, out->name) == CARRIER_DOWN) {
+        return err_set(err, RC_FAILED, "interface %s has lost its uplink", out->name);
     }
     return running ? 0 : err_set(err, RC_FAILED, "interface %s is down", out->name);
 }

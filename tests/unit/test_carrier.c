@@ -1,0 +1,92 @@
+/* Whether the cable below a bridge is connected: in a made-up sysfs, and with the kernel's own devices. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <cmocka.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+
+#include "adapters/net/addresses.h"
+#include "adapters/net/neighbors.h"
+#include "common/carrier.h"
+
+static char root[] = "/tmp/test-carrier-XXXXXX";
+
+static void shell(const char *script)
+{
+    char command[2048];
+
+    (void)snprintf(command, sizeof command, "set -e; cd %s; %s", root, script);
+    assert_int_equal(system(command), 0);
+}
+
+static int remove_root(void **unused)
+{
+    (void)unused;
+    shell("rm -r \"$PWD\"");
+    return 0;
+}
+
+static void only_devices_that_lead_to_a_cable_count(void **unused)
+{
+    (void)unused;
+    shell("for name in eth0 eth1 bond0 bond0.5 br0 br1 br2 container vx0 vx1 vnet0; do mkdir $name;"
+          "echo 1 >$name/carrier; echo 7 >$name/iflink; done; mkdir eth0/device eth1/device;"
+          "echo DEVTYPE=vxlan | tee vx0/uevent >vx1/uevent;"
+          "touch bond0/lower_eth0 bond0/lower_eth1 bond0.5/lower_bond0 vx0/lower_eth0;"
+          "touch br0/lower_bond0.5 br0/lower_container br0/lower_vnet0 br1/lower_vx0 br2/lower_vx1 "
+          "br2/lower_vnet0");
+    assert_int_equal(carrier_below(root, "br0"), CARRIER_UP);
+    assert_int_equal(carrier_below(root, "br1"), CARRIER_UP);
+    assert_int_equal(carrier_below(root, "br2"), CARRIER_UNWATCHED);
+    assert_int_equal(carrier_below(root, "eth0"), CARRIER_UNWATCHED);
+    shell("echo 0 >eth0/carrier");
+    assert_int_equal(carrier_below(root, "br0"), CARRIER_UP);
+    assert_int_equal(carrier_below(root, "br1"), CARRIER_DOWN);
+    shell("echo 0 >eth1/carrier");
+    assert_int_equal(carrier_below(root, "br0"), CARRIER_DOWN);
+}
+
+/* A container keeps the bridge running. The veth "cable" stands for the physical port. */
+static void a_running_bridge_can_have_lost_its_cable(void **unused)
+{
+    char address[SUBNET_ADDRESS] = "";
+    struct network_port port;
+    struct err err = ERR_INIT;
+    struct link link;
+    bool up = false;
+
+    (void)unused;
+    if (unshare(CLONE_NEWNET | CLONE_NEWNS) != 0 ||
+        mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
+        mount("none", "/sys", "sysfs", 0, NULL) != 0) {
+        skip();
+    }
+    addresses_init_network_port(&port);
+    shell("ip link add br0 type bridge; ip address add 10.9.0.1/24 dev br0;"
+          "ip link add cable master br0 type veth peer name switch;"
+          "ip link add veth1 master br0 type veth peer name inside;"
+          "for name in br0 cable switch veth1 inside; do ip link set $name up; done;"
+          "timeout 60 sh -c 'until grep -qx up /sys/class/net/br0/operstate; do sleep 0.05; done'");
+    assert_int_equal(port.uplink(NULL, "bridge:br0"), UPLINK_UP);
+    assert_int_equal(neighbors_query_interface(if_nametoindex("br0"), &link, &err), 0);
+    assert_true(port.find(NULL, "10.9.0.0/24", address, &up) && up);
+
+    shell("timeout 60 sh -c 'until grep -qx 3 /sys/class/net/veth1/brport/state; do sleep 0.05; done';"
+          "ip link set switch down");
+    assert_int_equal(port.uplink(NULL, "bridge:br0"), UPLINK_DOWN);
+    assert_int_not_equal(neighbors_query_interface(if_nametoindex("br0"), &link, &err), 0);
+    assert_string_equal(err.msg, "interface br0 has lost its uplink");
+    assert_true(port.find(NULL, "10.9.0.0/24", address, &up) && !up);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(only_devices_that_lead_to_a_cable_count),
+                                       cmocka_unit_test(a_running_bridge_can_have_lost_its_cable)};
+
+    return mkdtemp(root) == NULL || cmocka_run_group_tests(tests, NULL, remove_root);
+}
