@@ -4,6 +4,7 @@ agents_host_host_SOURCES = \
 	agents/host/agent_metadata.c \
 	agents/host/certificates.c \
 	agents/host/configure.c agents/host/configure.h \
+	agents/host/configure_firewall.c \
 	agents/host/configure_pki.c \
 	agents/host/corosync_conf.c agents/host/corosync_conf.h \
 	agents/host/host.c agents/host/host.h \

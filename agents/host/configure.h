@@ -69,4 +69,7 @@ int pki_install_revocation_lists(struct json_object *result, struct err *err);
  * commands for the operator to the buffer `problem_text`, unless that already holds a message. */
 void pki_ensure_tls_socket(struct json_object *result, char *problem_text, size_t size);
 
+/* Uses the request's "peers" and "migration_networks": [SUBNET…]. */
+int configure_firewall(struct json_object *request, struct json_object *result, struct err *err);
+
 #endif

@@ -218,7 +218,9 @@ static bool rule_blocks_traffic(struct json_object *rule)
     for (size_t i = 0; i < list_length(all); i++) {
         struct json_object *e = json_object_array_get_idx(all, i);
 
-        if (json_object_object_get_ex(e, "drop", NULL) || json_object_object_get_ex(e, "reject", NULL)) {
+        /* nft shows the targets of iptables as "xt". */
+        if (json_object_object_get_ex(e, "drop", NULL) || json_object_object_get_ex(e, "reject", NULL) ||
+            strcmp(text_or_empty(get_json(e, "xt"), "name"), "REJECT") == 0) {
             return true;
         }
     }

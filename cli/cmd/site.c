@@ -49,7 +49,10 @@ static int run_site_list(struct cli *c)
 static void print_open_port_instructions(struct json_object *firewalls, int port)
 {
     if (out_has(firewalls, "firewalld")) {
-        printf("  firewall-cmd --permanent --add-port=%d/tcp; firewall-cmd --reload\n", port);
+        printf("  for the zone that faces the other site (firewall-cmd --get-active-zones): firewall-cmd "
+               "--permanent "
+               "--zone=ZONE --add-port=%d/tcp; firewall-cmd --reload\n",
+               port);
     } else if (out_has(firewalls, "ufw")) {
         printf("  ufw allow %d/tcp comment replicas\n", port);
     } else if (out_has(firewalls, "nftables")) {

@@ -244,7 +244,7 @@ static void check_host_replied(const struct inspection *in, unsigned host_index,
 int setup_plan_cluster(const char *cluster_name, const char *networks, const struct inspection *in,
                        unsigned local_host_index, struct setup_plan *plan, struct errs *all)
 {
-    *plan = (struct setup_plan){.nodes = in->hosts <= SETUP_NODES ? in->hosts : 0};
+    *plan = (struct setup_plan){.nodes = in->hosts <= SETUP_NODES ? in->hosts : 0, .networks = in->networks};
     (void)snprintf(plan->cluster, sizeof plan->cluster, "%s", cluster_name);
     if (!name_valid(cluster_name)) {
         add_error(all, RC_BAD_INPUT, "use only letters, digits, '.', '_' and '-'",
@@ -347,7 +347,7 @@ static void add_joining_node(const struct inspection *in, struct setup_plan *pla
 int setup_plan_host_join(const char *link_addresses, const struct inspection *in, struct setup_plan *plan,
                          struct errs *all)
 {
-    *plan = (struct setup_plan){.exists = true};
+    *plan = (struct setup_plan){.exists = true, .networks = in->networks};
     for (unsigned i = 0; i < 2; i++) {
         check_host_replied(in, i, all);
     }

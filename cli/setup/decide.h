@@ -32,6 +32,7 @@ struct setup_plan {
     bool empty;  /* no host has a journal, so the cluster has never run */
     unsigned links, nodes;
     struct setup_node node[SETUP_NODES];
+    struct json_object *networks; /* the networks with roles, from the inspection; borrowed, may be NULL */
     struct totem_network network; /* filled by setup_summarize_link_measurements() */
 };
 

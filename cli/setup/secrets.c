@@ -94,6 +94,20 @@ void secrets_fini(struct secrets *s)
     *s = (struct secrets){.conf = NULL};
 }
 
+static struct json_object *list_migration_subnets(struct json_object *networks)
+{
+    struct json_object *subnets = json_object_new_array();
+
+    for (size_t i = 0; i < out_length(networks); i++) {
+        struct json_object *network = json_object_array_get_idx(networks, i);
+
+        if (out_has(out_get(network, "roles"), "migration")) {
+            append_text(subnets, out_text(network, "subnet"));
+        }
+    }
+    return subnets;
+}
+
 struct json_object *secrets_build_configure_request(const struct secrets *s, const struct setup_plan *plan,
                                                     const struct setup_node *node)
 {
@@ -109,6 +123,7 @@ struct json_object *secrets_build_configure_request(const struct secrets *s, con
     put_text(o, "corosync_conf", s->conf);
     put_text(o, "authkey", out_text(s->issued, "authkey"));
     put_json(o, "peers", peers);
+    put_json(o, "migration_networks", list_migration_subnets(plan->networks));
     if (pki != NULL) { /* a certificate was issued only if the node needs one */
         put_json(o, "pki", json_object_get(pki));
     }

@@ -24,8 +24,9 @@ static const struct firewall {
      "from ADDRESS to any port 16514,49152:49215",
      true},
     {"firewalld",
-     "firewall-cmd --permanent --add-port=5405-5412/udp --add-port=16514/tcp --add-port=49152-49215/tcp; "
-     "firewall-cmd --reload",
+     "for the zone of each cluster network (firewall-cmd --get-active-zones), run: firewall-cmd --permanent "
+     "--zone=ZONE --add-port=5405-5412/udp --add-port=16514/tcp --add-port=49152-49215/tcp; firewall-cmd "
+     "--reload",
      true},
     {"nftables",
      "add to the input chain in /etc/nftables.conf, before any drop rule: udp dport 5405-5412 accept; tcp "

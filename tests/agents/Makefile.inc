@@ -117,8 +117,8 @@ tests_agents_test_reboot_SOURCES = tests/agents/test_reboot.c agents/host/update
 tests_agents_test_reboot_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_agents_test_reboot_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
 
-TESTS += tests/agents/processes tests/agents/update
-EXTRA_DIST += tests/agents/processes tests/agents/update
+TESTS += tests/agents/processes tests/agents/host
+EXTRA_DIST += tests/agents/processes tests/agents/host
 
 check_PROGRAMS += tests/agents/test_served
 tests_agents_test_served_SOURCES = tests/agents/test_served.c tests/agents/shell.h

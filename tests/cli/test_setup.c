@@ -8,6 +8,8 @@
 
 #include "cli/setup/address.h"
 #include "cli/setup/decide.h"
+#include "cli/setup/secrets.h"
+#include "common/cleanup.h"
 #include "common/rc.h"
 
 #define HOSTS 4
@@ -406,10 +408,30 @@ static void the_cluster_address_must_fit_every_host(void **unused)
     assert_non_null(strstr(address_refusal("prod.example.org"), "expected one IPv4 or IPv6 address"));
 }
 
+static void each_host_is_told_the_migration_networks(void **unused)
+{
+    AUTO_JSON struct json_object *networks =
+        json_tokener_parse("[{\"subnet\": \"10.8.0.0/24\", \"roles\": [\"clients\"]},"
+                           " {\"subnet\": \"10.9.0.0/24\", \"roles\": [\"storage\", \"migration\"]}]");
+    AUTO_JSON struct json_object *request = NULL;
+    const struct inspection in = {.host = host, .hosts = 2, .networks = networks};
+    const struct secrets secrets = {.conf = NULL};
+
+    (void)unused;
+    add_host(0, NO_CONF);
+    add_host(1, NO_CONF);
+    all = (struct errs){.n = 0};
+    assert_int_equal(setup_plan_cluster("prod", NULL, &in, 0, &plan, &all), 0);
+    request = secrets_build_configure_request(&secrets, &plan, &plan.node[1]);
+    assert_int_equal(list_length(get_json(request, "migration_networks")), 1);
+    assert_string_equal(text_at(get_json(request, "migration_networks"), 0), "10.9.0.0/24");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(the_cluster_address_must_fit_every_host, free_fixture),
+        cmocka_unit_test_teardown(each_host_is_told_the_migration_networks, free_fixture),
         cmocka_unit_test_teardown(bare_hosts_become_a_cluster, free_fixture),
         cmocka_unit_test(settings_follow_the_network_and_the_node_count),
         cmocka_unit_test(the_token_timeout_stays_right_as_the_cluster_grows),
