@@ -152,6 +152,7 @@ libcli_a_SOURCES = \
 	cli/vm/install.c cli/vm/install.h \
 	cli/vm/local_disks.c cli/vm/local_disks.h \
 	cli/vm/measure.c cli/vm/measure.h \
+	cli/vm/reservations.c cli/vm/reservations.h \
 	cli/vm/storage.c cli/vm/storage.h
 nodist_libcli_a_SOURCES = cli/configuration_rng.h
 libcli_a_CPPFLAGS = $(clusterctl_CPPFLAGS)

@@ -7,6 +7,7 @@
 #include "vm/install.h"
 #include "host/libvirt.h"
 #include "vm/local_disks.h"
+#include "vm/reservations.h"
 #include "output/output.h"
 #include "request/query.h"
 #include "read_file.h"
@@ -35,7 +36,7 @@ struct addition {
     bool install;               /* the XML has two documents, and the first boot uses the installer's */
     char why_not[512];          /* why the installer's XML is not used; "" if there is only one document */
     struct errs seen;           /* problems found locally, without the daemon */
-    struct errs qemu_disks;     /* disks in <qemu:commandline>, which only the CLI checks for */
+    struct errs refused_disks;  /* disks in <qemu:commandline>, which only the CLI checks for */
     struct buf old;             /* imported VM: paths of its disks on the source host, one per line */
     char uuid[40], host[40];    /* imported VM: its UUID, and the source host's UUID */
     struct json_object *survey; /* owned; from external_prepare_incoming_migration() */
@@ -80,7 +81,8 @@ static bool check_domain_locally(struct cli *c, struct addition *a)
     }
     is_xml = d->domain.tree != NULL;
     if (is_xml) {
-        (void)qemu_disks_refuse_new_writable(&d->domain, NULL, &a->qemu_disks);
+        (void)qemu_disks_refuse_new_writable(&d->domain, NULL, &a->refused_disks);
+        reservations_refuse_on_multipath("", &d->domain, NULL, &a->refused_disks);
     }
     memcpy(a->name, d->name, NAME_SIZE);
     a->runs = d->runs;
@@ -441,8 +443,8 @@ static int run_vm_add(struct cli *c)
         }
         args = build_vm_add_args(c, a);
         rc = put_import_options(c, a, args);
-        if (rc == 0 && a->qemu_disks.n > 0) {
-            rc = cli_fail_errs(c, &a->qemu_disks, "cannot add the VM from '%.400s'", c->arg[0]);
+        if (rc == 0 && a->refused_disks.n > 0) {
+            rc = cli_fail_errs(c, &a->refused_disks, "cannot add the VM from '%.400s'", c->arg[0]);
         }
         rc = rc != 0 || !is_xml ? rc : confirm_possibly_outdated_images(c, a, args);
         if (rc != 0) {

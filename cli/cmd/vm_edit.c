@@ -10,6 +10,7 @@
 #include "request/wait.h"
 
 #include "common/hash.h"
+#include "vm/reservations.h"
 #include "domain/admit.h"
 #include "domain/change.h"
 #include "domain/qemu_disks.h"
@@ -223,18 +224,19 @@ static int confirm_disk_image_replacement(struct cli *c, const char *old_xml, co
     return rc;
 }
 
-static int refuse_new_writable_qemu_disks(struct cli *c, const char *old_xml, const char *new_xml)
+static int refuse_new_unsafe_disks(struct cli *c, const char *old_xml, const char *new_xml)
 {
     CLEANUP(domain_fini) struct domain a = {.tree = NULL};
     CLEANUP(domain_fini) struct domain b = {.tree = NULL};
     struct errs all = {.n = 0};
 
     if (domain_load(old_xml, strlen(old_xml), "the definition", &a, NULL) != 0 ||
-        domain_load(new_xml, strlen(new_xml), "the definition", &b, NULL) != 0 ||
-        qemu_disks_refuse_new_writable(&b, &a, &all) == 0) {
+        domain_load(new_xml, strlen(new_xml), "the definition", &b, NULL) != 0) {
         return 0;
     }
-    return cli_fail_errs(c, &all, "cannot change VM '%.64s'", c->arg[0]);
+    (void)qemu_disks_refuse_new_writable(&b, &a, &all);
+    reservations_refuse_on_multipath("", &b, &a, &all);
+    return all.n > 0 ? cli_fail_errs(c, &all, "cannot change VM '%.64s'", c->arg[0]) : 0;
 }
 
 /* Sends the new definition. Sets *taken if the cluster accepted it, even if updating the running VM then
@@ -246,7 +248,7 @@ static int send_edited_definition(struct cli *c, struct json_object *vm, const c
     struct json_object *args, *answer = NULL;
     struct err err = ERR_INIT;
     char hash[33], what[128];
-    int rc = refuse_new_writable_qemu_disks(c, was, xml);
+    int rc = refuse_new_unsafe_disks(c, was, xml);
 
     *accepted = false;
     rc = rc != 0 ? rc : confirm_disk_image_replacement(c, was, xml);

@@ -134,3 +134,10 @@ tests_cli_test_fence_agent_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli
 tests_cli_test_fence_agent_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_cli_test_fence_agent_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a libcommon.a \
 	$(CMOCKA_LIBS) $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
+
+check_PROGRAMS += tests/cli/test_reservations
+tests_cli_test_reservations_SOURCES = tests/cli/test_reservations.c
+tests_cli_test_reservations_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli
+tests_cli_test_reservations_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS)
+tests_cli_test_reservations_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a libcommon.a \
+	$(CMOCKA_LIBS) $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
