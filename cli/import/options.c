@@ -105,6 +105,19 @@ static void raise_fence_timeout(struct import *im)
     }
 }
 
+static const char *remedy_for_quorum_policy(const char *policy)
+{
+    if (strcmp(policy, "freeze") == 0 || strcmp(policy, "ignore") == 0) {
+        return "to keep the VMs running: clusterctl option set no_quorum=keep; to pause them: clusterctl "
+               "option "
+               "set no_quorum=pause";
+    }
+    if (strcmp(policy, "suicide") == 0 || strcmp(policy, "fence") == 0) {
+        return "to let a watchdog reset the host: clusterctl option set no_quorum=reset";
+    }
+    return NULL;
+}
+
 static void convert_cluster_properties(struct import *im)
 {
     struct json_object *p = out_get(im->facts, "properties");
@@ -126,7 +139,7 @@ static void convert_cluster_properties(struct import *im)
     }
     if (policy != NULL && strcmp(policy, "stop") != 0) {
         import_add_remark(
-            im, REMARK_DIFFERS, "no-quorum-policy", NULL,
+            im, REMARK_DIFFERS, "no-quorum-policy", remedy_for_quorum_policy(policy),
             "in clusterd, a node that loses quorum will stop its VMs; the policy in Pacemaker is '%s'",
             policy);
     }
@@ -189,7 +202,11 @@ static void warn_about_unsupported_resource(struct import *im, struct json_objec
             "at boot");
         return;
     }
-    if (strcmp(class, "ocf") == 0) {
+    if (strcmp(class, "ocf") == 0 && (strcmp(type, "ping") == 0 || strcmp(type, "ethmonitor") == 0)) {
+        (void)snprintf(
+            remedy, sizeof remedy,
+            "to move VMs off a host whose bridge loses its uplink: clusterctl option set network_loss=move");
+    } else if (strcmp(class, "ocf") == 0) {
         (void)snprintf(remedy, sizeof remedy, "%s",
                        get_text(resource, "clone") != NULL
                            ? "if VMs depend on this resource, start it with systemd on each host"

@@ -230,7 +230,7 @@ static void remark_on_ignored_parameters(struct import *im, const char *vm, stru
         {"migration_network_suffix",
          "clusterd ignores Pacemaker's migration_network_suffix, and will migrate the VM over the cluster "
          "network",
-         "to use another network, set migration_uri in /etc/clusterd/clusterd.conf"},
+         "to use another network: clusterctl network add NAME --subnet SUBNET --role migration"},
         {"migration_speed", "the VM's migration bandwidth limit is not imported", NULL},
         {"migration_downtime", "the VM's migration downtime limit is not imported", NULL},
         {"migrate_options", "the VM's custom migration options are not imported", NULL},
