@@ -11,6 +11,7 @@
 #include "service/ipc.h"
 #include "adapters/log.h"
 #include "adapters/corosync/members.h"
+#include "adapters/corosync/recheck.h"
 #include "adapters/runner/runner.h"
 #include "adapters/store/store.h"
 #include "adapters/ticker.h"
@@ -60,6 +61,7 @@ struct daemon {
     struct ports ports;
     struct store *store;
     struct corosync *corosync;
+    struct recheck recheck;
     struct members *members;
     struct witness_disk *witness;
     struct floating *floating;
@@ -217,6 +219,25 @@ static void on_view(void *ctx, node_set present, node_set ring, bool quorate, ui
     }
 }
 
+static void on_rechecked(void *ctx, const struct err *problem)
+{
+    struct daemon *d = ctx;
+
+    if (problem->rc != 0) {
+        log_warning("%s; %s", problem->msg, problem->hint);
+    }
+    if (d->shell) {
+        shell_set_later_odd_quorum(d->shell, problem);
+    }
+}
+
+static void on_corosync_reloaded(void *ctx)
+{
+    struct daemon *d = ctx;
+
+    recheck_start(&d->recheck);
+}
+
 /* A node that was removed, and added again with another address, need not have had its clusterd stopped in
  * between. All that follows from these settings is made anew at a start: the unit begins another one. */
 static bool on_corosync_back(void *ctx)
@@ -227,7 +248,8 @@ static bool on_corosync_back(void *ctx)
     if (corosync_read_info(&now, NULL) != 0 ||
         (now.self == d->info.self && strcmp(now.name, d->info.name) == 0 &&
          strcmp(now.address, d->info.address) == 0 && strcmp(now.cluster, d->info.cluster) == 0 &&
-         now.arbiter == d->info.arbiter)) {
+         now.arbiter == d->info.arbiter && now.odd_quorum.rc == d->info.odd_quorum.rc)) {
+        recheck_now(&d->recheck);
         return true;
     }
     log_notice("this node's corosync settings have changed (now: name '%s', ID %u, address %s; before: name "
@@ -372,6 +394,7 @@ static int make_parts(struct daemon *d, struct err *err)
                                        .view = on_view,
                                        .message = on_message,
                                        .as_before = on_corosync_back,
+                                       .reloaded = on_corosync_reloaded,
                                        .ctx = d};
     struct runner_config runner = {.agent_dir = d->conf.agent_dir,
                                    .fence_dir = d->conf.fence_dir,
@@ -396,6 +419,7 @@ static int make_parts(struct daemon *d, struct err *err)
         return err->rc;
     }
     runner_port(d->runner, &d->ports.run);
+    d->recheck = (struct recheck){.done = on_rechecked, .ctx = d};
     d->corosync = corosync_new(&corosync);
     corosync_port(d->corosync, &d->ports.msg);
     d->members = members_new(d->conf.corosync_conf, d->info.self);

@@ -339,6 +339,25 @@ static void put_corosync_link_failover_time(struct json_object *facts, cmap_hand
     }
 }
 
+/* Each clusterd judges only its own corosync, so `validate` asks on every host. */
+static void put_unsafe_quorum_setting(struct json_object *facts)
+{
+    static const char *const ask[] = {"sh", "-c", "\"$0\" --json status || true", CLUSTERD_CTL_PROGRAM, NULL};
+    CLEANUP(buf_fini) struct buf out = BUF_INIT;
+    AUTO_JSON struct json_object *status =
+        read_program_output(ask, &out) ? json_tokener_parse((const char *)out.data) : NULL;
+    struct json_object *problems = get_json(status, "problems");
+
+    for (size_t i = 0; i < list_length(problems); i++) {
+        struct json_object *problem = json_object_array_get_idx(problems, i);
+        const char *code = get_text(problem, "code");
+
+        if (code != NULL && strcmp(code, "unsafe-quorum-setting") == 0) {
+            put_json(facts, "quorum_problem", json_object_get(problem));
+        }
+    }
+}
+
 void inspect_cluster_timeouts(struct json_object *request, struct json_object *facts)
 {
     static const char *const own[] = {"election_ms", "heartbeat_ms", "commit_ms", "watchdog", NULL};
@@ -353,5 +372,6 @@ void inspect_cluster_timeouts(struct json_object *request, struct json_object *f
         put_cmap_timeout(facts, h, "send_join_ms", "runtime.config.totem.send_join");
         put_corosync_link_failover_time(facts, h);
         (void)cmap_finalize(h);
+        put_unsafe_quorum_setting(facts);
     }
 }

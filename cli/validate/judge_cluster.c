@@ -198,14 +198,37 @@ static bool is_version_mix_during_rolling_update(struct json_object *status, str
     return false;
 }
 
+/* Returns whether any host has reported an unsafe setting. */
+static bool check_quorum_settings(const struct inspection *in, struct findings *f)
+{
+    bool reported = false;
+
+    for (unsigned i = 0; i < in->hosts; i++) {
+        struct json_object *problem =
+            out_get(judge_get_host_topic_facts(&in->host[i], "timing"), "quorum_problem");
+
+        if (problem != NULL) {
+            findings_add(f, WARNING, in->host[i].host, "quorum setting",
+                         judge_get_text_or_dash(problem, "hint"), "%s",
+                         judge_get_text_or_dash(problem, "text"));
+            reported = true;
+        }
+    }
+    return reported;
+}
+
 static void report_other_status_problems(struct findings *f, struct json_object *status,
-                                         struct json_object *fences)
+                                         struct json_object *fences, bool quorum_setting_reported)
 {
     struct json_object *problems = out_get(status, "problems");
 
     for (size_t i = 0; i < out_length(problems); i++) {
         struct json_object *p = json_object_array_get_idx(problems, i);
 
+        if (quorum_setting_reported &&
+            strcmp(judge_get_text_or_dash(p, "code"), "unsafe-quorum-setting") == 0) {
+            continue;
+        }
         if (!problem_is_covered_by_other_test(status, fences, p) &&
             !is_version_mix_during_rolling_update(status, p)) {
             findings_add(f, WARNING, NULL, "status",
@@ -249,5 +272,5 @@ void judge_cluster(const struct inspection *in, struct findings *f)
     check_network_outage(f, out_get(in->quorum, "network_outage"));
     check_node_states(f, nodes);
     check_nodes_can_be_fenced(f, in->fences, nodes);
-    report_other_status_problems(f, in->status, in->fences);
+    report_other_status_problems(f, in->status, in->fences, check_quorum_settings(in, f));
 }

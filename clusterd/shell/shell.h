@@ -110,6 +110,8 @@ uint32_t shell_ring_ms(const struct shell *sh);
 /* Why corosync's quorum, by its settings, is no majority of its nodes, and what to do; NULL: it is. Borrowed.
  */
 const struct err *shell_odd_quorum(const struct shell *sh);
+/* Records the same for settings that corosync has loaded since the shell was created; rc 0: they are safe. */
+void shell_set_later_odd_quorum(struct shell *sh, const struct err *problem);
 /* A11: corosync has a quorum device of its own, corosync-qnetd. */
 bool shell_has_arbiter(const struct shell *sh);
 /* Returns 0 if this host could hold that floating address (canonical), or err says why not. */

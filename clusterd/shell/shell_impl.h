@@ -45,6 +45,7 @@
 
 struct shell {
     struct base base;
+    struct err later_odd_quorum;
     struct outbox outbox;
     struct local_state replica;
     struct progress progress;

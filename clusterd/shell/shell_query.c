@@ -51,7 +51,16 @@ const char *shell_alarm(const struct shell *sh)
 
 const struct err *shell_odd_quorum(const struct shell *sh)
 {
-    return sh->base.cfg.odd_quorum.rc != 0 ? &sh->base.cfg.odd_quorum : NULL;
+    /* A reload does not undo all settings that corosync started with, such as wait_for_all. */
+    if (sh->base.cfg.odd_quorum.rc != 0) {
+        return &sh->base.cfg.odd_quorum;
+    }
+    return sh->later_odd_quorum.rc != 0 ? &sh->later_odd_quorum : NULL;
+}
+
+void shell_set_later_odd_quorum(struct shell *sh, const struct err *problem)
+{
+    sh->later_odd_quorum = *problem;
 }
 
 const char *shell_trail_error(const struct shell *sh)

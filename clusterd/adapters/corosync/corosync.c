@@ -18,6 +18,7 @@
 #define RECONNECT_FIRST_MS 250
 #define RECONNECT_MAX_MS   4000
 #define RING_NONE          UINT64_MAX
+#define RELOAD_KEY         "config.reload_in_progress"
 #define TIMES_PREFIX       "runtime.config.totem."
 #define TOKEN_KEY          TIMES_PREFIX "token"
 #define CONSENSUS_KEY      TIMES_PREFIX "consensus"
@@ -79,6 +80,22 @@ static void on_time(cmap_handle_t h, cmap_track_handle_t track, int32_t event, c
     (void)before;
     if (ms && now.type == CMAP_VALUETYPE_UINT32 && now.len == sizeof *ms) {
         memcpy(ms, now.data, sizeof *ms);
+    }
+}
+
+static void on_reload(cmap_handle_t h, cmap_track_handle_t track, int32_t event, const char *key,
+                      struct cmap_notify_value now, struct cmap_notify_value before, void *ctx)
+{
+    struct corosync *cs = ctx;
+
+    (void)h;
+    (void)track;
+    (void)event;
+    (void)key;
+    (void)before;
+    if (cs->c.reloaded && now.type == CMAP_VALUETYPE_UINT8 && now.len == 1 &&
+        *(const uint8_t *)now.data == 0) {
+        cs->c.reloaded(cs->c.ctx);
     }
 }
 
@@ -392,6 +409,10 @@ static cs_error_t open_cmap(struct corosync *cs, int *fd)
     if (code == CS_OK) {
         code = cmap_track_add(cs->cmap, TIMES_PREFIX, CMAP_TRACK_ADD | CMAP_TRACK_MODIFY | CMAP_TRACK_PREFIX,
                               on_time, cs, &track);
+    }
+    if (code == CS_OK) {
+        code =
+            cmap_track_add(cs->cmap, RELOAD_KEY, CMAP_TRACK_ADD | CMAP_TRACK_MODIFY, on_reload, cs, &track);
     }
     if (code == CS_OK) {
         (void)cmap_get_uint32(cs->cmap, TOKEN_KEY, &cs->token_ms);

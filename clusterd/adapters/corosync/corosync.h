@@ -51,6 +51,7 @@ struct corosync_config {
     /* Asked before each connection: false when corosync has other settings now than this daemon, which then
      * is about to end. */
     bool (*as_before)(void *ctx);
+    void (*reloaded)(void *ctx); /* corosync has reloaded corosync.conf; may be NULL */
     void *ctx;
 };
 
