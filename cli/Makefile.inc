@@ -121,6 +121,7 @@ libcli_a_SOURCES = \
 	cli/validate/judge_cluster.c \
 	cli/validate/judge_libvirt.c \
 	cli/validate/judge_memory.c \
+	cli/validate/judge_dns.c \
 	cli/validate/judge_names.c \
 	cli/validate/judge_network.c \
 	cli/validate/judge_ports.c \

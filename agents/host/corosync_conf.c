@@ -84,6 +84,8 @@ static void parse_conf_line(struct section_stack *p, char *line, struct corosync
             parse_totem_value(out, line, value);
         } else if (is_in_section_path(p, "nodelist", "node") && out->nodes > 0) {
             parse_node_value(&out->node[out->nodes - 1], line, value);
+        } else if (p->depth == 3 && strcmp(p->section[0], "quorum") == 0 && strcmp(line, "host") == 0) {
+            (void)snprintf(out->qnetd, sizeof out->qnetd, "%s", value); /* in quorum.device.net */
         }
     }
 }

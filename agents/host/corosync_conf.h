@@ -21,6 +21,7 @@ struct corosync_node {
 
 struct corosync_conf {
     char cluster[256];
+    char qnetd[256];   /* the quorum device's server; empty if there is none */
     char ignored[256]; /* names of link settings misplaced in totem {}, where corosync ignores them */
     /* The token timeout is `token` ms for two nodes, and grows by `slope` ms with each further node. */
     unsigned token, slope;

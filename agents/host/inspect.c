@@ -22,6 +22,9 @@
 #include "host/read.h"
 #include "pki/pki.h"
 #include "volume/mounts.h"
+#include "base/files.h"
+#include "common/dns_name.h"
+#include "volume/server.h"
 
 /* ---- name and versions ---- */
 
@@ -122,7 +125,8 @@ static void inspect_operating_system(struct json_object *request, struct json_ob
 
 /* ---- the host's name, as the host and libvirt see it ---- */
 
-#define NAME_BYTES 256
+#define NAME_BYTES         256
+#define LISTED_NAMES_BYTES 16384
 
 /* Returns the host name that libvirt on this host tells the source of an incoming migration to connect to.
  * Follows the logic of libvirt's virGetHostname(). */
@@ -133,6 +137,37 @@ static const char *host_name_used_by_libvirt(const char *name, const struct addr
         resolved != NULL && resolved->ai_canonname != NULL ? resolved->ai_canonname : name;
 
     return whole || strncmp(canonical, "localhost", strlen("localhost")) == 0 ? name : canonical;
+}
+
+/* Stores the names in /etc/hosts as one text. Omits the fact if there are too many for a reply. */
+static void put_hosts_file_names(struct json_object *facts)
+{
+    CLEANUP(buf_fini) struct buf file = BUF_INIT;
+    CLEANUP(buf_fini) struct buf names = BUF_INIT;
+    int rc = files_read(HOSTS_FILE, HOSTS_FILE_MAX, &file, NULL);
+    const char *cursor = rc == RC_OK ? (const char *)file.data : "";
+    char name[DNS_NAME_SIZE];
+
+    while (dns_next_hosts_file_name(&cursor, name)) {
+        buf_raw(&names, name, strlen(name));
+        buf_u8(&names, ' ');
+    }
+    buf_u8(&names, '\0');
+    if (!names.failed && names.len <= LISTED_NAMES_BYTES) {
+        put_text(facts, "hosts_file", (const char *)names.data);
+    }
+}
+
+static void put_ceph_monitors(struct json_object *facts)
+{
+    struct json_object *list = json_object_new_array();
+    char monitors[4096] = "", host[256], port[8];
+    const char *cursor = ceph_read_monitor_list(CEPH_CONF, monitors, sizeof monitors) ? monitors : "";
+
+    while (ceph_parse_next_monitor(&cursor, host, port)) {
+        append_text(list, host);
+    }
+    put_json(facts, "ceph_monitors", list);
 }
 
 static void inspect_host_name_resolution(struct json_object *request, struct json_object *facts)
@@ -158,6 +193,8 @@ static void inspect_host_name_resolution(struct json_object *request, struct jso
     /* Report whether the host has a cluster certificate: migrations then use its address, so the name does
      * not have to resolve. */
     put_bool(facts, "certificate", access(PKI_DIR "/host.pem", F_OK) == 0);
+    put_hosts_file_names(facts);
+    put_ceph_monitors(facts);
     if (found != NULL) {
         freeaddrinfo(found);
     }

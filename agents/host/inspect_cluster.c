@@ -116,6 +116,7 @@ static void put_corosync_conf(struct json_object *facts)
         nodes = json_object_new_array();
         put_text(o, "cluster", conf->cluster);
         put_bool(o, "free", corosync_conf_is_unclustered(conf));
+        put_text(o, "qnetd", conf->qnetd[0] != '\0' ? conf->qnetd : NULL);
         put_text(o, "ignored", conf->ignored[0] != '\0' ? conf->ignored : NULL);
         put_int(o, "token_ms", conf->token + (int64_t)conf->slope * (conf->nodes > 2 ? conf->nodes - 2 : 0));
         for (unsigned i = 0; i < conf->nodes; i++) {

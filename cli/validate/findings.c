@@ -14,6 +14,7 @@ static const struct {
     const char *topic, *test, *title;
 } titles[] = {
     {"cluster", "size", "cluster size"},
+    {"names", "dns", "dependence on DNS"},
     {"system", "answer", "host access"},
     {"system", "rights", "privileges"},
     {"system", "other managers", "other cluster managers"},

@@ -64,6 +64,8 @@ bool judge_address_has_network_role(const struct inspection *in, const char *add
 bool judge_is_storage_or_migration_net(const struct inspection *in, const char *address);
 /* Checks the network roles, as part of the topic `network`. */
 void judge_network_roles(const struct inspection *in, struct findings *f);
+/* Checks that a host can resolve the names that recovery needs without DNS, as part of the topic `names`. */
+void judge_dependence_on_dns(const struct inspection *in, const struct inspected *host, struct findings *f);
 
 /* One function per topic. Each checks all hosts. */
 void judge_system(const struct inspection *in, struct findings *f);

@@ -146,6 +146,7 @@ void judge_names(const struct inspection *in, struct findings *f)
         if (judge_get_host_topic_facts(&in->host[i], "names") != NULL) {
             judge_host_name(in, &in->host[i], f);
             judge_name_resolution(in, &in->host[i], f);
+            judge_dependence_on_dns(in, &in->host[i], f);
             listing_add(&all, "%s", reported_host_name(&in->host[i]));
         }
     }

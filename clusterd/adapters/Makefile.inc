@@ -19,6 +19,7 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/net/floating.c clusterd/adapters/net/floating.h \
 	clusterd/adapters/net/neighbors.c clusterd/adapters/net/neighbors.h \
 	clusterd/adapters/runner/child.c clusterd/adapters/runner/child.h \
+	clusterd/adapters/runner/name_check.c clusterd/adapters/runner/name_check.h \
 	clusterd/adapters/runner/program.c clusterd/adapters/runner/program.h \
 	clusterd/adapters/runner/run_secrets.c clusterd/adapters/runner/run_secrets.h \
 	clusterd/adapters/runner/runner.c clusterd/adapters/runner/runner.h \

@@ -258,6 +258,33 @@ static void test_each_misused_role_is_named(void **state)
     }
 }
 
+#define NEEDS_NAMES(name, hosts_file)                                                                        \
+    "'" name "': {'names': {'name': '" name "', 'hosts_file': '" hosts_file                                  \
+    "', 'ceph_monitors': ['mon', '10.0.0.9']},"                                                              \
+    "'membership': {'corosync': {'qnetd': 'arbiter', 'nodes': [{'addresses': ['ring', 'fd00::1']}]}},"       \
+    "'volumes': {'mounts': [{'path': '/v/1', 'from': 'nas:/vms'}, {'path': '/v/2', 'from': "                 \
+    "'10.0.0.8:1,mds:1:/'},"                                                                                 \
+    "{'path': '/v/3', 'from': '/dev/sdb'}, {'path': '/home', 'from': 'homes:/'}]}}"
+
+static void test_names_that_recovery_needs_belong_in_the_hosts_file(void **state)
+{
+    struct judged j;
+
+    (void)state;
+    judged_init(
+        &j, "{" NEEDS_NAMES("node1", "bmc") "," NEEDS_NAMES("node2", "bmc2 ring arbiter nas mds san mon") "}",
+        "{'fences': [{'parameters': {'ip.node2': 'BMC2', 'ip.node1': '10.0.1.1', 'username': 'admin'}}],"
+        "'volumes': [{'path': '/v/1'}, {'path': '/v/2'}, {'path': '/v/3'}, {'source': 'nbd:san:10810'},"
+        "{'source': 'rbd:vms'}]}",
+        judge_names);
+    assert_string_equal(
+        strstr(judged_seen(&j, WARNING, "node1", "dns"), ": "),
+        ": BMC2 (fence device), ring (corosync link), arbiter (corosync-qnetd), nas (storage), "
+        "mds (storage), san (storage), mon (Ceph monitor)");
+    assert_null(judged_seen(&j, WARNING, "node2", "dns"));
+    judged_fini(&j);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -265,6 +292,7 @@ int main(void)
         cmocka_unit_test(test_clocks_of_hosts_that_do_not_reach_each_other),
         cmocka_unit_test(test_names_that_no_node_can_have),
         cmocka_unit_test(test_an_unknown_name_matters_to_a_node_without_certificate),
+        cmocka_unit_test(test_names_that_recovery_needs_belong_in_the_hosts_file),
         cmocka_unit_test(test_a_network_that_is_good),
         cmocka_unit_test(test_lost_packets_and_missing_bridges),
         cmocka_unit_test(test_a_firewall_that_setup_opens_is_a_warning),

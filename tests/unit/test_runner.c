@@ -338,6 +338,31 @@ static void a_fence_agents_first_error_is_its_reason(void **state)
     assert_string_equal(f->seen[1].res.reason, "Ipmitool not found or not accessible");
 }
 
+/* The resolver rejects the empty label without asking a name server. */
+static void a_fence_device_whose_name_does_not_resolve(void **state)
+{
+    struct fixture *f = *state;
+    struct kv address = {(char[]){"ip"}, (char[]){"bmc..invalid"}};
+    struct run_spec spec = {.id = 1,
+                            .fence = true,
+                            .agent = "fence_fails",
+                            .action = "off",
+                            .timeout_ms = 5000,
+                            .param = &address,
+                            .params = 1};
+
+    script(f, "fence_fails", "echo 'Unable to obtain plug status' >&2; exit 1");
+    assert_int_equal(f->port.run(f->port.ctx, &spec), 0);
+    spec.id = 2;
+    address.value = (char[]){"localhost"};
+    assert_int_equal(f->port.run(f->port.ctx, &spec), 0);
+    wait_for(f, 2, 10);
+    assert_string_equal(f->seen[1].res.reason,
+                        "the name 'bmc..invalid' was not resolved (add it to /etc/hosts on "
+                        "every node): Unable to obtain plug status");
+    assert_string_equal(f->seen[2].res.reason, "Unable to obtain plug status");
+}
+
 /* ---- time ---- */
 
 static void the_deadline_kills_the_whole_group(void **state)
@@ -812,6 +837,7 @@ int main(void)
         T(only_a_start_needs_the_xml),
         T(fence_parameters_go_to_the_input),
         T(a_fence_agents_first_error_is_its_reason),
+        T(a_fence_device_whose_name_does_not_resolve),
         T(the_deadline_kills_the_whole_group),
         T(cancel_ends_it),
         T(progress_is_seen_while_it_runs),

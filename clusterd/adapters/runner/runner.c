@@ -1,9 +1,11 @@
 #include "adapters/runner/runner.h"
 
+#include "adapters/runner/name_check.h"
 #include "adapters/runner/program.h"
 #include "adapters/runner/run_secrets.h"
 #include "adapters/runner/standby.h"
 #include "adapters/runner/alert_input.h"
+#include "common/dns_name.h"
 #include "common/rc.h"
 
 #include <dirent.h>
@@ -44,6 +46,7 @@ struct run {
     bool reported; /* the result is out, the process hangs in the kernel */
     char *refused; /* why it will not be started */
     struct buf secrets;
+    struct name_check *device_name; /* owned; NULL unless a fence device needs DNS */
 };
 
 static void consider(struct runner *r);
@@ -61,6 +64,7 @@ static void run_free(struct run *run)
     g_free(run->serial);
     g_free(run->refused);
     buf_fini(&run->secrets);
+    name_check_free(run->device_name);
     g_free(run);
 }
 
@@ -95,6 +99,9 @@ static void on_end(void *ctx, const struct run_result *res, bool gone)
     struct runner *r = run->r;
     struct run_result masked = *res;
 
+    if (res->timed_out || res->code == 1) { /* other statuses are a power state, or a cancellation */
+        name_check_explain(run->device_name, masked.reason, sizeof masked.reason);
+    }
     secret_mask_listed_values(&run->secrets, masked.reason, sizeof masked.reason);
     report(run, &masked);
     if (gone) {
@@ -162,6 +169,9 @@ static void build_fence(struct run *run, const struct run_spec *spec)
     g_string_append_printf(in, "action=%s\n", spec->action);
     for (unsigned i = 0; i < spec->params && !run->refused; i++) {
         add_fence_param(in, spec->param[i].key, spec->param[i].value, &run->refused);
+        if (run->device_name == NULL && dns_is_fence_address_key(spec->param[i].key)) {
+            run->device_name = name_check_start(spec->param[i].value);
+        }
     }
     run->spec.path = g_strdup_printf("%s/%s", run->r->c.fence_dir, spec->agent);
     run->spec.input = g_string_free(in, FALSE);
