@@ -11,17 +11,12 @@
 
 #define REPLY_BYTES 32768 /* the maximum size of one message in a netlink dump */
 #define DUMP_TRIES  3
+#define ERRNO_MAX   4095
 
 struct request {
     struct nlmsghdr head;
     struct ifaddrmsg body;
     char attributes[128];
-};
-
-struct dump {
-    struct host_address *list;
-    unsigned n;
-    bool interrupted; /* the addresses changed during the dump, so some might be missing */
 };
 
 static void put_attribute(struct request *r, unsigned short type, const void *data, size_t len)
@@ -34,7 +29,7 @@ static void put_attribute(struct request *r, unsigned short type, const void *da
     r->head.nlmsg_len += (uint32_t)RTA_SPACE(len);
 }
 
-static int collect_address(struct nlmsghdr *h, struct dump *out)
+static int collect_address(struct nlmsghdr *h, struct netlink_dump *out)
 {
     struct ifaddrmsg *m = NLMSG_DATA(h);
     size_t bytes = m->ifa_family == AF_INET ? 4 : 16;
@@ -65,33 +60,51 @@ static int collect_address(struct nlmsghdr *h, struct dump *out)
     return 0;
 }
 
-static int read_reply(int fd, struct dump *out)
+static int error_in_final_message(struct nlmsghdr *h)
 {
-    _Alignas(struct nlmsghdr) char reply[REPLY_BYTES];
+    int error = h->nlmsg_len >= NLMSG_LENGTH(sizeof(int)) ? *(int *)NLMSG_DATA(h) : -EIO;
+
+    return error <= 0 && error >= -ERRNO_MAX ? -error : EIO;
+}
+
+int netlink_parse_reply(void *reply, size_t len, struct netlink_dump *out, bool *complete)
+{
+    ssize_t left = (ssize_t)len;
     int rc = 0;
 
-    while (rc == 0) {
-        ssize_t left = TEMP_FAILURE_RETRY(recv(fd, reply, sizeof reply, 0));
-
-        if (left <= 0) {
-            return left < 0 ? errno : EIO;
+    for (struct nlmsghdr *h = reply; rc == 0 && NLMSG_OK(h, left); h = NLMSG_NEXT(h, left)) {
+        if (out != NULL && (h->nlmsg_flags & NLM_F_DUMP_INTR) != 0) {
+            out->interrupted = true;
         }
-        for (struct nlmsghdr *h = (void *)reply; rc == 0 && NLMSG_OK(h, left); h = NLMSG_NEXT(h, left)) {
-            if (out != NULL && (h->nlmsg_flags & NLM_F_DUMP_INTR) != 0) {
-                out->interrupted = true;
-            }
-            if (h->nlmsg_type == NLMSG_DONE || h->nlmsg_type == NLMSG_ERROR) {
-                return h->nlmsg_len >= NLMSG_LENGTH(sizeof(int)) ? -*(int *)NLMSG_DATA(h) : EIO;
-            }
-            if (h->nlmsg_type == RTM_NEWADDR && out != NULL) {
-                rc = h->nlmsg_len >= NLMSG_SPACE(sizeof(struct ifaddrmsg)) ? collect_address(h, out) : EIO;
-            }
+        if (h->nlmsg_type == NLMSG_DONE || h->nlmsg_type == NLMSG_ERROR) {
+            *complete = true;
+            return error_in_final_message(h);
+        }
+        if (h->nlmsg_type == RTM_NEWADDR && out != NULL) {
+            rc = h->nlmsg_len >= NLMSG_SPACE(sizeof(struct ifaddrmsg)) ? collect_address(h, out) : EIO;
         }
     }
     return rc;
 }
 
-static int send_request(const struct request *r, struct dump *out)
+static int read_reply(int fd, struct netlink_dump *out)
+{
+    _Alignas(struct nlmsghdr) char reply[REPLY_BYTES];
+    bool complete = false;
+    int rc = 0;
+
+    while (rc == 0 && !complete) {
+        ssize_t len = TEMP_FAILURE_RETRY(recv(fd, reply, sizeof reply, 0));
+
+        if (len <= 0) {
+            return len < 0 ? errno : EIO;
+        }
+        rc = netlink_parse_reply(reply, (size_t)len, out, &complete);
+    }
+    return rc;
+}
+
+static int send_request(const struct request *r, struct netlink_dump *out)
 {
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE), rc;
 
@@ -113,13 +126,13 @@ static struct request make_request(uint16_t type, uint16_t flags)
 int netlink_list_host_addresses(struct host_address **list, unsigned *n)
 {
     struct request r = make_request(RTM_GETADDR, NLM_F_DUMP);
-    struct dump all = {.interrupted = true};
+    struct netlink_dump all = {.interrupted = true};
     int rc = 0;
 
     /* Retry if the address list changed during the dump. That happens whenever a VM starts or stops,
      * because its interfaces have link-local addresses. */
     for (unsigned i = 0; i < DUMP_TRIES && rc == 0 && all.interrupted; i++) {
-        all = (struct dump){.list = all.list};
+        all = (struct netlink_dump){.list = all.list};
         rc = send_request(&r, &all);
     }
     *list = all.list;

@@ -12,8 +12,16 @@
 
 #include "common/cluster_address.h"
 
+struct netlink_dump {
+    struct host_address *list; /* owned */
+    unsigned n;
+    bool interrupted; /* the addresses changed during the dump, so some might be missing */
+};
+
 /* These return 0 or an errno value. */
 
+/* Appends the addresses in one datagram to `out`, unless that is NULL. Sets *complete at the last message. */
+int netlink_parse_reply(void *reply, size_t len, struct netlink_dump *out, bool *complete);
 /* The caller frees *list, also after a failure. */
 int netlink_list_host_addresses(struct host_address **list, unsigned *n);
 /* Adds the floating address. If it already exists, the call restarts its lifetime if `renew` is set, and

@@ -166,5 +166,30 @@ tests_fuzz_fuzz_delta_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_delta_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_delta_LDADD = libreplica.a libcommon.a $(XXHASH_LIBS) $(ZSTD_LIBS)
 
+noinst_PROGRAMS += tests/fuzz/fuzz_netlink
+tests_fuzz_fuzz_netlink_SOURCES = tests/fuzz/fuzz_netlink.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_netlink_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_netlink_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_netlink_LDADD = libadapters.a libcommon.a
+
+noinst_PROGRAMS += tests/fuzz/fuzz_neighbors
+tests_fuzz_fuzz_neighbors_SOURCES = tests/fuzz/fuzz_neighbors.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_neighbors_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_neighbors_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_neighbors_LDADD = libadapters.a libcommon.a $(GLIB_LIBS)
+
+noinst_PROGRAMS += tests/fuzz/fuzz_hosts_file
+tests_fuzz_fuzz_hosts_file_SOURCES = tests/fuzz/fuzz_hosts_file.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_hosts_file_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_hosts_file_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_hosts_file_LDADD = libcommon.a
+
+noinst_PROGRAMS += tests/fuzz/fuzz_roles
+tests_fuzz_fuzz_roles_SOURCES = tests/fuzz/fuzz_roles.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_roles_CPPFLAGS = $(clusterctl_CPPFLAGS)
+tests_fuzz_fuzz_roles_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_roles_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_roles_LDADD = $(clusterctl_LDADD)
+
 # The script replay is not made from replay.c, as a built-in rule of make assumes when that file is newer.
 tests/fuzz/replay: ;

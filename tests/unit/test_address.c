@@ -223,7 +223,7 @@ static void nodes_and_the_cluster_cannot_share_an_address(void **unused)
 }
 
 /* Parses a dump of one address, which is cut after `len` bytes. */
-static int read_dump(uint32_t len, uint16_t flags, size_t address_bytes, struct dump *out)
+static int read_dump(uint32_t len, uint16_t flags, size_t address_bytes, struct netlink_dump *out)
 {
     static const unsigned char address[] = {10, 0, 0, 1};
     struct request r = make_request(RTM_NEWADDR, flags), done = make_request(NLMSG_DONE, 0);
@@ -234,7 +234,7 @@ static int read_dump(uint32_t len, uint16_t flags, size_t address_bytes, struct 
     r.head.nlmsg_len = len < r.head.nlmsg_len ? len : r.head.nlmsg_len;
     assert_int_equal(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, fd), 0);
     assert_true(send(fd[0], &r, r.head.nlmsg_len, 0) > 0 && send(fd[0], &done, done.head.nlmsg_len, 0) > 0);
-    *out = (struct dump){0};
+    *out = (struct netlink_dump){0};
     rc = read_reply(fd[1], out);
     free(out->list);
     (void)close(fd[0]);
@@ -244,7 +244,7 @@ static int read_dump(uint32_t len, uint16_t flags, size_t address_bytes, struct 
 
 static void incomplete_dumps_are_noticed(void **unused)
 {
-    struct dump got;
+    struct netlink_dump got;
 
     (void)unused;
     assert_int_equal(read_dump(UINT32_MAX, 0, 4, &got), 0);

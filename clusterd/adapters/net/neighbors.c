@@ -26,6 +26,11 @@ struct discovery {
     struct ether_addr mac;
 };
 
+union packet {
+    struct ether_arp arp;
+    struct discovery nd;
+};
+
 struct channel {
     const struct link *link;
     bool six;
@@ -125,24 +130,28 @@ static bool send_probe_or_announcement(const struct channel *c, bool announce)
     return c->six ? send_ipv6_neighbor_discovery(c, announce) : send_arp(c, announce);
 }
 
-/* Reads one packet. Returns true if its sender uses the probed address. */
-static bool next_packet_shows_address_conflict(const struct channel *c, struct ether_addr *owner_mac)
+bool neighbors_packet_claims_address(const void *packet, size_t len, bool six, const void *address,
+                                     struct ether_addr *owner_mac)
 {
-    union {
-        struct ether_arp arp;
-        struct discovery nd;
-    } p;
-    ssize_t len;
+    union packet p;
 
     memset(&p, 0, sizeof p);
-    len = recv(c->fd, &p, sizeof p, 0);
-    if (c->six) {
+    memcpy(&p, packet, MIN(len, sizeof p));
+    if (six) {
         *owner_mac = p.nd.mac;
-        return len >= (ssize_t)sizeof p.nd.head && p.nd.head.nd_na_type == ND_NEIGHBOR_ADVERT &&
-               memcmp(&p.nd.head.nd_na_target, &c->address, sizeof c->address) == 0;
+        return len >= sizeof p.nd.head && p.nd.head.nd_na_type == ND_NEIGHBOR_ADVERT &&
+               memcmp(&p.nd.head.nd_na_target, address, sizeof p.nd.head.nd_na_target) == 0;
     }
     memcpy(owner_mac, p.arp.arp_sha, sizeof *owner_mac);
-    return len >= (ssize_t)sizeof p.arp && memcmp(p.arp.arp_spa, &c->address, sizeof p.arp.arp_spa) == 0;
+    return len >= sizeof p.arp && memcmp(p.arp.arp_spa, address, sizeof p.arp.arp_spa) == 0;
+}
+
+static bool next_packet_shows_address_conflict(const struct channel *c, struct ether_addr *owner_mac)
+{
+    union packet p;
+    ssize_t len = recv(c->fd, &p, sizeof p, 0);
+
+    return len > 0 && neighbors_packet_claims_address(&p, (size_t)len, c->six, &c->address, owner_mac);
 }
 
 static bool wait_for_address_conflict(const struct channel *c, struct ether_addr *owner)

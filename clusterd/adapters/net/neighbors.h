@@ -7,6 +7,8 @@
 
 #include <net/ethernet.h>
 #include <net/if.h>
+#include <stdbool.h>
+#include <stddef.h>
 
 #include "common/err.h"
 
@@ -25,5 +27,9 @@ int neighbors_check_address_unused(const struct link *link, const char *address,
 /* Announces that this link has the address, so that the other machines update their ARP or neighbor
  * caches. */
 int neighbors_announce_address(const struct link *link, const char *address, struct err *err);
+
+/* Whether the sender of an ARP packet, or of an ICMPv6 packet if `six` is set, uses the binary address. */
+bool neighbors_packet_claims_address(const void *packet, size_t len, bool six, const void *address,
+                                     struct ether_addr *owner_mac);
 
 #endif
