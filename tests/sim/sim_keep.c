@@ -31,16 +31,18 @@ static bool follows_keep(const struct host *h)
 
 /*
  * Returns from when S2's time counts for a keeping node, or 0. With a watchdog, that is its last answered
- * heartbeat, however late the answers came (K5). dog_took() checks the takeover.
+ * heartbeat, however late the answers came (K5), or the start of its daemon (K6). dog_took() checks the
+ * takeover.
  */
 uint64_t keep_allowed_running_at(const struct host *h)
 {
-    uint64_t lease_ms = h->sh->pulse.held_ms + PULSE_LATE_MS;
+    const struct pulse *p = &h->sh->pulse;
+    uint64_t lease_ms = (p->held_ms > p->since_ms ? p->held_ms : p->since_ms) + PULSE_LATE_MS;
 
-    if (!follows_keep(h) || (h->sh->pulse.bound && h->sh->pulse.held_ms == 0)) {
+    if (!follows_keep(h)) {
         return 0;
     }
-    return !h->sh->pulse.bound || h->sh->base.now < lease_ms ? sim.now : (lease_ms - h->clock_base) * MS;
+    return !p->bound || h->sh->base.now < lease_ms ? sim.now : (lease_ms - h->clock_base) * MS;
 }
 
 void keep_check_self_stop(const struct host *h, int vm)
