@@ -136,6 +136,30 @@ static void many_agents_that_end_during_a_look_are_minded(void **state)
     kit_close(&k);
 }
 
+/* D3, N2: the node cannot leave cleanly until an inventory shows that its killed copy agent is gone. */
+static void a_leaving_node_reports_its_copy_agents_exit(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    running(&k);
+    assert_int_equal(kit_command(&k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
+    kit_end(&k, kit_find(&k, "stop"), 0, "state: absent\n");
+    kit_end(&k, begin_look(&k), 0, NOTHING);
+    web(&k)->copy = calloc(1, sizeof *web(&k)->copy);
+    assert_non_null(web(&k)->copy);
+    web(&k)->copy->agent_on = 1;
+    state_touch(k.sh->replica.st, NULL);
+    state_touch_end(k.sh->replica.st);
+    shell_leave(k.sh);
+    for (int i = 0; i < 10 && !shell_may_exit(k.sh); i++) {
+        kit_pass(&k, 1000);
+        kit_end(&k, kit_find(&k, "inventory"), 0, NOTHING);
+    }
+    assert_int_equal(state_node(shell_state(k.sh), 1)->state, NODE_OFFLINE);
+    kit_close(&k);
+}
+
 /* In a new term libvirt cannot tell yet what there is of the VM, whose guest has shut down meanwhile. That is
  * its owner's word, also where a later look finds it out. */
 static void a_probe_asks_how_a_vm_ended(void **state)
@@ -701,6 +725,7 @@ int main(void)
         cmocka_unit_test(an_agent_that_ends_during_a_look_is_minded),
         cmocka_unit_test(many_agents_that_end_during_a_look_are_minded),
         cmocka_unit_test(libvirtd_is_not_restarted_during_a_start),
+        cmocka_unit_test(a_leaving_node_reports_its_copy_agents_exit),
         cmocka_unit_test(a_probe_asks_how_a_vm_ended),
         cmocka_unit_test(a_look_tells_why_a_vm_has_ended),
         cmocka_unit_test(a_failed_resume_reports_a_crashed_guest),

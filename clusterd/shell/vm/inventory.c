@@ -111,7 +111,9 @@ void inventory_start(struct inventory *inv)
  * retry delay if the last one was inconclusive, and otherwise at the regular interval. */
 static uint64_t next_inventory_due_ms(const struct inventory *inv)
 {
-    uint64_t regular = inv->last_ms + inv->local->st->opt.monitor_interval_ms;
+    /* A shutdown is shorter than the regular interval. */
+    uint64_t regular =
+        inv->last_ms + (inv->base->leaving ? PAUSE_MIN_MS : inv->local->st->opt.monitor_interval_ms);
     uint64_t deferred = inv->deferred ? local_state_bulk_add_end_ms(inv->local) : NEVER;
 
     regular = deferred < regular ? deferred : regular;
@@ -140,9 +142,26 @@ bool inventory_has_unseen_vms(const struct inventory *inv)
     return false;
 }
 
+/* Returns true if only an inventory can show that a disk copy agent on this node has exited (D3). */
+static bool copy_agent_exit_is_unreported(const struct inventory *inv, const struct vm *vm)
+{
+    return vm->copy != NULL && vm->copy->agent_on == inv->base->cfg.self && vm->job == 0;
+}
+
+/* Returns true if the cluster refuses this node's departure until its next inventory (N2). */
+static bool departure_needs_inventory(const struct inventory *inv)
+{
+    for (unsigned i = 0; i < inv->local->st->vms; i++) {
+        if (copy_agent_exit_is_unreported(inv, inv->local->st->vm[i])) {
+            return true;
+        }
+    }
+    return inventory_has_unseen_vms(inv);
+}
+
 static bool may_start_inventory(const struct inventory *inv)
 {
-    if (inv->runs->inventory || (inv->base->leaving && !inventory_has_unseen_vms(inv))) {
+    if (inv->runs->inventory || (inv->base->leaving && !departure_needs_inventory(inv))) {
         return false;
     }
     if (local_state_self(inv->local) == NULL || !local_state_is_current(inv->local)) {
@@ -157,7 +176,7 @@ static bool may_start_inventory(const struct inventory *inv)
  * and counts as lost. */
 static void cancel_vm_checks_for_daemon_exit(struct inventory *inv)
 {
-    if (node_holds_vms(inv->local->st, inv->base->cfg.self) || inventory_has_unseen_vms(inv) ||
+    if (node_holds_vms(inv->local->st, inv->base->cfg.self) || departure_needs_inventory(inv) ||
         lease_is_expired(inv->lease)) {
         return;
     }
@@ -336,7 +355,7 @@ static int collect_vm_states(struct inventory *inv, const struct listing *list, 
     for (unsigned i = 0; i < inv->local->st->vms; i++) {
         const struct vm *vm = inv->local->st->vm[i];
         const struct claim *c = vm_claim(vm, inv->base->cfg.self);
-        bool waits, copies = vm->copy != NULL && vm->copy->agent_on == inv->base->cfg.self && vm->job == 0;
+        bool waits, copies = copy_agent_exit_is_unreported(inv, vm);
         enum obs_state obs;
         int rc = 0;
 
