@@ -209,14 +209,6 @@ static void refine_cause_from_kernel_log(const char *name, time_t vm_stop_time, 
     }
 }
 
-/* Returns true if the VM was saved or migrated by one of our agents. `lock_file_note` is the last action that
- * was recorded in the VM's lock file. */
-static bool stopped_by_our_agent(const char *lock_file_note, const struct cause *c)
-{
-    return (c->kind == CAUSE_SAVED && strstr(lock_file_note, "(save)") != NULL) ||
-           (c->kind == CAUSE_MOVED && strstr(lock_file_note, "(migrate_to)") != NULL);
-}
-
 /* Quotes KVM's error line instead of the log's last line, because QEMU logs many lines of registers after
  * the error. */
 void cause_describe_kvm_internal_error(const char *log, struct cause *c)
@@ -249,6 +241,10 @@ bool cause_find_why_vm_stopped(const char *lock_dir, const char *uuid, const cha
     if (ended < noted) {
         return true; /* the log is from an earlier run */
     }
+    if (strstr(last, "(migrate_to)") != NULL && ending_reason_is(log, "migrated")) {
+        set_cause(c, CAUSE_SENT);
+        return true;
+    }
     cause_from_domain_log(log, c);
     if (c->kind == CAUSE_DESTROYED && strstr(last, cause_keyword(CAUSE_INTERNAL_ERROR)) != NULL) {
         cause_describe_kvm_internal_error(log, c); /* failed_guest_stop() has stopped the VM */
@@ -258,7 +254,7 @@ bool cause_find_why_vm_stopped(const char *lock_dir, const char *uuid, const cha
                stopped_by_libvirt_guests(uuid, began, ended)) {
         set_cause(c, CAUSE_HOST);
     }
-    return c->kind != CAUSE_NO_LIFE && !stopped_by_our_agent(last, c);
+    return c->kind != CAUSE_NO_LIFE && !(c->kind == CAUSE_SAVED && strstr(last, "(save)") != NULL);
 }
 
 /* ---- the kernel log ---- */

@@ -26,6 +26,7 @@
     X(CAUSE_SAVED, "saved", "the VM was saved outside the cluster's control, for example with virsh save")   \
     X(CAUSE_MOVED, "moved",                                                                                  \
       "the VM was migrated outside the cluster's control, for example with virsh migrate")                   \
+    X(CAUSE_SENT, "sent", "the cluster has migrated the VM to another node")                                 \
     X(CAUSE_NO_LIFE, "no-life", "the VM's start or incoming migration failed before the guest began to run") \
     X(CAUSE_UNKNOWN, "unknown", "QEMU exited for an unknown reason")
 

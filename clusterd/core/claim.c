@@ -1,5 +1,6 @@
 /* claim.c - updates a VM's claims, the nodes where the VM might exist, from committed evidence (C1). */
 #include "core/fence/disk_fence.h"
+#include "core/storage_move/copy.h"
 #include "core/vm/open_save.h"
 #include "core/vm/processor.h"
 
@@ -56,6 +57,22 @@ static void record_source_can_no_longer_send_vm(struct apply *a, struct vm *vm, 
             node_lose_again(a, n);
         }
     }
+}
+
+bool claim_record_arrival(const struct state *s, struct vm *vm, uint32_t source, uint64_t job)
+{
+    for (unsigned i = 0; i < vm->claims; i++) {
+        if (vm->claim[i].from != source || (job != 0 && vm->claim[i].index != job)) {
+            continue;
+        }
+        vm->claim[i].half = false;
+        /* D4: the VM has new firmware files there, and its definition may still name the old ones. */
+        if (s->level >= 7 && vm->copy != NULL && copy_has_postponed_files(vm->copy)) {
+            vm->copy->unsettled = true;
+        }
+        return true;
+    }
+    return false;
 }
 
 bool claim_is_received(const struct vm *vm, uint32_t node)

@@ -93,6 +93,10 @@ int apply_witness_removed(struct apply *a);
  * a migration may still bring the VM there: then it stays until its source is known to have ended. Claims
  * move: pointers to them are stale afterwards. */
 void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state obs);
+/* C5: records that a live migration whose job has no result has brought all of the VM's memory to the
+ * target, so that the VM may resume there. `job` is that job's ID, or 0 for any. Returns false if no such
+ * migration from `source` is open. */
+bool claim_record_arrival(const struct state *s, struct vm *vm, uint32_t source, uint64_t job);
 /*
  * C6: the VM is saved, and all that may exist of it is what has read its memory meanwhile, on that node: it
  * has never run, and `restore` there makes it the saved state, or ends it.

@@ -117,6 +117,10 @@ static void update_claim_from_inventory(struct apply *a, struct node *n, struct 
         }
         reported_state = "absent";
     }
+    if (a->s->level >= 8 && strcmp(reported_state, "sent") == 0) { /* absent after a complete migration */
+        (void)claim_record_arrival(a->s, vm, n->id, 0);
+        reported_state = "absent";
+    }
     obs = strcmp(reported_state, "shutdown") == 0 ? OBS_ABSENT : parse_reported_state(reported_state);
     obs = loss_adjust_observation(a->s, vm, n->id, obs);
     vm->suspended =

@@ -273,6 +273,9 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     } else if (j->kind == JOB_UPDATE && a->e->num == 0) {
         definition_left(vm, event_get(a->e, "left"));
     }
+    if (a->s->level >= 8 && !late && event_get(a->e, "sent") != NULL) {
+        (void)claim_record_arrival(a->s, vm, j->node, 0);
+    }
     open_save_record_job_end(vm, j, seen);
     external_apply_job_result(a, vm, j);
     save_record_operator_suspend(a, vm, late ? OBS_UNKNOWN : seen);
@@ -377,17 +380,7 @@ static bool late_success(struct apply *a)
         vm_record_saved_state(vm, e->id);
         return true;
     }
-    for (unsigned i = 0; i < vm->claims && strcmp(memory, "arrived") == 0; i++) {
-        if (vm->claim[i].from == n->id && vm->claim[i].index == e->id) {
-            vm->claim[i].half = false;
-            /* D4: the VM has new firmware files there, and its definition may still name the old ones. */
-            if (a->s->level >= 7 && vm->copy != NULL && copy_has_postponed_files(vm->copy)) {
-                vm->copy->unsettled = true;
-            }
-            return true;
-        }
-    }
-    return false;
+    return strcmp(memory, "arrived") == 0 && e->id != 0 && claim_record_arrival(a->s, vm, n->id, e->id);
 }
 
 int apply_job_result(struct apply *a)

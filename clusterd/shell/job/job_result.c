@@ -149,6 +149,9 @@ static void handle_vm_state_check_result(struct jobs *js, struct run *r, const s
         if (list.reachable && listing_vm_was_shut_down(&list, r->uuid)) {
             base_add_event_field(js->base, &r->result, "ended", "shutdown");
         }
+        if (list.reachable && js->local->st->level >= 8 && listing_vm_was_sent(&list, r->uuid)) {
+            base_add_event_field(js->base, &r->result, "sent", "yes");
+        }
         if (list.reachable && vm != NULL && vm_is_failing_over_live(js->local->st, vm) &&
             listing_vm_is_suspended(&list, r->uuid)) {
             base_add_event_field(js->base, &r->result, "suspended", "yes");

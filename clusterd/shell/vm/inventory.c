@@ -377,6 +377,9 @@ static int collect_vm_states(struct inventory *inv, const struct listing *list, 
             rc = event_put(e, vm->uuid, reported_vm_state_name(inv, list, vm, obs));
         } else if (obs == OBS_ABSENT && c != NULL && listing_vm_was_shut_down(list, vm->uuid)) {
             rc = event_put(e, vm->uuid, "shutdown");
+        } else if (obs == OBS_ABSENT && c != NULL && inv->local->st->level >= 8 &&
+                   listing_vm_was_sent(list, vm->uuid)) {
+            rc = event_put(e, vm->uuid, "sent");
         }
         if (rc != 0) {
             return rc;

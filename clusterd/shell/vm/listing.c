@@ -76,7 +76,16 @@ const struct listed_vm *listing_find_stopped_vm(const struct listing *list, cons
 {
     const struct listed_vm *vm = find_listed_vm(list, uuid);
 
-    return vm != NULL && vm->cause[0] != '\0' && vm->obs == OBS_ABSENT ? vm : NULL;
+    bool has_stopped = vm != NULL && vm->cause[0] != '\0' && vm->obs == OBS_ABSENT;
+
+    return has_stopped && !listing_vm_was_sent(list, uuid) ? vm : NULL;
+}
+
+bool listing_vm_was_sent(const struct listing *list, const char *uuid)
+{
+    const struct listed_vm *vm = find_listed_vm(list, uuid);
+
+    return vm != NULL && vm->obs == OBS_ABSENT && strcmp(vm->cause, "sent") == 0;
 }
 
 const char *listing_why_vm_is_unknown(const struct listing *list, const char *uuid)

@@ -45,6 +45,8 @@ bool listing_vm_is_suspended(const struct listing *list, const char *uuid);
 bool listing_vm_paused_for_no_quorum(const struct listing *list, const char *uuid);
 /* Returns the VM's entry if it is absent and the cause is known, otherwise NULL. */
 const struct listed_vm *listing_find_stopped_vm(const struct listing *list, const char *uuid);
+/* Returns true if libvirt has completed the cluster's live migration of the VM to another node (C5). */
+bool listing_vm_was_sent(const struct listing *list, const char *uuid);
 /* Returns why the VM's state is unknown, or NULL if it is known or the agent gave no reason. */
 const char *listing_why_vm_is_unknown(const struct listing *list, const char *uuid);
 /* Returns true if libvirt's autostart is enabled for the VM (S1). */
