@@ -396,7 +396,8 @@ def a_pivot_that_libvirt_missed_is_undone():
         job, = json.loads(host(1).run("virsh", "qemu-monitor-command", name, "query-jobs").stdout)["return"]
         host(1).run("virsh", "qemu-monitor-command", name,
                     json.dumps({"execute": "job-complete", "arguments": {"id": job["id"]}}))
-        until("libvirt has ended the job", lambda name=name: "<mirror" not in host(1).run("virsh", "dumpxml", name).stdout)
+        until("libvirt has ended the job",
+              lambda name=name: "<mirror" not in host(1).run("virsh", "dumpxml", name).stdout)
         answer = moving.vm.ok(1, "settle", **moving.parameters())
         for line in ("settled: yes", f"state: {state}", "disks: as defined"):
             expect(line in answer.out, answer)
