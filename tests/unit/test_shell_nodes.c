@@ -1001,7 +1001,8 @@ static void an_announcement_in_vain_is_made_ever_less(void **state)
 {
     struct journal_load l = kit_stored(1, FEATURE_LEVEL);
     struct node *other;
-    unsigned before;
+    uint64_t before;
+    unsigned rows;
     struct kit k;
 
     (void)state;
@@ -1010,9 +1011,11 @@ static void an_announcement_in_vain_is_made_ever_less(void **state)
     other->id = 2;
     snprintf(other->name, sizeof other->name, "node1");
     kit_pass(&k, 2000);
-    before = k.rows;
+    before = k.sh->replica.applied;
+    rows = k.rows;
     kit_pass(&k, 60000);
-    assert_in_range(k.rows - before, 3, 8); /* three a second would make 180 */
+    assert_in_range(k.sh->replica.applied - before, 3, 8); /* three a second would make 180 */
+    assert_in_range(k.rows - rows, 0, 1);                  /* the audit trail does not repeat the refusal */
     assert_null(local_state_self(&k.sh->replica));
     snprintf(other->name, sizeof other->name, "node2");
     kit_pass(&k, 33000);
