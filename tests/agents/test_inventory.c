@@ -17,18 +17,19 @@ static void what_is_not_known_is_never_absent(void **unused)
         struct inventory_seen seen;
         enum virt_state state;
     } table[] = {
-        {{true, VIRT_ABSENT, 0, false, false}, VIRT_ABSENT},
-        {{true, VIRT_ABSENT, 0, false, true}, VIRT_UNKNOWN},   /* an agent may be about to start it */
-        {{true, VIRT_ABSENT, 17, false, false}, VIRT_UNKNOWN}, /* a QEMU that libvirt does not know */
-        {{true, VIRT_ABSENT, -1, false, false}, VIRT_UNKNOWN}, /* /proc cannot be read */
-        {{false, VIRT_ABSENT, 0, false, false}, VIRT_UNKNOWN},
-        {{false, VIRT_RUNNING, 17, false, false}, VIRT_UNKNOWN},
-        {{true, VIRT_RUNNING, 17, false, false}, VIRT_RUNNING},
-        {{true, VIRT_RUNNING, 17, false, true}, VIRT_RUNNING},
-        {{true, VIRT_RUNNING, 0, false, false}, VIRT_UNKNOWN},
-        {{true, VIRT_RUNNING, 17, true, false}, VIRT_UNKNOWN}, /* C4: it hangs in its last writes */
-        {{true, VIRT_ABSENT, 17, true, false}, VIRT_UNKNOWN},
-        {{true, VIRT_INCOMING, 17, false, false}, VIRT_INCOMING},
+        {{true, VIRT_ABSENT, 0, false, false, false}, VIRT_ABSENT},
+        {{true, VIRT_ABSENT, 0, false, true, false}, VIRT_UNKNOWN},   /* an agent may be about to start it */
+        {{true, VIRT_ABSENT, 17, false, false, false}, VIRT_UNKNOWN}, /* a QEMU that libvirt does not know */
+        {{true, VIRT_ABSENT, -1, false, false, false}, VIRT_UNKNOWN}, /* /proc cannot be read */
+        {{false, VIRT_ABSENT, 0, false, false, false}, VIRT_UNKNOWN},
+        {{false, VIRT_RUNNING, 17, false, false, false}, VIRT_UNKNOWN},
+        {{true, VIRT_RUNNING, 17, false, false, false}, VIRT_RUNNING},
+        {{true, VIRT_RUNNING, 17, false, true, false}, VIRT_RUNNING},
+        {{true, VIRT_RUNNING, 0, false, false, false}, VIRT_UNKNOWN},
+        {{true, VIRT_RUNNING, 17, true, false, false}, VIRT_UNKNOWN}, /* C4: it hangs in its last writes */
+        {{true, VIRT_ABSENT, 17, true, false, false}, VIRT_UNKNOWN},
+        {{true, VIRT_INCOMING, 17, false, false, false}, VIRT_INCOMING},
+        {{true, VIRT_RUNNING, 17, false, false, true}, VIRT_UNKNOWN}, /* a migration may still move it */
     };
 
     (void)unused;
