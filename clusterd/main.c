@@ -429,6 +429,7 @@ static int make_parts(struct daemon *d, struct err *err)
     d->floating = floating_new(d->info.name);
     floating_init_address_port(d->floating, &d->ports.address);
     host_clock_port(&d->ports.clock);
+    d->ports.domain.add_media = storage_add_media_to_event;
     d->ports.client.ctx = d;
     d->ports.client.answer = on_answer;
     d->ports.client.told = on_told;

@@ -26,11 +26,6 @@ const char *image_format(const struct domain_disk *disk)
     return disk->format[0] != '\0' ? disk->format : "raw";
 }
 
-bool image_is_removable_medium(const struct domain_disk *disk)
-{
-    return strcmp(disk->device, "cdrom") == 0 || strcmp(disk->device, "floppy") == 0;
-}
-
 void image_set_fini(struct image_set *set)
 {
     free(set->v);

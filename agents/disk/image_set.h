@@ -21,8 +21,6 @@
 
 /* The format of the disk's image; libvirt's default is raw. */
 const char *image_format(const struct domain_disk *disk);
-/* Whether the disk is a CD-ROM or floppy drive. */
-bool image_is_removable_medium(const struct domain_disk *disk);
 
 struct image_file {
     struct image_entry entry; /* its inode is 0 if the file is missing */

@@ -201,7 +201,7 @@ struct copy_file {
     int in, out;           /* descriptors; -1 if not open */
     struct stat st;        /* of the original */
     bool folder;           /* this entry is the VM's firmware directory, not a file */
-    bool image;            /* a disk image or backing file */
+    bool image;            /* a disk image or backing file, but not a removable medium */
     bool below;            /* a backing file, which other VMs are allowed to read */
     bool made;             /* this process created the copy */
     bool bare; /* the source or target is a block device or network disk: see copy_disk_with_qemu_img() */
@@ -294,14 +294,14 @@ static int refuse_external_data_file(const char *image_path, const char *data_fi
 }
 
 /* Walks a disk's backing chain, checks the formats, and records the backing file that each copy must get. */
-static int plan_backing_files_of_copies(struct copy_files *c, const char *path, const char *format,
-                                        struct err *e)
+static int plan_backing_files_of_copies(struct copy_files *c, const struct domain_disk *k, struct err *e)
 {
+    const char *path = k->source;
     char image[PATH_MAX], kind[32];
     struct image_backing b;
 
     (void)snprintf(image, sizeof image, "%s", path);
-    (void)snprintf(kind, sizeof kind, "%s", format);
+    (void)snprintf(kind, sizeof kind, "%s", image_format(k));
     for (unsigned depth = 0; image[0] != '\0'; depth++) {
         struct copy_file *f = find_entry_for_original_path(c, image), *below;
 
@@ -320,7 +320,7 @@ static int plan_backing_files_of_copies(struct copy_files *c, const char *path, 
         }
         below = b.backing[0] != '\0' ? find_entry_for_original_path(c, b.backing) : NULL;
         if (f != NULL) {
-            f->image = true;
+            f->image = !domain_disk_is_removable(k); /* a move back must not rename a library's image */
             f->below = depth > 0;
             (void)snprintf(f->leads_to, sizeof f->leads_to, "%s", below != NULL ? below->to : b.backing);
         }
@@ -337,7 +337,6 @@ static int check_images_and_plan_copies(struct copy_files *c, const struct domai
     for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
         const struct domain_disk *k = &d->disks[i];
         struct copy_file *f = k->below == 0 ? find_entry_for_original_path(c, k->source) : NULL;
-        const char *format = image_format(k);
         uint64_t bytes = 0;
 
         if (f != NULL && f->bare) {
@@ -345,7 +344,7 @@ static int check_images_and_plan_copies(struct copy_files *c, const struct domai
             rc = get_offline_disk_virtual_size(k, &bytes, e);
             c->pace.total += bytes;
         } else if (f != NULL) {
-            rc = plan_backing_files_of_copies(c, k->source, format, e);
+            rc = plan_backing_files_of_copies(c, k, e);
         }
     }
     return rc;

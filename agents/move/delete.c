@@ -214,9 +214,20 @@ static void keep_backing_files_of_remaining_images(void)
 
 /* ---- the action ---- */
 
+static void delete_companions_of_saved_state(const char *path)
+{
+    static const char *const suffixes[] = {".meta", ".told"};
+    char beside[PATH_MAX];
+
+    for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
+        if (snprintf(beside, sizeof beside, "%s%s", path, suffixes[i]) < (int)sizeof beside) {
+            (void)unlink(beside);
+        }
+    }
+}
+
 static void delete_candidate_file(struct delete_candidate *w)
 {
-    char beside[PATH_MAX];
     int rc = RC_OK;
 
     if (disk_is_device_or_network(w->path)) {
@@ -228,9 +239,8 @@ static void delete_candidate_file(struct delete_candidate *w)
                  ? files_sync_folder(w->path, &w->why)
                  : err_set(&w->why, RC_IO, "cannot delete the file: %s", strerror(errno));
     }
-    if (rc == RC_OK && !disk_is_device_or_network(w->path) &&
-        snprintf(beside, sizeof beside, "%s.meta", w->path) < (int)sizeof beside) {
-        (void)unlink(beside); /* a saved state's .meta file */
+    if (rc == RC_OK && !disk_is_device_or_network(w->path)) {
+        delete_companions_of_saved_state(w->path);
         reuse_delete_kept_file_record(w->path);
     }
     if (rc == RC_OK) {

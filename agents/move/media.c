@@ -14,7 +14,7 @@ static bool is_host_local_medium(const struct domain_disk *k)
     const char *volumes = ocf_get("volume_dir");
     size_t n = strlen(volumes);
 
-    return k->below == 0 && k->source[0] == '/' && image_is_removable_medium(k) &&
+    return k->below == 0 && k->source[0] == '/' && domain_disk_is_removable(k) &&
            (strncmp(k->source, volumes, n) != 0 || k->source[n] != '/') &&
            xmlHasProp(k->source_node, X("startupPolicy")) == NULL;
 }

@@ -90,6 +90,15 @@ static bool disk_uses_temporary_overlay(const struct domain_disk *k, const char 
            strcmp(k->source + strlen(destination_path), SWITCH_SUFFIX) == 0;
 }
 
+/* A medium cannot move, because the guest would see a media change. The cluster lists one only below feature
+ * level 8. Skipping it would make this agent's list of files differ from the cluster's (D2). */
+static int refuse_removable_medium(const struct domain_disk *k, struct err *e)
+{
+    (void)err_set(e, RC_REFUSED, "the medium in drive %s cannot move while the VM is running", k->target);
+    err_hint(e, "eject it, or select the other disks with --disk");
+    return RC_REFUSED;
+}
+
 int mirrors_init(struct mirrors *m, bool starting_move, struct err *e)
 {
     size_t disk;
@@ -109,8 +118,8 @@ int mirrors_init(struct mirrors *m, bool starting_move, struct err *e)
                      ? err_set(e, RC_NOT_FOUND,
                                "cannot move image '%s', because the running VM no longer uses it", from)
                      : RC_OK;
-        } else if (image_is_removable_medium(&m->live.disks[disk])) {
-            ocf_say("stays: %s", from); /* removable media do not move: the guest would see a media change */
+        } else if (domain_disk_is_removable(&m->live.disks[disk])) {
+            rc = starting_move ? refuse_removable_medium(&m->live.disks[disk], e) : RC_OK;
         } else if (m->live.disks[disk].below == 0) {
             rc = add_mirror(m, disk, from, to, starting_move, e);
         } else if (!starting_move && disk_uses_temporary_overlay(&m->live.disks[disk - 1], to)) {

@@ -204,6 +204,15 @@ static void print_copy_methods(struct json_object *vm_plan)
     }
 }
 
+static void print_plan_notes(struct json_object *vm_plan)
+{
+    struct json_object *notes = out_get(vm_plan, "notes");
+
+    for (size_t i = 0; i < out_length(notes); i++) {
+        printf("%s: %s\n", out_text(vm_plan, "vm"), out_clean(text_at(notes, i)));
+    }
+}
+
 static void print_plan(struct json_object *plan, struct json_object *target_volumes)
 {
     bool has_files = false;
@@ -224,6 +233,7 @@ static void print_plan(struct json_object *plan, struct json_object *target_volu
         printf("%s: %s%s\n", vm, out_bool(row, "refused") ? "cannot be migrated: " : "",
                out_text(row, "why"));
         print_copy_methods(row);
+        print_plan_notes(row);
         if (!out_is_null(row, "to")) {
             printf("%s: the VM then migrates to node %s\n", vm, out_text(row, "to"));
         }
@@ -270,12 +280,15 @@ static struct json_object *merge_options_into_args(struct json_object *args, str
     return args;
 }
 
-/* Collects notes about two kinds of file: disks that the operator created and must remove, and old images
- * that an earlier move with --keep left on the target volume. */
+/* Collects the plan's own notes, and notes about two kinds of file: disks that the operator created and must
+ * remove, and old images that an earlier move with --keep left on the target volume. */
 static void collect_notes_on_leftover_files(struct json_object *plan, struct json_object *notes)
 {
     struct json_object *row = json_object_array_get_idx(plan, 0), *files = out_get(row, "files");
 
+    if (!out_is_null(row, "notes")) {
+        append_json(notes, json_object_get(row));
+    }
     for (size_t i = 0; i < out_length(files); i++) {
         struct json_object *f = json_object_array_get_idx(files, i);
 
@@ -318,6 +331,10 @@ static void print_notes_on_leftover_files(const struct cli *c, struct json_objec
     for (size_t i = 0; i < out_length(notes) && !c->json && !c->xml && !c->no_wait; i++) {
         struct json_object *o = json_object_array_get_idx(notes, i);
 
+        if (!out_is_null(o, "notes")) {
+            print_plan_notes(o);
+            continue;
+        }
         if (out_is_null(o, "stays")) {
             print_whether_kept_image_was_reused(o);
             continue;

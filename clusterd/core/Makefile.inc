@@ -146,6 +146,7 @@ libcore_a_SOURCES = \
 	clusterd/core/storage_move/apply.c \
 	clusterd/core/storage_move/copy.c clusterd/core/storage_move/copy.h \
 	clusterd/core/storage_move/copy_group.c \
+	clusterd/core/storage_move/files.c \
 	clusterd/core/storage_move/copy_target.c \
 	clusterd/core/tally.c clusterd/core/tally.h \
 	clusterd/core/timing.c clusterd/core/timing.h \

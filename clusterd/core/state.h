@@ -286,6 +286,7 @@ enum copied {
 struct vm_copied {
     char from[PATH_SIZE], to[PATH_SIZE]; /* files, or the folder of the VM's firmware */
     uint32_t is;                         /* enum copied */
+    bool keep; /* `from` is never deleted: it is a removable medium, which may belong to a library; level 8 */
 };
 
 /* D2, D3: files of a VM that move, or that have moved and are still to be deleted. */
@@ -713,6 +714,9 @@ enum drain_phase {
 #define STORAGE_DELETED 1u
 /* … its new logical volumes are there, and nothing was copied to them yet. */
 #define STORAGE_MADE 2u
+/* Level 8: the copying node has reported a result; the plan leaves a requested file where it is. */
+#define STORAGE_REPORTED 4u
+#define STORAGE_PARTIAL  8u
 /* OP_QUICK: its source cannot mount the exclusive volume again. */
 #define QUICK_NO_RETURN 1u
 /* OP_START: it has waited long enough for those that it starts after. */
@@ -730,7 +734,7 @@ struct op {
     uint32_t node;   /* node operations: which */
     uint64_t parent; /* drain or resume that it serves, or 0 */
     uint32_t phase;  /* drain: enum drain_phase; confirmation: what its devices have said, CONFIRM_…;
-                        STORAGE_DELETED, STORAGE_MADE; START_WAITED */
+                        STORAGE_…; START_WAITED */
     node_set tried;  /* nodes where it failed */
     uint32_t tries;
     uint32_t flags;               /* EVF_FORCE, EVF_SAVE */

@@ -219,7 +219,7 @@ static int check_disk_cache_mode(const struct domain_disk *k, bool host_cache_ac
  * index or a startupPolicy. */
 static bool is_empty_drive(const struct domain_disk *k)
 {
-    return (strcmp(k->device, "cdrom") == 0 || strcmp(k->device, "floppy") == 0) && k->source[0] == '\0' &&
+    return domain_disk_is_removable(k) && k->source[0] == '\0' &&
            (k->source_node == NULL || strcmp(k->type, "file") == 0 || strcmp(k->type, "block") == 0 ||
             k->source_node->properties == NULL);
 }

@@ -94,6 +94,8 @@ int domain_read(struct domain *d, struct _xmlDoc *tree, bool tidy);
 int domain_renew(struct domain *d);
 /* The disk of that target, such as vda: its own image; NULL: there is none. */
 const struct domain_disk *domain_disk(const struct domain *d, const char *target);
+/* Whether the disk is a CD-ROM or floppy drive. */
+bool domain_disk_is_removable(const struct domain_disk *disk);
 /* Releases what d has; one of zeros is fine. */
 void domain_fini(struct domain *d);
 

@@ -328,3 +328,8 @@ const struct domain_disk *domain_disk(const struct domain *d, const char *target
     }
     return NULL;
 }
+
+bool domain_disk_is_removable(const struct domain_disk *disk)
+{
+    return strcmp(disk->device, "cdrom") == 0 || strcmp(disk->device, "floppy") == 0;
+}

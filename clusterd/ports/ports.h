@@ -192,6 +192,13 @@ struct watchdog_port {
     bool retired;               /* the settings name it no more: it is released once nobody relies on it */
 };
 
+/* Reads domain XML, which the shell and the core cannot parse. */
+struct domain_port {
+    /* Adds the VM's removable media to an event that begins a storage migration. Returns 0 or RC_NO_MEMORY.
+     * NULL: no VM has any. */
+    int (*add_media)(struct event *e, const char *xml);
+};
+
 struct ports {
     struct message_port msg;
     struct store_port store;
@@ -202,6 +209,7 @@ struct ports {
     struct witness_port witness;
     struct watchdog_port watchdog;
     struct address_port address;
+    struct domain_port domain;
 };
 
 #endif

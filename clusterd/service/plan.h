@@ -27,8 +27,8 @@ int plan_command(struct plan *p, struct event *e, struct err *err);
 /* A row for a VM that will not move. */
 void plan_refused(struct plan *p, const char *vm, const char *why);
 /* plan_storage.c: a row for a VM whose disks the last command moves; besides the members below it has "limit"
- * and "files": {"path", "from", "to"}, the last two being volumes. */
-void plan_storage(struct plan *p, const char *vm);
+ * and "files": {"path", "from", "to"}, the last two being volumes. "notes" says which files stay, and why. */
+void plan_storage(struct plan *p, const struct event *command);
 /* The volumes that such files go to (owned by the caller): {"volume", "free_bytes", "size_bytes",
  * "copy_rate"}. */
 struct json_object *plan_room(const struct plan *p);

@@ -122,8 +122,33 @@ static struct json_object *list_files_to_copy(const struct plan *p, const struct
     return list;
 }
 
-void plan_storage(struct plan *p, const char *name)
+/* Explains each file that the command leaves where it is, and each original that it keeps. */
+static struct json_object *list_notes_on_files(const struct plan *p, const struct event *command,
+                                               const struct vm *vm)
 {
+    struct json_object *list = json_object_new_array();
+    struct vm_files files;
+    char text[TEXT_SIZE];
+
+    copy_list_vm_files(p->s, vm, &files);
+    for (unsigned i = 0; i < files.n; i++) {
+        if (storage_leaves_file(p->s, command, vm, files.path[i], text)) {
+            append_json(list, json_object_new_string(text));
+        }
+    }
+    for (unsigned i = 0; i < vm->copy->files; i++) {
+        if (vm->copy->file[i].keep) {
+            text_format(text, sizeof text, "'%s' is copied but not deleted, because it is a removable medium",
+                        vm->copy->file[i].from);
+            append_json(list, json_object_new_string(text));
+        }
+    }
+    return list;
+}
+
+void plan_storage(struct plan *p, const struct event *command)
+{
+    const char *name = command->subject;
     const struct vm *vm = state_vm(p->s, name);
     const struct op *o = vm != NULL ? state_op(p->s, vm->op) : NULL;
     struct json_object *row = json_object_new_object();
@@ -143,6 +168,7 @@ void plan_storage(struct plan *p, const char *name)
     view_put_text(row, "hint", NULL);
     view_put_int(row, "limit", copy_bandwidth_limit(p->s, vm->copy));
     view_put(row, "files", list_files_to_copy(p, vm, o));
+    view_put(row, "notes", list_notes_on_files(p, command, vm));
     append_json(p->rows, row);
 }
 

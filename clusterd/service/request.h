@@ -30,6 +30,10 @@ struct request_ctx {
 #define REQUEST_DEFERRED 1
 #define REPLICA_PORT     5414
 
+/* serve_storage.c: adds "medium=PATH" to the event for each image in a CD-ROM or floppy drive of the domain.
+ * Returns 0 or RC_NO_MEMORY. */
+int storage_add_media_to_event(struct event *e, const char *xml);
+
 /* The bytes of a request as an object (owned by the caller), or NULL and err: no JSON, not an object, nested
  * too deeply, something behind it. */
 struct json_object *request_parse(const void *data, size_t len, struct err *err);

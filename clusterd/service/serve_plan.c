@@ -21,15 +21,19 @@ static int simulate_command_with_migration_args(struct call *c, struct plan *p)
     return rc;
 }
 
-static int simulate_vm_storage_migration(struct call *c, struct plan *p, const char *vm_name)
+static void plan_vm_storage_migration(struct call *c, struct plan *p, const char *vm_name)
 {
     int rc;
 
     event_init(&c->event, EV_CMD_VM_STORAGE);
     rc = fill_storage(c, vm_name);
     rc = rc != 0 ? rc : plan_command(p, &c->event, c->err);
+    if (rc != 0) {
+        plan_refused(p, vm_name, c->err->msg);
+    } else {
+        plan_storage(p, &c->event);
+    }
     event_fini(&c->event);
-    return rc;
 }
 
 /* Does not run the core's decision functions, because the command alone determines where each disk goes. */
@@ -40,13 +44,7 @@ static int handle_storage_migration_dry_run(struct call *c, struct json_object *
     int rc = plan_init(&p, &c->view, c->err);
 
     for (size_t i = 0; rc == 0 && i < json_object_array_length(vms); i++) {
-        const char *name = text_at(vms, i);
-
-        if (simulate_vm_storage_migration(c, &p, name) != 0) {
-            plan_refused(&p, name, c->err->msg);
-        } else {
-            plan_storage(&p, name);
-        }
+        plan_vm_storage_migration(c, &p, text_at(vms, i));
     }
     if (rc == 0) {
         *result = answer_wrap("plan", json_object_get(p.rows));

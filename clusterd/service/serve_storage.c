@@ -131,6 +131,30 @@ static int add_rate_limit_to_event(struct call *c)
                : event_putf(&c->event, "limit", "%" PRIu64, limit != 0 ? limit : UINT64_C(1) << 40);
 }
 
+int storage_add_media_to_event(struct event *e, const char *xml)
+{
+    struct err ignored = ERR_INIT;
+    struct domain d;
+    bool removable = false;
+    int rc = domain_load(xml, strlen(xml), "the VM's domain XML", &d, &ignored);
+
+    if (rc != 0) {
+        return rc == RC_NO_MEMORY ? rc : 0; /* the agent refuses unreadable XML before it copies anything */
+    }
+    for (size_t i = 0; i < d.n_disks && rc == 0; i++) {
+        const struct domain_disk *k = &d.disks[i];
+
+        if (k->below == 0) {
+            removable = domain_disk_is_removable(k);
+        }
+        if (removable && k->source[0] != '\0' && strlen(k->source) < PATH_SIZE) {
+            rc = event_put(e, "medium", k->source);
+        }
+    }
+    domain_fini(&d);
+    return rc;
+}
+
 int fill_storage(struct call *c, const char *name)
 {
     const struct vm *vm = state_vm(c->view.s, name);
@@ -152,6 +176,9 @@ int fill_storage(struct call *c, const char *name)
         rc = rc != 0 ? rc : add_target_volume_to_event(c, all);
     } else {
         rc = add_disk_moves_to_event(c, vm, disks);
+    }
+    if (rc == 0 && c->view.s->level >= FILE_LIST_LEVEL) {
+        rc = storage_add_media_to_event(&c->event, vm->xml);
     }
     rc = rc != 0 ? rc : fill_word(c, "mode");
     if (rc == 0 && arg_flag(c, "keep")) {

@@ -233,6 +233,8 @@ static void explain_why_vm_stays_on_drained_volume(const struct state *s, const 
         if (o->parent == drain->id && strcmp(o->subject, vm->name) == 0) {
             if (o->error[0] != '\0') {
                 (void)snprintf(out, TEXT_SIZE, "%s", o->error);
+            } else if ((o->phase & STORAGE_PARTIAL) != 0 && vm->error[0] != '\0') {
+                (void)snprintf(out, TEXT_SIZE, "%s", vm->error);
             } else {
                 explain_file_left_on_drained_volume(vm, state_volume(s, drain->subject), out);
             }

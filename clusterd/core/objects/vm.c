@@ -194,6 +194,9 @@ static void serialize_storage_migration(struct codec *c, void *object)
         C_STR(c, v->file[i].from);
         C_STR(c, v->file[i].to);
         v->file[i].is = serialize_bounded_uint(c, v->file[i].is, COPIED_ENDS);
+        if (c->level >= 8) {
+            serialize_bool(c, &v->file[i].keep);
+        }
     }
     serialize_u64(c, &v->tag);
     serialize_bool(c, &v->unsettled);

@@ -227,6 +227,12 @@ void external_record_files_deleted(struct apply *a, struct vm *vm)
 
         text_format(vm->abroad_text + used, sizeof vm->abroad_text - used, "; not deleted: %s", stays);
     }
+    if (a->s->level >= FILE_LIST_LEVEL && stays != NULL) { /* the command prints this as a note */
+        size_t used = strlen(o->why);
+
+        text_format(o->why + used, sizeof o->why - used, "%san old file was not deleted: %s",
+                    used > 0 ? "; " : "", stays);
+    }
 }
 
 static void clear_external_state(struct vm *vm)

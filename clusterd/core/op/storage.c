@@ -123,7 +123,7 @@ static int check_requested_targets(struct apply *a, const struct vm *vm)
                 return a->out->rc;
             }
             v = state_volume(a->s, value);
-        } else if (strcmp(e->kv[i].key, "disk") == 0 && !disks_have(vm->disk, vm->disks, value)) {
+        } else if (strcmp(e->kv[i].key, "disk") == 0 && !copy_vm_has_file(a->s, vm, value)) {
             return reject(a, RC_NOT_FOUND, "VM '%s' has no disk '%.200s'", vm->name, value);
         } else if (strcmp(e->kv[i].key, "bytes") == 0 && v != NULL && v->size_bytes != 0 &&
                    number_of(value, 0) > v->free_bytes) {
@@ -350,6 +350,86 @@ static int reject_path_too_long(struct apply *a, const char *file_description, c
     return RC_REFUSED;
 }
 
+static bool event_has_pair(const struct event *e, const char *key, const char *value)
+{
+    for (unsigned i = 0; i < e->kvs; i++) {
+        if (strcmp(e->kv[i].key, key) == 0 && strcmp(e->kv[i].value, value) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_removable_medium(const struct state *s, const struct event *e, const char *path)
+{
+    return s->level >= FILE_LIST_LEVEL && event_has_pair(e, "medium", path);
+}
+
+static bool file_is_sent_to_other_volume(const struct state *s, const struct event *e, const char *path)
+{
+    const char *to = requested_volume_for_file(e, path);
+    const struct volume *from = vm_volume(s, path);
+
+    return to != NULL && (from == NULL || strcmp(from->name, to) != 0);
+}
+
+bool storage_leaves_file(const struct state *s, const struct event *e, const struct vm *vm, const char *path,
+                         char why[TEXT_SIZE])
+{
+    const struct vm *other = copy_find_other_vm_using_disk(s, vm, path);
+    char above[PATH_SIZE];
+
+    if (!file_is_sent_to_other_volume(s, e, path)) {
+        return false;
+    }
+    if (other != NULL) {
+        text_format(why, TEXT_SIZE,
+                    "'%.200s' is not moved, because VM '%s' also uses it; copy it manually, then update each "
+                    "definition: clusterctl vm edit VM",
+                    path, other->name);
+        return true;
+    }
+    if (copy_find_image_naming_backing_file(s, vm, path, above) &&
+        (!file_is_sent_to_other_volume(s, e, above) || storage_leaves_file(s, e, vm, above, why))) {
+        text_format(why, TEXT_SIZE,
+                    "'%.200s' is not moved, because it is the backing file of an image that stays; merge it "
+                    "into the disk with virsh blockpull",
+                    path);
+        return true;
+    }
+    if (!is_removable_medium(s, e, path)) {
+        return false;
+    }
+    if (vm->claims != 0 || vm_is_saved(vm)) { /* the guest would see a media change */
+        text_format(why, TEXT_SIZE,
+                    "'%.200s' is not moved, because it is a removable medium in use; eject it, or shut down "
+                    "the VM and copy it with --disk or a volume drain",
+                    path);
+        return true;
+    }
+    if (!event_has_pair(e, "disk", path)) {
+        text_format(why, TEXT_SIZE,
+                    "'%.200s' is not moved, because it is a removable medium; to use a copy, name its drive "
+                    "with --disk",
+                    path);
+        return true;
+    }
+    return false;
+}
+
+static bool plan_leaves_any_file(const struct apply *a, const struct vm *vm, char why[TEXT_SIZE])
+{
+    struct vm_files files;
+
+    copy_list_vm_files(a->s, vm, &files);
+    for (unsigned i = 0; a->s->level >= FILE_LIST_LEVEL && i < files.n; i++) {
+        if (storage_leaves_file(a->s, a->e, vm, files.path[i], why)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int add_disk_to_copy_plan(struct apply *a, const struct vm *vm, struct vm_copy *c, const char *path)
 {
     const struct volume *from = vm_volume(a->s, path);
@@ -357,9 +437,15 @@ static int add_disk_to_copy_plan(struct apply *a, const struct vm *vm, struct vm
     const struct volume *to = name != NULL ? state_volume(a->s, name) : NULL;
     const struct vm *other = copy_find_other_vm_using_disk(a->s, vm, path);
     const char *target = requested_target_disk_for_file(a, path);
+    bool medium = is_removable_medium(a->s, a->e, path);
+    char why[TEXT_SIZE];
     struct vm_copied *f;
 
-    if (to == NULL || (from == to && target == NULL)) {
+    if (to == NULL || (from == to && (target == NULL || medium))) {
+        return 0;
+    }
+    if ((medium || !disks_have(vm->disk, vm->disks, path)) &&
+        storage_leaves_file(a->s, a->e, vm, path, why)) {
         return 0;
     }
     if (vm_shares_disk(vm, path)) { /* the copy would miss the other VMs' writes (D2) */
@@ -385,6 +471,7 @@ static int add_disk_to_copy_plan(struct apply *a, const struct vm *vm, struct vm
     } else if (f == NULL || !assign_unique_copy_name(a->s, vm, c, f, from, to)) {
         return reject_path_too_long(a, path, to);
     }
+    f->keep = medium;
     return 0;
 }
 
@@ -473,34 +560,46 @@ static bool firmware_left_behind(const struct state *s, const struct vm *vm, con
            !path_is_below(firmware_dir, to->path);
 }
 
+static int refuse_nothing_to_move(struct apply *a, const struct vm *vm)
+{
+    char why[TEXT_SIZE];
+
+    if (plan_leaves_any_file(a, vm, why)) {
+        return reject(a, RC_REFUSED, "%s", why);
+    }
+    (void)reject(a, RC_REFUSED,
+                 WORDING(a->s, "all movable disks of VM '%s' are already on the target volume",
+                         "all disks of VM '%s' that can move are there already"),
+                 vm->name);
+    advise(a, "list the VM's disks: clusterctl vm show %s", vm->name);
+    return RC_REFUSED;
+}
+
 static int choose_files_to_copy(struct apply *a, const struct vm *vm, struct vm_copy *c)
 {
     char folder[PATH_SIZE];
     const struct volume *first = find_firmware_dir_and_first_disk_volume(a->s, vm, folder), *to = NULL;
+    struct vm_files files;
     unsigned before;
 
+    copy_list_vm_files(a->s, vm, &files);
     carry_over_undeleted_files(a->s, vm, c);
     before = c->files;
-    for (unsigned i = 0; i < vm->disks; i++) {
-        if (folder[0] != '\0' && path_is_below(vm->disk[i], folder)) {
+    for (unsigned i = 0; i < files.n; i++) {
+        if (folder[0] != '\0' && path_is_below(files.path[i], folder)) {
             continue;
         }
-        if (add_disk_to_copy_plan(a, vm, c, vm->disk[i]) != 0) {
+        if (add_disk_to_copy_plan(a, vm, c, files.path[i]) != 0) {
             return a->out->rc;
         }
-        if (to == NULL && first != NULL && vm_volume(a->s, vm->disk[i]) == first) {
-            const char *name = requested_volume_for_file(a->e, vm->disk[i]);
+        if (to == NULL && first != NULL && vm_volume(a->s, files.path[i]) == first) {
+            const char *name = requested_volume_for_file(a->e, files.path[i]);
 
             to = name != NULL ? state_volume(a->s, name) : first;
         }
     }
     if (c->files == before && !firmware_left_behind(a->s, vm, folder, to)) {
-        (void)reject(a, RC_REFUSED,
-                     WORDING(a->s, "all movable disks of VM '%s' are already on the target volume",
-                             "all disks of VM '%s' that can move are there already"),
-                     vm->name);
-        advise(a, "list the VM's disks: clusterctl vm show %s", vm->name);
-        return RC_REFUSED;
+        return refuse_nothing_to_move(a, vm);
     }
     if (vm_is_saved(vm) && moves_non_file_disk(a->s, c)) {
         return refuse_vm_with_saved_state(a, vm);
@@ -538,6 +637,7 @@ static struct vm_copy *create_copy_plan(struct apply *a, const struct vm *vm)
 static struct op *begin_storage_migration(struct apply *a)
 {
     struct vm *vm = require_vm(a);
+    char why[TEXT_SIZE];
     struct vm_copy *c;
     struct op *o;
 
@@ -559,6 +659,7 @@ static struct op *begin_storage_migration(struct apply *a)
     vm->copy = c;
     o->from = vm->claims ? vm->claim[0].node : vm->owner;
     o->to = a->e->to;
+    o->phase |= plan_leaves_any_file(a, vm, why) ? STORAGE_PARTIAL : 0;
     o->limit = a->s->level >= 6 ? event_get_u64(a->e, "limit", 0) : 0;
     return o;
 }

@@ -232,6 +232,22 @@ static bool lvm_group_busy_on_unresponsive_node(const struct decide *d, const st
     return false;
 }
 
+/* Fails an operation whose copy has ended without an error, but has not moved every file. A retry would need
+ * new file names (D3). */
+static void fail_incomplete_copy(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    char why[TEXT_SIZE] = "the storage migration was interrupted, because contact with clusterd on the "
+                          "copying node was lost; start the migration again";
+
+    if ((o->phase & STORAGE_REPORTED) != 0) {
+        text_format(
+            why, sizeof why,
+            "the copying node reported success, but the VM still uses '%.250s'; start the migration again",
+            copy_find_file_in_state(vm->copy, COPIED_NOT)->from);
+    }
+    decide_op_failed(d, o, why);
+}
+
 static void decide_disk_copy(struct decide *d, const struct vm *vm, const struct op *o)
 {
     uint32_t node = vm->claims ? vm->claim[0].node : copy_choose_node(d, vm, false);
@@ -244,10 +260,7 @@ static void decide_disk_copy(struct decide *d, const struct vm *vm, const struct
         decide_op_failed(
             d, o, "the VM stopped while its disks were being copied; it will start from the old disks");
     } else if (vm->copy->begun && (o->phase & STORAGE_MADE) == 0) {
-        /* The copy was interrupted. Fail instead of retrying, because a retry needs new file names (D3). */
-        decide_op_failed(d, o,
-                         "the storage migration was interrupted, because contact with clusterd on the "
-                         "copying node was lost; start the migration again");
+        fail_incomplete_copy(d, vm, o);
     } else if (copy_named_target_disk_is_in_use(d->s, vm, why)) {
         decide_op_end(d, o, OPS_FAILED, why);
     } else if (node == 0) {
@@ -320,7 +333,10 @@ void storage_decide_migration_step(struct decide *d, const struct vm *vm, const 
             (void)decide_emit_job(
                 d, vm, JOB_RESUME, vm->claim[0].node,
                 moved ? "the VM's definition now uses the new disk files, so the VM can be resumed (D2)"
-                      : "the disks were not moved, so the VM resumes on its old disks");
+                : copy_find_file_in_state(vm->copy, COPIED) != NULL
+                    ? "only some disks were moved, so the VM resumes on the files that its definition names "
+                      "(D2)"
+                    : "the disks were not moved, so the VM resumes on its old disks");
         }
     } else if (!moved) {
         decide_disk_copy(d, vm, o);

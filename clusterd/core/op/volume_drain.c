@@ -126,7 +126,10 @@ void volume_drain_handle_child_op_end(const struct state *s, struct vm *vm, cons
         drain != NULL && drain->kind == OP_VOLUME_DRAIN ? state_volume(s, drain->subject) : NULL;
     bool goes_on = child_op->kind == OP_STORAGE && st == OPS_DONE && vm->claims != 0;
 
-    if (v != NULL && vm_uses_volume(vm, v) && !(goes_on && only_firmware_remains(s, vm, v))) {
+    if (child_op->kind == OP_STORAGE && st == OPS_DONE && (child_op->phase & STORAGE_PARTIAL) != 0) {
+        return; /* the next attempt is refused, which records why the remaining file stays */
+    }
+    if (v != NULL && copy_vm_has_files_on_volume(s, vm, v) && !(goes_on && only_firmware_remains(s, vm, v))) {
         vm->stays = drain->id; /* skip the VM from now on: each is tried only once (L2) */
     }
 }
@@ -151,6 +154,7 @@ static void begin_moving_vm_off_volume(struct decide *d, const struct vm *vm, co
                                        const struct op *drain)
 {
     uint32_t from = vm->claims != 0 ? vm->claim[0].node : vm->owner;
+    struct vm_files files;
     struct event *e;
 
     if (vm->claims != 0 && only_firmware_remains(d->s, vm, v)) {
@@ -167,8 +171,9 @@ static void begin_moving_vm_off_volume(struct decide *d, const struct vm *vm, co
         (v->drain_limit != 0 && event_putf(e, "limit", "%llu", (unsigned long long)v->drain_limit) != 0)) {
         d->rc = RC_NO_MEMORY;
     }
-    for (unsigned i = 0; i < vm->disks && d->rc == 0; i++) {
-        if (path_is_below(vm->disk[i], v->path) && event_put(e, "disk", vm->disk[i]) != 0) {
+    copy_list_vm_files(d->s, vm, &files);
+    for (unsigned i = 0; i < files.n && d->rc == 0; i++) {
+        if (path_is_below(files.path[i], v->path) && event_put(e, "disk", files.path[i]) != 0) {
             d->rc = RC_NO_MEMORY;
         }
     }
@@ -246,7 +251,7 @@ static void decide_volume_drain_step(struct decide *d, const struct op *o)
     for (unsigned i = 0; v != NULL && i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
 
-        if (!vm_uses_volume(vm, v)) {
+        if (!copy_vm_has_files_on_volume(d->s, vm, v)) {
             continue;
         }
         if (vm->stays == o->id) {

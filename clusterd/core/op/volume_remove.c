@@ -1,5 +1,6 @@
 /* volume_remove.c - unmounts a volume on all nodes, and removes it from the cluster. */
 #include "core/op/op.h"
+#include "core/storage_move/copy.h"
 #include "core/site/site.h"
 
 #include <string.h>
@@ -13,7 +14,7 @@ static int volume_remove_begin(struct apply *a)
         return reject(a, RC_NOT_FOUND, "volume '%s' does not exist", a->e->subject);
     }
     for (unsigned i = 0; i < a->s->vms; i++) {
-        if (vm_uses_volume(a->s->vm[i], v)) {
+        if (copy_vm_has_files_on_volume(a->s, a->s->vm[i], v)) {
             (void)reject(a, RC_REFUSED, "volume '%s' still holds a disk of VM '%s'", v->name,
                          a->s->vm[i]->name);
             advise(a, "move all disks to another volume first: clusterctl volume drain %s --to VOLUME",
@@ -29,6 +30,17 @@ static int volume_remove_begin(struct apply *a)
             (void)reject(a, RC_REFUSED, "volume '%s' still holds the saved state of VM '%s'", v->name,
                          vm->name);
             advise(a, "restore the VM first: clusterctl vm start %s", vm->name);
+            return RC_REFUSED;
+        }
+    }
+    for (unsigned i = 0; a->s->level >= FILE_LIST_LEVEL && i < a->s->vms; i++) {
+        const struct vm *vm = a->s->vm[i];
+
+        if (copy_definition_has_path(vm, v->path)) { /* such as a kernel, which no drain moves (L1) */
+            (void)reject(a, RC_REFUSED, "the definition of VM '%s' still names a file on volume '%s'",
+                         vm->name, v->name);
+            advise(a, "copy that file to another volume, then change its path: clusterctl vm edit %s",
+                   vm->name);
             return RC_REFUSED;
         }
     }

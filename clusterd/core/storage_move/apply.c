@@ -1,6 +1,7 @@
 /* apply.c - applies the jobs and results of a storage migration to the VM's list of files (D2, D3). */
 #include "core/storage_move/copy.h"
 #include "core/op/op.h"
+#include "core/op/storage_firmware.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -37,9 +38,9 @@ void copy_tidy(const struct state *s, struct vm *vm)
     }
     for (unsigned i = 0; i < c->files; i++) {
         const struct vm_copied *f = &c->file[i];
-        const char *waste = f->is == COPIED_NOT          ? (c->begun ? f->to : NULL)
-                            : f->is == COPIED && c->keep ? NULL
-                                                         : f->from;
+        const char *waste = f->is == COPIED_NOT                       ? (c->begun ? f->to : NULL)
+                            : f->is == COPIED && (c->keep || f->keep) ? NULL
+                                                                      : f->from;
         /* Keep the entry of an existing disk that the operator named as the target, so that nothing else
          * uses that disk while an agent on a lost node might still write to it (D12). */
         bool reserved =
@@ -237,12 +238,25 @@ static void clear_deleted_files(struct vm_copy *c)
     }
 }
 
-static void mark_target_disks_prepared(struct state *s, const struct vm *vm, const struct job *j)
+/* Tells the operator about an old file that the agent has decided to keep. */
+static void note_undeleted_file(struct apply *a, const struct vm *vm, const struct job *j)
+{
+    const char *stays = event_get(a->e, "stays");
+    struct op *o = state_op(a->s, vm->op);
+
+    if (a->s->level >= FILE_LIST_LEVEL && stays != NULL && o != NULL && o->id == j->op &&
+        o->kind == OP_STORAGE) {
+        o->phase |= FIRMWARE_NOTED;
+        text_format(o->why, sizeof o->why, "an old file was not deleted: %s", stays);
+    }
+}
+
+static void mark_phase_of_job_op(struct state *s, const struct vm *vm, const struct job *j, uint32_t phase)
 {
     struct op *o = state_op(s, vm->op);
 
     if (o != NULL && o->id == j->op) {
-        o->phase |= STORAGE_MADE;
+        o->phase |= phase;
     }
 }
 
@@ -269,6 +283,9 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
     }
     if (c == NULL) {
         return true;
+    }
+    if (a->s->level >= FILE_LIST_LEVEL && (j->kind == JOB_MIRROR || j->kind == JOB_COPY)) {
+        mark_phase_of_job_op(a->s, vm, j, STORAGE_REPORTED);
     }
     if (a->e->num != 0) {
         why = a->e->text ? a->e->text : NO_REASON(a->s);
@@ -303,7 +320,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
     c->tries = 0;
     c->error[0] = '\0';
     if (j->kind == JOB_MAKE_DISKS) {
-        mark_target_disks_prepared(a->s, vm, j);
+        mark_phase_of_job_op(a->s, vm, j, STORAGE_MADE);
         copy_remember_targets(a, vm);
         return true;
     }
@@ -311,6 +328,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
         record_copy_rate(a, c);
         update_status_of_remaining_files(a, vm, j->kind);
     } else if (j->kind == JOB_DELETE) {
+        note_undeleted_file(a, vm, j);
         clear_deleted_files(c);
     }
     if (vm->op == 0 || j->kind == JOB_DELETE) {

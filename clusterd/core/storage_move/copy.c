@@ -79,30 +79,30 @@ void copy_list_path_pairs_for_job(const struct vm_copy *c, enum job_kind kind, s
     }
 }
 
-static bool has_file_in_state(const struct vm_copy *c, enum copied state)
+const struct vm_copied *copy_find_file_in_state(const struct vm_copy *c, enum copied state)
 {
     for (unsigned i = 0; i < c->files; i++) {
         if (c->file[i].is == state) {
-            return true;
+            return &c->file[i];
         }
     }
-    return false;
+    return NULL;
 }
 
 bool copy_is_done(const struct vm_copy *c)
 {
-    return !has_file_in_state(c, COPIED_NOT);
+    return copy_find_file_in_state(c, COPIED_NOT) == NULL;
 }
 
 bool copy_has_postponed_files(const struct vm_copy *c)
 {
-    return has_file_in_state(c, COPIED_LATER);
+    return copy_find_file_in_state(c, COPIED_LATER) != NULL;
 }
 
 const struct vm *copy_find_other_vm_using_disk(const struct state *s, const struct vm *vm, const char *path)
 {
     for (unsigned i = 0; i < s->vms; i++) {
-        if (s->vm[i] != vm && disks_have(s->vm[i]->disk, s->vm[i]->disks, path)) {
+        if (s->vm[i] != vm && copy_vm_has_file(s, s->vm[i], path)) {
             return s->vm[i];
         }
     }
@@ -206,7 +206,7 @@ unsigned copy_list_deletable(const struct state *s, const struct vm *vm, struct 
                            : f->is == COPIED       ? f->from
                                                    : NULL;
 
-        if ((f->is == COPIED && vm->copy->keep) || path == NULL) {
+        if ((f->is == COPIED && (vm->copy->keep || f->keep)) || path == NULL) {
             continue;
         }
         if (copy_path_is_deletable(s, path)) {

@@ -10,6 +10,25 @@
 
 #define COPY_TAG_SIZE 64
 #define TARGETS_LEVEL 7 /* from this level on, disks can move to Ceph and into existing disks */
+/* From this level on, a storage migration knows the VM's removable media and all of its backing files. */
+#define FILE_LIST_LEVEL 8
+
+/* The files that a VM has on volumes, each once. */
+struct vm_files {
+    char path[DISKS_MAX][PATH_SIZE];
+    unsigned n;
+};
+
+/* Lists the VM's disks, followed by the backing files that only their headers name. These come from the
+ * record of the images that the VM last ran on (D10). */
+void copy_list_vm_files(const struct state *s, const struct vm *vm, struct vm_files *out);
+/* If only the header of another image names this backing file, writes that image's path and returns true. */
+bool copy_find_image_naming_backing_file(const struct state *s, const struct vm *vm, const char *path,
+                                         char image[PATH_SIZE]);
+/* Whether copy_list_vm_files() lists the file. */
+bool copy_vm_has_file(const struct state *s, const struct vm *vm, const char *path);
+/* Whether copy_list_vm_files() or the pending definition has a file on the volume. */
+bool copy_vm_has_files_on_volume(const struct state *s, const struct vm *vm, const struct volume *v);
 
 /*
  * Formats the tag that makes a copy's name unique: the journal term and index of the command (D3). The
@@ -33,6 +52,8 @@ bool copy_build_firmware_dir_path(const struct vm *vm, const char *volume_path, 
  * JOB_MIRROR and JOB_MAKE_DISKS get the files that have not moved yet. JOB_COPY and JOB_MIGRATE also get
  * the postponed ones (COPIED_LATER), and JOB_SETTLE also those that have moved. */
 void copy_list_path_pairs_for_job(const struct vm_copy *c, enum job_kind kind, struct buf *b);
+/* Returns the first file in that state, or NULL. */
+const struct vm_copied *copy_find_file_in_state(const struct vm_copy *c, enum copied state);
 /* Whether every file has been copied, or postponed until the VM gets a new QEMU process. */
 bool copy_is_done(const struct vm_copy *c);
 /* Whether any file is postponed until the VM gets a new QEMU process (COPIED_LATER). */
@@ -68,6 +89,13 @@ bool copy_might_have_files_open_on_volume(const struct state *s, const struct vm
                                           uint32_t node);
 /* Returns the copy's bandwidth limit in bytes per second, or 0 if it has none. */
 uint64_t copy_bandwidth_limit(const struct state *s, const struct vm_copy *c);
+
+/* ---- op/storage.c ---- */
+
+/* Whether the storage migration that event e begins leaves this file of the VM where it is, although its
+ * target is another volume. If so, writes the reason and the remedy. */
+bool storage_leaves_file(const struct state *s, const struct event *e, const struct vm *vm, const char *path,
+                         char why[TEXT_SIZE]);
 
 /* ---- copy_group.c ---- */
 

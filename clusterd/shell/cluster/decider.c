@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/load/optimize.h"
+#include "core/storage_move/copy.h"
 
 /* The delay before deciding again after the core rejected all decisions of a round. It doubles up to 26 s,
  * because each attempt adds a journal entry. */
@@ -29,6 +30,18 @@ static void append_last_contact_to_reason(const struct decider *dc, struct event
     }
 }
 
+/* If the event begins a storage migration, adds the VM's removable media, which the core does not know. */
+static int add_media_to_storage_migration(const struct decider *dc, struct event *e)
+{
+    const struct state *s = dc->local->st;
+    const struct vm *vm = e->kind == EV_OP_BEGIN && e->num == OP_STORAGE ? state_vm(s, e->subject) : NULL;
+
+    if (vm == NULL || s->level < FILE_LIST_LEVEL || dc->base->p.domain.add_media == NULL) {
+        return 0;
+    }
+    return dc->base->p.domain.add_media(e, vm->xml);
+}
+
 /* Proposes the decisions. Any that the journal cannot take now are made again in a later round. */
 static void propose_decisions(struct decider *dc, struct decisions *d)
 {
@@ -43,7 +56,7 @@ static void propose_decisions(struct decider *dc, struct decisions *d)
         if (e->kind == EV_NODE_LOST) {
             append_last_contact_to_reason(dc, e);
         }
-        if (driver_propose_event(dc->driver, e, &index) != 0) {
+        if (add_media_to_storage_migration(dc, e) != 0 || driver_propose_event(dc->driver, e, &index) != 0) {
             dc->dirty = true;
             dc->decide_ms = dc->base->now + OUTGOING_RETRY_MS;
             break;
