@@ -27,6 +27,7 @@ SCSI_MODULES = ["scsi_common", "scsi_mod", "virtio_scsi", "sg"]  # see programs.
 DISK_MIB = 8
 IMAGES = "/var/lib/libvirt/images"  # on a host's own disk
 PROBE_DEADLINE_S = 10
+HALT = bytes(0xFFF0) + b"\xfa\xf4\xeb\xfd".ljust(16, b"\0")  # firmware whose reset vector has: cli; hlt; jmp back
 
 # What a kernel does to protect itself (mitigations … notests) costs a fifth of a boot without KVM.
 XML = """<domain type='{type}' xmlns:qemu='http://libvirt.org/schemas/domain/qemu/1.0'>
@@ -163,6 +164,8 @@ def provide_kernel(lab):
     target.mkdir(parents=True)
     shutil.copy(kernel() / "vmlinuz", target / "vmlinuz")
     initrd(lab, target / "initrd")
+    (target / "halt.rom").write_bytes(HALT)
+    (target / "variables.fd").write_bytes(bytes(len(HALT)))
 
 
 def kvm_works(lab):
