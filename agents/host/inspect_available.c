@@ -5,6 +5,9 @@
  * The request's member "used" lists the paths that the volumes and the witness already use. The facts are
  * {"storage": [{"id", "kind", "path", "from", "size"}…]}. Hosts that report the same id see the same
  * storage.
+ *
+ * If the request has "luns": true, "used" also lists the disks of all VMs. The facts then have "luns" too:
+ * the unused disks that belong to a volume, in the same form.
  */
 #include <limits.h>
 #include <mntent.h>
@@ -24,7 +27,7 @@
 struct search {
     struct json_object *used;   /* the paths that the cluster uses; borrowed from the request */
     struct json_object *groups; /* the rows of `vgs`, one for each physical volume */
-    struct json_object *found;
+    struct json_object *found, *luns;
 };
 
 static const char *text_or_empty(struct json_object *o, const char *key)
@@ -32,8 +35,8 @@ static const char *text_or_empty(struct json_object *o, const char *key)
     return get_text(o, key) != NULL ? get_text(o, key) : "";
 }
 
-static struct json_object *add_available_storage_entry(struct search *s, const char *kind, const char *path,
-                                                       const char *identity, int64_t size)
+static struct json_object *add_available_storage_entry(struct json_object *list, const char *kind,
+                                                       const char *path, const char *identity, int64_t size)
 {
     struct json_object *o = json_object_new_object();
     char id[2 * PATH_MAX];
@@ -43,7 +46,7 @@ static struct json_object *add_available_storage_entry(struct search *s, const c
     put_text(o, "kind", kind);
     put_text(o, "path", path);
     put_int(o, "size", size);
-    append_json(s->found, o);
+    append_json(list, o);
     return o;
 }
 
@@ -105,9 +108,9 @@ static void find_unused_shared_mounts(struct search *s)
              * on each host. */
             const char *identity = m->mnt_fsname[0] == '/' ? m->mnt_type : m->mnt_fsname;
 
-            put_text(
-                add_available_storage_entry(s, "mount", m->mnt_dir, identity, filesystem_size(m->mnt_dir)),
-                "from", m->mnt_fsname);
+            put_text(add_available_storage_entry(s->found, "mount", m->mnt_dir, identity,
+                                                 filesystem_size(m->mnt_dir)),
+                     "from", m->mnt_fsname);
         }
     }
     if (in != NULL) {
@@ -150,7 +153,7 @@ static void find_unused_volume_groups(struct search *s, struct json_object *devi
         (void)snprintf(path, sizeof path, "/dev/%s", text_or_empty(g, "vg_name"));
         if (strcmp(text_or_empty(g, "pv_name"), text_or_empty(device, "name")) == 0 &&
             text_or_empty(g, "vg_systemid")[0] == '\0' && !is_used_by_cluster(s, path, true)) {
-            (void)add_available_storage_entry(s, "volume-group", path, wwn,
+            (void)add_available_storage_entry(s->found, "volume-group", path, wwn,
                                               json_object_get_int64(get_json(g, "vg_size")));
         }
     }
@@ -159,24 +162,56 @@ static void find_unused_volume_groups(struct search *s, struct json_object *devi
     }
 }
 
-/* Adds the disk to the available storage, but only if it has no partitions and no known signature. */
-static void add_disk_if_blank(struct search *s, struct json_object *disk, const char *wwn)
+/* True if the host has built anything but partitions on the device, or if the cluster uses its volume group.
+ */
+static bool is_part_of_other_storage(const struct search *s, struct json_object *device)
+{
+    struct json_object *children = get_json(device, "children");
+    const char *type = text_or_empty(device, "type");
+    bool is = strcmp(type, "disk") != 0 && strcmp(type, "part") != 0 && strcmp(type, "mpath") != 0;
+
+    for (size_t i = 0; i < list_length(s->groups); i++) {
+        struct json_object *g = json_object_array_get_idx(s->groups, i);
+        char path[PATH_MAX];
+
+        (void)snprintf(path, sizeof path, "/dev/%s", text_or_empty(g, "vg_name"));
+        is = is || (strcmp(text_or_empty(g, "pv_name"), text_or_empty(device, "name")) == 0 &&
+                    is_used_by_cluster(s, path, true));
+    }
+    for (size_t i = 0; i < list_length(children); i++) {
+        is = is || is_part_of_other_storage(s, json_object_array_get_idx(children, i));
+    }
+    return is;
+}
+
+/* Lists a disk of a volume whatever a VM has left on it. Lists any other disk only if it has no partitions
+ * and no known signature. */
+static void add_unused_disk(struct search *s, struct json_object *disk, const char *wwn)
 {
     struct json_object *children = get_json(disk, "children"),
                        *first = list_length(children) > 0 ? json_object_array_get_idx(children, 0) : NULL;
     bool multipath = strcmp(text_or_empty(first, "type"), "mpath") == 0;
-    struct json_object *device = multipath ? first : disk;
+    struct json_object *device = multipath ? first : disk, *list;
+    const char *fstype = text_or_empty(device, "fstype");
     char path[PATH_MAX];
 
-    if (list_length(get_json(device, "children")) > 0 || get_text(device, "fstype") != NULL ||
-        get_text(device, "pttype") != NULL ||
-        is_used_by_cluster(s, multipath ? "/dev/mapper" : "/dev/disk/by-id", false)) {
-        return;
+    if (is_used_by_cluster(s, multipath ? "/dev/mapper" : "/dev/disk/by-id", false)) {
+        bool is_member = strstr(fstype, "_member") != NULL || strcmp(fstype, "drbd") == 0;
+
+        list = is_member || is_part_of_other_storage(s, device) ? NULL : s->luns;
+    } else {
+        bool is_blank = list_length(get_json(device, "children")) == 0 && fstype[0] == '\0' &&
+                        get_text(device, "pttype") == NULL;
+
+        list = is_blank ? s->found : NULL;
     }
     (void)snprintf(path, sizeof path, "/dev/disk/by-id/%s-%s", strncmp(wwn, "0x", 2) == 0 ? "wwn" : "nvme",
                    wwn);
-    (void)add_available_storage_entry(s, "block-device", multipath ? text_or_empty(device, "name") : path,
-                                      wwn, json_object_get_int64(get_json(device, "size")));
+    if (list != NULL) {
+        (void)add_available_storage_entry(list, "block-device",
+                                          multipath ? text_or_empty(device, "name") : path, wwn,
+                                          json_object_get_int64(get_json(device, "size")));
+    }
 }
 
 void inspect_available_storage(struct json_object *request, struct json_object *facts)
@@ -195,6 +230,7 @@ void inspect_available_storage(struct json_object *request, struct json_object *
         return; /* no "used" list: validation requests all topics, but does not need this one */
     }
     s.found = json_object_new_array();
+    s.luns = get_bool(request, "luns") ? json_object_new_array() : NULL;
     find_unused_shared_mounts(&s);
     tree = read_program_output_as_json(lsblk);
     lvm = read_program_output_as_json(vgs);
@@ -207,9 +243,12 @@ void inspect_available_storage(struct json_object *request, struct json_object *
 
         if (strcmp(text_or_empty(disk, "type"), "disk") == 0 && wwn[0] != '\0' &&
             !is_block_device_in_use(&s, disk)) {
-            add_disk_if_blank(&s, disk, wwn);
+            add_unused_disk(&s, disk, wwn);
             find_unused_volume_groups(&s, disk, wwn);
         }
     }
     put_json(facts, "storage", s.found);
+    if (s.luns != NULL) {
+        put_json(facts, "luns", s.luns);
+    }
 }

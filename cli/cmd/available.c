@@ -114,6 +114,90 @@ struct json_object *available_merge_node_storage(const struct asked *nodes, unsi
     return all;
 }
 
+/* ---- unused storage that already belongs to the cluster ---- */
+
+static struct json_object *luns_reported_by_node(const struct asked *node)
+{
+    return out_get(out_get(node->result, "available"), "luns");
+}
+
+static void add_unused(struct json_object *all, const char *kind, const char *path, const char *volume,
+                       int64_t size)
+{
+    struct json_object *o = json_object_new_object();
+
+    put_text(o, "kind", kind);
+    put_text(o, "path", path);
+    put_text(o, "volume", volume);
+    put_int(o, "size_bytes", size);
+    append_json(all, o);
+}
+
+/* Adds the LUN unless a node that has replied uses it or does not see it. */
+static void add_lun_if_unused_on_all_nodes(struct json_object *all, struct json_object *lun,
+                                           const struct asked *nodes, unsigned n, struct json_object *volumes)
+{
+    const char *path = get_text(lun, "path"), *slash = path != NULL ? strrchr(path, '/') : NULL;
+    struct json_object *volume =
+        slash != NULL ? out_find(volumes, "source", cli_format("%.*s", (int)(slash - path), path).text)
+                      : NULL;
+
+    for (unsigned i = 0; i < n; i++) {
+        if (luns_reported_by_node(&nodes[i]) != NULL &&
+            out_find(luns_reported_by_node(&nodes[i]), "id", get_text(lun, "id")) == NULL) {
+            return;
+        }
+    }
+    if (volume != NULL && out_find(all, "path", path) == NULL) {
+        add_unused(all, "block-device", path, get_text(volume, "name"), out_int(lun, "size"));
+    }
+}
+
+struct json_object *available_find_unused_in_cluster(const struct asked *nodes, unsigned n,
+                                                     struct json_object *use)
+{
+    struct json_object *all = json_object_new_array(), *volumes = out_get(use, "volumes");
+    struct json_object *names = out_get(use, "unused_volumes");
+
+    for (size_t i = 0; i < out_length(names); i++) {
+        struct json_object *volume = out_find(volumes, "name", text_at(names, i));
+
+        add_unused(all, "volume", get_text(volume, "source"), text_at(names, i),
+                   out_int(volume, "size_bytes"));
+    }
+    for (unsigned i = 0; i < n; i++) {
+        struct json_object *luns = luns_reported_by_node(&nodes[i]);
+
+        for (size_t k = 0; k < out_length(luns); k++) {
+            add_lun_if_unused_on_all_nodes(all, json_object_array_get_idx(luns, k), nodes, n, volumes);
+        }
+    }
+    return all;
+}
+
+static void print_unused_in_cluster(struct json_object *all)
+{
+    for (size_t i = 0; i < out_length(all); i++) {
+        struct json_object *o = json_object_array_get_idx(all, i);
+        const struct cli_text path = cli_format("%s", out_text(o, "path")),
+                              volume = cli_format("%s", out_text(o, "volume"));
+
+        if (strcmp(out_text(o, "kind"), "volume") == 0) {
+            printf("\n%s: volume '%s', which no VM uses\n", path.text, volume.text);
+            printf("  to release it: clusterctl volume remove %s\n", volume.text);
+        } else {
+            printf("\n%s: block device of volume '%s', %s, which no VM uses\n", path.text, volume.text,
+                   size_text((uint64_t)out_int(o, "size_bytes")).text);
+            printf("  if its data is no longer needed, zero its first and last 4 MiB; then to move a disk "
+                   "there:\n"
+                   "  clusterctl vm migrate VM --disk DISK=%s:%s\n",
+                   volume.text, strrchr(path.text, '/') + 1);
+        }
+    }
+}
+
+/* ---- the command ---- */
+
 static void print_available_storage(struct json_object *all)
 {
     for (size_t i = 0; i < out_length(all); i++) {
@@ -134,11 +218,12 @@ static void print_available_storage(struct json_object *all)
         printf("  %s\n", out_text(o, "command"));
     }
     if (out_length(all) == 0) {
-        printf("no unused shared storage was found; mount a share, or connect a LUN, on all nodes\n");
+        printf("no new shared storage was found; mount a share, or connect a LUN, on all nodes\n");
     }
 }
 
-static struct json_object *build_storage_query(struct cli *c, struct json_object *volumes)
+static struct json_object *build_storage_query(struct cli *c, struct json_object *volumes,
+                                               struct json_object *used_disks)
 {
     struct json_object *request = json_tokener_parse("{\"topics\": [\"available\"], \"used\": []}"),
                        *used = out_get(request, "used");
@@ -147,6 +232,10 @@ static struct json_object *build_storage_query(struct cli *c, struct json_object
     for (size_t i = 0; i < out_length(volumes); i++) {
         append_text(used, out_text(json_object_array_get_idx(volumes, i), "source"));
     }
+    for (size_t i = 0; i < out_length(used_disks); i++) {
+        append_text(used, text_at(used_disks, i));
+    }
+    put_bool(request, "luns", used_disks != NULL);
     (void)client_call(c, "quorum", NULL, &quorum, NULL);
     append_text(used, out_text(out_get(quorum, "witness"), "device"));
     return request;
@@ -178,7 +267,8 @@ static int report_missing_replies(struct cli *c, const struct asked *nodes, unsi
 
 int available_list_unused_storage(struct cli *c)
 {
-    AUTO_JSON struct json_object *status = NULL, *request = NULL, *document = json_object_new_object();
+    AUTO_JSON struct json_object *status = NULL, *use = NULL, *request = NULL,
+                                 *document = json_object_new_object();
     int rc = query_get(c, "status", NULL, &status, "list the nodes and volumes");
     struct json_object *names = out_get(status, "nodes"), *volumes = out_get(status, "volumes");
     unsigned n = (unsigned)out_length(names);
@@ -187,7 +277,9 @@ int available_list_unused_storage(struct cli *c)
     if (rc != 0) {
         return rc;
     }
-    request = build_storage_query(c, volumes);
+    /* An older daemon refuses this request. */
+    (void)client_call(c, "volume list", json_tokener_parse("{\"available\": true}"), &use, NULL);
+    request = build_storage_query(c, volumes, out_get(use, "used_disks"));
     nodes = calloc((size_t)n + 1, sizeof *nodes);
     if (nodes == NULL) {
         abort();
@@ -200,8 +292,10 @@ int available_list_unused_storage(struct cli *c)
     ask_hosts_in_parallel("inspect", nodes, n, INSPECT_MS);
     rc = report_missing_replies(c, nodes, n);
     put_json(document, "available", available_merge_node_storage(nodes, n, volumes));
+    put_json(document, "unused", available_find_unused_in_cluster(nodes, n, use));
     if (rc == 0 && !output_document(c, document, NULL)) {
         print_available_storage(out_get(document, "available"));
+        print_unused_in_cluster(out_get(document, "unused"));
     }
     for (unsigned i = 0; i < n; i++) {
         json_object_put(nodes[i].result);

@@ -13,4 +13,9 @@ int available_list_unused_storage(struct cli *c);
 struct json_object *available_merge_node_storage(const struct asked *nodes, unsigned n,
                                                  struct json_object *existing_volumes);
 
+/* Lists the volumes and their LUNs that no VM uses. `use` is the daemon's reply to `volume list` with
+ * "available", or NULL. The caller owns the result. */
+struct json_object *available_find_unused_in_cluster(const struct asked *nodes, unsigned n,
+                                                     struct json_object *use);
+
 #endif

@@ -7,9 +7,9 @@
 
 const struct command volume_commands[] = {
     {.name = "volume list", .look = true, .summary = "list the shared volumes",
-     .arg = {{.option = "available",
+     .arg = {{.option = "available", .key = "available",
               .help = "instead list unused network mounts, shared block devices and volume groups, each with "
-                      "the command that adds it (needs root)"}}},
+                      "the command that adds it, and the cluster's volumes and LUNs that no VM uses (needs root)"}}},
     {.name = "volume show", .look = true,
      .summary = "show a volume, the nodes where it is online, and its contents",
      .arg = {{.word = "VOLUME", .type = ARG_VOLUME, .key = "volume", .needed = ALWAYS}}},

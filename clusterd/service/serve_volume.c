@@ -3,12 +3,63 @@
 
 #include <string.h>
 
+#include "common/json_access.h"
 #include "common/ocf_agents.h"
+#include "core/op/op.h"
+#include "core/storage_move/copy.h"
 #include "domain/domain.h"
+
+static bool vm_has_files_on_volume(const struct state *s, const struct vm *vm, const struct volume *v)
+{
+    bool has = vm_uses_volume(vm, v) || (vm->copy != NULL && copy_involves_volume(vm->copy, v));
+
+    for (unsigned i = 0; vm->next != NULL && i < vm->next->disks; i++) {
+        has = has || vm_volume(s, vm->next->disk[i]) == v;
+    }
+    return has || vm_home_volume(s, vm) == v;
+}
+
+static bool volume_is_unused(const struct state *s, const struct volume *v)
+{
+    bool used = v->removing || strcmp(s->witness.volume, v->name) == 0;
+
+    for (unsigned i = 0; i < s->sites; i++) {
+        used = used || strcmp(s->site[i]->volume, v->name) == 0;
+    }
+    for (unsigned i = 0; i < s->vms && !used; i++) {
+        used = vm_has_files_on_volume(s, s->vm[i], v);
+    }
+    return !used;
+}
+
+static void append_disk(void *list, const char *path, const char *user)
+{
+    (void)user;
+    append_text(list, path);
+}
+
+/* Adds what `volume list --available` needs to know of the cluster. */
+static void put_storage_use(const struct state *s, struct json_object *result)
+{
+    static const struct vm no_vm; /* so that no VM's storage migration is left out */
+    struct json_object *volumes = json_object_new_array(), *disks = json_object_new_array();
+
+    for (unsigned i = 0; i < s->volumes; i++) {
+        if (volume_is_unused(s, s->volume[i])) {
+            append_text(volumes, s->volume[i]->name);
+        }
+    }
+    copy_for_each_disk_user(s, &no_vm, append_disk, disks);
+    put_json(result, "unused_volumes", volumes);
+    put_json(result, "used_disks", disks);
+}
 
 static int handle_volume_list(struct call *c, struct json_object **result)
 {
     *result = answer_wrap("volumes", view_volumes(&c->view));
+    if (arg_flag(c, "available")) {
+        put_storage_use(c->view.s, *result);
+    }
     return 0;
 }
 

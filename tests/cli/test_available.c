@@ -66,6 +66,24 @@ static void test_local_disks_are_omitted_and_missing_mounts_are_named(void **sta
     assert_string_equal(out_join(member(all, 0, "missing_on")), "node2");
 }
 
+static void test_a_lun_is_unused_only_if_all_nodes_say_so(void **state)
+{
+    AUTO_JSON struct json_object *use =
+        json_tokener_parse("{'volumes': [{'name': 'san', 'source': '/dev/mapper'}]}");
+    AUTO_JSON struct json_object *first =
+        json_tokener_parse("{'available': {'luns': [{'id': 'a', 'path': '/dev/mapper/a'}, {'id': 'b', "
+                           "'path': '/dev/mapper/b'}]}}");
+    AUTO_JSON struct json_object *second =
+        json_tokener_parse("{'available': {'luns': [{'id': 'b', 'path': '/dev/mapper/b'}]}}");
+    const struct asked nodes[] = {{.result = first}, {.result = second}, {.result = NULL}};
+    AUTO_JSON struct json_object *all = available_find_unused_in_cluster(nodes, 3, use);
+
+    (void)state;
+    assert_int_equal(out_length(all), 1);
+    assert_string_equal(json_object_get_string(member(all, 0, "path")), "/dev/mapper/b");
+    assert_string_equal(json_object_get_string(member(all, 0, "volume")), "san");
+}
+
 static void test_commands_use_free_names_and_survive_the_shell(void **state)
 {
     AUTO_JSON struct json_object *all =
@@ -85,6 +103,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_kind_has_its_command),
         cmocka_unit_test(test_local_disks_are_omitted_and_missing_mounts_are_named),
+        cmocka_unit_test(test_a_lun_is_unused_only_if_all_nodes_say_so),
         cmocka_unit_test(test_commands_use_free_names_and_survive_the_shell),
     };
 
