@@ -244,6 +244,7 @@ static int run_replication_cycle(struct task *t, void *ctx)
     close_inherited_fds(r);
     send_init_sender(&to, &r->work, vm, PKI_DIR);
     to.alive = task_reset_hang_timer;
+    to.stop = &t->news.stop;
     to.daemon = &r->daemon;
     if (vm->off && vm->memory[0] != '\0') {
         rc = switchover_send_memory(&to, &t->news.err);
@@ -536,18 +537,19 @@ static void start_due_tasks(struct replicator *r)
     }
 }
 
-/* Records in the schedule which running cycles are making a full copy. Also kills any cycle that is
- * reading a stopped VM's disks if that VM is about to start. */
+/* Records in the schedule which running cycles are making a full copy, and interrupts those of paused
+ * replicas. Also kills any cycle that is reading a stopped VM's disks if that VM is about to start. */
 static void supervise_running_cycles(struct replicator *r)
 {
     for (unsigned i = 0; i < TASKS_MAX; i++) {
-        const struct task *t = &r->tasks.task[i];
+        struct task *t = &r->tasks.task[i];
         struct schedule_entry *turn =
             t->kind == TASK_CYCLE ? schedule_find_entry(&r->schedule, t->uuid) : NULL;
         const struct work_vm *vm = schedule_find_vm_in_work_list(&r->work, t->uuid);
 
         if (turn != NULL) {
             turn->copies = t->news.copying;
+            t->news.stop = schedule_must_interrupt_cycle(turn, vm);
         }
         if (turn != NULL && turn->rests && (vm == NULL || !vm->off)) {
             (void)kill(t->pid, SIGKILL);

@@ -92,8 +92,8 @@ const struct command replica_commands[] = {
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "replica pause",
      .summary = "pause the replication of a VM",
-     .details = "A transfer that is already running, such as the initial copy, is completed. Later changes to "
-                "the VM's disks are tracked, and are sent after `clusterctl replica resume VM`.",
+     .details = "A running transfer, such as the initial copy, is interrupted. Changes to the VM's disks are "
+                "tracked, and are sent after `clusterctl replica resume VM`.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
     {.name = "replica resume",
      .summary = "resume the replication of a VM",

@@ -69,6 +69,21 @@ static void a_cycle_begins_when_it_is_due(void **state)
     assert_null(schedule_pick_next_due_vm(&schedule, &work, 5 * MINUTE));
 }
 
+static void a_pause_interrupts_a_running_cycle(void **state)
+{
+    struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
+
+    (void)state;
+    assert_false(schedule_must_interrupt_cycle(t, NULL));
+    t->copies = true;
+    assert_true(schedule_must_interrupt_cycle(t, NULL));
+    assert_false(schedule_must_interrupt_cycle(t, &vm[0]));
+    vm[0].paused = true;
+    assert_true(schedule_must_interrupt_cycle(t, &vm[0]));
+    vm[0].wish = 1; /* H1 */
+    assert_false(schedule_must_interrupt_cycle(t, &vm[0]));
+}
+
 static void an_operator_has_it_at_once(void **state)
 {
     struct schedule_entry *t = schedule_pick_next_due_vm(&schedule, &work, 0);
@@ -331,6 +346,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_cycle_begins_when_it_is_due, begin, end),
+        cmocka_unit_test_setup_teardown(a_pause_interrupts_a_running_cycle, begin, end),
         cmocka_unit_test_setup_teardown(an_operator_has_it_at_once, begin, end),
         cmocka_unit_test_setup_teardown(failures_are_tried_again, begin, end),
         cmocka_unit_test_setup_teardown(copies_hold_up_nothing, begin, end),

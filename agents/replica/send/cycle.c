@@ -92,7 +92,7 @@ static void signal_task_alive(const struct cycle *c)
  * and must start at 0. */
 static bool sleep_before_retry_if_link_down(const struct cycle *c, int rc, int *seconds_waited)
 {
-    if (!wire_is_down(rc) || *seconds_waited >= PATIENT_S) {
+    if (!wire_is_down(rc) || *seconds_waited >= PATIENT_S || send_check_not_stopped(c->to, NULL) != RC_OK) {
         return false;
     }
     signal_task_alive(c);
@@ -423,7 +423,8 @@ static int run_bulk_copy_round(struct cycle *c, struct err *e)
     }
     spool_begin_delta(&c->spool, &c->head);
     do {
-        rc = fetch_replica_checksums(c, e);
+        rc = send_check_not_stopped(c->to, e);
+        rc = rc == RC_OK ? fetch_replica_checksums(c, e) : rc;
         rc = rc == RC_OK ? spool_next_part_of_disks(c, e) : rc;
         if (c->spool.out != NULL && (rc == 0 || spool_current_part_is_full(&c->spool))) {
             sent = spool_finish_delta_part(&c->spool, false, e);

@@ -19,6 +19,7 @@ struct cycle_status {
     /* Set by the scheduler, which limits the number of simultaneous full copies. If it is false, a cycle
      * that needs a full copy fails with RC_BUSY. */
     bool may_copy;
+    bool stop; /* set by the scheduler to interrupt the cycle, which then fails with RC_BUSY */
     /* A full copy is running, because this is the first cycle, the dirty bitmaps were lost, or a large
      * backlog of changes must be sent. */
     bool copying;

@@ -86,6 +86,14 @@ bool schedule_has_free_full_copy_slot(const struct schedule *s)
     return n < SCHEDULE_PARALLEL;
 }
 
+bool schedule_must_interrupt_cycle(const struct schedule_entry *t, const struct work_vm *vm)
+{
+    if (vm == NULL) {
+        return t->copies;
+    }
+    return vm->paused && vm->wish == 0 && !vm->leaving; /* a failover needs its last cycle (H1) */
+}
+
 /* Returns true if a cycle is allowed for the VM in its current state. During a planned failover, a stopped
  * VM sends its last changes only while the replica site still requests that failover (H1). */
 static bool vm_is_allowed_to_send_changes(const struct schedule_entry *t, const struct work_vm *vm)

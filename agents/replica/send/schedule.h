@@ -51,6 +51,8 @@ struct schedule_entry *schedule_pick_next_due_vm(const struct schedule *s, const
 /* True if the replica site should now be asked whether it has taken the VM over (H1, H2). */
 bool schedule_must_ask_if_site_took_over(const struct schedule_entry *t, const struct work_vm *vm,
                                          int64_t now_ms);
+/* True if the entry's running cycle must be interrupted. `vm` is NULL if it has left the work list. */
+bool schedule_must_interrupt_cycle(const struct schedule_entry *t, const struct work_vm *vm);
 /* True if fewer than SCHEDULE_PARALLEL full copies are running, so that another is allowed to start. */
 bool schedule_has_free_full_copy_slot(const struct schedule *s);
 struct schedule_entry *schedule_find_entry(const struct schedule *s, const char *uuid);

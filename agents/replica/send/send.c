@@ -399,7 +399,8 @@ static int send_rest_of_file(struct sender *s, struct stream *t, void (*progress
     update_rate_limit(t, s->vm, true);
     while (rc == RC_OK && t->at < t->size && !wire_has_input(s->wire)) {
         update_rate_limit(t, s->vm, false);
-        rc = send_file_chunk(s, t, data, e);
+        rc = send_check_not_stopped(s, e);
+        rc = rc == RC_OK ? send_file_chunk(s, t, data, e) : rc;
         throttle_transfer(t);
         signal_task_alive(s);
         if (progress != NULL) {

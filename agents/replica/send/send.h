@@ -8,6 +8,7 @@
 #ifndef CLUSTERD_REPLICA_SEND_H
 #define CLUSTERD_REPLICA_SEND_H
 
+#include "common/rc.h"
 #include "replica/delta/delta.h"
 #include "replica/protocol/failover_request.h"
 #include "replica/store/store.h"
@@ -19,14 +20,15 @@ struct sender {
     const struct work_site *site;
     const struct work_vm *vm;
     const char *pki;
-    const char *definition; /* the VM's definition if it is stopped (source.h), or NULL if it runs */
-    bool backup;            /* the target is a backup directory (backup.c), not a site */
-    bool precopy;           /* the VM's memory is being saved and sent while it runs (move/precopy.h) */
-    struct wire *wire;      /* NULL if not connected */
-    bool paired;            /* the other site has accepted our pairing secret, which is no longer needed */
-    bool taken_over;        /* the other site has reported that it has taken the VM over (H2) */
-    int64_t pending;        /* bytes of unsent disk changes to report to the other site; -1 if unknown */
-    void (*alive)(void);    /* called on progress, so that the task is not killed as hung; optional */
+    const char *definition;    /* the VM's definition if it is stopped (source.h), or NULL if it runs */
+    bool backup;               /* the target is a backup directory (backup.c), not a site */
+    bool precopy;              /* the VM's memory is being saved and sent while it runs (move/precopy.h) */
+    struct wire *wire;         /* NULL if not connected */
+    bool paired;               /* the other site has accepted our pairing secret, which is no longer needed */
+    bool taken_over;           /* the other site has reported that it has taken the VM over (H2) */
+    int64_t pending;           /* bytes of unsent disk changes to report to the other site; -1 if unknown */
+    void (*alive)(void);       /* called on progress, so that the task is not killed as hung; optional */
+    const volatile bool *stop; /* another process sets it to interrupt a transfer; optional */
     /* Used only if `definition` is set. Returns true if the VM has not been started since the cycle began.
      * May be NULL. */
     bool (*stayed_off)(const struct sender *s);
@@ -45,6 +47,14 @@ struct replica_state { /* `there`: the replica exists; for the other fields see 
 void send_init_sender(struct sender *s, const struct work *work, const struct work_vm *vm,
                       const char *pki_dir);
 void send_close_connection(struct sender *s);
+
+/* Returns RC_BUSY if *s->stop is set, else RC_OK. `s` may be NULL. */
+static inline int send_check_not_stopped(const struct sender *s, struct err *e)
+{
+    return s != NULL && s->stop != NULL && *s->stop
+               ? err_set(e, RC_BUSY, "the transfer was interrupted, because replication was paused")
+               : RC_OK;
+}
 
 /* The primary site's report on a failover request (H1). */
 struct failover_report {
