@@ -1,6 +1,7 @@
 #include "vm/app_answer.h"
 
 #include <arpa/inet.h>
+#include <linux/rtnetlink.h>
 #include <string.h>
 
 #include "common/cleanup.h"
@@ -82,4 +83,27 @@ unsigned app_parse_guest_addresses(const char *reply, const char *domain_xml,
         }
     }
     return n;
+}
+
+bool app_route_has_gateway(const void *reply, size_t len)
+{
+    struct nlmsghdr head;
+    struct rtattr attribute;
+
+    if (len < sizeof head) {
+        return false;
+    }
+    memcpy(&head, reply, sizeof head);
+    for (size_t at = NLMSG_SPACE(sizeof(struct rtmsg));
+         head.nlmsg_type == RTM_NEWROUTE && at + sizeof attribute <= len;
+         at += RTA_ALIGN(attribute.rta_len)) {
+        memcpy(&attribute, (const char *)reply + at, sizeof attribute);
+        if (attribute.rta_len < sizeof attribute) {
+            return false;
+        }
+        if (attribute.rta_type == RTA_GATEWAY || attribute.rta_type == RTA_VIA) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -18,4 +18,7 @@ int app_parse_http_status(const char *response);
 unsigned app_parse_guest_addresses(const char *reply, const char *domain_xml,
                                    char out[APP_ADDRESSES_MAX][SUBNET_ADDRESS]);
 
+/* Whether the kernel's reply to RTM_GETROUTE names a gateway. */
+bool app_route_has_gateway(const void *reply, size_t len);
+
 #endif

@@ -1,7 +1,9 @@
 /* app_checks.c - probes the applications in guests, several guests in parallel (common/app_check.h). */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <libvirt/libvirt-qemu.h>
 #include <limits.h>
+#include <linux/rtnetlink.h>
 #include <netdb.h>
 #include <poll.h>
 #include <pthread.h>
@@ -9,23 +11,29 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/files.h"
+#include "base/qmp.h"
 #include "common/app_check.h"
 #include "common/json_access.h"
 #include "vm/action.h"
 #include "vm/app_answer.h"
+#include "vm/cause.h"
 
 #define THREADS  16
 #define SPARE_MS 300
 #define POLL_MS  100
 
-enum verdict { PASSED, FAILED, UNKNOWN };
+/* SILENT: nothing came back through a router, so either the guest or the path to it has failed.
+ * STOPPING: the check has failed, and the guest seems to be shutting down. */
+enum verdict { PASSED, FAILED, SILENT, UNKNOWN, STOPPING };
 
 struct result {
     enum verdict verdict;
     char text[160];
+    long long shutdown_s; /* with STOPPING: seconds since the shutdown began */
 };
 
 static struct result make_result(enum verdict verdict, const char *fmt, ...)
@@ -44,7 +52,65 @@ static struct result make_result(enum verdict verdict, const char *fmt, ...)
     return r;
 }
 
+/* ---- what is remembered between checks ---- */
+
+/* Notes are files in lock_dir, one for each VM and topic. */
+static void note_path(const char *uuid, const char *topic, char path[PATH_MAX])
+{
+    (void)snprintf(path, PATH_MAX, "%s/%s.%s", ocf_get("lock_dir"), uuid, topic);
+}
+
+/* An empty text deletes the note. */
+static void write_note(const char *uuid, const char *topic, const char *text)
+{
+    char path[PATH_MAX];
+    AUTO_FCLOSE FILE *f = NULL;
+
+    note_path(uuid, topic, path);
+    if (text[0] == '\0') {
+        (void)unlink(path);
+    } else if ((f = fopen(path, "we")) != NULL) {
+        (void)fputs(text, f);
+    }
+}
+
+static bool read_note(const char *uuid, const char *topic, char *text, int size)
+{
+    char path[PATH_MAX];
+    AUTO_FCLOSE FILE *f = NULL;
+
+    note_path(uuid, topic, path);
+    f = fopen(path, "re");
+    return f != NULL && fgets(text, size, f) != NULL;
+}
+
 /* ---- over the network ---- */
+
+/* Whether this host reaches the IP address through a router. */
+static bool is_routed(const char *address)
+{
+    bool ipv6 = strchr(address, ':') != NULL;
+    unsigned short size = ipv6 ? sizeof(struct in6_addr) : sizeof(struct in_addr);
+    struct {
+        struct nlmsghdr head;
+        struct rtmsg route;
+        struct rtattr attribute;
+        struct in6_addr to;
+    } request = {.head = {.nlmsg_len = NLMSG_LENGTH(sizeof(struct rtmsg)) + RTA_LENGTH(size),
+                          .nlmsg_type = RTM_GETROUTE,
+                          .nlmsg_flags = NLM_F_REQUEST},
+                 .route = {.rtm_family = ipv6 ? AF_INET6 : AF_INET, .rtm_dst_len = (unsigned char)(8 * size)},
+                 .attribute = {.rta_len = (unsigned short)RTA_LENGTH(size), .rta_type = RTA_DST}};
+    AUTO_CLOSE int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+    char reply[1024];
+    ssize_t len = -1;
+
+    if (fd >= 0 && inet_pton(request.route.rtm_family, address, &request.to) == 1 &&
+        send(fd, &request, request.head.nlmsg_len, 0) > 0) {
+        len = recv(fd, reply, sizeof reply, MSG_DONTWAIT); /* the kernel has replied within send() */
+    }
+    return len > 0 && app_route_has_gateway(reply, (size_t)len);
+}
 
 /* Waits for the events on the socket, up to the deadline `deadline_ms`. Returns 0 or an errno value. */
 static int await_socket(int fd, short events, long deadline_ms)
@@ -108,6 +174,9 @@ static struct result probe_address(const struct app_check *check, const char *ad
         return make_result(UNKNOWN, "this host cannot connect to %s: %s", where, strerror(error));
     }
     error = error == EINPROGRESS ? await_socket(fd, POLLOUT, until) : error;
+    if (error != 0 && error != ECONNREFUSED && is_routed(address)) {
+        return make_result(SILENT, "no answer from %s, which is behind a router: %s", where, strerror(error));
+    }
     if (error != 0) {
         return make_result(FAILED, "cannot connect to %s: %s", where, strerror(error));
     }
@@ -115,35 +184,7 @@ static struct result probe_address(const struct app_check *check, const char *ad
                                          : make_result(PASSED, "%s accepted a connection", where);
 }
 
-/* Gets the path of the file with the address at which the check last passed. That address is used if the
- * guest agent hangs along with the application. */
-static void last_address_file_path(const char *uuid, char path[PATH_MAX])
-{
-    (void)snprintf(path, PATH_MAX, "%s/%s.address", ocf_get("lock_dir"), uuid);
-}
-
-static void save_last_working_address(const char *uuid, const char *address)
-{
-    char path[PATH_MAX];
-    AUTO_FCLOSE FILE *f = NULL;
-
-    last_address_file_path(uuid, path);
-    f = fopen(path, "we");
-    if (f != NULL) {
-        (void)fputs(address, f);
-    }
-}
-
-static unsigned load_last_working_address(const char *uuid, char address[SUBNET_ADDRESS])
-{
-    char path[PATH_MAX];
-    AUTO_FCLOSE FILE *f = NULL;
-
-    last_address_file_path(uuid, path);
-    f = fopen(path, "re");
-    return f != NULL && fgets(address, SUBNET_ADDRESS, f) != NULL;
-}
-
+/* The address at which the check last passed is used if the guest agent hangs along with the application. */
 static struct result probe_guest_addresses(virDomainPtr dom, const char *uuid, const struct app_check *check)
 {
     AUTO_FREE char *reply = virDomainQemuAgentCommand(dom, "{\"execute\":\"guest-network-get-interfaces\"}",
@@ -154,13 +195,13 @@ static struct result probe_guest_addresses(virDomainPtr dom, const char *uuid, c
     struct result best =
         make_result(UNKNOWN, "the guest agent reports no address; start it, or add one to the check");
 
-    n = n > 0 ? n : load_last_working_address(uuid, address[0]);
+    n = n > 0 ? n : read_note(uuid, "address", address[0], SUBNET_ADDRESS);
     for (unsigned i = 0; i < n && best.verdict != PASSED; i++) {
         struct result r = probe_address(check, address[i]);
 
         best = i == 0 || r.verdict < best.verdict ? r : best;
         if (r.verdict == PASSED) {
-            save_last_working_address(uuid, address[i]);
+            write_note(uuid, "address", address[i]);
         }
     }
     return best;
@@ -212,33 +253,135 @@ static json_object *build_guest_exec_arguments(const char *command)
     return arguments;
 }
 
-static struct result run_check_program_in_guest(virDomainPtr dom, const struct app_check *check)
+/* Returns the status of a program that the guest agent has started, like run_guest_agent_command(). */
+static json_object *query_program(virDomainPtr dom, long long pid, struct result *failure)
 {
-    long until = ocf_now_ms() + APP_CHECK_MS;
-    struct result failure;
-    AUTO_JSON json_object *started =
-        run_guest_agent_command(dom, "guest-exec", build_guest_exec_arguments(check->target), &failure);
+    return run_guest_agent_command(dom, "guest-exec-status", qmp_build_object("pid:i", (int64_t)pid),
+                                   failure);
+}
 
-    while (started != NULL && ocf_now_ms() < until) {
-        json_object *pid = json_object_new_object(), *code = NULL;
+static bool has_exited(json_object *status)
+{
+    return json_object_get_boolean(json_object_object_get(status, "exited"));
+}
+
+/* The guest agent never terminates a program, so hanging ones would pile up in the guest. Returns false, and
+ * sets *r, if the program of an earlier check might still be running. */
+static bool earlier_program_is_gone(virDomainPtr dom, const char *uuid, const struct app_check *check,
+                                    struct result *r)
+{
+    char note[APP_CHECK_SIZE + 32], *command = note;
+    long long pid = read_note(uuid, "program", note, sizeof note) ? strtoll(note, &command, 10) : 0;
+    AUTO_JSON json_object *status = NULL;
+
+    if (pid == 0 || *command != ' ' || strcmp(command + 1, check->target) != 0) {
+        return true;
+    }
+    status = query_program(dom, pid, r);
+    if (status == NULL) {
+        return r->verdict != FAILED; /* a restarted guest agent does not know the PID */
+    }
+    *r = make_result(FAILED, "the program of an earlier check (PID %lld in the guest) has not exited", pid);
+    return has_exited(status);
+}
+
+static struct result run_check_program_in_guest(virDomainPtr dom, const char *uuid,
+                                                const struct app_check *check)
+{
+    AUTO_JSON json_object *started = NULL;
+    char note[APP_CHECK_SIZE + 32];
+    struct result failure;
+    long long pid;
+
+    if (!earlier_program_is_gone(dom, uuid, check, &failure)) {
+        return failure;
+    }
+    started = run_guest_agent_command(dom, "guest-exec", build_guest_exec_arguments(check->target), &failure);
+    if (started == NULL) {
+        return failure;
+    }
+    pid = json_object_get_int64(json_object_object_get(started, "pid"));
+    (void)snprintf(note, sizeof note, "%lld %s", pid, check->target);
+    write_note(uuid, "program", note);
+    for (long until = ocf_now_ms() + APP_CHECK_MS; ocf_now_ms() < until;) {
         AUTO_JSON json_object *status = NULL;
+        json_object *code = NULL;
 
         ocf_sleep_ms(POLL_MS);
-        put_json(pid, "pid", json_object_get(json_object_object_get(started, "pid")));
-        status = run_guest_agent_command(dom, "guest-exec-status", pid, &failure);
+        status = query_program(dom, pid, &failure);
         if (status == NULL) {
             return failure;
         }
-        if (json_object_object_get_ex(status, "exitcode", &code)) {
-            return make_result(json_object_get_int(code) == 0 ? PASSED : FAILED,
-                               "the program exited with status %d", json_object_get_int(code));
-        }
-        if (json_object_get_boolean(json_object_object_get(status, "exited"))) {
-            return make_result(FAILED, "the program was terminated by a signal");
+        if (json_object_object_get_ex(status, "exitcode", &code) || has_exited(status)) {
+            write_note(uuid, "program", "");
+            return code == NULL ? make_result(FAILED, "the program was terminated by a signal")
+                                : make_result(json_object_get_int(code) == 0 ? PASSED : FAILED,
+                                              "the program exited with status %d", json_object_get_int(code));
         }
     }
-    return started != NULL ? make_result(FAILED, "the program did not exit within %d s", APP_CHECK_MS / 1000)
-                           : failure;
+    return make_result(FAILED, "the program did not exit within %d s", APP_CHECK_MS / 1000);
+}
+
+/* ---- evidence from outside the application (G3) ---- */
+
+/* Silence behind a router counts only if the guest agent, which needs no network, hangs too. */
+static struct result judge_silence(virDomainPtr dom, struct result silence)
+{
+    struct result ping = {.verdict = UNKNOWN};
+    AUTO_JSON json_object *pong = run_guest_agent_command(dom, "guest-ping", json_object_new_object(), &ping);
+
+    silence.verdict = pong == NULL && ping.verdict == FAILED ? FAILED : UNKNOWN;
+    return silence;
+}
+
+static bool guest_agent_is_connected(virDomainPtr dom)
+{
+    AUTO_FREE char *xml = virDomainGetXMLDesc(dom, 0);
+
+    return xml != NULL && strstr(xml, GUEST_AGENT_CONNECTED) != NULL;
+}
+
+/*
+ * Prepares to notice a shutdown, while the check passes. libvirt keeps no record of a press of the power
+ * button, so QEMU is told once to log it. Any other shutdown shows when the guest agent disconnects.
+ */
+static void watch_for_shutdown(virDomainPtr dom, const char *uuid)
+{
+    CLEANUP(buf_fini) struct buf pid = BUF_INIT;
+    char path[PATH_MAX], traced[32];
+    struct qmp qmp;
+
+    write_note(uuid, "agent", guest_agent_is_connected(dom) ? "connected" : "");
+    (void)snprintf(path, sizeof path, "%s/%s.pid", ocf_get("libvirt_run_dir"), virDomainGetName(dom));
+    if (files_read(path, sizeof traced - 1, &pid, NULL) != RC_OK ||
+        (read_note(uuid, "traced", traced, sizeof traced) && strcmp(traced, (const char *)pid.data) == 0)) {
+        return;
+    }
+    qmp_init_for_domain(&qmp, dom);
+    if (qmp_call(&qmp, "trace-event-set-state", qmp_build_object("name:s enable:b", POWER_BUTTON_TRACE, true),
+                 NULL, NULL) == RC_OK) {
+        write_note(uuid, "traced", (const char *)pid.data);
+    }
+}
+
+/* Returns for how many seconds the guest seems to have been shutting down, or -1. */
+static long long seconds_in_shutdown(virDomainPtr dom, const char *uuid)
+{
+    char log[128], agent[32];
+    long long since = 0, now = time(NULL);
+    time_t written;
+
+    if (read_note(uuid, "agent", agent, sizeof agent) && !guest_agent_is_connected(dom)) {
+        since = strtoll(agent, NULL, 10);
+        since = since != 0 ? since : now; /* the note says "connected" until the first failure */
+        (void)snprintf(agent, sizeof agent, "%lld", since);
+        write_note(uuid, "agent", agent);
+    }
+    if (ending_tail(virDomainGetName(dom), log, sizeof log, &written) &&
+        strstr(log, POWER_BUTTON_TRACE) != NULL && written > since) {
+        since = written;
+    }
+    return since == 0 || since > now ? -1 : now - since;
 }
 
 /* ---- the action ---- */
@@ -261,19 +404,29 @@ static struct result probe_vm_application(virConnectPtr *conn, const char *uuid,
     if (dom == NULL) {
         return make_result(UNKNOWN, "the VM is not running");
     }
-    r = check->kind == APP_CHECK_AGENT ? run_check_program_in_guest(dom, check)
+    r = check->kind == APP_CHECK_AGENT ? run_check_program_in_guest(dom, uuid, check)
         : check->address[0] != '\0'    ? probe_address(check, check->address)
                                        : probe_guest_addresses(dom, uuid, check);
-    return r.verdict == FAILED && virt_state(dom) != VIRT_RUNNING
-               ? make_result(UNKNOWN, "the VM is not running")
-               : r;
+    r = r.verdict == SILENT ? judge_silence(dom, r) : r;
+    if (r.verdict == PASSED) {
+        watch_for_shutdown(dom, uuid);
+    } else if (r.verdict == FAILED && virt_state(dom) != VIRT_RUNNING) {
+        r = make_result(UNKNOWN, "the VM is not running");
+    } else if (r.verdict == FAILED && (r.shutdown_s = seconds_in_shutdown(dom, uuid)) >= 0) {
+        r.verdict = STOPPING;
+    }
+    return r;
 }
 
 /* A worker thread that runs checks until none are left. Each thread has its own libvirt connection,
  * because calls on a shared one can hang (see virt_beside()). */
 static void *run_app_check_worker(void *arg)
 {
-    static const char *const words[] = {"passed", "failed", "unknown"};
+    static const char *const words[] = {[PASSED] = "passed",
+                                        [FAILED] = "failed",
+                                        [SILENT] = "unknown",
+                                        [UNKNOWN] = "unknown",
+                                        [STOPPING] = "failed"};
     struct work *w = arg;
     AUTO_CONNECTION virConnectPtr conn = NULL;
 
@@ -293,6 +446,9 @@ static void *run_app_check_worker(void *arg)
         r = app_check_parse_setting(text, &check) ? probe_vm_application(&conn, uuid, &check)
                                                   : make_result(UNKNOWN, "expected " APP_CHECK_FORMS);
         (void)pthread_mutex_lock(&w->mutex);
+        if (r.verdict == STOPPING) {
+            printf("shutdown %s %lld\n", uuid, r.shutdown_s);
+        }
         printf("check %s %s %s\n", uuid, words[r.verdict], r.text);
         (void)fflush(stdout); /* so that finished results survive a timeout of the action */
         (void)pthread_mutex_unlock(&w->mutex);

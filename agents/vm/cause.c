@@ -57,7 +57,8 @@ static bool is_qemu_message(const char *line)
     size_t len = strlen(line);
 
     return len > 0 && *line != '-' && line[len - 1] != '\\' && strstr(line, "+0000: ") == NULL &&
-           strstr(line, "warning: ") == NULL && strstr(line, "char device redirected") == NULL;
+           strstr(line, "warning: ") == NULL && strstr(line, "char device redirected") == NULL &&
+           strstr(line, POWER_BUTTON_TRACE) == NULL;
 }
 
 /* Returns the log line without its timestamp and program name. */

@@ -10,6 +10,9 @@
 #include <stddef.h>
 #include <time.h>
 
+/* The trace event with which QEMU logs a press of the VM's power button (app_checks.c). */
+#define POWER_BUTTON_TRACE "qemu_system_powerdown_request"
+
 /* X(enum name, keyword for programs, message text that can follow "because") */
 #define CAUSES(X)                                                                                            \
     /* a deliberate shutdown; libvirt does not record who requested it */                                    \

@@ -1,4 +1,4 @@
-/* Any text as the setting `check`, and as a guest's answers to it. */
+/* Any text as the setting `check`, as a guest's answers to it, and as the route to the guest. */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>
@@ -29,6 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         assert(strncmp(address[i], "127.", 4) != 0 && strncmp(address[i], "169.254.", 8) != 0 &&
                strcmp(address[i], "::1") != 0);
     }
+    assert(!app_route_has_gateway(data, size) || size >= 32);
     free(text);
     return 0;
 }

@@ -108,6 +108,7 @@ static void start_due_app_checks(struct app_checks *c)
         if (v->probing) {
             len += (size_t)snprintf(list + len, sizeof list - len, "%s %s\n", v->uuid, vm->set.check);
             v->probed_ms = c->base->now;
+            v->stopping = false;
             v->storage_worked = v->failures > 0 && v->doubted == 0;
             probed++;
         }
@@ -207,6 +208,11 @@ static void handle_failed_app_check(struct app_checks *c, struct checked_vm *v, 
                            fault != NULL ? fault : "an operation on the VM is in progress");
         return;
     }
+    if (v->stopping) {
+        v->failures = 0;
+        report_check_state(c, vm, CHECK_UNKNOWN, "the guest seems to be shutting down");
+        return;
+    }
     if (v->probed_ms < v->grace_ms) {
         return;
     }
@@ -242,6 +248,20 @@ static void handle_app_check_result_line(struct app_checks *c, const char *line)
     report_check_state(c, vm, strcmp(word, "passed") == 0 ? CHECK_PASSED : CHECK_UNKNOWN, answer);
 }
 
+/* "shutdown UUID SECONDS" precedes the result of a check that has failed during a shutdown (G3). */
+static void handle_shutdown_line(struct app_checks *c, const char *line)
+{
+    char uuid[40];
+    unsigned seconds;
+    struct checked_vm *v =
+        sscanf(line, "shutdown %39s %9u", uuid, &seconds) == 2 ? find_checked_vm(c, uuid) : NULL;
+    const struct vm *vm = v != NULL ? state_vm_by_uuid(c->local->st, uuid) : NULL;
+
+    if (vm != NULL) {
+        v->stopping = (uint64_t)seconds * 1000 < vm->set.stop_timeout_ms;
+    }
+}
+
 static void app_checks_on_agent_done(void *module, struct run *r, const struct run_result *res)
 {
     struct app_checks *c = module;
@@ -249,6 +269,7 @@ static void app_checks_on_agent_done(void *module, struct run *r, const struct r
     size_t len;
 
     while (res->started && (line = output_next_line(&at, &len)) != NULL) {
+        handle_shutdown_line(c, line);
         handle_app_check_result_line(c, line);
     }
     run_free(c->runs, r);

@@ -20,6 +20,7 @@ struct checked_vm {
     uint64_t grace_ms;  /* until when failed checks are ignored */
     uint64_t probed_ms; /* when the VM's last application check began, or 0 */
     bool probing;
+    bool stopping;     /* the current check has found that a shutdown began less than stop_timeout_ms ago */
     unsigned failures; /* consecutive failures */
     /* The disks whose storage might be causing the failures, one bit per disk. The first failed check sets
      * all bits, and a bit is cleared when the disk's volume is seen to work. */
