@@ -459,10 +459,34 @@ static void report_nodes_unable_to_join(const struct view *v, struct json_object
     }
 }
 
+static void report_no_quorum(const struct view *v, struct json_object *problems)
+{
+    char names[400], hint[TEXT_SIZE + 200] = "to see the votes: clusterctl quorum";
+    node_set asleep = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        asleep |= v->s->node[id].sleep.state != SLEEP_AWAKE ? NODE_BIT(id) & ~v->world.ring : 0;
+    }
+    if (v->world.present == 0) {
+        text_copy(hint, sizeof hint, "check corosync on this host: systemctl status corosync");
+    } else if (asleep != 0) {
+        text_format(hint, sizeof hint,
+                    "power on the hosts that are only asleep to save power, because the cluster cannot wake "
+                    "them without quorum: %s",
+                    view_names_text(v, asleep, names, sizeof names));
+    }
+    view_put_problem(
+        problems, PROBLEM_NO_QUORUM, v->cluster, hint,
+        "no quorum: %s; changes are refused, and this status may be out of date (reachable nodes: %s)%s",
+        v->problem, view_who_answers(v, names),
+        v->shell != NULL && shell_keeps_vms_running(v->shell)
+            ? "; the VMs on this node keep running (no_quorum=keep)"
+            : "");
+}
+
 struct json_object *view_problems(const struct view *v)
 {
     struct json_object *list = json_object_new_array();
-    char names[400];
 
     if (!v->quorate && v->s->term == 0) { /* this node has never been in a cluster */
         const struct err *odd = v->shell != NULL ? shell_odd_quorum(v->shell) : NULL;
@@ -478,15 +502,7 @@ struct json_object *view_problems(const struct view *v)
                          "to add this host again, run on a node of the cluster: clusterctl cluster join HOST",
                          "%s; this status is from before the removal", v->problem);
     } else if (!v->quorate) {
-        view_put_problem(
-            list, PROBLEM_NO_QUORUM, v->cluster,
-            v->world.present == 0 ? "check corosync on this host: systemctl status corosync"
-                                  : "to see the votes: clusterctl quorum",
-            "no quorum: %s; changes are refused, and this status may be out of date (reachable nodes: %s)%s",
-            v->problem, view_who_answers(v, names),
-            v->shell != NULL && shell_keeps_vms_running(v->shell)
-                ? "; the VMs on this node keep running (no_quorum=keep)"
-                : "");
+        report_no_quorum(v, list);
     } else if (v->s->startup && v->s->level < 2 &&
                any_node_not_online(v->s)) { /* for later levels, see report_node_absent_since_start() */
         view_put_problem(list, PROBLEM_CLUSTER_STARTING, v->cluster,

@@ -3,6 +3,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "core/node/hung_libvirt.h"
+#include "core/op/op.h"
 #include "service/view_impl.h"
 
 #include <stdio.h>
@@ -390,6 +391,23 @@ static void report_fenced_node(const struct node *n, struct json_object *problem
                      n->error[0] != '\0' ? "is powered off: " : "was fenced and is powered off", n->error);
 }
 
+/* Reports a wake-up that continues although an attempt has failed or the boot is overdue. */
+static void report_doubtful_wake(const struct view *v, const struct node *n, struct json_object *problems)
+{
+    const struct op *o = state_op(v->s, n->op);
+    char since[32] = "?", why[TEXT_SIZE];
+
+    (void)view_local_time(o->started_ms, since);
+    text_format(why, sizeof why, "it has not %s since %s", n->state == NODE_OFFLINE ? "joined" : "shut down",
+                since);
+    view_put_problem(problems, PROBLEM_NODE_NOT_WOKEN, n->name,
+                     n->state == NODE_OFFLINE
+                         ? "check the host's console, and power it on by hand if it is off"
+                         : "reboot the host; it then accepts VMs again",
+                     "node '%s' could not be woken so far, and the cluster keeps trying: %s", n->name,
+                     o->error[0] != '\0' ? o->error : why);
+}
+
 /* Reports the node's problems that can occur alongside its main one: it delays a `node add`, was evicted,
  * was lost repeatedly, or has a bad certificate. */
 static void report_additional_node_problems(const struct view *v, const struct node *n,
@@ -452,6 +470,8 @@ static void report_most_serious_node_problem(const struct view *v, const struct 
         view_put_problem(problems, PROBLEM_NODE_NOT_WOKEN, n->name,
                          "power the host on by hand; it then accepts VMs again",
                          "node '%s' could not be woken: %s", n->name, n->error);
+    } else if (sleep_wake_is_in_doubt(v->s, n)) {
+        report_doubtful_wake(v, n, problems);
     } else if (n->state == NODE_JOINING) {
         view_put_problem(problems, PROBLEM_NODE_JOINING, n->name,
                          "if this takes more than a minute, check on that host: systemctl status libvirtd",

@@ -63,6 +63,17 @@ static bool broke_asleep(const struct node *n)
            (sim.hosts[n->id - 1].broken || sim.hosts[n->id - 1].sick == SICK_DISK);
 }
 
+/* An operator's start waits for a waking node until its boot is overdue, which also takes too long. */
+static bool may_wait_for_broken_sleeper(const struct state *st, const struct op *o)
+{
+    for (int i = 1; i <= sim.n && o->kind == OP_START && o->by[0] != '\0'; i++) {
+        if (st->node[i].sleep.state == SLEEP_WAKING && broke_asleep(&st->node[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool nodes_settled(const struct state *st, char *why, size_t size)
 {
     unsigned level = FEATURE_LEVEL;
@@ -208,6 +219,7 @@ static bool nothing_left(const struct state *st, char *why, size_t size)
 {
     for (unsigned i = 0; i < st->ops; i++) {
         if (st->op[i].state < OPS_DONE && !op_waits_for_the_sick(st, &st->op[i]) &&
+            !may_wait_for_broken_sleeper(st, &st->op[i]) &&
             !(st->op[i].kind == OP_WAKE && broke_asleep(&st->node[st->op[i].node]))) {
             snprintf(why, size, "L2: operation %llu (%s %s) is %s", (unsigned long long)st->op[i].id,
                      op_row(st->op[i].kind)->word, st->op[i].subject, op_state_key(st->op[i].state));

@@ -71,6 +71,9 @@ int apply_balance_result(struct apply *a);
 /* ---- power.c ---- */
 
 void power_recommend_sleep_or_wake(const struct state *s, const struct world *w, struct advice *out);
+/* If no running node can take the VM, returns a node that might, and that is being woken or will be woken for
+ * it. Otherwise returns 0. */
+uint32_t power_find_sleeping_node_for_vm(const struct decide *d, const struct vm *vm);
 /* Whether the other nodes can manage without this node now. If not, `why` receives the reason. */
 bool power_node_can_be_powered_off(const struct state *s, const struct world *w, const struct node *n,
                                    char why[TEXT_SIZE]);

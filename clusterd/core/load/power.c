@@ -8,8 +8,10 @@
  */
 #include "core/load/optimize.h"
 
+#include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
 #include "core/placement/rating.h"
+#include "core/vm/processor.h"
 
 /* Wake a node if the load exceeds this share of the CPUs that would remain after
  * optimize_required_spare_nodes() node failures. The rest absorbs load growth while the node boots. */
@@ -106,18 +108,99 @@ static node_set nodes_in_sleep_state(const struct state *s, enum node_sleep slee
 
 /* ---- waking ---- */
 
-/* Whether a VM is down that no running node can take, but this sleeping node might. */
-static bool down_vm_needs_sleeping_node(const struct decide *d, uint32_t node)
+/* Returns those of `nodes` that might take the stopped VM once they are awake. A node has reported nothing
+ * while it slept, so only known obstacles exclude it. */
+static node_set nodes_that_might_take_vm(const struct state *s, const struct vm *vm, node_set nodes)
+{
+    const struct volume *exclusive = vm_exclusive(s, vm);
+    node_set suitable = 0;
+
+    nodes &= ~vm->lacks & vm_cpu_compatible_nodes(s, vm);
+    nodes &= exclusive != NULL && exclusive->online != 0 ? exclusive->online : nodes;
+    nodes &= vm->disk_only_on != 0 ? NODE_BIT(vm->disk_only_on) : nodes;
+    for (; nodes != 0; nodes &= nodes - 1) {
+        uint32_t id = node_set_first(nodes);
+
+        suitable |= place_barred(s, &s->used, vm, id, NULL) == BAR_NONE ? NODE_BIT(id) : 0;
+    }
+    return suitable;
+}
+
+/* Whether the VM should start, but no running node can take it. */
+static bool vm_lacks_node(const struct decide *d, const struct vm *vm)
+{
+    const struct op *o = state_op(d->s, vm->op);
+    char why[TEXT_SIZE];
+    bool soon = false;
+
+    if (vm->claims != 0) {
+        return false;
+    }
+    if (o == NULL) {
+        return vm_comes_back(vm) && vm_cannot_start_now(d, vm);
+    }
+    return o->kind == OP_START && !o->cancel &&
+           place_choose(d, vm, &(struct place){.tried = o->tried, .need_room = true}, &soon, why) == 0 &&
+           !soon;
+}
+
+/* Returns a VM that lacks a node, and that one of `sleepers` might take, but none of `coming`. */
+static const struct vm *find_vm_needing_sleeper(const struct decide *d, node_set sleepers, node_set coming)
 {
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
 
-        if (vm->claims == 0 && vm_comes_back(vm) && (place_possible(vm) & NODE_BIT(node)) != 0 &&
-            vm->memory_mib <= node_memory_mib(d->s, &d->s->node[node]) && vm_cannot_start_now(d, vm)) {
-            return true;
+        if (vm_lacks_node(d, vm) && nodes_that_might_take_vm(d->s, vm, sleepers) != 0 &&
+            nodes_that_might_take_vm(d->s, vm, coming) == 0) {
+            return vm;
         }
     }
-    return false;
+    return NULL;
+}
+
+/* Returns the nodes that are being woken and can be counted on. */
+static node_set nodes_waking_normally(const struct state *s)
+{
+    node_set set = nodes_in_sleep_state(s, SLEEP_WAKING);
+
+    for (node_set left = set; left != 0; left &= left - 1) {
+        uint32_t id = node_set_first(left);
+
+        set &= sleep_wake_is_in_doubt(s, &s->node[id]) ? ~NODE_BIT(id) : set;
+    }
+    return set;
+}
+
+/* Returns the nodes for which the cluster can begin a wake-up now. */
+static node_set wakeable_nodes(const struct state *s)
+{
+    node_set set = nodes_in_sleep_state(s, SLEEP_EMPTYING);
+
+    for (node_set left = nodes_in_sleep_state(s, SLEEP_OFF); left != 0; left &= left - 1) {
+        uint32_t id = node_set_first(left);
+
+        set |= s->node[id].op == 0 ? NODE_BIT(id) : 0;
+    }
+    return s->disarm.index == 0 ? set : 0;
+}
+
+/* Prefers a node that is still being drained for sleep, because it is available soonest. */
+static uint32_t choose_node_to_wake(const struct state *s, node_set nodes)
+{
+    node_set emptying = nodes & nodes_in_sleep_state(s, SLEEP_EMPTYING);
+
+    return node_set_first(emptying != 0 ? emptying : nodes);
+}
+
+uint32_t power_find_sleeping_node_for_vm(const struct decide *d, const struct vm *vm)
+{
+    node_set waking = nodes_that_might_take_vm(d->s, vm, nodes_waking_normally(d->s));
+    node_set asleep = nodes_that_might_take_vm(d->s, vm, wakeable_nodes(d->s));
+
+    if ((waking | asleep) == 0 || !vm_lacks_node(d, vm)) {
+        return 0;
+    }
+    return waking != 0 ? node_set_first(waking) : choose_node_to_wake(d->s, asleep);
 }
 
 /* Whether the node woke less than one load sample interval ago. It has then joined the cluster, but might
@@ -136,12 +219,14 @@ static bool has_just_woken(const struct decide *d, uint32_t id)
     return ms >= 0 && ms < load_sample_interval_ms(&d->s->opt);
 }
 
-/* Writes why the sleeping node must be woken, or "" if it need not be. Waking nodes count as available. */
-static void describe_why_node_must_wake(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
+/* Advises waking one of `sleepers` if the cluster needs it. Nodes that are waking normally count as
+ * available. */
+static void recommend_node_to_wake(const struct decide *d, node_set sleepers, struct advice *out)
 {
     const struct state *s = d->s;
-    node_set coming = nodes_in_sleep_state(s, SLEEP_WAKING);
+    node_set coming = nodes_waking_normally(s);
     const char *what = NULL;
+    const struct vm *vm;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (has_just_woken(d, id)) {
@@ -154,15 +239,20 @@ static void describe_why_node_must_wake(const struct decide *d, uint32_t node, c
             : resource_lacking_after_node_failures(s, required_resources(d), d->open | coming, WAKE_PERCENT);
     what =
         what == NULL && coming == 0 && !tolerates_required_node_failures(d, 0) ? "failover capacity" : what;
-    why[0] = '\0';
+    vm = find_vm_needing_sleeper(d, sleepers, coming);
     if (s->opt.power_saving == OPTIMIZE_OFF) {
-        text_format(why, TEXT_SIZE, "power saving was turned off");
+        text_format(out->why, TEXT_SIZE, "power saving was turned off");
+    } else if (vm != NULL) {
+        sleepers = nodes_that_might_take_vm(s, vm, sleepers);
+        text_format(out->why, TEXT_SIZE, "VM '%s' is down, and no running node can take it", vm->name);
     } else if (what != NULL) {
-        text_format(why, TEXT_SIZE, "the running nodes lack the %s to survive the loss of %u node%s", what,
-                    optimize_required_spare_nodes(s), optimize_required_spare_nodes(s) == 1 ? "" : "s");
-    } else if (coming == 0 && down_vm_needs_sleeping_node(d, node)) {
-        text_format(why, TEXT_SIZE, "a VM is down, and no running node can take it");
+        text_format(out->why, TEXT_SIZE, "the running nodes lack the %s to survive the loss of %u node%s",
+                    what, optimize_required_spare_nodes(s), optimize_required_spare_nodes(s) == 1 ? "" : "s");
+    } else {
+        return;
     }
+    out->kind = ADVICE_WAKE;
+    out->node = choose_node_to_wake(s, sleepers);
 }
 
 /* ---- sleeping ---- */
@@ -274,7 +364,9 @@ static void recommend_node_to_power_off(const struct decide *d, struct advice *o
         for (node_set left = nodes; left != 0; left &= left - 1) {
             least = s->used.mib[node_set_first(left)] <= s->used.mib[least] ? node_set_first(left) : least;
         }
-        if (node_may_sleep(d, need, &s->node[least], why)) {
+        /* A node that would be woken again immediately stays on. */
+        if (node_may_sleep(d, need, &s->node[least], why) &&
+            find_vm_needing_sleeper(d, NODE_BIT(least), 0) == NULL) {
             *out = (struct advice){.kind = ADVICE_SLEEP, .node = least};
             text_format(
                 out->why, sizeof out->why,
@@ -291,8 +383,7 @@ static void recommend_node_to_power_off(const struct decide *d, struct advice *o
 
 void power_recommend_sleep_or_wake(const struct state *s, const struct world *w, struct advice *out)
 {
-    node_set emptying = nodes_in_sleep_state(s, SLEEP_EMPTYING),
-             sleeping = emptying != 0 ? emptying : nodes_in_sleep_state(s, SLEEP_OFF);
+    node_set sleeping = wakeable_nodes(s);
     struct decide d;
 
     *out = (struct advice){.kind = ADVICE_NONE};
@@ -300,11 +391,8 @@ void power_recommend_sleep_or_wake(const struct state *s, const struct world *w,
         return;
     }
     decide_init(&d, s, w, NULL);
-    /* Prefer a node that is still being drained for sleep, because it is available soonest. */
     if (sleeping != 0 && d.rc == 0) {
-        out->node = node_set_first(sleeping);
-        describe_why_node_must_wake(&d, out->node, out->why);
-        out->kind = out->why[0] != '\0' ? ADVICE_WAKE : ADVICE_NONE;
+        recommend_node_to_wake(&d, sleeping, out);
     }
     if (out->kind == ADVICE_NONE && d.rc == 0 && optimize_why_suspended(s) == NULL && load_is_stable(&d)) {
         recommend_node_to_power_off(&d, out);

@@ -2,6 +2,7 @@
  * launch.c - starts a VM or restores its saved state, on behalf of every operation that leaves the VM
  * running.
  */
+#include "core/load/optimize.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
 #include "core/volume/volume_identity.h"
@@ -89,6 +90,21 @@ static bool must_wait_for_requested_node(struct decide *d, const struct vm *vm, 
     return v != NULL;
 }
 
+/* Whether an operator's start waits for a sleeping node, which load/power.c then wakes. The wait ends when
+ * the wake-up fails or is overdue (L2). */
+static bool waits_for_sleeping_node(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    uint32_t node = o->kind == OP_START && !op_is_automatic(o) && o->tries == 0
+                        ? power_find_sleeping_node_for_vm(d, vm)
+                        : 0;
+
+    if (node != 0) {
+        decide_note(d, "no running node can take the VM, so node '%s' is being woken",
+                    decide_node_name(d, node));
+    }
+    return node != 0;
+}
+
 /* Chooses a node and starts the VM there. The VM must have no claims. */
 static void launch_inactive_vm(struct decide *d, const struct vm *vm, const struct op *o)
 {
@@ -136,7 +152,7 @@ static void launch_inactive_vm(struct decide *d, const struct vm *vm, const stru
         }
     } else if (soon) {
         decide_note(d, "%s", why);
-    } else {
+    } else if (!waits_for_sleeping_node(d, vm, o)) {
         decide_op_failed(d, o, why);
     }
 }

@@ -378,6 +378,10 @@ void failback_vm(struct decide *d, const struct vm *vm, const struct op *resume)
 
 /* Whether the node has a power fence device or a Wake-on-LAN address. */
 bool sleep_can_wake(const struct state *s, const struct node *n);
+/* Whether the node is being woken, but its last power-on attempt failed or its boot is overdue. */
+bool sleep_wake_is_in_doubt(const struct state *s, const struct node *n);
+/* Returns "is asleep to save power" or the like (a static string), or NULL if the node is awake. */
+const char *sleep_describe_node(const struct state *s, const struct node *n);
 /* Whether the running nodes would keep quorum after spare_nodes failures (at least one). The nodes in
  * `assumed_running` count as running, and those in `assumed_off` do not. */
 bool sleep_quorum_would_survive_failures(const struct state *s, node_set assumed_running,

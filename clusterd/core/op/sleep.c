@@ -12,13 +12,56 @@
 
 #include <string.h>
 
-#define WAKE_PAUSE_MS 15000 /* between power-on attempts, which a host ignores while shutting down */
-#define WAKE_PAUSED   1u    /* in op->phase: waiting for WAKE_PAUSE_MS */
-#define WAKE_SENT     2u    /* in op->phase: a power-on job has succeeded */
+#define WAKE_PAUSE_MS 15000  /* between power-on attempts, which a host ignores while shutting down */
+#define WAKE_PAUSED   1u     /* in op->phase: waiting for WAKE_PAUSE_MS */
+#define WAKE_SENT     2u     /* in op->phase: a power-on job has succeeded */
+#define OVERDUE_MS    300000 /* a host that takes longer to join is no longer counted on */
+#define OUTLET_LEVEL  8
+
+/* A PDU's outlet stays on when the host shuts down, so the PDU cannot wake the host. */
+static bool switches_outlets(const struct fence_device *f)
+{
+    static const char *const agents[] = {
+        "fence_apc",       "fence_apc_snmp", "fence_cdu",     "fence_cyberpower_ssh", "fence_eaton_snmp",
+        "fence_eaton_ssh", "fence_emerson",  "fence_eps",     "fence_epsr2",          "fence_ipdu",
+        "fence_lindypdu",  "fence_netio",    "fence_raritan", "fence_raritan_px3",    "fence_tripplite_snmp",
+        "fence_wti"};
+
+    for (size_t i = 0; i < sizeof agents / sizeof agents[0]; i++) {
+        if (strcmp(f->agent, agents[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
 
 bool sleep_can_wake(const struct state *s, const struct node *n)
 {
-    return n->sleep.mac[0] != '\0' || fence_device_after(s, n->id, 0) != NULL;
+    const struct fence_device *f;
+
+    for (uint32_t i = 0; (f = fence_device_after(s, n->id, i)) != NULL; i++) {
+        if (s->level < OUTLET_LEVEL || !switches_outlets(f)) {
+            return true;
+        }
+    }
+    return n->sleep.mac[0] != '\0';
+}
+
+bool sleep_wake_is_in_doubt(const struct state *s, const struct node *n)
+{
+    const struct op *o = n->sleep.state == SLEEP_WAKING ? state_op(s, n->op) : NULL;
+
+    return o != NULL && (o->error[0] != '\0' || o->tries >= OVERDUE_MS / WAKE_PAUSE_MS);
+}
+
+const char *sleep_describe_node(const struct state *s, const struct node *n)
+{
+    static const char *const texts[SLEEP_STATES] = {[SLEEP_EMPTYING] = "is going to sleep to save power",
+                                                    [SLEEP_OFF] = "is asleep to save power",
+                                                    [SLEEP_WAKING] = "is being woken",
+                                                    [SLEEP_FAILED] = "could not be woken"};
+
+    return sleep_wake_is_in_doubt(s, n) ? "could not be woken so far" : texts[n->sleep.state];
 }
 
 bool sleep_quorum_would_survive_failures(const struct state *s, node_set assumed_running,
@@ -97,9 +140,12 @@ int sleep_begin_node_drain(struct apply *a)
                       n->name);
     }
     if (!sleep_can_wake(a->s, n)) {
-        (void)reject(a, RC_REFUSED, "node '%s' could not be woken, because it has no power fence device",
-                     n->name);
-        advise(a, "add a fence device, or use Wake-on-LAN: clusterctl node set %s wake=MAC", n->name);
+        (void)reject(a, RC_REFUSED, "node '%s' could not be woken, because %s", n->name,
+                     fence_device_after(a->s, n->id, 0) == NULL
+                         ? "it has no power fence device"
+                         : "its fence devices only switch outlets, which stay on after a shutdown");
+        advise(a, "add its BMC as a fence device, or use Wake-on-LAN: clusterctl node set %s wake=MAC",
+               n->name);
         return RC_REFUSED;
     }
     o = op_begin_node(a, n, OP_DRAIN);
@@ -177,6 +223,21 @@ int sleep_apply_job_start(struct apply *a, enum job_kind kind)
     return 0;
 }
 
+/* A device that found the power already on has woken nothing. That is expected after a successful attempt,
+ * and means nothing before each of the node's devices has had its turn. */
+static void handle_power_already_on(struct apply *a, struct op *o, const struct job *j)
+{
+    if ((o->phase & WAKE_SENT) != 0) {
+        o->error[0] = '\0';
+    } else if (o->error[0] == '\0' && fence_device_after(a->s, o->node, o->tries + 1) == NULL) {
+        text_format(
+            o->error, sizeof o->error,
+            "fence device '%s' reports that the power is already on: the host is still shutting down, "
+            "or the device only switches its outlet",
+            j->subject);
+    }
+}
+
 void sleep_handle_job_end(struct apply *a, const struct job *j, const char *failure)
 {
     struct op *o = state_op(a->s, j->op);
@@ -187,7 +248,13 @@ void sleep_handle_job_end(struct apply *a, const struct job *j, const char *fail
     if (j->kind == JOB_POWER_OFF && failure != NULL && n != NULL) {
         n->sleep.verified = false;
         text_format(n->error, sizeof n->error, "cannot shut the host down to save power: %.300s", failure);
-    } else if (j->kind != JOB_POWER_OFF && o != NULL && o->kind == OP_WAKE && o->state < OPS_DONE) {
+    }
+    if (j->kind == JOB_POWER_OFF || o == NULL || o->kind != OP_WAKE || o->state >= OPS_DONE) {
+        return;
+    }
+    if (failure == NULL && a->s->level >= OUTLET_LEVEL && event_get(a->e, "already_on") != NULL) {
+        handle_power_already_on(a, o, j);
+    } else {
         o->phase |= failure == NULL ? WAKE_SENT : 0;
         text_copy(o->error, sizeof o->error, failure != NULL ? failure : "");
     }
@@ -233,7 +300,11 @@ void sleep_handle_node_up(struct apply *a, struct node *n, bool new_boot)
     if (n->sleep.state == SLEEP_AWAKE || !new_boot) {
         return;
     }
-    n->sleep.verified = n->sleep.verified || (o != NULL && o->kind == OP_WAKE && (o->phase & WAKE_SENT) != 0);
+    if (o != NULL && o->kind == OP_WAKE && (o->phase & WAKE_SENT) != 0) {
+        n->sleep.verified = true;
+    } else if (o != NULL && o->kind == OP_WAKE && o->error[0] != '\0' && a->s->level >= OUTLET_LEVEL) {
+        n->sleep.verified = false; /* somebody else has powered the host on */
+    }
     op_end_of_node(a, n->id, OP_WAKE, OPS_DONE, NULL);
     set_sleep_state(a, n, SLEEP_AWAKE); /* its drain lasts only until this boot, so it ends too */
 }

@@ -231,6 +231,10 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
         text_format(why, TEXT_SIZE, "%s", ails);
         return false;
     }
+    if (n->mode != MODE_ACTIVE && sleep_describe_node(d->s, n) != NULL) {
+        text_format(why, TEXT_SIZE, "the node %s", sleep_describe_node(d->s, n));
+        return false;
+    }
     if (n->state != NODE_ONLINE || n->mode != MODE_ACTIVE) {
         *soon |= n->mode == MODE_ACTIVE &&
                  (n->state == NODE_JOINING ? (d->w->present & NODE_BIT(node)) != 0
@@ -475,15 +479,37 @@ static void say_parted(const struct decide *d, const struct vm *vm, uint32_t nod
     }
 }
 
+/* Whether the host has the hardware and files for the VM, whatever its current state and load. */
+static bool host_suits_vm(const struct state *s, const struct vm *vm, const struct node *n)
+{
+    if (n->state != NODE_ONLINE && vm->owner != n->id && vm_takes_of_host(vm)) {
+        return false; /* it might never have reported what it has */
+    }
+    return (vm_hosts(vm) & vm_cpu_compatible_nodes(s, vm) & NODE_BIT(n->id)) != 0 &&
+           place_need_mib(s, vm) <= node_memory_mib(s, n) && vm->cpus <= node_vcpus(s, n);
+}
+
+/* Rates how close the node is to taking the VM. The closest node's obstacle is the easiest to remove. */
+static unsigned closeness(const struct decide *d, const struct vm *vm, const struct place *p, uint32_t node)
+{
+    unsigned open = (d->open & NODE_BIT(node)) != 0;
+
+    if ((p->avoid & NODE_BIT(node)) != 0) {
+        return 0;
+    }
+    if ((place_possible(vm) & NODE_BIT(node)) == 0) {
+        return 1 + open;
+    }
+    return (host_suits_vm(d->s, vm, &d->s->node[node]) ? 5 : 3) + open;
+}
+
 void place_say_none(const struct decide *d, const struct vm *vm, const struct place *p, bool *soon,
                     char why[TEXT_SIZE])
 {
     char reason[TEXT_SIZE], last[TEXT_SIZE] = "";
-    bool open = false;
+    unsigned closest = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        bool is_open = (d->open & NODE_BIT(id)) != 0; /* why not there says more than that others are off */
-
         if (d->s->node[id].id == 0) {
             continue;
         }
@@ -495,8 +521,8 @@ void place_say_none(const struct decide *d, const struct vm *vm, const struct pl
                         "of memory and %u vCPUs",
                         mib_text(u->mib).text, u->cpus);
         }
-        if (is_open >= open && (last[0] == '\0' || (p->avoid & NODE_BIT(id)) == 0)) {
-            open = is_open;
+        if (closeness(d, vm, p, id) >= closest) {
+            closest = closeness(d, vm, p, id);
             text_format(last, sizeof last, "node '%s': %s", d->s->node[id].name, reason);
         }
     }

@@ -83,6 +83,11 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
         r->code = 1;
         snprintf(r->reason, sizeof r->reason, "%s", fencing_status_error(res));
     }
+    /* Fence agents first query the power, and succeed with this line if there is nothing to do. */
+    if (r->job.kind == JOB_POWER_ON && r->code == 0 && js->local->st->level >= 8 &&
+        strstr(res->output, "Success: Already ON") != NULL) {
+        base_add_event_field(js->base, &r->result, "already_on", "yes");
+    }
     run_copy_output_to_result_event(js->runs, r, res);
     log_agent_output(js, r, res->output);
     if (r->job.kind == JOB_VOLUME_LOOK && (!res->started || res->timed_out) && js->local->st->level >= 7) {
