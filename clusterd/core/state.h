@@ -612,9 +612,16 @@ struct volume {
     struct volume_identity id;
     uint32_t slow;       /* level 7: how often starts_per_volume is halved for its latency (order.c) … */
     uint32_t latency_ms; /* … and the latency that changed this last */
+    uint32_t error_node; /* the node on which `error` occurred; 0 below level 8 */
     /* Derived: … that are being started from it, as the round of decisions counts them. */
     uint32_t booting;
 };
+
+/* Returns the volume's last error, or "" if it is known to have occurred on none of these nodes. */
+static inline const char *volume_error_on(const struct volume *v, node_set nodes)
+{
+    return v->error_node == 0 || (nodes & NODE_BIT(v->error_node)) != 0 ? v->error : "";
+}
 
 struct fence_device {
     char name[NAME_SIZE];

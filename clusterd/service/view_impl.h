@@ -89,6 +89,8 @@ void view_together(const struct view *v, const struct op *op, struct json_object
 bool view_disk_locks_proven(const struct state *s, node_set nodes);
 
 /* view_problem_volume.c */
+/* Whether the volume was in use, and now no online node has access to it. */
+bool view_volume_is_unreachable(const struct state *s, const struct volume *vol);
 void view_volume_problems(const struct view *v, struct json_object *list);
 
 /* view_problem_images.c */

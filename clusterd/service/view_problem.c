@@ -200,6 +200,16 @@ static bool vm_owner_node_is_draining(const struct view *v, const struct vm *vm)
     return owner != NULL && owner->mode == MODE_DRAINING;
 }
 
+static bool vm_is_stalled_on_unreachable_volume(const struct state *s, const struct vm *vm)
+{
+    for (unsigned i = 0; i < s->volumes && vm->claims != 0; i++) {
+        if (view_volume_is_unreachable(s, s->volume[i]) && view_is_on_volume(s, vm, s->volume[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns true if the VM should be running but is not, or should leave a draining node, and no operation
  * is in progress for it. False for a VM on a lost node, which is reported with that node instead. */
 static bool vm_should_start_or_move_but_is_idle(const struct view *v, const struct vm *vm)
@@ -385,15 +395,16 @@ static void report_vm_problems(const struct view *v, struct json_object *problem
              bound = vm_is_unmigratable_or_tied_to_hosts(v, vm), restart = vm->restart[0] != '\0';
         bool hangs = vm->guest == GUEST_HANGS, fails = vm->check.state == CHECK_FAILED;
         const struct node *unsure = node_unsure_of_vm(v, vm);
+        bool stalled = (amiss || unsure != NULL) && vm_is_stalled_on_unreachable_volume(v->s, vm);
 
         if (json_object_array_length(problems) >= most) {
             more += amiss || bound || restart || hangs || fails || unsure != NULL;
             continue;
         }
-        if (unsure != NULL) {
+        if (unsure != NULL && !stalled) {
             report_vm_of_unknown_state(vm, unsure, problems);
         }
-        if (amiss && !vm_fits_no_node(v, vm)) {
+        if (amiss && !stalled && !vm_fits_no_node(v, vm)) {
             report_stuck_vm(v, waits, vm, problems);
         }
         if (bound) {

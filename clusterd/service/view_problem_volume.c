@@ -8,27 +8,37 @@
 
 #include <stdio.h>
 
-#define VMS_NAMED 3 /* the most VMs that a message names; the rest are only counted */
+#define VMS_NAMED  3 /* the most VMs that a message names; the rest are only counted */
+#define NAMES_SIZE (VMS_NAMED * (NAME_SIZE + 2) + 32)
+
+/* Names the volume's VMs, or only those that are active on a node. Returns their number. */
+static unsigned name_vms_on_volume(const struct state *s, const struct volume *vol, bool only_active,
+                                   char names[NAMES_SIZE])
+{
+    unsigned vms = 0;
+    size_t len = 0;
+
+    names[0] = '\0';
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *vm = s->vm[i];
+
+        if ((vm->claims != 0 || !only_active) && view_is_on_volume(s, vm, vol) && vms++ < VMS_NAMED) {
+            len += (size_t)snprintf(names + len, NAMES_SIZE - len, "%s%s", len ? ", " : "", vm->name);
+        }
+    }
+    if (vms > VMS_NAMED) {
+        (void)snprintf(names + len, NAMES_SIZE - len, " and %u more", vms - VMS_NAMED);
+    }
+    return vms;
+}
 
 /* Warns about a nearly full volume before its VMs pause. A volume without VMs is not reported. */
 static void report_nearly_full_volume(const struct view *v, const struct volume *vol,
                                       struct json_object *problems)
 {
-    char names[VMS_NAMED * (NAME_SIZE + 2) + 32] = "";
-    unsigned vms = 0;
-    size_t len = 0;
+    char names[NAMES_SIZE];
 
-    for (unsigned i = 0; i < v->s->vms; i++) {
-        const struct vm *vm = v->s->vm[i];
-
-        if (view_is_on_volume(v->s, vm, vol) && vms++ < VMS_NAMED) {
-            len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len ? ", " : "", vm->name);
-        }
-    }
-    if (vms > VMS_NAMED) {
-        (void)snprintf(names + len, sizeof names - len, " and %u more", vms - VMS_NAMED);
-    }
-    if (vms != 0) {
+    if (name_vms_on_volume(v->s, vol, false, names) != 0) {
         view_put_problem(problems, PROBLEM_VOLUME_NEARLY_FULL, vol->name,
                          "VMs pause when the volume is full; free up space, enlarge the volume, or move "
                          "disks off it: clusterctl vm migrate VM --storage VOLUME",
@@ -42,6 +52,7 @@ static void report_exclusive_mount_problem(const struct view *v, const struct vo
                                            struct json_object *problems)
 {
     node_set held = vol->held & ~vol->online;
+    const char *error = volume_error_on(vol, held);
     char names[400], hint[TEXT_SIZE];
 
     if (!volume_is_exclusive(vol) || vol->removing) {
@@ -56,14 +67,13 @@ static void report_exclusive_mount_problem(const struct view *v, const struct vo
     } else if (vol->online == 0 && held != 0) {
         text_format(
             hint, sizeof hint,
-            vol->error[0]
-                ? "fix that error, or release the volume by fencing the node: clusterctl node fence %s"
-                : "to see what that node is waiting for: clusterctl explain node %s",
-            v->s->node[__builtin_ctzll(held) + 1].name);
+            error[0] ? "fix that error, or release the volume by fencing the node: clusterctl node fence %s"
+                     : "to see what that node is waiting for: clusterctl explain node %s",
+            v->s->node[error[0] && vol->error_node != 0 ? vol->error_node : node_set_first(held)].name);
         view_put_problem(
             problems, PROBLEM_VOLUME_NOT_MOUNTED, vol->name, hint,
             "exclusive volume '%s' cannot be mounted on another node while it may still be mounted on %s%s%s",
-            vol->name, view_names_text(v, held, names, sizeof names), vol->error[0] ? ": " : "", vol->error);
+            vol->name, view_names_text(v, held, names, sizeof names), error[0] ? ": " : "", error);
     } else if (vol->online == 0 && vol->error[0]) {
         text_format(hint, sizeof hint, "fix that error; for details of the volume: clusterctl volume show %s",
                     vol->name);
@@ -101,6 +111,7 @@ static void report_lost_volume_access(const struct view *v, const struct volume 
     for (node_set left = vol->lost; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
         const struct node *n = &v->s->node[id];
+        const char *error = volume_error_on(vol, NODE_BIT(id));
         char since[32] = "?", what[TEXT_SIZE], hint[TEXT_SIZE];
 
         if (n->state != NODE_ONLINE && n->state != NODE_JOINING) {
@@ -114,8 +125,39 @@ static void report_lost_volume_access(const struct view *v, const struct volume 
         describe_volume_access_loss(v, vol, n, what, hint);
         view_put_problem(problems, PROBLEM_VOLUME_LOST, vol->name, hint,
                          "node '%s' lost access to volume '%s' at %s; %s%s%s", n->name, vol->name, since,
-                         what, vol->error[0] ? ". " : "", vol->error);
+                         what, error[0] ? ". " : "", error);
     }
+}
+
+bool view_volume_is_unreachable(const struct state *s, const struct volume *vol)
+{
+    node_set nodes = view_nodes_online(s);
+
+    return (vol->lost & nodes) != 0 && ((vol->online | vol->dead | vol->id.different) & nodes) == 0 &&
+           !vol->removing;
+}
+
+/* Reports once what would otherwise be reported for each node and VM. No VM is moved then (D8). */
+static void report_unreachable_volume(const struct view *v, const struct volume *vol,
+                                      struct json_object *problems)
+{
+    char since[32] = "?", hint[TEXT_SIZE], names[NAMES_SIZE];
+    unsigned vms = name_vms_on_volume(v->s, vol, true, names);
+    int64_t since_ms = 0;
+
+    for (node_set left = vol->lost; left != 0; left &= left - 1) {
+        int64_t ms = vol->lost_ms[node_set_first(left)];
+
+        since_ms = ms > since_ms ? ms : since_ms;
+    }
+    (void)view_local_time(since_ms, since);
+    text_format(hint, sizeof hint,
+                "check the storage at '%s' and its network; for the last error: clusterctl volume show %s",
+                vol->source, vol->name);
+    view_put_problem(
+        problems, PROBLEM_VOLUME_LOST, vol->name, hint,
+        "no node has had access to volume '%s' since %s; %s%s", vol->name, since,
+        vms > 0 ? "these VMs are stalled until it is available again: " : "no running VM uses it", names);
 }
 
 /* Reports a volume whose storage differs between nodes, or is not the expected storage (D9). */
@@ -201,10 +243,15 @@ void view_volume_problems(const struct view *v, struct json_object *list)
         const struct volume *vol = v->s->volume[i];
         node_set missing = volume_missing(v->s, vol) & ~vol->lost & ~vol->id.different & ~vol->online;
 
+        if (view_volume_is_unreachable(v->s, vol)) {
+            report_unreachable_volume(v, vol, list);
+            continue;
+        }
         report_volume_identity_problems(v, vol, list);
         report_exclusive_mount_problem(v, vol, list);
         report_lost_volume_access(v, vol, list);
         if (missing != 0 && !vol->removing) {
+            const char *error = volume_error_on(vol, missing);
             char names[400], hint[TEXT_SIZE];
 
             text_format(hint, sizeof hint,
@@ -214,8 +261,7 @@ void view_volume_problems(const struct view *v, struct json_object *list)
                         vol->name);
             view_put_problem(list, PROBLEM_VOLUME_MISSING, vol->name, hint,
                              "volume '%s' is not available on %s%s%s", vol->name,
-                             view_names_text(v, missing, names, sizeof names), vol->error[0] ? ": " : "",
-                             vol->error);
+                             view_names_text(v, missing, names, sizeof names), error[0] ? ": " : "", error);
         } else if (vol->removing && vol->error[0] != '\0') {
             view_put_problem(list, PROBLEM_VOLUME_REMOVAL_BLOCKED, vol->name,
                              "the removal is retried automatically; to keep the volume, find the operation "

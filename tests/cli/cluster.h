@@ -35,7 +35,7 @@ struct guest {
 struct script {
     unsigned slow_ms;
     unsigned room;  /* bytes free on each volume */
-    uint32_t lacks; /* no storage for new volumes */
+    uint32_t lacks; /* a bit for each host without storage for new volumes */
     uint32_t late;  /* its volume agents do not finish */
     char fail_action[32], fail_reason[256], left[256];
     bool keeps_failing, garbage, dies;

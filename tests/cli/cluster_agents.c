@@ -267,7 +267,7 @@ static void act(struct agent *a, struct run_result *r, GString *out)
     } else if (cannot_leave(a)) {
         r->code = 1;
         (void)snprintf(r->reason, sizeof r->reason, "there is no way for it");
-    } else if (script.lacks == a->host->id && strcmp(a->name, "SharedVolume") == 0 &&
+    } else if ((script.lacks & 1u << a->host->id) != 0 && strcmp(a->name, "SharedVolume") == 0 &&
                strcmp(a->action, "start") == 0) {
         r->code = 5;
         (void)snprintf(r->reason, sizeof r->reason, "its storage is not there");

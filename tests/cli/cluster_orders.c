@@ -131,7 +131,10 @@ static void order_with_argument(const char *word, char *rest)
     } else if (strcmp(word, "late") == 0) {
         script.late = (uint32_t)strtoul(rest, NULL, 10);
     } else if (strcmp(word, "lacks") == 0) {
-        script.lacks = (uint32_t)strtoul(rest, NULL, 10);
+        script.lacks = 0;
+        for (; *rest >= '1' && *rest <= '0' + HOSTS_MAX; rest++) {
+            script.lacks |= 1u << (*rest - '0');
+        }
     } else if (strcmp(word, "fail") == 0 || strcmp(word, "broken") == 0) {
         script.keeps_failing = strcmp(word, "broken") == 0;
         (void)sscanf(rest, "%31s %255[^\n]", script.fail_action, script.fail_reason);

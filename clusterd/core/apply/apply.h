@@ -283,6 +283,8 @@ void vm_host_forget(struct vm *vm, uint32_t node);
 /* apply/volume.c */
 int cmd_volume_add(struct apply *a);
 int cmd_volume_set(struct apply *a);
+/* Records on which node the error occurred that was just stored in v->error. */
+void volume_set_error_node(const struct state *s, struct volume *v, uint32_t node);
 /* Refuses a volume without files where some are to be made. */
 int check_has_files(struct apply *a, const struct volume *v);
 /* D5: refuses one that a single node mounts, where all nodes are to find it. */

@@ -45,6 +45,11 @@ int cmd_volume_set(struct apply *a)
     return 0;
 }
 
+void volume_set_error_node(const struct state *s, struct volume *v, uint32_t node)
+{
+    v->error_node = s->level >= 8 ? node : 0;
+}
+
 bool volume_may_linger(const struct state *s, const struct volume *v)
 {
     return s->level >= 2 && v->size_bytes != 0;
@@ -128,6 +133,7 @@ int apply_volume_seen(struct apply *a)
     text_format(v->error, sizeof v->error,
                 WORDING(a->s, "the volume failed on node '%s': %s", "it has failed on node '%s': %s"),
                 a->s->node[e->node].name, e->text ? e->text : "no reason given");
+    volume_set_error_node(a->s, v, e->node);
     return 0;
 }
 
@@ -196,6 +202,7 @@ static void result_volume(struct apply *a, struct volume *v, const struct job *j
         v->online |= v->removing && volume_may_linger(a->s, v) ? bit : 0;
         text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, a->e->text ? a->e->text : "no reason given");
+        volume_set_error_node(a->s, v, j->node);
         if (event_get(a->e, "dead") != NULL && a->s->level >= 6) {
             volume_mark_stale_mount(a, v, j->node);
         } else if (a->s->level < IDENTITY_LEVEL || !identity_event_shows_other_storage(a->e)) {
@@ -251,6 +258,7 @@ void volume_job_overdue(struct apply *a, const struct job *j)
         v->failed |= j->kind == JOB_VOLUME_START && a->s->level >= 2 ? NODE_BIT(j->node) : 0;
         text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, JOB_SILENT(a->s));
+        volume_set_error_node(a->s, v, j->node);
         start_failed(a, v, j);
         if (j->kind == JOB_VOLUME_STOP) {
             volume_record_unmount_failure(a, v, j->node);

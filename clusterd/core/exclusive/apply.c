@@ -160,6 +160,7 @@ void exclusive_apply_job_result(struct apply *a, struct volume *v, const struct 
         v->wait |= bit;
         text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, why);
+        volume_set_error_node(a->s, v, j->node);
         if (j->kind == JOB_VOLUME_STOP) {
             volume_record_unmount_failure(a, v, j->node);
         } else if (j->kind == JOB_VOLUME_START) {

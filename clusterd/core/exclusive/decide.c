@@ -185,9 +185,11 @@ void exclusive_why_unusable(const struct decide *d, const struct volume *v, uint
     }
     *may_be_temporary |= (v->failed & NODE_BIT(node)) == 0 && answers;
     if (held != 0) {
+        const char *error = volume_error_on(v, NODE_BIT(node_set_first(held)));
+
         text_format(why, TEXT_SIZE, "exclusive volume '%s' may still be mounted on node '%s'%s%.200s (D5)",
-                    v->name, decide_node_name(d, (uint32_t)__builtin_ctzll(held) + 1),
-                    v->error[0] ? ": " : "", v->error);
+                    v->name, decide_node_name(d, (uint32_t)__builtin_ctzll(held) + 1), error[0] ? ": " : "",
+                    error);
     } else {
         text_format(why, TEXT_SIZE, "volume '%s' is not mounted yet%s%.200s", v->name,
                     v->error[0] ? ": " : "", v->error);

@@ -83,11 +83,12 @@ static bool volumes_cannot_be_mounted_on_target(const struct decide *d, const st
     }
     for (unsigned i = 0; i < g->volumes; i++) {
         const struct volume *v = g->volume[i];
+        const char *error = volume_error_on(v, NODE_BIT(c->node));
 
         if ((c->mounts_failed >= max_mount_attempts(d->s, g) && (v->online & NODE_BIT(c->node)) == 0) ||
             (v->online & v->id.different & NODE_BIT(c->node)) != 0) {
             text_format(why, TEXT_SIZE, "node '%s' cannot mount exclusive volume '%s'%s%.170s", node, v->name,
-                        v->error[0] ? ": " : "", v->error);
+                        error[0] ? ": " : "", error);
             return true;
         }
     }
@@ -156,8 +157,10 @@ static void describe_volume_wait(const struct decide *d, const struct volume *v,
                     decide_node_name(d, node), v->name, c->mounts_failed, max_mount_attempts(d->s, &g),
                     v->error);
     } else {
+        const char *error = volume_error_on(v, NODE_BIT(node));
+
         text_format(why, TEXT_SIZE, "the VM is paused until node '%s' has mounted volume '%s'%s%.200s",
-                    decide_node_name(d, node), v->name, v->error[0] ? ": " : "", v->error);
+                    decide_node_name(d, node), v->name, error[0] ? ": " : "", error);
     }
 }
 

@@ -91,10 +91,12 @@ static int check_target_volume(struct apply *a, const struct vm *vm, const char 
         return RC_REFUSED;
     }
     if (node != 0 && (v->online & NODE_BIT(node)) == 0) {
+        const char *error = volume_error_on(v, NODE_BIT(node));
+
         (void)reject(a, RC_REFUSED,
                      WORDING(a->s, "volume '%s' is not online on node '%s', which hosts VM '%s'%s%.300s",
                              "volume '%s' is not online on node '%s', where VM '%s' is%s%.300s"),
-                     volume_name, a->s->node[node].name, vm->name, v->error[0] ? ": " : "", v->error);
+                     volume_name, a->s->node[node].name, vm->name, error[0] ? ": " : "", error);
         advise(a,
                "migrate the VM to a node where the volume is online (clusterctl vm migrate %s), or check the "
                "volume: clusterctl volume show %s",

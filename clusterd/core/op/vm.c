@@ -172,8 +172,10 @@ int check_vm_target_node(struct apply *a, const struct vm *vm, uint32_t id)
             return refuse_vm_bound_to_exclusive_volume(a, vm, v);
         }
         if (v != NULL && (v->online & NODE_BIT(id)) == 0) {
+            const char *error = volume_error_on(v, NODE_BIT(id));
+
             return reject(a, RC_REFUSED, "volume '%s' is not online on node '%s'%s%.300s", v->name, n->name,
-                          v->error[0] ? ": " : "", v->error);
+                          error[0] ? ": " : "", error);
         }
         if (v != NULL && (volume_usable_nodes(v) & NODE_BIT(id)) == 0 &&
             !volume_unavailability_is_temporary(v, id, why)) {

@@ -409,6 +409,6 @@ void loss_describe_affected_vms(const struct state *s, const struct volume *v, u
     text_format(out, TEXT_SIZE, "VM%s %s %s stalled on that node%s", vms == 1 ? "" : "s", names,
                 vms == 1 ? "is" : "are",
                 moving == 0     ? " until the volume is available again (storage_loss=wait)"
-                : moving == vms ? " and will be moved if the outage continues (storage_loss=move)"
-                                : "; VMs with storage_loss=move will be moved if the outage continues");
+                : moving == vms ? " and will be moved if other nodes keep access (storage_loss=move)"
+                                : "; VMs with storage_loss=move will be moved if other nodes keep access");
 }

@@ -37,8 +37,10 @@ const struct volume *vm_volume_being_verified(const struct state *s, const struc
 bool volume_unavailability_is_temporary(const struct volume *v, uint32_t node, char why[TEXT_SIZE])
 {
     if ((v->online & NODE_BIT(node)) == 0) {
+        const char *error = volume_error_on(v, NODE_BIT(node));
+
         text_format(why, TEXT_SIZE, "volume '%s' is not online on the node%s%s", v->name,
-                    v->error[0] ? ": " : "", v->error);
+                    error[0] ? ": " : "", error);
         return ((v->wait | v->failed) & NODE_BIT(node)) == 0;
     }
     if ((v->id.different & NODE_BIT(node)) != 0) {

@@ -122,6 +122,7 @@ void identity_mark_different(struct apply *a, struct volume *v, uint32_t node)
     v->id.different |= bit;
     text_format(v->error, sizeof v->error, "node '%s' sees different storage at '%s'", a->s->node[node].name,
                 v->source);
+    volume_set_error_node(a->s, v, node);
     alarm_raise(a, "%s (D9)", v->error);
     state_touch(a->s, NULL);
 }
