@@ -288,10 +288,10 @@ static int plan_placeholders(char **xml)
         return OCF_SUCCESS;
     }
     ocf_say("begun: no");
-    return ocf_fail(OCF_ERR_GENERIC,
-                    "cannot live-migrate VM '%s' with its exclusive volume: %s; for quick migration, run: "
-                    "clusterctl vm migrate %s --quick",
-                    vm.name, e.msg, vm.name);
+    return ocf_fail(
+        OCF_ERR_GENERIC,
+        "cannot live-migrate VM '%s' with its exclusive volume: %s; %s: clusterctl vm migrate %s --quick",
+        vm.name, e.msg, e.rc == RC_BUSY && e.hint[0] != '\0' ? e.hint : "for quick migration, run", vm.name);
 }
 
 /* libvirt moves no VM that has snapshots or checkpoints. */

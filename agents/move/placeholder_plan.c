@@ -184,10 +184,12 @@ static int check_vm_using_volume_can_migrate(virConnectPtr conn, const struct qe
     }
     if (virt_find(conn, q->uuid, &dom) <= 0 || vm_parse_live(dom, &d, NULL) != RC_OK ||
         !virt_is_marked(dom)) {
-        return qemu_find(q->uuid) == 0
-                   ? RC_OK /* the VM's QEMU has just exited */
-                   : err_set(e, RC_BUSY, "VM '%s' uses '%.200s', and is not managed by the cluster", q->name,
-                             file);
+        if (qemu_find(q->uuid) == 0) {
+            return RC_OK; /* the VM's QEMU has just exited */
+        }
+        (void)err_set(e, RC_BUSY, "VM '%s' uses '%.200s', and is not managed by the cluster", q->name, file);
+        err_hint(e, "stop that VM, then retry; quick migration kills it");
+        return RC_BUSY;
     }
     if (find_open_non_disk_file(q->pid, volume, &d, file)) {
         return err_set(e, RC_REFUSED, "VM '%s' has file '%.200s' open, which is not one of its disk images",
@@ -226,6 +228,7 @@ static int check_only_migratable_vms_use_volume(virConnectPtr conn, const char *
     }
     if (rc == RC_OK && mounts_users_except(volume, is_qemu_process, &all, who, sizeof who) != 0) {
         rc = err_set(e, RC_BUSY, "'%s' could not be unmounted, because it is in use by %s", volume, who);
+        err_hint(e, "stop those processes or leave that directory, then retry; quick migration kills them");
     }
     free(all.v);
     return rc;

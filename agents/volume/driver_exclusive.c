@@ -372,6 +372,7 @@ static int stop_agents_and_verify_release(const struct volume *v)
     const struct link *failed = NULL;
     struct agent_chain l;
     struct err e = ERR_INIT;
+    char users[200];
     int rc = parse_agent_chain(v, &l), code;
 
     if (rc != OCF_SUCCESS) {
@@ -379,6 +380,8 @@ static int stop_agents_and_verify_release(const struct volume *v)
     }
     if (l.n > 0 && try_unmount_bypassing_ocf_agent(v, &l.link[l.n - 1])) {
         l.n--;
+    } else if (mounts_at(v->path) > 0 && mounts_users(v->path, users, sizeof users) > 0) {
+        ocf_say("note: volume '%s' is still in use, so its OCF agent may now kill %s", v->name, users);
     }
     code = stop_agent_chain(v, &l, &failed, &e);
     /* A failed stop is harmless if the volume is released anyway. For example, an agent that lacks a

@@ -133,10 +133,13 @@ uint32_t exclusive_live_migration_target(struct decide *d, const struct vm *vm, 
     return to;
 }
 
+/* What ocf:heartbeat:Filesystem does by default. */
+#define KILLS ", and unmounting kills other processes that use the volume"
+
 uint32_t exclusive_quick_migration_target(struct decide *d, const struct vm *vm, const struct op *o,
                                           char why[TEXT_SIZE])
 {
-    char reason[TEXT_SIZE], method[TEXT_SIZE] = "the VM is saved on it";
+    char reason[TEXT_SIZE], method[TEXT_SIZE] = "the VM is saved on it" KILLS;
     struct volume_group g;
     uint32_t to;
 
@@ -149,7 +152,7 @@ uint32_t exclusive_quick_migration_target(struct decide *d, const struct vm *vm,
     }
     to = choose_migration_target(d, vm, o, vm->claim[0].node, why);
     if (exclusive_prevents_live_migration(d->s, vm, MIG_AUTO, reason)) {
-        text_format(method, sizeof method, "the VM is saved on it (no live migration: %.200s)", reason);
+        text_format(method, sizeof method, "the VM is saved on it (no live migration: %.200s)" KILLS, reason);
     }
     if (to != 0) {
         prepend_migration_method_to_reason(&g, method, why);
