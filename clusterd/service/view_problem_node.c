@@ -184,7 +184,9 @@ static void report_incomplete_drain(const struct view *v, const struct node *n, 
     for (unsigned i = 0; i < v->s->vms; i++) {
         left += v->s->vm[i]->owner == n->id || vm_claim(v->s->vm[i], n->id) != NULL;
     }
-    if (left > 0) { /* with none left, the drain is only waiting for a VM to start elsewhere */
+    /* With none left, the drain is waiting for a VM to start elsewhere, or for an exclusive volume, which has
+     * its own problem. */
+    if (left > 0) {
         (void)snprintf(
             hint, sizeof hint,
             "to retry: clusterctl node drain %s; to put the node back in service: clusterctl node resume %s",

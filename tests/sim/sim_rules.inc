@@ -726,6 +726,8 @@
 {"job-result: check the status of volume _ on node _ done", false},
 {"job-result: check the status of volume _ on node _ failed (exit code #)", true},
 {"job deactivate: the node is being drained, and no VM on it uses the volume any longer", false},
+{"job deactivate: the node is being drained, and no VM is left on it", true},
+{"op-end operation: exclusive volume _ may still be mounted on node _*", true},
 {"node-remove rejected: node _ may have an exclusive volume mounted (D#)", true},
 {"volume-add rejected: not all nodes support volumes of type exclusive yet", true},
 {"job rejected: exclusive volume _ must first be unmounted on node _ (D#)", true},

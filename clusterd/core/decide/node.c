@@ -173,6 +173,10 @@ static void decide_emptied(struct decide *d, const struct node *n)
     if (n->mode != MODE_DRAINING || n->op != 0) {
         return;
     }
+    if (node_holds_mounts(d->s, n->id)) {
+        d->nodes_wait = true;
+        return;
+    }
     for (unsigned i = 0; i < d->s->vms; i++) {
         if (is_left_on(d->s, d->s->vm[i], n->id)) {
             d->nodes_wait = true;

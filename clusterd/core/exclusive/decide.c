@@ -361,3 +361,43 @@ void decide_exclusive_volume_jobs(struct decide *d, const struct volume *v)
     }
     decide_vms_following_volume(d, v);
 }
+
+/* ---- the end of a drain ---- */
+
+/* Writes why the drain must not wait for the volume's unmount on the node (L2), or leaves `failure` alone. */
+static void await_unmount(struct decide *d, const struct volume *v, uint32_t node, char failure[TEXT_SIZE])
+{
+    const struct vm *user = exclusive_find_vm_using_volume(d->s, v, node);
+    node_set bit = NODE_BIT(node);
+    const char *cause = NULL;
+
+    if ((v->busy & bit) != 0) {
+        return;
+    }
+    if ((v->unsure & v->wait & bit) != 0) {
+        cause = volume_error_on(v, bit);
+    } else if (decide_unheard(d, node) != NULL) {
+        cause = decide_unheard(d, node);
+    } else if (user != NULL && user->job == 0 && user->op == 0 && (user->unseen & bit) == 0) {
+        cause = user->copy != NULL ? user->copy->error : "";
+    } else if (user == NULL && (v->online & bit) != 0 && decide_ready(d, node) &&
+               exclusive_destination_node(d, v) != node && why_volume_must_unmount(d, v, node) == NULL) {
+        emit_volume_job(d, v, JOB_VOLUME_STOP, node, "the node is being drained, and no VM is left on it");
+    }
+    if (cause != NULL) {
+        text_format(failure, TEXT_SIZE,
+                    "exclusive volume '%s' may still be mounted on node '%s'%s%.250s (D5)", v->name,
+                    decide_node_name(d, node), cause[0] != '\0' ? ": " : "", cause);
+    }
+}
+
+bool exclusive_release_drained_node(struct decide *d, uint32_t node, char failure[TEXT_SIZE])
+{
+    failure[0] = '\0';
+    for (unsigned i = 0; i < d->s->volumes; i++) {
+        if ((d->s->volume[i]->held & NODE_BIT(node)) != 0) {
+            await_unmount(d, d->s->volume[i], node, failure);
+        }
+    }
+    return !node_holds_mounts(d->s, node);
+}

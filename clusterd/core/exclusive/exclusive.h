@@ -42,6 +42,9 @@ void exclusive_release_node_holds(struct state *s, uint32_t node);
 /* Schedules the next job to get the volume mounted on exactly one node, or unmounted if it is being
  * removed. */
 void decide_exclusive_volume_jobs(struct decide *d, const struct volume *v);
+/* For a drain that has no VMs left to move. Returns true once no exclusive volume can be mounted on the node.
+ * Otherwise `failure` receives why the drain must stop waiting for that, or "". */
+bool exclusive_release_drained_node(struct decide *d, uint32_t node, char failure[TEXT_SIZE]);
 /* Returns the nodes where the VM can use the volume: the node that has mounted it, and those that the
  * volume can move to together with its VMs. */
 node_set exclusive_usable_nodes(const struct decide *d, const struct vm *vm, const struct volume *v);

@@ -2,6 +2,7 @@
  * drain.c - the drain operation, which moves all VMs off a node and keeps new ones away (REQ-F5).
  * drain_vm.c decides how each VM leaves.
  */
+#include "core/exclusive/exclusive.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
@@ -44,6 +45,9 @@ void drain_start(struct apply *a, struct node *n, const struct op *o, bool until
         if (until_boot && vm_claim(a->s->vm[i], n->id) != NULL) {
             cancel_storage_migration(a, a->s->vm[i]);
         }
+    }
+    for (unsigned i = 0; i < a->s->volumes && a->s->level >= 8; i++) { /* retry failed unmounts now */
+        a->s->volume[i]->wait &= ~(a->s->volume[i]->unsure & NODE_BIT(n->id));
     }
 }
 
@@ -336,6 +340,12 @@ static void decide_drain_step(struct decide *d, const struct op *o)
     }
     if (o->phase == DRAIN_HOST_DOWN && node_holds_mounts(d->s, n->id)) {
         return; /* a host can leave without being fenced only after unmounting exclusive volumes (D5) */
+    }
+    if (o->phase == DRAIN_HOST_STAYS && !exclusive_release_drained_node(d, n->id, why)) {
+        if (why[0] != '\0') {
+            decide_op_end(d, o, OPS_FAILED, why);
+        }
+        return;
     }
     drain_describe_outcome(d->s, o, times);
     e = decide_emit(d, EV_NODE_DRAINED, "no VMs remain on node '%s'%.300s", n->name, times);
